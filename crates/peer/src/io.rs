@@ -9,7 +9,7 @@ use zab::members::View;
 use zab::wire::{FromLearner, Notification};
 use zab::{Epoch, ServerState, Timeline, learner, member};
 
-use crate::LogBatch;
+use crate::{LogBatch, take_leaving_room};
 
 /// The two clocks, read once by the driver for each batch of inputs.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
@@ -154,6 +154,14 @@ impl RequestBatch {
         request.body = self.bytes.len()..self.bytes.len() + body.len();
         self.bytes.extend_from_slice(body);
         self.items.push(request);
+    }
+
+    /// Leaves an empty one that has room for the next.
+    pub fn take(&mut self) -> Self {
+        RequestBatch {
+            bytes: take_leaving_room(&mut self.bytes),
+            items: take_leaving_room(&mut self.items),
+        }
     }
 }
 
@@ -341,6 +349,16 @@ pub struct IoBatch {
     pub bytes: Vec<u8>,
     /// What to do, in order.
     pub items: Vec<IoItem>,
+}
+
+impl IoBatch {
+    /// Leaves an empty one that has room for the next.
+    pub(crate) fn take(&mut self) -> Self {
+        IoBatch {
+            bytes: take_leaving_room(&mut self.bytes),
+            items: take_leaving_room(&mut self.items),
+        }
+    }
 }
 
 /// One thing for a connection.

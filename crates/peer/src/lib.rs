@@ -34,6 +34,7 @@ mod prep;
 mod propose;
 mod quota;
 pub mod read;
+mod room;
 mod sessions;
 mod settings;
 mod snapshot_policy;
@@ -48,5 +49,6 @@ pub use io::{
 };
 pub use log_batch::LogBatch;
 pub use peer::Peer;
+pub use room::take_leaving_room;
 pub use sessions::{ExpiryBucket, SessionInfo};
 pub use settings::{LocalSessions, Settings};

@@ -1,7 +1,11 @@
 use std::ops::Range;
 
+use bytes::BytesMut;
 use proto::{TxnRecord, Zxid};
 use zab::wire::Payload;
+
+/// A leader's records stand side by side in pieces of this size: one allocation for many.
+const SHARED_BYTES: usize = 32 << 10;
 
 /// Encoded transactions for the log: header, body and digest of each.
 ///
@@ -13,6 +17,8 @@ pub struct LogBatch {
     /// How much of `bytes` belongs to the batch; a draft may follow.
     kept: usize,
     records: Vec<(Zxid, Record)>,
+    /// Room for drafts that are taken out.
+    shared: BytesMut,
 }
 
 #[derive(Debug)]
@@ -67,9 +73,13 @@ impl LogBatch {
 
     /// The draft, which is none any more.
     pub(crate) fn take_draft(&mut self) -> Payload {
-        let draft = Payload::from(&self.bytes[self.kept..]);
+        let draft = &self.bytes[self.kept..];
+        if self.shared.capacity() < draft.len() {
+            self.shared = BytesMut::with_capacity(draft.len().max(SHARED_BYTES));
+        }
+        self.shared.extend_from_slice(draft);
         self.bytes.truncate(self.kept);
-        draft
+        self.shared.split().freeze()
     }
 
     /// Adds a record that others have, too.
@@ -84,6 +94,7 @@ impl LogBatch {
             kept => Vec::with_capacity(kept),
         };
         let records = Vec::with_capacity(self.records.len());
-        std::mem::replace(self, LogBatch { bytes, kept: 0, records })
+        let shared = std::mem::take(&mut self.shared);
+        std::mem::replace(self, LogBatch { bytes, kept: 0, records, shared })
     }
 }

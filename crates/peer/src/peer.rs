@@ -201,7 +201,7 @@ impl Peer {
             return Some(Output::Notice(notice));
         }
         let io = self.to_io.iter().position(|batch| !batch.items.is_empty())?;
-        let batch = std::mem::take(&mut self.to_io[io]);
+        let batch = self.to_io[io].take();
         Some(Output::ToIo { io: io as u16, batch })
     }
 

@@ -1,8 +1,8 @@
 use std::sync::atomic::{AtomicI64, Ordering::Relaxed};
-use std::sync::{Arc, Mutex, MutexGuard, mpsc};
+use std::sync::{Arc, Mutex, MutexGuard, TryLockError, mpsc};
 
 use net::Mailbox;
-use peer::{DiskDuty, Input, Notice, Output, Peer};
+use peer::{DiskDuty, Input, Notice, Output, Peer, take_leaving_room};
 use tracing::{debug, info, warn};
 use zab::ServerState;
 use zab::leader::{Item, LearnerId};
@@ -18,6 +18,12 @@ use crate::snapshot_thread::SnapshotThread;
 /// Whoever has at most so many requests or transactions for the core runs it on the spot. With
 /// more, two threads at work are better than two wake-ups saved.
 pub(crate) const RUN_HERE_MAX: usize = 8;
+
+/// One round for what a thread brings, and one for what came meanwhile. Then its own work goes on.
+const ROUNDS_HERE_MAX: usize = 2;
+
+/// What a busy leader sends a learner at once, about.
+const USUAL_ITEMS: usize = 32;
 
 /// The peer, and the ways out of it.
 ///
@@ -42,7 +48,9 @@ pub(crate) struct Core {
 ///
 /// A core round needs no thread of its own: whoever has something for the core may run it if it
 /// is free. That saves the two wake-ups that cost a single request most of its time. Whoever has
-/// much for it, or finds it busy, leaves it to the core thread, which also minds the timers.
+/// much for it leaves it to the core thread, which also minds the timers.
+///
+/// Who finds the core busy wakes nobody. So whoever lets go of it looks into the inbox afterwards.
 pub(crate) struct CoreGate {
     inbox: Mailbox<CoreMessage>,
     core: Mutex<Option<Core>>,
@@ -72,24 +80,33 @@ impl CoreGate {
     /// Runs a round with `message` here if the core is free. The caller holds no lock.
     pub(crate) fn push_and_run(&self, message: CoreMessage, shared: &Shared) {
         self.inbox.push_quietly(message);
-        let wants_thread = match self.core.try_lock() {
-            Ok(mut core) => match core.as_mut() {
-                Some(core) => {
-                    core.round(shared);
-                    core.deadline_ms() < self.sleeps_until_ms.load(Relaxed) || core.is_stopping
-                }
-                None => false,
-            },
-            Err(_) => true,
-        };
-        if wants_thread || !self.inbox.is_empty() {
-            self.inbox.nudge();
+        for _ in 0..ROUNDS_HERE_MAX {
+            let mut gate = match self.core.try_lock() {
+                Ok(gate) => gate,
+                Err(TryLockError::WouldBlock) => return,
+                // The core thread ends the process.
+                Err(TryLockError::Poisoned(_)) => break,
+            };
+            let Some(core) = gate.as_mut() else { break };
+            core.round(shared);
+            if core.deadline_ms() < self.sleeps_until_ms.load(Relaxed) || core.is_stopping {
+                break;
+            }
+            drop(gate);
+            if self.inbox.is_empty() {
+                return;
+            }
         }
+        self.inbox.nudge();
     }
 
     /// Lets `change` have the peer while nobody else has it; `None` if there is none.
     pub(crate) fn with_peer<T>(&self, change: impl FnOnce(&mut Peer) -> T) -> Option<T> {
-        self.lock().as_mut().map(|core| change(&mut core.peer))
+        let changed = self.lock().as_mut().map(|core| change(&mut core.peer));
+        if !self.inbox.is_empty() {
+            self.inbox.nudge();
+        }
+        changed
     }
 
     /// The core thread: runs until it is told to stop.
@@ -253,7 +270,11 @@ impl Core {
     fn gather(&mut self, learner: LearnerId, item: Item) {
         match self.to_learners.iter_mut().find(|(to, _)| *to == learner) {
             Some((_, items)) => items.push(item),
-            None => self.to_learners.push((learner, vec![item])),
+            None => {
+                let mut items = Vec::with_capacity(USUAL_ITEMS);
+                items.push(item);
+                self.to_learners.push((learner, items));
+            }
         }
     }
 
@@ -263,7 +284,7 @@ impl Core {
             links.to_learner(learner, items);
         }
         if !self.to_leader.is_empty() {
-            links.to_leader(std::mem::take(&mut self.to_leader));
+            links.to_leader(take_leaving_room(&mut self.to_leader));
         }
     }
 

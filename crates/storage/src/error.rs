@@ -154,10 +154,9 @@ impl Error {
         path: &Path,
         offset: u64,
     ) -> impl FnOnce(io::Error) -> Error {
-        let path = path.to_path_buf();
         move |source| match is_full(&source) {
-            true => Error::DiskFull { action, path, source },
-            false => Error::Write { action, path, offset, source },
+            true => Error::DiskFull { action, path: path.into(), source },
+            false => Error::Write { action, path: path.into(), offset, source },
         }
     }
 

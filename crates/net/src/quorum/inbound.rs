@@ -3,8 +3,10 @@ use std::io::{self, ErrorKind, Read};
 use jute::Limits;
 use zab::wire::{Decoded, Error, KnownIds, QuorumPacket};
 
-/// Room for what one read brings.
-const ROOM_BYTES: usize = 64 << 10;
+use super::read_buffer::{ROOM_BYTES, ReadBuffer};
+
+/// What [`Inbound::packets_guess`] goes by.
+const USUAL_PACKET_BYTES: usize = 512;
 
 /// The largest packet on the quorum port: its data, and who asks.
 pub(super) fn packet_max_bytes(limits: Limits) -> usize {
@@ -15,7 +17,7 @@ pub(super) fn packet_max_bytes(limits: Limits) -> usize {
 #[derive(Debug)]
 pub(super) struct Inbound<R> {
     stream: R,
-    bytes: Vec<u8>,
+    bytes: ReadBuffer,
     start: usize,
     end: usize,
     /// The largest message; there is never more room than for two.
@@ -26,7 +28,7 @@ pub(super) struct Inbound<R> {
 impl<R: Read> Inbound<R> {
     pub(super) fn new(stream: R, max_bytes: usize) -> Self {
         let known = KnownIds::default();
-        Inbound { stream, bytes: Vec::new(), start: 0, end: 0, max_bytes, known }
+        Inbound { stream, bytes: ReadBuffer::default(), start: 0, end: 0, max_bytes, known }
     }
 
     pub(super) fn stream(&self) -> &R {
@@ -42,6 +44,11 @@ impl<R: Read> Inbound<R> {
         &self.bytes[self.start..self.end]
     }
 
+    /// About how many packets were received.
+    pub(super) fn packets_guess(&self) -> usize {
+        self.received().len().min(ROOM_BYTES).div_ceil(USUAL_PACKET_BYTES)
+    }
+
     /// The first `count` bytes received are done with.
     pub(super) fn consume(&mut self, count: usize) {
         self.start += count;
@@ -51,7 +58,8 @@ impl<R: Read> Inbound<R> {
     /// The next whole packet of the quorum port, if it is there.
     pub(super) fn next_packet(&mut self, limits: Limits) -> Result<Option<QuorumPacket>, Error> {
         let received = &self.bytes[self.start..self.end];
-        match QuorumPacket::decode_next(received, limits, &mut self.known)? {
+        let keep = |data: &[u8]| self.bytes.share(data);
+        match QuorumPacket::decode_next(received, limits, &mut self.known, keep)? {
             Decoded::Incomplete => Ok(None),
             Decoded::Whole { value, bytes } => {
                 self.consume(bytes);
@@ -65,36 +73,22 @@ impl<R: Read> Inbound<R> {
     /// # Errors
     /// What the stream reports, and [`ErrorKind::InvalidData`] for a message above the limit.
     pub(super) fn fill(&mut self) -> io::Result<usize> {
-        self.make_room()?;
-        loop {
-            match self.stream.read(&mut self.bytes[self.end..]) {
-                Err(error) if error.kind() == ErrorKind::Interrupted => {}
-                Err(error) => return Err(error),
-                Ok(count) => {
-                    self.end += count;
-                    return Ok(count);
-                }
-            }
-        }
-    }
-
-    fn make_room(&mut self) -> io::Result<()> {
-        if self.start > 0 {
-            self.bytes.copy_within(self.start..self.end, 0);
-            self.end -= self.start;
-            self.start = 0;
-        }
-        if self.end > self.max_bytes {
+        let kept = self.start..self.end;
+        if kept.len() > self.max_bytes {
             let text = format!("a message of more than {} bytes", self.max_bytes);
             return Err(io::Error::new(ErrorKind::InvalidData, text));
         }
-        if self.end == 0 && self.bytes.len() > ROOM_BYTES {
-            self.bytes = Vec::new();
-        }
-        if self.bytes.len() - self.end < ROOM_BYTES / 4 {
-            self.bytes.resize((self.end * 2).max(ROOM_BYTES), 0);
-        }
-        Ok(())
+        (self.start, self.end) = (0, kept.len());
+        let count = self.bytes.refill(kept, |room| {
+            loop {
+                match self.stream.read(room) {
+                    Err(error) if error.kind() == ErrorKind::Interrupted => {}
+                    result => return result,
+                }
+            }
+        })?;
+        self.end += count;
+        Ok(count)
     }
 }
 

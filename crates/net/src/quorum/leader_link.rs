@@ -199,7 +199,7 @@ impl Hub {
 
 impl Packer<FromLearner> for Hub {
     fn pack(&self, packet: FromLearner, out: &mut Vec<u8>) -> Result<(), FromLearner> {
-        let packet = packet.to_packet();
+        let packet = packet.into_packet();
         self.tracker.sent(packet.kind);
         packet.encode(out);
         Ok(())
@@ -321,7 +321,7 @@ fn read(
 
 /// Tells what has come. After a SNAP it gives what the snapshot holds that follows on the stream.
 fn deliver(hub: &Hub, inbound: &mut Inbound<Reading>) -> Result<Option<Zxid>, String> {
-    let mut packets = Vec::new();
+    let mut packets = Vec::with_capacity(inbound.packets_guess());
     let result = take_packets(hub, inbound, &mut packets);
     if !packets.is_empty() {
         hub.tell(LeaderEvent::Packets(packets));

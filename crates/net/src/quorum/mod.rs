@@ -25,6 +25,7 @@ mod outbox;
 mod outlet;
 mod places;
 mod quit;
+mod read_buffer;
 mod sasl;
 mod stream;
 mod tls;

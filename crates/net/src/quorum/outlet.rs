@@ -124,7 +124,7 @@ impl<T> Desk<T> {
         let batches = outbox.take();
         if !batches.is_empty() {
             packer.leaving(&batches);
-            self.items.extend(batches.into_iter().flat_map(|batch| batch.items));
+            batches.into_iter().for_each(|batch| self.items.extend(batch.items));
         }
     }
 }

@@ -361,10 +361,13 @@ fn learner_inputs(event: LearnerEvent) -> Vec<Input> {
             info!("{address} connects as learner {}", learner.0);
             one(leader::Input::Connected(learner))
         }
-        LearnerEvent::Packets(learner, packets) => without_surpassed_acks(packets)
-            .map(|packet| leader::Input::Packet(learner, packet))
-            .map(|input| Input::Member(member::Input::Leader(input)))
-            .collect(),
+        LearnerEvent::Packets(learner, packets) => {
+            let mut inputs = Vec::with_capacity(packets.len());
+            let said = without_surpassed_acks(packets)
+                .map(|packet| leader::Input::Packet(learner, packet));
+            inputs.extend(said.map(|input| Input::Member(member::Input::Leader(input))));
+            inputs
+        }
         LearnerEvent::Leaving { .. } => Vec::new(),
         LearnerEvent::Progress(learner) => one(leader::Input::TransferProgress(learner)),
         LearnerEvent::Disconnected(learner, why) => {

@@ -26,9 +26,11 @@ impl IoThread<'_> {
     }
 
     pub(super) fn flush_all(&mut self) {
-        for id in std::mem::take(&mut self.dirty) {
-            self.flush(id);
+        let count = self.dirty.len();
+        for at in 0..count {
+            self.flush(self.dirty[at]);
         }
+        self.dirty.drain(..count);
     }
 
     fn flush(&mut self, id: ConnId) {

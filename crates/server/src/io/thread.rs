@@ -249,7 +249,7 @@ impl<'a> IoThread<'a> {
         match self.lane.to_core.items.len() {
             0 => {}
             1..=RUN_HERE_MAX => {
-                let batch = std::mem::take(&mut self.lane.to_core);
+                let batch = self.lane.to_core.take();
                 let message = CoreMessage::Input(Input::Requests(batch));
                 self.shared.core.push_and_run(message, self.shared);
             }
@@ -260,7 +260,7 @@ impl<'a> IoThread<'a> {
     /// Gives the core the requests of this round.
     pub(super) fn hand_over(&mut self) {
         if !self.lane.to_core.items.is_empty() {
-            let batch = std::mem::take(&mut self.lane.to_core);
+            let batch = self.lane.to_core.take();
             self.to_core(Input::Requests(batch));
         }
     }

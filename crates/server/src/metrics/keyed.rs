@@ -50,7 +50,9 @@ impl<T> Keyed<T> {
 
 /// The first component of a path (`PathUtils.getTopNamespace`); `None` for the root.
 pub(crate) fn namespace(path: &str) -> Option<&str> {
-    path.strip_prefix('/')?.split('/').next().filter(|name| !name.is_empty())
+    let rest = path.strip_prefix('/')?;
+    let end = rest.bytes().position(|byte| byte == b'/').unwrap_or(rest.len());
+    Some(&rest[..end]).filter(|name| !name.is_empty())
 }
 
 #[cfg(test)]

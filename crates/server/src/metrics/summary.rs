@@ -26,17 +26,23 @@ impl Summary {
     /// Adds samples with one round of atomics.
     pub(crate) fn add_all(&self, values: &[i64]) {
         let (Some(min), Some(max)) = (values.iter().min(), values.iter().max()) else { return };
-        self.total.fetch_add(values.iter().sum(), Relaxed);
-        self.count.fetch_add(values.len() as i64, Relaxed);
-        self.min.fetch_min(*min, Relaxed);
-        self.max.fetch_max(*max, Relaxed);
+        self.add(values.iter().sum(), values.len() as i64, *min, *max);
     }
 
     fn add_times(&self, value: i64, count: i64) {
-        self.total.fetch_add(value.saturating_mul(count), Relaxed);
+        self.add(value.saturating_mul(count), count, value, value);
+    }
+
+    /// Least and greatest rarely change, and looking costs less than an atomic write.
+    fn add(&self, total: i64, count: i64, min: i64, max: i64) {
+        self.total.fetch_add(total, Relaxed);
         self.count.fetch_add(count, Relaxed);
-        self.min.fetch_min(value, Relaxed);
-        self.max.fetch_max(value, Relaxed);
+        if min < self.min.load(Relaxed) {
+            self.min.fetch_min(min, Relaxed);
+        }
+        if max > self.max.load(Relaxed) {
+            self.max.fetch_max(max, Relaxed);
+        }
     }
 
     pub(crate) fn reset(&self) {

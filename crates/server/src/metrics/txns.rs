@@ -19,7 +19,7 @@ impl Metrics {
     /// Counts what is in a batch on its way to the log. Every server sees all transactions here,
     /// whoever asked for them.
     pub(crate) fn logging(&self, batch: &LogBatch, prep_ms: i64) {
-        let mut sums = Sums::default();
+        let mut sums = Sums { writes: Vec::with_capacity(batch.len()), ..Sums::default() };
         for (_, record) in batch.records() {
             // Whatever cannot be read is not counted; replay would complain about it.
             let _ = self.record(&mut Reader::new(record), &mut sums);

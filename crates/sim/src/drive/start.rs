@@ -63,7 +63,7 @@ impl Drive {
         let mut entries = Vec::new();
         while let Some((_, record)) = chain.next()? {
             if record.zxid > after {
-                entry::append(&mut entries, record.zxid, record.txn.into());
+                entry::append(&mut entries, record.zxid, record.txn.to_vec().into());
             }
         }
         Ok(entries)

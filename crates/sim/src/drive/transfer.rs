@@ -27,7 +27,7 @@ impl Drive {
     ) -> Result<Vec<ProposedTxn>, EntriesError> {
         let mut txns = Vec::new();
         self.files.entries(after, upto, &mut |zxid, record| {
-            txns.push(ProposedTxn { zxid, record: record.into() });
+            txns.push(ProposedTxn { zxid, record: record.to_vec().into() });
             Ok(())
         })?;
         Ok(txns)

@@ -113,7 +113,7 @@ pub(super) fn next_step(active: &mut VecDeque<Work>) -> Option<Vec<Work>> {
 impl Drive {
     pub(crate) fn append(&mut self, role: u64, batch: &LogBatch) {
         for (zxid, record) in batch.records() {
-            entry::append(&mut self.record.known, zxid, record.into());
+            entry::append(&mut self.record.known, zxid, record.to_vec().into());
             self.log
                 .push(role, What::Append(self.record.known[self.record.known.len() - 1].clone()));
         }

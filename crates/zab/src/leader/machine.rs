@@ -1,6 +1,7 @@
 use std::collections::{BTreeMap, VecDeque};
 
 use proto::{ServerId, Zxid};
+use smallvec::SmallVec;
 
 use super::Closed;
 use super::peer::{Peer, Stage, Unacked};
@@ -338,7 +339,7 @@ impl Leader {
     }
 
     /// The learners for which `wanted` holds, in order of connection.
-    pub(super) fn learners(&self, wanted: impl Fn(&Peer) -> bool) -> Vec<LearnerId> {
+    pub(super) fn learners(&self, wanted: impl Fn(&Peer) -> bool) -> SmallVec<[LearnerId; 8]> {
         self.peers.iter().filter(|(_, peer)| wanted(peer)).map(|(learner, _)| *learner).collect()
     }
 

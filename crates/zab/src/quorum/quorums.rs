@@ -1,6 +1,7 @@
 use std::collections::{BTreeMap, BTreeSet};
 
 use proto::{ServerId, Zxid};
+use smallvec::SmallVec;
 
 use super::Verifier;
 use crate::Defect;
@@ -77,7 +78,7 @@ impl Quorums {
 
     /// The highest zxid that enough servers have, given how far each has come.
     pub fn reached(&self, positions: &BTreeMap<ServerId, Zxid>) -> Option<Zxid> {
-        let mut steps: Vec<Zxid> = positions.values().copied().collect();
+        let mut steps: SmallVec<[Zxid; 8]> = positions.values().copied().collect();
         steps.sort_unstable();
         steps.dedup();
         let enough = |step: &Zxid| {

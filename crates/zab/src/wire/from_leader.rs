@@ -113,7 +113,8 @@ impl FromLeader {
             FromLeader::Trunc { zxid } => (Kind::Trunc, *zxid, None),
             FromLeader::Snap { zxid } => (Kind::Snap, *zxid, None),
             FromLeader::NewLeader { epoch, config } => {
-                let config = config.as_ref().map(|text| Payload::from(text.as_str().as_bytes()));
+                let config =
+                    config.as_ref().map(|text| Payload::copy_from_slice(text.as_str().as_bytes()));
                 (Kind::NewLeader, epoch.start(), config)
             }
             FromLeader::UpToDate => (Kind::UpToDate, none, None),
@@ -142,6 +143,16 @@ impl FromLeader {
             FromLeader::Sync => (Kind::Sync, Zxid::ZERO, None),
         };
         QuorumPacket::new(kind, zxid, data)
+    }
+
+    /// As [`FromLeader::to_packet`]. A transaction moves: to share it would cost two atomic steps.
+    pub fn into_packet(self) -> QuorumPacket {
+        match self {
+            FromLeader::Proposal(txn) => {
+                QuorumPacket::new(PacketKind::Proposal, txn.zxid, Some(txn.record))
+            }
+            other => other.to_packet(),
+        }
     }
 
     /// What the packet says.
@@ -175,7 +186,7 @@ impl FromLeader {
                 let data = needed(kind, data)?;
                 let mut r = Reader::new(&data);
                 let designated_leader = ServerId(r.i64()?);
-                let record = Payload::from(r.remaining());
+                let record = data.slice(r.position()..);
                 let txn = txn(kind, zxid, Some(record))?;
                 FromLeader::InformAndActivate { txn, designated_leader }
             }

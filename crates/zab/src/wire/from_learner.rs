@@ -91,9 +91,17 @@ impl FromLearner {
                 });
                 (Kind::Revalidate, none, data)
             }
-            FromLearner::Request(request) => return request.to_packet(),
+            FromLearner::Request(request) => return request.clone().into_packet(),
         };
         QuorumPacket::new(kind, zxid, Some(data))
+    }
+
+    /// As [`FromLearner::to_packet`]. A request moves: to share it would cost an allocation.
+    pub fn into_packet(self) -> QuorumPacket {
+        match self {
+            FromLearner::Request(request) => request.into_packet(),
+            other => other.to_packet(),
+        }
     }
 
     /// What the packet says.
@@ -189,8 +197,8 @@ impl ForwardedRequest {
         &self.data[Self::HEAD_LEN..]
     }
 
-    fn to_packet(&self) -> QuorumPacket {
-        let (data, authinfo) = (Some(self.data.clone()), self.authinfo.clone());
+    fn into_packet(self) -> QuorumPacket {
+        let (data, authinfo) = (Some(self.data), self.authinfo);
         QuorumPacket { kind: PacketKind::Request, zxid: Zxid(-1), data, authinfo }
     }
 

@@ -22,8 +22,6 @@ mod notification;
 mod packet;
 mod sessions;
 
-use std::sync::Arc;
-
 pub use config_text::ConfigText;
 pub use error::Error;
 pub use frame::{ELECTION_MESSAGE_MAX_BYTES, ElectionFrames, put_election_frame};
@@ -39,5 +37,6 @@ pub use notification::Notification;
 pub use packet::{Decoded, PacketKind, QuorumPacket, put_packet};
 pub use sessions::{Touched, decode_touched, encode_touched};
 
-/// Bytes that are passed on without being looked at; cheap to clone.
-pub type Payload = Arc<[u8]>;
+/// Bytes that are passed on without being looked at; cheap to clone. They may be a part of a larger
+/// buffer, which lives as long as they do.
+pub type Payload = bytes::Bytes;

@@ -126,17 +126,18 @@ impl QuorumPacket {
 
     /// Reads the record at the start of what was received so far.
     pub fn decode(received: &[u8], limits: Limits) -> Result<Decoded<Self>, Error> {
-        Self::decode_next(received, limits, &mut KnownIds::default())
+        Self::decode_next(received, limits, &mut KnownIds::default(), Payload::copy_from_slice)
     }
 
-    /// The same for the next record of a connection.
+    /// The same for the next record of a connection. `keep` makes a payload of a part of `received`.
     pub fn decode_next(
         received: &[u8],
         limits: Limits,
         known: &mut KnownIds,
+        keep: impl FnOnce(&[u8]) -> Payload,
     ) -> Result<Decoded<Self>, Error> {
         let mut r = Reader::with_limits(received, limits);
-        let packet = match read(&mut r, known) {
+        let packet = match read(&mut r, known, keep) {
             Err(Error::Jute(jute::Error::UnexpectedEnd { .. })) => return Ok(Decoded::Incomplete),
             other => other?,
         };
@@ -156,12 +157,16 @@ fn put_front(out: &mut Vec<u8>, kind: PacketKind, zxid: Zxid, data: Option<&[u8]
     out.put_buffer(data);
 }
 
-fn read(r: &mut Reader<'_>, known: &mut KnownIds) -> Result<QuorumPacket, Error> {
+fn read(
+    r: &mut Reader<'_>,
+    known: &mut KnownIds,
+    keep: impl FnOnce(&[u8]) -> Payload,
+) -> Result<QuorumPacket, Error> {
     let code = r.i32()?;
     // Said at once: waiting for the rest of garbage could take for ever.
     let kind = PacketKind::from_code(code).ok_or(Error::UnknownPacketType(code))?;
     let zxid = Zxid(r.i64()?);
-    let data = r.buffer()?.map(Payload::from);
+    let data = r.buffer()?;
     let authinfo = known.read(r)?;
-    Ok(QuorumPacket { kind, zxid, data, authinfo })
+    Ok(QuorumPacket { kind, zxid, data: data.map(keep), authinfo })
 }

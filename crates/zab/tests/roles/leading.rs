@@ -339,7 +339,7 @@ fn a_follower_that_looks_and_is_silent_is_not_waited_for() {
         script.feed(looks());
         script.now_ms = script.leader.poll_timeout().unwrap();
         assert!(!has_ended(&script.feed(Input::Timeout)));
-        script.hear(A, FromLearner::Ping { zxid: LAST, touched: [].into() });
+        script.hear(A, FromLearner::Ping { zxid: LAST, touched: Payload::default() });
     }
     let silent_ms = script.now_ms;
     script.feed(looks());
@@ -375,7 +375,7 @@ fn a_sync_waits_for_a_quorum_that_still_follows() {
     let mut script = Script::broadcasting();
     let ping = FromLeader::Ping { zxid: Zxid::new(2, 0) };
     assert_eq!(script.feed(Input::Sync { token: 7 }), [to(A, ping)]);
-    let touched = Payload::from([]);
+    let touched = Payload::default();
     let pong = FromLearner::Ping { zxid: Zxid::new(2, 0), touched: touched.clone() };
     let got = script.hear(A, pong);
     assert_eq!(got, [Output::Touched(A, touched), Output::Synced { token: 7 }]);

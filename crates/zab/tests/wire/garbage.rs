@@ -9,7 +9,7 @@ use zab::wire::{
 };
 
 fn packet(kind: PacketKind, zxid: i64, data: Option<&[u8]>) -> QuorumPacket {
-    QuorumPacket::new(kind, Zxid(zxid), data.map(Payload::from))
+    QuorumPacket::new(kind, Zxid(zxid), data.map(Payload::copy_from_slice))
 }
 
 #[test]

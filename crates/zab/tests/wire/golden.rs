@@ -43,7 +43,7 @@ fn check_learner(name: &str, message: FromLearner) {
 /// createSession with timeout 4000 of session 0x77, zxid 0x500000001.
 fn txn() -> ProposedTxn {
     let bytes = golden("proposal");
-    ProposedTxn { zxid: Zxid(0x5_0000_0001), record: bytes[16..52].into() }
+    ProposedTxn { zxid: Zxid(0x5_0000_0001), record: bytes[16..52].to_vec().into() }
 }
 
 #[test]
@@ -111,7 +111,7 @@ fn what_a_learner_says() {
 fn learner_info_of_old_releases_is_shorter() {
     let with = |length: usize| {
         let mut packet = decode(&golden("followerinfo"));
-        packet.data = packet.data.map(|data| data[..length].into());
+        packet.data = packet.data.map(|data| data[..length].to_vec().into());
         match FromLearner::from_packet(packet) {
             Ok(FromLearner::FollowerInfo { info, .. }) => info,
             other => panic!("{other:?}"),

@@ -62,7 +62,7 @@ impl Learner {
 /// Reads what a learner says as long as its connection lives.
 pub(super) fn serve(hub: &Hub, learner: &Learner, mut inbound: Inbound<Reading>) {
     let end = loop {
-        let mut packets = Vec::new();
+        let mut packets = Vec::with_capacity(inbound.packets_guess());
         let result = take_packets(hub, learner, &mut inbound, &mut packets);
         if !packets.is_empty() {
             hub.tell(LearnerEvent::Packets(learner.id, packets));

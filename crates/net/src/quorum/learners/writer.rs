@@ -50,7 +50,7 @@ impl Packer<Item> for ToLearner<'_> {
 
     fn pack(&self, item: Item, out: &mut Vec<u8>) -> Result<(), Item> {
         let Item::Say(packet) = item else { return Err(item) };
-        let packet = packet.to_packet();
+        let packet = packet.into_packet();
         self.learner.tracker.sent(packet.kind);
         packet.encode(out);
         Ok(())

@@ -1,0 +1,119 @@
+use std::ops::{Deref, Range};
+
+use bytes::{Bytes, BytesMut};
+
+/// Room for what one read brings.
+pub(super) const ROOM_BYTES: usize = 64 << 10;
+
+/// So many buffers of a connection may be held by what was read into them.
+const LENT_MAX: usize = 16;
+
+/// Memory that a connection reads into, and that its packets point into instead of having a copy.
+///
+/// A packet of a few bytes holds a whole buffer. So there are only a few, each used again when its
+/// packets are gone; while all are held, by a slow disk for example, packets are copies.
+#[derive(Debug, Default)]
+pub(super) struct ReadBuffer {
+    bytes: Bytes,
+    /// Earlier ones, the latest last.
+    earlier: Vec<Bytes>,
+    /// Whether there will be another buffer for the next read.
+    may_lend: bool,
+}
+
+impl ReadBuffer {
+    /// `part` of this buffer, to be kept.
+    pub(super) fn share(&self, part: &[u8]) -> Bytes {
+        if self.may_lend { self.bytes.slice_ref(part) } else { Bytes::copy_from_slice(part) }
+    }
+
+    /// Begins anew with what is in `kept`, and gives `read` the room behind it.
+    pub(super) fn refill<T>(&mut self, kept: Range<usize>, read: impl FnOnce(&mut [u8]) -> T) -> T {
+        let filled = kept.len();
+        let mut bytes = self.writable(kept);
+        if filled == 0 && bytes.len() > ROOM_BYTES {
+            bytes = BytesMut::new();
+        }
+        if bytes.len() - filled < ROOM_BYTES / 4 {
+            bytes.resize((filled * 2).max(ROOM_BYTES), 0);
+        }
+        let result = read(&mut bytes[filled..]);
+        let has_next = self.earlier.len() < LENT_MAX || self.free().is_some();
+        self.may_lend = has_next && bytes.len() == ROOM_BYTES;
+        self.bytes = bytes.freeze();
+        result
+    }
+
+    /// A buffer that nobody else has, with `kept` at its front.
+    fn writable(&mut self, kept: Range<usize>) -> BytesMut {
+        let bytes = std::mem::take(&mut self.bytes);
+        if bytes.is_empty() || bytes.is_unique() {
+            let mut same = BytesMut::from(bytes);
+            if kept.start > 0 {
+                same.copy_within(kept, 0);
+            }
+            return same;
+        }
+        let mut other = match self.free() {
+            Some(at) => BytesMut::from(self.earlier.remove(at)),
+            None => BytesMut::zeroed(ROOM_BYTES),
+        };
+        other[..kept.len()].copy_from_slice(&bytes[kept]);
+        self.earlier.push(bytes);
+        other
+    }
+
+    /// The latest: it is the most likely to be in the processor's cache.
+    fn free(&self) -> Option<usize> {
+        self.earlier.iter().rposition(Bytes::is_unique)
+    }
+}
+
+impl Deref for ReadBuffer {
+    type Target = [u8];
+
+    fn deref(&self) -> &[u8] {
+        &self.bytes
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    /// Reads a packet of one byte; gives it, and whether it is a copy.
+    fn receive(buffer: &mut ReadBuffer, byte: u8) -> (Bytes, bool) {
+        buffer.refill(0..0, |room| room[0] = byte);
+        let packet = buffer.share(&buffer[..1]);
+        let is_copy = packet.as_ptr() != buffer.as_ptr();
+        (packet, is_copy)
+    }
+
+    #[test]
+    fn packets_that_stay_are_unchanged_and_hold_few_buffers() {
+        let mut buffer = ReadBuffer::default();
+        let packets: Vec<_> = (0..100).map(|byte| receive(&mut buffer, byte)).collect();
+        for (number, (packet, is_copy)) in packets.iter().enumerate() {
+            assert_eq!((usize::from(packet[0]), *is_copy), (number, number >= LENT_MAX));
+        }
+        drop(packets);
+        assert!(!receive(&mut buffer, 0).1, "the buffers are free again");
+    }
+
+    #[test]
+    fn two_buffers_do_for_packets_that_go_soon() {
+        let mut buffer = ReadBuffer::default();
+        let last = (0..100).map(|byte| receive(&mut buffer, byte)).reduce(|_held, next| next);
+        assert_eq!(last, Some((Bytes::from_static(&[99]), false)));
+        assert_eq!(buffer.earlier.len(), 1);
+    }
+
+    #[test]
+    fn half_a_packet_moves_to_the_next_buffer() {
+        let mut buffer = ReadBuffer::default();
+        buffer.refill(0..0, |room| room[..5].copy_from_slice(b"onetw"));
+        let one = buffer.share(&buffer[..3]);
+        buffer.refill(3..5, |room| room[0] = b'o');
+        assert_eq!((&one[..], &buffer[..3]), (&b"one"[..], &b"two"[..]));
+    }
+}
