@@ -62,6 +62,7 @@ class Script:
         self._out = []
         self._cli = None
         self._events = []
+        self._last_event = None
         self._is_quiet = False
 
     def play(self, lines):
@@ -77,6 +78,8 @@ class Script:
                 self._is_quiet = True
             elif line == "@pause":
                 time.sleep(1)
+            elif line.startswith("@until "):
+                self._wait_for_state(line.split()[1])
             elif line and not line.startswith("#"):
                 self._type(line)
         self._end_cli()
@@ -87,6 +90,12 @@ class Script:
             self._cli = Cli(self._command, self._server.port)
         out, err = self._cli.type(line)
         self._show("> " + line, out, err)
+
+    def _wait_for_state(self, state):
+        event = f"WatchedEvent state:{state} type:None path:null zxid: -1"
+        if event not in self._events:
+            self._events += take_events(self._cli.read_through(event))[1]
+        self._last_event = event
 
     def _one_shot(self, line):
         address = f"127.0.0.1:{self._server.port}"
@@ -111,6 +120,9 @@ class Script:
         # Whether the program ends before it has printed its last event is chance.
         if self._events and "state:Closed" in self._events[-1]:
             self._events.pop()
+        if self._last_event in self._events:
+            del self._events[self._events.index(self._last_event) + 1:]
+        self._last_event = None
         self._show_events()
         self._out.append(f"exit code {code}")
         self._cli = None
@@ -220,6 +232,11 @@ class Cli:
             out = [*out, marker, *read_to(MARKER_LINES, self._out)[0]]
         err, _ = read_to(ERR_MARKER_LINES, self._err)
         return out, err
+
+    def read_through(self, line):
+        """Standard output up to this line, and with it if it comes."""
+        out, found = read_to((line,), self._out)
+        return [*out, found] if found else out
 
     def end(self):
         """Quits; returns the rest of both outputs and the exit code."""
