@@ -12,8 +12,8 @@ import time
 ROOT = pathlib.Path(__file__).resolve().parent.parent
 
 # Below the range of source ports, so that no client connection takes the port of a server that
-# is being restarted.
-PORT_MIN, PORT_MAX = 11_000, 31_000
+# is being restarted. Above the ports that a run of suites.py takes.
+PORT_MIN, PORT_MAX = 16_000, 31_000
 
 JAVA_MAIN = "org.apache.zookeeper.server.quorum.QuorumPeerMain"
 JAVA_CLI = "org.apache.zookeeper.ZooKeeperMain"

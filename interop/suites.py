@@ -20,6 +20,7 @@ import threading
 import time
 
 import peers
+from class_archive import ClassArchive
 
 # Marks a class in classes.txt.
 SLOW = "slow"
@@ -63,9 +64,11 @@ def main(suite):
         flags = read_classes(suite, args.quick)
         excluded = {} if args.all else read_excluded(suite)
         started = time.monotonic()
-        run = Run(suite, args, environment, flags, excluded)
-        outcomes = run.classes(args.classes or list(flags))
-        unsteady = run.failed_again(outcomes)
+        with tempfile.TemporaryDirectory(prefix=f"{suite.name}-classes-") as folder:
+            archive = ClassArchive(pathlib.Path(folder), suite.class_path(args.kind))
+            run = Run(suite, args, archive, environment, flags, excluded)
+            outcomes = run.classes(args.classes or list(flags))
+            unsteady = run.failed_again(outcomes)
     except (peers.PeerMissing, OSError) as why:
         print(f"{suite.name}: {why}", file=sys.stderr)
         return 2
@@ -114,10 +117,10 @@ def server_environment(kind):
 class Run:
     """Runs classes, several at a time."""
 
-    def __init__(self, suite, args, environment, flags, excluded):
+    def __init__(self, suite, args, archive, environment, flags, excluded):
         self._suite = suite
         self._args = args
-        self._class_path = suite.class_path(args.kind)
+        self._archive = archive
         self._environment = environment
         self._flags = flags
         self._excluded = excluded
@@ -157,10 +160,11 @@ class Run:
 
     def _class_in(self, folder, port_range, name):
         started = time.monotonic()
-        command = ["java", *JVM_FLAGS, *self._properties(folder, port_range), *self._flags.get(name, []),
-                   "-cp", self._class_path, "oxkeeper.interop.RunClass",
-                   f"{self._suite.package}.{name}", "outcomes", *self._excluded.get(name, [])]
-        in_time = self._run_jvm(command, folder)
+        with self._archive.flags() as classes:
+            command = ["java", *JVM_FLAGS, *self._properties(folder, port_range), *self._flags.get(name, []),
+                       *classes, "oxkeeper.interop.RunClass",
+                       f"{self._suite.package}.{name}", "outcomes", *self._excluded.get(name, [])]
+            in_time = self._run_jvm(command, folder)
         outcomes = read_outcomes(folder / "outcomes")
         if not in_time:
             outcomes.append(Outcome("failed", f"(ended after {self._suite.limit_s} s)", 0))

@@ -11,8 +11,8 @@ import suites  # noqa: E402
 
 # As in Apache's own build; some tests log in as super:test.
 SUPER_DIGEST = "super:D/InIHSb7yEEbrWz8b9l71RjZJU="
-# The slowest class takes a minute on a quiet machine.
-LIMIT_S = 240
+# The slowest class takes a minute on a quiet machine, and four beside other tests on a slow one.
+LIMIT_S = 480
 
 
 def class_path(kind):

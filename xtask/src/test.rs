@@ -1,22 +1,37 @@
 //! `cargo xtask test`: brings the peers, builds the server, runs every test, sums up.
 
+mod jobs;
 mod programs;
 
-use std::ffi::OsStr;
-use std::process::{Command, ExitCode};
-use std::time::Instant;
+use std::process::ExitCode;
+use std::thread;
 
-use anyhow::{Context, Result, ensure};
+use anyhow::{Result, ensure};
 use testkit::java::workspace_root;
+
+use jobs::{Ended, Job, Outcome};
 
 /// The exit code of an interop script that did not run: a peer is missing.
 const NOT_RUN: i32 = 2;
-/// More than any step needs on a slow machine, seconds.
-const STEP_MAX: &str = "2400";
-/// The exit code of `timeout` when a step took longer.
-const HUNG: i32 = 124;
-/// In place of a command: everything that `cargo test` would run.
-const TEST_PROGRAMS: &str = "cargo test";
+/// The exit code of the set-up that could not bring every peer. It names them, and their tests skip.
+const NOT_BROUGHT: i32 = 1;
+
+/// What the names of the long jobs begin with. They begin first, so that none runs alone at the end.
+const LONGEST: &[&str] = &[
+    "testkit: ensemble",
+    "kazoo",
+    "oracle",
+    "testkit: swap",
+    "sim: seeds",
+    "testkit: kill9",
+    "testkit: fuzz_short",
+    "oxkeeper: docs",
+    "testkit: oracle",
+    "examples",
+    "logins",
+    "zkCli",
+    "Apache",
+];
 
 /// Options of `cargo xtask test`.
 #[derive(Debug, clap::Args)]
@@ -27,7 +42,7 @@ pub struct Args {
     /// Count a missing peer as a failure, as CI does (the variable CI has the same effect).
     #[arg(long)]
     require_peers: bool,
-    /// Only steps whose name contains this.
+    /// Only what has this in its name in the summary, such as `kazoo` or `zab:`.
     #[arg(long)]
     only: Option<String>,
 }
@@ -50,19 +65,22 @@ enum Run {
     Quick,
 }
 
+const PEERS: Step = Step { name: "peers", program: "interop/setup.sh", args: &[], run: Run::Every };
+
+/// It is made where operators do not look for it.
+const DISTRIBUTION: Step = Step {
+    name: "distribution",
+    program: "cargo",
+    args: &["xtask", "dist", "--check", "--dev", "--out", "target/dist"],
+    run: Run::Every,
+};
+
+/// What runs beside the test programs.
 const STEPS: &[Step] = &[
-    Step { name: "peers", program: "interop/setup.sh", args: &[], run: Run::Every },
-    // Not where operators look for it.
     Step {
-        name: "distribution",
+        name: "examples in the documentation",
         program: "cargo",
-        args: &["xtask", "dist", "--check", "--dev", "--out", "target/dist"],
-        run: Run::Every,
-    },
-    Step {
-        name: "unit, property, golden and crash tests",
-        program: TEST_PROGRAMS,
-        args: &[],
+        args: &["test", "--locked", "--workspace", "--doc"],
         run: Run::Every,
     },
     Step {
@@ -123,94 +141,50 @@ const STEPS: &[Step] = &[
     },
 ];
 
-/// How a step ended.
-#[derive(Debug, Clone, PartialEq, Eq)]
-enum Outcome {
-    Passed,
-    /// What failed passed when it ran again: a test that depends on luck, to be mended.
-    Unsteady,
-    Failed,
-    /// It had to be ended.
-    Hung,
-    Skipped,
-}
-
-/// Runs the steps one after the other; exit code 1 when one failed.
+/// Prepares, then runs everything side by side; exit code 1 when something failed.
 pub fn run(args: &Args) -> Result<ExitCode> {
     let require_peers = args.require_peers || std::env::var_os("CI").is_some();
-    let wanted = |step: &&Step| {
-        let left_out = if args.quick { Run::Full } else { Run::Quick };
-        step.run != left_out && args.only.as_ref().is_none_or(|only| step.name.contains(only))
-    };
-    let steps: Vec<&Step> = STEPS.iter().filter(wanted).collect();
-    ensure!(!steps.is_empty(), "no step has '{}' in its name", args.only.as_deref().unwrap_or(""));
-    let mut lines = Vec::new();
-    let mut failed = false;
-    for step in steps {
-        println!("\n== {}", step.name);
-        let start = Instant::now();
-        let outcome = match run_step(step, require_peers)? {
-            Outcome::Failed if step.program != TEST_PROGRAMS => run_again(step, require_peers)?,
-            outcome => outcome,
-        };
-        failed |= matches!(outcome, Outcome::Failed | Outcome::Hung);
-        let word = match outcome {
-            Outcome::Passed => "Passed",
-            Outcome::Unsteady => "UNSTEADY, passed at the second try",
-            Outcome::Failed => "FAILED",
-            Outcome::Hung => "HUNG and was ended",
-            Outcome::Skipped => "Skipped",
-        };
-        lines.push(format!("{word}: {}, {:.0} s", step.name, start.elapsed().as_secs_f64()));
-    }
-    println!("\n{}", lines.join("\n"));
-    Ok(if failed { ExitCode::FAILURE } else { ExitCode::SUCCESS })
+    let only = args.only.as_deref().unwrap_or("");
+    let is_wanted = |job: &Job| job.name.contains(only);
+
+    let peers = Job { no_peer: Some(NOT_BROUGHT), ..PEERS.job() };
+    let mut ended = jobs::run(&[peers], 1, require_peers);
+    let mut together = programs::build()?;
+    let left_out = if args.quick { Run::Full } else { Run::Quick };
+    together.extend(STEPS.iter().filter(|step| step.run != left_out).map(Step::job));
+    together.retain(is_wanted);
+    together.sort_by_key(|job| {
+        LONGEST.iter().position(|name| job.name.starts_with(name)).unwrap_or(LONGEST.len())
+    });
+    let at_once = thread::available_parallelism().map_or(2, usize::from) + 1;
+    ended.extend(jobs::run(&together, at_once, require_peers));
+    // Last, because it replaces the program that the others run.
+    let distribution = Some(DISTRIBUTION.job()).filter(is_wanted);
+    ended.extend(jobs::run(distribution.as_slice(), 1, require_peers));
+
+    ensure!(ended.iter().any(|ended| is_wanted(&ended.job)), "nothing has '{only}' in its name");
+    Ok(sum_up(ended))
 }
 
-/// Tells a test that is broken from one that a busy machine upsets.
-fn run_again(step: &Step, require_peers: bool) -> Result<Outcome> {
-    println!("\n== {}: it failed and runs again", step.name);
-    Ok(match run_step(step, require_peers)? {
-        Outcome::Passed => Outcome::Unsteady,
-        _ => Outcome::Failed,
-    })
+/// What did not pass comes last, where it is seen.
+fn sum_up(mut ended: Vec<Ended>) -> ExitCode {
+    ended.sort_by_key(|ended| (ended.outcome != Outcome::Passed, ended.job.name.clone()));
+    println!();
+    ended.iter().for_each(|ended| println!("{ended}"));
+    let is_bad = |ended: &Ended| matches!(ended.outcome, Outcome::Failed | Outcome::Hung);
+    if ended.iter().any(is_bad) { ExitCode::FAILURE } else { ExitCode::SUCCESS }
 }
 
-fn run_step(step: &Step, require_peers: bool) -> Result<Outcome> {
-    if step.program == TEST_PROGRAMS {
-        return programs::run(require_peers);
+impl Step {
+    fn job(&self) -> Job {
+        Job {
+            name: self.name.to_owned(),
+            program: self.program.into(),
+            args: self.args,
+            folder: workspace_root(),
+            no_peer: (self.program != "cargo").then_some(NOT_RUN),
+        }
     }
-    let status = command(step.program, step.args, require_peers).status();
-    let status = status.with_context(|| format!("cannot run {}", step.program))?;
-    Ok(match status.code() {
-        Some(0) => Outcome::Passed,
-        Some(HUNG) => Outcome::Hung,
-        // Peers that cannot be had are named by the script; without them tests skip by name.
-        _ if step.name == "peers" && !require_peers => Outcome::Skipped,
-        Some(NOT_RUN) if step.program != "cargo" && !require_peers => Outcome::Skipped,
-        _ => Outcome::Failed,
-    })
-}
-
-/// Cargo, a script of the checkout, or a program with its whole path.
-fn command(
-    program: impl AsRef<OsStr>,
-    args: impl IntoIterator<Item = impl AsRef<OsStr>>,
-    require_peers: bool,
-) -> Command {
-    let root = workspace_root();
-    let program = match program.as_ref() {
-        name if name == "cargo" => std::env::var_os("CARGO").unwrap_or_else(|| "cargo".into()),
-        path => root.join(path).into_os_string(),
-    };
-    // A test that hangs is told from a slow one, and leaves no process behind.
-    let mut command = Command::new("timeout");
-    command.args(["--kill-after=10", STEP_MAX]).arg(program);
-    if require_peers {
-        command.env("OXKEEPER_REQUIRE_PEERS", "1");
-    }
-    command.args(args).current_dir(root);
-    command
 }
 
 #[cfg(test)]
@@ -219,7 +193,7 @@ mod tests {
 
     #[test]
     fn every_script_is_there() {
-        for step in STEPS.iter().filter(|step| !step.program.starts_with("cargo")) {
+        for step in STEPS.iter().chain([&PEERS]).filter(|step| step.program != "cargo") {
             assert!(workspace_root().join(step.program).is_file(), "{}", step.program);
         }
     }

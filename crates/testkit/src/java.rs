@@ -18,6 +18,7 @@ use std::net::SocketAddr;
 use std::path::{Path, PathBuf};
 use std::process::Command;
 use std::str::FromStr;
+use std::sync::LazyLock;
 use std::time::Duration;
 
 use crate::process::{Error, Launch, Readiness, ServerProcess, free_port, loopback};
@@ -301,11 +302,15 @@ pub fn java_class_path() -> Result<String, Error> {
     if !java.join("stamp").is_file() {
         return Err(missing(format!("the Java server in {}", java.display())));
     }
-    if Command::new("java").arg("-version").output().is_err() {
+    if !*HAS_JAVA {
         return Err(missing("the java command".to_owned()));
     }
     Ok(format!("{}:{}/*", java.join("conf").display(), java.join("lib").display()))
 }
+
+/// Asked once: it starts a virtual machine.
+static HAS_JAVA: LazyLock<bool> =
+    LazyLock::new(|| Command::new("java").arg("-version").output().is_ok());
 
 const SETUP_JAVA: &str = "run interop/setup.sh java";
 

@@ -7,8 +7,9 @@ use std::time::SystemTime;
 use super::{Error, loopback};
 
 /// Below the range that systems take source ports of connections from (32768 on Linux), so that
-/// no client connection sits on a server's port while the server is being restarted.
-const PORT_MIN: u16 = 11_000;
+/// no client connection sits on a server's port while the server is being restarted. Above the
+/// ports that Apache's tests take, which may run at the same time.
+const PORT_MIN: u16 = 16_000;
 const PORT_MAX: u16 = 31_000;
 const PORTS: u32 = (PORT_MAX - PORT_MIN) as u32 + 1;
 
