@@ -141,10 +141,9 @@ pub enum Error {
 impl Error {
     /// Wraps an I/O error of `action` on `path`; a full disk becomes [`Error::DiskFull`].
     pub(crate) fn io(action: &'static str, path: &Path) -> impl FnOnce(io::Error) -> Error {
-        let path = path.to_path_buf();
         move |source| match is_full(&source) {
-            true => Error::DiskFull { action, path, source },
-            false => Error::Io { action, path, source },
+            true => Error::DiskFull { action, path: path.into(), source },
+            false => Error::Io { action, path: path.into(), source },
         }
     }
 

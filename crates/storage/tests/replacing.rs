@@ -10,7 +10,7 @@ use std::sync::Arc;
 use common::*;
 use proto::{SessionId, StatPersisted, TxnDigest, TxnRecord, Zxid, ZxidDigest};
 use storage::log::{LogOptions, LogWriter};
-use storage::snapshot::{SnapshotEncoder, SnapshotOptions, SnapshotTail, SnapshotWriter};
+use storage::snapshot::{SnapshotEncoder, SnapshotOptions, SnapshotTail, SnapshotWriter, send_snapshot};
 use storage::vfs::{Crash, Fault, MemVfs, OsVfs, Vfs};
 use storage::{
     DataDirs, EpochStore, Incoming, Note, RecoveryOptions, recover, set_aside, truncate,
@@ -201,6 +201,29 @@ fn real_files_are_replaced_cut_and_set_aside() {
     };
     assert_eq!(names(real.snap_dir()), ["set-aside", "snapshot.0"]);
     assert_eq!(names(real.log_dir()), ["set-aside"]);
+}
+
+#[test]
+fn a_tree_of_many_writes_comes_back_from_a_real_disk_as_it_was_sent() {
+    let mut encoder = SnapshotEncoder::for_learner(Vec::new(), &[], &[]).unwrap();
+    let stat = StatPersisted::default();
+    encoder.node("/", None, -1, &stat).unwrap();
+    for number in 0..90 {
+        encoder.node(&format!("/n{number}"), Some(&noise(number, 100_001)), -1, &stat).unwrap();
+    }
+    let sent = encoder.sign().unwrap();
+
+    let home = tempfile::tempdir().unwrap();
+    let real = DataDirs { data_dir: home.path().into(), data_log_dir: home.path().into() };
+    let vfs: Arc<dyn Vfs> = Arc::new(OsVfs);
+    real.prepare(&*vfs, true).unwrap();
+    let (zxid, options) = (Zxid(90), RecoveryOptions::default());
+    let incoming = Incoming::receive(&vfs, &real, zxid, &options, SMALL_LOG, &mut &sent[..]);
+    incoming.unwrap().install().unwrap();
+
+    let mut back = Vec::new();
+    send_snapshot(&*vfs, &real.snap_dir(), zxid, options.limits, &mut back).unwrap();
+    assert!(back == sent, "{} bytes were sent, {} others came back", sent.len(), back.len());
 }
 
 #[test]

@@ -79,6 +79,12 @@ impl<W: Write> SnapshotEncoder<W> {
         self.flush_if_full()
     }
 
+    /// Adds a node as it stands in another stream.
+    pub(super) fn record(&mut self, record: &[u8]) -> io::Result<()> {
+        self.buf.extend_from_slice(record);
+        self.flush_if_full()
+    }
+
     /// Ends the stream and returns what it was written to.
     pub fn finish(mut self, tail: &SnapshotTail) -> io::Result<W> {
         self.buf.extend_from_slice(SLASH);

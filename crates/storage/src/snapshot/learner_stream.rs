@@ -9,7 +9,7 @@ use jute::{Limits, Reader};
 use proto::{AclList, SessionId, Zxid};
 use thiserror::Error;
 
-use super::reader::{ACL_LIST_MAX, STAT_LEN, decode_node};
+use super::reader::{ACL_LIST_MAX, STAT_LEN};
 use super::{
     SIGNATURE, SLASH, SnapshotEncoder, SnapshotOptions, SnapshotReader, SnapshotWriter,
     valid_snapshots,
@@ -61,8 +61,8 @@ pub fn send_snapshot(
     let mut reader = SnapshotReader::open(vfs, &file.path, limits)?;
     let mut encoder =
         SnapshotEncoder::for_learner(out, reader.sessions(), reader.acls()).map_err(broken)?;
-    while let Some(node) = reader.next_node()? {
-        encoder.node(&node.path, node.data.bytes(), node.acl_key, &node.stat).map_err(broken)?;
+    while let Some(record) = reader.next_record()? {
+        encoder.record(record).map_err(broken)?;
     }
     let nodes = reader.nodes_read();
     reader.finish()?;
@@ -84,17 +84,15 @@ pub(crate) fn receive_snapshot(
     let mut stream = LearnerStream { input, record: Vec::new(), offset: 0, limits: options.limits };
     let (sessions, acls) = (stream.sessions()?, stream.acls()?);
     let vfs = Arc::clone(vfs);
-    let how = SnapshotOptions { is_read_soon: true, ..options.snapshot };
+    let how = SnapshotOptions { has_disk_alone: true, ..options.snapshot };
     let mut writer = SnapshotWriter::create(vfs, dir, zxid, how, &sessions, &acls)?;
     let mut is_first = true;
     while stream.node()? {
-        let node = decode_node(&stream.record, options.limits.record_max_bytes())
-            .map_err(|error| stream.damaged(error))?;
-        if is_first != (node.path == "/") {
+        if is_first != stream.is_root() {
             return Err(stream.damaged("the root is not its first node"));
         }
         is_first = false;
-        writer.node(&node.path, node.data.bytes(), node.acl_key, &node.stat)?;
+        writer.record(&stream.record)?;
     }
     if is_first {
         return Err(stream.damaged("it has no nodes"));
@@ -163,6 +161,11 @@ impl LearnerStream<'_> {
         self.field("a node's data")?;
         self.read(8 + STAT_LEN)?;
         Ok(true)
+    }
+
+    /// Whether the node in `record` is the root, whose path is empty.
+    fn is_root(&self) -> bool {
+        self.record.first_chunk().is_some_and(|length| i32::from_be_bytes(*length) <= 0)
     }
 
     fn signature(&mut self) -> Result<(), TransferError> {

@@ -2,6 +2,7 @@
 
 mod compress;
 mod encoder;
+mod file_read;
 mod learner_stream;
 mod reader;
 mod valid;

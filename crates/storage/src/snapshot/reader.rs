@@ -9,9 +9,10 @@ use proto::{AclList, Data, SessionId, StatPersisted, Zxid};
 use simd_adler32::Adler32;
 
 use super::compress::decompressor;
+use super::file_read::FileRead;
 use super::{MAGIC, SEAL_LEN, SLASH, SnapshotTail, ZxidDigest};
 use crate::names::compression_of;
-use crate::vfs::{OpenMode, Vfs, VfsFile, make_room};
+use crate::vfs::{OpenMode, Vfs, make_room};
 use crate::{Error, Result};
 
 const CHUNK: usize = 256 << 10;
@@ -51,9 +52,10 @@ pub struct SnapshotReader {
 impl SnapshotReader {
     /// Opens a file and reads its sessions and ACLs. Its suffix says how it is compressed.
     pub fn open(vfs: &dyn Vfs, path: &Path, limits: Limits) -> Result<Self> {
-        let file = vfs.open(path, OpenMode::Read).map_err(Error::io("open", path))?;
+        let file = vfs.open(path, OpenMode::Read).and_then(FileRead::new);
+        let file = file.map_err(Error::io("open", path))?;
         let name = path.file_name().map(|n| n.to_string_lossy()).unwrap_or_default();
-        let stream = decompressor(compression_of(&name), FileRead { file, offset: 0 });
+        let stream = decompressor(compression_of(&name), file);
         Self::from_stream(stream, path, limits)
     }
 
@@ -95,6 +97,14 @@ impl SnapshotReader {
 
     /// The next node; `None` after the last.
     pub fn next_node(&mut self) -> Result<Option<SnapshotNode<'_>>> {
+        let Some(len) = self.next_record()?.map(<[u8]>::len) else { return Ok(None) };
+        decode_node(self.input.last(len), self.length_max)
+            .map(Some)
+            .map_err(|error| self.input.damaged(error.to_string()))
+    }
+
+    /// The next node as it stands in the stream; `None` after the last.
+    pub(super) fn next_record(&mut self) -> Result<Option<&[u8]>> {
         if self.ended {
             return Ok(None);
         }
@@ -110,14 +120,12 @@ impl SnapshotReader {
         self.nodes += 1;
         self.input.peek(len)?;
         self.input.skip(len);
-        decode_node(self.input.last(len), self.length_max)
-            .map(Some)
-            .map_err(|error| self.input.damaged(error.to_string()))
+        Ok(Some(self.input.last(len)))
     }
 
     /// Reads what follows the nodes and checks the seals. Nodes not read yet are skipped.
     pub fn finish(mut self) -> Result<SnapshotTail> {
-        while self.next_node()?.is_some() {}
+        while self.next_record()?.is_some() {}
         let sum = self.input.sum();
         let offset = self.input.offset;
         let seal: [u8; SEAL_LEN] = self.input.array()?;
@@ -228,10 +236,7 @@ impl fmt::Debug for SnapshotReader {
     }
 }
 
-pub(super) fn decode_node(
-    bytes: &[u8],
-    length_max: usize,
-) -> Result<SnapshotNode<'_>, jute::Error> {
+fn decode_node(bytes: &[u8], length_max: usize) -> Result<SnapshotNode<'_>, jute::Error> {
     let limits = Limits { max_buffer_bytes: length_max, extra_bytes: 0 };
     let mut r = Reader::with_limits(bytes, limits);
     let path = match r.string()? {
@@ -370,18 +375,5 @@ impl Input {
 
     fn damaged_at(&self, offset: u64, reason: String) -> Error {
         Error::DamagedSnapshot { path: self.path.clone(), offset, reason }
-    }
-}
-
-struct FileRead {
-    file: Box<dyn VfsFile>,
-    offset: u64,
-}
-
-impl Read for FileRead {
-    fn read(&mut self, buf: &mut [u8]) -> io::Result<usize> {
-        let n = self.file.read_at(buf, self.offset)?;
-        self.offset += n as u64;
-        Ok(n)
     }
 }

@@ -21,8 +21,8 @@ pub struct SnapshotOptions {
     /// A large snapshot is synced in steps of this many bytes, so that the one sync at the end
     /// does not stand in the way of the log's.
     pub sync_step_bytes: u64,
-    /// The file is read as soon as it is complete, and no log waits for the disk meanwhile.
-    pub is_read_soon: bool,
+    /// No log waits for the disk meanwhile: the file is written without a pause, and synced once.
+    pub has_disk_alone: bool,
 }
 
 impl Default for SnapshotOptions {
@@ -30,7 +30,7 @@ impl Default for SnapshotOptions {
         SnapshotOptions {
             compression: Compression::None,
             sync_step_bytes: 16 << 20,
-            is_read_soon: false,
+            has_disk_alone: false,
         }
     }
 }
@@ -65,8 +65,8 @@ impl SnapshotWriter {
         let name = snapshot_name(zxid, options.compression);
         let staged = dir.join(format!("{STAGED_PREFIX}{name}"));
         let sync_step = options.sync_step_bytes.max(1);
-        let (mode, step) = match options.is_read_soon {
-            true => (OpenMode::CreateReadSoon, u64::MAX),
+        let (mode, step) = match options.has_disk_alone {
+            true => (OpenMode::CreateWriteBehind, u64::MAX),
             false => (OpenMode::CreateUncached, sync_step),
         };
         let file = vfs.open(&staged, mode).map_err(Error::io("create", &staged))?;
@@ -97,6 +97,12 @@ impl SnapshotWriter {
         encoder.node(path, data, acl_key, stat).map_err(Error::io("write", &self.staged))
     }
 
+    /// Adds a node as it stands in another stream.
+    pub(super) fn record(&mut self, record: &[u8]) -> Result<()> {
+        let Some(encoder) = &mut self.encoder else { return Ok(()) };
+        encoder.record(record).map_err(Error::io("write", &self.staged))
+    }
+
     /// Completes, syncs and publishes the file.
     pub fn finish(mut self, tail: &SnapshotTail) -> Result<NamedFile> {
         let write = Error::io("write", &self.staged);
@@ -124,8 +130,7 @@ impl Drop for SnapshotWriter {
     }
 }
 
-/// The file while it grows. Mostly it goes past the system's cache: the log needs that memory more,
-/// and a snapshot is read after a restart at the earliest.
+/// The file while it grows. It goes past the system's cache: the tree needs that memory more.
 #[derive(Debug)]
 struct StagedFile {
     file: Box<dyn VfsFile>,

@@ -22,17 +22,18 @@ pub enum OpenMode {
     Write,
     /// A new, empty file; one that exists loses its content.
     Create,
-    /// As [`OpenMode::Create`], for a large file that nobody reads soon. Writes of
-    /// whole blocks from aligned memory go past the system's cache, if the file system can do it.
+    /// As [`OpenMode::Create`], for a large file. Writes of whole blocks from aligned memory
+    /// go past the system's cache, if the file system can do it.
     CreateUncached,
-    /// As [`OpenMode::Create`], for a large file that is read soon. What is written leaves for the disk
-    /// at once, without anybody waiting, and stays in the system's cache.
-    CreateReadSoon,
+    /// As [`OpenMode::CreateUncached`], but a write may return before the disk has taken it. If it
+    /// fails, later calls say so: the next sync at the latest.
+    CreateWriteBehind,
 }
 
 impl OpenMode {
-    fn creates(self) -> bool {
-        matches!(self, OpenMode::Create | OpenMode::CreateUncached | OpenMode::CreateReadSoon)
+    /// Whether the file is a new one.
+    pub fn creates(self) -> bool {
+        matches!(self, OpenMode::Create | OpenMode::CreateUncached | OpenMode::CreateWriteBehind)
     }
 }
 
@@ -102,6 +103,8 @@ pub trait VfsFile: Send + fmt::Debug {
     fn len(&self) -> io::Result<u64>;
     /// The parts at or behind `offset` that may hold something other than zeros, in order.
     fn data_ranges(&self, offset: u64) -> io::Result<Vec<Range<u64>>>;
+    /// A hint: this part is not read again soon, and need not stay in the system's cache.
+    fn uncache(&self, _part: Range<u64>) {}
 }
 
 /// Moves what is unread to the front of `buf`, which then has at least `len` bytes.

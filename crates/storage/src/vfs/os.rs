@@ -1,6 +1,7 @@
 #[cfg_attr(unix, path = "os/unix.rs")]
 #[cfg_attr(windows, path = "os/windows.rs")]
 mod system;
+mod write_behind;
 
 use std::fs::{self, File, OpenOptions};
 use std::io::{self, Write as _};
@@ -8,6 +9,7 @@ use std::ops::Range;
 use std::path::Path;
 use std::time::UNIX_EPOCH;
 
+use self::write_behind::WriteBehind;
 use super::blocks::is_whole;
 use super::{Entry, Lock, OpenMode, Vfs, VfsFile};
 
@@ -18,18 +20,15 @@ pub struct OsVfs;
 impl Vfs for OsVfs {
     fn open(&self, path: &Path, mode: OpenMode) -> io::Result<Box<dyn VfsFile>> {
         let mut options = OpenOptions::new();
+        options.read(true).write(mode != OpenMode::Read);
+        let file = options.create(mode.creates()).truncate(mode.creates()).open(path)?;
+        let is_uncached = matches!(mode, OpenMode::CreateUncached | OpenMode::CreateWriteBehind)
+            && system::set_uncached(&file, true).is_ok();
+        let file = Box::new(OsFile { file, is_uncached });
         match mode {
-            OpenMode::Read => options.read(true),
-            OpenMode::Write => options.read(true).write(true),
-            OpenMode::Create | OpenMode::CreateUncached | OpenMode::CreateReadSoon => {
-                options.read(true).write(true).create(true).truncate(true)
-            }
-        };
-        let file = options.open(path)?;
-        let is_uncached =
-            mode == OpenMode::CreateUncached && system::set_uncached(&file, true).is_ok();
-        let is_read_soon = mode == OpenMode::CreateReadSoon;
-        Ok(Box::new(OsFile { file, is_uncached, is_read_soon }))
+            OpenMode::CreateWriteBehind => Ok(Box::new(WriteBehind::new(file)?)),
+            _ => Ok(file),
+        }
     }
 
     fn list(&self, dir: &Path) -> io::Result<Vec<Entry>> {
@@ -112,8 +111,6 @@ struct OsFile {
     file: File,
     /// Writes go past the system's cache, as long as they are whole blocks.
     is_uncached: bool,
-    /// See [`OpenMode::CreateReadSoon`].
-    is_read_soon: bool,
 }
 
 impl VfsFile for OsFile {
@@ -133,11 +130,7 @@ impl VfsFile for OsFile {
             system::set_uncached(&self.file, false)?;
             self.is_uncached = false;
         }
-        system::write_all_at(&self.file, bytes, offset)?;
-        if self.is_read_soon {
-            system::begin_to_sync(&self.file, offset, bytes.len() as u64);
-        }
-        Ok(())
+        system::write_all_at(&self.file, bytes, offset)
     }
 
     fn sync_data(&mut self) -> io::Result<()> {
@@ -158,6 +151,10 @@ impl VfsFile for OsFile {
 
     fn data_ranges(&self, offset: u64) -> io::Result<Vec<Range<u64>>> {
         system::data_ranges(&self.file, offset)
+    }
+
+    fn uncache(&self, part: Range<u64>) {
+        system::uncache(&self.file, part);
     }
 }
 

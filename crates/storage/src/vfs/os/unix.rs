@@ -2,11 +2,12 @@
 
 use std::fs::{File, OpenOptions};
 use std::io;
+use std::num::NonZeroU64;
 use std::ops::Range;
 use std::os::unix::fs::FileExt as _;
 use std::path::Path;
 
-use rustix::fs::{FallocateFlags, FlockOperation, OFlags, SeekFrom};
+use rustix::fs::{Advice, FallocateFlags, FlockOperation, OFlags, SeekFrom};
 use rustix::io::Errno;
 
 pub(super) fn read_at(file: &File, buf: &mut [u8], offset: u64) -> io::Result<usize> {
@@ -24,12 +25,11 @@ pub(super) fn set_uncached(file: &File, is_uncached: bool) -> io::Result<()> {
     Ok(rustix::fs::fcntl_setfl(file, flags)?)
 }
 
-/// Lets the system write this part to the disk now instead of in half a minute.
-pub(super) fn begin_to_sync(file: &File, offset: u64, len: u64) {
-    // Linux begins to write what is not on the disk yet, and keeps that in its cache. Elsewhere it may
-    // do nothing, and the sync at the end takes longer.
-    let len = std::num::NonZeroU64::new(len);
-    let _ = rustix::fs::fadvise(file, offset, len, rustix::fs::Advice::DontNeed);
+pub(super) fn uncache(file: &File, part: Range<u64>) {
+    // No length would mean the rest of the file.
+    let Some(len) = NonZeroU64::new(part.end - part.start) else { return };
+    // A system that does not take the hint only needs more memory.
+    let _ = rustix::fs::fadvise(file, part.start, Some(len), Advice::DontNeed);
 }
 
 pub(super) fn allocate(file: &File, offset: u64, len: u64) -> io::Result<()> {

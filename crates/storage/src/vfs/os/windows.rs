@@ -35,8 +35,8 @@ pub(super) fn set_uncached(_: &File, _: bool) -> io::Result<()> {
     Err(ErrorKind::Unsupported.into())
 }
 
-/// The system decides alone when it writes.
-pub(super) fn begin_to_sync(_: &File, _: u64, _: u64) {}
+/// The system decides alone what it keeps.
+pub(super) fn uncache(_: &File, _: Range<u64>) {}
 
 /// NTFS reserves the space and knows how far it was written; the rest reads as zeros.
 pub(super) fn allocate(file: &File, offset: u64, len: u64) -> io::Result<()> {
