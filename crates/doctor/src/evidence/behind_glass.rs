@@ -30,7 +30,7 @@ impl BehindGlass {
 
 impl Vfs for BehindGlass {
     fn open(&self, path: &Path, mode: OpenMode) -> io::Result<Box<dyn VfsFile>> {
-        if mode == OpenMode::Create {
+        if mode.creates() {
             self.added.create_dir_all(path.parent().unwrap_or(Path::new("")))?;
             self.removed().remove(path);
             return self.added.open(path, mode);
@@ -143,5 +143,9 @@ impl VfsFile for Unchanged {
 
     fn data_ranges(&self, offset: u64) -> io::Result<Vec<Range<u64>>> {
         self.0.data_ranges(offset)
+    }
+
+    fn uncache(&self, part: Range<u64>) {
+        self.0.uncache(part);
     }
 }

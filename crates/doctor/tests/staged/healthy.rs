@@ -38,6 +38,13 @@ fn a_configuration_before_its_first_start() {
     must_be_healthy(&site.config("clientPort=1\n"));
 }
 
+#[test]
+fn a_folder_that_was_emptied() {
+    let site = Site::new();
+    std::fs::create_dir_all(site.path("data/version-2")).unwrap();
+    must_be_healthy(&site.config("clientPort=1\n"));
+}
+
 /// As Java before its first write: it has no file open, but says where its data is.
 #[test]
 fn a_port_that_belongs_to_the_server_itself() {
