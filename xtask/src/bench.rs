@@ -117,8 +117,8 @@ pub struct Results {
     pub members: u8,
     /// What happens when one of several goes.
     pub recovery: Option<[Recovery; 2]>,
-    /// A large tree on its way to a new server of ours.
-    pub stream: Option<Stream>,
+    /// A large tree on its way to a new server of ours, run by run.
+    pub streams: Vec<Stream>,
 }
 
 /// Measures and writes `docs/benchmarks/NAME.{json,md}`.
@@ -149,12 +149,12 @@ pub fn run(args: &Args) -> Result<ExitCode> {
         big: None,
         members: args.servers,
         recovery: None,
-        stream: None,
+        streams: Vec::new(),
     };
     if args.servers > 1 && !args.load_only {
         let recovery = |kind| ensemble::recovery(kind, args.servers, plan);
         results.recovery = Some([recovery(kinds[0])?, recovery(kinds[1])?]);
-        results.stream = Some(stream::measure(args.servers, plan)?);
+        results.streams = stream::measure(args.servers, plan)?;
     } else if !args.load_only {
         results.idle = Some([start::idle(kinds[0], plan)?, start::idle(kinds[1], plan)?]);
         results.big = Some([start::big(kinds[0], plan)?, start::big(kinds[1], plan)?]);

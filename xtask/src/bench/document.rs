@@ -7,6 +7,8 @@ use testkit::java::workspace_root;
 use super::Results;
 use super::ensemble::Recovery;
 use super::load::Numbers;
+use super::ratio::Ratio;
+use super::stream::Stream;
 
 /// Writes both files below `docs/benchmarks`.
 pub fn write(results: &Results, text: &str, name: &str) -> Result<()> {
@@ -68,26 +70,36 @@ fn put(out: &mut String, results: &Results) -> std::fmt::Result {
     }
     put_memory(out, results)?;
     put_recovery(out, results)?;
-    put_stream(out, results)
+    put_streams(out, &results.streams)
 }
 
-fn put_stream(out: &mut String, results: &Results) -> std::fmt::Result {
-    let Some(stream) = &results.stream else { return Ok(()) };
+fn put_streams(out: &mut String, streams: &[Stream]) -> std::fmt::Result {
+    let Some(first) = streams.first() else { return Ok(()) };
     let mb = |bytes: u64| bytes / 1_000_000;
     writeln!(
         out,
-        "\nA new server of ours gets a tree of {} MB: {:.2} s from its start until it is on its disk, \
-         {:.2} s until it is served. A snapshot of the same tree from its file over a loopback \
-         connection into another, synced: {:.2} s. The leader grows by {} MB meanwhile; the new \
-         server needs at most {} MB, and {} MB afterwards.",
-        mb(stream.tree_bytes),
-        stream.received_seconds,
-        stream.seconds,
-        stream.copy_seconds,
-        mb(stream.leader_growth_bytes),
-        mb(stream.learner_peak_bytes),
-        mb(stream.learner_bytes),
-    )
+        "\n## A new server of ours gets a tree of {} MB\n\nTimes count from its start. The copy is a \
+         snapshot of the same tree from its file over a loopback connection into another, synced. The \
+         tree reaches the disk at {} times the speed of the copy.\n\n\
+         | copy | on its disk | served | the leader grows by | memory at most | afterwards |\n\
+         | --: | --: | --: | --: | --: | --: |",
+        mb(first.tree_bytes),
+        Ratio::of(
+            streams.iter().map(|run| (run.copy_seconds.recip(), run.received_seconds.recip()))
+        ),
+    )?;
+    streams.iter().try_for_each(|run| {
+        writeln!(
+            out,
+            "| {:.2} s | {:.2} s | {:.2} s | {} MB | {} MB | {} MB |",
+            run.copy_seconds,
+            run.received_seconds,
+            run.seconds,
+            mb(run.leader_growth_bytes),
+            mb(run.learner_peak_bytes),
+            mb(run.learner_bytes),
+        )
+    })
 }
 
 fn put_recovery(out: &mut String, results: &Results) -> std::fmt::Result {

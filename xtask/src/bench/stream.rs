@@ -41,15 +41,20 @@ pub struct Stream {
     pub learner_bytes: u64,
 }
 
-/// Fills an ensemble of ours and replaces the disk of one server by an empty one.
-pub fn measure(members: u8, plan: Plan) -> Result<Stream> {
+/// Fills an ensemble of ours and gives the tree to a new server, several times.
+pub fn measure(members: u8, plan: Plan) -> Result<Vec<Stream>> {
     let mut ensemble = start(ServerKind::Ox, members)?;
     let (keys, size) = (plan.streamed_nodes.to_string(), NODE_BYTES.to_string());
     let target = Target::of_ensemble(&mut ensemble);
     generator(&target, &["--workload", "load", "--keys", &keys, "--size", &size, "--keep"])?;
-    let since = take_snapshots(&mut ensemble)?;
+    (0..plan.starts).map(|_| replace_disk(&mut ensemble, plan)).collect()
+}
+
+/// Replaces the disk of one server by an empty one.
+fn replace_disk(ensemble: &mut Ensemble, plan: Plan) -> Result<Stream> {
+    let since = take_snapshots(ensemble)?;
     let leader = ensemble.wait_for_leader()?;
-    let new = other_than(&ensemble, leader)?;
+    let new = other_than(ensemble, leader)?;
     ensemble.kill(new);
     // Not the leader's: the system would remember what it has read of it.
     let snapshot = snapshot_since(since, ensemble.data_dir(new)).context("there is a snapshot")?;
