@@ -10,7 +10,9 @@ use std::sync::Arc;
 use common::*;
 use proto::{SessionId, StatPersisted, TxnDigest, TxnRecord, Zxid, ZxidDigest};
 use storage::log::{LogOptions, LogWriter};
-use storage::snapshot::{SnapshotEncoder, SnapshotOptions, SnapshotTail, SnapshotWriter, send_snapshot};
+use storage::snapshot::{
+    SnapshotEncoder, SnapshotOptions, SnapshotTail, SnapshotWriter, send_snapshot,
+};
 use storage::vfs::{Crash, Fault, MemVfs, OsVfs, Vfs};
 use storage::{
     DataDirs, EpochStore, Incoming, Note, RecoveryOptions, recover, set_aside, truncate,

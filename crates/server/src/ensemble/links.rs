@@ -12,11 +12,12 @@ use proto::ServerId;
 use tracing::{info, warn};
 use zab::leader::{Item, LearnerId};
 use zab::members::View;
-use zab::wire::{FromLearner, Notification};
+use zab::wire::{FromLeader, FromLearner, Notification};
 use zab::{leader, learner, member};
 
 use super::oracle::listen_to_oracle;
 use super::rebuffs::Rebuffs;
+use super::settings::init_limit;
 use super::tls::watch_keys;
 use super::{History, Place};
 use crate::client_ports;
@@ -92,7 +93,7 @@ impl Links {
         listen_to_oracle(&shared)?;
         let (role, commands) = (Mutex::new(Role::None), Mailbox::new());
         let (place, election) = (Mutex::new(place), RwLock::new(Arc::new(election)));
-        let rebuffs = Arc::default();
+        let rebuffs = Arc::new(Rebuffs::new(init_limit(&shared.config)));
         Ok(Links { shared, place, history, election, failures, rebuffs, role, commands })
     }
 
@@ -266,6 +267,12 @@ impl Links {
             Some(mut settings) => {
                 settings.masters = masters.iter().flat_map(|(_, at)| at.clone()).collect();
                 settings.rest = self.rebuffs.rest_before(leader);
+                if !settings.rest.is_zero() {
+                    let ms = settings.rest.as_millis();
+                    info!(
+                        "attempts to follow server {leader} have failed: the next begins in {ms} ms"
+                    );
+                }
                 let (core, rebuffs) = (self.shared.clone(), self.rebuffs.clone());
                 let events = move |event| {
                     match &event {
@@ -273,7 +280,11 @@ impl Links {
                             let master = masters.iter().find(|(_, at)| at.contains(address));
                             core.learns_from(master.map_or(leader, |(master, _)| *master));
                         }
-                        LeaderEvent::Packets(_) => rebuffs.end(),
+                        LeaderEvent::Packets(packets)
+                            if packets.contains(&FromLeader::UpToDate) =>
+                        {
+                            rebuffs.end();
+                        }
                         _ => {}
                     }
                     tell(&core, leader_inputs(event));

@@ -330,6 +330,11 @@ fn millis(config: &Config, name: &str, default: u64) -> Duration {
     Duration::from_millis(ms)
 }
 
+/// How long a learner may take until it hears from its leader.
+pub(super) fn init_limit(config: &Config) -> Duration {
+    Duration::from_millis(ticks_ms(config, config.ensemble.init_limit_ticks).max(0) as u64)
+}
+
 fn ticks_ms(config: &Config, ticks: i32) -> i64 {
     i64::from(config.tick_time_ms) * i64::from(ticks)
 }

@@ -36,6 +36,15 @@ impl<W: Write> Compressor<W> {
         })
     }
 
+    /// What it writes to, when that has got everything so far.
+    pub(super) fn flushed(&mut self) -> io::Result<&mut W> {
+        match self {
+            Compressor::None(out) => Ok(out),
+            Compressor::Gzip(encoder) => encoder.flush().map(|()| encoder.get_mut()),
+            Compressor::Snappy(writer) => writer.flush_block().map(|()| &mut writer.out),
+        }
+    }
+
     /// Writes what is still held back.
     pub(super) fn finish(self) -> io::Result<W> {
         match self {

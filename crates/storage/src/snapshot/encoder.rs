@@ -116,6 +116,12 @@ impl<W: Write> SnapshotEncoder<W> {
         Ok(self.out)
     }
 
+    /// What the stream is written to, when it has got everything so far.
+    pub(super) fn flushed(&mut self) -> io::Result<&mut W> {
+        self.flush()?;
+        Ok(&mut self.out)
+    }
+
     fn seal(&mut self) -> io::Result<()> {
         self.flush()?;
         self.buf.put_i64(i64::from(self.sum.finish()));

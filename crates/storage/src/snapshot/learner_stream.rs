@@ -98,6 +98,7 @@ pub(crate) fn receive_snapshot(
         return Err(stream.damaged("it has no nodes"));
     }
     stream.signature()?;
+    writer.reserve_rest()?;
     Ok(writer)
 }
 

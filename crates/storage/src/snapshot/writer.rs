@@ -12,6 +12,8 @@ use crate::{Error, Result};
 
 /// Written at once, unless less than that is synced at once: a [large page](Blocks::LARGE_PAGE_BYTES).
 const WRITE_BYTES: u64 = Blocks::LARGE_PAGE_BYTES as u64;
+/// Room for the last sections, and for the small files that make a snapshot the server's history.
+const RESERVE_BYTES: u64 = 16 << 10;
 
 /// How snapshots are written.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
@@ -103,6 +105,14 @@ impl SnapshotWriter {
         encoder.record(record).map_err(Error::io("write", &self.staged))
     }
 
+    /// Behind the last node: finds out now, and not in [`SnapshotWriter::finish`], that the disk
+    /// has no room.
+    pub(super) fn reserve_rest(&mut self) -> Result<()> {
+        let Some(encoder) = &mut self.encoder else { return Ok(()) };
+        let file = encoder.flushed().and_then(Compressor::flushed);
+        file.and_then(StagedFile::reserve_rest).map_err(Error::io("write", &self.staged))
+    }
+
     /// Completes, syncs and publishes the file.
     pub fn finish(mut self, tail: &SnapshotTail) -> Result<NamedFile> {
         let write = Error::io("write", &self.staged);
@@ -110,7 +120,7 @@ impl SnapshotWriter {
             return Err(write(io::Error::other("the snapshot was not begun")));
         };
         let mut file = encoder.finish(tail).and_then(Compressor::finish).map_err(write)?;
-        file.write_blocks().map_err(Error::io("write", &self.staged))?;
+        file.write_rest().map_err(Error::io("write", &self.staged))?;
         file.file.sync_data().map_err(Error::io("sync", &self.staged))?;
         let len = file.offset;
         drop(file);
@@ -142,6 +152,16 @@ struct StagedFile {
 }
 
 impl StagedFile {
+    fn reserve_rest(&mut self) -> io::Result<()> {
+        self.file.allocate(self.offset, self.blocks.bytes().len() as u64 + RESERVE_BYTES)
+    }
+
+    /// Gives back what was reserved and is not needed.
+    fn write_rest(&mut self) -> io::Result<()> {
+        self.write_blocks()?;
+        if self.file.len()? > self.offset { self.file.set_len(self.offset) } else { Ok(()) }
+    }
+
     fn write_blocks(&mut self) -> io::Result<()> {
         let bytes = self.blocks.bytes();
         if bytes.is_empty() {
