@@ -95,6 +95,16 @@ pub enum Input {
         /// The oldest entry that is left.
         first: Zxid,
     },
+    /// Entries for a learner are missing in the logs, or damaged.
+    LogUnreadable {
+        /// The position before the first that it was to get.
+        after: Zxid,
+    },
+    /// The snapshot for a learner is missing, or damaged.
+    SnapshotUnreadable {
+        /// What it should hold.
+        zxid: Zxid,
+    },
     /// [`crate::Peer::poll_timeout`] has passed.
     Timeout,
 }

@@ -34,6 +34,7 @@ mod prep;
 mod propose;
 mod quota;
 pub mod read;
+mod repairs;
 mod room;
 mod sessions;
 mod settings;

@@ -132,6 +132,8 @@ impl Peer {
             Input::Drained => self.drained(),
             Input::Reloaded(restored) => self.reloaded(restored),
             Input::Purged { first } => self.purged(first),
+            Input::LogUnreadable { after } => self.log_unreadable(after),
+            Input::SnapshotUnreadable { zxid } => self.replace_files_upto(zxid),
             Input::Timeout => self.member_timeout(),
         }
         self.run_timers(tree);

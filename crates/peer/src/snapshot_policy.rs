@@ -1,4 +1,5 @@
 use crate::Settings;
+use crate::repairs::Repairs;
 
 /// A rest between snapshots ends after so many times `snapCount` transactions.
 const RESTING_MAX: u64 = 10;
@@ -16,6 +17,7 @@ pub(crate) struct SnapshotPolicy {
     running: bool,
     pub(crate) ended: bool,
     pub(crate) wanted: bool,
+    repairs: Repairs,
     txns: u64,
     bytes: u64,
     txns_max: u64,
@@ -34,6 +36,7 @@ impl SnapshotPolicy {
             running: false,
             ended: false,
             wanted: false,
+            repairs: Repairs::new(),
             txns: 0,
             bytes: 0,
             txns_max: 0,
@@ -48,6 +51,13 @@ impl SnapshotPolicy {
     pub(crate) fn logged(&mut self, bytes: usize) {
         self.txns += 1;
         self.bytes += bytes as u64;
+    }
+
+    /// One is needed in place of files that cannot be read.
+    pub(crate) fn want_repair(&mut self) {
+        if !self.running && !self.wanted {
+            self.wanted = self.repairs.admit(self.now_ms);
+        }
     }
 
     /// Whether there is something to do about snapshots.

@@ -206,10 +206,18 @@ impl ServerProcess {
     /// # Errors
     /// [`Error::Run`] when the system does not let us limit it.
     pub fn set_room(&self, has_room: bool) -> Result<(), Error> {
+        self.limit_files((!has_room).then_some(0))
+    }
+
+    /// Lets the process find the disk full behind so many bytes of any file; `None` ends that.
+    ///
+    /// # Errors
+    /// As [`ServerProcess::set_room`].
+    pub fn limit_files(&self, max_bytes: Option<u64>) -> Result<(), Error> {
         let Some(pid) = self.pid().and_then(|pid| Pid::from_raw(pid as i32)) else { return Ok(()) };
         // It began with our own limits.
         let Rlimit { current, maximum } = getrlimit(Resource::Fsize);
-        let current = if has_room { current } else { Some(0) };
+        let current = max_bytes.or(current);
         prlimit(Some(pid), Resource::Fsize, Rlimit { current, maximum }).map(drop).map_err(
             |error| Error::Run { program: "prlimit --fsize".to_owned(), source: error.into() },
         )

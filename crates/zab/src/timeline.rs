@@ -35,6 +35,8 @@ pub struct Timeline {
     /// What the newest snapshot on the disk holds, and its size.
     snapshot: Zxid,
     snapshot_bytes: u64,
+    /// The latest position behind which the log could not be read.
+    unreadable_behind: Option<Zxid>,
     replays: Replays,
 }
 
@@ -67,6 +69,7 @@ impl Timeline {
             runs: VecDeque::new(),
             snapshot,
             snapshot_bytes: bytes,
+            unreadable_behind: None,
             replays,
         }
     }
@@ -135,7 +138,12 @@ impl Timeline {
     }
 
     /// Logs were purged: `first` is the oldest entry that is left.
+    ///
+    /// What lies behind the snapshot is never forgotten. If somebody has removed it, a learner must
+    /// not be sent the rest as if it were all.
     pub fn forget_before(&mut self, first: Zxid) {
+        let needed = self.runs.iter().find(|run| run.last > self.snapshot);
+        let first = needed.map_or(first, |run| first.min(run.first.max(self.snapshot.next())));
         while let Some(run) = self.runs.pop_front_if(|run| run.last < first) {
             self.base = Some(run.last);
         }
@@ -159,10 +167,17 @@ impl Timeline {
         };
     }
 
-    /// The last entry up to `zxid`. A position may be a snapshot's, and name no entry.
-    pub fn entry_at_or_below(&self, zxid: Zxid) -> Option<Zxid> {
-        let run = self.runs.iter().rev().find(|run| run.first <= zxid)?;
-        Some(run.last.min(zxid))
+    /// The log could not be read somewhere behind `after`. Who is there or further back gets a
+    /// snapshot, as soon as there is a later one.
+    pub fn found_unreadable(&mut self, after: Zxid) {
+        self.unreadable_behind = self.unreadable_behind.max(Some(after));
+    }
+
+    /// Of the entries behind `after` and up to `upto`, the last one of each epoch. Both may be
+    /// positions of snapshots, and name no entry.
+    pub fn epoch_ends(&self, after: Zxid, upto: Zxid) -> Vec<Zxid> {
+        let runs = self.runs.iter().filter(|run| run.count_between(after, upto) > 0);
+        runs.map(|run| run.last.min(upto)).collect()
     }
 
     /// Where the history ends.
@@ -196,6 +211,9 @@ impl History for Timeline {
     }
 
     fn is_worth_replaying(&self, after: Zxid, upto: Zxid) -> bool {
+        if after < self.snapshot && Some(after) <= self.unreadable_behind {
+            return false;
+        }
         // What lies behind the snapshot follows it in any case.
         let extra = upto.min(self.snapshot);
         let count: u64 = self.runs.iter().map(|run| run.count_between(after, extra)).sum();
@@ -242,8 +260,20 @@ mod tests {
         let mut timeline = timeline();
         timeline.snapshot_written(at(5, 0), 10);
         assert_eq!(timeline.floor(at(5, 0)), Some(at(5, 0)));
-        assert_eq!(timeline.entry_at_or_below(at(5, 0)), Some(at(3, 5)));
-        assert_eq!(timeline.entry_at_or_below(at(1, 1)), None);
+        assert_eq!(timeline.epoch_ends(at(1, 4), at(5, 0)), [at(1, 9), at(3, 5)]);
+        assert_eq!(timeline.epoch_ends(at(1, 9), at(3, 2)), [at(3, 2)]);
+        assert_eq!(timeline.epoch_ends(at(3, 5), at(5, 0)), []);
+    }
+
+    #[test]
+    fn a_later_snapshot_stands_in_for_a_log_that_cannot_be_read() {
+        let mut timeline = timeline();
+        timeline.found_unreadable(at(1, 6));
+        assert!(timeline.is_worth_replaying(at(1, 6), at(3, 5)), "the snapshot needs it as well");
+        timeline.snapshot_written(at(3, 5), 1000);
+        assert!(!timeline.is_worth_replaying(at(1, 6), at(3, 5)));
+        assert!(!timeline.is_worth_replaying(at(1, 3), at(3, 5)));
+        assert!(timeline.is_worth_replaying(at(1, 7), at(3, 5)));
     }
 
     #[test]
@@ -268,11 +298,19 @@ mod tests {
     #[test]
     fn purged_entries_are_no_positions() {
         let mut timeline = timeline();
+        timeline.snapshot_written(at(3, 2), 1000);
         timeline.forget_before(at(1, 6));
         assert_eq!(timeline.floor(at(1, 5)), Some(at(1, 5)));
         assert_eq!(timeline.floor(at(1, 4)), None);
         timeline.forget_before(at(3, 1));
         assert_eq!(timeline.floor(at(1, 9)), None, "the logs do not say that nothing is missing");
+    }
+
+    #[test]
+    fn entries_behind_the_snapshot_are_asked_for_even_if_they_are_gone() {
+        let mut timeline = timeline();
+        timeline.forget_before(at(3, 1));
+        assert_eq!(timeline.epoch_ends(at(1, 4), at(3, 5)), [at(1, 9), at(3, 5)]);
     }
 
     #[test]

@@ -118,6 +118,22 @@ impl Peer {
         }
     }
 
+    /// What lies behind `after` cannot be replayed for a learner.
+    pub(crate) fn log_unreadable(&mut self, after: Zxid) {
+        if let Some(ensemble) = &mut self.ensemble {
+            ensemble.timeline.found_unreadable(after);
+        }
+        self.replace_files_upto(after);
+    }
+
+    /// Learners are served from files, but the tree has everything: a snapshot is taken, unless
+    /// there is one from behind `zxid`.
+    pub(crate) fn replace_files_upto(&mut self, zxid: Zxid) {
+        if self.ensemble.as_ref().is_some_and(|ensemble| ensemble.timeline.snapshot().0 <= zxid) {
+            self.snapshots.want_repair();
+        }
+    }
+
     /// Remembers what is on the disk now.
     pub(super) fn note_durable(&mut self, durable: Durable) {
         let Some(ensemble) = &mut self.ensemble else { return };

@@ -1,3 +1,4 @@
+use std::fmt::Display;
 use std::io::{self, Read, Write};
 use std::sync::{Arc, Condvar, Mutex, PoisonError};
 use std::time::Duration;
@@ -5,8 +6,11 @@ use std::time::Duration;
 use disk::Files;
 use net::Mailbox;
 use net::quorum::{HistorySource, SnapshotSink};
+use peer::Input;
 use proto::Zxid;
 use storage::EntriesError;
+use storage::snapshot::TransferError;
+use tracing::{error, warn};
 
 use crate::log_thread::LogMessage;
 use crate::shared::{CoreMessage, Shared};
@@ -60,29 +64,51 @@ impl HistorySource for History {
             if let EntriesError::BeginningMissing { .. } = error {
                 self.forget_purged();
             }
+            if !matches!(error, EntriesError::NotTaken(_)) {
+                self.unreadable(Input::LogUnreadable { after }, &error);
+            }
             error.to_string()
         })
     }
 
     fn snapshot(&self, zxid: Zxid, out: &mut dyn Write) -> Result<(), String> {
-        self.files.send_snapshot(zxid, out).map_err(|error| error.to_string())
+        self.files.send_snapshot(zxid, out).map_err(|error| {
+            if let TransferError::Storage(error) = &error {
+                self.unreadable(Input::SnapshotUnreadable { zxid }, error);
+            }
+            error.to_string()
+        })
     }
 }
 
 impl History {
+    /// Tells operator and peer. The learner comes again, and gets another plan.
+    fn unreadable(&self, what: Input, why: &dyn Display) {
+        warn!(
+            "the history in this server's files cannot be sent to another server: {why}. A newer \
+             snapshot stands in for it while there is a quorum; `oxkeeper doctor` checks the files"
+        );
+        self.shared.core.push(CoreMessage::Input(what));
+    }
+
     /// Tells the peer how far back the logs go, so that it plans with what is there.
     fn forget_purged(&self) {
         if let Some(first) = self.files.first_logged() {
-            let input = peer::Input::Purged { first };
-            self.shared.core.push(CoreMessage::Input(input));
+            self.shared.core.push(CoreMessage::Input(Input::Purged { first }));
         }
     }
 }
 
 impl SnapshotSink for History {
     fn receive(&self, zxid: Zxid, stream: &mut dyn Read) -> Result<(), String> {
-        let incoming =
-            self.files.receive_snapshot(zxid, stream).map_err(|error| error.to_string())?;
+        let incoming = self.files.receive_snapshot(zxid, stream).map_err(|error| {
+            if let TransferError::Storage(error) = &error {
+                error!(
+                    "{error}. This server takes no part until it can keep the leader's snapshot"
+                );
+            }
+            error.to_string()
+        })?;
         // Before the core hears of it: what follows is appended to this.
         self.log_thread.push(LogMessage::Incoming(Box::new(incoming)));
         Ok(())

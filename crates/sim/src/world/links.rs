@@ -91,7 +91,7 @@ impl World {
             Item::Entries { after, upto } => {
                 let txns = match self.machines[&id].disk.entries(after, upto) {
                     Ok(txns) => txns,
-                    Err(why) => return self.entries_missing(id, link, &why),
+                    Err(why) => return self.entries_missing(id, link, after, &why),
                 };
                 self.note(format_args!("{id} sends {} old entries to {link}", txns.len()));
                 for txn in txns {
@@ -129,11 +129,12 @@ impl World {
     }
 
     /// Logs were purged since the plan was made. The learner comes again and gets another one.
-    fn entries_missing(&mut self, id: ServerId, link: u64, why: &EntriesError) {
+    fn entries_missing(&mut self, id: ServerId, link: u64, after: Zxid, why: &EntriesError) {
         self.note(format_args!("{id} gives up link {link}: {why}"));
         match (why, self.machines[&id].disk.first_logged()) {
             (EntriesError::BeginningMissing { .. }, Some(first)) => {
                 self.feed_later(0, id, Input::Purged { first });
+                self.feed_later(0, id, Input::LogUnreadable { after });
             }
             _ => self.violated("Z13 synchronization", format!("server {id}: {why}")),
         }

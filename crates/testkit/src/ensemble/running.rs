@@ -252,8 +252,16 @@ impl Ensemble {
     ///
     /// [`ServerProcess::set_room`]: crate::process::ServerProcess::set_room
     pub fn set_room(&self, id: MyId, has_room: bool) -> Result<(), Error> {
+        self.limit_files(id, (!has_room).then_some(0))
+    }
+
+    /// Lets a member find its disk full behind so many bytes of any file; `None` ends that.
+    ///
+    /// # Errors
+    /// [`Error::Process`].
+    pub fn limit_files(&self, id: MyId, max_bytes: Option<u64>) -> Result<(), Error> {
         match &self.member(id).server {
-            Some(server) => Ok(server.set_room(has_room)?),
+            Some(server) => Ok(server.limit_files(max_bytes)?),
             None => Ok(()),
         }
     }

@@ -1,5 +1,6 @@
 //! Ensembles of real processes.
 
+mod catching_up;
 mod faults;
 mod logins;
 mod masters;
