@@ -34,15 +34,15 @@ struct Server {
 
 impl Server {
     fn start(arguments: &[&str], folder: &Path) -> Self {
-        // Whoever runs the tests may ignore SIGHUP, which is inherited.
-        Server::start_with_hangup("--default-signal=HUP", arguments, folder)
+        // Whoever runs the tests may ignore signals, which is inherited.
+        Server::start_through(&["env", "--default-signal=HUP,QUIT"], arguments, folder)
     }
 
-    /// `hangup` is an option of GNU `env`, which then becomes the server.
-    fn start_with_hangup(hangup: &str, arguments: &[&str], folder: &Path) -> Self {
+    /// `launcher` is a command that sets something up, and then becomes the server.
+    fn start_through(launcher: &[&str], arguments: &[&str], folder: &Path) -> Self {
         let server = oxkeeper(arguments);
-        let mut child = Command::new("env")
-            .arg(hangup)
+        let mut child = Command::new(launcher[0])
+            .args(&launcher[1..])
             .arg(server.get_program())
             .args(server.get_args())
             .env_remove("JVMFLAGS")
@@ -119,13 +119,28 @@ fn a_server_under_nohup_outlives_its_terminal() {
     let folder = tempfile::tempdir().unwrap();
     let config = configuration(&folder, LISTEN);
     let mut server =
-        Server::start_with_hangup("--ignore-signal=HUP", &["server", &config], folder.path());
+        Server::start_through(&["env", "--ignore-signal=HUP"], &["server", &config], folder.path());
     kill_process(Pid::from_child(&server.child), Signal::HUP).unwrap();
     let port = server.port.to_string();
     let (code, stdout, _) = texts(&run(&["4lw", "127.0.0.1", &port, "srvr"]));
     assert_eq!(code, 0);
     assert!(stdout.contains("Mode: standalone"), "{stdout}");
     assert_eq!(server.signal(Signal::TERM).0, 0);
+}
+
+#[test]
+fn clients_get_the_descriptors_that_the_server_can_spare() {
+    let folder = tempfile::tempdir().unwrap();
+    let config = configuration(&folder, &format!("{LISTEN}\nmaxClientCnxns=0\nsnapCount=20"));
+    let limits = ["prlimit", "--nofile=100:256"];
+    let server = Server::start_through(&limits, &["server", &config], folder.path());
+    let connect = || Client::connect(([127, 0, 0, 1], server.port).into(), &Hello::default()).ok();
+    let mut clients: Vec<_> = std::iter::from_fn(connect).collect();
+    assert_eq!(clients.len(), 256 - 64);
+    // Enough for new logs and snapshots.
+    for number in 0..50 {
+        clients[0].create(&format!("/n{number}"), b"", 0).unwrap();
+    }
 }
 
 #[test]

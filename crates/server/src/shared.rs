@@ -25,6 +25,7 @@ use crate::operator::Operator;
 use crate::path_stats::PathStats;
 use crate::sasl_login::SaslLogin;
 use crate::stats::ServerStats;
+use crate::system::descriptors_max;
 use crate::throttle::HandshakeThrottle;
 use crate::version::Version;
 use crate::words::WordRequest;
@@ -128,7 +129,11 @@ impl Shared {
             parts.seed,
         );
         Shared {
-            admission: Admission::new(listeners.max_client_cnxns, listeners.max_cnxns),
+            admission: Admission::new(
+                listeners.max_client_cnxns,
+                listeners.max_cnxns,
+                descriptors_max(),
+            ),
             throttle,
             limits,
             version: parts.version,

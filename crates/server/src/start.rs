@@ -32,6 +32,7 @@ use crate::purge::PurgeThread;
 use crate::sasl_login::{SaslError, SaslLogin};
 use crate::shared::{CoreMessage, Parts, Shared, State};
 use crate::snapshot_thread::SnapshotThread;
+use crate::system::raise_descriptors_max;
 use crate::words::WordThread;
 use crate::{Version, audit, client_tls, recovery, settings};
 
@@ -136,6 +137,7 @@ impl Server {
         version: Version,
         on_failure: impl Fn(Failure) + Send + Sync + 'static,
     ) -> Result<Self, StartError> {
+        raise_descriptors_max();
         let rules = settings::rules(&config);
         check_schemes(&rules)?;
         let sasl_login = SaslLogin::new(&config, &rules)?;

@@ -1,6 +1,6 @@
 use std::fs;
 
-use rustix::process::{Resource, getrlimit};
+use rustix::process::{Resource, Rlimit, getrlimit, setrlimit};
 
 use super::{Memory, Usage};
 use crate::clock::wall_ms;
@@ -42,6 +42,14 @@ pub(crate) fn open_descriptors() -> i64 {
 
 pub(crate) fn descriptors_max() -> i64 {
     getrlimit(Resource::Nofile).current.map_or(-1, |max| max.min(i64::MAX as u64) as i64)
+}
+
+/// Takes all descriptors that the process may have, as a JVM does (`MaxFDLimit`): services are often
+/// started with 1024 of them, and leave it to that.
+pub(crate) fn raise_descriptors_max() {
+    let Rlimit { maximum, .. } = getrlimit(Resource::Nofile);
+    // Otherwise the limit stays, and is named when clients reach it.
+    let _ = setrlimit(Resource::Nofile, Rlimit { current: maximum, maximum });
 }
 
 pub(crate) fn memory() -> Memory {

@@ -33,6 +33,9 @@ pub(crate) fn descriptors_max() -> i64 {
     -1
 }
 
+/// There is none to raise.
+pub(crate) fn raise_descriptors_max() {}
+
 pub(crate) fn memory() -> Memory {
     let Ok(mut system) = System::new() else { return Memory::default() };
     system.refresh_memory();
