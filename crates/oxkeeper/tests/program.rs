@@ -29,7 +29,7 @@ fn texts(output: &Output) -> (i32, String, String) {
 struct Server {
     child: Child,
     port: u16,
-    _output: BufReader<std::process::ChildStdout>,
+    output: BufReader<std::process::ChildStdout>,
 }
 
 impl Server {
@@ -60,7 +60,7 @@ impl Server {
         }
         let address = line.split("serving clients on ").nth(1).unwrap();
         let port = address.split(',').next().unwrap().rsplit(':').next().unwrap();
-        Server { child, port: port.parse().unwrap(), _output: output }
+        Server { child, port: port.parse().unwrap(), output }
     }
 
     fn signal(&mut self, signal: Signal) -> (i32, Duration) {
@@ -125,6 +125,15 @@ fn a_server_under_nohup_outlives_its_terminal() {
     let (code, stdout, _) = texts(&run(&["4lw", "127.0.0.1", &port, "srvr"]));
     assert_eq!(code, 0);
     assert!(stdout.contains("Mode: standalone"), "{stdout}");
+    assert_eq!(server.signal(Signal::TERM).0, 0);
+}
+
+#[test]
+fn a_server_outlives_the_wish_for_a_thread_dump() {
+    let folder = tempfile::tempdir().unwrap();
+    let mut server = Server::start(&["server", &configuration(&folder, LISTEN)], folder.path());
+    kill_process(Pid::from_child(&server.child), Signal::QUIT).unwrap();
+    assert!((&mut server.output).lines().any(|line| line.unwrap().contains("no thread dump")));
     assert_eq!(server.signal(Signal::TERM).0, 0);
 }
 

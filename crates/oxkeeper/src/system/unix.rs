@@ -7,6 +7,7 @@ use rustix::process::{
     Pid, Signal as Number, kill_process, set_parent_process_death_signal as set_signal,
 };
 use tokio::signal::unix::{Signal, SignalKind, signal};
+use tracing::info;
 
 pub(crate) use ::bench as load;
 pub(crate) use perf_data::PerfData;
@@ -15,6 +16,8 @@ pub(crate) use perf_data::PerfData;
 pub(crate) struct Ends {
     terminate: Signal,
     interrupt: Signal,
+    /// Asks a JVM for its threads, and does not stop it.
+    quit: Signal,
     /// `None` when it is to be ignored, as `nohup` arranges it.
     hangup: Option<Signal>,
 }
@@ -24,22 +27,28 @@ impl Ends {
     pub(crate) fn register() -> io::Result<Self> {
         let terminate = signal(SignalKind::terminate())?;
         let interrupt = signal(SignalKind::interrupt())?;
+        let quit = signal(SignalKind::quit())?;
         let hangup = match is_hangup_ignored() {
             true => None,
             false => Some(signal(SignalKind::hangup())?),
         };
         // With a handler, a write above `ulimit -f` fails instead of ending the process.
         let _ = signal(SignalKind::from_raw(Number::XFSZ.as_raw()))?;
-        Ok(Ends { terminate, interrupt, hangup })
+        Ok(Ends { terminate, interrupt, quit, hangup })
     }
 
     /// The name of the next one.
     pub(crate) async fn next(&mut self) -> &'static str {
-        tokio::select! {
-            biased;
-            _ = self.terminate.recv() => "SIGTERM",
-            _ = self.interrupt.recv() => "SIGINT",
-            Some(_) = hung_up(&mut self.hangup) => "SIGHUP",
+        loop {
+            tokio::select! {
+                biased;
+                _ = self.terminate.recv() => return "SIGTERM",
+                _ = self.interrupt.recv() => return "SIGINT",
+                Some(_) = hung_up(&mut self.hangup) => return "SIGHUP",
+                Some(()) = self.quit.recv() => {
+                    info!("SIGQUIT: there is no thread dump; `oxkeeper doctor` tells how a server is");
+                }
+            }
         }
     }
 }
