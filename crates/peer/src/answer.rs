@@ -7,7 +7,7 @@ use tree::{Applied, DataTree, Event, Watches};
 use crate::io::IoItem;
 use crate::pending::{Origin, Pending};
 use crate::read::{self, put_multi_error};
-use crate::{CloseReason, ConnId, Frame, Peer};
+use crate::{CloseReason, ConnId, Frame, Notice, Peer};
 
 impl Peer {
     /// Does the next thing of the pipeline.
@@ -47,7 +47,12 @@ impl Peer {
     ) {
         let header = &record.header;
         let mut events = std::mem::take(&mut self.events);
+        let mismatches = tree.digest_mismatches();
         let applied = tree.apply(header, &record.txn, record.digest, watches, &mut events);
+        if tree.digest_mismatches() > mismatches {
+            let count = tree.digest_mismatches();
+            self.notices.push(Notice::DigestMismatch { zxid: header.zxid, count });
+        }
         self.outstanding.applied(header.zxid);
         for event in events.drain(..) {
             let conn = ConnId(event.watcher.0);

@@ -283,6 +283,13 @@ pub struct Restored {
 /// What operators may want to know.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub enum Notice {
+    /// Behind a transaction the tree is not what its leader had (`DataTree.compareDigest`).
+    DigestMismatch {
+        /// The transaction.
+        zxid: Zxid,
+        /// How often that was so in this tree.
+        count: u64,
+    },
     /// A session gave no sign of life for its timeout and is being closed.
     SessionExpired {
         /// Which.

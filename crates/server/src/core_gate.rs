@@ -3,7 +3,7 @@ use std::sync::{Arc, Mutex, MutexGuard, TryLockError, mpsc};
 
 use net::Mailbox;
 use peer::{DiskDuty, Input, Notice, Output, Peer, take_leaving_room};
-use tracing::{debug, info, warn};
+use tracing::{debug, error, info, warn};
 use zab::ServerState;
 use zab::leader::{Item, LearnerId};
 use zab::wire::FromLearner;
@@ -318,6 +318,17 @@ impl Core {
 
 fn note(notice: &Notice, shared: &Shared) {
     match notice {
+        Notice::DigestMismatch { zxid, count } => {
+            shared.metrics.count(Counter::DigestMismatchesCount, 1);
+            // Every later transaction is likely to have one, too.
+            if count.is_power_of_two() {
+                error!(
+                    "digest mismatch on txn {zxid}, {count} so far: the tree here is not the \
+                     leader's. `oxkeeper doctor` compares the servers; start the one that differs \
+                     from the others with an empty version-2"
+                );
+            }
+        }
         Notice::SessionExpired { session, timeout_ms } => {
             shared.metrics.count(Counter::StaleSessionsExpired, 1);
             info!("Expiring session {session}, timeout of {timeout_ms}ms exceeded");

@@ -6,6 +6,7 @@ use std::path::PathBuf;
 use storage::vfs::OsVfs;
 use testkit::ensemble::{Ensemble, EnsembleOptions, Flow, MyId};
 use testkit::java::ServerKind::Ox;
+use testkit::proof::probe;
 
 /// It never leads: the others have all it has, and higher numbers.
 const LATE: MyId = 1;
@@ -34,6 +35,15 @@ impl Away {
             client.create(&format!("/n{}", self.nodes), &[b'x'; 10_000], 0).unwrap();
             self.nodes += 1;
         }
+    }
+
+    /// Without a restart, which would bring a snapshot.
+    fn elect_anew(&self) {
+        let (ensemble, links) = (&self.ensemble, self.ensemble.links());
+        ensemble.ids().into_iter().for_each(|id| links.set_around(id, Flow::Cut));
+        let nobody_serves = |all: &Ensemble| all.ids().into_iter().all(|id| all.mode(id).is_none());
+        ensemble.wait_until("nobody serves", nobody_serves).unwrap();
+        links.heal();
     }
 
     fn leader(&self) -> MyId {
@@ -70,6 +80,10 @@ impl Away {
 /// With a new log every few nodes.
 fn by_log() -> EnsembleOptions {
     EnsembleOptions::voters([Ox; 3]).property("zookeeper.txnLogSizeLimitInKb", 40)
+}
+
+fn with_a_log_for_each_write() -> EnsembleOptions {
+    by_log().property("zookeeper.txnLogSizeLimitInKb", 1).with_links()
 }
 
 fn by_snapshot() -> EnsembleOptions {
@@ -115,13 +129,9 @@ fn all_files_of_the_leader_are_gone() {
 /// The logs that are left look whole: the first transaction of an epoch may follow any other.
 #[test]
 fn the_end_of_an_epoch_is_missing_in_the_logs_of_the_leader() {
-    // Each write ends its log.
-    let options = by_log().property("zookeeper.txnLogSizeLimitInKb", 1);
-    let mut away = Away::begin(&options.with_links());
+    let mut away = Away::begin(&with_a_log_for_each_write());
     let last = away.ensemble.wait_until_equal().unwrap();
-    away.ensemble.links().set_around(away.leader(), Flow::Cut);
-    away.ensemble.wait_until("nobody leads", |ensemble| ensemble.leader().is_none()).unwrap();
-    away.ensemble.links().heal();
+    away.elect_anew();
     away.write();
     remove(away.logs().iter().rfind(|log| log.zxid <= last).unwrap());
     away.end();
@@ -145,4 +155,28 @@ fn there_is_no_room_for_the_snapshot() {
     assert!(ensemble.output(LATE).contains("free space on that file system"));
     ensemble.limit_files(LATE, None).unwrap();
     away.check_tree();
+}
+
+/// Its own files cannot tell it, but the digests of its leader do.
+#[test]
+fn a_server_that_has_lost_the_end_of_an_epoch_raises_the_alarm() {
+    let mut away = Away { ensemble: with_a_log_for_each_write().start().unwrap(), nodes: 0 };
+    away.write();
+    let last = away.ensemble.wait_until_equal().unwrap();
+    away.elect_anew();
+    away.write();
+    away.ensemble.wait_until_equal().unwrap();
+    away.ensemble.stop(LATE).unwrap();
+    let logs = storage::logs(&OsVfs, &away.ensemble.data_dir(LATE).join("version-2")).unwrap();
+    remove(logs.iter().rfind(|log| log.zxid <= last).unwrap());
+
+    away.ensemble.start(LATE).unwrap();
+    let mismatches = |away: &mut Away| {
+        away.ensemble.wait_until_equal().unwrap();
+        probe::digest_mismatches(away.ensemble.addr(LATE)).unwrap()
+    };
+    let at_start = mismatches(&mut away);
+    away.write();
+    assert!(mismatches(&mut away) >= at_start + NODES_A_ROUND as u64);
+    assert!(away.ensemble.output(LATE).contains("the tree here is not the leader's"));
 }
