@@ -352,13 +352,13 @@ fn note(notice: &Notice, shared: &Shared) {
         Notice::Established { epoch, state } => {
             info!("{state:?} in epoch {epoch}: the leader is established");
         }
-        Notice::LeadingEnded(why) => warn!("this server leads no more: {why:?}"),
+        Notice::LeadingEnded(why) => warn!("this server leads no more: {why}"),
         Notice::DecidesAlone(true) => warn!(
             "the other voter is away and the oracle lets this server decide alone: what is written from \
              now on is on this disk only"
         ),
         Notice::DecidesAlone(false) => info!("this server decides alone no more"),
-        Notice::FollowingEnded(why) => warn!("this server follows no more: {why:?}"),
+        Notice::FollowingEnded(why) => warn!("this server follows no more: {why}"),
         Notice::UnreadableTxn { zxid, reason } => warn!(
             "the leader sent transaction {zxid}, which cannot be read ({reason}); the connection \
              is closed"

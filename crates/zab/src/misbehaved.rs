@@ -51,7 +51,10 @@ pub enum PeerMisbehaved {
         got: Epoch,
     },
     /// A leader wants an epoch below the one promised.
-    #[error("the leader proposes epoch {proposed}, epoch {accepted} is promised already")]
+    #[error(
+        "the leader proposes epoch {proposed}, epoch {accepted} is promised already; if that \
+         lasts, the data here is from another ensemble, or the others have lost theirs"
+    )]
     EpochTooLow {
         /// The leader's.
         proposed: Epoch,

@@ -187,7 +187,9 @@ impl LearnerStream<'_> {
         match usize::try_from(length) {
             Ok(length) if length <= max => self.read(length),
             Err(_) if length == -1 => Ok(()),
-            _ => Err(self.damaged(format!("{what} has length {length}, the limit is {max}"))),
+            _ => Err(self.damaged(format!(
+                "{what} has length {length}, the limit is {max} (jute.maxbuffer)"
+            ))),
         }
     }
 

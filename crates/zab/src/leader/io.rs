@@ -167,27 +167,36 @@ pub enum Closed {
 }
 
 /// Why a server stops leading.
-#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+#[derive(Debug, Clone, Copy, PartialEq, Eq, Error)]
 pub enum Ended {
     /// No quorum connected, promised or synchronized within initLimit.
+    #[error("too few servers have joined it in time; check initLimit and the quorum port")]
     NotEnoughFollowers,
     /// Too few follow: they left, or are silent.
+    #[error("too few servers follow it: they have left, or are silent")]
     LostQuorum,
     /// The disk here has not written a proposal within syncLimit that others have.
+    #[error("its disk is full or slow, and has not written {proposal} within syncLimit")]
     SlowDisk {
         /// The oldest one.
         proposal: Zxid,
     },
     /// A voter has more history: it should lead.
+    #[error("server {0} has a later history")]
     FollowerIsAhead(ServerId),
     /// A voter has promised a higher epoch; the next epoch will be above it.
+    #[error("server {0} has promised the later epoch {1}")]
     HigherPromise(ServerId, Epoch),
     /// A voter that was counted on looks for another leader.
+    #[error("server {0} looks for another leader")]
     DisloyalVoter(ServerId),
     /// The counter of the epoch is used up.
+    #[error("the zxids of this epoch are used up; an election begins the next")]
     CounterUsedUp,
     /// There is no epoch left.
+    #[error("there is no epoch left")]
     EpochsUsedUp,
     /// Another server leads in the new configuration: this one, or whoever the voters elect.
+    #[error("the new server list needs another leader")]
     HandedOver(Option<ServerId>),
 }

@@ -1,4 +1,5 @@
 use proto::{ServerId, SessionId, Zxid};
+use thiserror::Error;
 
 use crate::disk::{Durable, Duty};
 use crate::members::Configuration;
@@ -109,16 +110,21 @@ pub enum Output {
 }
 
 /// Why a learner stops following.
-#[derive(Debug, Clone, PartialEq, Eq)]
+#[derive(Debug, Clone, PartialEq, Eq, Error)]
 pub enum Ended {
     /// There is no connection to the leader.
+    #[error("there is no connection to the leader")]
     Disconnected,
     /// The leader was silent for too long.
+    #[error("the leader was silent for too long; check the network, syncLimit and initLimit")]
     Silence,
     /// The leader did what the protocol does not allow.
+    #[error("{0}")]
     Misbehaved(PeerMisbehaved),
     /// Its history can be relied on again.
+    #[error("it has a whole history again, and comes back as a voter")]
     Repaired,
     /// By a new configuration it has another role, or another leader.
+    #[error("the new server list gives it another role or another leader")]
     Reconfigured,
 }
