@@ -26,6 +26,8 @@ use crate::shared::{CoreMessage, Shared};
 const RETRY: Duration = Duration::from_secs(1);
 /// How often the operator is reminded of it.
 const REMIND: Duration = Duration::from_secs(60);
+/// A backlog is written in batches of about this size: each is copied into memory that the log keeps.
+const BATCH_MAX_BYTES: usize = 16 << 20;
 
 /// What the log thread is asked to do.
 pub(crate) enum LogMessage {
@@ -60,6 +62,8 @@ pub(crate) struct LogThread {
     list_files: Option<ListFiles>,
     failures: FailureSink,
     deletions: Deletions,
+    /// What was appended and is not committed.
+    batch_bytes: usize,
     is_stopping: bool,
 }
 
@@ -80,6 +84,7 @@ impl LogThread {
             list_files,
             failures,
             deletions: Deletions::default(),
+            batch_bytes: 0,
             is_stopping: false,
         }
     }
@@ -132,15 +137,7 @@ impl LogThread {
             match message {
                 LogMessage::Append(batch) => {
                     queued += batch.len();
-                    self.shared.metrics.taken(&batch, &self.shared.clock);
-                    self.deletions.collect(&batch, &self.shared);
-                    let appending = Instant::now();
-                    for (zxid, bytes) in batch.records() {
-                        self.disk.append(zxid, bytes)?;
-                    }
-                    let took_ms = appending.elapsed().as_millis() as i64;
-                    let summary = self.shared.metrics.basic(Basic::ProposalProcessTime);
-                    summary.add_times(took_ms, batch.len());
+                    self.append(&batch)?;
                 }
                 LogMessage::Roll(done) => {
                     self.commit()?;
@@ -176,7 +173,24 @@ impl LogThread {
         Ok(())
     }
 
+    fn append(&mut self, batch: &LogBatch) -> Result<(), storage::Error> {
+        if self.batch_bytes >= BATCH_MAX_BYTES {
+            self.commit()?;
+        }
+        self.shared.metrics.taken(batch, &self.shared.clock);
+        self.deletions.collect(batch, &self.shared);
+        let started = Instant::now();
+        for (zxid, bytes) in batch.records() {
+            self.disk.append(zxid, bytes)?;
+            self.batch_bytes += bytes.len();
+        }
+        let took_ms = started.elapsed().as_millis() as i64;
+        self.shared.metrics.basic(Basic::ProposalProcessTime).add_times(took_ms, batch.len());
+        Ok(())
+    }
+
     fn commit(&mut self) -> Result<(), storage::Error> {
+        self.batch_bytes = 0;
         if !self.disk.has_batch() {
             return Ok(());
         }
