@@ -1,6 +1,6 @@
 use jute::Reader;
 use peer::auth::Outcome;
-use proto::{ErrorCode, OpCode, Request, RequestHeader, Zxid};
+use proto::{ErrorCode, Id, OpCode, Request, RequestHeader, Zxid};
 use tracing::{debug, error, warn};
 
 use super::conn::Conn;
@@ -26,6 +26,13 @@ impl Lane<'_> {
         };
         self.count_ensemble_auth(&scheme, auth, &outcome);
         match outcome {
+            Outcome::Accepted(ids) if !self.may_add_ids(conn, &ids) => {
+                warn!(
+                    "Authentication failed for scheme: {scheme}, address {address}: all identities \
+                     of a connection together have to fit into jute.maxbuffer"
+                );
+                self.refuse(conn, xid)
+            }
             Outcome::Accepted(ids) => {
                 debug!(
                     "Session {}: auth success for scheme {scheme} and address {address}",
@@ -37,12 +44,25 @@ impl Lane<'_> {
             }
             Outcome::Failed => {
                 warn!("Authentication failed for scheme: {scheme}, address {address}");
-                self.reply(conn, xid, Zxid::ZERO, ErrorCode::AuthFailed);
-                conn.is_closing = true;
-                Taken::Yes
+                self.refuse(conn, xid)
             }
             Outcome::Dropped => Taken::Close(Fault::WrongEnsemble),
         }
+    }
+
+    /// Identities go to the leader with every write. It hangs up on a server that sends too large
+    /// a packet, and so on all of its clients.
+    fn may_add_ids(&self, conn: &Conn, more: &[Id]) -> bool {
+        let ids = conn.ids.iter().chain(more.iter().filter(|id| !conn.ids.contains(id)));
+        let fields = ids.flat_map(|id| [&id.scheme, &id.id]);
+        let bytes = fields.map(|text| size_of::<i32>() + text.as_deref().map_or(0, str::len));
+        bytes.sum::<usize>() <= self.shared.limits.max_buffer_bytes
+    }
+
+    fn refuse(&mut self, conn: &mut Conn, xid: i32) -> Taken {
+        self.reply(conn, xid, Zxid::ZERO, ErrorCode::AuthFailed);
+        conn.is_closing = true;
+        Taken::Yes
     }
 
     fn count_ensemble_auth(&self, scheme: &str, auth: Option<&[u8]>, outcome: &Outcome) {
@@ -62,9 +82,8 @@ impl Lane<'_> {
     }
 
     pub(super) fn refuse_unauthenticated(&mut self, conn: &mut Conn, xid: i32) -> Taken {
-        let schemes = |ids: &[proto::Id]| {
-            ids.iter().map(|id| id.scheme().to_owned()).collect::<Vec<_>>().join(", ")
-        };
+        let schemes =
+            |ids: &[Id]| ids.iter().map(|id| id.scheme().to_owned()).collect::<Vec<_>>().join(", ");
         error!(
             "Client authentication scheme(s) [{}] does not match with any of the expected \
              authentication scheme [{}], closing session.",

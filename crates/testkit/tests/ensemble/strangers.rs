@@ -85,3 +85,17 @@ fn strangers_are_named_and_do_no_harm() {
         assert!(!ensemble.output(id).contains("panicked"), "server {id}");
     }
 }
+
+#[test]
+fn a_client_with_endless_identities_cuts_no_follower_off() {
+    let ensemble = EnsembleOptions::voters([Ox; 3]).start().unwrap();
+    let follower = if ensemble.wait_for_leader().unwrap() == 1 { 2 } else { 1 };
+    let [mut greedy, mut other] = [(); 2].map(|()| ensemble.client(follower).unwrap());
+    let user = |letter: &str| format!("{}:secret", letter.repeat(1_000_000)).into_bytes();
+    greedy.auth("digest", &user("a")).unwrap();
+    greedy.auth("digest", &user("a")).expect("the same one counts once");
+    greedy.create("/largest", &vec![0; 1_000_000], 0).unwrap();
+    assert!(greedy.auth("digest", &user("b")).is_err());
+    other.create("/undisturbed", b"", 0).unwrap();
+    assert!(ensemble.output(follower).contains("all identities of a connection"));
+}
