@@ -42,17 +42,17 @@ pub fn feed_directly(
 }
 
 impl Files {
-    /// Gives `each` what was logged behind `after` up to `upto`, which has to be durable.
+    /// Gives `each` what was logged behind `after` up to the last of `ends`, which has to be durable.
     ///
     /// # Errors
     /// See [`storage::entries`].
     pub fn entries(
         &self,
         after: Zxid,
-        upto: Zxid,
+        ends: &[Zxid],
         each: &mut dyn FnMut(Zxid, &[u8]) -> io::Result<()>,
     ) -> Result<(), EntriesError> {
-        entries(&*self.vfs, &self.dirs, after, upto, self.recovery.limits, each)
+        entries(&*self.vfs, &self.dirs, after, ends, self.recovery.limits, each)
     }
 
     /// The first transaction that the logs have.

@@ -41,16 +41,19 @@ pub enum EntriesError {
     NotTaken(#[source] io::Error),
 }
 
-/// Gives `each` every transaction behind `after` up to `upto`, in order and as it was logged.
+/// Gives `each` every transaction behind `after` up to the last of `ends`, in order and as it was logged.
 ///
-/// `upto` is a transaction that is durable. Another thread may append behind it meanwhile: that is
+/// Each of `ends` has to come. Logs do not say where an epoch ends, so a file that is missing there
+/// is noticed only if that end is named.
+///
+/// They are transactions that are durable. Another thread may append behind them meanwhile: that is
 /// never looked at. A purge may run as well: [`EntriesError::BeginningMissing`] if it took what was
 /// needed.
 pub fn entries(
     vfs: &dyn Vfs,
     dirs: &DataDirs,
     after: Zxid,
-    upto: Zxid,
+    ends: &[Zxid],
     limits: Limits,
     each: &mut dyn FnMut(Zxid, &[u8]) -> io::Result<()>,
 ) -> Result<(), EntriesError> {
@@ -65,22 +68,24 @@ pub fn entries(
     // Only now: the logs behind a snapshot are kept as long as it is.
     let mut last = after;
     let mut has_beginning = holds_snapshot(vfs, dirs, after)?;
-    while last < upto {
-        let Some((_, record)) = chain.next().map_err(purged)? else {
-            return Err(EntriesError::Incomplete { dir, last, upto });
-        };
-        if record.zxid <= after {
-            has_beginning = true;
-            continue;
+    for &upto in ends {
+        while last < upto {
+            let Some((_, record)) = chain.next().map_err(purged)? else {
+                return Err(EntriesError::Incomplete { dir, last, upto });
+            };
+            if record.zxid <= after {
+                has_beginning = true;
+                continue;
+            }
+            if !has_beginning && record.zxid != after.next() {
+                return Err(EntriesError::BeginningMissing { dir, after });
+            }
+            if !follows(last, record.zxid) || record.zxid > upto {
+                return Err(EntriesError::Incomplete { dir, last, upto });
+            }
+            each(record.zxid, record.txn).map_err(EntriesError::NotTaken)?;
+            (last, has_beginning) = (record.zxid, true);
         }
-        if !has_beginning && record.zxid != after.next() {
-            return Err(EntriesError::BeginningMissing { dir, after });
-        }
-        if !follows(last, record.zxid) || record.zxid > upto {
-            return Err(EntriesError::Incomplete { dir, last, upto });
-        }
-        each(record.zxid, record.txn).map_err(EntriesError::NotTaken)?;
-        (last, has_beginning) = (record.zxid, true);
     }
     Ok(())
 }

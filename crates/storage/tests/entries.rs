@@ -20,7 +20,7 @@ fn replay(vfs: &dyn Vfs, dirs: &DataDirs, after: i64, upto: i64) -> Result<Vec<i
         seen.push(zxid.0);
         Ok(())
     };
-    entries(vfs, dirs, Zxid(after), Zxid(upto), Limits::default(), &mut each)?;
+    entries(vfs, dirs, Zxid(after), &[Zxid(upto)], Limits::default(), &mut each)?;
     Ok(seen)
 }
 
@@ -45,7 +45,7 @@ fn everything_between_two_places_comes_in_order() {
         let got = replay(&*vfs, &dirs(), after, upto).unwrap();
         assert_eq!(got, (after + 1..=upto).collect::<Vec<_>>());
     }
-    let not_taken = entries(&*vfs, &dirs(), Zxid(3), Zxid(9), Limits::default(), &mut |_, _| {
+    let not_taken = entries(&*vfs, &dirs(), Zxid(3), &[Zxid(9)], Limits::default(), &mut |_, _| {
         Err(io::ErrorKind::BrokenPipe.into())
     });
     assert!(matches!(not_taken, Err(EntriesError::NotTaken(_))));

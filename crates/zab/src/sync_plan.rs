@@ -58,7 +58,7 @@ impl SyncPlan {
             SyncPlan::Snap { zxid } => Item::Snapshot { zxid },
         };
         let after = self.after();
-        let entries = (after < end).then_some(Item::Entries { after, upto: end });
+        let entries = (after < end).then(|| Item::Entries { after, ends: vec![end] });
         [begin].into_iter().chain(entries)
     }
 

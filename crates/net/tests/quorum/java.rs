@@ -43,7 +43,7 @@ impl HistorySource for Nothing {
     fn entries(
         &self,
         _: Zxid,
-        _: Zxid,
+        _: &[Zxid],
         _: &mut dyn FnMut(Zxid, &[u8]) -> io::Result<()>,
     ) -> Result<(), String> {
         Ok(())

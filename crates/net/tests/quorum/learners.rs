@@ -39,10 +39,10 @@ impl HistorySource for History {
     fn entries(
         &self,
         after: Zxid,
-        upto: Zxid,
+        ends: &[Zxid],
         each: &mut dyn FnMut(Zxid, &[u8]) -> io::Result<()>,
     ) -> Result<(), String> {
-        for counter in after.counter() + 1..=upto.counter() {
+        for counter in after.counter() + 1..=ends[0].counter() {
             let txn = txn(counter, b"old");
             each(txn.zxid, &txn.record).map_err(|error| error.to_string())?;
         }
@@ -165,7 +165,7 @@ fn a_snapshot_and_old_entries_come_between_packets() {
     let items = vec![
         Item::Say(commit(100)),
         Item::Snapshot { zxid: after },
-        Item::Entries { after, upto },
+        Item::Entries { after, ends: vec![upto] },
         Item::Say(FromLeader::UpToDate),
     ];
     leader.send(learner, items);

@@ -3,7 +3,7 @@
 use jute::Reader;
 use proto::{TxnRecord, Zxid};
 use tree::{DataTree, Watches};
-use zab::leader::{Item, LearnerId};
+use zab::leader::Item;
 use zab::member::Member;
 use zab::wire::{ConfigText, FromLeader};
 use zab::{ServerState, leader, learner, member};
@@ -170,7 +170,11 @@ impl Peer {
     pub(super) fn leader_wants(&mut self, output: leader::Output, tree: &DataTree) {
         use leader::Output as Want;
         match output {
-            Want::ToLearner(learner, item) => self.send_to_learner(learner, item),
+            Want::ToLearner(learner, item) => {
+                if let Some(item) = self.with_real_entries(item) {
+                    self.want(Output::ToLearner(learner, item));
+                }
+            }
             Want::Close(learner, why) => {
                 self.forget_learner(learner);
                 self.want(Output::CloseLearner(learner, why));
@@ -197,17 +201,12 @@ impl Peer {
         }
     }
 
-    /// Entries go epoch by epoch. Logs do not say where one ends, so a missing file would go
-    /// unnoticed there, and the learner would have a hole in its history.
-    fn send_to_learner(&mut self, learner: LearnerId, item: Item) {
-        let Item::Entries { mut after, upto } = item else {
-            return self.want(Output::ToLearner(learner, item));
-        };
-        let Some(ensemble) = &self.ensemble else { return };
-        for end in ensemble.timeline.epoch_ends(after, upto) {
-            self.want(Output::ToLearner(learner, Item::Entries { after, upto: end }));
-            after = end;
-        }
+    /// Names the last entry of each epoch, so that a log that is missing there is noticed. A history
+    /// may also end with a snapshot at the start of an epoch, which is no entry to send.
+    fn with_real_entries(&self, item: Item) -> Option<Item> {
+        let Item::Entries { after, ends } = item else { return Some(item) };
+        let ends = self.ensemble.as_ref()?.timeline.epoch_ends(after, *ends.last()?);
+        (!ends.is_empty()).then_some(Item::Entries { after, ends })
     }
 
     fn learner_wants(&mut self, output: learner::Output, tree: &DataTree) {

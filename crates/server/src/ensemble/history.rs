@@ -56,11 +56,11 @@ impl HistorySource for History {
     fn entries(
         &self,
         after: Zxid,
-        upto: Zxid,
+        ends: &[Zxid],
         each: &mut dyn FnMut(Zxid, &[u8]) -> io::Result<()>,
     ) -> Result<(), String> {
-        self.durable.wait_for(upto)?;
-        self.files.entries(after, upto, each).map_err(|error| {
+        self.durable.wait_for(ends.last().copied().unwrap_or(after))?;
+        self.files.entries(after, ends, each).map_err(|error| {
             if let EntriesError::BeginningMissing { .. } = error {
                 self.forget_purged();
             }

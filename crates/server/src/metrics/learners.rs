@@ -162,7 +162,7 @@ impl LearnerStats {
 fn zxid_of(item: &Item) -> Option<Zxid> {
     let zxid = match item {
         Item::Say(packet) => packet.to_packet().zxid,
-        Item::Entries { upto, .. } => *upto,
+        Item::Entries { ends, .. } => *ends.last()?,
         Item::Snapshot { zxid } => *zxid,
     };
     Some(zxid).filter(|zxid| *zxid > Zxid::ZERO)

@@ -19,14 +19,14 @@ pub(crate) struct Parcel {
 }
 
 impl Drive {
-    /// What was logged behind `after` up to `upto`, as the files have it.
+    /// What was logged behind `after` up to the last of `ends`, as the files have it.
     pub(crate) fn entries(
         &self,
         after: Zxid,
-        upto: Zxid,
+        ends: &[Zxid],
     ) -> Result<Vec<ProposedTxn>, EntriesError> {
         let mut txns = Vec::new();
-        self.files.entries(after, upto, &mut |zxid, record| {
+        self.files.entries(after, ends, &mut |zxid, record| {
             txns.push(ProposedTxn { zxid, record: record.to_vec().into() });
             Ok(())
         })?;

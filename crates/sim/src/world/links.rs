@@ -77,7 +77,7 @@ impl World {
     /// Sends what waits, up to entries that are not on the disk yet.
     fn tell_held(&mut self, id: ServerId, link: u64) {
         let end = self.machines[&id].disk.record.end();
-        let is_there = |item: &mut Item| !matches!(item, Item::Entries { upto, .. } if *upto > end);
+        let is_there = |item: &mut Item| !matches!(item, Item::Entries { ends, .. } if ends.last() > Some(&end));
         while let Some(open) = self.network.links.get_mut(&link)
             && let Some(item) = open.held.pop_front_if(is_there)
         {
@@ -88,8 +88,8 @@ impl World {
     fn send_item(&mut self, id: ServerId, link: u64, item: Item) {
         match item {
             Item::Say(message) => self.send(link, 1, Freight::Packet(message.to_packet())),
-            Item::Entries { after, upto } => {
-                let txns = match self.machines[&id].disk.entries(after, upto) {
+            Item::Entries { after, ends } => {
+                let txns = match self.machines[&id].disk.entries(after, &ends) {
                     Ok(txns) => txns,
                     Err(why) => return self.entries_missing(id, link, after, &why),
                 };

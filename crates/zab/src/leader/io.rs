@@ -68,12 +68,12 @@ pub enum Input {
 pub enum Item {
     /// A packet.
     Say(FromLeader),
-    /// Every entry of the log behind `after` up to `upto`, each as PROPOSAL and COMMIT.
+    /// Every entry of the log behind `after` up to the last of `ends`, each as PROPOSAL and COMMIT.
     Entries {
         /// The position before the first.
         after: Zxid,
-        /// The last.
-        upto: Zxid,
+        /// Entries that have to be among them, in order.
+        ends: Vec<Zxid>,
     },
     /// A SNAP packet for `zxid`, then the snapshot itself with its signature.
     Snapshot {

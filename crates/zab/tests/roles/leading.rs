@@ -145,7 +145,7 @@ fn newleader_stands_behind_what_it_stands_for() {
     let want = [
         Output::Disk(Duty::PersistCurrentEpoch(Epoch(2))),
         to(A, FromLeader::Diff { zxid: LAST }),
-        Output::ToLearner(A, Item::Entries { after: Zxid::new(1, 1), upto: LAST }),
+        Output::ToLearner(A, Item::Entries { after: Zxid::new(1, 1), ends: vec![LAST] }),
         to(A, FromLeader::NewLeader { epoch: Epoch(2), config }),
     ];
     assert_eq!(got, want);

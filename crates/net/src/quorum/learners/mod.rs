@@ -43,15 +43,15 @@ pub enum LearnerEvent {
 
 /// Where learners get from what they missed. Called on the threads that write to them.
 pub trait HistorySource: Send + Sync {
-    /// Hands every entry of the log behind `after` up to `upto` to `each`: its zxid, and the record
-    /// with header, body and digest.
+    /// Hands every entry of [`Item::Entries`] to `each`: its zxid, and the record with header,
+    /// body and digest.
     ///
     /// # Errors
     /// A sentence for the log; also when `each` fails.
     fn entries(
         &self,
         after: Zxid,
-        upto: Zxid,
+        ends: &[Zxid],
         each: &mut dyn FnMut(Zxid, &[u8]) -> io::Result<()>,
     ) -> Result<(), String>;
 

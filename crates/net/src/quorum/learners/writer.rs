@@ -61,8 +61,8 @@ impl Packer<Item> for ToLearner<'_> {
         match item {
             // Packed already.
             Item::Say(_) => Ok(()),
-            Item::Entries { after, upto } => transfer(hub, learner, out, |out| {
-                hub.history.entries(after, upto, &mut |zxid, record| put_entry(out, zxid, record))
+            Item::Entries { after, ends } => transfer(hub, learner, out, |out| {
+                hub.history.entries(after, &ends, &mut |zxid, record| put_entry(out, zxid, record))
             }),
             Item::Snapshot { zxid } => {
                 learner.tracker.sent(PacketKind::Snap);
