@@ -31,7 +31,7 @@ impl Lane<'_> {
                     "Authentication failed for scheme: {scheme}, address {address}: all identities \
                      of a connection together have to fit into jute.maxbuffer"
                 );
-                self.refuse(conn, xid)
+                self.refuse(conn, xid, ErrorCode::AuthFailed)
             }
             Outcome::Accepted(ids) => {
                 debug!(
@@ -44,7 +44,7 @@ impl Lane<'_> {
             }
             Outcome::Failed => {
                 warn!("Authentication failed for scheme: {scheme}, address {address}");
-                self.refuse(conn, xid)
+                self.refuse(conn, xid, ErrorCode::AuthFailed)
             }
             Outcome::Dropped => Taken::Close(Fault::WrongEnsemble),
         }
@@ -59,8 +59,8 @@ impl Lane<'_> {
         bytes.sum::<usize>() <= self.shared.limits.max_buffer_bytes
     }
 
-    fn refuse(&mut self, conn: &mut Conn, xid: i32) -> Taken {
-        self.reply(conn, xid, Zxid::ZERO, ErrorCode::AuthFailed);
+    fn refuse(&mut self, conn: &mut Conn, xid: i32, err: ErrorCode) -> Taken {
+        self.reply(conn, xid, Zxid::ZERO, err);
         conn.is_closing = true;
         Taken::Yes
     }
@@ -90,10 +90,7 @@ impl Lane<'_> {
             schemes(&conn.ids),
             self.shared.rules.enforced_schemes.join(", ")
         );
-        let err = ErrorCode::SessionClosedRequireSaslAuth;
-        self.reply(conn, xid, Zxid::ZERO, err);
-        conn.is_closing = true;
-        Taken::Yes
+        self.refuse(conn, xid, ErrorCode::SessionClosedRequireSaslAuth)
     }
 
     pub(super) fn unknown(&mut self, conn: &mut Conn, header: &RequestHeader) -> Taken {
