@@ -125,6 +125,11 @@ impl Disk {
         self.present_log().pending_records() > 0
     }
 
+    /// How large the batch is.
+    pub fn batch_bytes(&mut self) -> usize {
+        self.present_log().pending_bytes()
+    }
+
     /// Makes the batch durable.
     ///
     /// # Errors

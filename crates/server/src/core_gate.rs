@@ -245,6 +245,8 @@ impl Core {
                     if state == ServerState::Looking {
                         // Tools wait for the first words.
                         info!("Read-only server started: no leader is found, reads are answered");
+                    } else if let Some(links) = &self.links {
+                        links.established();
                     }
                     shared.serve(state);
                 }

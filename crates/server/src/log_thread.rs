@@ -35,6 +35,8 @@ pub(crate) enum LogMessage {
     Append(LogBatch),
     /// Begin a new file with the next record, and say so when everything before it is on the disk.
     Roll(Sender<()>),
+    /// Hang up when it is its turn.
+    Mark(Sender<()>),
     /// Do what the protocol of an ensemble asks for, behind everything appended before. The
     /// snapshot that is being written has to end first.
     Duty(DiskDuty, Option<JoinHandle<()>>),
@@ -62,8 +64,6 @@ pub(crate) struct LogThread {
     list_files: Option<ListFiles>,
     failures: FailureSink,
     deletions: Deletions,
-    /// What was appended and is not committed.
-    batch_bytes: usize,
     is_stopping: bool,
 }
 
@@ -84,7 +84,6 @@ impl LogThread {
             list_files,
             failures,
             deletions: Deletions::default(),
-            batch_bytes: 0,
             is_stopping: false,
         }
     }
@@ -145,6 +144,7 @@ impl LogThread {
                     // A snapshot that was given up waits no more.
                     let _ = done.send(());
                 }
+                LogMessage::Mark(reached) => drop(reached),
                 LogMessage::Duty(duty, snapshot) => {
                     self.commit()?;
                     self.duty(duty, snapshot)?;
@@ -174,7 +174,7 @@ impl LogThread {
     }
 
     fn append(&mut self, batch: &LogBatch) -> Result<(), storage::Error> {
-        if self.batch_bytes >= BATCH_MAX_BYTES {
+        if self.disk.batch_bytes() >= BATCH_MAX_BYTES {
             self.commit()?;
         }
         self.shared.metrics.taken(batch, &self.shared.clock);
@@ -182,7 +182,6 @@ impl LogThread {
         let started = Instant::now();
         for (zxid, bytes) in batch.records() {
             self.disk.append(zxid, bytes)?;
-            self.batch_bytes += bytes.len();
         }
         let took_ms = started.elapsed().as_millis() as i64;
         self.shared.metrics.basic(Basic::ProposalProcessTime).add_times(took_ms, batch.len());
@@ -190,7 +189,6 @@ impl LogThread {
     }
 
     fn commit(&mut self) -> Result<(), storage::Error> {
-        self.batch_bytes = 0;
         if !self.disk.has_batch() {
             return Ok(());
         }

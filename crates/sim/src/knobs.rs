@@ -73,6 +73,8 @@ pub struct Knobs {
     pub log_bytes_max: Option<u64>,
     /// Whether everybody is always synchronized by snapshot.
     pub force_snapshot: bool,
+    /// How much may wait in memory for a learner that joins, bytes.
+    pub backlog_max_bytes: usize,
     /// `zookeeper.closeSessionTxn.enabled`.
     pub close_session_txn: bool,
     /// `zookeeper.leader.maxTimeToWaitForEpoch`, ms.
@@ -121,6 +123,7 @@ impl Knobs {
             log_step_bytes: rng.one_of(&[0, 4096, 16384]),
             log_bytes_max: rng.one_of(&[None, None, Some(2000)]),
             force_snapshot: rng.chance(60),
+            backlog_max_bytes: usize::MAX,
             close_session_txn: rng.chance(900),
             epoch_wait_max_ms: rng.one_of(&[None, Some(500)]),
             read_only_after_ms: None,
@@ -166,6 +169,7 @@ impl Knobs {
             log_step_bytes: 4096,
             log_bytes_max: None,
             force_snapshot: false,
+            backlog_max_bytes: usize::MAX,
             close_session_txn: true,
             epoch_wait_max_ms: None,
             read_only_after_ms: None,

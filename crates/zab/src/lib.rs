@@ -12,6 +12,7 @@
 //! Invariant: an ACK, a promise or a vote is made only from the disk's answer that it rests on.
 //! Invariant: no hash-map order can be seen.
 
+mod backlog;
 pub mod disk;
 pub mod election;
 mod epoch;

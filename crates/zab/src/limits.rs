@@ -17,6 +17,9 @@ pub struct Limits {
     pub snap_syncs_max: usize,
     /// So many may receive old transactions at once (`leader.maxConcurrentDiffSyncs`).
     pub diff_syncs_max: usize,
+    /// How much of what is written may wait in memory for a learner that joins, bytes. It gets the
+    /// rest from the log.
+    pub backlog_max_bytes: usize,
     /// Always synchronize by snapshot (`zookeeper.forceSnapshotSync`).
     pub force_snapshot: bool,
 }
@@ -49,6 +52,7 @@ impl Default for Limits {
             counter_max: u32::MAX - 1,
             snap_syncs_max: 10,
             diff_syncs_max: 100,
+            backlog_max_bytes: 8 << 20,
             force_snapshot: false,
         }
     }

@@ -11,6 +11,7 @@ use std::collections::{BTreeMap, VecDeque};
 
 use proto::{ServerId, Zxid};
 
+use crate::backlog::Backlog;
 use crate::history::History;
 use crate::leader::{Closed, Input, Item, LearnerId, LearnerView, Output};
 use crate::wire::{
@@ -41,6 +42,7 @@ struct Observer {
     stage: Stage,
     /// Who it is; `None` until it has introduced itself.
     server: Option<ServerId>,
+    backlog: Backlog,
 }
 
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
@@ -53,6 +55,8 @@ enum Stage {
     Ahead { last: Zxid },
     /// Everything up to NEWLEADER was sent.
     Synchronizing { by_snapshot: bool },
+    /// It has acknowledged NEWLEADER, and gets its backlog.
+    Synchronized,
     /// It was told to serve.
     Serving,
 }
@@ -97,7 +101,13 @@ impl ObserverMaster {
         }
         while let Some(txn) = self.proposed.pop_front_if(|txn| txn.zxid <= upto) {
             let activates = designated_leader.filter(|_| txn.zxid == upto);
+            if activates.is_some() {
+                // The log does not say who leads afterwards.
+                self.those(Observer::is_joining).into_iter().for_each(|held| self.release(held));
+            }
             self.inform(&txn, activates);
+            self.committed = txn.zxid;
+            self.grow_backlogs(txn.record.len());
         }
         self.committed = upto;
         // One commit may go far beyond what the observer has.
@@ -119,7 +129,8 @@ impl ObserverMaster {
     pub fn handle(&mut self, input: Input, history: &dyn History) {
         match input {
             Input::Connected(observer) => {
-                self.observers.insert(observer, Observer { stage: Stage::New, server: None });
+                let new = Observer { stage: Stage::New, server: None, backlog: Backlog::default() };
+                self.observers.insert(observer, new);
             }
             Input::Disconnected(observer) => {
                 self.observers.remove(&observer);
@@ -133,6 +144,7 @@ impl ObserverMaster {
                 self.say(learner, FromLeader::Revalidate { session, valid });
             }
             Input::SyncDone(observer) => self.say(observer, FromLeader::Sync),
+            Input::EntriesSent(observer) => self.catch_up(observer),
             // Only a leader has an interest in the rest.
             Input::TransferProgress(_)
             | Input::Durable(_)
@@ -161,7 +173,7 @@ impl ObserverMaster {
         }
         self.next_ping_ms = Some(now_ms + (self.limits.tick_ms / 2).max(1));
         let zxid = self.committed;
-        for observer in self.those(Observer::is_in_broadcast) {
+        for observer in self.those(|known| known.is_joining() || known.stage == Stage::Serving) {
             self.say(observer, FromLeader::Ping { zxid });
         }
     }
@@ -201,8 +213,8 @@ impl ObserverMaster {
                 self.synchronize(observer, last_zxid.max(Zxid::ZERO), history);
             }
             (Stage::Synchronizing { .. }, Says::Ack { zxid }) if zxid == self.epoch.start() => {
-                self.enter(observer, Stage::Serving);
-                self.say(observer, FromLeader::UpToDate);
+                self.enter(observer, Stage::Synchronized);
+                self.catch_up(observer);
             }
             // The answer to UPTODATE.
             (Stage::Serving, Says::Ack { zxid }) if zxid == self.epoch.start() => {}
@@ -258,9 +270,7 @@ impl ObserverMaster {
             return self.close(observer, Closed::TooManySyncs);
         }
         self.enter(observer, Stage::Synchronizing { by_snapshot });
-        for item in plan.items(end) {
-            self.want(Output::ToLearner(observer, item));
-        }
+        self.send(observer, plan.items(end));
         let config = Some(self.config.clone());
         self.say(observer, FromLeader::NewLeader { epoch: self.epoch, config });
     }
@@ -268,6 +278,35 @@ impl ObserverMaster {
     fn is_busy_with_syncs(&self, by_snapshot: bool) -> bool {
         let alike = Stage::Synchronizing { by_snapshot };
         self.those(|other| other.stage == alike).len() >= self.limits.syncs_max(by_snapshot)
+    }
+
+    fn grow_backlogs(&mut self, bytes: usize) {
+        for known in self.observers.values_mut().filter(|known| known.is_joining()) {
+            known.backlog.grow(bytes);
+            known.backlog.hold_above(self.limits.backlog_max_bytes, self.committed, []);
+        }
+    }
+
+    /// An observer has taken what it was sent. It gets another round, or the rest and UPTODATE.
+    fn catch_up(&mut self, observer: LearnerId) {
+        let known = self.observers.get_mut(&observer);
+        let Some(known) = known.filter(|known| known.stage == Stage::Synchronized) else { return };
+        match known.backlog.round(self.limits.backlog_max_bytes, self.committed) {
+            Some(items) => self.send(observer, items),
+            None => self.release(observer),
+        }
+    }
+
+    fn release(&mut self, observer: LearnerId) {
+        let Some(known) = self.observers.get_mut(&observer) else { return };
+        let stage = known.stage;
+        if let Some((items, _)) = known.backlog.release(self.committed) {
+            self.send(observer, items);
+        }
+        if stage == Stage::Synchronized {
+            self.enter(observer, Stage::Serving);
+            self.say(observer, FromLeader::UpToDate);
+        }
     }
 
     fn inform(&mut self, txn: &ProposedTxn, designated_leader: Option<ServerId>) {
@@ -302,6 +341,10 @@ impl ObserverMaster {
         }
     }
 
+    fn send(&mut self, observer: LearnerId, items: impl IntoIterator<Item = Item>) {
+        self.outputs.extend(items.into_iter().map(|item| Output::ToLearner(observer, item)));
+    }
+
     fn close(&mut self, observer: LearnerId, why: Closed) {
         self.observers.remove(&observer);
         self.want(Output::Close(observer, why));
@@ -314,7 +357,11 @@ impl ObserverMaster {
 
 impl Observer {
     fn is_in_broadcast(&self) -> bool {
-        matches!(self.stage, Stage::Synchronizing { .. } | Stage::Serving)
+        self.stage == Stage::Serving || (self.is_joining() && !self.backlog.is_held())
+    }
+
+    fn is_joining(&self) -> bool {
+        matches!(self.stage, Stage::Synchronizing { .. } | Stage::Synchronized)
     }
 }
 
@@ -324,6 +371,7 @@ fn during(stage: Stage) -> &'static str {
         Stage::Told => "instead of ACKEPOCH",
         Stage::Ahead { .. } => "before synchronization",
         Stage::Synchronizing { .. } => "instead of the ACK of NEWLEADER",
+        Stage::Synchronized => "before UPTODATE",
         Stage::Serving => "during broadcast",
     }
 }

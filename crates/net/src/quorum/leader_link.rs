@@ -5,6 +5,7 @@
 use std::convert::Infallible;
 use std::fmt;
 use std::io::{self, Read};
+use std::sync::mpsc::Receiver;
 use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
 use std::time::{Duration, Instant};
 
@@ -17,6 +18,7 @@ use super::crew::Crew;
 use super::inbound::{Inbound, packet_max_bytes};
 use super::out_buffer::OutBuffer;
 use super::outlet::{Outlet, Packer};
+use super::pace::Pace;
 use super::quit::Quit;
 use super::sasl::{Porch, QuorumSasl};
 use super::stream::{Patience, Reading, Stream, Writing};
@@ -43,7 +45,7 @@ pub enum LeaderEvent {
     Connected(HostPort),
     /// The leader said something: all that one read brought, or up to a SNAP and with it.
     Packets(Vec<FromLeader>),
-    /// Part of the snapshot that SNAP announced has come.
+    /// Part of the snapshot that SNAP announced has come, or reading waits for the disk.
     Progress,
     /// The snapshot has come, and its sink has taken it.
     SnapshotReceived,
@@ -51,14 +53,17 @@ pub enum LeaderEvent {
     Disconnected(String),
 }
 
-/// Takes a snapshot from the leader. Called on the thread that reads from it.
-pub trait SnapshotSink: Send + Sync {
+/// Where the leader's history goes. Called on the thread that reads from the leader.
+pub trait HistorySink: Send + Sync {
     /// Reads the snapshot up to its signature and with it, and not a byte more: packets follow.
     /// Small reads cost little, the stream is buffered.
     ///
     /// # Errors
     /// A sentence for the log; the connection is closed then.
     fn receive(&self, zxid: Zxid, stream: &mut dyn Read) -> Result<(), String>;
+
+    /// Gives what says, or hangs up, when the disk has got about as far as the packets told so far.
+    fn mark(&self) -> Receiver<()>;
 }
 
 /// Where the leader is, and how long it is looked for.
@@ -138,7 +143,7 @@ impl LeaderLink {
     /// When the system has no threads or sockets left.
     pub fn connect(
         settings: LeaderLinkSettings,
-        sink: Arc<dyn SnapshotSink>,
+        sink: Arc<dyn HistorySink>,
         events: Arc<dyn Fn(LeaderEvent) + Send + Sync>,
     ) -> io::Result<Self> {
         let outlet = Outlet::new(settings.waiting_max_bytes);
@@ -231,7 +236,7 @@ fn size_bytes(packet: &FromLearner) -> usize {
 }
 
 /// The life of the connection, and why it ended.
-fn run(hub: &Arc<Hub>, sink: &dyn SnapshotSink) -> Result<Infallible, String> {
+fn run(hub: &Arc<Hub>, sink: &dyn HistorySink) -> Result<Infallible, String> {
     let (Stream { reading, mut writing }, address) = find_leader(hub)?;
     *lock(&hub.writing) = Some(writing.clone());
     // Whoever said it before may have found no connection to close.
@@ -303,26 +308,41 @@ fn write(hub: &Hub, writing: Writing) {
 fn read(
     hub: &Hub,
     mut inbound: Inbound<Reading>,
-    sink: &dyn SnapshotSink,
+    sink: &dyn HistorySink,
 ) -> Result<Infallible, String> {
+    // Until UPTODATE. Afterwards the clients here would wait, too.
+    let mut pace = Some(Pace::default());
+    let waits_on = || {
+        hub.tell(LeaderEvent::Progress);
+        !hub.quit.is_said()
+    };
     loop {
-        while let Some(zxid) = deliver(hub, &mut inbound)? {
+        while let Some(zxid) = deliver(hub, &mut inbound, &mut pace)? {
             let flows = || hub.tell(LeaderEvent::Progress);
             sink.receive(zxid, &mut Transfer::new(&mut inbound, &flows))?;
             hub.tell(LeaderEvent::SnapshotReceived);
         }
         match inbound.fill() {
             Ok(0) => return Err("the leader closed the connection".to_owned()),
-            Ok(_) => {}
+            Ok(bytes) => {
+                if let Some(pace) = &mut pace {
+                    pace.step(bytes, || sink.mark(), waits_on);
+                }
+            }
             Err(error) => return Err(error.to_string()),
         }
     }
 }
 
 /// Tells what has come. After a SNAP it gives what the snapshot holds that follows on the stream.
-fn deliver(hub: &Hub, inbound: &mut Inbound<Reading>) -> Result<Option<Zxid>, String> {
+fn deliver(
+    hub: &Hub,
+    inbound: &mut Inbound<Reading>,
+    pace: &mut Option<Pace>,
+) -> Result<Option<Zxid>, String> {
     let mut packets = Vec::with_capacity(inbound.packets_guess());
     let result = take_packets(hub, inbound, &mut packets);
+    pace.take_if(|_| packets.contains(&FromLeader::UpToDate));
     if !packets.is_empty() {
         hub.tell(LeaderEvent::Packets(packets));
     }

@@ -23,6 +23,7 @@ mod member_hosts;
 mod out_buffer;
 mod outbox;
 mod outlet;
+mod pace;
 mod places;
 mod quit;
 mod read_buffer;
@@ -34,7 +35,7 @@ mod transfer;
 
 pub use accept::PortError;
 pub use election::{ElectionEvent, ElectionPort, ElectionSettings};
-pub use leader_link::{LeaderEvent, LeaderLink, LeaderLinkSettings, SnapshotSink};
+pub use leader_link::{HistorySink, LeaderEvent, LeaderLink, LeaderLinkSettings};
 pub use learners::{
     HistorySource, LearnerEvent, LearnerPort, LearnerPortError, LearnerPortSettings,
 };

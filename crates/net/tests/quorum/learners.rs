@@ -6,8 +6,8 @@ use std::sync::mpsc::Receiver;
 use std::sync::{Arc, OnceLock};
 
 use net::quorum::{
-    HistorySource, LeaderEvent, LeaderLink, LeaderLinkSettings, LearnerEvent, LearnerPort,
-    LearnerPortSettings, QuorumSasl, SnapshotSink,
+    HistorySink, HistorySource, LeaderEvent, LeaderLink, LeaderLinkSettings, LearnerEvent,
+    LearnerPort, LearnerPortSettings, QuorumSasl,
 };
 use proto::{OpCode, ServerId, SessionId, TxnHeader, Zxid};
 use zab::leader::{Item, LearnerId};
@@ -60,7 +60,7 @@ impl HistorySource for History {
 /// Takes the snapshot of [`History`].
 struct Sink;
 
-impl SnapshotSink for Sink {
+impl HistorySink for Sink {
     fn receive(&self, zxid: Zxid, stream: &mut dyn Read) -> Result<(), String> {
         assert_eq!(zxid, Zxid::new(1, 5));
         let mut got = vec![0; SNAPSHOT_BYTES + SIGNATURE.len()];
@@ -70,6 +70,10 @@ impl SnapshotSink for Sink {
         }
         assert!(got == snapshot());
         Ok(())
+    }
+
+    fn mark(&self) -> Receiver<()> {
+        std::sync::mpsc::channel().1
     }
 }
 

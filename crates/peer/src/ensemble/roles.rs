@@ -205,7 +205,12 @@ impl Peer {
     /// may also end with a snapshot at the start of an epoch, which is no entry to send.
     fn with_real_entries(&self, item: Item) -> Option<Item> {
         let Item::Entries { after, ends } = item else { return Some(item) };
-        let ends = self.ensemble.as_ref()?.timeline.epoch_ends(after, *ends.last()?);
+        let upto = *ends.last()?;
+        let mut ends = self.ensemble.as_ref()?.timeline.epoch_ends(after, upto);
+        if upto.counter() > 0 && ends.last() != Some(&upto) {
+            // Its log was removed since the learner came: sending has to fail.
+            ends.push(upto);
+        }
         (!ends.is_empty()).then_some(Item::Entries { after, ends })
     }
 

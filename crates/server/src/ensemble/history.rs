@@ -1,12 +1,13 @@
 use std::fmt::Display;
 use std::io::{self, Read, Write};
+use std::sync::mpsc::{self, Receiver};
 use std::sync::{Arc, Condvar, Mutex, PoisonError};
 use std::time::Duration;
 
 use disk::Files;
 use net::Mailbox;
-use net::quorum::{HistorySource, SnapshotSink};
-use peer::Input;
+use net::quorum::{HistorySink, HistorySource};
+use peer::{Input, Peer};
 use proto::Zxid;
 use storage::EntriesError;
 use storage::snapshot::TransferError;
@@ -99,7 +100,7 @@ impl History {
     }
 }
 
-impl SnapshotSink for History {
+impl HistorySink for History {
     fn receive(&self, zxid: Zxid, stream: &mut dyn Read) -> Result<(), String> {
         let incoming = self.files.receive_snapshot(zxid, stream).map_err(|error| {
             if let TransferError::Storage(error) = &error {
@@ -112,5 +113,14 @@ impl SnapshotSink for History {
         // Before the core hears of it: what follows is appended to this.
         self.log_thread.push(LogMessage::Incoming(Box::new(incoming)));
         Ok(())
+    }
+
+    /// It goes the way of the packets: through the core to the log.
+    fn mark(&self) -> Receiver<()> {
+        let (reached, mark) = mpsc::channel();
+        let log_thread = self.log_thread.clone();
+        let pass_on = move |_: &Peer| log_thread.push(LogMessage::Mark(reached));
+        self.shared.core.push(CoreMessage::Inspect(Box::new(pass_on)));
+        mark
     }
 }

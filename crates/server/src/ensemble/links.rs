@@ -12,7 +12,7 @@ use proto::ServerId;
 use tracing::{info, warn};
 use zab::leader::{Item, LearnerId};
 use zab::members::View;
-use zab::wire::{FromLeader, FromLearner, Notification};
+use zab::wire::{FromLearner, Notification};
 use zab::{leader, learner, member};
 
 use super::oracle::listen_to_oracle;
@@ -40,7 +40,7 @@ pub(crate) struct Links {
     /// Another one when this server's own election address changes.
     election: RwLock<Arc<ElectionPort>>,
     failures: FailureSink,
-    rebuffs: Arc<Rebuffs>,
+    rebuffs: Rebuffs,
     role: Mutex<Role>,
     commands: Mailbox<Command>,
 }
@@ -93,7 +93,7 @@ impl Links {
         listen_to_oracle(&shared)?;
         let (role, commands) = (Mutex::new(Role::None), Mailbox::new());
         let (place, election) = (Mutex::new(place), RwLock::new(Arc::new(election)));
-        let rebuffs = Arc::new(Rebuffs::new(init_limit(&shared.config)));
+        let rebuffs = Rebuffs::new(init_limit(&shared.config));
         Ok(Links { shared, place, history, election, failures, rebuffs, role, commands })
     }
 
@@ -116,6 +116,11 @@ impl Links {
 
     pub(crate) fn follow(&self, leader: ServerId) {
         self.commands.push(Command::Follow(leader));
+    }
+
+    /// This server has found its place under a leader.
+    pub(crate) fn established(&self) {
+        self.rebuffs.end();
     }
 
     /// Lets observers learn from this follower.
@@ -273,19 +278,11 @@ impl Links {
                         "attempts to follow server {leader} have failed: the next begins in {ms} ms"
                     );
                 }
-                let (core, rebuffs) = (self.shared.clone(), self.rebuffs.clone());
+                let core = self.shared.clone();
                 let events = move |event| {
-                    match &event {
-                        LeaderEvent::Connected(address) => {
-                            let master = masters.iter().find(|(_, at)| at.contains(address));
-                            core.learns_from(master.map_or(leader, |(master, _)| *master));
-                        }
-                        LeaderEvent::Packets(packets)
-                            if packets.contains(&FromLeader::UpToDate) =>
-                        {
-                            rebuffs.end();
-                        }
-                        _ => {}
+                    if let LeaderEvent::Connected(address) = &event {
+                        let master = masters.iter().find(|(_, at)| at.contains(address));
+                        core.learns_from(master.map_or(leader, |(master, _)| *master));
                     }
                     tell(&core, leader_inputs(event));
                 };
@@ -381,6 +378,7 @@ fn learner_inputs(event: LearnerEvent) -> Vec<Input> {
         }
         LearnerEvent::Leaving { .. } => Vec::new(),
         LearnerEvent::Progress(learner) => one(leader::Input::TransferProgress(learner)),
+        LearnerEvent::EntriesSent(learner) => one(leader::Input::EntriesSent(learner)),
         LearnerEvent::Disconnected(learner, why) => {
             info!("learner {} is gone: {why}", learner.0);
             one(leader::Input::Disconnected(learner))

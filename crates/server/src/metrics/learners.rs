@@ -82,7 +82,7 @@ impl Metrics {
                 let waited_ms = waited.as_millis() as i64;
                 self.keyed(KeyedSummary::LearnerHandlerQpTimeMs, &stats.key, &[waited_ms]);
             }
-            LearnerEvent::Progress(_) => {}
+            LearnerEvent::Progress(_) | LearnerEvent::EntriesSent(_) => {}
             LearnerEvent::Disconnected(learner, _) => {
                 learners.remove(learner);
             }

@@ -77,7 +77,10 @@ impl World {
     /// Sends what waits, up to entries that are not on the disk yet.
     fn tell_held(&mut self, id: ServerId, link: u64) {
         let end = self.machines[&id].disk.record.end();
-        let is_there = |item: &mut Item| !matches!(item, Item::Entries { ends, .. } if ends.last() > Some(&end));
+        let is_there = |item: &mut Item| match item {
+            Item::Entries { ends, .. } => ends.last() <= Some(&end),
+            _ => true,
+        };
         while let Some(open) = self.network.links.get_mut(&link)
             && let Some(item) = open.held.pop_front_if(is_there)
         {
@@ -99,6 +102,8 @@ impl World {
                     self.send(link, 1, Freight::Packet(FromLeader::Proposal(txn).to_packet()));
                     self.send(link, 1, Freight::Packet(FromLeader::Commit { zxid }.to_packet()));
                 }
+                let sent = member::Input::Leader(leader::Input::EntriesSent(LearnerId(link)));
+                self.feed_later(self.knobs.delay_max_ms, id, Input::Member(sent));
             }
             Item::Snapshot { zxid } => {
                 self.syncs[2] += 1;

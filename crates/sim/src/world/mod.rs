@@ -115,6 +115,7 @@ impl World {
             knobs.counter_max = u32::MAX - 1;
         }
         knobs.rights = !knobs.reconfig && more.chance(300);
+        knobs.backlog_max_bytes = more.one_of(&[usize::MAX, usize::MAX, 50, 300]);
         World::with(seed, rng, knobs, keep_trace)
     }
 

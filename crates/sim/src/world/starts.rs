@@ -124,6 +124,7 @@ impl World {
         let limits = Limits {
             tick_ms: self.knobs.tick_ms,
             counter_max: self.knobs.counter_max,
+            backlog_max_bytes: self.knobs.backlog_max_bytes,
             force_snapshot: self.knobs.force_snapshot,
             epoch_wait_max_ms: self.knobs.epoch_wait_max_ms,
             ..Limits::default()

@@ -202,7 +202,8 @@ impl LogWriter {
         self.current.as_ref().map(|current| &*current.path)
     }
 
-    fn pending_bytes(&self) -> usize {
+    /// How much was appended and is not committed.
+    pub fn pending_bytes(&self) -> usize {
         let kept_bytes = self.current.as_ref().map_or(HEADER_LEN, Current::kept_bytes);
         self.blocks.bytes().len() - kept_bytes
     }

@@ -2,6 +2,7 @@
 
 mod catching_up;
 mod faults;
+mod joining;
 mod logins;
 mod masters;
 mod mixed;

@@ -17,7 +17,7 @@ impl Leader {
         if txn.zxid.counter() > self.limits.counter_max {
             return self.end(Ended::CounterUsedUp);
         }
-        self.propose_config(&txn);
+        self.propose_config(now_ms, &txn);
         self.proposed = txn.zxid;
         self.own_unacked.sent(txn.zxid, now_ms);
         self.outstanding.push_back(txn.clone());
@@ -25,9 +25,19 @@ impl Leader {
         for learner in self.learners(|peer| peer.is_in_broadcast() && peer.is_follower()) {
             self.propose_to(now_ms, learner, txn.clone());
         }
+        self.grow_backlogs(txn.record.len());
     }
 
-    pub(super) fn propose_to(&mut self, now_ms: i64, learner: LearnerId, txn: ProposedTxn) {
+    /// Sends a follower the proposals behind `after`. Observers hear of them when they are decided.
+    pub(super) fn propose_outstanding(&mut self, now_ms: i64, learner: LearnerId, after: Zxid) {
+        if self.peers.get(&learner).is_some_and(Peer::is_follower) {
+            for txn in self.outstanding.clone().into_iter().filter(|txn| txn.zxid > after) {
+                self.propose_to(now_ms, learner, txn);
+            }
+        }
+    }
+
+    fn propose_to(&mut self, now_ms: i64, learner: LearnerId, txn: ProposedTxn) {
         if let Some(peer) = self.peers.get_mut(&learner) {
             peer.unacked.sent(txn.zxid, now_ms);
             self.say(learner, FromLeader::Proposal(txn));

@@ -50,12 +50,13 @@ impl Leader {
     }
 
     /// Before the transaction is logged and sent.
-    pub(super) fn propose_config(&mut self, txn: &ProposedTxn) {
+    pub(super) fn propose_config(&mut self, now_ms: i64, txn: &ProposedTxn) {
         let Some(dynamic) = &mut self.dynamic else { return };
         let Some(next) = txn.config().and_then(|text| Configuration::read(&text).ok()) else {
             return;
         };
         dynamic.proposed = Some(txn.zxid);
+        self.release_all(now_ms);
         self.see_config(next);
     }
 
@@ -72,6 +73,10 @@ impl Leader {
         self.quorums = view.quorums();
         self.quorums.let_alone(alone);
         self.config = view.last_seen().text().clone();
+    }
+
+    pub(super) fn proposes_config(&self) -> bool {
+        self.dynamic.as_ref().is_some_and(|dynamic| dynamic.proposed.is_some())
     }
 
     pub(super) fn proposes_config_at(&self, zxid: Zxid) -> bool {

@@ -21,6 +21,8 @@ pub enum Input {
     Packet(LearnerId, FromLearner),
     /// Part of a snapshot or of old transactions left for a learner.
     TransferProgress(LearnerId),
+    /// All of an [`Item::Entries`] has left for a learner.
+    EntriesSent(LearnerId),
     /// The disk did its duty.
     Durable(Durable),
     /// A transaction that was made for [`super::Leader::next_zxid`].
@@ -110,7 +112,7 @@ pub enum Output {
         /// The epoch.
         epoch: Epoch,
     },
-    /// Everything up to here is committed and on this server's disk: apply it.
+    /// Everything up to here is committed: apply it.
     Commit {
         /// The last one.
         upto: Zxid,

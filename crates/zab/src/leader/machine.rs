@@ -174,6 +174,7 @@ impl Leader {
             }
             Input::Packet(learner, packet) => self.receive(now_ms, learner, packet, history),
             Input::TransferProgress(learner) => self.transferred(now_ms, learner),
+            Input::EntriesSent(learner) => self.catch_up(now_ms, learner),
             Input::Durable(durable) => self.durable(now_ms, durable, history),
             Input::Propose { zxid, record } => self.propose(now_ms, ProposedTxn { zxid, record }),
             Input::Sync { token } => self.sync(token),

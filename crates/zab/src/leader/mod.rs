@@ -12,6 +12,7 @@
 //! Source: `Leader`, `LearnerHandler`.
 
 mod broadcast;
+mod catch_up;
 mod configuration;
 mod handshake;
 mod io;

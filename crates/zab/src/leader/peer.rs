@@ -1,6 +1,7 @@
 use proto::{ServerId, Zxid};
 
 use crate::Epoch;
+use crate::backlog::Backlog;
 
 /// One learner, from the leader's side.
 #[derive(Debug)]
@@ -15,6 +16,7 @@ pub(super) struct Peer {
     /// How far its history reached when it got NEWLEADER.
     pub(super) synced_to: Zxid,
     pub(super) unacked: Unacked,
+    pub(super) backlog: Backlog,
     /// PINGs that it has to answer, and has.
     pub(super) pings: u64,
     pub(super) pongs: u64,
@@ -46,7 +48,7 @@ pub(super) enum Stage {
     Promised { last: Zxid, counts: bool },
     /// Everything up to NEWLEADER was sent. An early ack is remembered.
     Synchronizing { by_snapshot: bool, early_ack: Option<Zxid> },
-    /// It has the whole history, the epoch is not established.
+    /// It has acknowledged NEWLEADER. The epoch is not established, or it has a backlog.
     Synchronized,
     /// It was told to serve.
     Serving,
@@ -61,6 +63,7 @@ impl Peer {
             looks: false,
             synced_to: Zxid::ZERO,
             unacked: Unacked::default(),
+            backlog: Backlog::default(),
             pings: 0,
             pongs: 0,
         }
@@ -68,7 +71,12 @@ impl Peer {
 
     /// Whether it gets what is proposed and committed from now on.
     pub(super) fn is_in_broadcast(&self) -> bool {
-        matches!(self.stage, Stage::Synchronizing { .. } | Stage::Synchronized | Stage::Serving)
+        self.stage == Stage::Serving || (self.is_joining() && !self.backlog.is_held())
+    }
+
+    /// Whether it was sent NEWLEADER, and no UPTODATE yet.
+    pub(super) fn is_joining(&self) -> bool {
+        matches!(self.stage, Stage::Synchronizing { .. } | Stage::Synchronized)
     }
 
     pub(super) fn is_follower(&self) -> bool {
@@ -117,6 +125,11 @@ impl Unacked {
         if self.oldest.is_some_and(|(oldest, _)| oldest <= zxid) {
             self.oldest = self.newest.take().filter(|(newest, _)| *newest > zxid);
         }
+    }
+
+    /// The time so far does not count.
+    pub(super) fn restart(&mut self, now_ms: i64) {
+        self.oldest.iter_mut().chain(&mut self.newest).for_each(|(_, sent_ms)| *sent_ms = now_ms);
     }
 
     /// The proposal that has waited for more than `patience_ms`.

@@ -29,9 +29,8 @@ impl Leader {
             *after = (*after).max(self.own.last.min(end));
         }
         let by_snapshot = matches!(plan, SyncPlan::Snap { .. });
-        let follower = peer.is_follower();
         // Followers never wait for it: the quorum may need them (`LearnerSyncThrottler`).
-        if !follower && self.is_busy_with_syncs(by_snapshot) {
+        if !peer.is_follower() && self.is_busy_with_syncs(by_snapshot) {
             return self.close(learner, Closed::TooManySyncs);
         }
         let Some(peer) = self.peers.get_mut(&learner) else { return };
@@ -45,12 +44,7 @@ impl Leader {
         for item in plan.items(end) {
             self.send(learner, item);
         }
-        // Observers hear of a proposal when it is decided.
-        if follower {
-            for txn in self.outstanding.clone() {
-                self.propose_to(now_ms, learner, txn);
-            }
-        }
+        self.propose_outstanding(now_ms, learner, end);
         // Behind everything it stands for (ZOOKEEPER-3104).
         let config = Some(self.config.clone());
         self.say(learner, FromLeader::NewLeader { epoch: self.epoch, config });
@@ -87,12 +81,13 @@ impl Leader {
         let reached = early_ack.unwrap_or(Zxid::ZERO).max(peer.synced_to);
         peer.stage = Stage::Synchronized;
         peer.unacked.acked(reached);
+        peer.unacked.restart(now_ms);
         if let Some(server) = peer.counted_as() {
             self.acked.insert(server, reached);
             self.decide_with(now_ms, server);
         }
         if self.phase == Phase::Broadcasting {
-            self.tell_to_serve(learner);
+            self.catch_up(now_ms, learner);
             self.try_commit(now_ms);
         } else {
             self.try_establish(now_ms);
@@ -122,7 +117,7 @@ impl Leader {
         }
     }
 
-    fn tell_to_serve(&mut self, learner: LearnerId) {
+    pub(super) fn tell_to_serve(&mut self, learner: LearnerId) {
         if let Some(peer) = self.peers.get_mut(&learner) {
             peer.stage = Stage::Serving;
         }

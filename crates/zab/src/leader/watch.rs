@@ -25,7 +25,7 @@ impl Leader {
             return self.end(Ended::SlowDisk { proposal });
         }
         self.close_slow_learners(now_ms);
-        for learner in self.learners(|peer| peer.is_in_broadcast()) {
+        for learner in self.learners(|peer| peer.is_joining() || peer.stage == Stage::Serving) {
             self.ping(learner);
         }
     }

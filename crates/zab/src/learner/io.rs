@@ -24,7 +24,7 @@ pub enum Input {
     Disconnected,
     /// The leader said something.
     Packet(FromLeader),
-    /// Part of a snapshot came.
+    /// Part of a snapshot came, or reading waits for the disk here: the leader is not silent.
     TransferProgress,
     /// The whole snapshot came and its signature was right; the old history is still the truth.
     SnapshotReceived,
@@ -62,8 +62,7 @@ pub enum Output {
         /// What it holds.
         zxid: Zxid,
     },
-    /// The leader is established and everything up to here is committed and on this disk: apply
-    /// it.
+    /// The leader is established and everything up to here is committed: apply it.
     Commit {
         /// The last one.
         upto: Zxid,

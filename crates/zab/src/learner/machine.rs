@@ -327,10 +327,14 @@ impl Learner {
         self.persist_epoch_if_history_is_complete();
     }
 
+    /// Whether tree and files are a beginning of the leader's history.
+    fn is_installed(&self) -> bool {
+        self.staged_snapshot.is_none() && !self.truncating
+    }
+
     fn persist_epoch_if_history_is_complete(&mut self) {
-        let installed = self.staged_snapshot.is_none() && !self.truncating;
         let complete = self.durable == self.received || Defect::NewLeaderBeforeSnapshot.is_in();
-        if installed && complete {
+        if self.is_installed() && complete {
             self.phase = Phase::CompletingEpoch;
             self.duty(Duty::PersistCurrentEpoch(self.epoch));
         }
@@ -360,7 +364,10 @@ impl Learner {
     /// Applies what an established leader has committed. A quorum of disks has it; the one here
     /// may be slower than they are, and its clients do not wait for it.
     pub(super) fn apply(&mut self) {
-        if self.serves() && self.leader_committed > self.applied {
+        // Only an established leader commits in its own epoch, so a backlog need not wait in memory
+        // for UPTODATE.
+        let is_established = self.serves() || self.leader_committed > self.epoch.start();
+        if is_established && self.is_installed() && self.leader_committed > self.applied {
             self.applied = self.leader_committed;
             self.outputs.push_back(Output::Commit { upto: self.applied });
         }

@@ -105,7 +105,7 @@ impl Learner {
 
     /// An observer is synchronized by proposals and commits, and informed afterwards.
     fn takes_proposals(&self) -> bool {
-        self.kind == Kind::Follower || self.phase == Phase::Synchronizing
+        self.kind == Kind::Follower || !self.serves()
     }
 
     fn propose(&mut self, txn: ProposedTxn) -> Result<(), PeerMisbehaved> {

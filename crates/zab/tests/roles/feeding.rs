@@ -6,6 +6,7 @@ use zab::observer_master::ObserverMaster;
 use zab::wire::{ConfigText, FromLeader, FromLearner, PROTOCOL_VERSION, Payload};
 use zab::{Epoch, Limits, PeerMisbehaved};
 
+use crate::joining::entries;
 use crate::{Upto, info, txn};
 
 const LAST: Zxid = Zxid(0x2_0000_0003);
@@ -17,8 +18,12 @@ struct Script(ObserverMaster);
 impl Script {
     /// Server 1, which follows in epoch 2 and has heard that (2,3) is committed.
     fn new() -> Self {
+        Script::with(Limits::default())
+    }
+
+    fn with(limits: Limits) -> Self {
         let config = ConfigText::new("version=0");
-        let mut master = ObserverMaster::new(ServerId(1), Limits::default(), config);
+        let mut master = ObserverMaster::new(ServerId(1), limits, config);
         master.open(0, Epoch(2));
         master.commit(LAST, None, &Upto(LAST));
         Script(master)
@@ -159,4 +164,21 @@ fn observers_are_pinged_twice_in_a_tick() {
     let ping = FromLeader::Ping { zxid: LAST };
     assert_eq!(script.outputs(), [to(A, ping.clone()), to(B, ping)]);
     assert_eq!(script.0.poll_timeout(), Some(2000));
+}
+
+#[test]
+fn a_backlog_comes_from_the_log_but_a_new_server_list_never_does() {
+    let mut script = Script::with(Limits { backlog_max_bytes: 1, ..Limits::default() });
+    script.introduce(A, 4);
+    script.hear(A, ack_epoch(LAST));
+    (4..=20).for_each(|counter| script.0.propose(txn(2, counter)));
+    let from_log = |after, upto| Output::ToLearner(A, entries(after, upto));
+    assert_eq!(script.commit(9, None), [to(A, FromLeader::Inform(txn(2, 4)))]);
+    assert_eq!(script.hear(A, FromLearner::Ack { zxid: Zxid::new(2, 0) }), [from_log(4, 9)]);
+    assert_eq!(script.commit(15, None), []);
+    assert_eq!(script.feed(Input::EntriesSent(A)), [from_log(9, 15)]);
+    let designated_leader = ServerId(3);
+    let activated = FromLeader::InformAndActivate { txn: txn(2, 20), designated_leader };
+    let want = [from_log(15, 19), to(A, FromLeader::UpToDate), to(A, activated)];
+    assert_eq!(script.commit(20, Some(designated_leader)), want);
 }

@@ -8,8 +8,8 @@ use zab::{Epoch, Limits, PeerMisbehaved};
 use crate::{Upto, info, position, three_voters, txn};
 
 pub const LAST: Zxid = Zxid(0x1_0000_0003);
-const A: LearnerId = LearnerId(1);
-const B: LearnerId = LearnerId(2);
+pub const A: LearnerId = LearnerId(1);
+pub const B: LearnerId = LearnerId(2);
 
 pub struct Script {
     pub leader: Leader,
@@ -22,7 +22,7 @@ impl Script {
         Script::with(Limits::default())
     }
 
-    fn with(limits: Limits) -> Self {
+    pub fn with(limits: Limits) -> Self {
         Script::of(3, three_voters(), limits, 1)
     }
 
@@ -39,7 +39,7 @@ impl Script {
         Script::new().established()
     }
 
-    fn established(mut self) -> Self {
+    pub fn established(mut self) -> Self {
         self.introduce(A, 1, Epoch(1));
         self.feed(Input::Durable(Durable::AcceptedEpoch(Epoch(2))));
         self.hear(A, ack_epoch(1, LAST));

@@ -132,12 +132,13 @@ fn proposals_during_synchronization_are_acknowledged_behind_newleader() {
     let got = script.durable(Durable::CurrentEpoch(Epoch(2)));
     assert_eq!(got, [ack(Zxid::new(2, 0)), ack(Zxid::new(2, 1))]);
     script.hear(FromLeader::Proposal(txn(2, 2)));
-    assert_eq!(script.hear(FromLeader::Commit { zxid: Zxid::new(2, 1) }), []);
-    assert_eq!(script.hear(FromLeader::Commit { zxid: Zxid::new(2, 2) }), []);
+    for zxid in [Zxid::new(2, 1), Zxid::new(2, 2)] {
+        assert_eq!(script.hear(FromLeader::Commit { zxid }), [Output::Commit { upto: zxid }]);
+    }
     // ZOOKEEPER-3023: it serves when it has applied what UPTODATE stands for. A quorum has that on
     // its disks, this one need not.
     let got = script.hear(FromLeader::UpToDate);
-    assert_eq!(got[2..], [Output::Commit { upto: Zxid::new(2, 2) }, Output::Serve]);
+    assert_eq!(got[2..], [Output::Serve]);
     assert_eq!(script.durable(Durable::Log { upto: Zxid::new(2, 2) }), [ack(Zxid::new(2, 2))]);
 }
 
@@ -301,4 +302,24 @@ fn silence_ends_it() {
     script.0.handle(20_000, Input::Timeout);
     assert_eq!(script.0.poll_output(), Some(Output::Ended(Ended::Silence)));
     assert_eq!(script.0.poll_timeout(), None);
+}
+
+#[test]
+fn nothing_is_applied_to_a_tree_that_is_about_to_be_replaced() {
+    let first = Zxid::new(2, 1);
+    for (begin, done) in [
+        (FromLeader::Snap { zxid: LAST }, Durable::Snapshot { upto: first }),
+        (FromLeader::Trunc { zxid: LAST }, Durable::Truncated { to: LAST }),
+    ] {
+        let mut script = Script::waiting();
+        script.hear(begin);
+        script.feed(Input::SnapshotReceived);
+        script.hear(FromLeader::Proposal(txn(2, 1)));
+        assert_eq!(script.hear(FromLeader::Commit { zxid: first }), []);
+        script.hear(newleader());
+        script.durable(done);
+        script.hear(FromLeader::Proposal(txn(2, 2)));
+        let zxid = first.next();
+        assert_eq!(script.hear(FromLeader::Commit { zxid }), [Output::Commit { upto: zxid }]);
+    }
 }

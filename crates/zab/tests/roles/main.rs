@@ -1,6 +1,7 @@
 //! Leader and learner, one message at a time: what may leave only after what.
 
 mod feeding;
+mod joining;
 mod leading;
 mod learning;
 mod oracle;

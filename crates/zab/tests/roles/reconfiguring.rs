@@ -312,3 +312,21 @@ fn what_was_only_proposed_counts_until_a_leader_decides() {
     assert_eq!(view.activate(list(&[1], 7)), None);
     assert_eq!(view, View::new(next, None));
 }
+
+#[test]
+fn a_learner_with_a_backlog_hears_of_a_change_like_all_others() {
+    let (view, own) = (View::new(list(&[1, 2, 3], 5), None), position(1, 1, LAST));
+    let limits = Limits { backlog_max_bytes: 1, ..Limits::default() };
+    let mut script = Script(Leader::dynamic(0, ServerId(1), limits, view, own)).followed_by(2..=2);
+    script.feed(leader::Input::Connected(LearnerId(3)));
+    script.hear(3, FromLearner::FollowerInfo { accepted_epoch: Epoch(1), info: info(3) });
+    script.hear(3, FromLearner::AckEpoch { current_epoch: Some(Epoch(1)), last_zxid: LAST });
+    let told = |packet| leader::Output::ToLearner(LearnerId(3), Item::Say(packet));
+    script.propose(txn(2, 1));
+    let second = told(FromLeader::Proposal(txn(2, 2)));
+    assert!(!script.propose(txn(2, 2)).contains(&second));
+    let zxid = Zxid::new(2, 3);
+    assert!(script.propose(reconfig(&list(&[1, 2], zxid.0))).contains(&second));
+    let activated = told(FromLeader::CommitAndActivate { zxid, designated_leader: ServerId(1) });
+    assert!(script.ack(2, zxid).contains(&activated));
+}

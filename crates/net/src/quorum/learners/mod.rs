@@ -37,6 +37,8 @@ pub enum LearnerEvent {
     },
     /// Part of a snapshot or of old transactions left for a learner.
     Progress(LearnerId),
+    /// All of an [`Entries`](zab::leader::Item::Entries) has left for a learner.
+    EntriesSent(LearnerId),
     /// A learner's connection is gone, with the reason.
     Disconnected(LearnerId, String),
 }

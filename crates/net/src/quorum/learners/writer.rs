@@ -61,9 +61,14 @@ impl Packer<Item> for ToLearner<'_> {
         match item {
             // Packed already.
             Item::Say(_) => Ok(()),
-            Item::Entries { after, ends } => transfer(hub, learner, out, |out| {
-                hub.history.entries(after, &ends, &mut |zxid, record| put_entry(out, zxid, record))
-            }),
+            Item::Entries { after, ends } => {
+                transfer(hub, learner, out, |out| {
+                    let mut put = |zxid, record: &[u8]| put_entry(out, zxid, record);
+                    hub.history.entries(after, &ends, &mut put)
+                })?;
+                hub.tell(LearnerEvent::EntriesSent(learner.id));
+                Ok(())
+            }
             Item::Snapshot { zxid } => {
                 learner.tracker.sent(PacketKind::Snap);
                 FromLeader::Snap { zxid }.to_packet().encode(out.bytes());

@@ -1,0 +1,67 @@
+//! Servers that come back while much is written.
+
+use std::time::Duration;
+
+use testkit::ensemble::{Ensemble, EnsembleOptions, Flow, MyId};
+use testkit::java::ServerKind::{Java, Ox};
+use testkit::proof::{probe, witness};
+
+use crate::mixed::{assert_equal, has_java, start_led_by_second};
+
+const LEADER: MyId = 2;
+const MB: usize = 1_000_000;
+
+fn write(ensemble: &Ensemble, megabytes: usize) {
+    let (mut client, data) = (ensemble.client(LEADER).unwrap(), vec![b'x'; MB]);
+    for _ in 0..megabytes {
+        client.set_data("/large", &data, -1).unwrap();
+    }
+}
+
+fn syncs(ensemble: &Ensemble) -> u64 {
+    let count = |name| probe::metric(ensemble.addr(LEADER), name).unwrap();
+    count("zk_diff_count") + count("zk_snap_count")
+}
+
+/// The synchronization of those that are `late` stands still while so much is written. They need no
+/// second one.
+fn join(options: EnsembleOptions, late: &[MyId], megabytes: usize) -> Ensemble {
+    let options = options.with_links().config("initLimit", 1000).config("syncLimit", 100);
+    let mut ensemble = start_led_by_second(&options);
+    ensemble.client(LEADER).unwrap().create("/large", b"", 0).unwrap();
+    late.iter().for_each(|id| ensemble.kill(*id));
+    write(&ensemble, 6);
+    for &id in late {
+        let before = syncs(&ensemble);
+        ensemble.links().set(LEADER, id, Flow::Slow(Duration::from_millis(100)));
+        ensemble.start(id).unwrap();
+        ensemble.wait_until("it is being synchronized", |all| syncs(all) > before).unwrap();
+        ensemble.links().set(LEADER, id, Flow::Silent);
+        assert_eq!(ensemble.mode(id), None);
+    }
+    let begun = syncs(&ensemble);
+    write(&ensemble, megabytes);
+    ensemble.links().heal();
+    write(&ensemble, 5);
+    assert_equal(&mut ensemble);
+    assert_eq!(syncs(&ensemble), begun, "{}", ensemble.output(LEADER));
+    ensemble
+}
+
+/// It is more than a connection may have waiting.
+#[test]
+fn what_is_written_meanwhile_is_in_nobodys_memory() {
+    let ensemble = join(witness::options([Ox; 3]), &[3], 400);
+    for id in [LEADER, 3] {
+        let peak_mb = ensemble.usage(id).unwrap().rss_peak_bytes / MB as u64;
+        println!("server {id} took {peak_mb} MB at most");
+        assert!(peak_mb < 200);
+    }
+}
+
+#[test]
+fn java_servers_and_observers_get_it_from_the_log_too() {
+    if has_java("java_servers_and_observers_get_it_from_the_log_too") {
+        join(witness::options([Ox, Ox, Java]).observers([Java, Ox]), &[3, 4, 5], 25);
+    }
+}

@@ -1,0 +1,97 @@
+//! What is written while a learner joins.
+//!
+//! A learner takes nothing else while it receives and loads a snapshot. A little may wait for it in
+//! memory. When it becomes more, the learner is left out of the broadcast, and gets the rest from the
+//! log once it has acknowledged NEWLEADER: in rounds, each with what was committed during the one
+//! before.
+//!
+//! ```text
+//!  SNAP … NEWLEADER  broadcast │ held │ ACK │ round │ round │ the rest, UPTODATE, broadcast
+//! ```
+//!
+//! The learner sees proposals and commits in their order, as over a slow connection.
+
+use std::collections::VecDeque;
+
+use proto::Zxid;
+
+use crate::leader::Item;
+use crate::wire::FromLeader;
+
+/// Even a short round takes the time to find its place in the log. So that they come to an end, each
+/// may leave more behind than the one before, up to so many times the limit.
+const LENIENCE_MAX: usize = 8;
+
+/// How far a learner that joins is behind. See the [module](self).
+#[derive(Debug, Default)]
+pub(crate) struct Backlog {
+    /// What was written since the learner came, was left out, or its last round began.
+    bytes: usize,
+    held: Option<Held>,
+}
+
+#[derive(Debug)]
+struct Held {
+    /// The last transaction that the learner was sent.
+    sent: Zxid,
+    /// Proposals that it was sent, and no commit for them.
+    undecided: VecDeque<Zxid>,
+    rounds: usize,
+}
+
+impl Backlog {
+    /// Whether the learner is left out of the broadcast.
+    pub(crate) fn is_held(&self) -> bool {
+        self.held.is_some()
+    }
+
+    /// Another transaction was written.
+    pub(crate) fn grow(&mut self, bytes: usize) {
+        self.bytes = self.bytes.saturating_add(bytes);
+    }
+
+    /// Leaves the learner out if too much may be waiting for it. It has been sent everything up to
+    /// `committed`, and the proposals that are `undecided`.
+    pub(crate) fn hold_above(
+        &mut self,
+        max_bytes: usize,
+        committed: Zxid,
+        undecided: impl IntoIterator<Item = Zxid>,
+    ) {
+        if self.bytes > max_bytes && !self.is_held() {
+            let undecided = VecDeque::from_iter(undecided);
+            let sent = undecided.back().copied().unwrap_or(committed);
+            *self = Backlog { bytes: 0, held: Some(Held { sent, undecided, rounds: 0 }) };
+        }
+    }
+
+    /// The next round, which ends with [`Item::Entries`]; `None` if little enough is left.
+    pub(crate) fn round(&mut self, max_bytes: usize, committed: Zxid) -> Option<Vec<Item>> {
+        let held = self.held.as_mut().filter(|held| held.sent < committed)?;
+        held.rounds += 1;
+        let little_bytes = max_bytes.saturating_mul(held.rounds.min(LENIENCE_MAX));
+        (std::mem::take(&mut self.bytes) > little_bytes).then(|| held.replay(committed))
+    }
+
+    /// Takes the learner back into the broadcast, if it was left out. Gives what it has missed up to
+    /// `committed`, and the last transaction that it has with that.
+    pub(crate) fn release(&mut self, committed: Zxid) -> Option<(Vec<Item>, Zxid)> {
+        let mut held = self.held.take()?;
+        self.bytes = 0;
+        Some((held.replay(committed), held.sent))
+    }
+}
+
+impl Held {
+    fn replay(&mut self, committed: Zxid) -> Vec<Item> {
+        let mut items = Vec::new();
+        while let Some(zxid) = self.undecided.pop_front_if(|zxid| *zxid <= committed) {
+            items.push(Item::Say(FromLeader::Commit { zxid }));
+        }
+        if self.sent < committed {
+            items.push(Item::Entries { after: self.sent, ends: vec![committed] });
+            self.sent = committed;
+        }
+        items
+    }
+}

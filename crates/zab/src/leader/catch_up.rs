@@ -1,0 +1,51 @@
+//! Learners that join while much is written, see [`crate::backlog`].
+
+use super::LearnerId;
+use super::machine::{Leader, Phase};
+use super::peer::{Peer, Stage};
+
+impl Leader {
+    /// A proposal of so many bytes has been sent.
+    pub(super) fn grow_backlogs(&mut self, bytes: usize) {
+        let may_hold = !self.proposes_config();
+        for peer in self.peers.values_mut().filter(|peer| peer.is_joining()) {
+            peer.backlog.grow(bytes);
+            if may_hold {
+                let is_follower = peer.is_follower();
+                let undecided = self.outstanding.iter().filter(|_| is_follower).map(|txn| txn.zxid);
+                peer.backlog.hold_above(self.limits.backlog_max_bytes, self.committed, undecided);
+            }
+        }
+    }
+
+    /// A learner has taken what it was sent. It gets another round, or the rest and UPTODATE.
+    pub(super) fn catch_up(&mut self, now_ms: i64, learner: LearnerId) {
+        let Some(peer) = self.peers.get_mut(&learner) else { return };
+        if self.phase != Phase::Broadcasting || peer.stage != Stage::Synchronized {
+            return;
+        }
+        match peer.backlog.round(self.limits.backlog_max_bytes, self.committed) {
+            Some(items) => items.into_iter().for_each(|item| self.send(learner, item)),
+            None => self.release(now_ms, learner),
+        }
+    }
+
+    /// Nobody is left out while the configuration changes: the log does not say who leads afterwards.
+    pub(super) fn release_all(&mut self, now_ms: i64) {
+        for learner in self.learners(Peer::is_joining) {
+            self.release(now_ms, learner);
+        }
+    }
+
+    fn release(&mut self, now_ms: i64, learner: LearnerId) {
+        let Some(peer) = self.peers.get_mut(&learner) else { return };
+        let stage = peer.stage;
+        if let Some((items, sent)) = peer.backlog.release(self.committed) {
+            items.into_iter().for_each(|item| self.send(learner, item));
+            self.propose_outstanding(now_ms, learner, sent);
+        }
+        if stage == Stage::Synchronized {
+            self.tell_to_serve(learner);
+        }
+    }
+}
