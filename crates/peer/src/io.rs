@@ -267,6 +267,17 @@ pub enum DiskDuty {
     },
 }
 
+impl DiskDuty {
+    /// Whether it ends with [`Input::Reloaded`]. The peer has no use for the old tree until then.
+    pub fn replaces_tree(self) -> bool {
+        match self {
+            DiskDuty::Truncate { reload, .. } => reload,
+            DiskDuty::Install { .. } => true,
+            DiskDuty::AcceptedEpoch(_) | DiskDuty::CurrentEpoch(_) => false,
+        }
+    }
+}
+
 /// What was found on the disk, besides the tree.
 #[derive(Debug, Clone, Default)]
 pub struct Restored {

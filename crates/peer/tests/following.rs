@@ -53,7 +53,7 @@ impl Follower {
             config: ConfigText::new("version=0"),
             accepted: Epoch(0),
             current: Epoch(0),
-            read_only_after_ms: None,
+            read_only_after_ms: Some(100),
             is_trusted: true,
         };
         let options =
@@ -356,4 +356,21 @@ fn what_the_snapshot_holds_is_not_applied_in_place_of_what_follows() {
     follower.hear(create(3, "/behind-it"));
     assert_eq!(follower.tree.last_processed(), Zxid::new(1, 3));
     assert!(follower.tree.find("/behind-it").is_some());
+}
+
+#[test]
+fn no_read_is_answered_without_a_leader_while_the_tree_is_replaced() {
+    let mut follower = Follower::promising(Settings::default());
+    follower.hear([FromLeader::Snap { zxid: Zxid::new(1, 5) }]);
+    let Follower { mut peer, tree, .. } = follower;
+    let mut serves_after = |monotonic_ms, input| {
+        peer.handle(Now { monotonic_ms, wall_ms: 0 }, input, &tree);
+        std::iter::from_fn(|| peer.poll_output()).any(|output| matches!(output, Output::Serve(_)))
+    };
+    let newleader = learner::Input::Packet(FromLeader::NewLeader { epoch: Epoch(1), config: None });
+    for input in [learner::Input::SnapshotReceived, newleader, learner::Input::Disconnected] {
+        assert!(!serves_after(0, Input::Member(member::Input::Learner(input))));
+    }
+    assert!(!serves_after(1000, Input::Timeout));
+    assert!(serves_after(1000, Input::Reloaded(Restored::default())));
 }

@@ -260,12 +260,7 @@ impl Core {
     }
 
     fn duty(&mut self, duty: DiskDuty) {
-        let replaces_tree = match duty {
-            DiskDuty::Truncate { reload, .. } => reload,
-            DiskDuty::Install { .. } => true,
-            DiskDuty::AcceptedEpoch(_) | DiskDuty::CurrentEpoch(_) => false,
-        };
-        let snapshot = if replaces_tree { self.snapshots.give_up() } else { None };
+        let snapshot = if duty.replaces_tree() { self.snapshots.give_up() } else { None };
         self.log.push(LogMessage::Duty(duty, snapshot));
     }
 

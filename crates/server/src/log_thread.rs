@@ -228,6 +228,9 @@ impl LogThread {
         if snapshot.is_some_and(|running| running.join().is_err()) {
             error!("the snapshot thread panicked");
         }
+        if duty.replaces_tree() {
+            recovery::make_room(&self.shared);
+        }
         let started = Instant::now();
         let Done { durable, loaded } = self.do_patiently(duty)?;
         if let Some(loaded) = loaded {

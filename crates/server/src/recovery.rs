@@ -3,9 +3,18 @@ use std::time::Duration;
 use disk::Loaded;
 use peer::Restored;
 use tracing::info;
+use tree::DataTree;
 
 use crate::metrics::{Basic, Counter};
 use crate::shared::Shared;
+
+/// Frees the tree before another one is read: a machine need not have memory for two.
+pub(crate) fn make_room(shared: &Shared) {
+    let empty = DataTree::new(shared.tree().options());
+    let old = std::mem::replace(&mut *shared.tree_mut(), empty);
+    // Without the lock, for it takes a while.
+    drop(old);
+}
 
 /// Puts the tree that was read in its place, in `took`. Gives what the peer has to know.
 pub(crate) fn share(shared: &Shared, loaded: Loaded, took: Duration) -> Restored {

@@ -21,6 +21,9 @@ impl Peer {
             Duty::InstallSnapshot { zxid, upto } => self.install(zxid, upto),
             Duty::KeepView(view) => return self.want_in_order(Output::KeepView(view)),
         };
+        if let Some(ensemble) = &mut self.ensemble {
+            ensemble.is_reloading |= duty.replaces_tree();
+        }
         self.want_in_order(Output::Disk(duty));
     }
 
@@ -87,6 +90,7 @@ impl Peer {
             self.sessions.restore(session, timeout_ms, self.now.monotonic_ms);
         }
         let Some(ensemble) = &mut self.ensemble else { return };
+        ensemble.is_reloading = false;
         if let Some(timeline) = restored.timeline {
             let (zxid, bytes) = timeline.snapshot();
             ensemble.timeline.snapshot_found(zxid, bytes);

@@ -69,6 +69,8 @@ pub(crate) struct Ensemble {
     accepted: Epoch,
     current: Epoch,
     is_trusted: bool,
+    /// The tree is being read anew, and may be empty meanwhile.
+    is_reloading: bool,
     read_only: ReadOnly,
 }
 
@@ -109,6 +111,7 @@ impl Ensemble {
             accepted,
             current,
             is_trusted,
+            is_reloading: false,
             read_only: ReadOnly { after_ms, due_ms, is_on: false },
         }
     }

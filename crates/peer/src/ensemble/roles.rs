@@ -131,14 +131,14 @@ impl Peer {
 
     /// When [`Peer::try_read_only`] is due.
     pub(crate) fn next_read_only_ms(&self) -> Option<i64> {
-        self.ensemble.as_ref()?.read_only.due_ms
+        self.ensemble.as_ref().filter(|ensemble| !ensemble.is_reloading)?.read_only.due_ms
     }
 
     /// Serves reads if there has been no leader for long.
     pub(crate) fn try_read_only(&mut self) {
         let now_ms = self.now.monotonic_ms;
-        if let Some(ensemble) = &mut self.ensemble
-            && ensemble.read_only.due_ms.is_some_and(|due_ms| due_ms <= now_ms)
+        if self.next_read_only_ms().is_some_and(|due_ms| due_ms <= now_ms)
+            && let Some(ensemble) = &mut self.ensemble
         {
             ensemble.read_only.due_ms = None;
             ensemble.read_only.is_on = true;

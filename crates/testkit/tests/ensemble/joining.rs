@@ -1,4 +1,4 @@
-//! Servers that come back while much is written.
+//! Servers that come back to much data, and the memory that it takes.
 
 use std::time::Duration;
 
@@ -23,11 +23,20 @@ fn syncs(ensemble: &Ensemble) -> u64 {
     count("zk_diff_count") + count("zk_snap_count")
 }
 
+fn peak_mb(ensemble: &Ensemble, id: MyId) -> usize {
+    let peak_mb = ensemble.usage(id).unwrap().rss_peak_bytes as usize / MB;
+    println!("server {id} took {peak_mb} MB at most");
+    peak_mb
+}
+
+fn patient(options: EnsembleOptions) -> EnsembleOptions {
+    options.config("initLimit", 1000).config("syncLimit", 100)
+}
+
 /// The synchronization of those that are `late` stands still while so much is written. They need no
 /// second one.
 fn join(options: EnsembleOptions, late: &[MyId], megabytes: usize) -> Ensemble {
-    let options = options.with_links().config("initLimit", 1000).config("syncLimit", 100);
-    let mut ensemble = start_led_by_second(&options);
+    let mut ensemble = start_led_by_second(&patient(options).with_links());
     ensemble.client(LEADER).unwrap().create("/large", b"", 0).unwrap();
     late.iter().for_each(|id| ensemble.kill(*id));
     write(&ensemble, 6);
@@ -52,11 +61,8 @@ fn join(options: EnsembleOptions, late: &[MyId], megabytes: usize) -> Ensemble {
 #[test]
 fn what_is_written_meanwhile_is_in_nobodys_memory() {
     let ensemble = join(witness::options([Ox; 3]), &[3], 400);
-    for id in [LEADER, 3] {
-        let peak_mb = ensemble.usage(id).unwrap().rss_peak_bytes / MB as u64;
-        println!("server {id} took {peak_mb} MB at most");
-        assert!(peak_mb < 200);
-    }
+    assert!(peak_mb(&ensemble, LEADER) < 200);
+    assert!(peak_mb(&ensemble, 3) < 200);
 }
 
 #[test]
@@ -64,4 +70,20 @@ fn java_servers_and_observers_get_it_from_the_log_too() {
     if has_java("java_servers_and_observers_get_it_from_the_log_too") {
         join(witness::options([Ox, Ox, Java]).observers([Java, Ox]), &[3, 4, 5], 25);
     }
+}
+
+#[test]
+fn the_old_tree_goes_before_the_new_one_comes() {
+    const TREE_MB: usize = 200;
+    let options = witness::options([Ox; 3]).property("zookeeper.forceSnapshotSync", true);
+    let mut ensemble = start_led_by_second(&patient(options));
+    let (mut client, data) = (ensemble.client(LEADER).unwrap(), vec![b'x'; MB]);
+    for node in 0..TREE_MB {
+        client.create(&format!("/n{node}"), &data, 0).unwrap();
+    }
+    ensemble.wait_until_equal().unwrap();
+    ensemble.stop(3).unwrap();
+    ensemble.start(3).unwrap();
+    ensemble.wait_until_equal().unwrap();
+    assert!(peak_mb(&ensemble, 3) < 2 * TREE_MB);
 }
