@@ -30,6 +30,7 @@ pub mod quorum;
 mod server_state;
 mod sync_plan;
 mod timeline;
+mod unacked;
 pub mod wire;
 mod zab_state;
 

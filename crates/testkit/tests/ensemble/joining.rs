@@ -87,3 +87,17 @@ fn the_old_tree_goes_before_the_new_one_comes() {
     ensemble.wait_until_equal().unwrap();
     assert!(peak_mb(&ensemble, 3) < 2 * TREE_MB);
 }
+
+#[test]
+fn an_observer_with_a_full_disk_steps_back_and_returns() {
+    let mut ensemble = start_led_by_second(&witness::options([Ox; 2]).observers([Ox]));
+    ensemble.limit_files(3, Some(MB as u64)).unwrap();
+    ensemble.client(LEADER).unwrap().create("/large", b"", 0).unwrap();
+    write(&ensemble, 2);
+    let has_left = |all: &Ensemble| {
+        all.mode(3).is_none() && all.output(3).contains("follows no more: its disk is full or slow")
+    };
+    ensemble.wait_until("the observer steps back", has_left).unwrap();
+    ensemble.limit_files(3, None).unwrap();
+    assert_equal(&mut ensemble);
+}

@@ -4,13 +4,14 @@ use proto::{ServerId, Zxid};
 use smallvec::SmallVec;
 
 use super::Closed;
-use super::peer::{Peer, Stage, Unacked};
+use super::peer::{Peer, Stage};
 use super::{Ended, Input, Item, LearnerId, Output};
 use crate::disk::{Durable, Duty};
 use crate::history::{History, Position};
 use crate::members::View;
 use crate::oracle::Oracle;
 use crate::quorum::Quorums;
+use crate::unacked::Unacked;
 use crate::wire::{ConfigText, FromLeader, FromLearner, ProposedTxn};
 use crate::{Epoch, Limits, PeerMisbehaved};
 

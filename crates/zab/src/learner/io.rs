@@ -117,6 +117,13 @@ pub enum Ended {
     /// The leader was silent for too long.
     #[error("the leader was silent for too long; check the network, syncLimit and initLimit")]
     Silence,
+    /// The disk of an observer has not written a transaction within syncLimit. All that follow would
+    /// have to wait in memory.
+    #[error("its disk is full or slow, and has not written {zxid} within syncLimit")]
+    SlowDisk {
+        /// The oldest one.
+        zxid: Zxid,
+    },
     /// The leader did what the protocol does not allow.
     #[error("{0}")]
     Misbehaved(PeerMisbehaved),

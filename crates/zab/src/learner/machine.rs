@@ -6,6 +6,7 @@ use super::{Ended, Input, Kind, Output};
 use crate::disk::{Durable, Duty};
 use crate::history::Position;
 use crate::members::Configuration;
+use crate::unacked::Unacked;
 use crate::wire::{BRIEF_VERSION, ForwardedRequest, FromLearner, LearnerInfo};
 use crate::{Defect, Epoch, Limits, PeerMisbehaved, ZabState};
 
@@ -42,10 +43,12 @@ pub struct Learner {
     pub(super) uncommitted: VecDeque<Zxid>,
     /// Proposals that have to be acknowledged, in order.
     pub(super) to_ack: VecDeque<Zxid>,
+    /// What the disk of an observer that serves has to write. A follower's leader minds that.
+    pub(super) unwritten: Unacked,
     /// What the leader has committed, or commits by its establishment.
     pub(super) leader_committed: Zxid,
     pub(super) applied: Zxid,
-    heard_ms: i64,
+    pub(super) heard_ms: i64,
     pub(super) was_established: bool,
     /// Whether clients may change the configuration.
     pub(super) is_dynamic: bool,
@@ -112,6 +115,7 @@ impl Learner {
             durable: last,
             uncommitted: VecDeque::new(),
             to_ack: VecDeque::new(),
+            unwritten: Unacked::default(),
             leader_committed: Zxid::ZERO,
             applied: Zxid::ZERO,
             heard_ms: now_ms,
@@ -144,6 +148,8 @@ impl Learner {
                 self.heard_ms = now_ms;
                 if let Err(misbehaved) = self.receive(packet) {
                     self.end(Ended::Misbehaved(misbehaved));
+                } else if let Some(zxid) = self.unwritten.overdue(now_ms, self.limits.sync_ms()) {
+                    self.end(Ended::SlowDisk { zxid });
                 }
             }
             Input::TransferProgress => self.heard_ms = now_ms,
@@ -283,6 +289,7 @@ impl Learner {
                 // What is appended to a staged snapshot is durable with its installation.
                 if self.staged_snapshot.is_none() {
                     self.durable = self.durable.max(upto);
+                    self.unwritten.acked(upto);
                     self.history_advanced();
                 }
             }

@@ -120,6 +120,8 @@ impl Learner {
         self.uncommitted.push_back(txn.zxid);
         if self.kind == Kind::Follower {
             self.to_ack.push_back(txn.zxid);
+        } else if self.serves() {
+            self.unwritten.sent(txn.zxid, self.heard_ms);
         }
         self.remember_proposed_config(&txn);
         self.duty(Duty::Append(txn));

@@ -323,3 +323,27 @@ fn nothing_is_applied_to_a_tree_that_is_about_to_be_replaced() {
         assert_eq!(script.hear(FromLeader::Commit { zxid }), [Output::Commit { upto: zxid }]);
     }
 }
+
+#[test]
+fn an_observer_leaves_when_its_disk_is_behind_for_longer_than_sync_limit() {
+    let (zxid, sync_ms) = (Zxid::new(2, 1), Limits::default().sync_ms());
+    for (is_written, at_ms, leaves) in
+        [(false, sync_ms, false), (false, sync_ms + 1, true), (true, sync_ms + 1, false)]
+    {
+        let mut script = Script::new(Kind::Observer);
+        script.feed(Input::Connected);
+        script.hear(FromLeader::LeaderInfo { epoch: Epoch(2), protocol_version: BRIEF_VERSION });
+        script.durable(Durable::AcceptedEpoch(Epoch(2)));
+        script.hear(FromLeader::Diff { zxid: LAST });
+        script.hear(newleader());
+        script.durable(Durable::CurrentEpoch(Epoch(2)));
+        script.hear(FromLeader::UpToDate);
+        script.hear(FromLeader::Inform(txn(2, 1)));
+        if is_written {
+            script.durable(Durable::Log { upto: zxid });
+        }
+        script.0.handle(at_ms, Input::Packet(FromLeader::Ping { zxid }));
+        let last = std::iter::from_fn(|| script.0.poll_output()).last();
+        assert_eq!(last == Some(Output::Ended(Ended::SlowDisk { zxid })), leaves);
+    }
+}
