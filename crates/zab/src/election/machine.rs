@@ -145,6 +145,11 @@ impl Election {
         matches!(&self.phase, Phase::Looking(looking, _) if looking.left_out().contains(&candidate))
     }
 
+    /// Whether nothing answers any more at the address of a server.
+    pub(crate) fn is_down(&self, server: ServerId) -> bool {
+        self.down.contains(&server)
+    }
+
     /// The oracle, and whether it has made this server the leader.
     pub(crate) fn oracle(&self) -> (&Oracle, bool) {
         (&self.oracle, self.quorums.alone().is_some())

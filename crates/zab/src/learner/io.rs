@@ -22,6 +22,8 @@ pub enum Input {
     Connected,
     /// There is no connection to the leader, or none any more.
     Disconnected,
+    /// Whether nothing answers at the election port of the leader.
+    LeaderIsDown(bool),
     /// The leader said something.
     Packet(FromLeader),
     /// Part of a snapshot came, or reading waits for the disk here: the leader is not silent.

@@ -10,6 +10,10 @@ use crate::unacked::Unacked;
 use crate::wire::{BRIEF_VERSION, ForwardedRequest, FromLearner, LearnerInfo};
 use crate::{Defect, Epoch, Limits, PeerMisbehaved, ZabState};
 
+/// A leader that answers at neither port for so long is gone. Less may be a connection that is being
+/// replaced, and who gives up on a living leader leaves it to wait for initLimit.
+const DOWN_MAX_MS: i64 = 500;
+
 /// A server that follows or observes one leader, until it stops. See the [module](super).
 ///
 /// ```text
@@ -49,6 +53,8 @@ pub struct Learner {
     pub(super) leader_committed: Zxid,
     pub(super) applied: Zxid,
     pub(super) heard_ms: i64,
+    /// Since when nothing answers at the election port of a leader that was not reached yet.
+    down_since_ms: Option<i64>,
     pub(super) was_established: bool,
     /// Whether clients may change the configuration.
     pub(super) is_dynamic: bool,
@@ -119,6 +125,7 @@ impl Learner {
             leader_committed: Zxid::ZERO,
             applied: Zxid::ZERO,
             heard_ms: now_ms,
+            down_since_ms: None,
             was_established: false,
             is_dynamic: false,
             proposed_config: None,
@@ -141,9 +148,14 @@ impl Learner {
         match input {
             Input::Connected => {
                 self.heard_ms = now_ms;
+                self.down_since_ms = None;
                 self.introduce();
             }
             Input::Disconnected => self.end(Ended::Disconnected),
+            Input::LeaderIsDown(true) if self.phase == Phase::Connecting => {
+                self.down_since_ms.get_or_insert(now_ms);
+            }
+            Input::LeaderIsDown(_) => self.down_since_ms = None,
             Input::Packet(packet) => {
                 self.heard_ms = now_ms;
                 if let Err(misbehaved) = self.receive(packet) {
@@ -165,7 +177,7 @@ impl Learner {
             }
             Input::Timeout => {
                 if self.poll_timeout().is_some_and(|at_ms| now_ms >= at_ms) {
-                    self.end(Ended::Silence);
+                    self.end(self.down_since_ms.map_or(Ended::Silence, |_| Ended::Disconnected));
                 }
             }
         }
@@ -183,7 +195,8 @@ impl Learner {
             Phase::Complete | Phase::Serving => self.limits.sync_ms(),
             _ => self.limits.init_ms(),
         };
-        Some(self.heard_ms + patience_ms)
+        let gone_ms = self.down_since_ms.map_or(i64::MAX, |since_ms| since_ms + DOWN_MAX_MS);
+        Some(gone_ms.min(self.heard_ms + patience_ms))
     }
 
     /// The epoch that is followed, once its leader is established.

@@ -200,6 +200,13 @@ impl Member {
     fn elect(&mut self, now_ms: i64, input: election::Input, history: &dyn History) {
         self.election.handle(now_ms, input);
         self.collect(now_ms, history);
+        self.tell_if_leader_is_down(now_ms);
+    }
+
+    fn tell_if_leader_is_down(&mut self, now_ms: i64) {
+        if let Role::Learning { leader, learner, .. } = &mut self.role {
+            learner.handle(now_ms, learner::Input::LeaderIsDown(self.election.is_down(*leader)));
+        }
     }
 
     fn durable(&mut self, now_ms: i64, durable: Durable, history: &dyn History) {
@@ -311,6 +318,7 @@ impl Member {
                     .then(|| Box::new(ObserverMaster::new(self.me, limits, self.config.clone())));
                 self.outputs.push_back(Output::Follow { leader });
                 self.role = Role::Learning { leader, learner: Box::new(learner), observers };
+                self.tell_if_leader_is_down(now_ms);
             }
         }
     }

@@ -1,5 +1,6 @@
 //! Leader and learner, one message at a time: what may leave only after what.
 
+mod connecting;
 mod feeding;
 mod joining;
 mod leading;
