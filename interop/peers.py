@@ -7,6 +7,7 @@ import shutil
 import socket
 import subprocess
 import tempfile
+import threading
 import time
 
 ROOT = pathlib.Path(__file__).resolve().parent.parent
@@ -14,6 +15,11 @@ ROOT = pathlib.Path(__file__).resolve().parent.parent
 # Below the range of source ports, so that no client connection takes the port of a server that
 # is being restarted. Above the ports that a run of suites.py takes.
 PORT_MIN, PORT_MAX = 16_000, 31_000
+# A process claims a block of ports by holding its first one for UDP, as the tests in Rust do.
+BLOCK_PORTS = 100
+_claims = []
+_unused = []
+_ports_lock = threading.Lock()
 
 JAVA_MAIN = "org.apache.zookeeper.server.quorum.QuorumPeerMain"
 JAVA_CLI = "org.apache.zookeeper.ZooKeeperMain"
@@ -77,12 +83,28 @@ def server_command(kind, config_path, properties=(), jvm_flags=()):
 
 
 def free_ports(count):
-    """The first of `count` ports in a row that nobody listens on."""
-    for _ in range(1000):
-        first = random.randrange(PORT_MIN, PORT_MAX - count)
-        if all(_is_free(port) for port in range(first, first + count)):
-            return first
-    raise RuntimeError(f"no {count} free ports in a row between {PORT_MIN} and {PORT_MAX}")
+    """The first of `count` ports in a row that nobody listens on, and no other test process gets."""
+    with _ports_lock:
+        while True:
+            if len(_unused) < count:
+                _unused[:] = _claim_block()
+                continue
+            ports = [_unused.pop(0) for _ in range(count)]
+            if all(_is_free(port) for port in ports):
+                return ports[0]
+
+
+def _claim_block():
+    blocks = range(PORT_MIN, PORT_MAX, BLOCK_PORTS)
+    claim = socket.socket(type=socket.SOCK_DGRAM)
+    for first in random.sample(blocks, len(blocks)):
+        try:
+            claim.bind(("127.0.0.1", first))
+        except OSError:
+            continue
+        _claims.append(claim)
+        return range(first + 1, first + BLOCK_PORTS)
+    raise RuntimeError(f"no free ports between {PORT_MIN} and {PORT_MAX}")
 
 
 def _is_free(port):

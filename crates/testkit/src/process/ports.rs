@@ -1,8 +1,12 @@
 //! Ports for servers under test.
+//!
+//! Nobody listens on the port of a server that is being restarted, so a look does not show that a port
+//! is free. A process claims a block of them by holding its first one for UDP, until it ends.
+//! `interop/peers.py` does the same.
 
-use std::net::TcpListener;
-use std::sync::atomic::{AtomicU32, Ordering};
-use std::time::SystemTime;
+use std::net::{TcpListener, UdpSocket};
+use std::ops::Range;
+use std::sync::{Mutex, PoisonError};
 
 use super::{Error, loopback};
 
@@ -11,12 +15,22 @@ use super::{Error, loopback};
 /// ports that Apache's tests take, which may run at the same time.
 const PORT_MIN: u16 = 16_000;
 const PORT_MAX: u16 = 31_000;
-const PORTS: u32 = (PORT_MAX - PORT_MIN) as u32 + 1;
+const BLOCK_PORTS: u16 = 100;
+const BLOCKS: u16 = (PORT_MAX - PORT_MIN) / BLOCK_PORTS;
+/// A process that has so many uses them again.
+const CLAIMED_MAX: usize = 60;
 
-static NEXT: AtomicU32 = AtomicU32::new(0);
+static CLAIMS: Mutex<Claims> = Mutex::new(Claims::new());
 
-/// A port of 127.0.0.1 that nobody listens on. One process never gets the same port twice until
-/// it has used up the range; other processes start elsewhere in it.
+/// The blocks of a process.
+struct Claims {
+    /// The first port of each, the oldest block first.
+    blocks: Vec<(u16, UdpSocket)>,
+    unused: Range<u16>,
+}
+
+/// A port of 127.0.0.1 that nobody listens on. No other test process gets it, and this one again
+/// only after thousands of others.
 ///
 /// A process that another thread starts at this moment may hold the port a little longer. Who can
 /// take a listener does better with [`free_listener`].
@@ -32,29 +46,47 @@ pub fn free_port() -> Result<u16, Error> {
 /// # Errors
 /// [`Error::NoFreePort`] when all are taken.
 pub fn free_listener() -> Result<(u16, TcpListener), Error> {
-    for _ in 0..PORTS {
-        let offset = start_offset().wrapping_add(NEXT.fetch_add(1, Ordering::Relaxed)) % PORTS;
-        // The offset is below PORTS, which fits 16 bits.
-        let port = PORT_MIN + offset as u16;
-        if let Ok(listener) = TcpListener::bind(loopback(port)) {
-            return Ok((port, listener));
-        }
-    }
-    Err(Error::NoFreePort { from: PORT_MIN, to: PORT_MAX })
+    let mut claims = CLAIMS.lock().unwrap_or_else(PoisonError::into_inner);
+    (PORT_MIN..PORT_MAX)
+        .map_while(|_| claims.next_port())
+        .find_map(|port| Some((port, TcpListener::bind(loopback(port)).ok()?)))
+        .ok_or(Error::NoFreePort { from: PORT_MIN, to: PORT_MAX })
 }
 
-/// A place in the range that differs from process to process.
-fn start_offset() -> u32 {
-    static START: std::sync::OnceLock<u32> = std::sync::OnceLock::new();
-    *START.get_or_init(|| {
-        let nanos = SystemTime::UNIX_EPOCH.elapsed().map_or(0, |since| since.subsec_nanos());
-        (std::process::id().wrapping_mul(2_654_435_761) ^ nanos) % PORTS
-    })
+impl Claims {
+    const fn new() -> Self {
+        Claims { blocks: Vec::new(), unused: 0..0 }
+    }
+
+    fn next_port(&mut self) -> Option<u16> {
+        if self.unused.is_empty() {
+            let is_full = self.blocks.len() == CLAIMED_MAX;
+            let (first, claim) = if is_full { self.blocks.remove(0) } else { claim_block()? };
+            self.unused = first + 1..first + BLOCK_PORTS;
+            self.blocks.push((first, claim));
+        }
+        self.unused.next()
+    }
+}
+
+/// Processes begin at different blocks: connections of the last one may linger.
+fn claim_block() -> Option<(u16, UdpSocket)> {
+    let begin = (std::process::id() % u32::from(BLOCKS)) as u16;
+    (begin..begin + BLOCKS)
+        .map(|block| PORT_MIN + block % BLOCKS * BLOCK_PORTS)
+        .find_map(|first| Some((first, UdpSocket::bind(loopback(first)).ok()?)))
 }
 
 #[cfg(test)]
 mod tests {
     use super::*;
+
+    #[test]
+    fn two_that_claim_never_get_the_same_port() {
+        let mut both = [Claims::new(), Claims::new()];
+        let ports = (0..500).map(|turn| both[turn % 2].next_port().unwrap());
+        assert_eq!(ports.collect::<std::collections::BTreeSet<_>>().len(), 500);
+    }
 
     #[test]
     fn ports_differ_and_are_below_the_source_ports() {
