@@ -20,7 +20,7 @@ use ensemble::Recovery;
 use load::{Case, CaseResult};
 use machine::Machine;
 use start::{Big, Idle};
-use stream::Stream;
+use stream::{BusyStream, Stream};
 
 /// Options of `cargo xtask bench`.
 #[derive(Debug, Clone, clap::Args)]
@@ -119,6 +119,8 @@ pub struct Results {
     pub recovery: Option<[Recovery; 2]>,
     /// A large tree on its way to a new server of ours, run by run.
     pub streams: Vec<Stream>,
+    /// The same under load.
+    pub busy_stream: Option<BusyStream>,
 }
 
 /// Measures and writes `docs/benchmarks/NAME.{json,md}`.
@@ -150,11 +152,13 @@ pub fn run(args: &Args) -> Result<ExitCode> {
         members: args.servers,
         recovery: None,
         streams: Vec::new(),
+        busy_stream: None,
     };
     if args.servers > 1 && !args.load_only {
         let recovery = |kind| ensemble::recovery(kind, args.servers, plan);
         results.recovery = Some([recovery(kinds[0])?, recovery(kinds[1])?]);
-        results.streams = stream::measure(args.servers, plan)?;
+        let (quiet, busy) = stream::measure(args.servers, plan)?;
+        (results.streams, results.busy_stream) = (quiet, Some(busy));
     } else if !args.load_only {
         results.idle = Some([start::idle(kinds[0], plan)?, start::idle(kinds[1], plan)?]);
         results.big = Some([start::big(kinds[0], plan)?, start::big(kinds[1], plan)?]);

@@ -8,7 +8,7 @@ use super::Results;
 use super::ensemble::Recovery;
 use super::load::Numbers;
 use super::ratio::Ratio;
-use super::stream::Stream;
+use super::stream::{BusyStream, Stream};
 
 /// Writes both files below `docs/benchmarks`.
 pub fn write(results: &Results, text: &str, name: &str) -> Result<()> {
@@ -70,7 +70,8 @@ fn put(out: &mut String, results: &Results) -> std::fmt::Result {
     }
     put_memory(out, results)?;
     put_recovery(out, results)?;
-    put_streams(out, &results.streams)
+    put_streams(out, &results.streams)?;
+    results.busy_stream.iter().try_for_each(|run| put_busy_stream(out, run))
 }
 
 fn put_streams(out: &mut String, streams: &[Stream]) -> std::fmt::Result {
@@ -100,6 +101,18 @@ fn put_streams(out: &mut String, streams: &[Stream]) -> std::fmt::Result {
             mb(run.learner_bytes),
         )
     })
+}
+
+fn put_busy_stream(out: &mut String, run: &BusyStream) -> std::fmt::Result {
+    writeln!(
+        out,
+        "\nWith 1000 writes of 1 KiB in flight all the while, it serves after {:.1} s and {} writes. \
+         The leader grows by {} MB, and the new server takes {} MB at most.",
+        run.seconds,
+        run.writes,
+        run.leader_growth_bytes / 1_000_000,
+        run.learner_peak_bytes / 1_000_000,
+    )
 }
 
 fn put_recovery(out: &mut String, results: &Results) -> std::fmt::Result {

@@ -1,5 +1,6 @@
 use std::fmt;
-use std::process::Command;
+use std::process::{Child, Command, Stdio};
+use std::time::Duration;
 
 use ::bench::Report;
 use anyhow::{Context, Result, ensure};
@@ -173,6 +174,30 @@ pub fn generator(target: &Target, args: &[&str]) -> Result<Report> {
     let errors = String::from_utf8_lossy(&output.stderr);
     ensure!(output.status.success(), "oxkeeper bench failed: {errors}");
     serde_json::from_slice(&output.stdout).context("oxkeeper bench printed something else")
+}
+
+/// Clients that keep 1000 writes of 1 KiB in flight until they are dropped.
+pub struct Writers(Child);
+
+impl Writers {
+    /// They end by themselves after `longest`.
+    pub fn start(target: &Target, longest: Duration) -> Result<Self> {
+        let child = Command::new(ox_binary()?)
+            .args(["bench", "--json", "--servers", &target.connect_string, "--root", "/writers"])
+            .args(["--workload", "set", "--connections", "100", "--depth", "10"])
+            .args(["--duration", &longest.as_secs().to_string()])
+            .stdout(Stdio::null())
+            .spawn();
+        child.map(Writers).context("cannot run oxkeeper bench")
+    }
+}
+
+impl Drop for Writers {
+    fn drop(&mut self) {
+        if let Err(error) = self.0.kill().and_then(|()| self.0.wait()) {
+            eprintln!("cannot stop the load generator: {error}");
+        }
+    }
 }
 
 fn numbers(reports: &[Report]) -> Numbers {

@@ -11,14 +11,16 @@ use anyhow::{Context as _, Result, ensure};
 use serde::Serialize;
 use testkit::ensemble::Ensemble;
 use testkit::java::ServerKind;
+use testkit::proof::probe;
 
 use super::Plan;
 use super::ensemble::{other_than, start};
-use super::load::{Target, generator};
+use super::load::{Target, Writers, generator};
 
 const NODE_BYTES: usize = 1024;
 /// What a server without history begins with.
 const EMPTY: &str = "snapshot.0";
+const WARM_UP: Duration = Duration::from_secs(3);
 const PATIENCE: Duration = Duration::from_secs(300);
 
 /// How a new server got the leader's tree.
@@ -41,13 +43,28 @@ pub struct Stream {
     pub learner_bytes: u64,
 }
 
-/// Fills an ensemble of ours and gives the tree to a new server, several times.
-pub fn measure(members: u8, plan: Plan) -> Result<Vec<Stream>> {
+/// The same while clients write as much as they can.
+#[derive(Debug, Clone, Serialize)]
+pub struct BusyStream {
+    /// From the start of the new server until it serves, seconds.
+    pub seconds: f64,
+    /// How many writes there were in that time.
+    pub writes: u64,
+    /// What the leader's memory had more at its peak than before.
+    pub leader_growth_bytes: u64,
+    /// The new server's memory at its peak.
+    pub learner_peak_bytes: u64,
+}
+
+/// Fills an ensemble of ours and gives the tree to a new server: several times, and once under load.
+pub fn measure(members: u8, plan: Plan) -> Result<(Vec<Stream>, BusyStream)> {
     let mut ensemble = start(ServerKind::Ox, members)?;
     let (keys, size) = (plan.streamed_nodes.to_string(), NODE_BYTES.to_string());
     let target = Target::of_ensemble(&mut ensemble);
     generator(&target, &["--workload", "load", "--keys", &keys, "--size", &size, "--keep"])?;
-    (0..plan.starts).map(|_| replace_disk(&mut ensemble, plan)).collect()
+    let quiet =
+        (0..plan.starts).map(|_| replace_disk(&mut ensemble, plan)).collect::<Result<_>>()?;
+    Ok((quiet, replace_disk_under_load(&mut ensemble)?))
 }
 
 /// Replaces the disk of one server by an empty one.
@@ -81,6 +98,36 @@ fn replace_disk(ensemble: &mut Ensemble, plan: Plan) -> Result<Stream> {
         leader_growth_bytes: after.rss_peak_bytes.saturating_sub(before.rss_peak_bytes),
         learner_peak_bytes: learner.rss_peak_bytes,
         learner_bytes: learner.rss_bytes,
+    };
+    eprintln!("{stream:?}");
+    Ok(stream)
+}
+
+fn replace_disk_under_load(ensemble: &mut Ensemble) -> Result<BusyStream> {
+    take_snapshots(ensemble)?;
+    let leader = ensemble.wait_for_leader()?;
+    let new = other_than(ensemble, leader)?;
+    ensemble.kill(new);
+    ensemble.wipe(new)?;
+    let _writers = Writers::start(&Target::of_ensemble(ensemble), PATIENCE)?;
+    thread::sleep(WARM_UP);
+    let (before, first) = (ensemble.usage(leader)?, probe::zxid(ensemble.addr(leader))?);
+    let start = Instant::now();
+    ensemble.start(new)?;
+    while ensemble.mode(new).is_none() {
+        ensure!(start.elapsed() < PATIENCE - WARM_UP, "server {new} does not catch up");
+        thread::sleep(Duration::from_millis(50));
+    }
+    let last = probe::zxid(ensemble.addr(leader))?;
+    ensure!(last > first && last.epoch() == first.epoch(), "the writes did not go on");
+    let stream = BusyStream {
+        seconds: start.elapsed().as_secs_f64(),
+        writes: last.0.abs_diff(first.0),
+        leader_growth_bytes: ensemble
+            .usage(leader)?
+            .rss_peak_bytes
+            .saturating_sub(before.rss_bytes),
+        learner_peak_bytes: ensemble.usage(new)?.rss_peak_bytes,
     };
     eprintln!("{stream:?}");
     Ok(stream)
