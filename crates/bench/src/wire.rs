@@ -129,11 +129,21 @@ fn read_reply(stream: &mut TcpStream) -> io::Result<i32> {
 
 fn read_frame(stream: &mut TcpStream) -> io::Result<Vec<u8>> {
     let mut length = [0; 4];
-    stream.read_exact(&mut length)?;
+    read_all(stream, &mut length)?;
     let length = i32::from_be_bytes(length);
     let size = usize::try_from(length).ok().filter(|size| *size <= REPLY_MAX_BYTES);
     let bad = || io::Error::new(io::ErrorKind::InvalidData, format!("a frame of {length} bytes"));
     let mut frame = vec![0; size.ok_or_else(bad)?];
-    stream.read_exact(&mut frame)?;
+    read_all(stream, &mut frame)?;
     Ok(frame)
+}
+
+fn read_all(stream: &mut TcpStream, bytes: &mut [u8]) -> io::Result<()> {
+    stream.read_exact(bytes).map_err(|error| match error.kind() {
+        kind @ io::ErrorKind::UnexpectedEof => io::Error::new(
+            kind,
+            "the server closed it: it may have no leader, or too many connections; its log says why",
+        ),
+        _ => error,
+    })
 }
