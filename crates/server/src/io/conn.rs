@@ -48,6 +48,8 @@ pub(super) struct Conn {
     pub(super) is_held: bool,
     /// Its next request waits for room in the pipeline.
     pub(super) is_stalled: bool,
+    /// Its next heavy write has waited in line, and was called.
+    pub(super) has_turn: bool,
     /// When the frames were held back for lack of room in the pipeline, µs.
     pub(super) stalled_us: Option<i64>,
     pub(super) out: Outbound,
@@ -124,6 +126,7 @@ impl Conn {
             fence: Fence::default(),
             inbound: Vec::new(),
             is_held: false,
+            has_turn: false,
             is_stalled: false,
             stalled_us: None,
             out: Outbound::default(),

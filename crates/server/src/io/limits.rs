@@ -10,7 +10,7 @@ use super::requests::{Lane, Taken};
 use crate::metrics::{Advanced, Counter};
 
 /// Requests from this size on are counted while they are with the core.
-const HEAVY_BYTES: usize = 16 << 10;
+const HEAVY_BYTES: usize = 4 << 10;
 /// A connection with more than this in such requests is not read from.
 pub(super) const HEAVY_MAX_BYTES: usize = 8 << 20;
 /// So many requests of a connection may be in process above the global limit. Java lets one: then
@@ -97,6 +97,13 @@ impl Lane<'_> {
         Fault::LargeRequest(bytes)
     }
 
+    /// Whether the request is a heavy write that has to wait for those of others.
+    pub(super) fn waits_for_turn(&mut self, conn: &mut Conn, op: OpCode, bytes: usize) -> bool {
+        let needs_turn = bytes >= HEAVY_BYTES && is_update(op) && !conn.has_turn;
+        conn.is_stalled = needs_turn && !self.heavy_line.ask(conn.id, bytes);
+        conn.is_stalled
+    }
+
     /// Remembers what a request takes while it is with the core.
     pub(super) fn weigh(&mut self, conn: &mut Conn, bytes: usize) {
         let is_large = self.is_large(bytes);
@@ -106,6 +113,8 @@ impl Lane<'_> {
         if is_large || bytes >= HEAVY_BYTES {
             conn.heavy.push_back(Heavy { number: conn.forwarded, bytes, is_large });
             conn.heavy_bytes += bytes;
+            conn.has_turn = false;
+            self.heavy_line.enter(bytes);
         }
     }
 
@@ -127,7 +136,8 @@ impl Lane<'_> {
         conn.heavy.iter().for_each(|heavy| self.release(heavy));
     }
 
-    fn release(&self, heavy: &Heavy) {
+    fn release(&mut self, heavy: &Heavy) {
+        self.heavy_line.leave(heavy.bytes);
         if heavy.is_large {
             self.shared.stats.large_request_bytes.fetch_sub(heavy.bytes as i64, Relaxed);
         }

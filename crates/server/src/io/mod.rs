@@ -15,6 +15,7 @@ mod expiry;
 mod fault;
 mod greeting;
 mod hang_up;
+mod heavy_line;
 mod inbound;
 mod info;
 mod limits;

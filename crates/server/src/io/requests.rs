@@ -11,6 +11,7 @@ use tree::{DataTree, Watches};
 use super::audit::Audit;
 use super::conn::{Conn, Phase};
 use super::fault::Fault;
+use super::heavy_line::HeavyLine;
 use super::info::Answered;
 use super::limits::{HEAVY_MAX_BYTES, READS_WITH_CORE_MAX, is_read};
 use super::outbound::is_slow_reader;
@@ -28,6 +29,7 @@ pub(super) struct Lane<'a> {
     pub(super) now_us: i64,
     /// Connections whose next request waits for room in the pipeline.
     pub(super) stalled: Vec<peer::ConnId>,
+    pub(super) heavy_line: HeavyLine,
     /// With `audit.enable`.
     pub(super) audit: Option<Audit>,
     pub(super) slow: SlowRequests,
@@ -145,6 +147,9 @@ impl Lane<'_> {
         // The sweep's own operation is nobody else's: Java lets any client delete with it.
         let op = op.filter(|op| op.is_client_request() && *op != OpCode::DeleteContainer);
         let Some(op) = op else { return self.unknown(conn, &header) };
+        if self.waits_for_turn(conn, op, frame.len()) {
+            return Taken::Held;
+        }
         if let Some(taken) = self.wait_in_line(conn, header.xid, op, tree) {
             return taken;
         }

@@ -13,6 +13,7 @@ use super::accept::Acceptor;
 use super::audit::Audit;
 use super::conn::Conn;
 use super::expiry::Expiry;
+use super::heavy_line::HeavyLine;
 use super::inbound::SCRATCH_BYTES;
 use super::post::{IoMessage, IoPost};
 use super::requests::Lane;
@@ -94,6 +95,7 @@ impl<'a> IoThread<'a> {
                 tally: Tally::default(),
                 now_us: 0,
                 stalled: Vec::new(),
+                heavy_line: HeavyLine::new(shared.io.len()),
                 audit: shared.config.audit.enabled.then(Audit::default),
                 slow: SlowRequests::new(shared),
             },
@@ -140,6 +142,7 @@ impl<'a> IoThread<'a> {
             self.timers();
             self.hand_over_or_run();
             self.flush_all();
+            self.call_heavy_writes();
             let (shared, began_us) = (&self.shared, self.lane.now_us);
             self.lane.tally.hand_in(&shared.stats, &shared.metrics, &shared.clock, began_us);
         }
@@ -289,6 +292,18 @@ impl<'a> IoThread<'a> {
                 self.look_again(id);
             }
         }
+    }
+
+    /// Last in a round, behind everything that can make room.
+    fn call_heavy_writes(&mut self) {
+        let mut called = Vec::new();
+        self.lane.heavy_line.call(|id| {
+            let Some(conn) = self.conns.get_mut(&id) else { return false };
+            (conn.is_stalled, conn.has_turn) = (false, true);
+            called.push(id);
+            true
+        });
+        called.into_iter().for_each(|id| self.look_again(id));
     }
 
     fn look_for_idleness(&mut self, id: ConnId, now_ms: i64) {

@@ -1,7 +1,10 @@
-//! Servers that come back to much data, and the memory that it takes.
+//! Servers that are behind by much data, and the memory that it takes.
 
+use std::thread;
 use std::time::Duration;
 
+use proto::OpCode;
+use testkit::client::{Hello, request};
 use testkit::ensemble::{Ensemble, EnsembleOptions, Flow, MyId};
 use testkit::java::ServerKind::{Java, Ox};
 use testkit::proof::{probe, witness};
@@ -100,4 +103,29 @@ fn an_observer_with_a_full_disk_steps_back_and_returns() {
     ensemble.wait_until("the observer steps back", has_left).unwrap();
     ensemble.limit_files(3, None).unwrap();
     assert_equal(&mut ensemble);
+}
+
+/// Together they are more than a connection between servers may have waiting.
+#[test]
+fn writes_that_come_faster_than_the_network_carries_them_cost_no_follower() {
+    const WRITERS: usize = 320;
+    let options = patient(witness::options([Ox; 2])).config("maxClientCnxns", 0);
+    let ensemble = start_led_by_second(&options.with_links());
+    let connect = || ensemble.connect(LEADER, &Hello::with_timeout_ms(120_000)).unwrap();
+    let (mut reader, data) = (connect(), vec![b'x'; MB]);
+    reader.create("/large", b"", 0).unwrap();
+    let mut writers: Vec<_> = (0..WRITERS).map(|_| connect()).collect();
+    let begun = syncs(&ensemble);
+    ensemble.links().set(LEADER, 1, Flow::Silent);
+    let body = request::set_data(Some("/large"), Some(&data), -1);
+    for writer in &mut writers {
+        writer.send(OpCode::SetData, &body).unwrap();
+        assert_eq!(reader.get_data("/large", false).unwrap().1.version, 0, "reads go on");
+    }
+    thread::sleep(Duration::from_secs(1));
+    ensemble.links().heal();
+    for writer in &mut writers {
+        assert_eq!(writer.receive_reply().unwrap().header.err, 0);
+    }
+    assert_eq!(syncs(&ensemble), begun);
 }
