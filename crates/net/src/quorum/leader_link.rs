@@ -62,7 +62,7 @@ pub trait HistorySink: Send + Sync {
     /// A sentence for the log; the connection is closed then.
     fn receive(&self, zxid: Zxid, stream: &mut dyn Read) -> Result<(), String>;
 
-    /// Gives what says, or hangs up, when the disk has got about as far as the packets told so far.
+    /// Gives a channel that is closed when the disk has about reached the packets told so far.
     fn mark(&self) -> Receiver<()>;
 }
 
