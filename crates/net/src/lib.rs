@@ -2,14 +2,16 @@
 //! plain words who holds a port.
 //!
 //! For clients nothing here knows what a frame means, blocks or owns a thread, but for
-//! [`ask_word`], the small client of the four-letter words. TLS is a layer between a socket and these
-//! buffers ([`open_sealed`], [`flush_sealed`]). [`quorum`] is the connections between servers, with threads of its own.
+//! [`resolve`] and [`ask_word`], the small client of the four-letter words. TLS is a layer between a
+//! socket and these buffers ([`open_sealed`], [`flush_sealed`]). [`quorum`] is the connections between
+//! servers, with threads of its own.
 
 mod address;
 mod frame;
 mod listen;
 pub mod login;
 mod mailbox;
+mod names;
 mod outbound;
 mod port_owner;
 pub mod quorum;
@@ -20,6 +22,7 @@ pub use address::java_address;
 pub use frame::{BadLength, FrameHead, next_frame};
 pub use listen::{ListenError, Listener, listen, reset_on_close, set_client_options};
 pub use mailbox::Mailbox;
+pub use names::{Resolved, resolve};
 pub use outbound::{Flushed, Outbound};
 pub use port_owner::port_owner;
 pub use sealed::{Opened, RECORD_MAX_BYTES, flush_sealed, open_sealed};

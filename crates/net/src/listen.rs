@@ -1,12 +1,12 @@
 use std::io::{self, ErrorKind};
-use std::net::{Ipv4Addr, Ipv6Addr, SocketAddr, TcpListener, ToSocketAddrs};
+use std::net::{Ipv4Addr, Ipv6Addr, SocketAddr, TcpListener};
 use std::time::Duration;
 
 use rustix::fd::AsFd;
 use socket2::{Domain, Protocol, SockRef, Socket, Type};
 use thiserror::Error;
 
-use crate::port_owner;
+use crate::{port_owner, resolve};
 
 /// Java's default, and what Linux caps most systems at.
 const DEFAULT_BACKLOG: i32 = 1024;
@@ -64,11 +64,8 @@ pub fn listen(
     let backlog = backlog.map_or(DEFAULT_BACKLOG, |count| i32::try_from(count).unwrap_or(i32::MAX));
     let Some(host) = host else { return listen_everywhere(port, backlog) };
     let unresolved = |source| ListenError::Unresolved { host: host.to_owned(), source };
-    let address = (host, port)
-        .to_socket_addrs()
-        .map_err(unresolved)?
-        .next()
-        .ok_or_else(|| unresolved(ErrorKind::NotFound.into()))?;
+    let found = resolve(host, port, &|| true).map_err(unresolved)?.addresses;
+    let address = *found.first().ok_or_else(|| unresolved(ErrorKind::NotFound.into()))?;
     bind(address, backlog).map_err(|source| refused(address, source))
 }
 

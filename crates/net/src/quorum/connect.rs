@@ -1,8 +1,6 @@
 use std::collections::VecDeque;
 use std::io::{self, ErrorKind};
-use std::net::{IpAddr, SocketAddr, TcpStream, ToSocketAddrs};
-use std::sync::mpsc::{self, RecvTimeoutError};
-use std::thread;
+use std::net::{SocketAddr, TcpStream};
 use std::time::{Duration, Instant};
 
 use rustix::event::{PollFd, PollFlags, Timespec, poll};
@@ -13,9 +11,13 @@ use zab::wire::HostPort;
 
 use super::stream::{Patience, Stream};
 use super::tls::QuorumTls;
+use crate::{Resolved, resolve};
 
 /// How much longer than the one before it an address has to wait for its turn.
 const HEAD_START: Duration = Duration::from_millis(200);
+/// How long the last known address of a name is tried before the name is looked up again: enough for
+/// the system to repeat a lost call.
+const STALE_MAX: Duration = Duration::from_millis(1500);
 /// How often it is asked whether the connection is still wanted.
 const LOOK_UP: Duration = Duration::from_millis(20);
 
@@ -71,14 +73,21 @@ fn connect_socket(
     patience: Duration,
     is_wanted: &dyn Fn() -> bool,
 ) -> Result<(TcpStream, HostPort), Unreachable> {
-    let deadline = Instant::now() + patience;
+    let mut deadline = Instant::now() + patience;
     let mut error = Unreachable::NoAddress;
     let mut targets = VecDeque::new();
+    let mut is_all_stale = true;
     for address in addresses {
-        match resolve(address, deadline, is_wanted) {
-            Ok(found) => targets.extend(found.into_iter().map(|to| (to, address.clone()))),
-            Err(unresolved) => error = unresolved,
+        match resolve(&address.host, address.port, &|| is_wanted() && Instant::now() < deadline) {
+            Ok(Resolved { addresses, is_stale }) => {
+                targets.extend(addresses.into_iter().map(|to| (to, address.clone())));
+                is_all_stale &= is_stale;
+            }
+            Err(source) => error = Unreachable::Unresolved { host: address.host.clone(), source },
         }
+    }
+    if is_all_stale {
+        deadline = deadline.min(Instant::now() + STALE_MAX);
     }
     let mut attempts = Attempts { targets, calls: Vec::new(), next_at: Instant::now(), error };
     while is_wanted() {
@@ -168,33 +177,6 @@ fn outcome(socket: &Socket) -> io::Result<()> {
         return Err(ErrorKind::ConnectionRefused.into());
     }
     socket.set_nonblocking(false)
-}
-
-fn resolve(
-    address: &HostPort,
-    deadline: Instant,
-    is_wanted: &dyn Fn() -> bool,
-) -> Result<Vec<SocketAddr>, Unreachable> {
-    let HostPort { host, port } = address.clone();
-    if let Ok(ip) = host.parse::<IpAddr>() {
-        return Ok(vec![SocketAddr::new(ip, port)]);
-    }
-    // The system's resolver cannot be interrupted; its thread ends whenever it has an answer.
-    let (found, answer) = mpsc::sync_channel(1);
-    let name = host.clone();
-    let unresolved = |source| Unreachable::Unresolved { host: host.clone(), source };
-    thread::Builder::new()
-        .name(format!("resolve {host}"))
-        .spawn(move || found.send((name.as_str(), port).to_socket_addrs().map(Vec::from_iter)))
-        .map_err(unresolved)?;
-    while is_wanted() {
-        match answer.recv_timeout(LOOK_UP) {
-            Ok(found) => return found.map_err(unresolved),
-            Err(RecvTimeoutError::Timeout) if Instant::now() < deadline => {}
-            Err(_) => return Err(unresolved(ErrorKind::TimedOut.into())),
-        }
-    }
-    Err(Unreachable::Unwanted)
 }
 
 #[cfg(test)]

@@ -18,6 +18,8 @@ impl Crew {
         name: String,
         work: impl FnOnce() + Send + 'static,
     ) -> io::Result<()> {
+        // Some are named after a host, and `Builder` panics at a NUL.
+        let name = name.replace('\0', "");
         let thread = Builder::new().name(name).stack_size(STACK_BYTES).spawn(work)?;
         let mut threads = self.lock();
         threads.retain(|thread| !thread.is_finished());

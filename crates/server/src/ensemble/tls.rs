@@ -1,6 +1,6 @@
 //! TLS between this server and the others, from the settings `ssl.quorum.*`.
 
-use std::net::{IpAddr, ToSocketAddrs};
+use std::net::IpAddr;
 use std::sync::Arc;
 use std::{io, thread};
 
@@ -31,7 +31,7 @@ pub(super) fn quorum_tls(config: &Config) -> Result<Option<Arc<QuorumTls>>, Erro
 
 /// The addresses of a host, none when nobody knows it.
 fn look_up(host: &str) -> Vec<IpAddr> {
-    let addresses = (host, 0).to_socket_addrs();
+    let addresses = net::resolve(host, 0, &|| true).map(|found| found.addresses);
     addresses.into_iter().flatten().map(|address| address.ip()).collect()
 }
 

@@ -129,6 +129,11 @@ impl Peer {
         true
     }
 
+    /// Where the server list has it.
+    pub(super) fn configured(&self) -> Vec<HostPort> {
+        self.lock().configured.clone()
+    }
+
     pub(super) fn say(&self, notification: Notification) {
         let mut state = self.lock();
         state.waiting = Some(Said { notification, at: Instant::now() });

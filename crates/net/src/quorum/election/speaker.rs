@@ -10,6 +10,7 @@ use zab::wire::{HostPort, Notification, put_election_frame};
 use super::greeting::{MESSAGE_MAX_BYTES, read_notifications};
 use super::hub::Hub;
 use super::peer::{Job, Link, Offered, Peer};
+use crate::names;
 use crate::quorum::connect::{Manner, Unreachable, connect};
 use crate::quorum::inbound::Inbound;
 use crate::quorum::sasl::Porch;
@@ -126,6 +127,8 @@ pub(super) fn attach(hub: &Hub, peer: &Peer, link: Link) -> Offered {
     let offered = peer.offer(link);
     if offered == Offered::Taken {
         info!("votes can be exchanged with server {}", peer.id.0);
+        // It may have called from a new address, and be needed there as a leader.
+        peer.configured().iter().for_each(|address| names::refresh(&address.host));
         hub.tell_changes(peer);
     }
     offered
