@@ -87,6 +87,26 @@ fn strangers_are_named_and_do_no_harm() {
 }
 
 #[test]
+fn a_silent_crowd_keeps_no_member_out() {
+    // Nobody's time runs out in this test.
+    let options =
+        EnsembleOptions::voters([Ox; 3]).config("initLimit", 5000).config("syncLimit", 5000);
+    let mut ensemble = options.start().unwrap();
+    let leader = ensemble.wait_for_leader().unwrap();
+    let follower = if leader == 1 { 2 } else { 1 };
+    ensemble.kill(follower);
+    let (quorum, election) = ensemble.peer_addrs(leader);
+    let _crowd =
+        [quorum, election].map(|addr| [(); 150].map(|()| TcpStream::connect(addr).unwrap()));
+    for text in ["was closed: it is one of too many", "is gone: it is one of too many"] {
+        ensemble.wait_until(text, |all| all.output(leader).contains(text)).unwrap();
+    }
+    ensemble.start(follower).unwrap();
+    ensemble.wait_until_equal().unwrap();
+    assert_eq!(ensemble.leader(), Some(leader));
+}
+
+#[test]
 fn a_client_with_endless_identities_cuts_no_follower_off() {
     let ensemble = EnsembleOptions::voters([Ox; 3]).start().unwrap();
     let follower = if ensemble.wait_for_leader().unwrap() == 1 { 2 } else { 1 };

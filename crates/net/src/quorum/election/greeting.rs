@@ -18,7 +18,7 @@ use super::hub::Hub;
 use super::peer::{Link, Offered, Peer};
 use super::speaker::{CONFIRMATION_MAX, attach, attend};
 use crate::quorum::inbound::Inbound;
-use crate::quorum::places::Place;
+use crate::quorum::places::{CROWDED_OUT, Place};
 use crate::quorum::sasl::{LoginError, Porch};
 use crate::quorum::stream::{Patience, Reading, Stream};
 
@@ -51,6 +51,10 @@ enum Refusal {
     Login(#[from] LoginError),
     #[error("too many servers that are not in the server list are connected")]
     TooManyStrangers,
+    #[error("{CROWDED_OUT}")]
+    CrowdedOut,
+    #[error("there is no room for it ({0})")]
+    NoRoom(io::Error),
 }
 
 impl Refusal {
@@ -63,6 +67,8 @@ impl Refusal {
             Refusal::Double(_) => "double",
             Refusal::Login(_) => "login",
             Refusal::TooManyStrangers => "strangers",
+            Refusal::CrowdedOut => "crowd",
+            Refusal::NoRoom(_) => "no room",
         }
     }
 }
@@ -70,20 +76,21 @@ impl Refusal {
 /// Takes a connection on a thread of its own.
 pub(super) fn receive(hub: &Arc<Hub>, socket: TcpStream, from: SocketAddr) {
     let greeter = hub.clone();
-    let Some(place) = hub.places.take() else {
-        if hub.complaints.is_news("crowd", from.ip()) {
-            warn!("an election connection from {from} was closed: too many others say nothing");
-        }
-        return;
-    };
-    let spawned = hub.crew.spawn(format!("votes from {from}"), move || {
-        let Err(refusal) = greet(&greeter, socket, place) else { return };
-        if greeter.complaints.is_news(refusal.kind(), from.ip()) && !greeter.quit.is_said() {
-            warn!("an election connection from {from} was closed: {refusal}");
-        }
+    let spawned = hub.places.take(&socket, from.ip()).and_then(|place| {
+        hub.crew.spawn(format!("votes from {from}"), move || {
+            if let Err(refusal) = greet(&greeter, socket, place) {
+                complain(&greeter, from, &refusal);
+            }
+        })
     });
     if let Err(error) = spawned {
-        warn!("an election connection from {from} was closed: there is no thread for it ({error})");
+        complain(hub, from, &Refusal::NoRoom(error));
+    }
+}
+
+fn complain(hub: &Hub, from: SocketAddr, refusal: &Refusal) {
+    if hub.complaints.is_news(refusal.kind(), from.ip()) && !hub.quit.is_said() {
+        warn!("an election connection from {from} was closed: {refusal}");
     }
 }
 
@@ -95,13 +102,12 @@ fn greet(hub: &Arc<Hub>, socket: TcpStream, place: Place) -> Result<(), Refusal>
     stream.expect_confirmation_within(CONFIRMATION_MAX).map_err(Refusal::Silent)?;
     let Stream { reading, mut writing } = stream;
     let number = hub.next_number();
-    if !hub.add_guest(number, &writing) {
-        return Ok(());
-    }
     let mut inbound = Inbound::new(reading, MESSAGE_MAX_BYTES);
     let porch = Porch { inbound: &mut inbound, writing: &mut writing, patience: &patience };
     let greeting = meet(hub, porch);
-    hub.remove_guest(number);
+    if place.is_lost() {
+        return Err(Refusal::CrowdedOut);
+    }
     drop(place);
     let Some(InitialMessage { server, addresses }) = greeting? else { return Ok(()) };
     let says_where = !addresses.is_empty();

@@ -13,7 +13,6 @@ use crate::quorum::complaints::Complaints;
 use crate::quorum::crew::Crew;
 use crate::quorum::places::Places;
 use crate::quorum::quit::Quit;
-use crate::quorum::stream::Writing;
 
 /// How many servers that are no members may be connected.
 const STRANGERS_MAX: usize = 100;
@@ -33,8 +32,6 @@ pub(super) struct Hub {
     peers: Mutex<BTreeMap<ServerId, Arc<Peer>>>,
     /// For connections that have not said yet who they are.
     pub(super) places: Places,
-    /// Those among them that speak already.
-    guests: Mutex<BTreeMap<u64, Writing>>,
     last_number: AtomicU64,
     next_anonymous: AtomicI64,
 }
@@ -57,7 +54,6 @@ impl Hub {
             events,
             peers: Mutex::default(),
             places: Places::default(),
-            guests: Mutex::default(),
             last_number: AtomicU64::new(0),
             next_anonymous: AtomicI64::new(-1),
         })
@@ -150,30 +146,8 @@ impl Hub {
         }
     }
 
-    /// Watches over a connection that has to say who it is; `false` if nobody listens any more.
-    pub(super) fn add_guest(&self, number: u64, writing: &Writing) -> bool {
-        let mut guests = self.lock_guests();
-        if self.quit.is_said() {
-            return false;
-        }
-        guests.insert(number, writing.clone());
-        true
-    }
-
-    pub(super) fn remove_guest(&self, number: u64) {
-        self.lock_guests().remove(&number);
-    }
-
-    pub(super) fn hang_up_on_guests(&self) {
-        self.lock_guests().values().for_each(Writing::hang_up);
-    }
-
     fn lock_peers(&self) -> MutexGuard<'_, BTreeMap<ServerId, Arc<Peer>>> {
         self.peers.lock().unwrap_or_else(PoisonError::into_inner)
-    }
-
-    fn lock_guests(&self) -> MutexGuard<'_, BTreeMap<u64, Writing>> {
-        self.guests.lock().unwrap_or_else(PoisonError::into_inner)
     }
 }
 

@@ -78,7 +78,7 @@ impl ElectionPort {
         self.hub.quit.say();
         self.hub.listeners.join();
         self.hub.peers().iter().for_each(|peer| peer.end());
-        self.hub.hang_up_on_guests();
+        self.hub.places.close();
         self.hub.crew.join();
     }
 }

@@ -36,7 +36,7 @@ pub(super) struct Hub {
     crew: Crew,
     quit: Quit,
     complaints: Complaints,
-    /// For connections that are no learners yet.
+    /// For connections that have not sent a packet yet.
     places: Places,
 }
 
@@ -66,9 +66,7 @@ impl Hub {
 
     /// Takes a connection on a thread of its own: agreeing on TLS takes two.
     fn receive(hub: &Arc<Self>, socket: TcpStream, from: SocketAddr) -> io::Result<()> {
-        let place = hub.places.take();
-        let place =
-            place.ok_or_else(|| io::Error::other("too many others are about to connect"))?;
+        let place = hub.places.take(&socket, from.ip())?;
         let server = hub.clone();
         hub.crew.spawn(format!("from learner {from}"), move || {
             if let Err(error) = Self::serve(&server, socket, from, place) {
@@ -92,7 +90,6 @@ impl Hub {
         let id = LearnerId(LAST_LEARNER.fetch_add(1, Relaxed) + 1);
         let learner = Arc::new(Learner::new(id, writing, settings));
         hub.add(&learner)?;
-        drop(place);
         hub.tell(LearnerEvent::Connected(id, from));
         let (writer, written) = (hub.clone(), learner.clone());
         let spawned =
@@ -100,7 +97,7 @@ impl Hub {
         if let Err(error) = spawned {
             learner.close(format!("there is no thread for it ({error})"));
         }
-        serve(hub, &learner, inbound);
+        serve(hub, &learner, inbound, place);
         hub.remove(&learner);
         Ok(())
     }

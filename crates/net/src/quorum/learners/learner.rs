@@ -9,6 +9,7 @@ use super::hub::Hub;
 use super::{LearnerEvent, LearnerPortSettings};
 use crate::quorum::inbound::Inbound;
 use crate::quorum::outlet::Outlet;
+use crate::quorum::places::{CROWDED_OUT, Place};
 use crate::quorum::stream::{Reading, Writing};
 use crate::quorum::tracker::Tracker;
 
@@ -59,12 +60,14 @@ impl Learner {
     }
 }
 
-/// Reads what a learner says as long as its connection lives.
-pub(super) fn serve(hub: &Hub, learner: &Learner, mut inbound: Inbound<Reading>) {
+/// Reads what a learner says as long as its connection lives. It needs its place until its first packet.
+pub(super) fn serve(hub: &Hub, learner: &Learner, mut inbound: Inbound<Reading>, place: Place) {
+    let mut place = Some(place);
     let end = loop {
         let mut packets = Vec::with_capacity(inbound.packets_guess());
         let result = take_packets(hub, learner, &mut inbound, &mut packets);
         if !packets.is_empty() {
+            place = None;
             hub.tell(LearnerEvent::Packets(learner.id, packets));
         }
         if let Err(error) = result {
@@ -82,7 +85,8 @@ pub(super) fn serve(hub: &Hub, learner: &Learner, mut inbound: Inbound<Reading>)
             Err(error) => break error.to_string(),
         }
     };
-    learner.close(end);
+    let is_crowded_out = place.is_some_and(|place| place.is_lost());
+    learner.close(if is_crowded_out { CROWDED_OUT.to_owned() } else { end });
     learner.tracker.tell(&format!("learner {}", learner.id.0));
 }
 
