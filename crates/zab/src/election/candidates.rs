@@ -38,9 +38,9 @@ impl Failures {
 }
 
 impl Candidates {
-    pub(super) fn failed(&mut self, now_ms: i64, leader: ServerId) {
+    pub(super) fn failed(&mut self, now_ms: i64, leader: ServerId, attempts: u32) {
         let failures = self.failures.entry(leader).or_default();
-        failures.count = failures.count.saturating_add(1);
+        failures.count = failures.count.saturating_add(attempts);
         failures.last_ms = now_ms;
     }
 
@@ -89,13 +89,13 @@ mod tests {
             for _ in 0..attempts {
                 assert!(candidates.left_out(now_ms, 3, 10_000).is_empty());
                 now_ms += 700;
-                candidates.failed(now_ms, candidate);
+                candidates.failed(now_ms, candidate, 1);
             }
             assert_eq!(candidates.left_out(now_ms + 9999, 3, 10_000), [candidate].into());
             now_ms += 10_000;
         }
         candidates.forgive();
-        (0..3).for_each(|_| candidates.failed(now_ms, candidate));
+        candidates.failed(now_ms, candidate, 3);
         assert_eq!(candidates.left_out(now_ms, 3, 10_000), [candidate].into());
     }
 }

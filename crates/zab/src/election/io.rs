@@ -60,6 +60,11 @@ pub enum Input {
         /// Who it was, this server itself included.
         leader: ServerId,
     },
+    /// The same, and it took all of initLimit: too long to try it several times.
+    AttemptTimedOut {
+        /// Who it was, this server itself included.
+        leader: ServerId,
+    },
     /// The leader decided on is established.
     Established {
         /// Its epoch.

@@ -82,7 +82,10 @@ impl Election {
         match input {
             Input::Start { standing } => self.start(now_ms, standing),
             Input::Stop => self.phase = Phase::Resting(self.kept(now_ms)),
-            Input::AttemptFailed { leader } => self.candidates.failed(now_ms, leader),
+            Input::AttemptFailed { leader } => self.candidates.failed(now_ms, leader, 1),
+            Input::AttemptTimedOut { leader } => {
+                self.candidates.failed(now_ms, leader, self.settings.failed_attempts_max);
+            }
             Input::Appointed { leader, standing } => {
                 let round = self.round;
                 self.settle(Vote { leader, standing, round });
@@ -145,9 +148,12 @@ impl Election {
         matches!(&self.phase, Phase::Looking(looking, _) if looking.left_out().contains(&candidate))
     }
 
-    /// Whether nothing answers any more at the address of a server.
-    pub(crate) fn is_down(&self, server: ServerId) -> bool {
-        self.down.contains(&server)
+    /// Whether nothing answers any more at the address of the leader decided on, or it has begun
+    /// another search.
+    pub(crate) fn is_leader_gone(&self) -> bool {
+        let Phase::Settled { vote, looking, .. } = &self.phase else { return false };
+        let looks_again = |heard: &Heard| heard.notification.round > vote.round;
+        self.down.contains(&vote.leader) || looking.get(&vote.leader).is_some_and(looks_again)
     }
 
     /// The oracle, and whether it has made this server the leader.
@@ -172,7 +178,8 @@ impl Election {
     fn start(&mut self, now_ms: i64, standing: Option<Standing>) {
         let kept = self.kept(now_ms);
         let left_out = self.left_out(now_ms);
-        self.round += 1;
+        // Another server may have named the last one there is. Java's wraps, too.
+        self.round = self.round.wrapping_add(1);
         self.oracle.has_company(now_ms);
         self.ask_oracle(now_ms);
         let mut looking = Looking::new(self.me, standing, &self.quorums, self.round, left_out);

@@ -174,6 +174,9 @@ pub enum Ended {
     /// No quorum connected, promised or synchronized within initLimit.
     #[error("too few servers have joined it in time; check initLimit and the quorum port")]
     NotEnoughFollowers,
+    /// The disk here has not written the new epoch within initLimit.
+    #[error("its disk is full or slow, and has not written the new epoch within initLimit")]
+    EpochUnwritten,
     /// Too few follow: they left, or are silent.
     #[error("too few servers follow it: they have left, or are silent")]
     LostQuorum,

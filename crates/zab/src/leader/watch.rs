@@ -11,7 +11,10 @@ use crate::history::History;
 impl Leader {
     pub(super) fn timeout(&mut self, now_ms: i64, history: &dyn History) {
         if self.phase != Phase::Broadcasting && now_ms >= self.deadline_ms {
-            return self.end(Ended::NotEnoughFollowers);
+            return self.end(match self.phase {
+                Phase::Promising => Ended::EpochUnwritten,
+                _ => Ended::NotEnoughFollowers,
+            });
         }
         if now_ms < self.next_ping_ms {
             return;

@@ -22,7 +22,7 @@ pub enum Input {
     Connected,
     /// There is no connection to the leader, or none any more.
     Disconnected,
-    /// Whether nothing answers at the election port of the leader.
+    /// Whether nothing answers at the election port of the leader, or it looks for a leader again.
     LeaderIsDown(bool),
     /// The leader said something.
     Packet(FromLeader),
@@ -116,6 +116,11 @@ pub enum Ended {
     /// There is no connection to the leader.
     #[error("there is no connection to the leader")]
     Disconnected,
+    /// There never was one.
+    #[error(
+        "the leader was not reached; check that it runs, and that its quorum port is open from here"
+    )]
+    Unreached,
     /// The leader was silent for too long.
     #[error("the leader was silent for too long; check the network, syncLimit and initLimit")]
     Silence,

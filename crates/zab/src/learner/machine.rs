@@ -10,7 +10,7 @@ use crate::unacked::Unacked;
 use crate::wire::{BRIEF_VERSION, ForwardedRequest, FromLearner, LearnerInfo};
 use crate::{Defect, Epoch, Limits, PeerMisbehaved, ZabState};
 
-/// A leader that answers at neither port for so long is gone. Less may be a connection that is being
+/// A leader that is down and not reached for so long is gone. Less may be a connection that is being
 /// replaced, and who gives up on a living leader leaves it to wait for initLimit.
 const DOWN_MAX_MS: i64 = 500;
 
@@ -53,7 +53,7 @@ pub struct Learner {
     pub(super) leader_committed: Zxid,
     pub(super) applied: Zxid,
     pub(super) heard_ms: i64,
-    /// Since when nothing answers at the election port of a leader that was not reached yet.
+    /// Since when a leader that was not reached yet is [down](Input::LeaderIsDown).
     down_since_ms: Option<i64>,
     pub(super) was_established: bool,
     /// Whether clients may change the configuration.
@@ -177,7 +177,10 @@ impl Learner {
             }
             Input::Timeout => {
                 if self.poll_timeout().is_some_and(|at_ms| now_ms >= at_ms) {
-                    self.end(self.down_since_ms.map_or(Ended::Silence, |_| Ended::Disconnected));
+                    self.end(match self.phase {
+                        Phase::Connecting => Ended::Unreached,
+                        _ => Ended::Silence,
+                    });
                 }
             }
         }

@@ -29,6 +29,7 @@ pub struct Member {
     pub(super) successor: Option<ServerId>,
     pub(super) election: Election,
     pub(super) role: Role,
+    role_began_ms: i64,
     recovered: Recovered,
     /// Only for a planted defect: the end of the history in memory.
     remembered: Option<Zxid>,
@@ -63,6 +64,7 @@ impl Member {
             successor: None,
             election,
             role: Role::Draining,
+            role_began_ms: 0,
             recovered: Recovered { accepted: Epoch::ZERO, position: None },
             remembered: None,
             outputs: VecDeque::new(),
@@ -204,8 +206,8 @@ impl Member {
     }
 
     fn tell_if_leader_is_down(&mut self, now_ms: i64) {
-        if let Role::Learning { leader, learner, .. } = &mut self.role {
-            learner.handle(now_ms, learner::Input::LeaderIsDown(self.election.is_down(*leader)));
+        if let Role::Learning { learner, .. } = &mut self.role {
+            learner.handle(now_ms, learner::Input::LeaderIsDown(self.election.is_leader_gone()));
         }
     }
 
@@ -286,6 +288,7 @@ impl Member {
     }
 
     fn begin(&mut self, now_ms: i64, state: ServerState, leader: ServerId) {
+        self.role_began_ms = now_ms;
         let limits = self.settings.limits;
         match (state, self.recovered.position) {
             (ServerState::Leading, Some(own)) => {
@@ -387,7 +390,11 @@ impl Member {
             Role::Draining | Role::Looking => return,
         };
         if !established {
-            self.election.handle(now_ms, election::Input::AttemptFailed { leader });
+            let attempt = match now_ms - self.role_began_ms >= self.settings.limits.init_ms() {
+                true => election::Input::AttemptTimedOut { leader },
+                false => election::Input::AttemptFailed { leader },
+            };
+            self.election.handle(now_ms, attempt);
         }
         self.election.handle(now_ms, election::Input::Stop);
         self.outputs.push_back(Output::Drain);

@@ -1,9 +1,9 @@
-//! A leader that dies between its election and the arrival of its followers.
+//! A leader that is elected, and that its followers do not reach.
 
 use proto::ServerId;
 use zab::member::{Input, Member, Recovered, Settings};
 use zab::wire::{ConfigText, Notification};
-use zab::{Epoch, ServerState, learner};
+use zab::{Epoch, Limits, ServerState, learner};
 
 use crate::leading::LAST;
 use crate::{Upto, position, three_voters};
@@ -11,11 +11,15 @@ use crate::{Upto, position, three_voters};
 const LEADER: ServerId = ServerId(3);
 
 fn vote_of(from: i64) -> Input {
+    vote_in_round(from, 1)
+}
+
+fn vote_in_round(from: i64, round: i64) -> Input {
     let notification = Notification {
         state: ServerState::Looking,
         leader: LEADER,
         zxid: LAST,
-        round: 1,
+        round,
         peer_epoch: 1,
         version: Notification::VERSION,
         config: None,
@@ -24,15 +28,24 @@ fn vote_of(from: i64) -> Input {
     Input::Notification { from: ServerId(from), notification }
 }
 
-/// Whether server 1, which hears this behind the leader's own vote, still follows a second later.
-fn follows_on(inputs: impl IntoIterator<Item = Input>) -> bool {
+fn drained() -> Input {
+    Input::Drained(Recovered { accepted: Epoch(1), position: Some(position(1, 1, LAST)) })
+}
+
+/// Server 1, which hears this behind the leader's own vote.
+fn follower(inputs: impl IntoIterator<Item = Input>) -> Member {
     let config = ConfigText::new("version=0");
     let mut member = Member::new(ServerId(1), Settings::default(), three_voters(), config);
-    let recovered = Recovered { accepted: Epoch(1), position: Some(position(1, 1, LAST)) };
-    for input in [Input::Drained(recovered), vote_of(3)].into_iter().chain(inputs) {
+    for input in [drained(), vote_of(3)].into_iter().chain(inputs) {
         member.handle(0, input, &Upto(LAST));
     }
     assert_eq!(member.state(), ServerState::Following);
+    member
+}
+
+/// Whether it still follows a second later.
+fn follows_on(inputs: impl IntoIterator<Item = Input>) -> bool {
+    let mut member = follower(inputs);
     member.handle(1000, Input::Timeout, &Upto(LAST));
     member.state() == ServerState::Following
 }
@@ -50,4 +63,23 @@ fn one_that_answers_at_either_is_not() {
     assert!(follows_on([vote_of(2), Input::LinkDown(LEADER), Input::LinkUp(LEADER)]));
     assert!(follows_on([vote_of(2), Input::LinkDown(LEADER), connected()]));
     assert!(follows_on([vote_of(2), connected(), Input::LinkDown(LEADER)]));
+}
+
+#[test]
+fn a_leader_that_looks_again_is_soon_given_up() {
+    assert!(!follows_on([vote_of(2), vote_in_round(3, 2)]));
+    assert!(follows_on([vote_of(2), vote_of(3)]), "it has not counted the votes yet");
+    assert!(follows_on([vote_of(2), vote_in_round(2, 2)]));
+}
+
+#[test]
+fn one_attempt_that_takes_all_its_time_is_enough() {
+    let is_left_out_after = |ms| {
+        let mut member = follower([vote_of(2)]);
+        member.handle(ms, Input::Learner(learner::Input::Disconnected), &Upto(LAST));
+        member.handle(ms, drained(), &Upto(LAST));
+        member.election().leaves_out(LEADER)
+    };
+    assert!(!is_left_out_after(1000));
+    assert!(is_left_out_after(Limits::default().init_ms()));
 }

@@ -103,6 +103,14 @@ fn the_epoch_is_above_every_promise_and_promised_here_first() {
     assert_eq!(got, [to(A, leader_info(5))]);
 }
 
+#[test]
+fn followers_are_not_blamed_for_the_own_disk() {
+    let mut script = Script::new();
+    script.introduce(A, 1, Epoch(1));
+    script.now_ms = Limits::default().init_ms();
+    assert_eq!(script.feed(Input::Timeout), [Output::Ended(Ended::EpochUnwritten)]);
+}
+
 /// ZOOKEEPER-2959: observers and strangers make no quorum.
 #[test]
 fn only_followers_that_vote_count() {
