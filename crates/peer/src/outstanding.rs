@@ -1,10 +1,10 @@
-use std::collections::VecDeque;
+use std::collections::{BTreeSet, VecDeque};
 use std::sync::Arc;
 
 use foldhash::fast::FixedState;
 use hashbrown::HashMap;
 use hashbrown::hash_map::Entry;
-use proto::{AclList, Data, StatPersisted, Zxid};
+use proto::{AclList, Data, SessionId, StatPersisted, Zxid};
 use tree::{DataTree, node_digest};
 
 /// A node as it will be once everything proposed is applied (`ChangeRecord`).
@@ -33,6 +33,8 @@ pub(crate) struct Outstanding {
     /// `None` is a node that will be gone.
     by_path: HashMap<Arc<str>, Change, FixedState>,
     order: VecDeque<(Zxid, Arc<str>)>,
+    /// Those of `by_path` that will have an ephemeral owner, by that.
+    owned: BTreeSet<(i64, Arc<str>)>,
     /// The digest after everything proposed; meaningless while nothing is outstanding.
     digest: i64,
     with_digest: bool,
@@ -43,6 +45,12 @@ pub(crate) struct Outstanding {
 struct Change {
     zxid: Zxid,
     state: Option<NodeState>,
+}
+
+impl Change {
+    fn owner(&self) -> Option<i64> {
+        self.state.as_ref().map(|state| state.stat.ephemeral_owner).filter(|owner| *owner != 0)
+    }
 }
 
 /// What the transaction in the making changed so far, to be taken back when it fails.
@@ -59,6 +67,7 @@ impl Outstanding {
         Outstanding {
             by_path: HashMap::with_hasher(FixedState::default()),
             order: VecDeque::new(),
+            owned: BTreeSet::new(),
             digest: 0,
             with_digest,
             undo: Undo::default(),
@@ -128,14 +137,17 @@ impl Outstanding {
         if self.order.is_empty() { tree.digest() } else { self.digest }
     }
 
-    /// What is proposed about nodes, oldest first: path, and the owner of nodes that will be there.
-    pub(crate) fn owners(&self) -> impl Iterator<Item = (&Arc<str>, Option<i64>)> {
-        self.order.iter().filter_map(|(zxid, path)| {
-            let change = self.by_path.get(path)?;
-            // An earlier change of the same node says nothing any more.
-            let owner = change.state.as_ref().map(|state| state.stat.ephemeral_owner);
-            (change.zxid == *zxid).then_some((path, owner))
-        })
+    /// The nodes that `session` will own, sorted. It takes no longer when much else is proposed: the
+    /// sessions of a whole data centre may end in one tick.
+    pub(crate) fn ephemerals(&self, tree: &DataTree, session: SessionId) -> Vec<Arc<str>> {
+        // What was deleted and created again by somebody else is theirs now.
+        let unchanged = tree.ephemerals(session).filter(|path| !self.by_path.contains_key(&**path));
+        let mut paths: Vec<Arc<str>> = unchanged.map(|path| Arc::from(&*path)).collect();
+        let proposed = self.owned.range((session.0, Arc::default())..);
+        let proposed = proposed.take_while(|(owner, _)| *owner == session.0);
+        paths.extend(proposed.map(|(_, path)| path.clone()));
+        paths.sort_unstable();
+        paths
     }
 
     /// From now on changes can be taken back.
@@ -157,11 +169,8 @@ impl Outstanding {
         if !std::mem::take(&mut self.undo.is_active) {
             return;
         }
-        for (path, before) in self.undo.before.drain(..).rev() {
-            match before {
-                Some(change) => self.by_path.insert(path, change),
-                None => self.by_path.remove(&path),
-            };
+        while let Some((path, before)) = self.undo.before.pop() {
+            self.replace(&path, before);
         }
         self.order.truncate(self.undo.order_len);
         self.digest = self.undo.digest;
@@ -173,7 +182,10 @@ impl Outstanding {
             if let Entry::Occupied(change) = self.by_path.entry(path)
                 && change.get().zxid == changed
             {
-                change.remove();
+                let (path, change) = change.remove_entry();
+                if let Some(owner) = change.owner() {
+                    self.owned.remove(&(owner, path));
+                }
             }
         }
     }
@@ -181,10 +193,25 @@ impl Outstanding {
     fn insert(&mut self, path: Arc<str>, change: Change) {
         let path = if &*path == "/" { "".into() } else { path };
         self.order.push_back((change.zxid, path.clone()));
-        let before = self.by_path.insert(path.clone(), change);
+        let before = self.replace(&path, Some(change));
         if self.undo.is_active {
             self.undo.before.push((path, before));
         }
+    }
+
+    fn replace(&mut self, path: &Arc<str>, change: Option<Change>) -> Option<Change> {
+        let owner = change.as_ref().and_then(Change::owner);
+        let before = match change {
+            Some(change) => self.by_path.insert(path.clone(), change),
+            None => self.by_path.remove(path),
+        };
+        if let Some(owner) = before.as_ref().and_then(Change::owner) {
+            self.owned.remove(&(owner, path.clone()));
+        }
+        if let Some(owner) = owner {
+            self.owned.insert((owner, path.clone()));
+        }
+        before
     }
 
     fn advance_digest(&mut self, tree: &DataTree, by: i64) {
@@ -195,4 +222,34 @@ impl Outstanding {
 /// The root goes by the empty path, so that both of its names mean one record.
 fn key(path: &str) -> &str {
     if path == "/" { "" } else { path }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn owners_follow_what_is_proposed_taken_back_and_applied() {
+        let ephemeral = proto::EphemeralRules::default();
+        let tree = DataTree::new(tree::Options { hash_seed: 1, digest: false, ephemeral });
+        let mut outstanding = Outstanding::new(false);
+        let give = |outstanding: &mut Outstanding, zxid, path: &str, owner| {
+            let mut state = outstanding.state(&tree, "/").unwrap();
+            state.stat.ephemeral_owner = owner;
+            outstanding.set(&tree, Zxid(zxid), path.into(), state);
+        };
+        let owned = |outstanding: &Outstanding| {
+            [7, 8].map(|session| outstanding.ephemerals(&tree, SessionId(session)).join(" "))
+        };
+        give(&mut outstanding, 1, "/b", 7);
+        give(&mut outstanding, 2, "/a", 7);
+        outstanding.begin(&tree);
+        give(&mut outstanding, 3, "/a", 8);
+        give(&mut outstanding, 3, "/c", 8);
+        assert_eq!(owned(&outstanding), ["/b", "/a /c"]);
+        outstanding.roll_back();
+        assert_eq!(owned(&outstanding), ["/a /b", ""]);
+        outstanding.applied(Zxid(1));
+        assert_eq!(owned(&outstanding), ["/a", ""]);
+    }
 }

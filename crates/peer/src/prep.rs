@@ -291,7 +291,7 @@ impl Prep<'_> {
 
     /// Ends the session with all its ephemerals, those on their way included.
     pub(crate) fn close_session(&mut self) -> Txn {
-        let paths = self.ephemerals();
+        let paths = self.outstanding.ephemerals(self.tree, self.session);
         for path in &paths {
             let Some(parent_path) = parent(path) else { continue };
             let (Some(mut parent), Some(node)) = (
@@ -306,20 +306,6 @@ impl Prep<'_> {
             self.outstanding.delete(self.tree, self.zxid, path.clone(), &node);
         }
         Txn::CloseSession { paths: self.settings.close_session_txn.then_some(paths) }
-    }
-
-    fn ephemerals(&self) -> Vec<Arc<str>> {
-        let mut paths: std::collections::BTreeSet<Arc<str>> =
-            self.tree.ephemerals(self.session).map(|path| Arc::from(&*path)).collect();
-        for (path, owner) in self.outstanding.owners() {
-            // What was deleted and created again by somebody else is theirs now.
-            if owner == Some(self.session.0) {
-                paths.insert(path.clone());
-            } else {
-                paths.remove(path);
-            }
-        }
-        paths.into_iter().collect()
     }
 
     fn check_session(&self, global: bool) -> Result<(), ErrorCode> {
