@@ -200,6 +200,7 @@ impl Peer {
     /// Only who decides closes sessions and sweeps nodes.
     pub(crate) fn run_timers(&mut self, tree: &DataTree) {
         match self.decides() {
+            Decides::Leader if self.now.monotonic_ms < self.respite.until_ms() => {}
             Decides::Alone | Decides::Leader => self.expire_silent(false, tree),
             Decides::Another => {
                 if self.settings.local_sessions != LocalSessions::Off {
@@ -229,7 +230,9 @@ impl Peer {
         match self.decides() {
             Decides::Alone | Decides::Leader => {
                 let sweep = self.sweep.next_ms();
-                Some(self.sessions.next_expiry_ms().map_or(sweep, |expiry| expiry.min(sweep)))
+                let expiry =
+                    self.sessions.next_expiry_ms().map(|ms| ms.max(self.respite.until_ms()));
+                Some(expiry.map_or(sweep, |expiry| expiry.min(sweep)))
             }
             Decides::Another => {
                 let has_local = self.settings.local_sessions != LocalSessions::Off;

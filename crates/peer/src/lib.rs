@@ -35,6 +35,7 @@ mod propose;
 mod quota;
 pub mod read;
 mod repairs;
+mod respite;
 mod room;
 mod sessions;
 mod settings;

@@ -12,6 +12,7 @@ use crate::io::{Input, IoBatch, Notice, Now, Output, Restored, Snapshot};
 use crate::log_batch::LogBatch;
 use crate::outstanding::Outstanding;
 use crate::pending::Pending;
+use crate::respite::Respite;
 use crate::sessions::{ExpiryBucket, SessionInfo, Sessions};
 use crate::snapshot_policy::SnapshotPolicy;
 use crate::sweep::Sweep;
@@ -29,6 +30,7 @@ pub struct Peer {
     pub(crate) settings: Settings,
     pub(crate) rules: Arc<Rules>,
     pub(crate) sessions: Sessions,
+    pub(crate) respite: Respite,
     pub(crate) sweep: Sweep,
     /// The order of a server that is alone.
     pub(crate) proposals: Proposals,
@@ -66,6 +68,7 @@ impl Peer {
         let mut to_io = Vec::new();
         to_io.resize_with(usize::from(settings.io_threads), IoBatch::default);
         Peer {
+            respite: Respite::default(),
             sweep: Sweep::new(&settings, now.monotonic_ms),
             proposals: Proposals::standalone(settings.server, restored.last_zxid),
             ensemble: None,
@@ -110,6 +113,9 @@ impl Peer {
 
     /// Takes one input. `tree` is the tree as it was left by the last [`Peer::apply`].
     pub fn handle(&mut self, now: Now, input: Input, tree: &DataTree) {
+        if self.member_of().and_then(Member::leader).is_some() {
+            self.respite.awake(self.now.monotonic_ms, now.monotonic_ms, self.settings.tick_ms);
+        }
         self.now = now;
         self.applied = tree.last_processed();
         self.snapshots.now_ms = now.monotonic_ms;

@@ -105,6 +105,25 @@ fn the_living_stay_and_the_silent_go() {
     assert!(gone.is_err_and(|error| error.to_string().contains("refused the session")));
 }
 
+#[test]
+fn a_leader_that_stood_still_asks_before_it_closes_sessions() {
+    let options = EnsembleOptions::voters([Ox; 2]).config("tickTime", 2000).config("syncLimit", 30);
+    let mut ensemble = options.start().unwrap();
+    let leader = ensemble.wait_for_leader().unwrap();
+    let connect = |_| ensemble.connect(3 - leader, &Hello::with_timeout_ms(6000)).unwrap();
+    let [mut living, mut silent] = [(); 2].map(connect);
+    silent.create("/silent", b"", EPHEMERAL).unwrap();
+    ensemble.pause(leader).unwrap();
+    let mut is_silent_there = || {
+        thread::sleep(Duration::from_millis(100));
+        living.exists("/silent", false).unwrap().is_some()
+    };
+    assert!((0..85).all(|_| is_silent_there()));
+    ensemble.resume(leader).unwrap();
+    assert!((0..600).any(|_| !is_silent_there()));
+    living.create("/living", b"", EPHEMERAL).unwrap();
+}
+
 /// A session and its ephemeral node outlive the leader, and end once.
 #[test]
 fn a_session_outlives_its_leader() {
