@@ -9,6 +9,9 @@ use crate::pending::{Origin, Pending};
 use crate::read::{self, put_multi_error};
 use crate::{CloseReason, ConnId, Frame, Notice, Peer};
 
+/// Room for so many events is kept; one transaction may need it for millions.
+const EVENTS_KEPT: usize = 1 << 16;
+
 impl Peer {
     /// Does the next thing of the pipeline.
     pub(crate) fn answer_in_turn(
@@ -59,6 +62,7 @@ impl Peer {
             let Event { kind, path, zxid, acl, .. } = event;
             self.item(conn, IoItem::Event { conn, kind, path, zxid, acl });
         }
+        events.shrink_to(EVENTS_KEPT);
         self.events = events;
         self.apply_to_sessions(record, origin.as_ref());
         if let Some(origin) = origin {

@@ -18,18 +18,19 @@ pub(crate) fn check(
     tree: &DataTree,
     rules: &Rules,
     ids: &[Id],
+    mut room_bytes: usize,
 ) -> Result<(), ErrorCode> {
     let (guard, wanted) = match request {
         Request::Create(CreateRequest {
             op: OpCode::Create | OpCode::Create2, path, acl, ..
         }) => {
-            rules.fix_up(acl.as_ref(), ids)?;
+            rules.fix_up(acl.as_ref(), ids, &mut room_bytes)?;
             (path.as_deref().and_then(path::parent), perms::CREATE)
         }
         Request::Delete { path, .. } => (path.as_deref().and_then(path::parent), perms::DELETE),
         Request::SetData { path, .. } => (path.as_deref(), perms::WRITE),
         Request::SetAcl { path, acl, .. } => {
-            rules.fix_up(acl.as_ref(), ids)?;
+            rules.fix_up(acl.as_ref(), ids, &mut room_bytes)?;
             (path.as_deref(), perms::ADMIN)
         }
         _ => (None, 0),

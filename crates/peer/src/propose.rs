@@ -99,6 +99,7 @@ impl Peer {
             session,
             owner,
             ids,
+            acl_room_bytes: self.settings.limits.record_max_bytes(),
             zxid,
             wall_ms: self.now.wall_ms,
             notices: &mut self.notices,

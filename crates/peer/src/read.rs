@@ -16,6 +16,12 @@ use tree::{DataTree, NodeRef, Watches};
 use crate::auth::Rules;
 use crate::{ConnId, Frame};
 
+/// The reply to a multi read may be so many times `jute.maxbuffer`. A small request can ask for more
+/// than there is memory.
+const MULTI_REPLY_BUFFERS: usize = 256;
+/// And never more: the length of a frame has 31 bits.
+const MULTI_REPLY_MAX_BYTES: usize = 1 << 30;
+
 /// How a read gets at the watch tables; they are asked for only when it sets or removes one.
 pub trait WatchAccess {
     /// A hold on the tables.
@@ -267,8 +273,14 @@ impl<'a> Read<'a> {
     /// Appends the results of the parts; a part that cannot be understood ends them.
     fn multi(&self, parts: &[SubRequest<'_>], out: &mut Vec<u8>) -> ErrorCode {
         let mut err = ErrorCode::Ok;
+        let start = out.len();
+        let max_bytes = self.client.limits.max_buffer_bytes.saturating_mul(MULTI_REPLY_BUFFERS);
         for part in parts {
             match self.part(part, out) {
+                Ok(()) if out.len() - start > max_bytes.min(MULTI_REPLY_MAX_BYTES) => {
+                    out.truncate(start);
+                    return ErrorCode::MarshallingError;
+                }
                 Ok(()) => {}
                 Err(ErrorCode::MarshallingError) => {
                     err = ErrorCode::MarshallingError;

@@ -5,6 +5,7 @@ mod ip;
 mod sasl;
 mod x509;
 
+use std::collections::BTreeSet;
 use std::net::IpAddr;
 
 use proto::{Acl, AclList, ErrorCode, Id, perms};
@@ -103,7 +104,15 @@ impl Rules {
     /// Checks and completes an ACL that a client wants to store
     /// (`PrepRequestProcessor.fixupACL`): no duplicates, `auth` replaced by the caller's
     /// identities, every other scheme known and its id valid.
-    pub fn fix_up(&self, acl: Option<&AclList>, ids: &[Id]) -> Result<AclList, ErrorCode> {
+    ///
+    /// What `auth` stands for is taken from `room_bytes`, the room left in the transaction: a small
+    /// request can name large identities very often.
+    pub fn fix_up(
+        &self,
+        acl: Option<&AclList>,
+        ids: &[Id],
+        room_bytes: &mut usize,
+    ) -> Result<AclList, ErrorCode> {
         let Some(acl) = acl else { return Err(ErrorCode::InvalidAcl) };
         if acl.is_open() {
             return Ok(AclList::open());
@@ -113,7 +122,7 @@ impl Rules {
         }
         let mut fixed = Vec::with_capacity(acl.entries().len());
         for entry in distinct(acl.entries())? {
-            self.fix_up_entry(entry, ids, &mut fixed)?;
+            self.fix_up_entry(entry, ids, room_bytes, &mut fixed)?;
         }
         Ok(AclList::from(fixed))
     }
@@ -129,14 +138,23 @@ impl Rules {
         }
     }
 
-    fn fix_up_entry(&self, entry: &Acl, ids: &[Id], out: &mut Vec<Acl>) -> Result<(), ErrorCode> {
+    fn fix_up_entry(
+        &self,
+        entry: &Acl,
+        ids: &[Id],
+        room_bytes: &mut usize,
+        out: &mut Vec<Acl>,
+    ) -> Result<(), ErrorCode> {
         // A null scheme is an invalid ACL; a null id stops Java with an internal error.
         let scheme = entry.id.scheme.as_deref().ok_or(ErrorCode::InvalidAcl)?;
         match scheme {
             "auth" => {
                 let before = out.len();
-                let authenticated = ids.iter().filter(|id| self.is_user(id.scheme()));
-                out.extend(authenticated.map(|id| Acl { perms: entry.perms, id: id.clone() }));
+                for id in ids.iter().filter(|id| self.is_user(id.scheme())) {
+                    let left = room_bytes.checked_sub(id.scheme().len() + id.text().len());
+                    *room_bytes = left.ok_or(ErrorCode::MarshallingError)?;
+                    out.push(Acl { perms: entry.perms, id: id.clone() });
+                }
                 if out.len() == before { Err(ErrorCode::InvalidAcl) } else { Ok(()) }
             }
             scheme if self.has_scheme(scheme) => {
@@ -217,20 +235,20 @@ impl Ensemble {
 /// when it gets to a part that is null.
 fn distinct(entries: &[Acl]) -> Result<Vec<&Acl>, ErrorCode> {
     let mut kept: Vec<&Acl> = Vec::with_capacity(entries.len());
+    let mut seen = BTreeSet::<&Acl>::new();
     for entry in entries {
-        let mut is_new = true;
-        for before in kept.iter().filter(|before| before.perms == entry.perms) {
-            let scheme = entry.id.scheme.as_ref().ok_or(ErrorCode::MarshallingError)?;
-            if before.id.scheme.as_ref() != Some(scheme) {
-                continue;
-            }
-            let id = entry.id.id.as_ref().ok_or(ErrorCode::MarshallingError)?;
-            if before.id.id.as_ref() == Some(id) {
-                is_new = false;
-                break;
+        let Id { scheme, id } = &entry.id;
+        if scheme.is_none() || id.is_none() {
+            // Null sorts first, so this is the least of all that begin as the entry does.
+            let least = Acl { perms: entry.perms, id: Id { scheme: scheme.clone(), id: None } };
+            if let Some(before) = seen.range::<Acl, _>(&least..).next()
+                && before.perms == entry.perms
+                && (scheme.is_none() || before.id.scheme == *scheme)
+            {
+                return Err(ErrorCode::MarshallingError);
             }
         }
-        if is_new {
+        if seen.insert(entry) {
             kept.push(entry);
         }
     }
@@ -249,6 +267,10 @@ mod tests {
         Rules { digest: Some(Digest::default()), ..Rules::default() }
     }
 
+    fn fix_up(acl: Option<&AclList>, ids: &[Id]) -> Result<AclList, ErrorCode> {
+        rules().fix_up(acl, ids, &mut 1000)
+    }
+
     fn acl(perms: i32, scheme: &str, id: &str) -> AclList {
         AclList::from(vec![Acl { perms, id: Id::new(scheme, id) }])
     }
@@ -265,10 +287,25 @@ mod tests {
     #[test]
     fn auth_becomes_the_callers_identities() {
         let ids = [Id::new("ip", "127.0.0.1"), Id::new("digest", "u:h")];
-        let fixed = rules().fix_up(Some(&acl(31, "auth", "")), &ids).unwrap();
+        let fixed = fix_up(Some(&acl(31, "auth", "")), &ids).unwrap();
         assert_eq!(fixed, acl(31, "digest", "u:h"));
-        let nobody = rules().fix_up(Some(&acl(31, "auth", "")), &ids[..1]);
+        let nobody = fix_up(Some(&acl(31, "auth", "")), &ids[..1]);
         assert_eq!(nobody, Err(ErrorCode::InvalidAcl));
+    }
+
+    #[test]
+    fn auth_does_not_grow_beyond_its_transaction() {
+        let (ids, mut room_bytes) = ([Id::new("digest", &"u".repeat(400))], 1000);
+        let mut fix = || rules().fix_up(Some(&acl(31, "auth", "")), &ids, &mut room_bytes).err();
+        assert_eq!([fix(), fix(), fix()], [None, None, Some(ErrorCode::MarshallingError)]);
+    }
+
+    #[test]
+    fn a_long_list_loses_its_repetitions_and_keeps_its_order() {
+        let entry = |user| Acl { perms: 31, id: Id::new("digest", &format!("{user}:h")) };
+        let users = || (0..20_000).rev().map(entry);
+        let twice = AclList::from(Vec::from_iter(users().chain(users())));
+        assert!(fix_up(Some(&twice), &[]) == Ok(Vec::from_iter(users()).into()));
     }
 
     #[test]
@@ -280,18 +317,23 @@ mod tests {
             acl(31, "digest", "nocolon"),
             acl(31, "ip", "300.1.1.1"),
         ] {
-            assert_eq!(rules().fix_up(Some(&list), &[]), Err(ErrorCode::InvalidAcl), "{list:?}");
+            assert_eq!(fix_up(Some(&list), &[]), Err(ErrorCode::InvalidAcl), "{list:?}");
         }
-        assert_eq!(rules().fix_up(None, &[]), Err(ErrorCode::InvalidAcl));
+        assert_eq!(fix_up(None, &[]), Err(ErrorCode::InvalidAcl));
     }
 
     #[test]
     fn a_null_behind_an_equal_beginning_stops_java() {
         let world = Acl { perms: 31, id: Id::new("world", "anyone") };
         let no_scheme = |perms| Acl { perms, id: Id { scheme: None, id: Some("x".into()) } };
-        let fix = |second| rules().fix_up(Some(&AclList::from(vec![world.clone(), second])), &[]);
+        let fix = |second| fix_up(Some(&AclList::from(vec![world.clone(), second])), &[]);
         assert_eq!(fix(no_scheme(31)), Err(ErrorCode::MarshallingError));
         assert_eq!(fix(no_scheme(1)), Err(ErrorCode::InvalidAcl));
+        let named = Acl { perms: 31, id: Id::new("foo", "x") };
+        let no_id =
+            |scheme: &str| Acl { perms: 31, id: Id { scheme: Some(scheme.into()), id: None } };
+        assert!(distinct(&[named.clone(), no_id("foo")]).is_err());
+        assert!(distinct(&[no_id("foo"), named, no_id("bar")]).is_ok());
     }
 
     /// Java asks the scheme before it looks at the id.
@@ -299,7 +341,7 @@ mod tests {
     fn a_null_id_stops_java_if_there_is_its_scheme() {
         let fix = |scheme: &str| {
             let id = Id { scheme: Some(scheme.into()), id: None };
-            rules().fix_up(Some(&AclList::from(vec![Acl { perms: 31, id }])), &[])
+            fix_up(Some(&AclList::from(vec![Acl { perms: 31, id }])), &[])
         };
         assert_eq!(fix("digest"), Err(ErrorCode::MarshallingError));
         assert_eq!(fix("x509"), Err(ErrorCode::InvalidAcl));
@@ -321,13 +363,16 @@ mod tests {
     fn acls_know_who_logged_in_if_the_scheme_is_there() {
         let ids = [Id::new("sasl", "bob")];
         let bobs = acl(31, "sasl", "bob");
-        assert_eq!(rules().fix_up(Some(&bobs), &ids), Err(ErrorCode::InvalidAcl));
+        assert_eq!(fix_up(Some(&bobs), &ids), Err(ErrorCode::InvalidAcl));
         assert_eq!(rules().check(&bobs, perms::READ, &ids), Err(ErrorCode::NoAuth));
 
         let sasl = Sasl { anybody: Some("any".to_owned()) };
         let rules = Rules { sasl: Some(sasl), ..Rules::default() };
-        assert_eq!(rules.fix_up(Some(&acl(31, "auth", "")), &ids).as_ref(), Ok(&bobs));
-        assert_eq!(rules.fix_up(Some(&acl(31, "sasl", "a@b@c")), &ids), Err(ErrorCode::InvalidAcl));
+        assert_eq!(rules.fix_up(Some(&acl(31, "auth", "")), &ids, &mut 1000).as_ref(), Ok(&bobs));
+        assert_eq!(
+            rules.fix_up(Some(&acl(31, "sasl", "a@b@c")), &ids, &mut 1000),
+            Err(ErrorCode::InvalidAcl)
+        );
         let may_read = |acl: &AclList, user| rules.may_read(acl, &[Id::new("sasl", user)]);
         assert!(may_read(&bobs, "bob") && !may_read(&bobs, "eve") && may_read(&bobs, "super"));
         assert!(may_read(&acl(1, "sasl", "any"), "eve"));

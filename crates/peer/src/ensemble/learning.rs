@@ -248,7 +248,8 @@ impl Peer {
         // What the session has on the way may change what it is allowed to do.
         let waits = |learning: &mut Learning| learning.waiting.contains_key(&request.session);
         if self.settings.eager_acl_check && !self.learning().is_some_and(waits) {
-            return eager::check(&decoded, tree, &self.rules, &request.ids);
+            let room_bytes = self.settings.limits.record_max_bytes();
+            return eager::check(&decoded, tree, &self.rules, &request.ids, room_bytes);
         }
         Ok(())
     }

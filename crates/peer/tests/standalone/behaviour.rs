@@ -1,7 +1,7 @@
 //! The standalone server as a state machine: what it promises between its inputs and outputs.
 
 use crate::world::{Sent, World, close, create, data_of, delete, get, put_create, set};
-use jute::{Put, Reader};
+use jute::{Limits, Put, Reader};
 use peer::{CloseReason, ConnId, Connect, Input, Settings};
 use proto::{ErrorCode, EventKind, MultiHeader, OpCode, SessionId, Stat, Zxid};
 
@@ -385,4 +385,23 @@ fn stats_in_replies_are_those_of_the_write() {
         })
         .collect();
     assert_eq!(versions, vec![(1, 1, Zxid(3)), (2, 2, Zxid(4))]);
+}
+
+#[test]
+fn a_small_multi_read_cannot_ask_for_all_memory() {
+    let limits = Limits { max_buffer_bytes: 10_000, extra_bytes: 1024 };
+    let mut world = World::with(Settings { limits, ..Settings::default() });
+    world.open(1);
+    let read = |times| {
+        let mut body = Vec::new();
+        for _ in 0..times {
+            MultiHeader { op: OpCode::GetData.code(), done: false, err: -1 }.encode(&mut body);
+            body.extend(get("/", false).1);
+        }
+        MultiHeader::END.encode(&mut body);
+        (OpCode::MultiRead, body)
+    };
+    world.send(1, &[set("/", &[7; 9900]), read(260), read(250)]);
+    world.sync();
+    assert_eq!(world.errors(), [ErrorCode::Ok, ErrorCode::MarshallingError, ErrorCode::Ok]);
 }

@@ -155,6 +155,16 @@ pub const FOR_OPERATORS: &[(&str, &str)] = &[
                  masters.",
     ),
     (
+        "the identities of a connection are limited",
+        "Together they may take jute.maxbuffer, then addauth fails: a follower sends them to its \
+                 leader with every request. Java has no limit.",
+    ),
+    (
+        "the reply to a multi read is limited",
+        "Above 256 times jute.maxbuffer, or 1 GiB, it is a marshalling error. Java's server builds it \
+                 as long as its heap lasts.",
+    ),
+    (
         "a full disk does not end the server",
         "It confirms no write until there is space and then goes on; Java's server ends. A \
                  follower leaves its leader meanwhile, a leader stays one as long as its followers \
