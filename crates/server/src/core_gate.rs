@@ -240,7 +240,11 @@ impl Core {
                 Output::ToLeader(message) => self.to_leader.push(message),
                 Output::Disk(duty) => self.duty(duty),
                 Output::KeepView(view) => self.log.push(LogMessage::KeepView(Box::new(view))),
-                Output::Trusted => self.log.push(LogMessage::Trusted),
+                Output::Trusted => {
+                    self.log.push(LogMessage::Trusted);
+                    // A repaired voter comes back once before it serves.
+                    self.links.iter().for_each(|links| links.established());
+                }
                 Output::Serve(state) => {
                     if state == ServerState::Looking {
                         // Tools wait for the first words.
