@@ -6,7 +6,7 @@ use std::io::{Read, Write};
 use std::time::Duration;
 
 use common::{Running, eventually};
-use proto::OpCode;
+use proto::{AclList, CreateMode, OpCode};
 use testkit::client::{Client, Error, Hello, Packet, request};
 
 #[test]
@@ -159,6 +159,27 @@ fn reads_behind_a_write_are_bounded_too() {
     for _ in 0..400 {
         assert_eq!(client.receive_reply().unwrap().body.len(), 500_000 + 4 + 68);
     }
+}
+
+#[test]
+fn a_client_that_counts_a_large_tree_again_and_again_lets_others_pass() {
+    const COUNTS: usize = 1500;
+    let server = Running::start(&[PATIENT], "");
+    let mut client = patient_client(&server);
+    client.create("/a", b"", 0).unwrap();
+    let (acl, mode) = (AclList::open(), CreateMode::PersistentSequential as i32);
+    let create = request::create(Some("/a/"), None, Some(acl.entries()), mode);
+    let parts = vec![request::Part::new(OpCode::Create, create); 10_000];
+    for _ in 0..10 {
+        client.call(OpCode::Multi, &request::multi(&parts)).unwrap();
+    }
+    let count = request::path(Some("/a"));
+    client.send_all([(OpCode::GetAllChildrenNumber, &count[..]); COUNTS]).unwrap();
+    for _ in 0..5 {
+        assert_eq!(client.receive_reply().unwrap().body, 100_000_i32.to_be_bytes());
+    }
+    let sent: usize = server.value("mntr", "zk_packets_sent").parse().unwrap();
+    assert!(sent < COUNTS, "all of them came first");
 }
 
 /// A watcher that is told less than happened would never know; one that is hung up on looks again.

@@ -29,6 +29,9 @@ pub(super) struct Lane<'a> {
     pub(super) now_us: i64,
     /// Connections whose next request waits for room in the pipeline.
     pub(super) stalled: Vec<peer::ConnId>,
+    /// The last read may have taken long for a short reply. Its connection lets the others and the
+    /// core have the tree before it goes on.
+    pub(super) has_searched: bool,
     pub(super) heavy_line: HeavyLine,
     /// With `audit.enable`.
     pub(super) audit: Option<Audit>,
@@ -81,7 +84,7 @@ impl Lane<'_> {
     ) -> Step {
         loop {
             let rest = &bytes[*at..];
-            if !self.may_read(conn) {
+            if std::mem::take(&mut self.has_searched) || !self.may_read(conn) {
                 return if rest.is_empty() { Step::Partial } else { Step::Held };
             }
             if conn.phase == Phase::New && self.is_word(conn, rest) {
@@ -167,6 +170,7 @@ impl Lane<'_> {
 
     fn read(&mut self, conn: &mut Conn, tree: &DataTree, xid: i32, op: OpCode, body: &[u8]) {
         self.count_path(op, body);
+        self.has_searched = matches!(op, OpCode::GetAllChildrenNumber | OpCode::GetEphemerals);
         let client = read::Client {
             conn: conn.id,
             session: conn.session.unwrap_or_default(),

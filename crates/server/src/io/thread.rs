@@ -95,6 +95,7 @@ impl<'a> IoThread<'a> {
                 tally: Tally::default(),
                 now_us: 0,
                 stalled: Vec::new(),
+                has_searched: false,
                 heavy_line: HeavyLine::new(shared.io.len()),
                 audit: shared.config.audit.enabled.then(Audit::default),
                 slow: SlowRequests::new(shared),
