@@ -17,6 +17,7 @@ fn closest(mistyped: &str, names: impl Iterator<Item = &'static str>) -> Option<
     // A third of the letters wrong is no slip any more.
     let allowed = (wanted.len() / 3).clamp(1, 6);
     names
+        .filter(|name| name.len().abs_diff(wanted.len()) <= allowed)
         .map(|name| (distance(&wanted, &name.to_lowercase()), name))
         .filter(|(distance, _)| *distance <= allowed)
         .min_by_key(|(distance, _)| *distance)
