@@ -165,15 +165,17 @@ fn run(case: Case, target: &Target, run_up_seconds: f64, seconds: f64) -> Result
 /// Runs `oxkeeper bench`.
 pub fn generator(target: &Target, args: &[&str]) -> Result<Report> {
     let pids = target.pids.iter().flat_map(|pid| ["--pid".to_owned(), pid.to_string()]);
-    let output = Command::new(ox_binary()?)
-        .args(["bench", "--json", "--servers", &target.connect_string])
-        .args(pids)
-        .args(args)
-        .output()
-        .context("cannot run oxkeeper bench")?;
+    let output =
+        command(target)?.args(pids).args(args).output().context("cannot run oxkeeper bench")?;
     let errors = String::from_utf8_lossy(&output.stderr);
     ensure!(output.status.success(), "oxkeeper bench failed: {errors}");
     serde_json::from_slice(&output.stdout).context("oxkeeper bench printed something else")
+}
+
+fn command(target: &Target) -> Result<Command> {
+    let mut command = Command::new(ox_binary()?);
+    command.args(["bench", "--json", "--servers", &target.connect_string]);
+    Ok(command)
 }
 
 /// Clients that keep 1000 writes of 1 KiB in flight until they are dropped.
@@ -182,8 +184,8 @@ pub struct Writers(Child);
 impl Writers {
     /// They end by themselves after `longest`.
     pub fn start(target: &Target, longest: Duration) -> Result<Self> {
-        let child = Command::new(ox_binary()?)
-            .args(["bench", "--json", "--servers", &target.connect_string, "--root", "/writers"])
+        let child = command(target)?
+            .args(["--root", "/writers"])
             .args(["--workload", "set", "--connections", "100", "--depth", "10"])
             .args(["--duration", &longest.as_secs().to_string()])
             .stdout(Stdio::null())

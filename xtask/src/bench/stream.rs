@@ -126,7 +126,7 @@ fn replace_disk_under_load(ensemble: &mut Ensemble) -> Result<BusyStream> {
         leader_growth_bytes: ensemble
             .usage(leader)?
             .rss_peak_bytes
-            .saturating_sub(before.rss_bytes),
+            .saturating_sub(before.rss_peak_bytes),
         learner_peak_bytes: ensemble.usage(new)?.rss_peak_bytes,
     };
     eprintln!("{stream:?}");
