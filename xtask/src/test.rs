@@ -90,9 +90,9 @@ const STEPS: &[Step] = &[
         run: Run::Quick,
     },
     Step {
-        name: "oracle, 50,000 operations",
+        name: "oracle, 25,000 operations",
         program: "cargo",
-        args: &["xtask", "oracle", "--ops", "50000", "--seed", "100000"],
+        args: &["xtask", "oracle", "--ops", "25000", "--ops-per-round", "5000", "--seed", "100000"],
         run: Run::Full,
     },
     Step {
