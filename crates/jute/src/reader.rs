@@ -67,46 +67,55 @@ pub struct Reader<'a> {
 
 impl<'a> Reader<'a> {
     /// A reader with the default limits.
+    #[inline]
     pub fn new(bytes: &'a [u8]) -> Self {
         Self::with_limits(bytes, Limits::default())
     }
 
     /// A reader that refuses strings and buffers above `limits`.
+    #[inline]
     pub fn with_limits(bytes: &'a [u8], limits: Limits) -> Self {
         Reader { bytes, at: 0, length_max: limits.record_max_bytes() }
     }
 
     /// How many bytes have been read.
+    #[inline]
     pub fn position(&self) -> usize {
         self.at
     }
 
     /// The bytes not read yet.
+    #[inline]
     pub fn remaining(&self) -> &'a [u8] {
         &self.bytes[self.at..]
     }
 
     /// One octet.
+    #[inline]
     pub fn u8(&mut self) -> Result<u8, Error> {
         Ok(self.take::<1>()?[0])
     }
 
     /// A boolean: any non-zero octet is true.
+    #[inline]
     pub fn bool(&mut self) -> Result<bool, Error> {
         Ok(self.u8()? != 0)
     }
 
     /// A 32-bit integer.
+    #[inline]
     pub fn i32(&mut self) -> Result<i32, Error> {
         Ok(i32::from_be_bytes(self.take()?))
     }
 
     /// A 64-bit integer.
+    #[inline]
     pub fn i64(&mut self) -> Result<i64, Error> {
         Ok(i64::from_be_bytes(self.take()?))
     }
 
     /// A buffer; `None` is null (length -1), which is not the empty buffer.
+    #[inline]
     pub fn buffer(&mut self) -> Result<Option<&'a [u8]>, Error> {
         let offset = self.at;
         let length = self.i32()?;
@@ -120,11 +129,13 @@ impl<'a> Reader<'a> {
     }
 
     /// A string; malformed UTF-8 becomes U+FFFD exactly where Java's decoder puts it.
+    #[inline]
     pub fn string(&mut self) -> Result<Option<Cow<'a, str>>, Error> {
         Ok(self.buffer()?.map(utf8::decode))
     }
 
     /// A vector's element count; `None` is null. Counts below -1 are empty, as in Java.
+    #[inline]
     pub fn count(&mut self) -> Result<Option<usize>, Error> {
         let count = self.i32()?;
         Ok(if count == -1 { None } else { Some(count.max(0) as usize) })
@@ -147,6 +158,7 @@ impl<'a> Reader<'a> {
     }
 
     /// The next `length` bytes.
+    #[inline]
     pub fn slice(&mut self, length: usize) -> Result<&'a [u8], Error> {
         let rest = self.remaining();
         if rest.len() < length {

@@ -19,22 +19,27 @@ pub trait Put {
 }
 
 impl Put for Vec<u8> {
+    #[inline]
     fn put_u8(&mut self, value: u8) {
         self.push(value);
     }
 
+    #[inline]
     fn put_bool(&mut self, value: bool) {
         self.push(u8::from(value));
     }
 
+    #[inline]
     fn put_i32(&mut self, value: i32) {
         self.extend_from_slice(&value.to_be_bytes());
     }
 
+    #[inline]
     fn put_i64(&mut self, value: i64) {
         self.extend_from_slice(&value.to_be_bytes());
     }
 
+    #[inline]
     fn put_buffer(&mut self, value: Option<&[u8]>) {
         match value {
             None => self.put_i32(-1),
@@ -55,6 +60,7 @@ impl Put for Vec<u8> {
         }
     }
 
+    #[inline]
     fn put_count(&mut self, value: Option<usize>) {
         self.put_i32(value.map_or(-1, length));
     }

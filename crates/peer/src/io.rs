@@ -89,7 +89,7 @@ pub enum Input {
     /// [`Output::Drain`] is done. A member of an ensemble starts with this input.
     Drained,
     /// The tree was replaced by what is on the disk, see [`DiskDuty`].
-    Reloaded(Restored),
+    Reloaded(Box<Restored>),
     /// Logs were purged.
     Purged {
         /// The oldest entry that is left.

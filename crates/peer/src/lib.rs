@@ -23,6 +23,7 @@ mod clients;
 mod eager;
 mod ensemble;
 mod fence;
+mod foresight;
 mod frame;
 mod io;
 mod local_sessions;

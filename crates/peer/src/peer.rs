@@ -8,6 +8,7 @@ use zab::{Defect, Proposals, Replays, ServerState, Timeline};
 
 use crate::auth::Rules;
 use crate::ensemble::{Ensemble, EnsembleSettings};
+use crate::foresight::foresee_applying;
 use crate::io::{Input, IoBatch, Notice, Now, Output, Restored, Snapshot};
 use crate::log_batch::LogBatch;
 use crate::outstanding::Outstanding;
@@ -136,7 +137,7 @@ impl Peer {
             Input::SnapshotWanted => self.snapshots.wanted = true,
             Input::Member(input) => self.member(input),
             Input::Drained => self.drained(),
-            Input::Reloaded(restored) => self.reloaded(restored),
+            Input::Reloaded(restored) => self.reloaded(*restored),
             Input::Purged { first } => self.purged(first),
             Input::LogUnreadable { after } => self.log_unreadable(after),
             Input::SnapshotUnreadable { zxid } => self.replace_files_upto(zxid),
@@ -162,6 +163,8 @@ impl Peer {
     pub fn apply(&mut self, tree: &mut DataTree, watches: &mut Watches) {
         // A sync that is done comes before the transactions that follow it.
         self.answer_due(tree, watches);
+        let ready = self.pending.iter().take(APPLY_SLICE).take_while(|next| self.is_ready(next));
+        foresee_applying(ready, tree);
         let mut left = APPLY_SLICE;
         while let Some(next) = self.pending.pop_front() {
             if !self.is_ready(&next) {

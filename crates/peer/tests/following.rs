@@ -136,7 +136,7 @@ impl Follower {
                             self.tree = DataTree::new(self.tree.options());
                             self.tree.set_last_processed(zxid);
                             let restored = Restored { last_zxid: zxid, ..Restored::default() };
-                            written.push(Input::Reloaded(restored));
+                            written.push(Input::Reloaded(Box::new(restored)));
                             Durable::Snapshot { upto }
                         }
                         DiskDuty::Truncate { .. } => unreachable!("nothing is cut off here"),
@@ -372,5 +372,5 @@ fn no_read_is_answered_without_a_leader_while_the_tree_is_replaced() {
         assert!(!serves_after(0, Input::Member(member::Input::Learner(input))));
     }
     assert!(!serves_after(1000, Input::Timeout));
-    assert!(serves_after(1000, Input::Reloaded(Restored::default())));
+    assert!(serves_after(1000, Input::Reloaded(Box::default())));
 }

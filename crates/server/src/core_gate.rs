@@ -168,6 +168,7 @@ impl Core {
     fn handle(&mut self, shared: &Shared) {
         let now = shared.clock.now();
         let tree = shared.tree();
+        self.peer.foresee(self.messages.iter().flat_map(CoreMessage::inputs), &tree);
         for message in self.messages.drain(..) {
             match message {
                 CoreMessage::Input(input) => {

@@ -235,7 +235,7 @@ impl LogThread {
         let Done { durable, loaded } = self.do_patiently(duty)?;
         if let Some(loaded) = loaded {
             let restored = recovery::share(&self.shared, loaded, started.elapsed());
-            self.run_core(Input::Reloaded(restored));
+            self.run_core(Input::Reloaded(Box::new(restored)));
         }
         let changed_upto = match durable {
             zab::disk::Durable::Truncated { to } => Some(to),

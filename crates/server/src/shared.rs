@@ -84,6 +84,17 @@ pub(crate) enum CoreMessage {
     Stop,
 }
 
+impl CoreMessage {
+    /// What it has for the peer.
+    pub(crate) fn inputs(&self) -> &[Input] {
+        match self {
+            CoreMessage::Input(input) => std::slice::from_ref(input),
+            CoreMessage::Inputs(inputs) => inputs,
+            CoreMessage::Inspect(_) | CoreMessage::Stop => &[],
+        }
+    }
+}
+
 /// What [`Shared`] is made from, besides what starts empty.
 pub(crate) struct Parts {
     pub(crate) config: Config,

@@ -40,7 +40,7 @@ pub struct DataTree {
     pub(crate) arena: Arena,
     pub(crate) index: Index,
     /// Of nodes with children.
-    recent: Recent,
+    pub(crate) recent: Recent,
     pub(crate) acls: AclTable,
     pub(crate) owners: Owners,
     pub(crate) limits: LimitedPaths,

@@ -26,7 +26,7 @@ struct Entry {
 
 /// Where a name belongs.
 #[derive(Clone, Copy)]
-struct Place {
+pub(crate) struct Place {
     shard: usize,
     half: u32,
 }
@@ -47,6 +47,12 @@ impl Index {
                 }
             })
             .map(|entry| entry.id)
+    }
+
+    /// The first node at `place` that may be the one, by half of the hash alone.
+    pub(crate) fn guess(&self, place: Place) -> Option<u32> {
+        let Place { shard, half } = place;
+        self.shards[shard].find(in_table(half), |entry| entry.half == half).map(|entry| entry.id)
     }
 
     /// Makes room for `total` nodes. A shard that gets more than its part grows later.
@@ -78,7 +84,7 @@ impl Index {
         self.place(node.parent, node.name.as_bytes())
     }
 
-    fn place(&self, parent: u32, name: &[u8]) -> Place {
+    pub(crate) fn place(&self, parent: u32, name: &[u8]) -> Place {
         let mut hasher = self.hasher.build_hasher();
         hasher.write_u32(parent);
         hasher.write(name);

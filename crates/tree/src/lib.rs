@@ -26,6 +26,7 @@ mod owners;
 pub mod quota;
 mod recent;
 mod snapshot;
+mod warm;
 mod watch;
 
 pub use apply::Applied;

@@ -30,9 +30,7 @@ impl Recent {
         path: &str,
         find: impl FnOnce() -> Option<u32>,
     ) -> Option<u32> {
-        let mut hasher = self.hasher.build_hasher();
-        hasher.write(path.as_bytes());
-        let slot = &self.slots[hasher.finish() as usize % SLOTS];
+        let slot = self.slot(path.as_bytes());
         let guess = slot.load(Relaxed);
         if is_at(arena, guess, path.as_bytes()) {
             return Some(guess);
@@ -40,6 +38,17 @@ impl Recent {
         let found = find()?;
         slot.store(found, Relaxed);
         Some(found)
+    }
+
+    /// What [`Recent::find`] would try first. It may be any node, or none.
+    pub(crate) fn guess(&self, path: &[u8]) -> u32 {
+        self.slot(path).load(Relaxed)
+    }
+
+    fn slot(&self, path: &[u8]) -> &AtomicU32 {
+        let mut hasher = self.hasher.build_hasher();
+        hasher.write(path);
+        &self.slots[hasher.finish() as usize % SLOTS]
     }
 }
 

@@ -25,6 +25,21 @@ fn a_new_tree_is_javas() {
 }
 
 #[test]
+fn any_bytes_may_be_announced_as_paths() {
+    let mut world = World::new();
+    for txn in [create("/a"), create("/a/b"), create("/c"), create("/c/d"), delete("/c/d")] {
+        world.done(&txn);
+    }
+    // The tree remembers where this parent was.
+    world.done(&delete("/c"));
+    let before = dump(&world.tree);
+    let paths: [&[u8]; 10] =
+        [b"", b"/", b"//", b"a", b"/a", b"/a/", b"/a/b", b"/c/d", b"/x/y/z", b"/\xff/\0"];
+    world.tree.warm(paths.into_iter().cycle().take(1000));
+    assert_eq!(dump(&world.tree), before);
+}
+
+#[test]
 fn paths_are_found_only_as_they_are() {
     let mut world = World::new();
     world.done(&create("/a"));

@@ -125,7 +125,7 @@ impl World {
             server.tree = tree;
             server.watches = Watches::with_seed(1);
         }
-        self.feed(id, Input::Reloaded(restored));
+        self.feed(id, Input::Reloaded(Box::new(restored)));
     }
 
     /// The role is over: its connections go, and what it wrote is finished.

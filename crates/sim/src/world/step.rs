@@ -109,6 +109,7 @@ impl World {
     pub(super) fn feed(&mut self, id: ServerId, input: Input) {
         let now = self.machines[&id].now(self.now_ms);
         let Some(mut server) = self.machine(id).server.take() else { return };
+        server.peer.foresee([&input].into_iter(), &server.tree);
         server.peer.handle(now, input, &server.tree);
         let mut applies = 0;
         while server.peer.wants_apply() && applies < APPLIES_MAX {
