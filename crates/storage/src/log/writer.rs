@@ -16,7 +16,9 @@ const PREALLOC_SLACK_BYTES: u64 = 4096;
 /// Zeros written behind a small batch. The batches that take their place find space that was
 /// written before: their sync has only their own bytes to bring to the disk, no change of the
 /// file's extents.
-const ZEROS_BYTES: u64 = 256 << 10;
+const ZEROS_MIN_BYTES: u64 = 256 << 10;
+/// The zeros are for so many batches like the one before them.
+const ZEROS_BATCHES: u64 = 32;
 /// For a larger batch the zeros would cost more than they save.
 const SMALL_BATCH_BYTES: u64 = 64 << 10;
 
@@ -253,7 +255,7 @@ impl LogWriter {
             written_bytes: 0,
             allocated_bytes: 0,
         };
-        current.put(&mut first_block(), 0).map_err(Error::write("write", staged, 0))?;
+        current.put(&mut first_block()).map_err(Error::write("write", staged, 0))?;
         current.durable_bytes = HEADER_LEN as u64;
         current.preallocate(0, &self.options);
         current.file.sync_data().map_err(Error::io("sync", staged))?;
@@ -300,7 +302,8 @@ impl Current {
         let end = at + len;
         let zeros = self.zeros_behind(end, len);
         let start = Instant::now();
-        self.put(blocks, zeros).map_err(Error::write("write", &self.path, at))?;
+        let written = self.put(blocks).and_then(|()| self.put_zeros(zeros));
+        written.map_err(Error::write("write", &self.path, at))?;
         if options.force_sync {
             self.file.sync_data().map_err(Error::write("sync", &self.path, at))?;
         }
@@ -308,11 +311,11 @@ impl Current {
         Ok(if options.force_sync { start.elapsed() } else { Duration::ZERO })
     }
 
-    /// Writes `blocks`, and at least so many zeros behind them. They are as before then.
-    fn put(&mut self, blocks: &mut Blocks, zeros: usize) -> io::Result<()> {
+    /// Writes `blocks`, the last one filled with zeros. They are as before then.
+    fn put(&mut self, blocks: &mut Blocks) -> io::Result<()> {
         let start = self.durable_bytes - self.kept_bytes() as u64;
         let len = blocks.bytes().len();
-        blocks.pad(zeros);
+        blocks.pad();
         let end = start + blocks.bytes().len() as u64;
         let result = self.file.write_all_at(blocks.bytes(), start);
         blocks.truncate(len);
@@ -322,12 +325,23 @@ impl Current {
         Ok(())
     }
 
+    /// Writes up to `count` zeros behind all that is written, in whole blocks of the space that is there.
+    fn put_zeros(&mut self, count: u64) -> io::Result<()> {
+        let count = count.min(self.allocated_bytes - self.written_bytes);
+        let zeros = Blocks::zeros(count as usize);
+        if !zeros.is_empty() {
+            self.file.write_all_at(zeros, self.written_bytes)?;
+            self.written_bytes += zeros.len() as u64;
+        }
+        Ok(())
+    }
+
     /// How many zeros to write behind a batch of `len` bytes that ends at `end`.
-    fn zeros_behind(&self, end: u64, len: u64) -> usize {
+    fn zeros_behind(&self, end: u64, len: u64) -> u64 {
         if end <= self.written_bytes || len > SMALL_BATCH_BYTES {
             return 0;
         }
-        ZEROS_BYTES.min(self.allocated_bytes.saturating_sub(end)) as usize
+        ZEROS_MIN_BYTES.max(ZEROS_BATCHES * len)
     }
 
     /// Makes room for `more` bytes, so that a sync has no new file length to write.

@@ -1,4 +1,5 @@
 use std::fmt;
+use std::sync::LazyLock;
 
 use memmap2::MmapMut;
 
@@ -8,9 +9,11 @@ pub(crate) const BLOCK_BYTES: usize = 4096;
 /// Gathers bytes to writes that [`super::OpenMode::CreateUncached`] is made for.
 pub(crate) struct Blocks {
     memory: MmapMut,
-    /// The first aligned byte of `memory`.
-    start: usize,
+    /// The first aligned byte of `memory`, and how many are behind it.
+    front: usize,
     len: usize,
+    /// Where the gathered bytes begin: whole blocks behind `front`.
+    start: usize,
     filled: usize,
 }
 
@@ -31,13 +34,22 @@ impl Blocks {
             let _ = memory.advise(memmap2::Advice::HugePage);
         }
         // A start that cannot be aligned is only slow.
-        let start = memory.as_ptr().align_offset(align).min(align);
-        Blocks { memory, start, len, filled: 0 }
+        let front = memory.as_ptr().align_offset(align).min(align);
+        Blocks { memory, front, len, start: front, filled: 0 }
+    }
+
+    /// Whole blocks of zeros: up to `count` bytes, and a large page at most. Their memory is never
+    /// written, so it takes no room, not even in the processor's cache.
+    pub(crate) fn zeros(count: usize) -> &'static [u8] {
+        static UNTOUCHED: LazyLock<Blocks> =
+            LazyLock::new(|| Blocks::new(Blocks::LARGE_PAGE_BYTES));
+        let count = count.min(UNTOUCHED.len);
+        &UNTOUCHED.memory[UNTOUCHED.front..][..count - count % BLOCK_BYTES]
     }
 
     /// Takes as many bytes as there is room for; how many.
     pub(crate) fn fill(&mut self, bytes: &[u8]) -> usize {
-        let taken = bytes.len().min(self.len - self.filled);
+        let taken = bytes.len().min(self.room());
         let at = self.start + self.filled;
         self.memory[at..at + taken].copy_from_slice(&bytes[..taken]);
         self.filled += taken;
@@ -46,7 +58,7 @@ impl Blocks {
 
     /// Whether it is time to write.
     pub(crate) fn is_full(&self) -> bool {
-        self.filled == self.len
+        self.room() == 0
     }
 
     /// What was gathered.
@@ -66,15 +78,17 @@ impl Blocks {
             let mut larger = Blocks::new(end.next_power_of_two().max(Self::LARGE_PAGE_BYTES));
             larger.fill(self.bytes());
             *self = larger;
+        } else if count > self.room() {
+            self.move_to_front();
         }
         let at = self.start + self.filled;
         self.filled = end;
         &mut self.memory[at..at + count]
     }
 
-    /// Adds `zeros` zeros, and some more if the last block is not full then.
-    pub(crate) fn pad(&mut self, zeros: usize) {
-        let end = (self.filled + zeros).next_multiple_of(BLOCK_BYTES);
+    /// Fills the last block with zeros.
+    pub(crate) fn pad(&mut self) {
+        let end = self.filled.next_multiple_of(BLOCK_BYTES);
         self.more(end - self.filled).fill(0);
     }
 
@@ -83,12 +97,24 @@ impl Blocks {
         self.filled = self.filled.min(count);
     }
 
-    /// Forgets all whole blocks; what is behind them moves to the front.
+    /// Forgets all whole blocks. The next write is gathered behind them, round and round in the first
+    /// large page: what a disk has just read is in the cache of another processor, and to take it back
+    /// from there took up to five times as long as to fill memory that nobody has.
     pub(crate) fn keep_rest(&mut self) {
-        let rest = self.filled % BLOCK_BYTES;
-        let end = self.start + self.filled;
-        self.memory.copy_within(end - rest..end, self.start);
-        self.filled = rest;
+        let (written, rest) = (self.filled, self.filled % BLOCK_BYTES);
+        (self.start, self.filled) = (self.start + written - rest, rest);
+        if self.start - self.front + written > Self::LARGE_PAGE_BYTES {
+            self.move_to_front();
+        }
+    }
+
+    fn room(&self) -> usize {
+        self.front + self.len - self.start - self.filled
+    }
+
+    fn move_to_front(&mut self) {
+        self.memory.copy_within(self.start..self.start + self.filled, self.front);
+        self.start = self.front;
     }
 }
 
@@ -102,5 +128,30 @@ pub(super) fn is_whole(bytes: &[u8], offset: u64) -> bool {
 impl fmt::Debug for Blocks {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         f.debug_struct("Blocks").field("filled", &self.filled).finish_non_exhaustive()
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn writes_of_all_sizes_keep_their_bytes_on_the_way_round() {
+        let mut blocks = Blocks::new(BLOCK_BYTES);
+        let mut expected = Vec::new();
+        let sizes = [1, 5000, 300_000, 4095, 1_900_000, 45_000, 3_000_000, 700_000, 4096];
+        for (number, size) in sizes.into_iter().cycle().take(60).enumerate() {
+            for part in [size / 3, size - size / 3] {
+                blocks.more(part).fill(number as u8 + 1);
+                expected.resize(expected.len() + part, number as u8 + 1);
+            }
+            blocks.pad();
+            assert!(is_whole(blocks.bytes(), 0));
+            let (written, padding) = blocks.bytes().split_at(expected.len());
+            assert!(written == expected && padding.iter().all(|byte| *byte == 0), "write {number}");
+            blocks.truncate(expected.len());
+            blocks.keep_rest();
+            expected.drain(..expected.len() - expected.len() % BLOCK_BYTES);
+        }
     }
 }
