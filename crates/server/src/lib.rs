@@ -39,6 +39,7 @@ mod key_watch;
 mod log_level;
 mod log_thread;
 mod logins;
+mod manners;
 mod member_view;
 mod metrics;
 mod operator;

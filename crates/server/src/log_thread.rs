@@ -18,6 +18,7 @@ use crate::audit::Deletions;
 use crate::core_gate::RUN_HERE_MAX;
 use crate::ensemble::{Durable, ListFiles};
 use crate::failure::{Failure, FailureSink};
+use crate::manners::Manners;
 use crate::metrics::{Advanced, Basic, Counter};
 use crate::recovery;
 use crate::shared::{CoreMessage, Shared};
@@ -90,10 +91,11 @@ impl LogThread {
 
     /// Runs until it is told to stop, or the log cannot be written any more.
     pub(crate) fn run(mut self) {
-        let mut messages = Vec::new();
+        let (mut messages, mut manners) = (Vec::new(), Manners::of_this_thread());
         while !self.is_stopping {
             self.inbox.take(&mut messages, None);
             self.wait_for_more(&mut messages);
+            manners.worked(records(&messages), self.shared.clock.monotonic_us());
             if let Err(error) = self.write(&mut messages) {
                 if error.is_disk_full() && self.shared.is_stopping() {
                     warn!(

@@ -5,7 +5,7 @@
 mod here;
 
 pub(crate) use here::{
-    SOCKETS_WAIT_FOR_AN_EMPTY_READ, descriptors_max, find_user_name, host_name, memory,
+    SOCKETS_WAIT_FOR_AN_EMPTY_READ, Scheduling, descriptors_max, find_user_name, host_name, memory,
     open_descriptors, os_name, os_version, raise_descriptors_max, usage,
 };
 

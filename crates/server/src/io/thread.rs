@@ -22,6 +22,7 @@ use super::slow::SlowRequests;
 use super::tally::Tally;
 use crate::client_tls::Door;
 use crate::core_gate::RUN_HERE_MAX;
+use crate::manners::Manners;
 use crate::metrics::Counter;
 use crate::shared::{CoreMessage, Shared};
 
@@ -118,7 +119,7 @@ impl<'a> IoThread<'a> {
     /// # Errors
     /// When the system's readiness queue fails, which leaves nothing to be done here.
     pub(crate) fn run(mut self) -> io::Result<()> {
-        let mut events = Events::with_capacity(EVENTS);
+        let (mut events, mut manners) = (Events::with_capacity(EVENTS), Manners::of_this_thread());
         while !self.is_stopping {
             self.wait(&mut events)?;
             self.lane.now_us = self.shared.clock.monotonic_us();
@@ -145,6 +146,7 @@ impl<'a> IoThread<'a> {
             self.flush_all();
             self.call_heavy_writes();
             let (shared, began_us) = (&self.shared, self.lane.now_us);
+            manners.worked(self.lane.tally.packets_received as usize, began_us);
             self.lane.tally.hand_in(&shared.stats, &shared.metrics, &shared.clock, began_us);
         }
         self.flush_all();
