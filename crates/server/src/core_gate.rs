@@ -16,7 +16,8 @@ use crate::shared::{CoreMessage, Shared, State};
 use crate::snapshot_thread::SnapshotThread;
 
 /// Whoever has at most so many requests or transactions for the core runs it on the spot. With
-/// more, two threads at work are better than two wake-ups saved.
+/// more, two threads at work are better than two wake-ups saved, unless the server
+/// [is cramped](Shared::is_cramped).
 pub(crate) const RUN_HERE_MAX: usize = 8;
 
 /// One round for what a thread brings, and one for what came meanwhile. Then its own work goes on.
@@ -80,6 +81,21 @@ impl CoreGate {
     /// Runs a round with `message` here if the core is free. The caller holds no lock.
     pub(crate) fn push_and_run(&self, message: CoreMessage, shared: &Shared) {
         self.inbox.push_quietly(message);
+        self.run_here(shared);
+    }
+
+    /// As [`CoreGate::push_and_run`], with one round for all that `gather` gives to that: the core is
+    /// busy meanwhile.
+    pub(crate) fn gather_and_run(&self, shared: &Shared, gather: impl FnOnce()) {
+        let gate = self.core.try_lock();
+        gather();
+        drop(gate);
+        if !self.inbox.is_empty() {
+            self.run_here(shared);
+        }
+    }
+
+    fn run_here(&self, shared: &Shared) {
         for _ in 0..ROUNDS_HERE_MAX {
             let mut gate = match self.core.try_lock() {
                 Ok(gate) => gate,

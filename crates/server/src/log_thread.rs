@@ -268,9 +268,9 @@ impl LogThread {
     }
 
     /// With little to apply and nothing to write, the core's next step is done here. Otherwise
-    /// the core applies while the next batch is written.
+    /// the core applies while the next batch is written, if there is a processor for it.
     fn tell_core(&self, message: CoreMessage, records: usize) {
-        match records <= RUN_HERE_MAX && self.inbox.is_empty() {
+        match self.shared.is_cramped() || (records <= RUN_HERE_MAX && self.inbox.is_empty()) {
             true => self.shared.core.push_and_run(message, &self.shared),
             false => self.shared.core.push(message),
         }

@@ -64,6 +64,7 @@ pub(crate) struct Shared {
     pub(crate) snap_dir: PathBuf,
     /// `version-2` below dataLogDir, absolute.
     pub(crate) log_dir: PathBuf,
+    is_cramped: bool,
     state: AtomicU8,
     /// See [`Shared::mode`].
     role: AtomicU8,
@@ -153,6 +154,7 @@ impl Shared {
             tree: RwLock::new(parts.tree),
             watches: Mutex::new(Watches::with_seed(parts.seed)),
             core: CoreGate::new(),
+            is_cramped: config.is_distributed() && parts.io.len() == 1,
             io: parts.io,
             words: Mailbox::new(),
             stats: ServerStats::new(),
@@ -192,6 +194,13 @@ impl Shared {
             }
         }
         *members = Arc::new(list);
+    }
+
+    /// Whether this is a member of an ensemble with one I/O thread, as on one or two processors. Its
+    /// threads would only take turns, so they wake each other as little as they can: the I/O thread
+    /// reads what leader and learners say, and whoever has something for the core runs it.
+    pub(crate) fn is_cramped(&self) -> bool {
+        self.is_cramped
     }
 
     /// The tree, to read.

@@ -279,6 +279,7 @@ fn spawn_io(
         let doors = doors.take().unwrap_or_default();
         let on_error = failures.clone();
         let body = move || {
+            let _closer = shared.io[number].closer();
             let thread = IoThread::new(number as u16, &shared, poll, doors);
             if let Err(error) = thread.and_then(IoThread::run) {
                 tracing::error!("an I/O thread cannot go on: {error}");

@@ -35,6 +35,10 @@ impl<R: Read> Inbound<R> {
         &self.stream
     }
 
+    pub(super) fn stream_mut(&mut self) -> &mut R {
+        &mut self.stream
+    }
+
     /// The stream; what was received and not looked at is lost.
     pub(super) fn into_stream(self) -> R {
         self.stream
@@ -42,6 +46,11 @@ impl<R: Read> Inbound<R> {
 
     pub(super) fn received(&self) -> &[u8] {
         &self.bytes[self.start..self.end]
+    }
+
+    /// Whether the last read used all the room that it had.
+    pub(super) fn was_filled(&self) -> bool {
+        self.end == self.bytes.len()
     }
 
     /// About how many packets were received.

@@ -16,6 +16,7 @@ use zab::wire::{Error, FromLeader, FromLearner, HostPort};
 use super::connect::{Manner, connect};
 use super::crew::Crew;
 use super::inbound::{Inbound, packet_max_bytes};
+use super::loan::{Borrower, lend};
 use super::out_buffer::OutBuffer;
 use super::outlet::{Outlet, Packer};
 use super::pace::Pace;
@@ -37,6 +38,7 @@ const FIRST_PAUSE: Duration = Duration::from_millis(2);
 const MASTER_ATTEMPTS: u32 = 10;
 
 const STOPPED: &str = "this server follows no more";
+const CLOSED: &str = "the leader closed the connection";
 
 /// What a link to the leader has to tell.
 #[derive(Debug)]
@@ -89,6 +91,8 @@ pub struct LeaderLinkSettings {
     pub tls: Option<Arc<QuorumTls>>,
     /// Logins between servers, if there are any.
     pub sasl: Option<Arc<QuorumSasl>>,
+    /// Who reads the connection from UPTODATE on, in place of its thread.
+    pub borrower: Option<Arc<dyn Borrower>>,
     /// How much may wait for the leader, bytes; the connection is closed when it is more.
     pub waiting_max_bytes: usize,
     /// How many packets of each direction are remembered for the end of the connection.
@@ -110,6 +114,7 @@ impl LeaderLinkSettings {
             keep_alive: false,
             tls: None,
             sasl: None,
+            borrower: None,
             waiting_max_bytes: 256 << 20,
             tracked_packets_max: 0,
             limits: Limits::default(),
@@ -306,12 +311,13 @@ fn write(hub: &Hub, writing: Writing) {
 }
 
 fn read(
-    hub: &Hub,
+    hub: &Arc<Hub>,
     mut inbound: Inbound<Reading>,
     sink: &dyn HistorySink,
 ) -> Result<Infallible, String> {
     // Until UPTODATE. Afterwards the clients here would wait, too.
     let mut pace = Some(Pace::default());
+    let mut borrower = hub.settings.borrower.as_deref();
     let waits_on = || {
         hub.tell(LeaderEvent::Progress);
         !hub.quit.is_said()
@@ -322,8 +328,11 @@ fn read(
             sink.receive(zxid, &mut Transfer::new(&mut inbound, &flows))?;
             hub.tell(LeaderEvent::SnapshotReceived);
         }
+        if let Some(borrower) = borrower.take_if(|_| pace.is_none()) {
+            inbound = let_read(hub, borrower, inbound)?;
+        }
         match inbound.fill() {
-            Ok(0) => return Err("the leader closed the connection".to_owned()),
+            Ok(0) => return Err(CLOSED.to_owned()),
             Ok(bytes) => {
                 if let Some(pace) = &mut pace {
                     pace.step(bytes, || sink.mark(), waits_on);
@@ -332,6 +341,20 @@ fn read(
             Err(error) => return Err(error.to_string()),
         }
     }
+}
+
+/// Leaves the reading to `borrower` as long as that wants it.
+fn let_read(
+    hub: &Arc<Hub>,
+    borrower: &dyn Borrower,
+    inbound: Inbound<Reading>,
+) -> Result<Inbound<Reading>, String> {
+    let hub = hub.clone();
+    let tell = move |inbound: &mut _| match deliver(&hub, inbound, &mut None)? {
+        Some(_) => Err("the leader sent what no leader sends: SNAP after UPTODATE".to_owned()),
+        None => Ok(()),
+    };
+    lend(borrower, inbound, CLOSED, tell).wait()
 }
 
 /// Tells what has come. After a SNAP it gives what the snapshot holds that follows on the stream.

@@ -6,7 +6,8 @@
 //!
 //! Every connection has a thread that reads and one that writes. What happens is told to a
 //! callback on these threads. It may call anything here, but must never wait for somebody who is
-//! inside of `stop`.
+//! inside of `stop`. A [`Borrower`] may read in place of a thread; `stop` waits for it, too, so what is
+//! told there must not call that.
 //!
 //! Invariant: but for starting and stopping nothing here makes its caller wait.
 //! Invariant: after `stop` has returned nothing is told, sent or taken any more.
@@ -19,6 +20,7 @@ mod election;
 mod inbound;
 mod leader_link;
 mod learners;
+mod loan;
 mod member_hosts;
 mod out_buffer;
 mod outbox;
@@ -39,6 +41,7 @@ pub use leader_link::{HistorySink, LeaderEvent, LeaderLink, LeaderLinkSettings};
 pub use learners::{
     HistorySource, LearnerEvent, LearnerPort, LearnerPortError, LearnerPortSettings,
 };
+pub use loan::{Borrower, Left, Loan};
 pub use member_hosts::MemberHosts;
 pub use sasl::QuorumSasl;
 pub use tls::{QuorumKeys, QuorumTls};

@@ -35,6 +35,8 @@ pub(super) struct Reading {
     /// Received and not opened yet; empty without TLS.
     sealed: Vec<u8>,
     waiting: Range<usize>,
+    /// A read that finds nothing fails with [`ErrorKind::WouldBlock`].
+    is_hurried: bool,
 }
 
 /// Where bytes for the other server go. All clones are the same connection.
@@ -94,7 +96,8 @@ impl Stream {
         let tls = session
             .map(|session| Sealing { session: Mutex::new(session), outgoing: Mutex::default() });
         let line = Arc::new(Line { socket, tls });
-        let reading = Reading { line: line.clone(), sealed: Vec::new(), waiting: 0..0 };
+        let reading =
+            Reading { line: line.clone(), sealed: Vec::new(), waiting: 0..0, is_hurried: false };
         Stream { reading, writing: Writing(line) }
     }
 
@@ -137,6 +140,22 @@ impl Reading {
     /// How long a read waits, `None` for ever.
     pub(super) fn set_patience(&self, patience: Option<Duration>) -> io::Result<()> {
         self.line.socket.set_read_timeout(patience)
+    }
+
+    /// From now on no read waits, if that can be; gives whether it can. Not with TLS, which is work for
+    /// a thread of its own.
+    pub(super) fn stop_waiting(&mut self) -> bool {
+        self.is_hurried = system::CAN_READ_NOW && self.line.tls.is_none();
+        self.is_hurried
+    }
+
+    pub(super) fn wait_again(&mut self) {
+        self.is_hurried = false;
+    }
+
+    /// Another handle of the socket.
+    pub(super) fn socket(&self) -> io::Result<TcpStream> {
+        self.line.socket.try_clone()
     }
 
     /// Opens what has come until there is something for `into`. `None` when more has to come.
@@ -191,6 +210,9 @@ impl Line {
 
 impl Read for Reading {
     fn read(&mut self, into: &mut [u8]) -> io::Result<usize> {
+        if self.is_hurried {
+            return system::read_now(&self.line.socket, into);
+        }
         if self.line.tls.is_none() {
             return (&self.line.socket).read(into);
         }

@@ -22,7 +22,7 @@ fn snapshot() -> Vec<u8> {
     (0..SNAPSHOT_BYTES).map(|at| (at % 251) as u8).chain(SIGNATURE.iter().copied()).collect()
 }
 
-fn txn(counter: u32, data: &[u8]) -> ProposedTxn {
+pub fn txn(counter: u32, data: &[u8]) -> ProposedTxn {
     let zxid = Zxid::new(1, counter);
     let mut record = Vec::new();
     let header =
@@ -33,7 +33,7 @@ fn txn(counter: u32, data: &[u8]) -> ProposedTxn {
 }
 
 /// Knows every entry and one snapshot.
-struct History;
+pub struct History;
 
 impl HistorySource for History {
     fn entries(
@@ -58,7 +58,7 @@ impl HistorySource for History {
 }
 
 /// Takes the snapshot of [`History`].
-struct Sink;
+pub struct Sink;
 
 impl HistorySink for Sink {
     fn receive(&self, zxid: Zxid, stream: &mut dyn Read) -> Result<(), String> {
@@ -116,7 +116,7 @@ pub fn connected(events: &Receiver<LearnerEvent>) -> LearnerId {
 }
 
 #[track_caller]
-fn disconnected(events: &Receiver<LearnerEvent>, whom: LearnerId) -> String {
+pub fn disconnected(events: &Receiver<LearnerEvent>, whom: LearnerId) -> String {
     wait_for(events, |event| match event {
         LearnerEvent::Disconnected(learner, why) if learner == whom => Some(why),
         _ => None,

@@ -4,5 +4,7 @@ mod common;
 mod election;
 mod java;
 mod learners;
+#[cfg(unix)]
+mod loans;
 mod logins;
 mod strangers;

@@ -4,7 +4,7 @@ use std::time::{Duration, Instant};
 
 use net::Mailbox;
 use net::quorum::{
-    ElectionEvent, ElectionPort, LeaderEvent, LeaderLink, LearnerEvent, LearnerPort,
+    Borrower, ElectionEvent, ElectionPort, LeaderEvent, LeaderLink, LearnerEvent, LearnerPort,
     LearnerPortError, LearnerPortSettings,
 };
 use peer::Input;
@@ -22,6 +22,7 @@ use super::tls::watch_keys;
 use super::{History, Place};
 use crate::client_ports;
 use crate::failure::{Failure, FailureSink};
+use crate::io::FirstIoThread;
 use crate::log_thread::LogMessage;
 use crate::metrics::Basic;
 use crate::shared::{CoreMessage, Shared};
@@ -252,8 +253,9 @@ impl Links {
 
     fn serve_learners(
         &self,
-        settings: LearnerPortSettings,
+        mut settings: LearnerPortSettings,
     ) -> Result<LearnerPort, LearnerPortError> {
+        settings.borrower = self.borrower();
         let core = self.shared.clone();
         let events = move |event| {
             core.metrics.learner_event(&event, &core.clock);
@@ -271,6 +273,7 @@ impl Links {
         let started = match settings {
             Some(mut settings) => {
                 settings.masters = masters.iter().flat_map(|(_, at)| at.clone()).collect();
+                settings.borrower = self.borrower();
                 settings.rest = self.rebuffs.rest_before(leader);
                 if !settings.rest.is_zero() {
                     let ms = settings.rest.as_millis();
@@ -300,6 +303,12 @@ impl Links {
                 tell(&self.shared, vec![Input::Member(gone)]);
             }
         }
+    }
+
+    /// Who reads the connections to leader and learners, if not their own threads.
+    fn borrower(&self) -> Option<Arc<dyn Borrower>> {
+        let borrower = || Arc::new(FirstIoThread(Arc::downgrade(&self.shared))) as _;
+        self.shared.is_cramped().then(borrower)
     }
 
     /// Closes without the lock: the threads that end may want to send something first.

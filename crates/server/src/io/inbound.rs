@@ -16,7 +16,7 @@ pub(super) const SCRATCH_BYTES: usize = 64 * 1024;
 pub(super) const KEPT_IN_SCRATCH_MAX: usize = SCRATCH_BYTES / 2;
 /// An empty buffer of up to this size is kept.
 const INBOUND_KEPT_BYTES: usize = 256;
-/// With so many requests for it the core begins while others are read.
+/// With so many requests for it the core begins before the others are read.
 const HAND_OVER: usize = 128;
 /// A prime, so that no connection is always first or last.
 const TURN: usize = 7919;
@@ -73,8 +73,9 @@ impl IoThread<'_> {
             self.scratch = scratch;
         }
         if self.lane.to_core.items.len() >= HAND_OVER {
-            self.hand_over();
+            self.hand_over_or_run();
         }
+        self.look_after_servers();
         if self.conns.get(&id).is_some_and(|conn| conn.is_readable || conn.is_held)
             && self.conns.get(&id).is_some_and(|conn| self.lane.may_read(conn))
         {

@@ -25,6 +25,7 @@ mod post;
 mod requests;
 mod sasl;
 mod secure;
+mod servers;
 mod slow;
 mod tally;
 mod thread;
@@ -32,4 +33,5 @@ mod unordered;
 
 pub(crate) use info::{ConnInfo, NO_OPERATION};
 pub(crate) use post::{IoMessage, IoPost};
+pub(crate) use servers::FirstIoThread;
 pub(crate) use thread::{IoThread, wake_token};

@@ -29,6 +29,7 @@ impl IoThread<'_> {
         let count = self.dirty.len();
         for at in 0..count {
             self.flush(self.dirty[at]);
+            self.look_after_servers();
         }
         self.dirty.drain(..count);
     }

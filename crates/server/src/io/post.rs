@@ -1,11 +1,12 @@
 use std::net::SocketAddr;
 use std::sync::atomic::{AtomicBool, Ordering::SeqCst};
 use std::sync::mpsc::Sender;
-use std::sync::{Mutex, PoisonError};
+use std::sync::{Mutex, MutexGuard, PoisonError};
 
 use config::ListenAddress;
 use mio::Waker;
 use mio::net::TcpStream;
+use net::quorum::Loan;
 use peer::{ConnId, IoBatch};
 
 use super::info::ConnInfo;
@@ -18,6 +19,8 @@ pub(crate) enum IoMessage {
     Batch(IoBatch),
     /// A connection accepted by another I/O thread.
     Adopt(TcpStream, SocketAddr, Door),
+    /// A connection to another server, to be read here.
+    Borrow(Loan),
     /// Take new clients at this address, unless that is where they come already.
     ListenAt(ListenAddress),
     /// The answer to a four-letter word.
@@ -38,7 +41,8 @@ pub(crate) enum IoMessage {
 /// if it sleeps.
 #[derive(Debug)]
 pub(crate) struct IoPost {
-    messages: Mutex<Vec<IoMessage>>,
+    /// `None` when the thread has ended.
+    messages: Mutex<Option<Vec<IoMessage>>>,
     /// There are messages. Set after the push, so whoever sees it finds them.
     is_pending: AtomicBool,
     is_asleep: AtomicBool,
@@ -48,7 +52,7 @@ pub(crate) struct IoPost {
 impl IoPost {
     pub(crate) fn new(waker: Waker) -> Self {
         IoPost {
-            messages: Mutex::default(),
+            messages: Mutex::new(Some(Vec::new())),
             is_pending: AtomicBool::new(false),
             is_asleep: AtomicBool::new(false),
             waker,
@@ -56,7 +60,9 @@ impl IoPost {
     }
 
     pub(crate) fn push(&self, message: IoMessage) {
-        self.messages.lock().unwrap_or_else(PoisonError::into_inner).push(message);
+        if let Some(messages) = &mut *self.messages() {
+            messages.push(message);
+        }
         self.is_pending.store(true, SeqCst);
     }
 
@@ -86,9 +92,30 @@ impl IoPost {
 
     /// Moves all messages to `into`, which is empty.
     pub(super) fn take(&self, into: &mut Vec<IoMessage>) {
-        if self.is_pending.load(SeqCst) && self.is_pending.swap(false, SeqCst) {
-            let mut messages = self.messages.lock().unwrap_or_else(PoisonError::into_inner);
-            std::mem::swap(&mut *messages, into);
+        if self.is_pending.load(SeqCst)
+            && self.is_pending.swap(false, SeqCst)
+            && let Some(messages) = &mut *self.messages()
+        {
+            std::mem::swap(messages, into);
         }
+    }
+
+    /// For the thread to hold. However that ends, what it is sent afterwards is dropped, so that nobody
+    /// waits for it.
+    pub(crate) fn closer(&self) -> Closer<'_> {
+        Closer(self)
+    }
+
+    fn messages(&self) -> MutexGuard<'_, Option<Vec<IoMessage>>> {
+        self.messages.lock().unwrap_or_else(PoisonError::into_inner)
+    }
+}
+
+/// See [`IoPost::closer`].
+pub(crate) struct Closer<'a>(&'a IoPost);
+
+impl Drop for Closer<'_> {
+    fn drop(&mut self) {
+        *self.0.messages() = None;
     }
 }

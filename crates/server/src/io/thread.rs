@@ -18,6 +18,7 @@ use super::inbound::SCRATCH_BYTES;
 use super::post::{IoMessage, IoPost};
 use super::requests::Lane;
 use super::secure::Secure;
+use super::servers::Servers;
 use super::slow::SlowRequests;
 use super::tally::Tally;
 use crate::client_tls::Door;
@@ -51,6 +52,7 @@ pub(crate) struct IoThread<'a> {
     pub(super) leaving: HashMap<ConnId, u32, RandomState>,
     pub(super) lane: Lane<'a>,
     pub(super) expiry: Expiry,
+    pub(super) servers: Servers,
     next_conn: u64,
     /// When the core last asked who is active.
     pub(super) reported_ms: i64,
@@ -102,6 +104,7 @@ impl<'a> IoThread<'a> {
                 slow: SlowRequests::new(shared),
             },
             expiry: Expiry::new(sessionless_ms),
+            servers: Servers::default(),
             next_conn: 0,
             reported_ms: 0,
             scratch: vec![0; SCRATCH_BYTES],
@@ -123,13 +126,15 @@ impl<'a> IoThread<'a> {
         while !self.is_stopping {
             self.wait(&mut events)?;
             self.lane.now_us = self.shared.clock.monotonic_us();
+            self.servers.looked_at(self.lane.now_us);
             self.take_messages();
             for event in &events {
+                let half_closed = event.is_read_closed() || event.is_error();
                 match event.token() {
                     WAKE => {}
+                    token if Servers::owns(token) => self.servers.ready(token, half_closed),
                     Token(id) if id > LISTEN - LISTENERS_MAX => self.accept(LISTEN - id),
                     Token(id) => {
-                        let half_closed = event.is_read_closed() || event.is_error();
                         self.ready(
                             ConnId(id as u64),
                             event.is_readable() || half_closed,
@@ -143,6 +148,7 @@ impl<'a> IoThread<'a> {
             self.pump_again();
             self.timers();
             self.hand_over_or_run();
+            self.take_messages();
             self.flush_all();
             self.call_heavy_writes();
             let (shared, began_us) = (&self.shared, self.lane.now_us);
@@ -154,7 +160,8 @@ impl<'a> IoThread<'a> {
     }
 
     fn wait(&mut self, events: &mut Events) -> io::Result<()> {
-        let may_sleep = self.post().may_sleep() && self.again.is_empty();
+        let may_sleep =
+            self.post().may_sleep() && self.again.is_empty() && !self.servers.are_readable();
         let patience = if may_sleep { self.patience() } else { Some(Duration::ZERO) };
         let polled = self.poll.poll(events, patience);
         self.post().awake();
@@ -187,6 +194,7 @@ impl<'a> IoThread<'a> {
             match message {
                 IoMessage::Batch(batch) => self.deliver(batch),
                 IoMessage::Adopt(socket, address, door) => self.adopt(socket, address, door),
+                IoMessage::Borrow(loan) => self.servers.borrow(loan, self.poll.registry()),
                 IoMessage::ListenAt(address) => self.listen_at(&address),
                 IoMessage::Word { conn, answer } => self.word_answer(conn, &answer),
                 IoMessage::Describe(to) => {
@@ -250,16 +258,30 @@ impl<'a> IoThread<'a> {
         }
     }
 
-    /// Gives the core the requests of this round, and does its work if they are few.
-    fn hand_over_or_run(&mut self) {
-        match self.lane.to_core.items.len() {
-            0 => {}
-            1..=RUN_HERE_MAX => {
+    /// Gives the core the requests of this round and what other servers have said, and does its work
+    /// if that is little or the server is cramped. The caller holds no lock.
+    pub(super) fn hand_over_or_run(&mut self) {
+        let (shared, requests) = (self.shared, self.lane.to_core.items.len());
+        if requests > RUN_HERE_MAX && !shared.is_cramped() {
+            return self.hand_over();
+        }
+        if requests == 0 && !self.servers.are_readable() {
+            return;
+        }
+        shared.core.gather_and_run(shared, || {
+            if requests > 0 {
                 let batch = self.lane.to_core.take();
-                let message = CoreMessage::Input(Input::Requests(batch));
-                self.shared.core.push_and_run(message, self.shared);
+                shared.core.push_and_run(CoreMessage::Input(Input::Requests(batch)), shared);
             }
-            _ => self.hand_over(),
+            self.servers.read(self.poll.registry());
+        });
+    }
+
+    /// Between two clients of a long round the other servers have their turn.
+    pub(super) fn look_after_servers(&mut self) {
+        if self.servers.are_neglected(&self.shared.clock) {
+            self.hand_over_or_run();
+            self.servers.looked_at(self.shared.clock.monotonic_us());
         }
     }
 

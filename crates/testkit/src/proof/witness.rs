@@ -8,7 +8,7 @@ use std::time::Instant;
 
 use super::population::super_client;
 use super::{Doing, Error, SUPER_PROPERTY, dump, probe};
-use crate::ensemble::{Ensemble, EnsembleOptions};
+use crate::ensemble::{Ensemble, EnsembleOptions, MyId};
 use crate::history::check::{self, Demands};
 use crate::history::{Onlooker, Order, Outset, ROOT, Recorder, Seen};
 use crate::java::ServerKind;
@@ -36,8 +36,16 @@ const SLACK_MS: i32 = 2_000;
 const ONLOOKERS: usize = 2;
 
 /// An ensemble that can be observed: its old transactions stay in its logs.
+///
+/// With one I/O thread a server of ours hands its work from thread to thread in another way than with
+/// several. Whatever the machine has, the second voter has several and the others have one.
 pub fn options(voters: impl IntoIterator<Item = ServerKind>) -> EnsembleOptions {
-    EnsembleOptions::voters(voters)
+    let voters: Vec<ServerKind> = voters.into_iter().collect();
+    let ids = 1..=voters.len() as MyId;
+    let with_threads = |options: EnsembleOptions, id| {
+        options.config_of(id, "nio.numSelectorThreads", if id == 2 { 2 } else { 1 })
+    };
+    ids.fold(EnsembleOptions::voters(voters), with_threads)
         .config("maxSessionTimeout", 120_000)
         .property(SUPER_PROPERTY.0, SUPER_PROPERTY.1)
         // However large the logs are: a server that was sent a snapshot has a log with a hole.

@@ -1,5 +1,6 @@
+use std::convert::Infallible;
 use std::io::ErrorKind;
-use std::sync::{Mutex, MutexGuard, PoisonError};
+use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
 use std::time::{Duration, Instant};
 
 use zab::leader::{Item, LearnerId};
@@ -8,10 +9,13 @@ use zab::wire::{Error, FromLearner};
 use super::hub::Hub;
 use super::{LearnerEvent, LearnerPortSettings};
 use crate::quorum::inbound::Inbound;
+use crate::quorum::loan::{Borrower, lend};
 use crate::quorum::outlet::Outlet;
 use crate::quorum::places::{CROWDED_OUT, Place};
 use crate::quorum::stream::{Reading, Writing};
 use crate::quorum::tracker::Tracker;
+
+const CLOSED: &str = "it closed the connection";
 
 /// A learner's connection.
 #[derive(Debug)]
@@ -61,33 +65,79 @@ impl Learner {
 }
 
 /// Reads what a learner says as long as its connection lives. It needs its place until its first packet.
-pub(super) fn serve(hub: &Hub, learner: &Learner, mut inbound: Inbound<Reading>, place: Place) {
+pub(super) fn serve(
+    hub: &Arc<Hub>,
+    learner: &Arc<Learner>,
+    inbound: Inbound<Reading>,
+    place: Place,
+) {
     let mut place = Some(place);
-    let end = loop {
-        let mut packets = Vec::with_capacity(inbound.packets_guess());
-        let result = take_packets(hub, learner, &mut inbound, &mut packets);
-        if !packets.is_empty() {
-            place = None;
-            hub.tell(LearnerEvent::Packets(learner.id, packets));
-        }
-        if let Err(error) = result {
-            break format!("it sent what no learner sends: {error}");
-        }
-        match inbound.fill() {
-            Ok(0) => break "it closed the connection".to_owned(),
-            Ok(_) => {}
-            Err(error) if is_timeout(error.kind()) => {
-                let silence_max = hub.settings.silence_max;
-                if !learner.was_transferred_to_within(silence_max) {
-                    break format!("it said nothing for {} ms", silence_max.as_millis());
-                }
-            }
-            Err(error) => break error.to_string(),
-        }
-    };
+    let Err(end) = read(hub, learner, inbound, &mut place);
     let is_crowded_out = place.is_some_and(|place| place.is_lost());
     learner.close(if is_crowded_out { CROWDED_OUT.to_owned() } else { end });
     learner.tracker.tell(&format!("learner {}", learner.id.0));
+}
+
+fn read(
+    hub: &Arc<Hub>,
+    learner: &Arc<Learner>,
+    mut inbound: Inbound<Reading>,
+    place: &mut Option<Place>,
+) -> Result<Infallible, String> {
+    let mut borrower = hub.settings.borrower.as_deref();
+    loop {
+        deliver(hub, learner, &mut inbound, place)?;
+        if let Some(borrower) = borrower.take_if(|_| place.is_none()) {
+            inbound = let_read(hub, learner, borrower, inbound)?;
+        }
+        match inbound.fill() {
+            Ok(0) => return Err(CLOSED.to_owned()),
+            Ok(_) => {}
+            Err(error) if is_timeout(error.kind()) => judge_silence(hub, learner)?,
+            Err(error) => return Err(error.to_string()),
+        }
+    }
+}
+
+/// Leaves the reading to `borrower` as long as that wants it.
+fn let_read(
+    hub: &Arc<Hub>,
+    learner: &Arc<Learner>,
+    borrower: &dyn Borrower,
+    inbound: Inbound<Reading>,
+) -> Result<Inbound<Reading>, String> {
+    let (its_hub, its_learner) = (hub.clone(), learner.clone());
+    let tell = move |inbound: &mut _| deliver(&its_hub, &its_learner, inbound, &mut None);
+    lend(borrower, inbound, CLOSED, tell).watch(hub.settings.silence_max, || {
+        if let Err(why) = judge_silence(hub, learner) {
+            learner.close(why);
+        }
+    })
+}
+
+/// The learner has said nothing for as long as it may, unless something was on its way to it.
+fn judge_silence(hub: &Hub, learner: &Learner) -> Result<(), String> {
+    let silence_max = hub.settings.silence_max;
+    match learner.was_transferred_to_within(silence_max) {
+        true => Ok(()),
+        false => Err(format!("it said nothing for {} ms", silence_max.as_millis())),
+    }
+}
+
+/// Tells what has come; the first packet makes `place` free.
+fn deliver(
+    hub: &Hub,
+    learner: &Learner,
+    inbound: &mut Inbound<Reading>,
+    place: &mut Option<Place>,
+) -> Result<(), String> {
+    let mut packets = Vec::with_capacity(inbound.packets_guess());
+    let result = take_packets(hub, learner, inbound, &mut packets);
+    if !packets.is_empty() {
+        *place = None;
+        hub.tell(LearnerEvent::Packets(learner.id, packets));
+    }
+    result.map_err(|error| format!("it sent what no learner sends: {error}"))
 }
 
 fn take_packets(

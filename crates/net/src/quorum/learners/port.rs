@@ -12,7 +12,7 @@ use super::hub::Hub;
 use super::writer::send;
 use super::{HistorySource, LearnerEvent};
 use crate::quorum::accept::{open, to_open};
-use crate::quorum::{PortError, QuorumSasl, QuorumTls};
+use crate::quorum::{Borrower, PortError, QuorumSasl, QuorumTls};
 
 /// Where learners connect, and how patient their leader is.
 #[derive(Debug, Clone)]
@@ -27,6 +27,8 @@ pub struct LearnerPortSettings {
     pub tls: Option<Arc<QuorumTls>>,
     /// Logins between servers, if there are any.
     pub sasl: Option<Arc<QuorumSasl>>,
+    /// Who reads a learner's connection after its first packet, in place of its thread.
+    pub borrower: Option<Arc<dyn Borrower>>,
     /// How long a learner may say nothing while nothing is transferred to it: initLimit and
     /// syncLimit together, in time.
     pub silence_max: Duration,
@@ -47,6 +49,7 @@ impl LearnerPortSettings {
             keep_alive: false,
             tls: None,
             sasl: None,
+            borrower: None,
             silence_max: Duration::from_secs(30),
             waiting_max_bytes: 256 << 20,
             tracked_packets_max: 0,

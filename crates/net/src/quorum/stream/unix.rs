@@ -2,7 +2,14 @@ use std::io;
 use std::net::TcpStream;
 
 use rustix::io::Errno;
-use rustix::net::{SendFlags, send};
+use rustix::net::{RecvFlags, SendFlags, recv, send};
+
+pub(super) const CAN_READ_NOW: bool = true;
+
+/// Reads what the socket has without waiting.
+pub(super) fn read_now(socket: &TcpStream, into: &mut [u8]) -> io::Result<usize> {
+    Ok(recv(socket, into, RecvFlags::DONTWAIT)?.0)
+}
 
 /// Writes what the socket takes without waiting; gives how much.
 pub(super) fn write_now(socket: &TcpStream, bytes: &[u8]) -> io::Result<usize> {
