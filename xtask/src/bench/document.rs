@@ -33,7 +33,8 @@ fn put(out: &mut String, results: &Results) -> std::fmt::Result {
     writeln!(out, "# {ours} against {other}\n")?;
     writeln!(out, "`{}`\n", results.command)?;
     if results.members > 1 {
-        writeln!(out, "Ensembles of {} servers on this one machine.\n", results.members)?;
+        let purged = "After each run under load, old logs are purged on both sides.";
+        writeln!(out, "Ensembles of {} servers on this one machine. {purged}\n", results.members)?;
     }
     put_machine(out, results)?;
     writeln!(out, "\n## Load\n")?;

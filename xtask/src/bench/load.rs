@@ -1,4 +1,5 @@
 use std::fmt;
+use std::path::PathBuf;
 use std::process::{Child, Command, Stdio};
 use std::time::Duration;
 
@@ -83,21 +84,37 @@ pub struct CaseResult {
 pub struct Target {
     connect_string: String,
     pids: Vec<u32>,
+    /// Of the members of an ensemble.
+    data_dirs: Vec<PathBuf>,
 }
 
 impl Target {
     /// One server.
     pub fn of_server(server: &ServerProcess) -> Self {
         let pids = server.pid().into_iter().collect();
-        Target { connect_string: server.connect_string(), pids }
+        Target { connect_string: server.connect_string(), pids, data_dirs: Vec::new() }
     }
 
     /// All members that run.
     pub fn of_ensemble(ensemble: &mut Ensemble) -> Self {
         let awake = ensemble.awake();
+        let data_dirs = awake.iter().map(|id| ensemble.data_dir(*id).to_owned()).collect();
         let addresses: Vec<String> =
             awake.into_iter().map(|id| ensemble.addr(id).to_string()).collect();
-        Target { connect_string: addresses.join(","), pids: ensemble.pids() }
+        Target { connect_string: addresses.join(","), pids: ensemble.pids(), data_dirs }
+    }
+
+    /// Removes what `autopurge` would. The logs of all cases are tens of gigabytes otherwise, and a
+    /// virtual disk that has taken so much stands still for whoever has the next turn.
+    fn purge(&self) -> Result<()> {
+        for dir in &self.data_dirs {
+            let output =
+                Command::new(ox_binary()?).arg("purge").arg(dir).args(["-n", "3"]).output();
+            let output = output.context("cannot run oxkeeper purge")?;
+            let errors = String::from_utf8_lossy(&output.stderr);
+            ensure!(output.status.success(), "oxkeeper purge failed: {errors}");
+        }
+        Ok(())
     }
 }
 
@@ -135,6 +152,7 @@ fn measure_targets(
                 let report = run(*case, &targets[index], RUN_UP_SECONDS, plan.seconds)?;
                 eprintln!("{case}, {}: {:.0} operations/s", kinds[index], report.ops_per_second);
                 reports[index].push(report);
+                targets[index].purge()?;
             }
         }
         let numbers = [numbers(&reports[0]), numbers(&reports[1])];
