@@ -101,12 +101,13 @@ impl ObserverMaster {
         }
         while let Some(txn) = self.proposed.pop_front_if(|txn| txn.zxid <= upto) {
             let activates = designated_leader.filter(|_| txn.zxid == upto);
-            if activates.is_some() {
-                // The log does not say who leads afterwards.
-                self.those(Observer::is_joining).into_iter().for_each(|held| self.release(held));
-            }
+            // The log does not say who leads afterwards.
+            let joining = activates.map_or(Vec::new(), |_| self.those(Observer::is_joining));
+            joining.iter().for_each(|observer| self.release(*observer));
             self.inform(&txn, activates);
             self.committed = txn.zxid;
+            // Only now do they have all that is committed.
+            joining.iter().for_each(|observer| self.catch_up(*observer));
             self.grow_backlogs(txn.record.len());
         }
         self.committed = upto;
@@ -293,19 +294,18 @@ impl ObserverMaster {
         let Some(known) = known.filter(|known| known.stage == Stage::Synchronized) else { return };
         match known.backlog.round(self.limits.backlog_max_bytes, self.committed) {
             Some(items) => self.send(observer, items),
-            None => self.release(observer),
+            None => {
+                self.release(observer);
+                self.enter(observer, Stage::Serving);
+                self.say(observer, FromLeader::UpToDate);
+            }
         }
     }
 
     fn release(&mut self, observer: LearnerId) {
         let Some(known) = self.observers.get_mut(&observer) else { return };
-        let stage = known.stage;
         if let Some((items, _)) = known.backlog.release(self.committed) {
             self.send(observer, items);
-        }
-        if stage == Stage::Synchronized {
-            self.enter(observer, Stage::Serving);
-            self.say(observer, FromLeader::UpToDate);
         }
     }
 

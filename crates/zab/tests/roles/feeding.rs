@@ -179,6 +179,6 @@ fn a_backlog_comes_from_the_log_but_a_new_server_list_never_does() {
     assert_eq!(script.feed(Input::EntriesSent(A)), [from_log(9, 15)]);
     let designated_leader = ServerId(3);
     let activated = FromLeader::InformAndActivate { txn: txn(2, 20), designated_leader };
-    let want = [from_log(15, 19), to(A, FromLeader::UpToDate), to(A, activated)];
+    let want = [from_log(15, 19), to(A, activated), to(A, FromLeader::UpToDate)];
     assert_eq!(script.commit(20, Some(designated_leader)), want);
 }
