@@ -59,6 +59,8 @@ pub struct Args {
 pub struct Plan {
     /// Runs per case and server.
     pub rounds: usize,
+    /// Seconds of load, of all cases in turn, in which a JVM compiles its code before anything counts.
+    pub compiling_seconds: f64,
     /// Seconds of load before the first run of a case.
     pub warmup_seconds: f64,
     /// Seconds of measuring.
@@ -77,6 +79,7 @@ pub struct Plan {
 
 const FULL: Plan = Plan {
     rounds: 12,
+    compiling_seconds: 60.0,
     warmup_seconds: 3.0,
     seconds: 1.0,
     starts: 5,
@@ -87,6 +90,7 @@ const FULL: Plan = Plan {
 };
 const QUICK: Plan = Plan {
     rounds: 3,
+    compiling_seconds: 10.0,
     warmup_seconds: 1.5,
     seconds: 0.7,
     starts: 3,

@@ -43,8 +43,12 @@ fn put(out: &mut String, results: &Results) -> std::fmt::Result {
         "Connections x requests in flight on each; 1 KiB of data, 1000 keys; medians of {} runs of \
          {} s after {} s of warm-up, servers in turn; every write synced to disk before its \
          answer. The first ratio is the mean of neighbouring runs with its standard error. CPU is that \
-         of the server process, both modes, per operation.\n",
-        results.plan.rounds, results.plan.seconds, results.plan.warmup_seconds
+         of the server process, both modes, per operation. A JVM has {} s of load before the first \
+         case.\n",
+        results.plan.rounds,
+        results.plan.seconds,
+        results.plan.warmup_seconds,
+        results.plan.compiling_seconds
     )?;
     writeln!(
         out,

@@ -139,6 +139,9 @@ fn measure_targets(
     targets: &[Target; 2],
     plan: Plan,
 ) -> Result<Vec<CaseResult>> {
+    for (_, target) in kinds.iter().zip(targets).filter(|(kind, _)| **kind != ServerKind::Ox) {
+        let_compile(cases, target, plan.compiling_seconds)?;
+    }
     let mut results = Vec::new();
     for case in cases {
         for target in targets {
@@ -160,6 +163,15 @@ fn measure_targets(
         results.push(CaseResult { case: *case, ratio: Ratio::of(other.zip(ours)), numbers });
     }
     Ok(results)
+}
+
+/// A JVM needs about a minute of load on two processors until it is as fast as it gets.
+fn let_compile(cases: &[Case], target: &Target, seconds: f64) -> Result<()> {
+    for case in cases.iter().rev() {
+        let report = run(*case, target, 0.0, seconds / cases.len() as f64)?;
+        eprintln!("{case}, while the JVM compiles: {:.0} operations/s", report.ops_per_second);
+    }
+    target.purge()
 }
 
 fn run(case: Case, target: &Target, run_up_seconds: f64, seconds: f64) -> Result<Report> {
