@@ -2,20 +2,23 @@
 //! in turn with `oxkeeper bench`.
 
 mod document;
-mod ensemble;
-mod load;
+pub mod ensemble;
+pub mod load;
 pub mod machine;
 mod ratio;
 mod start;
 mod stream;
 
-use std::process::{Command, ExitCode};
+use std::path::PathBuf;
+use std::process::ExitCode;
 use std::time::Duration;
 
-use anyhow::{Context, Result, ensure};
+use anyhow::{Result, ensure};
 use serde::Serialize;
-use testkit::java::{ServerKind, ServerOptions, workspace_root};
+use testkit::java::{ServerKind, ServerOptions, target_dir};
 
+use crate::dist::{STATIC, cargo_rustc, done};
+use crate::trained;
 use ensemble::Recovery;
 use load::{Case, CaseResult};
 use machine::Machine;
@@ -31,9 +34,12 @@ pub struct Args {
     /// How many servers of each kind; with several, losing and gaining one is measured, too.
     #[arg(long, default_value_t = 1, value_parser = clap::value_parser!(u8).range(1..=9))]
     servers: u8,
-    /// Short runs: enough to see a trend, not for the record.
+    /// Short runs of an untrained program: enough to see a trend, not for the record.
     #[arg(long)]
     quick: bool,
+    /// Measure the program as `cargo build --release` optimizes it, not as `dist` trains it.
+    #[arg(long)]
+    untrained: bool,
     /// Name of the files below docs/benchmarks; by default it tells what was compared.
     #[arg(long)]
     name: Option<String>,
@@ -127,9 +133,13 @@ pub struct Results {
     pub busy_stream: Option<BusyStream>,
 }
 
-/// Measures and writes `docs/benchmarks/NAME.{json,md}`.
+/// Measures the program of the distribution, or the one in `OXKEEPER_BIN`, and writes
+/// `docs/benchmarks/NAME.{json,md}`.
 pub fn run(args: &Args) -> Result<ExitCode> {
-    build()?;
+    if std::env::var_os("OXKEEPER_BIN").is_none() {
+        let mut again = trained::xtask_with(&build(args)?, std::env::args_os().skip(1))?;
+        return Ok(if again.status()?.success() { ExitCode::SUCCESS } else { ExitCode::FAILURE });
+    }
     let plan = if args.quick { QUICK } else { FULL };
     if args.recovery_only {
         ensemble::recovery(ServerKind::Ox, args.servers, plan)?;
@@ -188,16 +198,13 @@ pub fn options() -> ServerOptions {
         .start_timeout(Duration::from_secs(180))
 }
 
-/// The release build of what is measured and what measures.
-fn build() -> Result<()> {
-    let cargo = std::env::var_os("CARGO").unwrap_or_else(|| "cargo".into());
-    let status = Command::new(cargo)
-        .args(["build", "--release", "-p", "oxkeeper"])
-        .current_dir(workspace_root())
-        .status()
-        .context("cannot run cargo build")?;
-    ensure!(status.success(), "the release build failed");
-    Ok(())
+/// What is measured, and what measures.
+fn build(args: &Args) -> Result<PathBuf> {
+    if !args.untrained && !args.quick {
+        return trained::build();
+    }
+    done(cargo_rustc("release", None).args(STATIC), "cargo rustc")?;
+    Ok(target_dir().join("release/oxkeeper"))
 }
 
 fn command_line() -> String {

@@ -12,7 +12,9 @@ use std::path::{Path, PathBuf};
 use std::process::{Command, ExitCode};
 
 use anyhow::{Context, Result, ensure};
-use testkit::java::workspace_root;
+use testkit::java::{target_dir, workspace_root};
+
+use crate::trained;
 
 /// The stripped program must not be larger.
 const BINARY_MAX_BYTES: u64 = 20_000_000;
@@ -20,6 +22,8 @@ const BINARY_MAX_BYTES: u64 = 20_000_000;
 const VERSION: &str = env!("CARGO_PKG_VERSION");
 /// Files of the checkout's root that go along.
 const TOP_FILES: [&str; 3] = ["LICENSE", "README.md", "CHANGELOG.md"];
+/// For a program that needs no library of the machine it runs on.
+pub const STATIC: [&str; 2] = ["-C", "target-feature=+crt-static"];
 
 /// What differs between the systems that a distribution is for.
 struct System {
@@ -50,12 +54,15 @@ pub struct Args {
     /// Make it for Windows, which takes MinGW and Rust's target of this name.
     #[arg(long, value_parser = [WINDOWS_TARGET])]
     target: Option<String>,
-    /// The program to pack (default: it is built, linked statically).
+    /// The program to pack (default: it is built, linked statically, and for Linux trained).
     #[arg(long)]
     binary: Option<PathBuf>,
     /// Pack the slow and large program that the tests use, which is built sooner.
     #[arg(long, conflicts_with_all = ["binary", "target"])]
     dev: bool,
+    /// Build the program once and do not train it: half the time, and a little slower.
+    #[arg(long, conflicts_with_all = ["binary", "dev"])]
+    untrained: bool,
     /// Where to put what is made (default: dist in the checkout).
     #[arg(long)]
     out: Option<PathBuf>,
@@ -71,7 +78,8 @@ pub fn run(args: &Args) -> Result<ExitCode> {
     let system = if args.target.is_some() { &WINDOWS } else { &LINUX };
     let binary = match &args.binary {
         Some(binary) => binary.clone(),
-        None => build(&root, system, args.dev)?,
+        None if args.dev || args.untrained || system.target.is_some() => build(system, args.dev)?,
+        None => trained::build()?,
     };
     ensure!(binary.is_file(), "{} is not there; without options it is built", binary.display());
     let out = args.out.clone().unwrap_or_else(|| root.join("dist"));
@@ -107,21 +115,23 @@ fn tell(made: &Path) -> Result<()> {
     Ok(())
 }
 
-/// Builds the program so that it needs no library of the machine it runs on. Only the last step
-/// differs from `cargo build`, so what that has made is used.
-fn build(root: &Path, system: &System, is_for_tests: bool) -> Result<PathBuf> {
+/// Only the last step differs from `cargo build`, so what that has made is used.
+fn build(system: &System, is_for_tests: bool) -> Result<PathBuf> {
     let (profile, folder) = if is_for_tests { ("dev", "debug") } else { ("release", "release") };
+    done(cargo_rustc(profile, system.target).args(STATIC), "cargo rustc")?;
+    Ok(target_dir().join(system.target.unwrap_or_default()).join(folder).join(system.program))
+}
+
+/// Builds the program; further arguments are for the compiler's last step.
+pub fn cargo_rustc(profile: &str, target: Option<&str>) -> Command {
     let mut command = Command::new(std::env::var_os("CARGO").unwrap_or_else(|| "cargo".into()));
     command.args(["rustc", "--locked", "--profile", profile]);
     command.args(["-p", "oxkeeper", "--bin", "oxkeeper"]);
-    if let Some(target) = system.target {
+    if let Some(target) = target {
         command.args(["--target", target]);
     }
-    command.arg("--").args(["-C", "target-feature=+crt-static"]).current_dir(root);
-    done(&mut command, "cargo rustc")?;
-    let target =
-        std::env::var_os("CARGO_TARGET_DIR").map_or_else(|| root.join("target"), PathBuf::from);
-    Ok(target.join(system.target.unwrap_or_default()).join(folder).join(system.program))
+    command.arg("--").current_dir(workspace_root());
+    command
 }
 
 fn check_version(binary: &Path) -> Result<()> {
@@ -203,7 +213,8 @@ fn pack(out: &Path, name: &str, archive: &Path) -> Result<()> {
     done(&mut command, "tar")
 }
 
-fn done(command: &mut Command, what: &str) -> Result<()> {
+/// Runs a command to its good end.
+pub fn done(command: &mut Command, what: &str) -> Result<()> {
     let status = command.status().with_context(|| format!("cannot run {what}"))?;
     ensure!(status.success(), "{what} ended with {status}");
     Ok(())

@@ -8,6 +8,7 @@ mod proof;
 mod sim;
 mod test;
 mod tidy;
+mod trained;
 
 use std::process::ExitCode;
 
@@ -30,6 +31,9 @@ enum Command {
     Dist(dist::Args),
     /// Makes the pages that are made from code.
     Docs(docs::Args),
+    /// Has the program in `OXKEEPER_BIN` do what servers do; a step of `dist` and `bench`.
+    #[command(hide = true)]
+    Lessons,
     /// Compares Oxkeeper's answers with the Java server's on random requests.
     Oracle(oracle::Args),
     /// Kills, pauses, wipes and cuts off servers of ensembles under load, and checks every answer.
@@ -47,6 +51,7 @@ fn main() -> Result<ExitCode> {
         Command::Bench(args) => bench::run(&args),
         Command::Dist(args) => dist::run(&args),
         Command::Docs(args) => docs::run(&args),
+        Command::Lessons => trained::lessons::run(),
         Command::Oracle(args) => oracle::run(&args),
         Command::Proof(args) => proof::run(&args),
         Command::Sim(args) => sim::run(&args),

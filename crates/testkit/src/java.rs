@@ -335,7 +335,8 @@ pub fn ox_binary() -> Result<PathBuf, Error> {
         })
 }
 
-fn target_dir() -> PathBuf {
+/// Where Cargo puts what it builds.
+pub fn target_dir() -> PathBuf {
     match std::env::var_os("CARGO_TARGET_DIR") {
         // Cargo takes a relative one from where it was called; for us that is the checkout.
         Some(dir) => workspace_root().join(dir),

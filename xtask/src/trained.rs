@@ -1,0 +1,88 @@
+//! The program that is shipped and measured: optimized for what a server really does.
+//!
+//! It is built twice. The first one counts which way each branch goes while it is put through
+//! [`lessons`]; the compiler lays out the second by these counts (profile-guided optimization).
+
+pub mod lessons;
+
+use std::ffi::OsStr;
+use std::fs;
+use std::path::{Path, PathBuf};
+use std::process::Command;
+use std::time::SystemTime;
+
+use anyhow::{Context, Result, ensure};
+use testkit::java::target_dir;
+
+use crate::dist::{STATIC, cargo_rustc, done};
+
+/// Builds what has changed since the last time, and gives the program.
+pub fn build() -> Result<PathBuf> {
+    let (host, folder) = (rustc_says("host-tuple")?, target_dir().join("trained"));
+    let merger = merger(&host)?;
+    let (counts, profile) = (folder.join("counts"), folder.join("oxkeeper.profdata"));
+    eprintln!("trained 1/3: a program that counts");
+    // Counters keep unused functions alive, and some of those cannot be linked statically.
+    let counting = compile(&host, &folder.join("counting"), ("generate", &counts), &[])?;
+    if modified(&profile) < modified(&counting).max(modified(&std::env::current_exe()?)) {
+        eprintln!("trained 2/3: it serves for a minute");
+        if counts.exists() {
+            fs::remove_dir_all(&counts).context("cannot remove the last counts")?;
+        }
+        done(xtask_with(&counting, ["lessons"])?.env_remove("LLVM_PROFILE_FILE"), "the lessons")?;
+        let mut merge = Command::new(merger);
+        done(merge.args(["merge", "-o"]).arg(&profile).arg(&counts), "llvm-profdata")?;
+    }
+    eprintln!("trained 3/3: the program itself");
+    compile(&host, &folder.join("final"), ("use", &profile), &STATIC)
+}
+
+/// Another run of xtask, for which `program` is Oxkeeper.
+pub fn xtask_with(program: &Path, args: impl IntoIterator<Item: AsRef<OsStr>>) -> Result<Command> {
+    let mut command = Command::new(std::env::current_exe()?);
+    command.args(args).env("OXKEEPER_BIN", program);
+    Ok(command)
+}
+
+/// Generates or uses a profile. With a target named, build scripts and macros are left alone.
+fn compile(
+    host: &str,
+    folder: &Path,
+    (verb, path): (&str, &Path),
+    linking: &[&str],
+) -> Result<PathBuf> {
+    let given = std::env::var("RUSTFLAGS").unwrap_or_default();
+    let ours = format!("-Cprofile-{verb}={}", path.display());
+    let flags: Vec<&str> = given.split_whitespace().chain([&*ours]).collect();
+    let mut command = cargo_rustc("release", Some(host));
+    command.env("CARGO_TARGET_DIR", folder).env("CARGO_ENCODED_RUSTFLAGS", flags.join("\x1f"));
+    done(command.args(linking), "cargo rustc")?;
+    Ok(folder.join(host).join("release/oxkeeper"))
+}
+
+/// `llvm-profdata` has to be of the compiler's own LLVM.
+fn merger(host: &str) -> Result<PathBuf> {
+    let tools = Path::new(&rustc_says("sysroot")?).join("lib/rustlib").join(host).join("bin");
+    let merger = tools.join("llvm-profdata");
+    if !merger.exists() {
+        // If it fails, the next sentence says what to do.
+        let _ = Command::new("rustup").args(["component", "add", "llvm-tools"]).status();
+    }
+    ensure!(
+        merger.exists(),
+        "{} is not there: install Rust's llvm-tools, or go without by --untrained",
+        merger.display()
+    );
+    Ok(merger)
+}
+
+fn rustc_says(what: &str) -> Result<String> {
+    let output = Command::new("rustc").args(["--print", what]).output();
+    let output = output.context("cannot run rustc")?;
+    ensure!(output.status.success(), "rustc does not tell its {what}");
+    Ok(String::from_utf8_lossy(&output.stdout).trim().to_owned())
+}
+
+fn modified(path: &Path) -> Option<SystemTime> {
+    fs::metadata(path).and_then(|file| file.modified()).ok()
+}
