@@ -1,8 +1,8 @@
 //! Connections to leader and learners that the I/O thread of a [cramped](Shared::is_cramped) server
 //! reads; see [`Borrower`].
 //!
-//! Invariant: however many clients there are, a server waits for the turn of one of them at most, and
-//! [`NEGLECT_US`].
+//! Invariant: however many clients are read or written to, a server waits for the turn of one of them at
+//! most, and [`NEGLECT_US`]. A batch from the core is put into their buffers in one go.
 
 use std::fmt;
 use std::sync::Weak;
