@@ -212,16 +212,21 @@ impl Looking {
     }
 
     /// Candidates that are left out here while others vote for them, so that nobody gets enough votes.
+    /// This server may be one of them.
     pub(super) fn disputed(&self, quorums: &Quorums) -> Vec<ServerId> {
         let looks = |ballot: &Ballot| ballot.state == ServerState::Looking;
         let is_here = |s| self.received.get(&s).is_some_and(looks);
         if !self.may_vote || self.has_quorum(quorums) || !quorums.is_quorum(is_here) {
             return Vec::new();
         }
+        // Every server begins with a vote for itself, whatever it has been through.
+        let is_first_vote = |from: ServerId, s: ServerId| from == self.me && s == self.me;
         let voted_for = |s: &ServerId| {
-            self.received.values().any(|ballot| looks(ballot) && ballot.vote.leader == *s)
+            self.received.iter().any(|(from, ballot)| {
+                looks(ballot) && ballot.vote.leader == *s && !is_first_vote(*from, *s)
+            })
         };
-        self.left_out.iter().copied().filter(|s| *s != self.me && voted_for(s)).collect()
+        self.left_out.iter().copied().filter(voted_for).collect()
     }
 
     /// What this server says of itself.

@@ -274,6 +274,24 @@ fn a_candidate_is_not_left_out_if_there_are_too_few_without_it() {
     assert_eq!(cluster.roles(), "1 follows 2, 2 leads");
 }
 
+/// Server 2 has waited in vain for followers, and would rather have server 1 lead. That one knows of
+/// no failure, and server 3 is away.
+#[test]
+fn a_candidate_does_not_leave_itself_out_if_nobody_else_is_elected() {
+    let mut cluster = Cluster::new(voters(3));
+    cluster.start(1, standing(1, 7));
+    cluster.start(2, standing(1, 8));
+    cluster.pass(200);
+    cluster.feed(2, Input::AttemptTimedOut { leader: ServerId(2) });
+    for server in [1, 2] {
+        cluster.feed(server, Input::Stop);
+    }
+    cluster.look(2, standing(1, 8));
+    cluster.look(1, standing(1, 7));
+    cluster.pass(1000);
+    assert_eq!(cluster.roles(), "1 follows 2, 2 leads");
+}
+
 /// Two of the four that are there have had bad luck with the best candidate.
 #[test]
 fn a_candidate_is_not_left_out_if_that_divides_the_voters() {
