@@ -9,16 +9,14 @@ mod ratio;
 mod start;
 mod stream;
 
-use std::path::PathBuf;
 use std::process::ExitCode;
 use std::time::Duration;
 
 use anyhow::{Result, ensure};
 use serde::Serialize;
-use testkit::java::{ServerKind, ServerOptions, target_dir};
+use testkit::java::{ServerKind, ServerOptions};
 
-use crate::dist::{STATIC, cargo_rustc, done};
-use crate::trained;
+use crate::{dist, trained};
 use ensemble::Recovery;
 use load::{Case, CaseResult};
 use machine::Machine;
@@ -137,7 +135,8 @@ pub struct Results {
 /// `docs/benchmarks/NAME.{json,md}`.
 pub fn run(args: &Args) -> Result<ExitCode> {
     if std::env::var_os("OXKEEPER_BIN").is_none() {
-        let mut again = trained::xtask_with(&build(args)?, std::env::args_os().skip(1))?;
+        let program = dist::release(args.untrained || args.quick)?;
+        let mut again = trained::xtask_with(&program, std::env::args_os().skip(1))?;
         return Ok(if again.status()?.success() { ExitCode::SUCCESS } else { ExitCode::FAILURE });
     }
     let plan = if args.quick { QUICK } else { FULL };
@@ -196,15 +195,6 @@ pub fn options() -> ServerOptions {
         .config("tickTime", 2000)
         .config("maxClientCnxns", 0)
         .start_timeout(Duration::from_secs(180))
-}
-
-/// What is measured, and what measures.
-fn build(args: &Args) -> Result<PathBuf> {
-    if !args.untrained && !args.quick {
-        return trained::build();
-    }
-    done(cargo_rustc("release", None).args(STATIC), "cargo rustc")?;
-    Ok(target_dir().join("release/oxkeeper"))
 }
 
 fn command_line() -> String {

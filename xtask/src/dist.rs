@@ -78,8 +78,8 @@ pub fn run(args: &Args) -> Result<ExitCode> {
     let system = if args.target.is_some() { &WINDOWS } else { &LINUX };
     let binary = match &args.binary {
         Some(binary) => binary.clone(),
-        None if args.dev || args.untrained || system.target.is_some() => build(system, args.dev)?,
-        None => trained::build()?,
+        None if args.dev || system.target.is_some() => build(system, args.dev)?,
+        None => release(args.untrained)?,
     };
     ensure!(binary.is_file(), "{} is not there; without options it is built", binary.display());
     let out = args.out.clone().unwrap_or_else(|| root.join("dist"));
@@ -113,6 +113,11 @@ pub fn run(args: &Args) -> Result<ExitCode> {
 fn tell(made: &Path) -> Result<()> {
     println!("dist: {} ({} bytes)", made.display(), fs::metadata(made)?.len());
     Ok(())
+}
+
+/// Builds the program that is shipped for Linux.
+pub fn release(is_untrained: bool) -> Result<PathBuf> {
+    if is_untrained { build(&LINUX, false) } else { trained::build() }
 }
 
 /// Only the last step differs from `cargo build`, so what that has made is used.
