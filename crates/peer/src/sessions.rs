@@ -267,7 +267,8 @@ impl Sessions {
         if let Some(conn) = conn {
             self.by_conn.insert(conn, id);
         }
-        self.touch(id, now_ms);
+        // Also earlier than before: the timeout may be a shorter one.
+        self.reschedule(id, self.round_up(now_ms + i64::from(timeout_ms)));
         Some(old)
     }
 
@@ -298,14 +299,9 @@ impl Sessions {
     /// A sign of life at `seen_ms`, which may be earlier than what is known already.
     pub(crate) fn touch(&mut self, id: SessionId, seen_ms: i64) {
         let Some(session) = self.by_id.get(&id) else { return };
-        let (old, timeout_ms) = (session.expires_ms, session.timeout_ms);
-        let expires_ms = self.round_up(seen_ms + i64::from(timeout_ms)).max(old);
-        if expires_ms != old {
-            self.unschedule(id, old);
-            self.by_expiry.entry(expires_ms).or_default().insert(id);
-            if let Some(session) = self.by_id.get_mut(&id) {
-                session.expires_ms = expires_ms;
-            }
+        let expires_ms = self.round_up(seen_ms + i64::from(session.timeout_ms));
+        if expires_ms > session.expires_ms {
+            self.reschedule(id, expires_ms);
         }
     }
 
@@ -438,6 +434,13 @@ impl Sessions {
         round_up(time_ms, self.tick_ms)
     }
 
+    fn reschedule(&mut self, id: SessionId, at_ms: i64) {
+        let Some(session) = self.by_id.get_mut(&id) else { return };
+        let old_ms = std::mem::replace(&mut session.expires_ms, at_ms);
+        self.unschedule(id, old_ms);
+        self.by_expiry.entry(at_ms).or_default().insert(id);
+    }
+
     fn unschedule(&mut self, id: SessionId, at_ms: i64) {
         if let Some(bucket) = self.by_expiry.get_mut(&at_ms) {
             bucket.remove(&id);
@@ -495,6 +498,15 @@ mod tests {
         assert_eq!(sessions.remove(id), Some(ConnId(8)));
         assert_eq!(sessions.check(id, Owner::Here), Err(ErrorCode::UnknownSession));
         assert_eq!(sessions.next_expiry_ms(), None);
+    }
+
+    #[test]
+    fn a_session_that_comes_back_with_a_shorter_timeout_has_that_at_once() {
+        let mut sessions = sessions();
+        let id = sessions.open(200, CONN, 0);
+        sessions.reopen_at(id, 25, LearnerId(1), 10);
+        assert_eq!(sessions.poll_due(39, false), None);
+        assert_eq!(sessions.poll_due(40, false), Some(Due::Expire(id)));
     }
 
     #[test]
