@@ -162,6 +162,25 @@ fn reads_behind_a_write_are_bounded_too() {
 }
 
 #[test]
+fn each_part_of_a_multi_read_behind_a_write_counts() {
+    let server = Running::start(&[PATIENT], "");
+    let mut client = patient_client(&server);
+    client.create("/a", &[7; 20_000], 0).unwrap();
+    let set = request::set_data(Some("/b"), Some(b""), -1);
+    let get = || request::Part::new(OpCode::GetData, request::path_watch(Some("/a"), false));
+    let multi = request::multi(&(0..70).map(|_| get()).collect::<Vec<_>>());
+    let reads = (0..60).map(|_| (OpCode::MultiRead, &multi[..]));
+    client.send_all([(OpCode::SetData, &set[..])].into_iter().chain(reads)).unwrap();
+    std::thread::sleep(Duration::from_millis(300));
+    let sent: u64 = server.value("mntr", "zk_packets_sent").parse().unwrap();
+    assert!(sent < 30, "{sent} replies of more than a megabyte wait for a client that reads none");
+    assert_eq!(client.receive_reply().unwrap().header.err, -101);
+    for _ in 0..60 {
+        assert!(client.receive_reply().unwrap().body.len() > 70 * 20_000);
+    }
+}
+
+#[test]
 fn a_client_that_counts_a_large_tree_again_and_again_lets_others_pass() {
     const COUNTS: usize = 1500;
     let server = Running::start(&[PATIENT], "");

@@ -71,8 +71,10 @@ pub(super) struct Conn {
     pub(super) heavy: VecDeque<Heavy>,
     /// Their bytes.
     pub(super) heavy_bytes: usize,
-    /// Reads with the core: each may bring a large reply.
-    pub(super) reads_with_core: u32,
+    /// Reads with the core, and parts of multi reads: each may bring a large reply.
+    pub(super) reads_with_core: usize,
+    /// What each of those multi reads counts for, in their order.
+    pub(super) multi_read_parts: VecDeque<usize>,
     pub(super) forwarded: u64,
     pub(super) answered: u64,
     pub(super) stats: ConnStats,
@@ -140,6 +142,7 @@ impl Conn {
             heavy: VecDeque::new(),
             heavy_bytes: 0,
             reads_with_core: 0,
+            multi_read_parts: VecDeque::new(),
             forwarded: 0,
             answered: 0,
             stats: ConnStats::new(),

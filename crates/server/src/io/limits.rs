@@ -1,6 +1,7 @@
 use std::sync::atomic::Ordering::Relaxed;
 
-use proto::{ErrorCode, OpCode};
+use jute::Reader;
+use proto::{ErrorCode, OpCode, Request};
 use tree::DataTree;
 
 use super::conn::{Conn, Heavy};
@@ -18,7 +19,7 @@ pub(super) const HEAVY_MAX_BYTES: usize = 8 << 20;
 const ABOVE_LIMIT_MAX: u32 = 16;
 /// A connection with so many reads behind its writes is not read from: what they bring is
 /// bounded by nothing else.
-pub(super) const READS_WITH_CORE_MAX: u32 = 64;
+pub(super) const READS_WITH_CORE_MAX: usize = 64;
 
 /// What keeps clients from having too much in process. All but the global limit is off or wide by
 /// default.
@@ -118,10 +119,28 @@ impl Lane<'_> {
         }
     }
 
+    /// Remembers how many nodes a request with the core is going to read.
+    pub(super) fn count_reads(&self, conn: &mut Conn, op: OpCode, body: &[u8]) {
+        if op != OpCode::MultiRead {
+            conn.reads_with_core += usize::from(is_read(op));
+            return;
+        }
+        let parts = match Request::decode(op, &mut Reader::with_limits(body, self.shared.limits)) {
+            Ok(Request::MultiRead(multi)) => multi.parts.len().max(1),
+            _ => 1,
+        };
+        conn.multi_read_parts.push_back(parts);
+        conn.reads_with_core += parts;
+    }
+
     /// A reply came: what the request took is free again.
     pub(super) fn release_answered(&mut self, conn: &mut Conn, op: OpCode) {
         conn.answered += 1;
-        conn.reads_with_core = conn.reads_with_core.saturating_sub(u32::from(is_read(op)));
+        let reads = match op {
+            OpCode::MultiRead => conn.multi_read_parts.pop_front().unwrap_or(1),
+            _ => usize::from(is_read(op)),
+        };
+        conn.reads_with_core = conn.reads_with_core.saturating_sub(reads);
         while let Some(heavy) = conn.heavy.front().copied()
             && heavy.number <= conn.answered
         {

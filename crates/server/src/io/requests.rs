@@ -13,7 +13,7 @@ use super::conn::{Conn, Phase};
 use super::fault::Fault;
 use super::heavy_line::HeavyLine;
 use super::info::Answered;
-use super::limits::{HEAVY_MAX_BYTES, READS_WITH_CORE_MAX, is_read};
+use super::limits::{HEAVY_MAX_BYTES, READS_WITH_CORE_MAX};
 use super::outbound::is_slow_reader;
 use super::slow::SlowRequests;
 use super::tally::Tally;
@@ -211,7 +211,7 @@ impl Lane<'_> {
 
     fn forward(&mut self, conn: &mut Conn, xid: i32, op: OpCode, body: &[u8], frame_bytes: usize) {
         conn.forwarded += 1;
-        conn.reads_with_core += u32::from(is_read(op));
+        self.count_reads(conn, op, body);
         self.tally.namespaces.read(op, body, None, &self.shared.metrics);
         self.count_path(op, body);
         self.weigh(conn, frame_bytes);
