@@ -101,6 +101,18 @@ const STEPS: &[Step] = &[
         args: &["xtask", "oracle", "--ensembles", "--ops", "10000", "--ops-per-round", "5000"],
         run: Run::Full,
     },
+    Step {
+        name: "planted bugs are found",
+        program: "cargo",
+        args: &["test", "--locked", "-p", "sim", "--features", "planted", "--test", "planted*"],
+        run: Run::Full,
+    },
+    Step {
+        name: "the lessons of a trained build",
+        program: "cargo",
+        args: &["xtask", "lessons"],
+        run: Run::Full,
+    },
     Step { name: "zkCli", program: "interop/zkcli/run.sh", args: &["ox"], run: Run::Full },
     Step {
         name: "our shell in zkCli's place",
