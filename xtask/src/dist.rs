@@ -129,7 +129,7 @@ fn build(system: &System, is_for_tests: bool) -> Result<PathBuf> {
 
 /// Builds the program; further arguments are for the compiler's last step.
 pub fn cargo_rustc(profile: &str, target: Option<&str>) -> Command {
-    let mut command = Command::new(std::env::var_os("CARGO").unwrap_or_else(|| "cargo".into()));
+    let mut command = Command::new(crate::cargo_program());
     command.args(["rustc", "--locked", "--profile", profile]);
     command.args(["-p", "oxkeeper", "--bin", "oxkeeper"]);
     if let Some(target) = target {

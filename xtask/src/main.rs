@@ -10,6 +10,7 @@ mod test;
 mod tidy;
 mod trained;
 
+use std::ffi::OsString;
 use std::process::ExitCode;
 
 use anyhow::Result;
@@ -58,4 +59,9 @@ fn main() -> Result<ExitCode> {
         Command::Test(args) => test::run(&args),
         Command::Tidy => tidy::run(),
     }
+}
+
+/// The cargo that started this program, which may not be the first in the path.
+fn cargo_program() -> OsString {
+    std::env::var_os("CARGO").unwrap_or_else(|| "cargo".into())
 }

@@ -88,8 +88,7 @@ fn licence_files(folder: &Path) -> Result<Vec<PathBuf>> {
 }
 
 fn cargo(root: &Path, words: &[&str]) -> Result<String> {
-    let cargo = std::env::var_os("CARGO").unwrap_or_else(|| "cargo".into());
-    let output = Command::new(cargo)
+    let output = Command::new(crate::cargo_program())
         .args(words)
         .current_dir(root)
         .output()

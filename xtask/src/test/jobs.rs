@@ -108,7 +108,7 @@ pub(super) fn command(
 ) -> Command {
     let root = workspace_root();
     let program = match program.as_ref() {
-        name if name == "cargo" => std::env::var_os("CARGO").unwrap_or_else(|| "cargo".into()),
+        name if name == "cargo" => crate::cargo_program(),
         path => root.join(path).into_os_string(),
     };
     // A test that hangs is told from a slow one, and leaves no process behind.

@@ -49,8 +49,7 @@ struct Metadata {
 
 /// All packages of the lock file.
 pub fn read(root: &Path) -> Result<Vec<Package>> {
-    let cargo = std::env::var_os("CARGO").unwrap_or_else(|| "cargo".into());
-    let output = Command::new(cargo)
+    let output = Command::new(crate::cargo_program())
         .args(["metadata", "--format-version", "1"])
         .current_dir(root)
         .output()

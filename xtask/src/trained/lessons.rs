@@ -8,6 +8,7 @@ use std::process::ExitCode;
 use std::time::Duration;
 
 use anyhow::{Context, Result};
+use proto::CreateMode;
 use testkit::client::{Client, Hello};
 use testkit::java::ServerKind;
 
@@ -24,7 +25,7 @@ const SECONDS: &str = "0.7";
 const TREE_NODES: &str = "250000";
 const WATCHERS: usize = 50;
 const CHANGES: usize = 200;
-const EPHEMERAL_SEQUENTIAL: i32 = 3;
+const EPHEMERAL_SEQUENTIAL: i32 = CreateMode::EphemeralSequential as i32;
 
 const PATIENCE: Duration = Duration::from_secs(60);
 
