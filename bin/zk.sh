@@ -9,6 +9,10 @@
 #   ZK_SSH        the command that reaches a host     (default ssh)
 #   ZK_SSH_OPTS   its options                         (default -o ConnectTimeout=10)
 
+# Also when called as `sh script`.
+[ -n "${BASH_VERSION:-}" ] || exec bash "$0" "$@"
+set +o posix
+
 ZOOBIN="$(dirname "${BASH_SOURCE-$0}")"
 ZOOBINDIR="$(cd "$ZOOBIN" && pwd)"
 if [ -e "$ZOOBINDIR/../libexec/zkEnv.sh" ]; then
@@ -94,7 +98,10 @@ run_server() {
   fi
 }
 
-mapfile -t SERVERS < <(server_lines)
+SERVERS=()
+while IFS= read -r server; do
+  [ -n "$server" ] && SERVERS+=("$server")
+done <<< "$(server_lines)"
 [ "${#SERVERS[@]}" -gt 0 ] ||
   refuse "$ZOOCFG has no server.N lines; zkServer.sh is for a single server"
 LOCAL_SERVERS=0

@@ -1,6 +1,10 @@
 #!/usr/bin/env bash
 # Deletes old snapshots and transaction logs: zkCleanup.sh -n count, for cron.
 
+# Also when called as `sh script`.
+[ -n "${BASH_VERSION:-}" ] || exec bash "$0" "$@"
+set +o posix
+
 ZOOBIN="$(dirname "${BASH_SOURCE-$0}")"
 ZOOBINDIR="$(cd "$ZOOBIN" && pwd)"
 if [ -e "$ZOOBINDIR/../libexec/zkEnv.sh" ]; then

@@ -2,6 +2,10 @@
 # Makes empty data directories, for set-ups that forbid the server to do it. Arguments,
 # messages and exit codes are those of Apache's script.
 
+# Also when called as `sh script`.
+[ -n "${BASH_VERSION:-}" ] || exec bash "$0" "$@"
+set +o posix
+
 ZOOBIN="$(dirname "${BASH_SOURCE-$0}")"
 ZOOBINDIR="$(cd "$ZOOBIN" && pwd)"
 if [ -e "$ZOOBINDIR/../libexec/zkEnv.sh" ]; then

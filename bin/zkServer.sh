@@ -2,6 +2,10 @@
 # Starts, stops and asks after one server. Arguments, messages, pid and .out files and
 # exit codes are those of Apache's zkServer.sh, which wrappers depend on.
 
+# Also when called as `sh script`.
+[ -n "${BASH_VERSION:-}" ] || exec bash "$0" "$@"
+set +o posix
+
 ZOOBIN="$(dirname "${BASH_SOURCE-$0}")"
 ZOOBINDIR="$(cd "$ZOOBIN" && pwd)"
 if [ -e "$ZOOBINDIR/../libexec/zkEnv.sh" ]; then
@@ -71,18 +75,15 @@ ZOO_OUT_FILE="$ZOO_LOG_DIR/zookeeper-$USER-server-$HOSTNAME.out"
 
 # --- The command. Properties go along as arguments, so that the process list shows
 # them. A word with a quote is left to the environment, where the server unquotes it.
-property_words() {
-  local word
-  set -f
-  for word in $SERVER_JVMFLAGS $JVMFLAGS; do
-    case "$word" in
-      *[\"\'\\]*) ;;
-      -D*) echo "$word" ;;
-    esac
-  done
-  set +f
-}
-mapfile -t PROPERTY_FLAGS < <(property_words)
+PROPERTY_FLAGS=()
+set -f
+for word in $SERVER_JVMFLAGS $JVMFLAGS; do
+  case "$word" in
+    *[\"\'\\]*) ;;
+    -D*) PROPERTY_FLAGS+=("$word") ;;
+  esac
+done
+set +f
 SERVER_COMMAND=(
   "$OXKEEPER" server --main-class "$MAIN_CLASS"
   "${AUTOCREATE_FLAGS[@]}"
