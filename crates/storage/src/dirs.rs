@@ -104,11 +104,19 @@ impl DataDirs {
         self.data_log_dir.join(VERSION_DIR)
     }
 
+    /// The same directories under one name if both names lead to one directory, so that no file is
+    /// handled twice.
+    #[must_use]
+    pub fn deduplicated(self, vfs: &dyn Vfs) -> Self {
+        let is_one = vfs.is_same_dir(&self.log_dir(), &self.snap_dir());
+        if is_one { DataDirs::new(self.data_dir) } else { self }
+    }
+
     /// Creates what is missing and refuses what cannot work (`FileTxnSnapLog`).
     pub fn prepare(&self, vfs: &dyn Vfs, autocreate: bool) -> Result<(), DirsError> {
         prepare_one(vfs, "data", self.log_dir(), autocreate)?;
         prepare_one(vfs, "snap", self.snap_dir(), autocreate)?;
-        if self.log_dir() == self.snap_dir() {
+        if vfs.is_same_dir(&self.log_dir(), &self.snap_dir()) {
             return Ok(());
         }
         if has_files(vfs, &self.log_dir(), "snapshot.")? {
@@ -123,7 +131,7 @@ impl DataDirs {
     /// Refuses when another server has one of the directories.
     pub fn lock(&self, vfs: &Arc<dyn Vfs>) -> Result<DirsLock, DirsError> {
         let mut locks = vec![lock_one(&**vfs, &self.data_dir)?];
-        if self.data_log_dir != self.data_dir {
+        if !vfs.is_same_dir(&self.data_log_dir, &self.data_dir) {
             locks.push(lock_one(&**vfs, &self.data_log_dir)?);
         }
         Ok(DirsLock { _locks: locks })
@@ -160,7 +168,8 @@ fn lock_one(vfs: &dyn Vfs, dir: &Path) -> Result<Lock, DirsError> {
     let pid = std::process::id().to_string();
     match vfs.lock(&file, &pid) {
         Ok(Lock::Taken(holder)) => {
-            let holder = holder.trim().to_owned();
+            let holder = Some(holder.trim()).filter(|pid| !pid.is_empty()).unwrap_or("unknown");
+            let holder = holder.to_owned();
             Err(DirsError::InUse { path: dir.to_path_buf(), holder })
         }
         Ok(held) => Ok(held),

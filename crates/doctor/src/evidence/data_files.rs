@@ -83,6 +83,7 @@ impl DataFiles {
     /// Looks at everything that is there. Changes nothing but for a probe of the disk that leaves
     /// no trace.
     pub(super) fn read(dirs: DataDirs, available_bytes: Option<u64>, until: Instant) -> Self {
+        let dirs = dirs.deduplicated(&OsVfs);
         let limits = Limits::new(READ_MAX_BYTES);
         let snapshots = storage::snapshots(&OsVfs, &dirs.snap_dir()).unwrap_or_default();
         let user = user_of(&dirs.data_dir).or_else(|| user_of(&dirs.data_log_dir));

@@ -246,8 +246,10 @@ impl LogWriter {
     }
 
     fn create_staged(&self, staged: &Path, path: &Path) -> Result<Current> {
-        let file =
-            self.vfs.open(staged, OpenMode::CreateUncached).map_err(Error::io("create", staged))?;
+        // With forceSync=no a write must end in the page cache; direct I/O would wait for the disk.
+        let mode =
+            if self.options.force_sync { OpenMode::CreateUncached } else { OpenMode::Create };
+        let file = self.vfs.open(staged, mode).map_err(Error::io("create", staged))?;
         let mut current = Current {
             file,
             path: path.to_path_buf(),

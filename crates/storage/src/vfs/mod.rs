@@ -60,6 +60,10 @@ pub trait Vfs: Send + Sync + fmt::Debug {
     fn metadata(&self, path: &Path) -> io::Result<Entry>;
     /// Whether this process may create files in `dir`.
     fn is_writable(&self, dir: &Path) -> bool;
+    /// Whether two paths name one directory, through links or mounts too.
+    fn is_same_dir(&self, one: &Path, other: &Path) -> bool {
+        one == other
+    }
     /// Creates a directory and its parents, durably.
     fn create_dir_all(&self, dir: &Path) -> io::Result<()>;
     /// Gives a file another name, replacing what was there. Between two directories of one file

@@ -4,7 +4,7 @@ mod system;
 mod write_behind;
 
 use std::fs::{self, File, OpenOptions};
-use std::io::{self, Write as _};
+use std::io;
 use std::ops::Range;
 use std::path::Path;
 use std::time::UNIX_EPOCH;
@@ -21,7 +21,15 @@ impl Vfs for OsVfs {
     fn open(&self, path: &Path, mode: OpenMode) -> io::Result<Box<dyn VfsFile>> {
         let mut options = OpenOptions::new();
         options.read(true).write(mode != OpenMode::Read);
-        let file = options.create(mode.creates()).truncate(mode.creates()).open(path)?;
+        options.create(mode.creates()).truncate(mode.creates());
+        let file = match options.open(path) {
+            Err(error)
+                if error.kind() == io::ErrorKind::PermissionDenied && mode != OpenMode::Read =>
+            {
+                system::take_over(path).and_then(|()| options.open(path)).map_err(|_| error)?
+            }
+            file => file?,
+        };
         let is_uncached = matches!(mode, OpenMode::CreateUncached | OpenMode::CreateWriteBehind)
             && system::set_uncached(&file, true).is_ok();
         let file = Box::new(OsFile { file, is_uncached });
@@ -56,6 +64,10 @@ impl Vfs for OsVfs {
         system::is_writable(dir)
     }
 
+    fn is_same_dir(&self, one: &Path, other: &Path) -> bool {
+        one == other || same_file::is_same_file(one, other).unwrap_or(false)
+    }
+
     fn create_dir_all(&self, dir: &Path) -> io::Result<()> {
         if dir.as_os_str().is_empty() || dir.is_dir() {
             return Ok(());
@@ -87,12 +99,11 @@ impl Vfs for OsVfs {
     }
 
     fn lock(&self, path: &Path, holder: &str) -> io::Result<Lock> {
-        let Some(mut file) = system::lock(path)? else {
-            return Ok(Lock::Taken(fs::read_to_string(path)?));
-        };
-        file.set_len(0)?;
-        file.write_all(holder.as_bytes())?;
-        Ok(Lock::Held(Box::new(file)))
+        Ok(match system::lock(path, holder)? {
+            Some(guard) => Lock::Held(Box::new(guard)),
+            // The holder's file may be unreadable for this user.
+            None => Lock::Taken(fs::read_to_string(path).unwrap_or_default()),
+        })
     }
 }
 
@@ -134,7 +145,7 @@ impl VfsFile for OsFile {
     }
 
     fn sync_data(&mut self) -> io::Result<()> {
-        self.file.sync_data()
+        system::sync_data(&self.file)
     }
 
     fn set_len(&mut self, len: u64) -> io::Result<()> {

@@ -1,14 +1,24 @@
 //! What only Unix does this way.
 
-use std::fs::{File, OpenOptions};
-use std::io;
-use std::num::NonZeroU64;
-use std::ops::Range;
-use std::os::unix::fs::FileExt as _;
-use std::path::Path;
+#[cfg_attr(target_vendor = "apple", path = "unix/macos.rs")]
+#[cfg_attr(not(target_vendor = "apple"), path = "unix/linux.rs")]
+mod kernel;
+#[path = "unix/lock.rs"]
+mod lock;
 
-use rustix::fs::{Advice, FallocateFlags, FlockOperation, OFlags, SeekFrom};
+use std::fs::{self, File};
+use std::io;
+use std::ops::Range;
+use std::os::unix::fs::{FileExt as _, MetadataExt as _};
+use std::path::Path;
+use std::sync::Once;
+
+use rustix::fs::SeekFrom;
 use rustix::io::Errno;
+use tracing::{info, warn};
+
+pub(super) use self::kernel::{set_uncached, sync_data, uncache};
+pub(super) use self::lock::lock;
 
 pub(super) fn read_at(file: &File, buf: &mut [u8], offset: u64) -> io::Result<usize> {
     file.read_at(buf, offset)
@@ -18,28 +28,14 @@ pub(super) fn write_all_at(file: &File, bytes: &[u8], offset: u64) -> io::Result
     file.write_all_at(bytes, offset)
 }
 
-/// Switches writes past the system's cache on or off.
-pub(super) fn set_uncached(file: &File, is_uncached: bool) -> io::Result<()> {
-    let mut flags = rustix::fs::fcntl_getfl(file)?;
-    flags.set(OFlags::DIRECT, is_uncached);
-    Ok(rustix::fs::fcntl_setfl(file, flags)?)
-}
-
-pub(super) fn uncache(file: &File, part: Range<u64>) {
-    // No length would mean the rest of the file.
-    let Some(len) = NonZeroU64::new(part.end - part.start) else { return };
-    // A system that does not take the hint only needs more memory.
-    let _ = rustix::fs::fadvise(file, part.start, Some(len), Advice::DontNeed);
-}
-
 pub(super) fn allocate(file: &File, offset: u64, len: u64) -> io::Result<()> {
-    match rustix::fs::fallocate(file, FallocateFlags::empty(), offset, len) {
+    match kernel::allocate(file, offset, len) {
         // A file system without fallocate: a hole does as well, only slower.
-        Err(Errno::OPNOTSUPP | Errno::NOSYS) => {
+        Err(error) if is_unsupported(&error) => {
             let end = offset + len;
             if file.metadata()?.len() < end { file.set_len(end) } else { Ok(()) }
         }
-        result => Ok(result?),
+        result => result,
     }
 }
 
@@ -62,16 +58,47 @@ pub(super) fn is_writable(dir: &Path) -> bool {
     rustix::fs::access(dir, rustix::fs::Access::WRITE_OK).is_ok()
 }
 
-pub(super) fn sync_dir(dir: &Path) -> io::Result<()> {
-    File::open(dir)?.sync_all()
+/// Replaces a file of another user, as one start as root leaves it, by an own copy. Java never
+/// writes to an existing log; recovery here syncs it and cuts its torn tail.
+pub(super) fn take_over(path: &Path) -> io::Result<()> {
+    let is_foreign = fs::metadata(path)?.uid() != rustix::process::geteuid().as_raw();
+    let (true, Some(dir)) = (is_foreign, path.parent()) else {
+        return Err(io::ErrorKind::PermissionDenied.into());
+    };
+    let copy = dir.join(".oxkeeper-copy");
+    let copied = fs::copy(path, &copy)
+        .and_then(|_| kernel::sync_all(&File::open(&copy)?))
+        .and_then(|()| fs::rename(&copy, path));
+    if copied.is_err() {
+        // The first error is the one to report.
+        let _ = fs::remove_file(&copy);
+    }
+    copied?;
+    info!("{} belonged to another user and was replaced by a copy", path.display());
+    sync_dir(dir)
 }
 
-/// The file with its lock, which ends when it is closed; `None` when somebody else has it.
-pub(super) fn lock(path: &Path) -> io::Result<Option<File>> {
-    let file = OpenOptions::new().read(true).write(true).create(true).truncate(false).open(path)?;
-    match rustix::fs::flock(&file, FlockOperation::NonBlockingLockExclusive) {
-        Ok(()) => Ok(Some(file)),
-        Err(Errno::WOULDBLOCK) => Ok(None),
-        Err(errno) => Err(errno.into()),
+/// Java never syncs a directory, so one that cannot be synced must not stop the server: some
+/// network and FUSE file systems do not implement it, and a parent may be unreadable.
+pub(super) fn sync_dir(dir: &Path) -> io::Result<()> {
+    static WARNED: Once = Once::new();
+    match File::open(dir).and_then(|dir| kernel::sync_all(&dir)) {
+        Err(error) if is_unsupported(&error) || error.kind() == io::ErrorKind::PermissionDenied => {
+            WARNED.call_once(|| {
+                warn!(
+                    "Cannot fsync directory {}: {error}. Continuing without directory fsync; \
+                     whether new files survive a power loss depends on the file system",
+                    dir.display()
+                );
+            });
+            Ok(())
+        }
+        result => result,
     }
+}
+
+/// Whether the file system lacks the operation, as opposed to an I/O failure.
+fn is_unsupported(error: &io::Error) -> bool {
+    let unsupported = [Errno::INVAL, Errno::NOTSUP, Errno::OPNOTSUPP, Errno::NOSYS, Errno::NOTTY];
+    Errno::from_io_error(error).is_some_and(|errno| unsupported.contains(&errno))
 }

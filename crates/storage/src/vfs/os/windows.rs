@@ -1,7 +1,7 @@
 //! What only Windows does this way.
 
 use std::fs::{self, File, OpenOptions};
-use std::io::{self, ErrorKind};
+use std::io::{self, ErrorKind, Write as _};
 use std::ops::Range;
 use std::os::windows::fs::{FileExt as _, OpenOptionsExt as _};
 use std::path::Path;
@@ -50,6 +50,15 @@ pub(super) fn data_ranges(file: &File, offset: u64) -> io::Result<Vec<Range<u64>
     Ok(if whole.is_empty() { Vec::new() } else { vec![whole] })
 }
 
+/// Access lists are inherited from the directory, so no file has to change its owner.
+pub(super) fn take_over(_: &Path) -> io::Result<()> {
+    Err(ErrorKind::Unsupported.into())
+}
+
+pub(super) fn sync_data(file: &File) -> io::Result<()> {
+    file.sync_data()
+}
+
 /// As Java sees it: access lists are not looked at.
 pub(super) fn is_writable(dir: &Path) -> bool {
     fs::metadata(dir).is_ok_and(|meta| !meta.permissions().readonly())
@@ -73,11 +82,14 @@ fn is_refusal(error: &io::Error) -> bool {
 
 /// The file, which nobody else can open for writing until it is closed; `None` when somebody
 /// else has it. A lock as on Unix would keep others from reading who it is.
-pub(super) fn lock(path: &Path) -> io::Result<Option<File>> {
+pub(super) fn lock(path: &Path, holder: &str) -> io::Result<Option<File>> {
     let mut options = OpenOptions::new();
     options.write(true).create(true).truncate(false).share_mode(FILE_SHARE_READ);
-    match options.open(path) {
-        Err(error) if error.raw_os_error() == Some(ERROR_SHARING_VIOLATION) => Ok(None),
-        result => result.map(Some),
-    }
+    let mut file = match options.open(path) {
+        Err(error) if error.raw_os_error() == Some(ERROR_SHARING_VIOLATION) => return Ok(None),
+        result => result?,
+    };
+    file.set_len(0)?;
+    file.write_all(holder.as_bytes())?;
+    Ok(Some(file))
 }

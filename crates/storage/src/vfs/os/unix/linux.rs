@@ -1,0 +1,34 @@
+//! Direct I/O, preallocation and fsync on Linux.
+
+use std::fs::File;
+use std::io;
+use std::num::NonZeroU64;
+use std::ops::Range;
+
+use rustix::fs::{Advice, FallocateFlags, OFlags};
+
+/// Switches direct I/O on or off.
+pub fn set_uncached(file: &File, is_uncached: bool) -> io::Result<()> {
+    let mut flags = rustix::fs::fcntl_getfl(file)?;
+    flags.set(OFlags::DIRECT, is_uncached);
+    Ok(rustix::fs::fcntl_setfl(file, flags)?)
+}
+
+pub fn uncache(file: &File, part: Range<u64>) {
+    // No length would mean the rest of the file.
+    let Some(len) = NonZeroU64::new(part.end - part.start) else { return };
+    // A system that does not take the hint only needs more memory.
+    let _ = rustix::fs::fadvise(file, part.start, Some(len), Advice::DontNeed);
+}
+
+pub fn allocate(file: &File, offset: u64, len: u64) -> io::Result<()> {
+    Ok(rustix::fs::fallocate(file, FallocateFlags::empty(), offset, len)?)
+}
+
+pub fn sync_data(file: &File) -> io::Result<()> {
+    file.sync_data()
+}
+
+pub fn sync_all(file: &File) -> io::Result<()> {
+    file.sync_all()
+}
