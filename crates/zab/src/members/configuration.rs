@@ -60,7 +60,29 @@ impl Configuration {
 
     /// The same servers under another version.
     pub fn with_version(&self, version: i64) -> Self {
-        let list = Membership { version, ..self.0.list.clone() };
+        self.with_list(Membership { version, ..self.0.list.clone() })
+    }
+
+    /// This list with each wildcard host replaced by the host that `known` has for that server.
+    /// A server that writes `0.0.0.0` for itself hands that line to all others when it leads.
+    pub(super) fn with_known_hosts(&self, known: &Configuration) -> Self {
+        let mut list = self.0.list.clone();
+        for member in list.members.values_mut() {
+            let Some(known) = known.member(member.id) else { continue };
+            for (at, address) in member.addresses.iter_mut().enumerate() {
+                let mut hosts = known.addresses.get(at).into_iter().chain(&known.addresses);
+                if address.is_wildcard()
+                    && let Some(known) = hosts.find(|known| !known.is_wildcard())
+                {
+                    address.host.clone_from(&known.host);
+                }
+            }
+        }
+        if list == self.0.list { self.clone() } else { self.with_list(list) }
+    }
+
+    /// `list` must have the same voters and quorums.
+    fn with_list(&self, list: Membership) -> Self {
         let (text, verifier) = (ConfigText::new(&list.to_text()), self.0.verifier.clone());
         Configuration(Arc::new(Parts { list, text, verifier }))
     }
@@ -105,7 +127,7 @@ impl Configuration {
             let addresses = member.addresses.iter().map(|a| (a.host.clone(), a.quorum_port));
             is_voter.then(|| addresses.collect())
         };
-        place(self).is_some() && place(self) == place(next)
+        place(self).is_some() && place(self) == place(&next.with_known_hosts(self))
     }
 
     fn member(&self, server: ServerId) -> Option<&Member> {

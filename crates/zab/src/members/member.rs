@@ -1,6 +1,7 @@
 //! One line of the server list, in parts.
 
 use std::fmt;
+use std::net::IpAddr;
 
 use proto::ServerId;
 
@@ -31,6 +32,14 @@ pub struct PeerAddress {
     pub quorum_port: u16,
     /// Port votes are exchanged on.
     pub election_port: u16,
+}
+
+impl PeerAddress {
+    /// Whether the host is `0.0.0.0` or `::`, which only its own server can use.
+    pub fn is_wildcard(&self) -> bool {
+        let is_unspecified = |ip: IpAddr| ip.to_canonical().is_unspecified();
+        self.host == "0" || self.host.parse().is_ok_and(is_unspecified)
+    }
 }
 
 /// One line of the server list.
