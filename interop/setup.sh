@@ -2,15 +2,16 @@
 # Prepares the real peers that the interop tests talk to, through the ordinary clients (mvn, pip,
 # apt-get). Safe to run again: what is already there is kept, so a second run takes a moment.
 #
-#   interop/setup.sh [java] [kazoo] [ccli] [apache] [kerberos] [curator] [windows]
+#   interop/setup.sh [java] [kazoo] [ccli] [apache] [kerberos] [hosts] [curator] [windows]
 #
-# No argument: the first five.
+# No argument: the first six.
 #
 #   java   Apache ZooKeeper 3.9.5, its server and zkCli, with the libraries they run with
 #   kazoo  a Python environment with kazoo and its test tools, and kazoo's source release
 #   ccli   the command line of the C client library (cli_mt)
 #   apache Apache ZooKeeper's own tests, and what makes them run against another server
 #   kerberos  MIT's Kerberos server and programs, and Python's module for its library
+#   hosts  ip and strace, which stage other hosts and file systems
 #   curator  Apache Curator's own tests, and what makes them run against another server
 #   windows  what builds programs for Windows, and Wine, which runs them
 #
@@ -226,6 +227,12 @@ download_ccli() {
   (cd "$dir/ccli/deb" && apt-get download zookeeper-bin libzookeeper-mt2) >>"$log" 2>&1
 }
 
+setup_hosts() {
+  { have ip && have strace; } || apt_install iproute2 strace ||
+    { miss hosts "no ip or no strace command; install iproute2 and strace"; return; }
+  echo "hosts  $(strace -V | head -n 1)"
+}
+
 setup_windows() {
   { have wine && have x86_64-w64-mingw32-gcc; } || apt_install gcc-mingw-w64-x86-64-posix wine wine64 ||
     { miss windows "no wine or no x86_64-w64-mingw32-gcc command; install Wine and MinGW"; return; }
@@ -236,12 +243,12 @@ setup_windows() {
 }
 
 : >"$log"
-[ $# -gt 0 ] || set -- java kazoo ccli apache kerberos
+[ $# -gt 0 ] || set -- java kazoo ccli apache kerberos hosts
 for peer in "$@"; do
   case $peer in
-    java | kazoo | ccli | apache | curator | kerberos | windows) "setup_$peer" ;;
+    java | kazoo | ccli | apache | curator | kerberos | hosts | windows) "setup_$peer" ;;
     *)
-      echo "setup: unknown peer '$peer'; known are java, kazoo, ccli, apache, curator, kerberos and windows" >&2
+      echo "setup: unknown peer '$peer'; known are java, kazoo, ccli, apache, curator, kerberos, hosts and windows" >&2
       exit 2
       ;;
   esac

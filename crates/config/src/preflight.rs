@@ -13,8 +13,8 @@ use crate::{Config, Error, ListenAddress, Note, Origin};
 pub fn check(config: &Config) -> Result<Vec<Note>, Error> {
     data_directories(config)?;
     let mut notes = my_id(config)?;
-    listener(&config.listeners.plain, "clientPortAddress")?;
-    listener(&config.listeners.secure, "secureClientPortAddress")?;
+    listener(config, &config.listeners.plain, "clientPortAddress")?;
+    listener(config, &config.listeners.secure, "secureClientPortAddress")?;
     notes.extend(unresolved_members(config));
     Ok(notes)
 }
@@ -53,7 +53,7 @@ pub fn data_directories(config: &Config) -> Result<(), Error> {
     let snap_dir = config.data_dir.join("version-2");
     directory(config, &log_dir, "data")?;
     directory(config, &snap_dir, "snap")?;
-    if log_dir != snap_dir {
+    if log_dir != snap_dir && !same_file::is_same_file(&log_dir, &snap_dir).unwrap_or(false) {
         // Java calls this LogDirContentCheck and SnapDirContentCheck (ZOOKEEPER-2967).
         refuse_files(&log_dir, "snapshot.", "Log directory has snapshot files", "dataDir")?;
         refuse_files(&snap_dir, "log.", "Snapshot directory has log files", "dataLogDir")?;
@@ -161,9 +161,20 @@ pub fn my_id(config: &Config) -> Result<Vec<Note>, Error> {
     Ok(notes)
 }
 
-fn listener(address: &Option<ListenAddress>, key: &str) -> Result<(), Error> {
+/// Whether `host` is the name in this member's own `server.N` line. The server waits for that name
+/// to resolve; any other unknown name to listen on is an error.
+pub fn is_own_host(config: &Config, host: &str) -> bool {
+    let id = config.ensemble.my_id.filter(|_| config.is_distributed());
+    let own = id.and_then(|id| config.ensemble.membership.members.get(&id));
+    own.is_some_and(|own| own.addresses.iter().any(|own| own.host.eq_ignore_ascii_case(host)))
+}
+
+fn listener(config: &Config, address: &Option<ListenAddress>, key: &str) -> Result<(), Error> {
     let Some(address) = address else { return Ok(()) };
     let host = address.host.as_deref().unwrap_or_default();
+    if is_own_host(config, host) {
+        return Ok(());
+    }
     let unknown = |why: String| Error::Whole {
         path: "the configuration".to_owned(),
         reason: format!(

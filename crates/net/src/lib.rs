@@ -8,11 +8,13 @@
 
 mod address;
 mod frame;
+mod ip_preference;
 mod listen;
 pub mod login;
 mod mailbox;
 mod names;
 mod outbound;
+mod own_name;
 mod port_owner;
 pub mod quorum;
 mod sealed;
@@ -20,10 +22,12 @@ mod word_client;
 
 pub use address::java_address;
 pub use frame::{BadLength, FrameHead, next_frame};
+pub use ip_preference::IpPreference;
 pub use listen::{ListenError, Listener, listen, reset_on_close, set_client_options};
 pub use mailbox::Mailbox;
 pub use names::{Resolved, resolve};
 pub use outbound::{Flushed, Outbound};
+pub use own_name::wait_for_own_name;
 pub use port_owner::port_owner;
 pub use sealed::{Opened, RECORD_MAX_BYTES, flush_sealed, open_sealed};
 pub use word_client::{WordError, ask_word, ask_word_sealed};

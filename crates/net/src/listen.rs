@@ -1,12 +1,12 @@
 use std::io::{self, ErrorKind};
-use std::net::{Ipv4Addr, Ipv6Addr, SocketAddr, TcpListener};
+use std::net::{IpAddr, Ipv4Addr, Ipv6Addr, SocketAddr, TcpListener};
 use std::time::Duration;
 
 use rustix::fd::AsFd;
 use socket2::{Domain, Protocol, SockRef, Socket, Type};
 use thiserror::Error;
 
-use crate::{port_owner, resolve};
+use crate::{IpPreference, port_owner, resolve};
 
 /// Java's default, and what Linux caps most systems at.
 const DEFAULT_BACKLOG: i32 = 1024;
@@ -52,7 +52,8 @@ pub enum ListenError {
     },
 }
 
-/// Listens on `host` (`None`: on every address, IPv4 and IPv6) and `port` (0: any free one).
+/// Listens on `host` and `port` (0: any free one). As in Java, `None` and `0.0.0.0` mean every
+/// address, IPv4 and IPv6, and a name means its first address by the [`IpPreference`].
 ///
 /// # Errors
 /// [`ListenError`], one variant per cause.
@@ -65,7 +66,16 @@ pub fn listen(
     let Some(host) = host else { return listen_everywhere(port, backlog) };
     let unresolved = |source| ListenError::Unresolved { host: host.to_owned(), source };
     let found = resolve(host, port, &|| true).map_err(unresolved)?.addresses;
-    let address = *found.first().ok_or_else(|| unresolved(ErrorKind::NotFound.into()))?;
+    let mut address = *found.first().ok_or_else(|| unresolved(ErrorKind::NotFound.into()))?;
+    if let mapped @ IpAddr::V4(_) = address.ip().to_canonical() {
+        address.set_ip(mapped);
+    }
+    if address.ip() == Ipv4Addr::UNSPECIFIED {
+        let mut listener = listen_everywhere(port, backlog)?;
+        // Logs and callers see the address that was configured.
+        listener.address.set_ip(address.ip());
+        return Ok(listener);
+    }
     bind(address, backlog).map_err(|source| refused(address, source))
 }
 
@@ -88,15 +98,18 @@ pub fn reset_on_close(socket: &impl AsFd) {
     let _ = SockRef::from(&socket.as_fd()).set_linger(Some(Duration::ZERO));
 }
 
-/// One socket for both families, or IPv4 alone where there is no IPv6.
+/// One socket for both families, or IPv4 alone where IPv6 is missing or switched off.
 fn listen_everywhere(port: u16, backlog: i32) -> Result<Listener, ListenError> {
     let both = SocketAddr::from((Ipv6Addr::UNSPECIFIED, port));
     let four = SocketAddr::from((Ipv4Addr::UNSPECIFIED, port));
-    match bind(both, backlog) {
-        Ok(listener) => Ok(listener),
-        Err(error) if error.kind() == ErrorKind::AddrInUse => Err(refused(both, error)),
-        Err(_) => bind(four, backlog).map_err(|source| refused(four, source)),
+    if IpPreference::current() != IpPreference::Ipv4Only {
+        match bind(both, backlog) {
+            Ok(listener) => return Ok(listener),
+            Err(error) if error.kind() == ErrorKind::AddrInUse => return Err(refused(both, error)),
+            Err(_) => {}
+        }
     }
+    bind(four, backlog).map_err(|source| refused(four, source))
 }
 
 fn bind(address: SocketAddr, backlog: i32) -> io::Result<Listener> {

@@ -15,6 +15,8 @@ use std::time::{Duration, Instant};
 
 use tracing::warn;
 
+use crate::IpPreference;
+
 /// How long a look-up is waited for when there is an earlier answer.
 const ANSWER_MAX: Duration = Duration::from_millis(200);
 /// How often it is asked whether the answer is still wanted.
@@ -28,7 +30,7 @@ static NAMES: Mutex<BTreeMap<String, Arc<Name>>> = Mutex::new(BTreeMap::new());
 /// Where a host is.
 #[derive(Debug, PartialEq, Eq)]
 pub struct Resolved {
-    /// In the order of the name service.
+    /// In the order of the [`IpPreference`].
     pub addresses: Vec<SocketAddr>,
     /// They are from an earlier time, and the host may have moved since.
     pub is_stale: bool,
@@ -61,8 +63,16 @@ fn name_of(host: &str) -> Arc<Name> {
     names.entry(host.to_owned()).or_insert_with(|| Name::new(host)).clone()
 }
 
-fn ask_system(host: &str) -> Answer {
-    (host, 0).to_socket_addrs().map(Vec::from_iter)
+/// One blocking lookup, without the cache.
+pub(crate) fn ask_system(host: &str) -> Answer {
+    let mut addresses = Vec::from_iter((host, 0).to_socket_addrs()?);
+    IpPreference::current().apply(&mut addresses);
+    if addresses.is_empty() {
+        return Err(io::Error::other(
+            "it has no IPv4 address, and java.net.preferIPv4Stack is set",
+        ));
+    }
+    Ok(addresses)
 }
 
 type Answer = io::Result<Vec<SocketAddr>>;

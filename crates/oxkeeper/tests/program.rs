@@ -1,5 +1,8 @@
 //! The program as scripts see it: words, texts and exit codes.
 
+#[cfg(target_os = "linux")]
+mod hosts;
+
 use std::io::{BufRead, BufReader, Read, Write};
 use std::path::Path;
 use std::process::{Child, Command, Output, Stdio};

@@ -1,8 +1,9 @@
 //! The ports for clients: for plain text, for TLS, or both.
 
-use std::net::{SocketAddr, TcpListener, ToSocketAddrs};
+use std::net::{SocketAddr, TcpListener};
+use std::thread;
 
-use config::{Config, ListenAddress};
+use config::{Config, ListenAddress, preflight};
 use net::{ListenError, Listener};
 use proto::ServerId;
 use tracing::error;
@@ -24,7 +25,14 @@ impl ClientPorts {
         let listeners = &config.listeners;
         let open = |address: &Option<ListenAddress>| {
             let listen = |address: &ListenAddress| {
-                net::listen(address.host.as_deref(), address.port, listeners.backlog)
+                let host = address.host.as_deref();
+                if let Some(own) = host.filter(|host| preflight::is_own_host(config, host)) {
+                    net::wait_for_own_name(own, |pause| {
+                        thread::sleep(pause);
+                        true
+                    });
+                }
+                net::listen(host, address.port, listeners.backlog)
             };
             address.as_ref().map(listen).transpose()
         };
@@ -60,7 +68,8 @@ pub(crate) fn follow(shared: &Shared, me: ServerId) {
     };
     // Names are resolved here: an I/O thread has no time for that.
     let host = wanted.host.as_deref().unwrap_or("0.0.0.0");
-    let resolved = (host, wanted.port).to_socket_addrs().map(|mut found| found.next());
+    let resolved =
+        net::resolve(host, wanted.port, &|| true).map(|found| found.addresses.first().copied());
     match resolved {
         Ok(Some(found)) => {
             let host = wanted.host.is_some().then(|| found.ip().to_string());

@@ -8,7 +8,7 @@ use std::time::{Duration, Instant};
 use config::{Config, ExitCode};
 use disk::{Disk, Files, Scope};
 use mio::{Poll, Waker};
-use net::{ListenError, Mailbox};
+use net::{IpPreference, ListenError, Mailbox};
 use peer::auth::Rules;
 use peer::{Input, Peer, Restored};
 use proto::{ServerId, SessionId};
@@ -138,6 +138,7 @@ impl Server {
         on_failure: impl Fn(Failure) + Send + Sync + 'static,
     ) -> Result<Self, StartError> {
         raise_descriptors_max();
+        IpPreference::from_properties(|name| config.properties.value(name)).install();
         let rules = settings::rules(&config);
         check_schemes(&rules)?;
         let sasl_login = SaslLogin::new(&config, &rules)?;
@@ -175,6 +176,7 @@ impl Server {
         spawn_words(&shared)?;
         let admin = AdminServer::start(&shared);
         let io = spawn_io(&shared, polls, ports.into_doors(), &failures)?;
+        let dirs = dirs.deduplicated(&*vfs);
         let files = settings::files(&shared.config, shared.limits, vfs, dirs, seed);
         let starting = Starting { shared: &shared, files: files.clone(), seed, failures };
         let pipeline = match starting.run(place) {

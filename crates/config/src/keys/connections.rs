@@ -1,7 +1,7 @@
 //! Settings of client connections, limits, throttling, four-letter words and admin.
 
 use super::Style::{
-    Bool, BoolTrue, Class, ExactWord, Host, Int, List, Long, StrictDouble, StrictInt, Text,
+    Bool, BoolTrue, Class, ExactWord, Host, Int, List, Long, OneOf, StrictDouble, StrictInt, Text,
 };
 use super::{KeySpec, STANDALONE, Status, bare, prop};
 
@@ -401,6 +401,20 @@ pub(super) static KEYS: &[KeySpec] = &[
         Bool,
         STANDALONE,
         "Callers are known by X-Forwarded-For"
+    ),
+    bare(
+        "java.net.preferIPv4Stack",
+        ("false", "-"),
+        Bool,
+        STANDALONE,
+        "0.0.0.0 and host names stand for IPv4 addresses only",
+    ),
+    bare(
+        "java.net.preferIPv6Addresses",
+        ("false", "-"),
+        OneOf(&["true", "false", "system"]),
+        STANDALONE,
+        "A host name with addresses of both families stands for its IPv6 address",
     ),
     prop!("audit.enable", ("false", "-"), Bool, STANDALONE, "Writes of clients are logged"),
     prop!(

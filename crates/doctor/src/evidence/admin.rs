@@ -44,8 +44,11 @@ impl AdminView {
 
 /// A whole answer. HTTP/1.0 has no chunks and ends with the connection.
 fn get(host: &str, port: u16, command: &str, patience: Duration) -> io::Result<String> {
-    let address = (host, port).to_socket_addrs()?.next().ok_or(io::ErrorKind::NotFound)?;
-    let mut socket = TcpStream::connect_timeout(&address, patience)?;
+    let mut socket = Err(io::ErrorKind::NotFound.into());
+    for address in (host, port).to_socket_addrs()? {
+        socket = socket.or_else(|_: io::Error| TcpStream::connect_timeout(&address, patience));
+    }
+    let mut socket = socket?;
     socket.set_read_timeout(Some(patience))?;
     socket.set_write_timeout(Some(patience))?;
     let request = format!("GET /commands/{command} HTTP/1.0\r\nHost: {host}\r\n\r\n");

@@ -60,7 +60,8 @@ pub(super) fn open(
 pub(super) fn accept(listener: &Listener, quit: &Quit, each: impl Fn(TcpStream, SocketAddr)) {
     while quit.wait_for(&listener.socket) {
         match listener.socket.accept() {
-            Ok((socket, from)) => each(socket, from),
+            // A dual-stack socket reports IPv4 peers as ::ffff:a.b.c.d.
+            Ok((socket, from)) => each(socket, (from.ip().to_canonical(), from.port()).into()),
             Err(error) if is_passing(error.kind()) => {}
             Err(error) => {
                 warn!("cannot take a connection on {}: {error}", listener.address);

@@ -2,7 +2,7 @@ use std::collections::BTreeMap;
 use std::fmt;
 use std::io;
 use std::sync::atomic::{AtomicI64, AtomicU64, Ordering::Relaxed};
-use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
+use std::sync::{Arc, Mutex, MutexGuard, OnceLock, PoisonError};
 
 use proto::ServerId;
 use zab::wire::{HostPort, InitialMessage};
@@ -23,6 +23,9 @@ pub(super) struct Hub {
     /// The first bytes on every connection that this server opens.
     pub(super) greeting: Vec<u8>,
     pub(super) quit: Quit,
+    /// Set once an own host name resolves, or the port stops. No vote is sent before: a server
+    /// that cannot listen could win the election and then not lead.
+    pub(super) may_connect: OnceLock<()>,
     /// Those who accept connections.
     pub(super) listeners: Crew,
     /// All other threads.
@@ -48,6 +51,7 @@ impl Hub {
             settings,
             greeting,
             quit: Quit::new()?,
+            may_connect: OnceLock::new(),
             listeners: Crew::default(),
             crew: Crew::default(),
             complaints: Complaints::default(),

@@ -11,6 +11,7 @@ use zab::wire::{HostPort, Notification};
 use super::hub::Hub;
 use super::{ElectionEvent, ElectionSettings, greeting};
 use crate::quorum::accept::{accept, open, to_open};
+use crate::wait_for_own_name;
 
 /// Between two attempts to get a port.
 const BIND_PAUSE: Duration = Duration::from_secs(1);
@@ -42,6 +43,9 @@ impl ElectionPort {
             }
         }
         let addresses = to_open(&settings.addresses, settings.listen_on_all_addresses);
+        if addresses.is_empty() {
+            hub.may_connect.get_or_init(|| ());
+        }
         let left = Arc::new(AtomicUsize::new(addresses.len()));
         for address in addresses {
             let (listener, left) = (hub.clone(), left.clone());
@@ -76,6 +80,7 @@ impl ElectionPort {
     /// connection ends: whoever notices that would call again, and wait for a vote.
     pub fn stop(&self) {
         self.hub.quit.say();
+        self.hub.may_connect.get_or_init(|| ());
         self.hub.listeners.join();
         self.hub.peers().iter().for_each(|peer| peer.end());
         self.hub.places.close();
@@ -90,6 +95,11 @@ impl Drop for ElectionPort {
 }
 
 fn listen(hub: &Arc<Hub>, address: &HostPort, left: &AtomicUsize) {
+    let needs_name = !hub.settings.listen_on_all_addresses;
+    if needs_name && !wait_for_own_name(&address.host, |pause| hub.quit.sleep(pause)) {
+        return;
+    }
+    hub.may_connect.get_or_init(|| ());
     let mut attempt = 1;
     let listener = loop {
         match open("election", address, hub.settings.listen_on_all_addresses) {

@@ -27,6 +27,7 @@ pub(super) fn start(hub: &Arc<Hub>, peer: Arc<Peer>) -> io::Result<()> {
 }
 
 fn speak(hub: &Arc<Hub>, peer: &Arc<Peer>) {
+    hub.may_connect.wait();
     while let Some(job) = peer.next_job() {
         match job {
             Job::Say(notification, link) => say(&notification, link),

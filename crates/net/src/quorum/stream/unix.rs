@@ -6,6 +6,12 @@ use rustix::net::{RecvFlags, SendFlags, recv, send};
 
 pub(super) const CAN_READ_NOW: bool = true;
 
+/// macOS has no such flag; Rust programs ignore SIGPIPE anyway.
+#[cfg(target_vendor = "apple")]
+const NO_SIGPIPE: SendFlags = SendFlags::empty();
+#[cfg(not(target_vendor = "apple"))]
+const NO_SIGPIPE: SendFlags = SendFlags::NOSIGNAL;
+
 /// Reads what the socket has without waiting.
 pub(super) fn read_now(socket: &TcpStream, into: &mut [u8]) -> io::Result<usize> {
     Ok(recv(socket, into, RecvFlags::DONTWAIT)?.0)
@@ -13,7 +19,7 @@ pub(super) fn read_now(socket: &TcpStream, into: &mut [u8]) -> io::Result<usize>
 
 /// Writes what the socket takes without waiting; gives how much.
 pub(super) fn write_now(socket: &TcpStream, bytes: &[u8]) -> io::Result<usize> {
-    match send(socket, bytes, SendFlags::DONTWAIT | SendFlags::NOSIGNAL) {
+    match send(socket, bytes, SendFlags::DONTWAIT | NO_SIGPIPE) {
         Err(Errno::AGAIN | Errno::INTR) => Ok(0),
         result => Ok(result?),
     }

@@ -1,0 +1,161 @@
+//! A test host: private network and mount namespaces with their own `/etc/hosts`.
+
+use std::fs::{self, File};
+use std::io::{BufRead, BufReader};
+use std::os::unix::fs::PermissionsExt;
+use std::path::PathBuf;
+use std::process::{Child, Command, Stdio};
+use std::thread;
+use std::time::{Duration, Instant};
+
+use tempfile::TempDir;
+
+/// Every host has its own ports.
+pub const CLIENT_PORT: u16 = 2181;
+
+pub struct Host {
+    /// Keeps the namespaces alive until its input closes.
+    init: Child,
+    dir: TempDir,
+}
+
+/// A server process; dropping it kills it.
+pub struct Server {
+    pub process: Child,
+    log: PathBuf,
+}
+
+impl Host {
+    /// `None`, with a note, for a user who may not create namespaces.
+    pub fn new() -> Option<Self> {
+        if !rustix::process::geteuid().is_root() {
+            eprintln!("SKIPPED {}: needs root", thread::current().name().unwrap_or("a test"));
+            return None;
+        }
+        let dir = tempfile::tempdir().unwrap();
+        fs::set_permissions(dir.path(), fs::Permissions::from_mode(0o755)).unwrap();
+        fs::write(dir.path().join("hosts"), "127.0.0.1 localhost\n").unwrap();
+        fs::write(dir.path().join("nsswitch.conf"), "hosts: files\n").unwrap();
+        // Other users cannot always reach the build directory.
+        File::create(dir.path().join("oxkeeper")).unwrap();
+        let setup = "ip link set lo up && mount --bind hosts /etc/hosts && \
+                     mount --bind nsswitch.conf /etc/nsswitch.conf && \
+                     mount --bind \"$0\" oxkeeper && echo ready && exec cat";
+        let mut init = Command::new("unshare")
+            .args(["--net", "--mount", "sh", "-c", setup, env!("CARGO_BIN_EXE_oxkeeper")])
+            .current_dir(dir.path())
+            .stdin(Stdio::piped())
+            .stdout(Stdio::piped())
+            .spawn()
+            .unwrap();
+        let mut line = String::new();
+        BufReader::new(init.stdout.take().unwrap()).read_line(&mut line).unwrap();
+        assert_eq!(line, "ready\n", "no namespaces; interop/setup.sh hosts installs the tools");
+        Some(Host { init, dir })
+    }
+
+    pub fn pid(&self) -> u32 {
+        self.init.id()
+    }
+
+    pub fn path(&self, name: &str) -> String {
+        self.dir.path().join(name).display().to_string()
+    }
+
+    /// Writes a file in place, so that a bind mount of it follows.
+    pub fn write(&self, name: &str, text: &str) {
+        let path = self.dir.path().join(name);
+        fs::create_dir_all(path.parent().unwrap()).unwrap();
+        fs::write(path, text).unwrap();
+    }
+
+    fn command(&self) -> Command {
+        let mut command = Command::new("nsenter");
+        command.args(["--target", &self.pid().to_string(), "--net", "--mount", "--wd"]);
+        command.env_remove("JVMFLAGS").env_remove("SERVER_JVMFLAGS");
+        command
+    }
+
+    /// The output of a bash script that is run in the host's directory, if it succeeds.
+    pub fn try_run(&self, script: &str) -> Result<String, String> {
+        let output = self.command().args(["bash", "-ec", script]).output().unwrap();
+        let text = String::from_utf8_lossy(&[output.stdout, output.stderr].concat()).into_owned();
+        if output.status.success() { Ok(text) } else { Err(text) }
+    }
+
+    pub fn run(&self, script: &str) -> String {
+        self.try_run(script).unwrap_or_else(|output| panic!("{script}: {output}"))
+    }
+
+    /// Writes `zoo.cfg` with `data` as its `dataDir`. The settings are separated by blanks.
+    pub fn configure(&self, settings: &str) {
+        let (data, settings) = (self.path("data"), settings.replace(' ', "\n"));
+        let base = format!("tickTime=2000\ninitLimit=10\nsyncLimit=5\nclientPort={CLIENT_PORT}");
+        let text = format!("{base}\ndataDir={data}\n4lw.commands.whitelist=*\n{settings}\n");
+        self.write("zoo.cfg", &text);
+    }
+
+    /// Starts a server through `launcher`, a command that becomes the server.
+    pub fn start(&self, launcher: &str, flags: &str) -> Server {
+        let log = tempfile::NamedTempFile::new_in(&self.dir).unwrap();
+        let (file, log) = log.keep().unwrap();
+        let process = self
+            .command()
+            .args(launcher.split_whitespace())
+            .args([&self.path("oxkeeper"), "server"])
+            .args(flags.split_whitespace())
+            .arg(self.path("zoo.cfg"))
+            .stdout(file.try_clone().unwrap())
+            .stderr(file)
+            .spawn()
+            .unwrap();
+        Server { process, log }
+    }
+
+    pub fn word(&self, address: &str, word: &str) -> String {
+        self.try_run(&format!("./oxkeeper 4lw {address} {CLIENT_PORT} {word}")).unwrap_or_default()
+    }
+
+    pub fn serves(&self, address: &str) -> bool {
+        self.word(address, "srvr").contains("Mode: ")
+    }
+
+    pub fn accepts(&self, address: &str, port: u16) -> bool {
+        self.try_run(&format!("exec 3<>/dev/tcp/{address}/{port}")).is_ok()
+    }
+
+    pub fn shell(&self, command: &str) -> String {
+        self.run(&format!("./oxkeeper cli -server 127.0.0.1:{CLIENT_PORT} {command}"))
+    }
+}
+
+impl Drop for Host {
+    fn drop(&mut self) {
+        // Waiting closes its input.
+        let _ = self.init.wait();
+    }
+}
+
+impl Server {
+    pub fn log(&self) -> String {
+        fs::read_to_string(&self.log).unwrap()
+    }
+
+    /// Fails when the server ends first.
+    #[track_caller]
+    pub fn wait_until(&mut self, condition: impl Fn(&Server) -> bool) {
+        let deadline = Instant::now() + Duration::from_secs(90);
+        while !condition(self) {
+            let is_running = self.process.try_wait().unwrap().is_none();
+            assert!(is_running && Instant::now() < deadline, "{}", self.log());
+            thread::sleep(Duration::from_millis(100));
+        }
+    }
+}
+
+impl Drop for Server {
+    fn drop(&mut self) {
+        let _ = self.process.kill();
+        let _ = self.process.wait();
+    }
+}

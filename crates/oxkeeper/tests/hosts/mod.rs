@@ -1,0 +1,5 @@
+//! The server on hosts with other name services, address families, file systems and owners.
+
+mod addresses;
+mod file_systems;
+mod host;
