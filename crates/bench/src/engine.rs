@@ -1,13 +1,13 @@
 use std::collections::BTreeMap;
 use std::net::SocketAddr;
-use std::os::fd::OwnedFd;
 use std::sync::atomic::{AtomicU8, AtomicU64, AtomicUsize, Ordering};
 use std::time::Instant;
 
-use rustix::event::{Timespec, epoll};
+use rustix::event::Timespec;
 
 use crate::connection::Connection;
 use crate::nodes::Nodes;
+use crate::poller::Poller;
 use crate::workload::Requests;
 use crate::{Args, Error, Histogram, wire};
 
@@ -17,8 +17,13 @@ const TICK: Timespec = Timespec { tv_sec: 0, tv_nsec: 20_000_000 };
 /// How long requests in flight may take after the measurement.
 const DRAIN_NS: u64 = 3_000_000_000;
 
-/// Events taken from the system at once.
-const EVENTS_MAX: usize = 256;
+/// What the poller reports of one connection.
+pub struct Ready {
+    pub index: usize,
+    pub is_writable: bool,
+    /// Also on errors and hangups, which a read reports.
+    pub is_readable: bool,
+}
 
 /// What the workers do now.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
@@ -92,7 +97,7 @@ impl Counts {
 
 /// One thread with its connections.
 pub struct Worker {
-    epoll: OwnedFd,
+    poller: Poller,
     connections: Vec<Option<Connection>>,
     created: Vec<u64>,
     requests: Requests,
@@ -134,16 +139,8 @@ impl Worker {
         seed: u64,
         connections: Vec<Option<Connection>>,
     ) -> Result<Worker, Error> {
-        let wait_error = |error: rustix::io::Errno| Error::Wait(error.into());
-        let epoll = epoll::create(epoll::CreateFlags::CLOEXEC).map_err(wait_error)?;
-        for (index, connection) in connections.iter().enumerate() {
-            let Some(connection) = connection else { continue };
-            let data = epoll::EventData::new_u64(index as u64);
-            epoll::add(&epoll, connection.stream(), data, epoll::EventFlags::IN)
-                .map_err(wait_error)?;
-        }
         Ok(Worker {
-            epoll,
+            poller: Poller::new(&connections).map_err(Error::Wait)?,
             created: vec![0; connections.len()],
             connections,
             requests: Requests::new(args, nodes, seed),
@@ -160,16 +157,14 @@ impl Worker {
         for index in 0..self.connections.len() {
             self.refill(index, now_ns, self.depth);
         }
-        let mut events = Vec::with_capacity(EVENTS_MAX);
+        let mut events = Vec::new();
         let mut drain_until_ns = None;
         loop {
             events.clear();
-            // An interrupted wait is an empty one.
-            let _ =
-                epoll::wait(&self.epoll, rustix::buffer::spare_capacity(&mut events), Some(&TICK));
+            self.poller.wait(&self.connections, &TICK, &mut events);
             let phase = shared.phase();
             for event in &events {
-                self.on_event(event.data.u64() as usize, event.flags, phase, shared);
+                self.on_event(event, phase, shared);
             }
             let in_flight = self.connections.iter().flatten().any(|c| c.in_flight() > 0);
             if self.connections.iter().all(Option::is_none) {
@@ -186,13 +181,12 @@ impl Worker {
         self.close()
     }
 
-    fn on_event(&mut self, index: usize, flags: epoll::EventFlags, phase: Phase, shared: &Shared) {
-        if flags.contains(epoll::EventFlags::OUT) {
-            self.flush(index);
+    fn on_event(&mut self, event: &Ready, phase: Phase, shared: &Shared) {
+        if event.is_writable {
+            self.flush(event.index);
         }
-        if flags.intersects(epoll::EventFlags::IN | epoll::EventFlags::ERR | epoll::EventFlags::HUP)
-        {
-            self.receive(index, phase, shared);
+        if event.is_readable {
+            self.receive(event.index, phase, shared);
         }
     }
 
@@ -245,17 +239,11 @@ impl Worker {
             self.lose(index, &error.to_string());
             return;
         }
-        if connection.blocked != was_blocked {
-            let out = if connection.blocked {
-                epoll::EventFlags::OUT
-            } else {
-                epoll::EventFlags::empty()
-            };
-            let data = epoll::EventData::new_u64(index as u64);
-            let flags = epoll::EventFlags::IN | out;
-            if let Err(error) = epoll::modify(&self.epoll, connection.stream(), data, flags) {
-                self.lose(index, &error.to_string());
-            }
+        if connection.blocked != was_blocked
+            && let Err(error) =
+                self.poller.set_blocked(index, connection.stream(), connection.blocked)
+        {
+            self.lose(index, &error.to_string());
         }
     }
 

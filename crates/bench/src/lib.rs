@@ -1,6 +1,6 @@
 //! A load generator for any ZooKeeper-compatible server: `oxkeeper bench`.
 //!
-//! One thread drives many connections over epoll, keeps a fixed number of requests in flight on
+//! One thread drives many connections over a poller, keeps a fixed number of requests in flight on
 //! each, and costs less per request than any server does: requests are put together in one buffer
 //! per write, replies are parsed in place. It makes its nodes below a root, measures, and removes
 //! them. It ends by itself. Start at [`run`].
@@ -11,6 +11,9 @@ mod engine;
 mod error;
 mod histogram;
 mod nodes;
+#[cfg_attr(target_os = "linux", path = "poller/epoll.rs")]
+#[cfg_attr(not(target_os = "linux"), path = "poller/poll.rs")]
+mod poller;
 mod report;
 mod usage;
 mod wire;

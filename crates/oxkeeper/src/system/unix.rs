@@ -3,9 +3,7 @@ mod perf_data;
 use std::io;
 use std::process::{Child, Command, Stdio};
 
-use rustix::process::{
-    Pid, Signal as Number, kill_process, set_parent_process_death_signal as set_signal,
-};
+use rustix::process::{Pid, Signal as Number, kill_process};
 use tokio::signal::unix::{Signal, SignalKind, signal};
 use tracing::info;
 
@@ -60,15 +58,32 @@ async fn hung_up(hangup: &mut Option<Signal>) -> Option<()> {
 
 /// Whether the process was started with SIGHUP ignored. A handler of ours would undo that.
 fn is_hangup_ignored() -> bool {
-    let status = std::fs::read_to_string("/proc/self/status").unwrap_or_default();
+    // Without /proc, as on macOS, the inherited disposition is left alone.
+    let Ok(status) = std::fs::read_to_string("/proc/self/status") else { return true };
     let ignored = status.lines().find_map(|line| line.strip_prefix("SigIgn:"));
     // The lowest bit is signal 1.
     ignored.is_some_and(|mask| u64::from_str_radix(mask.trim(), 16).is_ok_and(|mask| mask & 1 == 1))
 }
 
 /// Stops this process when the one that started it is gone.
+#[cfg(target_os = "linux")]
 pub(crate) fn end_with_parent() -> io::Result<()> {
-    Ok(set_signal(Some(Number::TERM))?)
+    Ok(rustix::process::set_parent_process_death_signal(Some(Number::TERM))?)
+}
+
+/// Without a parent-death signal, a thread watches for the process to be reparented.
+#[cfg(not(target_os = "linux"))]
+pub(crate) fn end_with_parent() -> io::Result<()> {
+    use rustix::process::{getpid, getppid};
+
+    let parent = getppid();
+    let watch = move || {
+        while getppid() == parent {
+            std::thread::sleep(std::time::Duration::from_millis(200));
+        }
+        kill_process(getpid(), Number::TERM)
+    };
+    std::thread::Builder::new().name("parent watch".to_owned()).spawn(watch).map(drop)
 }
 
 /// Prepares a process that [`ask_to_stop`] can reach.

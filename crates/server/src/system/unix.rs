@@ -1,6 +1,8 @@
+use std::ffi::CStr;
 use std::fs;
 
 use rustix::process::{Resource, Rlimit, getpriority_process, getrlimit, setrlimit};
+use rustix::system::uname;
 use thread_priority::ThreadSchedulePolicy::Normal;
 use thread_priority::{
     NormalThreadSchedulePolicy, ThreadId, ThreadPriority, set_thread_priority_and_policy,
@@ -50,20 +52,19 @@ fn is_not_nice() -> bool {
 }
 
 pub(crate) fn host_name() -> Option<String> {
-    kernel("hostname")
+    text(uname().nodename())
 }
 
 pub(crate) fn os_name() -> Option<String> {
-    kernel("ostype")
+    text(uname().sysname())
 }
 
 pub(crate) fn os_version() -> Option<String> {
-    kernel("osrelease")
+    text(uname().release())
 }
 
-fn kernel(name: &str) -> Option<String> {
-    let text = fs::read_to_string(format!("/proc/sys/kernel/{name}")).ok()?;
-    Some(text.trim_end().to_owned())
+fn text(name: &CStr) -> Option<String> {
+    name.to_str().ok().map(str::to_owned)
 }
 
 pub(crate) fn find_user_name() -> Option<String> {
@@ -85,9 +86,11 @@ pub(crate) fn descriptors_max() -> i64 {
 /// Takes all descriptors that the process may have, as a JVM does (`MaxFDLimit`): services are often
 /// started with 1024 of them, and leave it to that.
 pub(crate) fn raise_descriptors_max() {
-    let Rlimit { maximum, .. } = getrlimit(Resource::Nofile);
+    let Rlimit { current, maximum } = getrlimit(Resource::Nofile);
+    // macOS refuses more than OPEN_MAX where the hard limit is unlimited.
+    let macos_max = cfg!(target_vendor = "apple").then(|| current.unwrap_or(0).max(10_240));
     // Otherwise the limit stays, and is named when clients reach it.
-    let _ = setrlimit(Resource::Nofile, Rlimit { current: maximum, maximum });
+    let _ = setrlimit(Resource::Nofile, Rlimit { current: maximum.or(macos_max), maximum });
 }
 
 pub(crate) fn memory() -> Memory {
