@@ -56,7 +56,7 @@ fn candidates(settings: &Settings, wall_ms: i64, tree: &DataTree) -> VecDeque<St
     let unused = |stat: &StatPersisted| {
         let never_used_ms = settings.container_never_used_ms;
         // A container that never had a child may just have been created.
-        stat.cversion > 0 || (never_used_ms != 0 && idle_ms(stat) > never_used_ms)
+        stat.cversion != 0 || (never_used_ms != 0 && idle_ms(stat) > never_used_ms)
     };
     let expired = |stat: &StatPersisted| match settings.ephemeral.classify(stat.ephemeral_owner) {
         Ok(EphemeralType::Ttl(ttl_ms)) => ttl_ms != 0 && idle_ms(stat) > ttl_ms,

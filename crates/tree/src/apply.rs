@@ -254,7 +254,7 @@ impl Step<'_> {
             given => given,
         };
         // Replay over a fuzzy snapshot must not turn the parent back.
-        if cversion > old_cversion {
+        if is_later(cversion, old_cversion) {
             tree.change_stat(parent_path, parent, |ext| {
                 ext.cversion = cversion;
                 ext.pzxid = zxid;
@@ -316,7 +316,7 @@ impl Step<'_> {
             -1 => old.wrapping_add(1),
             given => given,
         };
-        if new > old {
+        if is_later(new, old) {
             let zxid = self.header.zxid;
             self.tree.change_stat(parent_path, parent, |ext| {
                 ext.cversion = new;
@@ -427,4 +427,9 @@ fn skipped_part_error(after_error: bool) -> i32 {
 fn split(path: &str) -> Result<(&str, &str), ErrorCode> {
     let parent = path::parent(path).ok_or(ErrorCode::BadArguments)?;
     Ok((parent, &path[parent.len() + 1..]))
+}
+
+/// Compares counts of created children, which wrap from `i32::MAX` to `i32::MIN`.
+fn is_later(cversion: i32, than: i32) -> bool {
+    cversion.wrapping_sub(than) > 0
 }
