@@ -30,7 +30,7 @@ impl<'a> Lexer<'a> {
         loop {
             let Some(c) = self.next() else { return Token::End };
             match c {
-                c if c <= ' ' => {}
+                c if is_blank(c) => {}
                 '/' => self.skip_comment(),
                 '"' => return Token::Word(self.quoted()),
                 c if is_word(c) => {
@@ -109,5 +109,12 @@ impl<'a> Lexer<'a> {
 }
 
 fn is_word(c: char) -> bool {
-    c.is_ascii_alphanumeric() || matches!(c, '.' | '-' | '$' | '_' | '*') || c >= '\u{a0}'
+    c.is_ascii_alphanumeric()
+        || matches!(c, '.' | '-' | '$' | '_' | '*')
+        || c >= '\u{a0}' && !is_blank(c)
+}
+
+/// Includes the invisible characters of text that was copied from a web page.
+fn is_blank(c: char) -> bool {
+    c <= ' ' || c.is_whitespace() || matches!(c, '\u{200b}' | '\u{feff}')
 }

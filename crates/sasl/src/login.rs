@@ -9,6 +9,13 @@ use crate::{LoginConfig, LoginModule};
 
 /// ZooKeeper's module for names and passwords.
 const DIGEST: &str = "org.apache.zookeeper.server.auth.DigestLoginModule";
+/// Modules that only hold names and passwords. Kafka sites name Kafka's, and ZooKeeper uses them
+/// for DIGEST-MD5 like its own.
+const PASSWORD_MODULES: [&str; 3] = [
+    DIGEST,
+    "org.apache.kafka.common.security.plain.PlainLoginModule",
+    "org.apache.kafka.common.security.scram.ScramLoginModule",
+];
 /// Java's module for Kerberos.
 const KERBEROS: &str = "com.sun.security.auth.module.Krb5LoginModule";
 /// What options begin with that name a user.
@@ -92,7 +99,8 @@ impl KerberosLogin {
     pub fn of_section(config: &LoginConfig, section: &str) -> Option<Self> {
         let modules = config.section(section)?;
         let options = &modules.iter().find(|module| module.class == KERBEROS)?.options;
-        let is_true = |name| options.get(name).is_some_and(|value| value == "true");
+        let is_true =
+            |name| options.get(name).is_some_and(|value| value.eq_ignore_ascii_case("true"));
         // Java takes a URL, too.
         let path = |name| {
             let path: &String = options.get(name)?;
@@ -139,7 +147,7 @@ impl fmt::Debug for Credentials {
 fn modules<'a>(config: &'a LoginConfig, section: &str) -> Result<&'a [LoginModule], LoginError> {
     let modules =
         config.section(section).ok_or_else(|| LoginError::NoSection(section.to_owned()))?;
-    match modules.iter().find(|module| module.class != DIGEST) {
+    match modules.iter().find(|module| !PASSWORD_MODULES.contains(&module.class.as_str())) {
         None => Ok(modules),
         Some(module) => Err(LoginError::UnknownModule {
             section: section.to_owned(),
