@@ -41,8 +41,8 @@ ZOOCFG="$(cd "$(dirname "$ZOOCFG")" && pwd)/$(basename "$ZOOCFG")"
 # "N value" for each server line of the file, or of its dynamic file.
 server_lines() {
   local dynamic
-  dynamic="$(config_value dynamicConfigFile)"
-  sed -n -E 's/^[[:space:]]*server\.([0-9]+)[[:space:]]*=[[:space:]]*/\1 /p' "$ZOOCFG" ${dynamic:+"$dynamic"}
+  dynamic="$(config_get dynamicConfigFile)"
+  config_entries "${dynamic:-$ZOOCFG}" | sed -n -E 's/^server\.([0-9]+)=/\1 /p'
 }
 
 host_of() {
@@ -52,16 +52,18 @@ host_of() {
   esac
 }
 
-is_this_machine() {
-  case "$1" in
-    localhost | 127.* | ::1 | "$HOSTNAME" | "${HOSTNAME%%.*}") return 0 ;;
-    *) [ "$1" = "$(hostname -f 2> /dev/null)" ] ;;
-  esac
+lower_case() {
+  printf '%s\n' "$1" | tr '[:upper:]' '[:lower:]'
 }
 
-# The first value of a key, without blanks around it.
-setting() {
-  config_value "$1" | head -n 1 | sed -e 's/^[[:space:]]*//' -e 's/[[:space:]]*$//'
+is_this_machine() {
+  local host own
+  host="$(lower_case "$1")"
+  own="$(lower_case "$HOSTNAME")"
+  case "$host" in
+    localhost | 127.* | ::1 | 0:0:0:0:0:0:0:1 | ::ffff:127.* | "$own" | "${own%%.*}") return 0 ;;
+    *) [ "$host" = "$(lower_case "$(hostname -f 2> /dev/null)")" ] ;;
+  esac
 }
 
 # Writes myid and configuration of a server that shares this machine with others. A later change
@@ -71,12 +73,13 @@ write_own_config() {
   [[ "$line" == *\;* ]] || refuse "no client port; write it behind the line: server.$id=$line;2181"
   mkdir -p "$data" || exit 1
   [ -f "$data/zoo.cfg" ] && ! [ "$ZOOCFG" -nt "$data/zoo.cfg" ] && return
-  log="$(setting dataLogDir=)"
-  admin_port="$(setting admin.serverPort=)"
+  log="$(config_get dataLogDir)"
+  admin_port="$(config_get admin.serverPort)"
   {
-    grep -v -E '^[[:space:]]*(dataDir|dataLogDir|clientPort|clientPortAddress|admin\.serverPort)[[:space:]]*=' "$ZOOCFG"
-    echo "dataDir=$data"
-    [ -n "$log" ] && echo "dataLogDir=$log/$id"
+    plain_text "$ZOOCFG" |
+      LC_ALL=C grep -a -v -E '^[^#![:alnum:]]*(dataDir|dataLogDir|clientPort|clientPortAddress|admin\.serverPort)[^.[:alnum:]]'
+    printf '%s\n' "dataDir=${data//\\/\\\\}"
+    [ -n "$log" ] && printf '%s\n' "dataLogDir=${log//\\/\\\\}/$id"
     echo "admin.serverPort=$((${admin_port:-8080} + id - 1))"
   } > "$data/zoo.cfg"
   echo "$id" > "$data/myid"
@@ -89,7 +92,7 @@ run_server() {
     ${ZK_SSH:-ssh} ${ZK_SSH_OPTS--o ConnectTimeout=10} "$host" \
       "$(printf '%q ' "$ZOOBINDIR/zkServer.sh" "$command" "$ZOOCFG")" < /dev/null
   elif [ "$LOCAL_SERVERS" -gt 1 ]; then
-    data="$(setting dataDir=)/$id"
+    data="$(config_get dataDir)/$id"
     write_own_config "$id" "$line" "$data"
     ZOOPIDFILE= ZOO_LOG_DIR="$ZOO_LOG_DIR/$id" \
       "$ZOOBINDIR/zkServer.sh" "$command" "$data/zoo.cfg"

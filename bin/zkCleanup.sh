@@ -13,8 +13,8 @@ else
   . "$ZOOBINDIR/zkEnv.sh"
 fi
 
-DIRECTORIES=("$(config_value 'dataDir=')")
-LOG_DIRECTORY="$(config_value 'dataLogDir=')"
+DIRECTORIES=("$(config_get dataDir)")
+LOG_DIRECTORY="$(config_get dataLogDir)"
 [ -n "$LOG_DIRECTORY" ] && DIRECTORIES=("$LOG_DIRECTORY" "${DIRECTORIES[@]}")
 
 exec "$OXKEEPER" purge "${DIRECTORIES[@]}" "$@"

@@ -25,22 +25,70 @@ if [ -z "$ZOOCFGDIR" ]; then
   [ -e "$ZOOKEEPER_PREFIX/conf" ] && ZOOCFGDIR="$ZOOBINDIR/../conf"
 fi
 
-[ -f "$ZOOCFGDIR/zookeeper-env.sh" ] && . "$ZOOCFGDIR/zookeeper-env.sh"
-ZOOCFG="$ZOOCFGDIR/${ZOOCFG:-zoo.cfg}"
-[ -f "$ZOOCFGDIR/java.env" ] && . "$ZOOCFGDIR/java.env"
+# Prints a file without byte order marks and with LF line endings; UTF-16 becomes UTF-8.
+plain_text() {
+  local LC_ALL=C mark text
+  [ -r "$1" ] || return 1
+  IFS= read -r -d '' -n 2 mark < "$1"
+  case "$mark" in
+    $'\xff\xfe' | $'\xfe\xff') text="$(iconv -f UTF-16 -t UTF-8 < "$1")" ;;
+    *) text="$(< "$1")" ;;
+  esac
+  text=$'\n'"$text"$'\n'
+  text="${text//$'\r\n'/$'\n'}"
+  text="${text//$'\r'/$'\n'}"
+  text="${text//$'\n\xef\xbb\xbf'/$'\n'}"
+  printf '%s' "${text#$'\n'}"
+}
+
+# Whether the shell can source a file as it is. Without its flags a server might run with
+# authentication off, so an unreadable file stops a start ($2 is the script's command).
+is_plain_env_file() {
+  if [ ! -r "$1" ]; then
+    case "$2" in
+      start | start-foreground | restart)
+        echo "Cannot read $1, which may hold security settings. Make it readable for this user." >&2
+        exit 1
+        ;;
+    esac
+    return 0
+  fi
+  ! LC_ALL=C grep -q -a -e $'\r' -e $'^\xef\xbb\xbf' -e $'^\xff\xfe' -e $'^\xfe\xff' "$1"
+}
+
+# A function, so that a "return" in the file ends only the file.
+source_as_plain_text() {
+  eval "$(plain_text "$1")"
+}
+
+for ZOO_ENV_FILE in zookeeper-env.sh java.env; do
+  [ "$ZOO_ENV_FILE" = java.env ] && ZOOCFG="$ZOOCFGDIR/${ZOOCFG:-zoo.cfg}"
+  ZOO_ENV_FILE="$ZOOCFGDIR/$ZOO_ENV_FILE"
+  if [ ! -f "$ZOO_ENV_FILE" ]; then
+    continue
+  elif is_plain_env_file "$ZOO_ENV_FILE" "$1"; then
+    . "$ZOO_ENV_FILE"
+  else
+    source_as_plain_text "$ZOO_ENV_FILE"
+  fi
+done
 
 ZOO_LOG_DIR="${ZOO_LOG_DIR:-$ZOOKEEPER_PREFIX/logs}"
 
 # Prints the program's path: told, installed, on the PATH, or freshly built.
 find_oxkeeper() {
-  local candidate
-  for candidate in "$OXKEEPER_BIN" "$ZOOKEEPER_PREFIX/lib/oxkeeper" "$ZOOKEEPER_PREFIX/bin/oxkeeper"; do
-    if [ -f "$candidate" ] && [ -x "$candidate" ]; then
+  local candidate on_path=()
+  while IFS= read -r candidate; do
+    on_path+=("$candidate")
+  done <<< "$(type -aP oxkeeper)"
+  for candidate in "$OXKEEPER_BIN" "$ZOOKEEPER_PREFIX/lib/oxkeeper" "$ZOOKEEPER_PREFIX/bin/oxkeeper" "${on_path[@]}"; do
+    # The launcher script bin/oxkeeper is not the program.
+    if [ -f "$candidate" ] && [ -x "$candidate" ] &&
+      ! head -c 200 "$candidate" 2> /dev/null | grep -qa '^# oxkeeper launcher'; then
       echo "$candidate"
       return 0
     fi
   done
-  type -P oxkeeper && return 0
   candidate="$ZOOKEEPER_PREFIX/target/release/oxkeeper"
   [ -x "$candidate" ] && echo "$candidate"
 }
@@ -53,9 +101,141 @@ fi
 # A heap size given on purpose goes along: the server answers that it ignores it.
 [ -n "$ZK_SERVER_HEAP" ] && SERVER_JVMFLAGS="-Xmx${ZK_SERVER_HEAP}m $SERVER_JVMFLAGS"
 [ -n "$ZK_CLIENT_HEAP" ] && CLIENT_JVMFLAGS="-Xmx${ZK_CLIENT_HEAP}m $CLIENT_JVMFLAGS"
-export SERVER_JVMFLAGS CLIENT_JVMFLAGS JVMFLAGS
+export SERVER_JVMFLAGS CLIENT_JVMFLAGS JVMFLAGS ZOO_LOG4J_PROP
 
 # The text after the last "=" of the lines that begin with the given pattern.
 config_value() {
   grep "^[[:space:]]*$1" "${2:-$ZOOCFG}" | sed -e 's/.*=//'
+}
+
+# --- Reading zoo.cfg by the rules of the server (crates/config/src/properties_file.rs).
+# The helpers work on bytes and leave their result in REPLY.
+
+# $1 without blanks at its ends, including no-break, zero-width and ideographic spaces.
+trim_blanks() {
+  local before="" blank
+  REPLY="$1"
+  until [ "$REPLY" = "$before" ]; do
+    before="$REPLY"
+    for blank in ' ' $'\t' $'\f' $'\xc2\xa0' $'\xe2\x80\x8b' $'\xe3\x80\x80' $'\xef\xbb\xbf'; do
+      REPLY="${REPLY#"$blank"}"
+      REPLY="${REPLY%"$blank"}"
+    done
+  done
+}
+
+# The character with the code point $1, in UTF-8.
+utf8_of() {
+  local bytes
+  if (($1 < 0x80)); then
+    bytes=("$1")
+  elif (($1 < 0x800)); then
+    bytes=($((0xc0 | $1 >> 6)) $((0x80 | $1 & 63)))
+  elif (($1 < 0x10000)); then
+    bytes=($((0xe0 | $1 >> 12)) $((0x80 | $1 >> 6 & 63)) $((0x80 | $1 & 63)))
+  else
+    bytes=($((0xf0 | $1 >> 18)) $((0x80 | $1 >> 12 & 63)) $((0x80 | $1 >> 6 & 63)) $((0x80 | $1 & 63)))
+  fi
+  printf -v REPLY '\\x%02x' "${bytes[@]}"
+  printf -v REPLY '%b' "$REPLY"
+}
+
+# $1 with its escapes resolved. With a second argument every byte is an ISO-8859-1 character.
+unescape_property() {
+  local rest="$1" text="" code
+  local pair='^\\u([dD][89abAB][0-9a-fA-F]{2})\\u([0-9a-fA-F]{4})' unit='^\\u([0-9a-fA-F]{4})'
+  while [ -n "$rest" ]; do
+    if [[ "$rest" != \\* ]]; then
+      REPLY="${rest:0:1}" rest="${rest:1}"
+    elif [[ "$rest" =~ $pair ]]; then
+      utf8_of $((0x10000 + ((0x${BASH_REMATCH[1]} & 1023) << 10) + (0x${BASH_REMATCH[2]} & 1023)))
+      text+="$REPLY" REPLY="" rest="${rest:12}"
+    elif [[ "$rest" =~ $unit ]]; then
+      utf8_of $((0x${BASH_REMATCH[1]}))
+      text+="$REPLY" REPLY="" rest="${rest:6}"
+    else
+      REPLY="${rest:1:1}" rest="${rest:2}"
+      [[ "$REPLY" == [tnrf] ]] && printf -v REPLY '%b' "\\$REPLY"
+    fi
+    if [ -n "$2" ] && [[ "$REPLY" == [$'\x80'-$'\xff'] ]]; then
+      printf -v code '%d' "'$REPLY"
+      utf8_of $((code & 255))
+    fi
+    text+="$REPLY"
+  done
+  REPLY="$text"
+}
+
+# The value that the server uses for the key $1, written as $2.
+property_value() {
+  local value="$2" java
+  local utf8=$'^([\x01-\x7f]|[\xc2-\xdf][\x80-\xbf]|[\xe0-\xef][\x80-\xbf]{2}|[\xf0-\xf4][\x80-\xbf]{3})*$'
+  if [[ "$value" == *[\\$'\x80'-$'\xff']* ]]; then
+    unescape_property "$2" latin1
+    java="${REPLY%"${REPLY##*[![:space:]]}"}"
+    if [[ "$1" == data*Dir || "$1" == dynamicConfigFile ]] && [ -e "$java" ]; then
+      REPLY="$java"
+      return
+    fi
+    [[ "$2" =~ $utf8 ]] && unescape_property "$2"
+    value="$REPLY"
+  fi
+  case "$1" in
+    server.* | clientPort* | secureClientPort*)
+      trim_blanks "${value%%#*}"
+      value="${REPLY//[[:space:]\"\']/}"
+      [[ "$1" == *Address ]] && value="${value#\[}" && value="${value%\]}" && value="${value:-localhost}"
+      ;;
+  esac
+  trim_blanks "$value"
+}
+
+# Prints the entries of a file (default: ZOOCFG) as key=value, each key once with its last value.
+config_entries() {
+  local LC_ALL=C REPLY text line joined="" key keys=() values=() at
+  local continued='(^|[^\\])(\\\\)*\\$' entry='^([^=:[:space:]]*)[[:space:]]*[=:]?[[:space:]]*(.*)$'
+  text="$(plain_text "${1:-$ZOOCFG}")" || return 1
+  # The empty line at the end closes a continued one.
+  while IFS= read -r line; do
+    trim_blanks "$line."
+    line="${REPLY%.}"
+    [ -z "$joined" ] && [[ -z "$line" || "$line" == [\#!]* ]] && continue
+    if [[ "$line" =~ $continued ]]; then
+      joined+="${line%?}"
+      continue
+    fi
+    line="$joined$line" joined=""
+    [[ "$line" =~ $entry ]] || continue
+    line="${BASH_REMATCH[2]}"
+    trim_blanks "${BASH_REMATCH[1]}"
+    key="$REPLY"
+    property_value "$key" "$line"
+    for ((at = 0; at < ${#keys[@]}; at++)); do
+      [ "${keys[at]}" = "$key" ] && break
+    done
+    keys[at]="$key" values[at]="$REPLY"
+  done <<< "$text"$'\n'
+  for at in "${!keys[@]}"; do
+    printf '%s=%s\n' "${keys[at]}" "${values[at]}"
+  done
+}
+
+# Prints the value of the key $1 in the file $2 (default: ZOOCFG); nothing if it is not set.
+config_get() {
+  local LC_ALL=C line
+  while IFS= read -r line; do
+    [[ "$line" == "$1="* ]] && printf '%s\n' "${line#*=}"
+  done <<< "$(config_entries "$2")"
+  return 0
+}
+
+# Prints the server id in the data directory $1; fails if there is none.
+read_myid() {
+  local LC_ALL=C REPLY line number='^\+?0*([0-9]+)$'
+  while IFS= read -r line; do
+    trim_blanks "$line"
+    [[ "$REPLY" =~ $number ]] && REPLY="${BASH_REMATCH[1]}"
+    [ -n "$REPLY" ] && printf '%s\n' "$REPLY" && return
+  done <<< "$(plain_text "$1/myid")"
+  return 1
 }

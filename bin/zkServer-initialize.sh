@@ -49,8 +49,8 @@ make_empty() {
 initialize() {
   [ -e "$ZOOCFG" ] || refuse "Unable to find config file at $ZOOCFG"
   local data log
-  data="$(config_value dataDir)"
-  log="$(config_value dataLogDir)"
+  data="$(config_get dataDir)"
+  log="$(config_get dataLogDir)"
   [ -n "$data" ] || refuse "Unable to determine dataDir from $ZOOCFG"
 
   if [ -n "$FORCE" ]; then

@@ -3,10 +3,11 @@
 
 mod complete;
 
-use std::io::{BufRead, stdin};
+use std::io::stdin;
 use std::sync::mpsc::{Receiver, Sender, channel};
 
 use client::Client;
+use config::text::LineReader;
 use rustyline::error::ReadlineError;
 use rustyline::history::DefaultHistory;
 use rustyline::{CompletionType, Config, Editor, ExternalPrinter};
@@ -75,16 +76,11 @@ impl Lines {
 }
 
 fn read_lines(asks: &Receiver<Ask>, answers: &answers::UnboundedSender<Line>) {
-    let mut input = stdin().lock();
-    let mut bytes = Vec::new();
+    let mut input = LineReader::new(stdin().lock());
     while asks.recv().is_ok() {
-        bytes.clear();
-        let line = match input.read_until(b'\n', &mut bytes) {
-            Ok(0) | Err(_) => Line::End,
-            Ok(_) => {
-                let text = String::from_utf8_lossy(&bytes);
-                Line::Text(text.trim_end_matches(['\r', '\n']).to_owned())
-            }
+        let line = match input.next() {
+            None | Some(Err(_)) => Line::End,
+            Some(Ok(bytes)) => Line::Text(String::from_utf8_lossy(&bytes).into_owned()),
         };
         if answers.send(line).is_err() {
             return;

@@ -5,7 +5,7 @@ use std::fmt::Display;
 use std::sync::Arc;
 
 use client::{Credentials, Identity, KerberosLogin, Tickets};
-use config::{Krb5Conf, Origin, Properties, SystemProperties, login_config};
+use config::{Krb5Conf, Origin, SystemProperties, login_config};
 use tls::rustls::ClientConfig;
 use tls::{Family, Settings};
 
@@ -15,13 +15,16 @@ use crate::failure::Failure;
 /// and those of a client configuration above all.
 pub(crate) fn settings(words: &[String], file: Option<&str>) -> Result<SystemProperties, Failure> {
     let mut settings = SystemProperties::from_client_process(words.iter().map(String::as_str));
+    if let Some((origin, reason)) = settings.unreadable_options() {
+        return Err(Failure { exit_code: 2, ..Failure::new(format!("{origin}: {reason}")) });
+    }
     let Some(file) = file else { return Ok(settings) };
     let refused = |why: String| Failure {
         exit_code: 2,
         ..Failure::new(format!("the client configuration {file} cannot be read: {why}"))
     };
     let bytes = std::fs::read(file).map_err(|error| refused(error.to_string()))?;
-    let read = Properties::parse(&bytes).map_err(|error| refused(error.to_string()))?;
+    let read = config::parse_properties(&bytes).map_err(|error| refused(error.to_string()))?;
     for entry in read.iter() {
         let origin = Origin::File { path: file.into(), line: entry.line };
         settings.set(&entry.key, &entry.value, origin);

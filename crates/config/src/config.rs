@@ -3,6 +3,7 @@
 use std::collections::BTreeMap;
 use std::fmt;
 use std::path::PathBuf;
+use std::time::Duration;
 
 use zab::members::ListenAddress;
 
@@ -53,8 +54,6 @@ pub struct Config {
     pub metrics: Metrics,
     /// Counting requests by path; `None` for off.
     pub path_stats: Option<PathStats>,
-    /// Least level of log lines, in capitals: `INFO` unless set.
-    pub log_threshold: String,
     /// The other servers, if any, and what holds between servers.
     pub ensemble: Ensemble,
     /// All properties in force: `-D` and, above them, the file's.
@@ -162,7 +161,7 @@ pub struct Purge {
     /// Snapshots to keep. At least 3.
     pub snap_retain_count: u32,
     /// Time between purges; `None` for no purge.
-    pub interval_hours: Option<u32>,
+    pub interval: Option<Duration>,
 }
 
 /// What the tree allows and keeps.

@@ -64,6 +64,14 @@ pub enum Error {
         /// Java's sentence if it has one, and what is allowed.
         reason: String,
     },
+    /// JVM options cannot be read, so it is unknown what they ask for.
+    #[error("{origin}: {reason}")]
+    Options {
+        /// Where they were given.
+        origin: Origin,
+        /// What is wrong, and what to do.
+        reason: String,
+    },
     /// Access rules that contradict each other. Java calls these invalid arguments.
     #[error("{reason}")]
     Rules {

@@ -42,6 +42,8 @@ pub enum Style {
     StrictBool,
     /// Number with a fraction; anything else refuses the start.
     StrictDouble,
+    /// Hours, or a number with a unit of time; anything else refuses the start.
+    Interval,
     /// 32-bit number, also `0x`, `#` and octal; anything else means the default.
     Int,
     /// 64-bit number in the same notations; anything else means the default.

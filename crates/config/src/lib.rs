@@ -22,10 +22,13 @@ mod nearest;
 mod note;
 mod origin;
 pub mod preflight;
+mod properties_file;
 mod sections;
+mod security;
 mod settings;
 mod static_file;
 mod system_properties;
+pub mod text;
 mod values;
 mod words;
 
@@ -39,14 +42,15 @@ pub use error::Error;
 pub use exit_code::ExitCode;
 pub use krb5_conf::Krb5Conf;
 pub use load::config_version_of_name;
-pub use login_file::{LoginFileError, login_config};
+pub use login_file::{LoginFileError, login_config, path_of_url};
 pub use membership::read_members;
 pub use nearest::key as nearest_key;
 pub use note::Note;
 pub use origin::Origin;
+pub use properties_file::{escape as escape_non_ascii, parse_properties};
 pub use proto::ServerId;
 pub use system_properties::{Property, SystemProperties};
-pub use values::lenient_i64 as decode_long;
+pub use values::{lenient_i64 as decode_long, purge_interval as parse_purge_interval};
 pub use zab::members::{
     Entry, ListenAddress, MalformedEscape, Member, Membership, PeerAddress, Properties, Quorum,
     Role,

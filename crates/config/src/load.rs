@@ -9,8 +9,8 @@ use crate::settings::{self, Settings};
 use crate::static_file::StaticFile;
 use crate::{
     Config, Ensemble, Error, ListenAddress, Membership, MultiAddress, Note, Origin, Properties,
-    Quorum, QuorumSasl, QuorumTls, Role, ServerId, Source, SystemProperties, preflight, sections,
-    values,
+    Quorum, QuorumSasl, QuorumTls, Role, ServerId, Source, SystemProperties, preflight,
+    properties_file, sections, security, text, values,
 };
 
 impl Config {
@@ -19,9 +19,9 @@ impl Config {
     pub fn from_file(path: impl AsRef<Path>, properties: &SystemProperties) -> Result<Self, Error> {
         let path = path.as_ref();
         let bytes = fs::read(path).map_err(|source| unreadable(path, source))?;
-        let file = parse(path, &bytes)?;
-        let mut properties = properties.clone();
         let mut notes = Vec::new();
+        let file = parse(path, &bytes, &mut notes)?;
+        let mut properties = properties.clone();
         note_relative(path, &mut notes);
         notes.extend(file.overwritten().iter().map(|entry| Note::Overwritten {
             key: entry.key.clone(),
@@ -97,6 +97,7 @@ impl Config {
         if read.secure_client_port.is_some() {
             sections::register_tls_provider(&source, &mut properties)?;
         }
+        security::check(&read, &properties)?;
         notes.extend(settings::check(&properties));
         let data_dir = read.data_dir.clone().unwrap_or_default();
         let data_log_dir = read.data_log_dir.clone().unwrap_or_else(|| data_dir.clone());
@@ -105,6 +106,7 @@ impl Config {
             read.data_log_dir.iter().for_each(|dir| note_relative(dir, &mut notes));
         }
         let settings = Settings(&properties);
+        notes.extend(sections::check_console_threshold(settings));
         let auth = sections::auth(settings, &mut notes)?;
         sections::check_classes(settings, read.secure_client_port.is_some())?;
         Ok(Self {
@@ -127,7 +129,6 @@ impl Config {
             audit: sections::audit(settings)?,
             metrics,
             path_stats: sections::path_stats(settings, &mut notes)?,
-            log_threshold: sections::log_threshold(settings, &mut notes),
             ensemble: between_servers(&read, settings)?,
             source,
             properties,
@@ -155,7 +156,7 @@ fn ensemble(
         standalone_enabled: read.standalone_enabled,
     };
     ensemble.membership = if read.dynamic_config_file.is_some() {
-        reading(list_path).of_dynamic_file(&read_properties(list_path)?, notes)?
+        reading(list_path).of_dynamic_file(&read_properties(list_path, notes)?, notes)?
     } else {
         reading(list_path).of_static_file(file, notes)?
     };
@@ -235,15 +236,15 @@ fn my_id(path: &Path, data_dir: &Path) -> Result<Option<ServerId>, Error> {
         return Ok(None);
     }
     let bytes = fs::read(&file).map_err(|source| unreadable(&file, source))?;
-    let text = String::from_utf8_lossy(&bytes);
-    let line = text.lines().next().unwrap_or("null");
+    let line = text::first_line(&bytes);
+    let line = if line.is_empty() { "null" } else { &line };
     match values::strict_i64(line) {
         Some(id) => Ok(Some(ServerId(id))),
         None => Err(whole(
             path,
             format!(
                 "serverid {line} is not a number. The first line of {} must be the number of \
-                 this server, without blanks",
+                 this server and nothing else",
                 file.display()
             ),
         )),
@@ -338,16 +339,16 @@ fn pending(path: &Path, several_addresses: bool) -> Result<Option<Membership>, E
     }
     let reading =
         Reading { path: &next, several_addresses, oracle: None, standalone_enabled: true };
-    reading.of_pending_file(&read_properties(&next)?).map(Some)
+    reading.of_pending_file(&read_properties(&next, &mut Vec::new())?).map(Some)
 }
 
-fn read_properties(path: &Path) -> Result<Properties, Error> {
+fn read_properties(path: &Path, notes: &mut Vec<Note>) -> Result<Properties, Error> {
     let bytes = fs::read(path).map_err(|source| unreadable(path, source))?;
-    parse(path, &bytes)
+    parse(path, &bytes, notes)
 }
 
-fn parse(path: &Path, bytes: &[u8]) -> Result<Properties, Error> {
-    Properties::parse(bytes)
+fn parse(path: &Path, bytes: &[u8], notes: &mut Vec<Note>) -> Result<Properties, Error> {
+    properties_file::parse(path, bytes, notes)
         .map_err(|source| Error::Syntax { path: path.display().to_string(), source })
 }
 

@@ -3,10 +3,11 @@
 use std::path::PathBuf;
 use std::{fs, io};
 
+use percent_encoding::percent_decode_str;
 use sasl::{JaasError, LoginConfig};
 use thiserror::Error;
 
-use crate::SystemProperties;
+use crate::{SystemProperties, text};
 
 const NAME: &str = "java.security.auth.login.config";
 
@@ -41,25 +42,24 @@ pub fn login_config(
     let Some(named) = properties.value(NAME).filter(|path| !path.is_empty()) else {
         return Ok(None);
     };
-    let path = path(named);
+    let path = path_of_url(named);
     let text = match fs::read(&path) {
-        Ok(bytes) => String::from_utf8_lossy(&bytes).into_owned(),
+        Ok(bytes) => text::decode(&bytes),
         Err(source) => return Err(LoginFileError::Unreadable { path, source }),
     };
-    match LoginConfig::parse(&text, |name| properties.value(name)) {
+    match LoginConfig::parse(&text, |name| properties.lookup(name)) {
         Ok(config) => Ok(Some((path, config))),
         Err(source) => Err(LoginFileError::Malformed { path, source }),
     }
 }
 
-/// Java takes a URL, too, and a `=` before either, which says that no other file counts.
-fn path(named: &str) -> PathBuf {
+/// The file that a property names. Java takes a `file:` URL, too, and a `=` before either, which
+/// says that no other file counts.
+pub fn path_of_url(named: &str) -> PathBuf {
     let named = named.strip_prefix('=').unwrap_or(named);
-    let path = match named.strip_prefix("file:") {
-        Some(url) => url.strip_prefix("//").unwrap_or(url),
-        None => named,
-    };
-    path.into()
+    let Some(url) = named.strip_prefix("file:") else { return named.into() };
+    let path = url.strip_prefix("//").unwrap_or(url);
+    percent_decode_str(path).decode_utf8_lossy().into_owned().into()
 }
 
 #[cfg(test)]
@@ -69,8 +69,10 @@ mod tests {
     #[test]
     fn files_are_named_as_for_java() {
         for name in ["/a/jaas", "=/a/jaas", "file:/a/jaas", "=file:///a/jaas"] {
-            assert_eq!(path(name), PathBuf::from("/a/jaas"), "{name}");
+            assert_eq!(path_of_url(name), PathBuf::from("/a/jaas"), "{name}");
         }
+        assert_eq!(path_of_url("file:/a%20b/%E6%95%B0"), PathBuf::from("/a b/数"));
+        assert_eq!(path_of_url("/a%20b"), PathBuf::from("/a%20b"));
     }
 
     #[test]

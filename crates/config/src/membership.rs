@@ -133,7 +133,7 @@ impl Reading<'_> {
 /// When the text is no properties file, or its list has a flaw.
 pub fn read_members(text: &[u8]) -> Result<Membership, Error> {
     let path = Path::new("the server list");
-    let file = Properties::parse(text)
+    let file = crate::parse_properties(text)
         .map_err(|source| Error::Syntax { path: path.display().to_string(), source })?;
     let reading = Reading { path, several_addresses: true, oracle: None, standalone_enabled: true };
     reading.of_pending_file(&file)

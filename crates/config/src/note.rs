@@ -82,6 +82,16 @@ impl Note {
         matches!(self, Self::JvmOnly { .. })
     }
 
+    /// For a key that guides recommend although no ZooKeeper release reads it.
+    pub(crate) fn of_ineffective_security_key(key: &str, origin: &Origin) -> Option<Self> {
+        (key.strip_prefix("zookeeper.").unwrap_or(key) == "requireClientAuthScheme").then(|| {
+            Self::Other(format!(
+                "{origin}: {key} protects nothing: ZooKeeper ignores it, and clients that do not \
+                 authenticate are accepted. To require SASL, set sessionRequireClientSASLAuth=true"
+            ))
+        })
+    }
+
     pub(crate) fn is_jvm_flag(&self, word: &str) -> bool {
         matches!(self, Self::JvmOnly { flag, .. } if flag == word)
     }

@@ -88,7 +88,7 @@ fn compression(settings: Settings<'_>, notes: &mut Vec<Note>) -> Compression {
 pub fn purge(read: &StaticFile) -> Purge {
     Purge {
         snap_retain_count: u32::try_from(read.snap_retain_count).unwrap_or(3).max(3),
-        interval_hours: u32::try_from(read.purge_interval_hours).ok().filter(|hours| *hours > 0),
+        interval: Some(read.purge_interval).filter(|interval| !interval.is_zero()),
     }
 }
 
@@ -397,15 +397,14 @@ pub fn metrics(source: &Source, read: &StaticFile) -> Result<Metrics, Error> {
     Ok(Metrics { provider, settings: read.metrics.clone() })
 }
 
-pub fn log_threshold(settings: Settings<'_>, notes: &mut Vec<Note>) -> String {
+pub fn check_console_threshold(settings: Settings<'_>) -> Option<Note> {
     const NAME: &str = "zookeeper.console.threshold";
     const LEVELS: [&str; 7] = ["ALL", "TRACE", "DEBUG", "INFO", "WARN", "ERROR", "OFF"];
     let level = settings.text(NAME).unwrap_or("INFO").to_ascii_uppercase();
     if LEVELS.contains(&level.as_str()) {
-        return level;
+        return None;
     }
-    notes.extend(settings.adjusted(NAME, "a level such as INFO or WARN", "INFO"));
-    "INFO".to_owned()
+    settings.adjusted(NAME, "a level such as INFO or WARN", "INFO")
 }
 
 /// TLS connections log in with a scheme, which is registered unless it is a foreign

@@ -111,7 +111,7 @@ impl<'a> Settings<'a> {
     }
 
     fn where_set(self, name: &str) -> (String, Origin) {
-        match self.0.property(name) {
+        match self.0.property(name).or_else(|| self.0.jvm_property(name)) {
             Some(property) => (property.value.clone(), property.origin.clone()),
             None => (String::new(), Origin::BuiltIn),
         }
@@ -155,6 +155,9 @@ fn shown_name<'a>(name: &'a str, property: &Property) -> &'a str {
 fn note_of_unknown(name: &str, property: &Property) -> Option<Note> {
     if matches!(property.origin, Origin::File { .. }) {
         return None;
+    }
+    if let Some(note) = Note::of_ineffective_security_key(name, &property.origin) {
+        return Some(note);
     }
     let stem = name.strip_prefix("zookeeper.");
     if let Some(spec) = keys::by_key(stem.unwrap_or(name)) {

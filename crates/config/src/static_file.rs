@@ -2,6 +2,7 @@
 
 use std::collections::BTreeMap;
 use std::path::{Path, PathBuf};
+use std::time::Duration;
 
 use crate::{Error, Note, Origin, Properties, Role, SystemProperties, keys, nearest, values};
 
@@ -29,7 +30,7 @@ pub struct StaticFile {
     pub sync_enabled: bool,
     pub dynamic_config_file: Option<PathBuf>,
     pub snap_retain_count: i32,
-    pub purge_interval_hours: i32,
+    pub purge_interval: Duration,
     pub standalone_enabled: bool,
     pub reconfig_enabled: bool,
     pub local_sessions: bool,
@@ -75,7 +76,7 @@ impl Default for StaticFile {
             sync_enabled: true,
             dynamic_config_file: None,
             snap_retain_count: 3,
-            purge_interval_hours: 0,
+            purge_interval: Duration::ZERO,
             standalone_enabled: true,
             reconfig_enabled: false,
             local_sessions: false,
@@ -170,7 +171,7 @@ impl StaticFile {
             "minSessionTimeout" => self.min_session_timeout_ms = setting.int()?,
             "maxSessionTimeout" => self.max_session_timeout_ms = setting.int()?,
             "autopurge.snapRetainCount" => self.snap_retain_count = setting.int()?,
-            "autopurge.purgeInterval" => self.purge_interval_hours = setting.int()?,
+            "autopurge.purgeInterval" => self.purge_interval = setting.interval()?,
             "jvm.pause.monitor" => {
                 setting.bool()?;
             }
@@ -349,6 +350,12 @@ impl Setting<'_> {
         })
     }
 
+    fn interval(&self) -> Result<Duration, Error> {
+        values::purge_interval(self.value).ok_or_else(|| {
+            self.refuse("must be a whole number of hours, or end in ms, s, m, h or d".into())
+        })
+    }
+
     fn long(&self) -> Result<i64, Error> {
         values::strict_i64(self.value)
             .ok_or_else(|| self.refuse("must be a whole number, decimal digits only".into()))
@@ -400,7 +407,9 @@ impl Setting<'_> {
             return;
         }
         let origin = self.origin();
-        notes.push(if keys::by_property(key).is_some() {
+        notes.push(if let Some(note) = Note::of_ineffective_security_key(key, &origin) {
+            note
+        } else if keys::by_property(key).is_some() {
             let instead = match key.strip_prefix("zookeeper.") {
                 Some(stem) => format!("In the file it is called {stem}"),
                 None => format!("Put -D{key}={} into SERVER_JVMFLAGS", self.value),

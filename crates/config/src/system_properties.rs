@@ -1,8 +1,15 @@
 //! The `-Dname=value` properties of the process.
 
 use std::collections::BTreeMap;
+use std::{env, fs};
 
-use crate::{Note, Origin, values, words};
+use crate::{Note, Origin, text, values, words};
+
+/// Variables that a JVM reads before its command line, in its order. The last two are OpenJ9's.
+const BEFORE_COMMAND_LINE: [&str; 4] =
+    ["JAVA_TOOL_OPTIONS", "IBM_JAVA_OPTIONS", "OPENJ9_JAVA_OPTIONS", "JDK_JAVA_OPTIONS"];
+/// The variable that overrides the command line.
+const AFTER_COMMAND_LINE: &str = "_JAVA_OPTIONS";
 
 /// One property: its value and where it was set last.
 #[derive(Debug, Clone, PartialEq, Eq)]
@@ -14,11 +21,16 @@ pub struct Property {
 }
 
 /// Properties by full name (`zookeeper.snapCount`). Later settings replace earlier
-/// ones in Java's order: `SERVER_JVMFLAGS`, `JVMFLAGS`, program arguments, file.
+/// ones in Java's order: `JAVA_TOOL_OPTIONS`, `JDK_JAVA_OPTIONS`, `SERVER_JVMFLAGS`, `JVMFLAGS`,
+/// program arguments, `_JAVA_OPTIONS`, file.
 #[derive(Debug, Clone, Default)]
 pub struct SystemProperties {
     properties: BTreeMap<String, Property>,
+    /// Properties of the Java platform: not settings, but files may refer to them.
+    jvm: BTreeMap<String, Property>,
     ignored: Vec<Note>,
+    /// The first options that could not be read, and why.
+    unreadable: Option<(Origin, String)>,
 }
 
 impl SystemProperties {
@@ -29,28 +41,55 @@ impl SystemProperties {
         jvmflags: Option<&str>,
         arguments: impl IntoIterator<Item = &'a str>,
     ) -> Self {
-        let mut properties = Self::default();
-        for (variable, text) in [("SERVER_JVMFLAGS", server_jvmflags), ("JVMFLAGS", jvmflags)] {
-            let words = words::split(text.unwrap_or_default());
-            properties.add_words(words.iter().map(String::as_str), Origin::Environment(variable));
-        }
-        properties.add_words(arguments, Origin::Argument);
-        properties
+        let variable = |name: &str| match name {
+            "SERVER_JVMFLAGS" => server_jvmflags.map(str::to_owned),
+            "JVMFLAGS" => jvmflags.map(str::to_owned),
+            _ => None,
+        };
+        Self::read(variable, &["SERVER_JVMFLAGS", "JVMFLAGS"], arguments)
     }
 
     /// From this process's environment and the given `-D` arguments.
     pub fn from_process<'a>(arguments: impl IntoIterator<Item = &'a str>) -> Self {
-        // A variable that is not Unicode has no readable properties either.
-        let server = std::env::var("SERVER_JVMFLAGS").ok();
-        let every = std::env::var("JVMFLAGS").ok();
-        Self::new(server.as_deref(), every.as_deref(), arguments)
+        Self::read(variable, &["SERVER_JVMFLAGS", "JVMFLAGS"], arguments)
     }
 
     /// What a client of this process goes by: its environment, and the given `-D` arguments.
     pub fn from_client_process<'a>(arguments: impl IntoIterator<Item = &'a str>) -> Self {
-        let client = std::env::var("CLIENT_JVMFLAGS").ok();
-        let every = std::env::var("JVMFLAGS").ok();
-        Self::new(client.as_deref(), every.as_deref(), arguments)
+        Self::read(variable, &["CLIENT_JVMFLAGS", "JVMFLAGS"], arguments)
+    }
+
+    /// The same for an offline tool, which is neither server nor client.
+    pub fn from_tool_process<'a>(arguments: impl IntoIterator<Item = &'a str>) -> Self {
+        Self::read(variable, &["JVMFLAGS"], arguments)
+    }
+
+    fn read<'a>(
+        variable: impl Fn(&str) -> Option<String>,
+        script_variables: &[&'static str],
+        arguments: impl IntoIterator<Item = &'a str>,
+    ) -> Self {
+        let mut properties = Self::default();
+        let platform = [
+            ("user.home", variable("HOME").or_else(|| variable("USERPROFILE"))),
+            ("user.name", variable("USER").or_else(|| variable("USERNAME"))),
+            ("user.dir", env::current_dir().ok().map(|dir| dir.display().to_string())),
+            ("java.io.tmpdir", Some(env::temp_dir().display().to_string())),
+            ("file.separator", Some(std::path::MAIN_SEPARATOR.to_string())),
+        ];
+        properties.jvm.extend(platform.into_iter().filter_map(|(name, value)| {
+            Some((name.to_owned(), Property { value: value?, origin: Origin::BuiltIn }))
+        }));
+        for name in BEFORE_COMMAND_LINE {
+            properties.add_jvm_variable(name, variable(name));
+        }
+        for name in script_variables {
+            let words = words::split(&variable(name).unwrap_or_default());
+            properties.add_options(words, &Origin::Environment(name));
+        }
+        properties.add_options(arguments.into_iter().map(str::to_owned), &Origin::Argument);
+        properties.add_jvm_variable(AFTER_COMMAND_LINE, variable(AFTER_COMMAND_LINE));
+        properties
     }
 
     /// Whether a property is `true`, in any case; anything else is false.
@@ -61,6 +100,21 @@ impl SystemProperties {
     /// The value of a property, by full name.
     pub fn value(&self, name: &str) -> Option<&str> {
         self.properties.get(name).map(|property| property.value.as_str())
+    }
+
+    /// The value that `${name}` stands for in a JAAS or logging file: like [`value`](Self::value),
+    /// but including properties of the Java platform such as `user.home`.
+    pub fn lookup(&self, name: &str) -> Option<&str> {
+        self.value(name).or_else(|| Some(self.jvm_property(name)?.value.as_str()))
+    }
+
+    pub(crate) fn jvm_property(&self, name: &str) -> Option<&Property> {
+        self.jvm.get(name)
+    }
+
+    /// Options that could not be read, and why. They may have asked for authentication or TLS.
+    pub fn unreadable_options(&self) -> Option<(&Origin, &str)> {
+        self.unreadable.as_ref().map(|(origin, reason)| (origin, reason.as_str()))
     }
 
     /// The property with its origin, by full name.
@@ -83,19 +137,51 @@ impl SystemProperties {
         &self.ignored
     }
 
-    fn add_words<'a>(&mut self, words: impl IntoIterator<Item = &'a str>, origin: Origin) {
+    fn add_jvm_variable(&mut self, name: &'static str, text: Option<String>) {
+        let origin = Origin::Environment(name);
+        match words::split_jvm_options(&text.unwrap_or_default()) {
+            Some(words) => self.add_options(words, &origin),
+            None => self.fail(&origin, "Unmatched quote. Close it or remove it".to_owned()),
+        }
+    }
+
+    /// Adds options, and those of the files that they name.
+    fn add_options(&mut self, options: impl IntoIterator<Item = String>, origin: &Origin) {
+        let mut words = Vec::new();
+        for option in options {
+            match read_options_file(&option) {
+                None => words.push(option),
+                Some(Ok(from_file)) => words.extend(from_file),
+                Some(Err(reason)) => self.fail(origin, reason),
+            }
+        }
+        self.add_words(words.iter().map(String::as_str), origin);
+    }
+
+    fn fail(&mut self, origin: &Origin, reason: String) {
+        self.unreadable.get_or_insert((origin.clone(), reason));
+    }
+
+    fn add_words<'a>(&mut self, words: impl IntoIterator<Item = &'a str>, origin: &Origin) {
         let mut words = words.into_iter();
         while let Some(word) = words.next() {
             if let Some(definition) = word.strip_prefix("-D") {
                 // `-Dname` without a value is set to the empty text.
                 let (name, value) = definition.split_once('=').unwrap_or((definition, ""));
                 if is_jvm_property(name) {
-                    self.ignore(word, &origin);
+                    // The note goes to the log.
+                    let is_secret = name.to_ascii_lowercase().ends_with("password");
+                    self.ignore(
+                        if is_secret { &word[.."-D".len() + name.len()] } else { word },
+                        origin,
+                    );
+                    let property = Property { value: value.to_owned(), origin: origin.clone() };
+                    self.jvm.insert(name.to_owned(), property);
                 } else {
                     self.set(name, value, origin.clone());
                 }
             } else if !word.is_empty() {
-                self.ignore(word, &origin);
+                self.ignore(word, origin);
                 if takes_an_argument(word) {
                     words.next();
                 }
@@ -110,6 +196,26 @@ impl SystemProperties {
             self.ignored.push(note);
         }
     }
+}
+
+/// One byte that is not UTF-8 must not hide the other options of a variable.
+fn variable(name: &str) -> Option<String> {
+    env::var_os(name).map(|value| value.to_string_lossy().into_owned())
+}
+
+/// The options in the file that `@file` or `-XX:VMOptionsFile=file` names; `None` for other words.
+fn read_options_file(option: &str) -> Option<Result<Vec<String>, String>> {
+    let (path, split): (_, fn(&str) -> _) = match option.strip_prefix('@') {
+        Some(path) => (path, words::split_argument_file),
+        None => (option.strip_prefix("-XX:VMOptionsFile=")?, words::split_jvm_options),
+    };
+    Some(match fs::read(path) {
+        Ok(bytes) => split(&text::decode(&bytes))
+            .ok_or_else(|| format!("Unmatched quote in {path:?}. Close it or remove it")),
+        Err(error) => Err(format!(
+            "the options file {path:?} cannot be read: {error}. Correct the path or remove the option"
+        )),
+    })
 }
 
 /// Properties of the Java platform. `java.security.auth.login.config` and the
@@ -164,6 +270,22 @@ mod tests {
             properties.property("zookeeper.b").expect("b").origin,
             Origin::Environment("JVMFLAGS")
         );
+    }
+
+    #[test]
+    fn the_variables_of_the_jvm_surround_the_command_line() {
+        let order = ["JAVA_TOOL_OPTIONS", "JDK_JAVA_OPTIONS", "JVMFLAGS", "", "_JAVA_OPTIONS"];
+        // Each place sets its own property and those of all later places.
+        let flags = |place: usize| (place..5).map(move |name| format!("-Dp{name}={place}"));
+        let variable = |name: &str| {
+            let place = order.iter().position(|known| *known == name)?;
+            Some(flags(place).collect::<Vec<_>>().join(" "))
+        };
+        let arguments: Vec<String> = flags(3).collect();
+        let properties =
+            SystemProperties::read(variable, &["JVMFLAGS"], arguments.iter().map(String::as_str));
+        let values: Vec<_> = properties.iter().map(|(_, p)| p.value.as_str()).collect();
+        assert_eq!(values, ["0", "1", "2", "3", "4"]);
     }
 
     #[test]

@@ -3,6 +3,8 @@
 //! Keys of the file itself are *strict*: a bad value stops the start. System
 //! properties are *lenient*: a bad value counts as if it were not set.
 
+use std::time::Duration;
+
 pub use zab::members::trim;
 
 /// `Integer.parseInt`: decimal with an optional sign.
@@ -74,6 +76,22 @@ pub fn double(text: &str) -> Option<f64> {
     } else {
         None
     }
+}
+
+/// `autopurge.purgeInterval`: hours, or a number with the unit `ms`, `s`, `m`, `h` or `d` in any
+/// case. Zero, which negative numbers give too, means no purge.
+pub fn purge_interval(text: &str) -> Option<Duration> {
+    let number = text.trim_end_matches(|c: char| c.is_ascii_alphabetic());
+    let unit_ms = match text[number.len()..].to_ascii_lowercase().as_str() {
+        "ms" => 1,
+        "s" => 1000,
+        "m" => 60_000,
+        "" | "h" => 3_600_000,
+        "d" => 86_400_000,
+        _ => return None,
+    };
+    let count = u64::try_from(strict_i32(trim(number))?).unwrap_or(0);
+    Some(Duration::from_millis(count * unit_ms))
 }
 
 /// A comma list, each item trimmed, empty items dropped.

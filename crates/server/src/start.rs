@@ -443,12 +443,12 @@ fn spawn_key_watch(shared: &Arc<Shared>) -> Result<(), StartError> {
 
 fn spawn_purge(shared: &Arc<Shared>, files: Files) -> Result<(), StartError> {
     let purge = &shared.config.purge;
-    let Some(hours) = purge.interval_hours else { return Ok(()) };
+    let Some(interval) = purge.interval else { return Ok(()) };
     let thread = PurgeThread {
         shared: shared.clone(),
         files,
         retain: purge.snap_retain_count as usize,
-        interval: Duration::from_secs(u64::from(hours) * 3600),
+        interval,
     };
     // It ends with the process.
     spawn("PurgeTask", move || thread.run()).map(drop)

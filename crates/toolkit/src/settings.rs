@@ -19,9 +19,7 @@ impl Default for Settings {
 impl Settings {
     /// Reads `JVMFLAGS`, as Apache's scripts hand it to the tools, and `-D` words.
     pub fn from_process(words: &[String]) -> Self {
-        let flags = std::env::var("JVMFLAGS").ok();
-        let properties =
-            SystemProperties::new(None, flags.as_deref(), words.iter().map(String::as_str));
+        let properties = SystemProperties::from_tool_process(words.iter().map(String::as_str));
         // A property that would stop a server is none of an offline tool's business.
         let Ok(config) = Config::default_embedded("", &properties) else {
             return Settings::default();

@@ -98,11 +98,11 @@ fn change(args: &Arguments) -> Result<Reconfig<'static>, Failure> {
 fn members_of_file(file: &str) -> Result<String, Failure> {
     let refused = |why: String| Failure::new(format!("Error processing {file}: {why}"));
     let bytes = std::fs::read(file).map_err(|error| refused(error.to_string()))?;
-    let properties = Properties::parse(&bytes).map_err(|error| refused(error.to_string()))?;
+    let properties =
+        config::parse_properties(&bytes).map_err(|error| refused(error.to_string()))?;
     let is_member = |key: &str| ["server.", "group.", "weight."].iter().any(|p| key.starts_with(p));
     let lines = properties.iter().filter(|entry| is_member(&entry.key));
-    let lines: Vec<String> =
-        lines.map(|entry| format!("{}={}", entry.key, entry.value.trim())).collect();
+    let lines: Vec<String> = lines.map(|entry| format!("{}={}", entry.key, entry.value)).collect();
     if lines.is_empty() {
         return Err(refused("it has no line server.N=...".to_owned()));
     }

@@ -106,6 +106,27 @@ pub(super) static KEYS: &[KeySpec] = &[
         STANDALONE,
         "How log lines look; json is an object a line. Not a setting of Java's"
     ),
+    bare(
+        "logback.configurationFile",
+        ("logback.xml beside zoo.cfg", "path"),
+        Path,
+        STANDALONE,
+        "Gives log file, levels and rotation where the settings above are not set",
+    ),
+    bare(
+        "log4j.configuration",
+        ("log4j.properties beside zoo.cfg", "path"),
+        Path,
+        STANDALONE,
+        "The same for log4j 1, without a logback.xml",
+    ),
+    prop!(
+        "root.logger",
+        ("ZOO_LOG4J_PROP", "-"),
+        Text,
+        STANDALONE,
+        "Level and appenders for a log4j.properties that refers to it"
+    ),
     prop!("tracelog.dir", ("log.dir", "path"), Path, JVM, "Folder of Java's trace file"),
     prop!("tracelog.file", ("zookeeper_trace.log", "file"), Path, JVM, "Name of Java's trace file"),
     prop!(

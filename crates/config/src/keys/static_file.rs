@@ -1,6 +1,8 @@
 //! Settings that Java reads from the file itself: ports, times, purge, metrics.
 
-use super::Style::{Bool, Class, Host, List, Path, StrictBool, StrictInt, StrictLong, Text};
+use super::Style::{
+    Bool, Class, Host, Interval, List, Path, StrictBool, StrictInt, StrictLong, Text,
+};
 use super::{KeySpec, STANDALONE, Status, file};
 
 pub(super) static KEYS: &[KeySpec] = &[
@@ -91,7 +93,7 @@ pub(super) static KEYS: &[KeySpec] = &[
     file(
         "autopurge.purgeInterval",
         ("0", "hours"),
-        StrictInt,
+        Interval,
         STANDALONE,
         "Time between purges, the first at start; 0 turns them off",
     ),

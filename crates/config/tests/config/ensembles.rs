@@ -74,7 +74,7 @@ fn an_ensemble_needs_limits_and_a_number() {
         "myid file is missing",
     );
     refused(with_id("one").load(servers), "serverid one is not a number");
-    refused(with_id("1 ").load(servers), "serverid 1  is not a number");
+    refused(with_id("1 2").load(servers), "serverid 1 2 is not a number");
     refused(with_id("").load(servers), "serverid null is not a number");
     let error = with_id("255").load(&format!("{THREE}server.255=z:1:2\nextendedTypesEnabled=true"));
     assert_eq!(error.expect_err("too large").exit_code().code(), 1);
@@ -91,7 +91,7 @@ fn server_lines_are_refused_with_their_line_number() {
     refused(load("server.1=a:1:1"), "on server.1");
     refused(load("server.x=a:1:2"), "\"x\" must be the decimal number of a server");
     refused(load("server.1=a:1:2|b:1:2"), "Multiple address feature is disabled");
-    refused(load("server.1=a:1:2 "), "Address unresolved: a:2 ");
+    refused(load("server.1=a:1:2 x"), "Address unresolved: a:2 x");
     let several = loaded(load("multiAddress.enabled=true\nserver.1=a:1:2|b:1:2"));
     assert_eq!(several.ensemble.membership.members[&ServerId(1)].addresses.len(), 2);
 }

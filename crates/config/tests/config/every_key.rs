@@ -68,6 +68,7 @@ fn good_value(spec: &KeySpec) -> String {
         (_, Style::ExactWord(word)) => word,
         (_, Style::OneOf(words)) => words[0],
         (_, Style::Path) => "/some/where",
+        (_, Style::Interval) => "90m",
         (_, Style::Hex) => "1f",
         (_, Style::Member) => "127.0.0.1:2888:3888",
         (_, Style::Text | Style::Host | Style::List | Style::Class) => "digest",
@@ -153,7 +154,7 @@ fn strict_keys_refuse_what_they_cannot_read() {
             continue;
         }
         let bad = match spec.style {
-            Style::StrictInt | Style::StrictLong => "0x10",
+            Style::StrictInt | Style::StrictLong | Style::Interval => "0x10",
             Style::StrictBool => "yes",
             Style::OneOf(_) | Style::Hex | Style::Member => "zebra",
             Style::Class => "no.such.Class",

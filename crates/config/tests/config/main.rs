@@ -7,5 +7,7 @@ mod every_key;
 mod never_panics;
 mod preflight;
 mod refused;
+mod security;
 mod told;
+mod untidy;
 mod values;

@@ -1,6 +1,7 @@
 //! What a server works with, from the defaults on.
 
 use std::path::Path;
+use std::time::Duration;
 
 use config::{
     AuthProvider, Compression, Config, DigestAlgorithm, ListenAddress, MetricsProvider, Purge,
@@ -34,7 +35,7 @@ fn defaults_are_javas() {
     assert!(config.storage.force_sync && config.storage.autocreate_directories);
     assert!(config.storage.autocreate_database && !config.storage.trust_empty_snapshot);
     assert!(config.storage.serialize_last_processed_zxid);
-    assert_eq!(config.purge, Purge { snap_retain_count: 3, interval_hours: None });
+    assert_eq!(config.purge, Purge { snap_retain_count: 3, interval: None });
     assert!(config.tree.digest && config.tree.close_session_txn);
     assert!(!config.tree.skip_acl && !config.tree.enforce_quota && !config.tree.extended_types);
     assert_eq!(config.tree.container_check_interval_ms, 60_000);
@@ -55,7 +56,6 @@ fn defaults_are_javas() {
     assert_eq!((config.admin.address.as_str(), config.admin.port), ("127.0.0.1", 8080));
     assert!(!config.audit.enabled);
     assert_eq!(config.metrics.provider, MetricsProvider::Default);
-    assert_eq!(config.log_threshold, "INFO");
     assert!(!config.is_distributed());
     assert_eq!(config.notes, []);
 }
@@ -134,7 +134,10 @@ fn numbers_out_of_range_are_moved_as_java_moves_them() {
          largeRequestThreshold=0\nlargeRequestMaxBytes=-1\nmaxCnxns=-5\n",
     ));
     assert_eq!(config.storage.snap_count, 2);
-    assert_eq!(config.purge, Purge { snap_retain_count: 3, interval_hours: Some(24) });
+    assert_eq!(
+        config.purge,
+        Purge { snap_retain_count: 3, interval: Some(Duration::from_hours(24)) }
+    );
     assert_eq!(config.limits.large_request_threshold_bytes, None);
     assert_eq!(config.limits.large_request_max_bytes, 100 << 20);
     assert_eq!(config.listeners.max_cnxns, None);

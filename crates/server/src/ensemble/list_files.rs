@@ -14,7 +14,7 @@ use std::io::{self, ErrorKind};
 use std::path::{Path, PathBuf};
 use std::sync::Arc;
 
-use config::{Config, Properties, ServerId, Source};
+use config::{Config, ServerId, Source};
 use storage::vfs::{OpenMode, OsVfs, Vfs};
 use tracing::{error, info};
 use zab::members::{Configuration, View};
@@ -144,9 +144,8 @@ fn lines(configuration: &Configuration, with_version: bool) -> String {
 /// The main file without its list, and with the name of the file that has it. Java rewrites the rest,
 /// too; here it stays as it is, with its comments.
 fn name_list(text: &[u8], list: &str, has_client: bool) -> io::Result<Vec<u8>> {
-    let entries = Properties::parse(text).map_err(io::Error::other)?;
+    let entries = config::parse_properties(text).map_err(io::Error::other)?;
     let goes = |key: &str| {
-        let key = key.trim();
         let moved = ["server.", "group", "weight", "dynamicConfigFile", "peerType"];
         moved.iter().any(|start| key.starts_with(start))
             || has_client && key.starts_with("clientPort")
@@ -156,19 +155,20 @@ fn name_list(text: &[u8], list: &str, has_client: bool) -> io::Result<Vec<u8>> {
     let mut kept = Vec::with_capacity(text.len() + list.len());
     let mut is_going = false;
     let mut goes_on = false;
-    for (at, line) in text.split_inclusive(|byte| *byte == b'\n').enumerate() {
+    for (at, line) in config::text::lines(text).iter().enumerate() {
         is_going = gone.contains(&(at + 1)) || goes_on && is_going;
-        let end =
-            line.iter().rposition(|byte| !matches!(byte, b'\n' | b'\r')).map_or(0, |at| at + 1);
-        let backslashes = line[..end].iter().rev().take_while(|byte| **byte == b'\\').count();
+        let backslashes = line.iter().rev().take_while(|byte| **byte == b'\\').count();
         goes_on = backslashes % 2 == 1;
         if !is_going {
             kept.extend_from_slice(line);
+            kept.push(b'\n');
         }
     }
-    if !kept.is_empty() && !kept.ends_with(b"\n") {
+    if kept.ends_with(b"\\\n") {
+        // The last line would continue into the new one.
         kept.push(b'\n');
     }
+    let list = config::escape_non_ascii(list);
     kept.extend_from_slice(format!("dynamicConfigFile={list}\n").as_bytes());
     Ok(kept)
 }
@@ -224,6 +224,16 @@ mod tests {
         let main = "# ours\ntickTime=2000\ninitLimit=10\n\
                     dynamicConfigFile=/conf/zoo.cfg.dynamic.100000000\n";
         assert_eq!(text(&vfs, "zoo.cfg").as_deref(), Some(main));
+    }
+
+    #[test]
+    fn an_untidy_main_file_keeps_its_other_settings() {
+        for ending in ["\r\n", "\r"] {
+            let main = ["\u{feff}server.1=a:1:2", "tickTime=2000", "initLimit=10\\"].join(ending);
+            let written = name_list(main.as_bytes(), "/数/list", false).expect("rewritten");
+            let want = "tickTime=2000\ninitLimit=10\\\n\ndynamicConfigFile=/\\u6570/list\n";
+            assert_eq!(String::from_utf8(written).expect("text"), want);
+        }
     }
 
     /// What a start would take for the list in force, and for the one that follows.

@@ -65,6 +65,14 @@ impl Properties {
     }
 }
 
+impl FromIterator<Entry> for Properties {
+    fn from_iter<I: IntoIterator<Item = Entry>>(entries: I) -> Self {
+        let mut properties = Self::default();
+        entries.into_iter().for_each(|entry| properties.insert(entry));
+        properties
+    }
+}
+
 /// Joins continued lines and drops blank and comment lines. Escapes stay.
 fn logical_lines(bytes: &[u8]) -> Vec<(u32, Vec<u8>)> {
     // Java does not see a line end that is the last byte, so what it would continue
