@@ -2,6 +2,7 @@
 //! owner of 0 for both.
 
 use std::cmp::Ordering;
+use std::collections::HashMap;
 use std::path::Path;
 
 use jute::Limits;
@@ -19,7 +20,13 @@ pub(crate) fn records(file: &Path, root: &str) -> Result<Vec<Record>, Failure> {
     let mut reader = SnapshotReader::open(&OsVfs, file, Limits::default()).map_err(unreadable)?;
     let acls = reader.acls().to_vec();
     let mut records = Vec::new();
+    let mut children: HashMap<String, i32> = HashMap::new();
     while let Some(node) = reader.next_node().map_err(unreadable)? {
+        if let Some((parent, _)) = node.path.rsplit_once('/')
+            && let Some(parent) = below(root, parent)
+        {
+            *children.entry(parent.to_owned()).or_default() += 1;
+        }
         let Some(path) = below(root, &node.path) else { continue };
         let acl = acls.iter().find(|(key, _)| *key == node.acl_key);
         let acl = acl.map_or_else(proto::AclList::open, |(_, acl)| acl.clone());
@@ -29,6 +36,10 @@ pub(crate) fn records(file: &Path, root: &str) -> Result<Vec<Record>, Failure> {
     reader.finish().map_err(unreadable)?;
     if records.is_empty() {
         return Err(Failure::new(format!("{} has no node {root}", file.display())));
+    }
+    for record in &mut records {
+        let count = children.get(&record.path).copied().unwrap_or(0);
+        record.sequence.take_if(|counter| *counter == count);
     }
     records.sort_unstable_by(|left, right| in_walk(&left.path, &right.path));
     Ok(records)
@@ -40,6 +51,7 @@ fn record(path: String, node: &SnapshotNode<'_>, acl: &proto::AclList) -> Record
         data: node.data.bytes().map(<[u8]>::to_vec),
         acl: acl.entries().iter().map(text::acl_word).collect(),
         kind: Kind::of(node.stat.ephemeral_owner),
+        sequence: Some(node.stat.cversion),
     }
 }
 

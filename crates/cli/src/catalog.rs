@@ -151,8 +151,11 @@ pub(crate) static COMMANDS: &[Command] = &[
     command("history", "", 1),
     ours(
         with(
-            command("import", "[-f] path [file]", 2),
-            &[flag("f", "overwrite nodes that are there")],
+            command("import", "[-f] [-n limit] path [file]", 2),
+            &[
+                flag("f", "overwrite nodes that are there"),
+                value("n", "advance the sequence counter of a node by at most this (1000000)"),
+            ],
         ),
         "create the nodes of an export below a path; -f overwrites those that are there",
     ),

@@ -17,6 +17,7 @@ mod lines;
 mod progress;
 mod record;
 mod secure;
+mod sequence;
 mod shell;
 mod startup;
 mod text;

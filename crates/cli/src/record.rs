@@ -1,14 +1,15 @@
-use std::io::{BufRead, BufReader, Read};
+use std::io::{BufReader, Read};
 
 use base64::prelude::{BASE64_STANDARD, Engine};
 use client::{Acl, AclList, Id};
+use config::text::LineReader;
 use proto::{EphemeralRules, EphemeralType};
 use serde_json::{Map, Value, json};
 use tokio::sync::mpsc::{Receiver, channel};
 
 use crate::failure::Failure;
-use crate::text;
 use crate::walk::Visited;
+use crate::{sequence, text};
 
 /// So many records are read ahead.
 const AHEAD: usize = 256;
@@ -22,6 +23,8 @@ pub(crate) struct Record {
     /// Entries as they are typed: `scheme:id:perms`.
     pub acl: Vec<String>,
     pub kind: Kind,
+    /// The number that its next sequential child gets, unless that is the number of its children.
+    pub sequence: Option<i32>,
 }
 
 /// When a node goes away by itself.
@@ -61,6 +64,8 @@ impl Record {
             data: content.data.bytes().map(<[u8]>::to_vec),
             acl: content.acl.entries().iter().map(text::acl_word).collect(),
             kind: Kind::of(node.stat.ephemeral_owner),
+            sequence: Some(sequence::counter(&node.stat))
+                .filter(|counter| *counter != node.stat.num_children),
         }
     }
 
@@ -75,6 +80,9 @@ impl Record {
             Kind::Ephemeral => value["ephemeral"] = json!(true),
             Kind::Container => value["container"] = json!(true),
             Kind::Ttl(ttl_ms) => value["ttl"] = json!(ttl_ms),
+        }
+        if let Some(sequence) = self.sequence {
+            value["sequence"] = json!(sequence);
         }
         value
     }
@@ -94,11 +102,16 @@ impl Record {
             None if is("container") => Kind::Container,
             None => Kind::Plain,
         };
+        let sequence = match fields.get("sequence") {
+            Some(number) => Some(i32::try_from(number.as_i64()?).ok()?),
+            None => None,
+        };
         Some(Record {
             path: fields.get("path")?.as_str()?.to_owned(),
             data,
             acl: acl.map(|entry| Some(entry.as_str()?.to_owned())).collect::<Option<_>>()?,
             kind,
+            sequence,
         })
     }
 
@@ -125,10 +138,13 @@ impl Records {
     pub fn read(input: impl Read + Send + 'static, name: String) -> Self {
         let (sender, records) = channel(AHEAD);
         std::thread::spawn(move || {
-            for (number, line) in BufReader::new(input).lines().enumerate() {
+            for (number, line) in LineReader::new(BufReader::new(input)).enumerate() {
+                if line.as_ref().is_ok_and(|line| line.trim_ascii().is_empty()) {
+                    continue;
+                }
                 let record = line.map_err(|error| Failure::new(format!("{name}: {error}")));
                 let record = record.and_then(|line| {
-                    let value = serde_json::from_str(&line).ok();
+                    let value = serde_json::from_slice(&line).ok();
                     value.as_ref().and_then(Record::from_json).ok_or_else(|| {
                         let at = number + 1;
                         Failure::new(format!("{name}, line {at}: this is no node of an export"))
@@ -160,12 +176,14 @@ mod tests {
                 data: None,
                 acl: vec!["world:anyone:cdrwa".into()],
                 kind: Kind::Ttl(5000),
+                sequence: Some(-7),
             },
             Record {
                 path: "/a\"b".into(),
                 data: Some(vec![0, 0xff]),
                 acl: vec!["digest:a:b=:r".into(), "ip:::1:cd".into()],
                 kind: Kind::Ephemeral,
+                sequence: None,
             },
         ];
         let lines: String =

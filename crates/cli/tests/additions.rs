@@ -41,11 +41,11 @@ impl World {
     }
 
     /// Runs a command with an input.
-    fn feed(&self, words: &[&str], input: &str) -> Output {
+    fn feed(&self, words: &[&str], input: impl AsRef<[u8]>) -> Output {
         let mut command = self.command(words);
         command.stdin(Stdio::piped()).stdout(Stdio::piped()).stderr(Stdio::piped());
         let mut child = command.spawn().unwrap();
-        child.stdin.take().unwrap().write_all(input.as_bytes()).unwrap();
+        child.stdin.take().unwrap().write_all(input.as_ref()).unwrap();
         child.wait_with_output().unwrap()
     }
 
@@ -114,7 +114,9 @@ const EXPORT: &str = r#"{"acl":["world:anyone:cdrwa"],"data":"one","path":""}
 fn a_subtree_goes_to_a_file_and_back() {
     let Some(world) = World::new("a_subtree_goes_to_a_file_and_back") else { return };
     world.populate();
-    assert_eq!(world.run(&["export", "/a"]), EXPORT);
+    // The ephemeral child has gone, and has used up a number.
+    let with_counter = EXPORT.replacen(r#""path":"""#, r#""path":"","sequence":3"#, 1);
+    assert_eq!(world.run(&["export", "/a"]), with_counter);
     let folder = tempfile::tempdir().unwrap();
     let file = folder.path().join("a.jsonl");
     let file = file.to_str().unwrap();
@@ -143,10 +145,88 @@ fn a_subtree_goes_to_a_file_and_back() {
     assert_eq!(world.run(&["diff", "/copy", file]), "");
 }
 
+/// The number that the next sequential child of a node gets.
+fn next_number(world: &World, parent: &str) -> u32 {
+    let answer = world.run(&["--json", "create", "-s", &format!("{parent}/n-")]);
+    answer.rsplit('-').next().unwrap().trim_end_matches(['"', '}', '\n']).parse().unwrap()
+}
+
+#[test]
+fn sequence_counters_are_exported_and_imported() {
+    let Some(mut world) = World::new("sequence_counters_are_exported_and_imported") else { return };
+    let lines = "create /a\ncreate /a/q\ncreate -s /a/q/n-\ncreate -s /a/q/n-\ncreate -s /a/q/n-\n\
+                 delete /a/q/n-0000000000\ndelete /a/q/n-0000000002\n\
+                 create /a/empty\ncreate -s /a/empty/n-\ndelete /a/empty/n-0000000000\n";
+    assert!(world.feed(&[], lines).status.success());
+    let export = world.run(&["export", "/a"]);
+    let snapshot = new_snapshot(&mut world);
+    assert_eq!(world.run(&["export", "-s", &snapshot, "/a"]), export);
+    // The second import changes nothing.
+    for _ in 0..2 {
+        assert!(world.feed(&["import", "/copy"], &export).status.success());
+        assert_eq!(world.run(&["export", "/copy"]), export);
+    }
+    assert_eq!(next_number(&world, "/copy/q"), 3);
+    assert_eq!(next_number(&world, "/copy/empty"), 1);
+}
+
+#[test]
+fn a_counter_that_cannot_be_restored_is_named() {
+    let Some(world) = World::new("a_counter_that_cannot_be_restored_is_named") else { return };
+    let node = |path: &str, perms: &str, counter: i32| {
+        format!(
+            r#"{{"acl":["world:anyone:{perms}"],"data":null,"path":"{path}","sequence":{counter}}}"#
+        )
+    };
+    let mut lines =
+        vec![node("", "cdrwa", 5000), node("/closed", "r", 9), node("/huge", "cdrwa", i32::MAX)];
+    lines.extend((0..300).map(|number| node(&format!("/p{number}"), "cdrwa", 2)));
+    let output = world.feed(&["import", "-n", "10", "/a"], lines.join("\n"));
+    let said = String::from_utf8_lossy(&output.stderr);
+    let warnings: Vec<_> = said.lines().filter(|line| line.contains("sequence counter")).collect();
+    assert!(output.status.success() && warnings.len() == 3, "{said}");
+    for (path, cure) in [("/a ", "-n 4698"), ("/a/closed ", "ACL"), ("/a/huge ", "-n 2147483647")] {
+        assert!(warnings.iter().any(|line| line.contains(path) && line.contains(cure)), "{said}");
+    }
+    assert!(world.feed(&["import", "-n", "4698", "/a"], lines.join("\n")).status.success());
+    assert_eq!(["/a", "/a/p0", "/a/p299"].map(|path| next_number(&world, path)), [5000, 2, 2]);
+}
+
+/// A text as Unix, Windows editors and PowerShell save it.
+fn as_saved(text: &str) -> [Vec<u8>; 3] {
+    let windows = format!("\u{feff}{}", text.replace('\n', " \r\n\r\n"));
+    let utf16 = windows.encode_utf16().flat_map(u16::to_le_bytes).collect();
+    [text.trim_end().into(), windows.into(), utf16]
+}
+
+#[test]
+fn an_export_without_counters_goes_on_after_its_highest_names() {
+    let test = "an_export_without_counters_goes_on_after_its_highest_names";
+    let Some(world) = World::new(test) else { return };
+    for (copy, bytes) in as_saved(include_str!("fixtures/export-format-1.jsonl")).iter().enumerate()
+    {
+        let output = world.feed(&["import", &format!("/{copy}")], bytes);
+        assert!(output.status.success(), "{output:?}");
+        assert!(world.run(&["get", &format!("/{copy}/queue")]).ends_with("队列\n"));
+        assert_eq!(next_number(&world, &format!("/{copy}/queue")), 3);
+        assert_eq!(next_number(&world, &format!("/{copy}/locks")), 5);
+    }
+}
+
+#[test]
+fn piped_commands_are_read_however_they_were_saved() {
+    let Some(world) = World::new("piped_commands_are_read_however_they_were_saved") else { return };
+    for bytes in as_saved("create /a 数据\nget /a\ndelete /a\n") {
+        let output = world.feed(&[], bytes);
+        assert_eq!(String::from_utf8_lossy(&output.stderr), "Created /a\n");
+        assert!(String::from_utf8_lossy(&output.stdout).contains("\n数据\n"), "{output:?}");
+    }
+}
+
 #[test]
 fn an_import_names_the_line_that_is_none() {
     let Some(world) = World::new("an_import_names_the_line_that_is_none") else { return };
-    let output = world.feed(&["import", "/a"], &(EXPORT.to_owned() + "nonsense\n"));
+    let output = world.feed(&["import", "/a"], EXPORT.to_owned() + "nonsense\n");
     let text = "4 nodes created, 0 overwritten, 0 kept as they were, 0 ephemerals left out\n\
                 standard input, line 5: this is no node of an export\n";
     assert_eq!(String::from_utf8_lossy(&output.stderr), text);

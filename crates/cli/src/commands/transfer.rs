@@ -16,6 +16,7 @@ use crate::backup;
 use crate::failure::{Failure, Outcome};
 use crate::progress::Progress;
 use crate::record::{Kind, Record, Records};
+use crate::sequence::{self, Counters};
 use crate::walk::Walk;
 
 /// What import has on its way: so many nodes, and so many bytes or one node more.
@@ -78,6 +79,10 @@ pub(super) async fn import(cx: &Context<'_>, args: &Arguments) -> Outcome {
         None => Records::read(std::io::stdin(), "standard input".to_owned()),
     };
     let root = args.words[1].trim_end_matches('/').to_owned();
+    let limit = match args.value("n") {
+        Some(text) => text.parse().map_err(|_| Failure::no_number(text))?,
+        None => sequence::DEFAULT_LIMIT,
+    };
     let mut import = Import {
         cx,
         overwrites: args.has("f"),
@@ -85,20 +90,34 @@ pub(super) async fn import(cx: &Context<'_>, args: &Arguments) -> Outcome {
         bytes: 0,
         progress: Progress::new("nodes imported"),
         tally: Tally::default(),
+        counters: Counters::new(limit),
     };
     let mut outcome = import.begin_all(&mut records, &root).await;
     // What was begun before an error is waited for all the same.
     while let Some(sent) = import.on_way.pop_front() {
         outcome = outcome.and(import.settle(sent).await);
     }
+    // After an error the import is repeated anyway.
+    if outcome.is_ok() {
+        import.counters.finish();
+        outcome = import.counters.restore(cx.client).await;
+    }
     let Tally { created, overwritten, kept, ephemeral } = import.tally;
     drop(import.progress);
+    let not_restored = &import.counters.not_restored;
+    not_restored.iter().for_each(|counter| cx.console.note(format!("Warning: {counter}")));
     cx.console.note(format!(
         "{created} nodes created, {overwritten} overwritten, {kept} kept as they were, {ephemeral} \
          ephemerals left out"
     ));
     cx.console.json(|| {
-        json!({ "created": created, "overwritten": overwritten, "kept": kept, "ephemerals": ephemeral })
+        let mut answer = json!({
+            "created": created, "overwritten": overwritten, "kept": kept, "ephemerals": ephemeral
+        });
+        if !not_restored.is_empty() {
+            answer["warnings"] = not_restored.iter().map(ToString::to_string).collect();
+        }
+        answer
     });
     outcome
 }
@@ -119,6 +138,7 @@ struct Import<'a> {
     bytes: usize,
     progress: Progress,
     tally: Tally,
+    counters: Counters,
 }
 
 struct Sent {
@@ -131,7 +151,15 @@ impl Import<'_> {
     async fn begin_all(&mut self, records: &mut Records, root: &str) -> Outcome {
         while let Some(record) = records.next().await? {
             let path = format!("{root}{}", record.path);
-            self.begin(if path.is_empty() { "/".to_owned() } else { path }, record).await?;
+            let path = if path.is_empty() { "/".to_owned() } else { path };
+            self.counters.observe(&path, &record);
+            self.begin(path, record).await?;
+            if self.counters.due() >= NODES_MAX {
+                while let Some(sent) = self.on_way.pop_front() {
+                    self.settle(sent).await?;
+                }
+                self.counters.restore(self.cx.client).await?;
+            }
         }
         Ok(())
     }
