@@ -1,5 +1,8 @@
 //! The scripts of `bin/` with the program itself.
 
+#[path = "scripts/site_files.rs"]
+mod site_files;
+
 use std::fs;
 use std::path::{Path, PathBuf};
 use std::process::{Command, Output};

@@ -1,7 +1,10 @@
 //! The log of the process: lines on standard output, in a file that rolls over, or both; the audit
 //! log among them or in a file of its own.
 
+mod java_config;
 mod line;
+mod log4j;
+mod logback;
 mod outputs;
 mod rolling;
 
@@ -42,10 +45,13 @@ pub(crate) fn begin() -> Log {
 impl Log {
     /// Takes levels, files and format from the configuration.
     pub(crate) fn configure(&self, config: &Config) {
-        for problem in self.outputs.configure(config) {
+        let translation = java_config::translate(config);
+        let problems = self.outputs.configure(config, &translation.properties);
+        self.apply();
+        translation.info.iter().for_each(|line| tracing::info!("{line}"));
+        for problem in translation.warnings.iter().chain(&problems) {
             tracing::warn!("{problem}");
         }
-        self.apply();
     }
 
     fn apply(&self) {

@@ -42,13 +42,15 @@ impl Default for State {
 
 impl Outputs {
     /// Gives a sentence for everything that cannot be as it was asked for.
-    pub(super) fn configure(&self, config: &Config) -> Vec<String> {
+    pub(super) fn configure(&self, config: &Config, properties: &SystemProperties) -> Vec<String> {
         let mut problems = Vec::new();
-        let properties = &config.properties;
         let mut state = self.lock();
-        state.console = level_of(&config.log_threshold);
+        state.console = threshold(properties, "zookeeper.console.threshold");
         state.my_id = config.ensemble.my_id.map_or_else(String::new, |id| id.to_string());
-        if properties.value("zookeeper.log.format") == Some("json") {
+        if properties
+            .value("zookeeper.log.format")
+            .is_some_and(|format| format.eq_ignore_ascii_case("json"))
+        {
             state.format = Format::Json;
         }
         state.file = open(properties, "zookeeper.log.file", &mut problems, |path, problems| {
@@ -64,6 +66,10 @@ impl Outputs {
             RollingFile::open(path, max_bytes, backups.unwrap_or(FILE_BACKUPS))
         })
         .map(|file| (threshold(properties, "zookeeper.log.threshold"), file));
+        if state.file.is_none() && !problems.is_empty() {
+            // The lines of a file that cannot be opened must appear somewhere.
+            state.console = state.console.max(threshold(properties, "zookeeper.log.threshold"));
+        }
         if config.audit.enabled {
             state.audit = open(properties, "zookeeper.auditlog.file", &mut problems, |path, _| {
                 RollingFile::open(path, AUDIT_MAX_BYTES, AUDIT_BACKUPS)
