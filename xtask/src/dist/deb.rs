@@ -13,6 +13,10 @@ use super::{VERSION, copy, copy_files, done};
 const SCRIPTS: &str = "usr/share/zookeeper/bin";
 const DOCS: &str = "usr/share/doc/oxkeeper";
 const CONF: &str = "etc/zookeeper/conf";
+const MAINTAINER_SCRIPTS: [&str; 4] = ["preinst", "postinst", "prerm", "postrm"];
+
+#[cfg(all(test, target_os = "linux"))]
+mod tests;
 
 /// Makes the package from the assembled distribution; its path.
 pub fn pack(root: &Path, distribution: &Path, out: &Path) -> Result<PathBuf> {
@@ -28,7 +32,7 @@ pub fn pack(root: &Path, distribution: &Path, out: &Path) -> Result<PathBuf> {
     let control = temp.path().join("control");
     let needs_libc = is_dynamic(&data.join("usr/bin/oxkeeper"))?;
     describe(&control, architecture, needs_libc)?;
-    for script in ["postinst", "prerm", "postrm"] {
+    for script in MAINTAINER_SCRIPTS {
         copy(&sources.join(script), &control.join(script))?;
     }
 

@@ -1,0 +1,137 @@
+//! The maintainer scripts under dpkg, in a root directory of their own.
+
+use std::os::unix::fs::PermissionsExt;
+
+use super::*;
+
+/// What Debian's zookeeper package does to the files that matter here.
+const DEBIAN: [(&str, &str); 7] = [
+    (
+        "DEBIAN/control",
+        "Package: zookeeper\nVersion: 3\nArchitecture: all\nMaintainer: x\nDescription: x\n",
+    ),
+    ("DEBIAN/conffiles", "/etc/zookeeper/conf_example/zoo.cfg\n/etc/zookeeper/conf_example/myid\n"),
+    ("DEBIAN/postinst", "#!/bin/sh\nln -s conf_example \"${DPKG_ROOT:?}/etc/zookeeper/conf\"\n"),
+    ("DEBIAN/prerm", "#!/bin/sh\nrm -f \"${DPKG_ROOT:?}/etc/zookeeper/conf\" || true\n"),
+    (
+        "DEBIAN/postrm",
+        "#!/bin/sh\n[ $1 != purge ] || rm -rf \"${DPKG_ROOT:?}/var/lib/zookeeper\"\n",
+    ),
+    ("etc/zookeeper/conf_example/zoo.cfg", "dataDir=/tmp/zookeeper\n"),
+    ("etc/zookeeper/conf_example/myid", "replace this text with the id\n"),
+];
+const MEMBER: &str = "dataDir=/var/lib/zookeeper\nserver.2=zk2:2888:3888\n";
+
+struct Machine(TempDir);
+
+impl Machine {
+    /// With both packages at hand, and Debian's installed.
+    fn new() -> Self {
+        let machine = Machine(TempDir::new().unwrap());
+        for (name, text) in DEBIAN {
+            machine.write(&format!("debian/{name}"), text);
+        }
+        let sources = Path::new(env!("CARGO_MANIFEST_DIR")).join("../packaging/deb");
+        describe(&machine.path("ours/DEBIAN"), "all", false).unwrap();
+        let source = |name: &str| fs::read_to_string(sources.join(name)).unwrap();
+        for script in MAINTAINER_SCRIPTS {
+            machine.write(&format!("ours/DEBIAN/{script}"), &source(script));
+        }
+        machine.write(&format!("ours/{CONF}/zookeeper-env.sh"), &source("zookeeper-env.sh"));
+        machine.write(&format!("ours/{CONF}/zoo.cfg"), "dataDir=/var/lib/zookeeper\n");
+        for package in ["debian", "ours"] {
+            let mut build = Command::new("dpkg-deb");
+            build.args(["--nocheck", "-Znone", "-b", package]).current_dir(machine.0.path());
+            assert!(build.output().unwrap().status.success());
+        }
+        // Users are not part of this test.
+        for tool in ["getent", "install"] {
+            machine.write(&format!("tools/{tool}"), "#!/bin/sh\n");
+        }
+        machine.write("root/var/lib/dpkg/status", "");
+        machine.write("root/var/lib/zookeeper/version-2/snapshot.1", "data");
+        machine.dpkg(&["-i", "debian.deb"]);
+        machine
+    }
+
+    fn path(&self, name: &str) -> PathBuf {
+        self.0.path().join(name)
+    }
+
+    fn write(&self, name: &str, text: &str) {
+        let path = self.path(name);
+        fs::create_dir_all(path.parent().unwrap()).unwrap();
+        fs::write(&path, text).unwrap();
+        fs::set_permissions(path, fs::Permissions::from_mode(0o755)).unwrap();
+    }
+
+    fn read(&self, name: &str) -> String {
+        fs::read_to_string(self.path("root").join(name)).unwrap()
+    }
+
+    fn dpkg(&self, words: &[&str]) {
+        let output = Command::new("dpkg")
+            .arg(format!("--root={}", self.path("root").display()))
+            .args(["--log=dpkg.log", "--force-script-chrootless,not-root,depends,bad-path"])
+            .args(words)
+            .env("PATH", format!("{}:/usr/bin:/bin", self.path("tools").display()))
+            .current_dir(self.0.path())
+            .output()
+            .unwrap();
+        assert!(output.status.success(), "{words:?}: {output:?}");
+    }
+}
+
+#[test]
+fn configuration_flags_and_data_outlive_debians_package() {
+    // apt removes the old package first; dpkg alone does both in one step.
+    for removes_first in [true, false] {
+        let machine = Machine::new();
+        machine.write("root/etc/zookeeper/conf/zoo.cfg", MEMBER);
+        machine.write("root/etc/zookeeper/conf/myid", "2\n");
+        machine.write("root/etc/zookeeper/conf/environment", "ZOOCFG=/x\nJAVA_OPTS=-Da=1\n");
+        machine.write("root/etc/default/zookeeper", "JAVA_OPTS=\"$JAVA_OPTS -Db=2\"\n");
+        if removes_first {
+            machine.dpkg(&["-r", "zookeeper"]);
+        }
+        machine.dpkg(&["-i", "ours.deb"]);
+        machine.dpkg(&["-P", "zookeeper"]);
+        assert_eq!(machine.read("var/lib/zookeeper/version-2/snapshot.1"), "data");
+        assert_eq!(machine.read("etc/zookeeper/conf/zoo.cfg"), MEMBER);
+        let myid = fs::read_link(machine.path("root/var/lib/zookeeper/myid")).unwrap();
+        assert_eq!(machine.read(&myid.to_str().unwrap()[1..]), "2\n");
+        let flags = Command::new("bash")
+            .args(["-c", ". \"$0\"; echo $SERVER_JVMFLAGS ${ZOOCFG##*/}"])
+            .arg(Path::new(env!("CARGO_MANIFEST_DIR")).join("../bin/zkEnv.sh"))
+            .env("OXKEEPER_BIN", "/bin/sh")
+            .env("ZOOCFGDIR", machine.path("root").join(CONF))
+            .output()
+            .unwrap();
+        assert_eq!(String::from_utf8_lossy(&flags.stdout), "-Da=1 -Db=2 zoo.cfg\n", "{flags:?}");
+    }
+}
+
+#[test]
+fn a_directory_of_the_sites_own_is_found() {
+    for directory in ["conf", "conf.prod"] {
+        let machine = Machine::new();
+        machine.dpkg(&["-r", "zookeeper"]);
+        machine.write(&format!("root/etc/zookeeper/{directory}/zoo.cfg"), MEMBER);
+        machine.write("root/etc/zookeeper/conf.backup/zoo.cfg", "dataDir=/old\n");
+        let logged = "link group zookeeper-conf updated to point to /etc/zookeeper/conf.prod\n";
+        machine.write("root/var/log/alternatives.log", logged);
+        machine.dpkg(&["-i", "ours.deb"]);
+        assert_eq!(machine.read("etc/zookeeper/conf/zoo.cfg"), MEMBER, "{directory}");
+    }
+}
+
+#[test]
+fn the_service_sees_the_data_of_debians_sample_configuration() {
+    let machine = Machine::new();
+    machine.dpkg(&["-i", "ours.deb"]);
+    assert_eq!(
+        machine.read("etc/systemd/system/zookeeper.service.d/data-directories.conf"),
+        "[Service]\nPrivateTmp=no\nReadWritePaths=\"-/tmp/zookeeper\"\n"
+    );
+    assert!(!machine.path("root/var/lib/zookeeper/myid").is_symlink());
+}
