@@ -1,3 +1,4 @@
+use std::borrow::Cow;
 use std::fmt::Write as _;
 use std::thread;
 
@@ -35,10 +36,11 @@ impl<'a> Line<'a> {
         let (level, thread, message) = (self.level.as_str(), &self.thread, self.message);
         match format {
             Format::Text => {
+                let (thread, message) = (one_line(thread), one_line(message));
                 format!("{} [myid:{my_id}] - {level:<5} [{thread}] - {message}\n", self.time())
             }
             Format::Audit => {
-                format!("{} {level} o.a.z.a.Slf4jAuditLogger: {message}\n", self.time())
+                format!("{} {level} o.a.z.a.Slf4jAuditLogger: {}\n", self.time(), one_line(message))
             }
             Format::Json => {
                 let mut line = String::from("{\"time\":\"");
@@ -57,6 +59,18 @@ impl<'a> Line<'a> {
     fn time(&self) -> String {
         format!("{},{:03}", self.time.strftime("%Y-%m-%d %H:%M:%S"), self.time.millisecond())
     }
+}
+
+/// Messages quote what clients send, which must neither begin a line nor control a terminal. Tabs
+/// stay: they separate the fields of the audit log.
+fn one_line(text: &str) -> Cow<'_, str> {
+    let is_unsafe = |c: char| c != '\t' && (c.is_control() || matches!(c, '\u{2028}' | '\u{2029}'));
+    if !text.contains(is_unsafe) {
+        return text.into();
+    }
+    let escape =
+        |c: char| if is_unsafe(c) { c.escape_default().to_string() } else { c.to_string() };
+    text.chars().map(escape).collect::<String>().into()
 }
 
 fn put_text(out: &mut String, text: &str) {
@@ -99,5 +113,13 @@ mod tests {
             "{\"time\":\"2026-11-23T00:32:16.584+00:00\",\"level\":\"INFO\",\"thread\":\"main\",\
              \"myid\":\"1\",\"message\":\"a \\\"b\\\"\\n\\u0001\\t\"}\n"
         );
+    }
+
+    #[test]
+    fn a_message_stays_on_its_line() {
+        for format in [Format::Text, Format::Audit] {
+            let text = line("x\r\nOWN\u{1b}[2J\tend").text(format, "");
+            assert!(text.ends_with(" x\\r\\nOWN\\u{1b}[2J\tend\n"), "{text}");
+        }
     }
 }
