@@ -1,170 +1,262 @@
-//! Certificates that the library refuses for their form and Java accepts: those of version 1, which
-//! `openssl x509 -req` makes unless it is told more, and those whose owner may vouch for others too.
-//! They count here when an authority of the trust store signed them itself.
+//! Certificate path validation by the rules of Java's PKIX validator (RFC 5280, section 6).
+//!
+//! The validator of `rustls` follows the rules of the public web instead, and refuses much that
+//! private CAs issue: version 1, CA certificates used by clients, critical policies, constraints on
+//! directory names. It also ignores key usage, which Java enforces.
+
+mod certificate;
+mod name;
+mod name_constraints;
+mod policies;
+mod refusal;
+mod revocation;
+
+use std::sync::Once;
 
 use rustls::client::danger::HandshakeSignatureValid;
-use rustls::crypto::{
-    WebPkiSupportedAlgorithms, verify_tls12_signature, verify_tls13_signature,
-    verify_tls13_signature_with_raw_key,
-};
-use rustls::pki_types::{CertificateDer, SubjectPublicKeyInfoDer, UnixTime};
-use rustls::{CertificateError, DigitallySignedStruct, Error, SignatureScheme};
-use x509_parser::asn1_rs::{Any, FromDer};
-use x509_parser::prelude::{ParsedExtension, X509Certificate, X509Version};
+use rustls::crypto::WebPkiSupportedAlgorithms;
+use rustls::pki_types::{CertificateDer, UnixTime};
+use rustls::{CertificateError, DigitallySignedStruct, DistinguishedName, SignatureScheme};
+use tracing::warn;
 
-use crate::trust::Known;
+pub use self::certificate::{Certificate, Use};
+use self::name::Name;
+pub use self::refusal::{Reason, Refusal};
+use self::revocation::RevocationList;
+use crate::settings::LEGACY_SETTING;
+use crate::signature::{self, PublicKey, RSA_BITS_MIN, Signed};
+use crate::{Problem, Settings, Trusted};
 
-/// What a certificate is to be used for.
-#[derive(Debug, Clone, Copy, PartialEq, Eq)]
-pub enum Use {
-    Client,
-    Server,
+/// Java's `jdk.tls.maxCertificateChainLength`.
+const CHAIN_MAX: usize = 10;
+/// Bounds the search through certificates that share their names.
+const SIGNATURES_MAX: usize = 50;
+
+/// Decides whether a trust store vouches for a certificate.
+#[derive(Debug)]
+pub struct Validator {
+    anchors: Vec<Anchor>,
+    /// `None` when revocation is not checked.
+    revocations: Option<Vec<RevocationList>>,
+    algorithms: WebPkiSupportedAlgorithms,
+    allows_legacy: bool,
+    legacy_warning: Once,
 }
 
-/// Whether the library has a say: it refuses others whatever they say.
-pub fn is_foreign(certificate: &CertificateDer<'_>) -> bool {
-    X509Certificate::from_der(certificate)
-        .is_ok_and(|(_, certificate)| is_old(&certificate) || certificate.is_ca())
+/// A certificate of the trust store.
+#[derive(Debug)]
+struct Anchor {
+    der: CertificateDer<'static>,
+    subject: Name,
 }
 
-fn is_old(certificate: &X509Certificate<'_>) -> bool {
-    certificate.version() != X509Version::V3
+/// The state of one depth-first search for a path.
+struct Search<'a> {
+    presented: Vec<Certificate<'a>>,
+    signatures_left: usize,
+    /// Why the first candidate failed.
+    refusal: Option<Refusal>,
+    now: i64,
 }
 
-/// Accepts what one of the `known` signed and what is valid `now`.
-pub fn verify(
-    certificate: &CertificateDer<'_>,
-    known: &Known,
-    algorithms: &WebPkiSupportedAlgorithms,
-    usage: Use,
-    now: UnixTime,
-) -> Result<(), CertificateError> {
-    let (_, parsed) =
-        X509Certificate::from_der(certificate).map_err(|_| CertificateError::BadEncoding)?;
-    let validity = parsed.validity();
-    let now = i64::try_from(now.as_secs()).unwrap_or(i64::MAX);
-    if now < validity.not_before.timestamp() {
-        return Err(CertificateError::NotValidYet);
-    }
-    if now > validity.not_after.timestamp() {
-        return Err(CertificateError::Expired);
-    }
-    if !may_be_used(&parsed, usage) {
-        return Err(CertificateError::InvalidPurpose);
-    }
-    let signed = Signed::parse(certificate).ok_or(CertificateError::BadEncoding)?;
-    let mut issuers = known.keys_of(parsed.issuer().as_raw()).peekable();
-    if issuers.peek().is_none() {
-        return Err(CertificateError::UnknownIssuer);
-    }
-    match issuers.any(|key| signed.is_by(key, algorithms)) {
-        true => Ok(()),
-        false => Err(CertificateError::BadSignature),
-    }
-}
-
-/// Nothing in the extensions forbids it, and nothing critical is unknown.
-fn may_be_used(certificate: &X509Certificate<'_>, usage: Use) -> bool {
-    certificate.extensions().iter().all(|extension| match extension.parsed_extension() {
-        ParsedExtension::ExtendedKeyUsage(allowed) => {
-            allowed.any
-                || match usage {
-                    Use::Client => allowed.client_auth,
-                    Use::Server => allowed.server_auth,
-                }
+impl Validator {
+    /// # Errors
+    /// When revocation is to be checked and the store has no readable list.
+    pub fn new(trusted: Trusted, settings: &Settings) -> Result<Self, Problem> {
+        if settings.revocation && trusted.revocations.is_empty() {
+            return Err(Problem::NoRevocationList);
         }
-        ParsedExtension::BasicConstraints(_)
-        | ParsedExtension::KeyUsage(_)
-        | ParsedExtension::SubjectAlternativeName(_) => true,
-        _ => !extension.critical,
-    })
-}
-
-/// The three parts of a certificate.
-struct Signed<'a> {
-    text: &'a [u8],
-    algorithm: &'a [u8],
-    signature: &'a [u8],
-}
-
-impl<'a> Signed<'a> {
-    fn parse(certificate: &'a [u8]) -> Option<Self> {
-        let (_, whole) = Any::from_der(certificate).ok()?;
-        let (rest, _) = Any::from_der(whole.data).ok()?;
-        let text = &whole.data[..whole.data.len() - rest.len()];
-        let (rest, algorithm) = Any::from_der(rest).ok()?;
-        Some(Signed { text, algorithm: algorithm.data, signature: bits(rest)? })
-    }
-
-    fn is_by(&self, key: &[u8], algorithms: &WebPkiSupportedAlgorithms) -> bool {
-        let Some(key) = Key::parse(key) else { return false };
-        let fitting = algorithms.all.iter().filter(|known| {
-            *known.signature_alg_id() == *self.algorithm
-                && *known.public_key_alg_id() == *key.algorithm
+        let lists = || trusted.revocations.iter().map(RevocationList::parse).collect();
+        let revocations = settings.revocation.then(lists);
+        let anchors = trusted.certificates.into_iter().filter_map(|der| {
+            let parsed = Certificate::parse(&der);
+            let parsed =
+                parsed.inspect_err(|_| warn!("Ignoring an unreadable trusted certificate"));
+            let subject = parsed.ok()?.subject;
+            Some(Anchor { der, subject })
         });
-        fitting
-            .into_iter()
-            .any(|known| known.verify_signature(key.key, self.text, self.signature).is_ok())
+        Ok(Validator {
+            anchors: anchors.collect(),
+            revocations: Option::transpose(revocations)?,
+            algorithms: settings.suites.provider().signature_verification_algorithms,
+            allows_legacy: settings.allows_legacy,
+            legacy_warning: Once::new(),
+        })
     }
-}
 
-/// A public key and what it is for.
-struct Key<'a> {
-    algorithm: &'a [u8],
-    key: &'a [u8],
-}
-
-impl<'a> Key<'a> {
-    fn parse(info: &'a [u8]) -> Option<Self> {
-        let (_, whole) = Any::from_der(info).ok()?;
-        let (rest, algorithm) = Any::from_der(whole.data).ok()?;
-        Some(Key { algorithm: algorithm.data, key: bits(rest)? })
+    /// The subjects of the trust store, for peers with several certificates to choose from.
+    pub fn subjects(&self) -> Vec<DistinguishedName> {
+        let anchors = self.anchors.iter().filter_map(|anchor| Certificate::parse(&anchor.der).ok());
+        anchors.map(|anchor| anchor.parsed.subject().as_raw().to_vec().into()).collect()
     }
-}
 
-/// A bit string of whole bytes.
-fn bits(der: &[u8]) -> Option<&[u8]> {
-    let (_, string) = Any::from_der(der).ok()?;
-    string.data.strip_prefix(&[0])
-}
-
-/// Checks what the other side signed in the handshake.
-pub fn verify_handshake(
-    message: &[u8],
-    certificate: &CertificateDer<'_>,
-    signed: &DigitallySignedStruct,
-    algorithms: &WebPkiSupportedAlgorithms,
-    is_tls13: bool,
-) -> Result<HandshakeSignatureValid, Error> {
-    let old = X509Certificate::from_der(certificate).ok().filter(|(_, parsed)| is_old(parsed));
-    let Some((_, old)) = old else {
-        return match is_tls13 {
-            true => verify_tls13_signature(message, certificate, signed, algorithms),
-            false => verify_tls12_signature(message, certificate, signed, algorithms),
+    /// Validates `own` with the other certificates that the peer sent, in any order.
+    ///
+    /// # Errors
+    /// [`Refusal`]
+    pub fn validate(
+        &self,
+        own: &CertificateDer<'_>,
+        others: &[CertificateDer<'_>],
+        usage: Use,
+        now: UnixTime,
+    ) -> Result<(), Refusal> {
+        let own = Certificate::parse(own)?;
+        // Java accepts a certificate with the name and key of a trusted one without looking at dates,
+        // uses and issuers: many installations share a single self-signed certificate.
+        if self.anchors_named(&own.subject).any(|anchor| anchor.key() == own.key()) {
+            return self.check_key(&own);
+        }
+        own.check_use(usage).map_err(|reason| own.refuse(reason))?;
+        let presented =
+            others.iter().take(CHAIN_MAX).filter_map(|der| Certificate::parse(der).ok());
+        let mut search = Search {
+            presented: presented.collect(),
+            signatures_left: SIGNATURES_MAX,
+            refusal: None,
+            now: i64::try_from(now.as_secs()).unwrap_or(i64::MAX),
         };
-    };
-    let key = old.public_key().raw;
-    if is_tls13 {
-        let key = SubjectPublicKeyInfoDer::from(key);
-        return verify_tls13_signature_with_raw_key(message, &key, signed, algorithms);
+        let unknown_issuer = own.refuse_issuer();
+        match self.extend(&mut vec![own], &mut search) {
+            true => Ok(()),
+            false => Err(search.refusal.unwrap_or(unknown_issuer)),
+        }
     }
-    match is_signed(message, key, signed.scheme, signed.signature(), algorithms) {
-        true => Ok(HandshakeSignatureValid::assertion()),
-        false => Err(CertificateError::BadSignature.into()),
-    }
-}
 
-fn is_signed(
-    message: &[u8],
-    key: &[u8],
-    scheme: SignatureScheme,
-    signature: &[u8],
-    algorithms: &WebPkiSupportedAlgorithms,
-) -> bool {
-    let Some(key) = Key::parse(key) else { return false };
-    let of_scheme = algorithms.mapping.iter().filter(|(known, _)| *known == scheme);
-    let mut fitting = of_scheme
-        .flat_map(|(_, algorithms)| algorithms.iter())
-        .filter(|known| *known.public_key_alg_id() == *key.algorithm);
-    fitting.any(|known| known.verify_signature(key.key, message, signature).is_ok())
+    fn anchors_named<'a>(&'a self, name: &Name) -> impl Iterator<Item = Certificate<'a>> {
+        let named = self.anchors.iter().filter(move |anchor| anchor.subject == *name);
+        named.filter_map(|anchor| Certificate::parse(&anchor.der).ok())
+    }
+
+    /// Whether `path`, which begins at the peer's certificate, can be completed to a valid one.
+    fn extend<'a>(&'a self, path: &mut Vec<Certificate<'a>>, search: &mut Search<'a>) -> bool {
+        let Some(last) = path.last().cloned() else { return false };
+        for anchor in self.anchors_named(&last.issuer).filter(Certificate::may_be_anchor) {
+            if self.is_signed(&last, &anchor, search) {
+                match self.check_path(path, &anchor, search.now) {
+                    Ok(()) => return true,
+                    // Says more than a signature that did not fit another candidate.
+                    Err(refusal) => search.refusal = Some(refusal),
+                }
+            }
+        }
+        for at in 0..search.presented.len() {
+            let issuer = &search.presented[at];
+            if issuer.subject != last.issuer || path.iter().any(|known| known.der == issuer.der) {
+                continue;
+            }
+            let issuer = issuer.clone();
+            if self.is_signed(&last, &issuer, search) {
+                path.push(issuer);
+                if self.extend(path, search) {
+                    return true;
+                }
+                path.pop();
+            }
+        }
+        search.refusal.get_or_insert_with(|| last.refuse_issuer());
+        false
+    }
+
+    fn is_signed(
+        &self,
+        child: &Certificate<'_>,
+        by: &Certificate<'_>,
+        search: &mut Search<'_>,
+    ) -> bool {
+        let Some(left) = search.signatures_left.checked_sub(1) else { return false };
+        search.signatures_left = left;
+        let Some(signed) = Signed::parse(child.der) else { return false };
+        let refusal = match signed.is_by(by.key(), &self.algorithms) {
+            Some(true) => return true,
+            Some(false) => self.check_key(by).err().unwrap_or(child.refuse(Reason::BadSignature)),
+            None => child.refuse(Reason::Algorithm(signed.algorithm_oid())),
+        };
+        search.refusal.get_or_insert(refusal);
+        false
+    }
+
+    /// Everything but the signatures. Like Java, this ignores the dates of the anchor.
+    fn check_path(
+        &self,
+        path: &[Certificate<'_>],
+        anchor: &Certificate<'_>,
+        now: i64,
+    ) -> Result<(), Refusal> {
+        self.check_key(anchor)?;
+        for (at, certificate) in path.iter().enumerate() {
+            let refuse = |reason| certificate.refuse(reason);
+            certificate.check_dates(now).map_err(refuse)?;
+            certificate.check_extensions().map_err(refuse)?;
+            if at > 0 {
+                let below = path[1..at].iter().filter(|below| !below.is_self_issued()).count();
+                certificate.check_authority(below).map_err(refuse)?;
+            }
+            if at == 0 || !certificate.is_self_issued() {
+                for authority in path[at + 1..].iter().chain([anchor]) {
+                    name_constraints::check(certificate, authority, at == 0).map_err(refuse)?;
+                }
+            }
+            if let Some(lists) = &self.revocations {
+                let issuer = path.get(at + 1).unwrap_or(anchor);
+                revocation::check(certificate, issuer, lists, &self.algorithms).map_err(refuse)?;
+            }
+            self.check_key(certificate)?;
+            if Signed::parse(certificate.der).is_some_and(|signed| signed.uses_sha1()) {
+                self.check_legacy(certificate, "a SHA-1 signature")?;
+            }
+        }
+        policies::check(path)
+    }
+
+    fn check_key(&self, certificate: &Certificate<'_>) -> Result<(), Refusal> {
+        match PublicKey::parse(certificate.key()).and_then(|key| key.rsa_bits()) {
+            Some(bits @ ..1024) => Err(certificate.refuse(Reason::ShortKey(bits))),
+            Some(..RSA_BITS_MIN) => self.check_legacy(certificate, "an RSA key below 2048 bits"),
+            _ => Ok(()),
+        }
+    }
+
+    fn check_legacy(
+        &self,
+        certificate: &Certificate<'_>,
+        what: &'static str,
+    ) -> Result<(), Refusal> {
+        if !self.allows_legacy {
+            return Err(certificate.refuse(Reason::Legacy(what)));
+        }
+        self.legacy_warning.call_once(|| {
+            warn!(
+                "Certificate {:?} has {what}, which is weak. Reissue it, then set \
+                 {LEGACY_SETTING}=false",
+                certificate.subject_text()
+            );
+        });
+        Ok(())
+    }
+
+    /// Checks what the peer signed in the handshake.
+    ///
+    /// # Errors
+    /// When the key of `certificate` did not make the signature.
+    pub fn verify_handshake(
+        &self,
+        message: &[u8],
+        certificate: &CertificateDer<'_>,
+        signed: &DigitallySignedStruct,
+        is_tls13: bool,
+    ) -> Result<HandshakeSignatureValid, rustls::Error> {
+        let certificate = Certificate::parse(certificate)?;
+        let key = PublicKey::parse(certificate.key()).ok_or(CertificateError::BadEncoding)?;
+        let signature = (signed.scheme, signed.signature());
+        match key.signed_handshake(message, signature, is_tls13, &self.algorithms) {
+            true => Ok(HandshakeSignatureValid::assertion()),
+            false => Err(CertificateError::BadSignature.into()),
+        }
+    }
+
+    /// The schemes that [`Validator::verify_handshake`] accepts.
+    pub fn handshake_schemes(&self) -> Vec<SignatureScheme> {
+        signature::handshake_schemes(&self.algorithms)
+    }
 }

@@ -2,15 +2,17 @@ use std::io;
 
 use thiserror::Error;
 
+use crate::settings::LEGACY_SETTING;
+
 /// Why there is no TLS. Each sentence names the setting or the file.
 #[derive(Debug, Error)]
 pub enum Error {
     /// A store cannot be used.
-    #[error("{path} ({name}.location): {problem}")]
+    #[error("{path} ({name}): {problem}")]
     Store {
         /// The file.
         path: String,
-        /// Its settings without their last word, such as `zookeeper.ssl.keyStore`.
+        /// The setting that names it, such as `zookeeper.ssl.keyStore.location`.
         name: String,
         /// What is wrong with it.
         problem: Problem,
@@ -88,6 +90,15 @@ pub enum Problem {
     /// They do not belong together.
     #[error("its private key is not that of its first certificate; put the own certificate first")]
     OtherKey,
+    /// A short RSA key, which the settings forbid.
+    #[error("its RSA key has fewer than 2048 bits; reissue it, or set {LEGACY_SETTING}=true")]
+    LegacyKey,
+    /// Encrypted or authenticated with an algorithm that is not implemented.
+    #[error(
+        "it is protected with the unsupported algorithm {0}; write it again with keytool \
+         -importkeystore or openssl pkcs8 -topk8"
+    )]
+    Algorithm(String),
     /// Nothing to show or to trust.
     #[error("there is no certificate in it")]
     NoCertificate,

@@ -1,38 +1,129 @@
+//! The keys of a key store, and which of them a peer is shown.
+
 use std::sync::Arc;
-use std::time::{SystemTime, UNIX_EPOCH};
 
-use rustls::crypto::CryptoProvider;
-use rustls::sign::{CertifiedKey, SingleCertAndKey};
+use rustls::client::ResolvesClientCert;
+use rustls::pki_types::UnixTime;
+use rustls::server::{ClientHello, ResolvesServerCert};
+use rustls::sign::CertifiedKey;
+use rustls::{SignatureScheme, SupportedCipherSuite};
 use tracing::warn;
-use x509_parser::prelude::{FromDer, X509Certificate};
 
-use crate::{Error, Identity, Problem, StoreFile};
+use crate::direct::{Certificate, Reason, Use};
+use crate::short_key::ShortRsaKey;
+use crate::{Error, Identity, Problem, Settings, StoreFile};
 
-/// The own key, ready to sign. The library would also look at the form of the certificate, which is
-/// a matter of those who are to trust it.
-pub fn own_key(
-    store: &StoreFile,
-    provider: &Arc<CryptoProvider>,
-) -> Result<Arc<SingleCertAndKey>, Error> {
-    let Identity { chain, key } = store.identity()?;
-    let refused = |source| Error::Refused { path: store.path.display().to_string(), source };
-    let key = provider.key_provider.load_private_key(key).map_err(refused)?;
-    let certified = CertifiedKey::new(chain, key);
-    let own = certified.end_entity_cert().ok().map(|own| X509Certificate::from_der(own));
-    let Some(Ok((_, own))) = own else { return Err(store.error(Problem::NoCertificate)) };
-    if certified.key.public_key().is_some_and(|key| *key != *own.public_key().raw) {
-        return Err(store.error(Problem::OtherKey));
-    }
-    warn_if_expired(store, &own);
-    Ok(Arc::new(certified.into()))
+/// At least one key. The choice is made for each handshake, as by Java's PKIX key manager: a key
+/// of a type that the peer can use, preferably one that it has no reason to refuse.
+#[derive(Debug)]
+pub struct OwnKeys {
+    keys: Vec<Arc<CertifiedKey>>,
+    suites: Vec<SupportedCipherSuite>,
 }
 
-/// No reason not to start: who has this very certificate in a trust store does not look at dates.
-fn warn_if_expired(store: &StoreFile, own: &X509Certificate<'_>) {
-    let now = SystemTime::now().duration_since(UNIX_EPOCH).map_or(0, |now| now.as_secs() as i64);
-    let end = own.validity().not_after;
-    if end.timestamp() < now {
-        let path = store.path.display();
-        warn!("{path}: the certificate was valid until {end}, and others refuse it now: renew it");
+impl OwnKeys {
+    /// Keys that cannot be used are left out, unless there is no other.
+    pub fn load(store: &StoreFile, settings: &Settings) -> Result<Self, Error> {
+        let loaded = store.identities()?.into_iter().map(|one| load_key(one, store, settings));
+        let (keys, errors): (Vec<_>, Vec<_>) = loaded.partition(Result::is_ok);
+        for error in errors.into_iter().filter_map(Result::err) {
+            if keys.is_empty() {
+                return Err(error);
+            }
+            warn!("Ignoring one of several keys: {error}");
+        }
+        let suites = settings.suites.provider().cipher_suites.clone();
+        let own = OwnKeys { keys: keys.into_iter().flatten().collect(), suites };
+        own.warn_if_expired(store);
+        Ok(own)
     }
+
+    /// No reason not to start: who has this very certificate in a trust store does not look at dates.
+    fn warn_if_expired(&self, store: &StoreFile) {
+        let ends = self.keys.iter().map(|key| match leaf(key)?.check_dates(now()) {
+            Err(Reason::Expired(end)) => Some(end),
+            _ => None,
+        });
+        if let Some(end) = ends.collect::<Option<Vec<_>>>().and_then(|mut ends| ends.pop()) {
+            let path = store.path.display();
+            warn!(
+                "{path}: the certificate was valid until {end}, and others refuse it now: renew it"
+            );
+        }
+    }
+
+    fn choose(
+        &self,
+        usage: Use,
+        schemes: &[SignatureScheme],
+        is_wanted: impl Fn(&CertifiedKey) -> bool,
+    ) -> Option<Arc<CertifiedKey>> {
+        if let [only] = &self.keys[..] {
+            return Some(only.clone());
+        }
+        let drawbacks = |key: &&Arc<CertifiedKey>| {
+            let leaf = leaf(key);
+            [
+                key.key.choose_scheme(schemes).is_none(),
+                !is_wanted(key),
+                leaf.as_ref().is_none_or(|leaf| leaf.check_use(usage).is_err()),
+                leaf.as_ref().is_none_or(|leaf| leaf.check_dates(now()).is_err()),
+            ]
+        };
+        self.keys.iter().min_by_key(drawbacks).cloned()
+    }
+}
+
+impl ResolvesServerCert for OwnKeys {
+    fn resolve(&self, hello: ClientHello<'_>) -> Option<Arc<CertifiedKey>> {
+        let common =
+            || self.suites.iter().filter(|one| hello.cipher_suites().contains(&one.suite()));
+        self.choose(Use::Server, hello.signature_schemes(), |key| {
+            common().any(|suite| suite.usable_for_signature_algorithm(key.key.algorithm()))
+        })
+    }
+}
+
+impl ResolvesClientCert for OwnKeys {
+    fn resolve(&self, issuers: &[&[u8]], schemes: &[SignatureScheme]) -> Option<Arc<CertifiedKey>> {
+        self.choose(Use::Client, schemes, |key| {
+            let mut chain = key.cert.iter().filter_map(|der| Certificate::parse(der).ok());
+            chain.any(|certificate| issuers.contains(&certificate.parsed.issuer().as_raw()))
+        })
+    }
+
+    fn has_certs(&self) -> bool {
+        true
+    }
+}
+
+/// The library would also look at the form of the certificate, which is a matter for the peer.
+fn load_key(
+    Identity { chain, key }: Identity,
+    store: &StoreFile,
+    settings: &Settings,
+) -> Result<Arc<CertifiedKey>, Error> {
+    let key = match ShortRsaKey::parse(&key) {
+        Some(_) if !settings.allows_legacy => return Err(store.error(Problem::LegacyKey)),
+        Some(short) => Arc::new(short),
+        None => {
+            let loaded = settings.suites.provider().key_provider.load_private_key(key);
+            let path = store.path.display().to_string();
+            loaded.map_err(|source| Error::Refused { path, source })?
+        }
+    };
+    let certified = CertifiedKey::new(chain, key);
+    let own = leaf(&certified).ok_or_else(|| store.error(Problem::NoCertificate))?;
+    if certified.key.public_key().is_some_and(|key| *key != *own.key()) {
+        return Err(store.error(Problem::OtherKey));
+    }
+    Ok(Arc::new(certified))
+}
+
+fn leaf(key: &CertifiedKey) -> Option<Certificate<'_>> {
+    Certificate::parse(key.cert.first()?).ok()
+}
+
+fn now() -> i64 {
+    UnixTime::now().as_secs() as i64
 }

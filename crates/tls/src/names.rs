@@ -2,9 +2,7 @@
 
 use std::net::IpAddr;
 
-use rustls::client::verify_server_name;
 use rustls::pki_types::{CertificateDer, ServerName};
-use rustls::server::ParsedCertificate;
 use x509_parser::prelude::{FromDer, GeneralName, X509Certificate};
 
 /// Whose certificates callers may show (`clientHostnameVerification`).
@@ -42,12 +40,21 @@ impl CallerNames {
 /// Whether a certificate is for this server. As in Java, the common name counts for a host when the
 /// certificate lists no hosts.
 pub(crate) fn has_name(own: &CertificateDer<'_>, name: &ServerName<'_>) -> bool {
-    if ParsedCertificate::try_from(own).is_ok_and(|own| verify_server_name(&own, name).is_ok()) {
-        return true;
+    match name {
+        ServerName::DnsName(host) => hosts(own).iter().any(|known| is_host(known, host.as_ref())),
+        ServerName::IpAddress(address) => has_address(own, IpAddr::from(*address)),
+        _ => false,
     }
-    let ServerName::DnsName(host) = name else { return false };
-    let (listed, common) = named_hosts(own);
-    listed.is_empty() && common.is_some_and(|common| is_host(&common, host.as_ref()))
+}
+
+fn has_address(own: &CertificateDer<'_>, address: IpAddr) -> bool {
+    let Ok((_, own)) = X509Certificate::from_der(own) else { return false };
+    let Ok(Some(others)) = own.subject_alternative_name() else { return false };
+    others.value.general_names.iter().any(|name| match (name, address) {
+        (GeneralName::IPAddress(listed), IpAddr::V4(address)) => *listed == address.octets(),
+        (GeneralName::IPAddress(listed), IpAddr::V6(address)) => *listed == address.octets(),
+        _ => false,
+    })
 }
 
 /// The hosts that a certificate is for.
@@ -71,10 +78,15 @@ fn named_hosts(own: &CertificateDer<'_>) -> (Vec<String>, Option<String>) {
     (listed.collect(), common.map(str::to_owned))
 }
 
-/// `*` in the place of the first label fits any one label.
-fn is_host(pattern: &str, host: &str) -> bool {
-    match (pattern.strip_prefix("*."), host.split_once('.')) {
-        (Some(pattern), Some((_, domain))) => pattern.eq_ignore_ascii_case(domain),
-        _ => pattern.eq_ignore_ascii_case(host),
-    }
+/// `*` in the first label fits any part of that label, as in `*.example.com` and `zk*.example.com`.
+pub(crate) fn is_host(pattern: &str, host: &str) -> bool {
+    let pattern = pattern.to_ascii_lowercase();
+    let host = host.strip_suffix('.').unwrap_or(host).to_ascii_lowercase();
+    let is_wildcard_match = || {
+        let ((first, domain), (label, host_domain)) =
+            (pattern.split_once('.')?, host.split_once('.')?);
+        let (start, end) = first.split_once('*')?;
+        Some(domain == host_domain && label.strip_prefix(start)?.ends_with(end))
+    };
+    pattern == host || is_wildcard_match() == Some(true)
 }

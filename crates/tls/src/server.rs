@@ -3,8 +3,9 @@ use std::sync::Arc;
 use rustls::ServerConfig;
 use rustls::server::WebPkiClientVerifier;
 
-use crate::identity::own_key;
-use crate::{ClientAuth, Error, Settings, trust};
+use crate::identity::OwnKeys;
+use crate::trust::Callers;
+use crate::{ClientAuth, Error, Settings};
 
 /// What a listener needs: the own key, and whom to let in. Reads both stores.
 ///
@@ -16,13 +17,12 @@ pub fn server_config(settings: &Settings) -> Result<Arc<ServerConfig>, Error> {
     let key_store =
         key_store.ok_or_else(|| Error::NoKeyStore(format!("{prefix}keyStore.location")))?;
     let provider = settings.suites.provider();
-    let own_key = own_key(key_store, &provider)?;
+    let own_keys = Arc::new(OwnKeys::load(key_store, settings)?);
     let callers = match (settings.client_auth, &settings.trust_store) {
         (ClientAuth::None, _) => WebPkiClientVerifier::no_client_auth(),
         (_, None) => return Err(Error::NoTrustStore(format!("{prefix}trustStore.location"))),
         (auth, Some(store)) => {
-            let is_optional = auth == ClientAuth::Want;
-            trust::callers(store, provider.clone(), is_optional, settings.revocation)?
+            Arc::new(Callers::new(store.validator(settings)?, auth == ClientAuth::Want))
         }
     };
     let refused = |source| Error::Refused { path: key_store.path.display().to_string(), source };
@@ -30,6 +30,6 @@ pub fn server_config(settings: &Settings) -> Result<Arc<ServerConfig>, Error> {
         .with_protocol_versions(&settings.versions.0)
         .map_err(refused)?
         .with_client_cert_verifier(callers)
-        .with_cert_resolver(own_key);
+        .with_cert_resolver(own_keys);
     Ok(Arc::new(config))
 }

@@ -2,7 +2,11 @@ use std::path::PathBuf;
 use std::time::Duration;
 
 use crate::protocol::{Suites, Versions};
+use crate::store::JVM_TRUST_STORE;
 use crate::{CallerNames, Error, Password, StoreFile, StoreKind};
+
+/// Whether SHA-1 signatures and RSA keys of 1024 to 2047 bits are accepted, as by Java 17.
+pub(crate) const LEGACY_SETTING: &str = "oxkeeper.ssl.allowLegacyCertificates";
 
 /// Whose settings they are. Each family has the same names behind a beginning of its own.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
@@ -56,6 +60,9 @@ pub struct Settings {
     pub caller_names: CallerNames,
     /// How long to wait for the bytes that tell TLS from plain text.
     pub detection_timeout: Duration,
+    /// `javax.net.ssl.trustStore`: whom a client trusts without a trust store of ZooKeeper's.
+    pub(crate) default_trust_store: Option<StoreFile>,
+    pub(crate) allows_legacy: bool,
     pub(crate) versions: Versions,
     pub(crate) suites: Suites,
 }
@@ -78,7 +85,12 @@ impl Settings {
         Ok(Settings {
             family,
             key_store: reader.store("keyStore")?,
-            trust_store: reader.store("trustStore")?,
+            // Java's client port has no such fallback: its x509 provider refuses everybody.
+            trust_store: reader
+                .store("trustStore")?
+                .or_else(|| reader.default_trust_store().filter(|_| family == Family::Servers)),
+            default_trust_store: reader.default_trust_store(),
+            allows_legacy: reader.allows_legacy()?,
             client_auth: match family {
                 Family::Metrics => reader.metrics_client_auth(),
                 _ => reader.client_auth()?,
@@ -174,12 +186,36 @@ impl<'a, V: Fn(&str) -> Option<&'a str>> Reader<'_, V> {
         if let Some(enabled) = self.text("enabledProtocols") {
             return parse("enabledProtocols", enabled);
         }
-        let protocol = self.text("protocol").unwrap_or("TLSv1.3");
-        match self.family {
-            Family::Metrics => Ok(Versions::all()),
-            Family::Servers if protocol == "TLSv1.3" => Ok(Versions::all()),
-            _ => parse("protocol", protocol),
+        match (self.family, self.text("protocol")) {
+            // Java 3.9 defaults to TLS 1.3 alone, which shuts out the clients of 3.8.
+            (_, None) | (Family::Metrics, _) | (Family::Servers, Some("TLSv1.3")) => {
+                Ok(Versions::all())
+            }
+            (_, Some(protocol)) => parse("protocol", protocol),
         }
+    }
+
+    /// A misspelled `false` must not allow anything.
+    fn allows_legacy(&self) -> Result<bool, Error> {
+        let of_file = (self.value)(&format!("zookeeper.{LEGACY_SETTING}"));
+        let Some(value) = of_file.or((self.value)(LEGACY_SETTING)) else { return Ok(true) };
+        value.trim().to_ascii_lowercase().parse().map_err(|_| Error::Setting {
+            key: LEGACY_SETTING.to_owned(),
+            value: value.to_owned(),
+            reason: "must be true or false".to_owned(),
+        })
+    }
+
+    /// The JVM reads JKS and PKCS12 under either type.
+    fn default_trust_store(&self) -> Option<StoreFile> {
+        let path = (self.value)(JVM_TRUST_STORE).filter(|path| !path.is_empty())?;
+        let password = (self.value)("javax.net.ssl.trustStorePassword");
+        Some(StoreFile {
+            name: JVM_TRUST_STORE.to_owned(),
+            path: path.into(),
+            kind: Some(StoreKind::Jks),
+            password: Password::Text(password.unwrap_or_default().to_owned()),
+        })
     }
 
     fn store(&self, name: &str) -> Result<Option<StoreFile>, Error> {

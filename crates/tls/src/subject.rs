@@ -25,7 +25,7 @@ pub fn subject(certificate: &[u8]) -> Option<String> {
     Some(name(certificate.subject()))
 }
 
-fn name(name: &X509Name<'_>) -> String {
+pub(crate) fn name(name: &X509Name<'_>) -> String {
     let mut parts: Vec<String> = name
         .iter_rdn()
         .map(|part| part.iter().map(attribute).collect::<Vec<_>>().join("+"))
@@ -47,7 +47,7 @@ fn attribute(attribute: &AttributeTypeAndValue<'_>) -> String {
 }
 
 /// The value, if it is of a kind that Java shows as text.
-fn text(value: &Any<'_>) -> Option<String> {
+pub(crate) fn text(value: &Any<'_>) -> Option<String> {
     let latin = |bytes: &[u8]| bytes.iter().map(|byte| char::from(*byte)).collect();
     match value.tag() {
         Tag::Utf8String => Some(String::from_utf8_lossy(value.data).into_owned()),

@@ -1,5 +1,8 @@
 //! A client and a server meet in memory, each with stores that `openssl` made.
 
+mod certificates;
+mod key_choice;
+
 use net::{Flushed, Outbound, RECORD_MAX_BYTES, flush_sealed, open_sealed};
 use testkit::keys::Keys;
 use tls::rustls::pki_types::ServerName;
@@ -13,8 +16,10 @@ fn settings(keys: &Keys, pairs: Pairs<'_>) -> Settings {
     let pairs: Vec<(String, String)> = pairs
         .iter()
         .map(|(name, value)| {
-            let value = if name.ends_with("location") { keys.text(value) } else { (*value).into() };
-            (format!("zookeeper.ssl.{name}"), value)
+            let is_file = name.ends_with("location") || name.ends_with("trustStore");
+            let value = if is_file { keys.text(value) } else { (*value).into() };
+            let is_full_name = name.starts_with("oxkeeper.") || name.starts_with("javax.");
+            (format!("{}{name}", if is_full_name { "" } else { "zookeeper.ssl." }), value)
         })
         .collect();
     let value =
@@ -44,7 +49,7 @@ fn agree(
     while client.is_handshaking() || server.is_handshaking() || server.wants_write() {
         let sealed = sent(&mut client, &mut Outbound::default());
         open_sealed(&mut server, &sealed, &mut room)
-            .map_err(|error| format!("the server says: {error}"))?;
+            .map_err(|error| format!("the server says: {}", net::handshake_failure(&error)))?;
         let sealed = sent(&mut server, &mut Outbound::default());
         open_sealed(&mut client, &sealed, &mut room)
             .map_err(|error| format!("the client says: {error}"))?;
@@ -71,11 +76,17 @@ fn both_show_who_they_are() {
     let older = [SERVER, &[("protocol", "TLSv1.2")]].concat();
     let both = [CLIENT, &[("enabledProtocols", "TLSv1.2,TLSv1.3")]].concat();
     assert_eq!(meet(&keys, "localhost", &both, &older), Ok(ME.to_owned()));
-    assert!(meet(&keys, "localhost", CLIENT, &older).is_err());
+    // Both versions are on unless one is configured.
+    assert_eq!(meet(&keys, "localhost", CLIENT, &older), Ok(ME.to_owned()));
+    let older_client = [CLIENT, &[("protocol", "TLSv1.2")]].concat();
+    assert_eq!(meet(&keys, "localhost", &older_client, SERVER), Ok(ME.to_owned()));
+    let newer = [SERVER, &[("protocol", "TLSv1.3")]].concat();
+    let error = meet(&keys, "localhost", &older_client, &newer).unwrap_err();
+    assert!(error.contains("no TLS protocol version in common"), "{error}");
 
     let nobody = &CLIENT[1..];
     let error = meet(&keys, "localhost", nobody, SERVER).unwrap_err();
-    assert!(error.contains("the server says: peer sent no certificates"), "{error}");
+    assert!(error.contains("the server says: a client certificate is required"), "{error}");
     for auth in ["want", "none"] {
         let server = [SERVER, &[("clientAuth", auth)]].concat();
         assert_eq!(meet(&keys, "localhost", nobody, &server), Ok(String::new()));
@@ -133,7 +144,7 @@ fn who_is_trusted_by_itself_vouches_for_nobody() {
         keys.write("admin.pem", &(text("server.key") + &text("admin.crt"))).unwrap();
         let admin = [("keyStore.location", "admin.pem"), CLIENT[1]];
         let error = meet(&keys, "localhost", &admin, &own).unwrap_err();
-        assert!(error.contains("UnknownIssuer"), "{error}");
+        assert!(error.contains("unknown issuer"), "{error}");
     }
 }
 
@@ -163,7 +174,7 @@ fn old_certificates_and_those_of_authorities_are_let_in() {
     let strict = [SERVER[0], ("trustStore.location", "others.pem")];
     // The name of the authority is the same, its key is not.
     let error = meet(&keys, "localhost", &old, &strict).unwrap_err();
-    assert!(error.contains("BadSignature"), "{error}");
+    assert!(error.contains("bad signature"), "{error}");
     sign("-1");
     let error = meet(&keys, "localhost", &old, SERVER).unwrap_err();
     assert!(error.contains("xpired"), "{error}");
@@ -202,10 +213,18 @@ fn a_revoked_certificate_is_refused() {
     let server = [SERVER[0], ("trustStore.location", "trust.pem"), ("crl", "true")];
     list();
     assert_eq!(meet(&keys, "localhost", CLIENT, &server), Ok(ME.to_owned()));
+    // A list of that name says nothing unless the authority signed it.
+    let others = Keys::make().unwrap();
+    let (other_ca, other_key) = (others.text("ca.pem"), others.text("ca.key"));
+    let forge = ["ca", "-config", "ca.cnf", "-cert", &other_ca, "-keyfile", &other_key, "-gencrl"];
+    keys.openssl(&[&forge[..], &["-out", "forged.pem"]].concat()).unwrap();
+    keys.write("trust.pem", &(text("ca.pem") + &text("forged.pem"))).unwrap();
+    let error = meet(&keys, "localhost", CLIENT, &server).unwrap_err();
+    assert!(error.contains("no known revocation status"), "{error}");
     keys.openssl(&[&ca[..], &["-revoke", "client.crt"]].concat()).unwrap();
     list();
     let error = meet(&keys, "localhost", CLIENT, &server).unwrap_err();
-    assert!(error.contains("Revoked"), "{error}");
+    assert!(error.contains("is revoked"), "{error}");
 }
 
 /// However it is cut, nothing stays behind in the middle.

@@ -75,6 +75,53 @@ fn an_encrypted_pem_key_opens_with_the_password_of_a_file() {
 }
 
 #[test]
+fn every_encryption_that_java_reads_is_read() {
+    let Some(keys) = Keys::for_test("every_encryption_that_java_reads_is_read") else { return };
+    let plain = store(&keys, "server.pem", &[]).identity().unwrap().key;
+    let assert_opens = |file, what: &str| {
+        assert_eq!(store(&keys, file, &[]).identity().expect(what).key, plain, "{what}");
+        let error = store(&keys, file, &[("password", "wrong")]).identity().expect_err(what);
+        assert!(error.to_string().contains("the password does not open it"), "{what}: {error}");
+    };
+    let read = |file: &str| fs::read_to_string(keys.path(file)).unwrap();
+    let providers = ["-provider", "legacy", "-provider", "default"];
+    let schemes = ["SHA1-3DES", "SHA1-2DES", "SHA1-RC2-40", "SHA1-RC2-128", "SHA1-RC4-40"];
+    for scheme in [&schemes[..], &["SHA1-RC4-128", "MD5-DES"]].concat() {
+        let (scheme, password) = (format!("PBE-{scheme}"), format!("pass:{PASSWORD}"));
+        let args = ["pkcs8", "-topk8", "-in", "server.key", "-out", "locked.key", "-v1", &scheme];
+        keys.openssl(&[&args[..], &["-passout", &password], &providers].concat()).unwrap();
+        keys.write("locked.pem", &(read("locked.key") + &read("server.crt"))).unwrap();
+        assert_opens("locked.pem", &scheme);
+        let options = ["-keypbe", &scheme, "-certpbe", &scheme];
+        keys.pkcs12("server", &[&options[..], &providers].concat()).unwrap();
+        assert_opens("server.p12", &scheme);
+    }
+    for options in ["-nomac", "-macalg sha512", "-keypbe NONE -certpbe NONE", "-nomaciter -noiter"]
+    {
+        keys.pkcs12("server", &options.split(' ').collect::<Vec<_>>()).unwrap();
+        assert_opens("server.p12", options);
+    }
+    keys.write("password", &format!("\u{feff}{PASSWORD}\r\n")).unwrap();
+    let path = keys.text("password");
+    assert_eq!(
+        store(&keys, "server.p12", &[("passwordPath", &path)]).identity().unwrap().key,
+        plain
+    );
+    keys.pkcs12("server", &["-legacy", "-passout", "pass:"]).unwrap();
+    assert_eq!(store(&keys, "server.p12", &[("password", "")]).identity().unwrap().key, plain);
+}
+
+/// Written by BouncyCastle, which uses indefinite lengths.
+#[test]
+fn a_pkcs12_store_may_be_ber() {
+    let bytes = include_bytes!("ber.p12");
+    assert_eq!(bytes[..2], [0x30, 0x80]);
+    let identities = tls::StoreKind::Pkcs12.identities(bytes, PASSWORD).unwrap();
+    let subjects: Vec<_> = identities[0].chain.iter().flat_map(|der| tls::subject(der)).collect();
+    assert_eq!(subjects, ["CN=app", "CN=mid"]);
+}
+
+#[test]
 fn authorities_are_found_in_every_format() {
     let Some(keys) = Keys::for_test("authorities_are_found_in_every_format") else { return };
     let authority = store(&keys, "ca.pem", &[]).trusted().unwrap().certificates;

@@ -26,7 +26,13 @@ pub(super) static KEYS: &[KeySpec] = &[
         STANDALONE,
         "Changed client stores are read again"
     ),
-    prop!("ssl.protocol", ("TLSv1.3", "-"), Text, STANDALONE, "TLS version towards clients"),
+    prop!(
+        "ssl.protocol",
+        ("TLSv1.3 and TLSv1.2", "-"),
+        Text,
+        STANDALONE,
+        "TLS version towards clients"
+    ),
     prop!("ssl.enabledProtocols", ("ssl.protocol", "-"), List, STANDALONE, "TLS versions accepted"),
     prop!("ssl.ciphersuites", ("built-in list", "-"), List, STANDALONE, "Cipher suites accepted"),
     prop!(
@@ -137,7 +143,13 @@ pub(super) static KEYS: &[KeySpec] = &[
         Status::JvmOnly,
         "TLS engine of the Netty factory"
     ),
-    prop!("ssl.quorum.protocol", ("TLSv1.3", "-"), Text, MEMBER, "TLS version between servers"),
+    prop!(
+        "ssl.quorum.protocol",
+        ("TLSv1.3 and TLSv1.2", "-"),
+        Text,
+        MEMBER,
+        "TLS version between servers"
+    ),
     prop!(
         "ssl.quorum.enabledProtocols",
         ("ssl.quorum.protocol", "-"),
@@ -258,6 +270,22 @@ pub(super) static KEYS: &[KeySpec] = &[
         MEMBER,
         "The wait that tells TLS from plain text, between servers"
     ),
+    prop!(
+        "oxkeeper.ssl.allowLegacyCertificates",
+        ("true", "-"),
+        BoolTrue,
+        STANDALONE,
+        "false refuses SHA-1 signatures and RSA keys below 2048 bits. Not a setting of Java's"
+    )
+    .older("oxkeeper.ssl.allowLegacyCertificates"),
+    bare(
+        "javax.net.ssl.trustStore",
+        ("", "path"),
+        Path,
+        MEMBER,
+        "Trust store of the shell and between servers when they have no other",
+    ),
+    bare("javax.net.ssl.trustStorePassword", ("", "-"), Text, MEMBER, "Password of that store"),
     bare(
         "jdk.tls.rejectClientInitiatedRenegotiation",
         ("true", "-"),

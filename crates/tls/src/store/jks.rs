@@ -11,6 +11,7 @@ use rustls::pki_types::{CertificateDer, PrivatePkcs8KeyDer};
 use sha1::{Digest, Sha1};
 use x509_parser::asn1_rs::{Any, FromDer, OctetString, Sequence};
 
+use super::pbe::utf16;
 use super::{Identity, Trusted};
 use crate::Problem;
 
@@ -24,22 +25,22 @@ pub fn is_jks(bytes: &[u8]) -> bool {
     bytes.starts_with(&MAGIC)
 }
 
-pub fn identity(bytes: &[u8], password: &str) -> Result<Identity, Problem> {
-    let entries = entries(bytes, password)?;
-    let key = entries.into_iter().find_map(|entry| match entry {
-        Entry::Key { protected, chain } => Some((protected, chain)),
+pub fn identities(bytes: &[u8], password: &str) -> Result<Vec<Result<Identity, Problem>>, Problem> {
+    let keys = entries(bytes, Some(password))?.into_iter().filter_map(|entry| match entry {
+        Entry::Key { chain, .. } if chain.is_empty() => Some(Err(Problem::NoCertificate)),
+        Entry::Key { protected, chain } => Some(
+            unprotect(protected, password)
+                .map(|key| Identity { chain, key: PrivatePkcs8KeyDer::from(key).into() }),
+        ),
         Entry::Certificate(_) => None,
     });
-    let (protected, chain) = key.ok_or(Problem::NoKey)?;
-    if chain.is_empty() {
-        return Err(Problem::NoCertificate);
-    }
-    let key = unprotect(protected, password)?;
-    Ok(Identity { chain, key: PrivatePkcs8KeyDer::from(key).into() })
+    Ok(keys.collect())
 }
 
-/// The entries that are certificates; those of a key are for others to trust.
+/// The entries that are certificates; those of a key are for others to trust. Without a password
+/// the checksum is not verified, as for the JVM's own trust store.
 pub fn trusted(bytes: &[u8], password: &str) -> Result<Trusted, Problem> {
+    let password = Some(password).filter(|password| !password.is_empty());
     let certificates = entries(bytes, password)?.into_iter().filter_map(|entry| match entry {
         Entry::Certificate(certificate) => Some(certificate),
         Entry::Key { .. } => None,
@@ -52,14 +53,14 @@ enum Entry<'a> {
     Certificate(CertificateDer<'static>),
 }
 
-fn entries<'a>(bytes: &'a [u8], password: &str) -> Result<Vec<Entry<'a>>, Problem> {
+fn entries<'a>(bytes: &'a [u8], password: Option<&str>) -> Result<Vec<Entry<'a>>, Problem> {
     let content = bytes.len().checked_sub(DIGEST_BYTES).ok_or_else(cut_off)?;
     let (content, digest) = bytes.split_at(content);
-    let mut hasher = Sha1::new();
-    hasher.update(utf16(password));
-    hasher.update(b"Mighty Aphrodite");
-    hasher.update(content);
-    if hasher.finalize().as_slice() != digest {
+    let checksum = |password| {
+        let hasher = Sha1::new().chain_update(utf16(password)).chain_update(b"Mighty Aphrodite");
+        hasher.chain_update(content).finalize()
+    };
+    if password.is_some_and(|password| checksum(password).as_slice() != digest) {
         return Err(Problem::WrongPassword);
     }
     let mut reader = Reader(content.get(MAGIC.len()..).ok_or_else(cut_off)?);
@@ -94,11 +95,6 @@ fn unprotect(protected: &[u8], password: &str) -> Result<Vec<u8>, Problem> {
         return Err(Problem::KeyPassword);
     }
     Ok(key)
-}
-
-/// As Java's `char`s, high byte first.
-fn utf16(text: &str) -> Vec<u8> {
-    text.encode_utf16().flat_map(u16::to_be_bytes).collect()
 }
 
 struct Reader<'a>(&'a [u8]);

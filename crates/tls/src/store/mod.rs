@@ -1,6 +1,7 @@
 //! Key and trust stores: files of three formats, one content.
 
 mod jks;
+mod pbe;
 mod pem;
 mod pkcs12;
 
@@ -10,7 +11,10 @@ use std::path::{Path, PathBuf};
 
 use rustls::pki_types::{CertificateDer, CertificateRevocationListDer, PrivateKeyDer};
 
-use crate::{Error, Problem};
+use crate::{Error, Problem, Settings, Validator};
+
+/// The property that names the JVM's default trust store.
+pub(crate) const JVM_TRUST_STORE: &str = "javax.net.ssl.trustStore";
 
 /// The format of a store.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
@@ -75,17 +79,50 @@ pub struct Trusted {
     pub revocations: Vec<CertificateRevocationListDer<'static>>,
 }
 
+impl StoreKind {
+    /// The private keys in the content of a store, at least one.
+    ///
+    /// # Errors
+    /// [`Problem`]
+    pub fn identities(self, bytes: &[u8], password: &str) -> Result<Vec<Identity>, Problem> {
+        let identities = match Content::of(self, bytes)? {
+            Content::Jks => jks::identities(bytes, password)?,
+            Content::Pkcs12 => pkcs12::identities(bytes, password)?,
+            Content::Pem => vec![pem::identity(bytes, password)],
+        };
+        // As in Java, a key that does not open is passed over if there is another.
+        let (usable, unusable): (Vec<_>, Vec<_>) = identities.into_iter().partition(Result::is_ok);
+        if usable.is_empty() {
+            return Err(unusable.into_iter().find_map(Result::err).unwrap_or(Problem::NoKey));
+        }
+        usable.into_iter().collect()
+    }
+
+    /// The trusted certificates in the content of a store, at least one.
+    ///
+    /// # Errors
+    /// [`Problem`]
+    pub fn trusted(self, bytes: &[u8], password: &str) -> Result<Trusted, Problem> {
+        let trusted = match Content::of(self, bytes)? {
+            Content::Jks => jks::trusted(bytes, password),
+            Content::Pkcs12 => pkcs12::trusted(bytes, password),
+            Content::Pem => pem::trusted(bytes),
+        }?;
+        if trusted.certificates.is_empty() { Err(Problem::NoCertificate) } else { Ok(trusted) }
+    }
+}
+
 impl StoreFile {
     /// The first private key in the store.
     ///
     /// # Errors
     /// [`Error::Store`]
     pub fn identity(&self) -> Result<Identity, Error> {
-        self.read_with(|kind, bytes, password| match kind {
-            Content::Jks => jks::identity(bytes, password),
-            Content::Pkcs12 => pkcs12::identity(bytes, password),
-            Content::Pem => pem::identity(bytes, password),
-        })
+        self.identities()?.into_iter().next().ok_or_else(|| self.error(Problem::NoKey))
+    }
+
+    pub(crate) fn identities(&self) -> Result<Vec<Identity>, Error> {
+        self.read_with(StoreKind::identities)
     }
 
     /// Every trusted certificate in the store.
@@ -93,31 +130,36 @@ impl StoreFile {
     /// # Errors
     /// [`Error::Store`]
     pub fn trusted(&self) -> Result<Trusted, Error> {
-        self.read_with(|kind, bytes, password| {
-            let trusted = match kind {
-                Content::Jks => jks::trusted(bytes, password),
-                Content::Pkcs12 => pkcs12::trusted(bytes, password),
-                Content::Pem => pem::trusted(bytes),
-            }?;
-            if trusted.certificates.is_empty() {
-                return Err(Problem::NoCertificate);
-            }
-            Ok(trusted)
-        })
+        self.read_with(StoreKind::trusted)
+    }
+
+    /// Validates certificates against this trust store.
+    ///
+    /// # Errors
+    /// [`Error::Store`]
+    pub fn validator(&self, settings: &Settings) -> Result<Validator, Error> {
+        Validator::new(self.trusted()?, settings).map_err(|problem| self.error(problem))
     }
 
     /// An error about this store.
     pub(crate) fn error(&self, problem: Problem) -> Error {
-        Error::Store { path: self.path.display().to_string(), name: self.name.clone(), problem }
+        let ending = if self.name == JVM_TRUST_STORE { "" } else { ".location" };
+        let name = format!("{}{ending}", self.name);
+        Error::Store { path: self.path.display().to_string(), name, problem }
     }
 
     fn read_with<T>(
         &self,
-        read: impl FnOnce(Content, &[u8], &str) -> Result<T, Problem>,
+        read: impl Fn(StoreKind, &[u8], &str) -> Result<T, Problem>,
     ) -> Result<T, Error> {
         let result = self.kind().and_then(|kind| {
-            let bytes = read_file(&self.path)?;
-            read(Content::of(kind, &bytes)?, &bytes, &self.password.text()?)
+            let (bytes, password) = (read_file(&self.path)?, self.password.text()?);
+            // An editor on Windows adds a byte order mark and a carriage return to a password file.
+            let tidied = password.trim_start_matches('\u{feff}').trim_end_matches(['\r', '\n']);
+            match read(kind, &bytes, &password) {
+                Err(Problem::WrongPassword) if tidied != password => read(kind, &bytes, tidied),
+                result => result,
+            }
         });
         result.map_err(|problem| self.error(problem))
     }

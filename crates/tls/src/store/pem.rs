@@ -2,11 +2,11 @@
 
 use base64::Engine;
 use base64::prelude::BASE64_STANDARD;
-use pkcs8::EncryptedPrivateKeyInfoRef;
 use rustls::pki_types::{PrivateKeyDer, PrivatePkcs1KeyDer, PrivatePkcs8KeyDer, PrivateSec1KeyDer};
 
-use super::{Identity, Trusted};
+use super::{Identity, Trusted, pbe};
 use crate::Problem;
+use crate::asn1::Value;
 
 const BEGIN: &str = "-----BEGIN ";
 const END: &str = "-----END ";
@@ -37,6 +37,13 @@ pub fn trusted(bytes: &[u8]) -> Result<Trusted, Problem> {
             "CERTIFICATE" | "X509 CERTIFICATE" => {
                 trusted.certificates.push(section.der()?.into());
             }
+            // OpenSSL appends its trust settings to the certificate.
+            "TRUSTED CERTIFICATE" => {
+                let der = section.der()?;
+                let certificate =
+                    Value::parse(&der).ok_or_else(|| damaged("a certificate is cut off"))?;
+                trusted.certificates.push(certificate.encoded.to_vec().into());
+            }
             "X509 CRL" => trusted.revocations.push(section.der()?.into()),
             _ => {}
         }
@@ -53,10 +60,8 @@ fn key(section: &Section<'_>, password: &str) -> Result<PrivateKeyDer<'static>, 
         "RSA PRIVATE KEY" => PrivatePkcs1KeyDer::from(der).into(),
         "EC PRIVATE KEY" => PrivateSec1KeyDer::from(der).into(),
         "ENCRYPTED PRIVATE KEY" => {
-            let encrypted =
-                EncryptedPrivateKeyInfoRef::try_from(der.as_slice()).map_err(damaged)?;
-            let key = encrypted.decrypt(password).map_err(|_| Problem::WrongPassword)?;
-            PrivatePkcs8KeyDer::from(key.as_bytes().to_vec()).into()
+            let info = Value::parse(&der).ok_or_else(|| damaged("the key is cut off"))?;
+            pbe::decrypt_key(&info, password)?
         }
         _ => PrivatePkcs8KeyDer::from(der).into(),
     })

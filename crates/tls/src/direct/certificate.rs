@@ -1,0 +1,153 @@
+//! One certificate, and the checks that need no other.
+
+use x509_parser::prelude::{FromDer, ParsedExtension, X509Certificate, X509Version};
+
+use super::{Name, Reason, Refusal};
+use crate::subject;
+
+/// Server Gated Cryptography, which Java takes for serverAuth.
+const STEP_UP: [&str; 2] = ["1.3.6.1.4.1.311.10.3.3", "2.16.840.1.113730.4.1"];
+
+/// What a certificate is to be used for.
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+pub enum Use {
+    /// TLS client authentication.
+    Client,
+    /// TLS server authentication.
+    Server,
+}
+
+#[derive(Debug, Clone)]
+pub struct Certificate<'a> {
+    pub(super) der: &'a [u8],
+    pub parsed: X509Certificate<'a>,
+    pub subject: Name,
+    pub issuer: Name,
+}
+
+impl<'a> Certificate<'a> {
+    pub fn parse(der: &'a [u8]) -> Result<Self, Refusal> {
+        let Ok(([], parsed)) = X509Certificate::from_der(der) else {
+            return Err(Refusal { subject: String::new(), reason: Reason::Unreadable });
+        };
+        let (subject, issuer) = (Name::new(parsed.subject()), Name::new(parsed.issuer()));
+        Ok(Certificate { der, parsed, subject, issuer })
+    }
+
+    /// The SubjectPublicKeyInfo.
+    pub fn key(&self) -> &'a [u8] {
+        self.parsed.tbs_certificate.subject_pki.raw
+    }
+
+    pub fn is_self_issued(&self) -> bool {
+        self.subject == self.issuer
+    }
+
+    /// Whether the authority key identifier is the subject key identifier of `issuer`.
+    pub fn names_key_of(&self, issuer: &Certificate<'_>) -> bool {
+        self.extensions().any(|own| {
+            let ParsedExtension::AuthorityKeyIdentifier(named) = own else { return false };
+            issuer.extensions().any(|other| {
+                matches!(other, ParsedExtension::SubjectKeyIdentifier(id)
+                    if named.key_identifier.as_ref().is_some_and(|named| named.0 == id.0))
+            })
+        })
+    }
+
+    pub(super) fn extensions(&self) -> impl Iterator<Item = &ParsedExtension<'a>> {
+        self.parsed.tbs_certificate.extensions().iter().map(|one| one.parsed_extension())
+    }
+
+    pub(super) fn subject_text(&self) -> String {
+        subject::name(self.parsed.subject())
+    }
+
+    pub(super) fn refuse(&self, reason: Reason) -> Refusal {
+        Refusal { subject: self.subject_text(), reason }
+    }
+
+    pub(super) fn refuse_issuer(&self) -> Refusal {
+        self.refuse(Reason::UnknownIssuer(subject::name(self.parsed.issuer())))
+    }
+
+    pub fn check_dates(&self, now: i64) -> Result<(), Reason> {
+        let validity = self.parsed.validity();
+        if now < validity.not_before.timestamp() {
+            Err(Reason::NotYetValid(validity.not_before.to_string()))
+        } else if now > validity.not_after.timestamp() {
+            Err(Reason::Expired(validity.not_after.to_string()))
+        } else {
+            Ok(())
+        }
+    }
+
+    /// For the peer's own certificate; Java does not look at the extended key usage of CAs.
+    pub fn check_use(&self, usage: Use) -> Result<(), Reason> {
+        let is_client = usage == Use::Client;
+        self.extensions().try_for_each(|extension| {
+            let (is_allowed, needed) = match extension {
+                ParsedExtension::KeyUsage(key) => {
+                    (key.digital_signature(), "keyUsage digitalSignature")
+                }
+                ParsedExtension::ExtendedKeyUsage(key) if is_client => {
+                    (key.any || key.client_auth, "extendedKeyUsage clientAuth")
+                }
+                ParsedExtension::ExtendedKeyUsage(key) => {
+                    let steps_up =
+                        key.other.iter().any(|oid| STEP_UP.contains(&&*oid.to_id_string()));
+                    (key.any || key.server_auth || steps_up, "extendedKeyUsage serverAuth")
+                }
+                ParsedExtension::NSCertType(kind) if is_client => {
+                    (kind.ssl_client(), "nsCertType client")
+                }
+                ParsedExtension::NSCertType(kind) => (kind.ssl_server(), "nsCertType server"),
+                _ => return Ok(()),
+            };
+            if is_allowed { Ok(()) } else { Err(Reason::Usage(needed)) }
+        })
+    }
+
+    /// No critical extension is unknown, none is there twice, and those that restrict are readable.
+    pub(super) fn check_extensions(&self) -> Result<(), Reason> {
+        /// Key usage, alternative names, basic, name and policy constraints, policies, their
+        /// mappings, extended key usage, inhibit anyPolicy: 2.5.29.N.
+        const ENFORCED: [u8; 9] = [15, 17, 19, 30, 36, 32, 33, 37, 54];
+        self.parsed.extensions_map().map_err(|_| Reason::Unreadable)?;
+        for extension in self.parsed.extensions() {
+            let is_enforced =
+                matches!(extension.oid.as_bytes(), [0x55, 0x1d, last] if ENFORCED.contains(last));
+            let is_refused = match extension.parsed_extension() {
+                ParsedExtension::ParseError { .. } => is_enforced || extension.critical,
+                // A qualifier is a text that somebody would have to read.
+                ParsedExtension::CertificatePolicies(policies) => {
+                    extension.critical && policies.iter().any(|one| one.policy_qualifiers.is_some())
+                }
+                _ => extension.critical && !is_enforced,
+            };
+            if is_refused {
+                return Err(Reason::Extension(extension.oid.to_id_string()));
+            }
+        }
+        Ok(())
+    }
+
+    /// For a CA with `below` other CAs between it and the peer.
+    pub(super) fn check_authority(&self, below: usize) -> Result<(), Reason> {
+        let constraints = self.parsed.basic_constraints().ok().flatten();
+        let constraints = constraints.filter(|found| found.value.ca).ok_or(Reason::NotAuthority)?;
+        let usage = self.parsed.key_usage().map_err(|_| Reason::Unreadable)?;
+        if usage.is_some_and(|usage| !usage.value.key_cert_sign()) {
+            return Err(Reason::Usage("keyUsage keyCertSign"));
+        }
+        match constraints.value.path_len_constraint {
+            Some(max) if below > max as usize => Err(Reason::PathLength(max)),
+            _ => Ok(()),
+        }
+    }
+
+    /// As in Java, a trusted certificate of an ordinary server or client vouches for nobody else:
+    /// whoever has its key could be anybody. Certificates before version 3 do not say what they are.
+    pub(super) fn may_be_anchor(&self) -> bool {
+        self.parsed.version() != X509Version::V3 || self.check_authority(0).is_ok()
+    }
+}
