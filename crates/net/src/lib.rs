@@ -8,6 +8,7 @@
 
 mod address;
 mod frame;
+mod handshake_log;
 mod ip_preference;
 mod listen;
 pub mod login;
@@ -22,6 +23,7 @@ mod word_client;
 
 pub use address::java_address;
 pub use frame::{BadLength, FrameHead, next_frame};
+pub use handshake_log::{handshake_failure, log_refused_handshake};
 pub use ip_preference::IpPreference;
 pub use listen::{ListenError, Listener, listen, reset_on_close, set_client_options};
 pub use mailbox::Mailbox;

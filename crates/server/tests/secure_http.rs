@@ -92,6 +92,26 @@ fn a_forced_admin_port_wants_certificates_if_told() {
 }
 
 #[test]
+fn a_certificate_authenticates_if_the_trust_store_for_clients_has_its_authority() {
+    let Some(keys) = keys("a_certificate_authenticates") else { return };
+    let others = Keys::make().unwrap();
+    for (trusted, status) in [(&keys, "200"), (&others, "401")] {
+        let lines = [
+            "admin.forceHttps=true",
+            "admin.needClientAuth=true",
+            "authProvider.1=org.apache.zookeeper.server.auth.X509AuthenticationProvider",
+            &format!("ssl.trustStore.location={}", trusted.text("ca.pem")),
+        ];
+        let _ = std::fs::remove_file(keys.path("trust.jks"));
+        let server = start(&keys, &lines);
+        let address = server.server().admin_address().unwrap();
+        let login = ["--cert", &keys.text("client.pem"), "-H", "Authorization: x509"];
+        let answer = curl(&keys, address, "/commands/snapshot?streaming=false", &login).unwrap();
+        assert!(answer.starts_with(&format!("HTTP/1.1 {status}")), "{answer}");
+    }
+}
+
+#[test]
 fn without_a_usable_key_clients_are_served_all_the_same() {
     let server = Running::start(&["admin.forceHttps=true"], "");
     assert_eq!(server.server().admin_address(), None);

@@ -9,11 +9,11 @@ const COMPLAINTS_MAX: usize = 1000;
 
 /// Which troubles with other servers the log has heard of lately.
 #[derive(Debug, Default)]
-pub(super) struct Complaints(Mutex<HashMap<(&'static str, String), Instant>>);
+pub(crate) struct Complaints(Mutex<HashMap<(&'static str, String), Instant>>);
 
 impl Complaints {
     /// Whether trouble of this kind with `whom` is to be logged.
-    pub(super) fn is_news(&self, kind: &'static str, whom: impl ToString) -> bool {
+    pub(crate) fn is_news(&self, kind: &'static str, whom: impl ToString) -> bool {
         let mut said = self.0.lock().unwrap_or_else(PoisonError::into_inner);
         if said.len() >= COMPLAINTS_MAX {
             said.retain(|_, at| at.elapsed() < SILENCE);

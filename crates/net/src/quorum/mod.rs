@@ -13,7 +13,7 @@
 //! Invariant: after `stop` has returned nothing is told, sent or taken any more.
 
 mod accept;
-mod complaints;
+pub(crate) mod complaints;
 mod connect;
 mod crew;
 mod election;

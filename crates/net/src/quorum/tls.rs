@@ -9,6 +9,8 @@ use std::time::{Duration, Instant};
 use rustls::pki_types::{CertificateDer, ServerName};
 use rustls::{ClientConfig, ClientConnection, Connection, ServerConfig, ServerConnection};
 
+use crate::handshake_failure;
+
 /// What every TLS connection begins with.
 const TLS_HANDSHAKE: u8 = 0x16;
 /// How often it is asked whether the connection is still wanted.
@@ -149,7 +151,8 @@ fn agree(
             session.complete_io(&mut socket)?;
         }
         Ok(())
-    })?;
+    })
+    .map_err(|error| io::Error::new(error.kind(), handshake_failure(&error)))?;
     Ok(session)
 }
 

@@ -3,3 +3,4 @@
 mod addresses;
 mod file_systems;
 mod host;
+mod tls;

@@ -1,10 +1,12 @@
-use std::net::IpAddr;
-
 use axum::http::header::AUTHORIZATION;
 use axum::http::{HeaderMap, StatusCode};
 use peer::auth::Outcome;
 use proto::{Id, perms};
+use tls::Use;
+use tls::rustls::pki_types::UnixTime;
+use tracing::warn;
 
+use super::dispatch::Caller;
 use crate::shared::Shared;
 
 /// Why a command is not carried out, in Java's words.
@@ -22,7 +24,7 @@ const NOT_AUTHORIZED: Refusal = Refusal { status: StatusCode::FORBIDDEN, text: "
 
 /// Whether the caller may do everything to the root node. `header` is `<scheme> <credentials>` with
 /// a scheme of ZooKeeper's, as a client would authenticate.
-pub(super) fn check(shared: &Shared, header: Option<&str>, caller: IpAddr) -> Result<(), Refusal> {
+pub(super) fn check(shared: &Shared, header: Option<&str>, caller: &Caller) -> Result<(), Refusal> {
     let ids = authenticate(shared, header.ok_or(MISSING)?, caller).ok_or(NOT_AUTHENTICATED)?;
     let tree = shared.tree();
     let root = tree.find("/").map(|id| tree.node(id)).ok_or(NOT_AUTHORIZED)?;
@@ -31,17 +33,39 @@ pub(super) fn check(shared: &Shared, header: Option<&str>, caller: IpAddr) -> Re
     if each.iter().all(may) { Ok(()) } else { Err(NOT_AUTHORIZED) }
 }
 
-fn authenticate(shared: &Shared, header: &str, caller: IpAddr) -> Option<Vec<Id>> {
+fn authenticate(shared: &Shared, header: &str, caller: &Caller) -> Option<Vec<Id>> {
     // As Java splits: blanks at the end do not count.
     let mut words = header.trim_end_matches(' ').split(' ');
     let (scheme, credentials) = (words.next()?, words.next());
-    if words.next().is_some() || !matches!(scheme, "digest" | "ip") {
+    if words.next().is_some() || !matches!(scheme, "digest" | "ip" | "x509") {
         return None;
     }
-    match shared.rules.authenticate(scheme, credentials.map(str::as_bytes), caller) {
+    if scheme == "x509" {
+        let refused =
+            |why: &String| warn!("x509 authentication of {} failed: {why}", caller.address);
+        return certificate_ids(shared, caller).inspect_err(refused).ok();
+    }
+    match shared.rules.authenticate(scheme, credentials.map(str::as_bytes), caller.address) {
         Outcome::Accepted(ids) if !ids.is_empty() => Some(ids),
         _ => None,
     }
+}
+
+/// HTTPS has checked the certificate against the quorum trust store. As in Java, it is an identity
+/// only if the trust store for clients vouches for it, too.
+fn certificate_ids(shared: &Shared, caller: &Caller) -> Result<Vec<Id>, String> {
+    let no_provider = "the x509 provider is off; set secureClientPort or an authProvider";
+    let x509 = shared.rules.x509.as_ref().ok_or(no_provider)?;
+    let no_certificate = "no client certificate; use HTTPS with admin.needClientAuth=true";
+    let (own, issuers) = caller.certificates.split_first().ok_or(no_certificate)?;
+    let settings =
+        tls::Settings::read(tls::Family::Clients, |name| shared.config.properties.value(name));
+    let settings = settings.map_err(|error| error.to_string())?;
+    let store = settings.trust_store.as_ref().ok_or("ssl.trustStore.location is not set")?;
+    let validator = store.validator(&settings).map_err(|error| error.to_string())?;
+    let validated = validator.validate(own, issuers, Use::Client, UnixTime::now());
+    validated.map_err(|refusal| refusal.to_string())?;
+    Ok(x509.ids(&tls::subject(own).ok_or("the certificate cannot be parsed")?))
 }
 
 /// The credentials of a request.

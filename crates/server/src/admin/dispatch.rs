@@ -12,6 +12,7 @@ use axum::response::{IntoResponse, Response};
 use axum::routing::get;
 use axum::{Extension, Router};
 use peer::Input;
+use tls::rustls::pki_types::CertificateDer;
 use tokio::sync::mpsc;
 use tokio::task::spawn_blocking;
 use tracing::{info, warn};
@@ -42,8 +43,12 @@ pub(super) struct Admin {
 }
 
 /// Who asks.
-#[derive(Clone, Copy)]
-pub(super) struct Caller(pub(super) IpAddr);
+#[derive(Clone)]
+pub(super) struct Caller {
+    pub(super) address: IpAddr,
+    /// Empty without a client certificate.
+    pub(super) certificates: Arc<[CertificateDer<'static>]>,
+}
 
 impl Admin {
     pub(super) fn new(inspector: Inspector) -> Self {
@@ -136,9 +141,10 @@ async fn run(admin: Arc<Admin>, caller: Caller, name: &str, request: Request) ->
         return answer(StatusCode::OK, name, Fields::new(), Some(NOT_SERVING));
     }
     if !matches!(command.action, Action::Tell(_)) {
-        let address = address(&admin, caller, request.headers());
+        let address = address(&admin, &caller, request.headers());
         let credentials = auth::header(request.headers());
-        if let Err(refusal) = auth::check(&admin.inspector.shared, credentials, address) {
+        let caller = Caller { address, ..caller };
+        if let Err(refusal) = auth::check(&admin.inspector.shared, credentials, &caller) {
             warn!("{name} was asked for by {address}: {}", refusal.text);
             return answer(refusal.status, name, Fields::new(), Some(refusal.text));
         }
@@ -158,13 +164,13 @@ async fn run(admin: Arc<Admin>, caller: Caller, name: &str, request: Request) ->
 }
 
 /// The caller's address, or the one that a proxy says it calls for.
-fn address(admin: &Admin, caller: Caller, headers: &HeaderMap) -> IpAddr {
+fn address(admin: &Admin, caller: &Caller, headers: &HeaderMap) -> IpAddr {
     if !admin.inspector.shared.config.admin.use_x_forwarded_for {
-        return caller.0;
+        return caller.address;
     }
     let forwarded = headers.get("x-forwarded-for").and_then(|value| value.to_str().ok());
     let first = forwarded.and_then(|addresses| addresses.split(',').next()?.trim().parse().ok());
-    first.unwrap_or(caller.0)
+    first.unwrap_or(caller.address)
 }
 
 /// The first value of each parameter.

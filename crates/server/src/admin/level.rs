@@ -28,9 +28,9 @@ pub(super) async fn put(
 ) -> Result<String, (StatusCode, String)> {
     let own = |(status, text): (StatusCode, &str)| (status, text.to_owned());
     let control = log_level::control().ok_or(NO_LOG).map_err(own)?;
-    if !caller.0.is_loopback() {
+    if !caller.address.is_loopback() {
         let shared = &admin.inspector.shared;
-        auth::check(shared, auth::header(&headers), caller.0)
+        auth::check(shared, auth::header(&headers), &caller)
             .map_err(|refusal| (refusal.status, format!("{}\n", refusal.text)))?;
     }
     let wanted = wanted.trim().to_ascii_uppercase();
@@ -40,6 +40,6 @@ pub(super) async fn put(
     };
     let before = control.get();
     control.set(level);
-    warn!("the log level is {level} now, it was {before}; {} asked for it", caller.0);
+    warn!("the log level is {level} now, it was {before}; {} asked for it", caller.address);
     Ok(format!("{level}\n"))
 }

@@ -142,12 +142,19 @@ impl Door {
     async fn open(self, socket: TcpStream, caller: SocketAddr) {
         match self.speech.begin(socket).await {
             Ok(line) => self.serve(line, caller).await,
-            Err(error) => debug!("{caller} and the admin server do not agree on TLS: {error}"),
+            // A TCP probe connects and closes.
+            Err(error) if error.kind() == std::io::ErrorKind::UnexpectedEof => {
+                debug!("{caller} closed its connection to the admin server: {error}");
+            }
+            Err(error) => {
+                net::log_refused_handshake("HTTPS port", caller, &net::handshake_failure(&error));
+            }
         }
     }
 
     async fn serve(self, line: Line, caller: SocketAddr) {
-        let mut router = self.router.layer(Extension(Caller(caller.ip().to_canonical())));
+        let (address, certificates) = (caller.ip().to_canonical(), line.certificates.into());
+        let mut router = self.router.layer(Extension(Caller { address, certificates }));
         match (&self.speech, line.is_secure) {
             (_, true) => router = router.layer(map_response(stay_secure)),
             (Speech::Either(_), false) => {

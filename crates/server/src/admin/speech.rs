@@ -3,6 +3,7 @@
 use std::io;
 use std::time::Duration;
 
+use tls::rustls::pki_types::CertificateDer;
 use tokio::io::{AsyncRead, AsyncWrite};
 use tokio::net::TcpStream;
 use tokio::time::timeout;
@@ -26,6 +27,8 @@ pub(super) enum Speech {
 pub(super) struct Line {
     pub(super) stream: Box<dyn Stream>,
     pub(super) is_secure: bool,
+    /// The chain that the caller authenticated with, if any.
+    pub(super) certificates: Vec<CertificateDer<'static>>,
 }
 
 /// What HTTP is spoken over.
@@ -44,7 +47,7 @@ impl Speech {
     /// Agrees with a caller on how to speak.
     pub(super) async fn begin(&self, socket: TcpStream) -> io::Result<Line> {
         match self {
-            Speech::Plain => Ok(Line { stream: Box::new(socket), is_secure: false }),
+            Speech::Plain => Ok(plain(socket)),
             Speech::Secure(acceptor) => secure(acceptor, socket).await,
             Speech::Either(acceptor) => {
                 let mut first = [0];
@@ -52,7 +55,7 @@ impl Speech {
                 if first == [TLS_HANDSHAKE] {
                     return secure(acceptor, socket).await;
                 }
-                Ok(Line { stream: Box::new(socket), is_secure: false })
+                Ok(plain(socket))
             }
         }
     }
@@ -60,5 +63,10 @@ impl Speech {
 
 async fn secure(acceptor: &TlsAcceptor, socket: TcpStream) -> io::Result<Line> {
     let stream = timeout(HANDSHAKE_MAX, acceptor.accept(socket)).await??;
-    Ok(Line { stream: Box::new(stream), is_secure: true })
+    let certificates = stream.get_ref().1.peer_certificates().unwrap_or_default().to_vec();
+    Ok(Line { stream: Box::new(stream), is_secure: true, certificates })
+}
+
+fn plain(socket: TcpStream) -> Line {
+    Line { stream: Box::new(socket), is_secure: false, certificates: Vec::new() }
 }

@@ -164,10 +164,17 @@ impl IoThread<'_> {
         };
         if door == Door::Secure && tls.drops_early && !shared.is_serving() {
             shared.metrics.count(Counter::CnxnClosedWithoutZkServerRunning, 1);
+            let reason =
+                "this server is not serving (netty.server.earlyDropSecureConnectionHandshakes)";
+            net::log_refused_handshake("client port", address, reason);
             return false;
         }
         let may_begin = tls.begin();
-        shared.metrics.count(Counter::TlsHandshakeExceeded, i64::from(!may_begin));
+        if !may_begin {
+            shared.metrics.count(Counter::TlsHandshakeExceeded, 1);
+            let reason = "too many handshakes at once (netty.server.outstandingHandshake.limit)";
+            net::log_refused_handshake("client port", address, reason);
+        }
         may_begin
     }
 

@@ -10,7 +10,7 @@ use net::{Flushed, Outbound};
 use peer::ConnId;
 use tls::rustls::pki_types::CertificateDer;
 use tls::rustls::{ServerConfig, ServerConnection};
-use tracing::{debug, warn};
+use tracing::debug;
 
 use super::conn::Conn;
 use super::inbound::{KEPT_IN_SCRATCH_MAX, Received, SCRATCH_BYTES, read, receive};
@@ -32,6 +32,8 @@ pub(super) struct Secure {
     is_pending: bool,
     /// The client said that it sends no more.
     has_ended: bool,
+    /// Why the handshake failed, for the log when the connection is closed.
+    failure: Option<String>,
 }
 
 #[derive(Debug)]
@@ -56,7 +58,7 @@ impl Secure {
             Door::Secure => Session::begin(tls.config())?,
             _ => Session::Unknown(tls.config()),
         };
-        Ok(Some(Box::new(Secure { session, is_pending: true, has_ended: false })))
+        Ok(Some(Box::new(Secure { session, is_pending: true, has_ended: false, failure: None })))
     }
 
     fn session(&mut self) -> Option<&mut ServerConnection> {
@@ -94,7 +96,8 @@ impl Secure {
 
     fn open(&mut self, sealed: &[u8], room: &mut [u8]) -> io::Result<usize> {
         let Some(session) = self.session() else { return Ok(0) };
-        let opened = net::open_sealed(session, sealed, room)?;
+        let opened = net::open_sealed(session, sealed, room)
+            .inspect_err(|error| self.failure = Some(net::handshake_failure(error)))?;
         self.has_ended |= opened.is_end;
         Ok(opened.count)
     }
@@ -163,7 +166,12 @@ impl IoThread<'_> {
             .is_some_and(|(own, names)| !names.allow(own, address.ip(), |_| Vec::new()));
         let subject = own.and_then(|own| tls::subject(own));
         if is_elsewhere {
-            self.count_failed_handshake(address);
+            let reason = format!(
+                "certificate {:?} does not name this IP address; add it to the subject alternative \
+                 names, or set ssl.clientHostnameVerification=false",
+                subject.unwrap_or_default()
+            );
+            self.count_failed_handshake(address, &reason);
             return false;
         }
         if let (Some(subject), Some(x509)) = (subject, &self.shared.rules.x509) {
@@ -189,12 +197,13 @@ impl IoThread<'_> {
         }
         self.end_handshake();
         if tls.session().is_some() {
-            self.count_failed_handshake(conn.address);
+            let reason = tls.failure.as_deref().unwrap_or("the connection was closed or timed out");
+            self.count_failed_handshake(conn.address, reason);
         }
     }
 
-    fn count_failed_handshake(&self, address: SocketAddr) {
-        warn!("Unsuccessful handshake with {}", net::java_address(address));
+    fn count_failed_handshake(&self, address: SocketAddr, reason: &str) {
+        net::log_refused_handshake("client port", address, reason);
         self.shared.metrics.count(Counter::UnsuccessfulHandshake, 1);
         self.shared.stats.failed_logins.fetch_add(1, Relaxed);
     }
