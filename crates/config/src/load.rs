@@ -163,7 +163,7 @@ fn ensemble(
     ensemble.my_id = my_id(path, &read.data_dir.clone().unwrap_or_default())?;
     set_client_address(path, &mut ensemble, read)?;
     set_role(&mut ensemble, read.peer_type, notes);
-    check_distributed(path, &ensemble, Settings(properties))?;
+    check_distributed(path, read, &ensemble, Settings(properties))?;
     if read.dynamic_config_file.is_some() {
         ensemble.pending = pending(path, several_addresses)?;
     }
@@ -297,6 +297,7 @@ fn set_role(ensemble: &mut Ensemble, expected: Role, notes: &mut Vec<Note>) {
 /// What an ensemble member needs and a standalone server does not.
 fn check_distributed(
     path: &Path,
+    read: &StaticFile,
     ensemble: &Ensemble,
     settings: Settings<'_>,
 ) -> Result<(), Error> {
@@ -315,7 +316,11 @@ fn check_distributed(
     let Some(id) = ensemble.my_id else {
         return Err(whole(
             path,
-            "myid file is missing. Write this server's number into the file myid in dataDir",
+            format!(
+                "myid file is missing. Write this server's number into the file myid in dataDir, \
+                 which is {:?}",
+                read.data_dir.clone().unwrap_or_default()
+            ),
         ));
     };
     settings.strict_int("zookeeper.cnxTimeout", 5000)?;

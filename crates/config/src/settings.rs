@@ -179,7 +179,13 @@ fn note_of_unknown(name: &str, property: &Property) -> Option<Note> {
 
 fn note_of_value(spec: &KeySpec, name: &str, property: &Property) -> Option<Note> {
     let text = property.value.as_str();
+    let exact;
     let (fits, allowed) = match spec.style {
+        // Java compares these with one spelling only.
+        Style::ExactWord(word) => {
+            exact = format!("{word} in lower case");
+            (text == word || !text.eq_ignore_ascii_case(word), exact.as_str())
+        }
         Style::Int => (values::lenient_i32(text).is_some(), "a whole number"),
         Style::Long => (values::lenient_i64(text).is_some(), "a whole number"),
         // Where Java would fail on a strict one, so does reading it for its section.

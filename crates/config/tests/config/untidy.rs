@@ -164,6 +164,19 @@ fn a_warning_about_a_password_does_not_show_it() {
 }
 
 #[test]
+fn a_word_that_java_takes_in_lower_case_only_is_named() {
+    let config = loaded(Server::new().load("admin.enableServer=FALSE"));
+    assert!(config.admin.enabled);
+    assert!(config.warnings()[0].contains("=FALSE is not false in lower case"));
+}
+
+#[test]
+fn a_missing_myid_shows_the_directory_as_it_was_read() {
+    let error = Server::new().load(&CLEAN.replace('%', "/data # snapshots")).unwrap_err();
+    assert!(error.to_string().contains("\"/data # snapshots\""), "{error}");
+}
+
+#[test]
 fn the_purge_interval_takes_units() {
     let load = |value| Server::new().load(&format!("autopurge.purgeInterval={value}"));
     for (value, ms) in [
