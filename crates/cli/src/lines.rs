@@ -66,7 +66,10 @@ impl Lines {
 
     /// The line asked for. Cancel safe.
     pub async fn next(&mut self) -> Line {
-        self.answers.recv().await.unwrap_or(Line::End)
+        match self.answers.recv().await.unwrap_or(Line::End) {
+            Line::Text(text) if config::text::trim(&text).is_empty() => Line::Text(String::new()),
+            line => line,
+        }
     }
 
     /// Prints above the line that is being edited; false when there is none.

@@ -194,7 +194,7 @@ fn a_counter_that_cannot_be_restored_is_named() {
 
 /// A text as Unix, Windows editors and PowerShell save it.
 fn as_saved(text: &str) -> [Vec<u8>; 3] {
-    let windows = format!("\u{feff}{}", text.replace('\n', " \r\n\r\n"));
+    let windows = format!("\u{feff}{}", text.replace('\n', " \r\n \t\r\n\r\n"));
     let utf16 = windows.encode_utf16().flat_map(u16::to_le_bytes).collect();
     [text.trim_end().into(), windows.into(), utf16]
 }
