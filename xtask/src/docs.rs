@@ -37,7 +37,8 @@ whether Oxkeeper acts on it. `docs/operations.md` tells how to run the server.
   end of a line goes on in the next one. When a key stands there twice, the last line counts and a
   warning says so.
 - A **property** is given as `-Dname=value`: on the command line before the file's name, or in the
-  environment variables `SERVER_JVMFLAGS` and `JVMFLAGS`.
+  environment variables `SERVER_JVMFLAGS`, `JVMFLAGS`, `JAVA_TOOL_OPTIONS`, `JDK_JAVA_OPTIONS` and
+  `_JAVA_OPTIONS`.
 - A key that has a property may stand in either place. `snapCount=1000` in the file and
   `-Dzookeeper.snapCount=1000` mean the same. When both are given, the file wins, as in Java.
 - A row without a property works in the file only. A row whose key is empty works as a property

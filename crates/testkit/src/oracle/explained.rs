@@ -155,6 +155,23 @@ pub const FOR_OPERATORS: &[(&str, &str)] = &[
                  masters.",
     ),
     (
+        "timing metrics of stages that work on batches",
+        "Preparing, logging and applying are timed once for a batch, and each request counts \
+         with its share. startup_snap_load_time and startup_txns_load_time both show the whole \
+         load. A follower counts all commits in server_write_committed_time_ms, also those of its \
+         own clients. A leader always reports ack_latency for each follower.",
+    ),
+    (
+        "sequence numbers after 2147483647",
+        "They go on from -2147483648, as Apache's manual says. A Java server stays at 2147483647 \
+         and reports a digest mismatch, also as a member of a mixed ensemble.",
+    ),
+    (
+        "configuration files that Java refuses or misreads",
+        "Byte order marks, blanks around numbers and UTF-8 are accepted. Clean such files before \
+         going back to Java; for a data directory outside ASCII the log gives the line to write.",
+    ),
+    (
         "the identities of a connection are limited",
         "Together they may take jute.maxbuffer, then addauth fails: a follower sends them to its \
                  leader with every request. Java has no limit.",
