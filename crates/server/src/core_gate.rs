@@ -182,6 +182,7 @@ impl Core {
     }
 
     fn handle(&mut self, shared: &Shared) {
+        shared.metrics.round_started(&shared.clock);
         let now = shared.clock.now();
         let tree = shared.tree();
         self.peer.foresee(self.messages.iter().flat_map(CoreMessage::inputs), &tree);
@@ -268,6 +269,8 @@ impl Core {
                         info!("Read-only server started: no leader is found, reads are answered");
                     } else if let Some(links) = &self.links {
                         links.established();
+                        let config = self.peer.member_of().map(|member| member.config().as_str());
+                        shared.metrics.config_written(config.map_or(0, str::len));
                     }
                     shared.serve(state);
                 }

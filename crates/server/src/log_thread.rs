@@ -19,7 +19,7 @@ use crate::core_gate::RUN_HERE_MAX;
 use crate::ensemble::{Durable, ListFiles};
 use crate::failure::{Failure, FailureSink};
 use crate::manners::Manners;
-use crate::metrics::{Advanced, Basic, Counter};
+use crate::metrics::{Advanced, Basic, Counter, share};
 use crate::recovery;
 use crate::shared::{CoreMessage, Shared};
 
@@ -185,8 +185,8 @@ impl LogThread {
         for (zxid, bytes) in batch.records() {
             self.disk.append(zxid, bytes)?;
         }
-        let took_ms = started.elapsed().as_millis() as i64;
-        self.shared.metrics.basic(Basic::ProposalProcessTime).add_times(took_ms, batch.len());
+        let each_ms = share(started.elapsed().as_millis() as i64, batch.len());
+        self.shared.metrics.basic(Basic::SyncProcessTime).add_times(each_ms, batch.len());
         Ok(())
     }
 
@@ -285,7 +285,6 @@ impl LogThread {
         metrics.count(Counter::SyncProcessorRequestQueued, queued as i64);
         let took_ms = started.elapsed().as_millis() as i64;
         metrics.advanced(Advanced::SyncProcessorQueueFlushTimeMs).add(took_ms);
-        metrics.basic(Basic::SyncProcessTime).add(took_ms);
     }
 
     /// A full disk: nothing is acknowledged, reads go on, and the batch is tried until it fits

@@ -3,6 +3,7 @@
 mod common;
 
 use std::fmt::Write as _;
+use std::time::{Duration, Instant};
 
 use common::eventually;
 use common::http::{ask, get};
@@ -208,6 +209,36 @@ fn what_passes_between_members_is_counted() {
         let _ = Client::connect(address, &Hello::default());
         moved(&ensemble, follower, &["cnxn_closed_without_zk_server_running"])
     });
+    ensemble.servers.into_iter().for_each(Server::stop);
+}
+
+#[test]
+fn preparing_is_timed_on_the_leader_only_and_without_idle_time() {
+    let ensemble = Ensemble::start("");
+    let leader = ensemble.ask(3, "leader")["leader_id"].as_u64().unwrap() as usize;
+    let number = |id, name: &str| ensemble.ask(id, "monitor")[name].as_u64().unwrap();
+    for id in 1..=3 {
+        assert!(number(id, "sum_zookeeper_write_per_namespace") > 100, "server {id}");
+    }
+    std::thread::sleep(Duration::from_secs(1));
+    let started = Instant::now();
+    let address = ensemble.servers[2 - leader].address().unwrap();
+    let mut client = Client::connect(address, &Hello::default()).unwrap();
+    client.create("/a", b"1", 0).unwrap();
+    client.close_session().unwrap();
+    // However slow the machine is, a part of these requests cannot take longer than all of them.
+    let took_ms = started.elapsed().as_millis() as u64;
+    eventually("all have logged them", || {
+        (1..=3).all(|id| moved(&ensemble, id, &["cnt_a_write_per_namespace"]))
+    });
+    eventually("the leader has timed them", || number(leader, "cnt_close_session_prep_time") == 1);
+    for name in ["prep_process_time", "close_session_prep_time", "proposal_process_time"] {
+        assert!(number(leader, &format!("max_{name}")) <= took_ms, "{name}");
+        for learner in [3 - leader, 3] {
+            assert_eq!(number(learner, &format!("cnt_{name}")), 0, "{name}");
+        }
+    }
+    assert_eq!(number(3, "cnt_proposal_latency"), 0);
     ensemble.servers.into_iter().for_each(Server::stop);
 }
 

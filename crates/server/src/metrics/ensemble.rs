@@ -5,6 +5,7 @@ use zab::ServerState;
 use zab::leader::Ended;
 use zab::wire::FromLearner;
 
+use super::summary::share;
 use super::{Advanced, Basic, Counter, Metrics};
 use crate::clock::Clock;
 
@@ -86,6 +87,8 @@ impl Metrics {
             self.count(Counter::ProposalCount, count as i64);
         } else if self.learns() {
             self.count(Counter::LearnerProposalReceivedCount, count as i64);
+        }
+        if self.is(ServerState::Following) {
             self.advanced(Advanced::ProposalLatency).add_times(age_ms.max(0), count);
         }
     }
@@ -104,7 +107,8 @@ impl Metrics {
         self.basic(Basic::WriteCommitProcIssued).add(committed as i64);
         self.basic(Basic::CommitProcessTime).add(took_ms);
         self.basic(Basic::WriteBatchTimeInCommitProcessor).add(took_ms);
-        self.advanced(Advanced::WriteFinalProcTimeMs).add_times(took_ms, committed);
+        self.advanced(Advanced::WriteFinalProcTimeMs)
+            .add_times(share(took_ms, committed), committed);
         self.advanced(processed).add_times(took_ms, committed);
     }
 
@@ -130,7 +134,7 @@ impl Metrics {
             self.advanced(Advanced::ReadCommitprocTimeMs).add_all(waited_ms);
         }
         let took_ms = (clock.monotonic_us() - began_us) / 1000;
-        self.advanced(Advanced::ReadFinalProcTimeMs).add_times(took_ms, count);
+        self.advanced(Advanced::ReadFinalProcTimeMs).add_times(share(took_ms, count), count);
     }
 
     /// Clients of a learner have waited so long for their writes. A leader knows it of all writes.
@@ -157,6 +161,11 @@ impl Metrics {
         if self.leads() || self.is(ServerState::Following) {
             self.advanced(Advanced::ProposalAckCreationLatency).add_times(took_ms, count);
         }
+    }
+
+    /// Whether transactions are made here: on a leader or a standalone server.
+    pub(super) fn prepares(&self) -> bool {
+        self.leads() || self.role.unavailable_since_ms.load(Relaxed) == NEVER && !self.learns()
     }
 
     fn leads(&self) -> bool {

@@ -29,7 +29,7 @@ pub(crate) use keyed::{Keyed, namespace};
 pub(crate) use names::{Advanced, Basic, Counter, KeyedCounter, KeyedSummary};
 pub(crate) use plain::plain;
 pub(crate) use readings::Number;
-pub(crate) use summary::{Percentiles, Samples, Summary};
+pub(crate) use summary::{Percentiles, Samples, Summary, share};
 
 /// Every counter and summary of a server.
 #[derive(Debug)]

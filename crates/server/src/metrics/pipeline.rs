@@ -6,6 +6,7 @@ use jute::Reader;
 use peer::{Input, LogBatch};
 use proto::{TxnHeader, Zxid};
 
+use super::summary::share;
 use super::{Advanced, Basic, Counter, Metrics};
 use crate::clock::Clock;
 
@@ -28,7 +29,8 @@ struct Batch {
     proposed_ms: i64,
     /// The leader's clock when it made them.
     stamped_ms: i64,
-    prep_ms: i64,
+    /// Each record's share of the time to prepare them; `None` if a leader elsewhere did that.
+    prep_ms: Option<i64>,
     is_logged: bool,
     is_applied: bool,
 }
@@ -59,11 +61,16 @@ impl Pipeline {
 
 /// The stations of a write, each called once for a whole group.
 impl Metrics {
+    /// The core starts a round. Whatever it proposes was prepared since, whether a client, a
+    /// learner or a timer asked for it.
+    pub(crate) fn round_started(&self, clock: &Clock) {
+        self.pipeline.prep_started_us.store(clock.monotonic_us(), Relaxed);
+    }
+
     /// The core takes an input up.
     pub(crate) fn arrived(&self, input: &Input, clock: &Clock) {
         let Input::Requests(batch) = input else { return };
         let now_us = clock.monotonic_us();
-        self.pipeline.prep_started_us.store(now_us, Relaxed);
         let count = batch.items.len();
         if self.learns() {
             // They go to the leader, whose prepare stage they wait for.
@@ -84,8 +91,9 @@ impl Metrics {
         let header =
             batch.records().next().map(|(_, record)| TxnHeader::decode(&mut Reader::new(record)));
         let now = clock.now();
-        let started_us = self.pipeline.prep_started_us.load(Relaxed);
-        let prep_ms = (clock.monotonic_us() - started_us).max(0) / 1000;
+        let now_us = clock.monotonic_us();
+        let took_us = (now_us - self.pipeline.prep_started_us.swap(now_us, Relaxed)).max(0);
+        let prep_ms = self.prepares().then(|| share(took_us / 1000, batch.len()));
         let stamped_ms = header.and_then(Result::ok).map_or(now.wall_ms, |header| header.time_ms);
         self.member_proposed(batch.len(), now.wall_ms - stamped_ms);
         let lengths = || batch.records().map(|(_, record)| record.len() as i64);

@@ -275,6 +275,11 @@ fn quantile(sorted: &[i64], at: f64) -> i64 {
     }
 }
 
+/// One request's part of the time that a batch took. Java times each request by itself.
+pub(crate) fn share(took_ms: i64, count: usize) -> i64 {
+    took_ms / count.max(1) as i64
+}
+
 #[cfg(test)]
 mod tests {
     use super::*;

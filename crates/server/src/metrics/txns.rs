@@ -1,6 +1,6 @@
 use jute::{Error, Reader};
 use peer::LogBatch;
-use proto::{OpCode, TxnHeader};
+use proto::{OpCode, TxnHeader, path};
 
 use super::{Advanced, Basic, Counter, KeyedSummary, Metrics, namespace};
 
@@ -18,7 +18,7 @@ struct Sums {
 impl Metrics {
     /// Counts what is in a batch on its way to the log. Every server sees all transactions here,
     /// whoever asked for them.
-    pub(crate) fn logging(&self, batch: &LogBatch, prep_ms: i64) {
+    pub(crate) fn logging(&self, batch: &LogBatch, prep_ms: Option<i64>) {
         let mut sums = Sums { writes: Vec::with_capacity(batch.len()), ..Sums::default() };
         for (_, record) in batch.records() {
             // Whatever cannot be read is not counted; replay would complain about it.
@@ -27,8 +27,17 @@ impl Metrics {
         self.hand_in(&mut sums);
         self.count(Counter::OutstandingChangesQueued, sums.changes);
         self.count(Counter::OutstandingChangesRemoved, sums.changes);
+        let Some(prep_ms) = prep_ms else { return };
+        // Proposing is part of the same step here.
+        self.basic(Basic::ProposalProcessTime).add_times(0, batch.len());
         self.advanced(Advanced::CloseSessionPrepTime).add_times(prep_ms, sums.closed_sessions);
         self.basic(Basic::PrepProcessTime).add_times(prep_ms, batch.len());
+    }
+
+    /// A member writes `/zookeeper/config` without a transaction when it begins to serve.
+    pub(crate) fn config_written(&self, data_bytes: usize) {
+        let bytes = (path::CONFIG.len() + data_bytes) as i64;
+        self.keyed(KeyedSummary::WritePerNamespace, "zookeeper", &[bytes]);
     }
 
     fn record(&self, record: &mut Reader<'_>, sums: &mut Sums) -> Result<(), Error> {
