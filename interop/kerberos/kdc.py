@@ -1,6 +1,6 @@
 """A Kerberos server (MIT's) with a realm of its own, on a free port of 127.0.0.1.
 
-    run.sh kdc FOLDER [--realm NAME]
+    run.sh kdc FOLDER [--realm NAME] [--rc4] [--kdc-conf TEXT]
 
 Fills FOLDER, says what is in it and serves until Ctrl-C or SIGTERM. Nothing outside of FOLDER is
 written, and FOLDER stays. Programs find the server by KRB5_CONFIG=FOLDER/krb5.conf, Java by
@@ -44,6 +44,8 @@ KRB5_CONF = """\
     rdns = false
     udp_preference_limit = 1
     permitted_enctypes = {types}
+    allow_weak_crypto = {weak}
+    allow_rc4 = {weak}
     default_ccache_name = FILE:{folder}/tickets
 
 [realms]
@@ -96,9 +98,11 @@ CONTENTS = """\
 class Kdc:
     """The server as a context manager; leaving it stops the server. `folder` must exist."""
 
-    def __init__(self, folder, realm=REALM):
+    def __init__(self, folder, realm=REALM, rc4=False, kdc_conf=""):
         self.folder = pathlib.Path(folder).resolve()
         self.realm = realm
+        self.rc4 = rc4
+        self.kdc_conf = kdc_conf
         self.port = peers.free_ports(1)
         self.programs = peers.peer_dir("kerberos") / "bin"
         self.env = {
@@ -160,11 +164,12 @@ class Kdc:
         plugins = next(self.programs.parent.glob("root/usr/lib/*/krb5/plugins/kdb"))
         values = {
             "folder": self.folder, "realm": self.realm, "port": self.port, "plugins": plugins,
-            "types": " ".join(ENCRYPTION_TYPES.values()),
+            "types": " ".join(ENCRYPTION_TYPES.values()) + (" rc4-hmac" if self.rc4 else ""),
+            "weak": str(self.rc4).lower(),
             "salted_types": " ".join(f"{name}:normal" for name in ENCRYPTION_TYPES.values()),
         }
         (self.folder / "krb5.conf").write_text(KRB5_CONF.format(**values))
-        (self.folder / "kdc" / "kdc.conf").write_text(KDC_CONF.format(**values))
+        (self.folder / "kdc" / "kdc.conf").write_text(KDC_CONF.format(**values) + self.kdc_conf)
 
     def _principals(self):
         """Lines that make all principals; each `ktadd` makes new keys with the next version number."""
@@ -217,6 +222,8 @@ def main():
     parser = argparse.ArgumentParser(usage=__doc__)
     parser.add_argument("folder", type=pathlib.Path)
     parser.add_argument("--realm", default=REALM)
+    parser.add_argument("--rc4", action="store_true")
+    parser.add_argument("--kdc-conf", default="", help="appended to kdc.conf")
     args = parser.parse_args()
     end_on_sigterm(0)
     args.folder.mkdir(parents=True, exist_ok=True)
@@ -224,7 +231,7 @@ def main():
         print(f"kdc: {args.folder} is not empty", file=sys.stderr)
         return 2
     try:
-        with Kdc(args.folder, args.realm) as kdc:
+        with Kdc(args.folder, args.realm, args.rc4, args.kdc_conf) as kdc:
             print(kdc.contents(), end="", flush=True)
             signal.pause()
     except KeyboardInterrupt:

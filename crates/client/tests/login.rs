@@ -1,5 +1,7 @@
 //! Logins with SASL: our client, our shell and Java's, at our server and Java's.
 
+mod active_directory;
+
 use std::fs;
 use std::process::{Command, Output};
 

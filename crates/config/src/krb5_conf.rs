@@ -19,6 +19,8 @@ pub struct Krb5Conf {
     pub default_realm: Option<String>,
     /// How much the clocks of clients may differ from a server's.
     pub clock_skew_seconds: Option<u64>,
+    /// `allow_weak_crypto`: whether rc4-hmac may be used.
+    pub allows_weak_crypto: bool,
     /// Where the key distribution centres of each realm are, `host` or `host:port`.
     pub centres: BTreeMap<String, Vec<String>>,
 }
@@ -72,6 +74,9 @@ impl Krb5Conf {
                 self.default_realm.get_or_insert_with(|| value.to_owned());
             }
             ("libdefaults", None, "clockskew") => self.clock_skew_seconds = value.parse().ok(),
+            ("libdefaults", None, "allow_weak_crypto") => {
+                self.allows_weak_crypto = ["true", "yes"].contains(&&*value.to_ascii_lowercase());
+            }
             ("realms", Some(realm), "kdc") => {
                 self.centres.entry(realm.clone()).or_default().push(value.to_owned());
             }

@@ -14,7 +14,7 @@ use crate::random::Random;
 use crate::replay::Replays;
 use crate::time::{Moment, seconds};
 use crate::token::{Kind, close, open};
-use crate::{Error, Key, Keytab, Principal, gss_checksum, usage};
+use crate::{Cipher, Error, Key, Keytab, Principal, gss_checksum, usage};
 
 /// The bit of a ticket that must not be used yet.
 const INVALID: usize = 7;
@@ -28,6 +28,7 @@ pub struct Acceptor {
     principal: Option<Principal>,
     /// How much clocks may differ.
     skew_seconds: u64,
+    allows_weak: bool,
     replays: Mutex<Replays>,
 }
 
@@ -45,7 +46,13 @@ pub struct Accepted {
 impl Acceptor {
     /// A service, or all services of a keytab, and how much clocks may differ.
     pub fn new(principal: Option<Principal>, skew_seconds: u64) -> Self {
-        Acceptor { principal, skew_seconds, replays: Mutex::default() }
+        Acceptor { principal, skew_seconds, allows_weak: false, replays: Mutex::default() }
+    }
+
+    /// Whether rc4-hmac is accepted (`allow_weak_crypto`).
+    #[must_use]
+    pub fn allow_weak_crypto(self, allows_weak: bool) -> Self {
+        Acceptor { allows_weak, ..self }
     }
 
     /// Answers a client's first message.
@@ -69,6 +76,7 @@ impl Acceptor {
         let Tagged(secret) =
             TicketSecret::from_der(&secret).map_err(|_| Error::Unreadable("the ticket"))?;
         let session_key = secret.key.key()?;
+        self.permit(session_key.cipher())?;
         let sealed_proof = request.authenticator.bytes.as_bytes();
         let proof = session_key.decrypt(usage::AUTHENTICATOR, sealed_proof)?;
         let Tagged(proof) =
@@ -86,6 +94,7 @@ impl Acceptor {
             Some(key) => key.key()?,
             None => session_key.clone(),
         };
+        self.permit(key.cipher())?;
         // Both sides count from the client's number, which holds 32 bits.
         let sequence = u64::from(proof.sequence.unwrap_or(0) as u32);
         let wants_proof = gss_checksum::flags(proof.checksum.as_ref())? & gss_checksum::MUTUAL != 0;
@@ -125,20 +134,35 @@ impl Acceptor {
         Ok(client)
     }
 
+    fn permit(&self, cipher: Cipher) -> Result<(), Error> {
+        if cipher == Cipher::Rc4 && !self.allows_weak { Err(Error::WeakCipher) } else { Ok(()) }
+    }
+
     /// What only this service can read of a ticket.
+    ///
+    /// As in Java, the key decides, not the name or the key version on the ticket: an account of
+    /// Active Directory has one key for all its service names, and `ktutil` invents versions.
     fn read(&self, ticket: &Ticket, keytab: &Keytab) -> Result<Vec<u8>, Error> {
         let service = Principal::from_message(&ticket.service, &ticket.realm);
-        if let Some(own) = self.principal.as_ref().filter(|own| **own != service) {
-            return Err(Error::OtherService { ticket: service, own: own.clone() });
+        let own = self.principal.as_ref().unwrap_or(&service);
+        let number = ticket.secret.cipher;
+        let cipher = Cipher::from_number(number).ok_or(Error::Cipher(number))?;
+        self.permit(cipher)?;
+        let mut keys = keytab.keys(own);
+        keys.retain(|key| key.cipher() == cipher);
+        let decrypt = |key: &&Key| key.decrypt(usage::TICKET, ticket.secret.bytes.as_bytes()).ok();
+        if let Some(secret) = keys.iter().find_map(decrypt) {
+            return Ok(secret);
         }
         // Domain controllers that are read-only set the high bits, too.
         let version = ticket.secret.key_version.unwrap_or(0) as u32;
-        let cipher = ticket.secret.cipher;
-        let Some(key) = keytab.key(&service, version, cipher) else {
-            return Err(Error::NoKey { service, version, cipher });
-        };
-        key.decrypt(usage::TICKET, ticket.secret.bytes.as_bytes())
-            .map_err(|_| Error::OldKeytab(service))
+        Err(if !own.matches(&service) {
+            Error::OtherService { own: own.clone(), ticket: service }
+        } else if keys.is_empty() || !keytab.has_version(own, version) {
+            Error::NoKey { service, version, cipher: number }
+        } else {
+            Error::OldKeytab(service)
+        })
     }
 }
 

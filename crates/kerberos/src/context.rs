@@ -1,6 +1,6 @@
 //! Messages under a key that both sides have (RFC 4121, section 4.2).
 
-use crate::{Error, Key, usage};
+use crate::{Cipher, Error, Key, rc4_hmac, usage};
 
 /// What such a message begins with.
 const WRAPPED: [u8; 2] = [5, 4];
@@ -54,6 +54,11 @@ impl Context {
 
     /// A message that everybody can read, and nobody else can have written.
     pub fn wrap(&mut self, message: &[u8]) -> Vec<u8> {
+        if self.key.cipher() == Cipher::Rc4 {
+            let (sequence, is_acceptor) = (self.own_sequence as u32, self.side == Side::Acceptor);
+            self.own_sequence += 1;
+            return rc4_hmac::wrap(self.key.bytes(), message, sequence, is_acceptor);
+        }
         let mut header = [0; HEADER_BYTES];
         header[..2].copy_from_slice(&WRAPPED);
         header[2..4].copy_from_slice(&[self.side.flags(), 0xff]);
@@ -70,6 +75,11 @@ impl Context {
     /// # Errors
     /// [`Error`]
     pub fn unwrap(&mut self, token: &[u8]) -> Result<Vec<u8>, Error> {
+        if self.key.cipher() == Cipher::Rc4 {
+            let (sequence, is_acceptor) = (self.other_sequence as u32, self.side != Side::Acceptor);
+            self.other_sequence += 1;
+            return rc4_hmac::unwrap(self.key.bytes(), token, sequence, is_acceptor);
+        }
         let Some((header, body)) = token.split_first_chunk::<HEADER_BYTES>() else {
             return Err(Error::Unreadable("a wrapped message"));
         };

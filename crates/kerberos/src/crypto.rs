@@ -8,12 +8,12 @@ use hmac::{Hmac, Mac};
 use sha1::Sha1;
 use sha2::{Sha256, Sha384};
 
-use crate::Error;
+use crate::{Error, rc4_hmac};
 
 /// The size of an AES block, and of what is random in front of every plain text.
 pub const BLOCK_BYTES: usize = 16;
 
-/// Ways to encrypt that are still held to be safe; Java refuses the others, too.
+/// Encryption types. Java 17 refuses the older ones, too.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub enum Cipher {
     /// aes128-cts-hmac-sha1-96
@@ -24,6 +24,8 @@ pub enum Cipher {
     Aes128Sha2,
     /// aes256-cts-hmac-sha384-192
     Aes256Sha2,
+    /// rc4-hmac, only with `allow_weak_crypto`
+    Rc4,
 }
 
 /// A key, for one cipher.
@@ -42,7 +44,7 @@ enum Purpose {
 }
 
 impl Cipher {
-    /// All, those first that every side knows.
+    /// All that are not weak, those first that every side knows.
     pub const USUAL: [Cipher; 4] =
         [Cipher::Aes256Sha1, Cipher::Aes128Sha1, Cipher::Aes256Sha2, Cipher::Aes128Sha2];
 
@@ -53,6 +55,7 @@ impl Cipher {
             18 => Cipher::Aes256Sha1,
             19 => Cipher::Aes128Sha2,
             20 => Cipher::Aes256Sha2,
+            23 => Cipher::Rc4,
             _ => return None,
         })
     }
@@ -64,12 +67,18 @@ impl Cipher {
             Cipher::Aes256Sha1 => 18,
             Cipher::Aes128Sha2 => 19,
             Cipher::Aes256Sha2 => 20,
+            Cipher::Rc4 => 23,
         }
+    }
+
+    /// Those that may be used, in order of preference.
+    pub fn permitted(allows_weak: bool) -> Vec<Cipher> {
+        Cipher::USUAL.into_iter().chain(allows_weak.then_some(Cipher::Rc4)).collect()
     }
 
     pub(crate) fn key_bytes(self) -> usize {
         match self {
-            Cipher::Aes128Sha1 | Cipher::Aes128Sha2 => 16,
+            Cipher::Aes128Sha1 | Cipher::Aes128Sha2 | Cipher::Rc4 => 16,
             Cipher::Aes256Sha1 | Cipher::Aes256Sha2 => 32,
         }
     }
@@ -81,13 +90,14 @@ impl Cipher {
             Cipher::Aes256Sha1 => 16,
             Cipher::Aes128Sha2 => 19,
             Cipher::Aes256Sha2 => 20,
+            Cipher::Rc4 => -138,
         }
     }
 
     fn checksum_bytes(self) -> usize {
         match self {
             Cipher::Aes128Sha1 | Cipher::Aes256Sha1 => 12,
-            Cipher::Aes128Sha2 => 16,
+            Cipher::Aes128Sha2 | Cipher::Rc4 => 16,
             Cipher::Aes256Sha2 => 24,
         }
     }
@@ -114,6 +124,9 @@ impl Key {
 
     /// Encrypts a text for one use. `confounder` must be random.
     pub fn encrypt(&self, usage: u32, plain: &[u8], confounder: [u8; BLOCK_BYTES]) -> Vec<u8> {
+        if self.cipher == Cipher::Rc4 {
+            return rc4_hmac::encrypt(&self.bytes, usage, plain, &confounder);
+        }
         let mut text = [&confounder[..], plain].concat();
         let sha1_sum = self.sum(usage, Purpose::Integrity, &[&text]);
         cbc(&self.derive(usage, Purpose::Encryption), &mut text, true);
@@ -127,6 +140,9 @@ impl Key {
 
     /// The text that was encrypted for this use with this key.
     pub fn decrypt(&self, usage: u32, encrypted: &[u8]) -> Result<Vec<u8>, Error> {
+        if self.cipher == Cipher::Rc4 {
+            return rc4_hmac::decrypt(&self.bytes, usage, encrypted);
+        }
         let sum_at = encrypted.len().checked_sub(self.cipher.checksum_bytes());
         let sum_at = sum_at.filter(|at| *at >= BLOCK_BYTES).ok_or(Error::Unreadable("a cipher"))?;
         let (text, sum) = encrypted.split_at(sum_at);
@@ -156,29 +172,33 @@ impl Key {
     }
 
     fn sum(&self, usage: u32, purpose: Purpose, parts: &[&[u8]]) -> Vec<u8> {
-        let key = self.derive(usage, purpose);
+        let key = || self.derive(usage, purpose);
         let mut sum = match self.cipher {
-            Cipher::Aes128Sha1 | Cipher::Aes256Sha1 => hmac::<Hmac<Sha1>>(&key, parts),
-            Cipher::Aes128Sha2 => hmac::<Hmac<Sha256>>(&key, parts),
-            Cipher::Aes256Sha2 => hmac::<Hmac<Sha384>>(&key, parts),
+            Cipher::Aes128Sha1 | Cipher::Aes256Sha1 => hmac::<Hmac<Sha1>>(&key(), parts),
+            Cipher::Aes128Sha2 => hmac::<Hmac<Sha256>>(&key(), parts),
+            Cipher::Aes256Sha2 => hmac::<Hmac<Sha384>>(&key(), parts),
+            Cipher::Rc4 => {
+                rc4_hmac::checksum(&self.bytes, usage, parts).finalize().into_bytes().to_vec()
+            }
         };
         sum.truncate(self.cipher.checksum_bytes());
         sum
     }
 
     fn is_sum(&self, usage: u32, purpose: Purpose, parts: &[&[u8]], sum: &[u8]) -> bool {
-        let key = self.derive(usage, purpose);
+        let key = || self.derive(usage, purpose);
         let is_right = match self.cipher {
             Cipher::Aes128Sha1 | Cipher::Aes256Sha1 => {
-                mac::<Hmac<Sha1>>(&key, parts).verify_truncated_left(sum)
+                mac::<Hmac<Sha1>>(&key(), parts).verify_truncated_left(sum)
             }
-            Cipher::Aes128Sha2 => mac::<Hmac<Sha256>>(&key, parts).verify_truncated_left(sum),
-            Cipher::Aes256Sha2 => mac::<Hmac<Sha384>>(&key, parts).verify_truncated_left(sum),
+            Cipher::Aes128Sha2 => mac::<Hmac<Sha256>>(&key(), parts).verify_truncated_left(sum),
+            Cipher::Aes256Sha2 => mac::<Hmac<Sha384>>(&key(), parts).verify_truncated_left(sum),
+            Cipher::Rc4 => rc4_hmac::checksum(&self.bytes, usage, parts).verify_truncated_left(sum),
         };
         sum.len() == self.cipher.checksum_bytes() && is_right.is_ok()
     }
 
-    /// A key for one use and purpose only.
+    /// An AES key for one use and purpose only.
     fn derive(&self, usage: u32, purpose: Purpose) -> Vec<u8> {
         let mut constant = [0; 5];
         constant[..4].copy_from_slice(&usage.to_be_bytes());
@@ -190,9 +210,9 @@ impl Key {
         let bits = (size as u32 * 8).to_be_bytes();
         let parts = [&[0, 0, 0, 1], &constant[..], &[0], &bits];
         let mut key = match self.cipher {
-            Cipher::Aes128Sha1 | Cipher::Aes256Sha1 => return self.derive_with_aes(constant),
             Cipher::Aes128Sha2 => hmac::<Hmac<Sha256>>(&self.bytes, &parts),
             Cipher::Aes256Sha2 => hmac::<Hmac<Sha384>>(&self.bytes, &parts),
+            _ => return self.derive_with_aes(constant),
         };
         key.truncate(size);
         key

@@ -18,6 +18,16 @@ pub enum Error {
          aes256-cts-hmac-sha384-192"
     )]
     Cipher(i32),
+    /// rc4-hmac, which `krb5.conf` does not allow.
+    #[error(
+        "encryption type rc4-hmac is disabled; enable AES for the account (in Active Directory: \
+         msDS-SupportedEncryptionTypes) and write the keytab anew, or set allow_weak_crypto = true \
+         in [libdefaults] of krb5.conf"
+    )]
+    WeakCipher,
+    /// The KDC wants pre-authentication with one of these encryption types, if it names any.
+    #[error("the KDC requires pre-authentication")]
+    PreauthRequired(Vec<i32>),
     /// The keytab has no key for the ticket.
     #[error(
         "the keytab has no key of {service} with version {version} and encryption type {cipher}; \

@@ -9,8 +9,8 @@ use crate::crypto::Cipher;
 use crate::encoding::{encode, encrypted, octets, unwritable};
 use crate::initiator::ap_req;
 use crate::messages::{
-    AS_REQ, AsRep, AsReq, Checksum, KdcRepBody, KdcRepSecret, KdcReqBody, KrbError, PaData,
-    TGS_REQ, Tagged, Text, TgsRep, TgsReq, Ticket, TimeProof, VERSION, Wish,
+    AS_REQ, AsRep, AsReq, Checksum, EtypeInfo, KdcRepBody, KdcRepSecret, KdcReqBody, KrbError,
+    PaData, TGS_REQ, Tagged, Text, TgsRep, TgsReq, Ticket, TimeProof, VERSION, Wish,
 };
 use crate::random::{Random, number};
 use crate::time::{Moment, seconds};
@@ -19,6 +19,12 @@ use crate::{Error, Key, Principal, usage};
 /// Kinds of proof.
 const BY_TICKET: i32 = 1;
 const BY_TIME: i32 = 2;
+const ETYPE_INFO2: i32 = 19;
+const PREAUTH_REQUIRED: i32 = 25;
+/// The KDC option that allows a referral to another realm (RFC 6806).
+const CANONICALIZE: [u8; 4] = [0, 1, 0, 0];
+/// NT-SRV-HST: MIT's KDC refers only names of this type.
+const HOST_BASED: i32 = 3;
 
 /// A ticket of this side, and the key that belongs to it.
 #[derive(Debug, Clone)]
@@ -37,9 +43,25 @@ pub struct Question {
     pub bytes: Vec<u8>,
     nonce: i32,
     service: Principal,
+    allows_referral: bool,
+}
+
+/// What is asked for in [`ask_with_ticket`].
+#[derive(Debug, Clone, Copy, Default)]
+pub struct TicketOptions {
+    /// The session key may be rc4-hmac.
+    pub allows_weak: bool,
+    /// The KDC may answer with a ticket for the realm that has the service.
+    pub allows_referral: bool,
 }
 
 impl OwnTicket {
+    /// The realm whose KDC takes this ticket; `None` for the ticket of an ordinary service.
+    pub fn referral(&self) -> Option<String> {
+        let Tagged(ticket) = &self.ticket;
+        Principal::from_message(&ticket.service, &ticket.realm).granting_realm().map(str::to_owned)
+    }
+
     /// Whose it is.
     pub fn client(&self) -> &Principal {
         &self.client
@@ -51,54 +73,75 @@ impl OwnTicket {
     }
 }
 
-/// Asks for the first ticket of somebody who has a key. `keys` are of one version; the first one
-/// that the centre knows will do.
+/// Asks for the first ticket of somebody who has `keys`. Without `preauth` the KDC may answer
+/// [`Error::PreauthRequired`] and say which key it wants; guessing would count as a wrong password.
 pub fn ask_with_key(
     client: &Principal,
     keys: &[&Key],
+    preauth: Option<&Key>,
     now: Moment,
     random: &Random,
 ) -> Result<Question, Error> {
-    let key = keys.first().ok_or_else(|| Error::NoOwnKey(client.clone()))?;
+    if keys.is_empty() {
+        return Err(Error::NoOwnKey(client.clone()));
+    }
     let (time, microseconds) = now.written()?;
-    let proof = encrypted(key, usage::TIME, &TimeProof { time, microseconds }, random)?;
-    let proofs = vec![PaData { kind: BY_TIME, bytes: octets(encode(&proof)?)? }];
+    let prove = |key| {
+        let proof = encrypted(key, usage::TIME, &TimeProof { time, microseconds }, random)?;
+        Ok::<_, Error>(vec![PaData { kind: BY_TIME, bytes: octets(encode(&proof)?)? }])
+    };
+    let proofs = preauth.map(prove).transpose()?;
     let service = Principal::ticket_office(client.realm(), client.realm());
-    let ciphers = keys.iter().map(|key| key.cipher().number()).collect();
+    let mut ciphers = Vec::new();
+    for cipher in preauth.iter().chain(keys).map(|key| key.cipher().number()) {
+        if !ciphers.contains(&cipher) {
+            ciphers.push(cipher);
+        }
+    }
     let nonce = number(random);
     let wish = wish(Some(client), &service, ciphers, nonce)?;
     let body = KdcReqBody { version: VERSION, message: AS_REQ, proofs, wish };
     let question: AsReq = Tagged(body);
-    Ok(Question { bytes: encode(&question)?, nonce, service })
+    Ok(Question { bytes: encode(&question)?, nonce, service, allows_referral: false })
 }
 
 /// The answer to [`ask_with_key`].
 pub fn first_ticket(question: &Question, answer: &[u8], keys: &[&Key]) -> Result<OwnTicket, Error> {
     let Tagged(answer) = AsRep::from_der(answer).map_err(|_| refusal(answer, question))?;
     let cipher = answer.secret.cipher;
-    let key =
-        keys.iter().find(|key| key.cipher().number() == cipher).ok_or(Error::Cipher(cipher))?;
-    own_ticket(question, answer, key, usage::FIRST_REPLY)
+    let mut ticket = Err(Error::Cipher(cipher));
+    for key in keys.iter().filter(|key| key.cipher().number() == cipher) {
+        if matches!(ticket, Err(Error::Cipher(_) | Error::WrongKey)) {
+            ticket = own_ticket(question, answer.clone(), key, usage::FIRST_REPLY);
+        }
+    }
+    ticket
 }
 
 /// Asks for a ticket of a service.
 pub fn ask_with_ticket(
     own: &OwnTicket,
     service: &Principal,
+    TicketOptions { allows_weak, allows_referral }: TicketOptions,
     now: Moment,
     random: &Random,
 ) -> Result<Question, Error> {
     let nonce = number(random);
-    let wish = wish(None, service, Cipher::USUAL.map(Cipher::number).to_vec(), nonce)?;
+    let ciphers = Cipher::permitted(allows_weak).into_iter().map(Cipher::number).collect();
+    let mut wish = wish(None, service, ciphers, nonce)?;
+    if allows_referral {
+        wish.options = BitString::from_bytes(&CANONICALIZE).map_err(unwritable)?;
+        wish.service.kind = HOST_BASED;
+    }
     let bytes = encode(&wish)?;
     let checksum = Checksum {
         kind: own.key.cipher().checksum_number(),
         bytes: octets(own.key.checksum(usage::WISH_CHECKSUM, &[&bytes]))?,
     };
     let proof = ap_req(own, usage::WISH_AUTHENTICATOR, checksum, None, now, random)?;
-    let proofs = vec![PaData { kind: BY_TICKET, bytes: octets(proof)? }];
+    let proofs = Some(vec![PaData { kind: BY_TICKET, bytes: octets(proof)? }]);
     let question: TgsReq = Tagged(KdcReqBody { version: VERSION, message: TGS_REQ, proofs, wish });
-    Ok(Question { bytes: encode(&question)?, nonce, service: service.clone() })
+    Ok(Question { bytes: encode(&question)?, nonce, service: service.clone(), allows_referral })
 }
 
 /// The answer to [`ask_with_ticket`].
@@ -124,7 +167,9 @@ fn own_ticket(
         .or_else(|_| Tagged::<26, KdcRepSecret>::from_der(&secret).map(|Tagged(secret)| secret))
         .map_err(|_| Error::Unreadable("a ticket's key"))?;
     let service = Principal::from_message(&secret.service, &secret.realm);
-    if secret.nonce != i64::from(question.nonce) || service != question.service {
+    let is_referral = question.allows_referral && service.granting_realm().is_some();
+    let is_expected = is_referral || service.matches(&question.service);
+    if secret.nonce != i64::from(question.nonce) || !is_expected {
         return Err(Error::OtherTicket { asked: question.service.clone(), given: service });
     }
     Ok(OwnTicket {
@@ -158,10 +203,18 @@ fn refusal(answer: &[u8], question: &Question) -> Error {
     let Ok(Tagged(error)) = KrbError::from_der(answer) else {
         return Error::Unreadable("the answer of the key distribution centre");
     };
+    if error.code == PREAUTH_REQUIRED {
+        let hints = error.data.and_then(|data| Vec::<PaData>::from_der(data.as_bytes()).ok());
+        let hints = hints.iter().flatten().filter(|hint| hint.kind == ETYPE_INFO2);
+        let keys = hints.flat_map(|hint| Vec::<EtypeInfo>::from_der(hint.bytes.as_bytes()));
+        return Error::PreauthRequired(keys.flatten().map(|key| key.cipher).collect());
+    }
     let why = match error.code {
         6 => ", it does not know who asks",
         7 => ", it does not know that service; is the host name the one of the keytab?",
         14 => ", it has no key of an encryption type that both know",
+        18 => ", the account is disabled or locked",
+        23 => ", the account's password has expired",
         24 => ", the key is another one; write the keytab anew",
         32 => ", the ticket has expired; get a new one with kinit",
         37 => ", the clocks differ too much",

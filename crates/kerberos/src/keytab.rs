@@ -1,5 +1,7 @@
 //! Keytabs: the keys of services, as `kadmin ktadd` writes them (MIT's file format, version 2).
 
+use std::cmp::Reverse;
+
 use crate::crypto::Cipher;
 use crate::fields::Fields;
 use crate::{Error, Key, Principal};
@@ -30,7 +32,8 @@ impl Keytab {
             bytes.strip_prefix(&MAGIC).ok_or(Error::Keytab("it begins with other bytes"))?;
         let mut rest = Fields(bytes);
         let mut entries = Vec::new();
-        while !rest.0.is_empty() {
+        // Some tools pad the file with zeros.
+        while rest.0.len() >= 4 || rest.0.iter().any(|byte| *byte != 0) {
             let size = rest.number::<4>().map_err(cut_off)? as i32;
             let bytes = rest.take(size.unsigned_abs() as usize).map_err(cut_off)?;
             // A removed entry leaves a hole of its size.
@@ -52,25 +55,22 @@ impl Keytab {
         known
     }
 
-    /// The key of a principal with this version. Version 0 is any on either side, as in Java.
-    pub fn key(&self, principal: &Principal, version: u32, cipher: i32) -> Option<&Key> {
-        let is_it = |entry: &&Entry| {
-            entry.principal == *principal
-                && entry.key.cipher().number() == cipher
-                && (entry.version == version || version == 0 || entry.version == 0)
-        };
-        self.entries.iter().filter(is_it).max_by_key(|entry| entry.version).map(|entry| &entry.key)
+    /// Whether there is a key of this principal with this version. Version 0 is any, as in Java.
+    pub(crate) fn has_version(&self, principal: &Principal, version: u32) -> bool {
+        let mut own = self.entries.iter().filter(|entry| entry.principal.matches(principal));
+        own.any(|entry| entry.version == version || version == 0 || entry.version == 0)
     }
 
-    /// The keys that a principal has now: those of the last version, the most usual cipher first.
+    /// All keys of a principal, the newest first; those of the exact spelling come before others.
     pub fn keys(&self, principal: &Principal) -> Vec<&Key> {
-        let own = || self.entries.iter().filter(|entry| entry.principal == *principal);
-        let last = own().map(|entry| entry.version).max();
-        let mut keys: Vec<&Key> =
-            own().filter(|entry| Some(entry.version) == last).map(|entry| &entry.key).collect();
-        let place = |key: &&Key| Cipher::USUAL.iter().position(|cipher| *cipher == key.cipher());
-        keys.sort_by_key(place);
-        keys
+        let own = self.entries.iter().rev().filter(|entry| entry.principal.matches(principal));
+        let mut own: Vec<&Entry> = own.collect();
+        let usual = Cipher::permitted(true);
+        own.sort_by_key(|entry| {
+            let preference = usual.iter().position(|cipher| *cipher == entry.key.cipher());
+            (entry.principal != *principal, Reverse(entry.version), preference)
+        });
+        own.into_iter().map(|entry| &entry.key).collect()
     }
 }
 

@@ -12,7 +12,7 @@
 //! ```
 //!
 //! A service asks nobody: its keytab is enough. Nothing here knows a socket, a file, a clock or a
-//! random source. Formats: RFC 4120 and 4121 (messages), 3961, 3962 and 8009 (encryption).
+//! random source. Formats: RFC 4120 and 4121 (messages), 3961, 3962, 4757 and 8009 (encryption).
 
 mod acceptor;
 mod context;
@@ -27,6 +27,7 @@ mod keytab;
 mod messages;
 mod principal;
 mod random;
+mod rc4_hmac;
 mod replay;
 #[cfg(test)]
 mod tests;
@@ -40,7 +41,9 @@ pub use context::Context;
 pub use crypto::{Cipher, Key};
 pub use error::Error;
 pub use initiator::Initiator;
-pub use kdc::{OwnTicket, Question, ask_with_key, ask_with_ticket, first_ticket, next_ticket};
+pub use kdc::{
+    OwnTicket, Question, TicketOptions, ask_with_key, ask_with_ticket, first_ticket, next_ticket,
+};
 pub use keytab::Keytab;
 pub use principal::Principal;
 pub use random::{RANDOM_BYTES, Random};

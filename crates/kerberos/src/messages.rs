@@ -67,8 +67,8 @@ pub struct KdcReqBody {
     pub version: i32,
     #[asn1(context_specific = "2")]
     pub message: i32,
-    #[asn1(context_specific = "3")]
-    pub proofs: Vec<PaData>,
+    #[asn1(context_specific = "3", optional = "true")]
+    pub proofs: Option<Vec<PaData>>,
     #[asn1(context_specific = "4")]
     pub wish: Wish,
 }
@@ -81,6 +81,19 @@ pub struct PaData {
     pub kind: i32,
     #[asn1(context_specific = "2")]
     pub bytes: OctetString,
+}
+
+/// An entry of PA-ETYPE-INFO2: a key that the KDC has of the client.
+#[derive(Debug, Clone, Sequence)]
+#[asn1(tag_mode = "EXPLICIT")]
+pub struct EtypeInfo {
+    #[asn1(context_specific = "0")]
+    pub cipher: i32,
+    /// Active Directory's salts need not be UTF-8.
+    #[asn1(context_specific = "1", optional = "true")]
+    pub salt: Option<Any>,
+    #[asn1(context_specific = "2", optional = "true")]
+    pub parameters: Option<Any>,
 }
 
 /// The time, encrypted with the key of who asks.

@@ -3,8 +3,11 @@ use std::fmt;
 use crate::Error;
 use crate::messages::{PrincipalName, Text};
 
-/// What names of users and of services are marked with. Nobody relies on it.
+/// What names of users and of services are marked with.
 const NAMES: i32 = 1;
+/// NT-SRV-INST; read-only domain controllers insist on it for `krbtgt`.
+const SERVICE_INSTANCE: i32 = 2;
+const TICKET_SERVICE: &str = "krbtgt";
 
 /// Somebody in a realm: `name@REALM` or `name/host@REALM`.
 #[derive(Debug, Clone, PartialEq, Eq, Hash)]
@@ -39,7 +42,35 @@ impl Principal {
 
     /// Who gives tickets in a realm, as another realm knows it.
     pub fn ticket_office(of: &str, known_to: &str) -> Self {
-        Principal { parts: vec!["krbtgt".to_owned(), of.to_owned()], realm: known_to.to_owned() }
+        Principal {
+            parts: vec![TICKET_SERVICE.to_owned(), of.to_owned()],
+            realm: known_to.to_owned(),
+        }
+    }
+
+    /// The same name in another realm.
+    #[must_use]
+    pub fn in_realm(&self, realm: &str) -> Self {
+        Principal { parts: self.parts.clone(), realm: realm.to_owned() }
+    }
+
+    /// Equal but for letter case, which Active Directory and Java's keytab lookup ignore.
+    pub fn matches(&self, other: &Principal) -> bool {
+        self.parts.len() == other.parts.len()
+            && self.realm.eq_ignore_ascii_case(&other.realm)
+            && self
+                .parts
+                .iter()
+                .zip(&other.parts)
+                .all(|(one, other)| one.eq_ignore_ascii_case(other))
+    }
+
+    /// For `krbtgt/REALM`, that realm.
+    pub(crate) fn granting_realm(&self) -> Option<&str> {
+        match &self.parts[..] {
+            [service, realm] if service == TICKET_SERVICE => Some(realm),
+            _ => None,
+        }
     }
 
     pub(crate) fn new(parts: Vec<String>, realm: String) -> Self {
@@ -52,7 +83,8 @@ impl Principal {
     }
 
     pub(crate) fn name(&self) -> PrincipalName {
-        PrincipalName { kind: NAMES, parts: self.parts.iter().cloned().map(Text).collect() }
+        let kind = if self.granting_realm().is_some() { SERVICE_INSTANCE } else { NAMES };
+        PrincipalName { kind, parts: self.parts.iter().cloned().map(Text).collect() }
     }
 }
 

@@ -96,8 +96,12 @@ impl Scene {
 
 #[test]
 fn who_has_a_ticket_is_let_in_and_both_can_talk() {
-    for cipher in Cipher::USUAL {
-        let scene = Scene::new(cipher);
+    for cipher in Cipher::permitted(true) {
+        let mut scene = Scene::new(cipher);
+        if cipher == Cipher::Rc4 {
+            assert_eq!(scene.accept(&scene.token(at(NOW)).1, NOW).unwrap_err(), Error::WeakCipher);
+            scene.acceptor = scene.acceptor.allow_weak_crypto(true);
+        }
         let (initiator, token) = scene.token(at(NOW));
         let Accepted { client, reply, context: mut here } = scene.accept(&token, NOW).unwrap();
         assert_eq!(client.to_string(), "bob@HERE");
@@ -148,14 +152,31 @@ fn a_ticket_counts_for_its_service_and_owner_only() {
     assert!(matches!(refused(&scene), Error::Stolen { .. }));
     scene.ticket.client = who("bob");
     let key = key_of(Cipher::Aes256Sha1, 1);
-    scene.keytab = Keytab::parse(&keytab(&scene.service, 4, &key)).unwrap();
-    assert!(matches!(refused(&scene), Error::NoKey { version: 3, cipher: 18, .. }));
     let other = key_of(Cipher::Aes256Sha1, 9);
+    scene.keytab = Keytab::parse(&keytab(&scene.service, 4, &other)).unwrap();
+    assert!(matches!(refused(&scene), Error::NoKey { version: 3, cipher: 18, .. }));
     scene.keytab = Keytab::parse(&keytab(&scene.service, 3, &other)).unwrap();
     assert_eq!(refused(&scene), Error::OldKeytab(scene.service.clone()));
     scene.ticket.key = key_of(Cipher::Aes256Sha1, 9);
     scene.keytab = Keytab::parse(&keytab(&scene.service, 3, &key)).unwrap();
     assert_eq!(refused(&scene), Error::WrongKey);
+}
+
+#[test]
+fn the_key_counts_whatever_its_version_and_the_spelling_of_its_name() {
+    let (key, newer) = (key_of(Cipher::Aes256Sha1, 1), key_of(Cipher::Aes256Sha1, 9));
+    for (own, in_keytab) in [
+        (Some("zookeeper/a.org"), "zookeeper/a.org"),
+        (Some("zookeeper/a.org"), "ZooKeeper/A.ORG@here"),
+        (Some("svc-zookeeper"), "svc-zookeeper"),
+        (None, "zookeeper/A.ORG"),
+    ] {
+        let mut scene = Scene::new(Cipher::Aes256Sha1);
+        scene.acceptor = Acceptor::new(own.map(who), CLOCK_SKEW_SECONDS);
+        let (right, wrong) = (keytab(&who(in_keytab), 1, &key), keytab(&who(in_keytab), 3, &newer));
+        scene.keytab = Keytab::parse(&[&right, &wrong[2..], &[0; 6]].concat()).unwrap();
+        assert_eq!(scene.accept(&scene.token(at(NOW)).1, NOW).unwrap().client, who("bob"));
+    }
 }
 
 /// A centre that gives everybody everything.
@@ -197,15 +218,20 @@ fn answer(message: i32, asked: &KdcReqBody, reply_key: &Key, used_for: u32) -> V
 #[test]
 fn two_questions_lead_to_a_service() {
     let key = key_of(Cipher::Aes256Sha2, 7);
-    let question = ask_with_key(&who("bob"), &[&key], at(NOW), &RANDOM).unwrap();
+    let question = ask_with_key(&who("bob"), &[&key], Some(&key), at(NOW), &RANDOM).unwrap();
     let Tagged(asked) = AsReq::from_der(&question.bytes).unwrap();
-    let proof = EncryptedData::from_der(asked.proofs[0].bytes.as_bytes()).unwrap();
+    let proof =
+        EncryptedData::from_der(asked.proofs.as_ref().unwrap()[0].bytes.as_bytes()).unwrap();
     let proof = key.decrypt(usage::TIME, proof.bytes.as_bytes()).unwrap();
     assert_eq!(TimeProof::from_der(&proof).unwrap().time, time(NOW));
     let reply = answer(11, &asked, &key, usage::FIRST_REPLY);
     let first = first_ticket(&question, &reply, &[&key]).unwrap();
 
-    let question = ask_with_ticket(&first, &who("zookeeper/a.org"), at(NOW), &RANDOM).unwrap();
+    let ask = |allows_referral| {
+        let options = TicketOptions { allows_referral, ..TicketOptions::default() };
+        ask_with_ticket(&first, &who("zookeeper/a.org"), options, at(NOW), &RANDOM).unwrap()
+    };
+    let question = ask(false);
     let Tagged(asked) = TgsReq::from_der(&question.bytes).unwrap();
     let ticket = next_ticket(&question, &answer(13, &asked, &first.key, usage::REPLY), &first);
     let ticket = ticket.unwrap();
@@ -217,6 +243,11 @@ fn two_questions_lead_to_a_service() {
     other.wish.service = who("other/a.org").name();
     let given = next_ticket(&question, &answer(13, &other, &first.key, usage::REPLY), &first);
     assert!(matches!(given.unwrap_err(), Error::OtherTicket { .. }));
+    other.wish.service = who("krbtgt/THERE").name();
+    let referral = answer(13, &other, &first.key, usage::REPLY);
+    assert!(next_ticket(&question, &referral, &first).is_err());
+    let referred = next_ticket(&ask(true), &referral, &first).unwrap();
+    assert_eq!((referred.referral(), ticket.referral()), (Some("THERE".to_owned()), None));
     other = asked;
     other.wish.nonce += 1;
     assert!(next_ticket(&question, &answer(13, &other, &first.key, usage::REPLY), &first).is_err());
@@ -247,7 +278,7 @@ proptest! {
         let _ = Keytab::parse(&[&[5, 2], &bytes[..]].concat());
         let _ = ticket_of_cache(&[&[5, 4], &bytes[..]].concat());
         let key = key_of(Cipher::Aes256Sha1, 7);
-        let question = ask_with_key(&who("bob"), &[&key], at(NOW), &RANDOM).unwrap();
+        let question = ask_with_key(&who("bob"), &[&key], Some(&key), at(NOW), &RANDOM).unwrap();
         prop_assert!(first_ticket(&question, &bytes, &[&key]).is_err());
     }
 }

@@ -1,4 +1,5 @@
-//! Ticket caches: the files in which `kinit` leaves a ticket (MIT's file format, version 4).
+//! Ticket caches: the files in which `kinit` leaves a ticket (MIT's file format, versions 3
+//! and 4; the `kinit` of the JDK writes 3).
 
 use der::Decode;
 
@@ -7,20 +8,22 @@ use crate::kdc::OwnTicket;
 use crate::messages::{Tagged, Ticket};
 use crate::{Error, Key, Principal};
 
-const MAGIC: [u8; 2] = [5, 4];
-
 /// The ticket with which its owner can ask for others.
 ///
 /// # Errors
 /// [`Error::Cache`] when there is none.
 pub fn ticket_of_cache(bytes: &[u8]) -> Result<OwnTicket, Error> {
-    let bytes = bytes.strip_prefix(&MAGIC).ok_or(Error::Cache("it begins with other bytes"))?;
+    let [5, version @ (3 | 4), bytes @ ..] = bytes else {
+        return Err(Error::Cache("it begins with other bytes"));
+    };
     let mut fields = Fields(bytes);
     let cut_off = |()| Error::Cache("it is cut off");
-    let _header = fields.counted::<2>().map_err(cut_off)?;
+    if *version == 4 {
+        let _header = fields.counted::<2>().map_err(cut_off)?;
+    }
     let owner = principal(&mut fields).map_err(cut_off)?;
     while !fields.0.is_empty() {
-        if let Some(ticket) = entry(&mut fields, &owner).map_err(cut_off)? {
+        if let Some(ticket) = entry(&mut fields, &owner, *version).map_err(cut_off)? {
             return Ok(ticket);
         }
     }
@@ -35,9 +38,12 @@ fn principal(fields: &mut Fields<'_>) -> Result<Principal, ()> {
 }
 
 /// `None` for tickets of other services, and for what is no ticket at all.
-fn entry(fields: &mut Fields<'_>, owner: &Principal) -> Result<Option<OwnTicket>, ()> {
+fn entry(fields: &mut Fields<'_>, owner: &Principal, version: u8) -> Result<Option<OwnTicket>, ()> {
     let (client, service) = (principal(fields)?, principal(fields)?);
     let cipher = fields.number::<2>()?;
+    if version == 3 {
+        let _cipher_again = fields.number::<2>()?;
+    }
     let key = fields.counted::<4>()?;
     let (_logged_in, _starts) = (fields.number::<4>()?, fields.number::<4>()?);
     let (ends, _renewable_until) = (fields.number::<4>()?, fields.number::<4>()?);
@@ -50,8 +56,8 @@ fn entry(fields: &mut Fields<'_>, owner: &Principal) -> Result<Option<OwnTicket>
     }
     let ticket = fields.counted::<4>()?;
     fields.counted::<4>()?;
-    let is_it =
-        client == *owner && service == Principal::ticket_office(owner.realm(), owner.realm());
+    let is_it = client == *owner
+        && service.matches(&Principal::ticket_office(owner.realm(), owner.realm()));
     let parsed = (Key::new(cipher as i32, key), Tagged::<1, Ticket>::from_der(ticket));
     let (true, (Ok(key), Ok(ticket))) = (is_it, parsed) else { return Ok(None) };
     Ok(Some(OwnTicket { client, ticket, key, ends: u64::from(ends) }))

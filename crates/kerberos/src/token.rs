@@ -13,6 +13,8 @@ pub enum Kind {
     Request = 0x0100,
     /// The answer to it.
     Reply = 0x0200,
+    /// A wrapped message under an rc4-hmac key.
+    Wrap = 0x0201,
 }
 
 /// Takes a message out of its frame.

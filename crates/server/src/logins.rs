@@ -35,7 +35,8 @@ impl<'a> Logins<'a> {
     /// How others log in here.
     pub(crate) fn gate(&self, section: &str) -> Result<Gate, SaslError> {
         if let Some(service) = KerberosLogin::of_section(&self.sections, section) {
-            let gate = Gate::for_tickets(&service, self.krb5.realm(), self.krb5.clock_skew_seconds);
+            let (skew, allows_weak) = (self.krb5.clock_skew_seconds, self.krb5.allows_weak_crypto);
+            let gate = Gate::for_tickets(&service, self.krb5.realm(), skew, allows_weak);
             return gate.map_err(|error| self.no_kerberos(section, error));
         }
         let users = Users::of_section(&self.sections, section);
@@ -52,7 +53,8 @@ impl<'a> Logins<'a> {
         is_canonical: bool,
     ) -> Result<Identity, SaslError> {
         if let Some(login) = KerberosLogin::of_section(&self.sections, section) {
-            let tickets = Tickets::new(&login, self.krb5.realm(), self.krb5.centres.clone());
+            let tickets = Tickets::new(&login, self.krb5.realm(), self.krb5.centres.clone())
+                .map(|tickets| tickets.allow_weak_crypto(self.krb5.allows_weak_crypto));
             let tickets = Arc::new(tickets.map_err(|error| self.no_kerberos(section, error))?);
             return Ok(Identity::Kerberos { tickets, service: service.to_owned(), is_canonical });
         }

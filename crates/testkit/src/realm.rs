@@ -24,6 +24,14 @@ impl Realm {
     /// # Panics
     /// As [`skip`], and when the centre does not start.
     pub fn for_test(test: &str) -> Option<Self> {
+        Realm::with_options(test, &[])
+    }
+
+    /// As [`Realm::for_test`], with options of `kdc.py`.
+    ///
+    /// # Panics
+    /// As [`Realm::for_test`].
+    pub fn with_options(test: &str, options: &[&str]) -> Option<Self> {
         if !interop_dir().join("kerberos/bin").is_dir() {
             let (what, remedy) = ("a Kerberos server", "run interop/setup.sh kerberos");
             skip(test, &Error::PeerMissing { what: what.to_owned(), remedy: remedy.to_owned() });
@@ -33,6 +41,7 @@ impl Realm {
         let mut centre = Command::new("python3")
             .arg(workspace_root().join("interop/kerberos/kdc.py"))
             .arg(folder.path())
+            .args(options)
             .stdout(Stdio::piped())
             .spawn()
             .expect("python3 runs");
@@ -43,6 +52,21 @@ impl Realm {
         let realm = Realm { centre, folder };
         assert!(line.contains("the realm"), "no Kerberos server: {line}");
         Some(realm)
+    }
+
+    /// Runs a command of `kadmin.local` in the realm's folder.
+    ///
+    /// # Panics
+    /// When it fails.
+    pub fn admin(&self, command: &str) {
+        let output = Command::new(interop_dir().join("kerberos/bin/kadmin.local"))
+            .args(command.split_whitespace())
+            .env("KRB5_CONFIG", self.path("krb5.conf"))
+            .env("KRB5_KDC_PROFILE", self.path("kdc/kdc.conf"))
+            .current_dir(self.folder.path())
+            .output()
+            .expect("kadmin.local runs");
+        assert!(output.status.success(), "{command}: {output:?}");
     }
 
     /// A file of the realm.

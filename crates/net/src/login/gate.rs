@@ -1,6 +1,6 @@
 use std::sync::Arc;
 
-use kerberos::{Accepted, Acceptor, CLOCK_SKEW_SECONDS, Principal};
+use kerberos::{Accepted, Acceptor, CLOCK_SKEW_SECONDS, Cipher, Key, Principal};
 use sasl::{
     Answer, DigestServer, Error, GssapiAnswer, GssapiServer, KerberosLogin, Service, Users,
 };
@@ -47,7 +47,7 @@ pub enum GateError {
     /// The keytab cannot be used.
     #[error("{0}")]
     Keytab(#[from] KeytabError),
-    /// The principal is none.
+    /// The principal is none, or has only weak keys.
     #[error("{0}")]
     Principal(#[from] kerberos::Error),
 }
@@ -88,12 +88,18 @@ impl Gate {
         service: &KerberosLogin,
         realm: &str,
         skew_seconds: Option<u64>,
+        allows_weak_crypto: bool,
     ) -> Result<Self, GateError> {
         let keytab = service.keytab.as_ref().ok_or(GateError::NoKeytab)?;
         let principal = service.principal.as_ref().filter(|name| *name != "*");
         let principal = principal.map(|name| Principal::parse(name, realm)).transpose()?;
         let keytab = KeytabFile::open(keytab.as_ref(), principal.as_ref())?;
-        let acceptor = Acceptor::new(principal, skew_seconds.unwrap_or(CLOCK_SKEW_SECONDS));
+        let is_weak = |key: &&Key| key.cipher() == Cipher::Rc4 && !allows_weak_crypto;
+        if principal.as_ref().is_some_and(|own| keytab.current().keys(own).iter().all(is_weak)) {
+            return Err(kerberos::Error::WeakCipher.into());
+        }
+        let acceptor = Acceptor::new(principal, skew_seconds.unwrap_or(CLOCK_SKEW_SECONDS))
+            .allow_weak_crypto(allows_weak_crypto);
         Ok(Gate::Tickets(Arc::new(TicketGate { acceptor, keytab })))
     }
 

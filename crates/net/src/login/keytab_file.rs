@@ -59,7 +59,9 @@ impl KeytabFile {
             Err(why) => return Err(KeytabError::Unreadable { path, why }),
         };
         let known = reading.keytab.principals();
-        if let Some(principal) = principal.filter(|principal| !known.contains(principal)) {
+        if let Some(principal) =
+            principal.filter(|principal| reading.keytab.keys(principal).is_empty())
+        {
             let known: Vec<String> = known.into_iter().map(Principal::to_string).collect();
             let (principal, known) = (principal.clone(), known.join(", "));
             return Err(KeytabError::NoKey { path, principal, known });

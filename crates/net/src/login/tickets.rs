@@ -4,8 +4,8 @@ use std::sync::{Mutex, MutexGuard, PoisonError};
 use std::{fs, io};
 
 use kerberos::{
-    OwnTicket, Principal, Question, ask_with_key, ask_with_ticket, first_ticket, next_ticket,
-    ticket_of_cache,
+    Cipher, OwnTicket, Principal, Question, TicketOptions, ask_with_key, ask_with_ticket,
+    first_ticket, next_ticket, ticket_of_cache,
 };
 use sasl::KerberosLogin;
 use thiserror::Error;
@@ -14,6 +14,10 @@ use super::{KeytabError, KeytabFile, kdc_link, login_random, now};
 
 /// A ticket is replaced so long before its end, if the key distribution centre gives another one.
 const SPARE_SECONDS: u64 = 60;
+/// As Java's `sun.security.krb5.maxReferrals`.
+const REFERRALS_MAX: usize = 5;
+/// KDC_ERR_S_PRINCIPAL_UNKNOWN
+const UNKNOWN_SERVICE: i32 = 7;
 
 /// Where the key distribution centres of each realm are, `host` or `host:port`.
 pub type Centres = BTreeMap<String, Vec<String>>;
@@ -23,6 +27,7 @@ pub type Centres = BTreeMap<String, Vec<String>>;
 pub struct Tickets {
     owner: Owner,
     centres: Centres,
+    allows_weak: bool,
     /// By the service's name.
     have: Mutex<HashMap<String, OwnTicket>>,
 }
@@ -99,7 +104,13 @@ impl Tickets {
             }
             None => Owner::Cache(login.ticket_cache.clone().unwrap_or_else(usual_cache).into()),
         };
-        Ok(Tickets { owner, centres, have: Mutex::default() })
+        Ok(Tickets { owner, centres, allows_weak: false, have: Mutex::default() })
+    }
+
+    /// Whether rc4-hmac keys are used (`allow_weak_crypto` of `krb5.conf`).
+    #[must_use]
+    pub fn allow_weak_crypto(self, allows_weak: bool) -> Self {
+        Tickets { allows_weak, ..self }
     }
 
     /// A ticket for a service; without a realm it is of the owner's. Whoever else wants one waits
@@ -127,23 +138,45 @@ impl Tickets {
         let first = self.first_ticket()?;
         let own_realm = first.client().realm().to_owned();
         let service = Principal::parse(service, &own_realm)?;
-        if service.realm() == own_realm {
-            return self.next_ticket(&first, &service, &own_realm);
-        }
         // Realms that trust each other give tickets for each other's centres.
-        let office = Principal::ticket_office(service.realm(), &own_realm);
-        let first = self.next_ticket(&first, &office, &own_realm)?;
-        self.next_ticket(&first, &service, service.realm())
+        let first = match service.realm() == own_realm {
+            true => first,
+            false => {
+                let office = Principal::ticket_office(service.realm(), &own_realm);
+                self.next_ticket(&first, &office, false)?
+            }
+        };
+        match self.next_ticket(&first, &service, false) {
+            Err(TicketError::Kerberos(
+                unknown @ kerberos::Error::Refused { code: UNKNOWN_SERVICE, .. },
+            )) => self.follow_referrals(first, service)?.ok_or(unknown.into()),
+            ticket => ticket,
+        }
+    }
+
+    /// In an Active Directory forest the KDC knows which domain has a service.
+    fn follow_referrals(
+        &self,
+        mut ticket: OwnTicket,
+        mut service: Principal,
+    ) -> Result<Option<OwnTicket>, TicketError> {
+        for _ in 0..=REFERRALS_MAX {
+            ticket = self.next_ticket(&ticket, &service, true)?;
+            let Some(realm) = ticket.referral() else { return Ok(Some(ticket)) };
+            service = service.in_realm(&realm);
+        }
+        Ok(None)
     }
 
     fn next_ticket(
         &self,
         first: &OwnTicket,
         service: &Principal,
-        realm: &str,
+        allows_referral: bool,
     ) -> Result<OwnTicket, TicketError> {
-        let question = ask_with_ticket(first, service, now(), &login_random()?)?;
-        Ok(next_ticket(&question, &self.ask(&question, realm)?, first)?)
+        let options = TicketOptions { allows_weak: self.allows_weak, allows_referral };
+        let question = ask_with_ticket(first, service, options, now(), &login_random()?)?;
+        Ok(next_ticket(&question, &self.ask(&question, service.realm())?, first)?)
     }
 
     /// Asks anew next time: a service whose key has changed does not take older tickets.
@@ -154,12 +187,7 @@ impl Tickets {
     /// The ticket to ask for others with.
     fn first_ticket(&self) -> Result<OwnTicket, TicketError> {
         match &self.owner {
-            Owner::Keytab(keytab, owner) => {
-                let keytab = keytab.current();
-                let keys = keytab.keys(owner);
-                let question = ask_with_key(owner, &keys, now(), &login_random()?)?;
-                Ok(first_ticket(&question, &self.ask(&question, owner.realm())?, &keys)?)
-            }
+            Owner::Keytab(keytab, owner) => self.ticket_by_key(keytab, owner),
             Owner::Cache(path) => {
                 let bytes = fs::read(path)
                     .map_err(|source| TicketError::Cache { path: path.clone(), source })?;
@@ -169,6 +197,31 @@ impl Tickets {
                     false => Err(TicketError::Expired(ticket.client().clone())),
                 }
             }
+        }
+    }
+
+    fn ticket_by_key(
+        &self,
+        keytab: &KeytabFile,
+        owner: &Principal,
+    ) -> Result<OwnTicket, TicketError> {
+        let keytab = keytab.current();
+        let mut keys = keytab.keys(owner);
+        if !self.allows_weak && keys.iter().any(|key| key.cipher() == Cipher::Rc4) {
+            keys.retain(|key| key.cipher() != Cipher::Rc4);
+            keys.first().ok_or(kerberos::Error::WeakCipher)?;
+        }
+        let ask = |preauth| {
+            let question = ask_with_key(owner, &keys, preauth, now(), &login_random()?)?;
+            Ok(first_ticket(&question, &self.ask(&question, owner.realm())?, &keys)?)
+        };
+        match ask(None) {
+            Err(TicketError::Kerberos(kerberos::Error::PreauthRequired(wanted))) => {
+                let key_of =
+                    |cipher: &i32| keys.iter().find(|key| key.cipher().number() == *cipher);
+                ask(wanted.iter().find_map(key_of).or(keys.first()).copied())
+            }
+            ticket => ticket,
         }
     }
 
