@@ -38,7 +38,10 @@ const MAY_IMPORT: &[(&str, &[&str])] = &[
     ("sim", &["disk", "peer", "zab", "tree", "storage", "proto", "jute"]),
     (
         "testkit",
-        &["peer", "zab", "tree", "storage", "config", "net", "client", "sasl", "proto", "jute"],
+        &[
+            "peer", "zab", "tree", "storage", "config", "net", "client", "tls", "sasl", "kerberos",
+            "proto", "jute",
+        ],
     ),
     ("xtask", &["testkit", "bench", "sim", "storage", "config", "proto", "jute"]),
 ];

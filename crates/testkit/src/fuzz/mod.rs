@@ -6,11 +6,13 @@
 
 pub mod files;
 pub mod garbage;
+pub mod kerberos;
 pub mod login;
 pub mod pipeline;
 pub mod seeds;
 pub mod short;
 pub mod text;
+pub mod tls;
 pub mod wire;
 
 mod mutate;
@@ -44,6 +46,12 @@ pub const TARGETS: &[Target] = &[
     target("quota", text::quota, seeds::quotas, 20_000),
     target("sasl", login::sasl, login::tokens, 20_000),
     target("jaas", login::jaas, login::logins, 20_000),
+    target("kerberos", kerberos::message, kerberos::messages, 400),
+    target("keytab", kerberos::keytab, kerberos::keytabs, 3_000),
+    target("jks", tls::jks, tls::jks_files, 2_000),
+    target("pkcs12", tls::pkcs12, tls::pkcs12_files, 1_000),
+    target("pem", tls::pem, tls::pem_files, 500),
+    target("certificate", tls::certificate, tls::certificates, 500),
 ];
 
 const fn target(
