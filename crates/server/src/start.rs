@@ -2,6 +2,7 @@ use std::io;
 use std::net::{SocketAddr, TcpListener};
 use std::path::{Path, PathBuf};
 use std::sync::Arc;
+use std::sync::atomic::{AtomicBool, Ordering};
 use std::thread::{self, JoinHandle};
 use std::time::{Duration, Instant};
 
@@ -113,6 +114,7 @@ pub struct Server {
     pipeline: Pipeline,
     io: Vec<JoinHandle<()>>,
     admin: AdminServer,
+    is_binding: Option<Arc<AtomicBool>>,
     _lock: DirsLock,
 }
 
@@ -143,6 +145,7 @@ impl Server {
         check_schemes(&rules)?;
         let sasl_login = SaslLogin::new(&config, &rules)?;
         let place = config.is_distributed().then(|| Place::new(&config)).transpose()?;
+        let is_binding = place.as_ref().map(|place| place.is_binding.clone());
         let failures = FailureSink::new(on_failure);
         let clock = Clock::start();
         let vfs: Arc<dyn Vfs> = Arc::new(OsVfs);
@@ -191,7 +194,12 @@ impl Server {
         spawn_path_report(&shared)?;
         spawn_key_watch(&shared)?;
         audit::started(&shared);
-        Ok(Server { shared, address, secure_address, pipeline, io, admin, _lock: lock })
+        Ok(Server { shared, address, secure_address, pipeline, io, admin, is_binding, _lock: lock })
+    }
+
+    /// Whether a member may still fail because it cannot bind its election port.
+    pub fn is_binding(&self) -> bool {
+        self.is_binding.as_ref().is_some_and(|is_binding| is_binding.load(Ordering::Relaxed))
     }
 
     /// Where clients connect with plain text.

@@ -26,11 +26,21 @@ fn explain(purpose: &str, cause: &ListenError) -> String {
         ListenError::Taken { port, owner } => {
             let owner = owner.as_ref().map(|owner| format!(" by {owner}")).unwrap_or_default();
             format!(
-                "the {purpose} port {port} is taken{owner}; stop that process, or give this \
-                 server another one in the server list of every server"
+                "the {purpose} port {port} is taken{owner}; stop that process, or change the port \
+                 in this server's server.N line on every host. Servers that share a host need \
+                 different ports and a different myid each"
             )
         }
-        other => format!("the {purpose} port is not open: {other}"),
+        ListenError::Refused { address, source }
+            if source.kind() == ErrorKind::AddrNotAvailable =>
+        {
+            format!(
+                "cannot bind the {purpose} port {address}: that is not an address of this host \
+                 ({source}). Check that myid names this host's server.N line; behind NAT, set \
+                 quorumListenOnAllIPs=true"
+            )
+        }
+        other => format!("cannot bind the {purpose} port: {other}"),
     }
 }
 
@@ -64,7 +74,7 @@ pub(super) fn accept(listener: &Listener, quit: &Quit, each: impl Fn(TcpStream, 
             Ok((socket, from)) => each(socket, (from.ip().to_canonical(), from.port()).into()),
             Err(error) if is_passing(error.kind()) => {}
             Err(error) => {
-                warn!("cannot take a connection on {}: {error}", listener.address);
+                warn!("cannot accept a connection on {}: {error}", listener.address);
                 quit.sleep(EXHAUSTED_PAUSE);
             }
         }

@@ -28,17 +28,39 @@ pub(super) enum Unreachable {
     Unresolved { host: String, source: io::Error },
     #[error("{address}: {source}")]
     Refused { address: SocketAddr, source: io::Error },
-    #[error(
-        "{host} and this server do not agree on TLS ({source}); compare their ssl.quorum settings"
-    )]
+    #[error("the TLS handshake with {host} failed ({source})")]
     Distrusted { host: String, source: io::Error },
-    #[error("no answer from {0} in time")]
+    #[error("{0}: connection timed out")]
     Silent(String),
     #[error("it has no address that can be connected to")]
     NoAddress,
     /// Nobody wants to know any more.
     #[error("given up")]
     Unwanted,
+}
+
+impl Unreachable {
+    /// What an operator should check; `port` is the one that was connected to.
+    pub(super) fn advice(&self, port: u16) -> String {
+        let firewall = format!("its firewall allows TCP port {port}");
+        match self {
+            Unreachable::Unresolved { .. } => {
+                "Add the name to /etc/hosts or DNS, or correct the server.N line".to_owned()
+            }
+            Unreachable::Distrusted { .. } => {
+                "Compare sslQuorum and the ssl.quorum settings of both servers".to_owned()
+            }
+            Unreachable::Refused { source, .. }
+                if source.kind() == ErrorKind::ConnectionRefused =>
+            {
+                format!(
+                    "Check that the server is running, that {firewall}, and that its own \
+                     /etc/hosts does not map its name to 127.0.1.1"
+                )
+            }
+            _ => format!("Check that the host is up and that {firewall}"),
+        }
+    }
 }
 
 /// How connections to other servers are made.

@@ -37,7 +37,7 @@ const FIRST_PAUSE: Duration = Duration::from_millis(2);
 /// need a moment before they serve.
 const MASTER_ATTEMPTS: u32 = 10;
 
-const STOPPED: &str = "this server follows no more";
+const STOPPED: &str = "this server has stopped following";
 const CLOSED: &str = "the leader closed the connection";
 
 /// What a link to the leader has to tell.
@@ -268,7 +268,7 @@ fn log_in(
     let is_wanted = || !hub.quit.is_said();
     let patience = Patience { time: hub.settings.connect_timeout, is_wanted: &is_wanted };
     sasl.log_in(Porch { inbound, writing, patience: &patience }, host)
-        .map_err(|error| format!("this server cannot log in at its leader: {error}"))
+        .map_err(|error| format!("SASL authentication with the leader failed: {error}"))
 }
 
 fn find_leader(hub: &Hub) -> Result<(Stream, HostPort), String> {
@@ -288,7 +288,10 @@ fn find_leader(hub: &Hub) -> Result<(Stream, HostPort), String> {
         match connect(addresses, manner, patience, &is_wanted) {
             Ok(found) => return Ok(found),
             Err(error) if attempt >= settings.attempts || Instant::now() >= deadline => {
-                return Err(format!("the leader cannot be reached: {error}"));
+                let advice = error.advice(addresses.first().map_or(0, |address| address.port));
+                return Err(format!(
+                    "cannot connect to the leader's quorum port: {error}. {advice}"
+                ));
             }
             Err(_) => {}
         }

@@ -2,7 +2,7 @@
 //! served: what cannot be had is said in the log.
 
 use config::{Config, MetricsProvider};
-use net::Listener;
+use net::{ListenError, Listener};
 use tls::{ClientAuth, Family, Settings};
 use tracing::{error, info, warn};
 
@@ -114,5 +114,11 @@ fn metrics_port(
 
 fn listen(host: &str, port: &str) -> Result<Listener, String> {
     let port = port.parse::<u16>().map_err(|_| format!("{port} is no port"))?;
-    net::listen(Some(host), port, None).map_err(|error| error.to_string())
+    net::listen(Some(host), port, None).map_err(|error| match error {
+        // Without the advice about clientPort.
+        ListenError::Taken { port, owner } => {
+            format!("port {port} is taken by {}", owner.as_deref().unwrap_or("another process"))
+        }
+        error => error.to_string(),
+    })
 }

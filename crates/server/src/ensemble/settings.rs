@@ -1,5 +1,6 @@
 use std::collections::BTreeMap;
 use std::sync::Arc;
+use std::sync::atomic::AtomicBool;
 use std::time::Duration;
 
 use config::{Config, Member, Membership, Role};
@@ -62,6 +63,8 @@ pub(crate) struct Place {
     view: Option<View>,
     tls: Option<Arc<QuorumTls>>,
     sasl: Option<Arc<QuorumSasl>>,
+    /// See [`ElectionSettings::is_binding`].
+    pub(crate) is_binding: Arc<AtomicBool>,
 }
 
 impl Place {
@@ -82,7 +85,8 @@ impl Place {
         let pending = view.as_ref().and_then(View::pending);
         let joining = pending.map(|pending| pending.list().members.clone()).unwrap_or_default();
         let (tls, sasl) = (quorum_tls(config)?, quorum_sasl(config)?);
-        let place = Place { me, members, joining, configuration, view, tls, sasl };
+        let is_binding = Arc::new(AtomicBool::new(true));
+        let place = Place { me, members, joining, configuration, view, tls, sasl, is_binding };
         place.say_hosts();
         Ok(place)
     }
@@ -151,6 +155,7 @@ impl Place {
         let own = election_addresses(&self.members[&self.me]);
         let mut settings = ElectionSettings::new(self.me, own, self.voices());
         settings.listen_on_all_addresses = config.ensemble.listen_on_all_addresses;
+        settings.is_binding = self.is_binding.clone();
         settings.tells_all_addresses = config.ensemble.multi_address.enabled;
         settings.connect_timeout = millis(config, "zookeeper.cnxTimeout", 5000);
         let silence_ms = ticks_ms(config, config.ensemble.sync_limit_ticks);

@@ -116,7 +116,7 @@ fn a_server_with_another_password_is_left_out() {
 fn a_server_that_its_leader_refuses_takes_its_time() {
     let (options, _logins) = options([Ox; 3]);
     let (ensemble, _) = with_stranger(required(options), 1);
-    let why = "this server cannot log in at its leader";
+    let why = "SASL authentication with the leader failed";
     let refusals = |ensemble: &Ensemble| ensemble.output(1).matches(why).count();
     ensemble.wait_until("it is refused", |ensemble| refusals(ensemble) > 0).unwrap();
     thread::sleep(Duration::from_secs(3));

@@ -70,7 +70,7 @@ fn strangers_are_named_and_do_no_harm() {
 
     let newcomer = stranger(&ensemble, "7", Some(&new_line()));
     let double = stranger(&ensemble, "1", Some(&new_line()));
-    for text in ["server 7 is not in the server list", "another one with this id"] {
+    for text in ["7 is not in the server list", "another server with myid"] {
         let is_named = |ensemble: &Ensemble| {
             ensemble.ids().into_iter().any(|id| ensemble.output(id).contains(text))
         };

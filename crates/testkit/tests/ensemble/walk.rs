@@ -40,7 +40,8 @@ fn of_five_servers_the_third_to_come_leads() {
     ensemble.start(1).unwrap();
     ensemble.start(2).unwrap();
     for id in [1, 2] {
-        let votes = |ensemble: &Ensemble| ensemble.output(id).contains("votes can be exchanged");
+        let votes =
+            |ensemble: &Ensemble| ensemble.output(id).contains("Election connection to server");
         ensemble.wait_until("it votes", votes).unwrap();
         check_status(&ensemble, id, Err("Error contacting service. It is probably not running."));
     }

@@ -33,19 +33,13 @@ enum Refusal {
     #[error("it did not say who it is ({0}); only servers of this ensemble should connect here")]
     Silent(io::Error),
     #[error(
-        "it says that it is server {0}, as this one does; give one of them another myid, and a \
-         line of its own in the server list"
+        "it has the same myid {0} as this server; write the N of each host's own server.N line \
+         into its myid"
     )]
     SameId(i64),
-    #[error(
-        "it says that it is server {0}, which is not in the server list; add it there, or correct \
-         its myid"
-    )]
+    #[error("its myid {0} is not in the server list; add a line server.{0}, or correct its myid")]
     Unknown(i64),
-    #[error(
-        "it says that it is server {0}, but another one with this id is connected; give one of \
-         them another myid"
-    )]
+    #[error("another server with myid {0} is already connected; give one of them another myid")]
     Double(i64),
     #[error("{0}")]
     Login(#[from] LoginError),
@@ -90,7 +84,7 @@ pub(super) fn receive(hub: &Arc<Hub>, socket: TcpStream, from: SocketAddr) {
 
 fn complain(hub: &Hub, from: SocketAddr, refusal: &Refusal) {
     if hub.complaints.is_news(refusal.kind(), from.ip()) && !hub.quit.is_said() {
-        warn!("an election connection from {from} was closed: {refusal}");
+        warn!("Closing election connection from {from}: {refusal}");
     }
 }
 
@@ -197,7 +191,10 @@ fn receive_stranger(hub: &Arc<Hub>, id: ServerId) -> Result<Arc<Peer>, Refusal> 
         return Err(Refusal::Unknown(id.0));
     }
     if hub.complaints.is_news("stranger", id.0) {
-        info!("server {} is not in the server list; it is answered, its vote does not count", id.0);
+        info!(
+            "Server {} is not in the server list, so its vote does not count. Unless it is joining, put the same server.N lines on every host",
+            id.0
+        );
     }
     hub.add_stranger(id).ok_or(Refusal::TooManyStrangers)
 }

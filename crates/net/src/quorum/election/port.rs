@@ -45,6 +45,7 @@ impl ElectionPort {
         let addresses = to_open(&settings.addresses, settings.listen_on_all_addresses);
         if addresses.is_empty() {
             hub.may_connect.get_or_init(|| ());
+            settings.is_binding.store(false, Ordering::Relaxed);
         }
         let left = Arc::new(AtomicUsize::new(addresses.len()));
         for address in addresses {
@@ -96,7 +97,14 @@ impl Drop for ElectionPort {
 
 fn listen(hub: &Arc<Hub>, address: &HostPort, left: &AtomicUsize) {
     let needs_name = !hub.settings.listen_on_all_addresses;
-    if needs_name && !wait_for_own_name(&address.host, |pause| hub.quit.sleep(pause)) {
+    let settle = || hub.settings.is_binding.store(false, Ordering::Relaxed);
+    let sleep = |pause: Duration| {
+        if !pause.is_zero() {
+            settle();
+        }
+        hub.quit.sleep(pause)
+    };
+    if needs_name && !wait_for_own_name(&address.host, sleep) {
         return;
     }
     hub.may_connect.get_or_init(|| ());
@@ -108,15 +116,19 @@ fn listen(hub: &Arc<Hub>, address: &HostPort, left: &AtomicUsize) {
                 if left.fetch_sub(1, Ordering::Relaxed) == 1 {
                     return hub.tell(ElectionEvent::PortFailed(error));
                 }
-                return warn!("{error}; votes are exchanged on the other addresses only");
+                return warn!("{error}; listening on the other election addresses only");
             }
-            Err(error) => warn!("attempt {attempt}: {error}"),
+            Err(error) => warn!("Bind attempt {attempt} failed: {error}"),
+        }
+        if hub.settings.bind_attempts == 0 {
+            settle();
         }
         attempt = attempt.saturating_add(1);
         if !hub.quit.sleep(BIND_PAUSE) {
             return;
         }
     };
-    info!("votes are exchanged on {}", listener.address);
+    settle();
+    info!("My election bind port: {}", listener.address);
     accept(&listener, &hub.quit, |socket, from| greeting::receive(hub, socket, from));
 }

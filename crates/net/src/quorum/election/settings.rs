@@ -1,5 +1,6 @@
 use std::collections::BTreeMap;
 use std::sync::Arc;
+use std::sync::atomic::AtomicBool;
 use std::time::Duration;
 
 use proto::ServerId;
@@ -36,6 +37,8 @@ pub struct ElectionSettings {
     /// How often a taken port is tried, once a second (`zookeeper.electionPortBindRetry`); 0 for
     /// ever.
     pub bind_attempts: u32,
+    /// Cleared once binding can no longer end the server: it listens, or waits without a limit.
+    pub is_binding: Arc<AtomicBool>,
 }
 
 impl ElectionSettings {
@@ -58,6 +61,7 @@ impl ElectionSettings {
             tls: None,
             sasl: None,
             bind_attempts: 3,
+            is_binding: Arc::new(AtomicBool::new(true)),
         }
     }
 }

@@ -63,10 +63,12 @@ fn call(hub: &Arc<Hub>, peer: &Arc<Peer>, addresses: &[HostPort]) {
         Err(Unreachable::Unwanted) => {}
         Err(error) => {
             if hub.complaints.is_news("unreachable", peer.id.0) {
+                let names: Vec<String> = addresses.iter().map(ToString::to_string).collect();
                 warn!(
-                    "no vote can be exchanged with server {}: {error}; it is tried again until it \
-                     answers",
-                    peer.id.0
+                    "Cannot open channel to {} at election address {} ({error}); retrying. {}",
+                    peer.id.0,
+                    names.join("|"),
+                    error.advice(addresses.first().map_or(0, |address| address.port))
                 );
             }
             peer.unreachable();
@@ -118,7 +120,7 @@ fn log_in(
         && is_wanted()
         && hub.complaints.is_news("login", peer.id.0)
     {
-        warn!("no vote can be exchanged with server {}: {error}", peer.id.0);
+        warn!("Quorum SASL authentication with server {} failed: {error}", peer.id.0);
     }
     result.map_err(io::Error::other)
 }
@@ -127,7 +129,7 @@ fn log_in(
 pub(super) fn attach(hub: &Hub, peer: &Peer, link: Link) -> Offered {
     let offered = peer.offer(link);
     if offered == Offered::Taken {
-        info!("votes can be exchanged with server {}", peer.id.0);
+        info!("Election connection to server {} established", peer.id.0);
         // It may have called from a new address, and be needed there as a leader.
         peer.configured().iter().for_each(|address| names::refresh(&address.host));
         hub.tell_changes(peer);
@@ -144,7 +146,7 @@ pub(super) fn attend(hub: &Hub, peer: &Peer, link: &Link, inbound: Inbound<Readi
 fn part(hub: &Hub, peer: &Peer, link: &Link, why: &str) {
     link.writing.hang_up();
     if peer.lost(link.number, hub.settings.me) {
-        info!("the election connection to server {} has ended: {why}", peer.id.0);
+        info!("Election connection to server {} closed: {why}", peer.id.0);
         hub.tell_changes(peer);
     }
 }

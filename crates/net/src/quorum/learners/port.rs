@@ -101,7 +101,7 @@ impl LearnerPort {
         errors.iter().for_each(|error| warn!("{error}"));
         let port = LearnerPort { hub: Arc::new(Hub::new(settings, history, events)?) };
         for listener in listeners.into_iter().flatten() {
-            info!("learners are served on {}", listener.address);
+            info!("Quorum port {} is open for followers and observers", listener.address);
             Hub::listen(&port.hub, listener)?;
         }
         Ok(port)
