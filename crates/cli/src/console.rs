@@ -57,6 +57,14 @@ impl Console {
         write(io::stderr().lock(), format_args!("{text}\n"));
     }
 
+    /// On standard error, in the form of the answers.
+    pub fn warning(self, text: &str) {
+        match self.is_json {
+            true => self.remark(json!({ "warning": text })),
+            false => self.remark(text),
+        }
+    }
+
     pub fn failure(self, failure: &Failure) {
         if !self.is_json {
             return self.remark(&failure.text);

@@ -10,6 +10,7 @@ mod arguments;
 mod backup;
 mod catalog;
 mod commands;
+mod connect_notice;
 mod console;
 mod examples;
 mod failure;

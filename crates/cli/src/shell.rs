@@ -9,6 +9,7 @@ use tls::rustls::ClientConfig;
 
 use crate::catalog::{self, COMMANDS, HELP};
 use crate::commands::{self, Context};
+use crate::connect_notice::ConnectNotice;
 use crate::console::{Console, event_text};
 use crate::failure::{Failure, Outcome};
 use crate::lines::{Line, Lines};
@@ -27,6 +28,7 @@ pub(crate) struct Shell<'a> {
     console: Console,
     client: Client,
     watcher: Watcher,
+    notice: ConnectNotice,
     tls: Option<Arc<ClientConfig>>,
     login: Option<Identity>,
     history: Vec<String>,
@@ -59,6 +61,7 @@ impl<'a> Shell<'a> {
             && std::io::stdout().is_terminal();
         let mut shell = Shell {
             prints_watches: !startup.is_answer_all(),
+            notice: ConnectNotice::new(&client, &startup.servers),
             startup,
             version,
             console,
@@ -118,6 +121,11 @@ impl<'a> Shell<'a> {
                         }
                         if self.console.is_json() || !lines.print(event_text(&event) + "\n") {
                             self.console.event(&event);
+                        }
+                    }
+                    notice = self.notice.wait() => {
+                        if self.console.is_json() || !lines.print(format!("{notice}\n")) {
+                            self.console.warning(&notice);
                         }
                     }
                     line = lines.next() => match line {
@@ -230,11 +238,12 @@ impl<'a> Shell<'a> {
             }
         };
         let console = self.prints_watches.then_some(self.console);
+        let command = with_notice(&mut self.notice, self.console, command);
         attend(&mut self.watcher, console, command).await.inspect_err(|failure| {
-            if matches!(failure.code, Some(ErrorCode::ConnectionLoss | ErrorCode::AuthFailed))
-                && let Some(trouble) = self.client.trouble()
-            {
-                self.console.note(trouble);
+            match (failure.code, self.client.trouble()) {
+                (Some(ErrorCode::ConnectionLoss), Some(_)) => self.console.note(self.notice.text()),
+                (Some(ErrorCode::AuthFailed), Some(trouble)) => self.console.note(trouble),
+                _ => {}
             }
         })
     }
@@ -276,6 +285,7 @@ impl<'a> Shell<'a> {
             self.startup.servers = servers.to_owned();
         }
         (self.client, self.watcher) = open(&self.startup, self.tls.clone(), self.login.clone())?;
+        self.notice = ConnectNotice::new(&self.client, &self.startup.servers);
         self.wait_if_told().await
     }
 
@@ -301,6 +311,7 @@ impl<'a> Shell<'a> {
             Ok::<_, client::Error>(())
         };
         let waiting = tokio::time::timeout(self.startup.timeout()?, connected);
+        let waiting = with_notice(&mut self.notice, self.console, waiting);
         let console = self.prints_watches.then_some(self.console);
         match attend(&mut self.watcher, console, waiting).await {
             Ok(Ok(())) => Ok(()),
@@ -322,6 +333,22 @@ fn open(
     let options = tls.into_iter().fold(options, Options::tls);
     let options = login.into_iter().fold(options, Options::login);
     Ok(options.open(&startup.servers)?)
+}
+
+/// Does some work, and says so meanwhile if there is no connection.
+async fn with_notice<T>(
+    notice: &mut ConnectNotice,
+    console: Console,
+    work: impl Future<Output = T>,
+) -> T {
+    let mut work = pin!(work);
+    loop {
+        tokio::select! {
+            biased;
+            result = &mut work => return result,
+            text = notice.wait() => console.warning(&text),
+        }
+    }
 }
 
 /// Does some work and shows the events that come meanwhile: an event that is there before an
