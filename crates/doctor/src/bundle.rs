@@ -1,4 +1,4 @@
-use std::env;
+use std::collections::BTreeSet;
 use std::fmt::Write as _;
 use std::fs::{self, File};
 use std::io::{self, Read, Seek, SeekFrom, Write};
@@ -72,12 +72,24 @@ fn logs(evidence: &Evidence) -> Vec<PathBuf> {
     let beside = |path: &PathBuf| Some(path.parent()?.parent()?.join("logs"));
     let usual =
         evidence.configs.iter().filter_map(|config| beside(&config.path.canonicalize().ok()?));
-    let folders = env::var_os("ZOO_LOG_DIR").map(PathBuf::from).into_iter().chain(usual);
-    let files = folders.filter_map(|folder| fs::read_dir(folder).ok()).flatten().flatten();
+    newest_logs(evidence.installation.log_dir.clone().into_iter().chain(usual))
+}
+
+/// The newest log files in these directories, oldest first.
+pub(crate) fn newest_logs(folders: impl IntoIterator<Item = PathBuf>) -> Vec<PathBuf> {
+    let folders: BTreeSet<PathBuf> = folders.into_iter().collect();
+    let files = folders.iter().filter_map(|folder| fs::read_dir(folder).ok()).flatten().flatten();
     let is_log = |path: &PathBuf| path.extension().is_some_and(|end| end == "out" || end == "log");
     let mut logs: Vec<PathBuf> = files.map(|file| file.path()).filter(is_log).collect();
     logs.sort_by_key(|path| fs::metadata(path).and_then(|meta| meta.modified()).ok());
     logs.split_off(logs.len().saturating_sub(LOGS_MAX))
+}
+
+/// The beginning and the end of a log file.
+pub(crate) fn ends(path: &Path) -> io::Result<String> {
+    let mut head = Vec::new();
+    File::open(path)?.take(TAIL_BYTES).read_to_end(&mut head)?;
+    Ok(format!("{}\n{}", String::from_utf8_lossy(&head), tail(path)?))
 }
 
 fn tail(path: &Path) -> io::Result<String> {

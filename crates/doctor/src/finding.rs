@@ -29,37 +29,98 @@ pub struct Finding {
     pub what: String,
     /// Why it matters.
     pub why: &'static str,
-    /// The next step, as a command.
+    /// How to fix it, in words, where the command does not say it all.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub fix: Option<String>,
+    /// The next step, as a shell command.
     pub next: String,
+    /// Whether that command removes the fault. Otherwise it only shows more or makes a backup.
+    pub cures: bool,
     /// What `--fix` would do about it.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub repair: Option<Repair>,
+    /// Part of normal operation, such as a stopped member: the short diagnosis leaves it out.
+    #[serde(skip)]
+    pub(crate) is_routine: bool,
+}
+
+impl Finding {
+    /// Cause and fix on one line, for a log or standard error.
+    pub fn summary(&self) -> String {
+        let mut line = format!("{}: {}.", self.place, self.what);
+        if let Some(fix) = &self.fix {
+            line += &format!(" {fix}");
+        }
+        if self.cures {
+            line += &format!(" Run: {}", self.next);
+        }
+        line
+    }
 }
 
 /// A finding before its check has put name and reason to it.
 #[derive(Debug)]
-pub struct Found {
-    pub(crate) weight: Weight,
-    pub(crate) place: String,
-    pub(crate) what: String,
-    pub(crate) next: String,
-    pub(crate) repair: Option<Repair>,
-}
+pub struct Found(Finding);
 
 impl Found {
+    /// With a command that changes nothing that the server uses.
     pub(crate) fn new(
         weight: Weight,
         place: impl Display,
         what: impl Into<String>,
         next: impl Into<String>,
     ) -> Self {
-        let (place, what, next) = (place.to_string(), what.into(), next.into());
-        Found { weight, place, what, next, repair: None }
+        Found(Finding {
+            check: "",
+            weight,
+            place: place.to_string(),
+            what: what.into(),
+            why: "",
+            fix: None,
+            next: next.into(),
+            cures: false,
+            repair: None,
+            is_routine: false,
+        })
+    }
+
+    /// With a command that removes the fault.
+    pub(crate) fn curable(
+        weight: Weight,
+        place: impl Display,
+        what: impl Into<String>,
+        cure: impl Into<String>,
+    ) -> Self {
+        Found::new(weight, place, what, "").cure(Some(cure.into()))
+    }
+
+    /// Replaces the command with one that removes the fault, if one is known.
+    pub(crate) fn cure(mut self, cure: Option<String>) -> Self {
+        if let Some(cure) = cure {
+            (self.0.next, self.0.cures) = (cure, true);
+        }
+        self
+    }
+
+    /// Adds the fix in words.
+    pub(crate) fn fix(mut self, fix: impl Into<String>) -> Self {
+        self.0.fix = Some(fix.into());
+        self
     }
 
     /// Adds what `--fix` may do.
     pub(crate) fn repair(mut self, repair: Option<Repair>) -> Self {
-        self.repair = repair;
+        self.0.repair = repair;
         self
+    }
+
+    /// See [`Finding::is_routine`].
+    pub(crate) fn routine(mut self, is_routine: bool) -> Self {
+        self.0.is_routine = is_routine;
+        self
+    }
+
+    pub(crate) fn named(self, check: &'static str, why: &'static str) -> Finding {
+        Finding { check, why, ..self.0 }
     }
 }

@@ -1,12 +1,17 @@
 use std::fmt::Display;
 use std::io::{self, BufRead, Write};
-use std::path::PathBuf;
+use std::path::{Path, PathBuf};
 use std::time::Duration;
 
-use crate::evidence::{Evidence, Request};
-use crate::{CHECKS, Report, Target, bundle};
+use config::SystemProperties;
+
+use crate::edit::{self, Change};
+use crate::evidence::{Evidence, Request, Scope};
+use crate::{CHECKS, Diagnosis, Report, Target, bundle, relocate};
 
 const COULD_NOT_LOOK: u8 = 2;
+
+const EDITS_EXCLUDE: [&str; 5] = ["json", "fix", "bundle", "only", "brief"];
 
 const EXAMPLES: &str = "\
 Examples:
@@ -14,6 +19,7 @@ Examples:
   oxkeeper doctor zk1:2181,zk2:2181,zk3:2181   running servers, Java's too
   oxkeeper doctor /var/lib/zookeeper           the files of a server, running or not
   oxkeeper doctor --fix conf/zoo.cfg           also repair what is safe, after a question each
+  oxkeeper doctor --set syncLimit=5 conf/zoo.cfg
   oxkeeper doctor --bundle help.tar.gz conf/zoo.cfg
 
 Exit code: 0 healthy, 1 something is broken or at risk, 2 there was nothing to look at.";
@@ -36,6 +42,30 @@ pub struct Args {
     /// Repair without asking
     #[arg(long, short, requires = "fix")]
     yes: bool,
+    /// Report, and with --fix repair, only the findings of this check
+    #[arg(long, value_name = "CHECK")]
+    only: Option<String>,
+    /// Name problems of one server's setup and network, one a line; data files are not read
+    #[arg(long, conflicts_with_all = ["json", "fix", "bundle", "only"])]
+    brief: bool,
+    /// Set a key in the configuration, after a backup
+    #[arg(long, value_name = "KEY=VALUE", value_parser = assignment, conflicts_with_all = EDITS_EXCLUDE)]
+    set: Vec<(String, String)>,
+    /// Comment out a key in the configuration, after a backup
+    #[arg(long, value_name = "KEY", conflicts_with_all = EDITS_EXCLUDE)]
+    unset: Vec<String>,
+    /// Set dataDir or dataLogDir and move the data there; the server must be stopped
+    #[arg(
+        long = "move",
+        value_name = "KEY=DIR",
+        value_parser = assignment,
+        conflicts_with_all = EDITS_EXCLUDE,
+        conflicts_with_all = ["set", "unset"]
+    )]
+    move_to: Option<(String, String)>,
+    /// With --move: where the data is now, if the configured path is relative
+    #[arg(long, value_name = "DIR", requires = "move_to")]
+    from: Option<PathBuf>,
     /// Write an archive for those who help: no data of nodes, no secrets
     #[arg(long, value_name = "FILE.tar.gz")]
     bundle: Option<PathBuf>,
@@ -67,6 +97,43 @@ pub fn main(args: &Args) -> u8 {
     }
 }
 
+fn assignment(word: &str) -> Result<(String, String), &'static str> {
+    let (key, value) =
+        word.split_once('=').filter(|(key, _)| !key.is_empty()).ok_or("write KEY=VALUE")?;
+    Ok((key.to_owned(), value.to_owned()))
+}
+
+fn only_config(targets: &[Target]) -> io::Result<&Path> {
+    match targets {
+        [Target::Config(path)] => Ok(path),
+        _ => Err(io::Error::other("this option needs exactly one configuration file")),
+    }
+}
+
+/// Carries out `--set`, `--unset` and `--move`.
+fn change(args: &Args, config: &Path) -> io::Result<u8> {
+    let unset = args.unset.iter().map(|key| (key.clone(), None));
+    let set = args.set.iter().map(|(key, value)| (key.clone(), Some(value.clone())));
+    let changes: Vec<Change> = unset.chain(set).collect();
+    let backup = match &args.move_to {
+        Some((key, to)) => relocate::apply(config, key, Path::new(to), args.from.as_deref()),
+        None => edit::apply(config, &changes),
+    };
+    let config = config.display();
+    let backup =
+        backup.map_err(|why| io::Error::other(format!("cannot change {config}: {why}")))?;
+    say(format_args!("Changed {config}; the previous version is {}.", backup.display()));
+    say("The change takes effect when the server is started again.");
+    Ok(0)
+}
+
+fn brief(config: &Path) -> u8 {
+    let problems =
+        Diagnosis::new(config, &SystemProperties::from_process([]), Scope::Script).problems;
+    problems.iter().for_each(|problem| say(format_args!("oxkeeper: {}", problem.summary())));
+    u8::from(!problems.is_empty())
+}
+
 fn examine(args: &Args) -> io::Result<u8> {
     let mut targets = Vec::new();
     for word in &args.words {
@@ -75,10 +142,20 @@ fn examine(args: &Args) -> io::Result<u8> {
     if targets.is_empty() {
         targets.push(Target::usual());
     }
+    if args.brief {
+        return only_config(&targets).map(brief);
+    }
+    if !args.set.is_empty() || !args.unset.is_empty() || args.move_to.is_some() {
+        return change(args, only_config(&targets)?);
+    }
+    if let Some(name) = args.only.as_ref().filter(|name| CHECKS.iter().all(|it| it.name != *name)) {
+        return Err(io::Error::other(format!("there is no check {name}; --checks lists them")));
+    }
     let time = Duration::from_secs(args.seconds.max(1));
     let request = Request { targets, admin_port: args.admin_port, time, system: "/".into() };
     let evidence = Evidence::gather(&request)?;
     let mut report = Report::new(&evidence);
+    report.findings.retain(|finding| args.only.as_ref().is_none_or(|name| name == finding.check));
     if args.json {
         say(report.to_json());
     } else {

@@ -1,6 +1,6 @@
 use std::fmt;
 use std::fs::{self, OpenOptions};
-use std::io::{self, Write};
+use std::io::{self, ErrorKind};
 use std::path::{Path, PathBuf};
 use std::sync::Arc;
 
@@ -9,7 +9,8 @@ use serde::Serialize;
 use storage::DataDirs;
 use storage::vfs::{OsVfs, Vfs};
 
-use crate::system::{sync, user_of};
+use crate::edit;
+use crate::system::{create_private_dir, sync, user_of};
 
 /// A change that loses nothing. What it touches is copied first.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize)]
@@ -53,33 +54,29 @@ impl Repair {
         let is_history = folder.ends_with("version-2");
         let home = if is_history { folder.parent().unwrap_or(folder) } else { folder };
         let _lock = if is_history { Some(lock(home)?) } else { None };
-        let copy = match path.exists() {
-            true => Some(keep_copy(path, home)?),
-            false => None,
-        };
-        self.change()?;
-        Ok(copy)
-    }
-
-    fn change(&self) -> io::Result<()> {
+        let backup = || path.exists().then(|| keep_copy(path, home)).transpose();
         match self {
-            Repair::RemoveFile { path } => fs::remove_file(path),
-            Repair::WriteFile { path, text } => fs::write(path, text),
-            Repair::AddLine { path, line } => {
-                let ends_well = fs::read(path)?.last().is_none_or(|byte| *byte == b'\n');
-                let start = if ends_well { "" } else { "\n" };
-                OpenOptions::new()
-                    .append(true)
-                    .open(path)?
-                    .write_all(format!("{start}{line}\n").as_bytes())
+            Repair::RemoveFile { .. } => {
+                let copy = backup()?;
+                fs::remove_file(path).map(|()| copy)
             }
-            Repair::Cut { path, len, len_before } => {
+            Repair::WriteFile { text, .. } => {
+                let copy = backup()?;
+                fs::create_dir_all(folder)?;
+                fs::write(path, text).map(|()| copy)
+            }
+            Repair::AddLine { line, .. } => {
+                let (key, value) = line.split_once('=').unwrap_or((line, ""));
+                edit::apply(path, &[(key.to_owned(), Some(value.to_owned()))]).map(Some)
+            }
+            Repair::Cut { len, len_before, .. } => {
                 let file = OpenOptions::new().write(true).open(path)?;
                 if file.metadata()?.len() != *len_before {
                     return Err(io::Error::other("it has changed meanwhile; look again"));
                 }
+                let copy = backup()?;
                 file.set_len(*len)?;
-                file.sync_all()
+                file.sync_all().map(|()| copy)
             }
         }
     }
@@ -108,7 +105,7 @@ impl fmt::Display for Repair {
 }
 
 /// No server may run on files that are changed. Java takes no lock, but has them open.
-fn lock(data_dir: &Path) -> io::Result<storage::DirsLock> {
+pub(crate) fn lock(data_dir: &Path) -> io::Result<storage::DirsLock> {
     if let Some(user) = user_of(data_dir) {
         return Err(io::Error::other(format!("{user} uses it now")));
     }
@@ -116,11 +113,27 @@ fn lock(data_dir: &Path) -> io::Result<storage::DirsLock> {
     DataDirs::new(data_dir).lock(&vfs).map_err(io::Error::other)
 }
 
-/// Never beside a log: its name would be that of a log too.
-fn keep_copy(path: &Path, home: &Path) -> io::Result<PathBuf> {
-    let time = Timestamp::now().strftime("%Y%m%d-%H%M%S");
-    let folder = home.join(format!("doctor-backup-{time}"));
-    fs::create_dir_all(&folder)?;
+/// The present time, for names of backups.
+pub(crate) fn timestamp() -> String {
+    Timestamp::now().strftime("%Y%m%d-%H%M%S").to_string()
+}
+
+/// Copies a file into a new directory below `home`. Never beside a log: its name would be that of a
+/// log too.
+pub(crate) fn keep_copy(path: &Path, home: &Path) -> io::Result<PathBuf> {
+    let name = format!("doctor-backup-{}", timestamp());
+    let mut folder = home.join(&name);
+    for number in 2.. {
+        match create_private_dir(&folder) {
+            Err(error) if error.kind() == ErrorKind::AlreadyExists => {
+                folder = home.join(format!("{name}-{number}"));
+            }
+            result => {
+                result?;
+                break;
+            }
+        }
+    }
     let copy = folder.join(path.file_name().unwrap_or_default());
     fs::copy(path, &copy)?;
     sync(&copy)?;

@@ -29,7 +29,7 @@ impl Report {
                 not_seen.push(format!("the history in {}: {reason}", data.dirs.data_dir.display()));
             }
         }
-        Report { looked_at, not_seen, findings: checks::run(evidence) }
+        Report { looked_at, not_seen, findings: checks::run_all(evidence) }
     }
 
     /// 0 when nothing but hints was found, else 1.
@@ -54,6 +54,9 @@ impl fmt::Display for Report {
             writeln!(f, "{weight}  {}  {}", finding.check, finding.place)?;
             writeln!(f, "        {}", finding.what)?;
             writeln!(f, "        why:  {}", finding.why)?;
+            if let Some(fix) = &finding.fix {
+                writeln!(f, "        fix:  {fix}")?;
+            }
             writeln!(f, "        next: {}\n", finding.next)?;
         }
         let count = |weight| self.findings.iter().filter(|found| found.weight == weight).count();
@@ -61,12 +64,14 @@ impl fmt::Display for Report {
         for missed in &self.not_seen {
             writeln!(f, "Not seen: {missed}.")?;
         }
-        match (count(Weight::Broken), count(Weight::Risk), count(Weight::Hint)) {
-            (0, 0, 0) => write!(f, "Healthy."),
-            (0, 0, hints) => write!(f, "Healthy, with {hints} to know."),
-            (broken, risks, hints) => {
-                write!(f, "{broken} broken, {risks} at risk, {hints} to know.")
-            }
+        let hints = match count(Weight::Hint) {
+            1 => "1 hint".to_owned(),
+            hints => format!("{hints} hints"),
+        };
+        match (count(Weight::Broken), count(Weight::Risk)) {
+            _ if self.findings.is_empty() => write!(f, "Healthy."),
+            (0, 0) => write!(f, "Healthy, {hints}."),
+            (broken, risks) => write!(f, "{broken} broken, {risks} at risk, {hints}."),
         }
     }
 }

@@ -17,6 +17,12 @@ pub(crate) fn remove(text: &str) -> String {
     text.lines().map(|line| clean(line) + "\n").collect()
 }
 
+/// Whether the value of a key is a secret.
+pub(crate) fn is_named(key: &str) -> bool {
+    let key = key.to_ascii_lowercase();
+    MARKS.iter().any(|mark| key.contains(mark))
+}
+
 fn clean(line: &str) -> String {
     // Lower case letters of ASCII have the same place in the line.
     let lower = line.to_ascii_lowercase();

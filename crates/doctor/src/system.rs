@@ -4,7 +4,11 @@
 #[cfg_attr(windows, path = "system/windows.rs")]
 mod here;
 
-pub(crate) use here::{is_server, machine, owner_and_mode, private_file, room, sync, user_of};
+pub(crate) use here::{
+    copy_owner, create_private_dir, current_uid, is_same_file, is_server, listens_on, machine,
+    may_write, owner_and_mode, path_in_process, private_file, room, server_processes, sync,
+    user_name, user_of, working_dir,
+};
 
 /// What can still be written to a file system.
 pub(crate) struct Room {

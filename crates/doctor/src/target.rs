@@ -1,5 +1,7 @@
 use std::path::{Path, PathBuf};
 
+use crate::evidence::Installation;
+
 /// The port of a server whose address names none.
 const CLIENT_PORT: u16 = 2181;
 
@@ -38,10 +40,12 @@ impl Target {
     /// What to look at when nothing is named: the configuration at its usual place, or else the
     /// server at the usual port.
     pub fn usual() -> Target {
-        let folder = std::env::var_os("ZOOCFGDIR").map_or_else(|| "conf".into(), PathBuf::from);
-        match folder.join("zoo.cfg") {
-            config if config.is_file() => Target::Config(config),
-            _ => Target::Server { host: "localhost".to_owned(), port: CLIENT_PORT },
+        let told = std::env::var_os("ZOOCFGDIR").map(PathBuf::from);
+        let installed = Installation::find(None).home.map(|home| home.join("conf"));
+        let folders = told.into_iter().chain(["conf".into()]).chain(installed);
+        match folders.map(|folder| folder.join("zoo.cfg")).find(|config| config.is_file()) {
+            Some(config) => Target::Config(config),
+            None => Target::Server { host: "localhost".to_owned(), port: CLIENT_PORT },
         }
     }
 

@@ -2,28 +2,44 @@
 
 use jute::Limits;
 
-use crate::evidence::{Contents, Evidence};
+use crate::evidence::{Contents, DataFiles, Evidence};
 use crate::finding::{Found, Weight};
+use crate::shell::{path, quote};
 
 /// What a client accepts unless told otherwise.
 const PACKET_MAX_BYTES: usize = Limits::DEFAULT_MAX_BUFFER_BYTES;
 
+/// `judge` gets a function from a command of the shell and a znode to a command line.
 fn each(
     evidence: &Evidence,
-    judge: impl Fn(&Contents, &dyn Fn(&str) -> String) -> Vec<Found>,
+    judge: impl Fn(&Contents, &dyn Fn(&str, &str) -> String) -> Vec<Found>,
 ) -> Vec<Found> {
     let mut found = Vec::new();
     for data in &evidence.data {
         let Some(contents) = data.history.contents() else { continue };
-        let config = evidence
-            .configs
-            .iter()
-            .find(|config| config.data_dir().as_ref() == Some(&data.dirs.data_dir));
-        let port = config.and_then(|config| config.number("clientPort")).unwrap_or(2181);
-        let shell = |command: &str| format!("bin/zkCli.sh -server localhost:{port} {command}");
-        found.extend(judge(contents, &shell));
+        found.extend(judge(contents, &|command, node| inspect(evidence, data, command, node)));
     }
     found
+}
+
+/// Asks the server of these files if it is running, and else shows the files.
+fn inspect(evidence: &Evidence, data: &DataFiles, command: &str, node: &str) -> String {
+    let port = evidence.config_of(data).and_then(|config| Some(config.client_address()?.1));
+    let mut serving = evidence.servers.iter().filter(|server| server.is_serving());
+    let server = serving.find(|it| Some(it.port) == port && it.seal.is_none());
+    let installation = &evidence.installation;
+    match (server, data.history.snapshot_zxid()) {
+        (Some(server), _) => {
+            let server = quote(&server.address()).into_owned();
+            installation.oxkeeper(&format!("cli -server {server} {command} {}", quote(node)))
+        }
+        (None, used) => match data.snapshots.iter().find(|it| Some(it.zxid) == used) {
+            Some(snapshot) => {
+                installation.oxkeeper(&format!("snapshot-summary {} / 2", path(&snapshot.path)))
+            }
+            None => format!("ls -l {}", path(&data.dirs.log_dir())),
+        },
+    }
 }
 
 pub(super) fn orphans(evidence: &Evidence) -> Vec<Found> {
@@ -33,16 +49,19 @@ pub(super) fn orphans(evidence: &Evidence) -> Vec<Found> {
             "{} ephemeral nodes belong to sessions that do not exist any more",
             contents.orphans.len()
         );
-        vec![Found::new(Weight::Broken, first, what, shell(&format!("delete {first}")))]
+        // Not a delete: by then a live client may hold a node of that name.
+        let fix = "Delete each node whose ephemeralOwner is still the dead session.";
+        vec![Found::new(Weight::Broken, first, what, shell("stat", first)).fix(fix)]
     })
 }
 
 pub(super) fn quota_drift(evidence: &Evidence) -> Vec<Found> {
-    each(evidence, |contents, _| {
+    each(evidence, |contents, shell| {
         let drift = |drift: &crate::evidence::QuotaDrift| {
             let what =
                 format!("the quota counts {} nodes, but there are {}", drift.counted, drift.real);
-            Found::new(Weight::Risk, &drift.path, what, "bin/zkServer.sh restart   # counts anew")
+            Found::new(Weight::Risk, &drift.path, what, shell("listquota", &drift.path))
+                .fix("Restart the server: it counts again when it loads its data.")
         };
         contents.quota_drifts.iter().map(drift).collect()
     })
@@ -53,7 +72,7 @@ pub(super) fn quota_exceeded(evidence: &Evidence) -> Vec<Found> {
         let exceeded = contents.quotas_exceeded.iter();
         exceeded
             .map(|(path, what)| {
-                let next = shell(&format!("listquota {path}"));
+                let next = shell("listquota", path);
                 Found::new(Weight::Risk, path, format!("more than its quota: {what}"), next)
             })
             .collect()
@@ -68,7 +87,7 @@ pub(super) fn large_nodes(evidence: &Evidence) -> Vec<Found> {
                 let weight = if *bytes > PACKET_MAX_BYTES { Weight::Broken } else { Weight::Risk };
                 let what =
                     format!("{bytes} bytes of data; a packet has at most {PACKET_MAX_BYTES}");
-                Found::new(weight, path, what, shell(&format!("stat {path}")))
+                Found::new(weight, path, what, shell("stat", path))
             })
             .collect()
     })
@@ -83,7 +102,7 @@ pub(super) fn long_lists(evidence: &Evidence) -> Vec<Found> {
                 "the names of its {count} children take {bytes} bytes; a packet has at most \
                  {PACKET_MAX_BYTES}"
             );
-            Found::new(weight, path, what, shell(&format!("getAllChildrenNumber {path}")))
+            Found::new(weight, path, what, shell("getAllChildrenNumber", path))
         })
         .collect()
     })
@@ -96,6 +115,6 @@ pub(super) fn lost_acls(evidence: &Evidence) -> Vec<Found> {
         }
         let what =
             format!("the permissions of {} nodes are not in the snapshot", contents.acls_lost);
-        vec![Found::new(Weight::Broken, "/", what, shell("getAcl -R /"))]
+        vec![Found::new(Weight::Broken, "/", what, shell("getAcl", "/"))]
     })
 }

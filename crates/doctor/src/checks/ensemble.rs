@@ -2,9 +2,11 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
-use super::on;
-use crate::evidence::{Evidence, Reach, Server};
+use super::members::ADD_LINES;
+use super::network::open_ports;
+use crate::evidence::{Evidence, MemberState, Purpose, Reach, Server};
 use crate::finding::{Found, Weight};
+use crate::shell::{on, probe_port};
 
 /// Busy servers are a few transactions apart when one is asked after the other.
 const BEHIND_MAX: i64 = 10_000;
@@ -26,39 +28,83 @@ fn leaders<'a>(servers: &[&'a Server]) -> Vec<&'a Server> {
     servers.iter().copied().filter(|server| server.mode() == Some("leader")).collect()
 }
 
+// `zkServer.sh status` prints the next four on standard error. They avoid the words "leader" and
+// "follower", which health checks search its output for.
+
+/// How many voters are running, and how many there are. `None` if some server serves or may do so.
+fn voters_up(evidence: &Evidence) -> Option<(usize, usize)> {
+    let (servers, voters) = members(evidence)?;
+    if servers.iter().any(|server| server.is_serving() || server.is_sealed()) {
+        return None;
+    }
+    let up = match evidence.list() {
+        Some(_) => evidence.members().iter().filter(|it| it.is_voter && it.is_running()).count(),
+        None => servers.iter().filter(|server| server.is_zookeeper()).count(),
+    };
+    Some((up, voters))
+}
+
+/// The quorum and election ports of the server list, or the usual ones.
+fn member_ports(evidence: &Evidence) -> Vec<u16> {
+    let ports: Vec<u16> = evidence.peer_ports.iter().map(|port| port.port).collect();
+    if ports.is_empty() { vec![2888, 3888] } else { ports }
+}
+
 pub(super) fn no_leader(evidence: &Evidence) -> Vec<Found> {
-    let Some((servers, voters)) = members(evidence) else { return Vec::new() };
-    let up = servers.iter().filter(|server| server.is_zookeeper()).count();
-    let is_serving = servers.iter().any(|server| server.is_serving());
-    let Some(first) = servers.iter().find(|server| server.is_zookeeper()) else {
+    let Some((up, voters)) = voters_up(evidence).filter(|(up, voters)| *up > voters / 2) else {
         return Vec::new();
     };
-    if is_serving || up <= voters / 2 {
+    let Some(first) = evidence.servers.iter().find(|server| server.is_zookeeper()) else {
         return Vec::new();
+    };
+    let members = evidence.members();
+    let mut what =
+        format!("{up} of {voters} voters are running, but they have not formed a quorum");
+    let mut ports = member_ports(evidence);
+    // A rejected quorum port looks like one that nobody has opened yet.
+    if members.iter().filter(|it| it.is_voter && it.takes_votes()).count() == up {
+        ports = members.iter().filter_map(|it| Some(it.port(Purpose::Quorum)?.port)).collect();
+        what += "; their election ports can be reached, so a firewall probably rejects their \
+                 quorum ports";
     }
-    let what = format!("{up} of {voters} voters are up, but they have no leader");
-    let port = evidence.peer_ports.first().map_or(3888, |port| port.port);
-    let next = format!(
-        "nc -vz {} {port}   # the election ports, from every member to every other",
-        first.host
-    );
-    vec![Found::new(Weight::Broken, first.address(), what, next)]
+    let fix = format!("For the other servers, {}.", open_ports(&ports, "every host"));
+    let next = probe_port(&first.host, ports.first().copied().unwrap_or(first.port));
+    vec![Found::new(Weight::Broken, first.address(), what, next).fix(fix)]
 }
 
 pub(super) fn no_quorum(evidence: &Evidence) -> Vec<Found> {
-    let Some((servers, voters)) = members(evidence) else { return Vec::new() };
-    let up = servers.iter().filter(|server| server.is_zookeeper()).count();
-    let gone: Vec<_> = servers.iter().filter(|server| server.reach != Reach::Open).collect();
-    let Some(missing) = gone.first().filter(|_| up > 0 && up <= voters / 2) else {
-        return Vec::new();
+    let is_short = |(up, voters): &(usize, usize)| (1..=voters / 2).contains(up);
+    let Some((up, voters)) = voters_up(evidence).filter(is_short) else { return Vec::new() };
+    let members = evidence.members();
+    let missing = members.iter().filter(|member| member.is_voter && !member.is_running());
+    let name = |member: &MemberState<'_>| {
+        let port = member.port(Purpose::Election)?;
+        let name = format!("server {} at {}:{}", member.id, port.host, port.port);
+        Some((format!("{name} ({})", port.reach), probe_port(&port.host, port.port)))
     };
-    // Who serves has a quorum that cannot be seen from here, and so may those that speak TLS.
-    if servers.iter().any(|server| server.is_serving() || server.is_sealed()) {
-        return Vec::new();
+    let mut missing: Vec<(String, String)> = missing.filter_map(name).collect();
+    if members.is_empty() {
+        let gone = evidence.servers.iter().filter(|server| server.reach != Reach::Open);
+        missing
+            .extend(gone.map(|server| (server.address(), probe_port(&server.host, server.port))));
     }
-    let what = format!("{up} of {voters} voters are up; {} are needed", voters / 2 + 1);
-    let next = on(&missing.host, "bin/zkServer.sh start");
-    vec![Found::new(Weight::Broken, missing.address(), what, next)]
+    let Some((_, probe)) = missing.first() else { return Vec::new() };
+    let names: Vec<&str> = missing.iter().map(|(name, _)| name.as_str()).collect();
+    let what = format!(
+        "it is running but has no quorum: {up} of {voters} voters can be reached, {} are needed. \
+         Missing: {}",
+        voters / 2 + 1,
+        names.join(", ")
+    );
+    let mut fix = "Start the other servers.".to_owned();
+    if evidence.hosts.is_empty() || evidence.hosts.iter().any(|host| !host.is_local) {
+        let open = open_ports(&member_ports(evidence), "every host");
+        fix += &format!(" If they are running, {open}.");
+    }
+    let running = members.iter().find(|member| member.is_running());
+    let answering = evidence.servers.iter().find(|server| server.is_zookeeper());
+    let place = running.map(|it| format!("server {}", it.id)).or(answering.map(Server::address));
+    vec![Found::new(Weight::Broken, place.unwrap_or_default(), what, probe).fix(fix)]
 }
 
 /// Up, and nothing seen from here says why it does not serve.
@@ -69,10 +115,15 @@ pub(super) fn not_serving(evidence: &Evidence) -> Vec<Found> {
     }
     let is_idle = |server: &&Server| server.is_zookeeper() && !server.is_serving();
     let found = |server: &Server| {
-        let what = "it is up but does not serve: it is starting, or looks for a leader";
-        let next =
-            format!("{}   # again in a minute; then look at its log", server.ask_command("srvr"));
-        Found::new(Weight::Broken, server.address(), what, next)
+        let what = "it is running but does not serve clients: it is loading its data, or has not \
+                    joined a quorum";
+        Found::new(
+            Weight::Broken,
+            server.address(),
+            what,
+            evidence.installation.ask(server, "srvr"),
+        )
+        .fix("If that lasts, its .out file says which server it cannot reach.")
     };
     evidence.servers.iter().filter(is_idle).map(found).collect()
 }
@@ -81,15 +132,36 @@ pub(super) fn not_serving(evidence: &Evidence) -> Vec<Found> {
 pub(super) fn cut_off(evidence: &Evidence) -> Vec<Found> {
     let Some((servers, _)) = members(evidence) else { return Vec::new() };
     let Some(leader) = leaders(&servers).first().copied() else { return Vec::new() };
+    let members = evidence.members();
+    let is_leader = |it: &&MemberState<'_>| it.server.is_some_and(|its| std::ptr::eq(its, leader));
+    let quorum = members.iter().find(is_leader).and_then(|member| member.port(Purpose::Quorum));
     let cut_off = servers.iter().filter(|server| server.is_zookeeper() && !server.is_serving());
     let found = |server: &&Server| {
-        let port = evidence.peer_ports.iter().find(|port| port.host == leader.host);
-        let port = port.map_or(2888, |port| port.port);
-        let what = format!("it is up but does not serve, while {} leads", leader.address());
-        let next = on(&server.host, &format!("nc -vz {} {port}", leader.host));
-        Found::new(Weight::Broken, server.address(), what, next)
+        let what = format!(
+            "it is running but has not joined the quorum that {} leads: it is still \
+             synchronizing, or connections between them are blocked",
+            leader.address()
+        );
+        let fix = format!("If that lasts, {}.", open_ports(&member_ports(evidence), "every host"));
+        let probe = probe_port(&leader.host, quorum.map_or(2888, |port| port.port));
+        Found::new(Weight::Broken, server.address(), what, on(&server.host, &probe)).fix(fix)
     };
     cut_off.map(found).collect()
+}
+
+/// A member of the list that runs without one.
+pub(super) fn member_alone(evidence: &Evidence) -> Vec<Found> {
+    let members = evidence.members();
+    let found = |member: &MemberState<'_>| {
+        let server = member.server.filter(|server| server.mode() == Some("standalone"))?;
+        let what = format!(
+            "server {} runs outside the ensemble: it was started without the server.N lines",
+            member.id
+        );
+        let next = evidence.installation.ask(server, "srvr");
+        Some(Found::new(Weight::Broken, server.address(), what, next).fix(ADD_LINES))
+    };
+    members.iter().filter(|_| members.len() > 1).filter_map(found).collect()
 }
 
 pub(super) fn two_leaders(evidence: &Evidence) -> Vec<Found> {
@@ -97,7 +169,12 @@ pub(super) fn two_leaders(evidence: &Evidence) -> Vec<Found> {
     let leaders = leaders(&servers);
     let [first, second, ..] = leaders[..] else { return Vec::new() };
     let what = format!("{} leads too: these are two ensembles", first.address());
-    vec![Found::new(Weight::Broken, second.address(), what, second.ask_command("conf"))]
+    vec![Found::new(
+        Weight::Broken,
+        second.address(),
+        what,
+        evidence.installation.ask(second, "conf"),
+    )]
 }
 
 pub(super) fn not_synced(evidence: &Evidence) -> Vec<Found> {
@@ -107,10 +184,17 @@ pub(super) fn not_synced(evidence: &Evidence) -> Vec<Found> {
         let synced = leader.metric("synced_followers")?;
         let missing = (voters - 1) as f64 - synced;
         // Those that are down are told one by one.
-        let down = servers.iter().filter(|server| !server.is_serving()).count() as f64;
+        let is_down =
+            |it: &&MemberState<'_>| it.server.map_or(!it.is_running(), |it| !it.is_serving());
+        let down = evidence.members().iter().filter(is_down).count() as f64;
         (missing > down && evidence.list().is_some()).then(|| {
             let what = format!("{synced} of {} followers are in sync with it", voters - 1);
-            Found::new(Weight::Broken, leader.address(), what, leader.ask_command("mntr"))
+            Found::new(
+                Weight::Broken,
+                leader.address(),
+                what,
+                evidence.installation.ask(leader, "mntr"),
+            )
         })
     };
     leaders.iter().filter_map(found).collect()
@@ -129,7 +213,12 @@ pub(super) fn behind(evidence: &Evidence) -> Vec<Found> {
         };
         is_behind.then(|| {
             let what = format!("it has transactions up to {zxid}, another member up to {newest}");
-            Found::new(Weight::Risk, server.address(), what, server.ask_command("srvr"))
+            Found::new(
+                Weight::Risk,
+                server.address(),
+                what,
+                evidence.installation.ask(server, "srvr"),
+            )
         })
     };
     servers.iter().filter_map(found).collect()
@@ -148,7 +237,7 @@ pub(super) fn releases(evidence: &Evidence) -> Vec<Found> {
     };
     let all: Vec<&str> = by_release.keys().copied().collect();
     let what = format!("it runs {oldest}; together they run {}", all.join(", "));
-    let next = on(&server.host, "bin/zkServer.sh version");
+    let next = evidence.installation.ask(server, "srvr");
     vec![Found::new(Weight::Risk, server.address(), what, next)]
 }
 
@@ -168,7 +257,12 @@ pub(super) fn digests(evidence: &Evidence) -> Vec<Found> {
             "its tree and that of {} differ since transaction 0x{zxid:x} or a little earlier",
             first.address()
         );
-        Some(Found::new(Weight::Broken, other.address(), what, other.ask_command("hash")))
+        Some(Found::new(
+            Weight::Broken,
+            other.address(),
+            what,
+            evidence.installation.ask(other, "hash"),
+        ))
     };
     others.iter().filter_map(found).collect()
 }

@@ -1,13 +1,14 @@
 //! Logs, snapshots and epochs: would a server start from them, and with everything?
 
-use std::path::Path;
-
 use storage::{Error, Note, RecoveryError};
 
 use super::cause;
+use super::folders::move_aside;
+use super::rebuild::{damaged, is_member};
 use crate::evidence::{DataFiles, Evidence, History};
 use crate::finding::{Found, Weight};
 use crate::repair::Repair;
+use crate::shell::path as quoted;
 
 /// A clock that goes back further than this was set, not slewed.
 const CLOCK_BACK_MIN_MS: i64 = 5000;
@@ -28,67 +29,38 @@ fn is_race(data: &DataFiles, error: &RecoveryError) -> bool {
     data.user.is_some() && matches!(error, RecoveryError::Storage(Error::Io { .. }))
 }
 
-/// How a member gets a whole history again; a server on its own needs a back-up.
-fn replace(data: &DataFiles) -> String {
-    let dir = data.dirs.data_dir.display();
-    let then = match is_member(data) {
-        true => {
-            "start it while a quorum of the others runs: it gets all from its leader".to_owned()
-        }
-        false => format!("copy a back-up to {dir}/version-2"),
-    };
-    format!("mv {dir}/version-2 {dir}/version-2.damaged   # then {then}")
-}
-
-fn is_member(data: &DataFiles) -> bool {
-    data.my_id.as_deref().is_some_and(|id| id.trim().parse::<i64>().is_ok())
-}
-
 pub(super) fn log_damaged(evidence: &Evidence) -> Vec<Found> {
-    refused(evidence, |data, error| {
-        let (path, next): (&Path, String) = match error {
-            RecoveryError::Storage(
-                Error::DamagedLog { path, .. } | Error::NotALog { path, .. },
-            )
-            | RecoveryError::BadTxn { path, .. } => (path, next_for_log(data, path)),
-            RecoveryError::Storage(
-                error @ (Error::Io { path, .. } | Error::ShortHeader { path }),
-            ) => {
-                let next = format!("ls -ld {}", path.display());
-                return Some(Found::new(Weight::Broken, path.display(), cause(error), next));
-            }
-            _ => return None,
-        };
-        Some(Found::new(Weight::Broken, path.display(), cause(error), next))
+    const REPAIR: &str = " Without a backup, see \"Repair a damaged log\" in docs/tools.md.";
+    refused(evidence, |data, error| match error {
+        RecoveryError::Storage(Error::DamagedLog { path, .. } | Error::NotALog { path, .. })
+        | RecoveryError::BadTxn { path, .. } => {
+            Some(damaged(evidence, data, path, cause(error), REPAIR))
+        }
+        RecoveryError::Storage(error @ (Error::Io { path, .. } | Error::ShortHeader { path })) => {
+            let next = format!("ls -ld {}", quoted(path));
+            Some(Found::new(Weight::Broken, path.display(), cause(error), next))
+        }
+        _ => None,
     })
-}
-
-fn next_for_log(data: &DataFiles, path: &Path) -> String {
-    match is_member(data) {
-        true => replace(data),
-        false => format!("bin/zkTxnLogToolkit.sh -r {}", path.display()),
-    }
 }
 
 pub(super) fn gap(evidence: &Evidence) -> Vec<Found> {
     refused(evidence, |data, error| match error {
-        RecoveryError::Gap { path, .. } => {
-            Some(Found::new(Weight::Broken, path.display(), cause(error), replace(data)))
-        }
+        RecoveryError::Gap { path, .. } => Some(damaged(evidence, data, path, cause(error), "")),
         _ => None,
     })
 }
 
 pub(super) fn no_snapshot(evidence: &Evidence) -> Vec<Found> {
     refused(evidence, |data, error| {
-        let (place, next) = match error {
+        let place = match error {
             RecoveryError::LogsWithoutSnapshot { dir }
-            | RecoveryError::NoSnapshotLoads { dir, .. } => (dir, replace(data)),
-            RecoveryError::LogsDoNotReach { path, .. } => (path, replace(data)),
-            RecoveryError::Storage(Error::DamagedSnapshot { path, .. }) => (path, replace(data)),
+            | RecoveryError::NoSnapshotLoads { dir, .. } => dir,
+            RecoveryError::LogsDoNotReach { path, .. }
+            | RecoveryError::Storage(Error::DamagedSnapshot { path, .. }) => path,
             _ => return None,
         };
-        Some(Found::new(Weight::Broken, place.display(), cause(error), next))
+        Some(damaged(evidence, data, place, cause(error), ""))
     })
 }
 
@@ -98,7 +70,7 @@ fn noted(evidence: &Evidence, judge: impl Fn(&DataFiles, &Note) -> Option<Found>
     for data in &evidence.data {
         // The end of a log that is being written looks as if it was torn.
         let History::Recovered(recovered, _) = &data.history else { continue };
-        if data.user.is_none() {
+        if !evidence.is_in_use(data) {
             found.extend(recovered.notes.iter().filter_map(|note| judge(data, note)));
         }
     }
@@ -106,22 +78,31 @@ fn noted(evidence: &Evidence, judge: impl Fn(&DataFiles, &Note) -> Option<Found>
 }
 
 pub(super) fn torn(evidence: &Evidence) -> Vec<Found> {
-    noted(evidence, |_, note| match note {
+    // Not truncate or rm: by the time they run, a server may have written to the file.
+    let cure = |data: &DataFiles| {
+        let target = evidence.config_of(data).map_or(&data.dirs.data_dir, |config| &config.path);
+        evidence
+            .installation
+            .oxkeeper(&format!("doctor --fix --yes --only log-torn {}", quoted(target)))
+    };
+    noted(evidence, |data, note| match note {
         Note::CutTornTail { path, offset, len_before } => {
             let what = format!(
                 "it ends in the middle of a record at offset {offset}; the file has {len_before} \
                  bytes. Nothing acknowledged is behind it, but Java may refuse to start"
             );
-            let next = format!("truncate -s {offset} {}", path.display());
             let repair = Repair::Cut { path: path.clone(), len: *offset, len_before: *len_before };
-            Some(Found::new(Weight::Risk, path.display(), what, next).repair(Some(repair)))
+            Some(
+                Found::curable(Weight::Risk, path.display(), what, cure(data)).repair(Some(repair)),
+            )
         }
         Note::RemovedUnfinishedLog { path } => {
             let what =
                 "its creation was cut short; it has no records, but Java may refuse to start";
-            let next = format!("rm {}", path.display());
             let repair = Repair::RemoveFile { path: path.clone() };
-            Some(Found::new(Weight::Risk, path.display(), what, next).repair(Some(repair)))
+            Some(
+                Found::curable(Weight::Risk, path.display(), what, cure(data)).repair(Some(repair)),
+            )
         }
         _ => None,
     })
@@ -130,26 +111,23 @@ pub(super) fn torn(evidence: &Evidence) -> Vec<Found> {
 /// Recovery is content with a snapshot alone, and so would lose what was logged elsewhere.
 pub(super) fn logs_missing(evidence: &Evidence) -> Vec<Found> {
     let found = |data: &DataFiles| {
-        let newest = data.snapshots.last().filter(|newest| newest.zxid.0 > 0)?;
+        data.snapshots.last().filter(|newest| newest.zxid.0 > 0)?;
         data.logs.is_empty().then(|| {
             let what = "there are snapshots, but no transaction logs; was dataLogDir another one?";
-            let next = format!("find / -name 'log.*' -newer {}", newest.path.display());
+            let next = format!("ls -l {}", quoted(&data.dirs.snap_dir()));
             Found::new(Weight::Hint, data.dirs.log_dir().display(), what, next)
+                .fix("If so, move the log.* files from there before you start the server.")
         })
     };
     evidence.data.iter().filter_map(found).collect()
 }
 
 pub(super) fn snapshot_damaged(evidence: &Evidence) -> Vec<Found> {
-    noted(evidence, |_, note| match note {
+    noted(evidence, |data, note| match note {
         Note::SkippedSnapshot { path, reason } => {
             let what =
                 format!("it cannot be used ({reason}); an older one and the logs replace it");
-            let next = format!(
-                "mv {0} {0}.damaged   # out of the folder, once a newer one is there",
-                path.display()
-            );
-            Some(Found::new(Weight::Risk, path.display(), what, next))
+            Some(Found::curable(Weight::Risk, path.display(), what, move_aside(data, path)))
         }
         _ => None,
     })
@@ -157,9 +135,17 @@ pub(super) fn snapshot_damaged(evidence: &Evidence) -> Vec<Found> {
 
 pub(super) fn epochs(evidence: &Evidence) -> Vec<Found> {
     let found = |data: &DataFiles| {
-        let error = data.epoch_error.as_ref().filter(|_| data.user.is_none())?;
+        let error = data.epoch_error.as_ref().filter(|_| !evidence.is_in_use(data))?;
         let dir = data.dirs.snap_dir();
-        Some(Found::new(Weight::Broken, dir.display(), cause(error), replace(data)))
+        if is_member(evidence, data) {
+            return Some(damaged(evidence, data, &dir, cause(error), ""));
+        }
+        // A single server has promised nothing to others, and derives its epochs from its data.
+        let epochs = ["currentEpoch", "acceptedEpoch"].map(|name| dir.join(name));
+        let existing = epochs.iter().filter(|file| data.files.iter().any(|it| it.path == **file));
+        let cure = existing.map(|file| move_aside(data, file)).collect::<Vec<_>>().join(" && ");
+        let found = Found::curable(Weight::Broken, dir.display(), cause(error), cure);
+        Some(found.fix("A single server needs no epoch files; move them aside."))
     };
     evidence.data.iter().filter_map(found).collect()
 }
@@ -172,8 +158,7 @@ pub(super) fn digest(evidence: &Evidence) -> Vec<Found> {
              instead of {}",
             mismatch.zxid, mismatch.actual, mismatch.expected
         );
-        let dir = data.dirs.snap_dir();
-        Some(Found::new(Weight::Broken, dir.display(), what, replace(data)))
+        Some(damaged(evidence, data, &data.dirs.snap_dir(), what, ""))
     };
     evidence.data.iter().filter_map(found).collect()
 }
@@ -202,9 +187,11 @@ pub(super) fn diverged(evidence: &Evidence) -> Vec<Found> {
         let newest = |data: &DataFiles| data.snapshots.last().map(|file| file.path.clone());
         let next = match (newest(first), newest(other)) {
             (Some(a), Some(b)) => {
-                format!("bin/zkSnapshotComparer.sh -l {} -r {} -b 1 -n 1", a.display(), b.display())
+                let words =
+                    format!("snapshot-compare -l {} -r {} -b 1 -n 1", quoted(&a), quoted(&b));
+                evidence.installation.oxkeeper(&words)
             }
-            _ => format!("ls -l {place}/version-2"),
+            _ => format!("ls -l {}", quoted(&other.dirs.log_dir())),
         };
         Some(Found::new(Weight::Broken, place, what, next))
     };
@@ -218,8 +205,8 @@ pub(super) fn clock_back(evidence: &Evidence) -> Vec<Found> {
             "at transaction {zxid} the leader's clock was {} s behind an earlier one",
             back_ms / 1000
         );
-        let next = "chronyc tracking || timedatectl   # on every member";
-        Some(Found::new(Weight::Risk, data.dirs.log_dir().display(), what, next))
+        let found = Found::new(Weight::Risk, data.dirs.log_dir().display(), what, "date -u");
+        Some(found.fix("Synchronize the clocks of all hosts with NTP."))
     };
     evidence.data.iter().filter_map(found).collect()
 }

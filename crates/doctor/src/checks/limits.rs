@@ -27,8 +27,8 @@ pub(super) fn init_limit(evidence: &Evidence) -> Vec<Found> {
                 bytes >> 20
             );
             let enough = ticks_for(needed_ms, tick_ms).max(10);
-            let next = config.set_command("initLimit", &enough.to_string());
-            Found::new(Weight::Risk, config.place("initLimit"), what, next)
+            let next = evidence.installation.set(config, "initLimit", &enough.to_string());
+            Found::curable(Weight::Risk, config.place("initLimit"), what, next)
         })
     };
     evidence.configs.iter().filter_map(found).collect()
@@ -42,8 +42,8 @@ pub(super) fn sync_limit(evidence: &Evidence) -> Vec<Found> {
         (ticks > 0 && has_ms < SYNC_MIN_MS).then(|| {
             let what = format!("syncLimit={ticks} drops a member that is silent for {has_ms} ms");
             let enough = ticks_for(SYNC_MIN_MS, tick_ms).max(5);
-            let next = config.set_command("syncLimit", &enough.to_string());
-            Found::new(Weight::Risk, config.place("syncLimit"), what, next)
+            let next = evidence.installation.set(config, "syncLimit", &enough.to_string());
+            Found::curable(Weight::Risk, config.place("syncLimit"), what, next)
         })
     };
     evidence.configs.iter().filter_map(found).collect()
@@ -53,8 +53,8 @@ pub(super) fn client_connections(evidence: &Evidence) -> Vec<Found> {
     let few = |config: &ConfigFile| {
         let max = config.number("maxClientCnxns").filter(|max| (1..CLIENTS_MIN).contains(max))?;
         let what = format!("maxClientCnxns={max} is all that one address may open");
-        let next = config.set_command("maxClientCnxns", "60");
-        Some(Found::new(Weight::Risk, config.place("maxClientCnxns"), what, next))
+        let next = evidence.installation.set(config, "maxClientCnxns", "60");
+        Some(Found::curable(Weight::Risk, config.place("maxClientCnxns"), what, next))
     };
     evidence.configs.iter().filter_map(few).collect()
 }
@@ -63,22 +63,25 @@ pub(super) fn client_connections(evidence: &Evidence) -> Vec<Found> {
 pub(super) fn open_files(evidence: &Evidence) -> Vec<Found> {
     let of_process = evidence.data.iter().filter_map(|data| {
         let user = data.user.as_ref()?;
-        nearly_full(user.to_string(), user.open_files as f64, user.open_files_max? as f64)
+        let next = format!("grep 'open files' /proc/{}/limits", user.pid);
+        nearly_full(user.to_string(), user.open_files as f64, user.open_files_max? as f64, next)
     });
     let of_server = |server: &Server| {
         let max = server.metric("max_file_descriptor_count")?;
-        nearly_full(server.address(), server.metric("open_file_descriptor_count")?, max)
+        let next = evidence.installation.ask(server, "mntr");
+        nearly_full(server.address(), server.metric("open_file_descriptor_count")?, max, next)
     };
     of_process.chain(evidence.servers.iter().filter_map(of_server)).collect()
 }
 
-fn nearly_full(place: String, open: f64, max: f64) -> Option<Found> {
+fn nearly_full(place: String, open: f64, max: f64, next: String) -> Option<Found> {
     const LEAST: f64 = 1024.0;
     let is_little = max < LEAST || open > max * 0.8;
     (max > 0.0 && is_little).then(|| {
         let what = format!("{open} of at most {max} files and connections are open");
-        let next = "systemctl edit zookeeper   # [Service] LimitNOFILE=65536, then restart it";
-        Found::new(Weight::Risk, place, what, next)
+        let fix = "Raise the limit to 65536 (LimitNOFILE in the systemd unit, or nofile in \
+                   /etc/security/limits.conf) and restart the server.";
+        Found::new(Weight::Risk, place, what, next).fix(fix)
     })
 }
 

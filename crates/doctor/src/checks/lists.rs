@@ -6,6 +6,9 @@ use config::{Membership, ServerId};
 
 use crate::evidence::Evidence;
 use crate::finding::{Found, Weight};
+use crate::shell::show_file;
+
+const SAME_LINES: &str = "Put the same server.N lines on every host, and restart them one by one.";
 
 /// What members must agree on: addresses and roles. Client ports may differ.
 fn lines(list: &Membership) -> BTreeMap<ServerId, String> {
@@ -19,16 +22,36 @@ fn lines(list: &Membership) -> BTreeMap<ServerId, String> {
 pub(super) fn differ(evidence: &Evidence) -> Vec<Found> {
     let files = evidence.configs.iter().map(|config| {
         let list = config.list.as_ref().map(lines).unwrap_or_default();
-        let path = config.path.display().to_string();
-        (path.clone(), list, format!("grep '^server\\.' {path}"))
+        (config.path.display().to_string(), list, show_file(&config.list_path()))
     });
     let files: Vec<_> = files.collect();
     let servers = evidence.servers.iter().filter(|server| !server.has_resolved_list);
     let servers = servers.filter_map(|server| {
-        Some((server.address(), lines(&server.list()?), server.ask_command("conf")))
+        Some((server.address(), lines(&server.list()?), evidence.installation.ask(server, "conf")))
     });
     let servers: Vec<_> = servers.collect();
-    [files, servers].iter().flat_map(|group| differences(group)).collect()
+    let mut found: Vec<_> = [files, servers].iter().flat_map(|it| differences(it)).collect();
+    if found.is_empty() {
+        found.extend(other_voters(evidence));
+    }
+    found
+}
+
+/// A running server that counts other voters than the configuration. Addresses may be resolved
+/// there, so only the ids are compared.
+fn other_voters(evidence: &Evidence) -> Option<Found> {
+    let config = evidence.configs.iter().find(|config| config.is_member())?;
+    let ids = |list: &Membership| {
+        list.voters().map(|voter| voter.id.to_string()).collect::<Vec<_>>().join(", ")
+    };
+    let own = ids(config.list.as_ref()?);
+    evidence.servers.iter().find_map(|server| {
+        let its = Some(ids(&server.list()?)).filter(|its| *its != own)?;
+        let what =
+            format!("its voters are {its}, but those of {} are {own}", config.path.display());
+        let next = show_file(&config.list_path());
+        Some(Found::new(Weight::Broken, server.address(), what, next).fix(SAME_LINES))
+    })
 }
 
 fn differences(group: &[(String, BTreeMap<ServerId, String>, String)]) -> Vec<Found> {
@@ -43,7 +66,7 @@ fn differences(group: &[(String, BTreeMap<ServerId, String>, String)]) -> Vec<Fo
             list.get(id).cloned().unwrap_or_else(|| "missing".to_owned())
         };
         let what = format!("server.{id} is {} here and {} in {first}", text(list), text(reference));
-        found.push(Found::new(Weight::Broken, place, what, next));
+        found.push(Found::new(Weight::Broken, place, what, next).fix(SAME_LINES));
     }
     found
 }
@@ -64,7 +87,8 @@ pub(super) fn same_address(evidence: &Evidence) -> Vec<Found> {
                     member.id, address.host
                 );
                 let (place, next) = place(evidence);
-                found.push(Found::new(Weight::Broken, place, what, next));
+                let fix = "Give each server.N line its own ports, on every host.";
+                found.push(Found::new(Weight::Broken, place, what, next).fix(fix));
             }
         }
     }
@@ -86,12 +110,7 @@ pub(super) fn voters(evidence: &Evidence) -> Vec<Found> {
         _ => format!("{voters} voters survive the loss of as many as {} do", voters - 1),
     };
     let (place, next) = place(evidence);
-    vec![Found::new(
-        Weight::Risk,
-        place,
-        what,
-        format!("{next}   # add a voter, or make one an observer"),
-    )]
+    vec![Found::new(Weight::Risk, place, what, next).fix("Add a voter, or make one an observer.")]
 }
 
 pub(super) fn one_host(evidence: &Evidence) -> Vec<Found> {
@@ -104,8 +123,8 @@ pub(super) fn one_host(evidence: &Evidence) -> Vec<Found> {
     let (Some(host), true) = (hosts.first(), hosts.len() == 1 && list.voters().count() > 1) else {
         return Vec::new();
     };
-    // On the loopback address it is meant: somebody tries things out.
-    let is_try = host.parse::<std::net::IpAddr>().is_ok_and(|ip| ip.is_loopback());
+    // On this very machine it is meant: a pseudo-distributed ensemble, to try things out.
+    let is_try = evidence.hosts.iter().any(|host| host.is_local);
     let weight = if is_try { Weight::Hint } else { Weight::Risk };
     let (place, next) = place(evidence);
     vec![Found::new(weight, place, format!("all voters are on {host}"), next)]
@@ -118,25 +137,14 @@ fn key_of(evidence: &Evidence, host: &str) -> String {
     address.map_or_else(|| host.to_owned(), ToString::to_string)
 }
 
-pub(super) fn no_address(evidence: &Evidence) -> Vec<Found> {
-    let found = evidence.hosts.iter().filter_map(|host| {
-        let reason = host.addresses.as_ref().err()?;
-        let what = format!("the name {} of the server list has no address ({reason})", host.host);
-        let next = format!("getent hosts {}", host.host);
-        Some(Found::new(Weight::Broken, place(evidence).0, what, next))
-    });
-    found.collect()
-}
-
 /// Where the list was read, and how to look at it again.
-fn place(evidence: &Evidence) -> (String, String) {
+pub(super) fn place(evidence: &Evidence) -> (String, String) {
     if let Some(config) = evidence.configs.iter().find(|config| config.list.is_some()) {
-        let path = config.value("dynamicConfigFile").map(str::to_owned);
-        let path = path.unwrap_or_else(|| config.path.display().to_string());
-        return (path.clone(), format!("vi {path}"));
+        let path = config.list_path();
+        return (path.display().to_string(), show_file(&path));
     }
     match evidence.servers.iter().find(|server| server.list().is_some()) {
-        Some(server) => (server.address(), server.ask_command("conf")),
+        Some(server) => (server.address(), evidence.installation.ask(server, "conf")),
         None => ("the server list".to_owned(), String::new()),
     }
 }

@@ -2,10 +2,12 @@
 
 use crate::evidence::{DataFiles, Evidence, SYNC_QUICK};
 use crate::finding::{Found, Weight};
+use crate::shell::path;
 
 /// A log grows in steps of 64 MiB.
 const FREE_MIN_BYTES: u64 = 256 << 20;
 const FREE_FILES_MIN: u64 = 1000;
+const UNTIL_REBOOT: &str = "Change it as root. The command lasts until the next reboot.";
 
 pub(super) fn disk_slow(evidence: &Evidence) -> Vec<Found> {
     let found = |data: &DataFiles| {
@@ -17,8 +19,8 @@ pub(super) fn disk_slow(evidence: &Evidence) -> Vec<Found> {
             times.middle.as_millis(),
             times.shortest.as_millis()
         );
-        let next = format!("iostat -x 1 5; df {dir}   # then put dataLogDir on a disk of its own");
-        Some(Found::new(Weight::Risk, dir, what, next))
+        let next = format!("df -h {}", path(&data.dirs.data_log_dir));
+        Some(Found::new(Weight::Risk, dir, what, next).fix("Put dataLogDir on a disk of its own."))
     };
     evidence.data.iter().filter_map(found).collect()
 }
@@ -38,8 +40,13 @@ pub(super) fn disk_full(evidence: &Evidence) -> Vec<Found> {
             (_, Some(free)) => format!("only {free} more files can be made"),
             _ => return None,
         };
-        let next = format!("oxkeeper purge {dir} {} -n 3", data.dirs.data_dir.display());
-        Some(Found::new(Weight::Broken, dir, what, next))
+        let (logs, snapshots) = (path(&data.dirs.data_log_dir), path(&data.dirs.data_dir));
+        // Old files are the last resort of a history that does not load.
+        let can_purge = data.snapshots.len() > 3 && data.history.contents().is_some();
+        let purge = evidence.installation.oxkeeper(&format!("purge {logs} {snapshots} -n 3"));
+        let fix = "Free space on that file system. Never delete snapshots or logs by hand.";
+        let found = Found::new(Weight::Broken, dir, what, format!("df -h {logs}"));
+        Some(found.fix(fix).cure(can_purge.then_some(purge)))
     };
     evidence.data.iter().filter_map(found).collect()
 }
@@ -50,13 +57,15 @@ pub(super) fn swap(evidence: &Evidence) -> Vec<Found> {
     let mut found: Vec<Found> = swapped
         .map(|user| {
             let what = format!("{} MiB of the server are in swap", user.swapped_kib.div_ceil(1024));
-            Found::new(Weight::Risk, user, what, "swapoff -a && sysctl -w vm.swappiness=1")
+            Found::new(Weight::Risk, user, what, format!("grep VmSwap /proc/{}/status", user.pid))
+                .fix("Set vm.swappiness=1 and restart the server, or add memory.")
         })
         .collect();
     let is_eager = evidence.machine.swappiness.is_some_and(|swappiness| swappiness > 1);
     if found.is_empty() && is_local(evidence) && evidence.machine.swap_bytes > 0 && is_eager {
         let what = "there is swap space, and the system likes to use it";
-        found.push(Found::new(Weight::Hint, "this machine", what, "sysctl -w vm.swappiness=1"));
+        let cure = set_kernel_value(evidence, "proc/sys/vm/swappiness", "1");
+        found.push(Found::curable(Weight::Hint, "this machine", what, cure).fix(UNTIL_REBOOT));
     }
     found
 }
@@ -65,9 +74,15 @@ pub(super) fn huge_pages(evidence: &Evidence) -> Vec<Found> {
     if !is_local(evidence) || !evidence.machine.has_huge_pages_always {
         return Vec::new();
     }
-    let file = "/sys/kernel/mm/transparent_hugepage/enabled";
+    let file = "sys/kernel/mm/transparent_hugepage/enabled";
     let what = "every program gets transparent huge pages";
-    vec![Found::new(Weight::Hint, file, what, format!("echo madvise > {file}"))]
+    let cure = set_kernel_value(evidence, file, "madvise");
+    vec![Found::curable(Weight::Hint, format!("/{file}"), what, cure).fix(UNTIL_REBOOT)]
+}
+
+fn set_kernel_value(evidence: &Evidence, file: &str, value: &str) -> String {
+    let write = format!("tee {}", path(&evidence.system.join(file)));
+    format!("echo {value} | {}", evidence.installation.as_root(&write))
 }
 
 pub(super) fn memory(evidence: &Evidence) -> Vec<Found> {
@@ -84,12 +99,10 @@ pub(super) fn memory(evidence: &Evidence) -> Vec<Found> {
                 needed >> 20,
                 available >> 20
             );
-            let newest = data.snapshots.last().map(|newest| newest.path.display().to_string());
-            let next = format!(
-                "bin/zkSnapshotRecursiveSummaryToolkit.sh {} / 2",
-                newest.unwrap_or_default()
-            );
+            // A tool that sums up the snapshot would need that memory too.
+            let next = format!("ls -l {}", path(&data.dirs.snap_dir()));
             Found::new(Weight::Broken, data.dirs.data_dir.display(), what, next)
+                .fix("Give the server more memory.")
         })
     };
     evidence.data.iter().filter_map(found).collect()

@@ -1,7 +1,6 @@
 //! Who a server thinks it is.
 
 use std::collections::BTreeMap;
-use std::net::TcpListener;
 use std::path::Path;
 
 use config::{Member, ServerId};
@@ -9,36 +8,58 @@ use config::{Member, ServerId};
 use crate::evidence::{ConfigFile, Evidence};
 use crate::finding::{Found, Weight};
 use crate::repair::Repair;
+use crate::shell::{path, show_file};
+
+pub(super) const ADD_LINES: &str = "For an ensemble, add a line server.N=HOST:2888:3888 for every \
+     member to zoo.cfg on every host, and restart.";
+const RULE: &str = "Write the N of this host's server.N line into myid, and start the server.";
 
 pub(super) fn id_missing(evidence: &Evidence) -> Vec<Found> {
     let found = |config: &ConfigFile| {
-        let path = config.data_dir()?.join("myid");
-        if !config.is_member() || config.my_id().is_some_and(|text| !text.is_empty()) {
+        let directory = config.directory("dataDir")?;
+        let file = directory.path.join("myid");
+        // A file that cannot be read, or that is in the intended directory, has another finding.
+        let is_there = config.my_id().map_or(file.exists(), |text| !text.is_empty());
+        if !config.is_member() || is_there || directory.has_myid_elsewhere {
             return None;
         }
-        let what = "it is missing, so this member does not know which of the list it is";
-        let next = write_id(config, &path);
-        let repair = certain_id(config)
-            .map(|id| Repair::WriteFile { path: path.clone(), text: format!("{id}\n") });
-        Some(Found::new(Weight::Broken, path.display(), what, next).repair(repair))
+        let what = "it is missing, so this server does not know which server.N line is its own";
+        let id = certain_id(evidence, config);
+        let repair = id.map(|id| Repair::WriteFile { path: file.clone(), text: format!("{id}\n") });
+        Some(id_finding(evidence, config, &file, what.to_owned(), id).repair(repair))
     };
     evidence.configs.iter().filter_map(found).collect()
 }
 
-/// A command that writes the number, or finds out which it is.
-fn write_id(config: &ConfigFile, path: &Path) -> String {
-    let path = path.display();
-    match certain_id(config) {
-        Some(id) => format!("echo {id} > {path}"),
-        None => format!(
-            "hostname; grep '^server\\.' {}   # then: echo NUMBER > {path}",
-            config.path.display()
-        ),
-    }
+/// With a command that writes the id, if that is certain.
+fn id_finding(
+    evidence: &Evidence,
+    config: &ConfigFile,
+    file: &Path,
+    what: String,
+    id: Option<ServerId>,
+) -> Found {
+    let installation = &evidence.installation;
+    let dir = file.parent().unwrap_or(file);
+    let cure = id.map(|id| {
+        let write = match file.exists() && !crate::system::may_write(file, installation.user.uid) {
+            true => format!("echo {id} | {}", installation.as_root(&format!("tee {}", path(file)))),
+            false => format!("echo {id} > {}", path(file)),
+        };
+        match (dir.exists(), path(dir)) {
+            (true, _) => write,
+            (false, dir) if installation.user.is_root() && !config.owner.is_root() => {
+                format!("mkdir -p {dir} && chown {} {dir} && {write}", config.owner.uid)
+            }
+            (false, dir) => format!("mkdir -p {dir} && {write}"),
+        }
+    });
+    let show = format!("uname -n && {}", show_file(&config.list_path()));
+    Found::new(Weight::Broken, file.display(), what, show).fix(RULE).cure(cure)
 }
 
 /// The only member whose address belongs to this machine, or that has this client port.
-fn certain_id(config: &ConfigFile) -> Option<ServerId> {
+fn certain_id(evidence: &Evidence, config: &ConfigFile) -> Option<ServerId> {
     let members = || config.list.iter().flat_map(|list| list.members.values());
     let only = |is_it: &dyn Fn(&Member) -> bool| {
         let mut fitting = members().filter(|member| is_it(member));
@@ -46,43 +67,77 @@ fn certain_id(config: &ConfigFile) -> Option<ServerId> {
         fitting.next().is_none().then_some(first)
     };
     let port = config.number("clientPort").and_then(|port| u16::try_from(port).ok());
-    only(&|member| member.addresses.iter().any(|address| is_own(&address.host))).or_else(|| {
-        only(&|member| member.client.as_ref().is_some_and(|client| Some(client.port) == port))
+    only(&|member| is_local(evidence, member)).or_else(|| {
+        only(&|member| {
+            let has_port = member.client.as_ref().is_some_and(|client| Some(client.port) == port);
+            has_port && is_local(evidence, member)
+        })
     })
 }
 
-/// Only an address of this machine can be bound.
-fn is_own(host: &str) -> bool {
-    TcpListener::bind((host, 0)).is_ok()
+fn is_local(evidence: &Evidence, member: &Member) -> bool {
+    member.addresses.iter().filter_map(|at| evidence.host(&at.host)).any(|host| host.is_local)
 }
 
 pub(super) fn id_wrong(evidence: &Evidence) -> Vec<Found> {
     let found = |config: &ConfigFile| {
-        let path = config.data_dir()?.join("myid");
+        let file = config.data_dir()?.join("myid");
         let text = config.my_id().filter(|text| !text.is_empty() && config.is_member())?;
-        let list = config.list.as_ref()?;
-        let id = text.parse().ok().map(ServerId);
-        if id.is_some_and(|id| list.members.contains_key(&id)) {
-            return None;
+        if let Some(member) = config.own_member() {
+            return of_another_host(evidence, config, &file, member);
         }
-        let known: Vec<String> = list.members.keys().map(ToString::to_string).collect();
-        let what = match id {
-            Some(id) => format!("it says {id}, but the list has {}", known.join(", ")),
-            None => format!("{text:?} is no number; the list has {}", known.join(", ")),
+        // A server that joins through a reconfiguration runs before it is in the list.
+        let list = config.list.as_ref().filter(|_| config.process.is_none())?;
+        let known: Vec<String> = list.members.keys().map(|id| format!("server.{id}")).collect();
+        let known = known.join(", ");
+        let id = certain_id(evidence, config);
+        let Some(written) = config.server_id() else {
+            let what = format!("{text:?} is not a number; the server list has {known}");
+            return Some(id_finding(evidence, config, &file, what, id));
         };
-        let next = write_id(config, &path);
-        Some(Found::new(Weight::Broken, path.display(), what, next))
+        let what = format!("myid is {written}, but the server list has only {known}");
+        // With data or a dynamic list, it may be a member whose line was lost or removed.
+        let is_new = config.directory("dataDir").is_none_or(|it| it.with_data.is_empty());
+        let id = id.filter(|_| is_new && config.value("dynamicConfigFile").is_none());
+        let fix =
+            format!("Add the line server.{written}=HOST:2888:3888 on every host, or correct myid.");
+        Some(id_finding(evidence, config, &file, what, id).fix(fix))
     };
     evidence.configs.iter().filter_map(found).collect()
+}
+
+/// `myid` names a line with the address of another machine, as after copying an installation.
+fn of_another_host(
+    evidence: &Evidence,
+    config: &ConfigFile,
+    file: &Path,
+    member: &Member,
+) -> Option<Found> {
+    let is_remote =
+        |at: &config::PeerAddress| evidence.host(&at.host).is_some_and(|it| it.is_remote());
+    if !member.addresses.iter().all(is_remote) {
+        return None;
+    }
+    let (id, host) = (member.id, &member.addresses.first()?.host);
+    let what =
+        format!("myid is {id}, but server.{id} is {host}, which is not an address of this host");
+    if let Some(own) = certain_id(evidence, config) {
+        let what = format!("{what}; this host is server.{own}");
+        return Some(id_finding(evidence, config, file, what, Some(own)));
+    }
+    let fix =
+        format!("{RULE} If {host} reaches this host through NAT, set quorumListenOnAllIPs=true.");
+    (!config.listens_on_all_addresses())
+        .then(|| id_finding(evidence, config, file, what, None).fix(fix))
 }
 
 pub(super) fn id_twice(evidence: &Evidence) -> Vec<Found> {
     let mut owners: BTreeMap<String, Vec<(String, String)>> = BTreeMap::new();
     for data in &evidence.data {
         if let Some(id) = &data.my_id {
-            let path = data.dirs.data_dir.join("myid").display().to_string();
-            let next = format!("vi {path}");
-            owners.entry(id.trim().to_owned()).or_default().push((path, next));
+            let file = data.dirs.data_dir.join("myid");
+            let entry = (file.display().to_string(), format!("cat {}", path(&file)));
+            owners.entry(id.trim().to_owned()).or_default().push(entry);
         }
     }
     let files_end = owners.clone();
@@ -90,7 +145,7 @@ pub(super) fn id_twice(evidence: &Evidence) -> Vec<Found> {
     for server in evidence.servers.iter().filter(|server| server.mode() != Some("standalone")) {
         // A server that does not know or tell its number says 0.
         if let Some(id) = server.setting("serverId").filter(|id| *id != "0") {
-            let next = server.ask_command("conf");
+            let next = evidence.installation.ask(server, "conf");
             servers.entry(id.to_owned()).or_default().push((server.address(), next));
         }
     }
@@ -98,9 +153,9 @@ pub(super) fn id_twice(evidence: &Evidence) -> Vec<Found> {
     let twice = both.filter(|(_, places)| places.len() > 1);
     let found = |(id, mut places): (String, Vec<(String, String)>)| {
         let names: Vec<&str> = places.iter().map(|(place, _)| place.as_str()).collect();
-        let what = format!("number {id} is used by {}", names.join(" and "));
+        let what = format!("id {id} is used by {}", names.join(" and "));
         let (place, next) = places.pop()?;
-        Some(Found::new(Weight::Broken, place, what, next))
+        Some(Found::new(Weight::Broken, place, what, next).fix("Give each server its own myid."))
     };
     twice.filter_map(found).collect()
 }
@@ -116,26 +171,25 @@ pub(super) fn alone(evidence: &Evidence) -> Vec<Found> {
         let weight = if is_first { Weight::Hint } else { Weight::Risk };
         let what = match (listed, id) {
             _ if config.is_member() => continue,
-            (0, Some(id)) => format!("myid says {id}, but the file has no line server.{id}"),
+            (0, Some(id)) => format!(
+                "myid is {id}, but the file has no server.N lines, so the server runs standalone"
+            ),
             (0, None) => continue,
-            _ => "the list has one voter, so the server runs without the others".to_owned(),
+            _ => "the file has only one server.N line, so the server runs standalone".to_owned(),
         };
-        let next = format!(
-            "echo 'server.N=HOST:2888:3888' >> {}   # one line for every member",
-            config.path.display()
-        );
-        found.push(Found::new(weight, config.path.display(), what, next));
+        let found_here = Found::new(weight, config.path.display(), what, show_file(&config.path));
+        found.push(found_here.fix(ADD_LINES));
     }
     let alone = evidence.servers.iter().filter(|server| server.mode() == Some("standalone"));
     let alone: Vec<_> = alone.collect();
     if let [first, _, ..] = alone[..] {
         let names: Vec<String> = alone.iter().map(|server| server.address()).collect();
         let what = format!(
-            "{} each run alone: a client sees other data on each of them",
+            "{} each run standalone: a client sees other data on each of them",
             names.join(", ")
         );
-        let next = first.ask_command("conf");
-        found.push(Found::new(Weight::Broken, first.address(), what, next));
+        let next = evidence.installation.ask(first, "srvr");
+        found.push(Found::new(Weight::Broken, first.address(), what, next).fix(ADD_LINES));
     }
     found
 }

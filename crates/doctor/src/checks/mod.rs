@@ -8,13 +8,16 @@ mod limits;
 mod lists;
 mod machine;
 mod members;
+mod names;
 mod network;
+mod owners;
+mod paths;
+mod ports;
+mod rebuild;
 mod servers;
 mod settings;
 mod spelling;
 mod table;
-
-use std::net::IpAddr;
 
 use crate::evidence::Evidence;
 use crate::{Finding, finding::Found};
@@ -31,11 +34,33 @@ pub struct Check {
     look: fn(&Evidence) -> Vec<Found>,
 }
 
-/// A command for the machine `host`, which may be this one.
-fn on(host: &str, command: &str) -> String {
-    let is_here = host == "localhost" || host.parse().is_ok_and(|ip: IpAddr| ip.is_loopback());
-    if is_here { command.to_owned() } else { format!("ssh {host} '{command}'") }
-}
+/// The checks of the short diagnosis that need no other server.
+pub(crate) const SETUP: &[&str] = &[
+    "config-refused",
+    "path-variable",
+    "path-relative",
+    "dir-owner",
+    "port-shared",
+    "port-taken",
+    "myid-missing",
+    "myid-wrong",
+    "standalone",
+    "name-unknown",
+    "name-loopback",
+];
+
+/// Those that are about the other members.
+pub(crate) const NETWORK: &[&str] = &[
+    "server-down",
+    "no-quorum",
+    "no-leader",
+    "not-serving",
+    "cut-off",
+    "member-alone",
+    "client-port",
+    "election-port",
+    "quorum-port",
+];
 
 /// What an error is about, without the advice behind it: a finding has its own.
 fn cause(error: &impl ToString) -> String {
@@ -44,19 +69,20 @@ fn cause(error: &impl ToString) -> String {
 }
 
 /// All findings, the heaviest first, and those of one weight in the order of the table.
-pub fn run(evidence: &Evidence) -> Vec<Finding> {
+pub(crate) fn run_all(evidence: &Evidence) -> Vec<Finding> {
+    findings(evidence, CHECKS.iter())
+}
+
+/// The findings of the checks with these names.
+pub(crate) fn run(evidence: &Evidence, names: &[&str]) -> Vec<Finding> {
+    findings(evidence, CHECKS.iter().filter(|check| names.contains(&check.name)))
+}
+
+fn findings(evidence: &Evidence, checks: impl Iterator<Item = &'static Check>) -> Vec<Finding> {
     let named = |check: &'static Check| {
-        (check.look)(evidence).into_iter().map(|found| Finding {
-            check: check.name,
-            weight: found.weight,
-            place: found.place,
-            what: found.what,
-            why: check.why,
-            next: found.next,
-            repair: found.repair,
-        })
+        (check.look)(evidence).into_iter().map(|found| found.named(check.name, check.why))
     };
-    let mut findings: Vec<Finding> = CHECKS.iter().flat_map(named).collect();
+    let mut findings: Vec<Finding> = checks.flat_map(named).collect();
     findings.sort_by_key(|finding| finding.weight);
     findings
 }

@@ -1,93 +1,159 @@
 //! Who can be reached from here.
 
-use super::on;
-use crate::evidence::{Evidence, PeerPort, Purpose, Reach, Server};
+use std::collections::BTreeSet;
+
+use crate::evidence::{Evidence, MemberState, PeerPort, Purpose, Reach, Server};
 use crate::finding::{Found, Weight};
+use crate::shell::{on, probe_port};
 
 /// Further apart than whole seconds and a slow answer explain.
 const CLOCK_APART_MAX_MS: i64 = 3000;
 
+/// The fix for blocked ports. Which tool filters them cannot be seen from outside.
+pub(super) fn open_ports(ports: &[u16], host: &str) -> String {
+    let numbers: BTreeSet<u16> = ports.iter().copied().collect();
+    let plural = if numbers.len() > 1 { "s" } else { "" };
+    let numbers = numbers.iter().map(u16::to_string).collect::<Vec<_>>().join(", ");
+    format!(
+        "open TCP port{plural} {numbers} in the firewall of {host} (firewalld, ufw, iptables, \
+         nftables or a security group)"
+    )
+}
+
+fn is_closed(reach: &Reach) -> bool {
+    !matches!(reach, Reach::Open | Reach::NoName(_))
+}
+
+fn member_at<'a>(members: &'a [MemberState<'a>], server: &Server) -> Option<&'a MemberState<'a>> {
+    members.iter().find(|member| member.server.is_some_and(|its| std::ptr::eq(its, server)))
+}
+
 pub(super) fn unreachable(evidence: &Evidence) -> Vec<Found> {
-    let is_gone =
-        |server: &&Server| server.reach != Reach::Open && !matches!(server.reach, Reach::NoName(_));
+    let members = evidence.members();
+    let is_gone = |server: &&Server| {
+        is_closed(&server.reach)
+            && !member_at(&members, server).is_some_and(MemberState::is_running)
+    };
     let gone: Vec<&Server> = evidence.servers.iter().filter(is_gone).collect();
     let is_named = gone.iter().any(|server| server.is_named);
-    if gone.len() == evidence.servers.len() && !is_named {
+    let runs_here = evidence.configs.iter().any(|config| config.process.is_some());
+    if gone.len() == evidence.servers.len() && !is_named && !runs_here {
         return nobody_runs(evidence, &gone);
     }
     let found = |server: &&Server| {
-        let next = match server.reach {
-            Reach::Refused => on(&server.host, "bin/zkServer.sh start"),
-            _ => format!("nc -vz {} {}", server.host, server.port),
+        let member = member_at(&members, server);
+        let mut ports = vec![server.port];
+        ports.extend(member.iter().flat_map(|member| &member.ports).map(|port| port.port));
+        let who = member.map_or_else(|| "the server".to_owned(), |it| format!("server {}", it.id));
+        let cause = match server.reach.is_filtered() {
+            true => "its host is down, or a firewall blocks it",
+            false => "it is not running, or a firewall rejects connections",
         };
-        Found::new(Weight::Broken, server.address(), server.reach.to_string(), next)
+        let what = format!("{who} cannot be reached ({}): {cause}", server.reach);
+        let fix = format!("Start it. If it is running, {}.", open_ports(&ports, &server.host));
+        let probe = probe_port(&server.host, server.port);
+        let cure = member.filter(|it| it.looks_stopped()).and_then(|it| start(evidence, it));
+        Found::new(Weight::Broken, server.address(), what, probe)
+            .fix(fix)
+            .cure(cure)
+            .routine(member.is_some_and(MemberState::looks_stopped))
     };
     gone.iter().map(found).collect()
 }
 
+/// A command that starts a member, if its configuration is known or can be assumed.
+fn start(evidence: &Evidence, member: &MemberState<'_>) -> Option<String> {
+    let (installation, host) = (&evidence.installation, evidence.host(&member.host)?);
+    if host.is_remote() {
+        return installation.start_on(&member.host, evidence.configs.first());
+    }
+    let own = evidence.configs.iter().find(|config| config.server_id() == Some(member.id));
+    installation.control("start", own?)
+}
+
 /// Before the first start that is how it should be.
 fn nobody_runs(evidence: &Evidence, servers: &[&Server]) -> Vec<Found> {
-    let Some(config) = evidence.configs.first().filter(|_| !servers.is_empty()) else {
+    let Some(first) = servers.first().filter(|_| !evidence.configs.is_empty()) else {
         return Vec::new();
     };
     let had_data = evidence.data.iter().any(|data| data.has_history());
     let weight = if had_data { Weight::Broken } else { Weight::Hint };
     let names: Vec<String> = servers.iter().map(|server| server.address()).collect();
-    let next = format!("bin/zkServer.sh start {}", config.path.display());
-    vec![Found::new(weight, names.join(", "), "no server runs there", next)]
+    let starts = evidence.configs.iter().map(|it| evidence.installation.control("start", it));
+    let cure = starts.collect::<Option<Vec<_>>>().map(|starts| starts.join(" && "));
+    let probe = probe_port(&first.host, first.port);
+    let found = Found::new(weight, names.join(", "), "no server is running there", probe);
+    vec![found.fix("Start the server, on every host if there are several.").cure(cure)]
 }
 
-pub(super) fn unknown_host(evidence: &Evidence) -> Vec<Found> {
-    let found = |server: &Server| match &server.reach {
-        Reach::NoName(reason) if evidence.hosts.iter().all(|host| host.host != server.host) => {
-            let what = format!("the name has no address ({reason})");
-            let next = format!("getent hosts {}", server.host);
-            Some(Found::new(Weight::Broken, server.address(), what, next))
-        }
-        _ => None,
+/// Of a member that is known to run.
+pub(super) fn client_port(evidence: &Evidence) -> Vec<Found> {
+    let found = |member: MemberState<'_>| {
+        let server = member.server.filter(|it| member.is_running() && is_closed(&it.reach))?;
+        let what = format!(
+            "server {} is running, but its client port cannot be reached ({}): {}",
+            member.id,
+            server.reach,
+            match server.reach.is_filtered() {
+                true => "a firewall blocks it",
+                false => "a firewall rejects it, or its clientPort or clientPortAddress differs",
+            }
+        );
+        let fix = format!("For clients, {}.", open_ports(&[server.port], &server.host));
+        let probe = probe_port(&server.host, server.port);
+        Some(Found::new(Weight::Broken, server.address(), what, probe).fix(fix))
     };
-    evidence.servers.iter().filter_map(found).collect()
+    evidence.members().into_iter().filter_map(found).collect()
 }
 
 /// Every member listens there as long as it runs.
 pub(super) fn election_port(evidence: &Evidence) -> Vec<Found> {
-    let does_anybody_run = evidence.servers.iter().any(|server| server.is_zookeeper());
-    let judge = |server: Option<&Server>| match server {
-        Some(server) if server.is_zookeeper() => Some("its client port works"),
-        // It is told by its client port.
-        Some(_) => None,
-        None => does_anybody_run.then_some("it is down, or a firewall is between"),
-    };
-    closed_ports(evidence, Purpose::Election, judge)
+    let does_anybody_run = evidence.members().iter().any(MemberState::is_running);
+    closed_ports(evidence, Purpose::Election, |member, port| match member.is_running() {
+        true if port.reach.is_filtered() => Some("a firewall blocks it"),
+        true => Some(
+            "a firewall rejects it, or that host's /etc/hosts lacks its own name or maps it to \
+             127.0.1.1",
+        ),
+        false if port.reach.is_filtered() && member.is_host_up() => Some("a firewall blocks it"),
+        // It is reported by its client port.
+        false if member.server.is_some() => None,
+        false => does_anybody_run.then_some("it is not running, or a firewall blocks it"),
+    })
 }
 
-/// Only a leader listens there.
+/// Only a leader listens there; the host of any other member refuses the connection.
 pub(super) fn quorum_port(evidence: &Evidence) -> Vec<Found> {
-    let is_leader = |server: &Server| server.mode() == Some("leader");
-    let judge =
-        |server: Option<&Server>| server.filter(|server| is_leader(server)).map(|_| "it leads");
-    closed_ports(evidence, Purpose::Quorum, judge)
+    closed_ports(evidence, Purpose::Quorum, |member, port| {
+        let leads = member.server.is_some_and(|server| server.mode() == Some("leader"));
+        (leads || (port.reach.is_filtered() && member.is_host_up()))
+            .then_some("a firewall blocks it")
+    })
 }
 
-/// Ports that should be open, by what is known of their server.
+/// Ports that cannot be reached; `judge` gives the cause for those that should be.
 fn closed_ports(
     evidence: &Evidence,
     purpose: Purpose,
-    judge: impl Fn(Option<&Server>) -> Option<&'static str>,
+    judge: impl Fn(&MemberState<'_>, &PeerPort) -> Option<&'static str>,
 ) -> Vec<Found> {
-    let Some(list) = evidence.list() else { return Vec::new() };
-    let closed = |port: &&PeerPort| {
-        port.purpose == purpose && !matches!(port.reach, Reach::Open | Reach::NoName(_))
-    };
-    let found = |port: &PeerPort| {
-        let context = judge(evidence.server_of(list.members.get(&port.id)?))?;
-        let kind = if purpose == Purpose::Election { "election" } else { "quorum" };
-        let what = format!("the {kind} port of server.{}: {}; {context}", port.id, port.reach);
-        let next = format!("nc -vz {} {}   # from every other member", port.host, port.port);
-        let place = format!("{}:{}", port.host, port.port);
-        Some(Found::new(Weight::Broken, place, what, next))
-    };
-    evidence.peer_ports.iter().filter(closed).filter_map(found).collect()
+    let kind = if purpose == Purpose::Election { "election" } else { "quorum" };
+    let mut found = Vec::new();
+    for member in evidence.members() {
+        let closed = member.ports.iter().filter(|it| it.purpose == purpose && is_closed(&it.reach));
+        for port in closed {
+            let Some(cause) = judge(&member, port) else { continue };
+            let PeerPort { id, host, port, reach, .. } = port;
+            let what =
+                format!("the {kind} port of server {id} cannot be reached ({reach}): {cause}");
+            let start = if member.is_running() { "For" } else { "Start it, and for" };
+            let fix = format!("{start} the other servers, {}.", open_ports(&[*port], host));
+            let finding =
+                Found::new(Weight::Broken, format!("{host}:{port}"), what, probe_port(host, *port));
+            found.push(finding.fix(fix).routine(member.looks_stopped()));
+        }
+    }
+    found
 }
 
 pub(super) fn clocks(evidence: &Evidence) -> Vec<Found> {
@@ -95,8 +161,9 @@ pub(super) fn clocks(evidence: &Evidence) -> Vec<Found> {
         let ahead_ms = server.clock_ahead_ms.filter(|ms| ms.abs() > CLOCK_APART_MAX_MS)?;
         let side = if ahead_ms > 0 { "ahead of" } else { "behind" };
         let what = format!("its clock is {} s {side} the one here", ahead_ms.abs() / 1000);
-        let next = on(&server.host, "chronyc tracking || timedatectl");
-        Some((server.host.clone(), Found::new(Weight::Risk, server.address(), what, next)))
+        let next = format!("date -u && {}", on(&server.host, "date -u"));
+        let found = Found::new(Weight::Risk, server.address(), what, next);
+        Some((server.host.clone(), found.fix("Synchronize the clocks of all hosts with NTP.")))
     };
     let mut apart: Vec<_> = evidence.servers.iter().filter_map(apart).collect();
     apart.dedup_by(|a, b| a.0 == b.0);

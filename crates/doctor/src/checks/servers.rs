@@ -1,8 +1,9 @@
 //! Servers that answer, and what they say about themselves.
 
-use super::on;
+use super::rebuild;
 use crate::evidence::{Evidence, Reach, Seal, SecurePort, Server};
 use crate::finding::{Found, Weight};
+use crate::shell::{on, quote, show_listener};
 
 /// One change that calls so many clients is felt.
 const WATCHERS_MAX: f64 = 1000.0;
@@ -23,16 +24,11 @@ pub(super) fn silent(evidence: &Evidence) -> Vec<Found> {
         if server.reach != Reach::Open || server.is_zookeeper() || server.is_sealed() {
             return None;
         }
-        let (what, next) = match server.answers.get("srvr") {
-            None => (
-                "takes connections but does not answer: it hangs",
-                on(&server.host, "jstack $(pgrep -f QuorumPeerMain) | head -50"),
-            ),
-            Some(_) => (
-                "somebody answers who is no ZooKeeper server",
-                on(&server.host, &format!("ss -ltnp sport = :{}", server.port)),
-            ),
+        let what = match server.answers.get("srvr") {
+            None => "it accepts connections but does not answer: it hangs",
+            Some(_) => "the program that answers is not a ZooKeeper server",
         };
+        let next = on(&server.host, &show_listener(server.port));
         Some(Found::new(Weight::Broken, server.address(), what, next))
     })
 }
@@ -52,10 +48,18 @@ pub(super) fn sealed(evidence: &Evidence) -> Vec<Found> {
         let refusal = seal.refusal.as_ref()?;
         let owner = seal.owner.as_ref().map(|owner| format!(" as {owner}")).unwrap_or_default();
         let what = format!("it speaks TLS{owner}, and was not asked: {refusal}");
-        let next = "export CLIENT_JVMFLAGS='-Dzookeeper.ssl.keyStore.location=client.pem \
-                    -Dzookeeper.ssl.trustStore.location=ca.pem'   # then look again";
-        Some(Found::new(Weight::Hint, server.address(), what, next))
+        let fix = "Name a client's key and trust store in CLIENT_JVMFLAGS \
+                   (-Dzookeeper.ssl.keyStore.location, -Dzookeeper.ssl.trustStore.location).";
+        let next = show_certificate(&server.address());
+        Some(Found::new(Weight::Hint, server.address(), what, next).fix(fix))
     })
+}
+
+fn show_certificate(address: &str) -> String {
+    let address = quote(address);
+    format!(
+        "openssl s_client -connect {address} < /dev/null | openssl x509 -noout -issuer -enddate"
+    )
 }
 
 pub(super) fn certificate_ends(evidence: &Evidence) -> Vec<Found> {
@@ -67,10 +71,8 @@ pub(super) fn certificate_ends(evidence: &Evidence) -> Vec<Found> {
             true => (Weight::Broken, format!("the certificate of {owner} ended {days} days ago")),
             false => (Weight::Risk, format!("the certificate of {owner} ends in {days} days")),
         };
-        let next = format!(
-            "openssl s_client -connect {address} < /dev/null | openssl x509 -noout -issuer -enddate"
-        );
-        Some(Found::new(weight, address, what, next))
+        let next = show_certificate(&address);
+        Some(Found::new(weight, address, what, next).fix("Renew the certificate."))
     };
     seals(evidence).filter_map(found).collect()
 }
@@ -79,8 +81,8 @@ pub(super) fn certificate_ends(evidence: &Evidence) -> Vec<Found> {
 pub(super) fn no_tls(evidence: &Evidence) -> Vec<Found> {
     let is_odd = |port: &&SecurePort| port.is_open && port.seal.is_none();
     let found = |port: &SecurePort| {
-        let number = port.address.rsplit(':').next().unwrap_or_default();
-        let next = format!("ss -ltnp sport = :{number}");
+        let number = port.address.rsplit(':').next().and_then(|number| number.parse().ok());
+        let next = show_listener(number.unwrap_or_default());
         Found::new(Weight::Broken, &port.address, "it is secureClientPort, and speaks no TLS", next)
     };
     evidence.secure_ports.iter().filter(is_odd).map(found).collect()
@@ -90,7 +92,12 @@ pub(super) fn read_only(evidence: &Evidence) -> Vec<Found> {
     each(evidence, |server| {
         (server.mode() == Some("read-only")).then(|| {
             let what = "it is cut off from the quorum and serves reads only";
-            Found::new(Weight::Broken, server.address(), what, server.ask_command("conf"))
+            Found::new(
+                Weight::Broken,
+                server.address(),
+                what,
+                evidence.installation.ask(server, "conf"),
+            )
         })
     })
 }
@@ -99,10 +106,7 @@ pub(super) fn digest(evidence: &Evidence) -> Vec<Found> {
     each(evidence, |server| {
         let count = server.metric("digest_mismatches_count").filter(|count| *count > 0.0)?;
         let what = format!("{count} times its tree was not what the leader had");
-        let dir = server.setting("dataDir").unwrap_or("DATADIR/version-2");
-        let start = format!("bin/zkServer.sh stop; mv {dir} {dir}.damaged; bin/zkServer.sh start");
-        let next = format!("{}   # it gets all from its leader", on(&server.host, &start));
-        Some(Found::new(Weight::Broken, server.address(), what, next))
+        Some(rebuild::digest_mismatch(evidence, server, what))
     })
 }
 
@@ -121,7 +125,12 @@ pub(super) fn watches(evidence: &Evidence) -> Vec<Found> {
             (_, true) => format!("{set} watches are set"),
             _ => return None,
         };
-        Some(Found::new(Weight::Risk, server.address(), what, server.ask_command("wchs")))
+        Some(Found::new(
+            Weight::Risk,
+            server.address(),
+            what,
+            evidence.installation.ask(server, "wchs"),
+        ))
     })
 }
 
@@ -130,8 +139,8 @@ pub(super) fn slow_sync(evidence: &Evidence) -> Vec<Found> {
         server.metric("cnt_fsynctime").filter(|count| *count >= SYNCS_MIN)?;
         let ms = server.metric("avg_fsynctime").filter(|ms| *ms > SYNC_MAX_MS)?;
         let what = format!("its log takes {ms} ms on average to be durable");
-        let next = on(&server.host, "iostat -x 1 5");
-        Some(Found::new(Weight::Risk, server.address(), what, next))
+        let found = Found::new(Weight::Risk, server.address(), what, on(&server.host, "df -h"));
+        Some(found.fix("Put dataLogDir on a disk of its own."))
     })
 }
 
@@ -140,18 +149,24 @@ pub(super) fn overloaded(evidence: &Evidence) -> Vec<Found> {
         let waiting =
             server.metric("outstanding_requests").filter(|count| *count > OUTSTANDING_MAX)?;
         let what = format!("{waiting} requests wait");
-        Some(Found::new(Weight::Risk, server.address(), what, server.ask_command("mntr")))
+        Some(Found::new(
+            Weight::Risk,
+            server.address(),
+            what,
+            evidence.installation.ask(server, "mntr"),
+        ))
     })
 }
 
-/// A switched off `mntr` leaves a doctor half blind.
+/// Without `mntr` several checks have nothing to judge.
 pub(super) fn words_off(evidence: &Evidence) -> Vec<Found> {
+    const KEY: &str = "4lw.commands.whitelist";
     let is_off = |server: &&Server| server.is_serving() && !server.answers.contains_key("mntr");
-    let names: Vec<String> = evidence.servers.iter().filter(is_off).map(Server::address).collect();
-    if names.is_empty() {
-        return Vec::new();
-    }
-    let what = "only srvr is allowed, so load, digests and the server list were not seen";
-    let next = "echo '4lw.commands.whitelist=srvr,mntr,conf,ruok,hash,wchs' >> conf/zoo.cfg";
-    vec![Found::new(Weight::Hint, names.join(", "), what, next)]
+    let off: Vec<&Server> = evidence.servers.iter().filter(is_off).collect();
+    let Some(first) = off.first() else { return Vec::new() };
+    let names: Vec<String> = off.iter().map(|server| server.address()).collect();
+    let what = "mntr is not allowed, so load, digests and the server list were not checked";
+    let fix = format!("Add mntr, conf, hash and wchs to {KEY} on each of them, and restart it.");
+    let next = evidence.installation.ask(first, "srvr");
+    vec![Found::new(Weight::Hint, names.join(", "), what, next).fix(fix)]
 }

@@ -1,27 +1,31 @@
 //! Keys of `zoo.cfg` that do something else than their author thinks.
 
-use std::collections::BTreeMap;
-use std::path::{Path, absolute};
+use std::path::Path;
 
-use config::{Error, Note, Origin};
+use config::{Error, Note, Origin, parse_purge_interval};
 
-use super::spelling;
-use crate::evidence::{ConfigFile, Evidence};
+use crate::evidence::{ConfigFile, DataFiles, Evidence};
 use crate::finding::{Found, Weight};
 use crate::repair::Repair;
+use crate::secrets;
+use crate::shell::{path, quote, show_file};
 
-/// The sample file of every release has it, with a comment that nobody reads.
-const SAMPLE_DATA_DIR: &str = "/tmp/zookeeper";
+/// Below this, old snapshots and logs are no danger to a disk yet.
+const UNPURGED_MAX_BYTES: u64 = 2 << 30;
 
 pub(super) fn refused(evidence: &Evidence) -> Vec<Found> {
     let refused = evidence.configs.iter().filter_map(|config| {
         let error = config.loaded.as_ref().err()?;
         let text = error.to_string();
         // Those have checks of their own, which know more.
-        let is_told = text.contains("myid") || text.contains("serverid");
+        let is_told = ["myid file is missing", "serverid "].iter().any(|it| text.contains(it));
         let (place, next) = place_of(config, error);
         let what = text.strip_prefix(&format!("{place}: ")).unwrap_or(&text).to_owned();
-        (!is_told).then(|| Found::new(Weight::Broken, place, what, next))
+        let missing = [("initLimit", "10"), ("syncLimit", "5")]
+            .into_iter()
+            .find(|(key, _)| text.contains(&format!("{key} is not set")));
+        let cure = missing.map(|(key, value)| evidence.installation.set(config, key, value));
+        (!is_told).then(|| Found::new(Weight::Broken, place, what, next).cure(cure))
     });
     refused.collect()
 }
@@ -31,158 +35,190 @@ fn place_of(config: &ConfigFile, error: &Error) -> (String, String) {
         Error::Value { origin, .. } | Error::Unusable { origin, .. }
             if *origin != Origin::BuiltIn =>
         {
-            (origin.to_string(), edit(config, origin))
+            (origin.to_string(), show(config, origin))
         }
-        Error::Missing { path } | Error::Unreadable { path, .. } => {
-            (path.clone(), format!("ls -l {path}"))
+        Error::Missing { path: file } | Error::Unreadable { path: file, .. } => {
+            let file = std::path::absolute(file).unwrap_or_else(|_| file.into());
+            let nearest = file.ancestors().skip(1).find(|dir| dir.read_dir().is_ok());
+            (file.display().to_string(), format!("ls -l {}", path(nearest.unwrap_or(&file))))
         }
-        _ => (config.path.display().to_string(), format!("vi {}", config.path.display())),
+        _ => (config.path.display().to_string(), show_file(&config.path)),
     }
 }
 
-/// A command that opens the place.
-fn edit(config: &ConfigFile, origin: &Origin) -> String {
+/// A command that shows the place.
+fn show(config: &ConfigFile, origin: &Origin) -> String {
     match origin {
-        Origin::File { path, line } => format!("vi +{line} {}", path.display()),
-        Origin::Environment(variable) => format!("echo ${variable}"),
-        _ => format!("vi {}", config.path.display()),
+        Origin::File { path: file, line } => format!("sed -n {line}p {}", path(file)),
+        Origin::Environment(variable) => format!("echo \"${variable}\""),
+        _ => show_file(&config.path),
     }
 }
 
-/// Findings about the notes of configurations that load.
-fn noted(evidence: &Evidence, weight: Weight, of: impl Fn(&Note) -> Option<&Origin>) -> Vec<Found> {
+/// Findings about the notes of configurations that load. `cure` counts for a line of the file
+/// itself only.
+fn noted(
+    evidence: &Evidence,
+    origin_of: impl Fn(&Note) -> Option<&Origin>,
+    cure: impl Fn(&ConfigFile, &Note) -> Option<String>,
+) -> Vec<Found> {
     let mut found = Vec::new();
     for config in &evidence.configs {
         for note in config.loaded.iter().flat_map(|loaded| &loaded.notes) {
-            if let Some(origin) = of(note) {
-                let text = note.to_string();
-                let what = text.strip_prefix(&format!("{origin}: ")).unwrap_or(&text).to_owned();
-                found.push(Found::new(weight, origin, what, edit(config, origin)));
-            }
+            let Some(origin) = origin_of(note) else { continue };
+            let text = note.to_string();
+            let what = text.strip_prefix(&format!("{origin}: ")).unwrap_or(&text).to_owned();
+            let is_in_file = matches!(origin, Origin::File { path, .. } if *path == config.path);
+            let cure = cure(config, note).filter(|_| is_in_file);
+            found.push(Found::new(Weight::Risk, origin, what, show(config, origin)).cure(cure));
         }
     }
     found
 }
 
 pub(super) fn unknown(evidence: &Evidence) -> Vec<Found> {
-    noted(evidence, Weight::Risk, |note| match note {
-        Note::UnknownKey { origin, .. } | Note::WrongPlace { origin, .. } => Some(origin),
-        _ => None,
-    })
+    noted(
+        evidence,
+        |note| match note {
+            Note::UnknownKey { origin, .. } | Note::WrongPlace { origin, .. } => Some(origin),
+            _ => None,
+        },
+        |config, note| match note {
+            Note::UnknownKey { key, nearest: Some(nearest), .. } => {
+                rename_command(evidence, config, key, nearest)
+            }
+            _ => None,
+        },
+    )
+}
+
+/// Corrects a mistyped key. None where the right key would replace a value in force, hide the
+/// logs so far, or show a secret.
+pub(super) fn rename_command(
+    evidence: &Evidence,
+    config: &ConfigFile,
+    key: &str,
+    meant: &str,
+) -> Option<String> {
+    if config.value(meant).is_some() || meant == "dataLogDir" || secrets::is_named(meant) {
+        return None;
+    }
+    let assignment = format!("{meant}={}", config.value(key)?);
+    let options = format!("--unset={} --set {}", quote(key), quote(&assignment));
+    Some(evidence.installation.edit(config, &options, false))
 }
 
 pub(super) fn twice(evidence: &Evidence) -> Vec<Found> {
-    noted(evidence, Weight::Risk, |note| match note {
-        Note::Overwritten { origin, .. } => Some(origin),
-        _ => None,
-    })
+    noted(
+        evidence,
+        |note| match note {
+            Note::Overwritten { origin, .. } => Some(origin),
+            _ => None,
+        },
+        |config, note| {
+            let Note::Overwritten { key, .. } = note else { return None };
+            // A value with a mistake has a finding of its own, whose cure this one would undo.
+            let has_flaw = config.directory(key).is_some_and(|directory| directory.flaw.is_some());
+            let is_plain = !has_flaw && config.syntax_mistake(key).is_none();
+            let value = config.value(key).filter(|_| is_plain && !secrets::is_named(key))?;
+            Some(evidence.installation.set(config, key, value))
+        },
+    )
 }
 
 pub(super) fn misread(evidence: &Evidence) -> Vec<Found> {
-    noted(evidence, Weight::Risk, |note| match note {
-        Note::DefaultUsed { origin, .. } | Note::Adjusted { origin, .. } => Some(origin),
-        _ => None,
-    })
-}
-
-pub(super) fn relative(evidence: &Evidence) -> Vec<Found> {
-    let mut found = Vec::new();
-    for config in &evidence.configs {
-        for key in ["dataDir", "dataLogDir", "dynamicConfigFile"] {
-            let Some(value) = config.value(key) else { continue };
-            let is_meant = value.starts_with("./") || spelling::within_quotes(value).is_some();
-            if Path::new(value).is_absolute() || is_meant {
-                continue;
+    noted(
+        evidence,
+        |note| match note {
+            Note::DefaultUsed { origin, .. } | Note::Adjusted { origin, .. } => Some(origin),
+            _ => None,
+        },
+        |config, note| match note {
+            Note::DefaultUsed { key, .. } | Note::Adjusted { key, .. } => {
+                let (_, meant) = config.syntax_mistake(key)?;
+                Some(evidence.installation.set(config, key, &meant))
             }
-            let whole = absolute(value).unwrap_or_else(|_| value.into());
-            let what = format!("{key}={value} depends on the folder the server is started in");
-            let next = config.set_command(key, &whole.display().to_string());
-            found.push(Found::new(Weight::Risk, config.place(key), what, next));
-        }
-    }
-    found
+            _ => None,
+        },
+    )
 }
 
 /// Key and trust stores that cannot be used.
 pub(super) fn keys(evidence: &Evidence) -> Vec<Found> {
     let mut found = Vec::new();
     for config in &evidence.configs {
+        let stores = config.entries().filter(|entry| entry.key.ends_with("Store.location"));
+        let mut files: Vec<String> = stores.map(|entry| path(Path::new(&entry.value))).collect();
+        files.push(path(&config.path));
         for refusal in &config.refused_stores {
             // Who looks may have fewer rights than the server.
             let is_private = refusal.contains("Permission denied");
             let weight = if is_private { Weight::Hint } else { Weight::Broken };
-            let next = format!(
-                "grep Store.location {} | cut -d= -f2 | xargs ls -l",
-                config.path.display()
-            );
+            let next = format!("ls -lL {} 2>&1 | cat", files.join(" "));
             found.push(Found::new(weight, config.path.display(), refusal, next));
         }
     }
     found
 }
 
-pub(super) fn temporary(evidence: &Evidence) -> Vec<Found> {
-    let sample = |config: &&ConfigFile| config.value("dataDir") == Some(SAMPLE_DATA_DIR);
-    let found = |config: &ConfigFile| {
-        let what = format!("dataDir is {SAMPLE_DATA_DIR}, as in the sample file");
-        let next = config.set_command("dataDir", "/var/lib/zookeeper");
-        Found::new(Weight::Risk, config.place("dataDir"), what, next)
-    };
-    evidence.configs.iter().filter(sample).map(found).collect()
-}
-
 pub(super) fn purge(evidence: &Evidence) -> Vec<Found> {
     const INTERVAL: &str = "autopurge.purgeInterval";
-    let is_off = |config: &&ConfigFile| config.number(INTERVAL).is_none_or(|hours| hours <= 0);
+    let is_off = |config: &&ConfigFile| {
+        config
+            .value(INTERVAL)
+            .is_none_or(|it| parse_purge_interval(it).is_some_and(|it| it.is_zero()))
+    };
     let found = |config: &ConfigFile| {
-        let data = evidence.data_of(config);
-        let snapshots = data.map_or(0, |data| data.snapshots.len());
-        let what = match snapshots {
+        let data = evidence.data_of(config).filter(|data| data.has_history());
+        let what = match data.map_or(0, |data| data.snapshots.len()) {
             0 => format!("{INTERVAL} is off: nothing will ever be deleted"),
-            _ => format!(
+            snapshots => format!(
                 "{INTERVAL} is off: nothing is ever deleted (snapshots so far: {snapshots})"
             ),
         };
+        // It is the default, so it is no fault while the files are seen to be small.
+        let is_small = |data: &DataFiles| {
+            let files = data.snapshots.iter().chain(&data.logs);
+            files.map(|file| file.len).sum::<u64>() < UNPURGED_MAX_BYTES
+        };
+        let weight = if data.is_some_and(is_small) { Weight::Hint } else { Weight::Risk };
         let line = format!("{INTERVAL}=24");
         let repair = config
             .value(INTERVAL)
             .is_none()
             .then(|| Repair::AddLine { path: config.path.clone(), line });
-        let next = config.set_command(INTERVAL, "24");
-        Found::new(Weight::Risk, config.place(INTERVAL), what, next).repair(repair)
+        let cure = evidence.installation.set(config, INTERVAL, "24");
+        Found::curable(weight, config.place(INTERVAL), what, cure).repair(repair)
     };
     evidence.configs.iter().filter(is_off).map(found).collect()
 }
 
 /// Switches that trade safety for something.
 pub(super) fn unsafe_switches(evidence: &Evidence) -> Vec<Found> {
+    const TRUST_EMPTY: &str = "snapshot.trust.empty";
     const SWITCHES: [(&str, &str, &str, &str); 3] = [
         ("forceSync", "no", "yes", "acknowledged writes are lost when the power fails"),
         ("skipACL", "yes", "no", "everybody may read and change every node"),
-        ("snapshot.trust.empty", "true", "false", "a server that lost its snapshots starts empty"),
+        (TRUST_EMPTY, "true", "false", "a server that lost its snapshots starts empty"),
     ];
     let mut found = Vec::new();
     for config in &evidence.configs {
+        // Data from ZooKeeper 3.4 needs the switch until its first snapshot.
+        let has_only_logs = |data: &DataFiles| data.snapshots.is_empty() && data.has_history();
+        let needs_trust = evidence.data_of(config).is_some_and(has_only_logs);
         for (key, bad, good, what) in SWITCHES {
-            if config.value(key) == Some(bad) {
-                let (place, next) = (config.place(key), config.set_command(key, good));
-                found.push(Found::new(Weight::Risk, place, format!("{key}={bad}: {what}"), next));
+            let is_bad =
+                |value: &str| value == bad || key == TRUST_EMPTY && value.eq_ignore_ascii_case(bad);
+            if config.value(key).is_some_and(is_bad) && !(key == TRUST_EMPTY && needs_trust) {
+                let (place, cure) =
+                    (config.place(key), evidence.installation.set(config, key, good));
+                found.push(Found::curable(
+                    Weight::Risk,
+                    place,
+                    format!("{key}={bad}: {what}"),
+                    cure,
+                ));
             }
-        }
-    }
-    found
-}
-
-/// Two listeners of one server on one port.
-pub(super) fn same_port(evidence: &Evidence) -> Vec<Found> {
-    let mut found = Vec::new();
-    for config in &evidence.configs {
-        let mut keys: BTreeMap<u16, &str> = BTreeMap::new();
-        for (key, _, port) in config.own_ports() {
-            let Some(first) = keys.insert(port, key) else { continue };
-            let what = format!("{first} and {key} are both {port}");
-            let next = format!("vi {}", config.path.display());
-            found.push(Found::new(Weight::Broken, config.place(first), what, next));
         }
     }
     found

@@ -1,6 +1,6 @@
 use super::{
-    Check, contents, ensemble, files, folders, limits, lists, machine, members, network, servers,
-    settings, spelling,
+    Check, contents, ensemble, files, folders, limits, lists, machine, members, names, network,
+    owners, paths, ports, servers, settings, spelling,
 };
 use crate::evidence::Evidence;
 use crate::finding::Found;
@@ -13,11 +13,14 @@ const fn check(name: &'static str, look: fn(&Evidence) -> Vec<Found>, why: &'sta
 pub static CHECKS: &[Check] = &[
     // What the configuration says.
     check("config-refused", settings::refused, "A server does not start with this file."),
-    check("port-shared", settings::same_port, "Only one of them can listen; the server ends."),
-    check("port-taken", folders::port_taken, "A server that cannot listen ends at once."),
-    check("myid-missing", members::id_missing, "A member that has no number does not start."),
-    check("myid-wrong", members::id_wrong, "A member that is not in the list does not start."),
-    check("myid-twice", members::id_twice, "Two members with one number push each other out."),
+    check("path-variable", paths::variable, "The data is not in the intended directory."),
+    check("path-relative", paths::relative, "Started elsewhere, the server begins with no data."),
+    check("dir-owner", owners::wrong_owner, "A server that cannot write does not start."),
+    check("port-shared", ports::shared, "Only one of them can listen; the server exits."),
+    check("port-taken", ports::taken, "The server cannot listen on that port."),
+    check("myid-missing", members::id_missing, "A member without an id does not start."),
+    check("myid-wrong", members::id_wrong, "A member can only run as its own server.N line."),
+    check("myid-twice", members::id_twice, "Two members with one id disconnect each other."),
     check(
         "lists-differ",
         lists::differ,
@@ -25,15 +28,11 @@ pub static CHECKS: &[Check] = &[
     ),
     check("list-address-twice", lists::same_address, "Only one of the two can listen there."),
     check("standalone", members::alone, "Data on one server is gone with its disk."),
-    check("name-unknown", lists::no_address, "The others cannot connect to this member."),
+    check("name-unknown", names::unknown_member, "The member cannot take part in the ensemble."),
+    check("name-loopback", names::loopback, "The members cannot connect to each other."),
     check("voters-even", lists::voters, "A quorum is more than half: the even one adds no safety."),
     check("one-host", lists::one_host, "All members are gone when that machine is."),
-    check(
-        "path-relative",
-        settings::relative,
-        "Started elsewhere, the server begins with no data.",
-    ),
-    check("data-in-tmp", settings::temporary, "Systems empty /tmp: all data would be gone."),
+    check("data-in-tmp", paths::temporary, "Systems empty /tmp: all data would be gone."),
     check("key-unknown", settings::unknown, "The setting has no effect, and the default counts."),
     check("key-mistyped", spelling::mistyped, "The setting has no effect, and may be missed."),
     check("value-odd", spelling::odd_value, "Another value than the meant one is in force."),
@@ -51,8 +50,8 @@ pub static CHECKS: &[Check] = &[
     ),
     check("open-files", limits::open_files, "Without free descriptors new clients are refused."),
     // What is on the disk.
-    check("not-writable", folders::not_writable, "A server that cannot write does not start."),
-    check("foreign-files", folders::foreign_files, "The server cannot write its own files."),
+    check("not-writable", owners::not_writable, "A server that cannot write does not start."),
+    check("foreign-files", owners::foreign_files, "The server cannot write its own files."),
     check("dirs-mixed-up", folders::mixed_up, "A server refuses folders that are mixed up."),
     check("pid-file-left", folders::pid_file, "Scripts take it for a running server."),
     check("log-damaged", files::log_damaged, "Acknowledged writes may be lost; nothing starts."),
@@ -84,8 +83,8 @@ pub static CHECKS: &[Check] = &[
     check("swap", machine::swap, "A server that waits for swap loses its sessions."),
     check("huge-pages", machine::huge_pages, "They cost memory and sudden pauses."),
     // Servers, one by one.
-    check("host-unknown", network::unknown_host, "Clients with this address cannot connect."),
-    check("server-down", network::unreachable, "Nobody can connect there."),
+    check("host-unknown", names::unknown_server, "Clients with this address cannot connect."),
+    check("server-down", network::unreachable, "Clients cannot connect to it."),
     check("server-silent", servers::silent, "Clients connect and wait for their timeout."),
     check("tls-closed", servers::sealed, "The doctor could not ask it how it is."),
     check("tls-missing", servers::no_tls, "Clients that speak TLS cannot connect."),
@@ -95,15 +94,21 @@ pub static CHECKS: &[Check] = &[
     check("fsync-slow", servers::slow_sync, "Every write waits for the disk of more than half."),
     check("overload", servers::overloaded, "Clients wait, and their sessions run out."),
     check("watch-storm", servers::watches, "One write floods the network and wakes every client."),
-    check("words-off", servers::words_off, "The doctor saw only half."),
+    check("words-off", servers::words_off, "Some checks were skipped."),
     // Servers together.
-    check("no-quorum", ensemble::no_quorum, "Nobody is served."),
-    check("no-leader", ensemble::no_leader, "Nobody is served."),
+    check("no-quorum", ensemble::no_quorum, "Without a quorum no client is served."),
+    check("no-leader", ensemble::no_leader, "Without a leader no client is served."),
     check("not-serving", ensemble::not_serving, "Clients wait, and their sessions run out."),
     check("two-leaders", ensemble::two_leaders, "Clients write into two different trees."),
     check("cut-off", ensemble::cut_off, "One more loss may stop the service."),
+    check(
+        "member-alone",
+        ensemble::member_alone,
+        "Its clients see other data than the ensemble's.",
+    ),
+    check("client-port", network::client_port, "Clients on other hosts cannot connect."),
     check("election-port", network::election_port, "Without it a member cannot vote."),
-    check("quorum-port", network::quorum_port, "Without it nobody can follow the leader."),
+    check("quorum-port", network::quorum_port, "Followers connect to their leader on that port."),
     check("not-synced", ensemble::not_synced, "One more loss may stop the service."),
     check("behind", ensemble::behind, "Clients there read old data."),
     check("trees-differ", ensemble::digests, "Clients read different data on different servers."),
@@ -121,5 +126,7 @@ mod tests {
     fn names_are_unique() {
         let names: BTreeSet<&str> = CHECKS.iter().map(|check| check.name).collect();
         assert_eq!(names.len(), CHECKS.len());
+        let brief = [super::super::SETUP, super::super::NETWORK].concat();
+        assert!(brief.iter().all(|name| names.contains(name)));
     }
 }

@@ -2,8 +2,12 @@ use std::fs;
 use std::io;
 use std::path::{Path, PathBuf};
 
-use config::{Config, Entry, Membership, Properties, ServerId, SystemProperties};
+use config::{Config, Entry, Member, Membership, Properties, ServerId, SystemProperties, text};
 use tls::{Family, Settings};
+
+use super::directory::Context;
+use super::{Denied, Directory, Installation, ServerProcess, User};
+use crate::system::{may_write, owner_and_mode};
 
 /// Where Java's admin server listens unless told otherwise.
 pub(crate) const ADMIN_PORT: u16 = 8080;
@@ -23,26 +27,118 @@ pub struct ConfigFile {
     pub refused_stores: Vec<String>,
     /// The list of servers, from here or the dynamic file.
     pub list: Option<Membership>,
+    /// `dataDir` and `dataLogDir`, as far as they are set.
+    pub directories: Vec<Directory>,
+    /// Directories that the server could not write; not examined while it runs.
+    pub denied: Vec<(&'static str, Denied)>,
+    /// The server that runs with this file.
+    pub process: Option<ServerProcess>,
+    /// Who owns the file.
+    pub owner: User,
+    /// Whether this user may change it.
+    pub is_writable: bool,
+    /// The properties that a server gets besides the file's.
+    properties: SystemProperties,
 }
 
 impl ConfigFile {
-    pub(super) fn read(path: &Path) -> io::Result<Self> {
+    /// Reads a file and looks for its installation and its server.
+    pub(crate) fn find(path: &Path) -> io::Result<Self> {
+        let (properties, process) = (SystemProperties::from_process([]), ServerProcess::find(path));
+        Self::read(path, &properties, &Installation::find(Some(path)), process)
+    }
+
+    pub(super) fn read(
+        path: &Path,
+        properties: &SystemProperties,
+        installation: &Installation,
+        process: Option<ServerProcess>,
+    ) -> io::Result<Self> {
         let bytes = fs::read(path)?;
-        let lines = Properties::parse(&bytes).unwrap_or_default();
-        let dynamic = value_of(&lines, "dynamicConfigFile").map(fs::read);
+        let lines = config::parse_properties(&bytes).unwrap_or_default();
+        let server_cwd = process.as_ref().and_then(|process| process.cwd.as_deref());
+        let in_cwd = |file| server_cwd.unwrap_or(Path::new("")).join(file);
+        let dynamic = value_of(&lines, "dynamicConfigFile").map(in_cwd).map(fs::read);
         let list = match dynamic {
             Some(Ok(list)) => config::read_members(&list),
             _ => config::read_members(&bytes),
         };
-        let loaded = Config::from_file(path, &SystemProperties::from_process([]));
-        Ok(ConfigFile {
+        let loaded = Config::from_file(path, properties);
+        let mut file = ConfigFile {
             refused_stores: loaded.as_ref().map(refused_stores).unwrap_or_default(),
             path: path.to_path_buf(),
-            text: String::from_utf8_lossy(&bytes).into_owned(),
+            text: text::decode(&bytes),
             lines,
             loaded,
             list: list.ok().filter(|list| !list.members.is_empty()),
-        })
+            directories: Vec::new(),
+            denied: Vec::new(),
+            process: process.clone(),
+            owner: User::new(owner_and_mode(&fs::metadata(path)?).0),
+            is_writable: may_write(path, installation.user.uid),
+            properties: properties.clone(),
+        };
+        let context = Context { config: path, installation, server_cwd };
+        let locate = |key| {
+            Some(Directory::locate(key, file.value(key)?, file.syntax_mistake(key), &context))
+        };
+        file.directories = ["dataDir", "dataLogDir"].into_iter().filter_map(locate).collect();
+        file.denied = file.find_denied(installation);
+        Ok(file)
+    }
+
+    /// Root can write everything, but the server is probably meant for the owner of this file.
+    fn find_denied(&self, installation: &Installation) -> Vec<(&'static str, Denied)> {
+        let user = if installation.user.is_root() { &self.owner } else { &installation.user };
+        if user.is_root() || self.process.is_some() {
+            return Vec::new();
+        }
+        let data = self.directories.iter().filter(|it| it.flaw.is_none() || it.path.exists());
+        let logs = installation.log_dir.iter().map(|dir| ("the log directory", dir));
+        let needed = data.map(|directory| (directory.key, &directory.path)).chain(logs);
+        needed.filter_map(|(name, dir)| Some((name, Denied::find(dir, user)?))).collect()
+    }
+
+    /// A mistake that makes the value of a key differ from what was meant, and the meant value.
+    pub(crate) fn syntax_mistake(&self, key: &str) -> Option<(&'static str, String)> {
+        let entry = self.lines.find(key)?;
+        let line = self.text.lines().nth((entry.line as usize).checked_sub(1)?)?;
+        let written = line.split_once('=').map_or("", |(_, written)| written.trim());
+        // Tools write `C\:\\dir` and `\u00e4`; people write `C:\dir`.
+        let is_lost =
+            |after: &str| !after.is_empty() && !after.starts_with(['u', ':', '=', ' ', '#']);
+        let has_lost_backslash = key.to_lowercase().contains("dir")
+            && !entry.value.contains('\\')
+            && written.split('\\').skip(1).any(is_lost);
+        let value =
+            if has_lost_backslash { written.replace('\\', "/") } else { entry.value.clone() };
+        let is_comment = |(at, _): &(usize, &str)| value[..*at].ends_with(char::is_whitespace);
+        let comment = value.match_indices('#').find(is_comment).map(|(at, _)| at);
+        let bare = value[..comment.unwrap_or(value.len())].trim();
+        let unquoted =
+            ['"', '\''].iter().find_map(|mark| bare.strip_prefix(*mark)?.strip_suffix(*mark));
+        let what = match (comment, unquoted) {
+            (Some(_), _) => "the text after # is part of the value, not a comment",
+            (_, Some(_)) => "the quotes are part of the value",
+            _ if has_lost_backslash => "a single backslash is an escape character",
+            _ => return None,
+        };
+        Some((what, unquoted.unwrap_or(bare).to_owned()))
+    }
+
+    /// `dataDir` or `dataLogDir`.
+    pub fn directory(&self, key: &str) -> Option<&Directory> {
+        self.directories.iter().find(|directory| directory.key == key)
+    }
+
+    /// The file with the server list.
+    pub fn list_path(&self) -> PathBuf {
+        self.value("dynamicConfigFile").map_or_else(|| self.path.clone(), PathBuf::from)
+    }
+
+    /// A setting that may be a key of the file or a property.
+    fn setting(&self, key: &str) -> Option<&str> {
+        self.value(key).or_else(|| self.properties.value(&format!("zookeeper.{key}")))
     }
 
     /// The lines that count.
@@ -68,29 +164,19 @@ impl ConfigFile {
         }
     }
 
-    /// A command that sets a key, whether it is there or not.
-    pub fn set_command(&self, key: &str, value: &str) -> String {
-        let path = self.path.display();
-        match self.value(key) {
-            Some(_) => format!("sed -i 's|^ *{key} *=.*|{key}={value}|' {path}"),
-            None => format!("echo '{key}={value}' >> {path}"),
-        }
-    }
-
-    /// `dataDir`.
+    /// `dataDir`, as an absolute path.
     pub fn data_dir(&self) -> Option<PathBuf> {
-        self.value("dataDir").map(PathBuf::from)
+        Some(self.directory("dataDir")?.path.clone())
     }
 
     /// `dataLogDir`, which is `dataDir` unless set.
     pub fn data_log_dir(&self) -> Option<PathBuf> {
-        self.value("dataLogDir").map(PathBuf::from).or_else(|| self.data_dir())
+        self.directory("dataLogDir").map(|dir| dir.path.clone()).or_else(|| self.data_dir())
     }
 
     /// The text of `myid`, trimmed.
     pub fn my_id(&self) -> Option<String> {
-        let text = fs::read_to_string(self.data_dir()?.join("myid")).ok()?;
-        Some(text.trim().to_owned())
+        Some(text::first_line(&fs::read(self.data_dir()?.join("myid")).ok()?))
     }
 
     /// This server's number, if it is one.
@@ -122,13 +208,13 @@ impl ConfigFile {
 
     /// The ports that a server with this file listens on: which key says so, host and port.
     pub fn own_ports(&self) -> Vec<(&'static str, String, u16)> {
-        let port = |key: &str| u16::try_from(self.number(key)?).ok().filter(|port| *port > 0);
-        let host = |key: &str| self.value(key).unwrap_or("0.0.0.0").to_owned();
+        let port = |key: &str| self.setting(key)?.parse::<u16>().ok();
+        let host = |key: &str| self.setting(key).unwrap_or("0.0.0.0").to_owned();
         let mut ports = Vec::new();
         let client = self.client_address().filter(|(_, port)| *port > 0);
         ports.extend(client.map(|(host, port)| ("clientPort", host, port)));
         ports.extend(self.secure_address().map(|(host, port)| ("secureClientPort", host, port)));
-        if self.value("admin.enableServer") != Some("false") {
+        if self.setting("admin.enableServer").is_none_or(|is| is.eq_ignore_ascii_case("true")) {
             let port = port("admin.serverPort").unwrap_or(ADMIN_PORT);
             ports.push(("admin.serverPort", host("admin.serverAddress"), port));
         }
@@ -137,13 +223,22 @@ impl ConfigFile {
             prometheus
                 .map(|port| ("metricsProvider.httpPort", host("metricsProvider.httpHost"), port)),
         );
-        let member = self.server_id().filter(|_| self.is_member());
-        let member = member.and_then(|id| self.list.as_ref()?.members.get(&id));
-        for address in member.map(|member| &member.addresses).into_iter().flatten() {
+        for address in self.own_member().map(|member| &member.addresses).into_iter().flatten() {
             ports.push(("its quorum port", address.host.clone(), address.quorum_port));
             ports.push(("its election port", address.host.clone(), address.election_port));
         }
+        ports.retain(|(_, _, port)| *port > 0);
         ports
+    }
+
+    /// The line of the server list that `myid` names.
+    pub fn own_member(&self) -> Option<&Member> {
+        self.list.as_ref().filter(|_| self.is_member())?.members.get(&self.server_id()?)
+    }
+
+    /// `quorumListenOnAllIPs`.
+    pub fn listens_on_all_addresses(&self) -> bool {
+        self.value("quorumListenOnAllIPs").is_some_and(|is| is.eq_ignore_ascii_case("true"))
     }
 
     /// Whether this server takes part in elections.

@@ -102,7 +102,9 @@ impl DataFiles {
         DataFiles {
             files,
             logs: storage::logs(&OsVfs, &dirs.log_dir()).unwrap_or_default(),
-            my_id: fs::read_to_string(dirs.data_dir.join("myid")).ok(),
+            my_id: fs::read(dirs.data_dir.join("myid"))
+                .ok()
+                .map(|it| config::text::first_line(&it)),
             pid_file: pid_file(&dirs.data_dir),
             epoch_error: epoch_error(&dirs, &history),
             recent: RecentTxns::read(&dirs.log_dir(), limits, until),

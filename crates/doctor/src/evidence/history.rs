@@ -48,6 +48,14 @@ impl History {
         }
     }
 
+    /// The snapshot that a server would load.
+    pub(crate) fn snapshot_zxid(&self) -> Option<Zxid> {
+        match self {
+            History::Recovered(recovered, _) => recovered.snapshot_zxid,
+            _ => None,
+        }
+    }
+
     /// What is in memory after a start.
     pub fn contents(&self) -> Option<&Contents> {
         match self {

@@ -1,13 +1,18 @@
 //! What can be seen, gathered at once and before anybody judges it.
 
+mod access;
 mod admin;
 mod behind_glass;
 mod config_file;
 mod contents;
 mod data_files;
+mod directory;
 mod disk;
 mod history;
+mod installation;
 mod machine;
+mod member;
+mod one_server;
 mod process;
 mod reach;
 mod recent_txns;
@@ -20,17 +25,23 @@ use std::io;
 use std::path::PathBuf;
 use std::time::{Duration, Instant};
 
-use config::{Member, Membership, ServerId};
+use config::{Member, Membership, PeerAddress, ServerId};
 use storage::DataDirs;
 
+pub use access::{Denied, DirState};
 pub use config_file::ConfigFile;
 pub use contents::Contents;
 pub use data_files::{DataFiles, FileFacts, PidFile};
+pub(crate) use directory::has_data;
+pub use directory::{Directory, PathFlaw};
 pub(crate) use disk::SYNC_QUICK;
 pub use disk::{Disk, SyncTimes};
 pub use history::{History, QuotaDrift};
+pub use installation::{Installation, User};
 pub use machine::Machine;
-pub use process::Process;
+pub(crate) use member::MemberState;
+pub use one_server::Scope;
+pub use process::{Process, ServerProcess};
 pub use reach::{HostName, PeerPort, Purpose, Reach};
 pub use recent_txns::RecentTxns;
 pub use seal::Seal;
@@ -39,6 +50,7 @@ pub use server::Server;
 use crate::{Target, system};
 use admin::AdminView;
 use seal::Keys;
+use server::WORDS;
 use together::{Job, together};
 
 /// Which part of the time one answer may take: to connect, to ask, and all that twice when the
@@ -86,6 +98,12 @@ pub struct Evidence {
     pub machine: Machine,
     /// What was not ready in time.
     pub missed: Vec<String>,
+    /// The program and scripts that suggested commands use.
+    pub installation: Installation,
+    /// Where `proc` and `sys` are.
+    pub system: PathBuf,
+    /// Whether the short diagnosis has looked at the other members.
+    pub(crate) has_probed_network: bool,
 }
 
 /// A port of this machine that a configuration wants.
@@ -97,10 +115,12 @@ pub struct OwnPort {
     pub key: &'static str,
     /// The port.
     pub port: u16,
-    /// Whether somebody listens there.
+    /// Whether somebody listens there who is not known to be the configuration's server.
     pub is_taken: bool,
     /// Who, if that can be seen.
     pub owner: Option<String>,
+    /// Whether that is a ZooKeeper server.
+    pub is_owner_server: bool,
 }
 
 /// A port for TLS of this machine.
@@ -130,14 +150,18 @@ impl Evidence {
     pub fn gather(request: &Request) -> io::Result<Self> {
         let start = Instant::now();
         let (soon, end) = (start + request.time * 2 / 3, start + request.time);
-        let mut evidence =
-            Evidence { machine: system::machine(&request.system), ..Evidence::default() };
+        let (machine, system) = (system::machine(&request.system), request.system.clone());
+        let mut evidence = Evidence { machine, system, ..Evidence::default() };
         for target in &request.targets {
             if let Target::Config(path) = target {
                 let named = |error| io::Error::other(format!("{}: {error}", path.display()));
-                evidence.configs.push(ConfigFile::read(path).map_err(named)?);
+                evidence.configs.push(ConfigFile::find(path).map_err(named)?);
             }
         }
+        let first = evidence.configs.first().map(|config| config.path.as_path());
+        evidence.installation = Installation::find(first);
+        // Which ports are asked depends on which hosts are this machine.
+        evidence.learn(evidence.host_jobs(), start + request.time / 3);
         let mut jobs = evidence.data_jobs(request, start + request.time / 2);
         jobs.extend(evidence.own_port_jobs(request.patience()));
         jobs.extend(evidence.server_jobs(request));
@@ -149,7 +173,8 @@ impl Evidence {
         evidence.learn(jobs, if had_list { end } else { soon });
         if !had_list && evidence.list().is_some() {
             // The servers have told who else there is.
-            let jobs = evidence.member_jobs(request);
+            let mut jobs = evidence.member_jobs(request);
+            jobs.extend(evidence.host_jobs());
             evidence.learn(jobs, end);
         }
         Ok(evidence)
@@ -167,11 +192,29 @@ impl Evidence {
         self.data.iter().find(|data| data.dirs.data_dir == dir)
     }
 
+    /// The configuration of a data directory.
+    pub fn config_of(&self, data: &DataFiles) -> Option<&ConfigFile> {
+        self.configs.iter().find(|config| config.data_dir().as_ref() == Some(&data.dirs.data_dir))
+    }
+
+    /// Whether a server runs on the files, also one of another user.
+    pub fn is_in_use(&self, data: &DataFiles) -> bool {
+        data.user.is_some()
+            || data.pid_file.as_ref().is_some_and(|file| file.is_right)
+            || self.config_of(data).is_some_and(|config| config.process.is_some())
+    }
+
+    /// What the resolver says of a host of the server list.
+    pub fn host(&self, name: &str) -> Option<&HostName> {
+        self.hosts.iter().find(|known| known.host == name)
+    }
+
     /// The server at the client port of a member.
     pub fn server_of(&self, member: &Member) -> Option<&Server> {
         let (host, port) = self.client_address(member)?;
-        let known = self.hosts.iter().find(|known| known.host == host);
-        let machine = known.and_then(|known| known.machine.as_ref());
+        let here = "here".to_owned();
+        let known = self.host(&host).and_then(|known| known.machine.as_ref());
+        let machine = if host == "localhost" { Some(&here) } else { known };
         let is_there = |server: &Server| {
             server.host == host || (machine.is_some() && server.machine.as_ref() == machine)
         };
@@ -192,15 +235,38 @@ impl Evidence {
         };
         let own = self.configs.iter().find(|config| config.server_id() == Some(member.id));
         if let Some(own) = own {
-            return Some((host.clone(), port(own)?));
+            let bound = own.value("clientPortAddress").filter(|bound| !is_wildcard(bound));
+            let is_resolved = self.host(host).is_none_or(|known| known.addresses.is_ok());
+            let host = bound.unwrap_or(if is_resolved { host } else { "localhost" });
+            return Some((host.to_owned(), port(own)?));
         }
-        let is_alone_there = |other: &Member| {
-            other.id == member.id || other.addresses.first().is_none_or(|at| at.host != *host)
+        // Servers that share a machine have different client ports.
+        let machine = |host: &String| self.host(host).and_then(|known| known.machine.clone());
+        let is_same = |other: &String| {
+            other == host || machine(other).is_some() && machine(other) == machine(host)
         };
-        let guess = self.configs.iter().find_map(port);
-        guess
-            .filter(|_| self.list().is_some_and(|list| list.members.values().all(is_alone_there)))
-            .map(|port| (host.clone(), port))
+        let is_alone_there = |other: &Member| {
+            other.id == member.id || other.addresses.first().is_none_or(|at| !is_same(&at.host))
+        };
+        let list = self.list().filter(|list| list.members.values().all(is_alone_there))?;
+        // With a network of their own for clients, the addresses of the others are unknown.
+        let serves_at_listed_host = |config: &&ConfigFile| {
+            config.value("clientPortAddress").is_none_or(|bound| {
+                let mut listed = list.members.values().flat_map(|member| &member.addresses);
+                is_wildcard(bound) || listed.any(|listed| listed.host == bound)
+            })
+        };
+        let is_local = self.host(host).is_some_and(|known| known.is_local);
+        let has_id = self.configs.iter().any(|config| config.server_id().is_some());
+        let guess = self.configs.iter().filter(serves_at_listed_host).find_map(port);
+        guess.filter(|_| !(is_local && has_id)).map(|port| (host.clone(), port))
+    }
+
+    fn host_jobs(&self) -> Vec<Job<Fact>> {
+        let members = self.list().into_iter().flat_map(|list| list.members.into_values());
+        let hosts: BTreeSet<String> =
+            members.flat_map(|member| member.addresses).map(|address| address.host).collect();
+        hosts.iter().map(|host| resolve(host)).collect()
     }
 
     fn data_jobs(&self, request: &Request, until: Instant) -> Vec<Job<Fact>> {
@@ -234,7 +300,7 @@ impl Evidence {
         let mut jobs = Vec::new();
         for target in &request.targets {
             if let Target::Server { host, port } = target {
-                jobs.extend(ask(host, *port, true, patience, &keys));
+                jobs.extend(ask(host, *port, true, patience, &keys, &WORDS));
                 jobs.push(ask_admin(host, request.admin_port, patience));
             }
         }
@@ -246,7 +312,7 @@ impl Evidence {
             }
             let Some((host, port)) = plain.or(secure) else { continue };
             let host = here(&host);
-            jobs.extend(ask(host, port, false, patience, &keys));
+            jobs.extend(ask(host, port, false, patience, &keys, &WORDS));
             jobs.push(ask_admin(host, self.admin_port(request), patience));
         }
         jobs
@@ -267,21 +333,17 @@ impl Evidence {
         let mut hosts = BTreeSet::new();
         for member in list.members.values() {
             for address in &member.addresses {
-                for (port, purpose) in [
-                    (address.quorum_port, Purpose::Quorum),
-                    (address.election_port, Purpose::Election),
-                ] {
+                for (port, purpose) in ports_of(address) {
                     jobs.push(connect(member.id, &address.host, port, purpose, patience));
                 }
                 if hosts.insert(address.host.clone()) {
-                    jobs.push(resolve(&address.host));
                     jobs.push(ask_admin(&address.host, self.admin_port(request), patience));
                 }
             }
             if let Some((host, port)) = self.client_address(member)
                 && !is_asked(&host, port)
             {
-                jobs.extend(ask(&host, port, false, patience, &keys));
+                jobs.extend(ask(&host, port, false, patience, &keys, &WORDS));
             }
         }
         jobs
@@ -296,12 +358,29 @@ impl Evidence {
         let mut jobs = Vec::new();
         for (at, config) in self.configs.iter().enumerate() {
             for (key, host, port) in config.own_ports() {
-                let host = Some(host).filter(|host| !is_wildcard(host));
-                let host = host.unwrap_or_else(|| "localhost".to_owned());
+                // With a wrong myid the line is that of another machine.
+                if self.host(&host).is_some_and(|known| !known.is_local) {
+                    continue;
+                }
+                let host = here(&host).to_owned();
+                let pid = config.process.as_ref().map(|process| process.pid);
                 jobs.push(Job::new(format!("port {port}"), move || {
-                    let is_taken = Reach::of(&host, port, patience) == Reach::Open;
+                    let is_own =
+                        || pid.is_some_and(|pid| system::listens_on(pid, port) != Some(false));
+                    // Asked twice: a server opens its quorum port when it becomes the leader.
+                    let is_taken =
+                        !is_own() && Reach::of(&host, port, patience) == Reach::Open && !is_own();
                     let owner = if is_taken { net::port_owner(port) } else { None };
-                    Fact::OwnPort(OwnPort { config: at, key, port, is_taken, owner })
+                    let is_owner_server =
+                        owner.as_deref().and_then(owner_pid).is_some_and(system::is_server);
+                    Fact::OwnPort(OwnPort {
+                        config: at,
+                        key,
+                        port,
+                        is_taken,
+                        owner,
+                        is_owner_server,
+                    })
                 }));
             }
         }
@@ -321,6 +400,16 @@ impl Evidence {
                 Fact::PeerPort(port) => self.peer_ports.push(port),
                 Fact::Host(host) => self.hosts.push(host),
                 Fact::OwnPort(port) => self.own_ports.push(port),
+            }
+        }
+        // A lookup that hangs is no timeout of the port.
+        let mut reaches: Vec<_> =
+            self.peer_ports.iter_mut().map(|it| (&it.host, &mut it.reach)).collect();
+        reaches.extend(self.servers.iter_mut().map(|it| (&it.host, &mut it.reach)));
+        for (host, reach) in reaches {
+            let known = self.hosts.iter().find(|known| known.host == *host);
+            if let Some(Err(reason)) = known.map(|known| &known.addresses) {
+                *reach = Reach::NoName(reason.clone());
             }
         }
         // Known by one name, and told by the others by another.
@@ -344,12 +433,13 @@ fn ask(
     is_named: bool,
     patience: Duration,
     keys: &Keys,
+    words: &'static [&'static str],
 ) -> Option<Job<Fact>> {
     let silent = Fact::Server(Server::silent(host, port, is_named));
     let host = host.to_owned();
     let name = format!("the server at {host}:{port}");
     let keys = keys.clone();
-    let work = move || Fact::Server(Server::ask(&host, port, is_named, patience, &keys));
+    let work = move || Fact::Server(Server::ask(&host, port, is_named, patience, &keys, words));
     (port > 0).then(|| Job::new(name, work).or_if_late(silent))
 }
 
@@ -374,6 +464,10 @@ fn ask_admin(host: &str, port: u16, patience: Duration) -> Job<Fact> {
     Job::new("", work).or_if_late(late)
 }
 
+fn ports_of(address: &PeerAddress) -> [(u16, Purpose); 2] {
+    [(address.quorum_port, Purpose::Quorum), (address.election_port, Purpose::Election)]
+}
+
 fn connect(id: ServerId, host: &str, port: u16, purpose: Purpose, patience: Duration) -> Job<Fact> {
     let port_of = move |host: &str, reach| {
         Fact::PeerPort(PeerPort { id, host: host.to_owned(), port, purpose, reach })
@@ -385,8 +479,7 @@ fn connect(id: ServerId, host: &str, port: u16, purpose: Purpose, patience: Dura
 }
 
 fn resolve(host: &str) -> Job<Fact> {
-    let late = Err("the resolver does not answer".to_owned());
-    let late = Fact::Host(HostName { host: host.to_owned(), machine: None, addresses: late });
+    let late = Fact::Host(HostName::unresolved(host, "the resolver does not answer".to_owned()));
     let host = host.to_owned();
     Job::new("", move || Fact::Host(HostName::resolve(&host))).or_if_late(late)
 }
@@ -400,8 +493,7 @@ fn is_wildcard(host: &str) -> bool {
     matches!(host, "0.0.0.0" | "::" | "[::]")
 }
 
-/// The number and owner of a process, as [`net::port_owner`] says it.
-pub(crate) fn is_owner(owner: &str, process: &Process) -> bool {
-    owner == format!("process {}", process.pid)
-        || owner.starts_with(&format!("process {} ", process.pid))
+/// The process id in what [`net::port_owner`] says.
+pub(crate) fn owner_pid(owner: &str) -> Option<u32> {
+    owner.split(' ').nth(1)?.parse().ok()
 }

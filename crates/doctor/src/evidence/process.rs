@@ -1,4 +1,40 @@
-use std::fmt;
+use std::path::{Path, PathBuf};
+use std::{env, fmt, fs};
+
+use crate::system::{is_same_file, path_in_process, server_processes, working_dir};
+
+/// The running server of a configuration.
+#[derive(Debug, Clone, PartialEq, Eq)]
+pub struct ServerProcess {
+    /// Its process id.
+    pub pid: u32,
+    /// Its working directory, if this user may see it.
+    pub cwd: Option<PathBuf>,
+}
+
+impl ServerProcess {
+    pub(super) fn current() -> Self {
+        ServerProcess { pid: std::process::id(), cwd: env::current_dir().ok() }
+    }
+
+    /// The server that runs with this file, or with another one that has the same `dataDir`.
+    pub(super) fn find(config: &Path) -> Option<Self> {
+        let own_data = data_dir(config);
+        let is_it = |(pid, argument): &(u32, String)| {
+            let its_config = path_in_process(*pid, Path::new(argument));
+            let its_data = || Some(path_in_process(*pid, &data_dir(&its_config)?));
+            is_same_file(&its_config, config)
+                || own_data.as_ref().zip(its_data()).is_some_and(|(a, b)| is_same_file(a, &b))
+        };
+        let (pid, _) = server_processes().into_iter().find(is_it)?;
+        Some(ServerProcess { pid, cwd: working_dir(pid) })
+    }
+}
+
+fn data_dir(config: &Path) -> Option<PathBuf> {
+    let bytes = config.is_file().then(|| fs::read(config).ok())??;
+    Some(config::parse_properties(&bytes).ok()?.find("dataDir")?.value.clone().into())
+}
 
 /// A process of this machine.
 #[derive(Debug, Clone, PartialEq, Eq)]

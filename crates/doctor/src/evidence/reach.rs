@@ -1,6 +1,6 @@
 use std::fmt;
 use std::io::{self, ErrorKind};
-use std::net::{IpAddr, TcpListener, TcpStream, ToSocketAddrs};
+use std::net::{IpAddr, TcpListener, TcpStream, ToSocketAddrs, UdpSocket};
 use std::time::Duration;
 
 use config::ServerId;
@@ -38,6 +38,13 @@ impl Reach {
     }
 }
 
+impl Reach {
+    /// Whether packets are dropped or rejected on the way. A stopped server refuses instead.
+    pub(crate) fn is_filtered(&self) -> bool {
+        matches!(self, Reach::Silent | Reach::Failed(_))
+    }
+}
+
 impl From<io::Error> for Reach {
     fn from(error: io::Error) -> Self {
         match error.kind() {
@@ -52,9 +59,9 @@ impl fmt::Display for Reach {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         match self {
             Reach::Open => f.write_str("open"),
-            Reach::Refused => f.write_str("the machine answers, but nobody listens there"),
-            Reach::Silent => f.write_str("no answer; a firewall, or the machine is off"),
-            Reach::NoName(reason) => write!(f, "the name has no address ({reason})"),
+            Reach::Refused => f.write_str("connection refused"),
+            Reach::Silent => f.write_str("connection timed out"),
+            Reach::NoName(reason) => write!(f, "the host name cannot be resolved ({reason})"),
             Reach::Failed(reason) => f.write_str(reason),
         }
     }
@@ -93,14 +100,51 @@ pub struct HostName {
     pub machine: Option<String>,
     /// What the resolver said.
     pub addresses: Result<Vec<IpAddr>, String>,
+    /// Whether one of the addresses belongs to this machine.
+    pub is_local: bool,
+    /// The address of this machine that connections to the host come from.
+    pub source: Option<IpAddr>,
 }
 
 impl HostName {
     pub(super) fn resolve(host: &str) -> Self {
-        let addresses = (host, 0).to_socket_addrs().map_err(|error| error.to_string());
-        let addresses = addresses.map(|all| all.map(|address| address.ip()).collect());
-        HostName { host: host.to_owned(), machine: machine(host), addresses }
+        // In the order in which a server takes them.
+        match net::resolve(host, 0, &|| true) {
+            Err(error) => HostName::unresolved(host, error.to_string()),
+            Ok(found) => {
+                let addresses: Vec<IpAddr> = found.addresses.iter().map(|at| at.ip()).collect();
+                HostName {
+                    host: host.to_owned(),
+                    machine: machine(host),
+                    is_local: addresses.iter().any(|ip| TcpListener::bind((*ip, 0)).is_ok()),
+                    source: addresses.first().and_then(|ip| source_address(*ip)),
+                    addresses: Ok(addresses),
+                }
+            }
+        }
     }
+
+    pub(super) fn unresolved(host: &str, reason: String) -> Self {
+        let host = host.to_owned();
+        HostName { host, machine: None, addresses: Err(reason), is_local: false, source: None }
+    }
+
+    /// The address that a server binds.
+    pub(crate) fn address(&self) -> Option<IpAddr> {
+        self.addresses.as_ref().ok()?.first().copied()
+    }
+
+    /// Whether it is known to be another machine.
+    pub(crate) fn is_remote(&self) -> bool {
+        self.addresses.is_ok() && !self.is_local
+    }
+}
+
+/// Asks the routing table. Connecting a UDP socket sends nothing.
+fn source_address(to: IpAddr) -> Option<IpAddr> {
+    let socket = UdpSocket::bind(if to.is_ipv4() { "0.0.0.0:0" } else { "[::]:0" }).ok()?;
+    socket.connect((to, 1)).ok()?;
+    Some(socket.local_addr().ok()?.ip())
 }
 
 /// The same text for all names of one machine: its address, or `here`.

@@ -7,10 +7,11 @@ use proto::Zxid;
 use super::admin::AdminView;
 use super::reach::{self, Reach};
 use super::seal::{Keys, Seal};
+use crate::shell::quote;
 
 /// What is asked, `srvr` first: it is never switched off. None of them changes anything or costs
 /// more than a few numbers.
-const WORDS: [&str; 6] = ["srvr", "mntr", "conf", "hash", "wchs", "envi"];
+pub(super) const WORDS: [&str; 6] = ["srvr", "mntr", "conf", "hash", "wchs", "envi"];
 const NOT_SERVING: &str = "This ZooKeeper instance is not currently serving requests";
 const NOT_ALLOWED: &str = "is not executed because it is not in the whitelist";
 
@@ -45,6 +46,7 @@ impl Server {
         is_named: bool,
         patience: Duration,
         keys: &Keys,
+        words: &[&'static str],
     ) -> Self {
         let reach = Reach::of(host, port, patience);
         let mut server =
@@ -54,14 +56,14 @@ impl Server {
         }
         let plain = |word: &str| net::ask_word(host, port, word, patience).map_err(drop);
         let asked = Instant::now();
-        server.ask_all(plain);
+        server.ask_all(words, plain);
         // Who speaks TLS hangs up at once on hearing plain text.
         if !server.is_zookeeper()
             && asked.elapsed() < patience
             && let Some(mut seal) = Seal::look(host, port, patience)
         {
             server.answers.clear();
-            server.ask_all(|word| {
+            server.ask_all(words, |word| {
                 keys.ask(host, port, word, patience).map_err(|why| seal.refusal = Some(why))
             });
             server.seal = Some(seal);
@@ -69,8 +71,8 @@ impl Server {
         server
     }
 
-    fn ask_all(&mut self, mut ask: impl FnMut(&str) -> Result<String, ()>) {
-        for word in WORDS {
+    fn ask_all(&mut self, words: &[&'static str], mut ask: impl FnMut(&str) -> Result<String, ()>) {
+        for &word in words {
             match ask(word) {
                 // What is no ZooKeeper server, or cannot be understood, need not be asked more.
                 Ok(answer) if word == "srvr" && answer.is_empty() => break,
@@ -118,10 +120,10 @@ impl Server {
         }
     }
 
-    /// The words that ask it again.
+    /// The arguments of `oxkeeper` that ask it again.
     pub fn ask_command(&self, word: &str) -> String {
         let secure = if self.seal.is_some() { " true" } else { "" };
-        format!("oxkeeper 4lw {} {} {word}{secure}", self.host, self.port)
+        format!("4lw {} {} {word}{secure}", quote(&self.host), self.port)
     }
 
     /// Whether it speaks TLS and does not talk to us: nobody can say how it is.
@@ -132,6 +134,11 @@ impl Server {
     /// Whether it answers as a ZooKeeper server does.
     pub fn is_zookeeper(&self) -> bool {
         self.is_serving() || self.answers.get("srvr").is_some_and(|text| text.contains(NOT_SERVING))
+    }
+
+    /// Whether it is this program rather than Apache's.
+    pub(super) fn is_oxkeeper(&self) -> bool {
+        self.line("Zookeeper version: ").is_some_and(|version| version.contains("oxkeeper"))
     }
 
     /// Whether it serves clients.

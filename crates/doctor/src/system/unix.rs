@@ -2,8 +2,12 @@
 
 use std::fs::{self, File, Metadata, OpenOptions};
 use std::io;
-use std::os::unix::fs::{MetadataExt, OpenOptionsExt};
-use std::path::Path;
+use std::os::unix::fs::{DirBuilderExt, MetadataExt, OpenOptionsExt, chown};
+use std::path::{Path, PathBuf};
+
+use rustix::fs::{Access, access};
+use rustix::io::Errno;
+use rustix::process::{Pid, geteuid, test_kill_process};
 
 use super::Room;
 use crate::evidence::{Machine, Process};
@@ -13,6 +17,44 @@ pub(crate) fn private_file() -> OpenOptions {
     let mut options = OpenOptions::new();
     options.mode(0o600);
     options
+}
+
+/// Creates a directory that nobody else may read.
+pub(crate) fn create_private_dir(path: &Path) -> io::Result<()> {
+    fs::DirBuilder::new().mode(0o700).create(path)
+}
+
+/// Gives `to` the owner of `from`, so that a copy made by root suits the server's user.
+pub(crate) fn copy_owner(from: &Path, to: &Path) -> io::Result<()> {
+    let meta = fs::metadata(from)?;
+    if geteuid().is_root() { chown(to, Some(meta.uid()), Some(meta.gid())) } else { Ok(()) }
+}
+
+pub(crate) fn current_uid() -> u32 {
+    geteuid().as_raw()
+}
+
+/// The login name of a local user.
+pub(crate) fn user_name(uid: u32) -> Option<String> {
+    fs::read_to_string("/etc/passwd").ok()?.lines().find_map(|line| {
+        let mut fields = line.split(':');
+        let name = fields.next()?;
+        (fields.nth(1)?.parse() == Ok(uid)).then(|| name.to_owned())
+    })
+}
+
+/// Whether permissions let a user write. For another user than this one, groups count as a yes.
+pub(crate) fn may_write(path: &Path, uid: u32) -> bool {
+    if uid == current_uid() {
+        return access(path, Access::WRITE_OK) != Err(Errno::ACCESS);
+    }
+    let Ok(meta) = fs::metadata(path) else { return true };
+    meta.mode() & if meta.uid() == uid { 0o200 } else { 0o022 } != 0
+}
+
+pub(crate) fn is_same_file(one: &Path, other: &Path) -> bool {
+    let identity = |path| fs::metadata(path).ok().map(|meta| (meta.dev(), meta.ino()));
+    identity(one).is_some_and(|one| identity(other) == Some(one))
 }
 
 /// Makes a file durable.
@@ -59,15 +101,23 @@ pub(crate) fn machine(root: &Path) -> Machine {
 /// user may not look at other users' processes.
 pub(crate) fn user_of(dir: &Path) -> Option<Process> {
     let dir = dir.canonicalize().ok()?;
-    let pids = fs::read_dir("/proc").ok()?.flatten();
-    let pids = pids.filter_map(|entry| entry.file_name().to_str()?.parse::<u32>().ok());
-    let mut others = pids.filter(|pid| *pid != std::process::id());
-    others.find(|pid| has_open_below(*pid, &dir)).map(process)
+    other_pids().find(|pid| has_open_below(*pid, &dir)).map(process)
+}
+
+fn other_pids() -> impl Iterator<Item = u32> {
+    let entries = fs::read_dir("/proc").into_iter().flatten().flatten();
+    let pids = entries.filter_map(|entry| entry.file_name().to_str()?.parse::<u32>().ok());
+    pids.filter(|pid| *pid != std::process::id())
 }
 
 fn has_open_below(pid: u32, dir: &Path) -> bool {
     let Ok(files) = fs::read_dir(format!("/proc/{pid}/fd")) else { return false };
-    files.flatten().any(|file| fs::read_link(file.path()).is_ok_and(|to| to.starts_with(dir)))
+    let is_below = |file: fs::DirEntry| {
+        // In a container the same path is another file.
+        fs::read_link(file.path())
+            .is_ok_and(|to| to.starts_with(dir) && is_same_file(&to, &file.path()))
+    };
+    files.flatten().any(is_below)
 }
 
 fn process(pid: u32) -> Process {
@@ -86,9 +136,69 @@ fn process(pid: u32) -> Process {
     }
 }
 
-/// Whether a process is a ZooKeeper server, by its command line.
+/// Whether a process is a ZooKeeper server. One that runs but cannot be inspected may be.
 pub(crate) fn is_server(pid: u32) -> bool {
-    let words = fs::read(format!("/proc/{pid}/cmdline")).unwrap_or_default();
-    let words = String::from_utf8_lossy(&words).to_lowercase();
-    ["quorumpeermain", "zookeeper", "oxkeeper"].iter().any(|name| words.contains(name))
+    match arguments(pid) {
+        Some(arguments) => is_server_command(&arguments),
+        None => (pid.try_into().ok().and_then(Pid::from_raw))
+            .is_some_and(|pid| test_kill_process(pid) != Err(Errno::SRCH)),
+    }
+}
+
+/// The running servers, Apache's and ours, each with its last argument.
+pub(crate) fn server_processes() -> Vec<(u32, String)> {
+    let server = |pid| {
+        let mut arguments = arguments(pid).filter(|arguments| is_server_command(arguments))?;
+        Some((pid, arguments.pop()?))
+    };
+    other_pids().filter_map(server).collect()
+}
+
+fn arguments(pid: u32) -> Option<Vec<String>> {
+    let bytes = fs::read(format!("/proc/{pid}/cmdline")).ok()?;
+    Some(String::from_utf8_lossy(&bytes).split_terminator('\0').map(str::to_owned).collect())
+}
+
+fn is_server_command(arguments: &[String]) -> bool {
+    let is_main_class =
+        |word: &String| word.starts_with("org.apache.zookeeper.server.") && word.ends_with("Main");
+    let is_ours = match arguments {
+        [program, first, ..] => {
+            Path::new(program).ends_with("oxkeeper")
+                && (first == "server" || first.ends_with(".cfg"))
+        }
+        _ => false,
+    };
+    is_ours || arguments.iter().any(is_main_class)
+}
+
+/// `None` for a process of another user.
+pub(crate) fn working_dir(pid: u32) -> Option<PathBuf> {
+    fs::read_link(format!("/proc/{pid}/cwd")).ok()
+}
+
+/// A path as a process sees it, which may be in a container.
+pub(crate) fn path_in_process(pid: u32, path: &Path) -> PathBuf {
+    let root = PathBuf::from(format!("/proc/{pid}/root"));
+    match path.strip_prefix("/") {
+        Ok(below) if root.exists() => root.join(below),
+        Ok(_) => path.to_owned(),
+        Err(_) => Path::new(&format!("/proc/{pid}/cwd")).join(path),
+    }
+}
+
+/// Whether a process listens on a TCP port; `None` if that is hidden from this user.
+pub(crate) fn listens_on(pid: u32, port: u16) -> Option<bool> {
+    const LISTEN: &str = "0A";
+    let files = fs::read_dir(format!("/proc/{pid}/fd")).ok()?.flatten();
+    let open: Vec<PathBuf> = files.filter_map(|file| fs::read_link(file.path()).ok()).collect();
+    let table = |name| fs::read_to_string(format!("/proc/{pid}/net/{name}")).unwrap_or_default();
+    let suffix = format!(":{port:04X}");
+    let is_its_listener = |line: &str| match line.split_whitespace().collect::<Vec<_>>()[..] {
+        [_, local, _, LISTEN, _, _, _, _, _, inode, ..] => {
+            local.ends_with(&suffix) && open.contains(&format!("socket:[{inode}]").into())
+        }
+        _ => false,
+    };
+    Some((table("tcp") + &table("tcp6")).lines().any(is_its_listener))
 }

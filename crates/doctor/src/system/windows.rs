@@ -3,7 +3,7 @@
 use std::fs::{self, File, Metadata, OpenOptions};
 use std::io;
 use std::os::windows::fs::OpenOptionsExt as _;
-use std::path::Path;
+use std::path::{Path, PathBuf};
 
 use sysinfo::{Disks, System};
 
@@ -15,6 +15,51 @@ const ERROR_SHARING_VIOLATION: i32 = 32;
 /// Options for a new file. Who may read it is decided by its folder.
 pub(crate) fn private_file() -> OpenOptions {
     OpenOptions::new()
+}
+
+/// Creates a directory. Who may read it is decided by its parent.
+pub(crate) fn create_private_dir(path: &Path) -> io::Result<()> {
+    fs::create_dir(path)
+}
+
+/// Permissions are inherited from the directory.
+pub(crate) fn copy_owner(_: &Path, _: &Path) -> io::Result<()> {
+    Ok(())
+}
+
+/// Users have no numbers here.
+pub(crate) fn current_uid() -> u32 {
+    0
+}
+
+pub(crate) fn user_name(_: u32) -> Option<String> {
+    None
+}
+
+/// Access control lists are not examined.
+pub(crate) fn may_write(_: &Path, _: u32) -> bool {
+    true
+}
+
+pub(crate) fn is_same_file(one: &Path, other: &Path) -> bool {
+    one.canonicalize().is_ok_and(|one| other.canonicalize().ok() == Some(one))
+}
+
+/// Other processes are not examined.
+pub(crate) fn server_processes() -> Vec<(u32, String)> {
+    Vec::new()
+}
+
+pub(crate) fn working_dir(_: u32) -> Option<PathBuf> {
+    None
+}
+
+pub(crate) fn path_in_process(_: u32, path: &Path) -> PathBuf {
+    path.to_owned()
+}
+
+pub(crate) fn listens_on(_: u32, _: u16) -> Option<bool> {
+    None
 }
 
 /// Makes a file durable, for which it has to be open for writing.

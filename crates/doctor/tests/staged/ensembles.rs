@@ -71,6 +71,10 @@ pub fn look(site: &Site, mut members: Vec<Member>) -> Evidence {
     site.look(&targets)
 }
 
+fn stop(member: &mut Member) {
+    (member.client, member.quorum, member.election) = (None, None, None);
+}
+
 fn ensemble(site: &Site, spoil: impl FnOnce(&mut Vec<Member>)) -> Evidence {
     let mut members = members();
     spoil(&mut members);
@@ -92,7 +96,7 @@ fn with_metrics(site: &Site, metrics: &str) -> Evidence {
 /// A server that answers `srvr` only, and has an admin server with this time.
 fn with_admin(site: &Site, time: Timestamp) -> Evidence {
     let port = FakeServer::start(&[("srvr", srvr("standalone", 5))]).port;
-    let settings = format!(r#"{{"client_port": {port}, "data_dir": "/d/version-2"}}"#);
+    let settings = format!(r#"{{"client_port": {port}, "data_dir": "/"}}"#);
     let date = time.strftime("%a, %d %b %Y %H:%M:%S GMT").to_string();
     let monitor = r#"{"digest_mismatches_count": 2, "command": "monitor", "error": null}"#;
     let answers = [("configuration", settings), ("monitor", monitor.to_owned())];
@@ -108,14 +112,14 @@ fn with_admin(site: &Site, time: Timestamp) -> Evidence {
 #[test]
 fn one_server() {
     const FAULTS: &[Fault] = &[
-        ("server-down", "zkServer.sh start", |site| {
+        ("server-down", "/dev/tcp", |site| {
             let port = listen().1;
             site.look(&[Target::Server { host: "127.0.0.1".to_owned(), port }])
         }),
-        ("host-unknown", "getent hosts no-such-host.invalid", |site| {
+        ("host-unknown", "getent hosts -- no-such-host.invalid", |site| {
             site.look(&[Target::Server { host: "no-such-host.invalid".to_owned(), port: 2181 }])
         }),
-        ("server-silent", "jstack", |site| {
+        ("server-silent", "ss -ltnp", |site| {
             let (_silent, port) = listen();
             let target = Target::Server { host: "127.0.0.1".to_owned(), port };
             site.look_for(&[target], Duration::from_secs(3))
@@ -123,20 +127,20 @@ fn one_server() {
         ("server-silent", "ss -ltnp", |site| alone(site, &[("srvr", "HTTP/1.1 400\n".to_owned())])),
         ("not-serving", "srvr", |site| alone(site, &[("srvr", NOT_SERVING.to_owned())])),
         ("read-only", "conf", |site| alone(site, &[("srvr", srvr("read-only", 5))])),
-        ("words-off", "whitelist", |site| alone(site, &[("srvr", srvr("standalone", 5))])),
-        ("digest-alarm", "version-2", |site| with_metrics(site, "digest_mismatches_count=3")),
+        ("words-off", "srvr", |site| alone(site, &[("srvr", srvr("standalone", 5))])),
+        ("digest-alarm", "mntr", |site| with_metrics(site, "digest_mismatches_count=3")),
         ("watch-storm", "wchs", |site| with_metrics(site, "max_node_changed_watch_count=5000.0")),
         ("watch-storm", "wchs", |site| with_metrics(site, "watch_count=3000000")),
-        ("fsync-slow", "iostat", |site| with_metrics(site, "avg_fsynctime=250.5 cnt_fsynctime=99")),
+        ("fsync-slow", "df -h", |site| with_metrics(site, "avg_fsynctime=250.5 cnt_fsynctime=99")),
         ("overload", "mntr", |site| with_metrics(site, "outstanding_requests=900")),
-        ("open-files", "LimitNOFILE", |site| {
+        ("open-files", "mntr", |site| {
             with_metrics(site, "open_file_descriptor_count=4000 max_file_descriptor_count=4096")
         }),
-        ("clocks-apart", "chronyc", |site| {
+        ("clocks-apart", "date -u", |site| {
             with_admin(site, Timestamp::now().checked_sub(1.hour()).expect("a time"))
         }),
         // The words of Java's default say nothing of it.
-        ("digest-alarm", "mv /d/version-2", |site| with_admin(site, Timestamp::now())),
+        ("digest-alarm", "ls -l", |site| with_admin(site, Timestamp::now())),
     ];
     must_name(FAULTS);
 }
@@ -144,23 +148,20 @@ fn one_server() {
 #[test]
 fn servers_together() {
     const FAULTS: &[Fault] = &[
-        ("no-leader", "nc -vz", |site| {
+        ("no-leader", "/dev/tcp", |site| {
             ensemble(site, |all| all.iter_mut().for_each(|one| one.srvr = NOT_SERVING.to_owned()))
         }),
-        ("no-quorum", "zkServer.sh start", |site| {
+        ("no-quorum", "/dev/tcp", |site| {
             ensemble(site, |all| {
                 all[0].srvr = NOT_SERVING.to_owned();
-                all[1].client = None;
-                all[2].client = None;
+                all[1..].iter_mut().for_each(stop);
             })
         }),
-        ("cut-off", "nc -vz 127.0.0.1", |site| {
-            ensemble(site, |all| all[2].srvr = NOT_SERVING.to_owned())
-        }),
+        ("cut-off", "/dev/tcp", |site| ensemble(site, |all| all[2].srvr = NOT_SERVING.to_owned())),
         ("myid-twice", "conf", |site| ensemble(site, |all| all[2].id = 1)),
         ("two-leaders", "conf", |site| ensemble(site, |all| all[1].srvr = srvr("leader", ZXID))),
-        ("election-port", "nc -vz", |site| ensemble(site, |all| all[1].election = None)),
-        ("election-port", "nc -vz", |site| {
+        ("election-port", "/dev/tcp", |site| ensemble(site, |all| all[1].election = None)),
+        ("election-port", "/dev/tcp", |site| {
             // Another member, and nobody says where it takes clients.
             ensemble(site, |all| {
                 all[1].election = None;
@@ -168,7 +169,7 @@ fn servers_together() {
                 all[1].is_listed_with_client = false;
             })
         }),
-        ("quorum-port", "nc -vz", |site| ensemble(site, |all| all[0].quorum = None)),
+        ("quorum-port", "/dev/tcp", |site| ensemble(site, |all| all[0].quorum = None)),
         ("not-synced", "mntr", |site| {
             ensemble(site, |all| all[0].mntr = "zk_synced_followers\t1\n".to_owned())
         }),
@@ -176,13 +177,15 @@ fn servers_together() {
         ("trees-differ", "hash", |site| {
             ensemble(site, |all| all[2].hash = "100000080: 43\n".to_owned())
         }),
-        ("releases-differ", "version", |site| {
+        ("releases-differ", "srvr", |site| {
             ensemble(site, |all| all[2].srvr = all[2].srvr.replace("3.9.5", "3.6.3"))
         }),
-        ("standalone", "conf", |site| {
+        ("standalone", "srvr", |site| {
             ensemble(site, |all| all.iter_mut().for_each(|one| one.srvr = srvr("standalone", 9)))
         }),
-        ("server-down", "zkServer.sh start", |site| ensemble(site, |all| all[1].client = None)),
+        ("member-alone", "srvr", |site| ensemble(site, |all| all[2].srvr = srvr("standalone", 9))),
+        ("server-down", "/dev/tcp", |site| ensemble(site, |all| stop(&mut all[1]))),
+        ("client-port", "/dev/tcp", |site| ensemble(site, |all| all[1].client = None)),
     ];
     must_name(FAULTS);
 }

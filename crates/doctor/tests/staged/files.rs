@@ -22,26 +22,26 @@ fn tree(site: &Site, nodes: &[Node<'_>]) -> Evidence {
 #[test]
 fn damaged_histories() {
     const FAULTS: &[Fault] = &[
-        ("log-torn", "truncate -s", |site| history(site, |files| files.tear("log.3"))),
-        ("log-torn", "rm", |site| {
+        ("log-torn", "--only log-torn", |site| history(site, |files| files.tear("log.3"))),
+        ("log-torn", "--only log-torn", |site| {
             history(site, |files| std::fs::write(files.path("log.7"), b"ZKLG").expect("written"))
         }),
-        ("log-damaged", "zkTxnLogToolkit.sh -r", |site| {
+        ("log-damaged", "cp -a", |site| {
             history(site, |files| files.edit("log.3", |log| log[80] ^= 1))
         }),
-        ("log-damaged", "zkTxnLogToolkit.sh -r", |site| {
+        ("log-damaged", "cp -a", |site| {
             history(site, |files| files.edit("log.3", |log| log[..4].copy_from_slice(b"oops")))
         }),
-        // A member has others to get everything from.
-        ("log-damaged", "from its leader", |site| {
+        ("log-damaged", "cp -a", |site| {
             site.write("data/myid", "1");
+            site.write("data/version-2/currentEpoch", "0");
             history(site, |files| files.edit("log.3", |log| log[80] ^= 1))
         }),
-        ("log-gap", "back-up", |site| history(site, |files| files.log(&[9, 10], |_| TIME_MS))),
-        ("snapshot-missing", "back-up", |site| {
+        ("log-gap", "cp -a", |site| history(site, |files| files.log(&[9, 10], |_| TIME_MS))),
+        ("snapshot-missing", "cp -a", |site| {
             history(site, |files| std::fs::remove_file(files.path("snapshot.2")).expect("removed"))
         }),
-        ("snapshot-missing", "back-up", |site| {
+        ("snapshot-missing", "cp -a", |site| {
             history(site, |files| files.edit("snapshot.2", |bytes| bytes[60] ^= 1))
         }),
         ("snapshot-damaged", "mv", |site| {
@@ -50,41 +50,45 @@ fn damaged_histories() {
                 files.edit("snapshot.5", |bytes| bytes[60] ^= 1);
             })
         }),
-        ("epochs", "back-up", |site| {
+        ("epochs", "mv -n", |site| {
             site.write("data/version-2/currentEpoch", "5");
             site.write("data/version-2/acceptedEpoch", "3");
             history(site, |_| {})
         }),
-        ("epochs", "back-up", |site| {
+        ("epochs", "mv -n", |site| {
             site.write("data/version-2/currentEpoch", "five");
             history(site, |_| {})
         }),
-        ("logs-missing", "find", |site| {
+        ("logs-missing", "ls -l", |site| {
             history(site, |files| std::fs::remove_file(files.path("log.3")).expect("removed"))
         }),
         ("history-left", "ls -l", |site| {
             site.write("data/version-2/set-aside/log.1", "");
             history(site, |_| {})
         }),
-        ("history-left", "start", |site| {
+        ("history-left", "ls -l", |site| {
             site.write("data/version-2/incoming/log.1", "");
             history(site, |_| {})
         }),
-        ("history-left", "start", |site| {
+        ("history-left", "ls -l", |site| {
             site.write("data/version-2/pending-set-aside", "");
             history(site, |_| {})
         }),
-        ("clock-back", "chronyc", |site| {
+        ("history-left", "mv -n", |site| {
+            site.write("data/version-2/snapshot.9.tmp", "");
+            history(site, |_| {})
+        }),
+        ("clock-back", "date -u", |site| {
             Files::empty(site, "data").snapshot(2, &[], None);
             let files = Files { dir: site.path("data/version-2") };
             files.log(&[3, 4, 5], |zxid| TIME_MS - zxid * 60_000);
             site.look_at_data("data")
         }),
-        ("digest-wrong", "back-up", |site| {
+        ("digest-wrong", "cp -a", |site| {
             Files::empty(site, "data").snapshot(2, &[("/a", b"1", -1, 0)], Some(12345));
             site.look_at_data("data")
         }),
-        ("diverged", "zkSnapshotComparer.sh", |site| {
+        ("diverged", "snapshot-compare", |site| {
             Files::healthy(site, "data");
             let other = Files::empty(site, "other");
             other.snapshot(2, &[], None);
@@ -98,8 +102,8 @@ fn damaged_histories() {
 #[test]
 fn nodes_that_make_trouble() {
     const FAULTS: &[Fault] = &[
-        ("ephemeral-orphaned", "delete /lock", |site| tree(site, &[("/lock", b"", -1, 99)])),
-        ("quota-drift", "restart", |site| {
+        ("ephemeral-orphaned", "snapshot-summary", |site| tree(site, &[("/lock", b"", -1, 99)])),
+        ("quota-drift", "snapshot-summary", |site| {
             tree(
                 site,
                 &[
@@ -110,7 +114,7 @@ fn nodes_that_make_trouble() {
                 ],
             )
         }),
-        ("quota-exceeded", "listquota /a", |site| {
+        ("quota-exceeded", "snapshot-summary", |site| {
             tree(
                 site,
                 &[
@@ -122,14 +126,28 @@ fn nodes_that_make_trouble() {
                 ],
             )
         }),
-        ("node-large", "stat /big", |site| tree(site, &[("/big", &[7; 700_000], -1, 0)])),
-        ("children-many", "getAllChildrenNumber /many", |site| {
+        ("node-large", "snapshot-summary", |site| tree(site, &[("/big", &[7; 700_000], -1, 0)])),
+        ("children-many", "snapshot-summary", |site| {
             let names: Vec<String> = (0..3000).map(|at| format!("/many/{at:0>250}")).collect();
             let mut nodes: Vec<Node<'_>> = vec![("/many", b"", -1, 0)];
             nodes.extend(names.iter().map(|name| (name.as_str(), &b""[..], -1, 0)));
             tree(site, &nodes)
         }),
-        ("acl-lost", "getAcl", |site| tree(site, &[("/a", b"", 55, 0), ("/e", b"", -1, SESSION)])),
+        ("acl-lost", "snapshot-summary", |site| {
+            tree(site, &[("/a", b"", 55, 0), ("/e", b"", -1, SESSION)])
+        }),
     ];
     must_name(FAULTS);
+}
+
+/// Container images write a `myid` for a single server, too. It has no leader to get its data from.
+#[test]
+fn a_single_server_is_never_told_to_drop_its_data() {
+    let site = Site::new();
+    site.write("data/myid", "1");
+    Files::healthy(&site, "data").edit("log.3", |log| log[80] ^= 1);
+    let report = doctor::Report::new(&site.config("server.1=127.0.0.1:1:2;3\n"));
+    let found = report.findings.iter().find(|finding| finding.check == "log-damaged");
+    let fix = found.and_then(|finding| finding.fix.as_ref()).expect("advice");
+    assert!(fix.contains("from a backup") && !fix.contains("leader"), "{fix}");
 }

@@ -1,4 +1,4 @@
-//! Disks, memory and owners of files that no test can have for real.
+//! Disks and memory that no test can have for real.
 
 use std::time::Duration;
 
@@ -17,32 +17,30 @@ fn machine(site: &Site, spoil: impl FnOnce(&mut DataFiles)) -> Evidence {
 
 fn server(swapped_kib: u64, open_files: usize) -> Option<Process> {
     let name = "java".to_owned();
-    Some(Process { pid: 4711, name, swapped_kib, open_files, open_files_max: Some(4096) })
+    Some(Process {
+        pid: std::process::id(),
+        name,
+        swapped_kib,
+        open_files,
+        open_files_max: Some(4096),
+    })
 }
 
 #[test]
 fn machines() {
     const FAULTS: &[Fault] = &[
-        ("disk-full", "oxkeeper purge", |site| {
+        ("disk-full", "purge", |site| {
+            (3..=6).for_each(|zxid| Files::empty(site, "data").snapshot(zxid, &[], None));
             machine(site, |data| data.disk.free_bytes = Some(1 << 20))
         }),
-        ("disk-full", "oxkeeper purge", |site| {
-            machine(site, |data| data.disk.free_files = Some(3))
-        }),
-        ("disk-slow", "iostat", |site| {
+        ("disk-full", "df -h", |site| machine(site, |data| data.disk.free_files = Some(3))),
+        ("disk-slow", "df -h", |site| {
             let time = Duration::from_millis(300);
             machine(site, |data| data.disk.sync = Some(SyncTimes { shortest: time, middle: time }))
         }),
-        ("foreign-files", "chown -R", |site| {
-            machine(site, |data| {
-                let log = data.dirs.log_dir().join("log.3");
-                let log = data.files.iter_mut().find(|file| file.path == log).expect("listed");
-                log.owner += 1;
-            })
-        }),
-        ("swap", "swapoff", |site| machine(site, |data| data.user = server(2048, 10))),
-        ("open-files", "LimitNOFILE", |site| machine(site, |data| data.user = server(0, 4000))),
-        ("swap", "vm.swappiness", |site| {
+        ("swap", "VmSwap", |site| machine(site, |data| data.user = server(2048, 10))),
+        ("open-files", "limits", |site| machine(site, |data| data.user = server(0, 4000))),
+        ("swap", "vm/swappiness", |site| {
             site.write(
                 "proc/meminfo",
                 "MemTotal: 9 kB\nMemAvailable: 9000000 kB\nSwapTotal: 99 kB\n",
@@ -54,11 +52,11 @@ fn machines() {
             site.write("sys/kernel/mm/transparent_hugepage/enabled", "[always] madvise never\n");
             machine(site, |_| {})
         }),
-        ("memory-low", "Summary", |site| {
+        ("memory-low", "ls -l", |site| {
             site.write("proc/meminfo", "MemTotal: 1000000 kB\nMemAvailable: 0 kB\n");
             machine(site, |_| {})
         }),
-        ("memory-low", "Summary", |site| {
+        ("memory-low", "ls -l", |site| {
             site.write("sys/fs/cgroup/memory.max", "5000\n");
             site.write("sys/fs/cgroup/memory.current", "4900\n");
             machine(site, |_| {})

@@ -1,5 +1,5 @@
 //! Faults made on purpose. Each is staged in a folder of its own, with small fake servers where one
-//! is needed, and must be named together with the right next step.
+//! is needed, and must be named together with a command that runs and does no harm.
 
 mod ensembles;
 mod fake_server;
@@ -11,3 +11,21 @@ mod repairs;
 mod sealed;
 mod settings;
 mod site;
+
+/// Faults that need several hosts or users are staged with the scripts.
+#[test]
+fn every_check_is_staged() {
+    let tests = [
+        include_str!("ensembles.rs"),
+        include_str!("files.rs"),
+        include_str!("machines.rs"),
+        include_str!("sealed.rs"),
+        include_str!("settings.rs"),
+        include_str!("../../../oxkeeper/tests/scripts/guide.rs"),
+        include_str!("../../../oxkeeper/tests/scripts/advice.rs"),
+    ]
+    .concat();
+    let names = doctor::CHECKS.iter().map(|check| check.name);
+    let missing: Vec<_> = names.filter(|name| !tests.contains(&format!("\"{name}\""))).collect();
+    assert_eq!(missing, [""; 0]);
+}

@@ -65,11 +65,13 @@ fn a_port_that_refuses_us_says_whose_it_is() {
     let Some(keys) = Keys::for_test("a_port_that_refuses_us") else { return };
     let port = serve(&stores(&keys));
     let target = Target::Server { host: "127.0.0.1".to_owned(), port };
-    let report = Report::new(&Site::new().look(&[target]));
+    let site = Site::new();
+    let report = Report::new(&site.look(&[target]));
     let found = |name: &str| report.findings.iter().find(|finding| finding.check == name);
     let sealed = found("tls-closed").unwrap_or_else(|| panic!("{report}"));
     assert!(sealed.what.contains("CN=server,O=Oxkeeper"), "{report}");
-    assert!(sealed.next.contains("CLIENT_JVMFLAGS"), "{report}");
+    assert!(sealed.fix.as_ref().unwrap().contains("CLIENT_JVMFLAGS"), "{report}");
+    site.run_command(sealed).unwrap();
     assert!(found("server-silent").is_none(), "{report}");
 }
 
@@ -84,11 +86,13 @@ fn a_certificate_that_ends_soon_is_named_before() {
     // Beside a plain port, which is the one that is asked.
     let lines =
         format!("clientPort=1\nsecureClientPort={port}\nsecureClientPortAddress=127.0.0.1\n");
-    let report = Report::new(&Site::new().config(&lines));
+    let site = Site::new();
+    let report = Report::new(&site.config(&lines));
     let found = report.findings.iter().find(|finding| finding.check == "certificate-ends");
     let found = found.unwrap_or_else(|| panic!("{report}"));
     assert!(found.what.contains("CN=old ends in "), "{report}");
     assert!(found.next.contains("openssl s_client"), "{report}");
+    site.run_command(found).unwrap();
 }
 
 #[test]
@@ -99,5 +103,6 @@ fn plain_text_at_a_port_for_tls_is_a_fault() {
     let lines =
         format!("clientPort=1\nsecureClientPort={port}\nsecureClientPortAddress=127.0.0.1\n");
     let report = Report::new(&site.config(&lines));
-    assert!(report.findings.iter().any(|finding| finding.check == "tls-missing"), "{report}");
+    let found = report.findings.iter().find(|finding| finding.check == "tls-missing");
+    site.run_command(found.unwrap_or_else(|| panic!("{report}"))).unwrap();
 }

@@ -3,9 +3,10 @@
 use std::fs;
 
 use doctor::Target;
-use doctor::evidence::Evidence;
+use doctor::evidence::{Evidence, ServerProcess};
 
 use crate::fake_server::FakeServer;
+use crate::history::{Files, TIME_MS};
 use crate::site::{Fault, Site, must_name};
 
 const THREE: &str = "initLimit=10\nsyncLimit=5\nserver.1=127.0.0.1:1:2;3\nserver.2=127.0.0.1:4:5;6\n\
@@ -14,6 +15,11 @@ const THREE: &str = "initLimit=10\nsyncLimit=5\nserver.1=127.0.0.1:1:2;3\nserver
 fn with_id(site: &Site, id: &str, lines: &str) -> Evidence {
     site.write("data/myid", id);
     site.config(lines)
+}
+
+/// A configuration with these lines only.
+fn alone(site: &Site, lines: &str) -> Evidence {
+    site.look(&[Target::Config(site.write("zoo.cfg", lines))])
 }
 
 /// Two configurations side by side, each with its own data.
@@ -29,7 +35,7 @@ fn pair(site: &Site, ids: [&str; 2], lists: [&str; 2]) -> Evidence {
 #[test]
 fn what_a_server_refuses() {
     const FAULTS: &[Fault] = &[
-        ("config-refused", "vi +5", |site| site.config("tickTime=fast\n")),
+        ("config-refused", "sed -n 5p", |site| site.config("tickTime=fast\n")),
         ("config-refused", "ls -l", |site| site.config("dynamicConfigFile=%/none\n")),
         ("port-shared", "zoo.cfg", |site| site.config("clientPort=7\nsecureClientPort=7\n")),
         ("port-taken", "ss -ltnp", |site| {
@@ -37,20 +43,27 @@ fn what_a_server_refuses() {
             site.config(&format!("clientPort={port}\nclientPortAddress=127.0.0.1\n"))
         }),
         ("myid-missing", "echo 2 >", |site| site.config(&format!("clientPort=6\n{THREE}"))),
-        ("myid-missing", "grep '^server", |site| site.config(THREE)),
-        ("myid-wrong", "echo", |site| with_id(site, "9\n", THREE)),
-        ("myid-wrong", "echo", |site| with_id(site, "one\n", THREE)),
+        ("myid-missing", "uname -n", |site| site.config(THREE)),
+        ("myid-wrong", "uname -n", |site| with_id(site, "9\n", THREE)),
+        ("myid-wrong", "uname -n", |site| with_id(site, "one\n", THREE)),
         ("myid-twice", "myid", |site| pair(site, ["1", "1"], [THREE, THREE])),
+        ("config-refused", "--set initLimit=10", |site| {
+            with_id(site, "1", &THREE.replace("initLimit=10\n", ""))
+        }),
         ("not-writable", "chmod", |site| {
             use std::os::unix::fs::PermissionsExt;
-            let dir = site.write("data/myid", "1").with_file_name("");
-            fs::set_permissions(&dir, fs::Permissions::from_mode(0o555)).expect("chmod");
-            let evidence = site.config("");
-            fs::set_permissions(&dir, fs::Permissions::from_mode(0o755)).expect("chmod");
-            evidence
+            fs::create_dir(site.path("data")).expect("a folder");
+            fs::set_permissions(site.path("data"), fs::Permissions::from_mode(0o555))
+                .expect("chmod");
+            site.config("")
+        }),
+        // dataLogDir was added to a server with several logs.
+        ("dirs-mixed-up", "mv", |site| {
+            Files::healthy(site, "data").log(&[7, 8], |_| TIME_MS);
+            site.config("dataLogDir=%/logs\n")
         }),
         ("dirs-mixed-up", "mv", |site| {
-            site.write("logs/version-2/snapshot.5", "");
+            Files::healthy(site, "logs");
             site.config("dataLogDir=%/logs\n")
         }),
     ];
@@ -60,21 +73,21 @@ fn what_a_server_refuses() {
 #[test]
 fn lists_of_servers() {
     const FAULTS: &[Fault] = &[
-        ("lists-differ", "grep", |site| {
+        ("lists-differ", "cat -n", |site| {
             pair(site, ["1", "2"], [THREE, &THREE.replace("server.3", "server.4")])
         }),
-        ("list-address-twice", "vi", |site| {
+        ("list-address-twice", "cat -n", |site| {
             with_id(site, "1", &THREE.replace("127.0.0.1:4:5", "127.0.0.1:1:5"))
         }),
-        ("standalone", "server.N", |site| site.config("server.1=127.0.0.1:1:2\n")),
-        ("standalone", "server.N", |site| with_id(site, "2", "")),
-        ("name-unknown", "getent hosts no-such-host.invalid", |site| {
+        ("standalone", "cat -n", |site| site.config("server.1=127.0.0.1:1:2\n")),
+        ("standalone", "cat -n", |site| with_id(site, "2", "")),
+        ("name-unknown", "getent hosts -- no-such-host.invalid", |site| {
             with_id(site, "1", &THREE.replace("2=127.0.0.1", "2=no-such-host.invalid"))
         }),
-        ("voters-even", "vi", |site| {
+        ("voters-even", "cat -n", |site| {
             with_id(site, "1", &format!("{THREE}server.4=127.0.0.4:1:2\n"))
         }),
-        ("one-host", "vi", |site| with_id(site, "1", THREE)),
+        ("one-host", "cat -n", |site| with_id(site, "1", THREE)),
     ];
     must_name(FAULTS);
 }
@@ -82,24 +95,61 @@ fn lists_of_servers() {
 #[test]
 fn traps() {
     const FAULTS: &[Fault] = &[
-        ("path-relative", "dataLogDir=/", |site| site.config("dataLogDir=no-such-folder\n")),
-        ("data-in-tmp", "/var/lib/zookeeper", |site| site.config("dataDir=/tmp/zookeeper\n")),
-        ("key-unknown", "vi +5", |site| site.config("maxClientCnxn=5\n")),
-        ("key-mistyped", "4s/clientport/clientPort/", |site| {
-            let text = "dataDir=%/data\ntickTime=fast\n\nclientport=1\n";
-            site.look(&[Target::Config(site.write("zoo.cfg", text))])
+        ("path-relative", "--set", |site| {
+            Files::healthy(site, "kept");
+            alone(site, "dataDir=kept")
         }),
-        ("value-odd", "dataLogDir=/logs|", |site| site.config("dataLogDir=\"/logs\"\n")),
-        ("value-odd", "dataLogDir=/logs|", |site| site.config("dataLogDir=/logs # big disk\n")),
-        ("value-odd", "=C:/zk/logs|", |site| site.config("dataLogDir=C:\\zk\\logs\n")),
-        ("keys-refused", "Store.location", |site| {
+        ("path-relative", "--set", |site| {
+            site.write("list", "server.1=127.0.0.1:1:2;3");
+            let mut evidence = site.config("dynamicConfigFile=list");
+            evidence.configs[0].process = Some(ServerProcess { pid: 1, cwd: Some(site.path("")) });
+            evidence
+        }),
+        // Started in two directories.
+        ("path-relative", "ls -l", |site| {
+            Files::healthy(site, "kept");
+            Files::healthy(site, "conf/kept");
+            site.look(&[Target::Config(site.write("conf/zoo.cfg", "dataDir=kept"))])
+        }),
+        ("path-variable", "cat -n", |site| alone(site, "dataDir=%/$NO_SUCH_VARIABLE/data")),
+        ("key-unknown", "--set maxClientCnxns=5", |site| site.config("maxClientCnxn=5\n")),
+        // The right key would replace the value in force.
+        ("key-unknown", "sed -n 5p", |site| site.config("datadir=/elsewhere\n")),
+        ("key-mistyped", "--set clientPort=1", |site| {
+            alone(site, "dataDir=%/data\ntickTime=fast\n\nclientport=1\n")
+        }),
+        ("value-odd", "--move", |site| {
+            Files::healthy(site, "data # snapshots");
+            alone(site, "dataDir=%/data # snapshots")
+        }),
+        ("value-odd", "--move", |site| {
+            Files::healthy(site, "data # both");
+            alone(site, "dataDir=%/data # both\ndataLogDir=%/data # both")
+        }),
+        ("value-odd", "--move", |site| {
+            Files::empty(site, "data").snapshot(2, &[], None);
+            Files::empty(site, "logs # big disk").log(&[3, 4], |_| TIME_MS);
+            site.config("dataLogDir=%/logs # big disk\n")
+        }),
+        // Neither may be given up.
+        ("value-odd", "ls -l", |site| {
+            Files::healthy(site, "data # new");
+            Files::healthy(site, "data");
+            alone(site, "dataDir=%/data # new")
+        }),
+        ("value-odd", "--move", |site| site.config("dataLogDir=\"%/logs\"\n")),
+        ("value-odd", "--move", |site| site.config("dataLogDir=%\\zk\\logs\n")),
+        ("value-odd", "cat -n", |site| site.config("dataLogDir=C:\\zk\\logs\n")),
+        ("value-odd", "--set snapCount=500", |site| site.config("snapCount=500 # few\n")),
+        ("value-misread", "--set snapCount=500", |site| site.config("snapCount='500'\n")),
+        ("keys-refused", "/no/such.pem", |site| {
             let netty = "org.apache.zookeeper.server.NettyServerCnxnFactory";
             site.config(&format!(
                 "secureClientPort=1\nserverCnxnFactory={netty}\nssl.keyStore.location=/no/such.pem\n"
             ))
         }),
-        ("key-twice", "vi +2", |site| site.config("tickTime=3000\n")),
-        ("value-misread", "vi +5", |site| site.config("snapCount=many\n")),
+        ("key-twice", "--set tickTime=3000", |site| site.config("tickTime=3000\n")),
+        ("value-misread", "sed -n 5p", |site| site.config("snapCount=many\n")),
         ("unsafe-setting", "forceSync=yes", |site| site.config("forceSync=no\n")),
         ("unsafe-setting", "skipACL=no", |site| site.config("skipACL=yes\n")),
         ("purge-off", "autopurge.purgeInterval=24", |site| {

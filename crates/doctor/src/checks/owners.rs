@@ -1,0 +1,87 @@
+//! Directories and files that the server's user cannot write.
+
+use std::path::PathBuf;
+
+use crate::evidence::{DataFiles, Denied, DirState, Evidence, FileFacts, User};
+use crate::finding::{Found, Weight};
+use crate::shell::{path, quote};
+
+const OWNER_MAY_WRITE: u32 = 0o200;
+
+/// Typically created with `sudo`, for a server that an ordinary user starts.
+pub(super) fn wrong_owner(evidence: &Evidence) -> Vec<Found> {
+    let denied = evidence.configs.iter().flat_map(|config| &config.denied);
+    denied.map(|(name, denied)| finding(evidence, name, denied)).collect()
+}
+
+fn finding(evidence: &Evidence, name: &str, denied: &Denied) -> Found {
+    let Denied { dir, at, owner, user, state } = denied;
+    let installation = &evidence.installation;
+    let verb = if *state == DirState::Missing { "create" } else { "write" };
+    let what = format!("user {user} cannot {verb} {name}: {} is owned by {owner}", path(at));
+    let show = format!("ls -ld {}", path(at));
+    if !owner.is_root() {
+        let fix = format!("Start the server as user {owner}.");
+        return Found::new(Weight::Hint, dir.display(), what, show).fix(fix);
+    }
+    // Root only guesses that the server is meant for another user.
+    let weight = if installation.user.is_root() { Weight::Risk } else { Weight::Broken };
+    let found = Found::new(weight, dir.display(), what, show);
+    let (dir, user) = (path(dir), user.to_string());
+    let chown = installation.as_root(&format!("chown -R {} {dir}", quote(&user)));
+    let cure = match state {
+        DirState::Missing => {
+            format!("{} && {chown}", installation.as_root(&format!("mkdir -p {dir}")))
+        }
+        DirState::Dedicated => chown,
+        DirState::Shared => {
+            return found.fix(format!(
+                "Give the server a directory of its own, owned by {user}, or as root grant {user} \
+                 write permission for this one."
+            ));
+        }
+    };
+    found.fix(format!("As root, make {user} the owner of the directory.")).cure(Some(cure))
+}
+
+pub(super) fn not_writable(evidence: &Evidence) -> Vec<Found> {
+    let folders = evidence.data.iter().flat_map(|data| &data.files).filter(|file| file.is_dir);
+    let locked = folders.filter(|folder| folder.mode & OWNER_MAY_WRITE == 0);
+    let found = |folder: &FileFacts| {
+        let owner = User::new(folder.owner);
+        let what = format!("its owner {owner} has no write permission");
+        let mut cure = format!("chmod u+rwx {}", path(&folder.path));
+        if owner != evidence.installation.user {
+            cure = evidence.installation.as_root(&cure);
+        }
+        Found::curable(Weight::Broken, folder.path.display(), what, cure)
+    };
+    locked.map(found).collect()
+}
+
+/// Somebody has started the server as another user once.
+pub(super) fn foreign_files(evidence: &Evidence) -> Vec<Found> {
+    // Who wrote myid does not matter: the server only reads it.
+    let found = |dir: PathBuf, data: &DataFiles| {
+        let below = || data.files.iter().filter(|file| file.path.starts_with(&dir));
+        // The directory comes first. Root can use anybody's files, so it never has to own them.
+        let owner = below().map(|file| file.owner).find(|owner| *owner != 0)?;
+        let mut foreign = below().filter(|file| file.owner != owner);
+        let first = foreign.next()?;
+        let (owner, other) = (User::new(owner).to_string(), User::new(first.owner));
+        let what = match foreign.count() {
+            0 => format!("it is owned by {other}, the other data by {owner}"),
+            more => format!("it and {more} more are owned by {other}, the other data by {owner}"),
+        };
+        let chown = format!("chown -RH {} {}", quote(&owner), path(&dir));
+        let cure = evidence.installation.as_root(&chown);
+        let fix = format!("As root, give the files to {owner}, and start the server as that user.");
+        Some(Found::curable(Weight::Broken, first.path.display(), what, cure).fix(fix))
+    };
+    let both = evidence.data.iter().flat_map(|data| {
+        let mut dirs = vec![data.dirs.snap_dir(), data.dirs.log_dir()];
+        dirs.dedup();
+        dirs.into_iter().filter_map(|dir| found(dir, data)).collect::<Vec<_>>()
+    });
+    both.collect()
+}

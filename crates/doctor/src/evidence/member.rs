@@ -1,0 +1,67 @@
+use config::{Member, ServerId};
+
+use super::{Evidence, PeerPort, Purpose, Reach, Server};
+
+/// What was seen of one member of the server list.
+#[derive(Debug)]
+pub(crate) struct MemberState<'a> {
+    pub(crate) id: ServerId,
+    pub(crate) host: String,
+    pub(crate) is_voter: bool,
+    /// Whether its process runs on this machine.
+    pub(crate) runs_here: bool,
+    /// Its client port, if the number is known.
+    pub(crate) server: Option<&'a Server>,
+    /// Its election and quorum ports.
+    pub(crate) ports: Vec<&'a PeerPort>,
+}
+
+impl MemberState<'_> {
+    pub(crate) fn is_running(&self) -> bool {
+        self.runs_here || self.takes_votes() || self.server.is_some_and(Server::is_zookeeper)
+    }
+
+    /// Whether its election port can be reached.
+    pub(crate) fn takes_votes(&self) -> bool {
+        self.ports.iter().any(|port| port.purpose == Purpose::Election && port.reach == Reach::Open)
+    }
+
+    /// Whether every port refuses connections, as those of a stopped server do.
+    pub(crate) fn looks_stopped(&self) -> bool {
+        !self.runs_here && self.reaches().all(|reach| *reach == Reach::Refused)
+    }
+
+    /// Whether some port answers, if only with a refusal.
+    pub(crate) fn is_host_up(&self) -> bool {
+        self.reaches().any(|reach| matches!(reach, Reach::Open | Reach::Refused))
+    }
+
+    pub(crate) fn port(&self, purpose: Purpose) -> Option<&PeerPort> {
+        self.ports.iter().copied().find(|port| port.purpose == purpose)
+    }
+
+    fn reaches(&self) -> impl Iterator<Item = &Reach> {
+        let ports = self.ports.iter().map(|port| &port.reach);
+        ports.chain(self.server.map(|server| &server.reach))
+    }
+}
+
+impl Evidence {
+    /// The members of the server list.
+    pub(crate) fn members(&self) -> Vec<MemberState<'_>> {
+        let Some(list) = self.list() else { return Vec::new() };
+        let runs_here = |id| {
+            let mut running = self.configs.iter().filter(|config| config.process.is_some());
+            running.any(|config| config.server_id() == Some(id))
+        };
+        let state = |member: &Member| MemberState {
+            id: member.id,
+            host: member.addresses.first().map(|at| at.host.clone()).unwrap_or_default(),
+            is_voter: list.voters().any(|voter| voter.id == member.id),
+            runs_here: runs_here(member.id),
+            server: self.server_of(member),
+            ports: self.peer_ports.iter().filter(|port| port.id == member.id).collect(),
+        };
+        list.members.values().map(state).collect()
+    }
+}

@@ -1,0 +1,100 @@
+//! Evidence for the short diagnosis: no data files, no admin servers, short timeouts.
+
+use std::io;
+use std::path::Path;
+use std::time::{Duration, Instant};
+
+use config::{Member, SystemProperties};
+
+use super::seal::Keys;
+use super::{
+    ConfigFile, Evidence, Installation, Purpose, Server, ServerProcess, ask, connect, here,
+};
+
+const TIMEOUT: Duration = Duration::from_secs(1);
+/// For a round of jobs: a lookup, a connection and an answer.
+const ROUND_TIME: Duration = Duration::from_secs(3);
+
+/// Who asks, and how far the diagnosis may go.
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+pub enum Scope {
+    /// A server whose start has failed. No connection is opened.
+    FailedStart,
+    /// A server about itself. No connection is opened.
+    OwnSetup,
+    /// A server about itself and the other members.
+    OwnNetwork,
+    /// A script about a server that may be running.
+    Script,
+}
+
+impl Evidence {
+    pub(crate) fn of_one_server(
+        path: &Path,
+        properties: &SystemProperties,
+        scope: Scope,
+    ) -> io::Result<Self> {
+        let installation = Installation::find(Some(path));
+        let process = match scope {
+            Scope::FailedStart => None,
+            Scope::OwnSetup | Scope::OwnNetwork => Some(ServerProcess::current()),
+            Scope::Script => ServerProcess::find(path),
+        };
+        let is_running = process.is_some();
+        let config = ConfigFile::read(path, properties, &installation, process)?;
+        let is_member = config.is_member();
+        let mut evidence = Evidence { configs: vec![config], installation, ..Evidence::default() };
+        evidence.round(evidence.host_jobs());
+        if matches!(scope, Scope::FailedStart | Scope::OwnSetup) {
+            return Ok(evidence);
+        }
+        evidence.has_probed_network = is_running && is_member;
+        let list = evidence.list().filter(|_| evidence.has_probed_network);
+        let members: Vec<Member> =
+            list.into_iter().flat_map(|it| it.members.into_values()).collect();
+        let mut addresses: Vec<_> =
+            members.iter().flat_map(|it| evidence.client_address(it)).collect();
+        if !is_running {
+            // Its process may be hidden from this user.
+            let own = evidence.configs[0].client_address();
+            addresses.extend(own.map(|(host, port)| (here(&host).to_owned(), port)));
+        }
+        let keys = Keys::find(&evidence.configs);
+        let mut jobs = evidence.own_port_jobs(TIMEOUT);
+        for (host, port) in addresses {
+            jobs.extend(ask(&host, port, false, TIMEOUT, &keys, &["srvr"]));
+        }
+        evidence.round(jobs);
+        let mut jobs = Vec::new();
+        for member in &members {
+            for address in &member.addresses {
+                for (port, purpose) in super::ports_of(address) {
+                    if evidence.is_worth_probing(member, purpose) {
+                        jobs.push(connect(member.id, &address.host, port, purpose, TIMEOUT));
+                    }
+                }
+            }
+        }
+        evidence.round(jobs);
+        Ok(evidence)
+    }
+
+    fn round(&mut self, jobs: Vec<super::Job<super::Fact>>) {
+        self.learn(jobs, Instant::now() + ROUND_TIME);
+    }
+
+    /// While this server serves clients, no probe may leave a line in another server's log:
+    /// `status` runs often. A leader logs each connection, Java also one to its election port.
+    fn is_worth_probing(&self, member: &Member, purpose: Purpose) -> bool {
+        let list = self.list();
+        let own = self.configs[0].server_id().and_then(|id| list.as_ref()?.members.get(&id));
+        if !own.and_then(|own| self.server_of(own)).is_some_and(Server::is_serving) {
+            return true;
+        }
+        let serving = self.server_of(member).filter(|server| server.is_serving());
+        match purpose {
+            Purpose::Election => serving.is_none_or(Server::is_oxkeeper),
+            Purpose::Quorum => serving.is_some_and(|server| server.mode() != Some("leader")),
+        }
+    }
+}
