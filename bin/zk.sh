@@ -112,12 +112,17 @@ for server in "${SERVERS[@]}"; do
   is_this_machine "$(host_of "${server#* }")" && LOCAL_SERVERS=$((LOCAL_SERVERS + 1))
 done
 
+# The first servers that are started have no quorum, and need none yet.
+expected='^$^'
+[ "$1" = status ] || expected='^oxkeeper: .* has no quorum: '
+
 code=0
 for server in "${SERVERS[@]}"; do
   id="${server%% *}"
   host="$(host_of "${server#* }")"
   run_server "$1" "$id" "${server#* }" "$host" 2>&1 |
-    sed -e '/^ZooKeeper JMX enabled/d' -e '/^Using config: /d' -e "s|^|server.$id ($host): |"
+    sed -e '/^ZooKeeper JMX enabled/d' -e '/^Using config: /d' -e "/$expected/d" \
+      -e "s|^|server.$id ($host): |"
   [ "${PIPESTATUS[0]}" -eq 0 ] || code=1
 done
 exit "$code"

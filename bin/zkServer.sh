@@ -1,6 +1,9 @@
 #!/usr/bin/env bash
 # Starts, stops and asks after one server. Arguments, messages, pid and .out files and
-# exit codes are those of Apache's zkServer.sh, which wrappers depend on.
+# exit codes are those of Apache's zkServer.sh, which wrappers depend on. The cause of a
+# problem goes to standard error.
+#
+#   OXKEEPER_STOP_TIMEOUT   seconds that `stop` waits for the server to exit (default 30)
 
 # Also when called as `sh script`.
 [ -n "${BASH_VERSION:-}" ] || exec bash "$0" "$@"
@@ -39,15 +42,15 @@ fi
 [ "$(dirname "$ZOOCFG")" != "$ZOOCFGDIR" ] && ZOOCFG="$2"
 echo "Using config: $ZOOCFG" >&2
 # Without it nobody knows where the pid file belongs.
-if [ "$1" = start ] && ! [ -f "$ZOOCFG" ]; then
+if [[ "$1" = start || "$1" = restart ]] && ! [ -f "$ZOOCFG" ]; then
   echo "There is no such file. To begin: cp $ZOOCFGDIR/zoo_sample.cfg $ZOOCFG" >&2
   echo "Starting zookeeper ... FAILED TO START"
   exit 1
 fi
 
-# --- Where the data is. Any key that begins with dataDir counts, as upstream.
-ZOO_DATADIR="$(config_value dataDir | sed -e 's/^[[:space:]]*//' -e 's/[[:space:]]*$//')"
-ZOO_DATALOGDIR="$(config_value dataLogDir)"
+# --- Where the data is.
+ZOO_DATADIR="$(config_get dataDir)"
+ZOO_DATALOGDIR="$(config_get dataLogDir)"
 
 AUTOCREATE_FLAGS=()
 if [ -n "$ZOO_DATADIR_AUTOCREATE_DISABLE" ]; then
@@ -62,14 +65,14 @@ if [ -n "$ZOO_DATADIR_AUTOCREATE_DISABLE" ]; then
   AUTOCREATE_FLAGS=("-Dzookeeper.datadir.autocreate=false")
 fi
 
-# --- Files of the running server.
+# --- Files of the running server. `start` reports a directory that cannot be created.
 if [ -z "$ZOOPIDFILE" ]; then
-  [ -d "$ZOO_DATADIR" ] || mkdir -p "$ZOO_DATADIR"
+  [ -d "$ZOO_DATADIR" ] || mkdir -p -- "$ZOO_DATADIR" 2> /dev/null
   ZOOPIDFILE="$ZOO_DATADIR/zookeeper_server.pid"
 else
-  mkdir -p "$(dirname "$ZOOPIDFILE")"
+  mkdir -p -- "$(dirname "$ZOOPIDFILE")" 2> /dev/null
 fi
-[ -w "$ZOO_LOG_DIR" ] || mkdir -p "$ZOO_LOG_DIR"
+[ -w "$ZOO_LOG_DIR" ] || mkdir -p -- "$ZOO_LOG_DIR" 2> /dev/null
 ZOO_LOG_FILE="${ZOO_LOG_FILE:-zookeeper-$USER-server-$HOSTNAME.log}"
 ZOO_OUT_FILE="$ZOO_LOG_DIR/zookeeper-$USER-server-$HOSTNAME.out"
 
@@ -92,41 +95,134 @@ SERVER_COMMAND=(
   "$ZOOCFG"
 )
 
+note() {
+  printf 'oxkeeper: %s\n' "$*" >&2
+}
+
+# Names setup and network problems of this server on standard error; silent if there is none.
+diagnose() {
+  ZOOBINDIR="$ZOOBINDIR" ZOO_LOG_DIR="$ZOO_LOG_DIR" "$OXKEEPER" doctor --brief -- "$ZOOCFG" >&2
+}
+
+# True for a process of any user; false for one that has exited but was not reaped.
 is_running() {
-  if type -P ps > /dev/null; then
-    ps -p "$1" > /dev/null 2>&1
+  local state
+  if state="$(cat "/proc/$1/stat" 2> /dev/null)"; then
+    state="${state##*) }"
+    [[ "$state" != [ZX]* ]] || [ "$(ls "/proc/$1/task" 2> /dev/null | wc -l)" -gt 1 ]
   else
-    kill -0 "$1" > /dev/null 2>&1
+    state="$(LC_ALL=C; kill -0 "$1" 2>&1)" || [[ "$state" == *"not permitted"* ]]
   fi
 }
 
-start() {
-  echo -n "Starting zookeeper ... "
-  local pid
-  if [ -f "$ZOOPIDFILE" ]; then
-    pid="$(cat "$ZOOPIDFILE")"
-    if kill -0 "$pid" > /dev/null 2>&1; then
-      echo "already running as process $pid."
-      exit 1
-    fi
+# The arguments of a process, one a line; nothing if they are hidden from this user.
+arguments_of() {
+  if [ -d /proc/self ]; then
+    tr '\0' '\n' 2> /dev/null < "/proc/$1/cmdline"
+  else
+    ps -ww -o args= -p "$1" 2> /dev/null | tr ' ' '\n'
   fi
+}
+
+# A path as the process $1 sees it.
+path_in_process() {
+  case "$2" in
+    /*) if [ -d "/proc/$1/root" ]; then echo "/proc/$1/root$2"; else echo "$2"; fi ;;
+    *) echo "/proc/$1/cwd/$2" ;;
+  esac
+}
+
+# Whether a running process is this server, Apache's or ours. After a reboot the pid file
+# may name any process, including another server of the same host.
+is_this_server() {
+  local pid="$1" arguments config data
+  arguments="$(arguments_of "$pid")"
+  if [ -z "$arguments" ]; then
+    # A hidden process of another user is the server only if another user wrote the pid file.
+    ! kill -0 "$pid" 2> /dev/null && ! [ -O "$ZOOPIDFILE" ]
+    return
+  fi
+  if ! grep -q -a -E '^org\.apache\.zookeeper\.server\.[A-Za-z.]*Main$' <<< "$arguments" &&
+    ! [[ "$arguments" =~ ^([^$'\n']*/)?oxkeeper$'\n'server$'\n' ]]; then
+    # A wrapper in OXKEEPER_BIN may have replaced the arguments.
+    [ "/proc/$pid/fd/1" -ef "$ZOO_OUT_FILE" ]
+    return
+  fi
+  config="$(path_in_process "$pid" "${arguments##*$'\n'}")"
+  [ -f "$config" ] && [ -r "$config" ] && ! [ "$config" -ef "$ZOOCFG" ] || return 0
+  # Another file with the same data: the previous installation, during an upgrade.
+  data="$(path_in_process "$pid" "$(config_get dataDir "$config")")"
+  [ "$data" -ef "$ZOO_DATADIR" ] || [ "$data" -ef "$(dirname "$ZOOPIDFILE")" ]
+}
+
+# Sets PID, and PID_STATE to none, unreadable, invalid, exited, other or server.
+read_pid_file() {
+  PID=
+  if ! [ -f "$ZOOPIDFILE" ]; then
+    PID_STATE=none
+  elif ! PID="$(tr -d '[:space:]\0' 2> /dev/null < "$ZOOPIDFILE")"; then
+    PID_STATE=unreadable
+  elif ! [[ "$PID" =~ ^[1-9][0-9]{0,8}$ ]]; then
+    # kill would take 0 and negative numbers for whole groups of processes.
+    PID_STATE=invalid
+  elif ! is_running "$PID"; then
+    PID_STATE=exited
+  elif is_this_server "$PID"; then
+    PID_STATE=server
+  else
+    PID_STATE=other
+  fi
+}
+
+# Empties a file. One that root left in a directory of this user is replaced.
+truncate_file() {
+  { : > "$1" || { rm -f -- "$1" && : > "$1"; }; } 2> /dev/null
+}
+
+start() {
+  printf 'Starting zookeeper ... '
+  read_pid_file
+  if [ "$PID_STATE" = server ]; then
+    echo "already running as process $PID."
+    return 1
+  fi
+  if ! truncate_file "$ZOO_OUT_FILE"; then
+    echo FAILED TO START
+    note "Cannot write $ZOO_OUT_FILE. Give user $(id -un 2> /dev/null) write permission" \
+      "for the log directory, or set ZOO_LOG_DIR."
+    diagnose
+    return 1
+  fi
+  # The server writes here that it has started, or why it has not.
+  local report pid has_pid_file=true result=STARTED
+  report="$(mktemp 2> /dev/null || mktemp "$ZOO_LOG_DIR/start.XXXXXX" 2> /dev/null)"
   # nohup turns into the server, so $! is the server's own pid and gets its signals.
-  nohup "${SERVER_COMMAND[@]}" > "$ZOO_OUT_FILE" 2>&1 < /dev/null &
+  OXKEEPER_START_REPORT="$report" ZOOBINDIR="$ZOOBINDIR" \
+    nohup "${SERVER_COMMAND[@]}" >> "$ZOO_OUT_FILE" 2>&1 < /dev/null &
   pid=$!
   if [ -z "$pid" ]; then
     echo SERVER DID NOT START
-    exit 1
+    return 1
   fi
-  if ! { echo -n "$pid" > "$ZOOPIDFILE"; } 2> /dev/null; then
-    echo FAILED TO WRITE PID
-    exit 1
-  fi
+  truncate_file "$ZOOPIDFILE" && printf %s "$pid" 2> /dev/null > "$ZOOPIDFILE" || has_pid_file=false
+  # At least one second, as Apache's script waits; longer while the server is starting.
   sleep 1
-  if ! is_running "$pid"; then
-    echo FAILED TO START
-    exit 1
+  local cause
+  cause="$("$OXKEEPER" await-start "$pid" "$report" 2> /dev/null)"
+  rm -f -- "$report"
+  is_running "$pid" || result="FAILED TO START"
+  if [ "$has_pid_file" = true ]; then echo "$result"; else echo FAILED TO WRITE PID; fi
+  [ -z "$cause" ] || printf '%s\n' "$cause" >&2
+  if [ "$result" != STARTED ]; then
+    [ "$(cat "$ZOOPIDFILE" 2> /dev/null)" != "$pid" ] || rm -f -- "$ZOOPIDFILE"
+    note "The server has exited. Its output is in $ZOO_OUT_FILE"
+    return 1
   fi
-  echo STARTED
+  diagnose
+  if [ "$has_pid_file" = false ]; then
+    note "Cannot write $ZOOPIDFILE. The server runs as process $pid; stop it with: kill $pid"
+    return 1
+  fi
 }
 
 start_foreground() {
@@ -144,31 +240,74 @@ print_cmd() {
 }
 
 stop() {
-  echo -n "Stopping zookeeper ... "
-  if [ ! -f "$ZOOPIDFILE" ]; then
-    echo "no zookeeper to stop (could not find file $ZOOPIDFILE)"
-    exit 0
+  printf 'Stopping zookeeper ... '
+  read_pid_file
+  case "$PID_STATE" in
+    none)
+      echo "no zookeeper to stop (could not find file $ZOOPIDFILE)"
+      [[ "$ZOOPIDFILE" == /* ]] ||
+        note "dataDir is relative: run this command in the directory where the server was started."
+      ;;
+    unreadable)
+      echo FAILED TO STOP
+      note "Cannot read $ZOOPIDFILE. Run this command as the user who started the server."
+      return 1
+      ;;
+    invalid | other)
+      echo "no zookeeper to stop (stale file $ZOOPIDFILE)"
+      note "The pid file does not name this server's process. No process was signalled."
+      rm -f -- "$ZOOPIDFILE" || true
+      ;;
+    exited)
+      echo STOPPED
+      note "Process $PID had already exited."
+      rm -f -- "$ZOOPIDFILE" || true
+      ;;
+    server) terminate ;;
+  esac
+}
+
+# Sends SIGTERM to the server and waits until it has exited.
+terminate() {
+  local timeout="${OXKEEPER_STOP_TIMEOUT:-30}"
+  local deadline=$((SECONDS + timeout))
+  if ! kill "$PID" 2> /dev/null && is_running "$PID"; then
+    echo FAILED TO STOP
+    note "No permission to signal process $PID. Run this command as the user who started the server."
+    return 1
   fi
-  kill "$(cat "$ZOOPIDFILE")"
-  rm "$ZOOPIDFILE"
-  sleep 1
+  while is_running "$PID"; do
+    if [ "$SECONDS" -gt "$deadline" ]; then
+      echo FAILED TO STOP
+      note "Process $PID still runs $timeout seconds after SIGTERM. Try again, or: kill -9 $PID"
+      return 1
+    fi
+    sleep 0.1 2> /dev/null || sleep 1
+  done
   echo STOPPED
-  exit 0
+  rm -f -- "$ZOOPIDFILE" || true
+}
+
+# The client address behind the semicolon of a server line, if there is one.
+listed_client_address() {
+  local line
+  line="$(config_get "server.$1" "$2")"
+  [[ "$line" != *\;* ]] || echo "${line##*;}"
 }
 
 # Sets clientPort, and clientPortAddress if it is given there, from the server list.
 find_listed_client_port() {
   local myid listed dynamic
-  myid="$(cat "$(config_value dataDir)/myid" 2> /dev/null)"
+  myid="$(read_myid "$ZOO_DATADIR" 2> /dev/null)"
   if ! [[ "$myid" =~ ^[0-9]+$ ]]; then
     echo "myid could not be determined, will not able to locate clientPort in the server configs."
     return
   fi
-  listed="$(config_value "server.$myid=.*;.*" | sed -e 's/.*;//')"
+  listed="$(listed_client_address "$myid" "$ZOOCFG")"
   if [ -z "$listed" ]; then
     echo "Client port not found in static config file. Looking in dynamic config file."
-    dynamic="$(config_value dynamicConfigFile)"
-    listed="$(config_value "server.$myid=.*;.*" "$dynamic" | sed -e 's/.*;//')"
+    dynamic="$(config_get dynamicConfigFile)"
+    [ -z "$dynamic" ] || listed="$(listed_client_address "$myid" "$dynamic")"
   fi
   if [ -z "$listed" ]; then
     echo "Client port not found in the server configs"
@@ -177,7 +316,7 @@ find_listed_client_port() {
   if [[ "$listed" =~ \[(.*)\]:[0-9]+ ]]; then
     clientPortAddress="${BASH_REMATCH[1]}"
   elif [[ "$listed" =~ ^(.*):[0-9]+ ]]; then
-    clientPortAddress="${listed%%:*}"
+    clientPortAddress="${BASH_REMATCH[1]}"
   fi
   clientPort="${listed##*:}"
 }
@@ -198,29 +337,40 @@ Note: We used secureClientPort ($clientPort) to establish connection, but we fai
 NOTE
 }
 
+# Why a server that is not running has exited, if it said so.
+last_error() {
+  local line
+  read_pid_file
+  [ "$PID_STATE" != server ] || return
+  line="$(tail -n 50 "$ZOO_OUT_FILE" 2> /dev/null | grep -a '^oxkeeper: ' | tail -n 1)"
+  [ -z "$line" ] || note "Last error in $ZOO_OUT_FILE: ${line#oxkeeper: }"
+}
+
 status() {
-  local isSSL=false mode
-  clientPortAddress="$(config_value 'clientPortAddress[^[:alpha:]]')"
+  local isSSL=false mode problems
+  problems="$(diagnose 2>&1)"
+  [ -z "$problems" ] || printf '%s\n' "$problems" >&2
+  clientPortAddress="$(config_get clientPortAddress)"
   clientPortAddress="${clientPortAddress:-localhost}"
-  clientPort="$(config_value 'clientPort[^[:alpha:]]')"
+  clientPort="$(config_get clientPort)"
   [[ "$clientPort" =~ ^[0-9]+$ ]] || find_listed_client_port
   if [ -z "$clientPort" ]; then
     echo "Client port not found. Looking for secureClientPort in the static config."
-    clientPort="$(config_value 'secureClientPort[^[:alpha:]]')"
+    clientPort="$(config_get secureClientPort)"
     if [ -z "$clientPort" ]; then
       echo "Unable to find either secure or unsecure client port in any configs. Terminating."
       exit 1
     fi
     isSSL=true
-    clientPortAddress="$(config_value 'secureClientPortAddress[^[:alpha:]]')"
+    clientPortAddress="$(config_get secureClientPortAddress)"
     clientPortAddress="${clientPortAddress:-localhost}"
   fi
   echo "Client port found: $clientPort. Client address: $clientPortAddress. Client SSL: $isSSL."
-  # Unquoted on purpose: blanks around a value of the file fall away. The last word
-  # is given for TLS only.
-  mode="$("$OXKEEPER" 4lw $clientPortAddress $clientPort srvr ${isSSL/false/} 2> /dev/null | grep Mode)"
+  # The last word is given for TLS only.
+  mode="$("$OXKEEPER" 4lw "$clientPortAddress" "$clientPort" srvr ${isSSL/false/} 2> /dev/null | grep Mode)"
   if [ -z "$mode" ]; then
     [ "$isSSL" = true ] && secure_port_note
+    [ -n "$problems" ] || last_error
     echo "Error contacting service. It is probably not running."
     exit 1
   fi
@@ -232,12 +382,7 @@ case "$1" in
   start) start ;;
   start-foreground) start_foreground ;;
   stop) stop ;;
-  restart)
-    shift
-    "$0" stop "$@"
-    sleep 3
-    "$0" start "$@"
-    ;;
+  restart) stop && start ;;
   status) status ;;
   print-cmd) print_cmd ;;
   version) "$OXKEEPER" version 2> /dev/null ;;

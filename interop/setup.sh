@@ -228,8 +228,8 @@ download_ccli() {
 }
 
 setup_hosts() {
-  { have ip && have strace; } || apt_install iproute2 strace ||
-    { miss hosts "no ip or no strace command; install iproute2 and strace"; return; }
+  { have ip && have strace && have nft; } || apt_install iproute2 strace nftables ||
+    { miss hosts "no ip, strace or nft command; install iproute2, strace and nftables"; return; }
   echo "hosts  $(strace -V | head -n 1)"
 }
 

@@ -164,6 +164,9 @@ fn assemble(root: &Path, binary: &Path, folder: &Path, system: &System) -> Resul
             .with_context(|| format!("cannot make {}", folder.join(sub).display()))?;
     }
     copy_files(&root.join("bin"), &folder.join("bin"), system.scripts)?;
+    if system.scripts == "sh" {
+        copy(&root.join("bin/oxkeeper"), &folder.join("bin/oxkeeper"))?;
+    }
     copy_files(&root.join("conf"), &folder.join("conf"), "cfg")?;
     copy_files(&root.join("docs"), &folder.join("docs"), "md")?;
     for name in TOP_FILES {

@@ -20,6 +20,7 @@ const NOT_BROUGHT: i32 = 1;
 const LONGEST: &[&str] = &[
     "testkit: ensemble",
     "kazoo",
+    "oxkeeper: scripts",
     "oracle",
     "testkit: swap",
     "sim: seeds",

@@ -4,6 +4,7 @@ use crate::ensemble::Ensemble;
 use crate::examples;
 use crate::purge::Purge;
 use crate::shell::Shell;
+use crate::start_report::AwaitStart;
 use crate::system;
 use crate::tool::Tool;
 use crate::version::Show;
@@ -14,8 +15,7 @@ use crate::word::Word;
 #[command(
     name = "oxkeeper",
     version = env!("CARGO_PKG_VERSION"),
-    after_help = EXAMPLES,
-    disable_help_subcommand = true
+    after_help = EXAMPLES
 )]
 pub(crate) struct Cli {
     #[command(subcommand)]
@@ -72,6 +72,8 @@ pub(crate) enum Command {
     /// Put load on a server and measure it
     #[command(after_help = examples::BENCH)]
     Bench(system::load::Args),
+    #[command(hide = true)]
+    AwaitStart(AwaitStart),
     /// Words that are no subcommand are those of `server`
     #[command(external_subcommand)]
     Start(Vec<String>),

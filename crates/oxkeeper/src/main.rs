@@ -7,9 +7,11 @@ mod examples;
 mod java;
 mod logging;
 mod purge;
+mod self_check;
 mod serve;
 mod shell;
 mod signals;
+mod start_report;
 mod system;
 mod tool;
 mod version;
@@ -43,6 +45,7 @@ fn main() -> ExitCode {
         Some(Command::SnapshotCompare(tool)) => tool.run(toolkit::snapshot_compare),
         Some(Command::SnapshotSummary(tool)) => tool.run(toolkit::snapshot_summary),
         Some(Command::Doctor(args)) => doctor::main(&args).into(),
+        Some(Command::AwaitStart(start)) => start.run(),
         Some(Command::Bench(args)) => match system::load::main(&args) {
             Ok(()) => ExitCode::SUCCESS,
             Err(error) => {

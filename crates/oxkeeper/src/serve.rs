@@ -1,6 +1,7 @@
 use std::io;
 use std::process::ExitCode;
 use std::thread;
+use std::time::Duration;
 
 use config::{Config, ExitCode as Code, Source, SystemProperties, preflight};
 use server::{Failure, Server};
@@ -9,12 +10,16 @@ use tokio::sync::oneshot;
 use tracing::{error, info, warn};
 
 use crate::logging::{self, Log};
+use crate::self_check::SelfCheck;
 use crate::signals::{End, Signals};
+use crate::start_report;
 use crate::system::{self, PerfData};
 use crate::version::version;
 
 /// Where a server without any configuration keeps its data.
 const EMBEDDED_DATA_DIR: &str = "./oxkeeper-data";
+
+const BIND_POLL_INTERVAL: Duration = Duration::from_millis(20);
 
 /// Set for servers that are to end with the process that started them.
 pub(crate) const WITH_PARENT: &str = "OXKEEPER_ENDS_WITH_PARENT";
@@ -33,9 +38,7 @@ pub(crate) fn run(words: &[String]) -> ExitCode {
         eprintln!("oxkeeper: this server outlives the process that started it: {error}");
     }
     let log = logging::begin();
-    let _visible = is_for_jps(words).then(PerfData::publish).transpose().inspect_err(|error| {
-        eprintln!("oxkeeper: jps will not show this server: {error}");
-    });
+    let _visible = publish_for_jps(words);
     let code =
         Signals::register().and_then(|signals| start_and_serve(words.to_vec(), log, signals));
     let code = code.unwrap_or_else(|error| {
@@ -47,6 +50,8 @@ pub(crate) fn run(words: &[String]) -> ExitCode {
 /// Starts the server in a thread of its own: loading can take a while, and a signal is not to
 /// wait for it. Nothing is acknowledged before the start is over, so it may be cut short.
 fn start_and_serve(words: Vec<String>, log: Log, mut signals: Signals) -> io::Result<Code> {
+    let self_check = self_check(&words);
+    let explain = || self_check.iter().for_each(SelfCheck::explain_failure);
     let (report, mut failures) = unbounded_channel();
     let (started, start_result) = oneshot::channel();
     let body = move || started.send(start(&words, &log, report)).is_ok();
@@ -62,7 +67,19 @@ fn start_and_serve(words: Vec<String>, log: Log, mut signals: Signals) -> io::Re
         End::Event(Err(_)) => return Ok(Code::Unexpected),
     };
     drop(starter);
-    Ok(match signals.wait_for(failures.recv()) {
+    // A member exits if it cannot get its election port.
+    let failure = async {
+        while server.is_binding() {
+            if let Ok(failure) = tokio::time::timeout(BIND_POLL_INTERVAL, failures.recv()).await {
+                explain();
+                return failure;
+            }
+        }
+        start_report::started();
+        self_check.clone().into_iter().for_each(SelfCheck::spawn);
+        failures.recv().await
+    };
+    Ok(match signals.wait_for(failure) {
         End::Signal(name) => {
             info!("{name} received, stopping");
             server.stop();
@@ -79,16 +96,32 @@ fn start_and_serve(words: Vec<String>, log: Log, mut signals: Signals) -> io::Re
 
 /// The running server, or the code to end with after the reason was told.
 fn start(words: &[String], log: &Log, report: UnboundedSender<Failure>) -> Result<Server, Code> {
+    let self_check = self_check(words);
     let (properties, words) = split_words(words);
+    // The causes first: the last line of the output is the error itself.
+    let fail = |error: &dyn std::fmt::Display, line, code| {
+        self_check.iter().for_each(|check| check.explain_failure());
+        tell(error, line, code)
+    };
     let config = configure(&words, &properties)
-        .map_err(|error| tell(&error, error.stderr_line(), error.exit_code()))?;
+        .map_err(|error| fail(&error, error.stderr_line(), error.exit_code()))?;
     log.configure(&config);
     info!("Starting oxkeeper, ZooKeeper version {}", version().full());
+    // The doctor finds the data of a relative dataDir by this line.
+    if let Ok(dir) = std::env::current_dir() {
+        info!("Server environment:user.dir={}", dir.display());
+    }
+    if !config.is_distributed() {
+        info!("Either no config or no quorum defined in config, running in standalone mode");
+    }
     config.infos().iter().for_each(|line| info!("{line}"));
     config.warnings().iter().for_each(|line| warn!("{line}"));
     let notes = preflight::check(&config)
-        .map_err(|error| tell(&error, error.stderr_line(), error.exit_code()))?;
+        .map_err(|error| fail(&error, error.stderr_line(), error.exit_code()))?;
     notes.iter().for_each(|note| warn!("{note}"));
+    if waits_for_own_name(&config) {
+        start_report::started();
+    }
     let welcome = Welcome::new(&config);
     let is_audited = config.audit.enabled;
     let on_failure = move |failure| {
@@ -105,7 +138,7 @@ fn start(words: &[String], log: &Log, report: UnboundedSender<Failure>) -> Resul
             Code::InvalidInvocation => Some("Invalid config, exiting abnormally"),
             _ => None,
         };
-        tell(&error, line, code)
+        fail(&error, line, code)
     })?;
     welcome.print(&server);
     Ok(server)
@@ -115,15 +148,44 @@ fn start(words: &[String], log: &Log, report: UnboundedSender<Failure>) -> Resul
 fn tell(error: &dyn std::fmt::Display, line: Option<&str>, code: Code) -> Code {
     error!("{error}");
     eprintln!("oxkeeper: {error}");
+    start_report::problem(&error.to_string());
     if let Some(line) = line {
         eprintln!("{line}");
     }
     code
 }
 
-/// Whether `jps` shall list this server.
-fn is_for_jps(words: &[String]) -> bool {
-    split_words(words).0.value("oxkeeper.jps") == Some("true")
+/// Whether the start blocks, without a limit, until the name of a client port resolves.
+fn waits_for_own_name(config: &Config) -> bool {
+    let mut listeners = [&config.listeners.plain, &config.listeners.secure].into_iter().flatten();
+    listeners.any(|address| {
+        address.host.as_ref().is_some_and(|host| preflight::is_own_host(config, host))
+            && preflight::resolve(address).is_err()
+    })
+}
+
+/// `None` for a server without a configuration file.
+fn self_check(words: &[String]) -> Option<SelfCheck> {
+    let (properties, words) = split_words(words);
+    let [file] = words[..] else { return None };
+    Some(SelfCheck { config: file.into(), properties })
+}
+
+/// Lets `jps` list this server, unless `oxkeeper.jps=false`.
+fn publish_for_jps(words: &[String]) -> Option<PerfData> {
+    const PROPERTY: &str = "oxkeeper.jps";
+    let properties = split_words(words).0;
+    let is_requested = properties.is_true(PROPERTY);
+    if properties.value(PROPERTY).is_some() && !is_requested {
+        return None;
+    }
+    // A read-only /tmp is common, and no problem unless jps was asked for.
+    let warn = |error: &io::Error| {
+        if is_requested {
+            warn!("jps will not list this server: {error}");
+        }
+    };
+    PerfData::publish().inspect_err(warn).ok()
 }
 
 /// Whether a word is neither ours nor an option of a JVM, which scripts may still pass.
@@ -175,6 +237,8 @@ fn configure(words: &[&str], properties: &SystemProperties) -> Result<Config, co
 /// What is said once, to whoever started the server by hand.
 struct Welcome {
     is_embedded: bool,
+    /// A member serves only once it has a quorum.
+    activity: &'static str,
     data_dir: String,
 }
 
@@ -184,15 +248,16 @@ impl Welcome {
             |_| config.data_dir.display().to_string(),
             |dir| dir.display().to_string(),
         );
-        Welcome { is_embedded: config.source == Source::Embedded, data_dir }
+        let activity = if config.is_distributed() { "listening for" } else { "serving" };
+        Welcome { is_embedded: config.source == Source::Embedded, activity, data_dir }
     }
 
     fn print(&self, server: &Server) {
         if let Some(address) = server.secure_address() {
-            info!("serving clients with TLS on {address}, data in {}", self.data_dir);
+            info!("{} clients with TLS on {address}, data in {}", self.activity, self.data_dir);
         }
         let Some(address) = server.address() else { return };
-        info!("serving clients on {address}, data in {}", self.data_dir);
+        info!("{} clients on {address}, data in {}", self.activity, self.data_dir);
         if self.is_embedded {
             println!();
             println!("  oxkeeper listens on {address}");

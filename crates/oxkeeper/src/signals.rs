@@ -18,7 +18,7 @@ pub(crate) enum End<T> {
 
 impl Signals {
     pub(crate) fn register() -> io::Result<Self> {
-        let runtime = Builder::new_current_thread().enable_io().build()?;
+        let runtime = Builder::new_current_thread().enable_all().build()?;
         let context = runtime.enter();
         let ends = Ends::register()?;
         drop(context);

@@ -5,4 +5,6 @@
 #[cfg_attr(windows, path = "system/windows.rs")]
 mod here;
 
-pub(crate) use here::{Ends, PerfData, ask_to_stop, end_with_parent, load, make_stoppable};
+pub(crate) use here::{
+    Ends, PerfData, ask_to_stop, end_with_parent, is_running, load, make_stoppable,
+};

@@ -264,7 +264,8 @@ fn help_teaches_by_example() {
     let names: Vec<&str> =
         commands.lines().filter_map(|line| line.split_whitespace().next()).collect();
     assert!(names.contains(&"txnlog") && names.contains(&"doctor"), "{names:?}");
-    for name in names {
+    assert_eq!(texts(&run(&["help"])).1, out);
+    for name in names.into_iter().filter(|name| *name != "help") {
         let (code, out, _) = texts(&run(&[name, "--help"]));
         let examples = out.split("\nExample").nth(1).unwrap_or_default();
         assert_eq!(code, 0, "{name}");

@@ -1,5 +1,13 @@
 //! The scripts of `bin/` with the program itself.
 
+#[path = "scripts/advice.rs"]
+mod advice;
+#[path = "scripts/cluster.rs"]
+mod cluster;
+#[path = "scripts/guide.rs"]
+mod guide;
+#[path = "scripts/pid_file.rs"]
+mod pid_file;
 #[path = "scripts/site_files.rs"]
 mod site_files;
 
@@ -39,8 +47,6 @@ impl Installed {
             data.display()
         );
         fs::write(installed.path("conf/zoo.cfg"), text).unwrap();
-        fs::write(installed.path("conf/java.env"), "SERVER_JVMFLAGS=-Doxkeeper.jps=true\n")
-            .unwrap();
         installed
     }
 

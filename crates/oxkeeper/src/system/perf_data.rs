@@ -5,8 +5,10 @@
 
 use std::fs::{self, File};
 use std::io::{self, Write as _};
-use std::os::unix::fs::{DirBuilderExt as _, OpenOptionsExt as _};
-use std::path::PathBuf;
+use std::os::unix::fs::{DirBuilderExt as _, MetadataExt as _, OpenOptionsExt as _};
+use std::path::{Path, PathBuf};
+
+use rustix::process::geteuid;
 
 const MAIN_CLASS: &str = "org.apache.zookeeper.server.quorum.QuorumPeerMain";
 const COUNTER: &str = "sun.rt.javaCommand";
@@ -26,9 +28,14 @@ pub(crate) struct PerfData {
 impl PerfData {
     /// Writes the file of this process.
     pub(crate) fn publish() -> io::Result<Self> {
-        let user = std::env::var("USER").unwrap_or_else(|_| "oxkeeper".to_owned());
-        let folder = PathBuf::from(format!("/tmp/hsperfdata_{user}"));
-        fs::DirBuilder::new().recursive(true).mode(0o755).create(&folder)?;
+        // `jps` reads all of these directories, so the name matters little. USER may be inherited
+        // from root, whose directory must not become ours.
+        let uid = geteuid();
+        let is_usable = |user: &String| !user.contains('/') && (user != "root" || uid.is_root());
+        let user = std::env::var("USER").ok().filter(is_usable);
+        let by_number = || own_directory(&uid.as_raw().to_string());
+        let folder = user.and_then(|user| own_directory(&user).ok()).map_or_else(by_number, Ok)?;
+        remove_stale_files(&folder);
         let path = folder.join(std::process::id().to_string());
         let mut file = File::options().write(true).create_new(true).mode(0o600).open(&path)?;
         let published = file.write_all(&content()).and_then(|()| file.lock());
@@ -37,9 +44,35 @@ impl PerfData {
     }
 }
 
+/// Anybody can create the directory first, or a link in its place.
+fn own_directory(user: &str) -> io::Result<PathBuf> {
+    let folder = PathBuf::from(format!("/tmp/hsperfdata_{user}"));
+    fs::DirBuilder::new().recursive(true).mode(0o755).create(&folder)?;
+    let meta = fs::symlink_metadata(&folder)?;
+    match meta.is_dir() && meta.uid() == geteuid().as_raw() {
+        true => Ok(folder),
+        false => Err(io::Error::other(format!("{} belongs to another user", folder.display()))),
+    }
+}
+
+/// A server that was killed leaves its file, and a host without Java has nobody else to remove it.
+fn remove_stale_files(folder: &Path) {
+    for entry in fs::read_dir(folder).into_iter().flatten().flatten() {
+        let Some(pid) = entry.file_name().to_str().and_then(|name| name.parse().ok()) else {
+            continue;
+        };
+        let is_gone = pid == std::process::id() || !super::is_running(pid);
+        // A process of another container has no pid here, but holds the lock.
+        let is_unlocked = || File::open(entry.path()).is_ok_and(|file| file.try_lock().is_ok());
+        if is_gone && entry.file_type().is_ok_and(|kind| kind.is_file()) && is_unlocked() {
+            let _ = fs::remove_file(entry.path());
+        }
+    }
+}
+
 impl Drop for PerfData {
     fn drop(&mut self) {
-        // One that stays is removed by the next Java process of this user.
+        // One that stays is removed by the next server or Java process of this user.
         let _ = fs::remove_file(&self.path);
     }
 }

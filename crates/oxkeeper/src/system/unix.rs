@@ -3,7 +3,7 @@ mod perf_data;
 use std::io;
 use std::process::{Child, Command, Stdio};
 
-use rustix::process::{Pid, Signal as Number, kill_process};
+use rustix::process::{Pid, Signal as Number, kill_process, test_kill_process};
 use tokio::signal::unix::{Signal, SignalKind, signal};
 use tracing::info;
 
@@ -84,6 +84,11 @@ pub(crate) fn end_with_parent() -> io::Result<()> {
         kill_process(getpid(), Number::TERM)
     };
     std::thread::Builder::new().name("parent watch".to_owned()).spawn(watch).map(drop)
+}
+
+/// Whether a process of this user exists.
+pub(crate) fn is_running(pid: u32) -> bool {
+    pid.try_into().ok().and_then(Pid::from_raw).is_some_and(|pid| test_kill_process(pid).is_ok())
 }
 
 /// Prepares a process that [`ask_to_stop`] can reach.

@@ -64,6 +64,11 @@ pub(crate) fn ask_to_stop(process: &mut Child) {
     drop(process.stdin.take());
 }
 
+/// Only `zkServer.sh` asks, which does not run here.
+pub(crate) fn is_running(_: u32) -> bool {
+    false
+}
+
 /// The file that makes a server known to `jps`.
 #[derive(Debug)]
 pub(crate) struct PerfData;

@@ -93,6 +93,8 @@ impl Sandbox {
                 let greeting = found.iter().position(|line| line.starts_with("WatchedEvent"));
                 found.drain(..greeting.map_or(0, |at| at + 1));
             }
+            // On a busy machine the scripts may find that an election is not over yet.
+            found.retain(|line| !line.starts_with("oxkeeper: ") || !is_passing_remark(line));
             let fits = match &step.output {
                 Some(expected) => shape::fits(expected, &found),
                 None => code == "0",
@@ -141,6 +143,10 @@ impl Sandbox {
         }
         translated
     }
+}
+
+fn is_passing_remark(line: &str) -> bool {
+    line.contains("If that lasts") || line.contains("have not formed a quorum")
 }
 
 /// Puts `root` before every path that begins with one of [`FOLDERS`].

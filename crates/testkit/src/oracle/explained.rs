@@ -182,6 +182,12 @@ pub const FOR_OPERATORS: &[(&str, &str)] = &[
                  as long as its heap lasts.",
     ),
     (
+        "zkServer.sh checks what it reports",
+        "start waits until the server has loaded its data and bound its ports; stop signals only \
+         this server's process, waits for it, and may print FAILED TO STOP with exit code 1. \
+         Apache's script waits one second and trusts the pid file.",
+    ),
+    (
         "a full disk does not end the server",
         "It confirms no write until there is space and then goes on; Java's server ends. A \
                  follower leaves its leader meanwhile, a leader stays one as long as its followers \

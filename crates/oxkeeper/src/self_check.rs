@@ -1,0 +1,64 @@
+//! Logs what the doctor finds wrong with a server's own setup, with the fix.
+
+use std::collections::BTreeSet;
+use std::path::PathBuf;
+use std::thread;
+use std::time::Duration;
+
+use config::SystemProperties;
+use doctor::Diagnosis;
+use doctor::evidence::Scope;
+use tracing::warn;
+
+use crate::start_report;
+
+/// The other members are started by hand, one after the other: often at first, then for ten minutes.
+const SCHEDULE: [(usize, Duration); 2] =
+    [(20, Duration::from_secs(3)), (20, Duration::from_secs(30))];
+
+/// The diagnosis of a server that has a configuration file.
+#[derive(Clone)]
+pub(crate) struct SelfCheck {
+    pub(crate) config: PathBuf,
+    pub(crate) properties: SystemProperties,
+}
+
+impl SelfCheck {
+    /// Names the likely causes of a failed start.
+    pub(crate) fn explain_failure(&self) {
+        for problem in self.diagnose(Scope::FailedStart).problems {
+            let summary = problem.summary();
+            warn!("{summary}");
+            start_report::problem(&summary);
+        }
+    }
+
+    /// Checks the setup in the background. After `zkServer.sh start` it also probes the ports of the
+    /// other members, until all of them can be reached.
+    pub(crate) fn spawn(self) {
+        let watch = move || {
+            let mut logged = BTreeSet::new();
+            let mut log = |diagnosis: Diagnosis| {
+                let summaries = diagnosis.problems.iter().map(doctor::Finding::summary);
+                summaries.filter(|it| logged.insert(it.clone())).for_each(|it| warn!("{it}"));
+                diagnosis.is_degraded
+            };
+            log(self.diagnose(Scope::OwnSetup));
+            if !start_report::is_wanted() {
+                return;
+            }
+            for pause in SCHEDULE.into_iter().flat_map(|(count, pause)| vec![pause; count]) {
+                thread::sleep(pause);
+                if !log(self.diagnose(Scope::OwnNetwork)) {
+                    return;
+                }
+            }
+        };
+        // The server does not depend on it.
+        let _ = thread::Builder::new().name("self-check".to_owned()).spawn(watch);
+    }
+
+    fn diagnose(&self, scope: Scope) -> Diagnosis {
+        Diagnosis::new(&self.config, &self.properties, scope)
+    }
+}

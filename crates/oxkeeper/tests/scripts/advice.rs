@@ -1,0 +1,81 @@
+//! The doctor's commands that need a real server, an installation or another user.
+
+use crate::cluster::{HOME, Host, assert_line, cluster, side_by_side};
+
+/// A running single server with the node `/keep`, started in `dir` with an untidy configuration.
+fn server_with_data(data_dir: &str, dir: &str) -> Option<Host> {
+    let [host] = cluster()?;
+    host.remove_server_lines();
+    host.set_data_dir(data_dir);
+    host.user(&format!(
+        r"rm {HOME}/data/myid; sed -i 's/=/ = /; s/$/\r/' {HOME}/conf/zoo.cfg
+          mkdir -p '{dir}'; cd '{dir}'; zkServer.sh start; zkCli.sh create /keep precious"
+    ));
+    Some(host)
+}
+
+#[track_caller]
+fn has_the_data(host: &Host) {
+    host.wait_until_serving();
+    assert_line(&host.user("zkCli.sh get /keep"), &["precious"]);
+}
+
+#[test]
+fn the_data_is_there_after_every_cure() {
+    side_by_side(&[
+        || moved("/opt/zookeeper/data # snapshots", "value-odd", "nobody"),
+        || moved("/opt/zookeeper/data # snapshots", "value-odd", "root"),
+        || moved("\"/opt/zookeeper/data\"", "value-odd", "nobody"),
+        || moved("${ZOOKEEPER_HOME}/data", "path-variable", "nobody"),
+        || moved("/tmp/zookeeper", "data-in-tmp", "nobody"),
+        || moved("/tmp/zookeeper", "data-in-tmp", "root"),
+        relative_and_stopped,
+        started_once_as_root,
+        a_log_directory_was_added,
+    ]);
+}
+
+/// The server is running, and was started in a directory that the doctor is not.
+fn moved(data_dir: &str, check: &str, user: &str) {
+    let Some(host) = server_with_data(data_dir, "/tmp/some where") else { return };
+    let refused = host.run("oxkeeper doctor --move dataDir=/tmp/elsewhere");
+    assert!(!refused.is_ok && refused.stderr.contains("stop it first"), "{refused:?}");
+    host.follow_advice(user, check, true);
+    host.start();
+    has_the_data(&host);
+}
+
+fn relative_and_stopped() {
+    let Some(host) = server_with_data("data", "/tmp/some where") else { return };
+    host.user("cd '/tmp/some where'; zkServer.sh stop");
+    host.follow_advice("nobody", "path-relative", true);
+    // Root's command must not start the server as root.
+    host.follow_advice("root", "server-down", true);
+    has_the_data(&host);
+    host.user("zkServer.sh stop");
+}
+
+fn started_once_as_root() {
+    let Some(host) = server_with_data("/opt/zookeeper/data", "/tmp") else { return };
+    host.root("zkServer.sh restart; zkCli.sh create /more");
+    let refused = host.run("zkServer.sh stop");
+    assert_eq!(refused.stdout, "Stopping zookeeper ... FAILED TO STOP\n");
+    assert!(!refused.is_ok && refused.stderr.contains("No permission"), "{refused:?}");
+    assert_line(&host.run("zkServer.sh start").stdout, &["already running"]);
+    host.root("zkServer.sh stop");
+    host.follow_advice("nobody", "foreign-files", true);
+    host.user(&format!("mkdir {HOME}/data/version-2/incoming"));
+    host.follow_advice("nobody", "history-left", true);
+    has_the_data(&host);
+
+    host.user(r"zkCli.sh create '/a b' x; zkCli.sh create '/a b/c'; zkCli.sh setquota -n 1 '/a b'");
+    host.follow_advice("nobody", "quota-exceeded", false);
+}
+
+fn a_log_directory_was_added() {
+    let Some(host) = server_with_data("/opt/zookeeper/data", "/tmp") else { return };
+    host.user(&format!("oxkeeper doctor --set 'dataLogDir={HOME}/txn logs'"));
+    host.follow_advice("root", "dirs-mixed-up", true);
+    host.start();
+    has_the_data(&host);
+}
