@@ -85,6 +85,22 @@ fn kafkas_login_module_authenticates_a_client() {
 }
 
 #[test]
+fn all_scripts_find_the_data_directory_of_an_untidy_file() {
+    let site = Site::new("dataDir : @/数 据 ");
+    site.write(
+        "conf/zoo.cfg",
+        &format!("\u{feff}{}", site.read("conf/zoo.cfg").replace('\n', "\r\n")),
+    );
+    site.installed.succeed("zkServer-initialize.sh", &["--myid=1"]);
+    site.start();
+    site.installed.succeed("zkCleanup.sh", &["-n", "3"]);
+    for name in ["myid", "zookeeper_server.pid", "version-2/snapshot.0"] {
+        assert!(site.installed.path("数 据").join(name).exists(), "{name}");
+    }
+    assert!(!site.installed.path("data").exists());
+}
+
+#[test]
 fn file_level_and_rotation_come_from_logback_or_log4j() {
     let logback = r#"<?xml version="1.0"?><!DOCTYPE configuration><configuration>
         <property name="dir" value="${unset:-@/own}"/>
