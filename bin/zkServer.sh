@@ -186,6 +186,12 @@ start() {
     echo "already running as process $PID."
     return 1
   fi
+  if [ "$PID_STATE" = unreadable ]; then
+    echo FAILED TO WRITE PID
+    note "Cannot read $ZOOPIDFILE, which another user wrote. Stop the server as that user," \
+      "or remove the file if no server is running."
+    return 1
+  fi
   if ! truncate_file "$ZOO_OUT_FILE"; then
     echo FAILED TO START
     note "Cannot write $ZOO_OUT_FILE. Give user $(id -un 2> /dev/null) write permission" \

@@ -13,6 +13,8 @@ use crate::finding::Finding;
 
 /// How long an election or a synchronization may take before it is reported.
 const SETTLE_TIME: Duration = Duration::from_secs(4);
+/// The checks that also find something during an election, or on a busy machine.
+const TRANSIENT: [&str; 4] = ["no-leader", "cut-off", "not-serving", "server-silent"];
 const SETTLE_INTERVAL: Duration = Duration::from_millis(200);
 
 /// What is wrong with one server.
@@ -47,15 +49,17 @@ impl Diagnosis {
             problems.retain(|found| scope != Scope::FailedStart || found.check != "config-refused");
             let mut is_degraded = false;
             if evidence.has_probed_network {
-                let network = checks::run(&evidence, checks::NETWORK);
+                let mut network = checks::run(&evidence, checks::NETWORK);
                 is_degraded = !network.is_empty();
-                let may_pass = |found: &Finding| {
-                    found.is_routine
-                        || ["no-leader", "cut-off", "not-serving"].contains(&found.check)
-                };
-                let is_settling =
-                    network.iter().all(may_pass) && network.iter().any(|found| !found.is_routine);
-                if is_settling && Instant::now() < deadline {
+                network.retain(|found| !found.is_routine);
+                let may_pass = |found: &Finding| TRANSIENT.contains(&found.check);
+                if evidence.is_own_server_serving() {
+                    // Another member that is restarting must not delay this one's status.
+                    network.retain(|found| !may_pass(found));
+                } else if !network.is_empty()
+                    && network.iter().all(may_pass)
+                    && Instant::now() < deadline
+                {
                     thread::sleep(SETTLE_INTERVAL);
                     continue;
                 }

@@ -29,7 +29,11 @@ pub(super) fn mixed_up(evidence: &Evidence) -> Vec<Found> {
             if let Some(config) = evidence.config_of(data) {
                 cure = evidence.installation.stopped(config, cure);
             }
-            let finding = Found::curable(Weight::Broken, first.path.display(), what, cure);
+            // Without a pid file the command could not stop a running server.
+            let can_stop = data.pid_file.as_ref().is_some_and(|file| file.is_right);
+            let cure = (can_stop || !evidence.is_in_use(data)).then_some(cure);
+            let show = format!("ls -l {from}");
+            let finding = Found::new(Weight::Broken, first.path.display(), what, show).cure(cure);
             found.push(finding.fix("Move the files while the server is stopped."));
         };
         add(&snapshots, "snapshots are under dataLogDir", "snapshot", &log_dir, &snap_dir);

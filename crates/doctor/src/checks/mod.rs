@@ -52,6 +52,7 @@ pub(crate) const SETUP: &[&str] = &[
 /// Those that are about the other members.
 pub(crate) const NETWORK: &[&str] = &[
     "server-down",
+    "server-silent",
     "no-quorum",
     "no-leader",
     "not-serving",

@@ -37,7 +37,11 @@ pub(super) fn taken(evidence: &Evidence) -> Vec<Found> {
         let (weight, fix) = match key {
             // Servers that share a machine share the default, and all but one do without.
             ADMIN => (
-                if is_owner_server || port.owner.is_none() { Weight::Hint } else { Weight::Risk },
+                if is_owner_server || (port.owner.is_none() && shares_host(evidence)) {
+                    Weight::Hint
+                } else {
+                    Weight::Risk
+                },
                 format!("The server runs without its admin server; choose another {ADMIN}."),
             ),
             "its quorum port" | "its election port" if is_owner_server => (
@@ -59,6 +63,12 @@ pub(super) fn taken(evidence: &Evidence) -> Vec<Found> {
             .routine(weight == Weight::Hint)
     };
     taken.map(found).collect()
+}
+
+/// Whether several members run on this machine.
+fn shares_host(evidence: &Evidence) -> bool {
+    let is_local = |host: &str| evidence.host(host).is_some_and(|host| host.is_local);
+    evidence.members().iter().filter(|member| is_local(&member.host)).count() > 1
 }
 
 /// Whether it is the configuration's server after all, although its process was not found.

@@ -83,12 +83,15 @@ impl Evidence {
         self.learn(jobs, Instant::now() + ROUND_TIME);
     }
 
+    pub(crate) fn is_own_server_serving(&self) -> bool {
+        let own = self.configs[0].own_member().and_then(|own| self.server_of(own));
+        own.is_some_and(Server::is_serving)
+    }
+
     /// While this server serves clients, no probe may leave a line in another server's log:
     /// `status` runs often. A leader logs each connection, Java also one to its election port.
     fn is_worth_probing(&self, member: &Member, purpose: Purpose) -> bool {
-        let list = self.list();
-        let own = self.configs[0].server_id().and_then(|id| list.as_ref()?.members.get(&id));
-        if !own.and_then(|own| self.server_of(own)).is_some_and(Server::is_serving) {
+        if !self.is_own_server_serving() {
             return true;
         }
         let serving = self.server_of(member).filter(|server| server.is_serving());

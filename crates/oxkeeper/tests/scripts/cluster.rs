@@ -15,7 +15,8 @@ pub const HOME: &str = "/opt/zookeeper";
 pub const SERVER_LINES: &str =
     "server.1=zk1:2888:3888\nserver.2=zk2:2888:3888\nserver.3=zk3:2888:3888";
 /// True of a machine that is busy with other tests.
-const OF_THE_MACHINE: [&str; 5] = ["disk-slow", "disk-full", "fsync-slow", "memory-low", "swap"];
+pub const OF_THE_MACHINE: [&str; 5] =
+    ["disk-slow", "disk-full", "fsync-slow", "memory-low", "swap"];
 
 /// Arguments: the checkout, the program, the host's number. The stand-in for `sudo` does nothing,
 /// because commands that use it are run as root.

@@ -1,6 +1,6 @@
 //! The usual guide to three hosts, and the mistakes that its readers make.
 
-use crate::cluster::{HOME, Host, assert_line, cluster, side_by_side};
+use crate::cluster::{HOME, Host, OF_THE_MACHINE, assert_line, cluster, side_by_side};
 
 const NOT_RUNNING: &str = "Client port found: 2181. Client address: localhost. Client SSL: false.\n\
                            Error contacting service. It is probably not running.\n";
@@ -19,6 +19,19 @@ fn fails_to_start(host: &Host, result: &str, parts: &[&str]) {
     assert_eq!(run.stdout, format!("Starting zookeeper ... {result}\n"), "{run:?}");
     assert!(!run.is_ok);
     assert_line(&run.notes(), parts);
+}
+
+#[track_caller]
+fn has_no_faults(host: &Host, what: &str) {
+    host.eventually(&["faults: 0"], || {
+        let report = host.run(&format!("cd {HOME}/conf; oxkeeper doctor {what}")).stdout;
+        let is_fault = |line: &&str| {
+            let is_of_machine = OF_THE_MACHINE.iter().any(|check| line.contains(check));
+            (line.starts_with("BROKEN") || line.starts_with("RISK")) && !is_of_machine
+        };
+        assert_line(&report, &["Looked at"]);
+        format!("faults: {}\n{report}", report.lines().filter(is_fault).count())
+    });
 }
 
 fn start_all(hosts: &[Host]) {
@@ -53,6 +66,7 @@ fn three_hosts() {
         let status = host.status();
         assert!(status.is_ok && status.notes().is_empty(), "{status:?}");
     }
+    has_no_faults(zk1, "zk1:2181,zk2:2181,zk3:2181");
     if let Some(listed) = Some(zk1.run("jps")).filter(|run| run.is_ok) {
         assert_line(&listed.stdout, &[" QuorumPeerMain"]);
     }
@@ -80,23 +94,18 @@ fn pseudo_distributed() {
            sh bin/zkServer.sh start zoo$n.cfg
          done"
     ));
-    for files in ["zoo1.cfg", "zoo2.cfg", "zoo3.cfg", "zoo1.cfg zoo2.cfg zoo3.cfg"] {
-        host.eventually(&["faults: 0"], || {
-            let report = host.run(&format!("cd {HOME}/conf; oxkeeper doctor {files}")).stdout;
-            let heavy = report
-                .lines()
-                .filter(|line| line.starts_with("BROKEN") || line.starts_with("RISK"));
-            let faults = heavy.filter(|line| !line.contains("-slow") && !line.contains("swap"));
-            format!("faults: {}\n{report}", faults.count())
-        });
+    let all = "zoo1.cfg zoo2.cfg zoo3.cfg";
+    for what in
+        ["zoo1.cfg", "zoo2.cfg", "zoo3.cfg", all, "localhost:2181,localhost:2182,localhost:2183"]
+    {
+        has_no_faults(&host, what);
     }
     assert_eq!(host.run("zkServer.sh status zoo3.cfg").notes(), "");
 
     // After a reboot the pid file of one server may name another.
     host.user(&format!("zkServer.sh stop zoo3.cfg; cd {HOME}/data; cp 1/*.pid 3/"));
-    host.user(
-        "zkServer.sh stop zoo3.cfg; zkServer.sh status zoo1.cfg || zkServer.sh status zoo1.cfg",
-    );
+    assert_line(&host.user("zkServer.sh stop zoo3.cfg"), &["no zookeeper to stop"]);
+    host.eventually(&["Mode: "], || host.run("zkServer.sh status zoo1.cfg").stdout);
     host.user(&format!("echo 1 > {HOME}/data/3/myid"));
     let run = host.run("zkServer.sh start zoo3.cfg");
     assert_eq!(run.stdout, "Starting zookeeper ... FAILED TO START\n");
@@ -225,6 +234,10 @@ fn ports_are_taken() {
         host.follow_advice("nobody", "port-taken", false);
         host.user(&format!("rm ready; kill {other}"));
     }
+    host.user("zkServer.sh stop");
+    host.root(&format!("python3 -c \"{listen}\" 8080 > ready 2>&1 &"));
+    host.eventually(&["ready"], || host.user("cat ready"));
+    assert_line(&host.start(), &["8080", "a process of another user", "admin.serverPort"]);
 }
 
 fn server_lines_are_missing() {
@@ -268,8 +281,9 @@ fn firewall(action: &str, ports: &str, check: &str) {
     is_explained(&hosts[0], check, &cure);
     if ports == "2181" {
         // The shell is still connecting when it says so.
-        let shell = "sleep 5 | zkCli.sh -server zk2:2181";
-        assert_line(&hosts[0].run(shell).stderr, &["Cannot connect to zk2:2181", "firewall"]);
+        hosts[0].user("sleep 600 2>&- | zkCli.sh -server zk2:2181 > shell 2>&1 &");
+        let notice = ["Cannot connect to zk2:2181", "firewall"];
+        hosts[0].eventually(&notice, || hosts[0].run("cat shell").stdout);
         hosts[0].follow_advice("nobody", check, false);
     }
     hosts.iter().for_each(|host| drop(host.root("nft flush ruleset")));
