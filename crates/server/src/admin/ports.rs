@@ -81,9 +81,9 @@ pub(super) fn metrics(config: &Config) -> Vec<Port> {
 }
 
 fn metrics_speech(config: &Config) -> Result<tokio_rustls::TlsAcceptor, tls::Error> {
-    let value = |name: &str| {
-        let name = name.strip_prefix("metricsProvider.")?;
-        config.metrics.settings.get(name).map(String::as_str)
+    let value = |name: &str| match name.strip_prefix("metricsProvider.") {
+        Some(name) => config.metrics.settings.get(name).map(String::as_str),
+        None => config.properties.value(name),
     };
     let settings = Settings::read(Family::Metrics, value)?;
     tls::server_config(&settings).map(Into::into)
