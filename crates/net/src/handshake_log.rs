@@ -41,9 +41,9 @@ pub fn handshake_failure(error: &io::Error) -> String {
         ) => {
             "no TLS protocol version in common; compare protocol and enabledProtocols of both sides"
         }
-        Error::PeerIncompatible(PeerIncompatible::NoCipherSuitesInCommon) => {
-            "no cipher suite in common; compare ciphersuites of both sides"
-        }
+        Error::PeerIncompatible(
+            PeerIncompatible::NoCipherSuitesInCommon | PeerIncompatible::NoKxGroupsInCommon,
+        ) => "no cipher suite in common; compare ciphersuites of both sides",
         Error::InvalidMessage(InvalidMessage::InvalidContentType) => {
             "the peer does not use TLS; enable it there, or use the plaintext port"
         }
