@@ -3,6 +3,7 @@
 
 mod check;
 mod check_windows;
+pub mod cross;
 mod deb;
 mod notices;
 mod wine;
@@ -22,8 +23,8 @@ const BINARY_MAX_BYTES: u64 = 20_000_000;
 const VERSION: &str = env!("CARGO_PKG_VERSION");
 /// Files of the checkout's root that go along.
 const TOP_FILES: [&str; 3] = ["LICENSE", "README.md", "CHANGELOG.md"];
-/// For a program that needs no library of the machine it runs on.
-pub const STATIC: [&str; 2] = ["-C", "target-feature=+crt-static"];
+/// Windows gets the C runtime linked in. Linux must not: a static glibc crashes in NSS modules.
+const STATIC: [&str; 2] = ["-C", "target-feature=+crt-static"];
 
 /// What differs between the systems that a distribution is for.
 struct System {
@@ -37,8 +38,39 @@ struct System {
     strip: &'static str,
 }
 
+impl System {
+    fn of(target: Option<&str>) -> &'static System {
+        let foreign = [&WINDOWS, &LINUX_X86_64, &LINUX_AARCH64].into_iter();
+        let mut foreign = foreign.filter(|system| system.target != Some(&*cross::host_target()));
+        foreign.find(|system| system.target == target).unwrap_or(&LINUX)
+    }
+
+    fn is_windows(&self) -> bool {
+        self.target == Some(WINDOWS_TARGET)
+    }
+
+    /// As Rust and QEMU name it.
+    fn processor(&self) -> &'static str {
+        self.target.and_then(|target| target.split('-').next()).unwrap_or(std::env::consts::ARCH)
+    }
+}
+
 const LINUX: System =
     System { target: None, name: "bin", program: "oxkeeper", scripts: "sh", strip: "strip" };
+const X86_64_TARGET: &str = "x86_64-unknown-linux-gnu";
+const AARCH64_TARGET: &str = "aarch64-unknown-linux-gnu";
+const LINUX_X86_64: System = System {
+    target: Some(X86_64_TARGET),
+    name: "bin-x86_64",
+    strip: "x86_64-linux-gnu-strip",
+    ..LINUX
+};
+const LINUX_AARCH64: System = System {
+    target: Some(AARCH64_TARGET),
+    name: "bin-aarch64",
+    strip: "aarch64-linux-gnu-strip",
+    ..LINUX
+};
 const WINDOWS_TARGET: &str = "x86_64-pc-windows-gnu";
 const WINDOWS: System = System {
     target: Some(WINDOWS_TARGET),
@@ -51,14 +83,16 @@ const WINDOWS: System = System {
 /// Makes the distribution: a folder, its tar.gz and a Debian package.
 #[derive(Debug, clap::Args)]
 pub struct Args {
-    /// Make it for Windows, which takes MinGW and Rust's target of this name.
-    #[arg(long, value_parser = [WINDOWS_TARGET])]
+    /// Make it for another processor, which takes its binutils, or for Windows, which takes MinGW
+    /// and Rust's target of this name.
+    #[arg(long, value_parser = [X86_64_TARGET, AARCH64_TARGET, WINDOWS_TARGET])]
     target: Option<String>,
-    /// The program to pack (default: it is built, linked statically, and for Linux trained).
+    /// The program to pack (default: it is built for glibc 2.17, and for this machine trained).
     #[arg(long)]
     binary: Option<PathBuf>,
-    /// Pack the slow and large program that the tests use, which is built sooner.
-    #[arg(long, conflicts_with_all = ["binary", "target"])]
+    /// Pack the slow and large program that the tests use, which is built sooner. Without
+    /// --target it needs the glibc of this machine.
+    #[arg(long, conflicts_with = "binary")]
     dev: bool,
     /// Build the program once and do not train it: half the time, and a little slower.
     #[arg(long, conflicts_with_all = ["binary", "dev"])]
@@ -67,7 +101,7 @@ pub struct Args {
     #[arg(long)]
     out: Option<PathBuf>,
     /// Unpacks all elsewhere and starts, asks and stops a server with the scripts; what is for
-    /// Windows under Wine.
+    /// Windows under Wine. The program for another processor is run under qemu-user.
     #[arg(long)]
     check: bool,
 }
@@ -75,9 +109,10 @@ pub struct Args {
 /// Makes the distribution; exit code 1 when it does not do what it should.
 pub fn run(args: &Args) -> Result<ExitCode> {
     let root = workspace_root();
-    let system = if args.target.is_some() { &WINDOWS } else { &LINUX };
+    let system = System::of(args.target.as_deref());
     let binary = match &args.binary {
         Some(binary) => binary.clone(),
+        None if args.dev && args.target.is_none() => build_for_tests()?,
         None if args.dev || system.target.is_some() => build(system, args.dev)?,
         None => release(args.untrained)?,
     };
@@ -94,16 +129,20 @@ pub fn run(args: &Args) -> Result<ExitCode> {
     pack(&out, &name, &archive)?;
     tell(&program)?;
     tell(&archive)?;
-    if system.target.is_some() {
+    if system.is_windows() {
         if args.check {
             check_windows::archive(&archive, &name)?;
         }
         return Ok(ExitCode::SUCCESS);
     }
-    check_version(&binary)?;
-    let package = deb::pack(&root, &folder, &out)?;
+    if system.target.is_none() {
+        check_version(&binary)?;
+    }
+    let package = deb::pack(&root, &folder, &out, system.processor())?;
     tell(&package)?;
-    if args.check {
+    if args.check && system.target.is_some() {
+        cross::check_emulated(&program, system.processor())?;
+    } else if args.check {
         check::archive(&archive, &name)?;
         check::package(&package)?;
     }
@@ -120,23 +159,36 @@ pub fn release(is_untrained: bool) -> Result<PathBuf> {
     if is_untrained { build(&LINUX, false) } else { trained::build() }
 }
 
-/// Only the last step differs from `cargo build`, so what that has made is used.
-fn build(system: &System, is_for_tests: bool) -> Result<PathBuf> {
-    let (profile, folder) = if is_for_tests { ("dev", "debug") } else { ("release", "release") };
-    done(cargo_rustc(profile, system.target).args(STATIC), "cargo rustc")?;
-    Ok(target_dir().join(system.target.unwrap_or_default()).join(folder).join(system.program))
+fn build_for_tests() -> Result<PathBuf> {
+    done(&mut rustc(Command::new(crate::cargo_program()), "dev"), "cargo rustc")?;
+    Ok(target_dir().join("debug").join(LINUX.program))
 }
 
-/// Builds the program; further arguments are for the compiler's last step.
-pub fn cargo_rustc(profile: &str, target: Option<&str>) -> Command {
-    let mut command = Command::new(crate::cargo_program());
-    command.args(["rustc", "--locked", "--profile", profile]);
-    command.args(["-p", "oxkeeper", "--bin", "oxkeeper"]);
-    if let Some(target) = target {
-        command.args(["--target", target]);
+fn build(system: &System, is_dev: bool) -> Result<PathBuf> {
+    let (profile, folder) = if is_dev { ("dev", "debug") } else { ("release", "release") };
+    let target = system.target.map_or_else(cross::host_target, str::to_owned);
+    if system.is_windows() {
+        done(cargo_rustc(profile, &target).arg("--").args(STATIC), "cargo rustc")?;
+        return Ok(target_dir().join(target).join(folder).join(system.program));
     }
-    command.arg("--").current_dir(workspace_root());
+    let program = cross::target_dir().join(&target).join(folder).join(system.program);
+    done(&mut cross::rustc_for_old_glibc(profile, &target)?, "cargo-zigbuild rustc")?;
+    cross::check_glibc(&program)?;
+    Ok(program)
+}
+
+/// Builds the program with this machine's C compiler and linker.
+pub fn cargo_rustc(profile: &str, target: &str) -> Command {
+    let mut command = rustc(Command::new(crate::cargo_program()), profile);
+    command.args(["--target", target]);
     command
+}
+
+/// Has `cargo`, or a program with its options, build the server.
+fn rustc(mut cargo: Command, profile: &str) -> Command {
+    cargo.args(["rustc", "--locked", "--profile", profile, "-p", "oxkeeper", "--bin", "oxkeeper"]);
+    cargo.current_dir(workspace_root());
+    cargo
 }
 
 fn check_version(binary: &Path) -> Result<()> {

@@ -3,6 +3,7 @@
 mod bench;
 mod dist;
 mod docs;
+mod macos;
 mod oracle;
 mod proof;
 mod sim;
@@ -28,6 +29,8 @@ struct Args {
 enum Command {
     /// Measures Oxkeeper and the Java server in turn and writes the numbers down.
     Bench(bench::Args),
+    /// Compiles the program for macOS, without running it.
+    CheckMacos,
     /// Makes the distribution folder and its archive.
     Dist(dist::Args),
     /// Makes the pages that are made from code.
@@ -50,6 +53,7 @@ enum Command {
 fn main() -> Result<ExitCode> {
     match Args::parse().command {
         Command::Bench(args) => bench::run(&args),
+        Command::CheckMacos => macos::run(),
         Command::Dist(args) => dist::run(&args),
         Command::Docs(args) => docs::run(&args),
         Command::Lessons => trained::lessons::run(),

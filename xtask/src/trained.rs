@@ -14,7 +14,7 @@ use std::time::SystemTime;
 use anyhow::{Context, Result, ensure};
 use testkit::java::target_dir;
 
-use crate::dist::{STATIC, cargo_rustc, done};
+use crate::dist::{cargo_rustc, cross, done};
 
 /// Builds what has changed since the last time, and gives the program.
 pub fn build() -> Result<PathBuf> {
@@ -22,8 +22,9 @@ pub fn build() -> Result<PathBuf> {
     let merger = merger(&host)?;
     let (counts, profile) = (folder.join("counts"), folder.join("oxkeeper.profdata"));
     eprintln!("trained 1/3: a program that counts");
-    // Counters keep unused functions alive, and some of those cannot be linked statically.
-    let counting = compile(&host, &folder.join("counting"), ("generate", &counts), &[])?;
+    // It runs on this machine only, so this machine's linker will do.
+    let command = cargo_rustc("release", &host);
+    let counting = compile(command, &host, &folder.join("counting"), ("generate", &counts))?;
     if modified(&profile) < modified(&counting).max(modified(&std::env::current_exe()?)) {
         eprintln!("trained 2/3: it serves for a minute");
         if counts.exists() {
@@ -34,7 +35,10 @@ pub fn build() -> Result<PathBuf> {
         done(merge.args(["merge", "-o"]).arg(&profile).arg(&counts), "llvm-profdata")?;
     }
     eprintln!("trained 3/3: the program itself");
-    compile(&host, &folder.join("final"), ("use", &profile), &STATIC)
+    let command = cross::rustc_for_old_glibc("release", &host)?;
+    let program = compile(command, &host, &folder.join("final"), ("use", &profile))?;
+    cross::check_glibc(&program)?;
+    Ok(program)
 }
 
 /// Another run of xtask, for which `program` is Oxkeeper.
@@ -46,17 +50,16 @@ pub fn xtask_with(program: &Path, args: impl IntoIterator<Item: AsRef<OsStr>>) -
 
 /// Generates or uses a profile. With a target named, build scripts and macros are left alone.
 fn compile(
+    mut command: Command,
     host: &str,
     folder: &Path,
     (verb, path): (&str, &Path),
-    linking: &[&str],
 ) -> Result<PathBuf> {
     let given = std::env::var("RUSTFLAGS").unwrap_or_default();
     let ours = format!("-Cprofile-{verb}={}", path.display());
     let flags: Vec<&str> = given.split_whitespace().chain([&*ours]).collect();
-    let mut command = cargo_rustc("release", Some(host));
     command.env("CARGO_TARGET_DIR", folder).env("CARGO_ENCODED_RUSTFLAGS", flags.join("\x1f"));
-    done(command.args(linking), "cargo rustc")?;
+    done(&mut command, "cargo rustc")?;
     Ok(folder.join(host).join("release/oxkeeper"))
 }
 

@@ -19,8 +19,8 @@ const MAINTAINER_SCRIPTS: [&str; 4] = ["preinst", "postinst", "prerm", "postrm"]
 mod tests;
 
 /// Makes the package from the assembled distribution; its path.
-pub fn pack(root: &Path, distribution: &Path, out: &Path) -> Result<PathBuf> {
-    let architecture = match std::env::consts::ARCH {
+pub fn pack(root: &Path, distribution: &Path, out: &Path, processor: &str) -> Result<PathBuf> {
+    let architecture = match processor {
         "x86_64" => "amd64",
         "aarch64" => "arm64",
         other => bail!("no name of Debian's is known for the processor {other}"),
@@ -30,8 +30,7 @@ pub fn pack(root: &Path, distribution: &Path, out: &Path) -> Result<PathBuf> {
     let data = temp.path().join("data");
     fill(&data, distribution, &sources)?;
     let control = temp.path().join("control");
-    let needs_libc = is_dynamic(&data.join("usr/bin/oxkeeper"))?;
-    describe(&control, architecture, needs_libc)?;
+    describe(&control, architecture)?;
     for script in MAINTAINER_SCRIPTS {
         copy(&sources.join(script), &control.join(script))?;
     }
@@ -97,8 +96,7 @@ fn configure(distribution: &Path, to: &Path) -> Result<()> {
     fs::write(to, text.trim_end().to_owned() + "\n").context("cannot write zoo.cfg")
 }
 
-fn describe(control: &Path, architecture: &str, needs_libc: bool) -> Result<()> {
-    let libc = if needs_libc { ", libc6" } else { "" };
+fn describe(control: &Path, architecture: &str) -> Result<()> {
     let text = format!(
         "Package: oxkeeper\n\
          Version: {VERSION}\n\
@@ -106,7 +104,7 @@ fn describe(control: &Path, architecture: &str, needs_libc: bool) -> Result<()> 
          Maintainer: The Oxkeeper contributors\n\
          Section: net\n\
          Priority: optional\n\
-         Depends: passwd{libc}\n\
+         Depends: passwd, libc6 (>= 2.17)\n\
          Provides: zookeeper\n\
          Conflicts: zookeeper, zookeeperd\n\
          Replaces: zookeeper, zookeeperd\n\
@@ -119,11 +117,4 @@ fn describe(control: &Path, architecture: &str, needs_libc: bool) -> Result<()> 
     let files = ["zoo.cfg", "zookeeper-env.sh"].map(|name| format!("/{CONF}/{name}\n"));
     fs::write(control.join("conffiles"), files.concat())?;
     Ok(())
-}
-
-/// Whether a program names a loader, which it does near its start.
-fn is_dynamic(program: &Path) -> Result<bool> {
-    let bytes = fs::read(program)?;
-    let start = &bytes[..bytes.len().min(4096)];
-    Ok(start.windows(4).any(|bytes| bytes == b"/ld-"))
 }

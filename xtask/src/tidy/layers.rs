@@ -107,6 +107,7 @@ mod tests {
             version: "1.0.0".into(),
             license: None,
             source: None,
+            links: None,
             dependencies: imports.iter().map(dependency).collect(),
         }
     }

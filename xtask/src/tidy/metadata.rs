@@ -15,6 +15,8 @@ pub struct Package {
     pub license: Option<String>,
     /// Where it comes from; none for our own.
     pub source: Option<String>,
+    /// The native library that it links.
+    pub links: Option<String>,
     /// What it depends on.
     pub dependencies: Vec<Dependency>,
 }

@@ -1,0 +1,39 @@
+//! `cargo xtask check-macos`: compiles the Rust code of the program for a Mac, without linking it.
+
+use std::process::{Command, ExitCode};
+
+use anyhow::{Context, Result};
+use testkit::java::workspace_root;
+
+use crate::dist::{cross, done};
+use crate::tidy::metadata;
+
+const TARGET: &str = "aarch64-apple-darwin";
+
+/// Packages with C code, which needs Apple's SDK, and what stands in for their build scripts.
+const BUILD_SCRIPT_OUTPUT: [(&str, &[&str]); 2] = [
+    ("libmimalloc-sys", &["rustc-cfg=[]"]),
+    (
+        "aws-lc-sys",
+        &[r#"rustc-cfg=["universal", "aws_lc_has_native_private_seed"]"#, r#"include="unused""#],
+    ),
+];
+
+/// Fails when the code does not compile.
+pub fn run() -> Result<ExitCode> {
+    cross::add_target(TARGET)?;
+    let root = workspace_root();
+    let packages = metadata::read(&root)?;
+    let mut check = Command::new(crate::cargo_program());
+    check.args(["check", "--locked", "-p", "oxkeeper", "--target", TARGET]).current_dir(root);
+    for (name, settings) in BUILD_SCRIPT_OUTPUT {
+        let package = packages.iter().find(|package| package.name == name);
+        let links = package.and_then(|package| package.links.as_ref());
+        let links = links.with_context(|| format!("{name} is gone or links no C library"))?;
+        for setting in settings {
+            check.args(["--config", &format!("target.{TARGET}.{links}.{setting}")]);
+        }
+    }
+    done(&mut check, "cargo check")?;
+    Ok(ExitCode::SUCCESS)
+}
