@@ -32,7 +32,7 @@ impl Machine {
             machine.write(&format!("debian/{name}"), text);
         }
         let sources = Path::new(env!("CARGO_MANIFEST_DIR")).join("../packaging/deb");
-        describe(&machine.path("ours/DEBIAN"), "all", false).unwrap();
+        describe(&machine.path("ours/DEBIAN"), "all").unwrap();
         let source = |name: &str| fs::read_to_string(sources.join(name)).unwrap();
         for script in MAINTAINER_SCRIPTS {
             machine.write(&format!("ours/DEBIAN/{script}"), &source(script));
