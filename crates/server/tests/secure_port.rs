@@ -91,18 +91,18 @@ async fn a_client_is_who_its_certificate_says() {
 async fn what_is_large_comes_through_whole() {
     let Some(keys) = Keys::for_test("what_is_large_comes_through_whole") else { return };
     let server = start(&keys, &[]);
+    // Made first: the client sends no pings while this thread is busy.
+    let make = |seed: usize| (0..900_000).map(|at| (at * 31 + at / 977 + seed) as u8).collect();
+    let large: Vec<Vec<u8>> = (0..8).map(make).collect();
     let client = connect(&keys, "client", secure_address(&server)).await.unwrap();
-    let large = |seed: usize| -> Vec<u8> {
-        (0..900_000).map(|at| (at * 31 + at / 977 + seed) as u8).collect()
-    };
     let sets: Vec<_> =
-        (0..8).map(|seed| client.create(&format!("/n{seed}"), &large(seed)[..])).collect();
+        (0..8).map(|seed| client.create(&format!("/n{seed}"), &large[seed][..])).collect();
     for set in sets {
         set.await.unwrap();
     }
     let gets: Vec<_> = (0..8).map(|seed| client.get(&format!("/n{seed}"))).collect();
     for (seed, get) in gets.into_iter().enumerate() {
-        assert!(get.await.unwrap().0.bytes() == Some(&large(seed)[..]), "node {seed}");
+        assert!(get.await.unwrap().0.bytes() == Some(&large[seed][..]), "node {seed}");
     }
 }
 
