@@ -1,14 +1,15 @@
+use std::path::PathBuf;
+
 use peer::DiskDuty;
 use proto::Zxid;
 use storage::log::{CommitStats, LogWriter};
-use storage::{
-    Doubt, EpochError, EpochStore, Error, Incoming, RecoveryError, Result, set_aside, truncate,
-};
+use storage::{Error, Incoming, RecoveryError, Result, set_aside, truncate};
 use thiserror::Error;
-use tracing::{info, warn};
-use zab::Epoch;
+use tracing::{error, info, warn};
 use zab::disk::Durable;
+use zab::integrity::{Cause, Distrust, Integrity};
 
+use crate::state::StateStore;
 use crate::{Files, Loaded, Scope};
 
 /// The log of a running server and, in an ensemble, everything else that its protocol wants on the
@@ -17,21 +18,13 @@ use crate::{Files, Loaded, Scope};
 pub struct Disk {
     files: Files,
     log: LogWriter,
-    epochs: EpochStore,
-    doubt: Doubt,
+    state: StateStore,
+    /// Where the history on the disk ends.
+    durable: Zxid,
+    /// Why the history has to be replaced.
+    damage: Option<String>,
     /// A history from the leader that is not installed. What is appended belongs to it.
     incoming: Option<Box<Incoming>>,
-}
-
-/// How a member stands to its ensemble when it starts.
-#[derive(Debug, Clone, Copy, PartialEq, Eq)]
-pub struct Standing {
-    /// The highest epoch that it promised to follow.
-    pub accepted: Epoch,
-    /// The epoch of its history.
-    pub current: Epoch,
-    /// Whether that history is whole, so that it may vote with it.
-    pub is_trusted: bool,
 }
 
 /// A duty that was done.
@@ -81,32 +74,20 @@ impl DutyError {
 }
 
 impl Disk {
-    /// Goes on behind the history that was loaded.
-    pub fn new(files: Files) -> Self {
-        let (vfs, snap_dir) = (&files.vfs, files.dirs.snap_dir());
-        Disk {
-            log: LogWriter::open(vfs.clone(), &files.dirs.log_dir(), files.log),
-            epochs: EpochStore::new(vfs.clone(), &snap_dir),
-            doubt: Doubt::new(vfs.clone(), &snap_dir),
-            incoming: None,
-            files,
-        }
+    /// Goes on behind a history that ends at `durable`.
+    pub(crate) fn new(
+        files: Files,
+        state: StateStore,
+        durable: Zxid,
+        damage: Option<String>,
+    ) -> Self {
+        let log = LogWriter::open(files.vfs.clone(), &files.dirs.log_dir(), files.log);
+        Disk { log, state, durable, damage, incoming: None, files }
     }
 
-    /// What a member has to know of itself, with a history that ends at `last_zxid`. One that
-    /// cannot be relied on is marked as such, whatever comes from a leader before it is whole.
-    ///
-    /// # Errors
-    /// When the epochs do not belong to the history.
-    pub fn standing(&self, last_zxid: Zxid) -> Result<Standing, EpochError> {
-        let found = self.epochs.load(last_zxid)?;
-        let is_trusted = last_zxid >= Zxid::ZERO && !self.doubt.is_set();
-        if !is_trusted {
-            self.doubt.set()?;
-            warn!("there is no history here that could be relied on: it has to come from a leader");
-        }
-        let epoch = |number: i64| Epoch(u32::try_from(number).unwrap_or_default());
-        Ok(Standing { accepted: epoch(found.accepted), current: epoch(found.current), is_trusted })
+    /// How often a damaged history was replaced by a leader's, in the life of this directory.
+    pub fn repairs(&self) -> u64 {
+        self.state.state().repairs
     }
 
     /// Adds a transaction to the next batch.
@@ -114,10 +95,14 @@ impl Disk {
     /// # Errors
     /// After a failure; see [`Disk::commit`].
     pub fn append(&mut self, zxid: Zxid, txn: &[u8]) -> Result<()> {
-        match &mut self.incoming {
-            Some(incoming) => incoming.append(zxid, txn),
-            None => self.log.append(zxid, txn),
+        if let Some(incoming) = &mut self.incoming {
+            return incoming.append(zxid, txn);
         }
+        let last = self.log.last_appended().unwrap_or(self.durable);
+        if last.epoch() != zxid.epoch() {
+            self.state.epoch_ends.push(last);
+        }
+        self.log.append(zxid, txn)
     }
 
     /// Whether there is something to commit.
@@ -136,7 +121,24 @@ impl Disk {
     /// When the disk is full, [`Disk::commit_again`] can be tried until it is not. After any other
     /// error nobody knows what the disk holds: the server has to end.
     pub fn commit(&mut self) -> Result<CommitStats> {
-        self.present_log().commit()
+        let begins_file = self.log.current_file().is_none();
+        let stats = self.present_log().commit()?;
+        if let (Some(upto), None) = (stats.upto, &self.incoming) {
+            self.durable = upto;
+            // One sync for each file: its loss is noticed even right after its first write.
+            if begins_file && stats.records > 0 {
+                self.checkpoint(Zxid::ZERO);
+            }
+        }
+        Ok(stats)
+    }
+
+    /// Records how far the history is durable, and what of it is `committed`.
+    pub fn checkpoint(&mut self, committed: Zxid) {
+        // Without syncs a power loss may take any part of the log, and that is no damage.
+        if self.files.log.force_sync && self.incoming.is_none() {
+            self.state.checkpoint(self.durable, committed, false);
+        }
     }
 
     /// Tries again to commit what found no room.
@@ -144,9 +146,8 @@ impl Disk {
     /// # Errors
     /// As [`Disk::commit`].
     pub fn commit_again(&mut self) -> Result<CommitStats> {
-        let log = self.present_log();
-        log.reopen_after_failure()?;
-        log.commit()
+        self.present_log().reopen_after_failure()?;
+        self.commit()
     }
 
     /// Begins a new log with the next transaction.
@@ -154,7 +155,10 @@ impl Disk {
     /// # Errors
     /// As [`Disk::commit`].
     pub fn roll(&mut self) -> Result<()> {
-        self.log.roll().map(drop)
+        if let Some(upto) = self.log.roll()?.upto {
+            self.durable = upto;
+        }
+        Ok(())
     }
 
     /// A leader's snapshot came: from now on appends go to the log behind it.
@@ -175,37 +179,81 @@ impl Disk {
     /// Only after [`DutyError::NoRoom`] the server can go on.
     pub fn duty(&mut self, duty: DiskDuty) -> Result<Done, DutyError> {
         let (durable, loaded) = match duty {
-            DiskDuty::AcceptedEpoch(epoch) => {
-                self.epochs.set_accepted(i64::from(epoch.0)).map_err(no_room)?;
-                (Durable::AcceptedEpoch(epoch), None)
-            }
-            DiskDuty::CurrentEpoch(epoch) => {
-                self.epochs.set_current(i64::from(epoch.0)).map_err(no_room)?;
-                (Durable::CurrentEpoch(epoch), None)
-            }
+            DiskDuty::AcceptedEpoch(epoch) => (self.persist(Durable::AcceptedEpoch(epoch))?, None),
+            DiskDuty::CurrentEpoch(epoch) => (self.persist(Durable::CurrentEpoch(epoch))?, None),
+            DiskDuty::EnsembleId(id) => (self.persist(Durable::EnsembleId(id))?, None),
+            DiskDuty::Distrust(distrust) => (self.persist(Durable::Distrusted(distrust))?, None),
             DiskDuty::Truncate { to, reload } => {
-                self.begin_log();
+                self.begin_replacement(to)?;
                 self.truncate(to)?;
+                self.durable = to;
                 let loaded = reload.then(|| self.files.load(Scope::Everything)).transpose()?;
                 (Durable::Truncated { to }, loaded)
             }
             DiskDuty::Install { upto, committed, .. } => {
-                self.begin_log();
+                // The leader's history may part from this one at any point that is not committed.
+                self.begin_replacement(self.state.state().committed.min(upto))?;
                 if let Some(incoming) = self.incoming.take() {
                     incoming.install()?;
                 }
+                self.durable = upto;
                 (Durable::Snapshot { upto }, Some(self.files.load(Scope::UpTo(committed))?))
             }
         };
         Ok(Done { durable, loaded })
     }
 
-    /// An established leader has given this member everything: its history is whole again.
-    ///
-    /// # Errors
-    /// When the mark stays.
-    pub fn trust(&self) -> Result<()> {
-        self.doubt.clear()
+    fn persist(&mut self, change: Durable) -> Result<Durable, DutyError> {
+        let repairs = self.repairs();
+        let durable = if self.files.log.force_sync { self.durable } else { Zxid::ZERO };
+        self.state.persist(change, durable).map_err(no_room)?;
+        match change {
+            Durable::Distrusted(distrust) => self.distrusted(distrust),
+            Durable::CurrentEpoch(epoch) if self.repairs() > repairs => {
+                self.damage = None;
+                warn!(
+                    "Repaired: this server has the history of the leader of epoch {epoch}, up to {}",
+                    self.durable
+                );
+            }
+            _ => {}
+        }
+        Ok(change)
+    }
+
+    fn distrusted(&mut self, Distrust { cause, .. }: Distrust) {
+        if let Cause::MetHistory(_) | Cause::Superseded(_) = cause {
+            return info!(
+                "This server abstains from elections until it has the ensemble's data: {cause}"
+            );
+        }
+        error!(
+            "Damaged data: {cause}. This server neither serves nor votes until it has repaired \
+             itself from the leader; its files will be kept in {}",
+            self.files.dirs.snap_dir().join(storage::SET_ASIDE_FOLDERS[0]).display()
+        );
+        self.damage = Some(cause.to_string());
+    }
+
+    /// The history is about to be changed so that it ends at `end`. A damaged one is kept.
+    fn begin_replacement(&mut self, end: Zxid) -> Result<(), DutyError> {
+        self.begin_log();
+        if !self.state.is_damaged() {
+            return self.state.lower(end).map_err(no_room);
+        }
+        self.state.lower(Zxid::ZERO).map_err(no_room)?;
+        // With the mark, the files are the rest of a repair that was interrupted.
+        let is_empty = self.state.member.is_some_and(|it| it.integrity == Integrity::Uninitialized);
+        if !self.state.incomplete.is_set() && !is_empty {
+            let reason = self.damage.as_deref().unwrap_or_default();
+            let folders = set_aside(&*self.files.vfs, &self.files.dirs, reason)?;
+            self.state.epoch_files.current = None;
+            error!(
+                "The history of this server is replaced by the leader's; the old files are kept in {}",
+                names(&folders)
+            );
+        }
+        self.state.incomplete.set().map_err(no_room)
     }
 
     /// The role is over: what came in and was not installed is of no use.
@@ -217,9 +265,12 @@ impl Disk {
         }
     }
 
-    /// Ends the log behind its last transaction.
-    pub fn close(self) {
+    /// Ends the log behind its last transaction, of which so much is `committed`.
+    pub fn close(mut self, committed: Zxid) {
         self.log.close();
+        // Of a staged history it says nothing about the one on the disk.
+        let committed = if self.incoming.is_some() { Zxid::ZERO } else { committed };
+        self.state.checkpoint(self.durable, committed, true);
     }
 
     /// Where transactions go now.
@@ -230,13 +281,13 @@ impl Disk {
         }
     }
 
-    fn truncate(&self, to: Zxid) -> Result<(), DutyError> {
+    fn truncate(&mut self, to: Zxid) -> Result<(), DutyError> {
         let Files { vfs, dirs, recovery, .. } = &self.files;
         match truncate(vfs, dirs, to, recovery) {
             Err(Error::NoSnapshotBelow { .. }) => {
-                let folders = set_aside(&**vfs, dirs)?;
-                let folders: Vec<_> = folders.iter().map(|f| f.display().to_string()).collect();
-                Err(DutyError::CannotGoBack { to, folders: folders.join(" and ") })
+                self.state.lower(Zxid::ZERO)?;
+                let folders = set_aside(&**vfs, dirs, &format!("no snapshot is as old as {to}"))?;
+                Err(DutyError::CannotGoBack { to, folders: names(&folders) })
             }
             result => Ok(result?),
         }
@@ -248,6 +299,10 @@ impl Disk {
         let next = LogWriter::open(vfs.clone(), &dirs.log_dir(), *log);
         std::mem::replace(&mut self.log, next).close();
     }
+}
+
+fn names(folders: &[PathBuf]) -> String {
+    folders.iter().map(|folder| folder.display().to_string()).collect::<Vec<_>>().join(" and ")
 }
 
 fn no_room(error: Error) -> DutyError {

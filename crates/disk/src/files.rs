@@ -52,7 +52,7 @@ impl Files {
         ends: &[Zxid],
         each: &mut dyn FnMut(Zxid, &[u8]) -> io::Result<()>,
     ) -> Result<(), EntriesError> {
-        entries(&*self.vfs, &self.dirs, after, ends, self.recovery.limits, each)
+        entries(&*self.vfs, &self.dirs, after, ends, &self.recovery, each)
     }
 
     /// The first transaction that the logs have.

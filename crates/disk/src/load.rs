@@ -1,7 +1,7 @@
 use peer::Restored;
 use proto::Zxid;
 use storage::{Note, Recovered, RecoveryError, recover};
-use tracing::info;
+use tracing::{info, warn};
 use tree::DataTree;
 use zab::Timeline;
 
@@ -41,7 +41,12 @@ impl Files {
         });
         let recovered = recovered?;
         for note in &recovered.notes {
-            info!("{}", note_text(note));
+            match note {
+                Note::IgnoredCopy { .. } | Note::SkippedSnapshot { .. } => {
+                    warn!("{}", note_text(note))
+                }
+                _ => info!("{}", note_text(note)),
+            }
         }
         let mut last_zxid = recovered.last_zxid.max(Zxid::ZERO);
         if let Scope::UpTo(decided) = scope {
@@ -52,6 +57,20 @@ impl Files {
         let (mut tree, restored) = rebuild.finish(last_zxid);
         tree.set_last_processed(last_zxid);
         Ok(Loaded { tree, restored, recovered })
+    }
+
+    /// What a member works with whose files give no tree.
+    pub(crate) fn load_nothing(&self) -> Loaded {
+        let timeline = Timeline::new(Zxid::ZERO, 0, self.replays);
+        let (tree, restored) =
+            Rebuild::new(self.tree, Scope::Everything, timeline).finish(Zxid::ZERO);
+        let recovered = Recovered {
+            last_zxid: Zxid(-1),
+            snapshot_zxid: None,
+            txns_replayed: 0,
+            notes: Vec::new(),
+        };
+        Loaded { tree, restored, recovered }
     }
 
     fn snapshot_bytes(&self, zxid: Zxid) -> u64 {
@@ -82,6 +101,11 @@ fn note_text(note: &Note) -> String {
         Note::ToleratedGap { path, offset, before, found } => {
             format!("{}: {found} at offset {offset} follows {before}", path.display())
         }
+        Note::IgnoredCopy { path } => format!(
+            "ignoring {}: no server writes that name, so it is taken for a copy. Move it to another \
+             directory: Apache ZooKeeper would read it, and purges and repairs remove it",
+            path.display()
+        ),
         Note::Initialized => "Initialize file found, an empty database will be assumed".to_owned(),
         Note::FinishedInstall => "the server had stopped while it took over the history of its \
                                   leader; that is complete now"

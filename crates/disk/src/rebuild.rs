@@ -20,6 +20,8 @@ pub(crate) struct Rebuild {
     watches: Watches,
     scope: Scope,
     undecided: Vec<TxnRecord>,
+    /// The last record of the logs that the snapshot holds, until the first one behind it.
+    last_skipped: Option<Zxid>,
     /// What the logs can replay for others.
     pub(crate) timeline: Timeline,
 }
@@ -34,12 +36,14 @@ impl Rebuild {
             watches: Watches::new(),
             scope,
             undecided: Vec::new(),
+            last_skipped: None,
             timeline,
         }
     }
 
     /// What was rebuilt; a fresh tree when there was nothing.
     pub(crate) fn finish(mut self, last_zxid: Zxid) -> (DataTree, Restored) {
+        self.end_skipped();
         let options = self.options;
         let mut tree = self.tree.take().unwrap_or_else(|| DataTree::new(options));
         if let Some(mismatch) = tree.first_digest_mismatch() {
@@ -54,6 +58,14 @@ impl Rebuild {
         let sessions = self.sessions.into_iter().collect();
         let Rebuild { undecided, timeline, .. } = self;
         (tree, Restored { sessions, last_zxid, undecided, timeline: Some(timeline) })
+    }
+
+    /// Records that do not reach the snapshot are of no use to others: a log was deleted behind them.
+    fn end_skipped(&mut self) {
+        let (snapshot, bytes) = self.timeline.snapshot();
+        if self.last_skipped.take().is_some_and(|last| last < snapshot && snapshot.counter() > 0) {
+            self.timeline = self.timeline.restarted(snapshot, bytes);
+        }
     }
 
     /// Ephemerals of sessions that no file knows go (`ZooKeeperServer.loadData`).
@@ -108,10 +120,12 @@ impl RecoverySink for Rebuild {
     }
 
     fn skipped_txn(&mut self, zxid: Zxid, len_bytes: usize) {
+        self.last_skipped = Some(zxid);
         self.timeline.append(zxid, len_bytes as u64);
     }
 
     fn txn(&mut self, record: TxnRecord, len_bytes: usize) {
+        self.end_skipped();
         self.timeline.append(record.header.zxid, len_bytes as u64);
         if let Scope::UpTo(decided) = self.scope
             && record.header.zxid > decided

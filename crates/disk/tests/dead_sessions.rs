@@ -2,7 +2,7 @@
 
 use std::sync::Arc;
 
-use disk::{Disk, Files, Scope};
+use disk::{Files, Scope};
 use proto::{EphemeralRules, OpCode, SessionId, StatPersisted, Txn, TxnHeader, TxnRecord, Zxid};
 use storage::log::LogOptions;
 use storage::snapshot::{SnapshotOptions, SnapshotTail, SnapshotWriter};
@@ -49,7 +49,7 @@ fn zk3144_an_ephemeral_node_needs_a_session() {
     let mut record = Vec::new();
     let txn = Txn::CreateSession { timeout_ms: 9000 };
     TxnRecord { header, txn, digest: None }.encode(&mut record);
-    let mut disk = Disk::new(files.clone());
+    let mut disk = files.open_standalone().unwrap().disk;
     disk.append(Zxid(6), &record).unwrap();
     disk.commit().unwrap();
     let loaded = files.load(Scope::Everything).unwrap();

@@ -1,14 +1,16 @@
-//! A member's disk when it is full, new or lost.
+//! A member's disk when it is full, new, lost or damaged.
 
 use std::sync::Arc;
 
-use disk::{Disk, DutyError, Files, Scope, Standing};
+use disk::{Disk, DutyError, Files, MemberOptions, Scope};
 use peer::DiskDuty;
 use proto::{Data, EphemeralRules, OpCode, SessionId, Txn, TxnDigest, TxnHeader, TxnRecord, Zxid};
 use storage::log::LogOptions;
-use storage::vfs::{Crash, MemVfs};
+use storage::vfs::{Crash, MemVfs, Vfs};
 use storage::{DataDirs, RecoveryOptions};
 use tree::{NodeId, Options};
+use zab::election::Standing;
+use zab::integrity::{Integrity, Recovered};
 use zab::{Epoch, Replays};
 
 fn files(vfs: &MemVfs) -> Files {
@@ -26,12 +28,9 @@ fn files(vfs: &MemVfs) -> Files {
 }
 
 /// Starts a member; gives how far its history reaches.
-fn start(vfs: &MemVfs) -> (Disk, Standing, Zxid) {
-    let files = files(vfs);
-    let found = files.load(Scope::Everything).unwrap().recovered.last_zxid;
-    let disk = Disk::new(files);
-    let standing = disk.standing(found).unwrap();
-    (disk, standing, found)
+fn start(vfs: &MemVfs) -> (Disk, Recovered, Zxid) {
+    let opened = files(vfs).open_member(MemberOptions::default()).unwrap();
+    (opened.disk, opened.recovered, opened.loaded.recovered.last_zxid)
 }
 
 fn new_disk() -> MemVfs {
@@ -51,18 +50,155 @@ fn error_txn(zxid: Zxid) -> Vec<u8> {
 #[test]
 fn a_lost_disk_is_not_relied_on_before_it_is_whole_again() {
     let vfs = new_disk();
-    assert!(start(&vfs).1.is_trusted);
+    assert_eq!(start(&vfs).1.integrity, Integrity::Sound);
     let vfs = MemVfs::new();
-    let (mut disk, standing, found) = start(&vfs);
-    assert_eq!((standing.is_trusted, found), (false, Zxid(-1)));
-    // Whatever comes before the leader is established does not count, also after a crash.
+    let (mut disk, recovered, found) = start(&vfs);
+    assert_eq!((recovered.integrity, found), (Integrity::Uninitialized, Zxid(-1)));
+    // Whatever comes before the history is complete does not count, also after a crash.
     disk.duty(DiskDuty::AcceptedEpoch(Epoch(1))).unwrap();
     disk.duty(DiskDuty::Truncate { to: Zxid::ZERO, reload: false }).unwrap();
     let vfs = vfs.crash(Crash::LoseUnsynced);
-    let (disk, standing, found) = start(&vfs);
-    assert_eq!((standing.is_trusted, found), (false, Zxid::ZERO));
-    disk.trust().unwrap();
-    assert!(start(&vfs.crash(Crash::LoseUnsynced)).1.is_trusted);
+    let (mut disk, recovered, found) = start(&vfs);
+    assert_eq!((recovered.integrity.may_vote(), found), (false, Zxid::ZERO));
+    disk.duty(DiskDuty::CurrentEpoch(Epoch(1))).unwrap();
+    assert_eq!(start(&vfs.crash(Crash::LoseUnsynced)).1.integrity, Integrity::Sound);
+}
+
+const LOG: &str = "/data/version-2/log.100000001";
+
+/// A member of epoch 1 with ten transactions, each with a sync of its own.
+fn ten_writes() -> (MemVfs, Disk) {
+    let vfs = new_disk();
+    let (mut disk, ..) = start(&vfs);
+    disk.duty(DiskDuty::CurrentEpoch(Epoch(1))).unwrap();
+    for zxid in (1..=10).map(|counter| Zxid::new(1, counter)) {
+        disk.append(zxid, &error_txn(zxid)).unwrap();
+        disk.commit().unwrap();
+    }
+    (vfs, disk)
+}
+
+fn zero_log_from(vfs: &MemVfs, offset: usize) -> Vec<u8> {
+    let mut bytes = vfs.read(LOG).unwrap();
+    bytes[offset..].fill(0);
+    vfs.put(LOG, &bytes);
+    bytes
+}
+
+#[test]
+fn a_write_costs_no_call_for_the_state_file() {
+    let (vfs, mut disk) = ten_writes();
+    let (before, zxid) = (vfs.calls(), Zxid::new(1, 11));
+    disk.append(zxid, &error_txn(zxid)).unwrap();
+    disk.commit().unwrap();
+    assert_eq!(vfs.calls() - before, 2, "one write and one sync");
+}
+
+#[test]
+fn damaged_files_stay_as_they_are_until_a_leader_replaces_them() {
+    let (vfs, disk) = ten_writes();
+    disk.close(Zxid::ZERO);
+    let intact = vfs.read(LOG).unwrap();
+    zero_log_from(&vfs, 300);
+    let had = Some(Standing { peer_epoch: 1, zxid: Zxid::new(1, 10) });
+    assert_eq!(start(&vfs).1.integrity, Integrity::Damaged { had });
+    vfs.put(LOG, &intact);
+    assert_eq!(start(&vfs).1.integrity, Integrity::Sound, "the volume was only not mounted");
+
+    let damaged = zero_log_from(&vfs, 300);
+    let (mut disk, ..) = start(&vfs);
+    disk.duty(DiskDuty::Truncate { to: Zxid::ZERO, reload: false }).unwrap();
+    // An interrupted repair does not push the copy out.
+    for _ in 0..2 {
+        (disk, ..) = start(&vfs);
+        disk.duty(DiskDuty::Truncate { to: Zxid::ZERO, reload: false }).unwrap();
+    }
+    disk.duty(DiskDuty::CurrentEpoch(Epoch(1))).unwrap();
+    assert_eq!(vfs.read("/data/version-2/set-aside/log.100000001").unwrap(), damaged);
+    let (disk, recovered, _) = start(&vfs);
+    assert_eq!((recovered.integrity, disk.repairs()), (Integrity::Sound, 1));
+}
+
+#[test]
+fn a_server_without_others_refuses_until_the_loss_is_accepted() {
+    for is_member in [false, true] {
+        let (vfs, mut disk) = ten_writes();
+        disk.checkpoint(Zxid::ZERO);
+        let files = files(&vfs);
+        assert_eq!(files.accept_data_loss(is_member).unwrap(), None);
+        let mut bytes = vfs.read(LOG).unwrap();
+        bytes[300] ^= 1;
+        vfs.put(LOG, &bytes);
+        let open = || match is_member {
+            true => files.open_member(MemberOptions { is_only_voter: true, empty_votes: false }),
+            false => files.open_standalone(),
+        };
+        assert!(open().is_err());
+        let accepted = files.accept_data_loss(is_member).unwrap().unwrap();
+        assert_eq!(accepted.recorded, Zxid::new(1, 10));
+        assert!((Zxid::new(1, 1)..Zxid::new(1, 10)).contains(&accepted.last), "{accepted:?}");
+        assert_eq!(vfs.read("/data/version-2/set-aside/log.100000001").unwrap(), bytes);
+        let opened = open().unwrap();
+        assert_eq!(opened.loaded.restored.last_zxid, accepted.last);
+        assert_eq!(opened.recovered.integrity, Integrity::Sound);
+    }
+}
+
+#[test]
+fn a_log_that_is_gone_is_noticed_right_after_its_first_write() {
+    let (vfs, _killed) = ten_writes();
+    vfs.remove(LOG.as_ref()).unwrap();
+    let refusal = files(&vfs).open_standalone().err().unwrap().to_string();
+    assert!(refusal.contains("is the volume of dataLogDir mounted?"), "{refusal}");
+    assert_eq!(start(&vfs).1.integrity, Integrity::Damaged { had: None });
+}
+
+#[test]
+fn a_log_that_java_has_cut_under_a_later_leader_is_no_damage() {
+    let (vfs, disk) = ten_writes();
+    disk.close(Zxid::ZERO);
+    zero_log_from(&vfs, 16);
+    vfs.put("/data/version-2/acceptedEpoch", b"2");
+    vfs.put("/data/version-2/currentEpoch", b"2");
+    for _ in 0..2 {
+        let recovered = start(&vfs).1;
+        assert_eq!((recovered.integrity, recovered.position.current), (Integrity::Sound, Epoch(2)));
+    }
+}
+
+#[test]
+fn copies_of_logs_and_snapshots_are_ignored() {
+    let (vfs, _killed) = ten_writes();
+    vfs.put(format!("{LOG}.bak"), &vfs.read(LOG).unwrap()[..200]);
+    vfs.put("/data/version-2/snapshot.0.orig", b"half a copy");
+    let recovered = files(&vfs).load(Scope::Everything).unwrap().recovered;
+    let ignored =
+        recovered.notes.iter().filter(|it| matches!(it, storage::Note::IgnoredCopy { .. }));
+    assert_eq!((recovered.last_zxid, ignored.count()), (Zxid::new(1, 10), 2));
+}
+
+/// `fixtures/README.md` says where the files come from.
+#[test]
+fn directories_of_earlier_releases_open_whole() {
+    for (fixture, has_id) in [("format-1", false), ("format-1-with-state", true)] {
+        let vfs = MemVfs::new();
+        vfs.create_dir_all("/data/version-2".as_ref()).unwrap();
+        let folder =
+            std::path::Path::new(env!("CARGO_MANIFEST_DIR")).join("tests/fixtures").join(fixture);
+        for entry in std::fs::read_dir(folder).unwrap().map(Result::unwrap) {
+            let name = entry.file_name().into_string().unwrap();
+            vfs.put(format!("/data/version-2/{name}"), &std::fs::read(entry.path()).unwrap());
+        }
+        for _ in 0..2 {
+            let opened = files(&vfs).open_member(MemberOptions::default()).unwrap();
+            assert_eq!(opened.recovered.integrity, Integrity::Sound, "{fixture}");
+            assert_eq!(opened.recovered.ensemble.is_some(), has_id, "{fixture}");
+            let tree = opened.loaded.tree;
+            let data = |path| tree.node(tree.find(path).unwrap()).data().bytes().unwrap().to_vec();
+            assert_eq!([data("/first"), data("/second")], [b"one", b"two"], "{fixture}");
+            assert_eq!(tree.digest_mismatches(), 0);
+        }
+    }
 }
 
 #[test]
@@ -79,8 +215,8 @@ fn a_full_disk_takes_everything_once_there_is_room() {
     vfs.set_capacity(None);
     disk.duty(promise).unwrap();
     assert_eq!(disk.commit_again().unwrap().upto, Some(zxid));
-    let (_, standing, found) = start(&vfs.crash(Crash::LoseUnsynced));
-    assert_eq!((standing.accepted, found), (Epoch(1), zxid));
+    let (_, recovered, found) = start(&vfs.crash(Crash::LoseUnsynced));
+    assert_eq!((recovered.position.accepted, found), (Epoch(1), zxid));
 }
 
 #[test]

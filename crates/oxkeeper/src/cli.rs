@@ -1,5 +1,6 @@
 use clap::{Args, Parser, Subcommand};
 
+use crate::accept_loss::AcceptDataLoss;
 use crate::ensemble::Ensemble;
 use crate::examples;
 use crate::purge::Purge;
@@ -69,6 +70,7 @@ pub(crate) enum Command {
     #[command(after_help = examples::SNAPSHOT_SUMMARY)]
     SnapshotSummary(Tool),
     Doctor(doctor::Args),
+    AcceptDataLoss(AcceptDataLoss),
     /// Put load on a server and measure it
     #[command(after_help = examples::BENCH)]
     Bench(system::load::Args),

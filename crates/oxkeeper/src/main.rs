@@ -1,5 +1,6 @@
 //! The `oxkeeper` program: a server, and the small tools around it.
 
+mod accept_loss;
 mod cli;
 mod controller;
 mod ensemble;
@@ -45,6 +46,7 @@ fn main() -> ExitCode {
         Some(Command::SnapshotCompare(tool)) => tool.run(toolkit::snapshot_compare),
         Some(Command::SnapshotSummary(tool)) => tool.run(toolkit::snapshot_summary),
         Some(Command::Doctor(args)) => doctor::main(&args).into(),
+        Some(Command::AcceptDataLoss(accept)) => accept.run(),
         Some(Command::AwaitStart(start)) => start.run(),
         Some(Command::Bench(args)) => match system::load::main(&args) {
             Ok(()) => ExitCode::SUCCESS,

@@ -209,7 +209,7 @@ fn is_unknown_option(word: &str) -> bool {
 }
 
 /// Properties and flags, and the words that are left.
-fn split_words(words: &[String]) -> (SystemProperties, Vec<&str>) {
+pub(crate) fn split_words(words: &[String]) -> (SystemProperties, Vec<&str>) {
     let mut flags = Vec::new();
     let mut rest = Vec::new();
     let mut words = words.iter().map(String::as_str);
@@ -226,7 +226,10 @@ fn split_words(words: &[String]) -> (SystemProperties, Vec<&str>) {
     (SystemProperties::from_process(flags), rest)
 }
 
-fn configure(words: &[&str], properties: &SystemProperties) -> Result<Config, config::Error> {
+pub(crate) fn configure(
+    words: &[&str],
+    properties: &SystemProperties,
+) -> Result<Config, config::Error> {
     match words {
         [] => Config::default_embedded(EMBEDDED_DATA_DIR, properties),
         [file] => Config::from_file(file, properties),

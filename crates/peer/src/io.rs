@@ -4,6 +4,7 @@ use std::sync::Arc;
 
 use proto::{AclList, EventKind, Id, OpCode, ServerId, SessionId, TxnRecord, Zxid};
 use tree::{EndedSnapshot, SnapshotPlan, WatcherId};
+use zab::integrity::{Distrust, EnsembleId};
 use zab::leader::{self, Item, LearnerId};
 use zab::members::View;
 use zab::wire::{FromLearner, Notification};
@@ -226,9 +227,11 @@ pub enum Output {
     /// The server list changed, or a change of it is on its way: connect to whoever is in it, and
     /// listen where it says.
     Reconfigured(View),
-    /// The history on the disk is whole again: remember for the next start that it can be relied
-    /// on. Until then [`crate::EnsembleSettings::is_trusted`] stays false, also after a crash.
-    Trusted,
+    /// Record how far the log is durable, in order with [`Output::Append`]. Nobody waits for it.
+    Checkpoint {
+        /// What is known as committed.
+        committed: Zxid,
+    },
     /// Clients may connect now. While it is looking for a leader, a server answers reads only.
     Serve(ServerState),
     /// Close all client connections without waiting for answers, and let nobody in.
@@ -248,6 +251,10 @@ pub enum DiskDuty {
     AcceptedEpoch(Epoch),
     /// Write the `currentEpoch` file.
     CurrentEpoch(Epoch),
+    /// Remember the ensemble.
+    EnsembleId(EnsembleId),
+    /// Remember that the history is not to be relied on.
+    Distrust(Distrust),
     /// Cut the log behind `to`; zero empties the disk.
     Truncate {
         /// The last one to keep.
@@ -273,7 +280,10 @@ impl DiskDuty {
         match self {
             DiskDuty::Truncate { reload, .. } => reload,
             DiskDuty::Install { .. } => true,
-            DiskDuty::AcceptedEpoch(_) | DiskDuty::CurrentEpoch(_) => false,
+            DiskDuty::AcceptedEpoch(_)
+            | DiskDuty::CurrentEpoch(_)
+            | DiskDuty::EnsembleId(_)
+            | DiskDuty::Distrust(_) => false,
         }
     }
 }
@@ -336,7 +346,11 @@ pub enum Notice {
         epoch: Epoch,
         /// What this server does in it.
         state: ServerState,
+        /// Who leads.
+        leader: ServerId,
     },
+    /// Something about damaged, empty or diverged servers.
+    Repair(member::Notice),
     /// The oracle of two voters lets this leader decide without the other, or that is over.
     DecidesAlone(bool),
     /// The leader sent a transaction that cannot be read; the connection is given up.

@@ -19,6 +19,7 @@
 
 mod answer;
 pub mod auth;
+mod checkpoint;
 mod clients;
 mod eager;
 mod ensemble;

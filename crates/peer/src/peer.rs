@@ -7,6 +7,7 @@ use zab::member::Member;
 use zab::{Defect, Proposals, Replays, ServerState, Timeline};
 
 use crate::auth::Rules;
+use crate::checkpoint::Checkpoints;
 use crate::ensemble::{Ensemble, EnsembleSettings};
 use crate::foresight::foresee_applying;
 use crate::io::{Input, IoBatch, Notice, Now, Output, Restored, Snapshot};
@@ -45,6 +46,8 @@ pub struct Peer {
     pub(crate) snapshot: Option<Snapshot>,
     pub(crate) ended_snapshot: Option<EndedSnapshot>,
     pub(crate) snapshots: SnapshotPolicy,
+    pub(crate) checkpoints: Checkpoints,
+    is_checkpoint_due: bool,
     pub(crate) events: Vec<Event>,
     pub(crate) notices: Vec<Notice>,
     /// The time of the last input.
@@ -75,6 +78,8 @@ impl Peer {
             ensemble: None,
             outstanding: Outstanding::new(settings.digest),
             snapshots: SnapshotPolicy::new(&settings),
+            checkpoints: Checkpoints::default(),
+            is_checkpoint_due: false,
             sessions,
             rules,
             pending: VecDeque::new(),
@@ -135,16 +140,17 @@ impl Peer {
             Input::SnapshotEnded => self.snapshots.ended = true,
             Input::SnapshotWritten { zxid, bytes } => self.snapshot_written(zxid, bytes),
             Input::SnapshotWanted => self.snapshots.wanted = true,
-            Input::Member(input) => self.member(input),
-            Input::Drained => self.drained(),
+            Input::Member(input) => self.member(input, tree),
+            Input::Drained => self.drained(tree),
             Input::Reloaded(restored) => self.reloaded(*restored),
             Input::Purged { first } => self.purged(first),
             Input::LogUnreadable { after } => self.log_unreadable(after),
             Input::SnapshotUnreadable { zxid } => self.replace_files_upto(zxid),
-            Input::Timeout => self.member_timeout(),
+            Input::Timeout => self.member_timeout(tree),
         }
         self.run_timers(tree);
         self.settle(tree);
+        self.is_checkpoint_due |= self.checkpoints.poll(now.monotonic_ms, self.committed_upto());
     }
 
     /// Whether [`Peer::apply`] has something to do.
@@ -185,6 +191,7 @@ impl Peer {
             }
         }
         self.answer_due(tree, watches);
+        self.verify_tree(tree);
         if self.may_begin_serving() {
             self.begin_serving(tree, watches);
         }
@@ -201,6 +208,9 @@ impl Peer {
         }
         if !self.log.is_empty() {
             return Some(Output::Append(self.log.take()));
+        }
+        if std::mem::take(&mut self.is_checkpoint_due) {
+            return Some(Output::Checkpoint { committed: self.committed_upto() });
         }
         if let Some(snapshot) = self.snapshot.take() {
             return Some(Output::Snapshot(snapshot));
@@ -219,7 +229,7 @@ impl Peer {
     /// When [`Input::Timeout`] is due, on the monotonic clock.
     pub fn poll_timeout(&self) -> Option<i64> {
         let member = self.member_of().and_then(Member::poll_timeout);
-        [member, self.next_timer_ms()].into_iter().flatten().min()
+        [member, self.next_timer_ms(), self.checkpoints.due_ms()].into_iter().flatten().min()
     }
 
     /// The sessions, by id.
@@ -279,7 +289,8 @@ impl Peer {
         }
     }
 
-    fn committed_upto(&self) -> Zxid {
+    /// The last transaction that is known as committed.
+    pub fn committed_upto(&self) -> Zxid {
         match &self.ensemble {
             None => self.proposals.committed(),
             Some(ensemble) => ensemble.committed,

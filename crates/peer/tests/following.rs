@@ -51,10 +51,8 @@ impl Follower {
             quorums: Quorums::new(Verifier::majority((1..=3).map(ServerId)).unwrap()),
             view: None,
             config: ConfigText::new("version=0"),
-            accepted: Epoch(0),
-            current: Epoch(0),
+            recovered: member::Recovered::default(),
             read_only_after_ms: Some(100),
-            is_trusted: true,
         };
         let options =
             Options { hash_seed: 1, digest: settings.digest, ephemeral: settings.ephemeral };
@@ -79,13 +77,18 @@ impl Follower {
                 version: Notification::VERSION,
                 config: None,
                 proposed: None,
+                status: None,
             };
             Input::Member(member::Input::Notification { from: ServerId(from), notification })
         };
         follower.round([vote(2), vote(3)]);
         follower.round([Input::Member(member::Input::Learner(learner::Input::Connected))]);
         let epoch = Epoch(1);
-        follower.hear([FromLeader::LeaderInfo { epoch, protocol_version: 0x10000 }]);
+        follower.hear([FromLeader::LeaderInfo {
+            epoch,
+            protocol_version: 0x10000,
+            extension: None,
+        }]);
         follower
     }
 
@@ -131,6 +134,8 @@ impl Follower {
                     let durable = match duty {
                         DiskDuty::AcceptedEpoch(epoch) => Durable::AcceptedEpoch(epoch),
                         DiskDuty::CurrentEpoch(epoch) => Durable::CurrentEpoch(epoch),
+                        DiskDuty::EnsembleId(id) => Durable::EnsembleId(id),
+                        DiskDuty::Distrust(why) => Durable::Distrusted(why),
                         DiskDuty::Install { zxid, upto, .. } => {
                             assert_eq!(zxid, upto, "nothing follows the snapshots of these tests");
                             self.tree = DataTree::new(self.tree.options());

@@ -29,6 +29,16 @@ impl Zxid {
     pub fn next(self) -> Self {
         Zxid(self.0.wrapping_add(1))
     }
+
+    /// Whether this zxid may stand right behind `last` in a log. The counter of an epoch starts
+    /// behind `initial_counter`, which is 0 unless `zookeeper.testingonly.initialZxid` is set.
+    pub fn follows(self, last: Zxid, initial_counter: u32) -> bool {
+        // Logs of a rollover test stay readable after the property is removed.
+        const ROLLOVER_TEST_MIN: u32 = 0xffff_0000;
+        let Some(before) = self.counter().checked_sub(1) else { return false };
+        let starts_epoch = before == 0 || before == initial_counter || before >= ROLLOVER_TEST_MIN;
+        self == last.next() || (self.epoch() > last.epoch() && starts_epoch)
+    }
 }
 
 impl fmt::Display for Zxid {

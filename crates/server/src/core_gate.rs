@@ -8,7 +8,7 @@ use zab::ServerState;
 use zab::leader::{Item, LearnerId};
 use zab::wire::FromLearner;
 
-use crate::ensemble::Links;
+use crate::ensemble::{Links, role_log};
 use crate::io::IoMessage;
 use crate::log_thread::LogMessage;
 use crate::metrics::{Counter, KeyedCounter, namespace};
@@ -206,7 +206,7 @@ impl Core {
 
     /// After the last round: the log writes what it has, a snapshot is given up.
     fn finish(mut self) {
-        self.log.push(LogMessage::Stop);
+        self.log.push(LogMessage::Stop { committed: self.peer.committed_upto() });
         self.snapshots.stop();
     }
 
@@ -253,22 +253,25 @@ impl Core {
                     self.snapshots.begin(snapshot, is_logged);
                 }
                 Output::SnapshotEnded(ended) => self.snapshots.discard(ended),
-                Output::Notice(notice) => note(&notice, shared),
+                Output::Notice(notice) => {
+                    // Also for a repaired server, which reconnects once before it serves.
+                    if let (Notice::Established { .. }, Some(links)) = (&notice, &self.links) {
+                        links.established();
+                    }
+                    note(&notice, shared);
+                }
                 Output::ToLearner(learner, item) => self.gather(learner, item),
                 Output::ToLeader(message) => self.to_leader.push(message),
                 Output::Disk(duty) => self.duty(duty),
                 Output::KeepView(view) => self.log.push(LogMessage::KeepView(Box::new(view))),
-                Output::Trusted => {
-                    self.log.push(LogMessage::Trusted);
-                    // A repaired voter comes back once before it serves.
-                    self.links.iter().for_each(|links| links.established());
+                Output::Checkpoint { committed } => {
+                    self.log.push(LogMessage::Checkpoint { committed })
                 }
                 Output::Serve(state) => {
                     if state == ServerState::Looking {
                         // Tools wait for the first words.
                         info!("Read-only server started: no leader is found, reads are answered");
-                    } else if let Some(links) = &self.links {
-                        links.established();
+                    } else if self.links.is_some() {
                         let config = self.peer.member_of().map(|member| member.config().as_str());
                         shared.metrics.config_written(config.map_or(0, str::len));
                     }
@@ -320,10 +323,7 @@ impl Core {
             Output::Lead => links.lead(),
             Output::Follow { leader } => links.follow(leader),
             Output::FeedObservers => links.feed_observers(),
-            Output::CloseLearner(learner, why) => {
-                warn!("closing the connection of learner {}: {why}", learner.0);
-                links.close_learner(learner);
-            }
+            Output::CloseLearner(learner, why) => links.close_learner(learner, &why),
             Output::Drain => links.drain(),
             Output::Reconfigured(view) => links.reconfigure(view),
             _ => {}
@@ -345,8 +345,8 @@ fn note(notice: &Notice, shared: &Shared) {
             if count.is_power_of_two() {
                 error!(
                     "digest mismatch on txn {zxid}, {count} so far: the tree here is not the \
-                     leader's. `oxkeeper doctor` compares the servers; start the one that differs \
-                     from the others with an empty version-2"
+                     leader's. The servers compare their digests, and the one that differs from a \
+                     quorum is repaired"
                 );
             }
         }
@@ -370,16 +370,17 @@ fn note(notice: &Notice, shared: &Shared) {
         Notice::ContainerSwept { path } => {
             info!("Attempting to delete candidate container: {path}");
         }
-        Notice::Established { epoch, state } => {
-            info!("{state:?} in epoch {epoch}: the leader is established");
+        Notice::Established { epoch, state, leader } => {
+            role_log::established(shared, *state, *leader, *epoch)
         }
-        Notice::LeadingEnded(why) => warn!("this server leads no more: {why}"),
+        Notice::Repair(notice) => role_log::repair(shared, notice),
+        Notice::LeadingEnded(why) => warn!("Leader shutting down: {why}"),
         Notice::DecidesAlone(true) => warn!(
             "the other voter is away and the oracle lets this server decide alone: what is written from \
              now on is on this disk only"
         ),
         Notice::DecidesAlone(false) => info!("this server decides alone no more"),
-        Notice::FollowingEnded(why) => warn!("this server follows no more: {why}"),
+        Notice::FollowingEnded(why) => warn!("Stopped following the leader: {why}"),
         Notice::UnreadableTxn { zxid, reason } => warn!(
             "the leader sent transaction {zxid}, which cannot be read ({reason}); the connection \
              is closed"

@@ -21,6 +21,7 @@
 //!
 //! Invariant: no lock is held over a system call that can wait.
 
+mod accept_loss;
 mod admin;
 mod admission;
 mod audit;
@@ -58,7 +59,9 @@ mod throttle;
 mod version;
 mod words;
 
+pub use accept_loss::accept_data_loss;
 pub use audit::{AUDIT_TARGET, audit_failed_start};
+pub use disk::Accepted;
 pub use ensemble::EnsembleError;
 pub use failure::Failure;
 pub use log_level::{LEVELS, LogLevel, control_log_level};

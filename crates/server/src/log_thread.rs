@@ -8,6 +8,7 @@ use std::thread::JoinHandle;
 use disk::{Disk, Done, DutyError};
 use net::Mailbox;
 use peer::{DiskDuty, Input, LogBatch};
+use proto::Zxid;
 use storage::Incoming;
 use storage::log::CommitStats;
 use tracing::{error, info, warn};
@@ -43,14 +44,14 @@ pub(crate) enum LogMessage {
     Duty(DiskDuty, Option<JoinHandle<()>>),
     /// The leader's snapshot: what is appended from now on belongs to it.
     Incoming(Box<Incoming>),
-    /// The member's history can be relied on again.
-    Trusted,
+    /// Record how far the log is durable, and that so much is committed.
+    Checkpoint { committed: Zxid },
     /// Write down who belongs to the ensemble. What is appended later counts on it.
     KeepView(Box<View>),
     /// Say when everything is done.
     Drain,
     /// Finish what is there and end.
-    Stop,
+    Stop { committed: Zxid },
 }
 
 /// The thread that writes the transaction log: whatever has queued up while the last batch was
@@ -65,7 +66,8 @@ pub(crate) struct LogThread {
     list_files: Option<ListFiles>,
     failures: FailureSink,
     deletions: Deletions,
-    is_stopping: bool,
+    /// Set when it is told to stop: what is committed then.
+    stopped_at: Option<Zxid>,
 }
 
 impl LogThread {
@@ -76,6 +78,7 @@ impl LogThread {
         durable: Option<Arc<Durable>>,
         failures: FailureSink,
     ) -> Self {
+        shared.stats.data_repairs.store(disk.repairs(), Relaxed);
         let list_files = durable.as_ref().and_then(|_| ListFiles::of(&shared.config));
         LogThread {
             shared,
@@ -85,14 +88,14 @@ impl LogThread {
             list_files,
             failures,
             deletions: Deletions::default(),
-            is_stopping: false,
+            stopped_at: None,
         }
     }
 
     /// Runs until it is told to stop, or the log cannot be written any more.
     pub(crate) fn run(mut self) {
         let (mut messages, mut manners) = (Vec::new(), Manners::of_this_thread());
-        while !self.is_stopping {
+        while self.stopped_at.is_none() {
             self.inbox.take(&mut messages, None);
             self.wait_for_more(&mut messages);
             manners.worked(records(&messages), self.shared.clock.monotonic_us());
@@ -109,7 +112,7 @@ impl LogThread {
                 return;
             }
         }
-        self.disk.close();
+        self.disk.close(self.stopped_at.unwrap_or_default());
     }
 
     /// `flushDelay`: a transaction may wait for others to share its sync.
@@ -155,7 +158,7 @@ impl LogThread {
                     self.commit()?;
                     self.disk.stage(incoming);
                 }
-                LogMessage::Trusted => self.disk.trust()?,
+                LogMessage::Checkpoint { committed } => self.disk.checkpoint(committed),
                 LogMessage::KeepView(view) => {
                     if let Some(files) = &mut self.list_files {
                         files.keep(&view);
@@ -166,7 +169,7 @@ impl LogThread {
                     self.disk.end_role();
                     self.run_core(Input::Drained);
                 }
-                LogMessage::Stop => self.is_stopping = true,
+                LogMessage::Stop { committed } => self.stopped_at = Some(committed),
             }
         }
         self.commit()?;
@@ -235,6 +238,7 @@ impl LogThread {
         }
         let started = Instant::now();
         let Done { durable, loaded } = self.do_patiently(duty)?;
+        self.shared.stats.data_repairs.store(self.disk.repairs(), Relaxed);
         if let Some(loaded) = loaded {
             let restored = recovery::share(&self.shared, loaded, started.elapsed());
             self.run_core(Input::Reloaded(Box::new(restored)));

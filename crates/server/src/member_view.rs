@@ -9,6 +9,8 @@ use crate::inspector::Inspector;
 pub(crate) struct MemberView {
     pub(crate) state: ServerState,
     pub(crate) zab_state: ZabState,
+    /// Whether it may vote with its data.
+    pub(crate) vouches: bool,
     /// Whom it follows, or itself.
     pub(crate) leader: Option<ServerId>,
     /// Those that learn from this server; `None` if nobody can.
@@ -45,6 +47,7 @@ impl Inspector {
                 learners: of_leader.or_else(of_follower),
                 state: member.state(),
                 zab_state: member.zab_state(),
+                vouches: member.vouches(),
                 leader: match &leading {
                     Some(_) => me,
                     None => member.learner().map(|(_, leader)| leader),

@@ -1,11 +1,13 @@
 use std::time::Duration;
 
-use disk::Loaded;
+use config::Config;
+use disk::{Loaded, MemberOptions};
 use peer::Restored;
 use tracing::info;
 use tree::DataTree;
 
 use crate::metrics::{Basic, Counter};
+use crate::settings;
 use crate::shared::Shared;
 
 /// Frees the tree before another one is read: a machine need not have memory for two.
@@ -37,4 +39,15 @@ pub(crate) fn share(shared: &Shared, loaded: Loaded, took: Duration) -> Restored
         metrics.basic(Basic::StartupTxnsLoadTime).add(took_ms);
     }
     restored
+}
+
+/// How a member treats damaged and empty directories.
+pub(crate) fn member_options(config: &Config) -> MemberOptions {
+    let ensemble = &config.ensemble;
+    let is_other = |member: &&config::Member| ensemble.my_id.is_none_or(|me| me.0 != member.id.0);
+    MemberOptions {
+        is_only_voter: !ensemble.membership.voters().any(|member| is_other(&member)),
+        empty_votes: settings::own_setting(config, "oxkeeper.emptyServerVotes")
+            .is_some_and(|value| value.eq_ignore_ascii_case("true")),
+    }
 }

@@ -114,6 +114,25 @@ pub(crate) fn snapshot(config: &Config) -> SnapshotOptions {
     SnapshotOptions { compression, ..SnapshotOptions::default() }
 }
 
+pub(crate) fn limits(config: &Config) -> Limits {
+    Limits {
+        max_buffer_bytes: config.limits.jute_max_buffer_bytes as usize,
+        extra_bytes: config.limits.jute_extra_bytes as usize,
+    }
+}
+
+/// A setting that Java does not have: a line of `zoo.cfg`, or a property of the same name.
+pub(crate) fn own_setting<'a>(config: &'a Config, name: &str) -> Option<&'a str> {
+    let properties = &config.properties;
+    properties.value(&format!("zookeeper.{name}")).or_else(|| properties.value(name)).map(str::trim)
+}
+
+/// Java reads a decimal number and joins it to the epoch.
+pub(crate) fn initial_counter(config: &Config) -> u32 {
+    let value = config.properties.value("zookeeper.testingonly.initialZxid");
+    value.and_then(|value| value.trim().parse().ok()).unwrap_or(0)
+}
+
 fn recovery(config: &Config, limits: Limits) -> RecoveryOptions {
     RecoveryOptions {
         limits,
@@ -122,6 +141,7 @@ fn recovery(config: &Config, limits: Limits) -> RecoveryOptions {
         snapshot: snapshot(config),
         digest_enabled: config.tree.digest,
         last_zxid_enabled: config.storage.serialize_last_processed_zxid,
+        initial_counter: initial_counter(config),
         ..RecoveryOptions::default()
     }
 }

@@ -24,6 +24,7 @@ use crate::metrics::Metrics;
 use crate::operator::Operator;
 use crate::path_stats::PathStats;
 use crate::sasl_login::SaslLogin;
+use crate::settings;
 use crate::stats::ServerStats;
 use crate::system::descriptors_max;
 use crate::throttle::HandshakeThrottle;
@@ -130,10 +131,7 @@ pub(crate) enum State {
 impl Shared {
     pub(crate) fn new(parts: Parts) -> Self {
         let config = &parts.config;
-        let limits = Limits {
-            max_buffer_bytes: config.limits.jute_max_buffer_bytes as usize,
-            extra_bytes: config.limits.jute_extra_bytes as usize,
-        };
+        let limits = settings::limits(config);
         let listeners = &config.listeners;
         let throttle = HandshakeThrottle::new(
             config.connection_throttle.clone(),

@@ -7,16 +7,16 @@ use std::thread::{self, JoinHandle};
 use std::time::{Duration, Instant};
 
 use config::{Config, ExitCode};
-use disk::{Disk, Files, Scope};
+use disk::{Disk, Files, OpenError, Opened};
 use mio::{Poll, Waker};
 use net::{IpPreference, ListenError, Mailbox};
 use peer::auth::Rules;
 use peer::{Input, Peer, Restored};
 use proto::{ServerId, SessionId};
 use storage::vfs::{OsVfs, Vfs};
-use storage::{DataDirs, DirsError, DirsLock, EpochError, RecoveryError};
+use storage::{DataDirs, DirsError, DirsLock, RecoveryError};
 use thiserror::Error;
-use tracing::warn;
+use tracing::{info, warn};
 use tree::DataTree;
 
 use crate::admin::AdminServer;
@@ -75,9 +75,9 @@ pub enum StartError {
     /// A file cannot be written.
     #[error("{0}")]
     Storage(#[from] storage::Error),
-    /// The epochs on disk do not fit the history.
+    /// The files on disk are damaged, and no other server can repair them.
     #[error("{0}")]
-    Epochs(#[from] EpochError),
+    Open(#[from] OpenError),
     /// This server has no place in its ensemble.
     #[error("{0}")]
     Ensemble(#[from] EnsembleError),
@@ -149,10 +149,7 @@ impl Server {
         let failures = FailureSink::new(on_failure);
         let clock = Clock::start();
         let vfs: Arc<dyn Vfs> = Arc::new(OsVfs);
-        let dirs = DataDirs {
-            data_dir: absolute(&config.data_dir),
-            data_log_dir: absolute(&config.data_log_dir),
-        };
+        let dirs = data_dirs(&config);
         dirs.prepare(&*vfs, config.storage.autocreate_directories)?;
         let lock = dirs.lock(&vfs)?;
         let client_tls = ClientTls::new(&config)?;
@@ -237,6 +234,10 @@ impl Server {
         join(core);
         join(log);
     }
+}
+
+pub(crate) fn data_dirs(config: &Config) -> DataDirs {
+    DataDirs { data_dir: absolute(&config.data_dir), data_log_dir: absolute(&config.data_log_dir) }
 }
 
 /// Refuses a configuration under which nobody could send a request.
@@ -330,14 +331,16 @@ impl Starting<'_> {
     /// Reads what is on the disk and goes on from there.
     fn run(self, place: Option<Place>) -> Result<Pipeline, StartError> {
         let started = Instant::now();
-        let loaded = self.files.load(Scope::Everything)?;
-        let last_zxid = loaded.recovered.last_zxid;
+        let config = &self.shared.config;
+        let Opened { loaded, disk, recovered } = match place {
+            None => self.files.open_standalone()?,
+            Some(_) => self.files.open_member(recovery::member_options(config))?,
+        };
         let restored = recovery::share(self.shared, loaded, started.elapsed());
-        let disk = Disk::new(self.files.clone());
         match place {
             None => self.alone(restored, disk),
             Some(place) => {
-                let ensemble = place.peer(&self.shared.config, disk.standing(last_zxid)?);
+                let ensemble = place.peer(config, recovered, random_seed()?.max(1));
                 self.member(restored, disk, ensemble, place)
             }
         }
@@ -374,6 +377,7 @@ impl Starting<'_> {
             log_thread: log_thread.clone(),
             durable: durable.clone(),
         });
+        info!("LOOKING for a leader");
         shared.set_state(State::Electing);
         shared.metrics.looking(&shared.clock);
         let links = Links::start(shared.clone(), place, history, self.failures.clone());

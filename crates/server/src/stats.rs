@@ -12,6 +12,8 @@ pub(crate) struct ServerStats {
     pub(crate) response_sizes: ResponseSizes,
     /// Syncs of the log that took longer than the operator wants to know of.
     pub(crate) slow_syncs: AtomicU64,
+    /// How often damaged data was replaced by a leader's, in the life of the directory.
+    pub(crate) data_repairs: AtomicU64,
     /// Requests between their arrival and their reply.
     pub(crate) in_process: AtomicI64,
     /// Bytes of the large ones among them.
@@ -40,6 +42,7 @@ impl ServerStats {
             latency: Summary::new(),
             response_sizes: ResponseSizes::new(),
             slow_syncs: AtomicU64::new(0),
+            data_repairs: AtomicU64::new(0),
             in_process: AtomicI64::new(0),
             large_request_bytes: AtomicI64::new(0),
             failed_logins: AtomicI64::new(0),

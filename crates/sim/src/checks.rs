@@ -102,14 +102,17 @@ impl Ghost {
     /// The disk of a server, whatever just happened to it.
     pub(crate) fn disk(&mut self, at_ms: i64, who: ServerId, disk: &Record) {
         let (accepted, current) = (disk.accepted, disk.current);
-        let floor = self.floors.get(&who).copied().unwrap_or_default();
+        let floor = self.floors.get(&who).copied().filter(|_| !disk.wiped).unwrap_or_default();
         self.check(at_ms, accepted >= floor.0 && current >= floor.1, "Z2 epoch promise", &|| {
             format!("server {who} had epochs {floor:?} on its disk, now {accepted} and {current}")
         });
         self.check(at_ms, current <= accepted, "Z2 epoch promise", &|| {
             format!("server {who} has current epoch {current} above accepted epoch {accepted}")
         });
-        self.floors.insert(who, (accepted, current));
+        // A server that is not sound may have lost or taken back what it had.
+        if !disk.wiped {
+            self.floors.insert(who, (accepted, current));
+        }
         let later = self.before.range(current..).next();
         let below = later.map_or(self.committed.len(), |(_, count)| *count);
         let history = &disk.durable;
@@ -153,6 +156,10 @@ impl Ghost {
 
     pub(crate) fn forget_disk(&mut self, who: ServerId) {
         self.floors.remove(&who);
+    }
+
+    /// A disk that went back without knowing it cannot keep them.
+    pub(crate) fn forget_promises(&mut self, who: ServerId) {
         self.promises.retain(|(server, _), _| *server != who);
     }
 

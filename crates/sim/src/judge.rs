@@ -55,11 +55,13 @@ pub(crate) fn judge(
     committed: &[Entry],
     history: &History,
     has_local_sessions: bool,
+    checks_digests: bool,
 ) -> Result<End, (&'static str, String)> {
     let mut judge = Judge::new(history, has_local_sessions);
     judge.answer_reads(Zxid::ZERO);
     for entry in committed {
-        let record = entry.decode().map_err(|why| ("M5 readable", why))?;
+        let mut record = entry.decode().map_err(|why| ("M5 readable", why))?;
+        record.digest = record.digest.filter(|_| checks_digests);
         judge.apply(&record)?;
         judge.answer_reads(entry.zxid);
     }

@@ -51,6 +51,14 @@ pub struct Knobs {
     pub resets: bool,
     /// See [`Knobs::crashes`].
     pub wipes: bool,
+    /// Whether files are damaged, and disks rolled back or swapped.
+    pub damage: bool,
+    /// Whether a tree changes without a transaction.
+    pub divergence: bool,
+    /// `db.autocreate`: an empty server cannot know whether it is new.
+    pub autocreate: bool,
+    /// `oxkeeper.heartbeatTimeoutMs`; 0 for no heartbeats.
+    pub heartbeat_timeout_ms: i64,
     /// See [`Knobs::crashes`].
     pub full_disks: bool,
     /// See [`Knobs::crashes`].
@@ -112,6 +120,10 @@ impl Knobs {
             pauses: rng.chance(400),
             resets: rng.chance(600),
             wipes: rng.chance(80),
+            damage: false,
+            divergence: false,
+            autocreate: false,
+            heartbeat_timeout_ms: 0,
             full_disks: rng.chance(250),
             client_faults: rng.chance(600),
             clock_jumps: rng.chance(300),
@@ -158,6 +170,10 @@ impl Knobs {
             pauses: false,
             resets: false,
             wipes: false,
+            damage: false,
+            divergence: false,
+            autocreate: false,
+            heartbeat_timeout_ms: 0,
             full_disks: false,
             client_faults: false,
             clock_jumps: false,

@@ -100,6 +100,11 @@ impl Machine {
         self.server.as_ref().is_some_and(|server| server.is_serving)
     }
 
+    /// Whether its tree has changed without a transaction, or was copied from one that has.
+    pub(crate) fn has_diverged(&self) -> bool {
+        self.server.as_ref().is_some_and(|server| is_diverged(&server.tree))
+    }
+
     /// The last transaction in its tree.
     pub(crate) fn applied(&self) -> Zxid {
         self.server.as_ref().map_or(Zxid::ZERO, |server| server.tree.last_processed())
@@ -110,4 +115,11 @@ impl std::fmt::Debug for Server {
     fn fmt(&self, f: &mut std::fmt::Formatter<'_>) -> std::fmt::Result {
         f.debug_struct("Server").field("peer", &self.peer).finish_non_exhaustive()
     }
+}
+
+/// The node that changes in a tree that diverges. Clients here never read it.
+pub(crate) const DIVERGING_PATH: &str = "/zookeeper";
+
+pub(crate) fn is_diverged(tree: &DataTree) -> bool {
+    tree.find(DIVERGING_PATH).is_some_and(|id| tree.node(id).persisted().version != 0)
 }

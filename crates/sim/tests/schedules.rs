@@ -73,17 +73,34 @@ macro_rules! schedules {
 
 schedules! {
     client_ahead
+    damage_current_epoch
+    damage_epoch_end
+    damage_log_bit
+    damage_log_tail
+    damage_log_volume
+    damage_majority
+    damage_other_ensemble
+    diverged_follower
+    diverged_leader
+    diverged_tie
+    empty_first_start
+    empty_majority
+    empty_not_new
     epoch_crash_accepted_kill
     epoch_crash_accepted_power
     epoch_crash_current_kill
     epoch_crash_current_power
     epoch_crash_leader
     epoch_dirsync
+    heartbeat_deaf_leader
+    heartbeat_silent_leader
+    heartbeat_slow_disks
     local_late
     local_sync
     oracle_alone
     oracle_denies
     partial_bridge
+    partial_hub
     partial_ring
     partial_star
     read_only_ahead

@@ -10,9 +10,9 @@ const FILE: &str = "incomplete";
 
 /// A mark on a member's disk: its history is not whole, whatever the files look like.
 ///
-/// It is set before such a member takes the first piece from its leader, and removed when an
-/// established leader has given it everything. A member that stops in between must not vote with
-/// what it has so far.
+/// It is set before such a member takes the first piece from its leader, and removed when it has
+/// everything. A member that stops in between must not vote with what it has so far, even if its
+/// state file is lost too.
 #[derive(Debug, Clone)]
 pub struct Doubt {
     vfs: Arc<dyn Vfs>,

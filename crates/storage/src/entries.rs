@@ -1,15 +1,13 @@
 use std::io;
 use std::path::PathBuf;
 
-use jute::Limits;
 use proto::Zxid;
 use thiserror::Error;
 
 use crate::log::LogChain;
 use crate::names;
-use crate::recover::follows;
 use crate::vfs::Vfs;
-use crate::{DataDirs, Error, Result};
+use crate::{DataDirs, Error, RecoveryOptions, Result};
 
 /// Why the logs could not be replayed for another server.
 #[derive(Debug, Error)]
@@ -54,7 +52,7 @@ pub fn entries(
     dirs: &DataDirs,
     after: Zxid,
     ends: &[Zxid],
-    limits: Limits,
+    options: &RecoveryOptions,
     each: &mut dyn FnMut(Zxid, &[u8]) -> io::Result<()>,
 ) -> Result<(), EntriesError> {
     let dir = dirs.log_dir();
@@ -64,7 +62,7 @@ pub fn entries(
         }
         error => error.into(),
     };
-    let mut chain = LogChain::open(vfs, &dir, after, limits).map_err(purged)?;
+    let mut chain = LogChain::open(vfs, &dir, after, options.limits).map_err(purged)?;
     // Only now: the logs behind a snapshot are kept as long as it is.
     let mut last = after;
     let mut has_beginning = holds_snapshot(vfs, dirs, after)?;
@@ -80,7 +78,7 @@ pub fn entries(
             if !has_beginning && record.zxid != after.next() {
                 return Err(EntriesError::BeginningMissing { dir, after });
             }
-            if !follows(last, record.zxid) || record.zxid > upto {
+            if !record.zxid.follows(last, options.initial_counter) || record.zxid > upto {
                 return Err(EntriesError::Incomplete { dir, last, upto });
             }
             each(record.zxid, record.txn).map_err(EntriesError::NotTaken)?;

@@ -4,7 +4,11 @@
 //! of the leader whose history it has. Both are decimal text. Each write is durable when it
 //! returns: temporary file, sync, rename, sync of the directory (known bug "epoch rename not
 //! durable").
+//!
+//! The files have no checksum. The [state file](crate::State) has a copy of both, by which damage
+//! is noticed and undone.
 
+use std::fmt;
 use std::io;
 use std::path::{Path, PathBuf};
 use std::sync::Arc;
@@ -20,8 +24,10 @@ const ACCEPTED: &str = "acceptedEpoch";
 const CURRENT_TMP: &str = "currentEpoch.tmp";
 /// Longer than any number.
 const FILE_MAX: usize = 64;
+/// More elections than Java can have held since the copy was made.
+const ELECTIONS_MAX: i64 = 1 << 24;
 
-/// Both epochs; -1 on a member that knows no history.
+/// Both epochs.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub struct Epochs {
     /// The promise.
@@ -30,7 +36,7 @@ pub struct Epochs {
     pub current: i64,
 }
 
-/// Why a member must not start with its epochs.
+/// Why a member cannot rely on its epochs.
 #[derive(Debug, Error)]
 pub enum EpochError {
     /// A file cannot be read or written.
@@ -55,6 +61,76 @@ pub enum EpochError {
         /// What `currentEpoch` says.
         current: i64,
     },
+    /// One file is missing or holds no number, or they contradict their copy in a way that neither
+    /// a crash nor a run of Java explains.
+    #[error("{ACCEPTED} and {CURRENT} in {} are damaged: they say {found}", dir.display())]
+    Damaged {
+        /// The snapshot directory.
+        dir: PathBuf,
+        /// What they say.
+        found: EpochFiles,
+    },
+}
+
+/// What the files say; `None` for one that is missing or holds no epoch.
+#[derive(Debug, Clone, Copy, PartialEq, Eq, Default)]
+pub struct EpochFiles {
+    /// `acceptedEpoch`.
+    pub accepted: Option<i64>,
+    /// `currentEpoch`.
+    pub current: Option<i64>,
+    /// Whether any of both exists.
+    pub exist: bool,
+}
+
+impl EpochFiles {
+    /// Whether a program that keeps no state file has completed a later epoch than `copy` knows.
+    pub(crate) fn have_passed(&self, copy: Epochs) -> bool {
+        let is_later = |(accepted, current)| {
+            is_plausible(accepted, copy)
+                && accepted > copy.accepted
+                && (copy.current + 1..=accepted).contains(&current)
+        };
+        self.accepted.zip(self.current).is_some_and(is_later)
+    }
+
+    /// The highest promise that the files and their copy show.
+    pub fn promise(&self, copy: Option<Epochs>) -> i64 {
+        let copy = copy.unwrap_or(Epochs { accepted: 0, current: 0 });
+        let accepted = self.accepted.filter(|accepted| is_plausible(*accepted, copy));
+        accepted.unwrap_or(0).max(copy.accepted)
+    }
+
+    /// The epochs, given a copy that was written before the files and that they have not passed.
+    fn by_copy(&self, copy: Epochs, of_zxid: i64) -> Option<Epochs> {
+        let accepted = self.promise(Some(copy));
+        let current = match self.current {
+            Some(current) if current == copy.current => current,
+            // Java has completed an epoch that was promised here, or a digit has changed.
+            Some(current) if current > copy.current && current <= accepted => {
+                (current == of_zxid).then_some(current)?
+            }
+            // With a later promise, or without a readable one, the copy may be out of date.
+            Some(current) if current > accepted && self.accepted != Some(copy.accepted) => {
+                return None;
+            }
+            _ if accepted > copy.accepted => return None,
+            _ => copy.current,
+        };
+        (of_zxid <= accepted).then_some(Epochs { accepted, current })
+    }
+}
+
+fn is_plausible(accepted: i64, copy: Epochs) -> bool {
+    accepted <= copy.accepted.saturating_add(ELECTIONS_MAX) || copy.accepted == 0
+}
+
+impl fmt::Display for EpochFiles {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        let text =
+            |epoch: Option<i64>| epoch.map_or("nothing readable".to_owned(), |e| e.to_string());
+        write!(f, "{} and {}", text(self.accepted), text(self.current))
+    }
 }
 
 /// Reads and writes the epoch files of one snapshot directory.
@@ -70,22 +146,35 @@ impl EpochStore {
         EpochStore { vfs, dir: snap_dir.to_path_buf() }
     }
 
-    /// The epochs after the history up to `last_zxid` was recovered. A file that is missing is
-    /// created from the zxid's epoch.
-    pub fn load(&self, last_zxid: Zxid) -> Result<Epochs, EpochError> {
-        let of_zxid = last_zxid.0 >> 32;
-        let mut current = self.read_or_create(CURRENT, of_zxid)?;
-        if of_zxid > current {
-            if let Some(newer) = self.unfinished_current(of_zxid)? {
-                self.set_current(newer)?;
-                current = newer;
-            } else if self.read(ACCEPTED)?.is_none_or(|accepted| accepted < of_zxid) {
-                return Err(EpochError::CurrentBehindZxid { current, last_zxid });
-            }
-            // Else stopped in a synchronization: the history of a leader that was promised to
-            // follow is durable before its epoch is.
+    /// What the files say.
+    pub fn files(&self) -> Result<EpochFiles, Error> {
+        let (accepted, current) = (self.read(ACCEPTED)?, self.read(CURRENT)?);
+        let exist = accepted.is_some() || current.is_some();
+        Ok(EpochFiles { accepted: accepted.flatten(), current: current.flatten(), exist })
+    }
+
+    /// The epochs of a history that ends at `last_zxid`. Changes no file.
+    ///
+    /// With the `copy` of the state file, damage to the files is undone where that is certain.
+    /// Without any file both are the zxid's epoch, as in Java.
+    pub fn load(&self, last_zxid: Zxid, copy: Option<Epochs>) -> Result<Epochs, EpochError> {
+        let (found, of_zxid) = (self.files()?, i64::from(last_zxid.epoch()));
+        let damaged = || EpochError::Damaged { dir: self.dir.clone(), found };
+        if let Some(copy) = copy.filter(|copy| !found.have_passed(*copy)) {
+            return found.by_copy(copy, of_zxid).ok_or_else(damaged);
         }
-        let accepted = self.read_or_create(ACCEPTED, of_zxid)?;
+        if !found.exist {
+            return Ok(Epochs { accepted: of_zxid, current: of_zxid });
+        }
+        // A first start may have stopped between the two files.
+        let first = (last_zxid == Zxid::ZERO && found.current == Some(0)).then_some(0);
+        let (accepted, mut current) =
+            found.accepted.or(first).zip(found.current).ok_or_else(damaged)?;
+        if of_zxid > current {
+            // Java stopped before the rename.
+            let unfinished = self.read(CURRENT_TMP)?.flatten().filter(|newer| *newer >= of_zxid);
+            current = unfinished.ok_or(EpochError::CurrentBehindZxid { current, last_zxid })?;
+        }
         if accepted < current {
             return Err(EpochError::AcceptedBehindCurrent { accepted, current });
         }
@@ -102,35 +191,19 @@ impl EpochStore {
         self.write(CURRENT, epoch)
     }
 
-    /// The new value of a write that stopped before the rename.
-    fn unfinished_current(&self, at_least: i64) -> Result<Option<i64>, Error> {
-        match self.read(CURRENT_TMP) {
-            // Stopped before it was whole.
-            Err(Error::BadEpochFile { .. }) => Ok(None),
-            newer => Ok(newer?.filter(|newer| *newer >= at_least)),
-        }
-    }
-
-    fn read_or_create(&self, name: &str, default: i64) -> Result<i64, Error> {
-        match self.read(name)? {
-            Some(epoch) => Ok(epoch),
-            None => self.write(name, default).map(|()| default),
-        }
-    }
-
-    fn read(&self, name: &str) -> Result<Option<i64>, Error> {
+    /// `None` if there is no such file, `Some(None)` if it holds no epoch.
+    fn read(&self, name: &str) -> Result<Option<Option<i64>>, Error> {
         let path = self.dir.join(name);
         let file = match self.vfs.open(&path, OpenMode::Read) {
             Err(error) if error.kind() == io::ErrorKind::NotFound => return Ok(None),
             file => file.map_err(Error::io("open", &path))?,
         };
         let mut buf = [0; FILE_MAX];
-        let got = read_full(&*file, &mut buf, 0).map_err(Error::io("read", &path))?;
-        let text = String::from_utf8_lossy(&buf[..got]).into_owned();
-        match text.lines().next().unwrap_or_default().parse() {
-            Ok(epoch) => Ok(Some(epoch)),
-            Err(_) => Err(Error::BadEpochFile { path, text }),
-        }
+        let got = read_full(&*file, &mut buf, 0).unwrap_or(0);
+        let text = String::from_utf8_lossy(&buf[..got]);
+        // Java writes -1 on a member without history.
+        let epoch = text.lines().next().and_then(|line| line.trim().parse::<i32>().ok());
+        Ok(Some(epoch.filter(|epoch| *epoch >= -1).map(|epoch| i64::from(epoch.max(0)))))
     }
 
     fn write(&self, name: &str, epoch: i64) -> Result<(), Error> {

@@ -121,18 +121,6 @@ pub enum Error {
         /// What it should hold.
         zxid: Zxid,
     },
-    /// An epoch file does not hold a number.
-    #[error(
-        "{} does not hold an epoch: {text:?}; restore it from a backup or rebuild this member \
-         from the ensemble",
-        path.display()
-    )]
-    BadEpochFile {
-        /// The file.
-        path: PathBuf,
-        /// What stands in it.
-        text: String,
-    },
     /// Fewer snapshots than three would be kept.
     #[error("count should be greater than or equal to 3")]
     RetainCountTooSmall,
@@ -156,6 +144,21 @@ impl Error {
         move |source| match is_full(&source) {
             true => Error::DiskFull { action, path: path.into(), source },
             false => Error::Write { action, path: path.into(), offset, source },
+        }
+    }
+
+    /// Whether a file is damaged or unreadable by a fault of the disk, as opposed to out of reach.
+    pub fn is_damage(&self) -> bool {
+        const EIO: i32 = 5;
+        match self {
+            Error::Io { action, source, .. } => {
+                cfg!(unix) && *action == "read" && source.raw_os_error() == Some(EIO)
+            }
+            Error::ShortHeader { .. }
+            | Error::NotALog { .. }
+            | Error::DamagedLog { .. }
+            | Error::DamagedSnapshot { .. } => true,
+            _ => false,
         }
     }
 

@@ -55,8 +55,7 @@ pub(crate) fn install(
     snapshot: &NamedFile,
     limits: Limits,
 ) -> Result<()> {
-    let name = snapshot.path.file_name().unwrap_or_default().to_string_lossy().into_owned();
-    pending::commit(vfs, dirs, &Change::InstallSnapshot(name), limits)?;
+    pending::commit(vfs, dirs, &Change::InstallSnapshot(snapshot.name()), limits)?;
     clear_staging(vfs, dirs).map(|_| ())
 }
 

@@ -95,21 +95,25 @@ mod names;
 mod pending;
 mod purge;
 mod recover;
+mod salvage;
 mod set_aside;
 pub mod snapshot;
+mod state;
 mod truncate;
 pub mod vfs;
 
 pub use dirs::{DataDirs, DirsError, DirsLock, directory_size};
 pub use doubt::Doubt;
 pub use entries::{EntriesError, entries};
-pub use epoch::{EpochError, EpochStore, Epochs};
+pub use epoch::{EpochError, EpochFiles, EpochStore, Epochs};
 pub use error::{Error, Result};
 pub use incoming::Incoming;
 pub use names::{NamedFile, compression_of, log_name, logs, snapshot_name, snapshots, zxid_of};
 pub use purge::{Removed, purge};
 pub use recover::{
-    Note, Progress, Recovered, RecoveryError, RecoveryOptions, RecoverySink, recover,
+    Note, Progress, Recovered, RecoveryError, RecoveryOptions, RecoverySink, is_marked_new, recover,
 };
-pub use set_aside::set_aside;
+pub use salvage::Salvage;
+pub use set_aside::{REASON_FILE, SET_ASIDE_FOLDERS, set_aside};
+pub use state::{Condition, EpochEnds, STATE_FILE, State, StateFile};
 pub use truncate::truncate;

@@ -6,7 +6,7 @@ use proto::Zxid;
 
 use crate::snapshot::Compression;
 use crate::vfs::{Entry, Vfs};
-use crate::{Error, Result};
+use crate::{DataDirs, Error, Result};
 
 /// Files under these names are being written. Java takes neither for a log nor a snapshot.
 pub(crate) const STAGED_PREFIX: &str = "staged-";
@@ -23,6 +23,13 @@ pub struct NamedFile {
     pub len: u64,
     /// Time of the last change, ms since 1970.
     pub modified_ms: i64,
+}
+
+impl NamedFile {
+    /// The name without its directory.
+    pub fn name(&self) -> String {
+        self.path.file_name().unwrap_or_default().to_string_lossy().into_owned()
+    }
 }
 
 /// `log.<hex>`.
@@ -49,17 +56,41 @@ pub fn compression_of(name: &str) -> Compression {
     Compression::from_property(suffix)
 }
 
-/// The transaction logs in `dir`, oldest first.
+/// The transaction logs in `dir`, oldest first. A copy such as `log.1.bak` is none, unlike in Java.
 pub fn logs(vfs: &dyn Vfs, dir: &Path) -> Result<Vec<NamedFile>> {
-    named(vfs, dir, "log", |_| true)
+    named(vfs, dir, "log", |name| !has_foreign_suffix(name))
 }
 
 /// The snapshots in `dir`, oldest first, valid or not.
 ///
 /// `snapshot.<hex>.tmp` is not one of them, unlike in Java: it is a state that was being
-/// received and never became the truth (invariant D9).
+/// received and never became the truth (invariant D9). Nor is a copy beside its original.
 pub fn snapshots(vfs: &dyn Vfs, dir: &Path) -> Result<Vec<NamedFile>> {
-    named(vfs, dir, "snapshot", |name| !name.ends_with(".tmp"))
+    let mut files = named(vfs, dir, "snapshot", |name| !name.ends_with(".tmp"))?;
+    let is_copy = |file: &NamedFile| has_foreign_suffix(&file.name());
+    let originals: Vec<Zxid> =
+        files.iter().filter(|file| !is_copy(file)).map(|file| file.zxid).collect();
+    files.retain(|file| !is_copy(file) || originals.binary_search(&file.zxid).is_err());
+    Ok(files)
+}
+
+/// The files that Java would take for logs or snapshots, and that are ignored as copies.
+pub(crate) fn copies(vfs: &dyn Vfs, dirs: &DataDirs) -> Result<Vec<PathBuf>> {
+    let mut copies = named(vfs, &dirs.log_dir(), "log", has_foreign_suffix)?;
+    let used = snapshots(vfs, &dirs.snap_dir())?;
+    let is_copy = |name: &str| has_foreign_suffix(name) && !name.ends_with(".tmp");
+    copies.extend(named(vfs, &dirs.snap_dir(), "snapshot", is_copy)?);
+    Ok(copies.into_iter().filter(|file| !used.contains(file)).map(|file| file.path).collect())
+}
+
+/// Whether something follows the zxid that no server writes.
+fn has_foreign_suffix(name: &str) -> bool {
+    let mut parts = name.splitn(3, '.');
+    let (kind, suffix) = (parts.next(), parts.nth(1));
+    let is_compression = |suffix| {
+        kind == Some("snapshot") && Compression::from_property(suffix) != Compression::None
+    };
+    suffix.is_some_and(|suffix| !is_compression(suffix))
 }
 
 fn named(

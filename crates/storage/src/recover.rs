@@ -9,6 +9,9 @@
 //! | none loads | | refused: [`RecoveryError::NoSnapshotLoads`] |
 //! | there is none | have records | refused unless `snapshot.trust.empty` |
 //! | there is none | none | empty: zxid 0 with `initialize` or `db.autocreate`, else -1 |
+//!
+//! Whatever they give must reach as far as the [state file](crate::State) says, or it is refused:
+//! [`RecoveryError::EndIsMissing`].
 
 use std::path::{Path, PathBuf};
 use std::sync::Arc;
@@ -24,8 +27,9 @@ use crate::pending::{self, Change};
 use crate::snapshot::{
     self, SnapshotNode, SnapshotOptions, SnapshotReader, SnapshotTail, SnapshotWriter, ZxidDigest,
 };
+use crate::state::STATE_FILE;
 use crate::vfs::Vfs;
-use crate::{DataDirs, Error, install, set_aside};
+use crate::{DataDirs, EpochStore, Error, State, StateFile, install, set_aside, state};
 
 /// Java tries this many.
 const CANDIDATES_MAX: usize = 100;
@@ -43,6 +47,8 @@ pub struct RecoveryOptions {
     pub db_autocreate: bool,
     /// Take logs with missing or misplaced transactions as Java does, with a note.
     pub tolerate_gaps: bool,
+    /// `zookeeper.testingonly.initialZxid`: an epoch may begin behind this counter.
+    pub initial_counter: u32,
     /// How snapshots are written: `snapshot.0` for an empty tree, and one from a leader.
     pub snapshot: SnapshotOptions,
     /// `zookeeper.digest.enabled`, for those snapshots.
@@ -58,6 +64,7 @@ impl Default for RecoveryOptions {
             trust_empty: false,
             db_autocreate: true,
             tolerate_gaps: false,
+            initial_counter: 0,
             snapshot: SnapshotOptions::default(),
             digest_enabled: true,
             last_zxid_enabled: true,
@@ -174,6 +181,11 @@ pub enum Note {
         /// The transaction found.
         found: Zxid,
     },
+    /// A file is named like a log or a snapshot with a suffix that no server writes.
+    IgnoredCopy {
+        /// The file.
+        path: PathBuf,
+    },
     /// The `initialize` file was found and removed.
     Initialized,
     /// Logs were used without a snapshot, on request.
@@ -262,6 +274,23 @@ pub enum RecoveryError {
         /// The transaction found.
         found: Zxid,
     },
+    /// The history ends before a transaction that the state file knows as durable.
+    #[error(
+        "the history ends at {reached}, but it reached {recorded} when this server last ran \
+         ({STATE_FILE}): {}; acknowledged writes would be lost. Bring back the missing files or \
+         restore a backup; `oxkeeper accept-data-loss` goes on with what is left",
+        missing_end(dir, *has_logs)
+    )]
+    EndIsMissing {
+        /// The log directory.
+        dir: PathBuf,
+        /// Whether there is any log.
+        has_logs: bool,
+        /// Where the history ends.
+        reached: Zxid,
+        /// Where it ended at least.
+        recorded: Zxid,
+    },
     /// A record whose checksum is right is not a transaction.
     #[error("transaction {zxid} at offset {offset} of {} cannot be read: {source}", path.display())]
     BadTxn {
@@ -279,6 +308,43 @@ pub enum RecoveryError {
     Stopped,
 }
 
+impl RecoveryError {
+    /// What is wrong, without the advice for a server that cannot be repaired from others.
+    pub fn cause(&self) -> String {
+        let text = self.to_string();
+        let advice = ["; keep the file", "; restore this directory", "; acknowledged writes would"];
+        let end = advice.iter().filter_map(|begin| text.rfind(begin)).min();
+        text[..end.unwrap_or(text.len())].to_owned()
+    }
+
+    /// Whether the files are at fault, so that a copy of the history from elsewhere would help.
+    pub fn is_damage(&self) -> bool {
+        match self {
+            RecoveryError::Storage(error) => error.is_damage(),
+            RecoveryError::Stopped => false,
+            _ => true,
+        }
+    }
+}
+
+fn missing_end(log_dir: &Path, has_logs: bool) -> String {
+    let dir = log_dir.display();
+    match has_logs {
+        true => {
+            format!("the newest transaction log in {dir} was deleted, cut short or overwritten")
+        }
+        false => {
+            format!("there is no transaction log in {dir}; is the volume of dataLogDir mounted?")
+        }
+    }
+}
+
+/// Whether an operator has said that this server is new (`zkServer-initialize.sh`). The next
+/// [`recover`] removes the mark.
+pub fn is_marked_new(vfs: &dyn Vfs, dirs: &DataDirs) -> bool {
+    vfs.metadata(&dirs.data_log_dir.join(INITIALIZE)).is_ok()
+}
+
 /// Reads the directories into `sink` and repairs what a crash left: a torn tail is cut, staged
 /// and unfinished files are removed, an empty directory gets its `snapshot.0`.
 ///
@@ -289,7 +355,7 @@ pub fn recover(
     options: &RecoveryOptions,
     sink: &mut dyn RecoverySink,
 ) -> Result<Recovered, RecoveryError> {
-    Recovery { vfs, dirs, options, sink, notes: Vec::new() }.run()
+    Recovery { vfs, dirs, options, sink, recorded: State::default(), notes: Vec::new() }.run()
 }
 
 struct Recovery<'a> {
@@ -297,6 +363,8 @@ struct Recovery<'a> {
     dirs: &'a DataDirs,
     options: &'a RecoveryOptions,
     sink: &'a mut dyn RecoverySink,
+    /// What the state file says of the history.
+    recorded: State,
     notes: Vec<Note>,
 }
 
@@ -311,6 +379,9 @@ impl Recovery<'_> {
         self.sync_names()?;
         self.finish_replacement()?;
         self.remove_staged()?;
+        self.recorded = self.read_state()?.unwrap_or_default();
+        let copies = names::copies(&**self.vfs, self.dirs)?;
+        self.notes.extend(copies.into_iter().map(|path| Note::IgnoredCopy { path }));
         let (loaded, skipped) = self.load_snapshot()?;
         let replayed = match loaded {
             Some(zxid) => self.replay(Some(zxid))?,
@@ -326,6 +397,8 @@ impl Recovery<'_> {
         if let Some(loaded) = loaded {
             check_reach(loaded, replayed.last, skipped)?;
         }
+        self.check_end(replayed.last)?;
+        self.repair_logs(replayed.torn, replayed.unfinished)?;
         self.consume_initialize()?;
         Ok(Recovered {
             last_zxid: replayed.last,
@@ -407,7 +480,8 @@ impl Recovery<'_> {
 
     fn replay(&mut self, snapshot: Option<Zxid>) -> Result<Replayed, RecoveryError> {
         let after = snapshot.unwrap_or(Zxid::ZERO);
-        let mut replayed = Replayed { last: after, has_predecessor: snapshot.is_some(), txns: 0 };
+        let has_predecessor = snapshot.is_some();
+        let mut replayed = Replayed { last: after, has_predecessor, ..Replayed::default() };
         let mut chain =
             LogChain::open(&**self.vfs, &self.dirs.log_dir(), after, self.options.limits)?;
         while let Some((path, record)) = chain.next()? {
@@ -415,7 +489,10 @@ impl Recovery<'_> {
                 self.sink.skipped_txn(record.zxid, record.txn.len());
                 continue;
             }
-            if !replayed.continues(record.zxid) {
+            let skips_end = record.zxid.epoch() != replayed.last.epoch()
+                && replayed.has_predecessor
+                && self.recorded.epoch_ends.has_between(replayed.last, record.zxid);
+            if skips_end || !replayed.continues(record.zxid, self.options.initial_counter) {
                 let (before, found) = (replayed.last, record.zxid);
                 let (path, offset) = (path.to_path_buf(), record.offset);
                 if !self.options.tolerate_gaps {
@@ -433,9 +510,26 @@ impl Recovery<'_> {
                 self.sink.progress(Progress::Replay { path, txns: replayed.txns });
             }
         }
-        let (torn, unfinished) = (chain.torn().cloned(), chain.unfinished().to_vec());
-        self.repair_logs(torn, unfinished)?;
+        (replayed.torn, replayed.unfinished) = (chain.torn().cloned(), chain.unfinished().to_vec());
         Ok(replayed)
+    }
+
+    /// `None` also if Java has gone on to a later epoch: its leader may have cut the history.
+    fn read_state(&self) -> Result<Option<State>, Error> {
+        let dir = self.dirs.snap_dir();
+        let (_, state) = StateFile::open(Arc::clone(self.vfs), &dir)?;
+        let files = EpochStore::new(Arc::clone(self.vfs), &dir).files()?;
+        Ok(state.filter(|state| !state.is_outdated_by(&files)))
+    }
+
+    /// Before anything is cut: what looks like the trace of a crash may be damage.
+    fn check_end(&self, reached: Zxid) -> Result<(), RecoveryError> {
+        let (dir, recorded) = (self.dirs.log_dir(), self.recorded.durable);
+        if reached >= recorded {
+            return Ok(());
+        }
+        let has_logs = !names::logs(&**self.vfs, &dir)?.is_empty();
+        Err(RecoveryError::EndIsMissing { dir, has_logs, reached, recorded })
     }
 
     fn has_log_records(&mut self) -> Result<bool, RecoveryError> {
@@ -445,6 +539,7 @@ impl Recovery<'_> {
             return Ok(true);
         }
         let (torn, unfinished) = (chain.torn().cloned(), chain.unfinished().to_vec());
+        self.check_end(Zxid::ZERO)?;
         self.repair_logs(torn, unfinished)?;
         Ok(false)
     }
@@ -468,6 +563,7 @@ impl Recovery<'_> {
     /// A process that was killed may have left names and records that only memory has. What is
     /// relied on from now on must not go with the power.
     fn sync_names(&self) -> Result<(), Error> {
+        state::sync(&**self.vfs, &self.dirs.snap_dir())?;
         // In the last one is the mark for a new server. If it came back, a server that lost its data
         // would be taken for one.
         both_dirs(self.dirs)
@@ -519,7 +615,7 @@ impl Recovery<'_> {
     }
 
     fn start_empty(mut self) -> Result<Recovered, RecoveryError> {
-        let marked = self.vfs.metadata(&self.dirs.data_log_dir.join(INITIALIZE)).is_ok();
+        let marked = is_marked_new(&**self.vfs, self.dirs);
         let damaged = set_aside::folder(&**self.vfs, self.dirs);
         let trusted = marked || (self.options.db_autocreate && damaged.is_none());
         if trusted {
@@ -577,21 +673,22 @@ fn first_nodes() -> [(&'static str, i64, StatPersisted); 4] {
     ]
 }
 
-/// Within an epoch zxids count up by one; a new epoch starts its counter at 1.
-pub(crate) fn follows(last: Zxid, next: Zxid) -> bool {
-    next == last.next() || (next.epoch() > last.epoch() && next.counter() == 1)
-}
-
+#[derive(Default)]
 struct Replayed {
     last: Zxid,
     /// Whether `last` is known to be the transaction before the next one.
     has_predecessor: bool,
     txns: u64,
+    /// What a crash has left at the end.
+    torn: Option<log::TornTail>,
+    unfinished: Vec<PathBuf>,
 }
 
 impl Replayed {
-    fn continues(&self, zxid: Zxid) -> bool {
-        !self.has_predecessor || follows(self.last, zxid) || Defect::OlderSnapshot.is_in()
+    fn continues(&self, zxid: Zxid, initial_counter: u32) -> bool {
+        !self.has_predecessor
+            || zxid.follows(self.last, initial_counter)
+            || Defect::OlderSnapshot.is_in()
     }
 
     fn advance(&mut self, zxid: Zxid) {

@@ -1,31 +1,53 @@
-use std::path::PathBuf;
+//! Histories that were replaced are kept for whoever wants to study them or save something.
+
+use std::path::{Path, PathBuf};
 
 use jute::Limits;
 
-use crate::history_files::{both_dirs, is_history, move_files, remove_files};
+use crate::history_files::{both_dirs, files, is_history, move_files, remove_files};
 use crate::pending::{self, Change};
-use crate::vfs::Vfs;
+use crate::vfs::{OpenMode, Vfs, read_full};
 use crate::{DataDirs, Error, Result};
 
-/// Where a damaged history is kept, below the directories of logs and snapshots.
+/// Where the last two of them are, below the directories of logs and snapshots; the newer first.
+pub const SET_ASIDE_FOLDERS: [&str; 2] = [FOLDER, "set-aside.old"];
 const FOLDER: &str = "set-aside";
+/// The file in each folder of the snapshot directory that says why.
+pub const REASON_FILE: &str = "reason.txt";
 /// The epoch of the history goes with it. `acceptedEpoch` stays: a promise does not end with a
 /// damaged disk.
 const EPOCH_FILES: [&str; 2] = ["currentEpoch", "currentEpoch.tmp"];
+const COPY_STEP_BYTES: usize = 1 << 20;
 
-/// Moves a damaged history out of the way, durably and in one step, so that this member can start
-/// and get a whole one from its leader. Returns the folders it is in now, for whoever wants to
-/// study it; what an earlier call left there is removed. Nobody else may write meanwhile.
+/// Moves a damaged history out of the way, durably and in one step, so that this member can take a
+/// whole one from its leader. Returns the folders it is in now. Nobody else may write meanwhile.
 ///
 /// As long as such a folder stands beside no history, [`recover`](crate::recover) gives zxid -1: a
 /// member that lost its data must not vote as if there had been none.
-pub fn set_aside(vfs: &dyn Vfs, dirs: &DataDirs) -> Result<Vec<PathBuf>> {
+pub fn set_aside(vfs: &dyn Vfs, dirs: &DataDirs, reason: &str) -> Result<Vec<PathBuf>> {
+    let folders = begin(vfs, dirs, reason)?;
+    pending::commit(vfs, dirs, &Change::SetAside, Limits::default())?;
+    Ok(folders)
+}
+
+/// Makes empty folders; what they held becomes the older generation, and that one goes.
+pub(crate) fn begin(vfs: &dyn Vfs, dirs: &DataDirs, reason: &str) -> Result<Vec<PathBuf>> {
     let folders: Vec<_> = both_dirs(dirs).iter().map(|dir| dir.join(FOLDER)).collect();
+    let mut holds_history = false;
     for folder in &folders {
         vfs.create_dir_all(folder).map_err(Error::io("create", folder))?;
-        remove_files(vfs, folder, |_| true)?;
+        holds_history |= files(vfs, folder)?.iter().any(|name| is_history(name));
     }
-    pending::commit(vfs, dirs, &Change::SetAside, Limits::default())?;
+    for folder in folders.iter().filter(|_| holds_history) {
+        let older = folder.with_file_name(SET_ASIDE_FOLDERS[1]);
+        vfs.create_dir_all(&older).map_err(Error::io("create", &older))?;
+        remove_files(vfs, &older, |_| true)?;
+        move_files(vfs, folder, &older, |_| true)?;
+    }
+    let path = folders[0].join(REASON_FILE);
+    let mut file = vfs.open(&path, OpenMode::Create).map_err(Error::io("create", &path))?;
+    file.write_all_at(format!("{reason}\n").as_bytes(), 0).map_err(Error::io("write", &path))?;
+    file.sync_data().map_err(Error::io("sync", &path))?;
     Ok(folders)
 }
 
@@ -33,6 +55,31 @@ pub fn set_aside(vfs: &dyn Vfs, dirs: &DataDirs) -> Result<Vec<PathBuf>> {
 pub(crate) fn move_history(vfs: &dyn Vfs, dirs: &DataDirs) -> Result<()> {
     let belongs = |name: &str| is_history(name) || EPOCH_FILES.contains(&name);
     both_dirs(dirs).iter().try_for_each(|dir| move_files(vfs, dir, &dir.join(FOLDER), belongs))
+}
+
+/// Moves one file into the folder beside it.
+pub(crate) fn move_file(vfs: &dyn Vfs, path: &Path) -> Result<()> {
+    let (dir, name) = (path.parent().unwrap_or(path), path.file_name().unwrap_or_default());
+    move_files(vfs, dir, &dir.join(FOLDER), |other| name == other)
+}
+
+/// Copies one file into the folder beside it.
+pub(crate) fn copy_file(vfs: &dyn Vfs, path: &Path) -> Result<()> {
+    let folder = path.with_file_name(FOLDER);
+    let target = folder.join(path.file_name().unwrap_or_default());
+    let from = vfs.open(path, OpenMode::Read).map_err(Error::io("open", path))?;
+    let mut to = vfs.open(&target, OpenMode::Create).map_err(Error::io("create", &target))?;
+    let (mut buffer, mut offset) = (vec![0; COPY_STEP_BYTES], 0);
+    loop {
+        let count = read_full(&*from, &mut buffer, offset).map_err(Error::io("read", path))?;
+        if count == 0 {
+            break;
+        }
+        to.write_all_at(&buffer[..count], offset).map_err(Error::io("write", &target))?;
+        offset += count as u64;
+    }
+    to.sync_data().map_err(Error::io("sync", &target))?;
+    vfs.sync_dir(&folder).map_err(Error::io("sync", &folder))
 }
 
 /// Where the damaged history of this member is, if it ever had one.

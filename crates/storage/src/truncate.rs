@@ -8,7 +8,7 @@ use crate::history_files::remove_files;
 use crate::log::{self, LogChain};
 use crate::names::{self, NamedFile, zxid_of};
 use crate::pending::{self, Change};
-use crate::recover::{follows, write_first_snapshot};
+use crate::recover::write_first_snapshot;
 use crate::snapshot::{SnapshotReader, valid_snapshots};
 use crate::vfs::Vfs;
 use crate::{DataDirs, Error, RecoveryOptions, Result, install};
@@ -30,7 +30,7 @@ pub fn truncate(
         return start_over(vfs, dirs, options);
     }
     pending::finish(&**vfs, dirs, options.limits)?;
-    if !can_reach(&**vfs, dirs, to, options.limits)? {
+    if !can_reach(&**vfs, dirs, to, options)? {
         return Err(Error::NoSnapshotBelow { dir: dirs.snap_dir(), zxid: to });
     }
     pending::commit(&**vfs, dirs, &Change::Truncate(to), options.limits)
@@ -59,11 +59,11 @@ fn start_over(vfs: &Arc<dyn Vfs>, dirs: &DataDirs, options: &RecoveryOptions) ->
 }
 
 /// Whether a snapshot can be read from which the logs lead to `to` without a hole.
-fn can_reach(vfs: &dyn Vfs, dirs: &DataDirs, to: Zxid, limits: Limits) -> Result<bool> {
+fn can_reach(vfs: &dyn Vfs, dirs: &DataDirs, to: Zxid, options: &RecoveryOptions) -> Result<bool> {
     let snapshots = valid_snapshots(vfs, &dirs.snap_dir())?;
     for snapshot in snapshots.into_iter().rev().filter(|snapshot| snapshot.zxid <= to) {
-        if reads(vfs, &snapshot, limits) {
-            return logs_reach(vfs, &dirs.log_dir(), snapshot.zxid, to, limits);
+        if reads(vfs, &snapshot, options.limits) {
+            return logs_reach(vfs, &dirs.log_dir(), snapshot.zxid, to, options);
         }
     }
     Ok(false)
@@ -73,15 +73,21 @@ fn reads(vfs: &dyn Vfs, snapshot: &NamedFile, limits: Limits) -> bool {
     SnapshotReader::open(vfs, &snapshot.path, limits).and_then(SnapshotReader::finish).is_ok()
 }
 
-fn logs_reach(vfs: &dyn Vfs, dir: &Path, from: Zxid, to: Zxid, limits: Limits) -> Result<bool> {
+fn logs_reach(
+    vfs: &dyn Vfs,
+    dir: &Path,
+    from: Zxid,
+    to: Zxid,
+    options: &RecoveryOptions,
+) -> Result<bool> {
     let mut last = from;
-    let mut chain = LogChain::open(vfs, dir, from, limits)?;
+    let mut chain = LogChain::open(vfs, dir, from, options.limits)?;
     while let Some((_, record)) = chain.next()? {
         if record.zxid > to {
             break;
         }
         if record.zxid > from {
-            if !follows(last, record.zxid) {
+            if !record.zxid.follows(last, options.initial_counter) {
                 return Ok(false);
             }
             last = record.zxid;

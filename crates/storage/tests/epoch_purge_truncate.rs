@@ -38,9 +38,8 @@ fn write_snapshots(vfs: &Arc<dyn Vfs>, zxids: &[i64]) {
 fn missing_epoch_files_come_from_the_zxid() {
     let (mem, vfs) = mem();
     let epochs = EpochStore::new(vfs, &dirs().snap_dir());
-    let got = epochs.load(Zxid::new(3, 7)).unwrap();
+    let got = epochs.load(Zxid::new(3, 7), None).unwrap();
     assert_eq!(got, Epochs { accepted: 3, current: 3 });
-    assert_eq!(mem.read("/data/version-2/currentEpoch").unwrap(), b"3");
     epochs.set_accepted(5).unwrap();
     let lost_power = mem.crash(Crash::LoseUnsynced);
     assert_eq!(lost_power.read("/data/version-2/acceptedEpoch").unwrap(), b"5");
@@ -52,16 +51,16 @@ fn epochs_that_do_not_fit_are_refused() {
     let epochs = EpochStore::new(vfs, &dirs().snap_dir());
     mem.put("/data/version-2/currentEpoch", b"2");
     mem.put("/data/version-2/acceptedEpoch", b"1");
-    let got = epochs.load(Zxid::new(2, 7));
+    let got = epochs.load(Zxid::new(2, 7), None);
     assert!(matches!(got, Err(EpochError::AcceptedBehindCurrent { accepted: 1, current: 2 })));
-    let got = epochs.load(Zxid::new(4, 7));
+    let got = epochs.load(Zxid::new(4, 7), None);
     assert!(matches!(got, Err(EpochError::CurrentBehindZxid { current: 2, .. })));
     mem.put("/data/version-2/currentEpoch.tmp", b"4");
     mem.put("/data/version-2/acceptedEpoch", b"4\n");
-    assert_eq!(epochs.load(Zxid::new(4, 7)).unwrap(), Epochs { accepted: 4, current: 4 });
+    assert_eq!(epochs.load(Zxid::new(4, 7), None).unwrap(), Epochs { accepted: 4, current: 4 });
     mem.put("/data/version-2/acceptedEpoch", b"4x");
-    let got = epochs.load(Zxid::new(4, 7));
-    assert!(matches!(got, Err(EpochError::Storage(Error::BadEpochFile { .. }))));
+    let got = epochs.load(Zxid::new(4, 7), None);
+    assert!(matches!(got, Err(EpochError::Damaged { .. })));
 }
 
 /// ZOOKEEPER-1387: one epoch was written into the other's file.
@@ -73,23 +72,53 @@ fn zk1387_each_epoch_has_its_own_file() {
     epochs.set_current(5).unwrap();
     assert_eq!(mem.read("/data/version-2/acceptedEpoch").unwrap(), b"6");
     assert_eq!(mem.read("/data/version-2/currentEpoch").unwrap(), b"5");
-    assert_eq!(epochs.load(Zxid::new(5, 1)).unwrap(), Epochs { accepted: 6, current: 5 });
+    assert_eq!(epochs.load(Zxid::new(5, 1), None).unwrap(), Epochs { accepted: 6, current: 5 });
 }
 
 /// History first, epoch second, acknowledgement last: a stop between the first two is no damage.
+/// Only the copy tells it from a `currentEpoch` that has changed.
 #[test]
-fn a_stop_between_the_history_of_a_leader_and_its_epoch_is_no_reason_not_to_start() {
+fn a_history_ahead_of_its_epoch_needs_the_copy() {
     let (mem, vfs) = mem();
     let epochs = EpochStore::new(vfs, &dirs().snap_dir());
     mem.put("/data/version-2/acceptedEpoch", b"3");
     mem.put("/data/version-2/currentEpoch", b"1");
-    let before = Epochs { accepted: 3, current: 1 };
-    assert_eq!(epochs.load(Zxid::new(3, 7)).unwrap(), before);
-    // The new value was being written.
-    mem.put("/data/version-2/currentEpoch.tmp", b"");
-    assert_eq!(epochs.load(Zxid::new(3, 7)).unwrap(), before);
-    let got = epochs.load(Zxid::new(4, 1));
-    assert!(matches!(got, Err(EpochError::CurrentBehindZxid { current: 1, .. })));
+    let (last, before) = (Zxid::new(3, 7), Epochs { accepted: 3, current: 1 });
+    assert_eq!(epochs.load(last, Some(before)).unwrap(), before);
+    assert!(matches!(
+        epochs.load(last, None),
+        Err(EpochError::CurrentBehindZxid { current: 1, .. })
+    ));
+    assert!(epochs.load(Zxid::new(4, 1), Some(before)).is_err());
+}
+
+#[test]
+fn the_copy_undoes_damage_and_gives_way_to_a_run_of_java() {
+    let copy = Epochs { accepted: 4, current: 3 };
+    for (accepted, current, last_epoch, wanted) in [
+        ("4", "0", 3, Some((4, 3))),
+        ("4", "7", 3, Some((4, 3))),
+        ("4", "\0", 3, Some((4, 3))),
+        ("", "3", 3, Some((4, 3))),
+        ("0", "3", 3, Some((4, 3))),
+        ("2000000000", "3", 3, Some((4, 3))),
+        // Java has promised, or completed, a later epoch.
+        ("6", "3", 3, Some((6, 3))),
+        ("6", "6", 3, Some((6, 6))),
+        ("4", "4", 4, Some((4, 4))),
+        // It may have, and the other file is damaged.
+        ("4", "4", 3, None),
+        ("6", "x", 3, None),
+        ("x", "6", 3, None),
+    ] {
+        let (mem, vfs) = mem();
+        mem.put("/data/version-2/acceptedEpoch", accepted.as_bytes());
+        mem.put("/data/version-2/currentEpoch", current.as_bytes());
+        let got =
+            EpochStore::new(vfs, &dirs().snap_dir()).load(Zxid::new(last_epoch, 1), Some(copy));
+        let got = got.ok().map(|epochs| (epochs.accepted, epochs.current));
+        assert_eq!(got, wanted, "{accepted:?} {current:?}");
+    }
 }
 
 #[test]

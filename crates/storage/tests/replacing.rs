@@ -110,8 +110,8 @@ fn check_is_one_of(mem: &MemVfs, dirs: &DataDirs, wanted: &[&(Zxid, Seen)], case
     let found = state(&vfs, dirs);
     assert!(wanted.contains(&&found), "{case}: {} {:?}", found.0, found.1.zxids());
     assert_eq!(state(&vfs, dirs), found, "{case}, second start");
-    let epochs = EpochStore::new(Arc::clone(&vfs), &dirs.snap_dir()).load(found.0);
-    assert_eq!(epochs.unwrap().accepted, PROMISED_EPOCH, "{case}");
+    let epochs = EpochStore::new(Arc::clone(&vfs), &dirs.snap_dir()).files();
+    assert_eq!(epochs.unwrap().promise(None), PROMISED_EPOCH, "{case}");
     if found.0 < Zxid::ZERO {
         return;
     }
@@ -176,7 +176,7 @@ fn a_truncation_to_nothing_leaves_a_fresh_tree() {
 
 #[test]
 fn a_damaged_history_is_set_aside_whole_or_not_at_all() {
-    let change: &Change = &|vfs, dirs| Ok(set_aside(&**vfs, dirs).map(|_| ())?);
+    let change: &Change = &|vfs, dirs| Ok(set_aside(&**vfs, dirs, "damaged").map(|_| ())?);
     assert_eq!(complete(&dirs(), change).0, (Zxid(-1), Seen::default()));
     check_everywhere(change);
 }
@@ -193,16 +193,16 @@ fn real_files_are_replaced_cut_and_set_aside() {
     truncate(&vfs, &real, Zxid::new(3, 14), &RecoveryOptions::default()).unwrap();
     assert_eq!(state(&vfs, &real).0, Zxid::new(3, 14));
     install(&vfs, &real, 3).unwrap();
-    set_aside(&*vfs, &real).unwrap();
-    set_aside(&*vfs, &real).unwrap();
+    set_aside(&*vfs, &real, "damaged").unwrap();
+    set_aside(&*vfs, &real, "damaged").unwrap();
     assert_eq!(state(&vfs, &real), (Zxid(-1), Seen::default()));
     truncate(&vfs, &real, Zxid::ZERO, &RecoveryOptions::default()).unwrap();
     assert_eq!(state(&vfs, &real).0, Zxid::ZERO);
     let names = |dir: PathBuf| -> Vec<_> {
         vfs.list(&dir).unwrap().into_iter().map(|file| file.name).collect()
     };
-    assert_eq!(names(real.snap_dir()), ["set-aside", "snapshot.0"]);
-    assert_eq!(names(real.log_dir()), ["set-aside"]);
+    assert_eq!(names(real.snap_dir()), ["set-aside", "set-aside.old", "snapshot.0"]);
+    assert_eq!(names(real.log_dir()), ["set-aside", "set-aside.old"]);
 }
 
 #[test]
@@ -345,7 +345,7 @@ fn a_change_that_failed_halfway_is_finished_before_the_next_one() {
 fn a_member_whose_history_was_set_aside_does_not_count_before_it_has_a_new_one() {
     let (mem, vfs) = member(&dirs());
     let kept = mem.read("/data/version-2/snapshot.10").unwrap();
-    let folders = set_aside(&*vfs, &dirs()).unwrap();
+    let folders = set_aside(&*vfs, &dirs(), "damaged").unwrap();
     assert_eq!(mem.read(folders[0].join("snapshot.10")).unwrap(), kept);
     assert!(mem.read(folders[0].join("currentEpoch")).is_ok());
     let (recovered, _) = load(&vfs).unwrap();
@@ -353,10 +353,14 @@ fn a_member_whose_history_was_set_aside_does_not_count_before_it_has_a_new_one()
     assert_eq!(recovered.notes, [Note::SetAside { folder: folders[0].clone() }]);
     install(&vfs, &dirs(), 3).unwrap();
     assert_eq!(load(&vfs).unwrap().0.last_zxid, Zxid::new(3, 15));
-    // The next time only the newer one is kept.
-    set_aside(&*vfs, &dirs()).unwrap();
+    // The one before is kept too, and no more.
+    set_aside(&*vfs, &dirs(), "damaged").unwrap();
     let names: Vec<_> = mem.list(&folders[0]).unwrap().into_iter().map(|file| file.name).collect();
-    assert_eq!(names, ["log.30000000d", "log.30000000f", "snapshot.30000000c"]);
+    assert_eq!(names, ["log.30000000d", "log.30000000f", "reason.txt", "snapshot.30000000c"]);
+    let older = "/data/version-2/set-aside.old/snapshot.10";
+    assert_eq!(mem.read(older).unwrap(), kept);
+    set_aside(&*vfs, &dirs(), "damaged").unwrap();
+    assert!(mem.read(older).is_err());
 }
 
 #[test]

@@ -185,13 +185,24 @@ impl DataTree {
     }
 
     /// The digests at every 128th zxid, oldest first, at most 1024.
-    pub fn digest_log(&self) -> impl Iterator<Item = ZxidDigest> {
+    pub fn digest_log(&self) -> impl DoubleEndedIterator<Item = ZxidDigest> {
         self.digests.log()
     }
 
     /// The digest after the last transaction; `None` until one was applied to a complete state.
     pub fn last_digest(&self) -> Option<ZxidDigest> {
         self.digests.last()
+    }
+
+    /// The digest at the last processed zxid; `None` while a fuzzy snapshot is being caught up,
+    /// before the first transaction, and when digests are off.
+    pub fn current_digest(&self) -> Option<ZxidDigest> {
+        self.digests.current(self.last_processed())
+    }
+
+    /// Whether the latest digest that came with a transaction or snapshot was not this tree's.
+    pub fn digest_differs(&self) -> bool {
+        self.digests.differs()
     }
 
     /// The loaded snapshot's digest while the zxid it belongs to was not reached.

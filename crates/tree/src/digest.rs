@@ -88,6 +88,8 @@ pub(crate) struct Digests {
     from_snapshot: Option<ZxidDigest>,
     mismatches: u64,
     first_mismatch: Option<DigestMismatch>,
+    /// Whether the latest comparison failed.
+    differs: bool,
 }
 
 impl Digests {
@@ -100,6 +102,7 @@ impl Digests {
             from_snapshot: None,
             mismatches: 0,
             first_mismatch: None,
+            differs: false,
         }
     }
 
@@ -160,7 +163,8 @@ impl Digests {
 
     fn check(&mut self, zxid: Zxid, expected: i64) {
         let actual = self.sum;
-        if actual != expected {
+        self.differs = actual != expected;
+        if self.differs {
             self.mismatches += 1;
             self.first_mismatch.get_or_insert(DigestMismatch { zxid, expected, actual });
         }
@@ -174,7 +178,17 @@ impl Digests {
         self.last
     }
 
-    pub(crate) fn log(&self) -> impl Iterator<Item = ZxidDigest> {
+    /// The digest of a tree that has applied `zxid`, also if it was only loaded.
+    pub(crate) fn current(&self, zxid: Zxid) -> Option<ZxidDigest> {
+        let is_known = self.enabled && self.from_snapshot.is_none() && zxid > Zxid::ZERO;
+        is_known.then_some(ZxidDigest { zxid, version: TxnDigest::VERSION, digest: self.sum })
+    }
+
+    pub(crate) fn differs(&self) -> bool {
+        self.differs
+    }
+
+    pub(crate) fn log(&self) -> impl DoubleEndedIterator<Item = ZxidDigest> {
         self.log.iter().copied()
     }
 

@@ -97,7 +97,7 @@ impl DataTree {
         });
         Some(SnapshotPlan {
             zxid: self.last_processed,
-            digest: self.digests.last().unwrap_or(ZxidDigest::EMPTY),
+            digest: self.digests.last().or(self.current_digest()).unwrap_or(ZxidDigest::EMPTY),
             acls: self.acls.snapshot(),
             nodes: self.arena.count(),
         })

@@ -1,6 +1,7 @@
 use proto::Zxid;
 
 use crate::Epoch;
+use crate::integrity::{Distrust, EnsembleId};
 use crate::members::View;
 use crate::wire::ProposedTxn;
 
@@ -9,8 +10,13 @@ use crate::wire::ProposedTxn;
 pub enum Duty {
     /// Write the `acceptedEpoch` file: the promise not to follow an older leader.
     PersistAcceptedEpoch(Epoch),
-    /// Write the `currentEpoch` file: the history of this epoch is complete here.
+    /// Write the `currentEpoch` file: the history of this epoch is complete here, and so the
+    /// server is sound.
     PersistCurrentEpoch(Epoch),
+    /// Remember which ensemble the history belongs to. In order with the epochs.
+    PersistEnsembleId(EnsembleId),
+    /// Remember that the history is not to be relied on. In order with the epochs.
+    Distrust(Distrust),
     /// Append to the log. Between the arrival of a snapshot and its installation: to the log
     /// that will belong to it, while the old history stays the truth.
     Append(ProposedTxn),
@@ -39,6 +45,10 @@ pub enum Durable {
     AcceptedEpoch(Epoch),
     /// [`Duty::PersistCurrentEpoch`].
     CurrentEpoch(Epoch),
+    /// [`Duty::PersistEnsembleId`].
+    EnsembleId(EnsembleId),
+    /// [`Duty::Distrust`].
+    Distrusted(Distrust),
     /// The log up to here.
     Log {
         /// The last durable zxid.

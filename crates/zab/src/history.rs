@@ -46,9 +46,7 @@ pub trait History {
 
 /// Whether `next` may stand right behind `last` in a log.
 pub fn extends(last: Zxid, next: Zxid) -> bool {
-    let same_epoch = next.epoch() == last.epoch() && next == last.next();
-    let newer_epoch = next.epoch() > last.epoch() && next.counter() == 1;
-    same_epoch && next.counter() != 0 || newer_epoch
+    next.follows(last, 0)
 }
 
 #[cfg(test)]

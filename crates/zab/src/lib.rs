@@ -7,7 +7,8 @@
 //! A [`member::Member`] is a server's whole life: [`election`] says who should lead, [`leader`] and
 //! [`learner`] agree on an epoch and a history and then broadcast, [`observer_master`] is a follower
 //! that observers learn from. [`quorum`] says which servers are enough, [`wire`] what is on the
-//! sockets. [`Proposals`] is broadcast as far as one server needs it.
+//! sockets, [`integrity`] whether a server may vote with its history. [`Proposals`] is
+//! broadcast as far as one server needs it.
 //!
 //! Invariant: an ACK, a promise or a vote is made only from the disk's answer that it rests on.
 //! Invariant: no hash-map order can be seen.
@@ -16,7 +17,9 @@ mod backlog;
 pub mod disk;
 pub mod election;
 mod epoch;
+mod heartbeat;
 pub mod history;
+pub mod integrity;
 pub mod leader;
 pub mod learner;
 mod limits;

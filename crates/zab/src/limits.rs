@@ -11,6 +11,11 @@ pub struct Limits {
     /// How long a leader without a quorum waits for a voter that looks again
     /// (`zookeeper.leader.maxTimeToWaitForEpoch`), ms; `None` waits until `init_ticks`.
     pub epoch_wait_max_ms: Option<i64>,
+    /// How long a peer that sends heartbeats may be silent (`oxkeeper.heartbeatTimeoutMs`), ms;
+    /// 0 turns them off.
+    pub heartbeat_timeout_ms: i64,
+    /// The counter of an epoch starts behind this (`zookeeper.testingonly.initialZxid`).
+    pub initial_counter: u32,
     /// The last counter given out; a new epoch is needed behind it.
     pub counter_max: u32,
     /// So many observers may receive a snapshot at once (`leader.maxConcurrentSnapSyncs`).
@@ -48,6 +53,8 @@ impl Default for Limits {
             init_ticks: 10,
             sync_ticks: 5,
             epoch_wait_max_ms: None,
+            heartbeat_timeout_ms: 0,
+            initial_counter: 0,
             // 0xffffffff forces an election in Java; it is never given out here either.
             counter_max: u32::MAX - 1,
             snap_syncs_max: 10,

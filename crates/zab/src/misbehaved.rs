@@ -61,6 +61,17 @@ pub enum PeerMisbehaved {
         /// The one promised.
         accepted: Epoch,
     },
+    /// Leader and learner have data of different ensembles.
+    #[error(
+        "its data is of ensemble {theirs:016x}, the data here of ensemble {ours:016x}; check \
+         dataDir and the server list on both"
+    )]
+    OtherEnsemble {
+        /// The peer's ensemble id.
+        theirs: u64,
+        /// The one here.
+        ours: u64,
+    },
     /// A learner that speaks a protocol from before 3.4.
     #[error("protocol version {0:#x}, 0x10000 is needed: upgrade that server to 3.4 or later")]
     ProtocolTooOld(i32),

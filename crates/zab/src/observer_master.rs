@@ -253,7 +253,7 @@ impl ObserverMaster {
         }
         self.enter(observer, Stage::Told);
         let (epoch, protocol_version) = (self.epoch, PROTOCOL_VERSION);
-        self.say(observer, FromLeader::LeaderInfo { epoch, protocol_version });
+        self.say(observer, FromLeader::LeaderInfo { epoch, protocol_version, extension: None });
         Ok(())
     }
 

@@ -411,10 +411,26 @@ pub(super) static KEYS: &[KeySpec] = &[
     prop!(
         "testingonly.initialZxid",
         ("", "zxid"),
-        Long,
-        JVM_INSIDE,
-        "For tests: a leader starts its counter here"
+        DecimalOrDefault,
+        MEMBER,
+        "For tests: a leader starts its counter behind this number"
     ),
+    prop!(
+        "oxkeeper.heartbeatTimeoutMs",
+        ("1400", "ms"),
+        DecimalOrDefault,
+        MEMBER,
+        "Silence after which an Oxkeeper leader or follower counts as failed; 0 leaves it to syncLimit"
+    )
+    .older("oxkeeper.heartbeatTimeoutMs"),
+    prop!(
+        "oxkeeper.emptyServerVotes",
+        ("false", "-"),
+        Bool,
+        MEMBER,
+        "With true, an empty or restored server votes as in Java, also for a server that lags behind"
+    )
+    .older("oxkeeper.emptyServerVotes"),
     prop!(
         "db.autocreate",
         ("true", "-"),

@@ -26,16 +26,17 @@ fn refused(
 }
 
 fn is_race(data: &DataFiles, error: &RecoveryError) -> bool {
-    data.user.is_some() && matches!(error, RecoveryError::Storage(Error::Io { .. }))
+    data.user.is_some()
+        && matches!(
+            error,
+            RecoveryError::Storage(Error::Io { .. }) | RecoveryError::EndIsMissing { .. }
+        )
 }
 
 pub(super) fn log_damaged(evidence: &Evidence) -> Vec<Found> {
-    const REPAIR: &str = " Without a backup, see \"Repair a damaged log\" in docs/tools.md.";
     refused(evidence, |data, error| match error {
         RecoveryError::Storage(Error::DamagedLog { path, .. } | Error::NotALog { path, .. })
-        | RecoveryError::BadTxn { path, .. } => {
-            Some(damaged(evidence, data, path, cause(error), REPAIR))
-        }
+        | RecoveryError::BadTxn { path, .. } => Some(damaged(evidence, data, path, cause(error))),
         RecoveryError::Storage(error @ (Error::Io { path, .. } | Error::ShortHeader { path })) => {
             let next = format!("ls -ld {}", quoted(path));
             Some(Found::new(Weight::Broken, path.display(), cause(error), next))
@@ -46,7 +47,9 @@ pub(super) fn log_damaged(evidence: &Evidence) -> Vec<Found> {
 
 pub(super) fn gap(evidence: &Evidence) -> Vec<Found> {
     refused(evidence, |data, error| match error {
-        RecoveryError::Gap { path, .. } => Some(damaged(evidence, data, path, cause(error), "")),
+        RecoveryError::Gap { path, .. } | RecoveryError::EndIsMissing { dir: path, .. } => {
+            Some(damaged(evidence, data, path, error.cause()))
+        }
         _ => None,
     })
 }
@@ -60,7 +63,7 @@ pub(super) fn no_snapshot(evidence: &Evidence) -> Vec<Found> {
             | RecoveryError::Storage(Error::DamagedSnapshot { path, .. }) => path,
             _ => return None,
         };
-        Some(damaged(evidence, data, place, cause(error), ""))
+        Some(damaged(evidence, data, place, cause(error)))
     })
 }
 
@@ -138,7 +141,7 @@ pub(super) fn epochs(evidence: &Evidence) -> Vec<Found> {
         let error = data.epoch_error.as_ref().filter(|_| !evidence.is_in_use(data))?;
         let dir = data.dirs.snap_dir();
         if is_member(evidence, data) {
-            return Some(damaged(evidence, data, &dir, cause(error), ""));
+            return Some(damaged(evidence, data, &dir, cause(error)));
         }
         // A single server has promised nothing to others, and derives its epochs from its data.
         let epochs = ["currentEpoch", "acceptedEpoch"].map(|name| dir.join(name));
@@ -158,7 +161,7 @@ pub(super) fn digest(evidence: &Evidence) -> Vec<Found> {
              instead of {}",
             mismatch.zxid, mismatch.actual, mismatch.expected
         );
-        Some(damaged(evidence, data, &data.dirs.snap_dir(), what, ""))
+        Some(damaged(evidence, data, &data.dirs.snap_dir(), what))
     };
     evidence.data.iter().filter_map(found).collect()
 }

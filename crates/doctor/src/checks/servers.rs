@@ -105,6 +105,10 @@ pub(super) fn read_only(evidence: &Evidence) -> Vec<Found> {
 pub(super) fn digest(evidence: &Evidence) -> Vec<Found> {
     each(evidence, |server| {
         let count = server.metric("digest_mismatches_count").filter(|count| *count > 0.0)?;
+        // The counter stays as it is after a repair.
+        if server.metric("data_repairs").is_some_and(|repairs| repairs > 0.0) {
+            return None;
+        }
         let what = format!("{count} times its tree was not what the leader had");
         Some(rebuild::digest_mismatch(evidence, server, what))
     })

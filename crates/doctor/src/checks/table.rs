@@ -1,6 +1,6 @@
 use super::{
     Check, contents, ensemble, files, folders, limits, lists, machine, members, names, network,
-    owners, paths, ports, servers, settings, spelling,
+    owners, paths, ports, rebuild, servers, settings, spelling,
 };
 use crate::evidence::Evidence;
 use crate::finding::Found;
@@ -61,6 +61,8 @@ pub static CHECKS: &[Check] = &[
     check("logs-missing", files::logs_missing, "Everything since the snapshot would be lost."),
     check("epochs", files::epochs, "A member with the wrong epoch could vote for lost data."),
     check("log-torn", files::torn, "It is what a crash leaves."),
+    check("repair-awaited", rebuild::awaited_repairs, "It neither serves nor votes until then."),
+    check("repaired", rebuild::repairs, "A disk that has damaged data once may do so again."),
     check("history-left", folders::leftovers, "It takes space, or waits for a start."),
     check("digest-wrong", files::digest, "Clients read something that was never written."),
     check("diverged", files::diverged, "Clients read different data on different servers."),

@@ -5,7 +5,7 @@ use std::time::{Instant, UNIX_EPOCH};
 
 use jute::Limits;
 use storage::vfs::{OsVfs, Vfs};
-use storage::{DataDirs, EpochError, EpochStore, NamedFile};
+use storage::{DataDirs, EpochError, EpochStore, NamedFile, State, StateFile};
 
 use super::behind_glass::BehindGlass;
 use super::disk::Disk;
@@ -41,6 +41,10 @@ pub struct DataFiles {
     pub pid_file: Option<PidFile>,
     /// The server that runs on the files.
     pub user: Option<Process>,
+    /// What `oxkeeper.state` says.
+    pub state: Option<State>,
+    /// The folders with histories that were replaced, and why each was.
+    pub set_aside: Vec<(PathBuf, String)>,
     /// Why the epoch files do not fit.
     pub epoch_error: Option<EpochError>,
     /// What a server would make of the files.
@@ -99,6 +103,7 @@ impl DataFiles {
             Some(reason) => History::Unknown(reason),
             None => History::recover(&dirs, limits, until),
         };
+        let state = read_state(&dirs);
         DataFiles {
             files,
             logs: storage::logs(&OsVfs, &dirs.log_dir()).unwrap_or_default(),
@@ -106,7 +111,9 @@ impl DataFiles {
                 .ok()
                 .map(|it| config::text::first_line(&it)),
             pid_file: pid_file(&dirs.data_dir),
-            epoch_error: epoch_error(&dirs, &history),
+            epoch_error: epoch_error(&dirs, &history, state),
+            set_aside: set_aside_reasons(&dirs),
+            state,
             recent: RecentTxns::read(&dirs.log_dir(), limits, until),
             snapshots,
             user,
@@ -153,10 +160,24 @@ fn reason_not_to_replay(
     Some(format!("{} has to be finished by a server first", pending.path.display()))
 }
 
-fn epoch_error(dirs: &DataDirs, history: &History) -> Option<EpochError> {
+fn read_state(dirs: &DataDirs) -> Option<State> {
+    StateFile::open(Arc::new(BehindGlass::default()), &dirs.snap_dir()).ok()?.1
+}
+
+fn set_aside_reasons(dirs: &DataDirs) -> Vec<(PathBuf, String)> {
+    let with_reason = |name: &str| {
+        let folder = dirs.snap_dir().join(name);
+        let reason = fs::read(folder.join(storage::REASON_FILE)).ok()?;
+        Some((folder, config::text::first_line(&reason)))
+    };
+    storage::SET_ASIDE_FOLDERS.into_iter().filter_map(with_reason).collect()
+}
+
+fn epoch_error(dirs: &DataDirs, history: &History, state: Option<State>) -> Option<EpochError> {
     let History::Recovered(recovered, _) = history else { return None };
     let vfs: Arc<dyn Vfs> = Arc::new(BehindGlass::default());
-    EpochStore::new(vfs, &dirs.snap_dir()).load(recovered.last_zxid).err()
+    let copy = state.and_then(|state| state.epochs);
+    EpochStore::new(vfs, &dirs.snap_dir()).load(recovered.last_zxid, copy).err()
 }
 
 fn pid_file(data_dir: &Path) -> Option<PidFile> {

@@ -129,6 +129,8 @@ fn one_server() {
         ("read-only", "conf", |site| alone(site, &[("srvr", srvr("read-only", 5))])),
         ("words-off", "srvr", |site| alone(site, &[("srvr", srvr("standalone", 5))])),
         ("digest-alarm", "mntr", |site| with_metrics(site, "digest_mismatches_count=3")),
+        ("repaired", "mntr", |site| with_metrics(site, "data_repairs=1")),
+        ("repair-awaited", "mntr", |site| with_metrics(site, "data_needs_repair=1")),
         ("watch-storm", "wchs", |site| with_metrics(site, "max_node_changed_watch_count=5000.0")),
         ("watch-storm", "wchs", |site| with_metrics(site, "watch_count=3000000")),
         ("fsync-slow", "df -h", |site| with_metrics(site, "avg_fsynctime=250.5 cnt_fsynctime=99")),

@@ -1,7 +1,12 @@
 //! Logs, snapshots, epochs and what is in the tree.
 
+use std::sync::Arc;
+
 use doctor::Target;
 use doctor::evidence::Evidence;
+use proto::Zxid;
+use storage::vfs::OsVfs;
+use storage::{Condition, State, StateFile};
 
 use crate::history::{Files, Node, SESSION, TIME_MS};
 use crate::site::{Fault, Site, must_name};
@@ -11,6 +16,14 @@ fn history(site: &Site, spoil: impl FnOnce(&Files)) -> Evidence {
     let files = Files::healthy(site, "data");
     spoil(&files);
     site.look_at_data("data")
+}
+
+/// A healthy history beside this state file.
+fn with_state(site: &Site, state: State) -> Evidence {
+    history(site, |files| {
+        let (mut file, _) = StateFile::open(Arc::new(OsVfs), &files.dir).expect("opened");
+        file.write(&state).expect("written");
+    })
 }
 
 /// A snapshot with these nodes besides ZooKeeper's own.
@@ -57,6 +70,17 @@ fn damaged_histories() {
         }),
         ("epochs", "mv -n", |site| {
             site.write("data/version-2/currentEpoch", "five");
+            history(site, |_| {})
+        }),
+        ("log-gap", "cp -a", |site| {
+            with_state(site, State { durable: Zxid(99), ..State::default() })
+        }),
+        ("repair-awaited", "ls -l", |site| {
+            with_state(site, State { condition: Condition::Damaged, ..State::default() })
+        }),
+        ("repaired", "ls -l", |site| with_state(site, State { repairs: 1, ..State::default() })),
+        ("repaired", "set-aside.old", |site| {
+            site.write("data/version-2/set-aside.old/reason.txt", "digest mismatch");
             history(site, |_| {})
         }),
         ("logs-missing", "ls -l", |site| {

@@ -65,6 +65,7 @@ pub fn vote(round: i64) -> Notification {
         version: Notification::VERSION,
         config: Some(zab::wire::ConfigText::new("version=0")),
         proposed: None,
+        status: None,
     }
 }
 

@@ -102,7 +102,7 @@ fn java_votes_with_us_and_follows_us() {
         "{hello:?}"
     );
     let epoch = Epoch(1);
-    say(&[FromLeader::LeaderInfo { epoch, protocol_version: PROTOCOL_VERSION }]);
+    say(&[FromLeader::LeaderInfo { epoch, protocol_version: PROTOCOL_VERSION, extension: None }]);
     let (current_epoch, last_zxid) = (Some(Epoch(0)), Zxid::ZERO);
     assert_eq!(hear(), [FromLearner::AckEpoch { current_epoch, last_zxid }]);
     let zxid = Zxid::ZERO;

@@ -237,7 +237,12 @@ fn whoever_speaks_nonsense_is_hung_up_on() {
     let (_leader, from_learners) = lead(&place);
     let socket = connect(&place);
     let learner = connected(&from_learners);
-    let info = LearnerInfo { server: Some(ServerId(1)), protocol_version: 1, config_version: 0 };
+    let info = LearnerInfo {
+        server: Some(ServerId(1)),
+        protocol_version: 1,
+        config_version: 0,
+        extension: None,
+    };
     let hello = FromLearner::FollowerInfo { accepted_epoch: zab::Epoch(3), info };
     let mut bytes = Vec::new();
     hello.to_packet().encode(&mut bytes);
@@ -281,7 +286,7 @@ fn a_leader_that_does_not_listen_is_reported() {
         LeaderEvent::Disconnected(why) => Some(why),
         _ => None,
     });
-    assert!(why.starts_with("the leader cannot be reached"), "{why}");
+    assert!(why.starts_with("cannot connect to the leader's quorum port"), "{why}");
 }
 
 #[test]

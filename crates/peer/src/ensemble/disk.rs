@@ -17,6 +17,8 @@ impl Peer {
             Duty::Append(txn) => return self.append(txn),
             Duty::PersistAcceptedEpoch(epoch) => DiskDuty::AcceptedEpoch(epoch),
             Duty::PersistCurrentEpoch(epoch) => DiskDuty::CurrentEpoch(epoch),
+            Duty::PersistEnsembleId(id) => DiskDuty::EnsembleId(id),
+            Duty::Distrust(distrust) => DiskDuty::Distrust(distrust),
             Duty::Truncate { to } => self.truncate(to, tree),
             Duty::InstallSnapshot { zxid, upto } => self.install(zxid, upto),
             Duty::KeepView(view) => return self.want_in_order(Output::KeepView(view)),
@@ -102,6 +104,7 @@ impl Peer {
 
     /// The log is durable up to `upto`.
     pub(crate) fn log_durable(&mut self, upto: Zxid) {
+        self.checkpoints.durable = upto;
         match self.ensemble {
             None => self.proposals.log_durable(upto),
             Some(_) => self.feed(member::Input::Durable(Durable::Log { upto })),
@@ -140,11 +143,8 @@ impl Peer {
 
     /// Remembers what is on the disk now.
     pub(super) fn note_durable(&mut self, durable: Durable) {
-        let Some(ensemble) = &mut self.ensemble else { return };
-        match durable {
-            Durable::AcceptedEpoch(epoch) => ensemble.accepted = ensemble.accepted.max(epoch),
-            Durable::CurrentEpoch(epoch) => ensemble.current = ensemble.current.max(epoch),
-            Durable::Log { .. } | Durable::Truncated { .. } | Durable::Snapshot { .. } => {}
+        if let Some(ensemble) = &mut self.ensemble {
+            ensemble.recovered.note(durable);
         }
     }
 }

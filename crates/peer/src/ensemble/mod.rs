@@ -8,6 +8,7 @@
 //! start, which nobody sees before a leader has confirmed it.
 //! Invariant: nothing of a role outlives it but committed and undecided transactions.
 
+mod digests;
 mod disk;
 mod feeding;
 mod leading;
@@ -18,12 +19,11 @@ mod signs;
 use std::collections::VecDeque;
 
 use proto::{ServerId, Zxid};
-use zab::history::Position;
 use zab::member::{Member, Recovered};
 use zab::members::View;
 use zab::quorum::Quorums;
 use zab::wire::ConfigText;
-use zab::{Epoch, ServerState, Timeline, member};
+use zab::{ServerState, Timeline, member};
 
 use crate::Output;
 use leading::Leading;
@@ -42,16 +42,11 @@ pub struct EnsembleSettings {
     pub config: ConfigText,
     /// Where clients may change the list: what the files say. It counts instead of both before.
     pub view: Option<View>,
-    /// The promise on the disk.
-    pub accepted: Epoch,
-    /// The epoch of the history on the disk.
-    pub current: Epoch,
+    /// What the disk has.
+    pub recovered: Recovered,
     /// How long a server looks for a leader before it answers reads without one
     /// (`readonlymode.enabled`), ms; `None` for never.
     pub read_only_after_ms: Option<i64>,
-    /// Whether that history can be relied on. If not, the server neither votes nor counts until
-    /// it has one from an established leader.
-    pub is_trusted: bool,
 }
 
 /// The part of a peer that only members of an ensemble have.
@@ -66,9 +61,9 @@ pub(crate) struct Ensemble {
     timeline: Timeline,
     /// The history that is to replace the present one, while a snapshot of it comes in.
     staged: Option<Timeline>,
-    accepted: Epoch,
-    current: Epoch,
-    is_trusted: bool,
+    me: ServerId,
+    /// Epochs and integrity as the disk has them.
+    recovered: Recovered,
     /// The tree is being read anew, and may be empty meanwhile.
     is_reloading: bool,
     read_only: ReadOnly,
@@ -94,23 +89,22 @@ pub(crate) enum Role {
 
 impl Ensemble {
     pub(crate) fn new(settings: EnsembleSettings, timeline: Timeline, now_ms: i64) -> Self {
-        let EnsembleSettings { me, member, quorums, config, accepted, current, .. } = settings;
+        let EnsembleSettings { me, member, quorums, config, recovered, .. } = settings;
         let member = match settings.view {
             Some(view) => Member::dynamic(me, member, view),
             None => Member::new(me, member, quorums, config),
         };
-        let (is_trusted, after_ms) = (settings.is_trusted, settings.read_only_after_ms);
+        let after_ms = settings.read_only_after_ms;
         let due_ms = after_ms.map(|after_ms| now_ms + after_ms);
         Ensemble {
             member,
             role: Role::Idle,
-            committed: timeline.snapshot().0,
+            committed: timeline.snapshot().0.max(recovered.position.committed),
             wants: VecDeque::new(),
             timeline,
             staged: None,
-            accepted,
-            current,
-            is_trusted,
+            me,
+            recovered,
             is_reloading: false,
             read_only: ReadOnly { after_ms, due_ms, is_on: false },
         }
@@ -141,12 +135,9 @@ impl Ensemble {
 
     /// What the disk has while nothing is on its way there.
     fn recovered(&self) -> Recovered {
-        let position = Position {
-            accepted: self.accepted,
-            current: self.current,
-            last: self.timeline.last(),
-            committed: self.committed.min(self.timeline.last()),
-        };
-        Recovered { accepted: self.accepted, position: self.is_trusted.then_some(position) }
+        let mut recovered = self.recovered;
+        recovered.position.last = self.timeline.last();
+        recovered.position.committed = self.committed.min(self.timeline.last());
+        recovered
     }
 }

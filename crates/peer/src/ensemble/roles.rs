@@ -6,7 +6,7 @@ use tree::{DataTree, Watches};
 use zab::leader::Item;
 use zab::member::Member;
 use zab::wire::{ConfigText, FromLeader};
-use zab::{ServerState, leader, learner, member};
+use zab::{Epoch, ServerState, leader, learner, member};
 
 use super::leading::Leading;
 use super::learning::Learning;
@@ -17,8 +17,9 @@ use crate::{Notice, Output, Peer};
 
 impl Peer {
     /// Takes something that happened to the member.
-    pub(crate) fn member(&mut self, input: member::Input) {
+    pub(crate) fn member(&mut self, input: member::Input, tree: &DataTree) {
         match &input {
+            member::Input::Notification { .. } => self.tell_digests(tree),
             member::Input::Durable(durable) => self.note_durable(*durable),
             member::Input::Leader(leader::Input::Disconnected(learner)) => {
                 self.forget_learner(*learner);
@@ -35,7 +36,8 @@ impl Peer {
     }
 
     /// Nothing is on its way to the disk.
-    pub(crate) fn drained(&mut self) {
+    pub(crate) fn drained(&mut self, tree: &DataTree) {
+        self.tell_digests(tree);
         if let Some(ensemble) = &self.ensemble {
             let recovered = ensemble.recovered();
             self.feed(member::Input::Drained(recovered));
@@ -43,9 +45,12 @@ impl Peer {
     }
 
     /// Time has passed, perhaps for the member.
-    pub(crate) fn member_timeout(&mut self) {
+    pub(crate) fn member_timeout(&mut self, tree: &DataTree) {
         let due_ms = self.member_of().and_then(Member::poll_timeout);
         if due_ms.is_some_and(|due_ms| due_ms <= self.now.monotonic_ms) {
+            if self.member_of().is_some_and(Member::is_verifying) {
+                self.tell_digests(tree);
+            }
             self.feed(member::Input::Timeout);
         }
     }
@@ -104,6 +109,7 @@ impl Peer {
             Want::Leader(output) => self.leader_wants(output, tree),
             Want::Learner(output) => self.learner_wants(output, tree),
             Want::Drain => self.end_role(),
+            Want::Notice(notice) => self.want(Output::Notice(Notice::Repair(notice))),
         }
     }
 
@@ -131,7 +137,8 @@ impl Peer {
 
     /// When [`Peer::try_read_only`] is due.
     pub(crate) fn next_read_only_ms(&self) -> Option<i64> {
-        self.ensemble.as_ref().filter(|ensemble| !ensemble.is_reloading)?.read_only.due_ms
+        let has_tree = |ensemble: &&Ensemble| !ensemble.is_reloading && ensemble.member.vouches();
+        self.ensemble.as_deref().filter(has_tree)?.read_only.due_ms
     }
 
     /// Serves reads if there has been no leader for long.
@@ -160,7 +167,8 @@ impl Peer {
         if let Some(ensemble) = &mut self.ensemble {
             ensemble.role = Role::Idle;
             ensemble.staged = None;
-            let ReadOnly { after_ms, due_ms, .. } = &mut ensemble.read_only;
+            let ReadOnly { after_ms, due_ms, is_on } = &mut ensemble.read_only;
+            *is_on = false;
             *due_ms = after_ms.map(|after_ms| self.now.monotonic_ms + after_ms);
         }
         self.want_in_order(Output::HangUp);
@@ -184,8 +192,7 @@ impl Peer {
                 if let Some(leading) = self.leading() {
                     leading.is_established = true;
                 }
-                let state = ServerState::Leading;
-                self.notices.push(Notice::Established { epoch, state });
+                self.established(epoch);
             }
             Want::Commit { upto } => self.committed(upto),
             // The member has done what they ask for.
@@ -229,36 +236,28 @@ impl Peer {
             Want::Ignored { zxid } => self.notices.push(Notice::ConfigurationIgnored { zxid }),
             // The member has done what they ask for.
             Want::Proposed(_) | Want::Activate { .. } => {}
-            Want::Established { epoch } => {
-                let state = self.state();
-                self.notices.push(Notice::Established { epoch, state });
-            }
+            Want::Established { epoch } => self.established(epoch),
             Want::Serve => {
                 if let Some(learning) = self.learning() {
                     learning.may_serve = true;
                 }
-                self.repaired();
             }
             Want::Pinged { zxid } => self.pinged(zxid),
             Want::Revalidated { session, valid } => self.revalidated(session, valid),
             Want::Synced => self.sync_answered(),
-            Want::Ended(why) => {
-                if why == learner::Ended::Repaired {
-                    self.repaired();
-                }
-                self.notices.push(Notice::FollowingEnded(why));
-            }
+            Want::Ended(why) => self.notices.push(Notice::FollowingEnded(why)),
         }
     }
 
-    /// The disk has a whole history from an established leader, whatever it had before.
-    fn repaired(&mut self) {
-        if let Some(ensemble) = &mut self.ensemble
-            && !ensemble.is_trusted
-        {
-            ensemble.is_trusted = true;
-            ensemble.wants.push_back(Output::Trusted);
-        }
+    /// Tells operators, unless the role has ended already.
+    fn established(&mut self, epoch: Epoch) {
+        let Some(ensemble) = &self.ensemble else { return };
+        let (state, leader) = match (&ensemble.role, ensemble.member.learner()) {
+            (Role::Leading(_), _) => (ServerState::Leading, ensemble.me),
+            (_, Some((_, leader))) => (ensemble.state(), leader),
+            _ => return,
+        };
+        self.notices.push(Notice::Established { epoch, state, leader });
     }
 
     fn committed(&mut self, upto: Zxid) {
@@ -271,6 +270,7 @@ impl Peer {
     pub(crate) fn may_begin_serving(&self) -> bool {
         self.ensemble.as_ref().is_some_and(|ensemble| match &ensemble.role {
             Role::Idle => false,
+            _ if ensemble.member.is_verifying() => false,
             Role::Leading(leading) => leading.is_established && !leading.is_serving,
             Role::Learning(learning) => learning.may_serve && !learning.is_serving,
         })

@@ -32,8 +32,10 @@ use crate::snapshot_news::Taken;
 const UPLOAD_CHUNKS: usize = 16;
 const NOT_SERVING: &str = "This ZooKeeper instance is not currently serving requests";
 /// Java replaces the tree of one member, and what is proposed next means something else there.
-const NOT_IN_ENSEMBLE: &str = "a running ensemble cannot be restored: stop all its members, put \
-                               the snapshot into each data directory, and start them";
+const NOT_IN_ENSEMBLE: &str = "a running ensemble cannot be restored: stop all its members; on each, \
+                               move version-2 out of dataDir and dataLogDir, and put the snapshot \
+                               into a new version-2 in dataDir as snapshot.<last_zxid in hex>; \
+                               then start them";
 
 /// What all requests to the admin server share.
 pub(super) struct Admin {

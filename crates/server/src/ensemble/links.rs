@@ -12,12 +12,14 @@ use proto::ServerId;
 use tracing::{info, warn};
 use zab::leader::{Item, LearnerId};
 use zab::members::View;
-use zab::wire::{FromLearner, Notification};
+use zab::wire::{FromLeader, FromLearner, Notification};
 use zab::{leader, learner, member};
 
+use super::heartbeats::{HeartbeatRepeater, Receiver};
+use super::learner_names::LearnerNames;
 use super::oracle::listen_to_oracle;
 use super::rebuffs::Rebuffs;
-use super::settings::init_limit;
+use super::settings::{init_limit, member_settings};
 use super::tls::watch_keys;
 use super::{History, Place};
 use crate::client_ports;
@@ -42,6 +44,8 @@ pub(crate) struct Links {
     election: RwLock<Arc<ElectionPort>>,
     failures: FailureSink,
     rebuffs: Rebuffs,
+    heartbeats: HeartbeatRepeater,
+    names: Arc<LearnerNames>,
     role: Mutex<Role>,
     commands: Mailbox<Command>,
 }
@@ -95,7 +99,20 @@ impl Links {
         let (role, commands) = (Mutex::new(Role::None), Mailbox::new());
         let (place, election) = (Mutex::new(place), RwLock::new(Arc::new(election)));
         let rebuffs = Rebuffs::new(init_limit(&shared.config));
-        Ok(Links { shared, place, history, election, failures, rebuffs, role, commands })
+        let heartbeats = HeartbeatRepeater::new(&member_settings(&shared.config).limits);
+        let names = Arc::default();
+        Ok(Links {
+            shared,
+            place,
+            history,
+            election,
+            failures,
+            rebuffs,
+            heartbeats,
+            names,
+            role,
+            commands,
+        })
     }
 
     pub(crate) fn notify(&self, to: ServerId, notification: Notification) {
@@ -135,19 +152,26 @@ impl Links {
     }
 
     pub(crate) fn to_learner(&self, to: LearnerId, items: Vec<Item>) {
+        if items.iter().any(|item| matches!(item, Item::Say(FromLeader::Heartbeat))) {
+            self.heartbeats.sent(Receiver::Learner(to));
+        }
         if let Some(port) = self.role().learners() {
             self.shared.metrics.to_learner(to, &items, &self.shared.clock);
             port.send(to, items);
         }
     }
 
-    pub(crate) fn close_learner(&self, learner: LearnerId) {
+    pub(crate) fn close_learner(&self, learner: LearnerId, why: &leader::Closed) {
+        warn!("Closing the connection from {}: {why}", self.names.of(learner));
         if let Some(port) = self.role().learners() {
             port.close(learner);
         }
     }
 
     pub(crate) fn to_leader(&self, messages: Vec<FromLearner>) {
+        if messages.iter().any(|message| matches!(message, FromLearner::Heartbeat)) {
+            self.heartbeats.sent(Receiver::Leader);
+        }
         if let Role::Following { link, .. } = &*self.role() {
             link.send(messages);
         }
@@ -162,7 +186,10 @@ impl Links {
     pub(crate) fn run(&self) {
         let mut commands = Vec::new();
         loop {
-            self.commands.take(&mut commands, None);
+            self.commands.take(&mut commands, self.heartbeats.next_check());
+            if commands.is_empty() {
+                self.repeat_heartbeats();
+            }
             for command in commands.drain(..) {
                 match command {
                     Command::Lead => self.begin_leading(),
@@ -171,6 +198,7 @@ impl Links {
                     Command::Drain => {
                         self.end_role();
                         self.rest_as_observer();
+                        info!("LOOKING for a leader");
                         self.history.log_thread.push(LogMessage::Drain);
                     }
                     Command::Reconfigure(view) => self.take_view(&view),
@@ -182,6 +210,20 @@ impl Links {
                         return;
                     }
                 }
+            }
+        }
+    }
+
+    fn repeat_heartbeats(&self) {
+        for receiver in self.heartbeats.overdue() {
+            match (receiver, &*self.role()) {
+                (Receiver::Leader, Role::Following { link, .. }) => {
+                    link.send(vec![FromLearner::Heartbeat])
+                }
+                (Receiver::Learner(learner), Role::Leading(port)) => {
+                    port.send(learner, vec![Item::Say(FromLeader::Heartbeat)]);
+                }
+                _ => {}
             }
         }
     }
@@ -256,8 +298,9 @@ impl Links {
         mut settings: LearnerPortSettings,
     ) -> Result<LearnerPort, LearnerPortError> {
         settings.borrower = self.borrower();
-        let core = self.shared.clone();
+        let (core, names) = (self.shared.clone(), self.names.clone());
         let events = move |event| {
+            names.observe(&event);
             core.metrics.learner_event(&event, &core.clock);
             tell(&core, learner_inputs(event));
         };
@@ -327,6 +370,8 @@ impl Links {
                 self.shared.metrics.basic(Basic::SocketClosingTime).add(took_ms);
             }
         }
+        self.heartbeats.clear();
+        self.names.clear();
     }
 
     fn election(&self) -> Arc<ElectionPort> {
@@ -374,10 +419,7 @@ fn tell(shared: &Shared, inputs: Vec<Input>) {
 fn learner_inputs(event: LearnerEvent) -> Vec<Input> {
     let one = |input| vec![Input::Member(member::Input::Leader(input))];
     match event {
-        LearnerEvent::Connected(learner, address) => {
-            info!("{address} connects as learner {}", learner.0);
-            one(leader::Input::Connected(learner))
-        }
+        LearnerEvent::Connected(learner, _) => one(leader::Input::Connected(learner)),
         LearnerEvent::Packets(learner, packets) => {
             let mut inputs = Vec::with_capacity(packets.len());
             let said = without_surpassed_acks(packets)
@@ -388,10 +430,7 @@ fn learner_inputs(event: LearnerEvent) -> Vec<Input> {
         LearnerEvent::Leaving { .. } => Vec::new(),
         LearnerEvent::Progress(learner) => one(leader::Input::TransferProgress(learner)),
         LearnerEvent::EntriesSent(learner) => one(leader::Input::EntriesSent(learner)),
-        LearnerEvent::Disconnected(learner, why) => {
-            info!("learner {} is gone: {why}", learner.0);
-            one(leader::Input::Disconnected(learner))
-        }
+        LearnerEvent::Disconnected(learner, _) => one(leader::Input::Disconnected(learner)),
     }
 }
 
@@ -426,7 +465,7 @@ fn leader_inputs(event: LeaderEvent) -> Vec<Input> {
         LeaderEvent::Progress => one(learner::Input::TransferProgress),
         LeaderEvent::SnapshotReceived => one(learner::Input::SnapshotReceived),
         LeaderEvent::Disconnected(why) => {
-            info!("no connection to the leader: {why}");
+            warn!("No connection to the leader: {why}");
             one(learner::Input::Disconnected)
         }
     }

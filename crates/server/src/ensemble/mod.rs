@@ -10,11 +10,14 @@
 //! Invariant: a role's connections are closed, and their threads gone, before the disk says that
 //! it has nothing left to do for it; only then the next role can begin.
 
+mod heartbeats;
 mod history;
+mod learner_names;
 mod links;
 mod list_files;
 mod oracle;
 mod rebuffs;
+pub(crate) mod role_log;
 mod sasl;
 mod settings;
 mod tls;

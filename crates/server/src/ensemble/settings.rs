@@ -4,7 +4,6 @@ use std::sync::atomic::AtomicBool;
 use std::time::Duration;
 
 use config::{Config, Member, Membership, Role};
-use disk::Standing;
 use jute::Limits;
 use net::quorum::{
     ElectionSettings, LeaderLinkSettings, LearnerPortSettings, QuorumSasl, QuorumTls,
@@ -12,6 +11,7 @@ use net::quorum::{
 use peer::EnsembleSettings;
 use proto::ServerId;
 use thiserror::Error;
+use zab::integrity::Recovered;
 use zab::members::{Configuration, View};
 use zab::quorum::Quorums;
 use zab::wire::HostPort;
@@ -20,6 +20,7 @@ use zab::{election, member};
 use super::sasl::quorum_sasl;
 use super::tls::quorum_tls;
 use crate::sasl_login::SaslError;
+use crate::settings::{initial_counter, own_setting};
 
 /// A server looks for a leader at least so long before it answers reads without one.
 const READ_ONLY_AFTER_MS: i64 = 2000;
@@ -27,6 +28,9 @@ const READ_ONLY_AFTER_MS: i64 = 2000;
 /// A leader without followers gives up after this when those that elected it look for another one.
 /// Java waits for initLimit unless it is told otherwise, and nobody can write meanwhile.
 const EPOCH_WAIT_MS: i64 = 2000;
+
+/// Longer than a disk stall of a second, and short enough for a failover within two.
+const HEARTBEAT_TIMEOUT_MS: i64 = 1400;
 
 /// Why a server cannot take its place in the ensemble.
 #[derive(Debug, Error)]
@@ -119,18 +123,20 @@ impl Place {
         self.tls.as_ref()
     }
 
-    /// What the peer has to know.
-    pub(crate) fn peer(&self, config: &Config, standing: Standing) -> EnsembleSettings {
-        let Standing { accepted, current, is_trusted } = standing;
+    /// What the peer has to know. `new_ensemble_id` is random, for an ensemble that has no id yet.
+    pub(crate) fn peer(
+        &self,
+        config: &Config,
+        recovered: Recovered,
+        new_ensemble_id: u64,
+    ) -> EnsembleSettings {
         EnsembleSettings {
             me: self.me,
-            member: member_settings(config),
+            member: member::Settings { new_ensemble_id, ..member_settings(config) },
             quorums: Quorums::new(self.configuration.verifier().clone()),
             config: self.configuration.text().clone(),
             view: self.view.clone(),
-            accepted,
-            current,
-            is_trusted,
+            recovered,
             read_only_after_ms: config
                 .properties
                 .is_true("readonlymode.enabled")
@@ -265,7 +271,7 @@ fn as_told(list: &Membership) -> Result<Configuration, zab::quorum::Error> {
     Configuration::new(told)
 }
 
-fn member_settings(config: &Config) -> member::Settings {
+pub(super) fn member_settings(config: &Config) -> member::Settings {
     let ensemble = &config.ensemble;
     let defaults = member::Settings::default();
     let interval = |name, default| number(config, name).filter(|ms| *ms > 0).unwrap_or(default);
@@ -302,9 +308,18 @@ fn member_settings(config: &Config) -> member::Settings {
                 defaults.limits.diff_syncs_max,
             ),
             force_snapshot: config.properties.is_true("zookeeper.forceSnapshotSync"),
+            heartbeat_timeout_ms: heartbeat_timeout_ms(config),
+            initial_counter: initial_counter(config),
             ..defaults.limits
         },
+        ..defaults
     }
+}
+
+fn heartbeat_timeout_ms(config: &Config) -> i64 {
+    let timeout_ms =
+        own_setting(config, "oxkeeper.heartbeatTimeoutMs").and_then(|ms| ms.parse().ok());
+    timeout_ms.unwrap_or(HEARTBEAT_TIMEOUT_MS).max(0)
 }
 
 fn tracked_packets_max(config: &Config) -> usize {

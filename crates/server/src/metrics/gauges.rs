@@ -60,6 +60,8 @@ fn read_member(inspector: &Inspector, readings: &mut Readings) {
     let voters: Vec<i64> = membership.voters().map(|member| member.id.0).collect();
     let mut put = |name, value: i64| readings.push((name, Reading::Gauge(Number::Whole(value))));
     put("quorum_size", voters.len() as i64);
+    put("data_repairs", shared.stats.data_repairs.load(Relaxed) as i64);
+    put("data_needs_repair", i64::from(!member.vouches));
     let Some(learners) = member.learners else { return };
     let count = |is_counted: &dyn Fn(&LearnerView) -> bool| {
         learners.iter().filter(|learner| is_counted(learner)).count() as i64

@@ -104,7 +104,7 @@ impl Metrics {
             }
             FromLearner::Revalidate { .. } => self.count(Counter::RevalidateCount, 1),
             FromLearner::Request(_) => stats.requests += 1,
-            FromLearner::AckEpoch { .. } | FromLearner::Ping { .. } => {}
+            FromLearner::AckEpoch { .. } | FromLearner::Ping { .. } | FromLearner::Heartbeat => {}
         }
     }
 

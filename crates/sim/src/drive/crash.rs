@@ -33,31 +33,9 @@ impl Drive {
 
     /// The disk is replaced by an empty one.
     pub(crate) fn wipe(&mut self) {
-        let view = self.view.take();
-        *self = Drive { view, ..Drive::empty(self.files.dirs.clone(), self.files.log) };
+        let (view, autocreate) = (self.view.take(), self.files.recovery.db_autocreate);
+        *self = Drive { view, ..Drive::empty(self.files.dirs.clone(), self.files.log, autocreate) };
         self.record = Record::lost();
-    }
-
-    /// A bit changes in the newest snapshot. Gives its name.
-    pub(crate) fn damage_snapshot(&mut self) -> Option<String> {
-        let newest = storage::snapshots(&self.vfs, &self.files.dirs.snap_dir()).ok()?.pop()?;
-        let mut bytes = self.vfs.read(&newest.path).ok()?;
-        let middle = bytes.len() / 2;
-        bytes[middle] ^= 4;
-        self.vfs.put(&newest.path, &bytes);
-        self.is_damaged = true;
-        Some(newest.path.display().to_string())
-    }
-
-    /// What an operator does with a history that no server takes. True if there was reason to.
-    pub(crate) fn set_aside(&mut self) -> bool {
-        let is_damaged = std::mem::take(&mut self.is_damaged);
-        if is_damaged {
-            self.set_room(None);
-            storage::set_aside(&self.vfs, &self.files.dirs).expect("there is room for a few names");
-            self.record = Record::lost();
-        }
-        is_damaged
     }
 
     /// The machine stops somewhere in what its disk is at.
@@ -67,8 +45,8 @@ impl Drive {
         if let Some(done) = lanes[0].outcome(&self.record) {
             self.record.cut_short(done);
         }
-        if lanes[0].active.iter().any(|work| matches!(work.what, What::Trust)) {
-            self.record.cut_short_repair();
+        if let Some(Work { what: What::Duty(duty), .. }) = lanes[1].active.first() {
+            self.record.cut_short_duty(*duty);
         }
         if rng.chance(500) {
             lanes.reverse();
@@ -101,7 +79,7 @@ impl Lane {
     /// The history if what is being done is done, where that changes it.
     fn outcome(&self, record: &Record) -> Option<Vec<Entry>> {
         match &self.active.first()?.what {
-            What::Append(_) | What::Roll if record.staged().is_none() => {
+            What::Append(_) | What::Roll | What::Checkpoint(_) if record.staged().is_none() => {
                 let new = self.active.iter().filter_map(Work::entry);
                 Some(record.durable.iter().chain(new).cloned().collect())
             }

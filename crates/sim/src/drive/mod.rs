@@ -5,6 +5,7 @@
 //! the next start finds what is left of the files.
 
 mod crash;
+mod damage;
 mod record;
 mod start;
 mod transfer;
@@ -24,6 +25,8 @@ use zab::members::View;
 use crate::Knobs;
 use crate::entry::Entry;
 
+pub(crate) use damage::Damage;
+use damage::Image;
 pub(crate) use record::Record;
 pub(crate) use start::{Found, Refused};
 pub(crate) use transfer::Parcel;
@@ -51,6 +54,8 @@ pub(crate) struct Drive {
     pub(crate) view: Option<View>,
     /// Whether a file was damaged since the last start.
     is_damaged: bool,
+    /// The disk at an earlier start.
+    image: Option<Image>,
     pub(crate) record: Record,
 }
 
@@ -66,19 +71,22 @@ impl Drive {
             size_limit_bytes: knobs.log_bytes_max,
             force_sync: true,
         };
-        let drive = Drive::empty(dirs, log);
-        // Without this file a server without data has lost it.
-        drive.vfs.put(drive.files.dirs.data_log_dir.join("initialize"), b"");
+        let mut drive = Drive::empty(dirs, log, knobs.autocreate);
+        match knobs.autocreate {
+            // Nothing tells it from a server that has lost its disk.
+            true => drive.record = Record::lost(),
+            // Without this file a server without data has lost it.
+            false => drive.vfs.put(drive.files.dirs.data_log_dir.join("initialize"), b""),
+        }
         drive
     }
 
-    fn empty(dirs: DataDirs, log: LogOptions) -> Self {
+    fn empty(dirs: DataDirs, log: LogOptions, db_autocreate: bool) -> Self {
         let vfs = MemVfs::new();
         dirs.prepare(&vfs, true).expect("an empty file system takes directories");
         // Small steps: a snapshot may be stopped between them.
         let snapshot = SnapshotOptions { sync_step_bytes: 4096, ..SnapshotOptions::default() };
-        let recovery =
-            RecoveryOptions { db_autocreate: false, snapshot, ..RecoveryOptions::default() };
+        let recovery = RecoveryOptions { db_autocreate, snapshot, ..RecoveryOptions::default() };
         Drive {
             files: Files {
                 vfs: Arc::new(vfs.clone()),
@@ -97,6 +105,7 @@ impl Drive {
             snapshot: None,
             view: None,
             is_damaged: false,
+            image: None,
             record: Record::default(),
         }
     }

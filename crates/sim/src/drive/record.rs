@@ -1,15 +1,17 @@
 use std::collections::BTreeMap;
 use std::sync::Arc;
 
-use disk::Standing;
+use peer::DiskDuty;
 use proto::Zxid;
 use zab::Epoch;
+use zab::disk::Durable;
+use zab::integrity::{Integrity, Recovered};
 
 use crate::entry::{self, Entry, agree, holds, last_zxid};
 
 /// What the server was told about its disk. Checkers look at it; a start finds what the files say,
 /// and that must be the same.
-#[derive(Debug, Default)]
+#[derive(Debug, Default, Clone)]
 pub(crate) struct Record {
     pub(crate) accepted: Epoch,
     pub(crate) current: Epoch,
@@ -23,16 +25,26 @@ pub(crate) struct Record {
     snapshots: BTreeMap<Zxid, Arc<[Entry]>>,
     /// What was durable if the machine stopped, and the disk had done what it was at.
     done: Option<Vec<Entry>>,
-    /// Whether it stopped while it was told that its history is whole again.
-    is_repaired: bool,
-    /// Truth was lost on purpose.
+    /// What the server knows of its epochs and integrity.
+    known_as: Recovered,
+    /// The change of them that the disk was at when the machine stopped.
+    unfinished: Option<DiskDuty>,
+    /// Nobody may count on it: truth was lost on purpose, or the server has no vote yet.
     pub(crate) wiped: bool,
+    /// It passes for sound, but in another ensemble.
+    pub(crate) is_foreign: bool,
+    /// An operator has said that what is left is all there was.
+    is_loss_accepted: bool,
 }
 
 impl Record {
     /// That of a disk whose truth was lost on purpose.
     pub(super) fn lost() -> Self {
         Record { wiped: true, ..Record::default() }
+    }
+
+    pub(crate) fn has_ensemble_id(&self) -> bool {
+        self.known_as.ensemble.is_some_and(|id| id.is_confirmed)
     }
 
     /// The end of what survives a power loss.
@@ -92,9 +104,30 @@ impl Record {
         self.done = Some(done);
     }
 
-    /// The machine stops while the history is being marked as whole again.
-    pub(super) fn cut_short_repair(&mut self) {
-        self.is_repaired = true;
+    /// The machine stops while epochs or integrity are being written.
+    pub(super) fn cut_short_duty(&mut self, duty: DiskDuty) {
+        self.unfinished = Some(duty);
+    }
+
+    /// Epochs or integrity are written.
+    pub(super) fn note(&mut self, durable: Durable) {
+        self.known_as.note(durable);
+        let Recovered { position, integrity, .. } = self.known_as;
+        (self.accepted, self.current) = (position.accepted, position.current);
+        self.is_foreign &= integrity == Integrity::Sound;
+        self.wiped = integrity != Integrity::Sound || self.is_foreign;
+    }
+
+    /// The files give no history.
+    pub(super) fn lose_history(&mut self) {
+        let (snapshots, wiped) = (std::mem::take(&mut self.snapshots), true);
+        *self = Record { snapshots, wiped, ..Record::default() };
+    }
+
+    /// An operator has cut the history.
+    pub(super) fn lose_all_but_snapshots(&mut self) {
+        self.lose_history();
+        self.is_loss_accepted = true;
     }
 
     /// The staged history, as long as it is one.
@@ -128,19 +161,30 @@ impl Record {
         Err(format!("a history up to {end} is found, it was durable up to {was}"))
     }
 
-    /// A start has found these epochs. Says what is wrong with them.
-    pub(super) fn stands(&mut self, standing: &Standing) -> Result<(), String> {
-        (self.accepted, self.current) = (standing.accepted, standing.current);
-        let is_repaired = std::mem::take(&mut self.is_repaired);
-        match (standing.is_trusted, self.wiped) {
-            (true, true) if !is_repaired => {
-                Err("a lost disk is taken for that of a new server".into())
-            }
-            (false, false) => Err("a whole history is not relied on".into()),
-            (is_trusted, _) => {
-                self.wiped = !is_trusted;
-                Ok(())
-            }
+    /// A start has found these epochs, on files that may be damaged. Says what is wrong with them.
+    pub(super) fn stands(&mut self, found: Recovered, is_damaged: bool) -> Result<(), String> {
+        let was_new = self.known_as.integrity == Integrity::New;
+        let unfinished = self.unfinished.take();
+        let may_be_sound = !self.wiped
+            || self.is_foreign
+            || std::mem::take(&mut self.is_loss_accepted)
+            || matches!(unfinished, Some(DiskDuty::CurrentEpoch(_)))
+            || (was_new && matches!(unfinished, Some(DiskDuty::AcceptedEpoch(_))));
+        // A first start that is cut short may have used up the mark of a new server.
+        let is_unused = self.accepted == Epoch::ZERO && found.integrity == Integrity::New;
+        let may_be_unsound = self.wiped
+            || is_damaged
+            || is_unused
+            || matches!(unfinished, Some(DiskDuty::Distrust(_)));
+        let is_sound = found.integrity == Integrity::Sound;
+        if is_sound && !may_be_sound {
+            return Err("a lost disk is taken for a sound one".into());
         }
+        if !is_sound && !may_be_unsound {
+            return Err(format!("a whole history is taken for {:?}", found.integrity));
+        }
+        self.known_as = found;
+        self.note(Durable::Log { upto: found.position.last });
+        Ok(())
     }
 }

@@ -1,9 +1,9 @@
 //! What a server finds when it starts.
 
-use disk::{Disk, Loaded, Scope, Standing};
+use disk::{Loaded, MemberOptions, OpenError, Opened};
 use proto::Zxid;
 use storage::log::LogChain;
-use storage::{EpochError, RecoveryError};
+use zab::integrity::Recovered;
 
 use super::Drive;
 use crate::entry::{self, Entry};
@@ -12,7 +12,7 @@ use crate::rng::Rng;
 /// What a server starts with.
 pub(crate) struct Found {
     pub(crate) loaded: Loaded,
-    pub(crate) standing: Standing,
+    pub(crate) recovered: Recovered,
 }
 
 /// Why a server does not start.
@@ -28,15 +28,19 @@ pub(crate) enum Refused {
 impl Drive {
     /// Reads the files as a server does, and compares them with what was durable.
     pub(crate) fn start(&mut self) -> Result<Found, Refused> {
-        let (found, disk) = self.open()?;
+        let Opened { loaded, disk, recovered } = self.open()?;
         self.disk = Some(disk);
-        let Found { loaded, standing } = &found;
-        let snapshot = loaded.recovered.snapshot_zxid;
-        let logged = self.logged(snapshot.unwrap_or_default())?;
-        self.record.found(snapshot, logged).map_err(Refused::Wrong)?;
-        self.record.stands(standing).map_err(Refused::Wrong)?;
-        self.is_damaged = false;
-        Ok(found)
+        let is_damaged = std::mem::take(&mut self.is_damaged);
+        self.record.stands(recovered, is_damaged).map_err(Refused::Wrong)?;
+        if recovered.integrity.has_usable_history() {
+            let snapshot = loaded.recovered.snapshot_zxid;
+            let logged = self.logged(snapshot.unwrap_or_default())?;
+            self.record.found(snapshot, logged).map_err(Refused::Wrong)?;
+        } else {
+            self.record.lose_history();
+            self.record.stands(recovered, true).map_err(Refused::Wrong)?;
+        }
+        Ok(Found { loaded, recovered })
     }
 
     /// A start that is cut short; another one has to cope with what it leaves.
@@ -50,11 +54,8 @@ impl Drive {
         }
     }
 
-    fn open(&self) -> Result<(Found, Disk), Refused> {
-        let loaded = self.files.load(Scope::Everything)?;
-        let disk = Disk::new(self.files.clone());
-        let standing = disk.standing(loaded.recovered.last_zxid)?;
-        Ok((Found { loaded, standing }, disk))
+    fn open(&self) -> Result<Opened, OpenError> {
+        self.files.open_member(MemberOptions::default())
     }
 
     fn logged(&self, after: Zxid) -> storage::Result<Vec<Entry>> {
@@ -79,20 +80,11 @@ impl From<storage::Error> for Refused {
     }
 }
 
-impl From<RecoveryError> for Refused {
-    fn from(error: RecoveryError) -> Self {
-        match error {
-            RecoveryError::Storage(error) => error.into(),
-            error => Refused::Broken(error.to_string()),
-        }
-    }
-}
-
-impl From<EpochError> for Refused {
-    fn from(error: EpochError) -> Self {
-        match error {
-            EpochError::Storage(error) => error.into(),
-            error => Refused::Broken(error.to_string()),
+impl From<OpenError> for Refused {
+    fn from(error: OpenError) -> Self {
+        match error.is_disk_full() {
+            true => Refused::Full,
+            false => Refused::Broken(error.to_string()),
         }
     }
 }

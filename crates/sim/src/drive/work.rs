@@ -5,6 +5,7 @@ use std::collections::VecDeque;
 
 use disk::DutyError;
 use peer::{DiskDuty, LogBatch};
+use proto::Zxid;
 use storage::Incoming;
 use zab::disk::Durable;
 use zab::members::View;
@@ -35,16 +36,16 @@ pub(super) enum What {
     Roll,
     /// What is appended belongs to this history from now on.
     Stage(Cell<Option<Box<Incoming>>>),
-    /// The history can be relied on again.
-    Trust,
+    /// Record how far the history is durable, and that so much is committed.
+    Checkpoint(Zxid),
     /// Write down who belongs to the ensemble, in one step.
     KeepView(View),
 }
 
 /// Something that a disk has done.
 pub(crate) struct Done {
-    /// The role that asked for it.
-    pub(crate) role: u64,
+    /// The role that asked for it, if one did.
+    pub(crate) role: Option<u64>,
     /// What the server has to hear.
     pub(crate) done: Option<disk::Done>,
 }
@@ -88,7 +89,7 @@ impl Work {
 
     /// Whether it may be done in one go with others that are as small.
     fn is_small(&self) -> bool {
-        matches!(self.what, What::Append(_) | What::Roll)
+        matches!(self.what, What::Append(_) | What::Roll | What::Checkpoint(_))
     }
 
     pub(super) fn entry(&self) -> Option<&Entry> {
@@ -121,8 +122,8 @@ impl Drive {
 
     pub(crate) fn duty(&mut self, role: u64, duty: DiskDuty) {
         let lane = match duty {
-            DiskDuty::AcceptedEpoch(_) | DiskDuty::CurrentEpoch(_) => &mut self.epochs,
             DiskDuty::Truncate { .. } | DiskDuty::Install { .. } => &mut self.log,
+            _ => &mut self.epochs,
         };
         lane.push(role, What::Duty(duty));
         if let DiskDuty::Truncate { to, .. } = duty {
@@ -141,8 +142,8 @@ impl Drive {
         self.log.active.iter().chain(&self.log.waiting).any(|work| matches!(work.what, What::Roll))
     }
 
-    pub(crate) fn trust(&mut self, role: u64) {
-        self.log.push(role, What::Trust);
+    pub(crate) fn checkpoint(&mut self, role: u64, committed: Zxid) {
+        self.log.push(role, What::Checkpoint(committed));
     }
 
     pub(crate) fn keep_view(&mut self, role: u64, view: View) {
@@ -187,9 +188,12 @@ impl Drive {
     fn finish(&mut self, lane: fn(&mut Drive) -> &mut Lane) -> Result<Done, Failed> {
         let mut active = VecDeque::from(std::mem::take(&mut lane(self).active));
         let mut done = None;
-        let mut role = 0;
+        let mut role = None;
         while let Some(step) = next_step(&mut active) {
-            role = step[0].role;
+            // A checkpoint belongs to no role.
+            if !matches!(step[0].what, What::Checkpoint(_)) {
+                role = Some(step[0].role);
+            }
             let is_again = std::mem::take(&mut lane(self).is_full);
             match self.perform(&step, is_again) {
                 Ok(new) => {
@@ -229,7 +233,7 @@ impl Drive {
             What::Duty(duty) => return disk.duty(*duty).map(Some),
             What::Roll => disk.roll()?,
             What::Stage(incoming) => incoming.take().into_iter().for_each(|new| disk.stage(new)),
-            What::Trust => disk.trust()?,
+            What::Checkpoint(committed) => disk.checkpoint(*committed),
             What::KeepView(_) => {}
         }
         let upto = step.iter().rev().find_map(Work::entry).map(|entry| entry.zxid);
@@ -241,13 +245,18 @@ impl Drive {
         for work in step {
             match work.what {
                 What::Append(entry) => record.append(vec![entry]),
-                What::Duty(DiskDuty::AcceptedEpoch(epoch)) => record.accepted = epoch,
-                What::Duty(DiskDuty::CurrentEpoch(epoch)) => record.current = epoch,
+                What::Duty(DiskDuty::AcceptedEpoch(epoch)) => {
+                    record.note(Durable::AcceptedEpoch(epoch))
+                }
+                What::Duty(DiskDuty::CurrentEpoch(epoch)) => {
+                    record.note(Durable::CurrentEpoch(epoch))
+                }
+                What::Duty(DiskDuty::EnsembleId(id)) => record.note(Durable::EnsembleId(id)),
+                What::Duty(DiskDuty::Distrust(why)) => record.note(Durable::Distrusted(why)),
                 What::Duty(DiskDuty::Truncate { to, .. }) => record.truncate(to),
                 What::Duty(DiskDuty::Install { zxid, .. }) => record.install(zxid),
-                What::Trust => record.wiped = false,
                 What::KeepView(view) => self.view = Some(view),
-                What::Roll | What::Stage(_) => {}
+                What::Roll | What::Stage(_) | What::Checkpoint(_) => {}
             }
         }
     }

@@ -6,6 +6,7 @@ use zab::wire::PacketKind;
 
 use super::{Condition, Errand, Fact, Failure, Line, Step};
 use crate::Knobs;
+use crate::drive::Damage;
 use crate::world::Point;
 
 /// Reads a whole schedule.
@@ -40,6 +41,9 @@ fn set(knobs: &mut Knobs, knob: &str, value: &str) -> Option<()> {
         "read_only_clients" => knobs.read_only_clients = value.parse().ok()?,
         "local_sessions" => knobs.local_sessions = value.parse().ok()?,
         "oracle" => knobs.oracle = value.parse().ok()?,
+        "autocreate" => knobs.autocreate = value.parse().ok()?,
+        "tick_ms" => knobs.tick_ms = value.parse().ok()?,
+        "heartbeat_timeout_ms" => knobs.heartbeat_timeout_ms = value.parse().ok()?,
         "clients" => knobs.clients = value.parse().ok()?,
         "counter_max" => knobs.counter_max = value.parse().ok()?,
         "reconfig" => knobs.reconfig = value.parse().ok()?,
@@ -65,6 +69,13 @@ impl Parser<'_> {
                 Step::Crash { server: self.server(id)?, power: *how == "power" }
             }
             ["wipe", id] => Step::Wipe(self.server(id)?),
+            ["damage", id, kind] => {
+                let (_, damage) = Damage::ALL.iter().find(|(name, _)| name == kind)?;
+                Step::Damage(self.server(id)?, *damage)
+            }
+            ["swap", id] => Step::Swap(self.server(id)?),
+            ["diverge", id] => Step::Diverge(self.server(id)?),
+            ["accept-data-loss", id] => Step::AcceptLoss(self.server(id)?),
             ["cut", way] => Step::Cut(vec![self.one_way(way)?]),
             ["cut", id, others @ ..] => {
                 let id = self.server(id)?;
@@ -107,6 +118,7 @@ impl Parser<'_> {
                 Fact::Leads(self.server(id)?, Some(Epoch(epoch.parse().ok()?)))
             }
             [id, "looks"] => Fact::Looks(self.server(id)?),
+            [id, "is", "sound"] => Fact::Sound(self.server(id)?),
             [id, "follows", leader] => Fact::Follows(self.server(id)?, self.server(leader)?),
             [ids @ .., "serve" | "serves"] => Fact::Serve(self.servers(ids)?),
             [ids @ .., "have" | "has", path] => Fact::Have(self.servers(ids)?, (*path).to_owned()),

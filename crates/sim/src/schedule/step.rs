@@ -1,6 +1,7 @@
 use proto::ServerId;
 
 use super::Condition;
+use crate::drive::Damage;
 use crate::world::Point;
 
 /// One line of a schedule.
@@ -16,6 +17,14 @@ pub(crate) enum Step {
     Crash { server: ServerId, power: bool },
     /// `wipe 1`: the server stops and gets an empty disk.
     Wipe(ServerId),
+    /// `damage 1 log-tail`, or another of [`Damage::ALL`], to the files of a server that is down.
+    Damage(ServerId, Damage),
+    /// `swap 1`: a server that is down gets the directory of another ensemble.
+    Swap(ServerId),
+    /// `diverge 1`: a node changes in its tree, and in no other.
+    Diverge(ServerId),
+    /// `accept-data-loss 1`, on a server that is down.
+    AcceptLoss(ServerId),
     /// `cut 5 1 2`: nothing passes between 5 and the others. `cut 1>2`: nothing from 1 to 2.
     Cut(Vec<(ServerId, ServerId)>),
     /// `heal`: everything passes again, also what waited.

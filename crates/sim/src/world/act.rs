@@ -14,7 +14,7 @@ impl World {
         match output {
             Output::Append(batch) => self.append(id, &batch),
             Output::Disk(duty) => self.duty(id, duty),
-            Output::Trusted => self.trusted(id),
+            Output::Checkpoint { committed } => self.checkpoint(id, committed),
             Output::KeepView(view) => self.keep_view(id, view),
             Output::Reconfigured(view) => self.reconfigured(id, &view),
             Output::ToIo { batch, .. } => self.hand_out(id, batch),
@@ -88,7 +88,7 @@ impl World {
     fn notice(&mut self, id: ServerId, notice: &Notice) {
         self.note(format_args!("{id}: {notice:?}"));
         match notice {
-            Notice::Established { epoch, state: ServerState::Leading } => {
+            Notice::Established { epoch, state: ServerState::Leading, .. } => {
                 self.established(id, *epoch);
             }
             Notice::FollowingEnded(learner::Ended::Misbehaved(misbehaved)) => {

@@ -2,6 +2,7 @@
 
 use proto::OpCode;
 use zab::ServerState;
+use zab::member::Member;
 
 use super::World;
 use crate::schedule::{Condition, Fact};
@@ -24,6 +25,10 @@ impl World {
             Fact::Looks(id) => {
                 let member = self.machines[id].member();
                 member.is_some_and(|member| member.state() == ServerState::Looking)
+            }
+            Fact::Sound(id) => {
+                let vouches = self.machines[id].member().is_some_and(Member::vouches);
+                vouches && !self.unsound().contains(id)
             }
             Fact::Serve(ids) => ids.iter().all(|id| self.machines[id].is_serving()),
             Fact::Have(ids, path) => ids.iter().all(|id| {

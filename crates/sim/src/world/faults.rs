@@ -16,6 +16,9 @@ enum Fault {
     Reset,
     Wipe,
     Damage,
+    Swap,
+    RollBack,
+    Diverge,
     HalfOpen,
     DiskFull,
     Blackout,
@@ -71,8 +74,12 @@ impl World {
                     self.close_link(link);
                 }
             }
-            Fault::Wipe => self.wipe(victim, ms),
-            Fault::Damage => self.damage(victim, ms),
+            Fault::Wipe if self.can_lose_disk(victim) => self.lose_disk(victim, ms),
+            Fault::Wipe => {}
+            Fault::Damage => self.crash_and_damage(victim, ms),
+            Fault::Swap => self.crash_and_swap(victim, ms),
+            Fault::RollBack => self.roll_back(victim, ms),
+            Fault::Diverge => self.diverge_if_spare(victim),
             Fault::HalfOpen => self.half_open(victim, ms),
             Fault::DiskFull => self.fill_disk(victim, ms),
             Fault::ClientReset | Fault::ClientStall | Fault::ClientPause => {
@@ -105,7 +112,12 @@ impl World {
             (knobs.pauses, Fault::Pause),
             (knobs.resets, Fault::Reset),
             (knobs.wipes, Fault::Wipe),
-            (knobs.wipes, Fault::Damage),
+            (knobs.damage, Fault::Damage),
+            (knobs.damage, Fault::Damage),
+            (knobs.damage, Fault::Damage),
+            (knobs.damage, Fault::Swap),
+            (knobs.damage, Fault::RollBack),
+            (knobs.divergence, Fault::Diverge),
             (knobs.full_disks, Fault::DiskFull),
             (knobs.client_faults, Fault::ClientReset),
             (knobs.client_faults, Fault::ClientStall),
@@ -131,34 +143,6 @@ impl World {
                     wire.stalled_until_ms = until_ms.max(wire.stalled_until_ms);
                 }
             }
-        }
-    }
-
-    /// Only one disk is lost at a time, and only while all others are in order.
-    fn wipe(&mut self, id: ServerId, down_ms: i64) {
-        if self.can_lose_disk(id) {
-            self.lose_disk(id, down_ms);
-        }
-    }
-
-    pub(super) fn lose_disk(&mut self, id: ServerId, down_ms: i64) {
-        self.crash(id, true, down_ms);
-        self.note(format_args!("{id} loses its disk"));
-        self.machine(id).disk.wipe();
-        self.ghost.forget_disk(id);
-    }
-
-    fn can_lose_disk(&self, id: ServerId) -> bool {
-        self.machines.values().all(|m| m.is_serving() && m.disk.is_whole())
-            && self.can_do_without(id)
-    }
-
-    /// Bits change in the newest snapshot.
-    fn damage(&mut self, id: ServerId, down_ms: i64) {
-        if self.can_lose_disk(id) {
-            self.crash(id, true, down_ms);
-            let file = self.machine(id).disk.damage_snapshot();
-            self.note(format_args!("{id} has a damaged file: {file:?}"));
         }
     }
 

@@ -33,15 +33,17 @@ impl World {
             let initial = self.machines[&id].disk.record.known.clone();
             self.ghost.initial.insert(epoch, initial);
         }
+        if let DiskDuty::Distrust(distrust) = duty {
+            self.check_distrust(id, distrust.cause);
+        }
         let machine = self.machine(id);
         machine.disk.duty(machine.role, duty);
         self.write(id);
     }
 
-    /// Its history can be relied on again.
-    pub(super) fn trusted(&mut self, id: ServerId) {
+    pub(super) fn checkpoint(&mut self, id: ServerId, committed: Zxid) {
         let machine = self.machine(id);
-        machine.disk.trust(machine.role);
+        machine.disk.checkpoint(machine.role, committed);
         self.write(id);
     }
 
@@ -85,7 +87,9 @@ impl World {
 
     /// The server hears what its disk has done.
     fn done(&mut self, id: ServerId, Done { role, done }: Done) {
-        self.fenced(id, role);
+        if let Some(role) = role {
+            self.fenced(id, role);
+        }
         if let Some(disk::Done { durable, loaded }) = done {
             if let Some(loaded) = loaded {
                 self.reload(id, loaded);
@@ -125,6 +129,7 @@ impl World {
             server.tree = tree;
             server.watches = Watches::with_seed(1);
         }
+        self.tree_loaded(id);
         self.feed(id, Input::Reloaded(Box::new(restored)));
     }
 

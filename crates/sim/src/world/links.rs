@@ -7,8 +7,10 @@ use proto::{ServerId, Zxid};
 use storage::EntriesError;
 use zab::leader::{self, Item, LearnerId};
 use zab::learner::Kind;
+use zab::member::Member;
 use zab::wire::{
-    Decoded, FromLeader, FromLearner, Notification, PROTOCOL_VERSION, PacketKind, QuorumPacket,
+    Decoded, Extension, FromLeader, FromLearner, Notification, PROTOCOL_VERSION, PacketKind,
+    QuorumPacket,
 };
 use zab::{learner, member};
 
@@ -163,7 +165,10 @@ impl World {
             }
             _ => {}
         }
-        if !matches!(message, FromLeader::Ping { .. } | FromLeader::Proposal(_)) {
+        if !matches!(
+            message,
+            FromLeader::Ping { .. } | FromLeader::Heartbeat | FromLeader::Proposal(_)
+        ) {
             let packet = message.to_packet();
             self.note(format_args!("{id} to {link}: {} {}", packet.kind, packet.zxid));
         }
@@ -173,7 +178,7 @@ impl World {
         let upstream = self.machines[&id].server.as_ref().and_then(|server| server.upstream);
         let Some(link) = upstream else { return };
         self.check_learner_says(id, message);
-        if !matches!(message, FromLearner::Ping { .. }) {
+        if !matches!(message, FromLearner::Ping { .. } | FromLearner::Heartbeat) {
             let packet = message.to_packet();
             self.note(format_args!("{id} to its leader: {} {}", packet.kind, packet.zxid));
         }
@@ -233,7 +238,7 @@ impl World {
                 if let FromLearner::FollowerInfo { info, .. }
                 | FromLearner::ObserverInfo { info, .. } = &mut message
                 {
-                    self.agree_on_words(link, &mut info.protocol_version);
+                    self.agree_on_words(link, &mut info.protocol_version, &mut info.extension);
                 }
                 self.lead(to, leader::Input::Packet(LearnerId(link), message));
             }
@@ -241,11 +246,11 @@ impl World {
         }
     }
 
-    /// Server 1 may be one that wants a word for each transaction: the other end has to hear so.
-    fn agree_on_words(&self, link: u64, version: &mut i32) {
+    /// Server 1 may be like Java: one ACK and COMMIT for each transaction, and no extension.
+    fn agree_on_words(&self, link: u64, version: &mut i32, extension: &mut Option<Extension>) {
         let is_wordy = |link: &Link| [link.learner, link.leader].contains(&ServerId(1));
         if self.knobs.wordy && self.network.links.get(&link).is_some_and(is_wordy) {
-            *version = PROTOCOL_VERSION;
+            (*version, *extension) = (PROTOCOL_VERSION, None);
         }
     }
 
@@ -261,8 +266,8 @@ impl World {
         }
         match over_the_wire(packet).and_then(FromLeader::from_packet) {
             Ok(mut message) => {
-                if let FromLeader::LeaderInfo { protocol_version, .. } = &mut message {
-                    self.agree_on_words(link, protocol_version);
+                if let FromLeader::LeaderInfo { protocol_version, extension, .. } = &mut message {
+                    self.agree_on_words(link, protocol_version, extension);
                 }
                 self.learn(to, learner::Input::Packet(message));
             }
@@ -299,6 +304,9 @@ impl World {
     fn listener_for(&mut self, from: ServerId, leader: ServerId, attempt: u32) -> Option<ServerId> {
         let learner = self.machines[&from].learner();
         let observes = learner.is_some_and(|(learner, _)| learner.kind() == Kind::Observer);
+        // A voter that is being repaired observes too, but only the leader will do for it.
+        let member = self.machines[&from].member();
+        let observes = observes && member.is_some_and(Member::is_configured_observer);
         let asks_followers = self.knobs.observer_masters && observes && attempt < ATTEMPTS_MAX;
         let server = |id: &ServerId| self.machines[id].server.as_ref();
         let lets_in = |id: &ServerId| match asks_followers {

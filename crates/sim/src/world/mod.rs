@@ -2,6 +2,7 @@
 
 mod act;
 mod clients;
+mod damage;
 mod doors;
 mod event;
 mod facts;
@@ -73,6 +74,11 @@ pub(crate) struct World {
     holds: Holds,
     /// The last time that the oracle let somebody decide alone.
     grant: Option<Grant>,
+    /// Servers whose tree is not what the transactions give.
+    diverged: BTreeSet<ServerId>,
+    /// Whether one ever was, and whether it has given its tree to another.
+    has_wrong_digests: bool,
+    has_spread: bool,
 }
 
 /// Runs one seed.
@@ -116,6 +122,13 @@ impl World {
         }
         knobs.rights = !knobs.reconfig && more.chance(300);
         knobs.backlog_max_bytes = more.one_of(&[usize::MAX, usize::MAX, 50, 300]);
+        knobs.autocreate = more.chance(500);
+        knobs.damage = more.chance(300);
+        knobs.wipes |= knobs.damage && more.chance(500);
+        knobs.divergence = !knobs.damage && !knobs.wipes && !knobs.reconfig && more.chance(150);
+        if more.chance(300) {
+            knobs.heartbeat_timeout_ms = 3 * knobs.tick_ms + 2 * knobs.delay_max_ms;
+        }
         World::with(seed, rng, knobs, keep_trace)
     }
 
@@ -154,6 +167,9 @@ impl World {
             left_down: Vec::new(),
             holds: Holds::default(),
             grant: None,
+            diverged: BTreeSet::new(),
+            has_wrong_digests: false,
+            has_spread: false,
             knobs,
         };
         if world.knobs.oracle {

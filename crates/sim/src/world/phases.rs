@@ -59,7 +59,7 @@ impl World {
             self.machine(id).disk.set_room(None);
             self.start(id);
         }
-        let wiped = self.machines.values().any(|machine| !machine.disk.is_whole());
+        let wiped = !self.unsound().is_empty() || self.has_wrong_digests;
         if self.knobs.partial_links && self.left_down.is_empty() && !wiped {
             if self.knobs.reconfig {
                 // A list that a client has just asked for may need every link.
@@ -107,7 +107,7 @@ impl World {
     }
 
     fn leave_some_down(&mut self) {
-        let wiped = self.machines.values().any(|machine| !machine.disk.is_whole());
+        let wiped = !self.unsound().is_empty() || self.has_wrong_digests;
         // A list that a client has just asked for may need everybody.
         let may_leave = !wiped && !self.waits_for_list();
         let ids = self.ids();
@@ -188,6 +188,8 @@ impl World {
         }
         let epochs = self.ghost.established.len();
         let lists = self.lists.len();
+        let leads = |id: &ServerId| self.machines[id].leader().is_some();
+        let diverged_leader = self.diverged.iter().copied().find(leads);
         self.run_until(self.now_ms + patience_ms, |_| false);
         self.hushed = true;
         self.run_until(self.now_ms + patience_ms, |_| false);
@@ -195,7 +197,10 @@ impl World {
         let used_up = self.uses_up_counters();
         // A client may have asked for another leader before it became quiet.
         let asked_for = self.lists.len() - lists;
-        let elections = (self.ghost.established.len() - epochs).saturating_sub(asked_for);
+        // A leader's divergence shows only when a write touches the node.
+        let repaired = usize::from(diverged_leader.is_some_and(|id| !self.diverged.contains(&id)));
+        let expected = asked_for + repaired;
+        let elections = (self.ghost.established.len() - epochs).saturating_sub(expected);
         let roles = self.roles();
         self.ghost.check(self.now_ms, used_up || elections == 0, "E5 stable leader", &|| {
             format!("{elections} elections without a fault: {roles}")
@@ -245,7 +250,10 @@ impl World {
         let Some(server) = &self.machines[&id].server else { return Ok(()) };
         let have = (server.tree.last_processed(), server.tree.digest());
         let wanted = (tree.last_processed(), tree.digest());
-        if have != wanted {
+        // A wrong tree that a leader has copied to a majority cannot be told from the right one.
+        let is_majority =
+            self.has_spread && self.running().iter().all(|id| self.diverged.contains(id));
+        if have != wanted && !is_majority {
             let what = format!("server {id} ends with {have:?} instead of {wanted:?}");
             return Err(("T1 determinism", what));
         }
@@ -261,7 +269,12 @@ impl World {
 
     /// Holds what clients saw against what was decided.
     fn judge(&mut self) -> Option<End> {
-        let verdict = judge(&self.ghost.committed, &self.history, self.knobs.local_sessions);
+        let verdict = judge(
+            &self.ghost.committed,
+            &self.history,
+            self.knobs.local_sessions,
+            !self.has_wrong_digests,
+        );
         verdict.map_err(|(rule, what)| self.violated(rule, what)).ok()
     }
 

@@ -89,6 +89,23 @@ impl World {
                 self.left_down.push(*id);
                 self.lose_disk(*id, 0);
             }
+            Step::Damage(id, damage) => {
+                self.must_be_down(*id)?;
+                self.damage(*id, *damage).then_some(()).ok_or("there is no such file")?;
+            }
+            Step::Swap(id) => {
+                self.must_be_down(*id)?;
+                self.swap_disk(*id).then_some(()).ok_or("it has no ensemble id")?;
+            }
+            Step::Diverge(id) => {
+                self.must_run(*id)?;
+                self.diverge(*id);
+            }
+            Step::AcceptLoss(id) => {
+                self.must_be_down(*id)?;
+                self.ghost.forget_disk(*id);
+                self.machine(*id).disk.accept_data_loss()?;
+            }
             Step::Cut(pairs) => self.network.blocked.extend(pairs.iter().copied()),
             Step::Heal => {
                 let blocked: Vec<_> = self.network.blocked.iter().copied().collect();
@@ -116,12 +133,14 @@ impl World {
     }
 
     fn start_one(&mut self, id: ServerId) -> Done {
-        if !self.left_down.contains(&id) {
-            return Err(format!("server {id} runs"));
-        }
+        self.must_be_down(id)?;
         self.left_down.retain(|down| *down != id);
         self.start(id);
         Ok(())
+    }
+
+    fn must_be_down(&self, id: ServerId) -> Done {
+        self.left_down.contains(&id).then_some(()).ok_or_else(|| format!("server {id} runs"))
     }
 
     fn must_run(&self, id: ServerId) -> Done {

@@ -2,11 +2,12 @@
 
 use std::sync::Arc;
 
-use disk::{DutyError, Loaded, Standing};
+use disk::{DutyError, Loaded};
 use peer::auth::Rules;
 use peer::{EnsembleSettings, Input, LocalSessions, Peer, Settings};
 use proto::ServerId;
 use tree::Watches;
+use zab::integrity::Recovered;
 use zab::wire::ConfigText;
 use zab::{Limits, election, member};
 
@@ -30,15 +31,10 @@ impl World {
         if self.faulty && self.rng.chance(50) {
             return self.start_and_stop(id);
         }
-        let Found { loaded, standing } = match self.machine(id).disk.start() {
+        let Found { loaded, recovered } = match self.machine(id).disk.start() {
             Ok(found) => found,
             Err(Refused::Full) => {
                 self.note(format_args!("{id} cannot start, its disk is full"));
-                return self.schedule(START_AGAIN_MS, Event::Start(id));
-            }
-            Err(Refused::Broken(why)) if self.machine(id).disk.set_aside() => {
-                self.note(format_args!("{id} does not start, its files are set aside: {why}"));
-                self.ghost.forget_disk(id);
                 return self.schedule(START_AGAIN_MS, Event::Start(id));
             }
             Err(Refused::Broken(why) | Refused::Wrong(why)) => {
@@ -46,10 +42,16 @@ impl World {
             }
         };
         let Loaded { tree, restored, .. } = loaded;
-        self.note(format_args!("{id} starts with {}", restored.last_zxid));
+        self.note(format_args!(
+            "{id} starts with {}, {:?}",
+            restored.last_zxid, recovered.integrity
+        ));
+        if self.knobs.damage && self.rng.chance(300) {
+            self.machine(id).disk.keep_image();
+        }
         let now = self.machines[&id].now(self.now_ms);
         let first_session = proto::session::first_id(id, now.wall_ms);
-        let (settings, ensemble) = (self.settings(id), self.ensemble(id, standing));
+        let (settings, ensemble) = (self.settings(id), self.ensemble(id, recovered));
         // Everybody may change the server list.
         let rules = Arc::new(Rules { skip_acl: self.knobs.reconfig, ..rules() });
         let peer = Peer::in_ensemble(settings, ensemble, rules, restored, first_session, now);
@@ -71,6 +73,7 @@ impl World {
             timer_ms: None,
         }));
         let incarnation = machine.incarnation;
+        self.tree_loaded(id);
         self.schedule(0, Event::Drained(id, incarnation));
         self.feed_later(0, id, Input::SnapshotWanted);
         for other in self.running() {
@@ -120,10 +123,11 @@ impl World {
         }
     }
 
-    fn ensemble(&self, id: ServerId, standing: Standing) -> EnsembleSettings {
+    fn ensemble(&self, id: ServerId, recovered: Recovered) -> EnsembleSettings {
         let limits = Limits {
             tick_ms: self.knobs.tick_ms,
             counter_max: self.knobs.counter_max,
+            heartbeat_timeout_ms: self.knobs.heartbeat_timeout_ms,
             backlog_max_bytes: self.knobs.backlog_max_bytes,
             force_snapshot: self.knobs.force_snapshot,
             epoch_wait_max_ms: self.knobs.epoch_wait_max_ms,
@@ -135,14 +139,21 @@ impl World {
                 election: election::Settings::default(),
                 limits,
                 feeds_observers: self.knobs.observer_masters,
+                new_ensemble_id: self.new_ensemble_id(id),
             },
             quorums: self.quorums.clone(),
             config: ConfigText::new("version=0"),
             view: self.knobs.reconfig.then(|| self.view_of(id)),
-            accepted: standing.accepted,
-            current: standing.current,
-            is_trusted: standing.is_trusted,
+            recovered,
             read_only_after_ms: self.knobs.read_only_after_ms,
+        }
+    }
+
+    /// Server lists that share nothing but a server like Java's could each assign one.
+    fn new_ensemble_id(&self, id: ServerId) -> u64 {
+        match self.knobs.wordy && self.knobs.reconfig {
+            true => 0,
+            false => (self.scheduled << 8) | id.0 as u64,
         }
     }
 

@@ -3,6 +3,7 @@
 use std::collections::BTreeMap;
 
 use proto::{ServerId, Zxid};
+use zab::integrity::Cause;
 use zab::leader::Leader;
 use zab::members::Configuration;
 use zab::wire::{FromLearner, Notification};
@@ -26,7 +27,8 @@ impl World {
         let now_ms = self.now_ms;
         let machine = &self.machines[&id];
         let Some(server) = &machine.server else { return };
-        if let Some(mismatch) = server.tree.first_digest_mismatch() {
+        let is_explained = self.has_wrong_digests || machine.disk.record.wiped;
+        if let Some(mismatch) = server.tree.first_digest_mismatch().filter(|_| !is_explained) {
             self.ghost.violated(now_ms, "T2 digest", format!("server {id}: {mismatch:?}"));
         }
         let is_decided = machine.member().is_some_and(|it| it.state() != ServerState::Looking);
@@ -150,6 +152,22 @@ impl World {
         }
     }
 
+    /// No server gives up a history that is right.
+    pub(super) fn check_distrust(&mut self, id: ServerId, cause: Cause) {
+        let is_right = match cause {
+            Cause::MetHistory(_) | Cause::Superseded(_) => true,
+            Cause::OtherEnsemble { .. } => self.machines[&id].disk.record.is_foreign,
+            Cause::Diverged(_) => self.diverged.contains(&id) || self.has_spread,
+            // Digests that a diverged leader has logged look like damage here.
+            Cause::InconsistentFiles => self.has_wrong_digests,
+            Cause::LeaderLacks(_) => false,
+        };
+        if !is_right {
+            self.violated("D10 needless repair", format!("server {id}: {cause}"));
+        }
+        self.ghost.forget_disk(id);
+    }
+
     pub(super) fn misbehaved(&mut self, id: ServerId, misbehaved: &PeerMisbehaved) {
         // A leader that does not know of a newer promise proposes too low an epoch, and one that
         // does not know yet that a connection has ended takes the next one for a double. Nor does it
@@ -157,6 +175,7 @@ impl World {
         let is_ignorance = match misbehaved {
             PeerMisbehaved::EpochTooLow { .. } | PeerMisbehaved::Double(_) => true,
             PeerMisbehaved::NewerConfig { .. } => self.knobs.reconfig,
+            PeerMisbehaved::OtherEnsemble { .. } => self.knobs.damage,
             _ => false,
         };
         if !is_ignorance {

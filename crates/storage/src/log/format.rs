@@ -14,7 +14,7 @@
 
 use simd_adler32::adler32;
 
-pub(super) const HEADER_LEN: usize = 16;
+pub(crate) const HEADER_LEN: usize = 16;
 pub(super) const MAGIC: u32 = u32::from_be_bytes(*b"ZKLG");
 const VERSION: u32 = 2;
 /// The dbid of a log whose payloads end with batch marks.

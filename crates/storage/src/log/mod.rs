@@ -12,4 +12,5 @@ pub use reader::{LogReader, LogRecord, Tail};
 pub use truncate::{Truncated, truncate};
 pub use writer::{CommitStats, LogOptions, LogWriter};
 
+pub(crate) use format::HEADER_LEN;
 pub(crate) use truncate::{cut, sync};

@@ -194,6 +194,21 @@ pub const FOR_OPERATORS: &[(&str, &str)] = &[
                  have space.",
     ),
     (
+        "a damaged member repairs itself",
+        "Java refuses to start, or does not notice and votes with what is left. Here the member \
+         abstains and takes the leader's history. A single server also refuses a log whose end is \
+         gone, and ignores copies such as log.1.bak.",
+    ),
+    (
+        "an empty server does not vote for one that lags behind",
+        "Once it has met a server with data, it abstains unless all voters are present. \
+         oxkeeper.emptyServerVotes=true lets it vote as in Java.",
+    ),
+    (
+        "a silent Oxkeeper peer counts as failed after 1.4 seconds",
+        "Java waits for syncLimit. oxkeeper.heartbeatTimeoutMs=0 does the same here.",
+    ),
+    (
         "a new leader whom nobody follows gives up after two seconds",
         "Java waits for initLimit, and nobody can write meanwhile. \
                  leader.maxTimeToWaitForEpoch=-1 does the same here.",
@@ -208,6 +223,7 @@ pub const FOR_OPERATORS: &[(&str, &str)] = &[
                  nobody: the lists stand in the PEM file behind the authorities, and without any it \
                  does not start. ssl.ocsp=true is refused.",
     ),
+    ("name constraints of a trusted root", "Oxkeeper enforces them; Java does not look at them."),
     (
         "DIGEST-MD5 in FIPS mode",
         "Java's clients, and its servers when they log in at each other, refuse it unless \

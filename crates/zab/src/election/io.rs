@@ -46,6 +46,16 @@ pub enum Input {
         /// observer, or its disk is empty or damaged and nobody said that this is right.
         standing: Option<Standing>,
     },
+    /// As [`Input::Start`], for a server that is not sound: it votes for nothing worse than the
+    /// best history there is.
+    Support {
+        /// Who has that history; it may be this server.
+        candidate: ServerId,
+        /// Where it ends.
+        standing: Standing,
+    },
+    /// This server has led, and stopped hearing from its followers: the next search begins isolated.
+    LostContact,
     /// The role that was decided on has ended. Votes are kept until the next start.
     Stop,
     /// Who leads was decided with a configuration: nobody is asked.

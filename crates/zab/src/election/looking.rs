@@ -14,6 +14,8 @@ pub(super) struct Looking {
     own: Vote,
     /// Whether its vote may count.
     may_vote: bool,
+    /// It votes for no history below this one.
+    floor: Option<Standing>,
     /// What it votes for now.
     pub(super) proposal: Vote,
     /// Candidates that could not be followed lately, fixed for this search.
@@ -60,6 +62,7 @@ impl Looking {
             me,
             own,
             may_vote,
+            floor: None,
             proposal: own,
             left_out,
             told_round: BTreeSet::new(),
@@ -72,6 +75,15 @@ impl Looking {
         };
         looking.record_own();
         looking
+    }
+
+    /// Its first vote, which has the standing of `candidate`, is for that server.
+    pub(super) fn support(&mut self, candidate: ServerId) {
+        if self.may_vote {
+            self.own.leader = candidate;
+            self.floor = Some(self.own.standing);
+            self.begin_round(self.own.round);
+        }
     }
 
     /// Whether somebody in an older round, or an observer, is to be told of the present one. A server
@@ -189,7 +201,7 @@ impl Looking {
 
     /// Candidates that could not be followed come behind all others, but before nobody.
     fn is_better(&self, quorums: &Quorums, vote: &Vote) -> bool {
-        if !quorums.may_lead(vote.leader) {
+        if !quorums.may_lead(vote.leader) || Some(vote.standing) < self.floor {
             return false;
         }
         let rank = |vote: &Vote| (!self.left_out.contains(&vote.leader), vote.rank(quorums));
@@ -202,9 +214,9 @@ impl Looking {
         quorums.may_lead(self.proposal.leader) && quorums.is_quorum(|s| self.agrees(s))
     }
 
-    /// Whether no better vote can come: every voter agrees, or nothing answers at its address.
-    pub(super) fn is_unanimous(&self, quorums: &Quorums, down: &BTreeSet<ServerId>) -> bool {
-        quorums.voters().iter().all(|s| self.agrees(*s) || down.contains(s))
+    /// Whether no better vote can come: every voter agrees, or is `away`.
+    pub(super) fn is_unanimous(&self, quorums: &Quorums, away: impl Fn(&ServerId) -> bool) -> bool {
+        quorums.voters().iter().all(|s| self.agrees(*s) || away(s))
     }
 
     fn agrees(&self, server: ServerId) -> bool {

@@ -3,6 +3,7 @@ use std::collections::{BTreeMap, BTreeSet, VecDeque};
 use proto::ServerId;
 
 use super::candidates::Candidates;
+use super::connectivity::Connectivity;
 use super::looking::{Looking, NOTHING_LOADED, Step};
 use super::vote::{Ballot, Standing, Vote};
 use super::{Input, Output, Settings};
@@ -26,6 +27,11 @@ pub struct Election {
     /// The last round taken part in (`logicalclock`); rounds never fall while looking.
     round: i64,
     candidates: Candidates,
+    connectivity: Connectivity,
+    /// When this server calls itself isolated, unless it has heard from a quorum.
+    isolated_at_ms: Option<i64>,
+    /// See [`Input::Support`].
+    supported: Option<ServerId>,
     /// Who has been heard or reached at least once.
     met: BTreeSet<ServerId>,
     /// Those of them at whose address nothing answers any more. One that was never met may be about
@@ -70,6 +76,9 @@ impl Election {
             phase: Phase::Resting(BTreeMap::new()),
             round: 0,
             candidates: Candidates::default(),
+            connectivity: Connectivity::default(),
+            isolated_at_ms: None,
+            supported: None,
             met: BTreeSet::new(),
             down: BTreeSet::new(),
             oracle: Oracle::default(),
@@ -80,8 +89,20 @@ impl Election {
     /// Feeds one input. Afterwards drain [`Election::poll_output`].
     pub fn handle(&mut self, now_ms: i64, input: Input) {
         match input {
-            Input::Start { standing } => self.start(now_ms, standing),
-            Input::Stop => self.phase = Phase::Resting(self.kept(now_ms)),
+            Input::Start { standing } => {
+                self.supported = None;
+                self.isolated_at_ms = Some(now_ms + 2 * self.settings.finalize_wait_ms);
+                self.start(now_ms, standing);
+            }
+            Input::Support { candidate, standing } => {
+                (self.supported, self.isolated_at_ms) = (Some(candidate), None);
+                self.start(now_ms, Some(standing));
+            }
+            Input::Stop => {
+                self.connectivity.role_ended();
+                self.phase = Phase::Resting(self.kept(now_ms));
+            }
+            Input::LostContact => _ = self.connectivity.set_isolated(self.me, true),
             Input::AttemptFailed { leader } => self.candidates.failed(now_ms, leader, 1),
             Input::AttemptTimedOut { leader } => {
                 self.candidates.failed(now_ms, leader, self.settings.failed_attempts_max);
@@ -98,6 +119,7 @@ impl Election {
             }
             Input::LinkUp(server) => self.link_up(server),
             Input::LinkDown(server) => {
+                self.connectivity.lost(server);
                 if self.met.contains(&server) {
                     self.down.insert(server);
                     self.decide_if_final(now_ms);
@@ -123,7 +145,7 @@ impl Election {
     pub fn poll_timeout(&self) -> Option<i64> {
         match &self.phase {
             Phase::Looking(looking, _) => {
-                let once = [looking.ask_at_ms, looking.final_at_ms];
+                let once = [looking.ask_at_ms, looking.final_at_ms, self.isolated_at_ms];
                 Some(once.into_iter().flatten().fold(looking.notify_at_ms, i64::min))
             }
             _ => None,
@@ -146,6 +168,16 @@ impl Election {
     /// Whether `candidate` could not be followed too often to be voted for in this search.
     pub fn leaves_out(&self, candidate: ServerId) -> bool {
         matches!(&self.phase, Phase::Looking(looking, _) if looking.left_out().contains(&candidate))
+    }
+
+    /// The voters that reach no quorum, as far as they have said so; this server among them.
+    pub(crate) fn isolated(&self) -> &BTreeSet<ServerId> {
+        self.connectivity.isolated()
+    }
+
+    /// Whether nothing answers any more at the address of this server.
+    pub(crate) fn is_down(&self, server: ServerId) -> bool {
+        self.down.contains(&server)
     }
 
     /// Whether nothing answers any more at the address of the leader decided on, or it has begun
@@ -183,6 +215,9 @@ impl Election {
         self.oracle.has_company(now_ms);
         self.ask_oracle(now_ms);
         let mut looking = Looking::new(self.me, standing, &self.quorums, self.round, left_out);
+        if let Some(candidate) = self.supported {
+            looking.support(candidate);
+        }
         looking.interval_ms = self.settings.notification_interval_min_ms;
         looking.notify_at_ms = now_ms + looking.interval_ms;
         self.phase = Phase::Looking(Box::new(looking), standing);
@@ -198,6 +233,7 @@ impl Election {
     /// (`QuorumPeer.updateElectionVote`).
     fn established(&mut self, epoch: crate::Epoch) {
         self.candidates.forgive();
+        self.connectivity.established();
         if let Phase::Settled { vote, .. } = &mut self.phase {
             vote.standing.peer_epoch = epoch.0.into();
         }
@@ -213,7 +249,9 @@ impl Election {
 
     fn left_out(&mut self, now_ms: i64) -> BTreeSet<ServerId> {
         let Settings { failed_attempts_max, left_out_ms, .. } = self.settings;
-        self.candidates.left_out(now_ms, failed_attempts_max, left_out_ms)
+        let mut left_out = self.candidates.left_out(now_ms, failed_attempts_max, left_out_ms);
+        left_out.extend(self.connectivity.isolated());
+        left_out
     }
 
     /// Leaving a candidate out helps only if enough others do, too. They have had the time to say so
@@ -223,6 +261,7 @@ impl Election {
         if looking.interval_ms > self.settings.notification_interval_min_ms {
             for candidate in looking.disputed(&self.quorums) {
                 self.candidates.recall(candidate);
+                self.connectivity.set_isolated(candidate, false);
             }
         }
     }
@@ -234,7 +273,34 @@ impl Election {
 
     fn receive(&mut self, now_ms: i64, from: ServerId, notification: Notification) {
         self.meet(from);
+        if from != self.me && self.quorums.is_voter(from) {
+            self.update_connectivity(now_ms, from, &notification);
+        }
         self.hear(now_ms, from, notification);
+    }
+
+    /// Votes may change their order only between rounds, so news of that kind begin another.
+    fn update_connectivity(&mut self, now_ms: i64, from: ServerId, notification: &Notification) {
+        let is_isolated = notification.status.as_ref().is_some_and(|status| status.is_isolated);
+        self.connectivity.heard(from);
+        let mut has_changed = self.connectivity.set_isolated(from, is_isolated);
+        if self.connectivity.hears_quorum(self.me, &self.quorums) {
+            has_changed |= self.connectivity.set_isolated(self.me, false);
+        }
+        if has_changed {
+            self.restart(now_ms);
+        }
+    }
+
+    /// Gives whether this server has just found itself isolated.
+    fn becomes_isolated(&mut self, now_ms: i64) -> bool {
+        matches!(&self.phase, Phase::Looking(..))
+            && self.isolated_at_ms.take_if(|at_ms| *at_ms <= now_ms).is_some()
+            && matches!(&self.phase, Phase::Looking(looking, _) if looking.may_vote())
+            && !self.connectivity.hears_quorum(self.me, &self.quorums)
+            // There the oracle decides who goes on alone.
+            && !self.oracle.is_there()
+            && self.connectivity.set_isolated(self.me, true)
     }
 
     fn hear(&mut self, now_ms: i64, from: ServerId, notification: Notification) {
@@ -290,11 +356,11 @@ impl Election {
 
     fn count(&mut self, now_ms: i64, from: ServerId, notification: &Notification) {
         let takes_configs = self.settings.takes_configs;
+        let leads = notification.state == ServerState::Leading && notification.leader == from;
         // It has the vote that this server gave it before it went away, or the oracle's word.
-        let leads_one_of_two = self.oracle.is_there()
-            && notification.state == ServerState::Leading
-            && notification.leader == from
-            && self.quorums.committed().is_one_of_two(from);
+        let is_one_of_two = self.oracle.is_there() && self.quorums.committed().is_one_of_two(from);
+        // An isolated server would wait in vain until a quorum tells it whom to follow.
+        let takes_its_word = leads && (is_one_of_two || self.isolated().contains(&self.me));
         let Phase::Looking(looking, _) = &mut self.phase else { return };
         if from == self.me {
             return;
@@ -303,7 +369,7 @@ impl Election {
             self.oracle.has_company(now_ms);
         }
         let step = match self.quorums.is_voter(notification.leader) {
-            true if leads_one_of_two => Step::Join(ballot(notification).vote),
+            true if takes_its_word => Step::Join(ballot(notification).vote),
             true => looking.take(&self.quorums, from, ballot(notification)),
             false if takes_configs && notification.state == ServerState::Looking => {
                 looking.catch_up(notification.round)
@@ -348,25 +414,38 @@ impl Election {
             looking.ask_at_ms = Some(now_ms + wait_ms / 2);
             now_ms + wait_ms
         });
-        if now_ms >= final_at_ms || looking.is_unanimous(&self.quorums, &self.down) {
+        let away = |s: &ServerId| self.down.contains(s) || self.connectivity.isolated().contains(s);
+        if now_ms >= final_at_ms || looking.is_unanimous(&self.quorums, away) {
             let vote = looking.proposal;
             self.settle(vote);
         }
     }
 
     fn settle(&mut self, vote: Vote) {
+        // Nobody may count a server without a vote among the followers of a leader.
+        let abstains = matches!(self.phase, Phase::Looking(_, None));
         let state = if vote.leader == self.me {
             ServerState::Leading
-        } else if self.observes {
+        } else if self.observes || abstains {
             ServerState::Observing
         } else {
             ServerState::Following
         };
         self.phase = Phase::Settled { state, vote, looking: BTreeMap::new() };
         self.outputs.push_back(Output::Decided { state, vote });
+        self.connectivity.set_isolated(self.me, false);
+        if state == ServerState::Leading {
+            // They do not hear the votes that made this server the leader.
+            for voter in self.isolated().clone() {
+                self.answer(voter);
+            }
+        }
     }
 
     fn timeout(&mut self, now_ms: i64) {
+        if self.becomes_isolated(now_ms) {
+            return self.restart(now_ms);
+        }
         self.decide_if_final(now_ms);
         let Phase::Looking(looking, _) = &mut self.phase else { return };
         if looking.ask_at_ms.take_if(|at_ms| *at_ms <= now_ms).is_some() {
@@ -416,8 +495,15 @@ impl Election {
 
     /// Tells `to` what this server wants, or has.
     fn answer(&mut self, to: ServerId) {
+        if let Some(notification) = self.notification() {
+            self.outputs.push_back(Output::Send { to, notification });
+        }
+    }
+
+    /// What this server wants, or has; `None` between two roles.
+    pub(crate) fn notification(&self) -> Option<Notification> {
         let (state, vote) = match &self.phase {
-            Phase::Resting(_) => return,
+            Phase::Resting(_) => return None,
             Phase::Looking(looking, _) => (ServerState::Looking, looking.proposal),
             Phase::Settled { state, vote, .. } => (*state, *vote),
         };
@@ -425,7 +511,7 @@ impl Election {
             Phase::Looking(looking, _) => looking.round(),
             _ => vote.round,
         };
-        let notification = Notification {
+        Some(Notification {
             state,
             leader: vote.leader,
             zxid: vote.standing.zxid,
@@ -434,8 +520,8 @@ impl Election {
             version: Notification::VERSION,
             config: Some(self.config.clone()),
             proposed: self.proposed.clone(),
-        };
-        self.outputs.push_back(Output::Send { to, notification });
+            status: None,
+        })
     }
 }
 

@@ -16,6 +16,7 @@
 //! Source: `FastLeaderElection`, `Vote`.
 
 mod candidates;
+mod connectivity;
 mod io;
 mod looking;
 mod machine;

@@ -8,8 +8,9 @@ use super::peer::{Identity, Peer, Stage};
 use super::{Ended, LearnerId};
 use crate::disk::Duty;
 use crate::election::Standing;
+use crate::heartbeat::FailureDetector;
 use crate::history::History;
-use crate::wire::{BRIEF_VERSION, FromLeader, LearnerInfo};
+use crate::wire::{BRIEF_VERSION, Extension, FromLeader, LearnerInfo};
 use crate::{Epoch, PeerMisbehaved};
 
 impl Leader {
@@ -25,6 +26,7 @@ impl Leader {
         if server == self.me {
             return Err(PeerMisbehaved::SameId(server));
         }
+        self.check_ensemble(info.extension)?;
         let same_server =
             |other: &Peer| other.identity.is_some_and(|identity| identity.server == server);
         // A server that comes back was silent before. Two that take turns would let nobody rest.
@@ -40,7 +42,9 @@ impl Leader {
         let listed_observer = self.view().is_some_and(|view| view.committed().is_observer(server));
         let Some(peer) = self.peers.get_mut(&learner) else { return Ok(()) };
         let is_brief = info.protocol_version == BRIEF_VERSION;
-        peer.identity = Some(Identity { server, accepted, follower, is_brief, listed_observer });
+        let extension = info.extension;
+        peer.identity =
+            Some(Identity { server, accepted, follower, is_brief, listed_observer, extension });
         peer.stage = Stage::Introduced;
         match self.phase {
             Phase::Discovery => self.try_new_epoch(now_ms),
@@ -62,8 +66,8 @@ impl Leader {
     /// such a server stays away, as in Java. Where an oracle lets one of two decide alone, a later epoch is
     /// simply what this server missed.
     fn check_promise(&mut self, server: ServerId, accepted: Epoch) {
-        let counted = self.quorums.is_voter(server)
-            && self.peers.values().any(|peer| peer.supports_as() == Some(server));
+        // One that is being repaired comes as an observer, and is bound by its promise all the same.
+        let counted = self.quorums.is_voter(server);
         let has_later_history =
             self.seekers.get(&server).is_some_and(|epoch| *epoch > self.epoch.0.into());
         let is_to_stay_away = has_later_history && !self.has_oracle();
@@ -99,6 +103,7 @@ impl Leader {
             return;
         }
         self.own.accepted = epoch;
+        self.choose_ensemble_id();
         self.enter(now_ms, Phase::Agreeing);
         for learner in self.learners(|peer| peer.stage == Stage::Introduced) {
             self.tell_epoch(learner);
@@ -107,11 +112,16 @@ impl Leader {
     }
 
     fn tell_epoch(&mut self, learner: LearnerId) {
-        if let Some(peer) = self.peers.get_mut(&learner) {
-            peer.stage = Stage::Told;
-        }
-        let protocol_version = BRIEF_VERSION;
-        self.say(learner, FromLeader::LeaderInfo { epoch: self.epoch, protocol_version });
+        let Some(peer) = self.peers.get_mut(&learner) else { return };
+        peer.stage = Stage::Told;
+        let heartbeat_timeout_ms = self.limits.heartbeat_timeout_ms;
+        let theirs = peer.identity.and_then(|identity| identity.extension);
+        peer.detector = theirs.and_then(|theirs| {
+            FailureDetector::negotiate(heartbeat_timeout_ms, theirs.heartbeat_timeout_ms)
+        });
+        let extension = theirs.map(|_| Extension { heartbeat_timeout_ms, ensemble: self.ensemble });
+        let (epoch, protocol_version) = (self.epoch, BRIEF_VERSION);
+        self.say(learner, FromLeader::LeaderInfo { epoch, protocol_version, extension });
     }
 
     /// A learner promised the epoch (`waitForEpochAck`).
@@ -141,10 +151,19 @@ impl Leader {
         if let (Some(current), Some(server)) = (current, voter) {
             let standing = Standing { peer_epoch: current.0.into(), zxid: last };
             if standing > self.own.standing() {
-                return self.end(Ended::FollowerIsAhead(server));
+                if !self.isolated.contains(&server) {
+                    return self.end(Ended::FollowerIsAhead(server));
+                }
+                // A quorum without it proves that nothing committed is cut there.
+                peer.stage = Stage::Promised { last: known, counts: false };
             }
         }
         self.try_agree(now_ms, history);
+    }
+
+    /// These voters reach no quorum.
+    pub(crate) fn set_isolated(&mut self, voters: impl IntoIterator<Item = ServerId>) {
+        self.isolated = voters.into_iter().collect();
     }
 
     pub(super) fn try_agree(&mut self, now_ms: i64, history: &dyn History) {

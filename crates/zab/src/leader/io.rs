@@ -160,6 +160,9 @@ pub enum Closed {
     /// It is silent, and the oracle lets this server go on without it.
     #[error("nothing was heard of it within syncLimit")]
     Silent,
+    /// Its heartbeats stopped before the epoch was agreed on.
+    #[error("no heartbeat within oxkeeper.heartbeatTimeoutMs")]
+    HeartbeatTimeout,
     /// As many observers as may be are synchronized already; it comes again.
     #[error("too many observers are being synchronized")]
     TooManySyncs,
@@ -178,7 +181,7 @@ pub enum Ended {
     #[error("its disk is full or slow, and has not written the new epoch within initLimit")]
     EpochUnwritten,
     /// Too few follow: they left, or are silent.
-    #[error("too few servers follow it: they have left, or are silent")]
+    #[error("Not sufficient followers synced: too many have disconnected or timed out")]
     LostQuorum,
     /// The disk here has not written a proposal within syncLimit that others have.
     #[error("its disk is full or slow, and has not written {proposal} within syncLimit")]
@@ -195,8 +198,11 @@ pub enum Ended {
     /// A voter that was counted on looks for another leader.
     #[error("server {0} looks for another leader")]
     DisloyalVoter(ServerId),
+    /// This server does not rely on its history any more.
+    #[error("it has to take its data from another server")]
+    Distrusted,
     /// The counter of the epoch is used up.
-    #[error("the zxids of this epoch are used up; an election begins the next")]
+    #[error("zxid lower 32 bits have rolled over, forcing re-election")]
     CounterUsedUp,
     /// There is no epoch left.
     #[error("there is no epoch left")]

@@ -1,4 +1,4 @@
-use std::collections::{BTreeMap, VecDeque};
+use std::collections::{BTreeMap, BTreeSet, VecDeque};
 
 use proto::{ServerId, Zxid};
 use smallvec::SmallVec;
@@ -7,7 +7,9 @@ use super::Closed;
 use super::peer::{Peer, Stage};
 use super::{Ended, Input, Item, LearnerId, Output};
 use crate::disk::{Durable, Duty};
+use crate::heartbeat::HeartbeatTimer;
 use crate::history::{History, Position};
+use crate::integrity::EnsembleId;
 use crate::members::View;
 use crate::oracle::Oracle;
 use crate::quorum::Quorums;
@@ -37,6 +39,13 @@ pub struct Leader {
     pub(super) peers: BTreeMap<LearnerId, Peer>,
     /// Voters that looked for a leader since there is this one, and the epoch of their history.
     pub(super) seekers: BTreeMap<ServerId, i64>,
+    /// Voters that cannot lead because they reach no quorum. A later history of theirs is cut.
+    pub(super) isolated: BTreeSet<ServerId>,
+    /// This server's ensemble; once the epoch is promised, what learners are told.
+    pub(super) ensemble: Option<EnsembleId>,
+    /// The id for an ensemble that has none yet.
+    pub(super) new_ensemble_id: u64,
+    pub(super) heartbeat: Option<HeartbeatTimer>,
     /// Whether the own current epoch is durable.
     pub(super) own_epoch_durable: bool,
     /// What this server's own disk has to write.
@@ -139,6 +148,10 @@ impl Leader {
             epoch: Epoch::ZERO,
             peers: BTreeMap::new(),
             seekers: BTreeMap::new(),
+            isolated: BTreeSet::new(),
+            ensemble: None,
+            new_ensemble_id: 0,
+            heartbeat: HeartbeatTimer::start(now_ms, limits.heartbeat_timeout_ms),
             own_epoch_durable: false,
             own_unacked: Unacked::default(),
             proposed: own.last,
@@ -198,10 +211,12 @@ impl Leader {
 
     /// When [`Input::Timeout`] is due.
     pub fn poll_timeout(&self) -> Option<i64> {
+        let heartbeat_ms = self.heartbeat.map_or(i64::MAX, |timer| timer.due_ms());
+        let due_ms = self.next_ping_ms.min(heartbeat_ms);
         match self.phase {
             Phase::Ended => None,
-            Phase::Broadcasting => Some(self.next_ping_ms),
-            _ => Some(self.next_ping_ms.min(self.deadline_ms)),
+            Phase::Broadcasting => Some(due_ms),
+            _ => Some(due_ms.min(self.deadline_ms)),
         }
     }
 
@@ -243,6 +258,13 @@ impl Leader {
         history: &dyn History,
     ) {
         let Some(peer) = self.peers.get_mut(&learner) else { return };
+        if let Some(detector) = &mut peer.detector {
+            detector.heard();
+            // It shows that the learner's process runs, not that it works: syncLimit goes on.
+            if packet == FromLearner::Heartbeat {
+                return;
+            }
+        }
         (peer.heard_ms, peer.looks) = (now_ms, false);
         let stage = peer.stage;
         let result = match (stage, packet) {
@@ -294,6 +316,7 @@ impl Leader {
             Durable::Log { upto } => self.own_log_durable(now_ms, upto),
             // A leader neither cuts its log nor gets a snapshot.
             Durable::Truncated { .. } | Durable::Snapshot { .. } => {}
+            Durable::EnsembleId(_) | Durable::Distrusted(_) => {}
         }
     }
 

@@ -14,6 +14,7 @@
 mod broadcast;
 mod catch_up;
 mod configuration;
+mod ensemble_id;
 mod handshake;
 mod io;
 mod machine;

@@ -2,7 +2,9 @@ use proto::{ServerId, Zxid};
 
 use crate::Epoch;
 use crate::backlog::Backlog;
+use crate::heartbeat::FailureDetector;
 use crate::unacked::Unacked;
+use crate::wire::Extension;
 
 /// One learner, from the leader's side.
 #[derive(Debug)]
@@ -12,6 +14,8 @@ pub(super) struct Peer {
     pub(super) identity: Option<Identity>,
     /// When something last came from it.
     pub(super) heard_ms: i64,
+    /// Set if it sends heartbeats, and wants them.
+    pub(super) detector: Option<FailureDetector>,
     /// Whether it has been looking for a leader since.
     pub(super) looks: bool,
     /// How far its history reached when it got NEWLEADER.
@@ -34,6 +38,8 @@ pub(super) struct Identity {
     /// Whether it observes because the list in force says so, and not because its history is lost.
     /// By a list that is on its way it may vote.
     pub(super) listed_observer: bool,
+    /// What an Oxkeeper server has added.
+    pub(super) extension: Option<Extension>,
 }
 
 /// How far a learner has come.
@@ -61,6 +67,7 @@ impl Peer {
             stage: Stage::New,
             identity: None,
             heard_ms: now_ms,
+            detector: None,
             looks: false,
             synced_to: Zxid::ZERO,
             unacked: Unacked::default(),
@@ -68,6 +75,11 @@ impl Peer {
             pings: 0,
             pongs: 0,
         }
+    }
+
+    /// Whether its heartbeats have stopped.
+    pub(super) fn is_silent(&self) -> bool {
+        self.detector.is_some_and(|detector| detector.is_silent())
     }
 
     /// Whether it gets what is proposed and committed from now on.

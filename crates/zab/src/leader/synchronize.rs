@@ -37,9 +37,10 @@ impl Leader {
         peer.stage = Stage::Synchronizing { by_snapshot, early_ack: None };
         peer.synced_to = end;
         // It may be told to cut what it acknowledged on an earlier connection: those acks are
-        // worth nothing now, and what it keeps it acknowledges again.
-        if let Some(server) = peer.counted_as() {
-            self.acked.remove(&server);
+        // worth nothing now, and what it keeps it acknowledges again. The same goes for a voter that
+        // has lost its disk since, and comes as an observer.
+        if let Some(identity) = peer.identity {
+            self.acked.remove(&identity.server);
         }
         for item in plan.items(end) {
             self.send(learner, item);
@@ -106,7 +107,7 @@ impl Leader {
         }
         self.enter(now_ms, Phase::Broadcasting);
         self.was_established = true;
-        self.proposed = self.epoch.start();
+        self.proposed = Zxid::new(self.epoch.0, self.limits.initial_counter);
         self.acked.insert(self.me, self.own.last);
         self.complete_config(now_ms);
         self.want(Output::Established { epoch: self.epoch });

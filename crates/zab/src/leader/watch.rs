@@ -1,4 +1,4 @@
-//! What a leader does as time passes: pings, the quorum that must be heard of, slow learners.
+//! What a leader does as time passes: heartbeats, pings, the quorum that must be heard of, slow learners.
 
 use proto::{ServerId, Zxid};
 
@@ -7,6 +7,7 @@ use super::machine::{Leader, Phase};
 use super::peer::{Peer, Stage};
 use super::{Ended, LearnerId};
 use crate::history::History;
+use crate::wire::FromLeader;
 
 impl Leader {
     pub(super) fn timeout(&mut self, now_ms: i64, history: &dyn History) {
@@ -16,6 +17,7 @@ impl Leader {
                 _ => Ended::NotEnoughFollowers,
             });
         }
+        self.heartbeat(now_ms);
         if now_ms < self.next_ping_ms {
             return;
         }
@@ -31,6 +33,31 @@ impl Leader {
         for learner in self.learners(|peer| peer.is_joining() || peer.stage == Stage::Serving) {
             self.ping(learner);
         }
+    }
+
+    fn heartbeat(&mut self, now_ms: i64) {
+        let ended = self.heartbeat.as_mut().and_then(|timer| timer.expire(now_ms));
+        let Some(interval_ms) = ended else { return };
+        for detector in self.peers.values_mut().filter_map(|peer| peer.detector.as_mut()) {
+            detector.interval_ended(interval_ms);
+        }
+        // A promise counts only while its giver runs: it may come back without its disk.
+        let has_promised = |peer: &Peer| matches!(peer.stage, Stage::Promised { .. });
+        for learner in self.learners(|peer| has_promised(peer) && peer.is_silent()) {
+            self.close(learner, Closed::HeartbeatTimeout);
+        }
+        if self.has_silent_learner() {
+            self.end_if_too_few_follow(now_ms);
+        }
+        let listens = |peer: &Peer| peer.stage == Stage::Serving && peer.detector.is_some();
+        for learner in self.learners(listens) {
+            self.say(learner, FromLeader::Heartbeat);
+        }
+    }
+
+    /// Whether the heartbeats of a learner have stopped.
+    pub(crate) fn has_silent_learner(&self) -> bool {
+        self.peers.values().any(Peer::is_silent)
     }
 
     /// Data left for a learner: neither of both is to be given up now.
@@ -60,7 +87,7 @@ impl Leader {
             Stage::Serving => self.limits.sync_ms(),
             _ => self.limits.init_ms() + self.limits.sync_ms(),
         };
-        now_ms - peer.heard_ms <= patience_ms
+        now_ms - peer.heard_ms <= patience_ms && !peer.is_silent()
     }
 
     /// What the others have and this server's own disk does not write, as long as a follower would be

@@ -89,8 +89,7 @@ pub enum Output {
         /// Its epoch.
         epoch: Epoch,
     },
-    /// Everything is applied that was committed when the leader said so: serve clients. From
-    /// now on the disk's history can be relied on, whatever it was before.
+    /// Everything is applied that was committed when the leader said so: serve clients.
     Serve,
     /// The leader wants to know which sessions are alive. Answer with [`Input::Pong`].
     Pinged {
@@ -114,7 +113,7 @@ pub enum Output {
 #[derive(Debug, Clone, PartialEq, Eq, Error)]
 pub enum Ended {
     /// There is no connection to the leader.
-    #[error("there is no connection to the leader")]
+    #[error("the connection to the leader is closed")]
     Disconnected,
     /// There never was one.
     #[error(
@@ -124,6 +123,21 @@ pub enum Ended {
     /// The leader was silent for too long.
     #[error("the leader was silent for too long; check the network, syncLimit and initLimit")]
     Silence,
+    /// The leader's heartbeats have stopped.
+    #[error(
+        "no heartbeat from the leader within oxkeeper.heartbeatTimeoutMs; check its host and the \
+         network, or raise that setting for slow links"
+    )]
+    HeartbeatTimeout,
+    /// The leader says that it has no quorum in reach.
+    #[error("the leader does not reach a quorum")]
+    LeaderIsolated,
+    /// Going on would discard this transaction, which is known as committed.
+    #[error("the leader's history lacks the committed transaction {0}")]
+    LeaderLacks(Zxid),
+    /// This server does not rely on its history any more.
+    #[error("this server has to take its data from a leader again")]
+    Distrusted,
     /// The disk of an observer has not written a transaction within syncLimit. All that follow would
     /// have to wait in memory.
     #[error("its disk is full or slow, and has not written {zxid} within syncLimit")]
@@ -135,7 +149,7 @@ pub enum Ended {
     #[error("{0}")]
     Misbehaved(PeerMisbehaved),
     /// Its history can be relied on again.
-    #[error("it has a whole history again, and comes back as a voter")]
+    #[error("its data is repaired or verified, and it reconnects in its configured role")]
     Repaired,
     /// By a new configuration it has another role, or another leader.
     #[error("the new server list gives it another role or another leader")]

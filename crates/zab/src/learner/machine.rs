@@ -4,10 +4,14 @@ use proto::{ServerId, Zxid};
 
 use super::{Ended, Input, Kind, Output};
 use crate::disk::{Durable, Duty};
+use crate::heartbeat::{FailureDetector, HeartbeatTimer};
 use crate::history::Position;
+use crate::integrity::EnsembleId;
 use crate::members::Configuration;
 use crate::unacked::Unacked;
-use crate::wire::{BRIEF_VERSION, ForwardedRequest, FromLearner, LearnerInfo};
+use crate::wire::{
+    BRIEF_VERSION, Extension, ForwardedRequest, FromLeader, FromLearner, LearnerInfo,
+};
 use crate::{Defect, Epoch, Limits, PeerMisbehaved, ZabState};
 
 /// A leader that is down and not reached for so long is gone. Less may be a connection that is being
@@ -30,6 +34,16 @@ pub struct Learner {
     pub(super) own: Option<Position>,
     accepted: Epoch,
     current: Epoch,
+    /// Set while this server may have forgotten a promise: the highest one that it can have given.
+    promise_floor: Option<Epoch>,
+    /// What it adds to its introduction.
+    extension: Option<Extension>,
+    /// The ensemble that the leader has named.
+    leaders_ensemble: Option<EnsembleId>,
+    /// Set if the leader sends heartbeats, and wants them.
+    heartbeats: Option<(HeartbeatTimer, FailureDetector)>,
+    /// A committed transaction of the old history that the leader's has not shown yet.
+    pub(super) unmatched: Option<Zxid>,
     pub(super) phase: Phase,
     pub(super) epoch: Epoch,
     /// Whether the leader needs only one ACK for many, see [`BRIEF_VERSION`].
@@ -91,8 +105,8 @@ pub(super) enum Phase {
 }
 
 impl Learner {
-    /// A learner that is to connect to its leader. `own` is `None` if its history cannot be
-    /// relied on; then it observes, whatever it is configured to be.
+    /// A learner that is to connect to its leader. `own` is `None` if its history has to be
+    /// replaced; then it observes, whatever it is configured to be.
     pub fn new(
         now_ms: i64,
         me: ServerId,
@@ -111,6 +125,11 @@ impl Learner {
             own,
             accepted,
             current: own.map_or(Epoch::ZERO, |own| own.current),
+            promise_floor: None,
+            extension: None,
+            leaders_ensemble: None,
+            heartbeats: None,
+            unmatched: None,
             phase: Phase::Connecting,
             epoch: Epoch::ZERO,
             leader_is_brief: false,
@@ -140,6 +159,21 @@ impl Learner {
         self
     }
 
+    /// The same, and it offers heartbeats and compares ensembles with an Oxkeeper leader.
+    pub fn extended(mut self, ensemble: Option<EnsembleId>) -> Self {
+        let heartbeat_timeout_ms = self.limits.heartbeat_timeout_ms;
+        self.extension = Some(Extension { heartbeat_timeout_ms, ensemble });
+        self
+    }
+
+    /// The same, for a server that is not sound and may have promised any epoch up to `floor`. It
+    /// takes no history from an earlier leader, and counts only if it comes as a follower.
+    pub fn repairing(mut self, kind: Kind, floor: Epoch) -> Self {
+        self.kind = kind;
+        self.promise_floor = Some(floor.max(self.accepted));
+        self
+    }
+
     /// Feeds one input. Afterwards drain [`Learner::poll_output`].
     pub fn handle(&mut self, now_ms: i64, input: Input) {
         if self.phase == Phase::Ended {
@@ -156,8 +190,11 @@ impl Learner {
                 self.down_since_ms.get_or_insert(now_ms);
             }
             Input::LeaderIsDown(_) => self.down_since_ms = None,
+            // It shows that the leader's process runs, not that it works: syncLimit goes on.
+            Input::Packet(FromLeader::Heartbeat) => self.reset_failure_detector(),
             Input::Packet(packet) => {
                 self.heard_ms = now_ms;
+                self.reset_failure_detector();
                 if let Err(misbehaved) = self.receive(packet) {
                     self.end(Ended::Misbehaved(misbehaved));
                 } else if let Some(zxid) = self.unwritten.overdue(now_ms, self.limits.sync_ms()) {
@@ -176,7 +213,8 @@ impl Learner {
                 self.say_if_up(FromLearner::Revalidate { session, timeout_ms });
             }
             Input::Timeout => {
-                if self.poll_timeout().is_some_and(|at_ms| now_ms >= at_ms) {
+                self.heartbeat(now_ms);
+                if self.deadline_ms().is_some_and(|at_ms| now_ms >= at_ms) {
                     self.end(match self.phase {
                         Phase::Connecting => Ended::Unreached,
                         _ => Ended::Silence,
@@ -193,6 +231,37 @@ impl Learner {
 
     /// When [`Input::Timeout`] is due.
     pub fn poll_timeout(&self) -> Option<i64> {
+        let heartbeat_ms = self.heartbeats.map_or(i64::MAX, |(timer, _)| timer.due_ms());
+        Some(self.deadline_ms()?.min(heartbeat_ms))
+    }
+
+    /// The ensemble that the leader has named.
+    pub fn leaders_ensemble(&self) -> Option<EnsembleId> {
+        self.leaders_ensemble
+    }
+
+    fn reset_failure_detector(&mut self) {
+        if let Some((_, leader)) = &mut self.heartbeats {
+            leader.heard();
+        }
+    }
+
+    fn heartbeat(&mut self, now_ms: i64) {
+        let serves = self.serves();
+        let Some((timer, leader)) = &mut self.heartbeats else { return };
+        let Some(interval_ms) = timer.expire(now_ms) else { return };
+        // Before UPTODATE the leader's heartbeats may wait behind a transfer.
+        if serves {
+            leader.interval_ended(interval_ms);
+        }
+        match leader.is_silent() {
+            true => self.end(Ended::HeartbeatTimeout),
+            false => self.say(FromLearner::Heartbeat),
+        }
+    }
+
+    /// When the leader is given up, by initLimit or syncLimit.
+    fn deadline_ms(&self) -> Option<i64> {
         let patience_ms = match self.phase {
             Phase::Ended => return None,
             Phase::Complete | Phase::Serving => self.limits.sync_ms(),
@@ -253,28 +322,48 @@ impl Learner {
             server: Some(self.me),
             protocol_version: BRIEF_VERSION,
             config_version: self.config_version,
+            extension: self.extension,
         };
-        let accepted_epoch = self.accepted;
+        let accepted_epoch = self.promised();
         self.say(match self.kind {
             Kind::Follower => FromLearner::FollowerInfo { accepted_epoch, info },
             Kind::Observer => FromLearner::ObserverInfo { accepted_epoch, info },
         });
     }
 
+    /// The highest epoch that this server has promised, or may have.
+    fn promised(&self) -> Epoch {
+        self.promise_floor.unwrap_or(self.accepted)
+    }
+
+    /// An Oxkeeper leader has answered the extension.
+    pub(super) fn negotiate(&mut self, leader: Extension) -> Result<(), PeerMisbehaved> {
+        let Some(own) = self.extension else { return Ok(()) };
+        let ids = EnsembleId::confirmed(own.ensemble).zip(leader.ensemble.map(|id| id.value));
+        if let Some((ours, theirs)) = ids.filter(|(ours, theirs)| ours != theirs) {
+            return Err(PeerMisbehaved::OtherEnsemble { theirs, ours });
+        }
+        self.leaders_ensemble = leader.ensemble;
+        let timeout_ms = own.heartbeat_timeout_ms;
+        self.heartbeats = HeartbeatTimer::start(self.heard_ms, timeout_ms)
+            .zip(FailureDetector::negotiate(timeout_ms, leader.heartbeat_timeout_ms));
+        Ok(())
+    }
+
     /// The leader proposes an epoch (`Learner.registerWithLeader`).
     pub(super) fn promise(&mut self, epoch: Epoch, version: i32) -> Result<(), PeerMisbehaved> {
         self.epoch = epoch;
         self.leader_is_brief = version == BRIEF_VERSION;
+        // An observer's promise is never counted, so it binds it only to what it has.
+        let is_bound = self.kind == Kind::Follower || self.promise_floor.is_some();
+        let accepted = self.promised();
+        if (is_bound && epoch < accepted) || epoch < self.current {
+            return Err(PeerMisbehaved::EpochTooLow { proposed: epoch, accepted });
+        }
         if epoch > self.accepted {
             self.phase = Phase::Promising;
             self.duty(Duty::PersistAcceptedEpoch(epoch));
             return Ok(());
-        }
-        // An observer's promise is never counted, so it binds it only to what it has.
-        let too_low = epoch < self.accepted && self.kind == Kind::Follower;
-        if too_low || epoch < self.current {
-            let accepted = self.accepted;
-            return Err(PeerMisbehaved::EpochTooLow { proposed: epoch, accepted });
         }
         // Promised before, perhaps to another server: it must not count again.
         self.answer_epoch(None);
@@ -283,7 +372,9 @@ impl Learner {
 
     fn answer_epoch(&mut self, current_epoch: Option<Epoch>) {
         self.phase = Phase::Waiting;
-        let last_zxid = self.own.map_or(Zxid(-1), |own| own.last);
+        // A leader does not count a server that says -1.
+        let nothing = if self.kind == Kind::Follower { Zxid::ZERO } else { Zxid(-1) };
+        let last_zxid = self.own.map_or(nothing, |own| own.last);
         self.say(FromLearner::AckEpoch { current_epoch, last_zxid });
     }
 
@@ -292,7 +383,9 @@ impl Learner {
             Durable::AcceptedEpoch(epoch) => {
                 if self.phase == Phase::Promising && epoch == self.epoch {
                     self.accepted = epoch;
-                    self.answer_epoch(Some(self.current));
+                    let is_first = |floor| self.kind == Kind::Follower && epoch > floor;
+                    let counts = self.promise_floor.is_none_or(is_first);
+                    self.answer_epoch(counts.then_some(self.current));
                 }
             }
             Durable::CurrentEpoch(epoch) => {
@@ -319,6 +412,7 @@ impl Learner {
                 self.durable = upto;
                 self.history_advanced();
             }
+            Durable::EnsembleId(_) | Durable::Distrusted(_) => {}
         }
     }
 
@@ -415,7 +509,7 @@ impl Learner {
         self.outputs.push_back(Output::Disk(duty));
     }
 
-    fn end(&mut self, why: Ended) {
+    pub(super) fn end(&mut self, why: Ended) {
         if self.phase != Phase::Ended {
             self.phase = Phase::Ended;
             self.outputs.push_back(Output::Ended(why));

@@ -3,9 +3,8 @@
 use proto::Zxid;
 
 use super::machine::{Learner, Phase};
-use super::{Kind, Output};
+use super::{Ended, Kind, Output};
 use crate::disk::Duty;
-use crate::history::extends;
 use crate::wire::{FromLeader, FromLearner, ProposedTxn};
 use crate::{Defect, PeerMisbehaved};
 
@@ -15,22 +14,31 @@ impl Learner {
         let streaming = self.phase >= Phase::Synchronizing;
         let up = self.serves();
         match (self.phase, packet) {
-            (Phase::Introducing, Say::LeaderInfo { epoch, protocol_version }) => {
+            (Phase::Introducing, Say::LeaderInfo { epoch, protocol_version, extension }) => {
+                extension.map(|extension| self.negotiate(extension)).transpose()?;
                 return self.promise(epoch, protocol_version);
             }
             // What is on a disk that cannot be relied on has no place before what comes now.
             (Phase::Waiting, Say::Diff { .. }) if self.own.is_none() => self.truncate(Zxid::ZERO),
             (Phase::Waiting, Say::Diff { .. }) => self.synchronize_from(self.received),
-            (Phase::Waiting, Say::Trunc { zxid }) => self.truncate(zxid),
+            (Phase::Waiting, Say::Trunc { zxid }) => match self.committed_behind(zxid) {
+                Some(committed) => self.end(Ended::LeaderLacks(committed)),
+                None => self.truncate(zxid),
+            },
             (Phase::Waiting, Say::Snap { zxid }) => {
                 self.phase = Phase::Receiving;
                 self.staged_snapshot = Some(zxid);
+                self.unmatched = self.committed_behind(zxid);
                 self.outputs.push_back(Output::ReceiveSnapshot { zxid });
             }
             (Phase::Synchronizing, Say::NewLeader { epoch, config }) => {
                 if epoch != self.epoch {
                     let (expected, got) = (self.epoch, epoch);
                     return Err(PeerMisbehaved::WrongEpoch { expected, got });
+                }
+                if let Some(committed) = self.unmatched {
+                    self.end(Ended::LeaderLacks(committed));
+                    return Ok(());
                 }
                 self.remember_leaders_config(config);
                 self.newleader();
@@ -84,6 +92,12 @@ impl Learner {
         self.synchronize_from(zxid);
     }
 
+    /// The last transaction that was known here as committed, if it lies behind `zxid`.
+    fn committed_behind(&self, zxid: Zxid) -> Option<Zxid> {
+        // A snapshot of Java's may be named after the start of an epoch, which is no transaction.
+        self.own.map(|own| own.committed).filter(|known| *known > zxid && known.counter() > 0)
+    }
+
     /// A Java leader begins to queue proposals before it decides where its snapshot ends.
     fn is_repeated(&self, zxid: Zxid) -> bool {
         self.phase == Phase::Synchronizing && zxid <= self.in_snapshot
@@ -112,11 +126,13 @@ impl Learner {
         if self.is_repeated(txn.zxid) {
             return Ok(());
         }
-        if !extends(self.received, txn.zxid) && !Defect::NoContiguityCheck.is_in() {
+        let is_next = txn.zxid.follows(self.received, self.limits.initial_counter);
+        if !is_next && !Defect::NoContiguityCheck.is_in() {
             let (last, got) = (self.received, txn.zxid);
             return Err(PeerMisbehaved::ProposalOutOfOrder { last, got });
         }
         self.received = txn.zxid;
+        self.unmatched.take_if(|committed| *committed == txn.zxid);
         self.uncommitted.push_back(txn.zxid);
         if self.kind == Kind::Follower {
             self.to_ack.push_back(txn.zxid);

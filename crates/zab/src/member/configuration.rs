@@ -70,9 +70,7 @@ impl Member {
         };
         if !before.has_same_servers(&next) && (other_role || other_leader) {
             self.successor = designated_leader;
-            let ended = learner::Output::Ended(learner::Ended::Reconfigured);
-            self.outputs.push_back(Output::Learner(ended));
-            self.end_role(now_ms);
+            self.stop_following(now_ms, learner::Ended::Reconfigured);
         }
     }
 

@@ -1,10 +1,11 @@
-use proto::ServerId;
+use proto::{ServerId, Zxid};
 
+use super::{Digests, Recovered};
 use crate::disk::{Durable, Duty};
-use crate::history::Position;
+use crate::integrity::Integrity;
 use crate::members::View;
 use crate::wire::Notification;
-use crate::{Epoch, Limits, election, leader, learner};
+use crate::{Limits, election, leader, learner};
 
 /// How a member waits.
 #[derive(Debug, Clone, Copy, Default)]
@@ -15,16 +16,9 @@ pub struct Settings {
     pub limits: Limits,
     /// Whether observers learn from this server while it follows (`observerMasterPort`).
     pub feeds_observers: bool,
-}
-
-/// What the disk has between two roles.
-#[derive(Debug, Clone, Copy, PartialEq, Eq)]
-pub struct Recovered {
-    /// The promise, which even a server without history may have.
-    pub accepted: Epoch,
-    /// The history. `None` if the disk is empty without being known to be new, or damaged: such
-    /// a server neither votes nor is counted until an established leader has repaired it.
-    pub position: Option<Position>,
+    /// A random number: the id of the ensemble, should this server be the one to assign it. With 0
+    /// it assigns none.
+    pub new_ensemble_id: u64,
 }
 
 /// What can happen to a member.
@@ -49,6 +43,8 @@ pub enum Input {
         /// Until when it may, counted from before the oracle was asked; a time in the past says no.
         until_ms: i64,
     },
+    /// What the tree's digests are now. Comes before the inputs that make the member tell them.
+    Digests(Digests),
     /// The disk did its duty.
     Durable(Durable),
     /// For the leader, or a follower that feeds observers; ignored in other roles.
@@ -92,4 +88,31 @@ pub enum Output {
     /// The role is over: close its connections, stop serving, finish or drop what waits for the
     /// disk, forget what is not on it, and answer with [`Input::Drained`].
     Drain,
+    /// Something for the log.
+    Notice(Notice),
+}
+
+/// What operators have to know about damaged, empty or diverged servers.
+#[derive(Debug, Clone, PartialEq, Eq)]
+pub enum Notice {
+    /// There is no election because too few servers can vouch for their history.
+    Waiting {
+        /// The voters that do not answer. Any of them may have what the others lack.
+        absent: Vec<ServerId>,
+        /// The voters that abstain, this server among them.
+        abstaining: Vec<(ServerId, Integrity)>,
+        /// The voters whose data is of another ensemble than this server's, or than each other's.
+        foreign: Vec<ServerId>,
+    },
+    /// All voters are present, so this server votes for the best history although it is not sound.
+    Supports {
+        /// Who has it.
+        candidate: ServerId,
+        /// Where it ends.
+        zxid: Zxid,
+    },
+    /// A digest mismatch is not this server's fault: enough others have the same.
+    DigestConfirmed,
+    /// No majority says which tree is right, so this server goes on with its own.
+    DigestUnresolved,
 }

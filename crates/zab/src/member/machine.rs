@@ -2,17 +2,21 @@ use std::collections::VecDeque;
 
 use proto::{ServerId, Zxid};
 
-use super::{Input, Output, Recovered, Settings};
+use super::digests::Verification;
+use super::peers::{Peers, Report};
+use super::repair::{Participation, Probe};
+use super::{Input, Notice, Output, Recovered, Settings};
 use crate::disk::{Durable, Duty};
-use crate::election::{self, Election};
+use crate::election::{self, Election, Vote};
 use crate::history::History;
+use crate::integrity::{Cause, Integrity};
 use crate::leader::{self, Leader};
 use crate::learner::{self, Kind, Learner};
 use crate::members::{Configuration, View};
 use crate::observer_master::ObserverMaster;
 use crate::quorum::Quorums;
 use crate::wire::ConfigText;
-use crate::{Defect, Epoch, ServerState, ZabState};
+use crate::{Defect, ServerState, ZabState};
 
 /// One server's life in an ensemble. See the [module](super).
 #[derive(Debug)]
@@ -29,8 +33,20 @@ pub struct Member {
     pub(super) successor: Option<ServerId>,
     pub(super) election: Election,
     pub(super) role: Role,
-    role_began_ms: i64,
-    recovered: Recovered,
+    /// When the present role or search began.
+    pub(super) role_began_ms: i64,
+    /// What the disk has; of the history, what it had between the last two roles.
+    pub(super) recovered: Recovered,
+    has_started: bool,
+    /// Whether it began the present role as an observer because it was not sound.
+    is_repairing: bool,
+    pub(super) peers: Peers,
+    /// How it takes part in the present search.
+    pub(super) participation: Option<Participation>,
+    pub(super) probe: Probe,
+    pub(super) verification: Verification,
+    /// Why there is no election, as it was last logged, and when.
+    pub(super) explained: Option<(Notice, i64)>,
     /// Only for a planted defect: the end of the history in memory.
     remembered: Option<Zxid>,
     pub(super) outputs: VecDeque<Output>,
@@ -65,7 +81,14 @@ impl Member {
             election,
             role: Role::Draining,
             role_began_ms: 0,
-            recovered: Recovered { accepted: Epoch::ZERO, position: None },
+            recovered: Recovered { integrity: Integrity::Uninitialized, ..Recovered::default() },
+            has_started: false,
+            is_repairing: false,
+            peers: Peers::default(),
+            participation: None,
+            probe: Probe::default(),
+            verification: Verification::default(),
+            explained: None,
             remembered: None,
             outputs: VecDeque::new(),
         }
@@ -84,15 +107,16 @@ impl Member {
     /// Feeds one input. Afterwards drain [`Member::poll_output`].
     pub fn handle(&mut self, now_ms: i64, input: Input, history: &dyn History) {
         match input {
-            Input::Drained(recovered) => self.drained(now_ms, recovered),
+            Input::Drained(recovered) => self.drained(now_ms, recovered, history),
             Input::Notification { from, notification } => {
-                let input = election::Input::Notification { from, notification };
-                self.elect(now_ms, input, history);
+                self.notified(now_ms, from, notification, history);
             }
+            Input::Digests(digests) => self.digests(now_ms, digests),
             Input::LinkUp(server) => {
                 self.elect(now_ms, election::Input::LinkUp(server), history);
             }
             Input::LinkDown(server) => {
+                self.peers.expire(server);
                 self.elect(now_ms, election::Input::LinkDown(server), history);
             }
             Input::Oracle { until_ms } => {
@@ -107,6 +131,7 @@ impl Member {
             Input::Timeout => self.timeout(now_ms, history),
         }
         self.collect(now_ms, history);
+        self.probe_if_due(now_ms, history);
     }
 
     /// The next thing wanted.
@@ -116,15 +141,16 @@ impl Member {
 
     /// When [`Input::Timeout`] is due.
     pub fn poll_timeout(&self) -> Option<i64> {
-        match &self.role {
-            Role::Draining => None,
+        let of_role = match &self.role {
+            Role::Draining => return None,
             Role::Looking => self.election.poll_timeout(),
             Role::Leading(leader) => leader.poll_timeout(),
             Role::Learning { learner, observers, .. } => {
                 let ping_ms = observers.as_ref().and_then(|observers| observers.poll_timeout());
                 [learner.poll_timeout(), ping_ms].into_iter().flatten().min()
             }
-        }
+        };
+        [of_role, self.next_probe_ms(), self.verification.deadline_ms()].into_iter().flatten().min()
     }
 
     /// What it is doing.
@@ -172,34 +198,23 @@ impl Member {
         &self.election
     }
 
-    fn drained(&mut self, now_ms: i64, recovered: Recovered) {
+    fn drained(&mut self, now_ms: i64, recovered: Recovered, history: &dyn History) {
         if !matches!(self.role, Role::Draining) {
             return;
         }
         self.recovered = recovered;
-        if let (Some(last), Some(own)) = (self.remembered.take(), &mut self.recovered.position) {
-            own.last = last;
+        if let Some(last) = self.remembered.take() {
+            self.recovered.position.last = last;
         }
-        let recovered = self.recovered;
-        self.role = Role::Looking;
-        let voter = self.quorums.committed().is_voter(self.me);
-        // A newer configuration may make a voter of it while it looks.
-        let may_vote = voter || self.view.is_some();
-        let standing = recovered.position.filter(|_| may_vote).map(|own| own.standing());
-        let can_follow = |leader: &ServerId| *leader != self.me || standing.is_some();
-        self.election.handle(
-            now_ms,
-            match self.successor.take().filter(can_follow) {
-                Some(leader) => {
-                    let standing = standing.unwrap_or_default();
-                    election::Input::Appointed { leader, standing }
-                }
-                None => election::Input::Start { standing },
-            },
-        );
+        if !std::mem::replace(&mut self.has_started, true) {
+            self.verification.is_unverified =
+                self.verification.digests.differs && recovered.integrity == Integrity::Sound;
+        }
+        (self.role, self.role_began_ms, self.participation) = (Role::Looking, now_ms, None);
+        self.review(now_ms, history);
     }
 
-    fn elect(&mut self, now_ms: i64, input: election::Input, history: &dyn History) {
+    pub(super) fn elect(&mut self, now_ms: i64, input: election::Input, history: &dyn History) {
         self.election.handle(now_ms, input);
         self.collect(now_ms, history);
         self.tell_if_leader_is_down(now_ms);
@@ -212,6 +227,7 @@ impl Member {
     }
 
     fn durable(&mut self, now_ms: i64, durable: Durable, history: &dyn History) {
+        self.recovered.note(durable);
         match &mut self.role {
             Role::Leading(leader) => {
                 leader.handle(now_ms, leader::Input::Durable(durable), history);
@@ -232,6 +248,9 @@ impl Member {
     }
 
     fn timeout(&mut self, now_ms: i64, history: &dyn History) {
+        if matches!(self.role, Role::Looking) || self.is_verifying() {
+            self.review(now_ms, history);
+        }
         match &mut self.role {
             Role::Draining => {}
             Role::Looking => self.election.handle(now_ms, election::Input::Timeout),
@@ -251,7 +270,7 @@ impl Member {
             if let Some(output) = self.election.poll_output() {
                 self.election_wants(now_ms, output, history);
             } else if let Some(output) = self.role_output() {
-                self.role_wants(now_ms, output);
+                self.role_wants(now_ms, output, history);
             } else {
                 break;
             }
@@ -274,10 +293,10 @@ impl Member {
     fn election_wants(&mut self, now_ms: i64, output: election::Output, history: &dyn History) {
         match output {
             election::Output::Send { to, notification } => {
-                self.outputs.push_back(Output::Notify { to, notification });
+                self.notify(to, notification, false, history);
             }
             election::Output::Reconnect => self.outputs.push_back(Output::Reconnect),
-            election::Output::Decided { state, vote } => self.begin(now_ms, state, vote.leader),
+            election::Output::Decided { state, vote } => self.begin(now_ms, state, vote),
             election::Output::VoterLooking { voter, peer_epoch } => {
                 self.lead(now_ms, leader::Input::VoterLooking { voter, peer_epoch }, history);
             }
@@ -287,47 +306,71 @@ impl Member {
         }
     }
 
-    fn begin(&mut self, now_ms: i64, state: ServerState, leader: ServerId) {
+    fn begin(&mut self, now_ms: i64, state: ServerState, vote: Vote) {
         self.role_began_ms = now_ms;
-        let limits = self.settings.limits;
-        match (state, self.recovered.position) {
-            (ServerState::Leading, Some(own)) => {
-                let mut leader = match self.view.clone() {
-                    Some(view) => Leader::dynamic(now_ms, self.me, limits, view, own),
-                    None => {
-                        let (quorums, config) = (self.quorums.clone(), self.config.clone());
-                        Leader::new(now_ms, self.me, limits, quorums, config, own)
-                    }
-                };
-                let (oracle, is_alone) = self.election.oracle();
-                leader.listen_to(now_ms, oracle.clone(), is_alone);
-                self.outputs.push_back(Output::Lead);
-                self.role = Role::Leading(Box::new(leader));
-            }
-            _ => {
-                let Recovered { accepted, position } = self.recovered;
-                let kind = match state {
-                    ServerState::Observing => Kind::Observer,
-                    _ => Kind::Follower,
-                };
-                let version = self.config.version().unwrap_or(0);
-                let mut learner =
-                    Learner::new(now_ms, self.me, kind, limits, version, accepted, position);
-                if self.view.is_some() {
-                    learner = learner.dynamic();
-                }
-                let feeds = self.settings.feeds_observers && learner.kind() == Kind::Follower;
-                let observers = feeds
-                    .then(|| Box::new(ObserverMaster::new(self.me, limits, self.config.clone())));
-                self.outputs.push_back(Output::Follow { leader });
-                self.role = Role::Learning { leader, learner: Box::new(learner), observers };
-                self.tell_if_leader_is_down(now_ms);
-            }
+        match state {
+            ServerState::Leading => self.begin_leading(now_ms),
+            _ => self.begin_learning(now_ms, state, vote),
         }
     }
 
-    fn role_wants(&mut self, now_ms: i64, output: Output) {
+    fn begin_leading(&mut self, now_ms: i64) {
+        let (limits, mut own) = (self.settings.limits, self.recovered.position);
+        if !self.vouches() {
+            own.accepted = own.accepted.max(self.peers.promise_floor(None));
+        }
+        let mut leader = match self.view.clone() {
+            Some(view) => Leader::dynamic(now_ms, self.me, limits, view, own),
+            None => {
+                let (quorums, config) = (self.quorums.clone(), self.config.clone());
+                Leader::new(now_ms, self.me, limits, quorums, config, own)
+            }
+        };
+        leader.set_ensemble(self.recovered.ensemble, self.settings.new_ensemble_id);
+        leader.set_isolated(self.election.isolated().iter().copied());
+        let (oracle, is_alone) = self.election.oracle();
+        leader.listen_to(now_ms, oracle.clone(), is_alone);
+        self.outputs.push_back(Output::Lead);
+        self.role = Role::Leading(Box::new(leader));
+    }
+
+    fn begin_learning(&mut self, now_ms: i64, state: ServerState, vote: Vote) {
+        let (limits, leader) = (self.settings.limits, vote.leader);
+        let Recovered { position, integrity, .. } = self.recovered;
+        let is_below_floor = matches!(self.participation, Some(Participation::Supports(_, best)) if vote.standing < best);
+        let kind = match state == ServerState::Observing || is_below_floor {
+            true => Kind::Observer,
+            false => Kind::Follower,
+        };
+        self.is_repairing = kind == Kind::Observer && !self.vouches();
+        let version = self.config.version().unwrap_or(0);
+        let own = integrity.has_usable_history().then_some(position);
+        let mut learner =
+            Learner::new(now_ms, self.me, kind, limits, version, position.accepted, own)
+                .extended(self.own_ensemble());
+        // Only the promises of a voter have counted.
+        if !integrity.may_vote() && self.quorums.is_voter(self.me) {
+            let ensemble = self.peers.last(leader).and_then(Report::ensemble);
+            learner = learner.repairing(kind, self.peers.promise_floor(ensemble));
+        }
+        if self.view.is_some() {
+            learner = learner.dynamic();
+        }
+        let feeds = self.settings.feeds_observers && learner.kind() == Kind::Follower;
+        let observers =
+            feeds.then(|| Box::new(ObserverMaster::new(self.me, limits, self.config.clone())));
+        self.outputs.push_back(Output::Follow { leader });
+        self.role = Role::Learning { leader, learner: Box::new(learner), observers };
+        self.tell_if_leader_is_down(now_ms);
+    }
+
+    fn role_wants(&mut self, now_ms: i64, output: Output, history: &dyn History) {
         match output {
+            Output::Leader(leader::Output::Disk(duty @ Duty::PersistCurrentEpoch(_)))
+            | Output::Learner(learner::Output::Disk(duty @ Duty::PersistCurrentEpoch(_))) => {
+                self.keep_ensemble_id(false);
+                self.outputs.push_back(Output::Disk(duty));
+            }
             Output::Leader(leader::Output::Disk(duty)) => {
                 self.outputs.push_back(Output::Disk(duty));
             }
@@ -355,20 +398,46 @@ impl Member {
             Output::Leader(leader::Output::Established { epoch })
             | Output::Learner(learner::Output::Established { epoch }) => {
                 self.forget_rumor(now_ms);
+                self.keep_ensemble_id(true);
+                self.peers.expire_votes();
+                self.explained = None;
                 self.election.handle(now_ms, election::Input::Established { epoch });
                 self.outputs.push_back(output);
+            }
+            Output::Leader(leader::Output::Ended(leader::Ended::LostQuorum))
+                if self.leader().is_some_and(Leader::has_silent_learner) =>
+            {
+                self.outputs.push_back(output);
+                self.end_role(now_ms);
+                self.election.handle(now_ms, election::Input::LostContact);
+            }
+            Output::Learner(learner::Output::Ended(learner::Ended::HeartbeatTimeout)) => {
+                // The next election does not wait for its vote.
+                if let Some((_, leader)) = self.learner() {
+                    self.election.handle(now_ms, election::Input::LinkDown(leader));
+                }
+                self.stop_following(now_ms, learner::Ended::HeartbeatTimeout);
+            }
+            Output::Learner(learner::Output::Ended(learner::Ended::LeaderLacks(zxid))) => {
+                self.distrust(now_ms, Cause::LeaderLacks(zxid), history);
             }
             Output::Leader(leader::Output::Ended(_))
             | Output::Learner(learner::Output::Ended(_)) => {
                 self.outputs.push_back(output);
                 self.end_role(now_ms);
             }
-            // A server whose disk was not to be trusted has a history again, from a leader that
-            // a quorum follows: from now on it is what it is configured to be.
+            // It has caught up with its own tree, which can now be compared with the others.
+            Output::Learner(learner::Output::Serve) if self.verification.is_unverified => {
+                let committed = self.learner().map(|(learner, _)| learner.leader_committed());
+                self.inquire(now_ms, committed.unwrap_or_default());
+            }
+            Output::Learner(learner::Output::ReceiveSnapshot { .. })
+                if self.verification.is_unverified =>
+            {
+                self.distrust(now_ms, Cause::InconsistentFiles, history);
+            }
             Output::Learner(learner::Output::Serve) if self.is_repaired() => {
-                self.outputs
-                    .push_back(Output::Learner(learner::Output::Ended(learner::Ended::Repaired)));
-                self.end_role(now_ms);
+                self.stop_following(now_ms, learner::Ended::Repaired);
             }
             Output::Learner(learner::Output::Serve) => {
                 self.outputs.push_back(output);
@@ -378,8 +447,29 @@ impl Member {
         }
     }
 
+    /// Whether it has observed only to get the leader's history, and is to follow.
     fn is_repaired(&self) -> bool {
-        self.recovered.position.is_none() && self.quorums.committed().is_voter(self.me)
+        self.is_repairing && !self.is_configured_observer()
+    }
+
+    /// Whether the server list in force says that it observes.
+    pub fn is_configured_observer(&self) -> bool {
+        match &self.view {
+            Some(view) => view.committed().is_observer(self.me),
+            None => !self.quorums.is_voter(self.me),
+        }
+    }
+
+    pub(super) fn stop_following(&mut self, now_ms: i64, why: learner::Ended) {
+        self.outputs.push_back(Output::Learner(learner::Output::Ended(why)));
+        self.end_role(now_ms);
+    }
+
+    /// The next search begins when nothing is on its way to the disk.
+    pub(super) fn drain(&mut self, now_ms: i64) {
+        self.role = Role::Draining;
+        self.election.handle(now_ms, election::Input::Stop);
+        self.outputs.push_back(Output::Drain);
     }
 
     pub(super) fn end_role(&mut self, now_ms: i64) {
@@ -396,8 +486,8 @@ impl Member {
             };
             self.election.handle(now_ms, attempt);
         }
-        self.election.handle(now_ms, election::Input::Stop);
-        self.outputs.push_back(Output::Drain);
+        self.verification.abandon_inquiry();
+        self.drain(now_ms);
         if Defect::PositionFromMemory.is_in()
             && let Role::Learning { learner, .. } = &role
         {

@@ -12,12 +12,19 @@
 //! the next vote is made from the position that the disk then has. A role that has ended can
 //! neither write nor speak any more.
 //!
+//! A member that cannot vouch for its history abstains, and is repaired from a leader (`repair`).
+//!
 //! Source: `QuorumPeer.run`.
 
 mod configuration;
+mod digests;
 mod feeding;
 mod io;
 mod machine;
+mod peers;
+mod repair;
 
-pub use io::{Input, Output, Recovered, Settings};
+pub use crate::integrity::Recovered;
+pub use digests::Digests;
+pub use io::{Input, Notice, Output, Settings};
 pub use machine::Member;

@@ -1,7 +1,7 @@
 use jute::{Put, Reader};
 use proto::{OpCode, ServerId, SessionId, Txn, TxnHeader, TxnRecord, Zxid};
 
-use super::{ConfigText, Error, PROTOCOL_VERSION, PacketKind, Payload, QuorumPacket};
+use super::{ConfigText, Error, Extension, PROTOCOL_VERSION, PacketKind, Payload, QuorumPacket};
 use crate::Epoch;
 
 /// A transaction with its place: header, body and digest as in the log.
@@ -36,6 +36,8 @@ pub enum FromLeader {
         epoch: Epoch,
         /// What it speaks.
         protocol_version: i32,
+        /// What an Oxkeeper leader adds for a learner that has sent its own.
+        extension: Option<Extension>,
     },
     /// Transactions follow.
     Diff {
@@ -89,6 +91,8 @@ pub enum FromLeader {
         /// The leader's last proposal.
         zxid: Zxid,
     },
+    /// A PING without a zxid, which wants no answer. Only for a learner that has asked for it.
+    Heartbeat,
     /// Whether a session lives.
     Revalidate {
         /// The session.
@@ -106,8 +110,12 @@ impl FromLeader {
         use PacketKind as Kind;
         let none = Zxid(-1);
         let (kind, zxid, data) = match self {
-            FromLeader::LeaderInfo { epoch, protocol_version } => {
-                (Kind::LeaderInfo, epoch.start(), Some(bytes(|out| out.put_i32(*protocol_version))))
+            FromLeader::LeaderInfo { epoch, protocol_version, extension } => {
+                let data = bytes(|out| {
+                    out.put_i32(*protocol_version);
+                    extension.iter().for_each(|extension| extension.encode(out));
+                });
+                (Kind::LeaderInfo, epoch.start(), Some(data))
             }
             FromLeader::Diff { zxid } => (Kind::Diff, *zxid, None),
             FromLeader::Trunc { zxid } => (Kind::Trunc, *zxid, None),
@@ -133,6 +141,7 @@ impl FromLeader {
                 (Kind::InformAndActivate, txn.zxid, Some(data))
             }
             FromLeader::Ping { zxid } => (Kind::Ping, *zxid, None),
+            FromLeader::Heartbeat => (Kind::Ping, none, None),
             FromLeader::Revalidate { session, valid } => {
                 let data = bytes(|out| {
                     out.put_i64(session.0);
@@ -159,13 +168,13 @@ impl FromLeader {
     pub fn from_packet(packet: QuorumPacket) -> Result<Self, Error> {
         let QuorumPacket { kind, zxid, data, .. } = packet;
         Ok(match kind {
-            PacketKind::LeaderInfo => FromLeader::LeaderInfo {
-                epoch: epoch(kind, zxid)?,
-                protocol_version: match data {
-                    Some(data) => Reader::new(&data).i32()?,
-                    None => PROTOCOL_VERSION,
-                },
-            },
+            PacketKind::LeaderInfo => {
+                let (protocol_version, extension) = match data.as_deref().map(Reader::new) {
+                    Some(mut r) => (r.i32()?, Extension::decode(&mut r)),
+                    None => (PROTOCOL_VERSION, None),
+                };
+                FromLeader::LeaderInfo { epoch: epoch(kind, zxid)?, protocol_version, extension }
+            }
             PacketKind::Diff => FromLeader::Diff { zxid },
             PacketKind::Trunc => FromLeader::Trunc { zxid },
             PacketKind::Snap => FromLeader::Snap { zxid },
@@ -190,6 +199,7 @@ impl FromLeader {
                 let txn = txn(kind, zxid, Some(record))?;
                 FromLeader::InformAndActivate { txn, designated_leader }
             }
+            PacketKind::Ping if zxid == Zxid(-1) => FromLeader::Heartbeat,
             PacketKind::Ping => FromLeader::Ping { zxid },
             PacketKind::Revalidate => {
                 let data = needed(kind, data)?;

@@ -55,6 +55,8 @@ pub enum FromLearner {
         /// The sessions heard of, see [`super::decode_touched`].
         touched: Payload,
     },
+    /// A PING without zxid and data, which answers nothing. Only for a leader that has asked for it.
+    Heartbeat,
     /// A session wants to move here.
     Revalidate {
         /// The session.
@@ -83,6 +85,7 @@ impl FromLearner {
                 (Kind::AckEpoch, *last_zxid, bytes(|out| out.put_i32(epoch)))
             }
             FromLearner::Ack { zxid } => return QuorumPacket::new(Kind::Ack, *zxid, None),
+            FromLearner::Heartbeat => return QuorumPacket::new(Kind::Ping, none, None),
             FromLearner::Ping { zxid, touched } => (Kind::Ping, *zxid, touched.clone()),
             FromLearner::Revalidate { session, timeout_ms } => {
                 let data = bytes(|out| {
@@ -126,6 +129,7 @@ impl FromLearner {
                 FromLearner::AckEpoch { current_epoch, last_zxid: zxid }
             }
             PacketKind::Ack => FromLearner::Ack { zxid },
+            PacketKind::Ping if zxid == Zxid(-1) && data.is_none() => FromLearner::Heartbeat,
             PacketKind::Ping => FromLearner::Ping { zxid, touched: needed(kind, data)? },
             PacketKind::Revalidate => {
                 let data = needed(kind, data)?;

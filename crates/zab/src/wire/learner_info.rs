@@ -1,7 +1,7 @@
 use jute::{Put, Reader};
 use proto::ServerId;
 
-use super::{Error, PacketKind};
+use super::{Error, Extension, PacketKind};
 use crate::PeerMisbehaved;
 
 /// The protocol of 3.4 and later: epochs are agreed on before anything is synchronized.
@@ -22,6 +22,8 @@ pub struct LearnerInfo {
     pub protocol_version: i32,
     /// The version of its committed configuration; 0 if it does not say.
     pub config_version: i64,
+    /// What an Oxkeeper server adds.
+    pub extension: Option<Extension>,
 }
 
 impl LearnerInfo {
@@ -30,6 +32,9 @@ impl LearnerInfo {
         out.put_i64(self.server.map_or(0, |server| server.0));
         out.put_i32(self.protocol_version);
         out.put_i64(self.config_version);
+        if let Some(extension) = &self.extension {
+            extension.encode(out);
+        }
     }
 
     /// Its id, if it can learn from a server whose configuration has the version `ours`.
@@ -48,7 +53,8 @@ impl LearnerInfo {
 
     /// Reads as much as there is: old releases send less (`LearnerHandler.run`).
     pub fn decode(kind: PacketKind, data: Option<&[u8]>) -> Result<Self, Error> {
-        let mut info = LearnerInfo { server: None, protocol_version: 1, config_version: 0 };
+        let mut info =
+            LearnerInfo { server: None, protocol_version: 1, config_version: 0, extension: None };
         let Some(data) = data else { return Ok(info) };
         if data.len() < 8 {
             return Err(Error::DataLength { kind, length: data.len(), wanted: "at least 8" });
@@ -60,6 +66,7 @@ impl LearnerInfo {
         }
         if data.len() >= 20 {
             info.config_version = r.i64()?;
+            info.extension = Extension::decode(&mut r);
         }
         Ok(info)
     }

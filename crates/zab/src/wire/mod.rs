@@ -11,6 +11,7 @@
 
 mod config_text;
 mod error;
+mod extension;
 mod frame;
 mod from_leader;
 mod from_learner;
@@ -24,6 +25,7 @@ mod sessions;
 
 pub use config_text::ConfigText;
 pub use error::Error;
+pub use extension::{Extension, Status};
 pub use frame::{ELECTION_MESSAGE_MAX_BYTES, ElectionFrames, put_election_frame};
 pub use from_leader::{FromLeader, ProposedTxn};
 pub use from_learner::{ForwardedRequest, FromLearner};

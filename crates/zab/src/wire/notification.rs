@@ -1,7 +1,7 @@
 use jute::{Put, Reader};
 use proto::{ServerId, Zxid};
 
-use super::{ConfigText, Error};
+use super::{ConfigText, Error, Status};
 use crate::ServerState;
 
 /// The size of a notification before 3.4, without the peer epoch.
@@ -31,6 +31,8 @@ pub struct Notification {
     /// The configuration that the sender knows to be on its way. Only servers of this program say it;
     /// Java does not read that far.
     pub proposed: Option<ConfigText>,
+    /// What an Oxkeeper server says about itself, behind all that.
+    pub status: Option<Box<Status>>,
 }
 
 impl Notification {
@@ -46,8 +48,13 @@ impl Notification {
         out.put_i64(self.peer_epoch);
         out.put_i32(Self::VERSION);
         put_text(self.config.as_ref().map_or("", ConfigText::as_str), out);
-        if let Some(proposed) = &self.proposed {
-            put_text(proposed.as_str(), out);
+        match (&self.proposed, &self.status) {
+            (Some(proposed), _) => put_text(proposed.as_str(), out),
+            (None, Some(_)) => out.put_i32(-1),
+            (None, None) => {}
+        }
+        if let Some(status) = &self.status {
+            status.encode(out);
         }
     }
 
@@ -69,8 +76,19 @@ impl Notification {
         let config = if has_config { Some(text(&mut r, size)?) } else { None };
         // Whatever else a later version may say there does not matter.
         let proposed = if has_config { text(&mut r, size).ok() } else { None };
+        let status = if has_config { Status::decode(&mut r).map(Box::new) } else { None };
         let state = ServerState::from_code(state).ok_or(Error::UnknownServerState(state))?;
-        Ok(Notification { state, leader, zxid, round, peer_epoch, version, config, proposed })
+        Ok(Notification {
+            state,
+            leader,
+            zxid,
+            round,
+            peer_epoch,
+            version,
+            config,
+            proposed,
+            status,
+        })
     }
 }
 

@@ -145,7 +145,8 @@ fn a_server_with_nothing_loaded_waits_for_others() {
     assert_eq!(cluster.roles(), "1 looks, 2 looks");
     cluster.start(3, standing(1, 5));
     cluster.pass(70_000);
-    assert_eq!(cluster.roles(), "1 follows 3, 2 follows 3, 3 leads");
+    // Until it has the history, nobody may count it among the followers.
+    assert_eq!(cluster.roles(), "1 follows 3, 2 observes 3, 3 leads");
 }
 
 #[test]

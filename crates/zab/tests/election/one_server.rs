@@ -30,6 +30,7 @@ fn vote(state: ServerState, leader: i64, round: i64) -> Notification {
         version: 2,
         config: Some(ConfigText::new("version=0")),
         proposed: None,
+        status: None,
     }
 }
 
@@ -154,6 +155,11 @@ fn who_is_to_vote_leads_only_if_it_has_more() {
 #[test]
 fn votes_are_sent_again_after_growing_pauses() {
     let mut election = server_1();
+    // At the second timeout it finds itself isolated, and begins another round.
+    for _ in 0..2 {
+        election.handle(election.poll_timeout().unwrap(), Input::Timeout);
+    }
+    drain(&mut election);
     let mut at = Vec::new();
     for _ in 0..12 {
         let due = election.poll_timeout().expect("an election always has a timeout");

@@ -3,7 +3,7 @@
 use proto::ServerId;
 use zab::member::{Input, Member, Recovered, Settings};
 use zab::wire::{ConfigText, Notification};
-use zab::{Epoch, Limits, ServerState, learner};
+use zab::{Limits, ServerState, learner};
 
 use crate::leading::LAST;
 use crate::{Upto, position, three_voters};
@@ -24,12 +24,13 @@ fn vote_in_round(from: i64, round: i64) -> Input {
         version: Notification::VERSION,
         config: None,
         proposed: None,
+        status: None,
     };
     Input::Notification { from: ServerId(from), notification }
 }
 
 fn drained() -> Input {
-    Input::Drained(Recovered { accepted: Epoch(1), position: Some(position(1, 1, LAST)) })
+    Input::Drained(Recovered { position: position(1, 1, LAST), ..Recovered::default() })
 }
 
 /// Server 1, which hears this behind the leader's own vote.

@@ -78,7 +78,7 @@ fn to(observer: LearnerId, message: FromLeader) -> Output {
 fn an_observer_gets_what_it_misses_and_then_what_is_committed() {
     let mut script = Script::new();
     let protocol_version = PROTOCOL_VERSION;
-    let hello = FromLeader::LeaderInfo { epoch: Epoch(2), protocol_version };
+    let hello = FromLeader::LeaderInfo { epoch: Epoch(2), protocol_version, extension: None };
     assert_eq!(script.introduce(A, 4), [to(A, hello)]);
     let got = script.hear(A, ack_epoch(Zxid::new(2, 1)));
     let config = Some(ConfigText::new("version=0"));

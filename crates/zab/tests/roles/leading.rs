@@ -91,7 +91,7 @@ fn has_ended(outputs: &[Output]) -> bool {
 }
 
 fn leader_info(epoch: u32) -> FromLeader {
-    FromLeader::LeaderInfo { epoch: Epoch(epoch), protocol_version: BRIEF_VERSION }
+    FromLeader::LeaderInfo { epoch: Epoch(epoch), protocol_version: BRIEF_VERSION, extension: None }
 }
 
 #[test]

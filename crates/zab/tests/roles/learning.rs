@@ -27,7 +27,7 @@ impl Script {
     fn waiting_for(protocol_version: i32) -> Self {
         let mut script = Script::new(Kind::Follower);
         script.feed(Input::Connected);
-        script.hear(FromLeader::LeaderInfo { epoch: Epoch(2), protocol_version });
+        script.hear(FromLeader::LeaderInfo { epoch: Epoch(2), protocol_version, extension: None });
         script.durable(Durable::AcceptedEpoch(Epoch(2)));
         script
     }
@@ -72,7 +72,11 @@ fn a_promise_is_durable_before_it_is_given() {
     let accepted_epoch = Epoch(1);
     let info = LearnerInfo { protocol_version: BRIEF_VERSION, ..info(2) };
     assert_eq!(got, [say(FromLearner::FollowerInfo { accepted_epoch, info })]);
-    let got = script.hear(FromLeader::LeaderInfo { epoch: Epoch(2), protocol_version: 0x10000 });
+    let got = script.hear(FromLeader::LeaderInfo {
+        epoch: Epoch(2),
+        protocol_version: 0x10000,
+        extension: None,
+    });
     assert_eq!(got, [Output::Disk(Duty::PersistAcceptedEpoch(Epoch(2)))]);
     let got = script.durable(Durable::AcceptedEpoch(Epoch(2)));
     let current_epoch = Some(Epoch(1));
@@ -83,7 +87,11 @@ fn a_promise_is_durable_before_it_is_given() {
 fn an_epoch_promised_before_does_not_count_again() {
     let mut script = Script::new(Kind::Follower);
     script.feed(Input::Connected);
-    let got = script.hear(FromLeader::LeaderInfo { epoch: Epoch(1), protocol_version: 0x10000 });
+    let got = script.hear(FromLeader::LeaderInfo {
+        epoch: Epoch(1),
+        protocol_version: 0x10000,
+        extension: None,
+    });
     assert_eq!(got, [say(FromLearner::AckEpoch { current_epoch: None, last_zxid: LAST })]);
 }
 
@@ -91,7 +99,11 @@ fn an_epoch_promised_before_does_not_count_again() {
 fn a_lower_epoch_is_refused() {
     let mut script = Script::new(Kind::Follower);
     script.feed(Input::Connected);
-    let got = script.hear(FromLeader::LeaderInfo { epoch: Epoch(0), protocol_version: 0x10000 });
+    let got = script.hear(FromLeader::LeaderInfo {
+        epoch: Epoch(0),
+        protocol_version: 0x10000,
+        extension: None,
+    });
     let (proposed, accepted) = (Epoch(0), Epoch(1));
     assert_eq!(misbehaved(&got), Some(&PeerMisbehaved::EpochTooLow { proposed, accepted }));
 }
@@ -222,7 +234,11 @@ fn a_commit_of_something_else_is_refused() {
 fn an_observer_logs_what_it_is_informed_of_and_acknowledges_nothing() {
     let mut script = Script::new(Kind::Observer);
     script.feed(Input::Connected);
-    script.hear(FromLeader::LeaderInfo { epoch: Epoch(2), protocol_version: 0x10000 });
+    script.hear(FromLeader::LeaderInfo {
+        epoch: Epoch(2),
+        protocol_version: 0x10000,
+        extension: None,
+    });
     script.durable(Durable::AcceptedEpoch(Epoch(2)));
     script.hear(FromLeader::Diff { zxid: LAST });
     script.hear(newleader());
@@ -269,7 +285,11 @@ fn a_server_without_history_observes() {
     let mut script = Script(learner);
     let got = script.feed(Input::Connected);
     assert!(matches!(got[..], [Output::ToLeader(FromLearner::ObserverInfo { .. })]), "{got:?}");
-    script.hear(FromLeader::LeaderInfo { epoch: Epoch(2), protocol_version: 0x10000 });
+    script.hear(FromLeader::LeaderInfo {
+        epoch: Epoch(2),
+        protocol_version: 0x10000,
+        extension: None,
+    });
     let got = script.durable(Durable::AcceptedEpoch(Epoch(2)));
     assert!(
         matches!(got[..], [Output::ToLeader(FromLearner::AckEpoch { last_zxid: Zxid(-1), .. })]),
@@ -332,7 +352,11 @@ fn an_observer_leaves_when_its_disk_is_behind_for_longer_than_sync_limit() {
     {
         let mut script = Script::new(Kind::Observer);
         script.feed(Input::Connected);
-        script.hear(FromLeader::LeaderInfo { epoch: Epoch(2), protocol_version: BRIEF_VERSION });
+        script.hear(FromLeader::LeaderInfo {
+            epoch: Epoch(2),
+            protocol_version: BRIEF_VERSION,
+            extension: None,
+        });
         script.durable(Durable::AcceptedEpoch(Epoch(2)));
         script.hear(FromLeader::Diff { zxid: LAST });
         script.hear(newleader());

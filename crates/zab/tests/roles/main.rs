@@ -32,7 +32,12 @@ fn three_voters() -> Quorums {
 }
 
 fn info(server: i64) -> LearnerInfo {
-    LearnerInfo { server: Some(ServerId(server)), protocol_version: 0x10000, config_version: 0 }
+    LearnerInfo {
+        server: Some(ServerId(server)),
+        protocol_version: 0x10000,
+        config_version: 0,
+        extension: None,
+    }
 }
 
 /// A history of every entry of an epoch up to a counter.

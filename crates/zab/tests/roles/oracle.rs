@@ -118,8 +118,8 @@ fn an_epoch_that_the_other_has_not_promised_is_not_led_alone() {
 fn begins_alone(me: i64) -> Epoch {
     let config = ConfigText::new("version=0");
     let mut member = Member::new(ServerId(me), member::Settings::default(), two_voters(), config);
-    let position = Some(position(4, 4, Zxid::new(4, 7)));
-    let drained = member::Input::Drained(Recovered { accepted: Epoch(4), position });
+    let position = position(4, 4, Zxid::new(4, 7));
+    let drained = member::Input::Drained(Recovered { position, ..Recovered::default() });
     member.handle(0, drained, &Upto(LAST));
     for now_ms in (0..2000).step_by(200) {
         let input = member::Input::Oracle { until_ms: now_ms + 2000 };

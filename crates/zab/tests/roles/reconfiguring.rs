@@ -191,8 +191,8 @@ fn only_who_follows_already_can_be_enough() {
 /// A member that has started.
 fn member(id: i64, view: View) -> Member {
     let mut member = Member::dynamic(ServerId(id), Settings::default(), view);
-    let position = Some(position(1, 1, LAST));
-    feed(&mut member, Input::Drained(Recovered { accepted: Epoch(1), position }));
+    let position = position(1, 1, LAST);
+    feed(&mut member, Input::Drained(Recovered { position, ..Recovered::default() }));
     member
 }
 
@@ -218,6 +218,7 @@ fn synchronizing(known: &Configuration, leader: i64) -> Member {
         version: 2,
         config: Some(known.text().clone()),
         proposed: None,
+        status: None,
     };
     for from in 1..=3 {
         let state = if from == leader { ServerState::Leading } else { ServerState::Following };
@@ -230,7 +231,10 @@ fn synchronizing(known: &Configuration, leader: i64) -> Member {
     assert_eq!(member.config(), known.text());
     assert_eq!(member.state(), ServerState::Following, "whoever wants a vote follows without one");
     feed(&mut member, Input::Learner(learner::Input::Connected));
-    hear(&mut member, FromLeader::LeaderInfo { epoch: Epoch(2), protocol_version: 0x10000 });
+    hear(
+        &mut member,
+        FromLeader::LeaderInfo { epoch: Epoch(2), protocol_version: 0x10000, extension: None },
+    );
     feed(&mut member, Input::Durable(Durable::AcceptedEpoch(Epoch(2))));
     hear(&mut member, FromLeader::Diff { zxid: LAST });
     member
@@ -295,8 +299,8 @@ fn the_designated_leader_begins_without_an_election() {
     let designated_leader = ServerId(4);
     let got = hear(&mut member, FromLeader::CommitAndActivate { zxid: R, designated_leader });
     assert_eq!(got.last(), Some(&Output::Drain));
-    let position = Some(position(2, 2, R));
-    let got = feed(&mut member, Input::Drained(Recovered { accepted: Epoch(2), position }));
+    let position = position(2, 2, R);
+    let got = feed(&mut member, Input::Drained(Recovered { position, ..Recovered::default() }));
     assert!(got.contains(&Output::Lead), "{got:?}");
 }
 

@@ -51,7 +51,10 @@ fn what_a_leader_says() {
     let epoch = Epoch(5);
     let zxid = Zxid(0x5_0000_0001);
     let three = ServerId(3);
-    check_leader("leaderinfo", FromLeader::LeaderInfo { epoch, protocol_version: 0x10000 });
+    check_leader(
+        "leaderinfo",
+        FromLeader::LeaderInfo { epoch, protocol_version: 0x10000, extension: None },
+    );
     check_leader("diff", FromLeader::Diff { zxid: Zxid(0x4_0000_0009) });
     check_leader("trunc", FromLeader::Trunc { zxid: Zxid(0x4_0000_0008) });
     check_leader("snap", FromLeader::Snap { zxid: Zxid(0x5_0000_0000) });
@@ -81,6 +84,7 @@ fn what_a_learner_says() {
         server: Some(ServerId(3)),
         protocol_version: 0x10000,
         config_version: 0x2_0000_0001,
+        extension: None,
     };
     let accepted_epoch = Epoch(4);
     let last_zxid = Zxid(0x4_0000_0009);
@@ -118,11 +122,18 @@ fn learner_info_of_old_releases_is_shorter() {
         }
     };
     let server = Some(ServerId(3));
-    assert_eq!(with(8), LearnerInfo { server, protocol_version: 1, config_version: 0 });
-    assert_eq!(with(12), LearnerInfo { server, protocol_version: 0x10000, config_version: 0 });
+    assert_eq!(
+        with(8),
+        LearnerInfo { server, protocol_version: 1, config_version: 0, extension: None }
+    );
+    assert_eq!(
+        with(12),
+        LearnerInfo { server, protocol_version: 0x10000, config_version: 0, extension: None }
+    );
     let mut packet = decode(&golden("followerinfo"));
     packet.data = None;
-    let anonymous = LearnerInfo { server: None, protocol_version: 1, config_version: 0 };
+    let anonymous =
+        LearnerInfo { server: None, protocol_version: 1, config_version: 0, extension: None };
     let Ok(FromLearner::FollowerInfo { info, .. }) = FromLearner::from_packet(packet) else {
         panic!("a follower without data is anonymous");
     };
@@ -141,6 +152,7 @@ fn notifications_of_every_age() {
         version: 2,
         config: Some(ConfigText::new("server.1=h:2888:3888:participant\nversion=100000000")),
         proposed: None,
+        status: None,
     };
     assert_eq!(Notification::decode(&bytes), Ok(vote.clone()));
     let mut out = Vec::new();

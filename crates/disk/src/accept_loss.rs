@@ -1,0 +1,107 @@
+//! An operator's word that a server is to go on with what is left of its history.
+
+use std::path::PathBuf;
+
+use peer::Snapshot;
+use proto::Zxid;
+use storage::{RecoveryError, Salvage, State};
+use zab::Epoch;
+use zab::history::Position;
+use zab::integrity::{Integrity, Recovered};
+
+use crate::open::{ensemble, epoch};
+use crate::state::StateStore;
+use crate::{Files, Loaded, MemberOptions, OpenError, Scope, SnapshotJob};
+
+const SNAPSHOT_STEP_NODES: usize = 4096;
+
+/// What accepting the loss came to.
+#[derive(Debug, Clone, PartialEq, Eq)]
+pub struct Accepted {
+    /// Where the history ends now.
+    pub last: Zxid,
+    /// How far it had reached at least.
+    pub recorded: Zxid,
+    /// The files that were cut or taken away; each is kept in the `set-aside` folder beside it.
+    pub kept: Vec<PathBuf>,
+}
+
+impl Files {
+    /// Makes the readable beginning of the history the whole of it, and the server sound. Gives
+    /// `None` and changes nothing if it is sound already. The directories must be locked.
+    ///
+    /// # Errors
+    /// When the files are out of reach.
+    pub fn accept_data_loss(&self, is_member: bool) -> Result<Option<Accepted>, OpenError> {
+        if self.is_sound(is_member) {
+            return Ok(None);
+        }
+        let mut files = self.clone();
+        files.recovery.db_autocreate = true;
+        let mut store = StateStore::open(&files)?;
+        let recorded = store.valid().map_or(Zxid::ZERO, |state| {
+            state.lost.map_or(state.durable, |(_, zxid)| zxid.max(state.durable))
+        });
+        if is_member {
+            // Interrupted, it must not pass for sound with half of the work done.
+            store.incomplete.set()?;
+        }
+        store.lower(Zxid::ZERO)?;
+        let mut salvage = Salvage::new(&*files.vfs, &files.dirs);
+        let mut loaded = loop {
+            match files.load(Scope::Everything) {
+                Ok(loaded) => break loaded,
+                Err(refusal) => salvage.cut(refusal)?,
+            }
+        };
+        let last = loaded.restored.last_zxid;
+        if loaded.tree.digest_differs() || loaded.recovered.last_zxid < Zxid::ZERO {
+            files.write_snapshot(&mut loaded, &mut salvage)?;
+        }
+        let state = State { durable: last, ..store.state() };
+        if is_member {
+            // With its former epoch, what is left would win against a longer history.
+            let current = Epoch::of(last);
+            let accepted = epoch(store.epoch_files.promise(state.epochs)).max(current);
+            let position = Position { accepted, current, last, committed: Zxid::ZERO };
+            let member =
+                Recovered { position, integrity: Integrity::Sound, ensemble: ensemble(state) };
+            store.write_member(member, state)?;
+        } else {
+            store.write(state)?;
+        }
+        Ok(Some(Accepted { last, recorded, kept: salvage.kept() }))
+    }
+
+    fn is_sound(&self, is_member: bool) -> bool {
+        if !is_member {
+            return self.load(Scope::Everything).is_ok();
+        }
+        let opened = self.open_member(MemberOptions { is_only_voter: true, empty_votes: false });
+        opened.is_ok_and(|it| {
+            it.recovered.integrity == Integrity::Sound && !it.loaded.tree.digest_differs()
+        })
+    }
+
+    /// The tree as it is becomes the start of the history.
+    fn write_snapshot(
+        &self,
+        loaded: &mut Loaded,
+        salvage: &mut Salvage<'_>,
+    ) -> Result<(), RecoveryError> {
+        let Some(plan) = loaded.tree.begin_snapshot() else { return Ok(()) };
+        for file in storage::snapshots(&*self.vfs, &self.dirs.snap_dir())? {
+            if file.zxid == plan.zxid {
+                salvage.keep_copy(&file.path, "accept-data-loss: digest mismatch")?;
+            }
+        }
+        let snapshot = Snapshot { plan, sessions: loaded.restored.sessions.clone() };
+        let mut job = SnapshotJob::begin(self, &snapshot)?;
+        loop {
+            job.collect(&loaded.tree, SNAPSHOT_STEP_NODES);
+            if job.write()? {
+                return Ok(job.finish().map(drop)?);
+            }
+        }
+    }
+}

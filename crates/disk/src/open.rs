@@ -1,0 +1,240 @@
+//! What a server makes of its files when it starts.
+//!
+//! Damage ends a standalone server. A member starts without a vote instead, and leaves the files
+//! as they are until a leader's history replaces them: a volume that was only not mounted may
+//! still come back.
+
+use proto::Zxid;
+use storage::{Condition, EpochError, Epochs, RecoveryError, State};
+use thiserror::Error;
+use tracing::{error, warn};
+use zab::Epoch;
+use zab::election::Standing;
+use zab::history::Position;
+use zab::integrity::{EnsembleId, Integrity, Recovered};
+
+use crate::state::StateStore;
+use crate::{Disk, Files, Loaded, Scope};
+
+/// How a member treats its files.
+#[derive(Debug, Clone, Copy, Default)]
+pub struct MemberOptions {
+    /// Whether there is no other voter to be repaired from.
+    pub is_only_voter: bool,
+    /// Whether a server without a record of any epoch votes as in Java (`oxkeeper.emptyServerVotes`).
+    pub empty_votes: bool,
+}
+
+/// What a server starts with.
+pub struct Opened {
+    /// The tree; an empty one if the files give none.
+    pub loaded: Loaded,
+    /// Where it goes on writing.
+    pub disk: Disk,
+    /// Epochs and integrity; of no use to a standalone server.
+    pub recovered: Recovered,
+}
+
+/// Why a server does not start on its files.
+#[derive(Debug, Error)]
+pub enum OpenError {
+    /// They give no history.
+    #[error("{0}")]
+    Recovery(#[from] RecoveryError),
+    /// The epochs do not belong to it.
+    #[error("{0}; restore a backup, or run `oxkeeper accept-data-loss`")]
+    Epochs(EpochError),
+    /// A repair was begun, and there is nobody to complete it.
+    #[error(
+        "the history here is marked as damaged or incomplete, and there is no other voter to \
+         repair it from; restore a backup, or run `oxkeeper accept-data-loss`"
+    )]
+    Unrepaired,
+}
+
+impl From<storage::Error> for OpenError {
+    fn from(error: storage::Error) -> Self {
+        OpenError::Recovery(error.into())
+    }
+}
+
+impl OpenError {
+    /// Whether there is only no space left.
+    pub fn is_disk_full(&self) -> bool {
+        matches!(self, OpenError::Recovery(RecoveryError::Storage(error)) if error.is_disk_full())
+    }
+
+    fn is_damage(&self) -> bool {
+        match self {
+            OpenError::Recovery(error) => error.is_damage(),
+            OpenError::Epochs(_) | OpenError::Unrepaired => true,
+        }
+    }
+}
+
+impl Files {
+    /// Reads the files of a standalone server.
+    ///
+    /// # Errors
+    /// When they do not give a whole history.
+    pub fn open_standalone(&self) -> Result<Opened, OpenError> {
+        let loaded = self.load(Scope::Everything)?;
+        let mut store = StateStore::open(self)?;
+        let last = loaded.restored.last_zxid;
+        if store.valid().is_none() {
+            store.written = None;
+        }
+        store.checkpoint(last, last, false);
+        let disk = Disk::new(self.clone(), store, last, None);
+        Ok(Opened { loaded, disk, recovered: Recovered::default() })
+    }
+
+    /// Reads the files of a member of an ensemble.
+    ///
+    /// # Errors
+    /// When they are out of reach, or damaged and there is no other voter.
+    pub fn open_member(&self, options: MemberOptions) -> Result<Opened, OpenError> {
+        let is_marked_new = storage::is_marked_new(&*self.vfs, &self.dirs);
+        let loaded = self.load(Scope::Everything);
+        let mut store = StateStore::open(self)?;
+        let (loaded, found) = match loaded {
+            Ok(loaded) => {
+                let found = self.inspect(&store, &loaded, is_marked_new, options);
+                (loaded, found)
+            }
+            Err(error) => (self.load_nothing(), Err(error.into())),
+        };
+        let (recovered, damage) = match found {
+            Ok(recovered) => (recovered, None),
+            Err(error) if !error.is_damage() || options.is_only_voter => return Err(error),
+            Err(error) => (self.damaged(&store), Some(damage_text(&error))),
+        };
+        let last = loaded.restored.last_zxid;
+        match &damage {
+            Some(damage) => error!(
+                "Damaged data: {damage}. This server neither serves nor votes until it has repaired \
+                 itself from the leader"
+            ),
+            None if recovered.integrity == Integrity::Uninitialized => {
+                warn!(
+                    "there is no history here that could be relied on: it has to come from a leader"
+                );
+            }
+            None => record_start(&mut store, recovered)?,
+        }
+        store.member = Some(recovered);
+        Ok(Opened { loaded, disk: Disk::new(self.clone(), store, last, damage), recovered })
+    }
+
+    /// Epochs and integrity of a history that could be read.
+    fn inspect(
+        &self,
+        store: &StateStore,
+        loaded: &Loaded,
+        is_marked_new: bool,
+        options: MemberOptions,
+    ) -> Result<Recovered, OpenError> {
+        let (state, last) = (store.valid(), loaded.restored.last_zxid);
+        let is_declared_new = is_marked_new && last == Zxid::ZERO;
+        let has_java_run = state.is_none() && store.written.is_some();
+        let is_unrepaired = state.is_some_and(|state| state.condition == Condition::Damaged)
+            || (store.incomplete.is_set() && !has_java_run);
+        let is_missing = loaded.recovered.last_zxid < Zxid::ZERO;
+        if is_missing && !self.recovery.db_autocreate {
+            return Ok(Recovered { integrity: Integrity::Uninitialized, ..self.damaged(store) });
+        }
+        if is_unrepaired && !is_declared_new {
+            return Err(OpenError::Unrepaired);
+        }
+        let copy = store.written.and_then(|state| state.epochs);
+        let epochs = store.epochs.load(last, copy).map_err(|error| match error {
+            EpochError::Storage(error) => error.into(),
+            error => OpenError::Epochs(error),
+        })?;
+        let has_promised = store.epoch_files.promise(None) > 0;
+        let integrity = match state.filter(|state| state.epochs.is_some()) {
+            _ if is_declared_new => Integrity::Sound,
+            // An empty directory beside histories that were set aside.
+            _ if is_missing => return Err(OpenError::Unrepaired),
+            _ if options.empty_votes => Integrity::Sound,
+            Some(State { condition: Condition::Joining, .. }) => Integrity::Joining,
+            Some(State { condition: Condition::New, .. }) if Some(epochs) == copy => Integrity::New,
+            None if !has_promised => Integrity::New,
+            _ => Integrity::Sound,
+        };
+        let committed = state.map_or(Zxid::ZERO, |state| state.committed);
+        let (accepted, current) = (epoch(epochs.accepted), epoch(epochs.current));
+        let position = Position { accepted, current, last, committed };
+        Ok(Recovered { position, integrity, ensemble: store.written.and_then(ensemble) })
+    }
+
+    /// What is still known of a history that cannot be used.
+    fn damaged(&self, store: &StateStore) -> Recovered {
+        let copy = store.written.and_then(|state| state.epochs);
+        let had = store.valid().and_then(|state| match state.condition {
+            Condition::Damaged => state.lost,
+            _ => copy
+                .filter(|_| self.ends_as_recorded(&state))
+                .map(|copy| (copy.current, state.durable)),
+        });
+        let had = had.map(|(peer_epoch, zxid)| Standing { peer_epoch, zxid });
+        let position = Position {
+            accepted: epoch(store.epoch_files.promise(copy)),
+            current: epoch(copy.map_or(0, |copy| copy.current)),
+            ..Position::default()
+        };
+        Recovered {
+            position,
+            integrity: Integrity::Damaged { had },
+            ensemble: store.written.and_then(ensemble),
+        }
+    }
+
+    /// After an orderly stop; whoever has written since has begun another log.
+    fn ends_as_recorded(&self, state: &State) -> bool {
+        let logs = storage::logs(&*self.vfs, &self.dirs.log_dir());
+        state.is_closed && logs.is_ok_and(|logs| logs.iter().all(|log| log.zxid <= state.durable))
+    }
+}
+
+/// Brings state file and epoch files up to date with what was found.
+fn record_start(store: &mut StateStore, recovered: Recovered) -> storage::Result<()> {
+    let Position { accepted, current, last, committed } = recovered.position;
+    let epochs = Epochs { accepted: accepted.0.into(), current: current.0.into() };
+    let found = store.epoch_files;
+    let are_intact =
+        (found.accepted, found.current) == (Some(epochs.accepted), Some(epochs.current));
+    if !are_intact && store.written.is_some_and(|state| state.epochs.is_some()) {
+        warn!(
+            "acceptedEpoch and currentEpoch say {found}; they are restored to {accepted} and {current} \
+             from {}",
+            storage::STATE_FILE
+        );
+    }
+    let state = State {
+        durable: last,
+        committed,
+        is_closed: false,
+        epoch_ends: store.epoch_ends,
+        ..store.state()
+    };
+    store.write_member(recovered, state)
+}
+
+/// The cause without the advice for a server that is alone.
+fn damage_text(error: &OpenError) -> String {
+    match error {
+        OpenError::Unrepaired => "the history here is marked as damaged or incomplete".to_owned(),
+        OpenError::Epochs(error) => error.to_string(),
+        OpenError::Recovery(error) => error.cause(),
+    }
+}
+
+pub(crate) fn epoch(number: i64) -> Epoch {
+    Epoch(u32::try_from(number).unwrap_or_default())
+}
+
+pub(crate) fn ensemble(state: State) -> Option<EnsembleId> {
+    (state.ensemble != 0)
+        .then_some(EnsembleId { value: state.ensemble, is_confirmed: state.is_confirmed })
+}

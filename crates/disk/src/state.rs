@@ -1,0 +1,185 @@
+//! Keeps state file, epoch files and the mark of an incomplete history in step.
+
+use proto::Zxid;
+use storage::{
+    Condition, Doubt, EpochEnds, EpochFiles, EpochStore, Epochs, Result, State, StateFile,
+};
+use tracing::warn;
+use zab::Epoch;
+use zab::disk::Durable;
+use zab::integrity::{Integrity, Recovered};
+
+use crate::Files;
+
+/// What the disk remembers about its history.
+#[derive(Debug)]
+pub(crate) struct StateStore {
+    file: StateFile,
+    /// What the file says; `None` while there is none.
+    pub(crate) written: Option<State>,
+    pub(crate) epochs: EpochStore,
+    /// What the epoch files say.
+    pub(crate) epoch_files: EpochFiles,
+    pub(crate) incomplete: Doubt,
+    /// Epochs, integrity and ensemble; `None` for a standalone server.
+    pub(crate) member: Option<Recovered>,
+    /// Where epochs end, in what was appended, durable or not.
+    pub(crate) epoch_ends: EpochEnds,
+    /// Whether the last checkpoint failed.
+    is_failing: bool,
+}
+
+impl StateStore {
+    /// Reads the files and changes none.
+    pub(crate) fn open(files: &Files) -> Result<Self> {
+        let (vfs, dir) = (&files.vfs, files.dirs.snap_dir());
+        let (file, written) = StateFile::open(vfs.clone(), &dir)?;
+        if file.is_damaged() {
+            let path = dir.join(storage::STATE_FILE);
+            warn!(
+                "{} is damaged and is made anew: a lost end of the log is not noticed at this start",
+                path.display()
+            );
+        }
+        let epochs = EpochStore::new(vfs.clone(), &dir);
+        let (epoch_files, incomplete) = (epochs.files()?, Doubt::new(vfs.clone(), &dir));
+        let valid = written.filter(|state| !state.is_outdated_by(&epoch_files));
+        let epoch_ends = valid.map(|state| state.epoch_ends).unwrap_or_default();
+        Ok(StateStore {
+            file,
+            written,
+            epochs,
+            epoch_files,
+            incomplete,
+            member: None,
+            epoch_ends,
+            is_failing: false,
+        })
+    }
+
+    /// What the file says, unless a program that does not keep it has gone on to a later epoch.
+    pub(crate) fn valid(&self) -> Option<State> {
+        self.written.filter(|state| !state.is_outdated_by(&self.epoch_files))
+    }
+
+    pub(crate) fn state(&self) -> State {
+        self.written.unwrap_or_default()
+    }
+
+    pub(crate) fn is_damaged(&self) -> bool {
+        self.member.is_some_and(|member| !member.integrity.has_usable_history())
+    }
+
+    /// Makes a change of epochs, integrity or ensemble durable; the history reaches `durable`.
+    pub(crate) fn persist(&mut self, change: Durable, durable: Zxid) -> Result<()> {
+        let Some(mut member) = self.member else { return Ok(()) };
+        let mut state = self.state();
+        if let Durable::CurrentEpoch(_) = change {
+            // From here on it votes with what it has received.
+            state.durable = state.durable.max(durable);
+            state.epoch_ends = self.epoch_ends.upto(state.durable);
+            // A write that found no room is repeated, and may have counted already.
+            let is_repair = matches!(member.integrity, Integrity::Damaged { .. });
+            state.repairs += u64::from(is_repair && state.condition != Condition::Sound);
+        }
+        member.note(change);
+        self.write_member(member, state)
+    }
+
+    /// The state file is the truth. It rises before the epoch files and falls behind them, so that
+    /// they are ahead of it only after a run of Java.
+    pub(crate) fn write_member(&mut self, member: Recovered, mut state: State) -> Result<()> {
+        let number = |epoch: Epoch| i64::from(epoch.0);
+        let epochs = Epochs {
+            accepted: number(member.position.accepted),
+            current: number(member.position.current),
+        };
+        (state.condition, state.lost) = match member.integrity {
+            Integrity::Sound => (Condition::Sound, None),
+            Integrity::New => (Condition::New, None),
+            Integrity::Joining => (Condition::Joining, None),
+            Integrity::Uninitialized => (Condition::Damaged, Some((0, Zxid::ZERO))),
+            Integrity::Damaged { had } => {
+                (Condition::Damaged, had.map(|had| (had.peer_epoch, had.zxid)))
+            }
+        };
+        state.epochs = Some(epochs);
+        state.ensemble = member.ensemble.map_or(0, |id| id.value);
+        state.is_confirmed = member.ensemble.is_some_and(|id| id.is_confirmed);
+        if self.epoch_files.current > Some(epochs.current) {
+            self.write_current(epochs.current)?;
+        }
+        if self.epoch_files.accepted > Some(epochs.accepted) {
+            self.write_accepted(epochs.accepted)?;
+        }
+        self.write(state)?;
+        self.write_accepted(epochs.accepted)?;
+        self.write_current(epochs.current)?;
+        if member.integrity == Integrity::Sound {
+            self.incomplete.clear()?;
+        }
+        self.member = Some(member);
+        Ok(())
+    }
+
+    /// The history is about to end at `end` at the latest.
+    pub(crate) fn lower(&mut self, end: Zxid) -> Result<()> {
+        let mut state = self.state();
+        (state.durable, state.committed) = (state.durable.min(end), state.committed.min(end));
+        self.epoch_ends = self.epoch_ends.upto(end);
+        (state.epoch_ends, state.is_closed) = (state.epoch_ends.upto(end), false);
+        match self.member {
+            Some(member) => self.write_member(member, state),
+            None => self.write(state),
+        }
+    }
+
+    /// Records how far the history reaches. A failure costs only the chance to notice a loss.
+    pub(crate) fn checkpoint(&mut self, durable: Zxid, committed: Zxid, is_closed: bool) {
+        let before = self.state();
+        let committed = committed.min(durable).max(before.committed);
+        let epoch_ends = self.epoch_ends.upto(durable);
+        let state = State { durable, committed, is_closed, epoch_ends, ..before };
+        if self.is_damaged() || self.written == Some(state) {
+            return;
+        }
+        let written = self.file.write_once(&state);
+        if let Err(error) = &written
+            && !self.is_failing
+        {
+            warn!(
+                "{error}. Until that works, a lost end of the transaction log may not be noticed"
+            );
+        }
+        self.is_failing = written.is_err();
+        if written.is_ok() {
+            self.written = Some(state);
+        }
+    }
+
+    pub(crate) fn write(&mut self, state: State) -> Result<()> {
+        // After a failure either slot may hold anything.
+        if self.written != Some(state) || self.is_failing {
+            self.is_failing = true;
+            self.file.write(&state)?;
+            (self.written, self.is_failing) = (Some(state), false);
+        }
+        Ok(())
+    }
+
+    fn write_accepted(&mut self, epoch: i64) -> Result<()> {
+        if self.epoch_files.accepted != Some(epoch) {
+            self.epochs.set_accepted(epoch)?;
+            self.epoch_files.accepted = Some(epoch);
+        }
+        Ok(())
+    }
+
+    fn write_current(&mut self, epoch: i64) -> Result<()> {
+        if self.epoch_files.current != Some(epoch) {
+            self.epochs.set_current(epoch)?;
+            self.epoch_files.current = Some(epoch);
+        }
+        Ok(())
+    }
+}

@@ -1,0 +1,34 @@
+//! When the disk records how far its history reaches, so that a later loss of its end is noticed.
+
+use proto::Zxid;
+
+/// So long after a write at most; at most so often.
+const CHECKPOINT_DELAY_MS: i64 = 500;
+
+#[derive(Debug, Default)]
+pub(crate) struct Checkpoints {
+    /// How far the log is durable, as far as the disk has said since the start.
+    pub(crate) durable: Zxid,
+    /// What was durable and committed at the last one.
+    recorded: (Zxid, Zxid),
+    due_ms: Option<i64>,
+}
+
+impl Checkpoints {
+    pub(crate) fn due_ms(&self) -> Option<i64> {
+        self.due_ms
+    }
+
+    /// Whether one is to be made now.
+    pub(crate) fn poll(&mut self, now_ms: i64, committed: Zxid) -> bool {
+        let position = (self.durable, committed);
+        if self.due_ms.take_if(|due_ms| *due_ms <= now_ms).is_some() {
+            self.recorded = position;
+            return true;
+        }
+        if position != self.recorded {
+            self.due_ms.get_or_insert(now_ms + CHECKPOINT_DELAY_MS);
+        }
+        false
+    }
+}

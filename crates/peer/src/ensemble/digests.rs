@@ -1,0 +1,34 @@
+//! What the member is told of the tree's digests.
+
+use tree::DataTree;
+use zab::member::{self, Digests};
+
+use crate::Peer;
+
+/// Of the zxids that are multiples of each of these, the newest two are named. Servers that are
+/// milliseconds apart then have one in common at any write rate.
+const SAMPLE_STEPS: [i64; 3] = [128, 1024, 8192];
+
+impl Peer {
+    pub(crate) fn tell_digests(&mut self, tree: &DataTree) {
+        let mut recent = Vec::new();
+        if let Some(current) = tree.current_digest() {
+            let sample =
+                |step| tree.digest_log().rev().filter(move |at| at.zxid.0 % step == 0).take(2);
+            let samples = SAMPLE_STEPS.into_iter().flat_map(sample).chain([current]);
+            recent.extend(samples.map(|at| (at.zxid, at.digest)));
+            recent.sort_unstable_by(|a, b| b.cmp(a));
+            recent.dedup();
+        }
+        self.feed(member::Input::Digests(Digests { recent, differs: tree.digest_differs() }));
+    }
+
+    /// After a mismatch the member asks the others which tree is right.
+    pub(crate) fn verify_tree(&mut self, tree: &DataTree) {
+        let now_ms = self.now.monotonic_ms;
+        if tree.digest_differs() && self.member_of().is_some_and(|it| it.would_verify(now_ms)) {
+            self.tell_digests(tree);
+            self.settle(tree);
+        }
+    }
+}

@@ -1,0 +1,131 @@
+//! Disks that lose or change what they had, and trees that diverge. Always on a minority.
+
+use std::collections::BTreeSet;
+
+use proto::{Data, OpCode, ServerId, SessionId, Txn, TxnHeader};
+use tree::Watches;
+
+use super::World;
+use crate::drive::Damage;
+use crate::entry::holds;
+use crate::machine::{DIVERGING_PATH, Machine};
+
+impl World {
+    /// The servers that nobody may count on.
+    pub(super) fn unsound(&self) -> BTreeSet<ServerId> {
+        let is_unsound = |m: &&Machine| !m.disk.is_whole() || self.diverged.contains(&m.id);
+        self.machines.values().filter(is_unsound).map(|machine| machine.id).collect()
+    }
+
+    /// Whether the sound servers are a quorum without this one. They may be down, or lag behind.
+    pub(super) fn can_lose_disk(&self, id: ServerId) -> bool {
+        let unsound = self.unsound();
+        let is_spare = match self.knobs.reconfig {
+            // The next list may need any of them.
+            true => unsound.is_empty() && self.machines.values().all(Machine::is_serving),
+            false => self.quorums.is_quorum(|server| server != id && !unsound.contains(&server)),
+        };
+        is_spare && self.can_do_without(id) && !unsound.contains(&id)
+    }
+
+    pub(super) fn lose_disk(&mut self, id: ServerId, down_ms: i64) {
+        self.crash(id, true, down_ms);
+        self.note(format_args!("{id} loses its disk"));
+        self.machine(id).disk.wipe();
+        self.ghost.forget_disk(id);
+    }
+
+    /// The server loses power some time after its last write, and its files are damaged.
+    pub(super) fn crash_and_damage(&mut self, id: ServerId, down_ms: i64) {
+        if self.can_lose_disk(id) && self.machine(id).disk.checkpoint_now() {
+            self.crash(id, true, down_ms);
+            let (_, damage) = self.rng.one_of(&Damage::ALL);
+            self.damage(id, damage);
+        }
+    }
+
+    /// Gives whether there was a file for it.
+    pub(super) fn damage(&mut self, id: ServerId, damage: Damage) -> bool {
+        let mut rng = self.rng.clone();
+        let file = self.machine(id).disk.damage(damage, &mut rng);
+        self.rng = rng;
+        self.note(format_args!("{id} has damage {damage:?}: {file:?}"));
+        file.is_some()
+    }
+
+    /// Gives whether it belonged to an ensemble before.
+    pub(super) fn swap_disk(&mut self, id: ServerId) -> bool {
+        self.note(format_args!("{id} gets the disk of another ensemble"));
+        self.ghost.forget_disk(id);
+        self.machine(id).disk.make_foreign().is_some()
+    }
+
+    pub(super) fn crash_and_swap(&mut self, id: ServerId, down_ms: i64) {
+        // Only a server that knows its own ensemble can tell another one from it.
+        let all_know = self.machines.values().all(|m| m.disk.record.has_ensemble_id());
+        if all_know
+            && self.unsound().is_empty()
+            && self.can_lose_disk(id)
+            && self.machine(id).disk.checkpoint_now()
+        {
+            self.crash(id, true, down_ms);
+            self.swap_disk(id);
+        }
+    }
+
+    /// The whole disk goes back to an earlier start. Nothing on it shows that, so it is harmless
+    /// only while every other voter has what this one forgets.
+    pub(super) fn roll_back(&mut self, id: ServerId, down_ms: i64) {
+        let own = &self.machines[&id].disk.record;
+        let has_it = |voter: ServerId| {
+            let other = &self.machines[&voter].disk.record;
+            holds(&other.durable, &own.known)
+                && other.current == own.accepted
+                && other.accepted == own.accepted
+        };
+        let is_harmless =
+            self.quorums.voters().into_iter().all(has_it) && self.machines[&id].disk.is_idle();
+        if is_harmless
+            && !self.knobs.reconfig
+            && self.unsound().is_empty()
+            && self.can_lose_disk(id)
+        {
+            self.crash(id, true, down_ms);
+            if self.machine(id).disk.roll_back() {
+                self.note(format_args!("{id} has its disk rolled back"));
+                self.ghost.forget_disk(id);
+                self.ghost.forget_promises(id);
+            }
+        }
+    }
+
+    pub(super) fn diverge_if_spare(&mut self, id: ServerId) {
+        // A majority has to be able to say which tree is right.
+        if self.unsound().is_empty() && self.can_lose_disk(id) && self.machines[&id].is_serving() {
+            self.diverge(id);
+        }
+    }
+
+    /// A node changes in memory, as by a bug or a bad memory cell.
+    pub(super) fn diverge(&mut self, id: ServerId) {
+        self.note(format_args!("{id} diverges"));
+        let Some(server) = &mut self.machine(id).server else { return };
+        let (zxid, op) = (server.tree.last_processed(), OpCode::SetData.code());
+        let header = TxnHeader { client_id: SessionId(0), cxid: 0, zxid, time_ms: 0, op };
+        let txn =
+            Txn::SetData { path: DIVERGING_PATH.into(), data: Data::new(b"wrong"), version: 7 };
+        server.tree.apply(&header, &txn, None, &mut Watches::with_seed(1), &mut Vec::new());
+        self.diverged.insert(id);
+        self.has_wrong_digests = true;
+    }
+
+    /// A server has read its tree from files. A wrong one may have been in them, or in a snapshot
+    /// that a leader has sent before anybody could know.
+    pub(super) fn tree_loaded(&mut self, id: ServerId) {
+        match self.machines[&id].has_diverged() {
+            true => _ = self.diverged.insert(id),
+            false => _ = self.diverged.remove(&id),
+        }
+        self.has_spread |= self.diverged.len() > 1;
+    }
+}

@@ -1,0 +1,51 @@
+//! Who reaches a quorum. A server that does not cannot lead, however good its history is: if it
+//! were elected through others that pass its vote on, every attempt would run into a timeout.
+
+use std::collections::BTreeSet;
+
+use proto::ServerId;
+
+use crate::quorum::Quorums;
+
+#[derive(Debug, Default)]
+pub(super) struct Connectivity {
+    /// Who has been heard since the last role ended.
+    heard: BTreeSet<ServerId>,
+    /// Voters that say that they hear no quorum, this server among them.
+    isolated: BTreeSet<ServerId>,
+}
+
+impl Connectivity {
+    pub(super) fn isolated(&self) -> &BTreeSet<ServerId> {
+        &self.isolated
+    }
+
+    pub(super) fn heard(&mut self, server: ServerId) {
+        self.heard.insert(server);
+    }
+
+    pub(super) fn lost(&mut self, server: ServerId) {
+        self.heard.remove(&server);
+    }
+
+    /// Gives whether that is news.
+    pub(super) fn set_isolated(&mut self, server: ServerId, is_isolated: bool) -> bool {
+        match is_isolated {
+            true => self.isolated.insert(server),
+            false => self.isolated.remove(&server),
+        }
+    }
+
+    pub(super) fn hears_quorum(&self, me: ServerId, quorums: &Quorums) -> bool {
+        quorums.is_quorum(|server| server == me || self.heard.contains(&server))
+    }
+
+    pub(super) fn role_ended(&mut self) {
+        self.heard.clear();
+    }
+
+    /// Servers that have found a leader do not say that they are isolated no more.
+    pub(super) fn established(&mut self) {
+        self.isolated.clear();
+    }
+}

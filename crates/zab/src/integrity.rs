@@ -1,0 +1,166 @@
+//! Whether a member can vouch for its history, and what changes that.
+//!
+//! ```text
+//!  New ──first promise──────────────────────────────► Sound ──digest outvoted, other ensemble──┐
+//!   └──meets history──► Joining ──┐                     ▲                                      ▼
+//!                 Uninitialized ──┴──has a leader's history (currentEpoch is written)─────  Damaged
+//! ```
+//!
+//! Only a sound server, or a new one among new ones, counts in an election.
+
+use proto::{ServerId, Zxid};
+use thiserror::Error;
+
+use crate::Epoch;
+use crate::disk::Durable;
+use crate::election::Standing;
+use crate::history::Position;
+
+/// What a member knows about the completeness of its own files.
+#[derive(Debug, Clone, Copy, PartialEq, Eq, Default)]
+pub enum Integrity {
+    /// It has every promise that it gave and every transaction that it acknowledged.
+    #[default]
+    Sound,
+    /// It has no record of any promise: it is new, wiped, restored from a backup, or was standalone.
+    New,
+    /// It was [new](Integrity::New) and met an ensemble, of which it may have been a member.
+    Joining,
+    /// It is empty and `db.autocreate` is off: only an established leader may fill it.
+    Uninitialized,
+    /// Its history is unreadable, incomplete or wrong.
+    Damaged {
+        /// How far it reached, if that is known exactly.
+        had: Option<Standing>,
+    },
+}
+
+impl Integrity {
+    /// Whether its vote counts without further conditions.
+    pub fn may_vote(self) -> bool {
+        matches!(self, Integrity::Sound | Integrity::New)
+    }
+
+    /// Whether what is on its disk may be continued instead of replaced.
+    pub fn has_usable_history(self) -> bool {
+        matches!(self, Integrity::Sound | Integrity::New | Integrity::Joining)
+    }
+}
+
+/// A random number that tells the data of one ensemble from that of another.
+///
+/// A leader assigns it, a quorum stores it before the epoch is established, and only then it is
+/// confirmed. So every later leader finds it, and an ensemble never confirms two.
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+pub struct EnsembleId {
+    /// Never 0.
+    pub value: u64,
+    /// Whether a leader was established with it.
+    pub is_confirmed: bool,
+}
+
+impl EnsembleId {
+    /// The value, if it is binding.
+    pub fn confirmed(id: Option<Self>) -> Option<u64> {
+        id.filter(|id| id.is_confirmed).map(|id| id.value)
+    }
+
+    /// Whether two servers certainly belong to different ensembles.
+    pub fn conflict(one: Option<Self>, other: Option<Self>) -> bool {
+        Self::confirmed(one).zip(Self::confirmed(other)).is_some_and(|(one, other)| one != other)
+    }
+}
+
+/// Why a running member stops relying on its history.
+#[derive(Debug, Clone, Copy, PartialEq, Eq, Error)]
+pub enum Cause {
+    /// A new server met one with history.
+    #[error("it has no record of any epoch, and server {0} has history")]
+    MetHistory(ServerId),
+    /// An ensemble without a single transaction met a voter with data from elsewhere.
+    #[error("the ensemble has no transaction yet, and server {0} brings data")]
+    Superseded(ServerId),
+    /// A quorum has another ensemble id.
+    #[error(
+        "its data is of ensemble {own:016x}, but a quorum of servers is ensemble {others:016x}"
+    )]
+    OtherEnsemble {
+        /// The id here.
+        own: u64,
+        /// Theirs.
+        others: u64,
+    },
+    /// A quorum has another digest at this zxid.
+    #[error("digest mismatch at {0}: its tree differs from that of the other servers")]
+    Diverged(Zxid),
+    /// The tree that its files give does not have the digest that they state.
+    #[error(
+        "digest mismatch: its snapshot and transaction logs do not give the tree that they state"
+    )]
+    InconsistentFiles,
+    /// The leader's history lacks a transaction that is known here as committed.
+    #[error("the leader's history lacks {0}, which was committed: acknowledged writes are lost")]
+    LeaderLacks(Zxid),
+}
+
+/// A member gives up its vote until it has a leader's history.
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+pub struct Distrust {
+    /// Why.
+    pub cause: Cause,
+    /// How far its history reaches.
+    pub had: Standing,
+}
+
+/// What the disk of a member holds.
+#[derive(Debug, Clone, Copy, PartialEq, Eq, Default)]
+pub struct Recovered {
+    /// Its epochs and history. Without [usable history](Integrity::has_usable_history) only the
+    /// promise means something.
+    pub position: Position,
+    /// Whether they can be relied on.
+    pub integrity: Integrity,
+    /// The ensemble that they belong to.
+    pub ensemble: Option<EnsembleId>,
+}
+
+impl Recovered {
+    /// Follows what the disk has done. Disk and protocol share this, so that they cannot disagree.
+    pub fn note(&mut self, durable: Durable) {
+        match durable {
+            Durable::AcceptedEpoch(epoch) => {
+                self.position.accepted = self.position.accepted.max(epoch);
+                if self.integrity == Integrity::New {
+                    self.integrity = Integrity::Sound;
+                }
+            }
+            Durable::CurrentEpoch(epoch) => {
+                self.position.accepted = self.position.accepted.max(epoch);
+                self.position.current = epoch;
+                self.integrity = Integrity::Sound;
+            }
+            Durable::EnsembleId(id) => self.ensemble = Some(id),
+            Durable::Distrusted(distrust) => self.distrust(distrust),
+            Durable::Log { .. } | Durable::Truncated { .. } | Durable::Snapshot { .. } => {}
+        }
+    }
+
+    fn distrust(&mut self, Distrust { cause, had }: Distrust) {
+        self.integrity = match cause {
+            Cause::MetHistory(_) => Integrity::Joining,
+            Cause::Superseded(_) => {
+                (self.position.current, self.ensemble) = (Epoch::ZERO, None);
+                Integrity::Joining
+            }
+            // For this ensemble the disk is as good as empty.
+            Cause::OtherEnsemble { .. } => {
+                (self.position.accepted, self.position.current) = (Epoch::ZERO, Epoch::ZERO);
+                self.ensemble = None;
+                Integrity::Damaged { had: Some(Standing::default()) }
+            }
+            Cause::Diverged(_) | Cause::InconsistentFiles | Cause::LeaderLacks(_) => {
+                Integrity::Damaged { had: Some(had) }
+            }
+        };
+    }
+}

@@ -1,0 +1,180 @@
+//! What only Oxkeeper servers say to each other. It stands behind the fields that Java reads, and
+//! begins with a tag, so that bytes of another origin are ignored.
+
+use jute::{Put, Reader};
+use proto::Zxid;
+
+use crate::Epoch;
+use crate::election::Standing;
+use crate::integrity::{EnsembleId, Integrity};
+
+const TAG: i32 = 0x6f78_0001;
+/// More digests than any server sends.
+const DIGESTS_MAX: usize = 64;
+
+/// What leader and learner add to FOLLOWERINFO, OBSERVERINFO and LEADERINFO.
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+pub struct Extension {
+    /// How long the sender lets its peer be silent, ms; 0 if it wants no heartbeats.
+    pub heartbeat_timeout_ms: i64,
+    /// The sender's ensemble.
+    pub ensemble: Option<EnsembleId>,
+}
+
+impl Extension {
+    pub(super) fn encode(&self, out: &mut Vec<u8>) {
+        out.put_i32(TAG);
+        out.put_i64(self.heartbeat_timeout_ms);
+        put_ensemble(self.ensemble, out);
+    }
+
+    pub(super) fn decode(r: &mut Reader<'_>) -> Option<Self> {
+        r.i32().ok().filter(|tag| *tag == TAG)?;
+        Some(Extension { heartbeat_timeout_ms: r.i64().ok()?, ensemble: ensemble(r)? })
+    }
+}
+
+/// What a server says about itself with each vote.
+#[derive(Debug, Clone, PartialEq, Eq, Default)]
+pub struct Status {
+    /// Whether its files can be relied on.
+    pub integrity: Integrity,
+    /// Whether the latest digest in its history was not that of its tree.
+    pub digest_differs: bool,
+    /// Whether it started that way, and nobody has confirmed its tree yet. It abstains meanwhile.
+    pub is_unverified: bool,
+    /// Whether it looks for a leader and does not hear from a quorum.
+    pub is_isolated: bool,
+    /// Whether it wants the receiver's status in return.
+    pub wants_reply: bool,
+    /// Its promise.
+    pub accepted: Epoch,
+    /// Where its own history ends, whoever it votes for.
+    pub standing: Standing,
+    /// Its ensemble.
+    pub ensemble: Option<EnsembleId>,
+    /// Digests of its tree at recent zxids, the newest first.
+    pub digests: Vec<(Zxid, i64)>,
+}
+
+impl Status {
+    pub(super) fn encode(&self, out: &mut Vec<u8>) {
+        out.put_i32(TAG);
+        match self.integrity {
+            Integrity::Sound => out.put_u8(0),
+            Integrity::New => out.put_u8(1),
+            Integrity::Joining => out.put_u8(2),
+            Integrity::Uninitialized => out.put_u8(3),
+            Integrity::Damaged { had: None } => out.put_u8(4),
+            Integrity::Damaged { had: Some(had) } => {
+                out.put_u8(5);
+                put_standing(had, out);
+            }
+        }
+        for flag in [self.digest_differs, self.is_unverified, self.is_isolated, self.wants_reply] {
+            out.put_bool(flag);
+        }
+        out.put_i32(self.accepted.0 as i32);
+        put_standing(self.standing, out);
+        put_ensemble(self.ensemble, out);
+        out.put_count(Some(self.digests.len()));
+        for (zxid, digest) in &self.digests {
+            out.put_i64(zxid.0);
+            out.put_i64(*digest);
+        }
+    }
+
+    pub(super) fn decode(r: &mut Reader<'_>) -> Option<Self> {
+        r.i32().ok().filter(|tag| *tag == TAG)?;
+        let integrity = match r.u8().ok()? {
+            0 => Integrity::Sound,
+            1 => Integrity::New,
+            2 => Integrity::Joining,
+            3 => Integrity::Uninitialized,
+            5 => Integrity::Damaged { had: Some(standing(r)?) },
+            _ => Integrity::Damaged { had: None },
+        };
+        Some(Status {
+            integrity,
+            digest_differs: r.bool().ok()?,
+            is_unverified: r.bool().ok()?,
+            is_isolated: r.bool().ok()?,
+            wants_reply: r.bool().ok()?,
+            accepted: Epoch(u32::try_from(r.i32().ok()?).ok()?),
+            standing: standing(r)?,
+            ensemble: ensemble(r)?,
+            digests: digests(r)?,
+        })
+    }
+}
+
+fn put_standing(standing: Standing, out: &mut Vec<u8>) {
+    out.put_i64(standing.peer_epoch);
+    out.put_i64(standing.zxid.0);
+}
+
+fn standing(r: &mut Reader<'_>) -> Option<Standing> {
+    Some(Standing { peer_epoch: r.i64().ok()?, zxid: Zxid(r.i64().ok()?) })
+}
+
+fn put_ensemble(id: Option<EnsembleId>, out: &mut Vec<u8>) {
+    out.put_i64(id.map_or(0, |id| id.value as i64));
+    out.put_bool(id.is_some_and(|id| id.is_confirmed));
+}
+
+/// The outer `None` is a message that ends too early.
+fn ensemble(r: &mut Reader<'_>) -> Option<Option<EnsembleId>> {
+    let (value, is_confirmed) = (r.i64().ok()? as u64, r.bool().ok()?);
+    Some((value != 0).then_some(EnsembleId { value, is_confirmed }))
+}
+
+fn digests(r: &mut Reader<'_>) -> Option<Vec<(Zxid, i64)>> {
+    let count = r.count().ok()?.filter(|count| *count <= DIGESTS_MAX)?;
+    (0..count).map(|_| Some((Zxid(r.i64().ok()?), r.i64().ok()?))).collect()
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    const ENSEMBLE: Option<EnsembleId> = Some(EnsembleId { value: u64::MAX, is_confirmed: true });
+
+    #[test]
+    fn a_status_is_read_whole_or_not_at_all() {
+        use Integrity::{Damaged, Joining, New, Sound, Uninitialized};
+        let standing = Standing { peer_epoch: 3, zxid: Zxid::new(3, 9) };
+        let (unknown, known) = (Damaged { had: None }, Damaged { had: Some(standing) });
+        for (at, integrity) in
+            [Sound, New, Joining, Uninitialized, unknown, known].into_iter().enumerate()
+        {
+            let status = Status {
+                integrity,
+                digest_differs: at == 0,
+                is_unverified: at == 1,
+                is_isolated: at == 2,
+                wants_reply: at == 3,
+                accepted: Epoch(4),
+                standing,
+                ensemble: ENSEMBLE.filter(|_| at > 0),
+                digests: vec![(Zxid::new(3, 8), -5); at],
+            };
+            let mut bytes = Vec::new();
+            status.encode(&mut bytes);
+            assert_eq!(Status::decode(&mut Reader::new(&bytes)), Some(status));
+            assert!(
+                (0..bytes.len())
+                    .all(|len| Status::decode(&mut Reader::new(&bytes[..len])).is_none())
+            );
+        }
+    }
+
+    #[test]
+    fn bytes_of_another_origin_are_no_extension() {
+        let extension = Extension { heartbeat_timeout_ms: 1400, ensemble: ENSEMBLE };
+        let mut bytes = Vec::new();
+        extension.encode(&mut bytes);
+        assert_eq!(Extension::decode(&mut Reader::new(&bytes)), Some(extension));
+        bytes[0] ^= 1;
+        assert_eq!(Extension::decode(&mut Reader::new(&bytes)), None);
+    }
+}
