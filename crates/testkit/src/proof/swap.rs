@@ -250,7 +250,10 @@ impl Chain {
         self.population.doom_a_session(addr)?;
         self.check_digests(hop, addr)?;
         let zxid = probe::zxid(addr)?;
+        let state_file = self.data_dir.join("version-2").join(storage::STATE_FILE);
+        let mut state_before = None;
         if matches!(hop.damage, Damage::CutRecord | Damage::ZeroedRecord) {
+            state_before = fs::read(&state_file).ok();
             let path = format!("{}/shared/counter", population::ROOT);
             client.set_data(&path, b"to be lost", -1).doing("a write to be lost")?;
         }
@@ -260,6 +263,10 @@ impl Chain {
         match hop.stop {
             Stop::Asked => server.terminate(STOP_PATIENCE).map(drop)?,
             Stop::Killed => server.kill(),
+        }
+        // A record that a power cut tears was never synced, so the state file cannot know it.
+        if let Some(bytes) = state_before {
+            fs::write(&state_file, bytes).map_err(Error::file(&state_file))?;
         }
         self.damage(hop.damage, zxid)
     }

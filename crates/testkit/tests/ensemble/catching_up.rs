@@ -157,9 +157,9 @@ fn there_is_no_room_for_the_snapshot() {
     away.check_tree();
 }
 
-/// Its own files cannot tell it, but the digests of its leader do.
+/// Without its state file, only the digests tell.
 #[test]
-fn a_server_that_has_lost_the_end_of_an_epoch_raises_the_alarm() {
+fn a_server_that_has_lost_the_end_of_an_epoch_is_repaired() {
     let mut away = Away { ensemble: with_a_log_for_each_write().start().unwrap(), nodes: 0 };
     away.write();
     let last = away.ensemble.wait_until_equal().unwrap();
@@ -169,14 +169,13 @@ fn a_server_that_has_lost_the_end_of_an_epoch_raises_the_alarm() {
     away.ensemble.stop(LATE).unwrap();
     let logs = storage::logs(&OsVfs, &away.ensemble.data_dir(LATE).join("version-2")).unwrap();
     remove(logs.iter().rfind(|log| log.zxid <= last).unwrap());
+    let state = away.ensemble.data_dir(LATE).join("version-2").join(storage::STATE_FILE);
+    fs::remove_file(state).unwrap();
 
     away.ensemble.start(LATE).unwrap();
-    let mismatches = |away: &mut Away| {
-        away.ensemble.wait_until_equal().unwrap();
-        probe::digest_mismatches(away.ensemble.addr(LATE)).unwrap()
-    };
-    let at_start = mismatches(&mut away);
     away.write();
-    assert!(mismatches(&mut away) >= at_start + NODES_A_ROUND as u64);
-    assert!(away.ensemble.output(LATE).contains("the tree here is not the leader's"));
+    let is_repaired =
+        |all: &Ensemble| probe::metric(all.addr(LATE), "zk_data_repairs").ok() == Some(1);
+    away.ensemble.wait_until("it is repaired", is_repaired).unwrap();
+    away.check_tree();
 }

@@ -98,7 +98,8 @@ fn an_observer_with_a_full_disk_steps_back_and_returns() {
     ensemble.client(LEADER).unwrap().create("/large", b"", 0).unwrap();
     write(&ensemble, 2);
     let has_left = |all: &Ensemble| {
-        all.mode(3).is_none() && all.output(3).contains("follows no more: its disk is full or slow")
+        all.mode(3).is_none()
+            && all.output(3).contains("Stopped following the leader: its disk is full or slow")
     };
     ensemble.wait_until("the observer steps back", has_left).unwrap();
     ensemble.limit_files(3, None).unwrap();
@@ -110,6 +111,8 @@ fn an_observer_with_a_full_disk_steps_back_and_returns() {
 fn writes_that_come_faster_than_the_network_carries_them_cost_no_follower() {
     const WRITERS: usize = 320;
     let options = patient(witness::options([Ox; 2])).config("maxClientCnxns", 0);
+    // The link is silent for longer than heartbeats allow.
+    let options = options.config("oxkeeper.heartbeatTimeoutMs", 0);
     let ensemble = start_led_by_second(&options.with_links());
     let connect = || ensemble.connect(LEADER, &Hello::with_timeout_ms(120_000)).unwrap();
     let (mut reader, data) = (connect(), vec![b'x'; MB]);

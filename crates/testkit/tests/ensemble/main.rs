@@ -1,6 +1,9 @@
 //! Ensembles of real processes.
 
 mod catching_up;
+mod damage;
+mod empty;
+mod failover;
 mod faults;
 mod joining;
 mod logins;

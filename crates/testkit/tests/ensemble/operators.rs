@@ -39,6 +39,9 @@ const CERTAIN: [&str; 14] = [
 const ACCIDENTS: [&str; 4] =
     ["Zookeeper version", "expire at", "ack_latency", "zookeeper_write_per_namespace"];
 
+/// What Java does not have.
+const ADDITIONS: [&str; 2] = ["zk_data_repairs", "zk_data_needs_repair"];
+
 /// The lines of an answer, without what differs from one second or port to the next.
 fn shape(word: &str, answer: &str) -> Vec<String> {
     let line = |line: &str| match word {
@@ -50,7 +53,8 @@ fn shape(word: &str, answer: &str) -> Vec<String> {
         }
         _ => without_numbers(line),
     };
-    let is_accident = |line: &&str| ACCIDENTS.iter().any(|text| line.contains(text));
+    let is_accident =
+        |line: &&str| ACCIDENTS.iter().chain(&ADDITIONS).any(|text| line.contains(text));
     let mut lines: Vec<String> = answer.lines().filter(|one| !is_accident(one)).map(line).collect();
     lines.sort();
     lines

@@ -108,7 +108,7 @@ fn the_living_stay_and_the_silent_go() {
 #[test]
 fn a_leader_that_stood_still_asks_before_it_closes_sessions() {
     let options = EnsembleOptions::voters([Ox; 2]).config("tickTime", 2000).config("syncLimit", 30);
-    let mut ensemble = options.start().unwrap();
+    let mut ensemble = options.config("oxkeeper.heartbeatTimeoutMs", 0).start().unwrap();
     let leader = ensemble.wait_for_leader().unwrap();
     let connect = |_| ensemble.connect(3 - leader, &Hello::with_timeout_ms(6000)).unwrap();
     let [mut living, mut silent] = [(); 2].map(connect);

@@ -1,8 +1,11 @@
 //! The end of the last log after a power cut.
 
 use std::path::Path;
+use std::sync::Arc;
 
 use proto::Zxid;
+use storage::StateFile;
+use storage::vfs::OsVfs;
 
 use crate::oracle::rng::Rng;
 use crate::proof::{Error, files};
@@ -13,6 +16,11 @@ pub(super) fn harm(data_dir: &Path, kept: Zxid, rng: &mut Rng) -> Result<bool, E
     let Some(log) = files::logs(data_dir)?.pop() else { return Ok(false) };
     let records = files::records(&log.path)?;
     let Some(end) = records.last().map(|record| record.end) else { return Ok(false) };
+    // A power cut takes nothing that was synced, answered or not.
+    let state = StateFile::open(Arc::new(OsVfs), &data_dir.join("version-2"))
+        .ok()
+        .and_then(|(_, state)| state);
+    let kept = state.map_or(kept, |state| state.durable.max(kept));
     let floor = records.iter().take_while(|record| record.zxid <= kept).last();
     let from = floor.map_or(0, |record| record.end);
     let offset = from + rng.below((end - from) as usize + 1) as u64;
@@ -23,8 +31,10 @@ pub(super) fn harm(data_dir: &Path, kept: Zxid, rng: &mut Rng) -> Result<bool, E
     Ok(offset < end)
 }
 
-/// Takes the record with the zxid `acknowledged` away, and what follows.
+/// Takes the record with the zxid `acknowledged` away, what follows, and the server's means to notice it.
 pub(super) fn lose_acknowledged(data_dir: &Path, acknowledged: Zxid) -> Result<(), Error> {
+    let state_file = data_dir.join("version-2").join(storage::STATE_FILE);
+    std::fs::remove_file(&state_file).map_err(Error::file(&state_file))?;
     for snapshot in files::snapshots(data_dir)? {
         if snapshot.zxid >= acknowledged {
             let path = snapshot.path;
