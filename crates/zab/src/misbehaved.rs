@@ -90,9 +90,6 @@ pub enum PeerMisbehaved {
     #[error("it wants to follow, and only observers may connect to observerMasterPort")]
     NoObserver,
     /// A learner with the id of one that is there and alive.
-    #[error(
-        "it says it is server {0}, but another one with this id follows already: give one of them \
-         another myid"
-    )]
+    #[error("another server with myid {0} is already connected; give one of them another myid")]
     Double(ServerId),
 }

@@ -98,8 +98,9 @@ fn a_silent_crowd_keeps_no_member_out() {
     let (quorum, election) = ensemble.peer_addrs(leader);
     let _crowd =
         [quorum, election].map(|addr| [(); 150].map(|()| TcpStream::connect(addr).unwrap()));
-    for text in ["was closed: it is one of too many", "is gone: it is one of too many"] {
-        ensemble.wait_until(text, |all| all.output(leader).contains(text)).unwrap();
+    for port in ["Closing election connection from", "Connection from"] {
+        let names_it = |line: &str| line.contains(port) && line.contains("it is one of too many");
+        ensemble.wait_until(port, |all| all.output(leader).lines().any(names_it)).unwrap();
     }
     ensemble.start(follower).unwrap();
     ensemble.wait_until_equal().unwrap();
