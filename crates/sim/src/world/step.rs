@@ -150,13 +150,17 @@ impl World {
     }
 
     fn timer(&mut self, id: ServerId, incarnation: u32) {
-        let now_ms = self.machines[&id].now(self.now_ms).monotonic_ms;
+        let world_ms = self.now_ms;
+        let now_ms = self.machines[&id].now(world_ms).monotonic_ms;
         let machine = self.machine(id);
         if machine.incarnation != incarnation {
             return;
         }
         let Some(server) = &mut machine.server else { return };
-        server.timer_ms = None;
+        // A timer that was replaced must not set another one, or they would add up.
+        if server.timer_ms.take_if(|set_ms| *set_ms <= world_ms).is_none() {
+            return;
+        }
         match server.peer.poll_timeout() {
             Some(due_ms) if due_ms <= now_ms => self.feed(id, Input::Timeout),
             _ => self.arm(id),
