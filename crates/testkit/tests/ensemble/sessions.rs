@@ -93,6 +93,7 @@ fn the_living_stay_and_the_silent_go() {
     {
         assert!(begun.elapsed() < Duration::from_secs(60), "the silent session does not end");
         living.ping().unwrap();
+        watcher.ping().unwrap();
         thread::sleep(Duration::from_millis(100));
     }
     for id in ensemble.ids() {
