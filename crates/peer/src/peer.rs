@@ -150,6 +150,7 @@ impl Peer {
         }
         self.run_timers(tree);
         self.settle(tree);
+        self.verify_after_backoff(tree);
         self.is_checkpoint_due |= self.checkpoints.poll(now.monotonic_ms, self.committed_upto());
     }
 

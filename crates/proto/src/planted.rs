@@ -25,7 +25,7 @@ pub enum Defect {
     SnapshotOfUncommitted = 7,
     /// A cut of the log is not synced.
     CutNotSynced = 8,
-    /// A file is renamed into place and its directory is not synced.
+    /// An epoch is not durable: neither the rename of its file nor its copy is synced.
     RenameNotSynced = 9,
     /// A snapshot replaces the history before the log behind it is there.
     SnapshotInPlace = 10,

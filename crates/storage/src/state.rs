@@ -14,7 +14,7 @@ use std::path::{Path, PathBuf};
 use std::sync::Arc;
 
 use jute::{Put, Reader};
-use proto::Zxid;
+use proto::{Defect, Zxid};
 
 use crate::epoch::{EpochFiles, Epochs};
 use crate::vfs::{OpenMode, Vfs, read_full};
@@ -149,7 +149,9 @@ impl StateFile {
         };
         let offset = (sequence as u64 % 2) * SLOT_BYTES as u64;
         file.write_all_at(&encode(sequence, state), offset).map_err(Error::io("write", &path))?;
-        file.sync_data().map_err(Error::io("sync", &path))?;
+        if !Defect::RenameNotSynced.is_in() {
+            file.sync_data().map_err(Error::io("sync", &path))?;
+        }
         self.sequence = Some(sequence);
         Ok(())
     }
