@@ -150,7 +150,8 @@ impl Peer {
         }
         self.run_timers(tree);
         self.settle(tree);
-        self.verify_after_backoff(tree);
+        // A mismatch is asked about again after the backoff, even if no more writes come.
+        self.verify_tree(tree);
         self.is_checkpoint_due |= self.checkpoints.poll(now.monotonic_ms, self.committed_upto());
     }
 

@@ -3,7 +3,6 @@
 use tree::DataTree;
 use zab::member::{self, Digests};
 
-use super::Ensemble;
 use crate::Peer;
 
 /// Of the zxids that are multiples of each of these, the newest two are named. Servers that are
@@ -28,19 +27,8 @@ impl Peer {
     pub(crate) fn verify_tree(&mut self, tree: &DataTree) {
         let now_ms = self.now.monotonic_ms;
         if tree.digest_differs() && self.member_of().is_some_and(|it| it.would_verify(now_ms)) {
-            if let Some(ensemble) = &mut self.ensemble {
-                ensemble.inquired = tree.last_processed();
-            }
             self.tell_digests(tree);
             self.settle(tree);
-        }
-    }
-
-    /// A mismatch during the backoff of inquiries is asked about even if no more writes come.
-    pub(crate) fn verify_after_backoff(&mut self, tree: &DataTree) {
-        let is_new = |ensemble: &Ensemble| ensemble.inquired != tree.last_processed();
-        if tree.digest_differs() && self.ensemble.as_deref().is_some_and(is_new) {
-            self.verify_tree(tree);
         }
     }
 }

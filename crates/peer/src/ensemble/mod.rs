@@ -58,8 +58,6 @@ pub(crate) struct Ensemble {
     pub(crate) committed: Zxid,
     /// What is wanted besides the pipeline's outputs, in order.
     pub(crate) wants: VecDeque<Output>,
-    /// The zxid at which a digest mismatch was last asked about.
-    inquired: Zxid,
     timeline: Timeline,
     /// The history that is to replace the present one, while a snapshot of it comes in.
     staged: Option<Timeline>,
@@ -103,7 +101,6 @@ impl Ensemble {
             role: Role::Idle,
             committed: timeline.snapshot().0.max(recovered.position.committed),
             wants: VecDeque::new(),
-            inquired: Zxid::ZERO,
             timeline,
             staged: None,
             me,
