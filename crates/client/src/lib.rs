@@ -52,10 +52,10 @@ mod watcher;
 
 pub use client::{Client, Session};
 pub use connect_string::Server;
+pub use credentials::{Identity, Tickets};
 pub use error::Error;
 pub use event::{Event, State, Unwatched};
 pub use multi::{Op, OpResult, ReadOp, ReadResult};
-pub use net::login::{Identity, Tickets};
 pub use new_node::NewNode;
 pub use operations::Watching;
 pub use options::Options;

@@ -1,7 +1,7 @@
 use std::sync::Arc;
 use std::time::Duration;
 
-use net::login::Identity;
+use credentials::Identity;
 use proto::ErrorCode;
 use rustls::ClientConfig;
 

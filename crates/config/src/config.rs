@@ -5,7 +5,7 @@ use std::fmt;
 use std::path::PathBuf;
 use std::time::Duration;
 
-use zab::members::ListenAddress;
+use membership::ListenAddress;
 
 use crate::ensemble::Ensemble;
 use crate::{Note, SystemProperties};

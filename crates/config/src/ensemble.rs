@@ -2,8 +2,8 @@
 
 use std::path::PathBuf;
 
+use membership::{Membership, Role};
 use proto::ServerId;
-use zab::members::{Membership, Role};
 
 /// The list of servers and what holds between them.
 #[derive(Debug, Clone, PartialEq, Eq)]

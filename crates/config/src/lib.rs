@@ -32,6 +32,10 @@ pub mod text;
 mod values;
 mod words;
 
+pub use ::membership::{
+    Entry, ListenAddress, MalformedEscape, Member, Membership, PeerAddress, Properties, Quorum,
+    Role,
+};
 pub use config::{
     Admin, Audit, Auth, AuthProvider, Compression, Config, ConnectionThrottle, DigestAlgorithm,
     FourLetterWords, Limits, Listeners, Metrics, MetricsProvider, PathStats, Purge,
@@ -51,7 +55,3 @@ pub use properties_file::{escape as escape_non_ascii, parse_properties};
 pub use proto::ServerId;
 pub use system_properties::{Property, SystemProperties};
 pub use values::{lenient_i64 as decode_long, purge_interval as parse_purge_interval};
-pub use zab::members::{
-    Entry, ListenAddress, MalformedEscape, Member, Membership, PeerAddress, Properties, Quorum,
-    Role,
-};

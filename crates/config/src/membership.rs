@@ -2,7 +2,7 @@
 
 use std::path::{Path, PathBuf};
 
-use zab::members::{Entry, Flaw, Membership, Properties, ReadOptions};
+use membership::{Entry, Flaw, Membership, Properties, ReadOptions};
 
 use crate::static_file::is_member_key;
 use crate::{Error, Note, Origin, values};

@@ -5,7 +5,7 @@
 
 use std::time::Duration;
 
-pub use zab::members::trim;
+pub use membership::trim;
 
 /// `Integer.parseInt`: decimal with an optional sign.
 pub fn strict_i32(text: &str) -> Option<i32> {

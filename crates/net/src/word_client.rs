@@ -34,7 +34,7 @@ pub fn ask_word(
 ///
 /// # Errors
 /// As [`ask_word`], and when the two do not trust each other.
-pub fn ask_word_sealed(
+pub fn ask_word_tls(
     host: &str,
     port: u16,
     word: &str,

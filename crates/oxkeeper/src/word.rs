@@ -56,7 +56,7 @@ impl Word {
         let (host, port, word) = (&self.host, self.port, &self.word);
         let answer = if self.secure.eq_ignore_ascii_case("true") {
             let tls = cli::tls_for_words(flags).map_err(|error| format!("no TLS: {error}"))?;
-            net::ask_word_sealed(host, port, word, PATIENCE, tls)
+            net::ask_word_tls(host, port, word, PATIENCE, tls)
         } else {
             net::ask_word(host, port, word, PATIENCE)
         };

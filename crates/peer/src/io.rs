@@ -2,11 +2,11 @@
 
 use std::sync::Arc;
 
+use membership::View;
 use proto::{AclList, EventKind, Id, OpCode, ServerId, SessionId, TxnRecord, Zxid};
 use tree::{EndedSnapshot, SnapshotPlan, WatcherId};
 use zab::integrity::{Distrust, EnsembleId};
 use zab::leader::{self, Item, LearnerId};
-use zab::members::View;
 use zab::wire::{FromLearner, Notification};
 use zab::{Epoch, ServerState, Timeline, learner, member};
 

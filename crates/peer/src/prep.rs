@@ -5,6 +5,7 @@
 use std::borrow::Cow;
 use std::sync::Arc;
 
+use membership::change;
 use proto::path::{is_special, is_valid, name, parent};
 use proto::{
     AclList, CreateKind, CreateMode, CreateRequest, CreateTxn, Data, EphemeralType, ErrorCode, Id,
@@ -13,7 +14,6 @@ use proto::{
 };
 use tree::DataTree;
 use zab::leader::Leader;
-use zab::members::change;
 
 use crate::auth::Rules;
 use crate::outstanding::{NodeState, Outstanding};

@@ -1,6 +1,6 @@
 use jute::Limits;
+use membership::ChangeRules;
 use proto::{EphemeralRules, ServerId};
-use zab::members::ChangeRules;
 
 /// Whether new sessions of an ensemble stay on the server they began on.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Default)]

@@ -4,6 +4,7 @@ use std::collections::BTreeSet;
 use std::sync::Arc;
 
 use jute::{Limits, Put, Reader};
+use membership::quorum::{Quorums, Verifier};
 use peer::auth::Rules;
 use peer::{
     ConnId, Connect, DiskDuty, EnsembleSettings, Forwarded, Input, IoItem, LocalSessions, Now,
@@ -15,7 +16,6 @@ use proto::{
 };
 use tree::{DataTree, Options, Watches};
 use zab::disk::Durable;
-use zab::quorum::{Quorums, Verifier};
 use zab::wire::{ConfigText, FromLeader, FromLearner, Notification, ProposedTxn, decode_touched};
 use zab::{Epoch, ServerState, learner, member};
 

@@ -1,7 +1,7 @@
 use std::sync::Arc;
 
 use config::Config;
-use disk::Accepted;
+use persistence::Accepted;
 use storage::vfs::{OsVfs, Vfs};
 
 use crate::settings;

@@ -21,7 +21,7 @@ const BATCHES_WAITING: usize = 4;
 /// What became of a snapshot.
 type Verdict = Result<(), String>;
 
-/// A [`disk::Feed`]: `sink` runs on a thread of its own, if the system has one for it.
+/// A [`persistence::Feed`]: `sink` runs on a thread of its own, if the system has one for it.
 pub(crate) fn feed(
     sink: &mut (dyn RecoverySink + Send),
     read: &mut dyn FnMut(&mut dyn RecoverySink),

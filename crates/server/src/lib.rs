@@ -61,10 +61,10 @@ mod words;
 
 pub use accept_loss::accept_data_loss;
 pub use audit::{AUDIT_TARGET, audit_failed_start};
-pub use disk::Accepted;
 pub use ensemble::EnsembleError;
 pub use failure::Failure;
 pub use log_level::{LEVELS, LogLevel, control_log_level};
+pub use persistence::Accepted;
 pub use settings::digest_id;
 pub use start::{Server, StartError};
 pub use version::Version;

@@ -5,15 +5,15 @@ use std::time::{Duration, Instant};
 
 use std::thread::JoinHandle;
 
-use disk::{Disk, Done, DutyError};
+use membership::View;
 use net::Mailbox;
 use peer::{DiskDuty, Input, LogBatch};
+use persistence::{Disk, Done, DutyError};
 use proto::Zxid;
 use storage::Incoming;
 use storage::log::CommitStats;
 use tracing::{error, info, warn};
 use zab::member;
-use zab::members::View;
 
 use crate::audit::Deletions;
 use crate::core_gate::RUN_HERE_MAX;

@@ -5,7 +5,7 @@ use std::path::PathBuf;
 use std::sync::Arc;
 
 use config::{Config, Krb5Conf, login_config};
-use net::login::{Gate, Identity, Tickets};
+use credentials::{Gate, Identity, Tickets};
 use sasl::{Credentials, KerberosLogin, LoginConfig, LoginError, Users};
 
 use crate::sasl_login::SaslError;

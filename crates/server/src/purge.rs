@@ -2,8 +2,8 @@ use std::sync::Arc;
 use std::thread;
 use std::time::Duration;
 
-use disk::Files;
 use peer::Input;
+use persistence::Files;
 use storage::purge;
 use tracing::{error, info, warn};
 

@@ -1,8 +1,8 @@
 use std::time::Duration;
 
 use config::Config;
-use disk::{Loaded, MemberOptions};
 use peer::Restored;
+use persistence::{Loaded, MemberOptions};
 use tracing::info;
 use tree::DataTree;
 

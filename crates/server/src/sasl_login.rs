@@ -4,7 +4,7 @@ use std::path::PathBuf;
 use std::sync::Arc;
 
 use config::{Config, Krb5Conf, LoginFileError};
-use net::login::{Gate, Who};
+use credentials::{Gate, Who};
 use peer::auth::Rules;
 use proto::{ErrorCode, Id};
 use sasl::{LoginError, Names, RuleError};

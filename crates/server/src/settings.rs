@@ -3,10 +3,11 @@
 use std::sync::Arc;
 
 use config::{AuthProvider, Compression, Config, DigestAlgorithm};
-use disk::Files;
 use jute::Limits;
+use membership::ChangeRules;
 use peer::auth::{Algorithm, Digest, Ensemble, Rules, Sasl, X509};
 use peer::{LocalSessions, Settings};
+use persistence::Files;
 use proto::{EphemeralRules, ServerId};
 use storage::log::LogOptions;
 use storage::snapshot::SnapshotOptions;
@@ -14,7 +15,6 @@ use storage::vfs::Vfs;
 use storage::{DataDirs, RecoveryOptions};
 use tree::Options;
 use zab::Replays;
-use zab::members::ChangeRules;
 
 use crate::build_thread;
 

@@ -4,8 +4,8 @@ use std::sync::mpsc::{Receiver, RecvTimeoutError};
 use std::thread::{self, JoinHandle};
 use std::time::{Duration, Instant};
 
-use disk::{Files, SnapshotJob};
 use peer::{Input, Snapshot};
+use persistence::{Files, SnapshotJob};
 use tracing::{debug, error};
 use tree::EndedSnapshot;
 

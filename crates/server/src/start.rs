@@ -7,11 +7,11 @@ use std::thread::{self, JoinHandle};
 use std::time::{Duration, Instant};
 
 use config::{Config, ExitCode};
-use disk::{Disk, Files, OpenError, Opened};
 use mio::{Poll, Waker};
 use net::{IpPreference, ListenError, Mailbox};
 use peer::auth::Rules;
 use peer::{Input, Peer, Restored};
+use persistence::{Disk, Files, OpenError, Opened};
 use proto::{ServerId, SessionId};
 use storage::vfs::{OsVfs, Vfs};
 use storage::{DataDirs, DirsError, DirsLock, RecoveryError};

@@ -2,9 +2,9 @@
 
 use std::collections::BTreeMap;
 
+use membership::quorum::Quorums;
 use proto::{ServerId, Zxid};
 use zab::Epoch;
-use zab::quorum::Quorums;
 
 use crate::Violation;
 use crate::drive::Record;

@@ -1,6 +1,6 @@
 //! Bugs that ZooKeeper had are put back, one at a time, and the random seeds must find each. The
 //! names carry the numbers of its issues.
-//! `cargo test -p sim --features planted --test planted -- --nocapture` shows how soon.
+//! `cargo test -p oxkeeper-sim --features planted --test planted -- --nocapture` shows how soon.
 #![cfg(feature = "planted")]
 
 use std::collections::BTreeSet;

@@ -3,7 +3,7 @@
 mod certificates;
 mod key_choice;
 
-use net::{Flushed, Outbound, RECORD_MAX_BYTES, flush_sealed, open_sealed};
+use net::{Flushed, Outbound, RECORD_MAX_BYTES, decrypt_tls, flush_tls};
 use testkit::keys::Keys;
 use tls::rustls::pki_types::ServerName;
 use tls::rustls::{ClientConnection, ConnectionCommon, ServerConnection, SideData};
@@ -48,10 +48,10 @@ fn agree(
     let mut room = vec![0; 100_000];
     while client.is_handshaking() || server.is_handshaking() || server.wants_write() {
         let sealed = sent(&mut client, &mut Outbound::default());
-        open_sealed(&mut server, &sealed, &mut room)
+        decrypt_tls(&mut server, &sealed, &mut room)
             .map_err(|error| format!("the server says: {}", net::handshake_failure(&error)))?;
         let sealed = sent(&mut server, &mut Outbound::default());
-        open_sealed(&mut client, &sealed, &mut room)
+        decrypt_tls(&mut client, &sealed, &mut room)
             .map_err(|error| format!("the client says: {error}"))?;
     }
     Ok((client, server))
@@ -59,7 +59,7 @@ fn agree(
 
 fn sent<Data: SideData>(from: &mut ConnectionCommon<Data>, out: &mut Outbound) -> Vec<u8> {
     let mut sealed = Vec::new();
-    assert_eq!(flush_sealed(from, out, &mut sealed).unwrap(), Flushed::All);
+    assert_eq!(flush_tls(from, out, &mut sealed).unwrap(), Flushed::All);
     sealed
 }
 
@@ -243,7 +243,7 @@ fn what_has_come_is_there_at_once() {
         let mut opened = Vec::new();
         let mut room = vec![0; size + RECORD_MAX_BYTES];
         for piece in sealed.chunks(size) {
-            let count = open_sealed(&mut server, piece, &mut room).unwrap().count;
+            let count = decrypt_tls(&mut server, piece, &mut room).unwrap().count;
             assert!(count < room.len(), "there may be more");
             opened.extend_from_slice(&room[..count]);
         }

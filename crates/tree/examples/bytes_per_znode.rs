@@ -1,6 +1,6 @@
 //! Memory and speed of the tree: one million znodes of 100 bytes.
 //!
-//! `cargo run --release -p tree --example bytes_per_znode [znodes] [name length]`
+//! `cargo run --release -p oxkeeper-tree --example bytes_per_znode [znodes] [name length]`
 
 use std::sync::Arc;
 use std::time::{Duration, Instant};

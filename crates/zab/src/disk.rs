@@ -2,8 +2,8 @@ use proto::Zxid;
 
 use crate::Epoch;
 use crate::integrity::{Distrust, EnsembleId};
-use crate::members::View;
 use crate::wire::ProposedTxn;
+use membership::View;
 
 /// What a disk has to do. Duties of the log are done in order; epochs may overtake them.
 #[derive(Debug, Clone, PartialEq, Eq)]

@@ -1,32 +1,48 @@
-use super::metadata::Package;
+use super::metadata::{Package, short_name};
 
-/// Which crates of ours a crate may import: only what lies below it in the house.
+/// Which crates of ours a crate may import: only those in lower layers.
 ///
 /// Tests may import anything; Cargo refuses circles.
 const MAY_IMPORT: &[(&str, &[&str])] = &[
     ("jute", &[]),
     ("proto", &["jute"]),
     ("tree", &["proto", "jute"]),
-    ("zab", &["proto", "jute"]),
+    ("membership", &["proto", "jute"]),
+    ("zab", &["membership", "proto", "jute"]),
     ("kerberos", &[]),
     ("sasl", &["kerberos"]),
-    ("peer", &["zab", "tree", "proto", "jute"]),
+    ("peer", &["zab", "membership", "tree", "proto", "jute"]),
     ("storage", &["tree", "proto", "jute"]),
-    ("disk", &["peer", "zab", "tree", "storage", "proto", "jute"]),
-    ("config", &["zab", "sasl", "proto", "jute"]),
-    ("net", &["zab", "sasl", "kerberos", "proto", "jute"]),
+    ("persistence", &["peer", "zab", "membership", "tree", "storage", "proto", "jute"]),
+    ("config", &["membership", "sasl", "proto", "jute"]),
+    ("net", &["proto", "jute"]),
+    ("credentials", &["net", "sasl", "kerberos"]),
+    ("quorum-net", &["zab", "membership", "credentials", "net", "sasl", "proto", "jute"]),
     ("tls", &[]),
-    ("client", &["net", "sasl", "proto", "jute"]),
+    ("client", &["credentials", "net", "sasl", "proto", "jute"]),
     (
         "server",
         &[
-            "disk", "peer", "zab", "tree", "storage", "config", "tls", "net", "sasl", "kerberos",
-            "proto", "jute",
+            "persistence",
+            "peer",
+            "zab",
+            "membership",
+            "tree",
+            "storage",
+            "config",
+            "tls",
+            "quorum-net",
+            "credentials",
+            "net",
+            "sasl",
+            "kerberos",
+            "proto",
+            "jute",
         ],
     ),
     ("bench", &["client", "net", "proto", "jute"]),
     ("toolkit", &["storage", "config", "tree", "proto", "jute"]),
-    ("cli", &["client", "storage", "config", "tls", "net", "tree", "proto", "jute"]),
+    ("cli", &["client", "storage", "config", "tls", "credentials", "net", "tree", "proto", "jute"]),
     ("doctor", &["storage", "config", "tls", "net", "tree", "proto", "jute"]),
     (
         "oxkeeper",
@@ -35,19 +51,32 @@ const MAY_IMPORT: &[(&str, &[&str])] = &[
             "tree", "proto", "jute",
         ],
     ),
-    ("sim", &["disk", "peer", "zab", "tree", "storage", "proto", "jute"]),
+    ("sim", &["persistence", "peer", "zab", "membership", "tree", "storage", "proto", "jute"]),
     (
         "testkit",
         &[
-            "peer", "zab", "tree", "storage", "config", "net", "client", "tls", "sasl", "kerberos",
-            "proto", "jute",
+            "peer",
+            "zab",
+            "membership",
+            "tree",
+            "storage",
+            "config",
+            "net",
+            "credentials",
+            "client",
+            "tls",
+            "sasl",
+            "kerberos",
+            "proto",
+            "jute",
         ],
     ),
     ("xtask", &["testkit", "bench", "sim", "storage", "config", "proto", "jute"]),
 ];
 
 /// The crates below the sans-IO line.
-pub const SANS_IO: &[&str] = &["jute", "proto", "tree", "zab", "kerberos", "sasl", "peer"];
+pub const SANS_IO: &[&str] =
+    &["jute", "proto", "tree", "membership", "zab", "kerberos", "sasl", "peer"];
 
 /// Crates that reach for a clock, socket, file, thread or random source, or know JSON.
 const EFFECTS: &[&str] = &[
@@ -73,18 +102,20 @@ pub fn check(packages: &[Package]) -> Vec<String> {
     let ours: Vec<&Package> = packages.iter().filter(|package| package.is_ours()).collect();
     let mut breaches = Vec::new();
     for package in &ours {
-        let Some((_, allowed)) = MAY_IMPORT.iter().find(|(name, _)| *name == package.name) else {
-            breaches.push(format!("{}: has no place in the layering of xtask", package.name));
+        let Some((_, allowed)) = MAY_IMPORT.iter().find(|(name, _)| *name == package.short_name())
+        else {
+            breaches
+                .push(format!("{}: has no place in the layering of xtask", package.short_name()));
             continue;
         };
         let imports = package.dependencies.iter().filter(|import| import.is_normal());
         for import in imports {
-            let name = import.name.as_str();
-            if ours.iter().any(|package| package.name == name) && !allowed.contains(&name) {
-                breaches.push(format!("{}: must not import {name}", package.name));
+            let name = short_name(&import.name);
+            if ours.iter().any(|package| package.short_name() == name) && !allowed.contains(&name) {
+                breaches.push(format!("{}: must not import {name}", package.short_name()));
             }
-            if SANS_IO.contains(&package.name.as_str()) && EFFECTS.contains(&name) {
-                let crate_name = &package.name;
+            if SANS_IO.contains(&package.short_name()) && EFFECTS.contains(&name) {
+                let crate_name = package.short_name();
                 breaches.push(format!("{crate_name}: is below the sans-IO line, no {name} there"));
             }
         }

@@ -21,7 +21,17 @@ pub struct Package {
     pub dependencies: Vec<Dependency>,
 }
 
+/// The folder name of one of our packages; other names are unchanged.
+pub fn short_name(package: &str) -> &str {
+    package.strip_prefix("oxkeeper-").unwrap_or(package)
+}
+
 impl Package {
+    /// Its name without the project's prefix.
+    pub fn short_name(&self) -> &str {
+        short_name(&self.name)
+    }
+
     /// Whether it is part of this workspace.
     pub fn is_ours(&self) -> bool {
         self.source.is_none()

@@ -114,7 +114,7 @@ fn ask(server: Server, tls: Option<Arc<ClientConfig>>) -> tokio::task::JoinHandl
         let Server { host, port } = server;
         let answer = match tls {
             None => net::ask_word(&host, port, "srvr", PATIENCE),
-            Some(tls) => net::ask_word_sealed(&host, port, "srvr", PATIENCE, tls),
+            Some(tls) => net::ask_word_tls(&host, port, "srvr", PATIENCE, tls),
         };
         answer.ok()
     })

@@ -3,7 +3,7 @@
 use std::io::{self, ErrorKind};
 use std::sync::Arc;
 
-use net::login::Identity;
+use credentials::Identity;
 use rustls::pki_types::ServerName;
 use rustls::{ClientConfig, ClientConnection};
 use sasl::{ClientSide, Service};

@@ -114,7 +114,7 @@ impl Link {
         let socket = TryWrite(&line.socket);
         let flushed = match &mut line.tls {
             None => self.output.flush(socket),
-            Some(tls) => net::flush_sealed(tls, &mut self.output, socket),
+            Some(tls) => net::flush_tls(tls, &mut self.output, socket),
         };
         match flushed {
             Ok(_) => Ok(()),
@@ -162,7 +162,7 @@ fn receive_sealed(
     let received = socket.try_read(&mut sealed)?;
     let start = input.len();
     input.resize(start + received + net::RECORD_MAX_BYTES, 0);
-    let opened = net::open_sealed(tls, &sealed[..received], &mut input[start..]);
+    let opened = net::decrypt_tls(tls, &sealed[..received], &mut input[start..]);
     input.truncate(start + opened.as_ref().map_or(0, |opened| opened.count));
     match opened? {
         Opened { count: 0, is_end: true } => Ok(0),

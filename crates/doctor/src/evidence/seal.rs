@@ -24,7 +24,7 @@ impl Seal {
     /// Looks at the certificate of a port; `None` when it does not speak TLS.
     pub(super) fn look(host: &str, port: u16, patience: Duration) -> Option<Self> {
         let (witness, config) = Witness::new().ok()?;
-        let error = net::ask_word_sealed(host, port, "ruok", patience, config).err()?;
+        let error = net::ask_word_tls(host, port, "ruok", patience, config).err()?;
         let shown = witness.shown();
         (shown.is_some() || is_of_tls(&error)).then(|| Seal {
             valid_for_s: shown.as_ref().map(|shown| valid_for_s(shown, SystemTime::now())),
@@ -80,7 +80,7 @@ impl Keys {
         word: &str,
         patience: Duration,
     ) -> Result<String, String> {
-        let answer = net::ask_word_sealed(host, port, word, patience, self.0.clone()?);
+        let answer = net::ask_word_tls(host, port, word, patience, self.0.clone()?);
         answer.map_err(|error| {
             error.source().map_or_else(|| error.to_string(), |source| source.to_string())
         })

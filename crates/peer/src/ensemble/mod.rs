@@ -18,10 +18,10 @@ mod signs;
 
 use std::collections::VecDeque;
 
+use membership::View;
+use membership::quorum::Quorums;
 use proto::{ServerId, Zxid};
 use zab::member::{Member, Recovered};
-use zab::members::View;
-use zab::quorum::Quorums;
 use zab::wire::ConfigText;
 use zab::{ServerState, Timeline, member};
 

@@ -4,11 +4,11 @@ use std::sync::mpsc::{self, Receiver};
 use std::sync::{Arc, Condvar, Mutex, PoisonError};
 use std::time::Duration;
 
-use disk::Files;
 use net::Mailbox;
-use net::quorum::{HistorySink, HistorySource};
 use peer::{Input, Peer};
+use persistence::Files;
 use proto::Zxid;
+use quorum_net::{HistorySink, HistorySource};
 use storage::EntriesError;
 use storage::snapshot::TransferError;
 use tracing::{error, warn};

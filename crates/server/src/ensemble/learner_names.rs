@@ -4,8 +4,8 @@ use std::collections::BTreeMap;
 use std::net::SocketAddr;
 use std::sync::{Mutex, MutexGuard, PoisonError};
 
-use net::quorum::LearnerEvent;
 use proto::ServerId;
+use quorum_net::LearnerEvent;
 use tracing::info;
 use zab::leader::LearnerId;
 use zab::wire::FromLearner;

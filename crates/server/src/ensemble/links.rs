@@ -2,16 +2,16 @@ use std::sync::{Arc, Mutex, MutexGuard, PoisonError, RwLock};
 use std::thread;
 use std::time::{Duration, Instant};
 
+use membership::View;
 use net::Mailbox;
-use net::quorum::{
+use peer::Input;
+use proto::ServerId;
+use quorum_net::{
     Borrower, ElectionEvent, ElectionPort, LeaderEvent, LeaderLink, LearnerEvent, LearnerPort,
     LearnerPortError, LearnerPortSettings,
 };
-use peer::Input;
-use proto::ServerId;
 use tracing::{info, warn};
 use zab::leader::{Item, LearnerId};
-use zab::members::View;
 use zab::wire::{FromLeader, FromLearner, Notification};
 use zab::{leader, learner, member};
 

@@ -15,9 +15,9 @@ use std::path::{Path, PathBuf};
 use std::sync::Arc;
 
 use config::{Config, ServerId, Source};
+use membership::{Configuration, View};
 use storage::vfs::{OpenMode, OsVfs, Vfs};
 use tracing::{error, info};
-use zab::members::{Configuration, View};
 
 /// The files around one `zoo.cfg`.
 #[derive(Debug)]

@@ -3,7 +3,7 @@
 use std::sync::Arc;
 
 use config::Config;
-use net::quorum::{MemberHosts, QuorumSasl};
+use quorum_net::{MemberHosts, QuorumSasl};
 
 use crate::logins::Logins;
 use crate::sasl_login::SaslError;

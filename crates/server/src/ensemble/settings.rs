@@ -5,15 +5,15 @@ use std::time::Duration;
 
 use config::{Config, Member, Membership, Role};
 use jute::Limits;
-use net::quorum::{
-    ElectionSettings, LeaderLinkSettings, LearnerPortSettings, QuorumSasl, QuorumTls,
-};
+use membership::quorum::Quorums;
+use membership::{Configuration, View};
 use peer::EnsembleSettings;
 use proto::ServerId;
+use quorum_net::{
+    ElectionSettings, LeaderLinkSettings, LearnerPortSettings, QuorumSasl, QuorumTls,
+};
 use thiserror::Error;
 use zab::integrity::Recovered;
-use zab::members::{Configuration, View};
-use zab::quorum::Quorums;
 use zab::wire::HostPort;
 use zab::{election, member};
 
@@ -43,7 +43,7 @@ pub enum EnsembleError {
     NotListed(ServerId),
     /// The groups and weights do not fit.
     #[error("{0}")]
-    Quorum(#[from] zab::quorum::Error),
+    Quorum(#[from] membership::quorum::Error),
     /// There are no usable keys for TLS.
     #[error("no TLS between servers: {0}")]
     Tls(#[from] tls::Error),
@@ -262,7 +262,7 @@ fn at_port(member: &Member, port: u16) -> Vec<HostPort> {
 }
 
 /// The list as others are told it: without what only this server's main file says.
-fn as_told(list: &Membership) -> Result<Configuration, zab::quorum::Error> {
+fn as_told(list: &Membership) -> Result<Configuration, membership::quorum::Error> {
     let mut told = list.clone();
     for member in told.members.values_mut().filter(|member| member.client_from_static_file) {
         member.client = None;

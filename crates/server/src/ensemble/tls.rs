@@ -5,7 +5,7 @@ use std::sync::Arc;
 use std::{io, thread};
 
 use config::Config;
-use net::quorum::{QuorumKeys, QuorumTls};
+use quorum_net::{QuorumKeys, QuorumTls};
 use tls::{CallerNames, Error, Family, Settings, client_config, server_config};
 
 use crate::key_watch;

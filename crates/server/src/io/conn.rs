@@ -2,9 +2,9 @@ use std::collections::VecDeque;
 use std::net::{IpAddr, SocketAddr};
 use std::sync::Arc;
 
+use credentials::Visit;
 use mio::net::TcpStream;
 use net::Outbound;
-use net::login::Visit;
 use peer::auth::Rules;
 use peer::{ConnId, Fence};
 use proto::{Id, SessionId};

@@ -6,8 +6,8 @@ use std::sync::{Mutex, MutexGuard, PoisonError};
 use config::ListenAddress;
 use mio::Waker;
 use mio::net::TcpStream;
-use net::quorum::Loan;
 use peer::{ConnId, IoBatch};
+use quorum_net::Loan;
 
 use super::info::ConnInfo;
 use crate::client_tls::Door;

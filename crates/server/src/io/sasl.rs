@@ -1,5 +1,5 @@
+use credentials::Said;
 use jute::{Put, Reader};
-use net::login::Said;
 use peer::Frame;
 use peer::auth::is_sasl_name;
 use proto::{ErrorCode, OpCode, Request, Zxid};

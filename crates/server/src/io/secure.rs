@@ -82,7 +82,7 @@ impl Secure {
     /// As [`Outbound::flush`], through TLS.
     pub(super) fn flush(&mut self, out: &mut Outbound, socket: &TcpStream) -> io::Result<Flushed> {
         match self.session() {
-            Some(session) => net::flush_sealed(session, out, socket),
+            Some(session) => net::flush_tls(session, out, socket),
             None => Ok(Flushed::All),
         }
     }
@@ -96,7 +96,7 @@ impl Secure {
 
     fn open(&mut self, sealed: &[u8], room: &mut [u8]) -> io::Result<usize> {
         let Some(session) = self.session() else { return Ok(0) };
-        let opened = net::open_sealed(session, sealed, room)
+        let opened = net::decrypt_tls(session, sealed, room)
             .inspect_err(|error| self.failure = Some(net::handshake_failure(error)))?;
         self.has_ended |= opened.is_end;
         Ok(opened.count)

@@ -9,7 +9,7 @@ use std::sync::Weak;
 
 use mio::net::TcpStream;
 use mio::{Interest, Registry, Token};
-use net::quorum::{Borrower, Left, Loan};
+use quorum_net::{Borrower, Left, Loan};
 use tracing::debug;
 
 use super::post::IoMessage;

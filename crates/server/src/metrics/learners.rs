@@ -2,8 +2,8 @@ use std::collections::BTreeMap;
 use std::net::SocketAddr;
 use std::sync::{Mutex, MutexGuard, PoisonError};
 
-use net::quorum::LearnerEvent;
 use proto::{ServerId, Zxid};
+use quorum_net::LearnerEvent;
 use zab::leader::{Item, LearnerId};
 use zab::wire::{FromLeader, FromLearner};
 

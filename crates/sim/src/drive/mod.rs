@@ -13,14 +13,14 @@ mod work;
 
 use std::sync::Arc;
 
-use disk::{Disk, Files, SnapshotJob};
+use membership::View;
+use persistence::{Disk, Files, SnapshotJob};
 use proto::EphemeralRules;
 use storage::log::LogOptions;
 use storage::snapshot::SnapshotOptions;
 use storage::vfs::{MemVfs, Vfs};
 use storage::{DataDirs, RecoveryOptions};
 use zab::Replays;
-use zab::members::View;
 
 use crate::Knobs;
 use crate::entry::Entry;
@@ -95,7 +95,7 @@ impl Drive {
                 log,
                 tree: tree_options(),
                 replays: Replays::default(),
-                feed: disk::feed_directly,
+                feed: persistence::feed_directly,
             },
             vfs,
             capacity_bytes: None,

@@ -1,6 +1,6 @@
 //! What a server finds when it starts.
 
-use disk::{Loaded, MemberOptions, OpenError, Opened};
+use persistence::{Loaded, MemberOptions, OpenError, Opened};
 use proto::Zxid;
 use storage::log::LogChain;
 use zab::integrity::Recovered;

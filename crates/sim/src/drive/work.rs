@@ -3,12 +3,12 @@
 use std::cell::Cell;
 use std::collections::VecDeque;
 
-use disk::DutyError;
+use membership::View;
 use peer::{DiskDuty, LogBatch};
+use persistence::DutyError;
 use proto::Zxid;
 use storage::Incoming;
 use zab::disk::Durable;
-use zab::members::View;
 
 use super::Drive;
 use crate::entry::{self, Entry};
@@ -47,7 +47,7 @@ pub(crate) struct Done {
     /// The role that asked for it, if one did.
     pub(crate) role: Option<u64>,
     /// What the server has to hear.
-    pub(crate) done: Option<disk::Done>,
+    pub(crate) done: Option<persistence::Done>,
 }
 
 /// Why something was not done.
@@ -220,7 +220,7 @@ impl Drive {
         &mut self,
         step: &[Work],
         is_again: bool,
-    ) -> Result<Option<disk::Done>, DutyError> {
+    ) -> Result<Option<persistence::Done>, DutyError> {
         let Some(disk) = &mut self.disk else { return Ok(None) };
         match &step[0].what {
             What::Append(_) if is_again => _ = disk.commit_again()?,
@@ -237,7 +237,7 @@ impl Drive {
             What::KeepView(_) => {}
         }
         let upto = step.iter().rev().find_map(Work::entry).map(|entry| entry.zxid);
-        Ok(upto.map(|upto| disk::Done { durable: Durable::Log { upto }, loaded: None }))
+        Ok(upto.map(|upto| persistence::Done { durable: Durable::Log { upto }, loaded: None }))
     }
 
     fn remember(&mut self, step: Vec<Work>) {

@@ -1,7 +1,7 @@
 //! The driver's duties to the disk: the log in order, epochs, snapshots, and the tree read anew.
 
-use disk::Loaded;
 use peer::{DiskDuty, Input, LogBatch};
+use persistence::Loaded;
 use proto::{ServerId, Zxid};
 use storage::NamedFile;
 use tree::Watches;
@@ -90,7 +90,7 @@ impl World {
         if let Some(role) = role {
             self.fenced(id, role);
         }
-        if let Some(disk::Done { durable, loaded }) = done {
+        if let Some(persistence::Done { durable, loaded }) = done {
             if let Some(loaded) = loaded {
                 self.reload(id, loaded);
             }

@@ -20,9 +20,9 @@ mod watchdog;
 
 use std::collections::{BTreeMap, BTreeSet};
 
+use membership::Configuration;
+use membership::quorum::{Group, Quorums, Verifier};
 use proto::{ServerId, Zxid};
-use zab::members::Configuration;
-use zab::quorum::{Group, Quorums, Verifier};
 
 use crate::checks::Ghost;
 use crate::client::{Client, user};

@@ -1,10 +1,10 @@
 //! Server lists that clients change.
 
 use jute::Put;
+use membership::quorum::Quorums;
+use membership::{ChangeRules, Configuration, View};
 use proto::{OpCode, ServerId};
 use zab::member::Member;
-use zab::members::{ChangeRules, Configuration, View};
-use zab::quorum::Quorums;
 use zab::wire::ConfigText;
 
 use super::World;

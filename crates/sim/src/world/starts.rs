@@ -2,9 +2,9 @@
 
 use std::sync::Arc;
 
-use disk::{DutyError, Loaded};
 use peer::auth::Rules;
 use peer::{EnsembleSettings, Input, LocalSessions, Peer, Settings};
+use persistence::{DutyError, Loaded};
 use proto::ServerId;
 use tree::Watches;
 use zab::integrity::Recovered;

@@ -2,10 +2,10 @@
 
 use std::collections::BTreeMap;
 
+use membership::Configuration;
 use proto::{ServerId, Zxid};
 use zab::integrity::Cause;
 use zab::leader::Leader;
-use zab::members::Configuration;
 use zab::wire::{FromLearner, Notification};
 use zab::{Epoch, PeerMisbehaved, ServerState, learner};
 

@@ -5,7 +5,7 @@ use std::collections::BTreeSet;
 
 use proto::ServerId;
 
-use crate::quorum::Quorums;
+use membership::quorum::Quorums;
 
 #[derive(Debug, Default)]
 pub(super) struct Connectivity {

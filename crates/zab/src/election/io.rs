@@ -2,8 +2,8 @@ use proto::ServerId;
 
 use super::{Standing, Vote};
 use crate::ServerState;
-use crate::quorum::Quorums;
 use crate::wire::{ConfigText, Notification};
+use membership::quorum::Quorums;
 
 /// How long an election waits for what.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]

@@ -4,7 +4,7 @@ use proto::{ServerId, Zxid};
 
 use super::vote::{Ballot, Standing, Vote};
 use crate::ServerState;
-use crate::quorum::Quorums;
+use membership::quorum::Quorums;
 
 /// One search for a leader.
 #[derive(Debug)]

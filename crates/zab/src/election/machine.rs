@@ -9,8 +9,8 @@ use super::vote::{Ballot, Standing, Vote};
 use super::{Input, Output, Settings};
 use crate::ServerState;
 use crate::oracle::Oracle;
-use crate::quorum::Quorums;
 use crate::wire::{ConfigText, Notification};
+use membership::quorum::Quorums;
 
 /// One server's part in all elections of its life. See the [module](super).
 #[derive(Debug)]

@@ -1,7 +1,7 @@
 use proto::{ServerId, Zxid};
 
-use crate::quorum::Quorums;
 use crate::{Defect, ServerState};
+use membership::quorum::Quorums;
 
 /// Where a server's durable history ends; what candidates are compared by.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Default)]

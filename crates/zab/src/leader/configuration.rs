@@ -6,8 +6,8 @@ use proto::{ServerId, Zxid};
 use super::machine::{Dynamic, Leader, Leaving, Phase};
 use super::peer::{Peer, Stage};
 use super::{Ended, Output};
-use crate::members::{Configuration, View};
 use crate::wire::{FromLeader, ProposedTxn};
+use membership::{Configuration, View};
 
 impl Leader {
     /// What it knows of the configuration, where clients may change it.

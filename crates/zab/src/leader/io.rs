@@ -2,9 +2,9 @@ use proto::{ServerId, SessionId, Zxid};
 use thiserror::Error;
 
 use crate::disk::{Durable, Duty};
-use crate::members::Configuration;
 use crate::wire::{ForwardedRequest, FromLeader, FromLearner, Payload};
 use crate::{Epoch, PeerMisbehaved};
+use membership::Configuration;
 
 /// A learner's connection; the number is never used again.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Hash)]

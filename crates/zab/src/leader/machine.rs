@@ -10,12 +10,12 @@ use crate::disk::{Durable, Duty};
 use crate::heartbeat::HeartbeatTimer;
 use crate::history::{History, Position};
 use crate::integrity::EnsembleId;
-use crate::members::View;
 use crate::oracle::Oracle;
-use crate::quorum::Quorums;
 use crate::unacked::Unacked;
 use crate::wire::{ConfigText, FromLeader, FromLearner, ProposedTxn};
 use crate::{Epoch, Limits, PeerMisbehaved};
+use membership::View;
+use membership::quorum::Quorums;
 
 /// A server that was elected, until it stops leading. See the [module](super).
 ///

@@ -4,8 +4,8 @@ use proto::{ServerId, Zxid};
 
 use super::Output;
 use super::machine::Learner;
-use crate::members::Configuration;
 use crate::wire::{ConfigText, ProposedTxn};
+use membership::Configuration;
 
 impl Learner {
     /// Before the transaction is logged: whoever acknowledges it elects by it from then on.

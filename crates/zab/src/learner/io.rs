@@ -2,9 +2,9 @@ use proto::{ServerId, SessionId, Zxid};
 use thiserror::Error;
 
 use crate::disk::{Durable, Duty};
-use crate::members::Configuration;
 use crate::wire::{ForwardedRequest, FromLeader, FromLearner, Payload};
 use crate::{Epoch, PeerMisbehaved};
+use membership::Configuration;
 
 /// What a learner is to the leader.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]

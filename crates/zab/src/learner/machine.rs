@@ -7,12 +7,12 @@ use crate::disk::{Durable, Duty};
 use crate::heartbeat::{FailureDetector, HeartbeatTimer};
 use crate::history::Position;
 use crate::integrity::EnsembleId;
-use crate::members::Configuration;
 use crate::unacked::Unacked;
 use crate::wire::{
     BRIEF_VERSION, Extension, ForwardedRequest, FromLeader, FromLearner, LearnerInfo,
 };
 use crate::{Defect, Epoch, Limits, PeerMisbehaved, ZabState};
+use membership::Configuration;
 
 /// A leader that is down and not reached for so long is gone. Less may be a connection that is being
 /// replaced, and who gives up on a living leader leaves it to wait for initLimit.

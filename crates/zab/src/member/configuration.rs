@@ -5,9 +5,9 @@ use proto::ServerId;
 use super::Output;
 use super::machine::{Member, Role};
 use crate::disk::Duty;
-use crate::members::{Configuration, View};
 use crate::wire::{ConfigText, Notification};
 use crate::{election, learner};
+use membership::{Configuration, View};
 
 impl Member {
     /// A configuration was proposed. Its voters are asked, too, from now on.

@@ -3,9 +3,9 @@ use proto::{ServerId, Zxid};
 use super::{Digests, Recovered};
 use crate::disk::{Durable, Duty};
 use crate::integrity::Integrity;
-use crate::members::View;
 use crate::wire::Notification;
 use crate::{Limits, election, leader, learner};
+use membership::View;
 
 /// How a member waits.
 #[derive(Debug, Clone, Copy, Default)]

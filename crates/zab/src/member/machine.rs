@@ -12,11 +12,11 @@ use crate::history::History;
 use crate::integrity::{Cause, Integrity};
 use crate::leader::{self, Leader};
 use crate::learner::{self, Kind, Learner};
-use crate::members::{Configuration, View};
 use crate::observer_master::ObserverMaster;
-use crate::quorum::Quorums;
 use crate::wire::ConfigText;
 use crate::{Defect, ServerState, ZabState};
+use membership::quorum::Quorums;
+use membership::{Configuration, View};
 
 /// One server's life in an ensemble. See the [module](super).
 #[derive(Debug)]

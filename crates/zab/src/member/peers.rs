@@ -6,9 +6,9 @@ use proto::{ServerId, Zxid};
 
 use crate::election::Standing;
 use crate::integrity::{EnsembleId, Integrity};
-use crate::quorum::Quorums;
 use crate::wire::{Notification, Status};
 use crate::{Epoch, ServerState};
+use membership::quorum::Quorums;
 
 /// A status counts for so long. Whoever depends on it asks more often.
 const STATUS_MAX_AGE_MS: i64 = 3000;

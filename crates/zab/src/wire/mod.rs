@@ -9,7 +9,6 @@
 //!
 //! Source: `QuorumCnxManager`, `FastLeaderElection`, `Leader`, `LearnerHandler`, `Learner`.
 
-mod config_text;
 mod error;
 mod extension;
 mod frame;
@@ -23,7 +22,6 @@ mod notification;
 mod packet;
 mod sessions;
 
-pub use config_text::ConfigText;
 pub use error::Error;
 pub use extension::{Extension, Status};
 pub use frame::{ELECTION_MESSAGE_MAX_BYTES, ElectionFrames, put_election_frame};
@@ -35,6 +33,7 @@ pub use initial_message::{
 pub use known_ids::KnownIds;
 pub use learner_info::{BRIEF_VERSION, LearnerInfo, PROTOCOL_VERSION};
 pub use login::{LoginPacket, LoginStatus};
+pub use membership::ConfigText;
 pub use notification::Notification;
 pub use packet::{Decoded, PacketKind, QuorumPacket, put_packet};
 pub use sessions::{Touched, decode_touched, encode_touched};

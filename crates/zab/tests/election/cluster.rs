@@ -2,10 +2,10 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
+use membership::quorum::{Quorums, Verifier};
 use proto::{ServerId, Zxid};
 use zab::ServerState;
 use zab::election::{Election, Input, Output, Settings, Standing};
-use zab::quorum::{Quorums, Verifier};
 use zab::wire::{ConfigText, Notification};
 
 pub fn standing(peer_epoch: i64, zxid: i64) -> Option<Standing> {

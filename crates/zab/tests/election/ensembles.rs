@@ -1,8 +1,8 @@
+use membership::quorum::{Group, Quorums, Verifier};
 use proptest::prelude::*;
 use proto::ServerId;
 use zab::Epoch;
 use zab::election::Input;
-use zab::quorum::{Group, Quorums, Verifier};
 
 use crate::cluster::{Cluster, standing, voters};
 

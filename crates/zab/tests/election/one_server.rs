@@ -1,9 +1,9 @@
 //! One election of server 1 of 3, fed by hand.
 
+use membership::quorum::{Quorums, Verifier};
 use proto::{ServerId, Zxid};
 use zab::ServerState;
 use zab::election::{Election, Input, Output, Settings};
-use zab::quorum::{Quorums, Verifier};
 use zab::wire::{ConfigText, Notification};
 
 use crate::cluster::{standing, voters};

@@ -1,7 +1,7 @@
+use membership::quorum::Quorums;
 use proto::{ServerId, Zxid};
 use zab::disk::{Durable, Duty};
 use zab::leader::{Closed, Ended, Input, Item, Leader, LearnerId, Output};
-use zab::quorum::Quorums;
 use zab::wire::{BRIEF_VERSION, ConfigText, FromLeader, FromLearner, LearnerInfo, Payload};
 use zab::{Epoch, Limits, PeerMisbehaved};
 

@@ -8,10 +8,10 @@ mod learning;
 mod oracle;
 mod reconfiguring;
 
+use membership::quorum::{Quorums, Verifier};
 use proto::{ServerId, SessionId, TxnHeader, Zxid};
 use zab::Epoch;
 use zab::history::{History, Position};
-use zab::quorum::{Quorums, Verifier};
 use zab::wire::{LearnerInfo, ProposedTxn};
 
 /// A transaction in the form of the log.

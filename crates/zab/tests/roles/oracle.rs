@@ -1,10 +1,10 @@
 //! One of two voters that leads, and an oracle that may let it decide alone.
 
+use membership::quorum::{Quorums, Verifier};
 use proto::{ServerId, Zxid};
 use zab::disk::{Durable, Duty};
 use zab::leader::{Ended, Input, LearnerId, Output};
 use zab::member::{self, Member, Recovered};
-use zab::quorum::{Quorums, Verifier};
 use zab::wire::ConfigText;
 use zab::{Epoch, Limits};
 

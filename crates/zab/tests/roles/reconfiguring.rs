@@ -2,11 +2,11 @@
 
 use std::ops::RangeInclusive;
 
+use membership::{Configuration, View};
 use proto::{Data, OpCode, ServerId, SessionId, Txn, TxnHeader, TxnRecord, Zxid};
 use zab::disk::{Durable, Duty};
 use zab::leader::{self, Ended, Item, Leader, LearnerId};
 use zab::member::{Input, Member, Output, Recovered, Settings};
-use zab::members::{Configuration, View};
 use zab::wire::{ConfigText, FromLeader, FromLearner, Notification, ProposedTxn};
 use zab::{Epoch, Limits, ServerState, learner};
 

@@ -1,0 +1,28 @@
+//! The server list: who belongs to an ensemble, where they are, and who may decide.
+//!
+//! A [`Membership`] is the list as files, clients and servers write it down, a [`Configuration`] the
+//! same with its quorums. Where clients may change it (`reconfigEnabled`), a member keeps a [`View`]:
+//! what is committed and what was proposed last. [`change`] makes the next one of a client's wish.
+//!
+//! Source: `QuorumPeerConfig.parseDynamicConfig`, `QuorumPeer.QuorumServer`, `QuorumMaj`,
+//! `QuorumHierarchical`.
+
+mod change;
+mod config_text;
+mod configuration;
+mod member;
+mod membership;
+mod properties;
+pub mod quorum;
+mod server_line;
+mod view;
+mod words;
+
+pub use change::{ChangeRules, change};
+pub use config_text::ConfigText;
+pub use configuration::{Configuration, Unreadable};
+pub use member::{ListenAddress, Member, PeerAddress, Role};
+pub use membership::{Flaw, Membership, Quorum, ReadOptions};
+pub use properties::{Entry, MalformedEscape, Properties};
+pub use view::View;
+pub use words::trim;

@@ -1,0 +1,104 @@
+use std::collections::{BTreeMap, BTreeSet};
+
+use proto::{ServerId, Zxid};
+use smallvec::SmallVec;
+
+use super::Verifier;
+use proto::Defect;
+
+/// What must agree: the committed configuration and, while one is pending, the proposed one.
+///
+/// There can be a third whose servers may lead, but are not needed.
+#[derive(Debug, Clone, PartialEq, Eq)]
+pub struct Quorums {
+    committed: Verifier,
+    proposed: Option<Verifier>,
+    rumored: Option<Verifier>,
+    /// Who is enough alone where two vote, because an oracle says so.
+    alone: Option<ServerId>,
+}
+
+impl Quorums {
+    /// The committed configuration alone.
+    pub fn new(committed: Verifier) -> Self {
+        Quorums { committed, proposed: None, rumored: None, alone: None }
+    }
+
+    /// Both the committed configuration and the one that is to replace it.
+    pub fn with_proposed(committed: Verifier, proposed: Verifier) -> Self {
+        Quorums { committed, proposed: Some(proposed), rumored: None, alone: None }
+    }
+
+    /// The same, and the voters of a configuration of which only others know that it is on its way.
+    pub fn with_rumored(self, rumored: Verifier) -> Self {
+        Quorums { rumored: Some(rumored), ..self }
+    }
+
+    /// From now on `alone` is enough wherever it is one of two voters.
+    pub fn let_alone(&mut self, alone: Option<ServerId>) {
+        self.alone = alone;
+    }
+
+    /// Who is enough alone where two vote.
+    pub fn alone(&self) -> Option<ServerId> {
+        self.alone
+    }
+
+    /// The committed configuration.
+    pub fn committed(&self) -> &Verifier {
+        &self.committed
+    }
+
+    /// The configuration on its way, if there is one.
+    pub fn proposed(&self) -> Option<&Verifier> {
+        self.proposed.as_ref()
+    }
+
+    /// Everybody who votes in any of them (`getCurrentAndNextConfigVoters`).
+    pub fn voters(&self) -> BTreeSet<ServerId> {
+        self.known().flat_map(|verifier| verifier.voters().iter().copied()).collect()
+    }
+
+    /// Whether `server` votes in any of them.
+    pub fn is_voter(&self, server: ServerId) -> bool {
+        self.known().any(|verifier| verifier.is_voter(server))
+    }
+
+    /// Whether `server` has a weight in any of them.
+    pub fn may_lead(&self, server: ServerId) -> bool {
+        self.known().any(|verifier| verifier.weight(server) > 0)
+    }
+
+    /// Whether the servers for which `has` holds are enough in each that must agree.
+    pub fn is_quorum(&self, has: impl Fn(ServerId) -> bool) -> bool {
+        let alone = self.alone.filter(|server| has(*server));
+        let decides = |verifier: &Verifier| alone.is_some_and(|one| verifier.is_one_of_two(one));
+        self.needed().all(|verifier| verifier.is_quorum(&has) || decides(verifier))
+    }
+
+    /// The highest zxid that enough servers have, given how far each has come.
+    pub fn reached(&self, positions: &BTreeMap<ServerId, Zxid>) -> Option<Zxid> {
+        let mut steps: SmallVec<[Zxid; 8]> = positions.values().copied().collect();
+        steps.sort_unstable();
+        steps.dedup();
+        let enough = |step: &Zxid| {
+            let has = |s: &ServerId| positions.get(s).is_some_and(|p| p >= step);
+            if Defect::OneAckLess.is_in() {
+                let missing = self.voters().into_iter().find(|s| !has(s));
+                return self.is_quorum(|s| has(&s) || missing == Some(s));
+            }
+            self.is_quorum(|s| has(&s))
+        };
+        // What is enough for a step is enough for every lower one.
+        let reached = steps.partition_point(enough);
+        reached.checked_sub(1).map(|last| steps[last])
+    }
+
+    fn needed(&self) -> impl Iterator<Item = &Verifier> {
+        std::iter::once(&self.committed).chain(&self.proposed)
+    }
+
+    fn known(&self) -> impl Iterator<Item = &Verifier> {
+        self.needed().chain(&self.rumored)
+    }
+}

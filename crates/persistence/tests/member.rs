@@ -1,0 +1,262 @@
+//! A member's disk when it is full, new, lost or damaged.
+
+use std::sync::Arc;
+
+use peer::DiskDuty;
+use persistence::{Disk, DutyError, Files, MemberOptions, Scope};
+use proto::{Data, EphemeralRules, OpCode, SessionId, Txn, TxnDigest, TxnHeader, TxnRecord, Zxid};
+use storage::log::LogOptions;
+use storage::vfs::{Crash, MemVfs, Vfs};
+use storage::{DataDirs, RecoveryOptions};
+use tree::{NodeId, Options};
+use zab::election::Standing;
+use zab::integrity::{Integrity, Recovered};
+use zab::{Epoch, Replays};
+
+fn files(vfs: &MemVfs) -> Files {
+    let dirs = DataDirs::new("/data");
+    dirs.prepare(vfs, true).unwrap();
+    Files {
+        vfs: Arc::new(vfs.clone()),
+        dirs,
+        recovery: RecoveryOptions { db_autocreate: false, ..RecoveryOptions::default() },
+        log: LogOptions { prealloc_bytes: 0, ..LogOptions::default() },
+        tree: Options { hash_seed: 1, digest: true, ephemeral: EphemeralRules::default() },
+        replays: Replays::default(),
+        feed: persistence::feed_directly,
+    }
+}
+
+/// Starts a member; gives how far its history reaches.
+fn start(vfs: &MemVfs) -> (Disk, Recovered, Zxid) {
+    let opened = files(vfs).open_member(MemberOptions::default()).unwrap();
+    (opened.disk, opened.recovered, opened.loaded.recovered.last_zxid)
+}
+
+fn new_disk() -> MemVfs {
+    let vfs = MemVfs::new();
+    vfs.put("/data/initialize", b"");
+    vfs
+}
+
+fn error_txn(zxid: Zxid) -> Vec<u8> {
+    let op = OpCode::Error.code();
+    let header = TxnHeader { client_id: SessionId(1), cxid: 1, zxid, time_ms: 0, op };
+    let mut bytes = Vec::new();
+    TxnRecord { header, txn: Txn::Error { code: -101 }, digest: None }.encode(&mut bytes);
+    bytes
+}
+
+#[test]
+fn a_lost_disk_is_not_relied_on_before_it_is_whole_again() {
+    let vfs = new_disk();
+    assert_eq!(start(&vfs).1.integrity, Integrity::Sound);
+    let vfs = MemVfs::new();
+    let (mut disk, recovered, found) = start(&vfs);
+    assert_eq!((recovered.integrity, found), (Integrity::Uninitialized, Zxid(-1)));
+    // Whatever comes before the history is complete does not count, also after a crash.
+    disk.duty(DiskDuty::AcceptedEpoch(Epoch(1))).unwrap();
+    disk.duty(DiskDuty::Truncate { to: Zxid::ZERO, reload: false }).unwrap();
+    let vfs = vfs.crash(Crash::LoseUnsynced);
+    let (mut disk, recovered, found) = start(&vfs);
+    assert_eq!((recovered.integrity.may_vote(), found), (false, Zxid::ZERO));
+    disk.duty(DiskDuty::CurrentEpoch(Epoch(1))).unwrap();
+    assert_eq!(start(&vfs.crash(Crash::LoseUnsynced)).1.integrity, Integrity::Sound);
+}
+
+const LOG: &str = "/data/version-2/log.100000001";
+
+/// A member of epoch 1 with ten transactions, each with a sync of its own.
+fn ten_writes() -> (MemVfs, Disk) {
+    let vfs = new_disk();
+    let (mut disk, ..) = start(&vfs);
+    disk.duty(DiskDuty::CurrentEpoch(Epoch(1))).unwrap();
+    for zxid in (1..=10).map(|counter| Zxid::new(1, counter)) {
+        disk.append(zxid, &error_txn(zxid)).unwrap();
+        disk.commit().unwrap();
+    }
+    (vfs, disk)
+}
+
+fn zero_log_from(vfs: &MemVfs, offset: usize) -> Vec<u8> {
+    let mut bytes = vfs.read(LOG).unwrap();
+    bytes[offset..].fill(0);
+    vfs.put(LOG, &bytes);
+    bytes
+}
+
+#[test]
+fn a_write_costs_no_call_for_the_state_file() {
+    let (vfs, mut disk) = ten_writes();
+    let (before, zxid) = (vfs.calls(), Zxid::new(1, 11));
+    disk.append(zxid, &error_txn(zxid)).unwrap();
+    disk.commit().unwrap();
+    assert_eq!(vfs.calls() - before, 2, "one write and one sync");
+}
+
+#[test]
+fn damaged_files_stay_as_they_are_until_a_leader_replaces_them() {
+    let (vfs, disk) = ten_writes();
+    disk.close(Zxid::ZERO);
+    let intact = vfs.read(LOG).unwrap();
+    zero_log_from(&vfs, 300);
+    let had = Some(Standing { peer_epoch: 1, zxid: Zxid::new(1, 10) });
+    assert_eq!(start(&vfs).1.integrity, Integrity::Damaged { had });
+    vfs.put(LOG, &intact);
+    assert_eq!(start(&vfs).1.integrity, Integrity::Sound, "the volume was only not mounted");
+
+    let damaged = zero_log_from(&vfs, 300);
+    let (mut disk, ..) = start(&vfs);
+    disk.duty(DiskDuty::Truncate { to: Zxid::ZERO, reload: false }).unwrap();
+    // An interrupted repair does not push the copy out.
+    for _ in 0..2 {
+        (disk, ..) = start(&vfs);
+        disk.duty(DiskDuty::Truncate { to: Zxid::ZERO, reload: false }).unwrap();
+    }
+    disk.duty(DiskDuty::CurrentEpoch(Epoch(1))).unwrap();
+    assert_eq!(vfs.read("/data/version-2/set-aside/log.100000001").unwrap(), damaged);
+    let (disk, recovered, _) = start(&vfs);
+    assert_eq!((recovered.integrity, disk.repairs()), (Integrity::Sound, 1));
+}
+
+#[test]
+fn a_server_without_others_refuses_until_the_loss_is_accepted() {
+    for is_member in [false, true] {
+        let (vfs, mut disk) = ten_writes();
+        disk.checkpoint(Zxid::ZERO);
+        let files = files(&vfs);
+        assert_eq!(files.accept_data_loss(is_member).unwrap(), None);
+        let mut bytes = vfs.read(LOG).unwrap();
+        bytes[300] ^= 1;
+        vfs.put(LOG, &bytes);
+        let open = || match is_member {
+            true => files.open_member(MemberOptions { is_only_voter: true, empty_votes: false }),
+            false => files.open_standalone(),
+        };
+        assert!(open().is_err());
+        let accepted = files.accept_data_loss(is_member).unwrap().unwrap();
+        assert_eq!(accepted.recorded, Zxid::new(1, 10));
+        assert!((Zxid::new(1, 1)..Zxid::new(1, 10)).contains(&accepted.last), "{accepted:?}");
+        assert_eq!(vfs.read("/data/version-2/set-aside/log.100000001").unwrap(), bytes);
+        let opened = open().unwrap();
+        assert_eq!(opened.loaded.restored.last_zxid, accepted.last);
+        assert_eq!(opened.recovered.integrity, Integrity::Sound);
+    }
+}
+
+#[test]
+fn a_log_that_is_gone_is_noticed_right_after_its_first_write() {
+    let (vfs, _killed) = ten_writes();
+    vfs.remove(LOG.as_ref()).unwrap();
+    let refusal = files(&vfs).open_standalone().err().unwrap().to_string();
+    assert!(refusal.contains("is the volume of dataLogDir mounted?"), "{refusal}");
+    assert_eq!(start(&vfs).1.integrity, Integrity::Damaged { had: None });
+}
+
+#[test]
+fn a_log_that_java_has_cut_under_a_later_leader_is_no_damage() {
+    let (vfs, disk) = ten_writes();
+    disk.close(Zxid::ZERO);
+    zero_log_from(&vfs, 16);
+    vfs.put("/data/version-2/acceptedEpoch", b"2");
+    vfs.put("/data/version-2/currentEpoch", b"2");
+    for _ in 0..2 {
+        let recovered = start(&vfs).1;
+        assert_eq!((recovered.integrity, recovered.position.current), (Integrity::Sound, Epoch(2)));
+    }
+}
+
+#[test]
+fn copies_of_logs_and_snapshots_are_ignored() {
+    let (vfs, _killed) = ten_writes();
+    vfs.put(format!("{LOG}.bak"), &vfs.read(LOG).unwrap()[..200]);
+    vfs.put("/data/version-2/snapshot.0.orig", b"half a copy");
+    let recovered = files(&vfs).load(Scope::Everything).unwrap().recovered;
+    let ignored =
+        recovered.notes.iter().filter(|it| matches!(it, storage::Note::IgnoredCopy { .. }));
+    assert_eq!((recovered.last_zxid, ignored.count()), (Zxid::new(1, 10), 2));
+}
+
+/// `fixtures/README.md` says where the files come from.
+#[test]
+fn directories_of_earlier_releases_open_whole() {
+    for (fixture, has_id) in [("format-1", false), ("format-1-with-state", true)] {
+        let vfs = MemVfs::new();
+        vfs.create_dir_all("/data/version-2".as_ref()).unwrap();
+        let folder =
+            std::path::Path::new(env!("CARGO_MANIFEST_DIR")).join("tests/fixtures").join(fixture);
+        for entry in std::fs::read_dir(folder).unwrap().map(Result::unwrap) {
+            let name = entry.file_name().into_string().unwrap();
+            vfs.put(format!("/data/version-2/{name}"), &std::fs::read(entry.path()).unwrap());
+        }
+        for _ in 0..2 {
+            let opened = files(&vfs).open_member(MemberOptions::default()).unwrap();
+            assert_eq!(opened.recovered.integrity, Integrity::Sound, "{fixture}");
+            assert_eq!(opened.recovered.ensemble.is_some(), has_id, "{fixture}");
+            let tree = opened.loaded.tree;
+            let data = |path| tree.node(tree.find(path).unwrap()).data().bytes().unwrap().to_vec();
+            assert_eq!([data("/first"), data("/second")], [b"one", b"two"], "{fixture}");
+            assert_eq!(tree.digest_mismatches(), 0);
+        }
+    }
+}
+
+#[test]
+fn a_full_disk_takes_everything_once_there_is_room() {
+    let vfs = new_disk();
+    let (mut disk, ..) = start(&vfs);
+    let zxid = Zxid::new(1, 1);
+    vfs.set_capacity(Some(0));
+    let promise = DiskDuty::AcceptedEpoch(Epoch(1));
+    assert!(matches!(disk.duty(promise), Err(DutyError::NoRoom(_))));
+    disk.append(zxid, &error_txn(zxid)).unwrap();
+    assert!(disk.commit().unwrap_err().is_disk_full());
+    assert!(disk.commit_again().unwrap_err().is_disk_full());
+    vfs.set_capacity(None);
+    disk.duty(promise).unwrap();
+    assert_eq!(disk.commit_again().unwrap().upto, Some(zxid));
+    let (_, recovered, found) = start(&vfs.crash(Crash::LoseUnsynced));
+    assert_eq!((recovered.position.accepted, found), (Epoch(1), zxid));
+}
+
+#[test]
+fn a_cut_gives_the_tree_before_it() {
+    let vfs = new_disk();
+    let (mut disk, ..) = start(&vfs);
+    disk.duty(DiskDuty::AcceptedEpoch(Epoch(1))).unwrap();
+    for counter in 1..=3 {
+        let zxid = Zxid::new(1, counter);
+        disk.append(zxid, &error_txn(zxid)).unwrap();
+    }
+    disk.commit().unwrap();
+    let to = Zxid::new(1, 2);
+    let done = disk.duty(DiskDuty::Truncate { to, reload: true }).unwrap();
+    assert_eq!(done.loaded.unwrap().tree.last_processed(), to);
+    assert_eq!(start(&vfs.crash(Crash::LoseUnsynced)).2, to);
+}
+
+/// ClickHouse Keeper ended itself over a digest that did not fit, at every start again. It says that
+/// servers differ; to have one less of them helps nobody.
+#[test]
+fn a_digest_that_does_not_fit_is_reported_and_no_reason_not_to_start() {
+    let vfs = new_disk();
+    let (mut disk, ..) = start(&vfs);
+    for (counter, tree_digest) in [(1, 4711), (2, 4712)] {
+        let zxid = Zxid::new(1, counter);
+        let op = OpCode::SetData.code();
+        let header = TxnHeader { client_id: SessionId(1), cxid: 1, zxid, time_ms: 0, op };
+        let txn = Txn::SetData { path: "/".into(), data: Data::new(b"new"), version: 1 };
+        let digest = Some(TxnDigest { version: TxnDigest::VERSION, tree_digest });
+        let mut bytes = Vec::new();
+        TxnRecord { header, txn, digest }.encode(&mut bytes);
+        disk.append(zxid, &bytes).unwrap();
+    }
+    disk.commit().unwrap();
+    for _ in 0..2 {
+        let loaded = files(&vfs).load(Scope::Everything).unwrap();
+        assert_eq!(loaded.tree.digest_mismatches(), 2);
+        assert_eq!(loaded.tree.first_digest_mismatch().unwrap().zxid, Zxid::new(1, 1));
+        assert_eq!(loaded.recovered.last_zxid, Zxid::new(1, 2));
+        assert_eq!(loaded.tree.node(NodeId::ROOT).data().bytes(), Some(&b"new"[..]));
+    }
+}

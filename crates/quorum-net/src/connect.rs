@@ -1,0 +1,238 @@
+use std::collections::VecDeque;
+use std::io::{self, ErrorKind};
+use std::net::{SocketAddr, TcpStream};
+use std::time::{Duration, Instant};
+
+use rustix::event::{PollFd, PollFlags, Timespec, poll};
+use rustix::io::Errno;
+use socket2::{Domain, Protocol, Socket, Type};
+use thiserror::Error;
+use zab::wire::HostPort;
+
+use super::stream::{Patience, Stream};
+use super::tls::QuorumTls;
+use net::{Resolved, resolve};
+
+/// How much longer than the one before it an address has to wait for its turn.
+const HEAD_START: Duration = Duration::from_millis(200);
+/// How long the last known address of a name is tried before the name is looked up again: enough for
+/// the system to repeat a lost call.
+const STALE_MAX: Duration = Duration::from_millis(1500);
+/// How often it is asked whether the connection is still wanted.
+const LOOK_UP: Duration = Duration::from_millis(20);
+
+/// Why no address of a server could be connected to.
+#[derive(Debug, Error)]
+pub(super) enum Unreachable {
+    #[error("the host name {host} cannot be resolved ({source})")]
+    Unresolved { host: String, source: io::Error },
+    #[error("{address}: {source}")]
+    Refused { address: SocketAddr, source: io::Error },
+    #[error("the TLS handshake with {host} failed ({source})")]
+    Distrusted { host: String, source: io::Error },
+    #[error("{0}: connection timed out")]
+    Silent(String),
+    #[error("it has no address that can be connected to")]
+    NoAddress,
+    /// Nobody wants to know any more.
+    #[error("given up")]
+    Unwanted,
+}
+
+impl Unreachable {
+    /// What an operator should check; `port` is the one that was connected to.
+    pub(super) fn advice(&self, port: u16) -> String {
+        let firewall = format!("its firewall allows TCP port {port}");
+        match self {
+            Unreachable::Unresolved { .. } => {
+                "Add the name to /etc/hosts or DNS, or correct the server.N line".to_owned()
+            }
+            Unreachable::Distrusted { .. } => {
+                "Compare sslQuorum and the ssl.quorum settings of both servers".to_owned()
+            }
+            Unreachable::Refused { source, .. }
+                if source.kind() == ErrorKind::ConnectionRefused =>
+            {
+                format!(
+                    "Check that the server is running, that {firewall}, and that its own \
+                     /etc/hosts does not map its name to 127.0.1.1"
+                )
+            }
+            _ => format!("Check that the host is up and that {firewall}"),
+        }
+    }
+}
+
+/// How connections to other servers are made.
+#[derive(Debug, Clone, Copy)]
+pub(super) struct Manner<'a> {
+    pub(super) keep_alive: bool,
+    pub(super) tls: Option<&'a QuorumTls>,
+}
+
+/// Connects to the one of `addresses` that answers first, and agrees with it on TLS if told so.
+/// Gives up soon after `is_wanted` says so. Gives the address, too.
+pub(super) fn connect(
+    addresses: &[HostPort],
+    manner: Manner<'_>,
+    time: Duration,
+    is_wanted: &dyn Fn() -> bool,
+) -> Result<(Stream, HostPort), Unreachable> {
+    let begin = Instant::now();
+    let (socket, address) = connect_socket(addresses, time, is_wanted)?;
+    let time = time.saturating_sub(begin.elapsed());
+    let patience = Patience { time, is_wanted };
+    match Stream::connected(socket, &address.host, manner.keep_alive, manner.tls, &patience) {
+        Ok(stream) => Ok((stream, address)),
+        Err(_) if !is_wanted() => Err(Unreachable::Unwanted),
+        Err(source) => Err(Unreachable::Distrusted { host: address.host, source }),
+    }
+}
+
+/// Earlier addresses have a head start. Names are resolved anew each time.
+fn connect_socket(
+    addresses: &[HostPort],
+    patience: Duration,
+    is_wanted: &dyn Fn() -> bool,
+) -> Result<(TcpStream, HostPort), Unreachable> {
+    let mut deadline = Instant::now() + patience;
+    let mut error = Unreachable::NoAddress;
+    let mut targets = VecDeque::new();
+    let mut is_all_stale = true;
+    for address in addresses {
+        match resolve(&address.host, address.port, &|| is_wanted() && Instant::now() < deadline) {
+            Ok(Resolved { addresses, is_stale }) => {
+                targets.extend(addresses.into_iter().map(|to| (to, address.clone())));
+                is_all_stale &= is_stale;
+            }
+            Err(source) => error = Unreachable::Unresolved { host: address.host.clone(), source },
+        }
+    }
+    if is_all_stale {
+        deadline = deadline.min(Instant::now() + STALE_MAX);
+    }
+    let mut attempts = Attempts { targets, calls: Vec::new(), next_at: Instant::now(), error };
+    while is_wanted() {
+        attempts.begin_next();
+        if attempts.calls.is_empty() {
+            return Err(attempts.error);
+        }
+        if Instant::now() >= deadline {
+            return Err(Unreachable::Silent(attempts.called()));
+        }
+        if let Some(connected) = attempts.wait() {
+            return Ok(connected);
+        }
+    }
+    Err(Unreachable::Unwanted)
+}
+
+#[derive(Debug)]
+struct Attempts {
+    targets: VecDeque<(SocketAddr, HostPort)>,
+    calls: Vec<(SocketAddr, HostPort, Socket)>,
+    next_at: Instant,
+    /// The last failure.
+    error: Unreachable,
+}
+
+impl Attempts {
+    /// Calls the next address if it is its turn.
+    fn begin_next(&mut self) {
+        while self.calls.is_empty() || Instant::now() >= self.next_at {
+            let Some((address, named)) = self.targets.pop_front() else { return };
+            match begin(address) {
+                Ok(socket) => {
+                    self.calls.push((address, named, socket));
+                    self.next_at = Instant::now() + HEAD_START;
+                }
+                Err(source) => self.error = Unreachable::Refused { address, source },
+            }
+        }
+    }
+
+    /// Waits a little for one that answers.
+    fn wait(&mut self) -> Option<(TcpStream, HostPort)> {
+        let mut ready: Vec<_> =
+            self.calls.iter().map(|(_, _, socket)| PollFd::new(socket, PollFlags::OUT)).collect();
+        let patience = Timespec::try_from(LOOK_UP).ok();
+        // An interrupted wait is as good as one in vain.
+        let _ = poll(&mut ready, patience.as_ref());
+        let answered: Vec<bool> = ready.iter().map(|socket| !socket.revents().is_empty()).collect();
+        for at in (0..answered.len()).rev().filter(|at| answered[*at]) {
+            let (address, named, socket) = self.calls.swap_remove(at);
+            match outcome(&socket) {
+                Ok(()) => return Some((socket.into(), named)),
+                Err(source) => self.error = Unreachable::Refused { address, source },
+            }
+        }
+        None
+    }
+
+    fn called(&self) -> String {
+        let addresses: Vec<_> =
+            self.calls.iter().map(|(address, ..)| address.to_string()).collect();
+        addresses.join(", ")
+    }
+}
+
+fn begin(address: SocketAddr) -> io::Result<Socket> {
+    let socket = Socket::new(Domain::for_address(address), Type::STREAM, Some(Protocol::TCP))?;
+    socket.set_nonblocking(true)?;
+    match socket.connect(&address.into()) {
+        Err(error) if !is_under_way(&error) => Err(error),
+        _ => Ok(socket),
+    }
+}
+
+fn is_under_way(error: &io::Error) -> bool {
+    error.kind() == ErrorKind::WouldBlock
+        || error.raw_os_error() == Some(Errno::INPROGRESS.raw_os_error())
+}
+
+fn outcome(socket: &Socket) -> io::Result<()> {
+    if let Some(error) = socket.take_error()? {
+        return Err(error);
+    }
+    // A port of the range for source ports on which nobody listens can be connected to itself.
+    if socket.local_addr()?.as_socket() == socket.peer_addr()?.as_socket() {
+        return Err(ErrorKind::ConnectionRefused.into());
+    }
+    socket.set_nonblocking(false)
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+    use std::net::TcpListener;
+
+    const PATIENCE: Duration = Duration::from_secs(30);
+
+    fn at(host: &str, port: u16) -> HostPort {
+        HostPort { host: host.to_owned(), port }
+    }
+
+    #[test]
+    fn the_address_that_answers_is_taken() {
+        let listener = TcpListener::bind("127.0.0.1:0").unwrap();
+        let port = listener.local_addr().unwrap().port();
+        let unused = TcpListener::bind("127.0.0.1:0").unwrap().local_addr().unwrap().port();
+        let addresses =
+            [at("no-such-host.invalid", 1), at("127.0.0.1", unused), at("localhost", port)];
+        let (socket, named) = connect_socket(&addresses, PATIENCE, &|| true).unwrap();
+        assert_eq!((socket.peer_addr().unwrap().port(), named), (port, at("localhost", port)));
+    }
+
+    #[test]
+    fn failures_have_names() {
+        let error =
+            |address| connect_socket(&[address], PATIENCE, &|| true).unwrap_err().to_string();
+        let unused = TcpListener::bind("127.0.0.1:0").unwrap().local_addr().unwrap().port();
+        let refused = error(at("127.0.0.1", unused));
+        assert!(refused.starts_with(&format!("127.0.0.1:{unused}: ")), "{refused}");
+        let unresolved = error(at("no-such-host.invalid", 1));
+        assert!(unresolved.contains("no-such-host.invalid cannot be resolved"), "{unresolved}");
+        let nobody_cares = connect_socket(&[at("127.0.0.1", unused)], PATIENCE, &|| false);
+        assert!(matches!(nobody_cares, Err(Unreachable::Unwanted)));
+    }
+}

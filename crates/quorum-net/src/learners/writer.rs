@@ -1,0 +1,111 @@
+//! What goes to a learner.
+
+use std::io;
+use std::time::Duration;
+
+use proto::Zxid;
+use zab::leader::Item;
+use zab::wire::{FromLeader, PacketKind, put_packet};
+
+use super::LearnerEvent;
+use super::hub::Hub;
+use super::learner::Learner;
+use crate::out_buffer::OutBuffer;
+use crate::outbox::Batch;
+use crate::outlet::Packer;
+use crate::stream::Writing;
+use crate::transfer::Transfer;
+
+/// Sends items, behind all that was sent before.
+pub(super) fn send(hub: &Hub, learner: &Learner, items: Vec<Item>) {
+    let bytes = items.iter().map(Item::size_bytes).sum();
+    if let Err(waiting) = learner.outlet.send(items, bytes, &ToLearner { hub, learner }) {
+        let why = format!("it takes too slowly what it is sent: {waiting} bytes wait for it");
+        learner.close(why);
+    }
+}
+
+/// The thread that writes to a learner, until the connection is closed.
+pub(super) fn write(hub: &Hub, learner: &Learner) {
+    let written = learner.outlet.run(learner.writing.clone(), &ToLearner { hub, learner });
+    if let Err(error) = written {
+        learner.close(error);
+    }
+}
+
+struct ToLearner<'a> {
+    hub: &'a Hub,
+    learner: &'a Learner,
+}
+
+impl Packer<Item> for ToLearner<'_> {
+    fn leaving(&self, batches: &[Batch<Item>]) {
+        self.hub.tell(LearnerEvent::Leaving {
+            learner: self.learner.id,
+            items: batches.iter().map(|batch| batch.items.len()).sum(),
+            bytes: batches.iter().map(|batch| batch.bytes).sum(),
+            waited: batches.first().map_or(Duration::ZERO, |batch| batch.since.elapsed()),
+        });
+    }
+
+    fn pack(&self, item: Item, out: &mut Vec<u8>) -> Result<(), Item> {
+        let Item::Say(packet) = item else { return Err(item) };
+        let packet = packet.into_packet();
+        self.learner.tracker.sent(packet.kind);
+        packet.encode(out);
+        Ok(())
+    }
+
+    fn transfer(&self, item: Item, out: &mut OutBuffer<Writing>) -> Result<(), String> {
+        let ToLearner { hub, learner } = self;
+        match item {
+            // Packed already.
+            Item::Say(_) => Ok(()),
+            Item::Entries { after, ends } => {
+                transfer(hub, learner, out, |out| {
+                    let mut put = |zxid, record: &[u8]| put_entry(out, zxid, record);
+                    hub.history.entries(after, &ends, &mut put)
+                })?;
+                hub.tell(LearnerEvent::EntriesSent(learner.id));
+                Ok(())
+            }
+            Item::Snapshot { zxid } => {
+                learner.tracker.sent(PacketKind::Snap);
+                FromLeader::Snap { zxid }.to_packet().encode(out.bytes());
+                transfer(hub, learner, out, |out| hub.history.snapshot(zxid, out))
+            }
+        }
+    }
+}
+
+/// Sends something large, and says that it flows.
+fn transfer(
+    hub: &Hub,
+    learner: &Learner,
+    out: &mut OutBuffer<Writing>,
+    send: impl FnOnce(&mut Transfer<'_, &mut OutBuffer<Writing>>) -> Result<(), String>,
+) -> Result<(), String> {
+    let flows = || {
+        learner.note_transfer();
+        hub.tell(LearnerEvent::Progress(learner.id));
+    };
+    learner.note_transfer();
+    let result = send(&mut Transfer::new(out, &flows));
+    // From now on the learner has something to say.
+    learner.note_transfer();
+    result
+}
+
+/// A decided entry as learners get it: PROPOSAL and COMMIT.
+fn put_entry(
+    out: &mut Transfer<'_, &mut OutBuffer<Writing>>,
+    zxid: Zxid,
+    record: &[u8],
+) -> io::Result<()> {
+    let bytes = out.stream().bytes();
+    put_packet(bytes, PacketKind::Proposal, zxid, Some(record));
+    put_packet(bytes, PacketKind::Commit, zxid, None);
+    out.stream().flush_if_large()?;
+    out.moved(record.len());
+    Ok(())
+}

@@ -1,0 +1,197 @@
+//! Servers log in with SASL before they say anything else to each other.
+
+use std::io::{self, ErrorKind, Write as _};
+use std::sync::Arc;
+use std::time::Instant;
+
+use sasl::Service;
+use thiserror::Error;
+use tracing::{info, warn};
+use zab::wire::{Decoded, LoginPacket, LoginStatus};
+
+use super::inbound::Inbound;
+use super::member_hosts::MemberHosts;
+use super::stream::{Patience, Reading, Writing};
+use super::tls::{LOOK_UP, is_timeout};
+use credentials::{Gate, Identity, IdentityError, Said, Who};
+
+/// Who may connect, and how this server logs in elsewhere.
+#[derive(Debug, Clone)]
+pub struct QuorumSasl {
+    /// How others log in.
+    pub gate: Gate,
+    /// Where they may come from.
+    pub hosts: Arc<MemberHosts>,
+    /// Whether others must log in (`quorum.auth.serverRequireSasl`).
+    pub is_required: bool,
+    /// Who this server is for others; `None` if it does not log in
+    /// (`quorum.auth.learnerRequireSasl`).
+    pub identity: Option<Identity>,
+}
+
+/// Why a login between servers failed.
+#[derive(Debug, Error)]
+pub(super) enum LoginError {
+    #[error("the connection ended while logging in: {0}")]
+    Socket(#[from] io::Error),
+    #[error("{0}")]
+    Packet(#[from] zab::wire::Error),
+    #[error("{0}")]
+    Mechanism(#[from] sasl::Error),
+    #[error("{0}")]
+    Identity(#[from] IdentityError),
+    #[error("it does not let this server in; compare the login configurations of both")]
+    Refused,
+    #[error("it says that the login is over before both sides have proved who they are")]
+    TooEarly,
+    #[error(
+        "it does not log in, and has to (quorum.auth.serverRequireSasl); its log says why it cannot, or \
+         quorum.auth.learnerRequireSasl=true is missing there"
+    )]
+    Missing,
+    #[error("{0} may not act as {1}")]
+    Pretender(String, String),
+    #[error("{0} is no server of this ensemble")]
+    Stranger(String),
+}
+
+/// A connection on which somebody logs in.
+pub(super) struct Porch<'a> {
+    pub(super) inbound: &'a mut Inbound<Reading>,
+    pub(super) writing: &'a mut Writing,
+    pub(super) patience: &'a Patience<'a>,
+}
+
+impl QuorumSasl {
+    /// Logs in at a server that was connected to, if this one does that.
+    pub(super) fn log_in(&self, mut porch: Porch<'_>, host: &str) -> Result<(), LoginError> {
+        let Some(identity) = &self.identity else { return Ok(()) };
+        let mut client = identity.begin(Service::ENSEMBLE, host)?;
+        let mut said = client.first();
+        loop {
+            porch.send(LoginStatus::InProgress, Some(said))?;
+            let LoginPacket { status, token } = porch.receive()?;
+            if status == LoginStatus::Refused {
+                identity.was_refused();
+                return Err(LoginError::Refused);
+            }
+            let answer = client.answer(&token.unwrap_or_default())?;
+            match (status, answer) {
+                (LoginStatus::Success, None) => return Ok(()),
+                (LoginStatus::InProgress, Some(answer)) => said = answer,
+                _ => return Err(LoginError::TooEarly),
+            }
+        }
+    }
+
+    /// Lets in who has connected. Unless logins are required a failure is only logged: that is how
+    /// an ensemble begins with them while it runs.
+    pub(super) fn admit(&self, mut porch: Porch<'_>) -> Result<(), LoginError> {
+        let from = porch.inbound.stream().from();
+        match self.check(&mut porch) {
+            Ok(user) => info!("{from} logged in as {user}"),
+            Err(error) if self.is_required => return Err(error),
+            Err(LoginError::Missing) => {}
+            Err(error) => warn!("{from} may connect, although its login failed: {error}"),
+        }
+        Ok(())
+    }
+
+    fn check(&self, porch: &mut Porch<'_>) -> Result<String, LoginError> {
+        if !porch.begins_with_login()? {
+            return Err(LoginError::Missing);
+        }
+        let user = self.exchange(porch);
+        if user.is_err() {
+            // Whether it still listens does not matter.
+            let _ = porch.send(LoginStatus::Refused, Some(Vec::new()));
+        }
+        user
+    }
+
+    fn exchange(&self, porch: &mut Porch<'_>) -> Result<String, LoginError> {
+        let mut visit = self.gate.begin(Service::ENSEMBLE)?;
+        loop {
+            let said = porch.receive()?.token.unwrap_or_default();
+            match visit.answer(&said)? {
+                Said::Challenge(token) => porch.send(LoginStatus::InProgress, Some(token))?,
+                Said::Accepted { who, acting_as, token } => {
+                    let user = self.member(who, acting_as)?;
+                    porch.send(LoginStatus::Success, token)?;
+                    return Ok(user);
+                }
+            }
+        }
+    }
+
+    /// Whether somebody who has proved who it is may be a server of this ensemble; its name.
+    fn member(&self, who: Who, acting_as: String) -> Result<String, LoginError> {
+        let (name, is_member) = match who {
+            Who::User(user) => (user, true),
+            Who::Principal(principal) => {
+                let is_member = matches!(principal.parts(), [_, host] if self.hosts.contains(host));
+                (principal.to_string(), is_member)
+            }
+        };
+        match (name == acting_as, is_member) {
+            (true, true) => Ok(name),
+            (true, false) => Err(LoginError::Stranger(name)),
+            (false, _) => Err(LoginError::Pretender(name, acting_as)),
+        }
+    }
+}
+
+impl Porch<'_> {
+    fn send(&mut self, status: LoginStatus, token: Option<Vec<u8>>) -> io::Result<()> {
+        let mut packet = Vec::new();
+        LoginPacket { status, token }.encode(&mut packet);
+        self.writing.write_all(&packet)
+    }
+
+    fn receive(&mut self) -> Result<LoginPacket, LoginError> {
+        let deadline = Instant::now() + self.patience.time;
+        loop {
+            if let Decoded::Whole { value, bytes } = LoginPacket::decode(self.inbound.received())? {
+                self.inbound.consume(bytes);
+                return Ok(value);
+            }
+            self.fill(deadline)?;
+        }
+    }
+
+    /// Looks at the first bytes and leaves them there. Who says nothing, or hangs up, does not want
+    /// to log in.
+    fn begins_with_login(&mut self) -> io::Result<bool> {
+        let deadline = Instant::now() + self.patience.time;
+        while LoginPacket::may_begin(self.inbound.received()) {
+            if self.inbound.received().len() >= size_of::<i64>() {
+                return Ok(true);
+            }
+            match self.fill(deadline) {
+                Err(error) if error.kind() == ErrorKind::ConnectionAborted => return Err(error),
+                Err(_) => return Ok(false),
+                Ok(()) => {}
+            }
+        }
+        Ok(false)
+    }
+
+    /// Waits for more, but not for ever, and only as long as somebody wants to know.
+    fn fill(&mut self, deadline: Instant) -> io::Result<()> {
+        self.inbound.stream().set_patience(Some(LOOK_UP))?;
+        let result = loop {
+            match self.inbound.fill() {
+                Ok(0) => break Err(ErrorKind::UnexpectedEof.into()),
+                Ok(_) => break Ok(()),
+                Err(error) if !is_timeout(&error) => break Err(error),
+                Err(_) if !(self.patience.is_wanted)() => {
+                    break Err(ErrorKind::ConnectionAborted.into());
+                }
+                Err(_) if Instant::now() >= deadline => break Err(ErrorKind::TimedOut.into()),
+                Err(_) => {}
+            }
+        };
+        self.inbound.stream().set_patience(None)?;
+        result
+    }
+}

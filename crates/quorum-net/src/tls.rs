@@ -1,0 +1,183 @@
+//! TLS between servers: who begins, and with which keys.
+
+use std::fmt;
+use std::io::{self, ErrorKind};
+use std::net::{IpAddr, TcpStream};
+use std::sync::{Arc, PoisonError, RwLock};
+use std::time::{Duration, Instant};
+
+use rustls::pki_types::{CertificateDer, ServerName};
+use rustls::{ClientConfig, ClientConnection, Connection, ServerConfig, ServerConnection};
+
+use net::handshake_failure;
+
+/// What every TLS connection begins with.
+const TLS_HANDSHAKE: u8 = 0x16;
+/// How often it is asked whether the connection is still wanted.
+pub(super) const LOOK_UP: Duration = Duration::from_millis(50);
+
+/// Whether a server at an address may show a certificate. It may take its time.
+pub type CallerCheck = dyn Fn(&CertificateDer<'_>, IpAddr) -> bool + Send + Sync;
+
+/// How servers speak with each other when it is not plain text alone.
+pub struct QuorumTls {
+    keys: RwLock<QuorumKeys>,
+    /// Whether connections that this server opens have TLS (`sslQuorum`).
+    pub connects_with_tls: bool,
+    /// Whether others may come with plain text (`portUnification`).
+    pub takes_plain: bool,
+    /// How long to wait for the bytes that tell TLS from plain text.
+    pub detection_timeout: Duration,
+    /// Who may connect with a certificate that is trusted; `None` for everybody.
+    pub caller_check: Option<Box<CallerCheck>>,
+}
+
+/// The own key and whom to trust, for both directions.
+#[derive(Debug, Clone)]
+pub struct QuorumKeys {
+    /// For connections that this server opens.
+    pub connecting: Arc<ClientConfig>,
+    /// For those that others open.
+    pub accepting: Arc<ServerConfig>,
+}
+
+impl QuorumTls {
+    /// Both directions with TLS, and no plain text.
+    pub fn new(keys: QuorumKeys) -> Self {
+        QuorumTls {
+            keys: RwLock::new(keys),
+            connects_with_tls: true,
+            takes_plain: false,
+            detection_timeout: Duration::from_secs(5),
+            caller_check: None,
+        }
+    }
+
+    /// Takes other keys for the connections to come.
+    pub fn set_keys(&self, keys: QuorumKeys) {
+        *self.keys.write().unwrap_or_else(PoisonError::into_inner) = keys;
+    }
+
+    fn keys(&self) -> QuorumKeys {
+        self.keys.read().unwrap_or_else(PoisonError::into_inner).clone()
+    }
+
+    /// Agrees with the server called `host` that was connected to. `None` for plain text.
+    pub(super) fn connect(
+        &self,
+        socket: &TcpStream,
+        host: &str,
+        patience: Duration,
+        is_wanted: &dyn Fn() -> bool,
+    ) -> io::Result<Option<Connection>> {
+        if !self.connects_with_tls {
+            return Ok(None);
+        }
+        // A name that cannot be one in TLS can still be one that the machine knows.
+        let name = match ServerName::try_from(host.to_owned()) {
+            Ok(name) => name,
+            Err(_) => socket.peer_addr()?.ip().into(),
+        };
+        let session = ClientConnection::new(self.keys().connecting, name);
+        agree(session.map_err(io::Error::other)?.into(), socket, patience, is_wanted).map(Some)
+    }
+
+    /// Agrees with whoever has connected. `None` for plain text.
+    pub(super) fn accept(
+        &self,
+        socket: &TcpStream,
+        patience: Duration,
+        is_wanted: &dyn Fn() -> bool,
+    ) -> io::Result<Option<Connection>> {
+        if !self.begins_with_tls(socket, is_wanted)? {
+            return match self.takes_plain {
+                true => Ok(None),
+                false => Err(io::Error::other(
+                    "it speaks plain text; set sslQuorum=true there, or portUnification=true here",
+                )),
+            };
+        }
+        let session = ServerConnection::new(self.keys().accepting).map_err(io::Error::other)?;
+        let session = agree(session.into(), socket, patience, is_wanted)?;
+        self.check_caller(&session, socket.peer_addr()?.ip())?;
+        Ok(Some(session))
+    }
+
+    fn check_caller(&self, session: &Connection, address: IpAddr) -> io::Result<()> {
+        let own = session.peer_certificates().and_then(|chain| chain.first());
+        match (&self.caller_check, own) {
+            (Some(may_show), Some(own)) if !may_show(own, address) => Err(io::Error::other(
+                "its certificate is for another host; name this one in it, or set \
+                 ssl.quorum.clientHostnameVerification=false here",
+            )),
+            _ => Ok(()),
+        }
+    }
+
+    /// Who says nothing speaks plain text, as in Java.
+    fn begins_with_tls(
+        &self,
+        socket: &TcpStream,
+        is_wanted: &dyn Fn() -> bool,
+    ) -> io::Result<bool> {
+        let mut first = [0];
+        let count =
+            patiently(socket, self.detection_timeout, is_wanted, || socket.peek(&mut first));
+        match count {
+            Err(error) if error.kind() == ErrorKind::TimedOut => Ok(false),
+            count => Ok(count? == 1 && first == [TLS_HANDSHAKE]),
+        }
+    }
+}
+
+impl fmt::Debug for QuorumTls {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        f.debug_struct("QuorumTls")
+            .field("connects_with_tls", &self.connects_with_tls)
+            .field("takes_plain", &self.takes_plain)
+            .finish_non_exhaustive()
+    }
+}
+
+fn agree(
+    mut session: Connection,
+    socket: &TcpStream,
+    patience: Duration,
+    is_wanted: &dyn Fn() -> bool,
+) -> io::Result<Connection> {
+    patiently(socket, patience, is_wanted, || {
+        let mut socket = socket;
+        while session.is_handshaking() || session.wants_write() {
+            session.complete_io(&mut socket)?;
+        }
+        Ok(())
+    })
+    .map_err(|error| io::Error::new(error.kind(), handshake_failure(&error)))?;
+    Ok(session)
+}
+
+/// Repeats what waits for the socket until it is done, its time is up or nobody wants it any more.
+fn patiently<T>(
+    socket: &TcpStream,
+    patience: Duration,
+    is_wanted: &dyn Fn() -> bool,
+    mut work: impl FnMut() -> io::Result<T>,
+) -> io::Result<T> {
+    let deadline = Instant::now() + patience;
+    socket.set_read_timeout(Some(LOOK_UP))?;
+    let result = loop {
+        match work() {
+            Err(error) if !is_timeout(&error) => break Err(error),
+            Err(_) if !is_wanted() => break Err(ErrorKind::ConnectionAborted.into()),
+            Err(_) if Instant::now() >= deadline => break Err(ErrorKind::TimedOut.into()),
+            Err(_) => {}
+            done => break done,
+        }
+    };
+    socket.set_read_timeout(None)?;
+    result
+}
+
+pub(super) fn is_timeout(error: &io::Error) -> bool {
+    matches!(error.kind(), ErrorKind::WouldBlock | ErrorKind::TimedOut | ErrorKind::Interrupted)
+}

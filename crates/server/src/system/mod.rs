@@ -1,0 +1,42 @@
+//! What a server asks its system about the machine and itself, and where sockets differ.
+
+#[cfg_attr(unix, path = "unix.rs")]
+#[cfg_attr(windows, path = "windows.rs")]
+mod here;
+
+pub(crate) use here::{
+    SOCKETS_WAIT_FOR_AN_EMPTY_READ, Scheduling, descriptors_max, find_user_name, host_name, memory,
+    open_descriptors, os_name, os_version, raise_descriptors_max, usage,
+};
+
+/// What this process has used.
+pub(crate) struct Usage {
+    pub(crate) cpu_s: f64,
+    /// Since 1970.
+    pub(crate) started_s: f64,
+    pub(crate) virtual_bytes: f64,
+    pub(crate) resident_bytes: f64,
+}
+
+/// What the machine has, and what this process uses of it.
+#[derive(Default)]
+pub(crate) struct Memory {
+    pub(crate) machine_kib: u64,
+    pub(crate) available_kib: u64,
+    pub(crate) resident_kib: u64,
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+    use crate::clock::wall_ms;
+
+    #[test]
+    fn a_process_has_memory_and_a_past() {
+        let usage = usage().unwrap();
+        assert!(usage.resident_bytes > 100_000.0 && usage.started_s > 1e9);
+        assert!(usage.started_s <= wall_ms() as f64 / 1000.0 + 1.0);
+        let memory = memory();
+        assert!(memory.machine_kib > memory.resident_kib && memory.resident_kib > 100);
+    }
+}
