@@ -6,7 +6,7 @@ use thiserror::Error;
 use tracing::warn;
 use zab::wire::HostPort;
 
-use super::quit::Quit;
+use super::shutdown::Shutdown;
 use net::{ListenError, Listener, listen};
 
 /// How long to wait when the system has no socket left.
@@ -67,21 +67,25 @@ pub(super) fn open(
 }
 
 /// Hands every connection to `each` until it is over.
-pub(super) fn accept(listener: &Listener, quit: &Quit, each: impl Fn(TcpStream, SocketAddr)) {
-    while quit.wait_for(&listener.socket) {
+pub(super) fn accept(
+    listener: &Listener,
+    shutdown: &Shutdown,
+    each: impl Fn(TcpStream, SocketAddr),
+) {
+    while shutdown.wait_for(&listener.socket) {
         match listener.socket.accept() {
             // A dual-stack socket reports IPv4 peers as ::ffff:a.b.c.d.
             Ok((socket, from)) => each(socket, (from.ip().to_canonical(), from.port()).into()),
-            Err(error) if is_passing(error.kind()) => {}
+            Err(error) if is_transient(error.kind()) => {}
             Err(error) => {
                 warn!("cannot accept a connection on {}: {error}", listener.address);
-                quit.sleep(EXHAUSTED_PAUSE);
+                shutdown.sleep(EXHAUSTED_PAUSE);
             }
         }
     }
 }
 
-fn is_passing(error: ErrorKind) -> bool {
+fn is_transient(error: ErrorKind) -> bool {
     matches!(error, ErrorKind::WouldBlock | ErrorKind::Interrupted | ErrorKind::ConnectionAborted)
 }
 

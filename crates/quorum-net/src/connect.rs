@@ -9,7 +9,7 @@ use socket2::{Domain, Protocol, Socket, Type};
 use thiserror::Error;
 use zab::wire::HostPort;
 
-use super::stream::{Patience, Stream};
+use super::stream::{HandshakeLimit, Stream};
 use super::tls::QuorumTls;
 use net::{Resolved, resolve};
 
@@ -19,7 +19,7 @@ const HEAD_START: Duration = Duration::from_millis(200);
 /// the system to repeat a lost call.
 const STALE_MAX: Duration = Duration::from_millis(1500);
 /// How often it is asked whether the connection is still wanted.
-const LOOK_UP: Duration = Duration::from_millis(20);
+const CANCEL_CHECK_INTERVAL: Duration = Duration::from_millis(20);
 
 /// Why no address of a server could be connected to.
 #[derive(Debug, Error)]
@@ -29,7 +29,7 @@ pub(super) enum Unreachable {
     #[error("{address}: {source}")]
     Refused { address: SocketAddr, source: io::Error },
     #[error("the TLS handshake with {host} failed ({source})")]
-    Distrusted { host: String, source: io::Error },
+    Tls { host: String, source: io::Error },
     #[error("{0}: connection timed out")]
     Silent(String),
     #[error("it has no address that can be connected to")]
@@ -47,7 +47,7 @@ impl Unreachable {
             Unreachable::Unresolved { .. } => {
                 "Add the name to /etc/hosts or DNS, or correct the server.N line".to_owned()
             }
-            Unreachable::Distrusted { .. } => {
+            Unreachable::Tls { .. } => {
                 "Compare sslQuorum and the ssl.quorum settings of both servers".to_owned()
             }
             Unreachable::Refused { source, .. }
@@ -65,7 +65,7 @@ impl Unreachable {
 
 /// How connections to other servers are made.
 #[derive(Debug, Clone, Copy)]
-pub(super) struct Manner<'a> {
+pub(super) struct ConnectOptions<'a> {
     pub(super) keep_alive: bool,
     pub(super) tls: Option<&'a QuorumTls>,
 }
@@ -74,28 +74,28 @@ pub(super) struct Manner<'a> {
 /// Gives up soon after `is_wanted` says so. Gives the address, too.
 pub(super) fn connect(
     addresses: &[HostPort],
-    manner: Manner<'_>,
-    time: Duration,
+    options: ConnectOptions<'_>,
+    timeout: Duration,
     is_wanted: &dyn Fn() -> bool,
 ) -> Result<(Stream, HostPort), Unreachable> {
     let begin = Instant::now();
-    let (socket, address) = connect_socket(addresses, time, is_wanted)?;
-    let time = time.saturating_sub(begin.elapsed());
-    let patience = Patience { time, is_wanted };
-    match Stream::connected(socket, &address.host, manner.keep_alive, manner.tls, &patience) {
+    let (socket, address) = connect_socket(addresses, timeout, is_wanted)?;
+    let timeout = timeout.saturating_sub(begin.elapsed());
+    let limit = HandshakeLimit { timeout, is_wanted };
+    match Stream::connected(socket, &address.host, options.keep_alive, options.tls, &limit) {
         Ok(stream) => Ok((stream, address)),
         Err(_) if !is_wanted() => Err(Unreachable::Unwanted),
-        Err(source) => Err(Unreachable::Distrusted { host: address.host, source }),
+        Err(source) => Err(Unreachable::Tls { host: address.host, source }),
     }
 }
 
 /// Earlier addresses have a head start. Names are resolved anew each time.
 fn connect_socket(
     addresses: &[HostPort],
-    patience: Duration,
+    timeout: Duration,
     is_wanted: &dyn Fn() -> bool,
 ) -> Result<(TcpStream, HostPort), Unreachable> {
-    let mut deadline = Instant::now() + patience;
+    let mut deadline = Instant::now() + timeout;
     let mut error = Unreachable::NoAddress;
     let mut targets = VecDeque::new();
     let mut is_all_stale = true;
@@ -155,9 +155,9 @@ impl Attempts {
     fn wait(&mut self) -> Option<(TcpStream, HostPort)> {
         let mut ready: Vec<_> =
             self.calls.iter().map(|(_, _, socket)| PollFd::new(socket, PollFlags::OUT)).collect();
-        let patience = Timespec::try_from(LOOK_UP).ok();
+        let timeout = Timespec::try_from(CANCEL_CHECK_INTERVAL).ok();
         // An interrupted wait is as good as one in vain.
-        let _ = poll(&mut ready, patience.as_ref());
+        let _ = poll(&mut ready, timeout.as_ref());
         let answered: Vec<bool> = ready.iter().map(|socket| !socket.revents().is_empty()).collect();
         for at in (0..answered.len()).rev().filter(|at| answered[*at]) {
             let (address, named, socket) = self.calls.swap_remove(at);
@@ -206,7 +206,7 @@ mod tests {
     use super::*;
     use std::net::TcpListener;
 
-    const PATIENCE: Duration = Duration::from_secs(30);
+    const TIMEOUT: Duration = Duration::from_secs(30);
 
     fn at(host: &str, port: u16) -> HostPort {
         HostPort { host: host.to_owned(), port }
@@ -219,20 +219,20 @@ mod tests {
         let unused = TcpListener::bind("127.0.0.1:0").unwrap().local_addr().unwrap().port();
         let addresses =
             [at("no-such-host.invalid", 1), at("127.0.0.1", unused), at("localhost", port)];
-        let (socket, named) = connect_socket(&addresses, PATIENCE, &|| true).unwrap();
+        let (socket, named) = connect_socket(&addresses, TIMEOUT, &|| true).unwrap();
         assert_eq!((socket.peer_addr().unwrap().port(), named), (port, at("localhost", port)));
     }
 
     #[test]
     fn failures_have_names() {
         let error =
-            |address| connect_socket(&[address], PATIENCE, &|| true).unwrap_err().to_string();
+            |address| connect_socket(&[address], TIMEOUT, &|| true).unwrap_err().to_string();
         let unused = TcpListener::bind("127.0.0.1:0").unwrap().local_addr().unwrap().port();
         let refused = error(at("127.0.0.1", unused));
         assert!(refused.starts_with(&format!("127.0.0.1:{unused}: ")), "{refused}");
         let unresolved = error(at("no-such-host.invalid", 1));
         assert!(unresolved.contains("no-such-host.invalid cannot be resolved"), "{unresolved}");
-        let nobody_cares = connect_socket(&[at("127.0.0.1", unused)], PATIENCE, &|| false);
+        let nobody_cares = connect_socket(&[at("127.0.0.1", unused)], TIMEOUT, &|| false);
         assert!(matches!(nobody_cares, Err(Unreachable::Unwanted)));
     }
 }

@@ -13,16 +13,16 @@ use jute::Limits;
 use proto::Zxid;
 use zab::wire::{Error, FromLeader, FromLearner, HostPort};
 
-use super::connect::{Manner, connect};
-use super::crew::Crew;
+use super::backpressure::DiskBackpressure;
+use super::connect::{ConnectOptions, connect};
 use super::inbound::{Inbound, packet_max_bytes};
-use super::loan::{Borrower, lend};
 use super::out_buffer::OutBuffer;
-use super::outlet::{Outlet, Packer};
-use super::pace::Pace;
-use super::quit::Quit;
-use super::sasl::{Porch, QuorumSasl};
-use super::stream::{Patience, Reading, Stream, Writing};
+use super::reactor::{Reactor, register};
+use super::sasl::{QuorumSasl, SaslHandshake};
+use super::sender::{Encoder, PacketSender};
+use super::shutdown::Shutdown;
+use super::stream::{HandshakeLimit, Reader, Stream, Writer};
+use super::thread_group::ThreadGroup;
 use super::tls::QuorumTls;
 use super::tracker::Tracker;
 use super::transfer::Transfer;
@@ -77,7 +77,7 @@ pub struct LeaderLinkSettings {
     /// none of them can be reached for a while.
     pub masters: Vec<HostPort>,
     /// How long to wait before the leader is asked at all.
-    pub rest: Duration,
+    pub backoff: Duration,
     /// How long connecting may take: initLimit, or `connectToLearnerMasterLimit`, in time.
     pub connect_timeout: Duration,
     /// How often it is tried. The leader may not know yet that it leads: on a busy machine that
@@ -92,7 +92,7 @@ pub struct LeaderLinkSettings {
     /// Logins between servers, if there are any.
     pub sasl: Option<Arc<QuorumSasl>>,
     /// Who reads the connection from UPTODATE on, in place of its thread.
-    pub borrower: Option<Arc<dyn Borrower>>,
+    pub reactor: Option<Arc<dyn Reactor>>,
     /// How much may wait for the leader, bytes; the connection is closed when it is more.
     pub waiting_max_bytes: usize,
     /// How many packets of each direction are remembered for the end of the connection.
@@ -107,14 +107,14 @@ impl LeaderLinkSettings {
         LeaderLinkSettings {
             addresses,
             masters: Vec::new(),
-            rest: Duration::ZERO,
+            backoff: Duration::ZERO,
             connect_timeout: Duration::from_secs(20),
             attempts: 30,
             attempt_pause: Duration::from_millis(100),
             keep_alive: false,
             tls: None,
             sasl: None,
-            borrower: None,
+            reactor: None,
             waiting_max_bytes: 256 << 20,
             tracked_packets_max: 0,
             limits: Limits::default(),
@@ -125,18 +125,18 @@ impl LeaderLinkSettings {
 /// A connection to the leader. See the [module](super).
 #[derive(Debug)]
 pub struct LeaderLink {
-    hub: Arc<Hub>,
+    context: Arc<LinkContext>,
 }
 
-struct Hub {
+struct LinkContext {
     settings: LeaderLinkSettings,
     events: Arc<dyn Fn(LeaderEvent) + Send + Sync>,
-    outlet: Outlet<FromLearner>,
+    sender: PacketSender<FromLearner>,
     tracker: Tracker,
-    crew: Crew,
-    quit: Quit,
+    threads: ThreadGroup,
+    shutdown: Shutdown,
     /// The connection, once there is one.
-    writing: Mutex<Option<Writing>>,
+    writing: Mutex<Option<Writer>>,
     /// Why it ended; the first reason is the true one.
     end: Mutex<Option<String>>,
 }
@@ -151,35 +151,44 @@ impl LeaderLink {
         sink: Arc<dyn HistorySink>,
         events: Arc<dyn Fn(LeaderEvent) + Send + Sync>,
     ) -> io::Result<Self> {
-        let outlet = Outlet::new(settings.waiting_max_bytes);
-        let (crew, quit) = (Crew::default(), Quit::new()?);
+        let sender = PacketSender::new(settings.waiting_max_bytes);
+        let (threads, shutdown) = (ThreadGroup::default(), Shutdown::new()?);
         let (writing, end) = (Mutex::default(), Mutex::default());
         let tracker = Tracker::new(settings.tracked_packets_max);
-        let hub = Arc::new(Hub { settings, events, outlet, tracker, crew, quit, writing, end });
-        let reader = hub.clone();
-        hub.crew.spawn("from leader".to_owned(), move || {
+        let context = Arc::new(LinkContext {
+            settings,
+            events,
+            sender,
+            tracker,
+            threads,
+            shutdown,
+            writing,
+            end,
+        });
+        let reader = context.clone();
+        context.threads.spawn("from leader".to_owned(), move || {
             let Err(end) = run(&reader, &*sink);
             let end = reader.close(end);
-            reader.tracker.tell("the leader");
-            reader.tell(LeaderEvent::Disconnected(end));
+            reader.tracker.log("the leader");
+            reader.emit(LeaderEvent::Disconnected(end));
         })?;
-        Ok(LeaderLink { hub })
+        Ok(LeaderLink { context })
     }
 
     /// Sends packets, behind all that was sent before.
     pub fn send(&self, packets: Vec<FromLearner>) {
         let bytes = packets.iter().map(size_bytes).sum();
-        if let Err(waiting) = self.hub.outlet.send(packets, bytes, &*self.hub) {
+        if let Err(waiting) = self.context.sender.send(packets, bytes, &*self.context) {
             let why = format!("the leader takes too slowly what it is sent: {waiting} bytes wait");
-            self.hub.close(why);
+            self.context.close(why);
         }
     }
 
     /// Closes the connection and waits for the threads.
     pub fn stop(&self) {
-        self.hub.quit.say();
-        self.hub.close(STOPPED.to_owned());
-        self.hub.crew.join();
+        self.context.shutdown.trigger();
+        self.context.close(STOPPED.to_owned());
+        self.context.threads.join();
     }
 }
 
@@ -189,9 +198,9 @@ impl Drop for LeaderLink {
     }
 }
 
-impl Hub {
-    fn tell(&self, event: LeaderEvent) {
-        if !self.quit.is_said() {
+impl LinkContext {
+    fn emit(&self, event: LeaderEvent) {
+        if !self.shutdown.is_triggered() {
             (self.events)(event);
         }
     }
@@ -200,15 +209,15 @@ impl Hub {
     fn close(&self, why: String) -> String {
         let why = lock(&self.end).get_or_insert(why).clone();
         if let Some(writing) = &*lock(&self.writing) {
-            writing.hang_up();
+            writing.disconnect();
         }
-        self.outlet.close();
+        self.sender.close();
         why
     }
 }
 
-impl Packer<FromLearner> for Hub {
-    fn pack(&self, packet: FromLearner, out: &mut Vec<u8>) -> Result<(), FromLearner> {
+impl Encoder<FromLearner> for LinkContext {
+    fn encode(&self, packet: FromLearner, out: &mut Vec<u8>) -> Result<(), FromLearner> {
         let packet = packet.into_packet();
         self.tracker.sent(packet.kind);
         packet.encode(out);
@@ -216,14 +225,14 @@ impl Packer<FromLearner> for Hub {
     }
 
     /// Nothing is large.
-    fn transfer(&self, _: FromLearner, _: &mut OutBuffer<Writing>) -> Result<(), String> {
+    fn transfer(&self, _: FromLearner, _: &mut OutBuffer<Writer>) -> Result<(), String> {
         Ok(())
     }
 }
 
-impl fmt::Debug for Hub {
+impl fmt::Debug for LinkContext {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        f.debug_struct("Hub").field("settings", &self.settings).finish_non_exhaustive()
+        f.debug_struct("Context").field("settings", &self.settings).finish_non_exhaustive()
     }
 }
 
@@ -241,51 +250,52 @@ fn size_bytes(packet: &FromLearner) -> usize {
 }
 
 /// The life of the connection, and why it ended.
-fn run(hub: &Arc<Hub>, sink: &dyn HistorySink) -> Result<Infallible, String> {
-    let (Stream { reading, mut writing }, address) = find_leader(hub)?;
-    *lock(&hub.writing) = Some(writing.clone());
+fn run(context: &Arc<LinkContext>, sink: &dyn HistorySink) -> Result<Infallible, String> {
+    let (Stream { reading, mut writing }, address) = find_leader(context)?;
+    *lock(&context.writing) = Some(writing.clone());
     // Whoever said it before may have found no connection to close.
-    if hub.quit.is_said() {
+    if context.shutdown.is_triggered() {
         return Err(STOPPED.to_owned());
     }
-    let mut inbound = Inbound::new(reading, packet_max_bytes(hub.settings.limits));
-    log_in(hub, &address.host, &mut inbound, &mut writing)?;
-    hub.tell(LeaderEvent::Connected(address));
-    let writer = hub.clone();
-    hub.crew
+    let mut inbound = Inbound::new(reading, packet_max_bytes(context.settings.limits));
+    authenticate(context, &address.host, &mut inbound, &mut writing)?;
+    context.emit(LeaderEvent::Connected(address));
+    let writer = context.clone();
+    context
+        .threads
         .spawn("to leader".to_owned(), move || write(&writer, writing))
         .map_err(|error| format!("there is no thread to write to the leader: {error}"))?;
-    read(hub, inbound, sink)
+    read(context, inbound, sink)
 }
 
-fn log_in(
-    hub: &Hub,
+fn authenticate(
+    context: &LinkContext,
     host: &str,
-    inbound: &mut Inbound<Reading>,
-    writing: &mut Writing,
+    inbound: &mut Inbound<Reader>,
+    writing: &mut Writer,
 ) -> Result<(), String> {
-    let Some(sasl) = &hub.settings.sasl else { return Ok(()) };
-    let is_wanted = || !hub.quit.is_said();
-    let patience = Patience { time: hub.settings.connect_timeout, is_wanted: &is_wanted };
-    sasl.log_in(Porch { inbound, writing, patience: &patience }, host)
+    let Some(sasl) = &context.settings.sasl else { return Ok(()) };
+    let is_wanted = || !context.shutdown.is_triggered();
+    let limit = HandshakeLimit { timeout: context.settings.connect_timeout, is_wanted: &is_wanted };
+    sasl.authenticate(SaslHandshake { inbound, writing, limit: &limit }, host)
         .map_err(|error| format!("SASL authentication with the leader failed: {error}"))
 }
 
-fn find_leader(hub: &Hub) -> Result<(Stream, HostPort), String> {
-    let settings = &hub.settings;
-    if !hub.quit.sleep(settings.rest) {
+fn find_leader(context: &LinkContext) -> Result<(Stream, HostPort), String> {
+    let settings = &context.settings;
+    if !context.shutdown.sleep(settings.backoff) {
         return Err(STOPPED.to_owned());
     }
     let deadline = Instant::now() + settings.connect_timeout;
-    let is_wanted = || !hub.quit.is_said();
+    let is_wanted = || !context.shutdown.is_triggered();
     let mut attempt = 1;
     let mut pause = FIRST_PAUSE;
-    let manner = Manner { keep_alive: settings.keep_alive, tls: settings.tls.as_deref() };
+    let options = ConnectOptions { keep_alive: settings.keep_alive, tls: settings.tls.as_deref() };
     loop {
-        let patience = deadline.saturating_duration_since(Instant::now());
+        let timeout = deadline.saturating_duration_since(Instant::now());
         let asks_masters = attempt <= MASTER_ATTEMPTS && !settings.masters.is_empty();
         let addresses = if asks_masters { &settings.masters } else { &settings.addresses };
-        match connect(addresses, manner, patience, &is_wanted) {
+        match connect(addresses, options, timeout, &is_wanted) {
             Ok(found) => return Ok(found),
             Err(error) if attempt >= settings.attempts || Instant::now() >= deadline => {
                 let advice = error.advice(addresses.first().map_or(0, |address| address.port));
@@ -301,44 +311,44 @@ fn find_leader(hub: &Hub) -> Result<(Stream, HostPort), String> {
         } else {
             attempt += 1;
         }
-        if !hub.quit.sleep(pause.min(settings.attempt_pause)) {
+        if !context.shutdown.sleep(pause.min(settings.attempt_pause)) {
             return Err(STOPPED.to_owned());
         }
     }
 }
 
-fn write(hub: &Hub, writing: Writing) {
-    if let Err(error) = hub.outlet.run(writing, hub) {
-        hub.close(error);
+fn write(context: &LinkContext, writing: Writer) {
+    if let Err(error) = context.sender.run(writing, context) {
+        context.close(error);
     }
 }
 
 fn read(
-    hub: &Arc<Hub>,
-    mut inbound: Inbound<Reading>,
+    context: &Arc<LinkContext>,
+    mut inbound: Inbound<Reader>,
     sink: &dyn HistorySink,
 ) -> Result<Infallible, String> {
     // Until UPTODATE. Afterwards the clients here would wait, too.
-    let mut pace = Some(Pace::default());
-    let mut borrower = hub.settings.borrower.as_deref();
+    let mut backpressure = Some(DiskBackpressure::default());
+    let mut reactor = context.settings.reactor.as_deref();
     let waits_on = || {
-        hub.tell(LeaderEvent::Progress);
-        !hub.quit.is_said()
+        context.emit(LeaderEvent::Progress);
+        !context.shutdown.is_triggered()
     };
     loop {
-        while let Some(zxid) = deliver(hub, &mut inbound, &mut pace)? {
-            let flows = || hub.tell(LeaderEvent::Progress);
-            sink.receive(zxid, &mut Transfer::new(&mut inbound, &flows))?;
-            hub.tell(LeaderEvent::SnapshotReceived);
+        while let Some(zxid) = deliver(context, &mut inbound, &mut backpressure)? {
+            let on_progress = || context.emit(LeaderEvent::Progress);
+            sink.receive(zxid, &mut Transfer::new(&mut inbound, &on_progress))?;
+            context.emit(LeaderEvent::SnapshotReceived);
         }
-        if let Some(borrower) = borrower.take_if(|_| pace.is_none()) {
-            inbound = let_read(hub, borrower, inbound)?;
+        if let Some(reactor) = reactor.take_if(|_| backpressure.is_none()) {
+            inbound = read_in_reactor(context, reactor, inbound)?;
         }
         match inbound.fill() {
             Ok(0) => return Err(CLOSED.to_owned()),
             Ok(bytes) => {
-                if let Some(pace) = &mut pace {
-                    pace.step(bytes, || sink.mark(), waits_on);
+                if let Some(backpressure) = &mut backpressure {
+                    backpressure.step(bytes, || sink.mark(), waits_on);
                 }
             }
             Err(error) => return Err(error.to_string()),
@@ -346,42 +356,42 @@ fn read(
     }
 }
 
-/// Leaves the reading to `borrower` as long as that wants it.
-fn let_read(
-    hub: &Arc<Hub>,
-    borrower: &dyn Borrower,
-    inbound: Inbound<Reading>,
-) -> Result<Inbound<Reading>, String> {
-    let hub = hub.clone();
-    let tell = move |inbound: &mut _| match deliver(&hub, inbound, &mut None)? {
+/// Leaves the reading to `reactor` as long as that wants it.
+fn read_in_reactor(
+    context: &Arc<LinkContext>,
+    reactor: &dyn Reactor,
+    inbound: Inbound<Reader>,
+) -> Result<Inbound<Reader>, String> {
+    let context = context.clone();
+    let emit = move |inbound: &mut _| match deliver(&context, inbound, &mut None)? {
         Some(_) => Err("the leader sent what no leader sends: SNAP after UPTODATE".to_owned()),
         None => Ok(()),
     };
-    lend(borrower, inbound, CLOSED, tell).wait()
+    register(reactor, inbound, CLOSED, emit).wait()
 }
 
 /// Tells what has come. After a SNAP it gives what the snapshot holds that follows on the stream.
 fn deliver(
-    hub: &Hub,
-    inbound: &mut Inbound<Reading>,
-    pace: &mut Option<Pace>,
+    context: &LinkContext,
+    inbound: &mut Inbound<Reader>,
+    backpressure: &mut Option<DiskBackpressure>,
 ) -> Result<Option<Zxid>, String> {
     let mut packets = Vec::with_capacity(inbound.packets_guess());
-    let result = take_packets(hub, inbound, &mut packets);
-    pace.take_if(|_| packets.contains(&FromLeader::UpToDate));
+    let result = take_packets(context, inbound, &mut packets);
+    backpressure.take_if(|_| packets.contains(&FromLeader::UpToDate));
     if !packets.is_empty() {
-        hub.tell(LeaderEvent::Packets(packets));
+        context.emit(LeaderEvent::Packets(packets));
     }
     result.map_err(|error| format!("the leader sent what no leader sends: {error}"))
 }
 
 fn take_packets(
-    hub: &Hub,
-    inbound: &mut Inbound<Reading>,
+    context: &LinkContext,
+    inbound: &mut Inbound<Reader>,
     packets: &mut Vec<FromLeader>,
 ) -> Result<Option<Zxid>, Error> {
-    while let Some(packet) = inbound.next_packet(hub.settings.limits)? {
-        hub.tracker.received(packet.kind);
+    while let Some(packet) = inbound.next_packet(context.settings.limits)? {
+        context.tracker.received(packet.kind);
         packets.push(FromLeader::from_packet(packet)?);
         if let Some(FromLeader::Snap { zxid }) = packets.last() {
             return Ok(Some(*zxid));

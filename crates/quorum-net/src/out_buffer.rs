@@ -1,6 +1,6 @@
 use std::io::{self, Write};
 
-use super::stream::Writing;
+use super::stream::Writer;
 
 /// What is sent with one system call, at most and about.
 const PIECE_BYTES: usize = 256 << 10;
@@ -22,10 +22,6 @@ impl<W: Write> OutBuffer<W> {
         &mut self.bytes
     }
 
-    pub(super) fn is_empty(&self) -> bool {
-        self.bytes.is_empty()
-    }
-
     /// Whether it is time to write.
     pub(super) fn is_large(&self) -> bool {
         self.bytes.len() >= PIECE_BYTES
@@ -42,12 +38,17 @@ impl<W: Write> OutBuffer<W> {
     }
 }
 
-impl OutBuffer<Writing> {
-    /// Writes what the connection takes at once; gives whether that was all.
-    pub(super) fn flush_now(&mut self) -> io::Result<bool> {
-        let count = self.stream.write_now(&self.bytes)?;
+impl OutBuffer<Writer> {
+    /// Writes what the socket accepts without blocking.
+    pub(super) fn flush_nonblocking(&mut self) -> io::Result<()> {
+        let count = self.stream.write_nonblocking(&self.bytes)?;
         self.sent(count);
-        Ok(self.is_empty())
+        Ok(())
+    }
+
+    /// Whether the socket has accepted everything.
+    pub(super) fn is_flushed(&self) -> bool {
+        self.bytes.is_empty() && !self.stream.has_unsent_ciphertext()
     }
 }
 
@@ -61,6 +62,6 @@ impl<W: Write> Write for OutBuffer<W> {
     fn flush(&mut self) -> io::Result<()> {
         self.stream.write_all(&self.bytes)?;
         self.sent(self.bytes.len());
-        Ok(())
+        self.stream.flush()
     }
 }

@@ -6,7 +6,7 @@ use bytes::{Bytes, BytesMut};
 pub(super) const ROOM_BYTES: usize = 64 << 10;
 
 /// So many buffers of a connection may be held by what was read into them.
-const LENT_MAX: usize = 16;
+const SHARED_MAX: usize = 16;
 
 /// Memory that a connection reads into, and that its packets point into instead of having a copy.
 ///
@@ -18,13 +18,13 @@ pub(super) struct ReadBuffer {
     /// Earlier ones, the latest last.
     earlier: Vec<Bytes>,
     /// Whether there will be another buffer for the next read.
-    may_lend: bool,
+    may_share: bool,
 }
 
 impl ReadBuffer {
     /// `part` of this buffer, to be kept.
     pub(super) fn share(&self, part: &[u8]) -> Bytes {
-        if self.may_lend { self.bytes.slice_ref(part) } else { Bytes::copy_from_slice(part) }
+        if self.may_share { self.bytes.slice_ref(part) } else { Bytes::copy_from_slice(part) }
     }
 
     /// Begins anew with what is in `kept`, and gives `read` the room behind it.
@@ -38,8 +38,8 @@ impl ReadBuffer {
             bytes.resize((filled * 2).max(ROOM_BYTES), 0);
         }
         let result = read(&mut bytes[filled..]);
-        let has_next = self.earlier.len() < LENT_MAX || self.free().is_some();
-        self.may_lend = has_next && bytes.len() == ROOM_BYTES;
+        let has_next = self.earlier.len() < SHARED_MAX || self.free().is_some();
+        self.may_share = has_next && bytes.len() == ROOM_BYTES;
         self.bytes = bytes.freeze();
         result
     }
@@ -94,7 +94,7 @@ mod tests {
         let mut buffer = ReadBuffer::default();
         let packets: Vec<_> = (0..100).map(|byte| receive(&mut buffer, byte)).collect();
         for (number, (packet, is_copy)) in packets.iter().enumerate() {
-            assert_eq!((usize::from(packet[0]), *is_copy), (number, number >= LENT_MAX));
+            assert_eq!((usize::from(packet[0]), *is_copy), (number, number >= SHARED_MAX));
         }
         drop(packets);
         assert!(!receive(&mut buffer, 0).1, "the buffers are free again");

@@ -11,8 +11,8 @@ use zab::wire::{Decoded, LoginPacket, LoginStatus};
 
 use super::inbound::Inbound;
 use super::member_hosts::MemberHosts;
-use super::stream::{Patience, Reading, Writing};
-use super::tls::{LOOK_UP, is_timeout};
+use super::stream::{HandshakeLimit, Reader, Writer};
+use super::tls::{CANCEL_CHECK_INTERVAL, is_timeout};
 use credentials::{Gate, Identity, IdentityError, Said, Who};
 
 /// Who may connect, and how this server logs in elsewhere.
@@ -31,7 +31,7 @@ pub struct QuorumSasl {
 
 /// Why a login between servers failed.
 #[derive(Debug, Error)]
-pub(super) enum LoginError {
+pub(super) enum AuthError {
     #[error("the connection ended while logging in: {0}")]
     Socket(#[from] io::Error),
     #[error("{0}")]
@@ -50,74 +50,78 @@ pub(super) enum LoginError {
     )]
     Missing,
     #[error("{0} may not act as {1}")]
-    Pretender(String, String),
+    Impersonation(String, String),
     #[error("{0} is no server of this ensemble")]
-    Stranger(String),
+    NotMember(String),
 }
 
 /// A connection on which somebody logs in.
-pub(super) struct Porch<'a> {
-    pub(super) inbound: &'a mut Inbound<Reading>,
-    pub(super) writing: &'a mut Writing,
-    pub(super) patience: &'a Patience<'a>,
+pub(super) struct SaslHandshake<'a> {
+    pub(super) inbound: &'a mut Inbound<Reader>,
+    pub(super) writing: &'a mut Writer,
+    pub(super) limit: &'a HandshakeLimit<'a>,
 }
 
 impl QuorumSasl {
     /// Logs in at a server that was connected to, if this one does that.
-    pub(super) fn log_in(&self, mut porch: Porch<'_>, host: &str) -> Result<(), LoginError> {
+    pub(super) fn authenticate(
+        &self,
+        mut handshake: SaslHandshake<'_>,
+        host: &str,
+    ) -> Result<(), AuthError> {
         let Some(identity) = &self.identity else { return Ok(()) };
         let mut client = identity.begin(Service::ENSEMBLE, host)?;
         let mut said = client.first();
         loop {
-            porch.send(LoginStatus::InProgress, Some(said))?;
-            let LoginPacket { status, token } = porch.receive()?;
+            handshake.send(LoginStatus::InProgress, Some(said))?;
+            let LoginPacket { status, token } = handshake.receive()?;
             if status == LoginStatus::Refused {
                 identity.was_refused();
-                return Err(LoginError::Refused);
+                return Err(AuthError::Refused);
             }
             let answer = client.answer(&token.unwrap_or_default())?;
             match (status, answer) {
                 (LoginStatus::Success, None) => return Ok(()),
                 (LoginStatus::InProgress, Some(answer)) => said = answer,
-                _ => return Err(LoginError::TooEarly),
+                _ => return Err(AuthError::TooEarly),
             }
         }
     }
 
     /// Lets in who has connected. Unless logins are required a failure is only logged: that is how
     /// an ensemble begins with them while it runs.
-    pub(super) fn admit(&self, mut porch: Porch<'_>) -> Result<(), LoginError> {
-        let from = porch.inbound.stream().from();
-        match self.check(&mut porch) {
+    pub(super) fn admit(&self, mut handshake: SaslHandshake<'_>) -> Result<(), AuthError> {
+        let from = handshake.inbound.stream().remote_address();
+        match self.check(&mut handshake) {
             Ok(user) => info!("{from} logged in as {user}"),
             Err(error) if self.is_required => return Err(error),
-            Err(LoginError::Missing) => {}
+            Err(AuthError::Missing) => {}
             Err(error) => warn!("{from} may connect, although its login failed: {error}"),
         }
         Ok(())
     }
 
-    fn check(&self, porch: &mut Porch<'_>) -> Result<String, LoginError> {
-        if !porch.begins_with_login()? {
-            return Err(LoginError::Missing);
+    fn check(&self, handshake: &mut SaslHandshake<'_>) -> Result<String, AuthError> {
+        if !handshake.begins_with_login()? {
+            return Err(AuthError::Missing);
         }
-        let user = self.exchange(porch);
+        let user = self.exchange(handshake);
         if user.is_err() {
             // Whether it still listens does not matter.
-            let _ = porch.send(LoginStatus::Refused, Some(Vec::new()));
+            let _ = handshake.send(LoginStatus::Refused, Some(Vec::new()));
         }
         user
     }
 
-    fn exchange(&self, porch: &mut Porch<'_>) -> Result<String, LoginError> {
+    fn exchange(&self, handshake: &mut SaslHandshake<'_>) -> Result<String, AuthError> {
         let mut visit = self.gate.begin(Service::ENSEMBLE)?;
         loop {
-            let said = porch.receive()?.token.unwrap_or_default();
+            let said = handshake.receive()?.token.unwrap_or_default();
             match visit.answer(&said)? {
-                Said::Challenge(token) => porch.send(LoginStatus::InProgress, Some(token))?,
+                Said::Challenge(token) => handshake.send(LoginStatus::InProgress, Some(token))?,
                 Said::Accepted { who, acting_as, token } => {
                     let user = self.member(who, acting_as)?;
-                    porch.send(LoginStatus::Success, token)?;
+                    handshake.send(LoginStatus::Success, token)?;
                     return Ok(user);
                 }
             }
@@ -125,7 +129,7 @@ impl QuorumSasl {
     }
 
     /// Whether somebody who has proved who it is may be a server of this ensemble; its name.
-    fn member(&self, who: Who, acting_as: String) -> Result<String, LoginError> {
+    fn member(&self, who: Who, acting_as: String) -> Result<String, AuthError> {
         let (name, is_member) = match who {
             Who::User(user) => (user, true),
             Who::Principal(principal) => {
@@ -135,21 +139,21 @@ impl QuorumSasl {
         };
         match (name == acting_as, is_member) {
             (true, true) => Ok(name),
-            (true, false) => Err(LoginError::Stranger(name)),
-            (false, _) => Err(LoginError::Pretender(name, acting_as)),
+            (true, false) => Err(AuthError::NotMember(name)),
+            (false, _) => Err(AuthError::Impersonation(name, acting_as)),
         }
     }
 }
 
-impl Porch<'_> {
+impl SaslHandshake<'_> {
     fn send(&mut self, status: LoginStatus, token: Option<Vec<u8>>) -> io::Result<()> {
         let mut packet = Vec::new();
         LoginPacket { status, token }.encode(&mut packet);
         self.writing.write_all(&packet)
     }
 
-    fn receive(&mut self) -> Result<LoginPacket, LoginError> {
-        let deadline = Instant::now() + self.patience.time;
+    fn receive(&mut self) -> Result<LoginPacket, AuthError> {
+        let deadline = Instant::now() + self.limit.timeout;
         loop {
             if let Decoded::Whole { value, bytes } = LoginPacket::decode(self.inbound.received())? {
                 self.inbound.consume(bytes);
@@ -162,7 +166,7 @@ impl Porch<'_> {
     /// Looks at the first bytes and leaves them there. Who says nothing, or hangs up, does not want
     /// to log in.
     fn begins_with_login(&mut self) -> io::Result<bool> {
-        let deadline = Instant::now() + self.patience.time;
+        let deadline = Instant::now() + self.limit.timeout;
         while LoginPacket::may_begin(self.inbound.received()) {
             if self.inbound.received().len() >= size_of::<i64>() {
                 return Ok(true);
@@ -178,20 +182,20 @@ impl Porch<'_> {
 
     /// Waits for more, but not for ever, and only as long as somebody wants to know.
     fn fill(&mut self, deadline: Instant) -> io::Result<()> {
-        self.inbound.stream().set_patience(Some(LOOK_UP))?;
+        self.inbound.stream().set_read_timeout(Some(CANCEL_CHECK_INTERVAL))?;
         let result = loop {
             match self.inbound.fill() {
                 Ok(0) => break Err(ErrorKind::UnexpectedEof.into()),
                 Ok(_) => break Ok(()),
                 Err(error) if !is_timeout(&error) => break Err(error),
-                Err(_) if !(self.patience.is_wanted)() => {
+                Err(_) if !(self.limit.is_wanted)() => {
                     break Err(ErrorKind::ConnectionAborted.into());
                 }
                 Err(_) if Instant::now() >= deadline => break Err(ErrorKind::TimedOut.into()),
                 Err(_) => {}
             }
         };
-        self.inbound.stream().set_patience(None)?;
+        self.inbound.stream().set_read_timeout(None)?;
         result
     }
 }

@@ -14,7 +14,7 @@ use net::handshake_failure;
 /// What every TLS connection begins with.
 const TLS_HANDSHAKE: u8 = 0x16;
 /// How often it is asked whether the connection is still wanted.
-pub(super) const LOOK_UP: Duration = Duration::from_millis(50);
+pub(super) const CANCEL_CHECK_INTERVAL: Duration = Duration::from_millis(50);
 
 /// Whether a server at an address may show a certificate. It may take its time.
 pub type CallerCheck = dyn Fn(&CertificateDer<'_>, IpAddr) -> bool + Send + Sync;
@@ -25,7 +25,7 @@ pub struct QuorumTls {
     /// Whether connections that this server opens have TLS (`sslQuorum`).
     pub connects_with_tls: bool,
     /// Whether others may come with plain text (`portUnification`).
-    pub takes_plain: bool,
+    pub accepts_plaintext: bool,
     /// How long to wait for the bytes that tell TLS from plain text.
     pub detection_timeout: Duration,
     /// Who may connect with a certificate that is trusted; `None` for everybody.
@@ -47,7 +47,7 @@ impl QuorumTls {
         QuorumTls {
             keys: RwLock::new(keys),
             connects_with_tls: true,
-            takes_plain: false,
+            accepts_plaintext: false,
             detection_timeout: Duration::from_secs(5),
             caller_check: None,
         }
@@ -67,7 +67,7 @@ impl QuorumTls {
         &self,
         socket: &TcpStream,
         host: &str,
-        patience: Duration,
+        timeout: Duration,
         is_wanted: &dyn Fn() -> bool,
     ) -> io::Result<Option<Connection>> {
         if !self.connects_with_tls {
@@ -79,18 +79,18 @@ impl QuorumTls {
             Err(_) => socket.peer_addr()?.ip().into(),
         };
         let session = ClientConnection::new(self.keys().connecting, name);
-        agree(session.map_err(io::Error::other)?.into(), socket, patience, is_wanted).map(Some)
+        handshake(session.map_err(io::Error::other)?.into(), socket, timeout, is_wanted).map(Some)
     }
 
     /// Agrees with whoever has connected. `None` for plain text.
     pub(super) fn accept(
         &self,
         socket: &TcpStream,
-        patience: Duration,
+        timeout: Duration,
         is_wanted: &dyn Fn() -> bool,
     ) -> io::Result<Option<Connection>> {
         if !self.begins_with_tls(socket, is_wanted)? {
-            return match self.takes_plain {
+            return match self.accepts_plaintext {
                 true => Ok(None),
                 false => Err(io::Error::other(
                     "it speaks plain text; set sslQuorum=true there, or portUnification=true here",
@@ -98,7 +98,7 @@ impl QuorumTls {
             };
         }
         let session = ServerConnection::new(self.keys().accepting).map_err(io::Error::other)?;
-        let session = agree(session.into(), socket, patience, is_wanted)?;
+        let session = handshake(session.into(), socket, timeout, is_wanted)?;
         self.check_caller(&session, socket.peer_addr()?.ip())?;
         Ok(Some(session))
     }
@@ -121,8 +121,9 @@ impl QuorumTls {
         is_wanted: &dyn Fn() -> bool,
     ) -> io::Result<bool> {
         let mut first = [0];
-        let count =
-            patiently(socket, self.detection_timeout, is_wanted, || socket.peek(&mut first));
+        let count = retry_until_timeout(socket, self.detection_timeout, is_wanted, || {
+            socket.peek(&mut first)
+        });
         match count {
             Err(error) if error.kind() == ErrorKind::TimedOut => Ok(false),
             count => Ok(count? == 1 && first == [TLS_HANDSHAKE]),
@@ -134,18 +135,18 @@ impl fmt::Debug for QuorumTls {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         f.debug_struct("QuorumTls")
             .field("connects_with_tls", &self.connects_with_tls)
-            .field("takes_plain", &self.takes_plain)
+            .field("takes_plain", &self.accepts_plaintext)
             .finish_non_exhaustive()
     }
 }
 
-fn agree(
+fn handshake(
     mut session: Connection,
     socket: &TcpStream,
-    patience: Duration,
+    timeout: Duration,
     is_wanted: &dyn Fn() -> bool,
 ) -> io::Result<Connection> {
-    patiently(socket, patience, is_wanted, || {
+    retry_until_timeout(socket, timeout, is_wanted, || {
         let mut socket = socket;
         while session.is_handshaking() || session.wants_write() {
             session.complete_io(&mut socket)?;
@@ -157,14 +158,14 @@ fn agree(
 }
 
 /// Repeats what waits for the socket until it is done, its time is up or nobody wants it any more.
-fn patiently<T>(
+fn retry_until_timeout<T>(
     socket: &TcpStream,
-    patience: Duration,
+    timeout: Duration,
     is_wanted: &dyn Fn() -> bool,
     mut work: impl FnMut() -> io::Result<T>,
 ) -> io::Result<T> {
-    let deadline = Instant::now() + patience;
-    socket.set_read_timeout(Some(LOOK_UP))?;
+    let deadline = Instant::now() + timeout;
+    socket.set_read_timeout(Some(CANCEL_CHECK_INTERVAL))?;
     let result = loop {
         match work() {
             Err(error) if !is_timeout(&error) => break Err(error),

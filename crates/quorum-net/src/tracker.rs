@@ -46,7 +46,7 @@ impl Tracker {
     }
 
     /// Writes down what was said to and by `other` before the connection ended.
-    pub(super) fn tell(&self, other: &str) {
+    pub(super) fn log(&self, other: &str) {
         if self.packets_max == 0 {
             return;
         }

@@ -9,14 +9,14 @@ const LOOK_EVERY_BYTES: usize = 16 << 10;
 /// A stream that says now and then that it flows.
 pub(super) struct Transfer<'a, S> {
     stream: S,
-    flows: &'a dyn Fn(),
+    on_progress: &'a dyn Fn(),
     since_look_bytes: usize,
     reported: Instant,
 }
 
 impl<'a, S> Transfer<'a, S> {
-    pub(super) fn new(stream: S, flows: &'a dyn Fn()) -> Self {
-        Transfer { stream, flows, since_look_bytes: 0, reported: Instant::now() }
+    pub(super) fn new(stream: S, on_progress: &'a dyn Fn()) -> Self {
+        Transfer { stream, on_progress, since_look_bytes: 0, reported: Instant::now() }
     }
 
     pub(super) fn stream(&mut self) -> &mut S {
@@ -32,7 +32,7 @@ impl<'a, S> Transfer<'a, S> {
         self.since_look_bytes = 0;
         if self.reported.elapsed() >= REPORT_EVERY {
             self.reported = Instant::now();
-            (self.flows)();
+            (self.on_progress)();
         }
     }
 }

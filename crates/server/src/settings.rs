@@ -1,5 +1,6 @@
 //! From the configuration to what the parts of a server want to know.
 
+use std::path::{Path, PathBuf};
 use std::sync::Arc;
 
 use config::{AuthProvider, Compression, Config, DigestAlgorithm};
@@ -7,7 +8,7 @@ use jute::Limits;
 use membership::ChangeRules;
 use peer::auth::{Algorithm, Digest, Ensemble, Rules, Sasl, X509};
 use peer::{LocalSessions, Settings};
-use persistence::Files;
+use persistence::{Feed, Files};
 use proto::{EphemeralRules, ServerId};
 use storage::log::LogOptions;
 use storage::snapshot::SnapshotOptions;
@@ -16,8 +17,8 @@ use storage::{DataDirs, RecoveryOptions};
 use tree::Options;
 use zab::Replays;
 
-use crate::build_thread;
-
+/// The upper limit of `nio.numSelectorThreads` and of its default.
+const IO_THREADS_MAX: usize = 64;
 /// Session ids of a standalone server say 1, although it reports 0.
 const STANDALONE: ServerId = ServerId(1);
 
@@ -55,6 +56,22 @@ pub(crate) fn peer(config: &Config, io_threads: u16, limits: Limits, seed: u64) 
     }
 }
 
+/// `nio.numSelectorThreads`, or by default one for each processor that the log thread leaves.
+pub(crate) fn io_threads(config: &Config, processors: usize) -> usize {
+    io_thread_count(config.properties.value("zookeeper.nio.numSelectorThreads"), processors)
+}
+
+fn io_thread_count(configured: Option<&str>, processors: usize) -> usize {
+    let configured = configured.and_then(|count| count.trim().parse().ok());
+    configured.unwrap_or(processors.saturating_sub(1)).clamp(1, IO_THREADS_MAX)
+}
+
+pub(crate) fn data_dirs(config: &Config) -> DataDirs {
+    let absolute =
+        |path: &Path| -> PathBuf { std::path::absolute(path).unwrap_or_else(|_| path.to_owned()) };
+    DataDirs { data_dir: absolute(&config.data_dir), data_log_dir: absolute(&config.data_log_dir) }
+}
+
 pub(crate) fn rules(config: &Config) -> Rules {
     let auth = &config.auth;
     let digest = Digest {
@@ -85,6 +102,7 @@ pub(crate) fn files(
     vfs: Arc<dyn Vfs>,
     dirs: DataDirs,
     seed: u64,
+    feed: Feed,
 ) -> Files {
     Files {
         vfs,
@@ -93,7 +111,7 @@ pub(crate) fn files(
         log: log(config),
         tree: tree(config, seed),
         replays: replays(config),
-        feed: build_thread::feed,
+        feed,
     }
 }
 
@@ -184,5 +202,18 @@ fn algorithm(algorithm: DigestAlgorithm) -> Algorithm {
         DigestAlgorithm::Sha3_256 => Algorithm::Sha3_256,
         DigestAlgorithm::Sha3_384 => Algorithm::Sha3_384,
         DigestAlgorithm::Sha3_512 => Algorithm::Sha3_512,
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn the_default_number_of_io_threads_follows_the_processors() {
+        let counts = [1, 2, 3, 8, 32, 256].map(|processors| io_thread_count(None, processors));
+        assert_eq!(counts, [1, 1, 2, 7, 31, 64]);
+        assert_eq!(io_thread_count(Some(" 4 "), 2), 4);
+        assert_eq!(io_thread_count(Some("0"), 8), 1);
     }
 }

@@ -3,12 +3,14 @@
 //!
 //! Source: `QuorumCnxManager`.
 
-mod greeting;
-mod hub;
+mod context;
+mod handshake;
+mod link;
+mod members;
 mod peer;
 mod port;
+mod send_worker;
 mod settings;
-mod speaker;
 
 use proto::ServerId;
 use zab::wire::Notification;

@@ -5,14 +5,14 @@ use std::time::{Duration, Instant};
 use proto::ServerId;
 use zab::wire::{HostPort, Notification};
 
-use crate::stream::Writing;
+use crate::stream::Writer;
 
 /// The pauses between attempts to connect double from the first to the last of these.
-const PAUSE_MIN: Duration = Duration::from_millis(100);
-const PAUSE_MAX: Duration = Duration::from_secs(3);
+const BACKOFF_MIN: Duration = Duration::from_millis(100);
+const BACKOFF_MAX: Duration = Duration::from_secs(3);
 /// How long a server that was knocked at may take to call back before it is knocked at again:
 /// Java drops the connection it has for every knock.
-const KNOCK_PAUSE: Duration = Duration::from_secs(1);
+const CALLBACK_TIMEOUT: Duration = Duration::from_secs(1);
 /// Within this time after a connection was made a knock has crossed it on its way, and another
 /// server that says it is the same one is the one that is turned away.
 const YOUNG: Duration = Duration::from_secs(1);
@@ -36,18 +36,18 @@ struct State {
     configured: Vec<HostPort>,
     link: Option<Link>,
     /// What is to be said.
-    waiting: Option<Said>,
+    waiting: Option<Outgoing>,
     /// What was said last.
-    last: Option<Said>,
+    last: Option<Outgoing>,
     /// Where the server says that it listens.
     announced: Vec<HostPort>,
     wants_link: bool,
-    pause: Duration,
+    backoff: Duration,
     connect_at: Instant,
     is_known_down: bool,
     /// What has become of the connection and was not told yet.
     changes: VecDeque<Change>,
-    is_telling: bool,
+    is_emitting: bool,
     /// It was in touch, or is a member: a stranger is served until its last connection ends.
     has_begun: bool,
     is_over: bool,
@@ -60,7 +60,7 @@ pub(super) enum Change {
 }
 
 #[derive(Debug, Clone)]
-struct Said {
+struct Outgoing {
     notification: Notification,
     at: Instant,
 }
@@ -69,7 +69,7 @@ struct Said {
 #[derive(Debug, Clone)]
 pub(super) struct Link {
     pub(super) number: u64,
-    pub(super) writing: Writing,
+    pub(super) writing: Writer,
     /// Where the other server says that it listens; empty if it was not asked.
     pub(super) announced: Vec<HostPort>,
     pub(super) since: Instant,
@@ -78,7 +78,7 @@ pub(super) struct Link {
 /// What the thread of a peer has to do.
 #[derive(Debug)]
 pub(super) enum Job {
-    Say(Notification, Link),
+    Send(Notification, Link),
     Connect(Vec<HostPort>),
 }
 
@@ -87,7 +87,7 @@ pub(super) enum Job {
 pub(super) enum Offered {
     Taken,
     /// Another server with the same id has just connected.
-    TurnedAway,
+    Rejected,
     /// The peer is not served any more.
     Over,
 }
@@ -101,11 +101,11 @@ impl Peer {
             last: None,
             announced: Vec::new(),
             wants_link: false,
-            pause: Duration::ZERO,
+            backoff: Duration::ZERO,
             connect_at: Instant::now(),
             is_known_down: false,
             changes: VecDeque::new(),
-            is_telling: false,
+            is_emitting: false,
             has_begun: false,
             is_over: false,
         };
@@ -123,7 +123,7 @@ impl Peer {
         state.announced.clear();
         state.configured = addresses;
         state.wants_link &= state.is_member();
-        state.pause = Duration::ZERO;
+        state.backoff = Duration::ZERO;
         state.connect_at = Instant::now();
         self.changed.notify_one();
         true
@@ -134,9 +134,9 @@ impl Peer {
         self.lock().configured.clone()
     }
 
-    pub(super) fn say(&self, notification: Notification) {
+    pub(super) fn send(&self, notification: Notification) {
         let mut state = self.lock();
-        state.waiting = Some(Said { notification, at: Instant::now() });
+        state.waiting = Some(Outgoing { notification, at: Instant::now() });
         state.wants_link = state.link.is_none();
         self.changed.notify_one();
     }
@@ -155,9 +155,9 @@ impl Peer {
         }
         if let Some(old) = &state.link {
             if old.is_young() && differ(&old.announced, &link.announced) {
-                return Offered::TurnedAway;
+                return Offered::Rejected;
             }
-            old.writing.hang_up();
+            old.writing.disconnect();
         }
         if link.announced.is_empty() {
             link.announced.clone_from(&state.announced);
@@ -168,34 +168,34 @@ impl Peer {
         state.is_known_down = false;
         state.changes.push_back(Change::Up);
         let next = state.waiting.take().or_else(|| state.last.take());
-        state.waiting = next.filter(|said| said.at.elapsed() < REPEAT_MAX_AGE);
+        state.waiting = next.filter(|outgoing| outgoing.at.elapsed() < REPEAT_MAX_AGE);
         self.changed.notify_one();
         Offered::Taken
     }
 
     /// A server with a smaller id wants to be called; it knows of no connection. Gives whether
     /// another one that says it is the same has one.
-    pub(super) fn knocked(&self, announced: Vec<HostPort>) -> bool {
+    pub(super) fn callback_requested(&self, announced: Vec<HostPort>) -> bool {
         let mut state = self.lock();
-        let mut is_double = false;
+        let mut is_duplicate = false;
         if let Some(link) = &state.link {
-            is_double = differ(&link.announced, &announced);
+            is_duplicate = differ(&link.announced, &announced);
             if link.is_young() {
-                return is_double;
+                return is_duplicate;
             }
-            link.writing.hang_up();
+            link.writing.disconnect();
             state.link = None;
         }
         state.announced = announced;
         state.wants_link = true;
         state.has_begun = true;
         // It is there again, so the pauses of the time before are over.
-        let pause = state.pause.min(PAUSE_MIN);
-        let saved = state.pause - pause;
+        let backoff = state.backoff.min(BACKOFF_MIN);
+        let saved = state.backoff - backoff;
         state.connect_at -= saved;
-        state.pause = pause;
+        state.backoff = backoff;
         self.changed.notify_one();
-        is_double
+        is_duplicate
     }
 
     /// Whether it was still this connection that has ended.
@@ -203,7 +203,7 @@ impl Peer {
         let mut state = self.lock();
         let Some(link) = state.link.take_if(|link| link.number == number) else { return false };
         if link.since.elapsed() >= STABLE {
-            state.pause = Duration::ZERO;
+            state.backoff = Duration::ZERO;
         }
         // Whoever opens the connections opens the next one.
         state.wants_link = state.is_member() && self.id < me && !state.is_over;
@@ -224,24 +224,24 @@ impl Peer {
 
     /// Tells what has become of the connection, in order and with no lock held. What changes
     /// while another thread is at it is told there.
-    pub(super) fn tell_changes(&self, tell: impl Fn(Change)) {
+    pub(super) fn emit_changes(&self, emit: impl Fn(Change)) {
         let mut state = self.lock();
-        if std::mem::replace(&mut state.is_telling, true) {
+        if std::mem::replace(&mut state.is_emitting, true) {
             return;
         }
         while let Some(change) = state.changes.pop_front() {
             drop(state);
-            tell(change);
+            emit(change);
             state = self.lock();
         }
-        state.is_telling = false;
+        state.is_emitting = false;
     }
 
     /// It was asked to call back.
-    pub(super) fn knocked_at(&self) {
+    pub(super) fn requested_callback(&self) {
         let mut state = self.lock();
-        state.pause = state.pause.max(KNOCK_PAUSE);
-        state.connect_at = Instant::now() + state.pause;
+        state.backoff = state.backoff.max(CALLBACK_TIMEOUT);
+        state.connect_at = Instant::now() + state.backoff;
     }
 
     /// Whether an attempt to connect still makes sense.
@@ -254,22 +254,22 @@ impl Peer {
     pub(super) fn next_job(&self) -> Option<Job> {
         let mut state = self.lock();
         while !state.is_over {
-            let patience = if state.link.is_some() {
-                if let Some(job) = state.next_word() {
+            let timeout = if state.link.is_some() {
+                if let Some(job) = state.next_send() {
                     return Some(job);
                 }
                 None
             } else if state.wants_link {
                 match state.until_connect() {
                     Duration::ZERO => return Some(Job::Connect(state.addresses())),
-                    pause => Some(pause),
+                    backoff => Some(backoff),
                 }
             } else if state.is_member() || !state.has_begun {
                 None
             } else {
                 break;
             };
-            state = self.wait(state, patience);
+            state = self.wait(state, timeout);
         }
         state.is_over = true;
         None
@@ -280,7 +280,7 @@ impl Peer {
         let mut state = self.lock();
         state.is_over = true;
         if let Some(link) = &state.link {
-            link.writing.hang_up();
+            link.writing.disconnect();
         }
         self.changed.notify_one();
     }
@@ -288,12 +288,12 @@ impl Peer {
     fn wait<'a>(
         &self,
         state: MutexGuard<'a, State>,
-        patience: Option<Duration>,
+        timeout: Option<Duration>,
     ) -> MutexGuard<'a, State> {
-        match patience {
+        match timeout {
             None => self.changed.wait(state).unwrap_or_else(PoisonError::into_inner),
-            Some(patience) => {
-                self.changed.wait_timeout(state, patience).unwrap_or_else(PoisonError::into_inner).0
+            Some(timeout) => {
+                self.changed.wait_timeout(state, timeout).unwrap_or_else(PoisonError::into_inner).0
             }
         }
     }
@@ -311,19 +311,19 @@ impl State {
     /// Where to try, the last word of the server itself first; each attempt makes the next pause
     /// longer.
     fn addresses(&mut self) -> Vec<HostPort> {
-        self.pause = (self.pause * 2).clamp(PAUSE_MIN, PAUSE_MAX);
-        self.connect_at = Instant::now() + self.pause;
+        self.backoff = (self.backoff * 2).clamp(BACKOFF_MIN, BACKOFF_MAX);
+        self.connect_at = Instant::now() + self.backoff;
         let mut addresses = self.announced.clone();
         let others = self.configured.iter().filter(|address| !self.announced.contains(address));
         addresses.extend(others.cloned());
         addresses
     }
 
-    fn next_word(&mut self) -> Option<Job> {
+    fn next_send(&mut self) -> Option<Job> {
         let link = self.link.clone()?;
-        let said = self.waiting.take()?;
-        let job = Job::Say(said.notification.clone(), link);
-        self.last = Some(said);
+        let outgoing = self.waiting.take()?;
+        let job = Job::Send(outgoing.notification.clone(), link);
+        self.last = Some(outgoing);
         Some(job)
     }
 
@@ -346,14 +346,14 @@ fn differ(one: &[HostPort], other: &[HostPort]) -> bool {
 #[cfg(test)]
 mod tests {
     use super::*;
-    use crate::stream::{Patience, Stream};
+    use crate::stream::{HandshakeLimit, Stream};
     use std::net::{TcpListener, TcpStream};
 
     fn link(number: u64, port: u16, since: Instant) -> Link {
         let listener = TcpListener::bind("127.0.0.1:0").unwrap();
         let socket = TcpStream::connect(listener.local_addr().unwrap()).unwrap();
-        let patience = Patience { time: Duration::ZERO, is_wanted: &|| true };
-        let stream = Stream::accepted(socket, false, None, &patience).unwrap();
+        let limit = HandshakeLimit { timeout: Duration::ZERO, is_wanted: &|| true };
+        let stream = Stream::accepted(socket, false, None, &limit).unwrap();
         let Stream { writing, .. } = stream;
         Link { number, writing, announced: announced(port), since }
     }
@@ -368,7 +368,7 @@ mod tests {
         let young = Instant::now() + hour;
         let peer = Peer::new(ServerId(3), announced(1));
         assert_eq!(peer.offer(link(1, 1, young)), Offered::Taken);
-        assert_eq!(peer.offer(link(2, 2, young)), Offered::TurnedAway);
+        assert_eq!(peer.offer(link(2, 2, young)), Offered::Rejected);
         // The same server may connect as often as it likes.
         assert_eq!(peer.offer(link(3, 1, Instant::now() - 2 * YOUNG)), Offered::Taken);
         // Nobody knows whether the old connection still has somebody at its end.
@@ -382,11 +382,11 @@ mod tests {
         let peer = Peer::new(ServerId(1), announced(1));
         let young = Instant::now() + Duration::from_secs(3600);
         peer.offer(link(1, 1, young));
-        assert!(!peer.knocked(announced(1)));
-        assert!(peer.knocked(announced(2)));
+        assert!(!peer.callback_requested(announced(1)));
+        assert!(peer.callback_requested(announced(2)));
         assert!(!peer.wants_link());
         peer.offer(link(2, 1, Instant::now() - 2 * YOUNG));
-        assert!(!peer.knocked(announced(1)));
+        assert!(!peer.callback_requested(announced(1)));
         assert!(peer.wants_link());
     }
     #[test]
@@ -395,10 +395,10 @@ mod tests {
         peer.want_link();
         assert!(matches!(peer.next_job(), Some(Job::Connect(to)) if to == announced(1)));
         (0..10).for_each(|_| drop(peer.lock().addresses()));
-        assert_eq!(peer.lock().pause, PAUSE_MAX);
-        peer.knocked(announced(2));
-        assert_eq!(peer.lock().pause, PAUSE_MIN);
-        assert!(peer.lock().until_connect() <= PAUSE_MIN);
+        assert_eq!(peer.lock().backoff, BACKOFF_MAX);
+        peer.callback_requested(announced(2));
+        assert_eq!(peer.lock().backoff, BACKOFF_MIN);
+        assert!(peer.lock().until_connect() <= BACKOFF_MIN);
         let to = peer.lock().addresses();
         assert_eq!(to, [announced(2), announced(1)].concat());
     }
@@ -421,10 +421,10 @@ mod tests {
         let peer = Peer::new(ServerId(1), announced(1));
         peer.offer(link(1, 1, Instant::now()));
         let told = Mutex::new(Vec::new());
-        peer.tell_changes(|change| {
+        peer.emit_changes(|change| {
             told.lock().unwrap().push(change);
             peer.lost(1, ServerId(2));
-            peer.tell_changes(|_| panic!("somebody is telling already"));
+            peer.emit_changes(|_| panic!("somebody is telling already"));
         });
         assert_eq!(*told.lock().unwrap(), [Change::Up, Change::Down]);
     }

@@ -21,13 +21,13 @@ pub struct ElectionSettings {
     pub members: BTreeMap<ServerId, Vec<HostPort>>,
     /// Whether servers that are not among `members` get a connection, as Java gives them: they
     /// want to join. Otherwise they are turned away with a warning.
-    pub takes_strangers: bool,
+    pub accepts_non_members: bool,
     /// Tell others all own addresses (`multiAddress.enabled`); servers before 3.6 refuse that.
-    pub tells_all_addresses: bool,
+    pub announces_all_addresses: bool,
     /// How long connecting may take (`zookeeper.cnxTimeout`).
     pub connect_timeout: Duration,
     /// How long a server that connects may take to say who it is.
-    pub greeting_timeout: Duration,
+    pub handshake_timeout: Duration,
     /// Let the system find dead connections (`zookeeper.tcpKeepAlive`).
     pub keep_alive: bool,
     /// TLS, for connections in both directions.
@@ -53,10 +53,10 @@ impl ElectionSettings {
             addresses,
             listen_on_all_addresses: false,
             members,
-            takes_strangers: true,
-            tells_all_addresses: false,
+            accepts_non_members: true,
+            announces_all_addresses: false,
             connect_timeout: Duration::from_secs(5),
-            greeting_timeout: Duration::from_secs(10),
+            handshake_timeout: Duration::from_secs(10),
             keep_alive: false,
             tls: None,
             sasl: None,

@@ -2,9 +2,12 @@
 //!
 //! Source: `LearnerHandler`, without the protocol, which is `zab`'s.
 
-mod hub;
+mod acceptor;
+mod context;
 mod learner;
 mod port;
+mod reader;
+mod settings;
 mod writer;
 
 use std::io::{self, Write};
@@ -15,7 +18,8 @@ use proto::Zxid;
 use zab::leader::LearnerId;
 use zab::wire::FromLearner;
 
-pub use port::{LearnerPort, LearnerPortError, LearnerPortSettings};
+pub use port::{LearnerPort, LearnerPortError};
+pub use settings::LearnerPortSettings;
 
 /// What a learner port has to tell.
 #[derive(Debug)]

@@ -8,39 +8,39 @@ use zab::leader::Item;
 use zab::wire::{FromLeader, PacketKind, put_packet};
 
 use super::LearnerEvent;
-use super::hub::Hub;
+use super::context::PortContext;
 use super::learner::Learner;
 use crate::out_buffer::OutBuffer;
-use crate::outbox::Batch;
-use crate::outlet::Packer;
-use crate::stream::Writing;
+use crate::sender::Batch;
+use crate::sender::Encoder;
+use crate::stream::Writer;
 use crate::transfer::Transfer;
 
 /// Sends items, behind all that was sent before.
-pub(super) fn send(hub: &Hub, learner: &Learner, items: Vec<Item>) {
+pub(super) fn send(context: &PortContext, learner: &Learner, items: Vec<Item>) {
     let bytes = items.iter().map(Item::size_bytes).sum();
-    if let Err(waiting) = learner.outlet.send(items, bytes, &ToLearner { hub, learner }) {
+    if let Err(waiting) = learner.sender.send(items, bytes, &ToLearner { context, learner }) {
         let why = format!("it takes too slowly what it is sent: {waiting} bytes wait for it");
         learner.close(why);
     }
 }
 
 /// The thread that writes to a learner, until the connection is closed.
-pub(super) fn write(hub: &Hub, learner: &Learner) {
-    let written = learner.outlet.run(learner.writing.clone(), &ToLearner { hub, learner });
+pub(super) fn write(context: &PortContext, learner: &Learner) {
+    let written = learner.sender.run(learner.writing.clone(), &ToLearner { context, learner });
     if let Err(error) = written {
         learner.close(error);
     }
 }
 
 struct ToLearner<'a> {
-    hub: &'a Hub,
+    context: &'a PortContext,
     learner: &'a Learner,
 }
 
-impl Packer<Item> for ToLearner<'_> {
-    fn leaving(&self, batches: &[Batch<Item>]) {
-        self.hub.tell(LearnerEvent::Leaving {
+impl Encoder<Item> for ToLearner<'_> {
+    fn dequeued(&self, batches: &[Batch<Item>]) {
+        self.context.emit(LearnerEvent::Leaving {
             learner: self.learner.id,
             items: batches.iter().map(|batch| batch.items.len()).sum(),
             bytes: batches.iter().map(|batch| batch.bytes).sum(),
@@ -48,7 +48,7 @@ impl Packer<Item> for ToLearner<'_> {
         });
     }
 
-    fn pack(&self, item: Item, out: &mut Vec<u8>) -> Result<(), Item> {
+    fn encode(&self, item: Item, out: &mut Vec<u8>) -> Result<(), Item> {
         let Item::Say(packet) = item else { return Err(item) };
         let packet = packet.into_packet();
         self.learner.tracker.sent(packet.kind);
@@ -56,23 +56,23 @@ impl Packer<Item> for ToLearner<'_> {
         Ok(())
     }
 
-    fn transfer(&self, item: Item, out: &mut OutBuffer<Writing>) -> Result<(), String> {
-        let ToLearner { hub, learner } = self;
+    fn transfer(&self, item: Item, out: &mut OutBuffer<Writer>) -> Result<(), String> {
+        let ToLearner { context, learner } = self;
         match item {
             // Packed already.
             Item::Say(_) => Ok(()),
             Item::Entries { after, ends } => {
-                transfer(hub, learner, out, |out| {
+                transfer(context, learner, out, |out| {
                     let mut put = |zxid, record: &[u8]| put_entry(out, zxid, record);
-                    hub.history.entries(after, &ends, &mut put)
+                    context.history.entries(after, &ends, &mut put)
                 })?;
-                hub.tell(LearnerEvent::EntriesSent(learner.id));
+                context.emit(LearnerEvent::EntriesSent(learner.id));
                 Ok(())
             }
             Item::Snapshot { zxid } => {
                 learner.tracker.sent(PacketKind::Snap);
                 FromLeader::Snap { zxid }.to_packet().encode(out.bytes());
-                transfer(hub, learner, out, |out| hub.history.snapshot(zxid, out))
+                transfer(context, learner, out, |out| context.history.snapshot(zxid, out))
             }
         }
     }
@@ -80,17 +80,17 @@ impl Packer<Item> for ToLearner<'_> {
 
 /// Sends something large, and says that it flows.
 fn transfer(
-    hub: &Hub,
+    context: &PortContext,
     learner: &Learner,
-    out: &mut OutBuffer<Writing>,
-    send: impl FnOnce(&mut Transfer<'_, &mut OutBuffer<Writing>>) -> Result<(), String>,
+    out: &mut OutBuffer<Writer>,
+    send: impl FnOnce(&mut Transfer<'_, &mut OutBuffer<Writer>>) -> Result<(), String>,
 ) -> Result<(), String> {
-    let flows = || {
+    let on_progress = || {
         learner.note_transfer();
-        hub.tell(LearnerEvent::Progress(learner.id));
+        context.emit(LearnerEvent::Progress(learner.id));
     };
     learner.note_transfer();
-    let result = send(&mut Transfer::new(out, &flows));
+    let result = send(&mut Transfer::new(out, &on_progress));
     // From now on the learner has something to say.
     learner.note_transfer();
     result
@@ -98,7 +98,7 @@ fn transfer(
 
 /// A decided entry as learners get it: PROPOSAL and COMMIT.
 fn put_entry(
-    out: &mut Transfer<'_, &mut OutBuffer<Writing>>,
+    out: &mut Transfer<'_, &mut OutBuffer<Writer>>,
     zxid: Zxid,
     record: &[u8],
 ) -> io::Result<()> {

@@ -9,14 +9,17 @@ use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
 use std::time::Duration;
 
 use rustls::Connection;
+pub(crate) use system::SUPPORTS_NONBLOCKING_READS;
 
 use super::tls::QuorumTls;
 use net::set_client_options;
 
 /// Read at once from a connection with TLS.
-const SEALED_BYTES: usize = 64 << 10;
+const CIPHERTEXT_BYTES: usize = 64 << 10;
+/// Capacity that the buffer of outgoing ciphertext keeps.
+const OUTGOING_KEPT_BYTES: usize = 512 << 10;
 /// How long the other side may take to read the last words.
-const FAREWELL: Duration = Duration::from_secs(1);
+const LINGER: Duration = Duration::from_secs(1);
 
 /// The halves of a connection between two servers.
 ///
@@ -24,42 +27,42 @@ const FAREWELL: Duration = Duration::from_secs(1);
 /// reading and writing. SASL comes behind that, see [`QuorumSasl`](super::QuorumSasl).
 #[derive(Debug)]
 pub(super) struct Stream {
-    pub(super) reading: Reading,
-    pub(super) writing: Writing,
+    pub(super) reading: Reader,
+    pub(super) writing: Writer,
 }
 
 /// Where the bytes of the other server come from.
 #[derive(Debug)]
-pub(super) struct Reading {
-    line: Arc<Line>,
+pub(super) struct Reader {
+    shared: Arc<SharedSocket>,
     /// Received and not opened yet; empty without TLS.
-    sealed: Vec<u8>,
+    ciphertext: Vec<u8>,
     waiting: Range<usize>,
     /// A read that finds nothing fails with [`ErrorKind::WouldBlock`].
-    is_hurried: bool,
+    is_nonblocking: bool,
 }
 
 /// Where bytes for the other server go. All clones are the same connection.
 #[derive(Debug, Clone)]
-pub(super) struct Writing(Arc<Line>);
+pub(super) struct Writer(Arc<SharedSocket>);
 
 #[derive(Debug)]
-struct Line {
+struct SharedSocket {
     socket: TcpStream,
-    tls: Option<Sealing>,
+    tls: Option<TlsState>,
 }
 
 /// Both halves need the keys. Nobody waits for the socket while holding the session.
 #[derive(Debug)]
-struct Sealing {
+struct TlsState {
     session: Mutex<Connection>,
     /// Held while writing, so that records leave in the order in which they were sealed.
     outgoing: Mutex<Vec<u8>>,
 }
 
 /// How patient somebody is with a connection that begins.
-pub(super) struct Patience<'a> {
-    pub(super) time: Duration,
+pub(super) struct HandshakeLimit<'a> {
+    pub(super) timeout: Duration,
     pub(super) is_wanted: &'a dyn Fn() -> bool,
 }
 
@@ -70,11 +73,11 @@ impl Stream {
         host: &str,
         keep_alive: bool,
         tls: Option<&QuorumTls>,
-        patience: &Patience<'_>,
+        limit: &HandshakeLimit<'_>,
     ) -> io::Result<Self> {
         set_options(&socket, keep_alive)?;
         let session = tls
-            .map(|tls| tls.connect(&socket, host, patience.time, patience.is_wanted))
+            .map(|tls| tls.connect(&socket, host, limit.timeout, limit.is_wanted))
             .transpose()?;
         Ok(Self::new(socket, session.flatten()))
     }
@@ -84,29 +87,33 @@ impl Stream {
         socket: TcpStream,
         keep_alive: bool,
         tls: Option<&QuorumTls>,
-        patience: &Patience<'_>,
+        limit: &HandshakeLimit<'_>,
     ) -> io::Result<Self> {
         set_options(&socket, keep_alive)?;
         let session =
-            tls.map(|tls| tls.accept(&socket, patience.time, patience.is_wanted)).transpose()?;
+            tls.map(|tls| tls.accept(&socket, limit.timeout, limit.is_wanted)).transpose()?;
         Ok(Self::new(socket, session.flatten()))
     }
 
     fn new(socket: TcpStream, session: Option<Connection>) -> Self {
         let tls = session
-            .map(|session| Sealing { session: Mutex::new(session), outgoing: Mutex::default() });
-        let line = Arc::new(Line { socket, tls });
-        let reading =
-            Reading { line: line.clone(), sealed: Vec::new(), waiting: 0..0, is_hurried: false };
-        Stream { reading, writing: Writing(line) }
+            .map(|session| TlsState { session: Mutex::new(session), outgoing: Mutex::default() });
+        let shared = Arc::new(SharedSocket { socket, tls });
+        let reading = Reader {
+            shared: shared.clone(),
+            ciphertext: Vec::new(),
+            waiting: 0..0,
+            is_nonblocking: false,
+        };
+        Stream { reading, writing: Writer(shared) }
     }
 
     /// Ends the connection when the other machine has not confirmed for so long what was sent.
     /// Linux only; elsewhere the system decides.
-    pub(super) fn expect_confirmation_within(&self, patience: Duration) -> io::Result<()> {
+    pub(super) fn set_tcp_user_timeout(&self, timeout: Duration) -> io::Result<()> {
         #[cfg(target_os = "linux")]
-        socket2::SockRef::from(&self.writing.0.socket).set_tcp_user_timeout(Some(patience))?;
-        let _ = patience;
+        socket2::SockRef::from(&self.writing.0.socket).set_tcp_user_timeout(Some(timeout))?;
+        let _ = timeout;
         Ok(())
     }
 
@@ -115,9 +122,10 @@ impl Stream {
     pub(super) fn end(mut self) {
         let Some(tls) = &self.writing.0.tls else { return };
         lock(&tls.session).send_close_notify();
+        let flushed = self.writing.flush();
         let socket = &self.writing.0.socket;
-        let said = self.writing.0.send(tls).and_then(|()| socket.shutdown(Shutdown::Write));
-        if said.and_then(|()| socket.set_read_timeout(Some(FAREWELL))).is_ok() {
+        let closed = flushed.and_then(|()| socket.shutdown(Shutdown::Write));
+        if closed.and_then(|()| socket.set_read_timeout(Some(LINGER))).is_ok() {
             let mut rest = [0; 1024];
             while self.reading.read(&mut rest).is_ok_and(|count| count > 0) {}
         }
@@ -130,100 +138,118 @@ fn set_options(socket: &TcpStream, keep_alive: bool) -> io::Result<()> {
     set_client_options(socket, keep_alive)
 }
 
-impl Reading {
+impl Reader {
     /// Where the other side is, for the log.
-    pub(super) fn from(&self) -> String {
-        let address = self.line.socket.peer_addr();
+    pub(super) fn remote_address(&self) -> String {
+        let address = self.shared.socket.peer_addr();
         address.map_or_else(|_| "an unknown address".to_owned(), |address| address.to_string())
     }
 
     /// How long a read waits, `None` for ever.
-    pub(super) fn set_patience(&self, patience: Option<Duration>) -> io::Result<()> {
-        self.line.socket.set_read_timeout(patience)
+    pub(super) fn set_read_timeout(&self, timeout: Option<Duration>) -> io::Result<()> {
+        self.shared.socket.set_read_timeout(timeout)
     }
 
-    /// From now on no read waits, if that can be; gives whether it can. Not with TLS, which is work for
-    /// a thread of its own.
-    pub(super) fn stop_waiting(&mut self) -> bool {
-        self.is_hurried = system::CAN_READ_NOW && self.line.tls.is_none();
-        self.is_hurried
+    /// Makes reads fail with [`ErrorKind::WouldBlock`] instead of blocking. Writes are unaffected.
+    pub(super) fn set_nonblocking(&mut self, is_nonblocking: bool) {
+        self.is_nonblocking = is_nonblocking;
     }
 
-    pub(super) fn wait_again(&mut self) {
-        self.is_hurried = false;
+    /// Whether a short read proves that nothing is buffered. TLS returns one record at a time.
+    pub(super) fn is_drained_by_short_read(&self) -> bool {
+        self.shared.tls.is_none()
     }
 
     /// Another handle of the socket.
     pub(super) fn socket(&self) -> io::Result<TcpStream> {
-        self.line.socket.try_clone()
+        self.shared.socket.try_clone()
     }
 
     /// Opens what has come until there is something for `into`. `None` when more has to come.
-    fn open(&mut self, tls: &Sealing, into: &mut [u8]) -> io::Result<Option<usize>> {
+    fn decrypt(&mut self, tls: &TlsState, into: &mut [u8]) -> io::Result<Option<usize>> {
         let mut session = lock(&tls.session);
         loop {
             match session.reader().read(into) {
                 Err(error) if error.kind() == ErrorKind::WouldBlock => {}
                 result => return result.map(Some),
             }
-            let mut sealed = &self.sealed[self.waiting.clone()];
-            if sealed.is_empty() {
+            let mut ciphertext = &self.ciphertext[self.waiting.clone()];
+            if ciphertext.is_empty() {
                 return Ok(None);
             }
-            self.waiting.start += session.read_tls(&mut sealed)?;
+            self.waiting.start += session.read_tls(&mut ciphertext)?;
             session.process_new_packets().map_err(io::Error::other)?;
         }
     }
 }
 
-impl Writing {
-    /// Writes what the connection takes at once; gives how much. Nothing with TLS, which would have to
-    /// be taken back otherwise.
-    pub(super) fn write_now(&self, bytes: &[u8]) -> io::Result<usize> {
-        match self.0.tls {
-            None => system::write_now(&self.0.socket, bytes),
-            Some(_) => Ok(0),
+impl Writer {
+    /// Writes without blocking; returns how many bytes were consumed. TLS consumes all of them and
+    /// keeps the ciphertext that the socket does not accept for the next [`Write::flush`].
+    pub(super) fn write_nonblocking(&self, mut bytes: &[u8]) -> io::Result<usize> {
+        let Some(tls) = &self.0.tls else {
+            return system::write_nonblocking(&self.0.socket, bytes);
+        };
+        let count = bytes.len();
+        let mut outgoing = lock(&tls.outgoing);
+        while !bytes.is_empty() {
+            bytes = &bytes[tls.encrypt(bytes, &mut outgoing)?..];
         }
+        // The bytes are consumed either way; the next flush reports the error.
+        let sent = system::write_nonblocking(&self.0.socket, &outgoing).unwrap_or(0);
+        outgoing.drain(..sent);
+        Ok(count)
+    }
+
+    pub(super) fn has_unsent_ciphertext(&self) -> bool {
+        self.0.tls.as_ref().is_some_and(|tls| !lock(&tls.outgoing).is_empty())
     }
 
     /// Ends the connection for both halves, whoever waits for them.
-    pub(super) fn hang_up(&self) {
+    pub(super) fn disconnect(&self) {
         // Fails only for a connection that is gone already.
         let _ = self.0.socket.shutdown(Shutdown::Both);
     }
 }
 
-impl Line {
-    /// Writes what is sealed.
-    fn send(&self, tls: &Sealing) -> io::Result<()> {
-        let mut outgoing = lock(&tls.outgoing);
-        let mut session = lock(&tls.session);
+impl TlsState {
+    /// Appends the records for a prefix of `bytes` to `outgoing`; returns its length.
+    fn encrypt(&self, bytes: &[u8], outgoing: &mut Vec<u8>) -> io::Result<usize> {
+        let mut session = lock(&self.session);
+        let count = session.writer().write(bytes)?;
         while session.wants_write() {
-            session.write_tls(&mut *outgoing)?;
+            session.write_tls(outgoing)?;
         }
-        drop(session);
-        let result = (&self.socket).write_all(&outgoing);
-        outgoing.clear();
-        result
+        if count == 0 && !bytes.is_empty() {
+            return Err(ErrorKind::WriteZero.into());
+        }
+        Ok(count)
     }
 }
 
-impl Read for Reading {
+impl SharedSocket {
+    fn read(&self, into: &mut [u8], is_nonblocking: bool) -> io::Result<usize> {
+        if is_nonblocking {
+            system::read_nonblocking(&self.socket, into)
+        } else {
+            (&self.socket).read(into)
+        }
+    }
+}
+
+impl Read for Reader {
     fn read(&mut self, into: &mut [u8]) -> io::Result<usize> {
-        if self.is_hurried {
-            return system::read_now(&self.line.socket, into);
+        if self.shared.tls.is_none() {
+            return self.shared.read(into, self.is_nonblocking);
         }
-        if self.line.tls.is_none() {
-            return (&self.line.socket).read(into);
-        }
-        let line = self.line.clone();
-        let Some(tls) = &line.tls else { return Ok(0) };
+        let shared = self.shared.clone();
+        let Some(tls) = &shared.tls else { return Ok(0) };
         loop {
-            if let Some(count) = self.open(tls, into)? {
+            if let Some(count) = self.decrypt(tls, into)? {
                 return Ok(count);
             }
-            self.sealed.resize(SEALED_BYTES, 0);
-            let count = (&line.socket).read(&mut self.sealed)?;
+            self.ciphertext.resize(CIPHERTEXT_BYTES, 0);
+            let count = shared.read(&mut self.ciphertext, self.is_nonblocking)?;
             if count == 0 {
                 return Ok(0);
             }
@@ -232,16 +258,20 @@ impl Read for Reading {
     }
 }
 
-impl Write for Writing {
+impl Write for Writer {
     fn write(&mut self, bytes: &[u8]) -> io::Result<usize> {
         let Some(tls) = &self.0.tls else { return (&self.0.socket).write(bytes) };
-        let count = lock(&tls.session).writer().write(bytes)?;
-        self.0.send(tls)?;
-        Ok(count)
+        let mut outgoing = lock(&tls.outgoing);
+        let count = tls.encrypt(bytes, &mut outgoing)?;
+        let written = (&self.0.socket).write_all(&outgoing);
+        outgoing.clear();
+        outgoing.shrink_to(OUTGOING_KEPT_BYTES);
+        written.map(|()| count)
     }
 
+    /// Sends the ciphertext that is pending.
     fn flush(&mut self) -> io::Result<()> {
-        Ok(())
+        if self.0.tls.is_some() { self.write(&[]).map(drop) } else { Ok(()) }
     }
 }
 

@@ -13,7 +13,7 @@ use zab::ServerState;
 use zab::wire::{HostPort, InitialMessage, Notification, put_election_frame};
 
 /// Far more than anything takes, even on a loaded machine.
-pub const PATIENCE: Duration = Duration::from_secs(60);
+pub const TIMEOUT: Duration = Duration::from_secs(60);
 
 /// A place on this machine where nobody listens yet.
 pub fn place() -> HostPort {
@@ -31,24 +31,24 @@ pub fn events<T: Send + 'static>() -> (Arc<dyn Fn(T) + Send + Sync>, Receiver<T>
 #[track_caller]
 pub fn wait_for<T: Debug, R>(events: &Receiver<T>, mut pick: impl FnMut(T) -> Option<R>) -> R {
     loop {
-        if let Some(found) = pick(events.recv_timeout(PATIENCE).expect("an event")) {
+        if let Some(found) = pick(events.recv_timeout(TIMEOUT).expect("an event")) {
             return found;
         }
     }
 }
 
 /// The election port of server `me` in an ensemble of these.
-pub fn start(me: i64, places: &BTreeMap<i64, HostPort>) -> (ElectionPort, Receiver<ElectionEvent>) {
-    start_with(me, places, |_| ())
+pub fn start(me: i64, slots: &BTreeMap<i64, HostPort>) -> (ElectionPort, Receiver<ElectionEvent>) {
+    start_with(me, slots, |_| ())
 }
 
 pub fn start_with(
     me: i64,
-    places: &BTreeMap<i64, HostPort>,
+    slots: &BTreeMap<i64, HostPort>,
     adjust: impl FnOnce(&mut ElectionSettings),
 ) -> (ElectionPort, Receiver<ElectionEvent>) {
-    let members = places.iter().map(|(id, place)| (ServerId(*id), vec![place.clone()])).collect();
-    let mut settings = ElectionSettings::new(ServerId(me), vec![places[&me].clone()], members);
+    let members = slots.iter().map(|(id, place)| (ServerId(*id), vec![place.clone()])).collect();
+    let mut settings = ElectionSettings::new(ServerId(me), vec![slots[&me].clone()], members);
     adjust(&mut settings);
     let (callback, events) = events();
     (ElectionPort::start(settings, callback).unwrap(), events)
@@ -76,7 +76,7 @@ pub fn framed(notification: &Notification) -> Vec<u8> {
     frame
 }
 
-pub fn greeting(server: i64, place: &HostPort) -> Vec<u8> {
+pub fn initial_message(server: i64, place: &HostPort) -> Vec<u8> {
     let mut bytes = Vec::new();
     let message = InitialMessage { server: ServerId(server), addresses: vec![place.clone()] };
     message.encode(false, &mut bytes);
@@ -103,7 +103,7 @@ pub fn wait_for_link(events: &Receiver<ElectionEvent>, to: i64) {
 pub fn listen(place: &HostPort) -> TcpListener {
     let listener = TcpListener::bind(loopback(place.port)).unwrap();
     // For `accept`, too.
-    socket2::SockRef::from(&listener).set_read_timeout(Some(PATIENCE)).unwrap();
+    socket2::SockRef::from(&listener).set_read_timeout(Some(TIMEOUT)).unwrap();
     listener
 }
 
@@ -123,7 +123,7 @@ pub fn accept(listener: &TcpListener) -> TcpStream {
 }
 
 fn patient(socket: TcpStream) -> TcpStream {
-    socket.set_read_timeout(Some(PATIENCE)).unwrap();
+    socket.set_read_timeout(Some(TIMEOUT)).unwrap();
     socket
 }
 

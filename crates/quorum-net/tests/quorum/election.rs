@@ -17,8 +17,8 @@ fn three() -> BTreeMap<i64, HostPort> {
 
 #[test]
 fn everybody_hears_everybody() {
-    let places = three();
-    let ports: Vec<_> = (1..4).map(|id| (id, start(id, &places))).collect();
+    let slots = three();
+    let ports: Vec<_> = (1..4).map(|id| (id, start(id, &slots))).collect();
     for (me, (port, _)) in &ports {
         for to in (1..4).filter(|to| to != me) {
             port.notify(ServerId(to), vote(*me));
@@ -38,21 +38,21 @@ fn everybody_hears_everybody() {
 
 #[test]
 fn the_bigger_id_calls_and_the_smaller_one_only_knocks() {
-    let places = three();
-    let (one, three) = (listen(&places[&1]), listen(&places[&3]));
-    let (port, events) = start(2, &places);
+    let slots = three();
+    let (one, three) = (listen(&slots[&1]), listen(&slots[&3]));
+    let (port, events) = start(2, &slots);
 
     port.notify(ServerId(1), vote(10));
     let to_one = accept(&one);
-    expect(&to_one, &greeting(2, &places[&2]));
+    expect(&to_one, &initial_message(2, &slots[&2]));
     expect(&to_one, &framed(&vote(10)));
 
     port.notify(ServerId(3), vote(11));
     let knock = accept(&three);
-    expect(&knock, &greeting(2, &places[&2]));
+    expect(&knock, &initial_message(2, &slots[&2]));
     expect_end(&knock);
-    let from_three = connect(&places[&2]);
-    say(&from_three, &greeting(3, &places[&3]));
+    let from_three = connect(&slots[&2]);
+    say(&from_three, &initial_message(3, &slots[&3]));
     expect(&from_three, &framed(&vote(11)));
     say(&from_three, &framed(&vote(12)));
     wait_for_vote(&events, 3, 12);
@@ -60,14 +60,14 @@ fn the_bigger_id_calls_and_the_smaller_one_only_knocks() {
 
 #[test]
 fn a_server_that_knocks_is_called_back() {
-    let places = three();
-    let (port, events) = start(2, &places);
-    let one = listen(&places[&1]);
-    let knock = connect(&places[&2]);
-    say(&knock, &greeting(1, &places[&1]));
+    let slots = three();
+    let (port, events) = start(2, &slots);
+    let one = listen(&slots[&1]);
+    let knock = connect(&slots[&2]);
+    say(&knock, &initial_message(1, &slots[&1]));
     expect_end(&knock);
     let call = accept(&one);
-    expect(&call, &greeting(2, &places[&2]));
+    expect(&call, &initial_message(2, &slots[&2]));
     wait_for_link(&events, 1);
     port.notify(ServerId(1), vote(1));
     expect(&call, &framed(&vote(1)));
@@ -75,16 +75,16 @@ fn a_server_that_knocks_is_called_back() {
 
 #[test]
 fn only_the_newest_word_waits_and_the_last_one_is_repeated() {
-    let places = three();
-    let (port, events) = start(2, &places);
+    let slots = three();
+    let (port, events) = start(2, &slots);
     (0..50).for_each(|round| port.notify(ServerId(3), vote(round)));
-    let first = connect(&places[&2]);
-    say(&first, &greeting(3, &places[&3]));
+    let first = connect(&slots[&2]);
+    say(&first, &initial_message(3, &slots[&3]));
     expect(&first, &framed(&vote(49)));
     wait_for_link(&events, 3);
 
-    let second = connect(&places[&2]);
-    say(&second, &greeting(3, &places[&3]));
+    let second = connect(&slots[&2]);
+    say(&second, &initial_message(3, &slots[&3]));
     expect_end(&first);
     wait_for_link(&events, 3);
     expect(&second, &framed(&vote(49)));
@@ -94,9 +94,9 @@ fn only_the_newest_word_waits_and_the_last_one_is_repeated() {
 
 #[test]
 fn a_server_that_dies_is_reported_and_found_again() {
-    let places = three();
-    let (_port, events) = start(2, &places);
-    let (one, from_two) = start(1, &places);
+    let slots = three();
+    let (_port, events) = start(2, &slots);
+    let (one, from_two) = start(1, &slots);
     one.notify(ServerId(2), vote(1));
     wait_for_vote(&events, 1, 1);
     wait_for_link(&from_two, 2);
@@ -104,7 +104,7 @@ fn a_server_that_dies_is_reported_and_found_again() {
     assert!(from_two.try_iter().all(|event| !matches!(event, ElectionEvent::LinkDown(_))));
     wait_for(&events, |event| matches!(event, ElectionEvent::LinkDown(ServerId(1))).then_some(()));
     drop(one);
-    let (_one, _from_two) = start(1, &places);
+    let (_one, _from_two) = start(1, &slots);
     // Nobody has to ask for it.
     wait_for_link(&events, 1);
 }
@@ -113,14 +113,14 @@ fn a_server_that_dies_is_reported_and_found_again() {
 #[test]
 fn whoever_sees_a_connection_end_finds_the_port_closed() {
     for _ in 0..50 {
-        let places = three();
-        let (port, events) = start(2, &places);
-        let three = connect(&places[&2]);
-        say(&three, &greeting(3, &places[&3]));
+        let slots = three();
+        let (port, events) = start(2, &slots);
+        let three = connect(&slots[&2]);
+        say(&three, &initial_message(3, &slots[&3]));
         wait_for_link(&events, 3);
         let stopping = std::thread::spawn(move || port.stop());
         expect_end(&three);
-        let again = TcpStream::connect(("127.0.0.1", places[&2].port));
+        let again = TcpStream::connect(("127.0.0.1", slots[&2].port));
         assert!(again.is_err(), "it still listens");
         stopping.join().unwrap();
     }
@@ -128,14 +128,14 @@ fn whoever_sees_a_connection_end_finds_the_port_closed() {
 
 #[test]
 fn a_port_that_is_taken_is_tried_so_often_and_then_reported() {
-    let places = three();
-    let owner = listen(&places[&2]);
-    let (_port, events) = start_with(2, &places, |settings| settings.bind_attempts = 2);
+    let slots = three();
+    let owner = listen(&slots[&2]);
+    let (_port, events) = start_with(2, &slots, |settings| settings.bind_attempts = 2);
     let error = wait_for(&events, |event| match event {
         ElectionEvent::PortFailed(error) => Some(error.to_string()),
         _ => None,
     });
-    let port = places[&2].port;
+    let port = slots[&2].port;
     assert!(error.starts_with(&format!("the election port {port} is taken by process")), "{error}");
     drop(owner);
 }
@@ -143,16 +143,16 @@ fn a_port_that_is_taken_is_tried_so_often_and_then_reported() {
 /// With several addresses (`multiAddress.enabled`) one that is not there stops nobody.
 #[test]
 fn a_port_that_fails_is_no_matter_while_there_is_another() {
-    let places = three();
-    let (_port, events) = start_with(2, &places, |settings| {
+    let slots = three();
+    let (_port, events) = start_with(2, &slots, |settings| {
         settings.bind_attempts = 1;
         let nowhere = HostPort { host: "no-such-host.invalid".to_owned(), port: 1 };
         settings.addresses.push(nowhere);
     });
     // By then the other one was given up.
     std::thread::sleep(Duration::from_millis(300));
-    let three = connect(&places[&2]);
-    say(&three, &greeting(3, &places[&3]));
+    let three = connect(&slots[&2]);
+    say(&three, &initial_message(3, &slots[&3]));
     wait_for(&events, |event| match event {
         ElectionEvent::PortFailed(error) => panic!("{error}"),
         event => matches!(event, ElectionEvent::LinkUp(ServerId(3))).then_some(()),
@@ -170,20 +170,20 @@ fn zk3756_a_server_that_does_not_answer_delays_no_vote() {
     let silent_at = silent.local_addr().unwrap().as_socket().unwrap();
     let _only_one = TcpStream::connect(silent_at).unwrap();
 
-    let mut places: BTreeMap<_, _> = (1..5).map(|id| (id, place())).collect();
-    places.insert(1, HostPort { host: "no-such-host.invalid".to_owned(), port: 1 });
-    places.insert(2, HostPort { host: "127.0.0.1".to_owned(), port: silent_at.port() });
-    let three = listen(&places[&3]);
+    let mut slots: BTreeMap<_, _> = (1..5).map(|id| (id, place())).collect();
+    slots.insert(1, HostPort { host: "no-such-host.invalid".to_owned(), port: 1 });
+    slots.insert(2, HostPort { host: "127.0.0.1".to_owned(), port: silent_at.port() });
+    let three = listen(&slots[&3]);
     let forever = |settings: &mut quorum_net::ElectionSettings| {
-        settings.connect_timeout = 10 * PATIENCE;
+        settings.connect_timeout = 10 * TIMEOUT;
     };
-    let (port, _events) = start_with(4, &places, forever);
+    let (port, _events) = start_with(4, &slots, forever);
     (1..3).for_each(|to| port.notify(ServerId(to), vote(to)));
     // By then both are being called.
     std::thread::sleep(Duration::from_millis(100));
     port.notify(ServerId(3), vote(3));
     let call = accept(&three);
-    expect(&call, &greeting(4, &places[&4]));
+    expect(&call, &initial_message(4, &slots[&4]));
     expect(&call, &framed(&vote(3)));
 }
 
@@ -192,8 +192,8 @@ fn zk3756_a_server_that_does_not_answer_delays_no_vote() {
 fn a_member_that_connects_at_once_is_a_member() {
     // Many, so that there is time to come between.
     let last = 200;
-    let places: BTreeMap<i64, HostPort> = (1..=last).map(|id| (id, place())).collect();
-    let (own, its) = (places[&1].clone(), places[&last].clone());
+    let slots: BTreeMap<i64, HostPort> = (1..=last).map(|id| (id, place())).collect();
+    let (own, its) = (slots[&1].clone(), slots[&last].clone());
     let early = std::thread::spawn(move || {
         let socket = loop {
             match TcpStream::connect(("127.0.0.1", own.port)) {
@@ -201,12 +201,12 @@ fn a_member_that_connects_at_once_is_a_member() {
                 Err(_) => std::thread::yield_now(),
             }
         };
-        say(&socket, &greeting(last, &its));
+        say(&socket, &initial_message(last, &its));
         socket
     });
-    let (port, events) = start(1, &places);
+    let (port, events) = start(1, &slots);
     let socket = early.join().unwrap();
-    socket.set_read_timeout(Some(PATIENCE)).unwrap();
+    socket.set_read_timeout(Some(TIMEOUT)).unwrap();
     wait_for_link(&events, last);
     port.notify(ServerId(last), vote(5));
     expect(&socket, &framed(&vote(5)));

@@ -102,7 +102,7 @@ pub fn follow_with(
 ) -> (LeaderLink, Receiver<LeaderEvent>) {
     let mut settings = LeaderLinkSettings::new(vec![place.clone()]);
     settings.attempts = u32::MAX;
-    settings.connect_timeout = PATIENCE;
+    settings.connect_timeout = TIMEOUT;
     settings.sasl = sasl.map(Arc::new);
     let (callback, events) = events();
     (LeaderLink::connect(settings, Arc::new(Sink), callback).unwrap(), events)
@@ -327,7 +327,7 @@ fn a_link_can_be_stopped_by_what_it_tells() {
     let mut bytes = Vec::new();
     FromLeader::UpToDate.to_packet().encode(&mut bytes);
     say(&leader, &bytes);
-    assert_eq!(events.recv_timeout(PATIENCE), Ok("stopped"));
+    assert_eq!(events.recv_timeout(TIMEOUT), Ok("stopped"));
     expect_end(&leader);
     link.wait().stop();
     assert!(events.try_recv().is_err());

@@ -5,6 +5,6 @@ mod election;
 mod java;
 mod learners;
 #[cfg(unix)]
-mod loans;
-mod logins;
-mod strangers;
+mod reactor;
+mod sasl;
+mod unknown_peers;

@@ -6,8 +6,8 @@ use tls::Use;
 use tls::rustls::pki_types::UnixTime;
 use tracing::warn;
 
-use super::dispatch::Caller;
-use crate::shared::Shared;
+use super::context::Caller;
+use crate::admin::handle::ServerHandle;
 
 /// Why a command is not carried out, in Java's words.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
@@ -24,16 +24,20 @@ const NOT_AUTHORIZED: Refusal = Refusal { status: StatusCode::FORBIDDEN, text: "
 
 /// Whether the caller may do everything to the root node. `header` is `<scheme> <credentials>` with
 /// a scheme of ZooKeeper's, as a client would authenticate.
-pub(super) fn check(shared: &Shared, header: Option<&str>, caller: &Caller) -> Result<(), Refusal> {
-    let ids = authenticate(shared, header.ok_or(MISSING)?, caller).ok_or(NOT_AUTHENTICATED)?;
-    let tree = shared.tree();
+pub(super) fn check(
+    server: &ServerHandle,
+    header: Option<&str>,
+    caller: &Caller,
+) -> Result<(), Refusal> {
+    let ids = authenticate(server, header.ok_or(MISSING)?, caller).ok_or(NOT_AUTHENTICATED)?;
+    let tree = server.tree();
     let root = tree.find("/").map(|id| tree.node(id)).ok_or(NOT_AUTHORIZED)?;
     let each = [perms::READ, perms::WRITE, perms::CREATE, perms::DELETE, perms::ADMIN];
-    let may = |perm: &i32| shared.rules.check(root.acl(), *perm, &ids).is_ok();
+    let may = |perm: &i32| server.rules().check(root.acl(), *perm, &ids).is_ok();
     if each.iter().all(may) { Ok(()) } else { Err(NOT_AUTHORIZED) }
 }
 
-fn authenticate(shared: &Shared, header: &str, caller: &Caller) -> Option<Vec<Id>> {
+fn authenticate(server: &ServerHandle, header: &str, caller: &Caller) -> Option<Vec<Id>> {
     // As Java splits: blanks at the end do not count.
     let mut words = header.trim_end_matches(' ').split(' ');
     let (scheme, credentials) = (words.next()?, words.next());
@@ -43,9 +47,9 @@ fn authenticate(shared: &Shared, header: &str, caller: &Caller) -> Option<Vec<Id
     if scheme == "x509" {
         let refused =
             |why: &String| warn!("x509 authentication of {} failed: {why}", caller.address);
-        return certificate_ids(shared, caller).inspect_err(refused).ok();
+        return certificate_ids(server, caller).inspect_err(refused).ok();
     }
-    match shared.rules.authenticate(scheme, credentials.map(str::as_bytes), caller.address) {
+    match server.rules().authenticate(scheme, credentials.map(str::as_bytes), caller.address) {
         Outcome::Accepted(ids) if !ids.is_empty() => Some(ids),
         _ => None,
     }
@@ -53,13 +57,13 @@ fn authenticate(shared: &Shared, header: &str, caller: &Caller) -> Option<Vec<Id
 
 /// HTTPS has checked the certificate against the quorum trust store. As in Java, it is an identity
 /// only if the trust store for clients vouches for it, too.
-fn certificate_ids(shared: &Shared, caller: &Caller) -> Result<Vec<Id>, String> {
+fn certificate_ids(server: &ServerHandle, caller: &Caller) -> Result<Vec<Id>, String> {
     let no_provider = "the x509 provider is off; set secureClientPort or an authProvider";
-    let x509 = shared.rules.x509.as_ref().ok_or(no_provider)?;
+    let x509 = server.rules().x509.as_ref().ok_or(no_provider)?;
     let no_certificate = "no client certificate; use HTTPS with admin.needClientAuth=true";
     let (own, issuers) = caller.certificates.split_first().ok_or(no_certificate)?;
     let settings =
-        tls::Settings::read(tls::Family::Clients, |name| shared.config.properties.value(name));
+        tls::Settings::read(tls::Family::Clients, |name| server.config().properties.value(name));
     let settings = settings.map_err(|error| error.to_string())?;
     let store = settings.trust_store.as_ref().ok_or("ssl.trustStore.location is not set")?;
     let validator = store.validator(&settings).map_err(|error| error.to_string())?;

@@ -11,7 +11,7 @@ use tokio::sync::mpsc::{Receiver, Sender};
 
 const CHUNK_BYTES: usize = 64 * 1024;
 /// How long a caller may take for the next bytes of what it uploads.
-const PATIENCE: Duration = Duration::from_secs(60);
+const TIMEOUT: Duration = Duration::from_secs(60);
 
 /// A file on its way to the caller. Reading a piece of it blocks this thread, which has nothing
 /// more urgent to do.
@@ -80,7 +80,7 @@ impl Read for Upload {
 pub(super) async fn feed(mut body: Body, to: Sender<io::Result<Bytes>>) {
     loop {
         let next = poll_fn(|context| http_body::Body::poll_frame(Pin::new(&mut body), context));
-        let chunk = match tokio::time::timeout(PATIENCE, next).await {
+        let chunk = match tokio::time::timeout(TIMEOUT, next).await {
             Ok(None) => return,
             Ok(Some(Ok(frame))) => match frame.into_data() {
                 Ok(data) => Ok(data),

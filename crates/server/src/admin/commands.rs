@@ -1,22 +1,13 @@
-use std::collections::BTreeMap;
-
+use super::context::CommandRequest;
 use super::json::{Fields, Json, fields};
-use super::{member, server, sessions, settings};
-use crate::inspector::Inspector;
-use crate::metrics::{Number, plain};
-use crate::snapshot_news::newest;
-
-/// What a command works with.
-pub(super) struct Ask<'a> {
-    pub(super) inspector: &'a Inspector,
-    pub(super) query: &'a BTreeMap<String, String>,
-}
+use super::{gauges, member, sessions, settings, stats};
+use crate::observe::metrics::Number;
 
 /// How a command is carried out.
 #[derive(Clone, Copy)]
 pub(super) enum Action {
     /// It answers with fields. A field `error` takes the place of the general one.
-    Tell(fn(&Ask<'_>) -> Fields),
+    Fields(fn(&CommandRequest<'_>) -> Fields),
     /// A snapshot is taken and sent.
     Snapshot,
     /// A snapshot is received and takes the tree's place.
@@ -35,40 +26,40 @@ pub(super) struct Command {
 /// Every command, by its first name.
 pub(super) const ALL: &[Command] = &[
     serving(&["configuration", "conf", "config"], settings::configuration),
-    serving(&["connection_stat_reset", "crst"], |ask| {
-        ask.inspector.reset_connections(None);
+    serving(&["connection_stat_reset", "crst"], |request| {
+        request.server.reset_connections(None);
         Fields::new()
     }),
     serving(&["connections", "cons"], sessions::connections),
-    serving(&["dirs"], server::dirs),
+    serving(&["dirs"], stats::dirs),
     serving(&["dump"], sessions::dump),
     always(&["environment", "env", "envi"], settings::environment),
     always(&["get_trace_mask", "gtmk"], settings::trace_mask),
-    serving(&["hash"], server::digests),
+    serving(&["hash"], stats::digests),
     serving(&["initial_configuration", "icfg"], settings::initial_configuration),
-    serving(&["is_read_only", "isro"], |ask| {
-        fields([("read_only", ask.inspector.shared.is_read_only().into())])
+    serving(&["is_read_only", "isro"], |request| {
+        fields([("read_only", request.server.status().is_read_only().into())])
     }),
     serving(&["last_snapshot", "lsnp"], last_snapshot),
     serving(&["leader", "lead"], member::leader),
     always(&["monitor", "mntr"], monitor),
-    serving(&["observer_connection_stat_reset", "orst"], |ask| {
-        ask.inspector.shared.metrics.reset_learners();
+    serving(&["observer_connection_stat_reset", "orst"], |request| {
+        request.server.metrics().reset_learners();
         Fields::new()
     }),
     serving(&["observers", "obsr"], member::observers),
     Command { names: &["restore", "rest"], needs_serving: true, action: Action::Restore },
     serving(&["ruok"], |_| Fields::new()),
-    serving(&["server_stats", "srvr"], server::stats),
+    serving(&["server_stats", "srvr"], stats::stats),
     always(&["set_trace_mask", "stmk"], settings::set_trace_mask),
     Command { names: &["snapshot", "snap"], needs_serving: true, action: Action::Snapshot },
-    serving(&["stat_reset", "srst"], |ask| {
-        ask.inspector.reset_server();
+    serving(&["stat_reset", "srst"], |request| {
+        request.server.reset_server();
         Fields::new()
     }),
-    serving(&["stats", "stat"], |ask| {
-        let mut answer = server::stats(ask);
-        answer.extend(sessions::brief_connections(ask));
+    serving(&["stats", "stat"], |request| {
+        let mut answer = stats::stats(request);
+        answer.extend(sessions::brief_connections(request));
         answer
     }),
     always(&["system_properties", "sysp"], settings::system_properties),
@@ -79,12 +70,18 @@ pub(super) const ALL: &[Command] = &[
     always(&["zabstate"], member::zab_state),
 ];
 
-const fn serving(names: &'static [&'static str], tell: fn(&Ask<'_>) -> Fields) -> Command {
-    Command { names, needs_serving: true, action: Action::Tell(tell) }
+const fn serving(
+    names: &'static [&'static str],
+    handler: fn(&CommandRequest<'_>) -> Fields,
+) -> Command {
+    Command { names, needs_serving: true, action: Action::Fields(handler) }
 }
 
-const fn always(names: &'static [&'static str], tell: fn(&Ask<'_>) -> Fields) -> Command {
-    Command { names, needs_serving: false, action: Action::Tell(tell) }
+const fn always(
+    names: &'static [&'static str],
+    handler: fn(&CommandRequest<'_>) -> Fields,
+) -> Command {
+    Command { names, needs_serving: false, action: Action::Fields(handler) }
 }
 
 /// The command with this name or alias.
@@ -92,25 +89,27 @@ pub(super) fn find(name: &str) -> Option<&'static Command> {
     ALL.iter().find(|command| command.names.contains(&name))
 }
 
-fn last_snapshot(ask: &Ask<'_>) -> Fields {
-    match newest(&ask.inspector.shared) {
-        Some(taken) => fields([
-            ("zxid", format!("{:x}", taken.zxid.0).into()),
-            ("timestamp", (taken.at_ms / 1000).into()),
+fn last_snapshot(request: &CommandRequest<'_>) -> Fields {
+    match request.server.newest_snapshot() {
+        Some(written) => fields([
+            ("zxid", format!("{:x}", written.zxid.0).into()),
+            ("timestamp", (written.at_ms / 1000).into()),
         ]),
         None => fields([("zxid", format!("{:x}", -1_i64).into()), ("timestamp", (-1).into())]),
     }
 }
 
-fn monitor(ask: &Ask<'_>) -> Fields {
-    let shared = &ask.inspector.shared;
-    let mut answer = fields([("version", shared.version.full().into())]);
-    let role = ask.inspector.role().into_iter();
+fn monitor(request: &CommandRequest<'_>) -> Fields {
+    let server = request.server;
+    let mut answer = fields([("version", server.version().full().into())]);
+    let role = request.server.role().into_iter();
     answer.extend(role.map(|(key, text)| {
         let id = text.parse::<i64>().map(Json::from);
         (key.to_owned(), id.unwrap_or_else(|_| text.into()))
     }));
-    plain(ask.inspector, &mut |key, value: Number| answer.push((key.to_owned(), value.into())));
+    gauges::mntr_entries(request.server, &mut |key, value: Number| {
+        answer.push((key.to_owned(), value.into()))
+    });
     answer
 }
 

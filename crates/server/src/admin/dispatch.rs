@@ -2,7 +2,6 @@ use std::collections::BTreeMap;
 use std::fs::File;
 use std::net::IpAddr;
 use std::sync::Arc;
-use std::time::Duration;
 
 use axum::body::{Body, HttpBody};
 use axum::extract::{Query, Request, State};
@@ -11,22 +10,18 @@ use axum::http::{HeaderMap, Method, StatusCode};
 use axum::response::{IntoResponse, Response};
 use axum::routing::get;
 use axum::{Extension, Router};
-use peer::Input;
-use tls::rustls::pki_types::CertificateDer;
 use tokio::sync::mpsc;
 use tokio::task::spawn_blocking;
 use tracing::{info, warn};
 
 use super::body::{Download, Upload, feed};
-use super::commands::{self, Action, Ask, Command};
+use super::commands::{self, Action, Command};
+use super::context::{Admin, Caller, CommandRequest};
+use super::handle::ServerHandle;
 use super::json::{Fields, Json, fields};
-use super::rate::RateLimiter;
-use super::restore::restore;
-use super::{auth, health, level, paths};
-use crate::inspector::Inspector;
-use crate::metrics::{Counter, prometheus};
-use crate::shared::CoreMessage;
-use crate::snapshot_news::Taken;
+use super::{auth, gauges, health, log_level, top_paths};
+use crate::observe::metrics::{Counter, prometheus};
+use crate::observe::snapshot_status::SnapshotFile;
 
 /// Pieces of an upload that wait to be read.
 const UPLOAD_CHUNKS: usize = 16;
@@ -37,41 +32,14 @@ const NOT_IN_ENSEMBLE: &str = "a running ensemble cannot be restored: stop all i
                                into a new version-2 in dataDir as snapshot.<last_zxid in hex>; \
                                then start them";
 
-/// What all requests to the admin server share.
-pub(super) struct Admin {
-    pub(super) inspector: Inspector,
-    snapshots: RateLimiter,
-    restores: RateLimiter,
-}
-
-/// Who asks.
-#[derive(Clone)]
-pub(super) struct Caller {
-    pub(super) address: IpAddr,
-    /// Empty without a client certificate.
-    pub(super) certificates: Arc<[CertificateDer<'static>]>,
-}
-
-impl Admin {
-    pub(super) fn new(inspector: Inspector) -> Self {
-        let interval = inspector.shared.config.admin.rate_limiter_interval_ms.max(0) as u64;
-        Admin {
-            inspector,
-            // Java takes the same number for microseconds here.
-            snapshots: RateLimiter::new(Duration::from_micros(interval)),
-            restores: RateLimiter::new(Duration::from_millis(interval)),
-        }
-    }
-}
-
 /// Every path of the admin port.
 pub(super) fn router(admin: Arc<Admin>) -> Router {
     Router::new()
         .route("/livez", get(health::live))
         .route("/readyz", get(health::ready))
-        .route("/log_level", get(level::get).put(level::put))
+        .route("/log_level", get(log_level::get).put(log_level::put))
         .route("/metrics", get(metrics))
-        .route("/top_paths", get(paths::top))
+        .route("/top_paths", get(top_paths::top))
         .fallback(command)
         .with_state(admin)
 }
@@ -82,10 +50,11 @@ pub(super) fn metrics_router(admin: Arc<Admin>) -> Router {
 }
 
 async fn metrics(State(admin): State<Arc<Admin>>) -> Response {
-    let settings = &admin.inspector.shared.config.metrics.settings;
+    let settings = &admin.server.config().metrics.settings;
     let with_process =
         settings.get("exportJvmInfo").is_none_or(|value| value.trim().eq_ignore_ascii_case("true"));
-    let page = spawn_blocking(move || prometheus::page(&admin.inspector, with_process)).await;
+    let page =
+        spawn_blocking(move || prometheus::page(gauges::all(&admin.server), with_process)).await;
     match page {
         Ok(page) => ([(CONTENT_TYPE, prometheus::CONTENT_TYPE)], page).into_response(),
         Err(_) => StatusCode::INTERNAL_SERVER_ERROR.into_response(),
@@ -98,7 +67,7 @@ async fn command(
     Extension(caller): Extension<Caller>,
     request: Request,
 ) -> Response {
-    let prefix = &admin.inspector.shared.config.admin.command_url;
+    let prefix = &admin.server.config().admin.command_url;
     let name = match request.uri().path().strip_prefix(prefix.trim_end_matches('/')) {
         Some(rest) if rest.is_empty() || rest.starts_with('/') => rest.trim_start_matches('/'),
         _ => return not_found(prefix),
@@ -139,21 +108,23 @@ async fn run(admin: Arc<Admin>, caller: Caller, name: &str, request: Request) ->
         );
     };
     let name = command.names[0];
-    if command.needs_serving && !admin.inspector.shared.is_serving() {
+    if command.needs_serving && !admin.server.status().is_serving() {
         return answer(StatusCode::OK, name, Fields::new(), Some(NOT_SERVING));
     }
-    if !matches!(command.action, Action::Tell(_)) {
+    if !matches!(command.action, Action::Fields(_)) {
         let address = address(&admin, &caller, request.headers());
         let credentials = auth::header(request.headers());
         let caller = Caller { address, ..caller };
-        if let Err(refusal) = auth::check(&admin.inspector.shared, credentials, &caller) {
+        if let Err(refusal) = auth::check(&admin.server, credentials, &caller) {
             warn!("{name} was asked for by {address}: {}", refusal.text);
             return answer(refusal.status, name, Fields::new(), Some(refusal.text));
         }
     }
     let is_post = request.method() == Method::POST;
     match command.action {
-        Action::Tell(tell) if !is_post => told(admin, name, tell, query(&request)).await,
+        Action::Fields(handler) if !is_post => {
+            run_handler(admin, name, handler, query(&request)).await
+        }
         Action::Snapshot if !is_post => snapshot(admin, name, query(&request)).await,
         Action::Restore if is_post => restored(admin, name, request.into_body()).await,
         _ => {
@@ -167,7 +138,7 @@ async fn run(admin: Arc<Admin>, caller: Caller, name: &str, request: Request) ->
 
 /// The caller's address, or the one that a proxy says it calls for.
 fn address(admin: &Admin, caller: &Caller, headers: &HeaderMap) -> IpAddr {
-    if !admin.inspector.shared.config.admin.use_x_forwarded_for {
+    if !admin.server.config().admin.use_x_forwarded_for {
         return caller.address;
     }
     let forwarded = headers.get("x-forwarded-for").and_then(|value| value.to_str().ok());
@@ -196,14 +167,14 @@ fn answer(status: StatusCode, name: &str, mut data: Fields, error: Option<&str>)
     (status, [(CONTENT_TYPE, "application/json")], text).into_response()
 }
 
-async fn told(
+async fn run_handler(
     admin: Arc<Admin>,
     name: &str,
-    tell: fn(&Ask<'_>) -> Fields,
+    handler: fn(&CommandRequest<'_>) -> Fields,
     query: BTreeMap<String, String>,
 ) -> Response {
-    let told = move || tell(&Ask { inspector: &admin.inspector, query: &query });
-    match spawn_blocking(told).await {
+    let run_handler = move || handler(&CommandRequest { server: &admin.server, query: &query });
+    match spawn_blocking(run_handler).await {
         Ok(data) => answer(StatusCode::OK, name, data, None),
         Err(_) => failed(name),
     }
@@ -220,7 +191,7 @@ fn check_enabled(admin: &Admin, name: &str, is_enabled: bool) -> Result<(), Resp
         warn!("the {name} command is disabled (zookeeper.admin.{name}.enabled)");
         return refuse(StatusCode::SERVICE_UNAVAILABLE);
     }
-    if !admin.inspector.shared.config.storage.serialize_last_processed_zxid {
+    if !admin.server.config().storage.serialize_last_processed_zxid {
         warn!("the {name} command wants zookeeper.serializeLastProcessedZxid.enabled=true");
         return refuse(StatusCode::INTERNAL_SERVER_ERROR);
     }
@@ -228,8 +199,8 @@ fn check_enabled(admin: &Admin, name: &str, is_enabled: bool) -> Result<(), Resp
 }
 
 async fn snapshot(admin: Arc<Admin>, name: &str, query: BTreeMap<String, String>) -> Response {
-    let metrics = &admin.inspector.shared.metrics;
-    let is_enabled = admin.inspector.shared.config.admin.snapshot_enabled;
+    let metrics = admin.server.metrics();
+    let is_enabled = admin.server.config().admin.snapshot_enabled;
     if let Err(refusal) = check_enabled(&admin, name, is_enabled) {
         return refusal;
     }
@@ -240,11 +211,11 @@ async fn snapshot(admin: Arc<Admin>, name: &str, query: BTreeMap<String, String>
     let is_streaming =
         query.get("streaming").is_none_or(|value| value.eq_ignore_ascii_case("true"));
     let taker = admin.clone();
-    let taken = spawn_blocking(move || take(&taker.inspector)).await;
-    match taken.unwrap_or_else(|error| Err(error.to_string())) {
-        Ok((taken, file, length_bytes)) => {
+    let written = spawn_blocking(move || take(&taker.server)).await;
+    match written.unwrap_or_else(|error| Err(error.to_string())) {
+        Ok((written, file, length_bytes)) => {
             let headers = [
-                ("last_zxid", taken.zxid.to_string()),
+                ("last_zxid", written.zxid.to_string()),
                 ("snapshot_size", length_bytes.to_string()),
             ];
             let body = if is_streaming {
@@ -264,26 +235,24 @@ async fn snapshot(admin: Arc<Admin>, name: &str, query: BTreeMap<String, String>
 }
 
 /// Takes a snapshot and opens it: a purge cannot take it away then.
-fn take(inspector: &Inspector) -> Result<(Taken, File, u64), String> {
-    let shared = &inspector.shared;
-    let ask = || shared.core.push(CoreMessage::Input(Input::SnapshotWanted));
-    let taken = shared.operator.snapshots.take(ask, || shared.is_serving())?;
-    let opened = File::open(&taken.path).and_then(|file| {
+fn take(server: &ServerHandle) -> Result<(SnapshotFile, File, u64), String> {
+    let written = server.take_snapshot()?;
+    let opened = File::open(&written.path).and_then(|file| {
         let length_bytes = file.metadata()?.len();
         Ok((file, length_bytes))
     });
     let (file, length_bytes) =
-        opened.map_err(|error| format!("cannot read {}: {error}", taken.path.display()))?;
-    Ok((taken, file, length_bytes))
+        opened.map_err(|error| format!("cannot read {}: {error}", written.path.display()))?;
+    Ok((written, file, length_bytes))
 }
 
 async fn restored(admin: Arc<Admin>, name: &str, body: Body) -> Response {
-    let metrics = &admin.inspector.shared.metrics;
-    let is_enabled = admin.inspector.shared.config.admin.restore_enabled;
+    let metrics = admin.server.metrics();
+    let is_enabled = admin.server.config().admin.restore_enabled;
     if let Err(refusal) = check_enabled(&admin, name, is_enabled) {
         return refusal;
     }
-    if admin.inspector.shared.config.is_distributed() {
+    if admin.server.config().is_distributed() {
         return answer(StatusCode::CONFLICT, name, Fields::new(), Some(NOT_IN_ENSEMBLE));
     }
     if body.is_end_stream() {
@@ -296,7 +265,7 @@ async fn restored(admin: Arc<Admin>, name: &str, body: Body) -> Response {
     }
     let (to, chunks) = mpsc::channel(UPLOAD_CHUNKS);
     let restorer = admin.clone();
-    let work = spawn_blocking(move || restore(&restorer.inspector, Box::new(Upload::new(chunks))));
+    let work = spawn_blocking(move || restorer.server.restore(Box::new(Upload::new(chunks))));
     feed(body, to).await;
     match work.await.unwrap_or_else(|error| Err(error.to_string())) {
         Ok(zxid) => answer(StatusCode::OK, name, fields([("last_zxid", zxid.0.into())]), None),

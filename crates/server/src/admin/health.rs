@@ -4,8 +4,8 @@ use std::sync::atomic::Ordering::Relaxed;
 use axum::extract::State;
 use axum::http::StatusCode;
 
-use super::dispatch::Admin;
-use crate::shared;
+use super::context::Admin;
+use crate::status;
 
 /// Whether the process works: it does if it can say so. A server that loads its data is alive.
 pub(super) async fn live() -> &'static str {
@@ -14,15 +14,15 @@ pub(super) async fn live() -> &'static str {
 
 /// Whether clients should be sent here.
 pub(super) async fn ready(State(admin): State<Arc<Admin>>) -> (StatusCode, &'static str) {
-    let shared = &admin.inspector.shared;
-    let reason = match shared.state() {
-        shared::State::Starting => "not ready: data is being loaded\n",
-        shared::State::Electing => "not ready: there is no leader\n",
-        shared::State::Stopping => "not ready: the server is being stopped\n",
-        shared::State::Serving if shared.log_is_failing.load(Relaxed) => {
+    let server = &admin.server;
+    let reason = match server.status().state() {
+        status::State::Starting => "not ready: data is being loaded\n",
+        status::State::Electing => "not ready: there is no leader\n",
+        status::State::Stopping => "not ready: the server is being stopped\n",
+        status::State::Serving if server.status().is_log_disk_full.load(Relaxed) => {
             "not ready: the disk of the transaction log is full; reads are served, writes wait\n"
         }
-        shared::State::Serving => return (StatusCode::OK, "ok\n"),
+        status::State::Serving => return (StatusCode::OK, "ok\n"),
     };
     (StatusCode::SERVICE_UNAVAILABLE, reason)
 }

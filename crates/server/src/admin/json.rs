@@ -1,6 +1,6 @@
 use std::fmt::{self, Write};
 
-use crate::metrics::Number;
+use crate::observe::metrics::Number;
 
 /// A value that keeps the order of its fields and is printed as Java's admin server prints it.
 #[derive(Debug, Clone, PartialEq)]

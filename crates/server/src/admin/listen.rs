@@ -16,12 +16,12 @@ use tokio::runtime::Builder;
 use tokio::sync::{Semaphore, oneshot};
 use tracing::{debug, error, warn};
 
-use super::dispatch::{Admin, Caller, metrics_router, router};
+use super::context::{Admin, Caller};
+use super::dispatch::{metrics_router, router};
+use super::handle::ServerHandle;
 use super::ports::{self, Port};
-use super::speech::{Line, Speech};
-use crate::inspector::Inspector;
-use crate::metrics::Counter;
-use crate::shared::Shared;
+use super::transport::{HttpConn, Transport};
+use crate::observe::metrics::Counter;
 
 /// Callers at the same time; others wait to be accepted.
 const CONNECTIONS_MAX: usize = 64;
@@ -45,21 +45,21 @@ pub(crate) struct AdminServer {
 impl AdminServer {
     /// Starts what the configuration asks for. Nothing here keeps clients from being served: what
     /// cannot be had is said in the log.
-    pub(crate) fn start(shared: &Arc<Shared>) -> Self {
-        let (admin, metrics) = (ports::admin(&shared.config), ports::metrics(&shared.config));
+    pub(crate) fn start(server: &Arc<ServerHandle>) -> Self {
+        let (admin, metrics) = (ports::admin(server.config()), ports::metrics(server.config()));
         let address = admin.as_ref().map(|port| port.listener.address);
         let metrics_addresses: Vec<SocketAddr> =
             metrics.iter().map(|port| port.listener.address).collect();
         if address.is_none() && metrics.is_empty() {
             return AdminServer::default();
         }
-        let state = Arc::new(Admin::new(Inspector { shared: shared.clone() }));
+        let state = Arc::new(Admin::new(server.clone()));
         let (stop, stopped) = oneshot::channel();
-        let shared = shared.clone();
+        let server = server.clone();
         let body = move || {
             let admin = admin.map(|port| (port, router(state.clone())));
             let metrics = metrics.into_iter().map(|port| (port, metrics_router(state.clone())));
-            if let Err(error) = run(&shared, admin.into_iter().chain(metrics), stopped) {
+            if let Err(error) = run(&server, admin.into_iter().chain(metrics), stopped) {
                 error!("the admin server cannot run: {error}");
             }
         };
@@ -85,7 +85,7 @@ impl Drop for AdminServer {
 
 /// Serves until `stopped` is dropped.
 fn run(
-    shared: &Arc<Shared>,
+    server: &Arc<ServerHandle>,
     ports: impl Iterator<Item = (Port, Router)>,
     stopped: oneshot::Receiver<()>,
 ) -> std::io::Result<()> {
@@ -98,8 +98,8 @@ fn run(
     let result = runtime.block_on(async {
         for (port, router) in ports {
             let listener = TcpListener::from_std(port.listener.socket)?;
-            let door = Door { shared: shared.clone(), speech: port.speech, router };
-            tokio::spawn(accept(listener, door));
+            let endpoint = Endpoint { server: server.clone(), transport: port.transport, router };
+            tokio::spawn(accept(listener, endpoint));
         }
         // Nothing is ever sent.
         let _ = stopped.await;
@@ -112,22 +112,22 @@ fn run(
 
 /// What a caller meets at a port.
 #[derive(Clone)]
-struct Door {
-    shared: Arc<Shared>,
-    speech: Speech,
+struct Endpoint {
+    server: Arc<ServerHandle>,
+    transport: Transport,
     router: Router,
 }
 
-async fn accept(listener: TcpListener, door: Door) {
-    let places = Arc::new(Semaphore::new(CONNECTIONS_MAX));
+async fn accept(listener: TcpListener, endpoint: Endpoint) {
+    let permits = Arc::new(Semaphore::new(CONNECTIONS_MAX));
     loop {
-        let Ok(place) = places.clone().acquire_owned().await else { return };
+        let Ok(permit) = permits.clone().acquire_owned().await else { return };
         match listener.accept().await {
             Ok((socket, caller)) => {
-                let door = door.clone();
+                let endpoint = endpoint.clone();
                 tokio::spawn(async move {
-                    door.open(socket, caller).await;
-                    drop(place);
+                    endpoint.open(socket, caller).await;
+                    drop(permit);
                 });
             }
             Err(error) => {
@@ -138,10 +138,10 @@ async fn accept(listener: TcpListener, door: Door) {
     }
 }
 
-impl Door {
+impl Endpoint {
     async fn open(self, socket: TcpStream, caller: SocketAddr) {
-        match self.speech.begin(socket).await {
-            Ok(line) => self.serve(line, caller).await,
+        match self.transport.begin(socket).await {
+            Ok(conn) => self.serve(conn, caller).await,
             // A TCP probe connects and closes.
             Err(error) if error.kind() == std::io::ErrorKind::UnexpectedEof => {
                 debug!("{caller} closed its connection to the admin server: {error}");
@@ -152,31 +152,31 @@ impl Door {
         }
     }
 
-    async fn serve(self, line: Line, caller: SocketAddr) {
-        let (address, certificates) = (caller.ip().to_canonical(), line.certificates.into());
+    async fn serve(self, conn: HttpConn, caller: SocketAddr) {
+        let (address, certificates) = (caller.ip().to_canonical(), conn.certificates.into());
         let mut router = self.router.layer(Extension(Caller { address, certificates }));
-        match (&self.speech, line.is_secure) {
-            (_, true) => router = router.layer(map_response(stay_secure)),
-            (Speech::Either(_), false) => {
-                self.shared.metrics.count(Counter::InsecureAdminCount, 1);
+        match (&self.transport, conn.is_secure) {
+            (_, true) => router = router.layer(map_response(add_hsts)),
+            (Transport::Either(_), false) => {
+                self.server.metrics().count(Counter::InsecureAdminCount, 1);
             }
             _ => {}
         }
         let mut http = http1::Builder::new();
         http.timer(TokioTimer::new());
         // From the end of an answer to the next question.
-        let idle = u64::try_from(self.shared.config.admin.idle_timeout_ms).ok();
+        let idle = u64::try_from(self.server.config().admin.idle_timeout_ms).ok();
         let idle = idle.filter(|idle_ms| *idle_ms > 0).map(Duration::from_millis);
         http.header_read_timeout(idle);
         let service = TowerToHyperService::new(router);
-        if let Err(error) = http.serve_connection(TokioIo::new(line.stream), service).await {
+        if let Err(error) = http.serve_connection(TokioIo::new(conn.stream), service).await {
             debug!("the admin server lost {caller}: {error}");
         }
     }
 }
 
 /// Has a browser come back with HTTPS for a day, as Java does.
-async fn stay_secure(mut response: Response) -> Response {
+async fn add_hsts(mut response: Response) -> Response {
     let day = HeaderValue::from_static("max-age=86400; includeSubDomains");
     response.headers_mut().insert(STRICT_TRANSPORT_SECURITY, day);
     response

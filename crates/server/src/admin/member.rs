@@ -2,14 +2,14 @@ use config::{ListenAddress, Member, PeerAddress, Role};
 use net::java_address;
 use zab::ZabState;
 
-use super::commands::Ask;
+use super::context::CommandRequest;
 use super::json::{Fields, Json, fields};
 
-pub(super) fn leader(ask: &Ask<'_>) -> Fields {
-    let Some(member) = ask.inspector.member() else {
+pub(super) fn leader(request: &CommandRequest<'_>) -> Fields {
+    let Some(member) = request.server.member() else {
         return fields([("error", "server is not initialized".into())]);
     };
-    let membership = ask.inspector.shared.members();
+    let membership = request.server.status().members();
     let id = member.leader.map_or(-1, |leader| leader.0);
     let leader = membership.members.values().find(|member| member.id.0 == id);
     let hosts: Vec<&str> =
@@ -23,12 +23,12 @@ pub(super) fn leader(ask: &Ask<'_>) -> Fields {
 
 /// The observers that learn from this server, as far as they have come
 /// (`LearnerHandler.getLearnerHandlerInfo`).
-pub(super) fn observers(ask: &Ask<'_>) -> Fields {
-    let learners = ask.inspector.member().and_then(|member| member.learners).unwrap_or_default();
+pub(super) fn observers(request: &CommandRequest<'_>) -> Fields {
+    let learners = request.server.member().and_then(|member| member.learners).unwrap_or_default();
     let synced = learners.iter().filter(|learner| learner.is_synced && !learner.is_follower);
     let observers: Vec<Fields> = synced
         .filter_map(|view| {
-            let stats = ask.inspector.shared.metrics.learner(view.learner)?;
+            let stats = request.server.metrics().learner(view.learner)?;
             Some(fields([
                 ("remote_socket_address", java_address(stats.address).into()),
                 ("sid", view.server.0.into()),
@@ -48,10 +48,10 @@ pub(super) fn observers(ask: &Ask<'_>) -> Fields {
     ])
 }
 
-pub(super) fn voting_view(ask: &Ask<'_>) -> Fields {
-    let shared = &ask.inspector.shared;
-    let is_member = shared.config.is_distributed() && !shared.is_read_only();
-    let membership = shared.members();
+pub(super) fn voting_view(request: &CommandRequest<'_>) -> Fields {
+    let server = request.server;
+    let is_member = server.config().is_distributed() && !server.status().is_read_only();
+    let membership = server.status().members();
     let voters = membership.voters().filter(|_| is_member);
     let view = |member: &Member| {
         let texts = |port: fn(&PeerAddress) -> u16| -> Json {
@@ -68,18 +68,18 @@ pub(super) fn voting_view(ask: &Ask<'_>) -> Fields {
     fields([("current_config", Json::Object(voters.map(view).collect()))])
 }
 
-pub(super) fn zab_state(ask: &Ask<'_>) -> Fields {
-    let shared = &ask.inspector.shared;
-    let membership = shared.members();
-    let me = shared.config.ensemble.my_id.and_then(|id| membership.members.get(&id));
-    let (Some(member), Some(me)) = (ask.inspector.member(), me) else {
+pub(super) fn zab_state(request: &CommandRequest<'_>) -> Fields {
+    let server = request.server;
+    let membership = server.status().members();
+    let me = server.config().ensemble.my_id.and_then(|id| membership.members.get(&id));
+    let (Some(member), Some(me)) = (request.server.member(), me) else {
         return fields([("voting", false.into()), ("zabstate", "".into())]);
     };
     if member.zab_state == ZabState::Election {
         // Java has no server object then.
         return fields([("voting", false.into()), ("zabstate", "".into())]);
     }
-    let zxid = shared.tree().last_processed();
+    let zxid = server.tree().last_processed();
     let client = me.client.as_ref().map_or(Json::Null, |address| client(address).into());
     fields([
         ("myid", me.id.0.into()),

@@ -1,4 +1,7 @@
-//! The HTTP admin server: commands as Java has them, health, metrics for Prometheus, the log level.
+//! The operator's interfaces: [`four_letter`] words and the HTTP admin server. Both see the server
+//! only through a [`ServerHandle`].
+//!
+//! The admin server offers commands as Java has them, health, metrics for Prometheus, the log level.
 //!
 //! It has a thread of its own. Commands wait for other threads and for the disk, so each runs in a
 //! further thread that goes again; requests of clients never wait for any of this.
@@ -13,19 +16,28 @@
 mod auth;
 mod body;
 mod commands;
+mod context;
 mod dispatch;
+mod environment;
+mod four_letter;
+mod gauges;
+mod handle;
 mod health;
 mod json;
-mod level;
 mod listen;
+mod log_level;
 mod member;
-mod paths;
+mod member_view;
 mod ports;
-mod rate;
-mod restore;
-mod server;
+mod rate_limiter;
 mod sessions;
 mod settings;
-mod speech;
+mod stats;
+mod top_paths;
+mod transport;
+mod version;
 
+pub(crate) use four_letter::FourLetterThread;
+pub(crate) use handle::{ServerHandle, ServerInfo};
 pub(crate) use listen::AdminServer;
+pub use version::Version;

@@ -6,12 +6,12 @@ use net::{ListenError, Listener};
 use tls::{ClientAuth, Family, Settings};
 use tracing::{error, info, warn};
 
-use super::speech::Speech;
+use super::transport::Transport;
 
 /// An open port.
 pub(super) struct Port {
     pub(super) listener: Listener,
-    pub(super) speech: Speech,
+    pub(super) transport: Transport,
 }
 
 /// The port of the commands.
@@ -20,8 +20,8 @@ pub(super) fn admin(config: &Config) -> Option<Port> {
     if !admin.enabled {
         return None;
     }
-    let speech = match admin_speech(config) {
-        Ok(speech) => speech,
+    let transport = match admin_transport(config) {
+        Ok(transport) => transport,
         Err(error) => {
             error!("no admin server, clients are served without it: HTTPS is asked for; {error}");
             return None;
@@ -32,7 +32,7 @@ pub(super) fn admin(config: &Config) -> Option<Port> {
         Ok(listener) => {
             let port = listener.address.port();
             info!("Started AdminServer on address {address}, port {port} and command URL {url}");
-            Some(Port { listener, speech })
+            Some(Port { listener, transport })
         }
         Err(error) => {
             warn!(
@@ -46,16 +46,16 @@ pub(super) fn admin(config: &Config) -> Option<Port> {
 }
 
 /// As in Java, the admin server shows the key that is for other servers.
-fn admin_speech(config: &Config) -> Result<Speech, tls::Error> {
+fn admin_transport(config: &Config) -> Result<Transport, tls::Error> {
     let admin = &config.admin;
     if !admin.force_https && !admin.port_unification {
-        return Ok(Speech::Plain);
+        return Ok(Transport::Plain);
     }
     let mut settings =
         Settings::read(Family::Servers, |name| config.properties.value(name))?.for_http();
     settings.client_auth = if admin.need_client_auth { ClientAuth::Need } else { ClientAuth::None };
     let secure = tls::server_config(&settings)?.into();
-    Ok(if admin.force_https { Speech::Secure(secure) } else { Speech::Either(secure) })
+    Ok(if admin.force_https { Transport::Secure(secure) } else { Transport::Either(secure) })
 }
 
 /// The ports that `PrometheusMetricsProvider` opens: a plain one, a secure one, both, or one that
@@ -71,16 +71,20 @@ pub(super) fn metrics(config: &Config) -> Vec<Port> {
     let http = setting("httpPort").filter(|port| *port != "-1").or(default);
     let is_one = http == https && http != Some("0");
     let secure = https.map(|port| {
-        let speech = metrics_speech(config);
-        (port, "httpsPort", speech.map(if is_one { Speech::Either } else { Speech::Secure }))
+        let transport = metrics_transport(config);
+        (
+            port,
+            "httpsPort",
+            transport.map(if is_one { Transport::Either } else { Transport::Secure }),
+        )
     });
-    let plain = http.filter(|_| !is_one).map(|port| (port, "httpPort", Ok(Speech::Plain)));
+    let plain = http.filter(|_| !is_one).map(|port| (port, "httpPort", Ok(Transport::Plain)));
     let host = setting("httpHost").unwrap_or("0.0.0.0");
     let ports = plain.into_iter().chain(secure);
-    ports.filter_map(|(port, name, speech)| metrics_port(host, port, name, speech)).collect()
+    ports.filter_map(|(port, name, transport)| metrics_port(host, port, name, transport)).collect()
 }
 
-fn metrics_speech(config: &Config) -> Result<tokio_rustls::TlsAcceptor, tls::Error> {
+fn metrics_transport(config: &Config) -> Result<tokio_rustls::TlsAcceptor, tls::Error> {
     let value = |name: &str| match name.strip_prefix("metricsProvider.") {
         Some(name) => config.metrics.settings.get(name).map(String::as_str),
         None => config.properties.value(name),
@@ -93,12 +97,12 @@ fn metrics_port(
     host: &str,
     port: &str,
     name: &str,
-    speech: Result<Speech, tls::Error>,
+    transport: Result<Transport, tls::Error>,
 ) -> Option<Port> {
-    let speech = speech.map_err(|error| error.to_string());
-    match speech.and_then(|speech| Ok(Port { listener: listen(host, port)?, speech })) {
+    let transport = transport.map_err(|error| error.to_string());
+    match transport.and_then(|transport| Ok(Port { listener: listen(host, port)?, transport })) {
         Ok(opened) => {
-            let (port, kind) = (opened.listener.address.port(), opened.speech.name());
+            let (port, kind) = (opened.listener.address.port(), opened.transport.name());
             info!("Starting /metrics {kind} endpoint at host: {host}, port: {port}");
             Some(opened)
         }

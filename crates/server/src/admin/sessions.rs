@@ -3,20 +3,20 @@ use std::collections::BTreeMap;
 use proto::SessionId;
 use tree::WatcherId;
 
-use super::commands::Ask;
+use super::context::CommandRequest;
 use super::json::{Fields, Json, fields};
-use crate::io::{ConnInfo, NO_OPERATION};
+use crate::clients::{ConnInfo, NO_OPERATION};
 
-pub(super) fn connections(ask: &Ask<'_>) -> Fields {
-    listed(&ask.inspector.connections(), |info| {
+pub(super) fn connections(request: &CommandRequest<'_>) -> Fields {
+    listed(&request.server.connections(), |info| {
         let mut connection = brief(info);
         connection.extend(details(info));
         connection
     })
 }
 
-pub(super) fn brief_connections(ask: &Ask<'_>) -> Fields {
-    listed(&ask.inspector.connections(), brief)
+pub(super) fn brief_connections(request: &CommandRequest<'_>) -> Fields {
+    listed(&request.server.connections(), brief)
 }
 
 fn listed(connections: &[ConnInfo], describe: impl Fn(&ConnInfo) -> Fields) -> Fields {
@@ -58,15 +58,15 @@ fn details(info: &ConnInfo) -> Fields {
     ])
 }
 
-pub(super) fn dump(ask: &Ask<'_>) -> Fields {
+pub(super) fn dump(request: &CommandRequest<'_>) -> Fields {
     let expiry = [true, false].into_iter().flat_map(|of_local| {
-        let buckets = ask.inspector.ask_core(move |peer| peer.expiry(of_local));
+        let buckets = request.server.query_core(move |peer| peer.expiry(of_local));
         buckets.unwrap_or_default().into_iter().map(|bucket| {
             let sessions: Json = bucket.sessions.iter().map(|session| session.0).collect();
             (bucket.at_ms.to_string(), sessions)
         })
     });
-    let tree = ask.inspector.shared.tree();
+    let tree = request.server.tree();
     let ephemerals = tree.sessions_with_ephemerals().map(|session| {
         let paths: Json = tree.ephemerals(session).map(|path| path.to_string()).collect();
         (session.0.to_string(), paths)
@@ -77,8 +77,8 @@ pub(super) fn dump(ask: &Ask<'_>) -> Fields {
     ])
 }
 
-pub(super) fn watch_summary(ask: &Ask<'_>) -> Fields {
-    let summary = ask.inspector.shared.watches().summary();
+pub(super) fn watch_summary(request: &CommandRequest<'_>) -> Fields {
+    let summary = request.server.watches().summary();
     fields([
         ("num_connections", summary.connections.into()),
         ("num_paths", summary.paths.into()),
@@ -86,9 +86,9 @@ pub(super) fn watch_summary(ask: &Ask<'_>) -> Fields {
     ])
 }
 
-pub(super) fn watches(ask: &Ask<'_>) -> Fields {
-    let sessions = sessions(&ask.inspector.connections());
-    let list = ask.inspector.shared.watches().by_watcher();
+pub(super) fn watches(request: &CommandRequest<'_>) -> Fields {
+    let sessions = sessions(&request.server.connections());
+    let list = request.server.watches().by_watcher();
     let paths = list.into_iter().map(|(watcher, paths)| {
         let paths: Json = paths.iter().map(|path| path.to_string()).collect();
         (session_of(&sessions, watcher).to_string(), paths)
@@ -96,9 +96,9 @@ pub(super) fn watches(ask: &Ask<'_>) -> Fields {
     fields([("session_id_to_watched_paths", Json::Object(paths.collect()))])
 }
 
-pub(super) fn watches_by_path(ask: &Ask<'_>) -> Fields {
-    let sessions = sessions(&ask.inspector.connections());
-    let list = ask.inspector.shared.watches().by_path();
+pub(super) fn watches_by_path(request: &CommandRequest<'_>) -> Fields {
+    let sessions = sessions(&request.server.connections());
+    let list = request.server.watches().by_path();
     let watchers = list.into_iter().map(|(path, watchers)| {
         let watchers: Json =
             watchers.into_iter().map(|watcher| session_of(&sessions, watcher)).collect();

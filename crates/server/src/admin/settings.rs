@@ -2,22 +2,22 @@ use std::sync::atomic::Ordering::Relaxed;
 
 use config::keys;
 
-use super::commands::Ask;
+use super::context::CommandRequest;
+use super::environment;
 use super::json::{Fields, Json, fields};
-use crate::environment;
 
 /// What stands in the place of a secret. Java shows them to everybody.
 const HIDDEN: &str = "(hidden)";
 
-pub(super) fn configuration(ask: &Ask<'_>) -> Fields {
-    let shared = &ask.inspector.shared;
-    let (config, listeners) = (&shared.config, &shared.config.listeners);
+pub(super) fn configuration(request: &CommandRequest<'_>) -> Fields {
+    let server = request.server;
+    let (config, listeners) = (server.config(), &server.config().listeners);
     // A standalone server reports 0, whatever its myid says.
     let server_id = config.ensemble.my_id.filter(|_| config.is_distributed()).map_or(0, |id| id.0);
     fields([
-        ("client_port", i64::from(shared.client_port.load(Relaxed)).into()),
-        ("data_dir", shared.snap_dir.display().to_string().into()),
-        ("data_log_dir", shared.log_dir.display().to_string().into()),
+        ("client_port", i64::from(server.client_port()).into()),
+        ("data_dir", server.snap_dir().display().to_string().into()),
+        ("data_log_dir", server.log_dir().display().to_string().into()),
         ("tick_time", config.tick_time_ms.into()),
         ("max_client_cnxns", i64::from(listeners.max_client_cnxns.unwrap_or(0)).into()),
         ("min_session_timeout", config.min_session_timeout_ms.into()),
@@ -27,13 +27,13 @@ pub(super) fn configuration(ask: &Ask<'_>) -> Fields {
     ])
 }
 
-pub(super) fn environment(ask: &Ask<'_>) -> Fields {
+pub(super) fn environment(request: &CommandRequest<'_>) -> Fields {
     let entry = |(name, value): (&str, String)| (name.to_owned(), value.into());
-    environment::list(&ask.inspector.shared).into_iter().map(entry).collect()
+    environment::list(&request.server).into_iter().map(entry).collect()
 }
 
-pub(super) fn initial_configuration(ask: &Ask<'_>) -> Fields {
-    let text = &ask.inspector.shared.config.file_text;
+pub(super) fn initial_configuration(request: &CommandRequest<'_>) -> Fields {
+    let text = &request.server.config().file_text;
     let lines: String = text.split_inclusive('\n').map(without_secret).collect();
     fields([("initial_configuration", lines.into())])
 }
@@ -48,10 +48,10 @@ fn without_secret(line: &str) -> String {
     }
 }
 
-pub(super) fn system_properties(ask: &Ask<'_>) -> Fields {
-    let shared = &ask.inspector.shared;
+pub(super) fn system_properties(request: &CommandRequest<'_>) -> Fields {
+    let server = request.server;
     // The part of a JVM's own properties that means something here.
-    let mut properties: Fields = environment::list(shared)
+    let mut properties: Fields = environment::list(server)
         .into_iter()
         .filter(|(name, value)| {
             let is_property = ["java.", "os.", "user."].iter().any(|start| name.starts_with(start));
@@ -59,7 +59,7 @@ pub(super) fn system_properties(ask: &Ask<'_>) -> Fields {
         })
         .map(|(name, value)| (name.to_owned(), value.into()))
         .collect();
-    properties.extend(shared.config.properties.iter().map(|(name, property)| {
+    properties.extend(server.config().properties.iter().map(|(name, property)| {
         let value = if is_secret(name) { HIDDEN } else { &property.value };
         (name.to_owned(), Json::from(value))
     }));
@@ -74,16 +74,18 @@ fn is_secret(name: &str) -> bool {
         || ["password", "passwd", "secret", "superdigest"].iter().any(|end| lower.ends_with(end))
 }
 
-pub(super) fn trace_mask(ask: &Ask<'_>) -> Fields {
-    fields([("tracemask", ask.inspector.shared.operator.trace_mask.load(Relaxed).into())])
+pub(super) fn trace_mask(request: &CommandRequest<'_>) -> Fields {
+    fields([("tracemask", request.server.trace_mask().load(Relaxed).into())])
 }
 
-pub(super) fn set_trace_mask(ask: &Ask<'_>) -> Fields {
+pub(super) fn set_trace_mask(request: &CommandRequest<'_>) -> Fields {
     const WANTED: &str = "setTraceMask requires long traceMask argument";
-    let Some(text) = ask.query.get("traceMask") else { return fields([("error", WANTED.into())]) };
+    let Some(text) = request.query.get("traceMask") else {
+        return fields([("error", WANTED.into())]);
+    };
     match text.parse::<i64>() {
         Ok(mask) => {
-            ask.inspector.shared.operator.trace_mask.store(mask, Relaxed);
+            request.server.trace_mask().store(mask, Relaxed);
             fields([("tracemask", mask.into())])
         }
         Err(_) => fields([("error", format!("{WANTED}, got {text}").into())]),

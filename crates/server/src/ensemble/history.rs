@@ -1,56 +1,25 @@
 use std::fmt::Display;
 use std::io::{self, Read, Write};
+use std::sync::Arc;
 use std::sync::mpsc::{self, Receiver};
-use std::sync::{Arc, Condvar, Mutex, PoisonError};
-use std::time::Duration;
 
-use net::Mailbox;
 use peer::{Input, Peer};
 use persistence::Files;
 use proto::Zxid;
+use queues::Mailbox;
 use quorum_net::{HistorySink, HistorySource};
 use storage::EntriesError;
 use storage::snapshot::TransferError;
 use tracing::{error, warn};
 
-use crate::log_thread::LogMessage;
-use crate::shared::{CoreMessage, Shared};
-
-/// How long a learner waits for this server's disk.
-const PATIENCE: Duration = Duration::from_secs(10);
+use crate::pipeline::{CoreHandle, DurableZxid, LogMessage};
 
 /// The files of a member, for those that send them to others or get them from the leader.
 pub(crate) struct History {
-    pub(crate) shared: Arc<Shared>,
+    pub(crate) core: CoreHandle,
     pub(crate) files: Files,
     pub(crate) log_thread: Arc<Mailbox<LogMessage>>,
-    pub(crate) durable: Arc<Durable>,
-}
-
-/// How far the log is on the disk. Others may be sent only what is there to be read.
-#[derive(Debug, Default)]
-pub(crate) struct Durable {
-    upto: Mutex<Zxid>,
-    advanced: Condvar,
-}
-
-impl Durable {
-    /// The log is on the disk up to here; lower than before after a cut.
-    pub(crate) fn set(&self, upto: Zxid) {
-        *self.upto.lock().unwrap_or_else(PoisonError::into_inner) = upto;
-        self.advanced.notify_all();
-    }
-
-    /// Waits until the log is on the disk up to `zxid`. That is given to it already, so this takes
-    /// long only when the disk is full.
-    fn wait_for(&self, zxid: Zxid) -> Result<(), String> {
-        let upto = self.upto.lock().unwrap_or_else(PoisonError::into_inner);
-        let waited = self.advanced.wait_timeout_while(upto, PATIENCE, |upto| *upto < zxid);
-        match waited.unwrap_or_else(PoisonError::into_inner).1.timed_out() {
-            true => Err(format!("this server's own log does not reach {zxid} yet")),
-            false => Ok(()),
-        }
-    }
+    pub(crate) durable: Arc<DurableZxid>,
 }
 
 impl HistorySource for History {
@@ -89,13 +58,13 @@ impl History {
             "the history in this server's files cannot be sent to another server: {why}. A newer \
              snapshot stands in for it while there is a quorum; `oxkeeper doctor` checks the files"
         );
-        self.shared.core.push(CoreMessage::Input(what));
+        self.core.post(what);
     }
 
     /// Tells the peer how far back the logs go, so that it plans with what is there.
     fn forget_purged(&self) {
         if let Some(first) = self.files.first_logged() {
-            self.shared.core.push(CoreMessage::Input(Input::Purged { first }));
+            self.core.post(Input::Purged { first });
         }
     }
 }
@@ -120,7 +89,7 @@ impl HistorySink for History {
         let (reached, mark) = mpsc::channel();
         let log_thread = self.log_thread.clone();
         let pass_on = move |_: &Peer| log_thread.push(LogMessage::Mark(reached));
-        self.shared.core.push(CoreMessage::Inspect(Box::new(pass_on)));
+        self.core.inspect(pass_on);
         mark
     }
 }

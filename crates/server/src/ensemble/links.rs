@@ -3,31 +3,32 @@ use std::thread;
 use std::time::{Duration, Instant};
 
 use membership::View;
-use net::Mailbox;
-use peer::Input;
+use peer::{Input, Notice, Output};
 use proto::ServerId;
+use queues::Mailbox;
 use quorum_net::{
-    Borrower, ElectionEvent, ElectionPort, LeaderEvent, LeaderLink, LearnerEvent, LearnerPort,
-    LearnerPortError, LearnerPortSettings,
+    ElectionEvent, ElectionPort, LeaderEvent, LeaderLink, LearnerPort, LearnerPortError,
+    LearnerPortSettings,
 };
 use tracing::{info, warn};
 use zab::leader::{Item, LearnerId};
-use zab::wire::{FromLeader, FromLearner, Notification};
-use zab::{leader, learner, member};
+use zab::wire::{FromLeader, FromLearner};
+use zab::{learner, member};
 
 use super::heartbeats::{HeartbeatRepeater, Receiver};
+use super::history::History;
+use super::inputs::{leader_inputs, learner_inputs};
 use super::learner_names::LearnerNames;
 use super::oracle::listen_to_oracle;
 use super::rebuffs::Rebuffs;
-use super::settings::{init_limit, member_settings};
 use super::tls::watch_keys;
-use super::{History, Place};
-use crate::client_ports;
+use super::topology::Topology;
+use super::topology::{init_limit, member_settings};
+use crate::clients::{self, Clients};
 use crate::failure::{Failure, FailureSink};
-use crate::io::FirstIoThread;
-use crate::log_thread::LogMessage;
-use crate::metrics::Basic;
-use crate::shared::{CoreMessage, Shared};
+use crate::observe::metrics::Basic;
+use crate::pipeline::{CoreHandle, LogMessage, QuorumSink};
+use crate::shared::Shared;
 
 /// How soon a resting observer notices that the server stops.
 const REST_STEP: Duration = Duration::from_millis(20);
@@ -38,7 +39,9 @@ const REST_STEP: Duration = Duration::from_millis(20);
 /// ([`Links::run`]), because closing waits for the threads of the connections.
 pub(crate) struct Links {
     shared: Arc<Shared>,
-    place: Mutex<Place>,
+    core: CoreHandle,
+    clients: Arc<Clients>,
+    topology: Mutex<Topology>,
     history: Arc<History>,
     /// Another one when this server's own election address changes.
     election: RwLock<Arc<ElectionPort>>,
@@ -89,21 +92,25 @@ impl Links {
     /// When the system has no threads or sockets left.
     pub(crate) fn start(
         shared: Arc<Shared>,
-        place: Place,
+        clients: Arc<Clients>,
+        topology: Topology,
         history: Arc<History>,
         failures: FailureSink,
     ) -> std::io::Result<Self> {
-        let election = open_election_port(&shared, &place, &failures)?;
-        watch_keys(&shared, place.tls())?;
-        listen_to_oracle(&shared)?;
-        let (role, commands) = (Mutex::new(Role::None), Mailbox::new());
-        let (place, election) = (Mutex::new(place), RwLock::new(Arc::new(election)));
+        let core = history.core.clone();
+        let election = open_election_port(&shared, &core, &topology, &failures)?;
+        watch_keys(&shared, topology.tls())?;
+        listen_to_oracle(&shared, &core)?;
+        let (role, commands) = (Mutex::new(Role::None), Mailbox::default());
+        let (topology, election) = (Mutex::new(topology), RwLock::new(Arc::new(election)));
         let rebuffs = Rebuffs::new(init_limit(&shared.config));
         let heartbeats = HeartbeatRepeater::new(&member_settings(&shared.config).limits);
         let names = Arc::default();
         Ok(Links {
             shared,
-            place,
+            core,
+            clients,
+            topology,
             history,
             election,
             failures,
@@ -113,68 +120,6 @@ impl Links {
             role,
             commands,
         })
-    }
-
-    pub(crate) fn notify(&self, to: ServerId, notification: Notification) {
-        self.election().notify(to, notification);
-    }
-
-    pub(crate) fn reconnect(&self) {
-        self.election().reconnect();
-    }
-
-    /// The server list has changed, or is about to.
-    pub(crate) fn reconfigure(&self, view: View) {
-        self.commands.push(Command::Reconfigure(Box::new(view)));
-    }
-
-    pub(crate) fn lead(&self) {
-        self.commands.push(Command::Lead);
-    }
-
-    pub(crate) fn follow(&self, leader: ServerId) {
-        self.commands.push(Command::Follow(leader));
-    }
-
-    /// This server has found its place under a leader.
-    pub(crate) fn established(&self) {
-        self.rebuffs.end();
-    }
-
-    /// Lets observers learn from this follower.
-    pub(crate) fn feed_observers(&self) {
-        self.commands.push(Command::FeedObservers);
-    }
-
-    /// Ends the role; the log thread has the last word.
-    pub(crate) fn drain(&self) {
-        self.commands.push(Command::Drain);
-    }
-
-    pub(crate) fn to_learner(&self, to: LearnerId, items: Vec<Item>) {
-        if items.iter().any(|item| matches!(item, Item::Say(FromLeader::Heartbeat))) {
-            self.heartbeats.sent(Receiver::Learner(to));
-        }
-        if let Some(port) = self.role().learners() {
-            self.shared.metrics.to_learner(to, &items, &self.shared.clock);
-            port.send(to, items);
-        }
-    }
-
-    pub(crate) fn close_learner(&self, learner: LearnerId, why: &leader::Closed) {
-        warn!("Closing the connection from {}: {why}", self.names.of(learner));
-        if let Some(port) = self.role().learners() {
-            port.close(learner);
-        }
-    }
-
-    pub(crate) fn to_leader(&self, messages: Vec<FromLearner>) {
-        if messages.iter().any(|message| matches!(message, FromLearner::Heartbeat)) {
-            self.heartbeats.sent(Receiver::Leader);
-        }
-        if let Role::Following { link, .. } = &*self.role() {
-            link.send(messages);
-        }
     }
 
     /// Ends [`Links::run`].
@@ -231,7 +176,7 @@ impl Links {
     /// Not all observers look for a new leader at once: each rests for a part of the time that is
     /// configured. Source: `Observer.waitForReconnectDelay`, `waitForObserverElectionDelay`.
     fn rest_as_observer(&self) {
-        let rest_max = self.place().observer_rest_max(&self.shared.config);
+        let rest_max = self.topology().observer_rest_max(&self.shared.config);
         if rest_max.is_zero() {
             return;
         }
@@ -239,40 +184,40 @@ impl Links {
         let rest = rest_max.mul_f64(f64::from(part) / f64::from(u32::MAX));
         info!("resting {} ms before looking for a leader", rest.as_millis());
         let end = Instant::now() + rest;
-        while Instant::now() < end && !self.shared.is_stopping() {
+        while Instant::now() < end && !self.shared.status.is_stopping() {
             thread::sleep(REST_STEP.min(end.saturating_duration_since(Instant::now())));
         }
     }
 
     /// Follows the servers to where they are now, this one included.
     fn take_view(&self, view: &View) {
-        let mut place = self.place();
-        let has_moved = place.reconfigure(view);
+        let mut topology = self.topology();
+        let has_moved = topology.reconfigure(view);
         let changed = match has_moved {
-            true => self.reopen_election_port(&place),
-            false => self.election().set_members(&place.voices()),
+            true => self.reopen_election_port(&topology),
+            false => self.election().set_members(&topology.election_peers()),
         };
-        let me = place.me;
-        drop(place);
+        let me = topology.me;
+        drop(topology);
         if let Err(error) = changed {
             let what = format!("the votes of a new server list ({error})");
             self.failures.report(Failure::ElectionPort(what));
         }
-        self.shared.take_members(view.committed().list());
-        client_ports::follow(&self.shared, me);
+        self.shared.status.set_members(view.committed().list());
+        clients::rebind(&self.clients, &self.shared.status.members(), me);
     }
 
     /// The old one first: it may have one of the new addresses.
-    fn reopen_election_port(&self, place: &Place) -> std::io::Result<()> {
+    fn reopen_election_port(&self, topology: &Topology) -> std::io::Result<()> {
         self.election().stop();
-        let new = Arc::new(open_election_port(&self.shared, place, &self.failures)?);
+        let new = Arc::new(open_election_port(&self.shared, &self.core, topology, &self.failures)?);
         *self.election.write().unwrap_or_else(PoisonError::into_inner) = new;
         Ok(())
     }
 
     /// The lock is held until the port is in its place: whoever connects is answered through it.
     fn begin_leading(&self) {
-        let settings = self.place().learner_port(&self.shared.config, self.shared.limits);
+        let settings = self.topology().learner_port(&self.shared.config, self.shared.limits);
         let mut role = self.role();
         match self.serve_learners(settings) {
             Ok(port) => *role = Role::Leading(port),
@@ -282,7 +227,7 @@ impl Links {
     }
 
     fn begin_feeding(&self) {
-        let settings = self.place().observer_port(&self.shared.config, self.shared.limits);
+        let settings = self.topology().observer_port(&self.shared.config, self.shared.limits);
         let (Some(settings), Role::Following { observers, .. }) = (settings, &mut *self.role())
         else {
             return;
@@ -297,12 +242,12 @@ impl Links {
         &self,
         mut settings: LearnerPortSettings,
     ) -> Result<LearnerPort, LearnerPortError> {
-        settings.borrower = self.borrower();
-        let (core, names) = (self.shared.clone(), self.names.clone());
+        settings.reactor = Some(self.clients.clone());
+        let (shared, core, names) = (self.shared.clone(), self.core.clone(), self.names.clone());
         let events = move |event| {
             names.observe(&event);
-            core.metrics.learner_event(&event, &core.clock);
-            tell(&core, learner_inputs(event));
+            shared.metrics.learner_event(&event, &shared.clock);
+            core.post_all(learner_inputs(event));
         };
         self.shared.metrics.forget_learners();
         LearnerPort::start(settings, self.history.clone(), Arc::new(events))
@@ -311,26 +256,26 @@ impl Links {
     fn begin_following(&self, leader: ServerId) {
         let config = &self.shared.config;
         let mut role = self.role();
-        let masters = self.place().masters(config, leader);
-        let settings = self.place().leader_link(config, self.shared.limits, leader);
+        let masters = self.topology().masters(config, leader);
+        let settings = self.topology().leader_link(config, self.shared.limits, leader);
         let started = match settings {
             Some(mut settings) => {
                 settings.masters = masters.iter().flat_map(|(_, at)| at.clone()).collect();
-                settings.borrower = self.borrower();
-                settings.rest = self.rebuffs.rest_before(leader);
-                if !settings.rest.is_zero() {
-                    let ms = settings.rest.as_millis();
+                settings.reactor = Some(self.clients.clone());
+                settings.backoff = self.rebuffs.rest_before(leader);
+                if !settings.backoff.is_zero() {
+                    let ms = settings.backoff.as_millis();
                     info!(
                         "attempts to follow server {leader} have failed: the next begins in {ms} ms"
                     );
                 }
-                let core = self.shared.clone();
+                let (status, core) = (self.shared.status.clone(), self.core.clone());
                 let events = move |event| {
                     if let LeaderEvent::Connected(address) = &event {
                         let master = masters.iter().find(|(_, at)| at.contains(address));
-                        core.learns_from(master.map_or(leader, |(master, _)| *master));
+                        status.set_learner_master(master.map_or(leader, |(master, _)| *master));
                     }
-                    tell(&core, leader_inputs(event));
+                    core.post_all(leader_inputs(event));
                 };
                 LeaderLink::connect(settings, self.history.clone(), Arc::new(events))
                     .map_err(|error| error.to_string())
@@ -343,15 +288,9 @@ impl Links {
                 drop(role);
                 warn!("cannot follow server {leader}: {error}");
                 let gone = member::Input::Learner(learner::Input::Disconnected);
-                tell(&self.shared, vec![Input::Member(gone)]);
+                self.core.post(Input::Member(gone));
             }
         }
-    }
-
-    /// Who reads the connections to leader and learners, if not their own threads.
-    fn borrower(&self) -> Option<Arc<dyn Borrower>> {
-        let borrower = || Arc::new(FirstIoThread(Arc::downgrade(&self.shared))) as _;
-        self.shared.is_cramped().then(borrower)
     }
 
     /// Closes without the lock: the threads that end may want to send something first.
@@ -378,8 +317,8 @@ impl Links {
         self.election.read().unwrap_or_else(PoisonError::into_inner).clone()
     }
 
-    fn place(&self) -> MutexGuard<'_, Place> {
-        self.place.lock().unwrap_or_else(PoisonError::into_inner)
+    fn topology(&self) -> MutexGuard<'_, Topology> {
+        self.topology.lock().unwrap_or_else(PoisonError::into_inner)
     }
 
     fn role(&self) -> MutexGuard<'_, Role> {
@@ -387,12 +326,54 @@ impl Links {
     }
 }
 
+impl QuorumSink for Links {
+    fn send_to_learner(&self, to: LearnerId, items: Vec<Item>) {
+        if items.iter().any(|item| matches!(item, Item::Say(FromLeader::Heartbeat))) {
+            self.heartbeats.sent(Receiver::Learner(to));
+        }
+        if let Some(port) = self.role().learners() {
+            self.shared.metrics.to_learner(to, &items, &self.shared.clock);
+            port.send(to, items);
+        }
+    }
+
+    fn send_to_leader(&self, packets: Vec<FromLearner>) {
+        if packets.iter().any(|packet| matches!(packet, FromLearner::Heartbeat)) {
+            self.heartbeats.sent(Receiver::Leader);
+        }
+        if let Role::Following { link, .. } = &*self.role() {
+            link.send(packets);
+        }
+    }
+
+    fn control(&self, output: Output) {
+        match output {
+            Output::Notify { to, notification } => self.election().notify(to, notification),
+            Output::Reconnect => self.election().reconnect(),
+            Output::Lead => self.commands.push(Command::Lead),
+            Output::Follow { leader } => self.commands.push(Command::Follow(leader)),
+            Output::FeedObservers => self.commands.push(Command::FeedObservers),
+            Output::Drain => self.commands.push(Command::Drain),
+            Output::Reconfigured(view) => self.commands.push(Command::Reconfigure(Box::new(view))),
+            Output::Notice(Notice::Established { .. }) => self.rebuffs.end(),
+            Output::CloseLearner(learner, why) => {
+                warn!("Closing the connection from {}: {why}", self.names.of(learner));
+                if let Some(port) = self.role().learners() {
+                    port.close(learner);
+                }
+            }
+            _ => {}
+        }
+    }
+}
+
 fn open_election_port(
-    shared: &Arc<Shared>,
-    place: &Place,
+    shared: &Shared,
+    core: &CoreHandle,
+    topology: &Topology,
     failures: &FailureSink,
 ) -> std::io::Result<ElectionPort> {
-    let (core, failures) = (shared.clone(), failures.clone());
+    let (core, failures) = (core.clone(), failures.clone());
     let events = move |event| {
         let input = match event {
             ElectionEvent::Notification { from, notification } => {
@@ -404,98 +385,7 @@ fn open_election_port(
                 return failures.report(Failure::ElectionPort(error.to_string()));
             }
         };
-        tell(&core, vec![Input::Member(input)]);
+        core.post(Input::Member(input));
     };
-    ElectionPort::start(place.election(&shared.config), Arc::new(events))
-}
-
-/// Gives the core what arrived together, and lets it work on the spot if it is free.
-fn tell(shared: &Shared, inputs: Vec<Input>) {
-    if !inputs.is_empty() {
-        shared.core.push_and_run(CoreMessage::Inputs(inputs), shared);
-    }
-}
-
-fn learner_inputs(event: LearnerEvent) -> Vec<Input> {
-    let one = |input| vec![Input::Member(member::Input::Leader(input))];
-    match event {
-        LearnerEvent::Connected(learner, _) => one(leader::Input::Connected(learner)),
-        LearnerEvent::Packets(learner, packets) => {
-            let mut inputs = Vec::with_capacity(packets.len());
-            let said = without_surpassed_acks(packets)
-                .map(|packet| leader::Input::Packet(learner, packet));
-            inputs.extend(said.map(|input| Input::Member(member::Input::Leader(input))));
-            inputs
-        }
-        LearnerEvent::Leaving { .. } => Vec::new(),
-        LearnerEvent::Progress(learner) => one(leader::Input::TransferProgress(learner)),
-        LearnerEvent::EntriesSent(learner) => one(leader::Input::EntriesSent(learner)),
-        LearnerEvent::Disconnected(learner, _) => one(leader::Input::Disconnected(learner)),
-    }
-}
-
-/// An ACK says how far a disk is: of several in a row the last says it all.
-fn without_surpassed_acks(packets: Vec<FromLearner>) -> impl Iterator<Item = FromLearner> {
-    let mut packets = packets.into_iter().peekable();
-    std::iter::from_fn(move || {
-        let mut packet = packets.next()?;
-        while let Some(next) = packets.next_if(|next| surpasses(next, &packet)) {
-            packet = next;
-        }
-        Some(packet)
-    })
-}
-
-/// Not those of NEWLEADER and UPTODATE, which have the counter 0 and are waited for.
-fn surpasses(next: &FromLearner, packet: &FromLearner) -> bool {
-    let (FromLearner::Ack { zxid: next }, FromLearner::Ack { zxid }) = (next, packet) else {
-        return false;
-    };
-    zxid.counter() > 0 && next.epoch() == zxid.epoch() && next > zxid
-}
-
-fn leader_inputs(event: LeaderEvent) -> Vec<Input> {
-    let one = |input| vec![Input::Member(member::Input::Learner(input))];
-    match event {
-        LeaderEvent::Connected(_) => one(learner::Input::Connected),
-        LeaderEvent::Packets(packets) => packets
-            .into_iter()
-            .map(|packet| Input::Member(member::Input::Learner(learner::Input::Packet(packet))))
-            .collect(),
-        LeaderEvent::Progress => one(learner::Input::TransferProgress),
-        LeaderEvent::SnapshotReceived => one(learner::Input::SnapshotReceived),
-        LeaderEvent::Disconnected(why) => {
-            warn!("No connection to the leader: {why}");
-            one(learner::Input::Disconnected)
-        }
-    }
-}
-
-#[cfg(test)]
-mod tests {
-    use proto::Zxid;
-
-    use super::*;
-
-    fn ack(zxid: i64) -> FromLearner {
-        FromLearner::Ack { zxid: Zxid(zxid) }
-    }
-
-    #[test]
-    fn the_last_ack_stands_for_those_before_it() {
-        let touched = Default::default();
-        let ping = FromLearner::Ping { zxid: Zxid(0), touched };
-        let packets = vec![ack(7 << 32), ack(7 << 32 | 1), ack(7 << 32 | 2), ping.clone()];
-        let more = vec![ack(7 << 32 | 3), ack(8 << 32), ack(8 << 32 | 5)];
-        let kept: Vec<_> = without_surpassed_acks([packets, more].concat()).collect();
-        let expected = [
-            ack(7 << 32),
-            ack(7 << 32 | 2),
-            ping,
-            ack(7 << 32 | 3),
-            ack(8 << 32),
-            ack(8 << 32 | 5),
-        ];
-        assert_eq!(kept, expected);
-    }
+    ElectionPort::start(topology.election(&shared.config), Arc::new(events))
 }

@@ -10,20 +10,20 @@
 //! Invariant: a role's connections are closed, and their threads gone, before the disk says that
 //! it has nothing left to do for it; only then the next role can begin.
 
+mod dynamic_config;
 mod heartbeats;
 mod history;
+mod inputs;
 mod learner_names;
 mod links;
-mod list_files;
 mod oracle;
 mod rebuffs;
-pub(crate) mod role_log;
 mod sasl;
-mod settings;
 mod tls;
+mod topology;
 
-pub(crate) use history::{Durable, History};
+pub(crate) use dynamic_config::DynamicConfigFiles;
+pub(crate) use history::History;
 pub(crate) use links::Links;
-pub(crate) use list_files::ListFiles;
-pub use settings::EnsembleError;
-pub(crate) use settings::Place;
+pub use topology::EnsembleError;
+pub(crate) use topology::Topology;

@@ -4,7 +4,7 @@
 use std::fs::File;
 use std::io::{self, Read};
 use std::path::Path;
-use std::sync::{Arc, Weak};
+use std::sync::Arc;
 use std::thread;
 use std::time::Duration;
 
@@ -13,7 +13,8 @@ use peer::Input;
 use tracing::{info, warn};
 use zab::member;
 
-use crate::shared::{CoreMessage, Shared};
+use crate::pipeline::CoreHandle;
+use crate::shared::Shared;
 
 /// How often the file is read.
 const READ_EVERY: Duration = Duration::from_millis(200);
@@ -23,23 +24,23 @@ const WORD_MS: i64 = 2000;
 
 /// Tells the core what the oracle says, until the server stops. A thread of its own may wait for a file
 /// that is on another machine or a device.
-pub(super) fn listen_to_oracle(shared: &Arc<Shared>) -> io::Result<()> {
+pub(super) fn listen_to_oracle(shared: &Arc<Shared>, core: &CoreHandle) -> io::Result<()> {
     let Quorum::Majority { oracle: Some(path) } = &shared.config.ensemble.membership.quorum else {
         return Ok(());
     };
-    let (path, shared) = (path.clone(), Arc::downgrade(shared));
-    let work = move || listen(&shared, &path);
+    let (path, shared, core) = (path.clone(), shared.clone(), core.clone());
+    let work = move || listen(&shared, &core, &path);
     thread::Builder::new().name("oracle".to_owned()).spawn(work).map(drop)
 }
 
-fn listen(shared: &Weak<Shared>, path: &Path) {
+fn listen(shared: &Shared, core: &CoreHandle, path: &Path) {
     let mut before = None;
-    Shared::keep_doing(shared, READ_EVERY, |shared| {
+    shared.status.repeat_until_stopped(READ_EVERY, || {
         let asked_ms = shared.clock.monotonic_ms();
         let says = ask(path).map_err(|error| error.to_string());
         let until_ms = if says == Ok(true) { asked_ms + WORD_MS } else { asked_ms };
         let input = Input::Member(member::Input::Oracle { until_ms });
-        shared.core.push(CoreMessage::Input(input));
+        core.post(input);
         if before.as_ref() != Some(&says) {
             let path = path.display();
             match &says {

@@ -5,8 +5,8 @@ use std::sync::Arc;
 use config::Config;
 use quorum_net::{MemberHosts, QuorumSasl};
 
-use crate::logins::Logins;
-use crate::sasl_login::SaslError;
+use crate::clients::jaas::Jaas;
+use crate::clients::jaas::SaslError;
 
 /// `None` where servers do not log in.
 pub(super) fn quorum_sasl(config: &Config) -> Result<Option<Arc<QuorumSasl>>, SaslError> {
@@ -14,13 +14,13 @@ pub(super) fn quorum_sasl(config: &Config) -> Result<Option<Arc<QuorumSasl>>, Sa
     if !wanted.enabled {
         return Ok(None);
     }
-    let logins = Logins::read(config)?
+    let jaas = Jaas::read(config)?
         .ok_or_else(|| SaslError::NoFile("quorum.auth.enableSasl=true".to_owned()))?;
     let is_canonical = config.properties.is_true("zookeeper.kerberos.canonicalizeHostNames");
     let section = &wanted.learner_login_context;
-    let identity = || logins.identity(section, &wanted.service_principal, is_canonical);
+    let identity = || jaas.identity(section, &wanted.service_principal, is_canonical);
     Ok(Some(Arc::new(QuorumSasl {
-        gate: logins.gate(&wanted.server_login_context)?,
+        gate: jaas.gate(&wanted.server_login_context)?,
         hosts: Arc::new(MemberHosts::new(is_canonical)),
         is_required: wanted.server_required,
         identity: wanted.learner_required.then(identity).transpose()?,

@@ -8,7 +8,7 @@ use config::Config;
 use quorum_net::{QuorumKeys, QuorumTls};
 use tls::{CallerNames, Error, Family, Settings, client_config, server_config};
 
-use crate::key_watch;
+use crate::clients::tls_reload;
 use crate::shared::Shared;
 
 /// `None` where all speak plain text.
@@ -20,7 +20,7 @@ pub(super) fn quorum_tls(config: &Config) -> Result<Option<Arc<QuorumTls>>, Erro
     let settings = settings(config)?;
     let mut tls = QuorumTls::new(keys(&settings)?);
     tls.connects_with_tls = wanted.enabled;
-    tls.takes_plain = wanted.port_unification;
+    tls.accepts_plaintext = wanted.port_unification;
     tls.detection_timeout = settings.detection_timeout;
     let names = settings.caller_names;
     if names != CallerNames::Any {
@@ -44,15 +44,15 @@ fn keys(settings: &Settings) -> Result<QuorumKeys, Error> {
 }
 
 /// With `sslQuorumReloadCertFiles`, takes new keys as soon as their files change.
-pub(super) fn watch_keys(shared: &Arc<Shared>, tls: Option<&Arc<QuorumTls>>) -> io::Result<()> {
+pub(super) fn watch_keys(shared: &Shared, tls: Option<&Arc<QuorumTls>>) -> io::Result<()> {
     let config = &shared.config;
     let Some(tls) = tls.filter(|_| config.ensemble.tls.reload_cert_files).cloned() else {
         return Ok(());
     };
     let settings = settings(config).map_err(io::Error::other)?;
-    let shared = Arc::downgrade(shared);
+    let status = shared.status.clone();
     let work = move || {
-        key_watch::watch(&shared, &settings, |_, settings| {
+        tls_reload::watch(&status, &settings, |settings| {
             tls.set_keys(keys(settings)?);
             Ok(())
         });

@@ -4,10 +4,18 @@
 #[cfg_attr(windows, path = "windows.rs")]
 mod here;
 
+use std::sync::OnceLock;
+
 pub(crate) use here::{
-    SOCKETS_WAIT_FOR_AN_EMPTY_READ, Scheduling, descriptors_max, find_user_name, host_name, memory,
-    open_descriptors, os_name, os_version, raise_descriptors_max, usage,
+    SOCKETS_WAIT_FOR_AN_EMPTY_READ, descriptors_max, host_name, memory, open_descriptors, os_name,
+    os_version, raise_descriptors_max, usage,
 };
+
+/// The user of this process. Java asks the system, not the environment.
+pub(crate) fn user_name() -> Option<String> {
+    static NAME: OnceLock<Option<String>> = OnceLock::new();
+    NAME.get_or_init(here::find_user_name).clone()
+}
 
 /// What this process has used.
 pub(crate) struct Usage {

@@ -1,13 +1,8 @@
 use std::ffi::CStr;
 use std::fs;
 
-use rustix::process::{Resource, Rlimit, getpriority_process, getrlimit, setrlimit};
+use rustix::process::{Resource, Rlimit, getrlimit, setrlimit};
 use rustix::system::uname;
-use thread_priority::ThreadSchedulePolicy::Normal;
-use thread_priority::{
-    NormalThreadSchedulePolicy, ThreadId, ThreadPriority, set_thread_priority_and_policy,
-    thread_native_id, thread_schedule_policy,
-};
 
 use super::{Memory, Usage};
 use crate::clock::wall_ms;
@@ -17,39 +12,6 @@ const TICKS_PER_SECOND: f64 = 100.0;
 
 /// Whether a socket tells of new bytes only after a read that found none.
 pub(crate) const SOCKETS_WAIT_FOR_AN_EMPTY_READ: bool = false;
-
-/// How the thread that has made this is scheduled.
-#[derive(Debug)]
-pub(crate) struct Scheduling(ThreadId);
-
-impl Scheduling {
-    /// Nice 0 on the scale of the library, which sets it together with the policy.
-    const NOT_NICE: u8 = 47;
-
-    /// `None` if somebody has given it a policy or a nice value, and on other systems than Linux.
-    pub(crate) fn of_this_thread() -> Option<Self> {
-        let is_plain = thread_schedule_policy() == Ok(Normal(NormalThreadSchedulePolicy::Other));
-        (cfg!(target_os = "linux") && is_plain && is_not_nice())
-            .then(|| Scheduling(thread_native_id()))
-    }
-
-    /// Whether the thread waits for its turn when it is woken. Gives false if that cannot be said, or
-    /// not without undoing a `renice`.
-    pub(crate) fn set_patient(&self, is_patient: bool) -> bool {
-        let policy = match is_patient {
-            #[cfg(target_os = "linux")]
-            true => NormalThreadSchedulePolicy::Batch,
-            _ => NormalThreadSchedulePolicy::Other,
-        };
-        let priority = Self::NOT_NICE.try_into().map(ThreadPriority::Crossplatform);
-        let set = |priority| set_thread_priority_and_policy(self.0, priority, Normal(policy));
-        is_not_nice() && priority.is_ok_and(|priority| set(priority).is_ok())
-    }
-}
-
-fn is_not_nice() -> bool {
-    getpriority_process(None) == Ok(0)
-}
 
 pub(crate) fn host_name() -> Option<String> {
     text(uname().nodename())

@@ -7,20 +7,6 @@ use super::{Memory, Usage};
 /// Whether a socket tells of new bytes only after a read that found none.
 pub(crate) const SOCKETS_WAIT_FOR_AN_EMPTY_READ: bool = true;
 
-/// Here a thread cannot ask to wait for its turn.
-#[derive(Debug)]
-pub(crate) enum Scheduling {}
-
-impl Scheduling {
-    pub(crate) fn of_this_thread() -> Option<Self> {
-        None
-    }
-
-    pub(crate) fn set_patient(&self, _is_patient: bool) -> bool {
-        match *self {}
-    }
-}
-
 pub(crate) fn host_name() -> Option<String> {
     System::host_name().ok()
 }

@@ -1,0 +1,63 @@
+use std::sync::mpsc::{Receiver, RecvTimeoutError};
+use std::time::Duration;
+
+/// Reading is at most twice so far ahead of the disk.
+const WINDOW_BYTES: usize = 8 << 20;
+/// How often somebody who waits for the disk is asked whether to go on.
+const WAIT_STEP: Duration = Duration::from_millis(20);
+
+/// Keeps the reading of old transactions in step with the disk that they are for.
+///
+/// A leader reads its log faster than a learner writes its own, and the difference would fill the
+/// learner's memory.
+#[derive(Debug, Default)]
+pub(super) struct DiskBackpressure {
+    window_bytes: usize,
+    /// Says when the disk has the stride before this one.
+    mark: Option<Receiver<()>>,
+}
+
+impl DiskBackpressure {
+    /// So many bytes were read. At the end of a stride this sets a `mark`, and waits for
+    /// the one before as long as `goes_on` says so.
+    pub(super) fn step(
+        &mut self,
+        bytes: usize,
+        mark: impl FnOnce() -> Receiver<()>,
+        goes_on: impl Fn() -> bool,
+    ) {
+        self.window_bytes += bytes;
+        if self.window_bytes < WINDOW_BYTES {
+            return;
+        }
+        self.window_bytes = 0;
+        if let Some(before) = self.mark.replace(mark()) {
+            while before.recv_timeout(WAIT_STEP) == Err(RecvTimeoutError::Timeout) && goes_on() {}
+        }
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use std::cell::Cell;
+    use std::sync::mpsc::channel;
+
+    use super::*;
+
+    #[test]
+    fn the_second_stride_waits_for_the_disk_to_have_the_first() {
+        let (mut backpressure, waits) = (DiskBackpressure::default(), Cell::new(0));
+        let [(first_done, first), (_never_done, second)] = [channel(), channel()];
+        let goes_on = || {
+            waits.set(waits.get() + 1);
+            waits.get() < 3 || first_done.send(()).is_ok()
+        };
+        backpressure.step(WINDOW_BYTES - 1, || unreachable!("it is too early for a mark"), goes_on);
+        backpressure.step(1, || first, goes_on);
+        assert_eq!(waits.get(), 0);
+        backpressure.step(WINDOW_BYTES, || second, goes_on);
+        assert_eq!(waits.get(), 3);
+        // A link that is stopped does not wait for a full disk.
+        backpressure.step(WINDOW_BYTES, || channel().1, || false);
+    }
+}

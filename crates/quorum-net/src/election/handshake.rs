@@ -1,0 +1,204 @@
+//! Connections that others open: who is it, and what becomes of the connection.
+
+use std::io::{self, ErrorKind};
+use std::net::{IpAddr, SocketAddr, TcpStream};
+use std::sync::Arc;
+use std::time::Instant;
+
+use proto::ServerId;
+use thiserror::Error;
+use tracing::{info, warn};
+use zab::wire::{ANONYMOUS_OBSERVER, Decoded, HostPort, InitialMessage};
+
+use super::context::ElectionContext;
+use super::link::{MESSAGE_MAX_BYTES, TCP_USER_TIMEOUT, attach, serve_link};
+use super::members::add_non_member;
+use super::peer::{Link, Offered, Peer};
+use crate::handshake_slots::{EVICTED, HandshakeSlot};
+use crate::inbound::Inbound;
+use crate::sasl::{AuthError, SaslHandshake};
+use crate::stream::{HandshakeLimit, Reader, Stream};
+
+/// Why a connection to the election port is closed again.
+#[derive(Debug, Error)]
+enum Refusal {
+    #[error("{0}; only servers of this ensemble should connect here")]
+    Garbage(#[from] zab::wire::Error),
+    #[error("it did not say who it is ({0}); only servers of this ensemble should connect here")]
+    Silent(io::Error),
+    #[error(
+        "it has the same myid {0} as this server; write the N of each host's own server.N line \
+         into its myid"
+    )]
+    SameId(i64),
+    #[error("its myid {0} is not in the server list; add a line server.{0}, or correct its myid")]
+    Unknown(i64),
+    #[error("another server with myid {0} is already connected; give one of them another myid")]
+    DuplicateId(i64),
+    #[error("{0}")]
+    Login(#[from] AuthError),
+    #[error("too many servers that are not in the server list are connected")]
+    TooManyNonMembers,
+    #[error("{EVICTED}")]
+    Evicted,
+    #[error("there is no room for it ({0})")]
+    NoRoom(io::Error),
+}
+
+impl Refusal {
+    /// What the log is not to hear twice.
+    fn kind(&self) -> &'static str {
+        match self {
+            Refusal::Garbage(_) | Refusal::Silent(_) => "garbage",
+            Refusal::SameId(_) => "same id",
+            Refusal::Unknown(_) => "unknown",
+            Refusal::DuplicateId(_) => "double",
+            Refusal::Login(_) => "login",
+            Refusal::TooManyNonMembers => "strangers",
+            Refusal::Evicted => "crowd",
+            Refusal::NoRoom(_) => "no room",
+        }
+    }
+}
+
+/// Takes a connection on a thread of its own.
+pub(super) fn receive(context: &Arc<ElectionContext>, socket: TcpStream, from: SocketAddr) {
+    let handler = context.clone();
+    let spawned = context.slots.take(&socket, from.ip()).and_then(|slot| {
+        context.threads.spawn(format!("votes from {from}"), move || {
+            if let Err(refusal) = handshake(&handler, socket, slot) {
+                log_refusal(&handler, from, &refusal);
+            }
+        })
+    });
+    if let Err(error) = spawned {
+        log_refusal(context, from, &Refusal::NoRoom(error));
+    }
+}
+
+fn log_refusal(context: &ElectionContext, from: SocketAddr, refusal: &Refusal) {
+    if context.log_limiter.is_news(refusal.kind(), from.ip()) && !context.shutdown.is_triggered() {
+        warn!("Closing election connection from {from}: {refusal}");
+    }
+}
+
+fn handshake(
+    context: &Arc<ElectionContext>,
+    socket: TcpStream,
+    slot: HandshakeSlot,
+) -> Result<(), Refusal> {
+    let is_wanted = || !context.shutdown.is_triggered();
+    let limit =
+        HandshakeLimit { timeout: context.settings.handshake_timeout, is_wanted: &is_wanted };
+    let (keep_alive, tls) = (context.settings.keep_alive, context.settings.tls.as_deref());
+    let stream = Stream::accepted(socket, keep_alive, tls, &limit).map_err(Refusal::Silent)?;
+    stream.set_tcp_user_timeout(TCP_USER_TIMEOUT).map_err(Refusal::Silent)?;
+    let Stream { reading, mut writing } = stream;
+    let number = context.next_number();
+    let mut inbound = Inbound::new(reading, MESSAGE_MAX_BYTES);
+    let handshake = SaslHandshake { inbound: &mut inbound, writing: &mut writing, limit: &limit };
+    let initial_message = identify(context, handshake);
+    if slot.is_evicted() {
+        return Err(Refusal::Evicted);
+    }
+    drop(slot);
+    let Some(InitialMessage { server, addresses }) = initial_message? else { return Ok(()) };
+    let has_address = !addresses.is_empty();
+    let announced = addresses.into_iter().filter(is_usable).collect();
+    let link = Link { number, writing, announced, since: Instant::now() };
+    receive_server(context, server, has_address, link, inbound)
+}
+
+/// Who it is, and whether it may come in.
+fn identify(
+    context: &ElectionContext,
+    handshake: SaslHandshake<'_>,
+) -> Result<Option<InitialMessage>, Refusal> {
+    let initial_message = read_initial_message(context, handshake.inbound)?;
+    if let (Some(_), Some(sasl)) = (&initial_message, &context.settings.sasl) {
+        sasl.admit(handshake)?;
+    }
+    Ok(initial_message)
+}
+
+/// `None` for a connection without a single byte: somebody has looked whether the port is open.
+fn read_initial_message(
+    context: &ElectionContext,
+    inbound: &mut Inbound<Reader>,
+) -> Result<Option<InitialMessage>, Refusal> {
+    let timeout = Some(context.settings.handshake_timeout);
+    inbound.stream().set_read_timeout(timeout).map_err(Refusal::Silent)?;
+    loop {
+        if let Decoded::Whole { value, bytes } = InitialMessage::decode(inbound.received())? {
+            inbound.consume(bytes);
+            inbound.stream().set_read_timeout(None).map_err(Refusal::Silent)?;
+            return Ok(Some(value));
+        }
+        match inbound.fill() {
+            Ok(0) if inbound.received().is_empty() => return Ok(None),
+            Ok(0) => return Err(Refusal::Silent(ErrorKind::UnexpectedEof.into())),
+            Ok(_) => {}
+            Err(error) => return Err(Refusal::Silent(error)),
+        }
+    }
+}
+
+/// An address that means "all of this machine" is of no use elsewhere.
+fn is_usable(address: &HostPort) -> bool {
+    !address.host.parse::<IpAddr>().is_ok_and(|ip| ip.is_unspecified())
+}
+
+/// Keeps the connection of a server with a bigger id, calls a smaller one back.
+fn receive_server(
+    context: &Arc<ElectionContext>,
+    server: ServerId,
+    has_address: bool,
+    link: Link,
+    inbound: Inbound<Reader>,
+) -> Result<(), Refusal> {
+    let me = context.settings.me;
+    let is_anonymous = server == ANONYMOUS_OBSERVER;
+    if server == me {
+        return Err(Refusal::SameId(me.0));
+    }
+    let id = if is_anonymous { context.next_anonymous() } else { server };
+    while !context.shutdown.is_triggered() {
+        let peer = match context.peer(id) {
+            Some(peer) => peer,
+            None if is_anonymous => {
+                add_non_member(context, id).ok_or(Refusal::TooManyNonMembers)?
+            }
+            // Whatever speaks another protocol looks like a server that does not say where it is.
+            None if !has_address || id.0 < 0 => return Err(Refusal::Unknown(id.0)),
+            None => receive_non_member(context, id)?,
+        };
+        if id < me && !is_anonymous {
+            let is_duplicate = peer.callback_requested(link.announced);
+            return if is_duplicate { Err(Refusal::DuplicateId(id.0)) } else { Ok(()) };
+        }
+        match attach(context, &peer, link.clone()) {
+            Offered::Taken => {
+                serve_link(context, &peer, &link, inbound);
+                return Ok(());
+            }
+            Offered::Rejected => return Err(Refusal::DuplicateId(id.0)),
+            // A stranger whose last connection has just ended.
+            Offered::Over => context.remove(&peer),
+        }
+    }
+    Ok(())
+}
+
+/// A server that is no member may want to become one, and asks who leads.
+fn receive_non_member(context: &Arc<ElectionContext>, id: ServerId) -> Result<Arc<Peer>, Refusal> {
+    if !context.settings.accepts_non_members {
+        return Err(Refusal::Unknown(id.0));
+    }
+    if context.log_limiter.is_news("stranger", id.0) {
+        info!(
+            "Server {} is not in the server list, so its vote does not count. Unless it is joining, put the same server.N lines on every host",
+            id.0
+        );
+    }
+    add_non_member(context, id).ok_or(Refusal::TooManyNonMembers)
+}

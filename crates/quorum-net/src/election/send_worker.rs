@@ -1,0 +1,130 @@
+//! The thread of each peer: it connects and it says what is to be said.
+
+use std::io::{self, Write as _};
+use std::sync::Arc;
+use std::time::Instant;
+
+use tracing::{debug, warn};
+use zab::wire::{HostPort, Notification, put_election_frame};
+
+use super::context::ElectionContext;
+use super::link::{MESSAGE_MAX_BYTES, TCP_USER_TIMEOUT, attach, detach, serve_link};
+use super::peer::{Job, Link, Offered, Peer};
+use crate::connect::{ConnectOptions, Unreachable, connect};
+use crate::inbound::Inbound;
+use crate::sasl::SaslHandshake;
+use crate::stream::{HandshakeLimit, Reader, Stream, Writer};
+
+/// Gives a peer its thread.
+pub(super) fn start(context: &Arc<ElectionContext>, peer: Arc<Peer>) -> io::Result<()> {
+    let speaker = context.clone();
+    context.threads.spawn(format!("votes for {}", peer.id.0), move || run(&speaker, &peer))
+}
+
+fn run(context: &Arc<ElectionContext>, peer: &Arc<Peer>) {
+    context.may_connect.wait();
+    while let Some(job) = peer.next_job() {
+        match job {
+            Job::Send(notification, link) => send(&notification, link),
+            Job::Connect(addresses) => connect_to(context, peer, &addresses),
+        }
+    }
+    context.remove(peer);
+}
+
+fn send(notification: &Notification, mut link: Link) {
+    let (mut message, mut frame) = (Vec::new(), Vec::new());
+    notification.encode(&mut message);
+    put_election_frame(&mut frame, &message);
+    if let Err(error) = link.writing.write_all(&frame) {
+        debug!("cannot send a vote: {error}");
+        // Whoever reads from it notices and sees to the rest.
+        link.writing.disconnect();
+    }
+}
+
+fn connect_to(context: &Arc<ElectionContext>, peer: &Arc<Peer>, addresses: &[HostPort]) {
+    let is_wanted = || peer.wants_link() && !context.shutdown.is_triggered();
+    let options = ConnectOptions {
+        keep_alive: context.settings.keep_alive,
+        tls: context.settings.tls.as_deref(),
+    };
+    match connect(addresses, options, context.settings.connect_timeout, &is_wanted) {
+        // It has connected by itself, and must not take this for a wish to be called once more.
+        Ok(_) if !is_wanted() => {}
+        Ok((stream, address)) => {
+            context.log_limiter.forget("unreachable", peer.id.0);
+            if let Err(error) = send_initial_message(context, peer, stream, &address.host) {
+                debug!("server {} did not listen: {error}", peer.id.0);
+            }
+        }
+        Err(Unreachable::Unwanted) => {}
+        Err(error) => {
+            if context.log_limiter.is_news("unreachable", peer.id.0) {
+                let names: Vec<String> = addresses.iter().map(ToString::to_string).collect();
+                warn!(
+                    "Cannot open channel to {} at election address {} ({error}); retrying. {}",
+                    peer.id.0,
+                    names.join("|"),
+                    error.advice(addresses.first().map_or(0, |address| address.port))
+                );
+            }
+            peer.unreachable();
+            context.emit_changes(peer);
+        }
+    }
+}
+
+/// Says who this server is. Keeps the connection if this one has the bigger id.
+fn send_initial_message(
+    context: &Arc<ElectionContext>,
+    peer: &Arc<Peer>,
+    mut stream: Stream,
+    host: &str,
+) -> io::Result<()> {
+    stream.set_tcp_user_timeout(TCP_USER_TIMEOUT)?;
+    // In one piece: Java reads the addresses with a single read.
+    stream.writing.write_all(&context.initial_message)?;
+    let Stream { reading, mut writing } = stream;
+    let mut inbound = Inbound::new(reading, MESSAGE_MAX_BYTES);
+    authenticate(context, peer, host, &mut inbound, &mut writing)?;
+    if peer.id > context.settings.me {
+        Stream { reading: inbound.into_stream(), writing }.end();
+        peer.requested_callback();
+        return Ok(());
+    }
+    let number = context.next_number();
+    let link = Link { number, writing, announced: Vec::new(), since: Instant::now() };
+    if attach(context, peer, link.clone()) != Offered::Taken {
+        return Ok(());
+    }
+    let (reader, read, kept) = (context.clone(), peer.clone(), link.clone());
+    let spawned = context.threads.spawn(format!("votes from {}", peer.id.0), move || {
+        serve_link(&reader, &read, &kept, inbound);
+    });
+    if let Err(error) = &spawned {
+        detach(context, peer, &link, &error.to_string());
+    }
+    spawned
+}
+
+fn authenticate(
+    context: &ElectionContext,
+    peer: &Peer,
+    host: &str,
+    inbound: &mut Inbound<Reader>,
+    writing: &mut Writer,
+) -> io::Result<()> {
+    let Some(sasl) = &context.settings.sasl else { return Ok(()) };
+    let is_wanted = || peer.wants_link() && !context.shutdown.is_triggered();
+    let limit =
+        HandshakeLimit { timeout: context.settings.handshake_timeout, is_wanted: &is_wanted };
+    let result = sasl.authenticate(SaslHandshake { inbound, writing, limit: &limit }, host);
+    if let Err(error) = &result
+        && is_wanted()
+        && context.log_limiter.is_news("login", peer.id.0)
+    {
+        warn!("Quorum SASL authentication with server {} failed: {error}", peer.id.0);
+    }
+    result.map_err(io::Error::other)
+}

@@ -1,0 +1,51 @@
+use std::io;
+use std::sync::{Mutex, MutexGuard, PoisonError};
+use std::thread::{self, Builder, JoinHandle};
+
+use tracing::error;
+
+/// The threads mostly wait. Only what is touched of a stack costs memory.
+const STACK_BYTES: usize = 1 << 20;
+
+/// The threads of one port or link.
+#[derive(Debug, Default)]
+pub(super) struct ThreadGroup(Mutex<Vec<JoinHandle<()>>>);
+
+impl ThreadGroup {
+    /// Starts a thread that [`ThreadGroup::join`] waits for.
+    pub(super) fn spawn(
+        &self,
+        name: String,
+        work: impl FnOnce() + Send + 'static,
+    ) -> io::Result<()> {
+        // Some are named after a host, and `Builder` panics at a NUL.
+        let name = name.replace('\0', "");
+        let thread = Builder::new().name(name).stack_size(STACK_BYTES).spawn(work)?;
+        let mut threads = self.lock();
+        threads.retain(|thread| !thread.is_finished());
+        threads.push(thread);
+        Ok(())
+    }
+
+    /// Waits until all have ended, but for the calling one: an event may be what makes its
+    /// receiver stop.
+    pub(super) fn join(&self) {
+        loop {
+            let threads = std::mem::take(&mut *self.lock());
+            if threads.is_empty() {
+                return;
+            }
+            let others = threads.into_iter().filter(|t| t.thread().id() != thread::current().id());
+            for thread in others {
+                let name = thread.thread().name().unwrap_or_default().to_owned();
+                if thread.join().is_err() {
+                    error!("the thread {name} had panicked");
+                }
+            }
+        }
+    }
+
+    fn lock(&self) -> MutexGuard<'_, Vec<JoinHandle<()>>> {
+        self.0.lock().unwrap_or_else(PoisonError::into_inner)
+    }
+}

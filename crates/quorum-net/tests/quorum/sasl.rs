@@ -1,0 +1,99 @@
+//! Servers that log in before they say anything else.
+
+use std::collections::BTreeMap;
+use std::sync::Arc;
+
+use credentials::Gate;
+use proto::{ServerId, Zxid};
+use quorum_net::{LeaderEvent, LearnerEvent, QuorumSasl};
+use sasl::{Credentials, LoginConfig, Users};
+use zab::leader::Item;
+use zab::wire::FromLearner;
+
+use crate::common::*;
+use crate::learners::{commit, connected, follow_with, lead_with};
+
+/// A server that everybody knows as zk, and that logs in with this password if it does.
+fn sasl(is_required: bool, password: Option<&str>) -> QuorumSasl {
+    let logins =
+        "S { org.apache.zookeeper.server.auth.DigestLoginModule required user_zk=secret; };";
+    let users = Users::of_section(&LoginConfig::parse(logins, |_| None).unwrap(), "S").unwrap();
+    let gate = Gate::Passwords(Arc::new(users));
+    let identity = password
+        .map(|password| Credentials { user: "zk".into(), password: password.into() }.into());
+    QuorumSasl { gate, hosts: Arc::default(), is_required, identity }
+}
+
+/// Votes go both ways between two servers.
+#[track_caller]
+fn vote_with_each_other(first: QuorumSasl, second: QuorumSasl) {
+    let slots: BTreeMap<i64, _> = (1..=2).map(|id| (id, place())).collect();
+    let (one, from_two) = start_with(1, &slots, |one| one.sasl = Some(Arc::new(first)));
+    let (two, from_one) = start_with(2, &slots, |two| two.sasl = Some(Arc::new(second)));
+    one.notify(ServerId(2), vote(7));
+    two.notify(ServerId(1), vote(8));
+    wait_for_vote(&from_one, 1, 7);
+    wait_for_vote(&from_two, 2, 8);
+}
+
+#[test]
+fn who_logs_in_can_vote() {
+    vote_with_each_other(sasl(true, Some("secret")), sasl(true, Some("secret")));
+}
+
+#[test]
+fn nobody_has_to_log_in_during_the_change() {
+    vote_with_each_other(sasl(false, None), sasl(false, Some("secret")));
+    vote_with_each_other(sasl(false, Some("secret")), sasl(false, None));
+}
+
+#[test]
+fn who_does_not_log_in_is_turned_away() {
+    let slots: BTreeMap<i64, _> = (1..=2).map(|id| (id, place())).collect();
+    let required = sasl(true, Some("secret"));
+    let (_one, _events) = start_with(1, &slots, |one| one.sasl = Some(Arc::new(required.clone())));
+    let stranger = connect(&slots[&1]);
+    say(&stranger, &initial_message(2, &slots[&2]));
+    say(&stranger, &framed(&vote(7)));
+    expect_end(&stranger);
+
+    let place = place();
+    let (_leader, from_learners) = lead_with(&place, Some(required));
+    let stranger = connect(&place);
+    say(&stranger, &[0; 40]);
+    expect_end(&stranger);
+    let (_link, from_leader) = follow_with(&place, Some(sasl(true, Some("other"))));
+    let why = wait_for(&from_leader, |event| match event {
+        LeaderEvent::Disconnected(why) => Some(why),
+        _ => None,
+    });
+    assert!(why.contains("does not let this server in"), "{why}");
+    assert!(from_learners.try_recv().is_err(), "nobody has become a learner");
+}
+
+/// With a login, and with the first bytes of somebody who has none looked at for one.
+#[test]
+fn packets_follow_a_login_or_none() {
+    for (is_required, password) in [(true, Some("secret")), (false, None)] {
+        let place = place();
+        let (leader, from_learners) = lead_with(&place, Some(sasl(is_required, None)));
+        let (link, from_leader) = follow_with(&place, Some(sasl(is_required, password)));
+        link.send(vec![FromLearner::Ack { zxid: Zxid::new(1, 1) }]);
+        let learner = connected(&from_learners);
+        leader.send(learner, vec![Item::Say(commit(1))]);
+        wait_for(&from_learners, |event| match event {
+            LearnerEvent::Packets(_, packets) => {
+                assert_eq!(packets, [FromLearner::Ack { zxid: Zxid::new(1, 1) }]);
+                Some(())
+            }
+            _ => None,
+        });
+        wait_for(&from_leader, |event| match event {
+            LeaderEvent::Packets(packets) => {
+                assert_eq!(packets, [commit(1)]);
+                Some(())
+            }
+            _ => None,
+        });
+    }
+}

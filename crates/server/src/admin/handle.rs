@@ -1,0 +1,205 @@
+//! All that the admin server and the four-letter words can see of a server, or do to it.
+
+use std::io::Read;
+use std::path::{Path, PathBuf};
+use std::sync::atomic::{AtomicI64, Ordering::Relaxed};
+use std::sync::{Arc, MutexGuard, RwLockReadGuard, mpsc};
+use std::time::Duration;
+
+use config::Config;
+use peer::auth::Rules;
+use peer::{Input, Peer};
+use proto::Zxid;
+use tree::{DataTree, Watches};
+
+use super::version::Version;
+use crate::clients::{Clients, ConnInfo, FourLetterRequest, IoMessage};
+use crate::clock::Clock;
+use crate::observe::metrics::Metrics;
+use crate::observe::path_stats::PathStats;
+use crate::observe::snapshot_status::SnapshotFile;
+use crate::observe::stats::ServerStats;
+use crate::pipeline::{ClientSink, CoreHandle, Restore};
+use crate::shared::Shared;
+use crate::status::Status;
+
+/// How long another thread may take to answer a query.
+const QUERY_TIMEOUT: Duration = Duration::from_secs(5);
+/// Java's `ZooTrace` starts with client requests, server packets, sessions and warnings.
+const TRACE_MASK: i64 = 306;
+
+/// Facts that are fixed at start-up.
+pub(crate) struct ServerInfo {
+    pub(crate) version: Version,
+    /// `version-2` below dataDir, absolute.
+    pub(crate) snap_dir: PathBuf,
+    /// `version-2` below dataLogDir, absolute.
+    pub(crate) log_dir: PathBuf,
+    /// -1 for none, as Java shows it.
+    pub(crate) secure_client_port: i32,
+}
+
+/// Some methods wait for other threads, so no I/O thread may use it.
+pub(crate) struct ServerHandle {
+    shared: Arc<Shared>,
+    core: CoreHandle,
+    clients: Arc<Clients>,
+    info: ServerInfo,
+    trace_mask: AtomicI64,
+}
+
+impl ServerHandle {
+    pub(crate) fn new(
+        shared: Arc<Shared>,
+        core: CoreHandle,
+        clients: Arc<Clients>,
+        info: ServerInfo,
+    ) -> Self {
+        ServerHandle { shared, core, clients, info, trace_mask: AtomicI64::new(TRACE_MASK) }
+    }
+}
+
+/// Reads that wait for no other thread.
+impl ServerHandle {
+    pub(super) fn config(&self) -> &Config {
+        &self.shared.config
+    }
+
+    pub(super) fn clock(&self) -> &Clock {
+        &self.shared.clock
+    }
+
+    pub(super) fn rules(&self) -> &Rules {
+        &self.shared.rules
+    }
+
+    pub(super) fn status(&self) -> &Status {
+        &self.shared.status
+    }
+
+    pub(super) fn metrics(&self) -> &Metrics {
+        &self.shared.metrics
+    }
+
+    pub(super) fn stats(&self) -> &ServerStats {
+        &self.shared.stats
+    }
+
+    pub(super) fn tree(&self) -> RwLockReadGuard<'_, DataTree> {
+        self.shared.tree()
+    }
+
+    pub(super) fn watches(&self) -> MutexGuard<'_, Watches> {
+        self.shared.watches()
+    }
+
+    pub(super) fn version(&self) -> &Version {
+        &self.info.version
+    }
+
+    pub(super) fn snap_dir(&self) -> &Path {
+        &self.info.snap_dir
+    }
+
+    pub(super) fn log_dir(&self) -> &Path {
+        &self.info.log_dir
+    }
+
+    pub(super) fn client_port(&self) -> i32 {
+        self.clients.port.load(Relaxed)
+    }
+
+    pub(super) fn secure_client_port(&self) -> i32 {
+        self.info.secure_client_port
+    }
+
+    pub(super) fn connection_count(&self) -> u32 {
+        self.clients.connections.count()
+    }
+
+    pub(super) fn connection_drop_probability(&self) -> f64 {
+        self.clients.throttle.drop_chance()
+    }
+
+    pub(super) fn tls_handshakes(&self) -> i64 {
+        self.clients.tls.as_ref().map_or(0, |tls| tls.handshakes.load(Relaxed))
+    }
+
+    pub(super) fn path_stats(&self) -> Option<&PathStats> {
+        self.clients.path_stats.as_ref()
+    }
+
+    pub(super) fn newest_snapshot(&self) -> Option<SnapshotFile> {
+        self.shared.snapshots.newest(self.snap_dir())
+    }
+
+    /// It can be read and set for compatibility; nothing is traced.
+    pub(super) fn trace_mask(&self) -> &AtomicI64 {
+        &self.trace_mask
+    }
+}
+
+/// Queries and commands for other threads.
+impl ServerHandle {
+    /// All connections, by id.
+    pub(super) fn connections(&self) -> Vec<ConnInfo> {
+        let (reply, replies) = mpsc::channel();
+        self.clients.broadcast(|| IoMessage::Describe(reply.clone()));
+        drop(reply);
+        let mut connections = Vec::new();
+        while let Ok(some) = replies.recv_timeout(QUERY_TIMEOUT) {
+            connections.extend(some);
+        }
+        connections.sort_unstable_by_key(|info| info.id);
+        connections
+    }
+
+    /// `None` if the core does not answer in time.
+    pub(super) fn query_core<T: Send + 'static>(
+        &self,
+        query: impl FnOnce(&Peer) -> T + Send + 'static,
+    ) -> Option<T> {
+        let (reply, result) = mpsc::channel();
+        // The caller may have timed out.
+        self.core.inspect(move |peer| drop(reply.send(query(peer))));
+        result.recv_timeout(QUERY_TIMEOUT).ok()
+    }
+
+    /// Resets the counters of all connections, or of those on one kind of port.
+    pub(super) fn reset_connections(&self, are_secure: Option<bool>) {
+        self.clients.broadcast(|| IoMessage::ResetStats { are_secure });
+    }
+
+    pub(super) fn reset_server(&self) {
+        self.shared.stats.reset();
+        self.shared.metrics.reset();
+    }
+
+    /// Takes a new snapshot and waits for it.
+    pub(super) fn take_snapshot(&self) -> Result<SnapshotFile, String> {
+        let request = || self.core.post(Input::SnapshotWanted);
+        self.shared.snapshots.take(request, || self.status().is_serving())
+    }
+
+    /// See [`Restore`].
+    pub(super) fn restore(&self, snapshot: Box<dyn Read + Send>) -> Result<Zxid, String> {
+        let (shared, core, io_threads) = (&*self.shared, &self.core, self.clients.io_threads());
+        Restore { shared, core, snap_dir: self.snap_dir(), io_threads }.run(snapshot, || {
+            self.clients.disconnect_all();
+            // The replies come after the disconnect, which was sent first.
+            drop(self.connections());
+        })
+    }
+
+    /// Answers four-letter words with `answer` for the life of the process.
+    pub(super) fn serve_four_letter(&self, answer: impl Fn(&FourLetterRequest) -> String) {
+        let mut requests = Vec::new();
+        loop {
+            self.clients.four_letter.take(&mut requests, None);
+            for request in requests.drain(..) {
+                let (conn, answer) = (request.conn, answer(&request).into_bytes());
+                self.clients.send(conn.io(), IoMessage::Word { conn, answer });
+            }
+        }
+    }
+}

@@ -1,0 +1,81 @@
+use proto::ServerId;
+use zab::leader::LearnerView;
+use zab::{ServerState, ZabState};
+
+use super::handle::ServerHandle;
+
+/// A member of an ensemble, as operators are told of it.
+#[derive(Debug)]
+pub(crate) struct MemberView {
+    pub(crate) state: ServerState,
+    pub(crate) zab_state: ZabState,
+    /// Whether it may vote with its data.
+    pub(crate) vouches: bool,
+    /// Whom it follows, or itself.
+    pub(crate) leader: Option<ServerId>,
+    /// Those that learn from this server; `None` if nobody can.
+    pub(crate) learners: Option<Vec<LearnerView>>,
+    /// What a leader knows besides.
+    pub(crate) leading: Option<LeadingView>,
+}
+
+/// A leader, as operators are told of it.
+#[derive(Debug)]
+pub(crate) struct LeadingView {
+    pub(crate) pending_syncs: usize,
+    pub(crate) started_ms: i64,
+}
+
+impl ServerHandle {
+    /// This server as a member; `None` for a standalone one, and while there are only reads: then
+    /// it works alone, too (`ReadOnlyZooKeeperServer`).
+    pub(crate) fn member(&self) -> Option<MemberView> {
+        let config = self.config();
+        if !config.is_distributed() || self.status().is_read_only() {
+            return None;
+        }
+        let me = config.ensemble.my_id.map(|id| ServerId(id.0));
+        self.query_core(move |peer| {
+            let member = peer.member_of()?;
+            let leading = member.leader().map(|leader| LeadingView {
+                pending_syncs: leader.pending_syncs(),
+                started_ms: leader.started_ms(),
+            });
+            let of_leader = member.leader().map(|leader| leader.learner_views().collect());
+            let of_follower = || Some(member.observer_master()?.observer_views().collect());
+            Some(MemberView {
+                learners: of_leader.or_else(of_follower),
+                state: member.state(),
+                zab_state: member.zab_state(),
+                vouches: member.vouches(),
+                leader: match &leading {
+                    Some(_) => me,
+                    None => member.learner().map(|(_, leader)| leader),
+                },
+                leading,
+            })
+        })?
+    }
+
+    /// The first lines of `mntr` behind the version.
+    pub(crate) fn role(&self) -> Vec<(&'static str, String)> {
+        let mut role = vec![("server_state", self.status().mode().to_owned())];
+        let Some(member) = self.member() else { return role };
+        role.push(("peer_state", member.text()));
+        if member.state == ServerState::Observing {
+            role.push(("observer_master_id", self.status().learner_master().to_string()));
+        }
+        role
+    }
+}
+
+impl MemberView {
+    /// `leading - broadcast` and the like (`QuorumPeer.getDetailedPeerState`).
+    fn text(&self) -> String {
+        let state = format!("{:?}", self.state).to_ascii_lowercase();
+        match self.zab_state {
+            ZabState::Election => state,
+            zab_state => format!("{state} - {zab_state}"),
+        }
+    }
+}

@@ -1,0 +1,26 @@
+use std::sync::Arc;
+
+use axum::extract::State;
+use axum::http::StatusCode;
+use axum::http::header::CONTENT_TYPE;
+use axum::response::{IntoResponse, Response};
+
+use super::context::Admin;
+use super::json::{Json, fields};
+use crate::observe::path_stats::Access;
+
+/// The paths that are read and written most.
+pub(super) async fn top(State(admin): State<Arc<Admin>>) -> Response {
+    let server = &admin.server;
+    let Some(stats) = server.path_stats() else {
+        let text = "requests are counted by path with pathStats.enabled=true\n";
+        return (StatusCode::NOT_FOUND, text).into_response();
+    };
+    let list = |access| -> Json {
+        let top = stats.top(access, server.clock().monotonic_us()).into_iter();
+        top.map(|(path, count)| fields([("path", (*path).into()), ("count", count.into())]))
+            .collect()
+    };
+    let lists = fields([("reads", list(Access::Read)), ("writes", list(Access::Write))]);
+    ([(CONTENT_TYPE, "application/json")], Json::from(lists).to_string()).into_response()
+}

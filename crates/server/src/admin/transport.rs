@@ -1,0 +1,72 @@
+//! How a port speaks: HTTP, HTTPS, or whichever a caller begins with.
+
+use std::io;
+use std::time::Duration;
+
+use tls::rustls::pki_types::CertificateDer;
+use tokio::io::{AsyncRead, AsyncWrite};
+use tokio::net::TcpStream;
+use tokio::time::timeout;
+use tokio_rustls::TlsAcceptor;
+
+/// How long a caller may take until both sides have agreed on their keys.
+const HANDSHAKE_MAX: Duration = Duration::from_secs(10);
+/// What every TLS connection begins with.
+const TLS_HANDSHAKE: u8 = 0x16;
+
+/// What a port expects.
+#[derive(Clone)]
+pub(super) enum Transport {
+    Plain,
+    Secure(TlsAcceptor),
+    /// The first byte tells.
+    Either(TlsAcceptor),
+}
+
+/// A connection that is ready for HTTP.
+pub(super) struct HttpConn {
+    pub(super) stream: Box<dyn Stream>,
+    pub(super) is_secure: bool,
+    /// The chain that the caller authenticated with, if any.
+    pub(super) certificates: Vec<CertificateDer<'static>>,
+}
+
+/// What HTTP is spoken over.
+pub(super) trait Stream: AsyncRead + AsyncWrite + Send + Unpin {}
+impl<T: AsyncRead + AsyncWrite + Send + Unpin> Stream for T {}
+
+impl Transport {
+    pub(super) fn name(&self) -> &'static str {
+        match self {
+            Transport::Plain => "HTTP",
+            Transport::Secure(_) => "HTTPS",
+            Transport::Either(_) => "HTTP and HTTPS",
+        }
+    }
+
+    /// Agrees with a caller on how to speak.
+    pub(super) async fn begin(&self, socket: TcpStream) -> io::Result<HttpConn> {
+        match self {
+            Transport::Plain => Ok(plain(socket)),
+            Transport::Secure(acceptor) => secure(acceptor, socket).await,
+            Transport::Either(acceptor) => {
+                let mut first = [0];
+                timeout(HANDSHAKE_MAX, socket.peek(&mut first)).await??;
+                if first == [TLS_HANDSHAKE] {
+                    return secure(acceptor, socket).await;
+                }
+                Ok(plain(socket))
+            }
+        }
+    }
+}
+
+async fn secure(acceptor: &TlsAcceptor, socket: TcpStream) -> io::Result<HttpConn> {
+    let stream = timeout(HANDSHAKE_MAX, acceptor.accept(socket)).await??;
+    let certificates = stream.get_ref().1.peer_certificates().unwrap_or_default().to_vec();
+    Ok(HttpConn { stream: Box::new(stream), is_secure: true, certificates })
+}
+
+fn plain(socket: TcpStream) -> HttpConn {
+    HttpConn { stream: Box::new(socket), is_secure: false, certificates: Vec::new() }
+}

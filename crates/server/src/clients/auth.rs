@@ -1,0 +1,106 @@
+use jute::Reader;
+use peer::auth::Outcome;
+use proto::{ErrorCode, Id, OpCode, Request, RequestHeader, Zxid};
+use tracing::{debug, error, warn};
+
+use super::close_cause::CloseCause;
+use super::conn::Conn;
+use super::requests::{RequestHandler, Taken};
+use crate::observe::metrics::Counter;
+
+/// What is answered at once, ahead of the connection's requests that are still in process.
+impl RequestHandler<'_> {
+    pub(super) fn auth(&mut self, conn: &mut Conn, xid: i32, body: &[u8]) -> Taken {
+        let mut reader = Reader::with_limits(body, self.shared.limits);
+        let (scheme, auth) = match Request::decode(OpCode::Auth, &mut reader) {
+            Ok(Request::Auth { scheme, auth }) => (scheme.unwrap_or_default(), auth),
+            _ => return Taken::Close(CloseCause::Unreadable("auth packet")),
+        };
+        let address = net::java_address(conn.address);
+        let outcome = match &*scheme {
+            // Its certificate has said it all.
+            "x509" if conn.ids.iter().any(|id| id.scheme() == "x509") => {
+                Outcome::Accepted(Vec::new())
+            }
+            scheme => self.shared.rules.authenticate(scheme, auth, conn.ip()),
+        };
+        self.count_ensemble_auth(&scheme, auth, &outcome);
+        match outcome {
+            Outcome::Accepted(ids) if !self.may_add_ids(conn, &ids) => {
+                warn!(
+                    "Authentication failed for scheme: {scheme}, address {address}: all identities \
+                     of a connection together have to fit into jute.maxbuffer"
+                );
+                self.refuse(conn, xid, ErrorCode::AuthFailed)
+            }
+            Outcome::Accepted(ids) => {
+                debug!(
+                    "Session {}: auth success for scheme {scheme} and address {address}",
+                    conn.session_text()
+                );
+                conn.add_ids(ids);
+                self.reply(conn, xid, Zxid::ZERO, ErrorCode::Ok);
+                Taken::Yes
+            }
+            Outcome::Failed => {
+                warn!("Authentication failed for scheme: {scheme}, address {address}");
+                self.refuse(conn, xid, ErrorCode::AuthFailed)
+            }
+            Outcome::Dropped => Taken::Close(CloseCause::WrongEnsemble),
+        }
+    }
+
+    /// Identities go to the leader with every write. It hangs up on a server that sends too large
+    /// a packet, and so on all of its clients.
+    fn may_add_ids(&self, conn: &Conn, more: &[Id]) -> bool {
+        let ids = conn.ids.iter().chain(more.iter().filter(|id| !conn.ids.contains(id)));
+        let fields = ids.flat_map(|id| [&id.scheme, &id.id]);
+        let bytes = fields.map(|text| size_of::<i32>() + text.as_deref().map_or(0, str::len));
+        bytes.sum::<usize>() <= self.shared.limits.max_buffer_bytes
+    }
+
+    fn refuse(&mut self, conn: &mut Conn, xid: i32, err: ErrorCode) -> Taken {
+        self.reply(conn, xid, Zxid::ZERO, err);
+        conn.is_closing = true;
+        Taken::Yes
+    }
+
+    fn count_ensemble_auth(&self, scheme: &str, auth: Option<&[u8]>, outcome: &Outcome) {
+        let Some(ensemble) = self.shared.rules.ensemble.as_ref().filter(|_| scheme == "ensemble")
+        else {
+            return;
+        };
+        let is_checked = ensemble.names.is_some() && !auth.unwrap_or_default().is_empty();
+        self.shared.metrics.count(
+            match (is_checked, outcome) {
+                (false, _) => Counter::EnsembleAuthSkip,
+                (true, Outcome::Accepted(_)) => Counter::EnsembleAuthSuccess,
+                (true, _) => Counter::EnsembleAuthFail,
+            },
+            1,
+        );
+    }
+
+    pub(super) fn refuse_unauthenticated(&mut self, conn: &mut Conn, xid: i32) -> Taken {
+        let schemes =
+            |ids: &[Id]| ids.iter().map(|id| id.scheme().to_owned()).collect::<Vec<_>>().join(", ");
+        error!(
+            "Client authentication scheme(s) [{}] does not match with any of the expected \
+             authentication scheme [{}], closing session.",
+            schemes(&conn.ids),
+            self.shared.rules.enforced_schemes.join(", ")
+        );
+        self.refuse(conn, xid, ErrorCode::SessionClosedRequireSaslAuth)
+    }
+
+    pub(super) fn unknown(&mut self, conn: &mut Conn, header: &RequestHeader) -> Taken {
+        warn!(
+            "Received packet at server of unknown type {} from {}",
+            header.op,
+            net::java_address(conn.address)
+        );
+        self.reply(conn, header.xid, Zxid(-1), ErrorCode::Unimplemented);
+        conn.is_closing = true;
+        Taken::Yes
+    }
+}

@@ -1,0 +1,104 @@
+//! What all I/O threads share, and how other threads reach them.
+
+use std::sync::atomic::{AtomicI32, AtomicUsize, Ordering::Relaxed};
+use std::{fmt, io};
+
+use mio::Poll;
+use peer::IoBatch;
+use queues::Mailbox;
+use quorum_net::{Reactor, ReadHalf};
+
+use super::four_letter::FourLetterRequest;
+use super::inbox::{IoInbox, IoMessage};
+use super::sasl_config::ClientSasl;
+use super::tls_config::ClientTls;
+use crate::limits::{ConnectionLimits, ConnectionThrottle};
+use crate::observe::path_stats::PathStats;
+use crate::pipeline::ClientSink;
+use crate::shared::Shared;
+use crate::system::descriptors_max;
+
+pub(crate) struct Clients {
+    /// One for each I/O thread. The first thread accepts connections for all.
+    pub(super) inboxes: Vec<IoInbox>,
+    /// Spreads quorum connections over the threads.
+    next_reactor: AtomicUsize,
+    pub(crate) four_letter: Mailbox<FourLetterRequest>,
+    pub(crate) connections: ConnectionLimits,
+    pub(crate) throttle: ConnectionThrottle,
+    pub(crate) path_stats: Option<PathStats>,
+    pub(crate) tls: Option<ClientTls>,
+    pub(super) sasl: Option<ClientSasl>,
+    /// The plaintext port; -1 for none, as Java shows it.
+    pub(crate) port: AtomicI32,
+}
+
+impl Clients {
+    /// `polls` has one entry for each I/O thread.
+    pub(crate) fn new(
+        shared: &Shared,
+        polls: &[Poll],
+        port: i32,
+        tls: Option<ClientTls>,
+        sasl: Option<ClientSasl>,
+        seed: u64,
+    ) -> io::Result<Self> {
+        let (config, listeners) = (&shared.config, &shared.config.listeners);
+        let now_ms = shared.clock.monotonic_ms();
+        Ok(Clients {
+            inboxes: polls.iter().map(IoInbox::new).collect::<io::Result<_>>()?,
+            next_reactor: AtomicUsize::new(0),
+            four_letter: Mailbox::default(),
+            connections: ConnectionLimits::new(
+                listeners.max_client_cnxns,
+                listeners.max_cnxns,
+                descriptors_max(),
+            ),
+            throttle: ConnectionThrottle::new(config.connection_throttle.clone(), now_ms, seed),
+            path_stats: config.path_stats.clone().map(PathStats::new),
+            tls,
+            sasl,
+            port: AtomicI32::new(port),
+        })
+    }
+
+    pub(crate) fn io_threads(&self) -> u16 {
+        self.inboxes.len() as u16
+    }
+
+    pub(crate) fn send(&self, io: u16, message: IoMessage) {
+        self.inboxes[usize::from(io)].send(message);
+    }
+
+    /// Sends a message to every I/O thread.
+    pub(crate) fn broadcast(&self, message: impl Fn() -> IoMessage) {
+        self.inboxes.iter().for_each(|inbox| inbox.send(message()));
+    }
+}
+
+impl ClientSink for Clients {
+    fn push(&self, io: u16, batch: IoBatch) {
+        self.inboxes[usize::from(io)].queue.push(IoMessage::Batch(batch));
+    }
+
+    fn wake(&self, io: u16) {
+        self.inboxes[usize::from(io)].wake();
+    }
+
+    fn disconnect_all(&self) {
+        self.broadcast(|| IoMessage::DisconnectAll);
+    }
+}
+
+impl Reactor for Clients {
+    fn register(&self, half: ReadHalf) {
+        let io = self.next_reactor.fetch_add(1, Relaxed) % self.inboxes.len();
+        self.inboxes[io].send(IoMessage::QuorumConn(half));
+    }
+}
+
+impl fmt::Debug for Clients {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        f.debug_struct("Clients").field("io_threads", &self.inboxes.len()).finish_non_exhaustive()
+    }
+}

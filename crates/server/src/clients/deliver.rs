@@ -1,0 +1,197 @@
+use std::sync::atomic::Ordering::Relaxed;
+
+use peer::{CloseReason, ConnId, Frame, Input, IoBatch, IoItem};
+use proto::{OpCode, ReplyHeader, SessionId, Zxid};
+use tracing::{debug, info, warn};
+
+use super::conn::{Conn, Phase};
+use super::requests::count_responses;
+use super::thread::IoThread;
+use crate::limits::is_read;
+use crate::observe::metrics::Counter;
+
+impl IoThread<'_> {
+    /// Does what the core wants, in its order.
+    pub(super) fn deliver(&mut self, batch: IoBatch) {
+        let mut rest = &batch.bytes[..];
+        let mut frame = |len: usize| {
+            let (frame, behind) = rest.split_at(len);
+            rest = behind;
+            frame
+        };
+        let mut answered = 0;
+        for item in batch.items {
+            match item {
+                IoItem::Reply { conn, len, op, xid, zxid, received_us, close } => {
+                    let reply = Reply { op, xid, zxid, received_us, close };
+                    answered += i64::from(self.reply(conn, frame(len), &reply));
+                }
+                IoItem::Session { conn, len, session, timeout_ms, received_us } => {
+                    self.session(conn, frame(len), session, timeout_ms, received_us);
+                }
+                IoItem::Event { conn, kind, path, zxid, acl } => {
+                    let Some(to) = self.conns.get_mut(&conn) else { continue };
+                    if !self.shared.rules.may_read(&acl, &to.ids) {
+                        continue;
+                    }
+                    let len = Frame::event(to.out.buffer(), zxid, kind, &path) - 4;
+                    self.handler.local_stats.response(len);
+                    self.handler.local_stats.watch_bytes += len as i64;
+                    to.unsent_event_bytes += len;
+                    to.stats.sent += 1;
+                    self.sent_event(conn);
+                }
+                IoItem::Close { conn, reason } => self.close_by_core(conn, reason),
+                IoItem::ReportActivity { conn } => self.report(conn),
+                IoItem::ReportActive => self.report_active(),
+            }
+        }
+        self.shared.stats.in_process.fetch_sub(answered, Relaxed);
+    }
+
+    /// Gives whether the request was still counted as one in process.
+    fn reply(&mut self, id: ConnId, frame: &[u8], reply: &Reply) -> bool {
+        if let Some(audit) = &mut self.handler.audit {
+            audit.answered(id, reply.op, frame, self.shared.limits);
+        }
+        let Some(conn) = self.conns.get_mut(&id) else { return self.answered_nobody(id) };
+        conn.fence.answered();
+        self.handler.limits.answered(&mut conn.in_flight, reply.op);
+        conn.out.buffer().extend_from_slice(frame);
+        conn.stats.sent += count_responses(frame, &mut self.handler.local_stats);
+        let is_error = header_has_error(frame);
+        self.handler.answered(conn, reply.op, reply.xid, reply.zxid, is_error, reply.received_us);
+        if is_read(reply.op) {
+            self.handler.local_stats.waited_ms.push(conn.stats.last_latency_ms);
+        }
+        conn.is_closing |= reply.close;
+        let waits = waits(conn);
+        self.mark_dirty(id);
+        if waits {
+            self.reschedule(id);
+        }
+        true
+    }
+
+    /// A reply for a connection that is gone. The last one may have set a watch for it.
+    fn answered_nobody(&mut self, id: ConnId) -> bool {
+        let Some(count) = self.leaving.get_mut(&id) else { return false };
+        self.shared.metrics.count(Counter::StaleReplies, 1);
+        *count -= 1;
+        if *count == 0 {
+            self.leaving.remove(&id);
+            self.shared.watches().remove_watcher(id.watcher());
+        }
+        true
+    }
+
+    fn session(
+        &mut self,
+        id: ConnId,
+        frame: &[u8],
+        session: Option<SessionId>,
+        timeout_ms: i32,
+        received_us: i64,
+    ) {
+        let Some(conn) = self.conns.get_mut(&id) else { return };
+        conn.out.buffer().extend_from_slice(frame);
+        conn.stats.sent += 1;
+        self.handler.local_stats.packets_sent += 1;
+        let address = net::java_address(conn.address);
+        match session {
+            Some(session) => {
+                debug!(
+                    "Established session {session} with negotiated timeout {timeout_ms} for \
+                     client {address}"
+                );
+                conn.session = Some(session);
+                conn.timeout_ms = timeout_ms;
+                conn.phase = Phase::Ready;
+                if !conn.renews {
+                    let op = OpCode::CreateSession;
+                    let zxid = self.shared.metrics.pipeline.applied();
+                    self.handler.answered(conn, op, 0, zxid, false, received_us);
+                }
+            }
+            None => {
+                info!("Invalid session for client {address}, probably expired");
+                conn.is_closing = true;
+            }
+        }
+        let waits = waits(conn);
+        self.mark_dirty(id);
+        if waits {
+            self.reschedule(id);
+        }
+    }
+
+    fn sent_event(&mut self, id: ConnId) {
+        let Some(conn) = self.conns.get(&id) else { return };
+        if conn.has_event_backlog() {
+            warn!(
+                "Closing session {}: {} does not read its events, {} bytes are waiting",
+                conn.session_text(),
+                net::java_address(conn.address),
+                conn.unsent_event_bytes
+            );
+            self.close(id);
+        } else {
+            self.mark_dirty(id);
+        }
+    }
+
+    fn close_by_core(&mut self, id: ConnId, reason: CloseReason) {
+        let Some(conn) = self.conns.get_mut(&id) else { return };
+        let (address, session) = (net::java_address(conn.address), conn.session_text());
+        match reason {
+            CloseReason::ClientAhead => info!(
+                "Refusing session request for client {address} as it has seen a later zxid than \
+                 ours, client must try another server"
+            ),
+            CloseReason::Reconnected => {
+                debug!("session {session} came back over another connection than {address}");
+            }
+            CloseReason::Expired => info!("Expiring session {session} of {address}"),
+            CloseReason::NotServing => debug!("no leader to serve {address} with"),
+        }
+        self.close(id);
+    }
+
+    fn report(&mut self, id: ConnId) {
+        if let Some(conn) = self.conns.get(&id) {
+            self.core.post(Input::Activity { conn: id, last_seen_ms: conn.last_seen_ms });
+        }
+    }
+
+    /// Who has sent something since this was last asked.
+    fn report_active(&mut self) {
+        let now_ms = self.now_ms();
+        let since_ms = std::mem::replace(&mut self.reported_ms, now_ms);
+        let active = self.conns.values().filter(|conn| conn.last_seen_ms >= since_ms);
+        let conns: Vec<ConnId> = active.map(|conn| conn.id).collect();
+        if !conns.is_empty() {
+            self.core.post(Input::Active { conns });
+        }
+    }
+}
+
+/// What is known of a reply besides its frame.
+struct Reply {
+    op: OpCode,
+    xid: i32,
+    zxid: Zxid,
+    received_us: i64,
+    close: bool,
+}
+
+/// Whether there is something to be taken from the connection that no event will tell of.
+fn waits(conn: &Conn) -> bool {
+    conn.is_held || conn.is_readable
+}
+
+/// Whether the reply's header has an error. Of several frames, the first is looked at: those
+/// with events before them have none.
+fn header_has_error(frame: &[u8]) -> bool {
+    let err = frame.get(4 + ReplyHeader::LEN - 4..4 + ReplyHeader::LEN);
+    err.is_some_and(|err| err.iter().any(|byte| *byte != 0))
+}

@@ -1,0 +1,23 @@
+use std::sync::atomic::Ordering::Relaxed;
+
+use peer::{ConnId, RequestBatch};
+
+use super::conn::Phase;
+use super::thread::IoThread;
+
+impl IoThread<'_> {
+    /// Closes the connections of all clients. The core has forgotten their requests, so nobody
+    /// waits for answers; four-letter words are still answered.
+    pub(super) fn disconnect_all(&mut self) {
+        self.handler.to_core = RequestBatch::default();
+        let clients = self.conns.values().filter(|conn| conn.phase != Phase::Word);
+        let clients: Vec<ConnId> = clients.map(|conn| conn.id).collect();
+        clients.into_iter().for_each(|id| self.close(id));
+        let unanswered: i64 = self.leaving.values().map(|count| i64::from(*count)).sum();
+        self.leaving.clear();
+        if let Some(audit) = &mut self.handler.audit {
+            audit.disconnected_all();
+        }
+        self.shared.stats.in_process.fetch_sub(unanswered, Relaxed);
+    }
+}

@@ -1,0 +1,215 @@
+use std::io::{self, ErrorKind, Read};
+
+use mio::net::TcpStream;
+use peer::ConnId;
+use tracing::{debug, warn};
+
+use super::conn::{Conn, Phase};
+use super::requests::Step;
+use super::thread::{IoThread, SCRATCH_BYTES};
+use crate::observe::metrics::Counter;
+use crate::system::SOCKETS_WAIT_FOR_AN_EMPTY_READ;
+
+/// Up to this much of a partial frame is put before the next bytes, so that one buffer holds both.
+pub(super) const KEPT_IN_SCRATCH_MAX: usize = SCRATCH_BYTES / 2;
+/// An empty buffer of up to this size is kept.
+const INBOUND_KEPT_BYTES: usize = 256;
+/// With so many requests for it the core begins before the others are read.
+const CORE_BATCH: usize = 128;
+/// A prime, so that no connection is always first or last.
+const TURN: usize = 7919;
+
+/// What comes in: bytes to frames, frames to [`super::requests::RequestHandler`].
+impl IoThread<'_> {
+    /// Looks at a connection in the next round, or in this one if that part of it is still ahead.
+    pub(super) fn reschedule(&mut self, id: ConnId) {
+        if let Some(conn) = self.conns.get_mut(&id)
+            && !conn.is_queued
+        {
+            conn.is_queued = true;
+            self.again.push(id);
+        }
+    }
+
+    /// Begins at another connection each time: near a limit, the first ones get most of it.
+    pub(super) fn pump_again(&mut self) {
+        let mut again = std::mem::take(&mut self.again);
+        self.turn = self.turn.wrapping_add(TURN);
+        let first = self.turn % again.len().max(1);
+        again.rotate_left(first);
+        for id in again {
+            if let Some(conn) = self.conns.get_mut(&id) {
+                conn.is_queued = false;
+                self.pump(id);
+            }
+        }
+    }
+
+    /// Understands what was held back, or reads once and understands that.
+    pub(super) fn pump(&mut self, id: ConnId) {
+        let Some(conn) = self.conns.get_mut(&id) else { return };
+        if conn.phase == Phase::Word || !self.handler.may_read(conn) {
+            return;
+        }
+        if conn.is_held {
+            let bytes = std::mem::take(&mut conn.inbound);
+            conn.is_held = false;
+            self.process_frames(id, &bytes);
+        } else if conn.is_readable {
+            let mut scratch = std::mem::take(&mut self.scratch);
+            let room = behind_kept(conn, &mut scratch);
+            let received = match conn.tls {
+                None => receive(conn, room),
+                Some(_) => self.receive_secure(id, room),
+            };
+            match received {
+                Received::Bytes(count) => self.process_received(id, &scratch, count),
+                Received::Nothing => {}
+                Received::End => self.ended(id),
+                Received::Failed(error) => self.failed(id, &error),
+            }
+            self.scratch = scratch;
+        }
+        if self.handler.to_core.items.len() >= CORE_BATCH {
+            self.run_core();
+        }
+        self.poll_quorum_if_overdue();
+        if self.conns.get(&id).is_some_and(|conn| conn.is_readable || conn.is_held)
+            && self.conns.get(&id).is_some_and(|conn| self.handler.may_read(conn))
+        {
+            self.reschedule(id);
+        }
+    }
+
+    /// `scratch` holds what was kept of the connection, if that is little, and `count` new bytes.
+    fn process_received(&mut self, id: ConnId, scratch: &[u8], count: usize) {
+        let now_ms = self.now_ms();
+        let Some(conn) = self.conns.get_mut(&id) else { return };
+        conn.last_seen_ms = now_ms;
+        conn.last_io_ms = now_ms;
+        if conn.inbound.len() <= KEPT_IN_SCRATCH_MAX {
+            let filled = conn.inbound.len() + count;
+            conn.inbound.clear();
+            self.process_frames(id, &scratch[..filled]);
+        } else {
+            let mut bytes = std::mem::take(&mut conn.inbound);
+            bytes.extend_from_slice(&scratch[..count]);
+            self.process_frames(id, &bytes);
+        }
+    }
+
+    /// Works through whole frames; keeps the rest.
+    fn process_frames(&mut self, id: ConnId, bytes: &[u8]) {
+        let shared = self.shared;
+        let mut at = 0;
+        let mut tree = None;
+        loop {
+            let Some(conn) = self.conns.get_mut(&id) else { return };
+            match self.handler.advance(conn, bytes, &mut at, tree.as_deref()) {
+                Step::WantsTree => {
+                    tree = Some(shared.tree());
+                    // Events first: they were sent before this tree was seen.
+                    self.take_messages();
+                }
+                Step::Partial => break,
+                Step::Held => {
+                    conn.is_held = true;
+                    break;
+                }
+                Step::Close(reason) => {
+                    drop(tree);
+                    let address = net::java_address(conn.address);
+                    let session = conn.session_text();
+                    warn!("Close of session {session}: {address}: {reason}");
+                    self.close(id);
+                    return;
+                }
+            }
+        }
+        drop(tree);
+        let Some(conn) = self.conns.get_mut(&id) else { return };
+        conn.inbound.clear();
+        conn.inbound.extend_from_slice(&bytes[at..]);
+        if conn.inbound.is_empty() && conn.inbound.capacity() > INBOUND_KEPT_BYTES {
+            conn.inbound = Vec::new();
+        }
+        if !conn.out.is_empty() || conn.is_closing {
+            self.mark_dirty(id);
+        }
+    }
+
+    /// The client closed its side. Replies still on their way are not waited for, as in Java.
+    fn ended(&mut self, id: ConnId) {
+        let Some(conn) = self.conns.get(&id) else { return };
+        let (address, session) = (net::java_address(conn.address), conn.session_text());
+        self.shared.metrics.count(Counter::ConnectionDropCount, 1);
+        debug!(
+            "Unable to read additional data from client, it probably closed the socket: \
+             address = {address}, session = {session}"
+        );
+        self.close(id);
+    }
+
+    fn failed(&mut self, id: ConnId, error: &io::Error) {
+        if let Some(conn) = self.conns.get(&id) {
+            debug!("connection of {} failed: {error}", net::java_address(conn.address));
+            self.close(id);
+        }
+    }
+}
+
+/// What a read brought.
+pub(super) enum Received {
+    Bytes(usize),
+    Nothing,
+    End,
+    Failed(io::Error),
+}
+
+/// Puts what is kept of the connection, if that is little, to the front of `scratch`; gives the
+/// room behind it.
+fn behind_kept<'s>(conn: &Conn, scratch: &'s mut [u8]) -> &'s mut [u8] {
+    let kept = match conn.inbound.len() {
+        kept if kept <= KEPT_IN_SCRATCH_MAX => {
+            scratch[..kept].copy_from_slice(&conn.inbound);
+            kept
+        }
+        _ => 0,
+    };
+    &mut scratch[kept..]
+}
+
+/// Reads once.
+pub(super) fn receive(conn: &mut Conn, room: &mut [u8]) -> Received {
+    match read(&conn.socket, room) {
+        Ok(0) => Received::End,
+        Ok(count) => {
+            // The queue reports edges: a full buffer may have left something behind, and an end of
+            // the stream that was reported already is not reported again.
+            conn.is_readable =
+                count == room.len() || conn.is_half_closed || SOCKETS_WAIT_FOR_AN_EMPTY_READ;
+            Received::Bytes(count)
+        }
+        Err(error) => conn.not_received(error),
+    }
+}
+
+pub(super) fn read(mut socket: &TcpStream, room: &mut [u8]) -> io::Result<usize> {
+    loop {
+        match socket.read(room) {
+            Err(error) if error.kind() == ErrorKind::Interrupted => {}
+            result => return result,
+        }
+    }
+}
+
+impl Conn {
+    /// What it means that nothing could be read.
+    pub(super) fn not_received(&mut self, error: io::Error) -> Received {
+        if error.kind() != ErrorKind::WouldBlock {
+            return Received::Failed(error);
+        }
+        self.is_readable = false;
+        Received::Nothing
+    }
+}

@@ -1,0 +1,66 @@
+use std::io;
+use std::net::SocketAddr;
+use std::sync::mpsc::Sender;
+
+use config::ListenAddress;
+use mio::net::TcpStream;
+use mio::{Poll, Token, Waker};
+use peer::{ConnId, IoBatch};
+use queues::EventLoopInbox;
+use quorum_net::ReadHalf;
+
+use super::info::ConnInfo;
+use super::tls_config::ListenerKind;
+
+/// The token of an I/O thread's waker.
+pub(super) const WAKE: Token = Token(usize::MAX);
+
+/// What other threads send to an I/O thread.
+#[derive(Debug)]
+pub(crate) enum IoMessage {
+    /// From the core.
+    Batch(IoBatch),
+    /// A connection accepted by another I/O thread.
+    Adopt(TcpStream, SocketAddr, ListenerKind),
+    /// A connection to another server, to be read here.
+    QuorumConn(ReadHalf),
+    /// Take new clients at this address, unless that is where they come already.
+    ListenAt(ListenAddress),
+    /// The answer to a four-letter word.
+    Word { conn: ConnId, answer: Vec<u8> },
+    /// Describe all connections.
+    Describe(Sender<Vec<ConnInfo>>),
+    /// Set the counters of connections back (`crst`): of all, or of one kind of port.
+    ResetStats { are_secure: Option<bool> },
+    /// Close the connections of all clients: there is no leader, or another tree is restored.
+    DisconnectAll,
+    /// Close everything and end.
+    Stop,
+}
+
+/// The queue into an I/O thread, with the waker that interrupts its `poll`.
+#[derive(Debug)]
+pub(super) struct IoInbox {
+    pub(super) queue: EventLoopInbox<IoMessage>,
+    waker: Waker,
+}
+
+impl IoInbox {
+    pub(super) fn new(poll: &Poll) -> io::Result<Self> {
+        Ok(IoInbox { queue: EventLoopInbox::default(), waker: Waker::new(poll.registry(), WAKE)? })
+    }
+
+    /// Wakes the thread if it sleeps.
+    pub(super) fn wake(&self) {
+        if self.queue.needs_wake()
+            && let Err(error) = self.waker.wake()
+        {
+            tracing::error!("cannot wake an I/O thread: {error}");
+        }
+    }
+
+    pub(super) fn send(&self, message: IoMessage) {
+        self.queue.push(message);
+        self.wake();
+    }
+}

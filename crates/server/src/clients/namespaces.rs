@@ -1,0 +1,105 @@
+use proto::{OpCode, ReplyHeader};
+
+use crate::observe::metrics::{KeyedSummary, Metrics, namespace};
+
+/// Namespaces that are told apart in one round of an I/O thread; with more, some are handed in
+/// earlier.
+const NAMES_MAX: usize = 16;
+/// What Java adds for the stat of a node.
+const STAT_BYTES: usize = 68;
+
+/// Bytes read, by the first component of the path (`DataTree.updateReadStat`).
+#[derive(Debug, Default)]
+pub(super) struct Namespaces(Vec<Namespace>);
+
+#[derive(Debug)]
+struct Namespace {
+    name: Box<str>,
+    /// One number a read.
+    bytes: Vec<i64>,
+}
+
+impl Namespaces {
+    /// A read that succeeded. `body` is the request's, `reply` the frame of the answer, `None` if
+    /// the core will make it: then only path and stat are counted.
+    pub(super) fn read(&mut self, op: OpCode, body: &[u8], reply: Option<&[u8]>, to: &Metrics) {
+        if !matches!(
+            op,
+            OpCode::GetData | OpCode::Exists | OpCode::GetChildren | OpCode::GetChildren2
+        ) {
+            return;
+        }
+        let Some(path) = path(body) else { return };
+        let Some(name) = namespace(path) else { return };
+        let content = reply.and_then(|reply| content_bytes(op, reply)).unwrap_or(0);
+        let bytes = (path.len() + content + STAT_BYTES) as i64;
+        if let Some(known) = self.0.iter_mut().find(|known| *known.name == *name) {
+            known.bytes.push(bytes);
+            return;
+        }
+        if self.0.len() == NAMES_MAX {
+            self.publish(to);
+            self.0.clear();
+        }
+        self.0.push(Namespace { name: name.into(), bytes: vec![bytes] });
+    }
+
+    pub(super) fn publish(&mut self, metrics: &Metrics) {
+        for namespace in self.0.iter_mut().filter(|namespace| !namespace.bytes.is_empty()) {
+            metrics.keyed(KeyedSummary::ReadPerNamespace, &namespace.name, &namespace.bytes);
+            namespace.bytes.clear();
+        }
+    }
+}
+
+/// Every read begins with its path.
+fn path(body: &[u8]) -> Option<&str> {
+    let (length, rest) = body.split_first_chunk::<4>()?;
+    let length = usize::try_from(i32::from_be_bytes(*length)).ok()?;
+    std::str::from_utf8(rest.get(..length)?).ok()
+}
+
+/// The data, or the names of the children, in a reply.
+fn content_bytes(op: OpCode, reply: &[u8]) -> Option<usize> {
+    let body = reply.get(ReplyHeader::LEN..)?;
+    let count = i32::from_be_bytes(*body.first_chunk::<4>()?).max(0) as usize;
+    match op {
+        OpCode::GetData => Some(count),
+        OpCode::GetChildren => body.len().checked_sub(4 + 4 * count),
+        OpCode::GetChildren2 => body.len().checked_sub(4 + 4 * count + STAT_BYTES),
+        _ => None,
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use jute::Put;
+
+    use super::*;
+
+    fn reply(body: &[u8]) -> Vec<u8> {
+        [&[0; ReplyHeader::LEN], body].concat()
+    }
+
+    #[test]
+    fn data_and_names_are_counted_without_their_frames() {
+        let mut data = Vec::new();
+        data.put_buffer(Some(b"four"));
+        data.extend([0; STAT_BYTES]);
+        assert_eq!(content_bytes(OpCode::GetData, &reply(&data)), Some(4));
+        let mut children = Vec::new();
+        children.put_count(Some(2));
+        children.put_string(Some("ab"));
+        children.put_string(Some("cde"));
+        assert_eq!(content_bytes(OpCode::GetChildren, &reply(&children)), Some(5));
+        children.extend([0; STAT_BYTES]);
+        assert_eq!(content_bytes(OpCode::GetChildren2, &reply(&children)), Some(5));
+    }
+
+    #[test]
+    fn a_body_that_is_no_path_is_none() {
+        assert_eq!(path(&[0, 0, 0, 2, b'/', b'a', 1]), Some("/a"));
+        assert_eq!(path(&[0, 0, 0, 9, b'/']), None);
+        assert_eq!(path(&[0xff; 4]), None);
+    }
+}

@@ -1,0 +1,86 @@
+//! The ports for clients: for plain text, for TLS, or both.
+
+use std::net::{SocketAddr, TcpListener};
+use std::thread;
+
+use config::{Config, ListenAddress, Membership, preflight};
+use net::{ListenError, Listener};
+use proto::ServerId;
+use tracing::error;
+
+use super::context::Clients;
+use super::inbox::IoMessage;
+use super::tls_config::{ListenerKind, plain_listener_kind};
+
+/// The open ports, at least one.
+pub(crate) struct ClientPorts {
+    plain: Option<Listener>,
+    secure: Option<Listener>,
+    plain_listener_kind: ListenerKind,
+}
+
+impl ClientPorts {
+    /// `None` when the configuration names no port.
+    pub(crate) fn open(config: &Config) -> Result<Option<Self>, ListenError> {
+        let listeners = &config.listeners;
+        let open = |address: &Option<ListenAddress>| {
+            let listen = |address: &ListenAddress| {
+                let host = address.host.as_deref();
+                if let Some(own) = host.filter(|host| preflight::is_own_host(config, host)) {
+                    net::wait_for_own_name(own, |pause| {
+                        thread::sleep(pause);
+                        true
+                    });
+                }
+                net::listen(host, address.port, listeners.backlog)
+            };
+            address.as_ref().map(listen).transpose()
+        };
+        let (plain, secure) = (open(&listeners.plain)?, open(&listeners.secure)?);
+        let has_any = plain.is_some() || secure.is_some();
+        Ok(has_any.then(|| ClientPorts {
+            plain,
+            secure,
+            plain_listener_kind: plain_listener_kind(config),
+        }))
+    }
+
+    /// Where clients connect with plain text.
+    pub(crate) fn plain(&self) -> Option<SocketAddr> {
+        self.plain.as_ref().map(|listener| listener.address)
+    }
+
+    /// Where they connect with TLS.
+    pub(crate) fn secure(&self) -> Option<SocketAddr> {
+        self.secure.as_ref().map(|listener| listener.address)
+    }
+
+    /// The sockets, each with how its connections begin.
+    pub(crate) fn into_listeners(self) -> Vec<(TcpListener, ListenerKind)> {
+        let plain = self.plain.map(|listener| (listener.socket, self.plain_listener_kind));
+        let secure = self.secure.map(|listener| (listener.socket, ListenerKind::Secure));
+        plain.into_iter().chain(secure).collect()
+    }
+}
+
+/// Listens for clients where the server list says now (`ServerCnxnFactory.reconfigure`). Those that
+/// are connected stay.
+pub(crate) fn rebind(clients: &Clients, members: &Membership, me: ServerId) {
+    let Some(wanted) = members.members.get(&me).and_then(|member| member.client.as_ref()) else {
+        return;
+    };
+    // Names are resolved here: an I/O thread has no time for that.
+    let host = wanted.host.as_deref().unwrap_or("0.0.0.0");
+    let resolved =
+        net::resolve(host, wanted.port, &|| true).map(|found| found.addresses.first().copied());
+    match resolved {
+        Ok(Some(found)) => {
+            let host = wanted.host.is_some().then(|| found.ip().to_string());
+            let host = host.filter(|_| !found.ip().is_unspecified());
+            let address = ListenAddress { host, port: wanted.port };
+            // The first thread accepts for all.
+            clients.inboxes[0].send(IoMessage::ListenAt(address));
+        }
+        _ => error!("clients are served where they were: the address {wanted} cannot be resolved"),
+    }
+}

@@ -1,0 +1,281 @@
+use std::sync::MutexGuard;
+use std::sync::atomic::Ordering::Relaxed;
+
+use jute::Reader;
+use net::{FrameHead, next_frame};
+use peer::read::{self, WatchAccess};
+use peer::{Forwarded, Frame, RequestBatch, Route};
+use proto::{ErrorCode, OpCode, RequestHeader, Zxid};
+use tree::{DataTree, Watches};
+
+use super::audit::Audit;
+use super::close_cause::CloseCause;
+use super::conn::{Conn, Phase};
+use super::context::Clients;
+use super::info::Answered;
+use super::local_stats::LocalStats;
+use super::slow_requests::SlowRequests;
+use crate::limits::RequestLimits;
+use crate::observe::metrics::Counter;
+use crate::pipeline::CoreHandle;
+use crate::shared::Shared;
+
+/// What understanding requests needs besides the connection itself.
+pub(super) struct RequestHandler<'a> {
+    pub(super) shared: &'a Shared,
+    pub(super) clients: &'a Clients,
+    pub(super) core: &'a CoreHandle,
+    /// Requests for the core, sent at the end of the round.
+    pub(super) to_core: RequestBatch,
+    pub(super) local_stats: LocalStats,
+    /// The time of this round on the server's monotonic clock.
+    pub(super) now_us: i64,
+    /// Connections whose next request waits for room in the pipeline.
+    pub(super) stalled: Vec<peer::ConnId>,
+    /// The last read may have taken long for a short reply. Its connection lets the others and the
+    /// core have the tree before it goes on.
+    pub(super) has_searched: bool,
+    pub(super) limits: RequestLimits<'a>,
+    /// With `audit.enable`.
+    pub(super) audit: Option<Audit>,
+    pub(super) slow: SlowRequests,
+}
+
+/// Why [`RequestHandler::advance`] came back.
+pub(super) enum Step {
+    /// The next request is a read: call again with the tree.
+    WantsTree,
+    /// What is left is not a whole frame.
+    Partial,
+    /// The next frame has to wait.
+    Held,
+    /// The connection has to go.
+    Close(CloseCause),
+}
+
+/// What came of one frame.
+pub(super) enum Taken {
+    /// It is done with.
+    Yes,
+    /// It is a read.
+    WantsTree,
+    /// It has to wait.
+    Held,
+    /// The connection has to go.
+    Close(CloseCause),
+}
+
+impl RequestHandler<'_> {
+    /// Whether anything may be taken from the connection now.
+    pub(super) fn may_read(&self, conn: &Conn) -> bool {
+        !conn.is_closing
+            && !conn.is_stalled
+            && matches!(conn.phase, Phase::New | Phase::Ready)
+            && !conn.is_slow_reader()
+            && self.limits.allows_more(&conn.in_flight, conn.fence.with_core())
+    }
+
+    /// Takes whole frames from `bytes`, moving `at` behind each.
+    pub(super) fn advance(
+        &mut self,
+        conn: &mut Conn,
+        bytes: &[u8],
+        at: &mut usize,
+        tree: Option<&DataTree>,
+    ) -> Step {
+        loop {
+            let rest = &bytes[*at..];
+            if std::mem::take(&mut self.has_searched) || !self.may_read(conn) {
+                return if rest.is_empty() { Step::Partial } else { Step::Held };
+            }
+            if conn.phase == Phase::New && self.is_word(conn, rest) {
+                *at = bytes.len();
+                return Step::Partial;
+            }
+            let frame = match next_frame(rest, self.shared.limits.max_buffer_bytes) {
+                Err(bad) => return Step::Close(CloseCause::Length(bad)),
+                Ok(FrameHead::Partial) => return self.partial(conn, rest),
+                Ok(FrameHead::Whole(frame)) => frame,
+            };
+            let taken = match conn.phase {
+                Phase::New => self.handshake(conn, frame),
+                _ => self.request(conn, frame, tree),
+            };
+            match taken {
+                Taken::Yes => {
+                    *at += 4 + frame.len();
+                    conn.stats.received += 1;
+                    self.local_stats.packets_received += 1;
+                    self.local_stats.bytes_received += 4 + frame.len() as i64;
+                }
+                Taken::WantsTree => return Step::WantsTree,
+                Taken::Held => return Step::Held,
+                Taken::Close(fault) => return Step::Close(fault),
+            }
+        }
+    }
+
+    /// What can be said of a frame before all of it is there.
+    fn partial(&self, conn: &mut Conn, rest: &[u8]) -> Step {
+        conn.stalled_us = None;
+        let Some((head, _)) = rest.split_first_chunk::<4>() else { return Step::Partial };
+        if conn.phase == Phase::New && !self.shared.status.is_serving() {
+            return Step::Close(CloseCause::NotServing);
+        }
+        let length = u32::from_be_bytes(*head) as usize;
+        match self.limits.has_room_for(length) {
+            true => Step::Partial,
+            false => Step::Close(self.refuse_large(length)),
+        }
+    }
+
+    fn request(&mut self, conn: &mut Conn, frame: &[u8], tree: Option<&DataTree>) -> Taken {
+        let mut reader = Reader::new(frame);
+        let header = match RequestHeader::decode(&mut reader) {
+            Ok(header) => header,
+            Err(error) => return Taken::Close(CloseCause::Malformed("request header", error)),
+        };
+        let body = reader.remaining();
+        let op = OpCode::from_code(header.op);
+        match op {
+            Some(OpCode::Auth) => return self.auth(conn, header.xid, body),
+            Some(OpCode::Sasl) => return self.sasl(conn, header.xid, body),
+            _ => {}
+        }
+        if !self.shared.rules.satisfies_enforcement(&conn.ids) {
+            return self.refuse_unauthenticated(conn, header.xid);
+        }
+        if !self.limits.has_room_for(frame.len()) {
+            return Taken::Close(self.refuse_large(frame.len()));
+        }
+        // The sweep's own operation is nobody else's: Java lets any client delete with it.
+        let op = op.filter(|op| op.is_client_request() && *op != OpCode::DeleteContainer);
+        let Some(op) = op else { return self.unknown(conn, &header) };
+        if self.limits.queues(conn.id, &conn.in_flight, op, frame.len()) {
+            conn.is_stalled = true;
+            return Taken::Held;
+        }
+        if let Some(taken) = self.throttle_request(conn, header.xid, op, tree) {
+            return taken;
+        }
+        let mut fence = conn.fence;
+        match (fence.route(op), tree) {
+            (Route::Here, None) => return Taken::WantsTree,
+            (Route::Here, Some(tree)) => self.read(conn, tree, header.xid, op, body),
+            (Route::Core, _) => {
+                conn.fence = fence;
+                self.forward(conn, header.xid, op, body, frame.len());
+            }
+        }
+        Taken::Yes
+    }
+
+    fn read(&mut self, conn: &mut Conn, tree: &DataTree, xid: i32, op: OpCode, body: &[u8]) {
+        self.count_path(op, body);
+        self.has_searched = matches!(op, OpCode::GetAllChildrenNumber | OpCode::GetEphemerals);
+        let client = read::Client {
+            conn: conn.id,
+            session: conn.session.unwrap_or_default(),
+            ids: &conn.ids,
+            rules: &self.shared.rules,
+            limits: self.shared.limits,
+        };
+        let out = conn.out.buffer();
+        let start = out.len();
+        let mut watches = SharedWatches(self.shared);
+        let served = read::serve(tree, &mut watches, &client, xid, op, body, out);
+        let frames = &conn.out.buffer()[start..];
+        conn.stats.sent += count_responses(frames, &mut self.local_stats);
+        let is_error = served.err != ErrorCode::Ok;
+        if !is_error {
+            self.local_stats.namespaces.read(op, body, frames.get(4..), &self.shared.metrics);
+        }
+        self.answered(conn, op, xid, served.zxid, is_error, self.now_us);
+    }
+
+    /// Notes that a request was answered.
+    pub(super) fn answered(
+        &mut self,
+        conn: &mut Conn,
+        op: OpCode,
+        xid: i32,
+        zxid: Zxid,
+        is_error: bool,
+        received_us: i64,
+    ) {
+        let latency_ms = (self.now_us / 1000 - received_us / 1000).max(0);
+        let now_ms = self.now_us / 1000;
+        let request = Answered { op, is_error, xid, zxid, now_ms, latency_ms };
+        conn.stats.answered(&request);
+        self.slow.answered(conn, op, now_ms, latency_ms);
+        self.local_stats.answered(&request);
+    }
+
+    fn forward(&mut self, conn: &mut Conn, xid: i32, op: OpCode, body: &[u8], frame_bytes: usize) {
+        self.limits.forwarded(&mut conn.in_flight, op, body, frame_bytes);
+        self.local_stats.namespaces.read(op, body, None, &self.shared.metrics);
+        self.count_path(op, body);
+        if let Some(audit) = &mut self.audit {
+            audit.asked(conn, op, body, self.shared);
+        }
+        self.shared.stats.in_process.fetch_add(1, Relaxed);
+        let request = Forwarded {
+            conn: conn.id,
+            session: conn.session.unwrap_or_default(),
+            xid,
+            op,
+            ids: conn.ids.clone(),
+            received_us: self.now_us,
+            body: 0..0,
+        };
+        self.to_core.push(request, body);
+    }
+
+    fn refuse_large(&self, bytes: usize) -> CloseCause {
+        self.shared.metrics.count(Counter::LargeRequestsRejected, 1);
+        CloseCause::LargeRequest(bytes)
+    }
+
+    fn count_path(&self, op: OpCode, body: &[u8]) {
+        if let Some(stats) = &self.clients.path_stats {
+            stats.asked(op, body, self.now_us);
+        }
+    }
+
+    /// Appends a reply that is made here.
+    pub(super) fn reply(&mut self, conn: &mut Conn, xid: i32, zxid: Zxid, err: ErrorCode) {
+        let bytes = Frame::reply(conn.out.buffer(), xid, zxid, err).end();
+        self.sent(conn, bytes);
+    }
+
+    /// Counts a reply that was made here.
+    pub(super) fn sent(&mut self, conn: &mut Conn, frame_bytes: usize) {
+        self.local_stats.response(frame_bytes - 4);
+        conn.stats.sent += 1;
+    }
+}
+
+/// The watch tables, locked when a read asks for them.
+struct SharedWatches<'a>(&'a Shared);
+
+impl WatchAccess for SharedWatches<'_> {
+    type Guard<'g>
+        = MutexGuard<'g, Watches>
+    where
+        Self: 'g;
+
+    fn watches(&mut self) -> MutexGuard<'_, Watches> {
+        self.0.watches()
+    }
+}
+
+/// Counts the frames of an answer: catch-up events come before the reply. Gives their number.
+pub(super) fn count_responses(mut frames: &[u8], local_stats: &mut LocalStats) -> u64 {
+    let mut count = 0;
+    while let Ok(FrameHead::Whole(frame)) = next_frame(frames, usize::MAX) {
+        local_stats.response(frame.len());
+        frames = &frames[4 + frame.len()..];
+        count += 1;
+    }
+    count
+}

@@ -1,0 +1,76 @@
+use credentials::Said;
+use jute::{Put, Reader};
+use peer::Frame;
+use peer::auth::is_sasl_name;
+use proto::{ErrorCode, OpCode, Request, Zxid};
+use sasl::{Error, Service};
+use tracing::{debug, info, warn};
+
+use super::close_cause::CloseCause;
+use super::conn::Conn;
+use super::requests::{RequestHandler, Taken};
+use super::sasl_config::ClientSasl;
+
+/// Logins with SASL, answered at once like those of auth packets (`ZooKeeperServer.processSasl`).
+impl RequestHandler<'_> {
+    pub(super) fn sasl(&mut self, conn: &mut Conn, xid: i32, body: &[u8]) -> Taken {
+        let mut reader = Reader::with_limits(body, self.shared.limits);
+        let Ok(Request::Sasl { token: Some(said) }) = Request::decode(OpCode::Sasl, &mut reader)
+        else {
+            return Taken::Close(CloseCause::Unreadable("SASL packet"));
+        };
+        let Some(login) = &self.clients.sasl else {
+            // Java says yes to everything when nobody can log in, and means nothing by it.
+            return self.reply_token(conn, xid, ErrorCode::Ok, None);
+        };
+        match exchange(conn, said, login) {
+            Ok(token) => self.reply_token(conn, xid, ErrorCode::Ok, token.as_deref()),
+            Err(error) => {
+                let address = net::java_address(conn.address);
+                warn!("Client {address} failed to SASL authenticate: {error}");
+                let Some(refusal) = login.refusal else {
+                    warn!("Maintaining client connection despite SASL authentication failure.");
+                    return self.reply_token(conn, xid, ErrorCode::Ok, None);
+                };
+                conn.is_closing = true;
+                self.reply_token(conn, xid, refusal, None)
+            }
+        }
+    }
+
+    fn reply_token(
+        &mut self,
+        conn: &mut Conn,
+        xid: i32,
+        err: ErrorCode,
+        token: Option<&[u8]>,
+    ) -> Taken {
+        let mut frame = Frame::reply(conn.out.buffer(), xid, Zxid::ZERO, err);
+        frame.body().put_buffer(token);
+        let bytes = frame.end();
+        self.sent(conn, bytes);
+        Taken::Yes
+    }
+}
+
+/// Answers a message; the last one of an exchange gives the connection its identity.
+fn exchange(conn: &mut Conn, said: &[u8], login: &ClientSasl) -> Result<Option<Vec<u8>>, Error> {
+    let visit = match &mut conn.sasl {
+        Some(visit) => visit,
+        none => none.insert(Box::new(login.gate.begin(Service::CLIENTS)?)),
+    };
+    let (who, token) = match visit.answer(said)? {
+        Said::Challenge(token) => return Ok(Some(token)),
+        // As whom the client wants to act does not matter: it is who it is.
+        Said::Accepted { who, token, .. } => (who, token),
+    };
+    let name = login.name(who)?;
+    if !is_sasl_name(&name) {
+        return Err(Error::UnknownUser(name));
+    }
+    let session = conn.session_text();
+    info!("Session {session}: adding SASL authorization for authorizationID: {name}");
+    conn.add_ids(login.ids(&name));
+    debug!("Session {session} is now {:?}", conn.ids);
+    Ok(token)
+}

@@ -1,0 +1,105 @@
+//! Logins of clients with SASL: who may, and what they are then.
+
+use std::sync::Arc;
+
+use config::{Config, Krb5Conf};
+use credentials::{Gate, Who};
+use peer::auth::Rules;
+use proto::{ErrorCode, Id};
+use sasl::Names;
+use tracing::{info, warn};
+
+use super::jaas::{FILE, Jaas, RULES, SaslError};
+
+const SECTION: &str = "zookeeper.sasl.serverconfig";
+const SUPER_PASSWORD: &str = "zookeeper.SASLAuthenticationProvider.superPassword";
+
+/// Who may log in, and how strict the server is.
+#[derive(Debug)]
+pub(crate) struct ClientSasl {
+    pub(crate) gate: Gate,
+    /// What those are called in ACLs whom Kerberos knows.
+    names: Names,
+    /// Ids that pass every check.
+    super_users: Vec<String>,
+    /// What a client is told that was refused; `None` lets it stay.
+    pub(crate) refusal: Option<ErrorCode>,
+}
+
+impl ClientSasl {
+    /// `None` when there is no section for this server, as in Java.
+    pub(crate) fn new(config: &Config, rules: &Rules) -> Result<Option<Self>, SaslError> {
+        let is_enforced = rules.enforced_schemes.iter().any(|scheme| scheme == "sasl");
+        let Some((gate, names)) = gate_and_names(config)? else {
+            if is_enforced {
+                warn!(
+                    "clients must log in with SASL and none can: name a login configuration with \
+                     -D{FILE}=..."
+                );
+            }
+            return Ok(None);
+        };
+        let refusal = match (is_enforced, config.auth.allow_sasl_failed_clients) {
+            (true, _) => Some(ErrorCode::SessionClosedRequireSaslAuth),
+            (false, true) => None,
+            (false, false) => Some(ErrorCode::AuthFailed),
+        };
+        let super_users = config.auth.sasl_super_users.clone();
+        Ok(Some(ClientSasl { gate, names, super_users, refusal }))
+    }
+
+    /// The name in ACLs of somebody who logged in.
+    pub(crate) fn name(&self, who: Who) -> Result<String, sasl::Error> {
+        match who {
+            Who::User(user) => Ok(user),
+            Who::Principal(principal) => self.names.id(&principal),
+        }
+    }
+
+    /// What a client is that logged in as `user`.
+    pub(crate) fn ids(&self, user: &str) -> Vec<Id> {
+        let mut ids = vec![Id::new("sasl", user)];
+        if self.super_users.iter().any(|name| name == user) {
+            ids.push(Id::new("super", ""));
+        }
+        ids
+    }
+}
+
+fn names(config: &Config, krb5: &Krb5Conf) -> Result<Names, SaslError> {
+    let value = |name| config.properties.value(name);
+    let is_true = |name| value(name) == Some("true");
+    if krb5.default_realm.is_none() && is_true("zookeeper.requireKerberosConfig") {
+        return Err(SaslError::NoRealm);
+    }
+    let mut names = Names::new(value(RULES).unwrap_or("DEFAULT"), krb5.realm())?;
+    names.without_host = is_true("zookeeper.kerberos.removeHostFromPrincipal");
+    names.without_realm = is_true("zookeeper.kerberos.removeRealmFromPrincipal");
+    Ok(names)
+}
+
+fn gate_and_names(config: &Config) -> Result<Option<(Gate, Names)>, SaslError> {
+    let properties = &config.properties;
+    let asked = properties.value(SECTION);
+    let section = asked.unwrap_or("Server");
+    let Some(jaas) = Jaas::read(config)? else {
+        let missing = asked.map(|section| SaslError::NoFile(format!("{SECTION}={section}")));
+        return missing.map_or(Ok(None), Err);
+    };
+    let path = jaas.path.display();
+    if !jaas.has(section) {
+        warn!("clients cannot log in with SASL: {path} has no section {section}");
+        return Ok(None);
+    }
+    let mut gate = jaas.gate(section)?;
+    match &mut gate {
+        Gate::Tickets(_) => info!("clients can log in with Kerberos, as section {section} says"),
+        Gate::Passwords(users) => {
+            if let Some(password) = properties.value(SUPER_PASSWORD) {
+                Arc::make_mut(users).change_password("super", password);
+            }
+            info!("{} users of {path} can log in with SASL", users.count());
+        }
+    }
+    Ok(Some((gate, names(config, &jaas.krb5)?)))
+}

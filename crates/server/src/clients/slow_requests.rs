@@ -1,0 +1,58 @@
+use tracing::warn;
+
+use super::conn::Conn;
+use crate::shared::Shared;
+
+/// `zookeeper.request.warningthresholdms` without a setting.
+const THRESHOLD_MS: i64 = 10_000;
+/// One warning in so much time; the others are counted.
+const QUIET_MS: i64 = 1000;
+
+/// Tells of requests that took long, without flooding the log when all do.
+#[derive(Debug)]
+pub(super) struct SlowRequests {
+    /// `None` for never.
+    threshold_ms: Option<i64>,
+    quiet_until_ms: i64,
+    suppressed: u64,
+}
+
+impl SlowRequests {
+    pub(super) fn new(shared: &Shared) -> Self {
+        let setting = shared.config.properties.value("zookeeper.request.warningthresholdms");
+        let threshold_ms =
+            setting.and_then(|text| text.trim().parse().ok()).unwrap_or(THRESHOLD_MS);
+        SlowRequests {
+            threshold_ms: Some(threshold_ms).filter(|threshold_ms| *threshold_ms >= 0),
+            quiet_until_ms: 0,
+            suppressed: 0,
+        }
+    }
+
+    pub(super) fn answered(
+        &mut self,
+        conn: &Conn,
+        op: impl std::fmt::Debug,
+        now_ms: i64,
+        latency_ms: i64,
+    ) {
+        if self.threshold_ms.is_none_or(|threshold_ms| latency_ms <= threshold_ms) {
+            return;
+        }
+        if now_ms < self.quiet_until_ms {
+            self.suppressed += 1;
+            return;
+        }
+        let others = match std::mem::take(&mut self.suppressed) {
+            0 => String::new(),
+            count => format!(", and {count} more since the last such line"),
+        };
+        self.quiet_until_ms = now_ms + QUIET_MS;
+        warn!(
+            "a {op:?} request of session {} from {} took {latency_ms} ms{others}. See fsynctime and \
+             outstanding_requests in mntr: the disk or the processor may be too busy",
+            conn.session_text(),
+            net::java_address(conn.address)
+        );
+    }
+}

@@ -1,0 +1,358 @@
+use std::io::{self, ErrorKind};
+use std::net::SocketAddr;
+use std::time::Duration;
+
+use foldhash::fast::RandomState;
+use hashbrown::HashMap;
+use mio::net::TcpStream;
+use mio::{Events, Interest, Poll, Token};
+use peer::{ConnId, Input, RequestBatch};
+use queues::EventLoopInbox;
+use tracing::{info, warn};
+
+use super::audit::Audit;
+use super::conn::Conn;
+use super::context::Clients;
+use super::expiry::Expiry;
+use super::inbox::{IoMessage, WAKE};
+use super::info::ConnInfo;
+use super::listener::{Acceptor, LISTEN, LISTENERS_MAX};
+use super::local_stats::LocalStats;
+use super::quorum_conns::QuorumConns;
+use super::requests::RequestHandler;
+use super::slow_requests::SlowRequests;
+use super::tls_config::ListenerKind;
+use super::tls_session::TlsSession;
+use crate::limits::RequestLimits;
+use crate::observe::metrics::Counter;
+use crate::pipeline::CoreHandle;
+use crate::shared::Shared;
+
+/// Events taken from the system at once.
+const EVENTS: usize = 256;
+/// Read at once from one connection.
+pub(super) const SCRATCH_BYTES: usize = 64 * 1024;
+
+/// One I/O thread.
+pub(crate) struct IoThread<'a> {
+    pub(super) number: u16,
+    pub(super) shared: &'a Shared,
+    pub(super) clients: &'a Clients,
+    pub(super) core: &'a CoreHandle,
+    pub(super) poll: Poll,
+    /// One for each port, on one of the threads.
+    pub(super) acceptors: Vec<Acceptor>,
+    pub(super) conns: HashMap<ConnId, Box<Conn>, RandomState>,
+    /// Connections that are gone while the core still works on requests of theirs, with how many.
+    pub(super) leaving: HashMap<ConnId, u32, RandomState>,
+    pub(super) handler: RequestHandler<'a>,
+    pub(super) expiry: Expiry,
+    pub(super) quorum: QuorumConns,
+    next_conn: u64,
+    /// When the core last asked who is active.
+    pub(super) reported_ms: i64,
+    /// What was just read.
+    pub(super) scratch: Vec<u8>,
+    /// The same before TLS has opened it.
+    pub(super) ciphertext: Vec<u8>,
+    messages: Vec<IoMessage>,
+    /// To be written to at the end of the round.
+    pub(super) dirty: Vec<ConnId>,
+    /// To be looked at in the next round although no event says so.
+    pub(super) again: Vec<ConnId>,
+    /// Where [`IoThread::pump_again`] begins.
+    pub(super) turn: usize,
+    is_stopping: bool,
+}
+
+impl<'a> IoThread<'a> {
+    /// The I/O thread `number`, which accepts connections on `listeners`.
+    pub(crate) fn new(
+        number: u16,
+        shared: &'a Shared,
+        clients: &'a Clients,
+        core: &'a CoreHandle,
+        poll: Poll,
+        listeners: Vec<(std::net::TcpListener, ListenerKind)>,
+    ) -> io::Result<Self> {
+        let mut acceptors = Vec::with_capacity(LISTENERS_MAX);
+        for (at, (listener, kind)) in listeners.into_iter().enumerate() {
+            let mut listener = mio::net::TcpListener::from_std(listener);
+            poll.registry().register(&mut listener, Token(LISTEN - at), Interest::READABLE)?;
+            acceptors.push(Acceptor::new(listener, kind));
+        }
+        let sessionless_ms = i64::from(shared.config.listeners.sessionless_timeout_ms);
+        Ok(IoThread {
+            number,
+            shared,
+            clients,
+            core,
+            poll,
+            acceptors,
+            conns: HashMap::default(),
+            leaving: HashMap::default(),
+            handler: RequestHandler {
+                shared,
+                clients,
+                core,
+                to_core: RequestBatch::default(),
+                local_stats: LocalStats::default(),
+                now_us: 0,
+                stalled: Vec::new(),
+                has_searched: false,
+                limits: RequestLimits::new(shared, clients.inboxes.len()),
+                audit: shared.config.audit.enabled.then(Audit::default),
+                slow: SlowRequests::new(shared),
+            },
+            expiry: Expiry::new(sessionless_ms),
+            quorum: QuorumConns::default(),
+            next_conn: 0,
+            reported_ms: 0,
+            scratch: vec![0; SCRATCH_BYTES],
+            ciphertext: Vec::new(),
+            messages: Vec::new(),
+            dirty: Vec::new(),
+            again: Vec::new(),
+            turn: 0,
+            is_stopping: false,
+        })
+    }
+
+    /// Runs until it is told to stop.
+    ///
+    /// # Errors
+    /// When the system's readiness queue fails, which leaves nothing to be done here.
+    pub(crate) fn run(mut self) -> io::Result<()> {
+        let mut events = Events::with_capacity(EVENTS);
+        while !self.is_stopping {
+            self.wait(&mut events)?;
+            self.handler.now_us = self.shared.clock.monotonic_us();
+            self.quorum.polled(self.handler.now_us);
+            self.take_messages();
+            for event in &events {
+                let half_closed = event.is_read_closed() || event.is_error();
+                match event.token() {
+                    WAKE => {}
+                    token if QuorumConns::owns(token) => self.quorum.ready(token, half_closed),
+                    Token(id) if id > LISTEN - LISTENERS_MAX => self.accept(LISTEN - id),
+                    Token(id) => {
+                        self.ready(
+                            ConnId(id as u64),
+                            event.is_readable() || half_closed,
+                            event.is_writable(),
+                            half_closed,
+                        );
+                    }
+                }
+            }
+            self.resume_stalled();
+            self.pump_again();
+            self.timers();
+            self.run_core();
+            self.take_messages();
+            self.flush_all();
+            self.admit_large_writes();
+            let (shared, began_us) = (&self.shared, self.handler.now_us);
+            self.handler.local_stats.publish(
+                &shared.stats,
+                &shared.metrics,
+                &shared.clock,
+                began_us,
+            );
+        }
+        self.flush_all();
+        Ok(())
+    }
+
+    fn wait(&mut self, events: &mut Events) -> io::Result<()> {
+        let may_sleep =
+            self.inbox().may_sleep() && self.again.is_empty() && !self.quorum.are_readable();
+        let timeout = if may_sleep { self.timeout() } else { Some(Duration::ZERO) };
+        let polled = self.poll.poll(events, timeout);
+        self.inbox().woke_up();
+        match polled {
+            Err(error) if error.kind() != ErrorKind::Interrupted => Err(error),
+            _ => Ok(()),
+        }
+    }
+
+    fn inbox(&self) -> &'a EventLoopInbox<IoMessage> {
+        &self.clients.inboxes[usize::from(self.number)].queue
+    }
+
+    /// How long there is nothing to do on its own.
+    fn timeout(&self) -> Option<Duration> {
+        let accept = self.acceptors.iter().filter_map(Acceptor::retry_ms).min();
+        let stall_ms = i64::from(self.shared.config.request_throttle.stall_time_ms);
+        let stall = (!self.handler.stalled.is_empty()).then(|| self.now_ms() + stall_ms);
+        let next_ms = [self.expiry.next_ms(), accept, stall].into_iter().flatten().min()?;
+        let wait_ms = (next_ms - self.shared.clock.monotonic_ms()).max(0);
+        // One more, because the clock is read in whole milliseconds.
+        Some(Duration::from_millis(wait_ms as u64 + 1))
+    }
+
+    /// Takes what other threads sent.
+    pub(super) fn take_messages(&mut self) {
+        let mut messages = std::mem::take(&mut self.messages);
+        self.inbox().take(&mut messages);
+        for message in messages.drain(..) {
+            match message {
+                IoMessage::Batch(batch) => self.deliver(batch),
+                IoMessage::Adopt(socket, address, kind) => self.adopt(socket, address, kind),
+                IoMessage::QuorumConn(half) => self.quorum.register(half, self.poll.registry()),
+                IoMessage::ListenAt(address) => self.listen_at(&address),
+                IoMessage::Word { conn, answer } => self.word_answer(conn, &answer),
+                IoMessage::Describe(to) => {
+                    // Whoever asked may have given up.
+                    let _ = to.send(self.describe());
+                }
+                IoMessage::ResetStats { are_secure } => {
+                    let conns = self.conns.values_mut();
+                    conns
+                        .filter(|conn| {
+                            are_secure.is_none_or(|wanted| conn.is_of_secure_port == wanted)
+                        })
+                        .for_each(|conn| conn.stats.reset());
+                }
+                IoMessage::DisconnectAll => self.disconnect_all(),
+                IoMessage::Stop => self.is_stopping = true,
+            }
+        }
+        self.messages = messages;
+    }
+
+    /// Takes a connection that was accepted.
+    pub(super) fn adopt(&mut self, mut socket: TcpStream, address: SocketAddr, kind: ListenerKind) {
+        self.next_conn += 1;
+        let id = ConnId::new(self.number, self.next_conn);
+        let interest = Interest::READABLE | Interest::WRITABLE;
+        let registry = self.poll.registry();
+        let tls = registry
+            .register(&mut socket, Token(id.0 as usize), interest)
+            .and_then(|()| TlsSession::new(self.clients.tls.as_ref(), kind));
+        let tls = match tls {
+            Ok(tls) => tls,
+            Err(error) => {
+                warn!("cannot serve {}: {error}", net::java_address(address));
+                self.clients.connections.leave(address.ip().to_canonical());
+                if kind != ListenerKind::Plain {
+                    self.end_handshake();
+                }
+                return;
+            }
+        };
+        let timeout_ms = self.shared.config.listeners.sessionless_timeout_ms as i32;
+        let now_ms = self.now_ms();
+        let mut conn = Conn::new(id, socket, address, timeout_ms, now_ms);
+        conn.tls = tls;
+        conn.is_of_secure_port = kind == ListenerKind::Secure;
+        self.conns.insert(id, Box::new(conn));
+        self.expiry.put(id, self.expiry.round_up(now_ms + i64::from(timeout_ms)));
+    }
+
+    fn ready(&mut self, id: ConnId, readable: bool, writable: bool, half_closed: bool) {
+        let Some(conn) = self.conns.get_mut(&id) else { return };
+        conn.is_readable |= readable;
+        conn.is_half_closed |= half_closed;
+        if writable && conn.is_blocked {
+            conn.is_blocked = false;
+            self.mark_dirty(id);
+        }
+        if readable {
+            self.pump(id);
+        }
+    }
+
+    /// Gives the core this round's requests and the packets of other servers, and runs it if it is
+    /// idle. The caller holds no lock.
+    pub(super) fn run_core(&mut self) {
+        if self.handler.to_core.items.is_empty() && !self.quorum.are_readable() {
+            return;
+        }
+        self.core.run_after(|| {
+            self.post_requests();
+            self.quorum.read(self.poll.registry());
+        });
+    }
+
+    /// Called between two clients, so that a long round does not delay the other servers.
+    pub(super) fn poll_quorum_if_overdue(&mut self) {
+        if self.quorum.mark_if_overdue(&self.shared.clock) {
+            self.run_core();
+            self.quorum.polled(self.shared.clock.monotonic_us());
+        }
+    }
+
+    /// Posts the requests that this round has gathered so far.
+    pub(super) fn post_requests(&mut self) {
+        if !self.handler.to_core.items.is_empty() {
+            self.core.post(Input::Requests(self.handler.to_core.take()));
+        }
+    }
+
+    fn timers(&mut self) {
+        let now_ms = self.now_ms();
+        while let Some(due) = self.expiry.take_due(now_ms) {
+            due.into_iter().for_each(|id| self.close_if_idle(id, now_ms));
+        }
+        for at in 0..self.acceptors.len() {
+            if self.acceptors[at].retry_ms().is_some_and(|at_ms| at_ms <= now_ms) {
+                self.accept(at);
+            }
+        }
+    }
+
+    /// Lets connections go on that waited for room in the pipeline; what they find decides.
+    fn resume_stalled(&mut self) {
+        for id in std::mem::take(&mut self.handler.stalled) {
+            if let Some(conn) = self.conns.get_mut(&id) {
+                conn.is_stalled = false;
+                self.reschedule(id);
+            }
+        }
+    }
+
+    /// Last in a round, behind everything that can make room.
+    fn admit_large_writes(&mut self) {
+        let mut admitted = Vec::new();
+        self.handler.limits.admit_waiting_writes(|id| {
+            let Some(conn) = self.conns.get_mut(&id) else { return false };
+            conn.is_stalled = false;
+            conn.in_flight.admit_write();
+            admitted.push(id);
+            true
+        });
+        admitted.into_iter().for_each(|id| self.reschedule(id));
+    }
+
+    fn close_if_idle(&mut self, id: ConnId, now_ms: i64) {
+        let Some(conn) = self.conns.get(&id) else { return };
+        let due_ms = self.expiry.round_up(conn.last_io_ms + i64::from(conn.timeout_ms));
+        if due_ms > now_ms {
+            self.expiry.put(id, due_ms);
+            return;
+        }
+        let (address, session) = (net::java_address(conn.address), conn.session_text());
+        info!("closing the idle connection of {address}, session {session}");
+        self.shared.metrics.count(Counter::SessionlessConnectionsExpired, 1);
+        self.close(id);
+    }
+
+    fn describe(&self) -> Vec<ConnInfo> {
+        let info = |conn: &Conn| {
+            conn.info(self.expiry.round_up(conn.last_io_ms + i64::from(conn.timeout_ms)))
+        };
+        self.conns.values().map(|conn| info(conn)).collect()
+    }
+
+    pub(super) fn now_ms(&self) -> i64 {
+        self.handler.now_us / 1000
+    }
+}
+
+/// Whichever way the thread ends, no other thread may wait for its reply.
+impl Drop for IoThread<'_> {
+    fn drop(&mut self) {
+        self.inbox().close();
+    }
+}

@@ -1,0 +1,102 @@
+//! TLS towards clients: what all I/O threads share of it.
+
+use std::sync::atomic::{AtomicI64, Ordering::Relaxed};
+use std::sync::{Arc, PoisonError, RwLock};
+
+use config::Config;
+use tls::rustls::ServerConfig;
+use tls::{Family, Settings};
+
+use super::tls_reload;
+use crate::status::Status;
+
+/// How connections to a port begin.
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+pub(crate) enum ListenerKind {
+    Plain,
+    Secure,
+    /// `client.portUnification`: the first byte tells.
+    Either,
+}
+
+/// Keys and counts for the ports that speak TLS.
+pub(crate) struct ClientTls {
+    pub(crate) settings: Settings,
+    config: RwLock<Arc<ServerConfig>>,
+    /// Connections that have not agreed on their keys yet.
+    pub(crate) handshakes: AtomicI64,
+    /// `netty.server.outstandingHandshake.limit`
+    handshakes_max: Option<i64>,
+    /// `netty.server.earlyDropSecureConnectionHandshakes`: no handshake while nobody is served.
+    pub(crate) drops_early: bool,
+}
+
+impl ClientTls {
+    /// Reads keys and trusted certificates, if any port needs them.
+    pub(crate) fn new(config: &Config) -> Result<Option<Self>, tls::Error> {
+        let is_unified = plain_listener_kind(config) == ListenerKind::Either;
+        if config.listeners.secure.is_none() && !is_unified {
+            return Ok(None);
+        }
+        let value = |name: &str| config.properties.value(name);
+        let settings = Settings::read(Family::Clients, value)?;
+        let limit = value("zookeeper.netty.server.outstandingHandshake.limit");
+        let limit = limit.and_then(|limit| limit.trim().parse().ok());
+        Ok(Some(ClientTls {
+            config: RwLock::new(tls::server_config(&settings)?),
+            settings,
+            handshakes: AtomicI64::new(0),
+            handshakes_max: limit.filter(|limit| *limit > 0),
+            drops_early: config
+                .properties
+                .is_true("zookeeper.netty.server.earlyDropSecureConnectionHandshakes"),
+        }))
+    }
+
+    /// What a new connection is held against.
+    pub(crate) fn config(&self) -> Arc<ServerConfig> {
+        self.config.read().unwrap_or_else(PoisonError::into_inner).clone()
+    }
+
+    /// Counts one more handshake under way, unless there are too many.
+    pub(crate) fn begin(&self) -> bool {
+        let under_way = self.handshakes.fetch_add(1, Relaxed) + 1;
+        let is_admitted = self.handshakes_max.is_none_or(|max| under_way <= max);
+        if !is_admitted {
+            self.end();
+        }
+        is_admitted
+    }
+
+    /// A handshake is over, one way or the other.
+    pub(crate) fn end(&self) {
+        self.handshakes.fetch_sub(1, Relaxed);
+    }
+
+    /// With `client.certReload`, takes new keys as soon as their files change.
+    pub(crate) fn watch(&self, status: &Status) {
+        tls_reload::watch(status, &self.settings, |settings| {
+            let config = tls::server_config(settings)?;
+            *self.config.write().unwrap_or_else(PoisonError::into_inner) = config;
+            Ok(())
+        });
+    }
+}
+
+/// How the plain port speaks. Only Java's Netty factory can speak both.
+pub(crate) fn plain_listener_kind(config: &Config) -> ListenerKind {
+    let is_unified =
+        config.properties.is_true("zookeeper.client.portUnification") && has_netty(config);
+    if is_unified { ListenerKind::Either } else { ListenerKind::Plain }
+}
+
+/// Whether `client.certReload` is set.
+pub(crate) fn is_watched(config: &Config) -> bool {
+    config.properties.is_true("zookeeper.client.certReload")
+}
+
+/// Whether Java would serve clients with Netty.
+pub(crate) fn has_netty(config: &Config) -> bool {
+    let factory = config.properties.value("zookeeper.serverCnxnFactory");
+    factory.is_some_and(|factory| factory.ends_with("NettyServerCnxnFactory"))
+}

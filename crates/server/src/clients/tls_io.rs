@@ -1,0 +1,126 @@
+//! TLS between the socket and the buffers of a connection. Plain connections have none of this.
+
+use std::io;
+use std::net::SocketAddr;
+use std::sync::atomic::Ordering::Relaxed;
+
+use peer::ConnId;
+use tracing::debug;
+
+use super::conn::Conn;
+use super::inbound::{KEPT_IN_SCRATCH_MAX, Received, read, receive};
+use super::thread::{IoThread, SCRATCH_BYTES};
+use super::tls_session::Session;
+use crate::observe::metrics::Counter;
+use crate::system::SOCKETS_WAIT_FOR_AN_EMPTY_READ;
+
+/// What every TLS connection begins with.
+const TLS_HANDSHAKE: u8 = 0x16;
+/// Read at once from a socket, so that there is room for what comes out.
+const CIPHERTEXT_BYTES: usize = SCRATCH_BYTES - KEPT_IN_SCRATCH_MAX - net::RECORD_MAX_BYTES;
+
+impl IoThread<'_> {
+    /// As [`receive`], through TLS.
+    pub(super) fn receive_secure(&mut self, id: ConnId, room: &mut [u8]) -> Received {
+        let Some(conn) = self.conns.get_mut(&id) else { return Received::Nothing };
+        let Some(tls) = &mut conn.tls else { return Received::Nothing };
+        if tls.has_ended {
+            return Received::End;
+        }
+        if let Session::Unknown(config) = &tls.session {
+            let mut first = [0];
+            match conn.socket.peek(&mut first) {
+                Ok(0) => return Received::End,
+                Ok(_) if first == [TLS_HANDSHAKE] => match Session::begin(config.clone()) {
+                    Ok(session) => tls.session = session,
+                    Err(error) => return Received::Failed(error),
+                },
+                Ok(_) => {
+                    conn.tls = None;
+                    let received = receive(conn, room);
+                    self.end_handshake();
+                    return received;
+                }
+                Err(error) => return conn.not_received(error),
+            }
+        }
+        self.ciphertext.resize(CIPHERTEXT_BYTES, 0);
+        let count = match read(&conn.socket, &mut self.ciphertext) {
+            Ok(0) => return Received::End,
+            Ok(count) => count,
+            Err(error) => return conn.not_received(error),
+        };
+        let opened = tls.open(&self.ciphertext[..count], room);
+        conn.is_readable = count == CIPHERTEXT_BYTES
+            || conn.is_half_closed
+            || tls.has_ended
+            || SOCKETS_WAIT_FOR_AN_EMPTY_READ;
+        let is_handshake_done = tls.has_just_finished_handshake();
+        if tls.session().is_some_and(|session| session.wants_write()) {
+            self.mark_dirty(id);
+        }
+        if is_handshake_done && !self.authenticate_certificate(id) {
+            return Received::Failed(io::Error::other("its certificate is for another address"));
+        }
+        match opened {
+            Ok(0) => Received::Nothing,
+            Ok(count) => Received::Bytes(count),
+            Err(error) => Received::Failed(error),
+        }
+    }
+
+    /// The client is who its certificate says, unless that is for somebody elsewhere.
+    fn authenticate_certificate(&mut self, id: ConnId) -> bool {
+        self.end_handshake();
+        let Some(conn) = self.conns.get_mut(&id) else { return false };
+        let address = conn.address;
+        let own = conn.tls.as_mut().and_then(|tls| tls.certificate());
+        let names = self.clients.tls.as_ref().map(|tls| tls.settings.caller_names);
+        // A look-up would keep all clients of this thread waiting: only the address counts.
+        let is_elsewhere = own
+            .zip(names)
+            .is_some_and(|(own, names)| !names.allow(own, address.ip(), |_| Vec::new()));
+        let subject = own.and_then(|own| tls::subject(own));
+        if is_elsewhere {
+            let reason = format!(
+                "certificate {:?} does not name this IP address; add it to the subject alternative \
+                 names, or set ssl.clientHostnameVerification=false",
+                subject.unwrap_or_default()
+            );
+            self.count_failed_handshake(address, &reason);
+            return false;
+        }
+        if let (Some(subject), Some(x509)) = (subject, &self.shared.rules.x509) {
+            let address = net::java_address(conn.address);
+            debug!("Authenticated Id '{subject}' for scheme 'x509' at {address}");
+            conn.add_ids(x509.ids(&subject));
+        }
+        true
+    }
+
+    pub(super) fn end_handshake(&self) {
+        if let Some(tls) = &self.clients.tls {
+            tls.end();
+        }
+    }
+
+    /// Ends the TLS side of a connection that is closed.
+    pub(super) fn close_secure(&self, conn: &mut Conn) {
+        let Some(tls) = &mut conn.tls else { return };
+        tls.send_close_notify(&conn.socket);
+        if !tls.is_pending {
+            return;
+        }
+        self.end_handshake();
+        if tls.session().is_some() {
+            let reason = tls.failure.as_deref().unwrap_or("the connection was closed or timed out");
+            self.count_failed_handshake(conn.address, reason);
+        }
+    }
+
+    fn count_failed_handshake(&self, address: SocketAddr, reason: &str) {
+        net::log_refused_handshake("client port", address, reason);
+        self.shared.metrics.count(Counter::UnsuccessfulHandshake, 1);
+        self.shared.stats.failed_tls_handshakes.fetch_add(1, Relaxed);
+    }
+}

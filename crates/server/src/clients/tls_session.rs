@@ -1,0 +1,98 @@
+//! The TLS state of a client connection.
+
+use std::io;
+use std::sync::Arc;
+
+use mio::net::TcpStream;
+use net::{Flushed, Outbound};
+use tls::rustls::pki_types::CertificateDer;
+use tls::rustls::{ServerConfig, ServerConnection};
+
+use super::tls_config::{ClientTls, ListenerKind};
+
+/// The TLS side of a connection.
+#[derive(Debug)]
+pub(super) struct TlsSession {
+    pub(super) session: Session,
+    /// The client has yet to be let in.
+    pub(super) is_pending: bool,
+    /// The client said that it sends no more.
+    pub(super) has_ended: bool,
+    /// Why the handshake failed, for the log when the connection is closed.
+    pub(super) failure: Option<String>,
+}
+
+#[derive(Debug)]
+pub(super) enum Session {
+    /// The first byte will tell whether it is TLS.
+    Unknown(Arc<ServerConfig>),
+    Tls(Box<ServerConnection>),
+}
+
+impl Session {
+    pub(super) fn begin(config: Arc<ServerConfig>) -> io::Result<Self> {
+        let session = ServerConnection::new(config).map_err(io::Error::other)?;
+        Ok(Session::Tls(Box::new(session)))
+    }
+}
+
+impl TlsSession {
+    /// `None` for a port without TLS.
+    pub(super) fn new(
+        tls: Option<&ClientTls>,
+        kind: ListenerKind,
+    ) -> io::Result<Option<Box<Self>>> {
+        let Some(tls) = tls.filter(|_| kind != ListenerKind::Plain) else { return Ok(None) };
+        let session = match kind {
+            ListenerKind::Secure => Session::begin(tls.config())?,
+            _ => Session::Unknown(tls.config()),
+        };
+        Ok(Some(Box::new(TlsSession {
+            session,
+            is_pending: true,
+            has_ended: false,
+            failure: None,
+        })))
+    }
+
+    pub(super) fn session(&mut self) -> Option<&mut ServerConnection> {
+        match &mut self.session {
+            Session::Unknown(_) => None,
+            Session::Tls(session) => Some(session),
+        }
+    }
+
+    /// Whether both sides have agreed since this was last asked.
+    pub(super) fn has_just_finished_handshake(&mut self) -> bool {
+        let is_pending = self.session().is_none_or(|session| session.is_handshaking());
+        std::mem::replace(&mut self.is_pending, is_pending) && !is_pending
+    }
+
+    /// The client's certificate, if it showed one.
+    pub(super) fn certificate(&mut self) -> Option<&CertificateDer<'static>> {
+        self.session()?.peer_certificates()?.first()
+    }
+
+    /// As [`Outbound::flush`], through TLS.
+    pub(super) fn flush(&mut self, out: &mut Outbound, socket: &TcpStream) -> io::Result<Flushed> {
+        match self.session() {
+            Some(session) => net::flush_tls(session, out, socket),
+            None => Ok(Flushed::All),
+        }
+    }
+
+    /// Tells the client that nothing more comes. It may be gone.
+    pub(super) fn send_close_notify(&mut self, mut socket: &TcpStream) {
+        let Some(session) = self.session() else { return };
+        session.send_close_notify();
+        while session.wants_write() && session.write_tls(&mut socket).is_ok_and(|sent| sent > 0) {}
+    }
+
+    pub(super) fn open(&mut self, ciphertext: &[u8], room: &mut [u8]) -> io::Result<usize> {
+        let Some(session) = self.session() else { return Ok(0) };
+        let opened = net::decrypt_tls(session, ciphertext, room)
+            .inspect_err(|error| self.failure = Some(net::handshake_failure(error)))?;
+        self.has_ended |= opened.is_end;
+        Ok(opened.count)
+    }
+}

@@ -1,0 +1,361 @@
+use std::collections::BTreeMap;
+use std::sync::Arc;
+use std::sync::atomic::AtomicBool;
+use std::time::Duration;
+
+use config::{Config, Member, Membership, Role};
+use jute::Limits;
+use membership::quorum::Quorums;
+use membership::{Configuration, View};
+use peer::EnsembleSettings;
+use proto::ServerId;
+use quorum_net::{
+    ElectionSettings, LeaderLinkSettings, LearnerPortSettings, QuorumSasl, QuorumTls,
+};
+use thiserror::Error;
+use zab::integrity::Recovered;
+use zab::wire::HostPort;
+use zab::{election, member};
+
+use super::sasl::quorum_sasl;
+use super::tls::quorum_tls;
+use crate::clients::jaas::SaslError;
+use crate::settings::{initial_counter, own_setting};
+
+/// A server looks for a leader at least so long before it answers reads without one.
+const READ_ONLY_AFTER_MS: i64 = 2000;
+
+/// A leader without followers gives up after this when those that elected it look for another one.
+/// Java waits for initLimit unless it is told otherwise, and nobody can write meanwhile.
+const EPOCH_WAIT_MS: i64 = 2000;
+
+/// Longer than a disk stall of a second, and short enough for a failover within two.
+const HEARTBEAT_TIMEOUT_MS: i64 = 1400;
+
+/// Why a server cannot take its place in the ensemble.
+#[derive(Debug, Error)]
+pub enum EnsembleError {
+    /// There is no `myid`.
+    #[error("no myid says which of the server lines is this server")]
+    NoId,
+    /// `myid` names nobody.
+    #[error("myid is {0}, but the server list has no line server.{0}")]
+    NotListed(ServerId),
+    /// The groups and weights do not fit.
+    #[error("{0}")]
+    Quorum(#[from] membership::quorum::Error),
+    /// There are no usable keys for TLS.
+    #[error("no TLS between servers: {0}")]
+    Tls(#[from] tls::Error),
+    /// The servers cannot log in as they are to.
+    #[error("no SASL between servers: {0}")]
+    Sasl(#[from] SaslError),
+}
+
+/// Followers that observers learn from, and where.
+pub(crate) type Masters = Vec<(ServerId, Vec<HostPort>)>;
+
+/// Where this server stands in its ensemble, and how to reach the others.
+#[derive(Debug, Clone)]
+pub(crate) struct Topology {
+    pub(crate) me: ServerId,
+    members: BTreeMap<ServerId, Member>,
+    /// Those of a server list that is on its way.
+    joining: BTreeMap<ServerId, Member>,
+    configuration: Configuration,
+    /// Where clients may change the server list.
+    view: Option<View>,
+    tls: Option<Arc<QuorumTls>>,
+    sasl: Option<Arc<QuorumSasl>>,
+    /// See [`ElectionSettings::is_binding`].
+    pub(crate) is_binding: Arc<AtomicBool>,
+}
+
+impl Topology {
+    pub(crate) fn new(config: &Config) -> Result<Self, EnsembleError> {
+        let ensemble = &config.ensemble;
+        let me = ServerId(ensemble.my_id.ok_or(EnsembleError::NoId)?.0);
+        let members = ensemble.membership.members.clone();
+        if !members.contains_key(&me) {
+            return Err(EnsembleError::NotListed(me));
+        }
+        let configuration = without_local_settings(&ensemble.membership)?;
+        let view = if ensemble.reconfig_enabled {
+            let pending = ensemble.pending.as_ref().map(without_local_settings).transpose()?;
+            Some(View::new(configuration.clone(), pending))
+        } else {
+            None
+        };
+        let pending = view.as_ref().and_then(View::pending);
+        let joining = pending.map(|pending| pending.list().members.clone()).unwrap_or_default();
+        let (tls, sasl) = (quorum_tls(config)?, quorum_sasl(config)?);
+        let is_binding = Arc::new(AtomicBool::new(true));
+        let topology =
+            Topology { me, members, joining, configuration, view, tls, sasl, is_binding };
+        topology.update_member_hosts();
+        Ok(topology)
+    }
+
+    /// The server list has changed, or is about to. Gives whether this server has other election
+    /// addresses now.
+    pub(crate) fn reconfigure(&mut self, view: &View) -> bool {
+        let own = |topology: &Topology| topology.members.get(&topology.me).map(election_addresses);
+        let before = own(self);
+        let mut members = view.committed().list().members.clone();
+        // Whoever is not in it stays where it is.
+        if let Some(me) = self.members.remove(&self.me) {
+            members.entry(self.me).or_insert(me);
+        }
+        self.members = members;
+        self.joining = view.last_seen().list().members.clone();
+        self.update_member_hosts();
+        own(self) != before
+    }
+
+    /// Lets servers log in that belong to the ensemble, or are to.
+    fn update_member_hosts(&self) {
+        let Some(sasl) = &self.sasl else { return };
+        let members = self.members.values().chain(self.joining.values());
+        let addresses = members.flat_map(|member| &member.addresses);
+        sasl.hosts.replace(addresses.map(|address| address.host.clone()).collect());
+    }
+
+    pub(crate) fn tls(&self) -> Option<&Arc<QuorumTls>> {
+        self.tls.as_ref()
+    }
+
+    /// What the peer has to know. `new_ensemble_id` is random, for an ensemble that has no id yet.
+    pub(crate) fn peer(
+        &self,
+        config: &Config,
+        recovered: Recovered,
+        new_ensemble_id: u64,
+    ) -> EnsembleSettings {
+        EnsembleSettings {
+            me: self.me,
+            member: member::Settings { new_ensemble_id, ..member_settings(config) },
+            quorums: Quorums::new(self.configuration.verifier().clone()),
+            config: self.configuration.text().clone(),
+            view: self.view.clone(),
+            recovered,
+            read_only_after_ms: config
+                .properties
+                .is_true("readonlymode.enabled")
+                .then(|| i64::from(config.tick_time_ms).max(READ_ONLY_AFTER_MS)),
+        }
+    }
+
+    /// Where votes of the others come from and go to.
+    pub(crate) fn election_peers(&self) -> BTreeMap<ServerId, Vec<HostPort>> {
+        let mut election_peers: BTreeMap<ServerId, Vec<HostPort>> = BTreeMap::new();
+        for (id, member) in self.members.iter().chain(&self.joining) {
+            let known = election_peers.entry(*id).or_default();
+            let more = election_addresses(member).into_iter().filter(|one| !known.contains(one));
+            let more: Vec<_> = more.collect();
+            known.extend(more);
+        }
+        election_peers.remove(&self.me);
+        election_peers
+    }
+
+    pub(crate) fn election(&self, config: &Config) -> ElectionSettings {
+        let own = election_addresses(&self.members[&self.me]);
+        let mut settings = ElectionSettings::new(self.me, own, self.election_peers());
+        settings.listen_on_all_addresses = config.ensemble.listen_on_all_addresses;
+        settings.is_binding = self.is_binding.clone();
+        settings.announces_all_addresses = config.ensemble.multi_address.enabled;
+        settings.connect_timeout = millis(config, "zookeeper.cnxTimeout", 5000);
+        let silence_ms = ticks_ms(config, config.ensemble.sync_limit_ticks);
+        settings.handshake_timeout = match number(config, "zookeeper.quorumCnxnTimeoutMs") {
+            Some(ms) if ms >= 0 => Duration::from_millis(ms as u64),
+            _ => Duration::from_millis(silence_ms.max(1) as u64),
+        };
+        settings.keep_alive = config.listeners.tcp_keep_alive;
+        settings.tls.clone_from(&self.tls);
+        settings.sasl.clone_from(&self.sasl);
+        let attempts = number(config, "zookeeper.electionPortBindRetry");
+        settings.bind_attempts = attempts.and_then(|count| u32::try_from(count).ok()).unwrap_or(3);
+        settings
+    }
+
+    /// Where observers learn from this server while it follows; `None` if they are not to.
+    pub(crate) fn observer_port(
+        &self,
+        config: &Config,
+        limits: Limits,
+    ) -> Option<LearnerPortSettings> {
+        let port = config.ensemble.observer_master_port?;
+        let mut settings = self.learner_port(config, limits);
+        settings.addresses = at_port(&self.members[&self.me], port);
+        Some(settings)
+    }
+
+    pub(crate) fn learner_port(&self, config: &Config, limits: Limits) -> LearnerPortSettings {
+        let ensemble = &config.ensemble;
+        let mut settings = LearnerPortSettings::new(quorum_addresses(&self.members[&self.me]));
+        settings.listen_on_all_addresses = ensemble.listen_on_all_addresses;
+        settings.keep_alive = config.listeners.tcp_keep_alive;
+        settings.tls.clone_from(&self.tls);
+        settings.sasl.clone_from(&self.sasl);
+        let ticks = ensemble.init_limit_ticks.saturating_add(ensemble.sync_limit_ticks);
+        settings.read_timeout = Duration::from_millis(ticks_ms(config, ticks).max(1) as u64);
+        settings.tracked_packets_max = tracked_packets_max(config);
+        settings.limits = limits;
+        settings
+    }
+
+    /// How long this server rests at most when it has lost its leader; nothing if it votes.
+    pub(crate) fn observer_rest_max(&self, config: &Config) -> Duration {
+        if self.members[&self.me].role != Role::Observer {
+            return Duration::ZERO;
+        }
+        millis(config, "zookeeper.observer.reconnectDelayMs", 0)
+            + millis(config, "zookeeper.observer.election.DelayMs", 200)
+    }
+
+    /// The followers that this observer learns from, and where; each time in another order, so that
+    /// observers spread.
+    pub(crate) fn masters(&self, config: &Config, leader: ServerId) -> Masters {
+        let observes = self.members[&self.me].role == Role::Observer;
+        let Some(port) = config.ensemble.observer_master_port.filter(|_| observes) else {
+            return Vec::new();
+        };
+        let follows = |(id, member): &(&ServerId, &Member)| {
+            member.role == Role::Participant && **id != leader
+        };
+        let mut masters: Vec<_> = self
+            .members
+            .iter()
+            .filter(follows)
+            .map(|(id, member)| (getrandom::u32().unwrap_or(0), (*id, at_port(member, port))))
+            .collect();
+        masters.sort_by_key(|(draw, _)| *draw);
+        masters.into_iter().map(|(_, master)| master).collect()
+    }
+
+    /// `None` for a leader that nobody here knows.
+    pub(crate) fn leader_link(
+        &self,
+        config: &Config,
+        limits: Limits,
+        leader: ServerId,
+    ) -> Option<LeaderLinkSettings> {
+        let ensemble = &config.ensemble;
+        let leader = self.members.get(&leader).or_else(|| self.joining.get(&leader))?;
+        let mut settings = LeaderLinkSettings::new(quorum_addresses(leader));
+        let ticks = match ensemble.connect_to_learner_master_limit_ticks {
+            0 => ensemble.init_limit_ticks,
+            ticks => ticks,
+        };
+        settings.connect_timeout = Duration::from_millis(ticks_ms(config, ticks).max(1) as u64);
+        settings.attempt_pause = millis(config, "zookeeper.leaderConnectDelayDuringRetryMs", 100);
+        settings.keep_alive = config.listeners.tcp_keep_alive;
+        settings.tls.clone_from(&self.tls);
+        settings.sasl.clone_from(&self.sasl);
+        settings.tracked_packets_max = tracked_packets_max(config);
+        settings.limits = limits;
+        Some(settings)
+    }
+}
+
+fn at_port(member: &Member, port: u16) -> Vec<HostPort> {
+    member.addresses.iter().map(|a| HostPort { host: a.host.clone(), port }).collect()
+}
+
+/// The list as others are told it: without what only this server's main file says.
+fn without_local_settings(list: &Membership) -> Result<Configuration, membership::quorum::Error> {
+    let mut told = list.clone();
+    for member in told.members.values_mut().filter(|member| member.client_from_static_file) {
+        member.client = None;
+        member.client_from_static_file = false;
+    }
+    Configuration::new(told)
+}
+
+pub(super) fn member_settings(config: &Config) -> member::Settings {
+    let ensemble = &config.ensemble;
+    let defaults = member::Settings::default();
+    let interval = |name, default| number(config, name).filter(|ms| *ms > 0).unwrap_or(default);
+    let epoch_wait_ms = number(config, "zookeeper.leader.maxTimeToWaitForEpoch");
+    let epoch_wait_ms = epoch_wait_ms.unwrap_or(EPOCH_WAIT_MS);
+    let syncs_max = |name, default: usize| {
+        let max = number(config, name).and_then(|max| max.try_into().ok());
+        max.filter(|max| *max > 0).unwrap_or(default)
+    };
+    member::Settings {
+        feeds_observers: ensemble.observer_master_port.is_some(),
+        election: election::Settings {
+            notification_interval_min_ms: interval(
+                "zookeeper.fastleader.minNotificationInterval",
+                defaults.election.notification_interval_min_ms,
+            ),
+            notification_interval_max_ms: interval(
+                "zookeeper.fastleader.maxNotificationInterval",
+                defaults.election.notification_interval_max_ms,
+            ),
+            ..defaults.election
+        },
+        limits: zab::Limits {
+            tick_ms: i64::from(config.tick_time_ms),
+            init_ticks: i64::from(ensemble.init_limit_ticks),
+            sync_ticks: i64::from(ensemble.sync_limit_ticks),
+            epoch_wait_max_ms: (epoch_wait_ms >= 0).then_some(epoch_wait_ms),
+            snap_syncs_max: syncs_max(
+                "zookeeper.leader.maxConcurrentSnapSyncs",
+                defaults.limits.snap_syncs_max,
+            ),
+            diff_syncs_max: syncs_max(
+                "zookeeper.leader.maxConcurrentDiffSyncs",
+                defaults.limits.diff_syncs_max,
+            ),
+            force_snapshot: config.properties.is_true("zookeeper.forceSnapshotSync"),
+            heartbeat_timeout_ms: heartbeat_timeout_ms(config),
+            initial_counter: initial_counter(config),
+            ..defaults.limits
+        },
+        ..defaults
+    }
+}
+
+fn heartbeat_timeout_ms(config: &Config) -> i64 {
+    let timeout_ms =
+        own_setting(config, "oxkeeper.heartbeatTimeoutMs").and_then(|ms| ms.parse().ok());
+    timeout_ms.unwrap_or(HEARTBEAT_TIMEOUT_MS).max(0)
+}
+
+fn tracked_packets_max(config: &Config) -> usize {
+    if !config.properties.is_true("zookeeper.messageTracker.Enabled") {
+        return 0;
+    }
+    let size = number(config, "zookeeper.messageTracker.BufferSize");
+    size.and_then(|size| usize::try_from(size).ok()).unwrap_or(10)
+}
+
+fn election_addresses(member: &Member) -> Vec<HostPort> {
+    let address =
+        |a: &config::PeerAddress| HostPort { host: a.host.clone(), port: a.election_port };
+    member.addresses.iter().map(address).collect()
+}
+
+fn quorum_addresses(member: &Member) -> Vec<HostPort> {
+    let address = |a: &config::PeerAddress| HostPort { host: a.host.clone(), port: a.quorum_port };
+    member.addresses.iter().map(address).collect()
+}
+
+fn number(config: &Config, name: &str) -> Option<i64> {
+    config.properties.value(name)?.trim().parse().ok()
+}
+
+fn millis(config: &Config, name: &str, default: u64) -> Duration {
+    let ms = number(config, name).and_then(|ms| u64::try_from(ms).ok()).unwrap_or(default);
+    Duration::from_millis(ms)
+}
+
+/// How long a learner may take until it hears from its leader.
+pub(super) fn init_limit(config: &Config) -> Duration {
+    Duration::from_millis(ticks_ms(config, config.ensemble.init_limit_ticks).max(0) as u64)
+}
+
+fn ticks_ms(config: &Config, ticks: i32) -> i64 {
+    i64::from(config.tick_time_ms) * i64::from(ticks)
+}

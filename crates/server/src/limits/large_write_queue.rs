@@ -1,0 +1,88 @@
+use std::collections::VecDeque;
+
+use peer::ConnId;
+
+/// How much all I/O threads together have with the core in heavy requests, about.
+const SERVER_MAX_BYTES: usize = 16 << 20;
+
+/// Heavy writes of all connections of an I/O thread, which take turns.
+///
+/// A leader sends each write to every learner, so clients can bring more than its network carries.
+/// Without a bound the surplus waits for the learners, until all of them are let go as too slow.
+#[derive(Debug)]
+pub(super) struct LargeWriteQueue {
+    max_bytes: usize,
+    with_core_bytes: usize,
+    /// Who waits, and the size of its request.
+    waiting: VecDeque<(ConnId, usize)>,
+}
+
+impl LargeWriteQueue {
+    /// For one of so many threads.
+    pub(super) fn new(threads: usize) -> Self {
+        let max_bytes = SERVER_MAX_BYTES / threads;
+        LargeWriteQueue { max_bytes, with_core_bytes: 0, waiting: VecDeque::new() }
+    }
+
+    /// Whether a request may go on at once. If not, it is in line for [`LargeWriteQueue::admit_waiting`].
+    pub(super) fn try_admit(&mut self, conn: ConnId, bytes: usize) -> bool {
+        let is_free = self.waiting.is_empty() && self.with_core_bytes < self.max_bytes;
+        if !is_free {
+            self.waiting.push_back((conn, bytes));
+        }
+        is_free
+    }
+
+    /// Gives a turn to as many as there is room for. `takes_turn` says whether one is still there.
+    pub(super) fn admit_waiting(&mut self, mut takes_turn: impl FnMut(ConnId) -> bool) {
+        let mut promised_bytes = self.with_core_bytes;
+        while promised_bytes < self.max_bytes
+            && let Some((conn, bytes)) = self.waiting.pop_front()
+        {
+            if takes_turn(conn) {
+                promised_bytes += bytes;
+            }
+        }
+    }
+
+    /// A request goes to the core.
+    pub(super) fn enter(&mut self, bytes: usize) {
+        self.with_core_bytes += bytes;
+    }
+
+    /// It is answered, or its connection is gone.
+    pub(super) fn leave(&mut self, bytes: usize) {
+        self.with_core_bytes -= bytes;
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    const HALF: usize = SERVER_MAX_BYTES / 2;
+    const GONE: ConnId = ConnId(2);
+
+    fn called(queue: &mut LargeWriteQueue) -> Vec<u64> {
+        let mut called = Vec::new();
+        queue.admit_waiting(|conn| {
+            called.push(conn.0);
+            conn != GONE
+        });
+        called
+    }
+
+    #[test]
+    fn turns_go_by_arrival_and_nothing_is_too_large_for_one() {
+        let mut queue = LargeWriteQueue::new(1);
+        assert!(queue.try_admit(ConnId(0), 10 * HALF));
+        queue.enter(10 * HALF);
+        assert!((1..=4).all(|conn| !queue.try_admit(ConnId(conn), HALF)));
+        assert_eq!(called(&mut queue), [0; 0]);
+        queue.leave(10 * HALF);
+        assert!(!queue.try_admit(ConnId(5), 1), "there is room, but others came first");
+        assert_eq!(called(&mut queue), [1, 2, 3]);
+        queue.enter(HALF);
+        assert_eq!(called(&mut queue), [4]);
+    }
+}

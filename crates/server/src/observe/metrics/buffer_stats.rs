@@ -1,0 +1,44 @@
+use std::sync::atomic::{AtomicI64, Ordering::Relaxed};
+
+/// Sizes of messages, of replies and events for example; -1 before the first (`BufferStats`).
+#[derive(Debug)]
+pub(crate) struct BufferStats {
+    last: AtomicI64,
+    min: AtomicI64,
+    max: AtomicI64,
+}
+
+impl BufferStats {
+    pub(crate) fn new() -> Self {
+        BufferStats {
+            last: AtomicI64::new(-1),
+            min: AtomicI64::new(i64::MAX),
+            max: AtomicI64::new(-1),
+        }
+    }
+
+    /// Takes the range of a group of responses and the last of them, in bytes.
+    pub(crate) fn add(&self, last: i64, min: i64, max: i64) {
+        self.last.store(last, Relaxed);
+        self.min.fetch_min(min, Relaxed);
+        self.max.fetch_max(max, Relaxed);
+    }
+
+    pub(crate) fn reset(&self) {
+        self.last.store(-1, Relaxed);
+        self.min.store(i64::MAX, Relaxed);
+        self.max.store(-1, Relaxed);
+    }
+
+    pub(crate) fn last(&self) -> i64 {
+        self.last.load(Relaxed)
+    }
+
+    pub(crate) fn min(&self) -> i64 {
+        Some(self.min.load(Relaxed)).filter(|min| *min != i64::MAX).unwrap_or(-1)
+    }
+
+    pub(crate) fn max(&self) -> i64 {
+        self.max.load(Relaxed)
+    }
+}

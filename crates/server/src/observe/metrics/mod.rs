@@ -1,0 +1,127 @@
+//! Every metric of a server, by Java's names, in one registry (`ServerMetrics`).
+//!
+//! Whoever does something counts it here: [`Metrics::count`], [`Metrics::basic`],
+//! [`Metrics::advanced`], [`Metrics::keyed`]. [`Metrics::read`] gives
+//! the values, which [`mntr`] and [`prometheus`] format.
+
+mod buffer_stats;
+mod ensemble;
+mod keyed;
+mod learners;
+pub(crate) mod mntr;
+mod names;
+mod pipeline;
+mod process;
+pub(crate) mod prometheus;
+mod readings;
+mod summary;
+mod txns;
+mod watch_events;
+
+use std::sync::atomic::{AtomicI64, Ordering::Relaxed};
+
+use config::MetricsProvider;
+
+pub(crate) use buffer_stats::BufferStats;
+pub(crate) use keyed::{Keyed, namespace};
+pub(crate) use names::{Advanced, Basic, Counter, KeyedCounter, KeyedSummary};
+pub(crate) use readings::{Number, Reading, Readings};
+pub(crate) use summary::{Percentiles, Samples, Summary, share};
+pub(crate) use txns::is_update;
+
+/// Every counter and summary of a server.
+#[derive(Debug)]
+pub(crate) struct Metrics {
+    provider: MetricsProvider,
+    counters: Vec<AtomicI64>,
+    basic: Vec<Percentiles>,
+    advanced: Vec<Percentiles>,
+    keyed_counters: Vec<Keyed<AtomicI64>>,
+    keyed_summaries: Vec<Keyed<Percentiles>>,
+    /// Transactions on their way, to know how long they take.
+    pub(crate) pipeline: pipeline::Pipeline,
+    watch_events: watch_events::WatchEvents,
+    role: ensemble::Role,
+    learners: learners::Learners,
+    pub(crate) proposal_sizes: BufferStats,
+}
+
+impl Metrics {
+    pub(crate) fn new(provider: MetricsProvider) -> Self {
+        // Prometheus also wants the median of the small ones.
+        let (basic, advanced) = match provider {
+            MetricsProvider::Prometheus => (Samples::Recent, Samples::Recent),
+            _ => (Samples::None, Samples::All),
+        };
+        let keyed = |summary: &KeyedSummary| {
+            let samples = match (summary.is_advanced(), basic) {
+                (true, _) => advanced,
+                (false, Samples::None) => Samples::None,
+                (false, _) => Samples::RecentFew,
+            };
+            Keyed::new(move || Percentiles::new(samples))
+        };
+        Metrics {
+            provider,
+            counters: Counter::ALL.iter().map(|_| AtomicI64::new(0)).collect(),
+            basic: Basic::ALL.iter().map(|_| Percentiles::new(basic)).collect(),
+            advanced: Advanced::ALL.iter().map(|_| Percentiles::new(advanced)).collect(),
+            keyed_counters: KeyedCounter::ALL
+                .iter()
+                .map(|_| Keyed::new(AtomicI64::default))
+                .collect(),
+            keyed_summaries: KeyedSummary::ALL.iter().map(keyed).collect(),
+            pipeline: pipeline::Pipeline::default(),
+            watch_events: watch_events::WatchEvents::default(),
+            role: ensemble::Role::default(),
+            learners: learners::Learners::default(),
+            proposal_sizes: BufferStats::new(),
+        }
+    }
+
+    /// Which of Java's back-ends the operator asked for.
+    pub(crate) fn provider(&self) -> MetricsProvider {
+        self.provider
+    }
+
+    pub(crate) fn count(&self, counter: Counter, by: i64) {
+        if by != 0 {
+            self.counters[counter as usize].fetch_add(by, Relaxed);
+        }
+    }
+
+    pub(crate) fn basic(&self, summary: Basic) -> &Percentiles {
+        &self.basic[summary as usize]
+    }
+
+    pub(crate) fn advanced(&self, summary: Advanced) -> &Percentiles {
+        &self.advanced[summary as usize]
+    }
+
+    pub(crate) fn count_keyed(&self, counter: KeyedCounter, key: &str, by: i64) {
+        self.keyed_counters[counter as usize].with(key, |value| {
+            value.fetch_add(by, Relaxed);
+        });
+    }
+
+    /// Adds samples to the summary of `key`.
+    pub(crate) fn keyed(&self, summary: KeyedSummary, key: &str, values: &[i64]) {
+        self.keyed_summaries[summary as usize].with(key, |summary| summary.add_all(values));
+    }
+
+    /// Everything back to the start. Those who scrape want numbers that only grow: nothing
+    /// happens then, as in Java.
+    pub(crate) fn reset(&self) {
+        if self.provider == MetricsProvider::Prometheus {
+            return;
+        }
+        self.counters.iter().for_each(|counter| counter.store(0, Relaxed));
+        self.basic.iter().chain(&self.advanced).for_each(Percentiles::reset);
+        for counter in &self.keyed_counters {
+            counter.reset(|value| value.store(0, Relaxed));
+        }
+        for summary in &self.keyed_summaries {
+            summary.reset(Percentiles::reset);
+        }
+    }
+}

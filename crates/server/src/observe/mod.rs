@@ -1,0 +1,10 @@
+//! What the server records for operators: metrics, statistics, the audit log and log texts.
+
+pub(crate) mod audit;
+pub(crate) mod java_format;
+pub(crate) mod log_level;
+pub(crate) mod metrics;
+pub(crate) mod notices;
+pub(crate) mod path_stats;
+pub(crate) mod snapshot_status;
+pub(crate) mod stats;

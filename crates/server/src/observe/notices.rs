@@ -1,0 +1,153 @@
+//! The log lines and counters for what the peer reports: roles, repairs, sessions and quotas.
+
+use config::Membership;
+use peer::Notice;
+use proto::ServerId;
+use tracing::{debug, error, info, warn};
+use zab::integrity::Integrity;
+use zab::member;
+use zab::{Epoch, ServerState};
+
+use super::metrics::{Counter, KeyedCounter, Metrics, namespace};
+
+/// Logs and counts a notice of the peer.
+pub(crate) fn report(notice: &Notice, metrics: &Metrics, members: &Membership) {
+    match notice {
+        Notice::DigestMismatch { zxid, count } => {
+            metrics.count(Counter::DigestMismatchesCount, 1);
+            // Every later transaction is likely to have one, too.
+            if count.is_power_of_two() {
+                error!(
+                    "digest mismatch on txn {zxid}, {count} so far: the tree here is not the \
+                     leader's. The servers compare their digests, and the one that differs from a \
+                     quorum is repaired"
+                );
+            }
+        }
+        Notice::SessionExpired { session, timeout_ms } => {
+            metrics.count(Counter::StaleSessionsExpired, 1);
+            info!("Expiring session {session}, timeout of {timeout_ms}ms exceeded");
+        }
+        Notice::QuotaExceeded { prefix, what, current, limit, is_hard } => {
+            if let Some(namespace) = namespace(prefix).filter(|_| *is_hard) {
+                let errors = KeyedCounter::QuotaExceededErrorPerNamespace;
+                metrics.count_keyed(errors, namespace, 1);
+            }
+            let limit_name = match (*is_hard, *what) {
+                (true, "count") => "hardCountLimit",
+                (true, _) => "hardByteLimit",
+                (false, "count") => "softCountLimit",
+                (false, _) => "softByteLimit",
+            };
+            warn!("Quota exceeded: {prefix} [current {what}={current}, {limit_name}={limit}]");
+        }
+        Notice::ContainerSwept { path } => {
+            info!("Attempting to delete candidate container: {path}");
+        }
+        Notice::Established { epoch, state, leader } => {
+            established(members, *state, *leader, *epoch)
+        }
+        Notice::Repair(notice) => repair(members, notice),
+        Notice::LeadingEnded(why) => warn!("Leader shutting down: {why}"),
+        Notice::DecidesAlone(true) => warn!(
+            "the other voter is away and the oracle lets this server decide alone: what is written from \
+             now on is on this disk only"
+        ),
+        Notice::DecidesAlone(false) => info!("this server decides alone no more"),
+        Notice::FollowingEnded(why) => warn!("Stopped following the leader: {why}"),
+        Notice::UnreadableTxn { zxid, reason } => warn!(
+            "the leader sent transaction {zxid}, which cannot be read ({reason}); the connection \
+             is closed"
+        ),
+        Notice::ConfigurationIgnored { zxid } => warn!(
+            "the ensemble has a new server list since {zxid}, which this server does not take: set \
+             reconfigEnabled=true here as on the others, and restart it"
+        ),
+        Notice::SessionRefused { conn, session } => {
+            debug!(
+                "connection {:x} named session {session}, which is gone, or a wrong \
+                    password",
+                conn.0
+            );
+        }
+    }
+}
+
+fn established(members: &Membership, state: ServerState, leader: ServerId, epoch: Epoch) {
+    let role = match state {
+        ServerState::Leading => "LEADING as",
+        ServerState::Observing => "OBSERVING",
+        _ => "FOLLOWING",
+    };
+    info!("{role} {}, epoch {epoch}: the leader is established", server(members, leader));
+}
+
+fn repair(members: &Membership, notice: &member::Notice) {
+    match notice {
+        member::Notice::Waiting { absent, abstaining, foreign } => {
+            warn!("{}", waiting_text(&|id| server(members, id), absent, abstaining, foreign));
+        }
+        member::Notice::Supports { candidate, zxid } => info!(
+            "All voters are present, and {} has the best history, up to {zxid}: voting for it",
+            server(members, *candidate)
+        ),
+        member::Notice::DigestConfirmed => {
+            info!("A quorum of servers confirms the tree of this server: it needs no repair");
+        }
+        member::Notice::DigestUnresolved => error!(
+            "Digest mismatch without a majority that says which tree is right: this server goes on \
+             with its own. Start the voters that are down; `oxkeeper doctor` compares the servers"
+        ),
+    }
+}
+
+/// `server 2 (zk2:2888)`.
+fn server(members: &Membership, id: ServerId) -> String {
+    match members.members.get(&id).and_then(|member| member.addresses.first()) {
+        Some(address) if address.host.contains(':') => {
+            format!("server {id} ([{}]:{})", address.host, address.quorum_port)
+        }
+        Some(address) => format!("server {id} ({}:{})", address.host, address.quorum_port),
+        None => format!("server {id}"),
+    }
+}
+
+fn waiting_text(
+    name: &dyn Fn(ServerId) -> String,
+    absent: &[ServerId],
+    abstaining: &[(ServerId, Integrity)],
+    foreign: &[ServerId],
+) -> String {
+    let list =
+        |servers: &[ServerId]| servers.iter().map(|id| name(*id)).collect::<Vec<_>>().join(", ");
+    let reason = |(id, integrity): &(ServerId, Integrity)| match integrity {
+        Integrity::Damaged { .. } => format!("server {id} has damaged data"),
+        Integrity::Uninitialized => format!("server {id} is empty and db.autocreate is false"),
+        _ => format!("server {id} is empty, new or restored, and may have lost writes"),
+    };
+    let mut reasons: Vec<String> = abstaining.iter().map(reason).collect();
+    if !foreign.is_empty() {
+        reasons.push(format!("{} have data of different ensembles", list(foreign)));
+    }
+    let reasons = reasons.join("; ");
+    let next_step = match (absent.is_empty(), abstaining.is_empty()) {
+        (_, true) => {
+            "If that lasts, stop the server with the wrong data and move its version-2 away"
+        }
+        (true, false) => {
+            "All voters are present, so acknowledged writes may be lost. Restore a backup, or stop \
+             a server that abstains and run `oxkeeper accept-data-loss` there"
+        }
+        (false, false) => {
+            "If that data is gone for good, stop a server that abstains and run \
+             `oxkeeper accept-data-loss` there"
+        }
+    };
+    match absent.is_empty() {
+        true => format!("No leader can be elected: {reasons}. {next_step}"),
+        false => format!(
+            "Waiting for {}, which may have writes that the others lack: {reasons}. {next_step}",
+            list(absent)
+        ),
+    }
+}

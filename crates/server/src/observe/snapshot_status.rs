@@ -1,0 +1,101 @@
+use std::path::{Path, PathBuf};
+use std::sync::{Condvar, Mutex, MutexGuard, PoisonError};
+use std::time::Duration;
+
+use proto::Zxid;
+use storage::snapshot::valid_snapshots;
+use storage::vfs::OsVfs;
+
+/// How often a waiting thread looks whether the server still runs.
+const LOOK: Duration = Duration::from_millis(200);
+
+/// What became of the snapshots of this run, for those who wait for one.
+#[derive(Debug, Default)]
+pub(crate) struct SnapshotStatus {
+    state: Mutex<State>,
+    changed: Condvar,
+}
+
+#[derive(Debug, Default)]
+struct State {
+    begun: u64,
+    ended: u64,
+    last: Option<SnapshotFile>,
+    failure: Option<String>,
+}
+
+/// A snapshot on the disk.
+#[derive(Debug, Clone, PartialEq, Eq)]
+pub(crate) struct SnapshotFile {
+    pub(crate) zxid: Zxid,
+    pub(crate) path: PathBuf,
+    /// When it was written, ms since 1970.
+    pub(crate) at_ms: i64,
+}
+
+impl SnapshotStatus {
+    pub(crate) fn begin(&self) {
+        self.lock().begun += 1;
+    }
+
+    /// `None`: it was given up.
+    pub(crate) fn end(&self, result: Result<Option<SnapshotFile>, String>) {
+        let mut state = self.lock();
+        state.ended += 1;
+        match result {
+            Ok(Some(written)) => {
+                state.last = Some(written);
+                state.failure = None;
+            }
+            Ok(None) => state.failure = Some("the server is being stopped".to_owned()),
+            Err(error) => state.failure = Some(error),
+        }
+        drop(state);
+        self.changed.notify_all();
+    }
+
+    /// The newest snapshot: of this run, or else of an earlier one in `snap_dir`.
+    pub(crate) fn newest(&self, snap_dir: &Path) -> Option<SnapshotFile> {
+        let last = self.lock().last.clone();
+        last.or_else(|| {
+            let file = valid_snapshots(&OsVfs, snap_dir).ok()?.pop()?;
+            Some(SnapshotFile { zxid: file.zxid, path: file.path, at_ms: file.modified_ms })
+        })
+    }
+
+    /// Whether one is being written.
+    pub(crate) fn is_running(&self) -> bool {
+        let state = self.lock();
+        state.begun > state.ended
+    }
+
+    /// Asks for a snapshot with `ask` and waits for one that was begun after that. It takes as
+    /// long as the tree is large.
+    ///
+    /// # Errors
+    /// Why there is none.
+    pub(crate) fn take(
+        &self,
+        ask: impl FnOnce(),
+        is_serving: impl Fn() -> bool,
+    ) -> Result<SnapshotFile, String> {
+        let wanted = self.lock().begun + 1;
+        ask();
+        let mut state = self.lock();
+        while state.ended < wanted {
+            if !is_serving() {
+                return Err("the server is being stopped".to_owned());
+            }
+            state =
+                self.changed.wait_timeout(state, LOOK).unwrap_or_else(PoisonError::into_inner).0;
+        }
+        match (&state.failure, &state.last) {
+            (None, Some(written)) => Ok(written.clone()),
+            (failure, _) => Err(failure.clone().unwrap_or_default()),
+        }
+    }
+
+    fn lock(&self) -> MutexGuard<'_, State> {
+        self.state.lock().unwrap_or_else(PoisonError::into_inner)
+    }
+}

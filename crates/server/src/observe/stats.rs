@@ -1,0 +1,54 @@
+use std::sync::atomic::{AtomicI64, AtomicU64, Ordering::Relaxed};
+
+use super::metrics::{BufferStats, Summary};
+
+/// Counters of the whole server (`ServerStats`).
+#[derive(Debug)]
+pub(crate) struct ServerStats {
+    pub(crate) packets_received: AtomicU64,
+    pub(crate) packets_sent: AtomicU64,
+    /// Latencies of all requests, ms.
+    pub(crate) latency: Summary,
+    pub(crate) response_sizes: BufferStats,
+    /// Syncs of the log that took longer than the operator wants to know of.
+    pub(crate) slow_syncs: AtomicU64,
+    /// How often damaged data was replaced by a leader's, in the life of the directory.
+    pub(crate) data_repairs: AtomicU64,
+    /// Requests between their arrival and their reply.
+    pub(crate) in_process: AtomicI64,
+    /// Bytes of the large ones among them.
+    pub(crate) large_request_bytes: AtomicI64,
+    /// TLS handshakes that failed.
+    pub(crate) failed_tls_handshakes: AtomicI64,
+    /// Plain connections ever accepted from other machines and from this one. Java counts them with
+    /// its Netty factory only.
+    pub(crate) plain_remote: AtomicI64,
+    pub(crate) plain_local: AtomicI64,
+}
+
+impl ServerStats {
+    pub(crate) fn new() -> Self {
+        ServerStats {
+            packets_received: AtomicU64::new(0),
+            packets_sent: AtomicU64::new(0),
+            latency: Summary::new(),
+            response_sizes: BufferStats::new(),
+            slow_syncs: AtomicU64::new(0),
+            data_repairs: AtomicU64::new(0),
+            in_process: AtomicI64::new(0),
+            large_request_bytes: AtomicI64::new(0),
+            failed_tls_handshakes: AtomicI64::new(0),
+            plain_remote: AtomicI64::new(0),
+            plain_local: AtomicI64::new(0),
+        }
+    }
+
+    /// What `srst` puts back to the start.
+    pub(crate) fn reset(&self) {
+        self.packets_received.store(0, Relaxed);
+        self.packets_sent.store(0, Relaxed);
+        self.latency.reset();
+        self.slow_syncs.store(0, Relaxed);
+        self.response_sizes.reset();
+    }
+}

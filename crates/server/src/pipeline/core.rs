@@ -1,0 +1,174 @@
+//! The core: the peer, and the code that feeds it and dispatches its output.
+//!
+//! One rule says who runs it. An I/O thread or the log thread that has a batch for the core runs it
+//! if it is idle ([`CoreHandle::run`]). The core thread runs it for everything else: timers, the
+//! messages of all other threads ([`CoreHandle::post`]), and what those two leave in the inbox.
+
+use std::sync::Arc;
+
+use peer::{Input, Peer};
+use queues::{Combiner, Turn};
+
+use super::messages::CoreMessage;
+use super::outputs::Outputs;
+use crate::shared::Shared;
+
+type CoreTurn<'a> = Turn<'a, CoreMessage, Core>;
+
+/// The queue into the core. Messages wait until [`CoreHandle::open`].
+#[derive(Clone, Default)]
+pub(crate) struct CoreHandle(Arc<Combiner<CoreMessage, Core>>);
+
+impl CoreHandle {
+    pub(crate) fn open(&self, core: Core) {
+        self.0.open(core);
+    }
+
+    /// Queues an input. The caller may hold locks.
+    pub(crate) fn post(&self, input: Input) {
+        self.0.post(CoreMessage::Input(input));
+    }
+
+    /// Queues inputs that arrived together.
+    pub(crate) fn post_all(&self, inputs: Vec<Input>) {
+        if !inputs.is_empty() {
+            self.0.post(CoreMessage::Inputs(inputs));
+        }
+    }
+
+    /// Queues a query, in order with the inputs.
+    pub(crate) fn inspect(&self, query: impl FnOnce(&Peer) + Send + 'static) {
+        self.0.post(CoreMessage::Inspect(Box::new(query)));
+    }
+
+    /// Queues an input, and runs the core if it is idle. The caller holds no lock.
+    pub(crate) fn run(&self, input: Input) {
+        if let Some(turn) = self.0.submit(CoreMessage::Input(input)) {
+            run_briefly(turn);
+        }
+    }
+
+    /// As [`CoreHandle::run`], for all that `gather` posts. Reserving the core first keeps those
+    /// posts from waking the core thread.
+    pub(crate) fn run_after(&self, gather: impl FnOnce()) {
+        let turn = self.0.try_turn();
+        gather();
+        if let Some(turn) = turn.or_else(|| self.0.try_turn()) {
+            run_briefly(turn);
+        }
+    }
+
+    /// Gives `change` the peer if the core is idle.
+    pub(super) fn try_with_peer<T>(&self, change: impl FnOnce(&mut Peer) -> T) -> Option<T> {
+        let mut turn = self.0.try_turn()?;
+        let result = change(&mut turn.peer);
+        update_deadline(&mut turn);
+        Some(result)
+    }
+
+    /// The body of the core thread; returns after [`CoreHandle::stop`].
+    pub(crate) fn run_thread(&self) {
+        loop {
+            let mut turn = self.0.wait_for_turn();
+            take_messages(&mut turn);
+            turn.round();
+            if turn.is_last() {
+                return turn.into_worker().finish();
+            }
+            update_deadline(&mut turn);
+        }
+    }
+
+    /// Lets the core thread process what is queued, and end.
+    pub(crate) fn stop(&self) {
+        self.0.close();
+    }
+}
+
+/// One round for the caller's batch and one for what arrived meanwhile; then the caller has its own
+/// work to do.
+fn run_briefly(mut turn: CoreTurn<'_>) {
+    for _ in 0..2 {
+        if !take_messages(&mut turn) {
+            break;
+        }
+        turn.round();
+    }
+    update_deadline(&mut turn);
+}
+
+fn take_messages(turn: &mut CoreTurn<'_>) -> bool {
+    let mut messages = std::mem::take(&mut turn.messages);
+    turn.take(&mut messages);
+    turn.messages = messages;
+    !turn.messages.is_empty()
+}
+
+fn update_deadline(turn: &mut CoreTurn<'_>) {
+    let deadline = turn.peer.poll_timeout().map(|at_ms| turn.shared.clock.instant(at_ms));
+    turn.set_deadline(deadline);
+}
+
+/// The peer and its outputs. Nothing here waits for a disk or a socket.
+pub(crate) struct Core {
+    peer: Peer,
+    shared: Arc<Shared>,
+    messages: Vec<CoreMessage>,
+    outputs: Outputs,
+}
+
+impl Core {
+    pub(crate) fn new(peer: Peer, shared: Arc<Shared>, outputs: Outputs) -> Self {
+        Core { peer, shared, messages: Vec::new(), outputs }
+    }
+
+    fn round(&mut self) {
+        self.handle_messages();
+        // Appends go out first: the disk is the slowest step.
+        self.outputs.dispatch(&mut self.peer, &self.shared);
+        self.outputs.flush();
+        while self.peer.wants_apply() {
+            self.apply();
+            self.outputs.flush();
+        }
+    }
+
+    fn handle_messages(&mut self) {
+        let shared = &*self.shared;
+        shared.metrics.round_started(&shared.clock);
+        let now = shared.clock.now();
+        let tree = shared.tree();
+        self.peer.foresee(self.messages.iter().flat_map(CoreMessage::inputs), &tree);
+        for message in self.messages.drain(..) {
+            match message {
+                CoreMessage::Input(input) => {
+                    shared.metrics.arrived(&input, &shared.clock);
+                    self.peer.handle(now, input, &tree);
+                }
+                CoreMessage::Inputs(inputs) => {
+                    inputs.into_iter().for_each(|input| self.peer.handle(now, input, &tree));
+                }
+                CoreMessage::Inspect(query) => query(&self.peer),
+            }
+        }
+        if self.peer.poll_timeout().is_some_and(|at_ms| at_ms <= now.monotonic_ms) {
+            self.peer.handle(now, Input::Timeout, &tree);
+        }
+    }
+
+    /// Events are queued before the tree is unlocked, so a reader that sees the new state finds
+    /// them in its inbox.
+    fn apply(&mut self) {
+        let shared = &*self.shared;
+        let began_ms = shared.clock.monotonic_ms();
+        let mut tree = shared.tree_mut();
+        let mut watches = shared.watches();
+        self.peer.apply(&mut tree, &mut watches);
+        shared.metrics.applied(tree.last_processed(), began_ms, &shared.clock);
+        self.outputs.dispatch(&mut self.peer, shared);
+    }
+
+    fn finish(self) {
+        self.outputs.finish(self.peer.committed_upto());
+    }
+}

@@ -1,0 +1,303 @@
+use std::sync::Arc;
+use std::sync::atomic::Ordering::Relaxed;
+use std::thread::JoinHandle;
+use std::time::{Duration, Instant};
+
+use membership::View;
+use peer::{DiskDuty, Input, LogBatch};
+use persistence::{Disk, Done, DutyError};
+use proto::Zxid;
+use queues::Mailbox;
+use storage::log::CommitStats;
+use tracing::{error, info, warn};
+use zab::member;
+
+use super::core::CoreHandle;
+use super::durable::DurableZxid;
+use super::messages::LogMessage;
+use super::recovery;
+use crate::failure::{Failure, FailureSink};
+use crate::observe::audit::Deletions;
+use crate::observe::metrics::{Advanced, Basic, Counter, share};
+use crate::shared::Shared;
+
+/// How long to wait before a full disk is tried again.
+const RETRY: Duration = Duration::from_secs(1);
+/// How often the operator is reminded of it.
+const REMIND: Duration = Duration::from_secs(60);
+/// A backlog is written in batches of about this size: each is copied into memory that the log keeps.
+const BATCH_MAX_BYTES: usize = 16 << 20;
+
+/// What the log thread does only in an ensemble.
+pub(crate) struct MemberLog {
+    /// How far learners may read the log.
+    pub(crate) durable: Arc<DurableZxid>,
+    /// Writes the dynamic configuration files, in order with the log.
+    pub(crate) write_view: Box<dyn FnMut(&View) + Send>,
+}
+
+/// The thread that writes the transaction log: whatever has queued up while the last batch was
+/// on its way to the disk is the next batch.
+pub(crate) struct LogThread {
+    shared: Arc<Shared>,
+    inbox: Arc<Mailbox<LogMessage>>,
+    disk: Disk,
+    core: CoreHandle,
+    member: Option<MemberLog>,
+    failures: FailureSink,
+    deletions: Deletions,
+    /// Set when it is told to stop: what is committed then.
+    stopped_at: Option<Zxid>,
+}
+
+impl LogThread {
+    pub(crate) fn new(
+        shared: Arc<Shared>,
+        inbox: Arc<Mailbox<LogMessage>>,
+        disk: Disk,
+        core: CoreHandle,
+        member: Option<MemberLog>,
+        failures: FailureSink,
+    ) -> Self {
+        shared.stats.data_repairs.store(disk.repairs(), Relaxed);
+        LogThread {
+            shared,
+            inbox,
+            disk,
+            core,
+            member,
+            failures,
+            deletions: Deletions::default(),
+            stopped_at: None,
+        }
+    }
+
+    /// Runs until it is told to stop, or the log cannot be written any more.
+    pub(crate) fn run(mut self) {
+        let mut messages = Vec::new();
+        while self.stopped_at.is_none() {
+            self.inbox.take(&mut messages, None);
+            self.wait_for_more(&mut messages);
+            if let Err(error) = self.write(&mut messages) {
+                if error.is_disk_full() && self.shared.status.is_stopping() {
+                    warn!(
+                        "stopped while the disk is full: {error}. Writes that were not acknowledged \
+                         are not kept"
+                    );
+                    return;
+                }
+                error!("Severe unrecoverable error: {error}. The server stops");
+                self.failures.report(Failure::Log(error.to_string()));
+                return;
+            }
+        }
+        self.disk.close(self.stopped_at.unwrap_or_default());
+    }
+
+    /// `flushDelay`: a transaction may wait for others to share its sync.
+    fn wait_for_more(&self, messages: &mut Vec<LogMessage>) {
+        let storage = &self.shared.config.storage;
+        if storage.flush_delay_ms == 0 {
+            return;
+        }
+        let end = Instant::now() + Duration::from_millis(storage.flush_delay_ms);
+        let poll = Duration::from_millis(storage.max_write_queue_poll_time_ms.max(1));
+        let enough = storage.max_batch_size.map_or(usize::MAX, |count| count as usize);
+        let mut more = Vec::new();
+        while records(messages) < enough && Instant::now() < end {
+            self.inbox.take(&mut more, Some(end.min(Instant::now() + poll)));
+            if more.is_empty() {
+                break;
+            }
+            messages.append(&mut more);
+        }
+    }
+
+    fn write(&mut self, messages: &mut Vec<LogMessage>) -> Result<(), DutyError> {
+        let started = Instant::now();
+        let mut queued = 0;
+        for message in messages.drain(..) {
+            match message {
+                LogMessage::Append(batch) => {
+                    queued += batch.len();
+                    self.append(&batch)?;
+                }
+                LogMessage::Roll(done) => {
+                    self.commit()?;
+                    self.disk.roll()?;
+                    // A snapshot that was given up waits no more.
+                    let _ = done.send(());
+                }
+                LogMessage::Mark(reached) => drop(reached),
+                LogMessage::Duty(duty, snapshot) => {
+                    self.commit()?;
+                    self.duty(duty, snapshot)?;
+                }
+                LogMessage::Incoming(incoming) => {
+                    self.commit()?;
+                    self.disk.stage(incoming);
+                }
+                LogMessage::Checkpoint { committed } => self.disk.checkpoint(committed),
+                LogMessage::KeepView(view) => {
+                    if let Some(member) = &mut self.member {
+                        (member.write_view)(&view);
+                    }
+                }
+                LogMessage::Drain => {
+                    self.commit()?;
+                    self.disk.end_role();
+                    self.core.run(Input::Drained);
+                }
+                LogMessage::Stop { committed } => self.stopped_at = Some(committed),
+            }
+        }
+        self.commit()?;
+        self.deletions.log();
+        self.count(queued, started);
+        Ok(())
+    }
+
+    fn append(&mut self, batch: &LogBatch) -> Result<(), storage::Error> {
+        if self.disk.batch_bytes() >= BATCH_MAX_BYTES {
+            self.commit()?;
+        }
+        self.shared.metrics.taken(batch, &self.shared.clock);
+        if self.shared.config.audit.enabled {
+            let ephemerals = |session| self.shared.tree().ephemerals(session).collect();
+            self.deletions.collect(batch, self.shared.limits, ephemerals);
+        }
+        let started = Instant::now();
+        for (zxid, bytes) in batch.records() {
+            self.disk.append(zxid, bytes)?;
+        }
+        let each_ms = share(started.elapsed().as_millis() as i64, batch.len());
+        self.shared.metrics.basic(Basic::SyncProcessTime).add_times(each_ms, batch.len());
+        Ok(())
+    }
+
+    fn commit(&mut self) -> Result<(), storage::Error> {
+        if !self.disk.has_batch() {
+            return Ok(());
+        }
+        let stats = match self.disk.commit() {
+            Ok(stats) => stats,
+            Err(error) => self.retry_while_disk_full(error)?,
+        };
+        self.committed(&stats);
+        Ok(())
+    }
+
+    fn committed(&self, stats: &CommitStats) {
+        if let Some(upto) = stats.upto {
+            if let Some(member) = &self.member
+                && !self.disk.is_staging()
+            {
+                member.durable.set(upto);
+            }
+            self.shared.metrics.logged(upto, &self.shared.clock);
+            self.core.run(Input::LogDurable { upto });
+        }
+        let sync_ms = stats.sync_time.as_millis() as i64;
+        self.shared.metrics.basic(Basic::Fsynctime).add(sync_ms);
+        self.shared.metrics.basic(Basic::SyncProcessorBatchSize).add(stats.records as i64);
+        if sync_ms as u64 > self.shared.config.storage.fsync_warning_threshold_ms {
+            self.shared.stats.slow_syncs.fetch_add(1, Relaxed);
+            warn!(
+                "fsync-ing the write ahead log took {sync_ms}ms which will adversely effect \
+                 operation latency. See the ZooKeeper troubleshooting guide"
+            );
+        }
+    }
+
+    /// Does what the protocol asks for. `snapshot` is one that was given up because the tree is
+    /// going to be replaced.
+    fn duty(&mut self, duty: DiskDuty, snapshot: Option<JoinHandle<()>>) -> Result<(), DutyError> {
+        if snapshot.is_some_and(|running| running.join().is_err()) {
+            error!("the snapshot thread panicked");
+        }
+        if duty.replaces_tree() {
+            recovery::make_room(&self.shared);
+        }
+        let started = Instant::now();
+        let Done { durable, loaded } = self.run_retrying_disk_full(duty)?;
+        self.shared.stats.data_repairs.store(self.disk.repairs(), Relaxed);
+        if let Some(loaded) = loaded {
+            let restored = recovery::share(&self.shared, loaded, started.elapsed());
+            self.core.run(Input::Reloaded(Box::new(restored)));
+        }
+        let changed_upto = match durable {
+            zab::disk::Durable::Truncated { to } => Some(to),
+            zab::disk::Durable::Snapshot { upto } => Some(upto),
+            _ => None,
+        };
+        if let (Some(member), Some(upto)) = (&self.member, changed_upto) {
+            member.durable.set(upto);
+        }
+        self.core.run(Input::Member(member::Input::Durable(durable)));
+        Ok(())
+    }
+
+    /// A small file waits for room on the disk. Nobody counts on this server before.
+    fn run_retrying_disk_full(&mut self, duty: DiskDuty) -> Result<Done, DutyError> {
+        let mut is_first = true;
+        loop {
+            match self.disk.duty(duty) {
+                Err(DutyError::NoRoom(error)) if !self.shared.status.is_stopping() => {
+                    if std::mem::take(&mut is_first) {
+                        error!("{error}. This server takes no part until there is space");
+                    }
+                    std::thread::sleep(RETRY);
+                }
+                result => return result,
+            }
+        }
+    }
+
+    fn count(&self, queued: usize, started: Instant) {
+        let metrics = &self.shared.metrics;
+        metrics.count(Counter::SyncProcessorRequestQueued, queued as i64);
+        let took_ms = started.elapsed().as_millis() as i64;
+        metrics.advanced(Advanced::SyncProcessorQueueFlushTimeMs).add(took_ms);
+    }
+
+    /// A full disk: nothing is acknowledged, reads go on, and the batch is tried until it fits
+    /// or the server is stopped. Any other error is handed back: after a failed sync nobody
+    /// knows what the disk holds (fsyncgate).
+    fn retry_while_disk_full(
+        &mut self,
+        error: storage::Error,
+    ) -> Result<CommitStats, storage::Error> {
+        if !error.is_disk_full() {
+            return Err(error);
+        }
+        error!("{error}. This server confirms no write until there is space; reads are served");
+        self.shared.status.is_log_disk_full.store(true, Relaxed);
+        let mut reminded = Instant::now();
+        loop {
+            std::thread::sleep(RETRY);
+            match self.disk.commit_again() {
+                Ok(stats) => {
+                    self.shared.status.is_log_disk_full.store(false, Relaxed);
+                    let upto = stats.upto.unwrap_or_default();
+                    info!("the transaction log is written again, up to {upto}");
+                    return Ok(stats);
+                }
+                Err(error) if !error.is_disk_full() => return Err(error),
+                Err(error) if self.shared.status.is_stopping() => return Err(error),
+                Err(error) if reminded.elapsed() > REMIND => {
+                    reminded = Instant::now();
+                    error!("still no space for the transaction log: {error}");
+                }
+                Err(_) => {}
+            }
+        }
+    }
+}
+
+fn records(messages: &[LogMessage]) -> usize {
+    let count = |message: &LogMessage| match message {
+        LogMessage::Append(batch) => batch.len(),
+        _ => 0,
+    };
+    messages.iter().map(count).sum()
+}

@@ -1,0 +1,23 @@
+//! The write path: the core, which runs the peer, and the threads that do its disk work.
+
+mod core;
+mod durable;
+mod log_thread;
+mod messages;
+mod outputs;
+mod purge;
+pub(crate) mod recovery;
+mod restore;
+mod sinks;
+mod snapshot_thread;
+mod tree_builder;
+
+pub(crate) use self::core::{Core, CoreHandle};
+pub(crate) use durable::DurableZxid;
+pub(crate) use log_thread::{LogThread, MemberLog};
+pub(crate) use messages::LogMessage;
+pub(crate) use outputs::Outputs;
+pub(crate) use purge::PurgeThread;
+pub(crate) use restore::Restore;
+pub(crate) use sinks::{ClientSink, QuorumSink};
+pub(crate) use snapshot_thread::SnapshotThread;

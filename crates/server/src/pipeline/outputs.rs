@@ -1,0 +1,142 @@
+use std::sync::{Arc, mpsc};
+
+use peer::{Output, Peer, take_leaving_room};
+use proto::Zxid;
+use queues::Mailbox;
+use tracing::info;
+use zab::ServerState;
+use zab::leader::{Item, LearnerId};
+use zab::wire::FromLearner;
+
+use super::messages::LogMessage;
+use super::sinks::{ClientSink, QuorumSink};
+use super::snapshot_thread::SnapshotThread;
+use crate::observe::notices;
+use crate::shared::Shared;
+use crate::status::State;
+
+/// About how many items a busy leader sends a learner at once.
+const USUAL_ITEMS: usize = 32;
+
+/// Dispatches what the peer emits, batched by receiver.
+pub(crate) struct Outputs {
+    log: Arc<Mailbox<LogMessage>>,
+    snapshots: SnapshotThread,
+    clients: Arc<dyn ClientSink>,
+    /// `None` for a standalone server.
+    quorum: Option<Arc<dyn QuorumSink>>,
+    to_learners: Vec<(LearnerId, Vec<Item>)>,
+    to_leader: Vec<FromLearner>,
+    /// I/O threads with new messages.
+    to_wake: Vec<u16>,
+}
+
+impl Outputs {
+    pub(crate) fn new(
+        log: Arc<Mailbox<LogMessage>>,
+        snapshots: SnapshotThread,
+        clients: Arc<dyn ClientSink>,
+        quorum: Option<Arc<dyn QuorumSink>>,
+    ) -> Self {
+        let (to_learners, to_leader, to_wake) = Default::default();
+        Outputs { log, snapshots, clients, quorum, to_learners, to_leader, to_wake }
+    }
+
+    /// Queues all of the peer's output. Wake-ups and socket writes wait for [`Outputs::flush`].
+    pub(super) fn dispatch(&mut self, peer: &mut Peer, shared: &Shared) {
+        while let Some(output) = peer.poll_output() {
+            if self.quorum.is_some() {
+                shared.metrics.member_wants(&output, &shared.clock);
+            }
+            match output {
+                Output::Append(batch) => {
+                    shared.metrics.proposed(&batch, &shared.clock);
+                    self.log.push(LogMessage::Append(batch));
+                }
+                Output::ToIo { io, batch } => {
+                    shared.metrics.sending(&batch);
+                    self.clients.push(io, batch);
+                    self.to_wake.push(io);
+                }
+                Output::Snapshot(snapshot) => {
+                    let (done, is_logged) = mpsc::channel();
+                    self.log.push(LogMessage::Roll(done));
+                    self.snapshots.begin(snapshot, is_logged);
+                }
+                Output::SnapshotEnded(ended) => self.snapshots.discard(ended),
+                Output::Notice(notice) => {
+                    notices::report(&notice, &shared.metrics, &shared.status.members());
+                    self.control(Output::Notice(notice));
+                }
+                Output::ToLearner(learner, item) => self.queue_for_learner(learner, item),
+                Output::ToLeader(packet) => self.to_leader.push(packet),
+                Output::Disk(duty) => {
+                    let snapshot = duty.replaces_tree().then(|| self.snapshots.give_up()).flatten();
+                    self.log.push(LogMessage::Duty(duty, snapshot));
+                }
+                Output::KeepView(view) => self.log.push(LogMessage::KeepView(Box::new(view))),
+                Output::Checkpoint { committed } => {
+                    self.log.push(LogMessage::Checkpoint { committed });
+                }
+                Output::Serve(state) => self.serve(state, peer, shared),
+                Output::HangUp => {
+                    shared.status.set_state(State::Electing);
+                    self.clients.disconnect_all();
+                }
+                other => self.control(other),
+            }
+        }
+    }
+
+    /// Called without the tree's lock, so that readers wait for no system call.
+    pub(super) fn flush(&mut self) {
+        self.to_wake.drain(..).for_each(|io| self.clients.wake(io));
+        self.send_to_servers();
+    }
+
+    /// The log thread writes what it has; a running snapshot is cancelled.
+    pub(super) fn finish(mut self, committed: Zxid) {
+        self.log.push(LogMessage::Stop { committed });
+        self.snapshots.stop();
+    }
+
+    fn serve(&self, state: ServerState, peer: &Peer, shared: &Shared) {
+        if state == ServerState::Looking {
+            // Tools wait for the first words.
+            info!("Read-only server started: no leader is found, reads are answered");
+        } else if self.quorum.is_some() {
+            let config = peer.member_of().map(|member| member.config().as_str());
+            shared.metrics.config_written(config.map_or(0, str::len));
+        }
+        shared.status.serve(state);
+    }
+
+    fn queue_for_learner(&mut self, learner: LearnerId, item: Item) {
+        match self.to_learners.iter_mut().find(|(to, _)| *to == learner) {
+            Some((_, items)) => items.push(item),
+            None => {
+                let mut items = Vec::with_capacity(USUAL_ITEMS);
+                items.push(item);
+                self.to_learners.push((learner, items));
+            }
+        }
+    }
+
+    fn send_to_servers(&mut self) {
+        let Some(quorum) = &self.quorum else { return };
+        for (learner, items) in self.to_learners.drain(..) {
+            quorum.send_to_learner(learner, items);
+        }
+        if !self.to_leader.is_empty() {
+            quorum.send_to_leader(take_leaving_room(&mut self.to_leader));
+        }
+    }
+
+    /// Packets that were emitted earlier go first.
+    fn control(&mut self, output: Output) {
+        self.send_to_servers();
+        if let Some(quorum) = &self.quorum {
+            quorum.control(output);
+        }
+    }
+}

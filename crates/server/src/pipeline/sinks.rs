@@ -1,0 +1,26 @@
+//! Where the core's output goes. No method may block: some are called under the tree's write lock.
+
+use peer::{IoBatch, Output};
+use zab::leader::{Item, LearnerId};
+use zab::wire::FromLearner;
+
+/// The I/O threads.
+pub(crate) trait ClientSink: Send + Sync {
+    /// Queues replies and events for an I/O thread without waking it.
+    fn push(&self, io: u16, batch: IoBatch);
+
+    fn wake(&self, io: u16);
+
+    /// Closes the connections of all clients.
+    fn disconnect_all(&self);
+}
+
+/// The connections to the other servers.
+pub(crate) trait QuorumSink: Send + Sync {
+    fn send_to_learner(&self, to: LearnerId, items: Vec<Item>);
+
+    fn send_to_leader(&self, packets: Vec<FromLearner>);
+
+    /// Any other output for the ensemble: a vote, or a change of role or membership.
+    fn control(&self, output: Output);
+}

@@ -1,0 +1,146 @@
+use std::sync::Arc;
+use std::sync::atomic::{AtomicBool, Ordering};
+use std::sync::mpsc::{Receiver, RecvTimeoutError};
+use std::thread::{self, JoinHandle};
+use std::time::{Duration, Instant};
+
+use peer::{Input, Snapshot};
+use persistence::{Files, SnapshotJob};
+use tracing::{debug, error};
+use tree::EndedSnapshot;
+
+use crate::observe::metrics::Basic;
+use crate::observe::snapshot_status::SnapshotFile;
+use crate::shared::Shared;
+
+/// Nodes looked at under one hold of the tree: short against a group of commits.
+const STEP_NODES: usize = 256;
+/// How soon a snapshot that waits for the log notices that it is given up.
+const LOG_STEP: Duration = Duration::from_millis(20);
+
+/// Posts an input to the core.
+type ToCore = Arc<dyn Fn(Input) + Send + Sync>;
+
+/// Writes snapshots, one at a time, each in a thread of its own.
+pub(crate) struct SnapshotThread {
+    shared: Arc<Shared>,
+    to_core: ToCore,
+    files: Files,
+    give_up: Arc<AtomicBool>,
+    running: Option<JoinHandle<()>>,
+}
+
+impl SnapshotThread {
+    pub(crate) fn new(shared: Arc<Shared>, files: Files, to_core: ToCore) -> Self {
+        SnapshotThread { shared, to_core, files, give_up: Arc::default(), running: None }
+    }
+
+    /// Begins to write `snapshot` when `is_logged` says that the log has what it holds: a disk
+    /// that is slower than the others' may be behind. Its end is reported to the core.
+    pub(crate) fn begin(&mut self, snapshot: Snapshot, is_logged: Receiver<()>) {
+        self.give_up = Arc::default();
+        let job = Job {
+            shared: self.shared.clone(),
+            to_core: self.to_core.clone(),
+            files: self.files.clone(),
+            give_up: self.give_up.clone(),
+            snapshot,
+            is_logged,
+        };
+        self.shared.snapshots.begin();
+        let thread = thread::Builder::new().name("snapshot".to_owned()).spawn(move || job.run());
+        match thread {
+            Ok(handle) => self.running = Some(handle),
+            Err(error) => {
+                error!("cannot start a thread to write a snapshot: {error}");
+                self.shared.snapshots.end(Err(error.to_string()));
+                (self.to_core)(Input::SnapshotEnded);
+            }
+        }
+    }
+
+    /// Frees what the tree kept for a snapshot, which can take a while.
+    pub(crate) fn discard(&self, ended: EndedSnapshot) {
+        let thread = thread::Builder::new().name("snapshot".to_owned());
+        // Without a thread it is dropped at once, which is only slow.
+        if let Err(error) = thread.spawn(move || drop(ended)) {
+            debug!("cannot start a thread to free a snapshot: {error}");
+        }
+    }
+
+    /// Gives up a snapshot that is being written: the logs hold everything.
+    pub(crate) fn stop(&mut self) {
+        if self.give_up().is_some_and(|running| running.join().is_err()) {
+            error!("the snapshot thread panicked");
+        }
+    }
+
+    /// As [`SnapshotThread::stop`], for somebody else to wait for the end.
+    pub(crate) fn give_up(&mut self) -> Option<JoinHandle<()>> {
+        self.give_up.store(true, Ordering::Relaxed);
+        self.running.take()
+    }
+}
+
+struct Job {
+    shared: Arc<Shared>,
+    to_core: ToCore,
+    files: Files,
+    give_up: Arc<AtomicBool>,
+    snapshot: Snapshot,
+    is_logged: Receiver<()>,
+}
+
+impl Job {
+    fn run(self) {
+        let started = Instant::now();
+        let result = self.write();
+        match &result {
+            Ok(Some(written)) => {
+                let took_ms = started.elapsed().as_millis() as i64;
+                self.shared.metrics.basic(Basic::Snapshottime).add(took_ms);
+                debug!("Snapshot taken in {took_ms} ms: {}", written.path.display());
+            }
+            Ok(None) => {}
+            Err(error) => {
+                error!("no snapshot was written: {error}. The transaction logs keep everything");
+            }
+        }
+        self.shared.snapshots.end(result.map_err(|error| error.to_string()));
+        (self.to_core)(Input::SnapshotEnded);
+    }
+
+    /// Whether the log has what the snapshot holds; false if it never will, or nobody wants to know.
+    fn wait_for_log(&self) -> bool {
+        loop {
+            match self.is_logged.recv_timeout(LOG_STEP) {
+                Ok(()) => return true,
+                Err(RecvTimeoutError::Disconnected) => return false,
+                Err(RecvTimeoutError::Timeout) if self.give_up.load(Ordering::Relaxed) => {
+                    return false;
+                }
+                Err(RecvTimeoutError::Timeout) => {}
+            }
+        }
+    }
+
+    /// The file; `None` when it was given up.
+    fn write(&self) -> Result<Option<SnapshotFile>, storage::Error> {
+        if !self.wait_for_log() {
+            return Ok(None);
+        }
+        let mut job = SnapshotJob::begin(&self.files, &self.snapshot)?;
+        loop {
+            job.collect(&self.shared.tree(), STEP_NODES);
+            if job.write()? {
+                break;
+            }
+            if self.give_up.load(Ordering::Relaxed) {
+                return Ok(None);
+            }
+        }
+        let file = job.finish()?;
+        (self.to_core)(Input::SnapshotWritten { zxid: file.zxid, bytes: file.len });
+        Ok(Some(SnapshotFile { zxid: file.zxid, path: file.path, at_ms: file.modified_ms }))
+    }
+}

@@ -1,0 +1,49 @@
+//! Starts the periodic tasks that the configuration asks for.
+
+use std::sync::Arc;
+use std::thread;
+use std::time::Duration;
+
+use persistence::Files;
+
+use super::error::StartError;
+use super::system::spawn;
+use crate::clients::{Clients, tls_config};
+use crate::pipeline::{CoreHandle, PurgeThread};
+use crate::shared::Shared;
+
+pub(super) fn spawn_purge(
+    shared: &Shared,
+    core: &CoreHandle,
+    files: Files,
+) -> Result<(), StartError> {
+    let purge = &shared.config.purge;
+    let Some(interval) = purge.interval else { return Ok(()) };
+    let retain = purge.snap_retain_count as usize;
+    let thread = PurgeThread { core: core.clone(), files, retain, interval };
+    spawn("PurgeTask", move || thread.run()).map(drop)
+}
+
+pub(super) fn spawn_path_report(
+    shared: &Arc<Shared>,
+    clients: &Arc<Clients>,
+) -> Result<(), StartError> {
+    let Some(settings) = &shared.config.path_stats else { return Ok(()) };
+    let minutes = |count: u64| Duration::from_secs(count.saturating_mul(60));
+    let (delay, interval) = (minutes(settings.first_report_min), minutes(settings.report_min));
+    let (shared, clients) = (shared.clone(), clients.clone());
+    let report = move || {
+        let Some(stats) = &clients.path_stats else { return };
+        thread::sleep(delay);
+        shared.status.repeat_until_stopped(interval, || stats.log(&shared.clock));
+    };
+    spawn("PathStats", report).map(drop)
+}
+
+pub(super) fn spawn_tls_reload(shared: &Shared, clients: &Arc<Clients>) -> Result<(), StartError> {
+    if clients.tls.is_none() || !tls_config::is_watched(&shared.config) {
+        return Ok(());
+    }
+    let (status, clients) = (shared.status.clone(), clients.clone());
+    spawn("key watch", move || clients.tls.iter().for_each(|tls| tls.watch(&status))).map(drop)
+}

@@ -1,0 +1,72 @@
+use std::io;
+
+use config::ExitCode;
+use net::ListenError;
+use persistence::OpenError;
+use storage::{DirsError, RecoveryError};
+use thiserror::Error;
+
+use crate::clients::jaas::SaslError;
+use crate::ensemble::EnsembleError;
+
+/// Why a server does not start.
+#[derive(Debug, Error)]
+pub enum StartError {
+    /// The configuration names no port for clients.
+    #[error("clients have no port: set clientPort or secureClientPort in the configuration")]
+    NoClientPort,
+    /// The port for TLS has no usable keys.
+    #[error("no TLS for clients: {0}")]
+    Tls(#[from] tls::Error),
+    /// Every client would be refused.
+    #[error(
+        "clients must authenticate with one of [{0}] (enforce.auth.schemes or \
+         sessionRequireClientSASLAuth), and none of these is there yet: digest, ip, x509, sasl and \
+         ensemble are"
+    )]
+    EnforcedSchemes(String),
+    /// Clients cannot log in as they are to.
+    #[error("no SASL for clients: {0}")]
+    Sasl(#[from] SaslError),
+    /// A data directory cannot be used, or another server has it.
+    #[error("{0}")]
+    Datadir(#[from] DirsError),
+    /// The client port cannot be listened on.
+    #[error("{0}")]
+    Listen(#[from] ListenError),
+    /// The files on disk are not a state to start from.
+    #[error("{0}")]
+    Recovery(#[from] RecoveryError),
+    /// A file cannot be written.
+    #[error("{0}")]
+    Storage(#[from] storage::Error),
+    /// The files on disk are damaged, and no other server can repair them.
+    #[error("{0}")]
+    Open(#[from] OpenError),
+    /// This server has no place in its ensemble.
+    #[error("{0}")]
+    Ensemble(#[from] EnsembleError),
+    /// The system refused a thread, a descriptor or random numbers.
+    #[error("the system refused {what}: {source}")]
+    System {
+        /// What was asked for.
+        what: &'static str,
+        /// What it said.
+        source: io::Error,
+    },
+}
+
+impl StartError {
+    /// The code the process should end with.
+    pub fn exit_code(&self) -> ExitCode {
+        match self {
+            StartError::Ensemble(EnsembleError::Sasl(_)) => ExitCode::Unexpected,
+            StartError::NoClientPort
+            | StartError::Tls(_)
+            | StartError::EnforcedSchemes(_)
+            | StartError::Ensemble(_) => ExitCode::InvalidInvocation,
+            StartError::Datadir(_) => ExitCode::DatadirNotAccessible,
+            _ => ExitCode::Unexpected,
+        }
+    }
+}

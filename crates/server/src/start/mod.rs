@@ -1,0 +1,219 @@
+//! Start-up and shutdown.
+
+mod accept_loss;
+mod background;
+mod error;
+mod pipeline;
+mod system;
+
+use std::net::SocketAddr;
+use std::sync::Arc;
+use std::sync::atomic::{AtomicBool, Ordering};
+use std::thread::{self, JoinHandle};
+
+use config::Config;
+use mio::Poll;
+use net::IpPreference;
+use peer::Input;
+use peer::auth::Rules;
+use storage::DirsLock;
+use storage::vfs::{OsVfs, Vfs};
+
+pub use self::accept_loss::accept_data_loss;
+pub use self::error::StartError;
+use self::pipeline::{Pipeline, PipelineBuilder};
+use self::system::{join, random_seed, spawn};
+use crate::admin::{AdminServer, FourLetterThread, ServerHandle, ServerInfo, Version};
+use crate::clients::sasl_config::ClientSasl;
+use crate::clients::tls_config::ClientTls;
+use crate::clients::{ClientPorts, Clients, IoMessage, IoThread};
+use crate::clock::Clock;
+use crate::ensemble::Topology;
+use crate::failure::{Failure, FailureSink, guarded};
+use crate::observe::audit;
+use crate::pipeline::{CoreHandle, recovery};
+use crate::settings;
+use crate::shared::Shared;
+use crate::status::State;
+use crate::system::raise_descriptors_max;
+
+/// A running server. It runs until [`Server::stop`].
+pub struct Server {
+    shared: Arc<Shared>,
+    clients: Arc<Clients>,
+    address: Option<SocketAddr>,
+    secure_address: Option<SocketAddr>,
+    pipeline: Pipeline,
+    io: Vec<JoinHandle<()>>,
+    admin: AdminServer,
+    is_binding: Option<Arc<AtomicBool>>,
+    _lock: DirsLock,
+}
+
+impl Server {
+    /// Starts a server. A standalone one serves when this returns, a member of an ensemble looks
+    /// for a leader.
+    ///
+    /// `on_failure` is called, from one of the server's threads, when it cannot go on.
+    ///
+    /// # Errors
+    /// [`StartError`]; nothing runs then.
+    pub fn start(
+        config: Config,
+        version: Version,
+        on_failure: impl Fn(Failure) + Send + Sync + 'static,
+    ) -> Result<Self, StartError> {
+        raise_descriptors_max();
+        IpPreference::from_properties(|name| config.properties.value(name)).install();
+        let rules = settings::rules(&config);
+        check_schemes(&rules)?;
+        let sasl = ClientSasl::new(&config, &rules)?;
+        let topology = config.is_distributed().then(|| Topology::new(&config)).transpose()?;
+        let is_binding = topology.as_ref().map(|topology| topology.is_binding.clone());
+        let failures = FailureSink::new(on_failure);
+        let clock = Clock::start();
+        let vfs: Arc<dyn Vfs> = Arc::new(OsVfs);
+        let dirs = settings::data_dirs(&config);
+        dirs.prepare(&*vfs, config.storage.autocreate_directories)?;
+        let lock = dirs.lock(&vfs)?;
+        let tls = ClientTls::new(&config)?;
+        let ports = ClientPorts::open(&config)?.ok_or(StartError::NoClientPort)?;
+        let (address, secure_address) = (ports.plain(), ports.secure());
+        let seed = random_seed()?;
+        let shared = Arc::new(Shared::new(config, clock, rules, seed));
+        let port = |address: Option<SocketAddr>| address.map_or(-1, |it| i32::from(it.port()));
+        let polls = polls(&shared.config).map_err(poll_error)?;
+        let clients = Clients::new(&shared, &polls, port(address), tls, sasl, seed);
+        let (clients, core) = (Arc::new(clients.map_err(poll_error)?), CoreHandle::default());
+
+        // From here on four-letter words are answered, and clients are told to retry.
+        let (snap_dir, log_dir) = (dirs.snap_dir(), dirs.log_dir());
+        let info =
+            ServerInfo { version, snap_dir, log_dir, secure_client_port: port(secure_address) };
+        let handle =
+            Arc::new(ServerHandle::new(shared.clone(), core.clone(), clients.clone(), info));
+        let four_letter = FourLetterThread::new(handle.clone());
+        spawn("words", move || four_letter.run())?;
+        let admin = AdminServer::start(&handle);
+        let io = spawn_io(&shared, &clients, &core, polls, ports, &failures)?;
+
+        let dirs = dirs.deduplicated(&*vfs);
+        let files = recovery::files(&shared.config, vfs, dirs, seed);
+        let builder = PipelineBuilder {
+            shared: shared.clone(),
+            core: core.clone(),
+            clients: clients.clone(),
+            files: files.clone(),
+            seed,
+            failures,
+        };
+        let pipeline = match builder.start(topology) {
+            Ok(pipeline) => pipeline,
+            Err(error) => {
+                stop_io(&shared, &clients, io);
+                return Err(error);
+            }
+        };
+        core.post(Input::SnapshotWanted);
+        background::spawn_purge(&shared, &core, files)?;
+        background::spawn_path_report(&shared, &clients)?;
+        background::spawn_tls_reload(&shared, &clients)?;
+        audit::started(&shared.config);
+        Ok(Server {
+            shared,
+            clients,
+            address,
+            secure_address,
+            pipeline,
+            io,
+            admin,
+            is_binding,
+            _lock: lock,
+        })
+    }
+
+    /// Whether a member may still fail because it cannot bind its election port.
+    pub fn is_binding(&self) -> bool {
+        self.is_binding.as_ref().is_some_and(|is_binding| is_binding.load(Ordering::Relaxed))
+    }
+
+    /// Where clients connect with plain text.
+    pub fn address(&self) -> Option<SocketAddr> {
+        self.address
+    }
+
+    /// Where clients connect with TLS.
+    pub fn secure_address(&self) -> Option<SocketAddr> {
+        self.secure_address
+    }
+
+    /// Where the admin server answers; `None` when it is off or its port was taken.
+    pub fn admin_address(&self) -> Option<SocketAddr> {
+        self.admin.address
+    }
+
+    /// Where the Prometheus provider answers, if it was asked for; the plain port first.
+    pub fn metrics_addresses(&self) -> &[SocketAddr] {
+        &self.admin.metrics_addresses
+    }
+
+    /// Stops in order: no more clients, then the other servers, who can elect somebody else at
+    /// once, then the pipeline, then the log's last sync.
+    pub fn stop(self) {
+        audit::stopping(&self.shared.config);
+        stop_io(&self.shared, &self.clients, self.io);
+        self.pipeline.stop();
+    }
+}
+
+/// Refuses a configuration under which nobody could send a request.
+fn check_schemes(rules: &Rules) -> Result<(), StartError> {
+    let is_there =
+        |scheme: &String| matches!(scheme.as_str(), "digest" | "ip" | "x509" | "sasl" | "ensemble");
+    let enforced = &rules.enforced_schemes;
+    if !enforced.is_empty() && !enforced.iter().any(is_there) {
+        return Err(StartError::EnforcedSchemes(enforced.join(", ")));
+    }
+    Ok(())
+}
+
+/// One for each I/O thread.
+fn polls(config: &Config) -> std::io::Result<Vec<Poll>> {
+    let processors = thread::available_parallelism().map_or(1, usize::from);
+    (0..settings::io_threads(config, processors)).map(|_| Poll::new()).collect()
+}
+
+fn poll_error(source: std::io::Error) -> StartError {
+    StartError::System { what: "a readiness queue", source }
+}
+
+fn spawn_io(
+    shared: &Arc<Shared>,
+    clients: &Arc<Clients>,
+    core: &CoreHandle,
+    polls: Vec<Poll>,
+    ports: ClientPorts,
+    failures: &FailureSink,
+) -> Result<Vec<JoinHandle<()>>, StartError> {
+    // The first thread accepts for all.
+    let mut listeners = ports.into_listeners();
+    let spawn_one = |(number, poll)| {
+        let (shared, clients, core) = (shared.clone(), clients.clone(), core.clone());
+        let (listeners, on_error) = (std::mem::take(&mut listeners), failures.clone());
+        let body = move || {
+            let thread = IoThread::new(number, &shared, &clients, &core, poll, listeners);
+            if let Err(error) = thread.and_then(IoThread::run) {
+                tracing::error!("an I/O thread cannot go on: {error}");
+                on_error.report(Failure::Thread("I/O"));
+            }
+        };
+        spawn(&format!("io-{number}"), guarded("I/O", failures, body))
+    };
+    (0..).zip(polls).map(spawn_one).collect()
+}
+
+fn stop_io(shared: &Shared, clients: &Clients, threads: Vec<JoinHandle<()>>) {
+    shared.status.set_state(State::Stopping);
+    clients.broadcast(|| IoMessage::Stop);
+    threads.into_iter().for_each(join);
+}

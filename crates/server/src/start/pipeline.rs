@@ -1,0 +1,148 @@
+//! Loads the data and starts the threads of the write path.
+
+use std::sync::Arc;
+use std::thread::JoinHandle;
+use std::time::Instant;
+
+use peer::{Input, Peer, Restored};
+use persistence::{Disk, Files, Opened};
+use queues::Mailbox;
+use tracing::info;
+
+use super::error::StartError;
+use super::system::{join, random_seed, spawn};
+use crate::clients::Clients;
+use crate::ensemble::{DynamicConfigFiles, History, Links, Topology};
+use crate::failure::{FailureSink, guarded};
+use crate::pipeline::{
+    Core, CoreHandle, DurableZxid, LogMessage, LogThread, MemberLog, Outputs, QuorumSink,
+    SnapshotThread, recovery,
+};
+use crate::settings;
+use crate::shared::Shared;
+use crate::status::State;
+
+/// The running threads.
+pub(super) struct Pipeline {
+    core: CoreHandle,
+    core_thread: JoinHandle<()>,
+    log_thread: JoinHandle<()>,
+    /// `None` for a standalone server.
+    links: Option<(Arc<Links>, JoinHandle<()>)>,
+}
+
+impl Pipeline {
+    /// The other servers are disconnected first, so that they can elect a leader at once.
+    pub(super) fn stop(self) {
+        if let Some((links, thread)) = self.links {
+            links.stop();
+            join(thread);
+        }
+        self.core.stop();
+        join(self.core_thread);
+        join(self.log_thread);
+    }
+}
+
+pub(super) struct PipelineBuilder {
+    pub(super) shared: Arc<Shared>,
+    pub(super) core: CoreHandle,
+    pub(super) clients: Arc<Clients>,
+    pub(super) files: Files,
+    pub(super) seed: u64,
+    pub(super) failures: FailureSink,
+}
+
+impl PipelineBuilder {
+    /// `topology` is `None` for a standalone server.
+    pub(super) fn start(self, topology: Option<Topology>) -> Result<Pipeline, StartError> {
+        let started = Instant::now();
+        let config = &self.shared.config;
+        let Opened { loaded, disk, recovered } = match topology {
+            None => self.files.open_standalone()?,
+            Some(_) => self.files.open_member(recovery::member_options(config))?,
+        };
+        let restored = recovery::share(&self.shared, loaded, started.elapsed());
+        match topology {
+            None => self.start_standalone(restored, disk),
+            Some(topology) => {
+                let ensemble = topology.peer(config, recovered, random_seed()?.max(1));
+                self.start_member(restored, disk, ensemble, topology)
+            }
+        }
+    }
+
+    fn start_standalone(&self, restored: Restored, disk: Disk) -> Result<Pipeline, StartError> {
+        let io_threads = self.clients.io_threads();
+        let peer = recovery::standalone_peer(&self.shared, io_threads, restored, self.seed);
+        let pipeline = self.spawn(peer, Arc::default(), disk, None, None)?;
+        self.shared.status.set_state(State::Serving);
+        Ok(pipeline)
+    }
+
+    fn start_member(
+        &self,
+        restored: Restored,
+        disk: Disk,
+        ensemble: peer::EnsembleSettings,
+        topology: Topology,
+    ) -> Result<Pipeline, StartError> {
+        let shared = &self.shared;
+        let durable = Arc::new(DurableZxid::default());
+        durable.set(restored.last_zxid);
+        let io_threads = self.clients.io_threads();
+        let settings = settings::peer(&shared.config, io_threads, shared.limits, self.seed);
+        let settings = peer::Settings { server: topology.me, ..settings };
+        let (rules, session) = (shared.rules.clone(), recovery::first_session(topology.me));
+        let peer =
+            Peer::in_ensemble(settings, ensemble, rules, restored, session, shared.clock.now());
+        let log = Arc::new(Mailbox::default());
+        let history = Arc::new(History {
+            core: self.core.clone(),
+            files: self.files.clone(),
+            log_thread: log.clone(),
+            durable: durable.clone(),
+        });
+        info!("LOOKING for a leader");
+        shared.status.set_state(State::Electing);
+        shared.metrics.looking(&shared.clock);
+        let (clients, failures) = (self.clients.clone(), self.failures.clone());
+        let links = Links::start(shared.clone(), clients, topology, history, failures)
+            .map_err(|source| StartError::System { what: "the election port", source })?;
+        let mut config_files = DynamicConfigFiles::of(&shared.config);
+        let write_view =
+            Box::new(move |view: &_| config_files.iter_mut().for_each(|files| files.keep(view)));
+        let member = MemberLog { durable, write_view };
+        let pipeline = self.spawn(peer, log, disk, Some(member), Some(Arc::new(links)))?;
+        self.core.post(Input::Drained);
+        Ok(pipeline)
+    }
+
+    fn spawn(
+        &self,
+        peer: Peer,
+        inbox: Arc<Mailbox<LogMessage>>,
+        disk: Disk,
+        member: Option<MemberLog>,
+        links: Option<Arc<Links>>,
+    ) -> Result<Pipeline, StartError> {
+        let PipelineBuilder { shared, core, failures, .. } = self;
+        let to_core = core.clone();
+        let to_core = Arc::new(move |input| to_core.post(input));
+        let snapshots = SnapshotThread::new(shared.clone(), self.files.clone(), to_core);
+        let quorum = links.clone().map(|links| links as Arc<dyn QuorumSink>);
+        let outputs = Outputs::new(inbox.clone(), snapshots, self.clients.clone(), quorum);
+        core.open(Core::new(peer, shared.clone(), outputs));
+        let log =
+            LogThread::new(shared.clone(), inbox, disk, core.clone(), member, failures.clone());
+        let log_thread = spawn("log", guarded("log", failures, move || log.run()))?;
+        let owner = core.clone();
+        let core_thread = spawn("core", guarded("core", failures, move || owner.run_thread()))?;
+        let spawn_links = |links: Arc<Links>| {
+            let runner = links.clone();
+            spawn("links", guarded("links", failures, move || runner.run())).map(|it| (links, it))
+        };
+        let links = links.map(spawn_links).transpose()?;
+        Ok(Pipeline { core: core.clone(), core_thread, log_thread, links })
+    }
+}

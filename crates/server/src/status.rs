@@ -1,0 +1,136 @@
+//! What the server is doing now: serving or not, in which role, with which members.
+
+use std::sync::atomic::{AtomicBool, AtomicI64, AtomicU8, Ordering};
+use std::sync::{Arc, PoisonError, RwLock};
+use std::thread;
+use std::time::Duration;
+
+use config::{Config, Membership};
+use proto::ServerId;
+use zab::ServerState;
+
+/// Whether clients are served.
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+#[repr(u8)]
+pub(crate) enum State {
+    /// Data is being loaded.
+    Starting,
+    Serving,
+    /// There is no leader.
+    Electing,
+    Stopping,
+}
+
+/// Readable from any thread without asking the core.
+pub(crate) struct Status {
+    state: AtomicU8,
+    /// See [`Status::mode`].
+    role: AtomicU8,
+    /// `zookeeper.leaderServes`.
+    leader_serves: bool,
+    /// The server that this learner is connected to: the leader or an observer master.
+    learner_master: AtomicI64,
+    members: RwLock<Arc<Membership>>,
+    pub(crate) is_log_disk_full: AtomicBool,
+}
+
+impl Status {
+    pub(crate) fn new(config: &Config) -> Self {
+        Status {
+            state: AtomicU8::new(State::Starting as u8),
+            role: AtomicU8::new(0),
+            leader_serves: config.properties.value("zookeeper.leaderServes") != Some("no"),
+            learner_master: AtomicI64::new(-1),
+            members: RwLock::new(Arc::new(config.ensemble.membership.clone())),
+            is_log_disk_full: AtomicBool::new(false),
+        }
+    }
+
+    pub(crate) fn state(&self) -> State {
+        match self.state.load(Ordering::Acquire) {
+            0 => State::Starting,
+            1 => State::Serving,
+            2 => State::Electing,
+            _ => State::Stopping,
+        }
+    }
+
+    /// [`State::Stopping`] is final.
+    pub(crate) fn set_state(&self, state: State) {
+        let change = |now| (now != State::Stopping as u8).then_some(state as u8);
+        let _ = self.state.fetch_update(Ordering::AcqRel, Ordering::Acquire, change);
+    }
+
+    pub(crate) fn is_serving(&self) -> bool {
+        self.state() == State::Serving
+    }
+
+    pub(crate) fn is_stopping(&self) -> bool {
+        self.state() == State::Stopping
+    }
+
+    /// Starts serving in `role`; [`ServerState::Looking`] means read-only mode.
+    pub(crate) fn serve(&self, role: ServerState) {
+        let number = match role {
+            ServerState::Leading => 1,
+            ServerState::Following => 2,
+            ServerState::Observing => 3,
+            ServerState::Looking => 4,
+        };
+        self.role.store(number, Ordering::Relaxed);
+        if self.leader_serves || role != ServerState::Leading {
+            self.set_state(State::Serving);
+        }
+    }
+
+    /// The role, as Java's `srvr` names it.
+    pub(crate) fn mode(&self) -> &'static str {
+        match self.role.load(Ordering::Relaxed) {
+            0 => "standalone",
+            1 => "leader",
+            2 => "follower",
+            3 => "observer",
+            _ => "read-only",
+        }
+    }
+
+    pub(crate) fn is_read_only(&self) -> bool {
+        self.mode() == "read-only"
+    }
+
+    pub(crate) fn set_learner_master(&self, server: ServerId) {
+        self.learner_master.store(server.0, Ordering::Relaxed);
+    }
+
+    /// -1 if this server was never connected (`observer_master_id`).
+    pub(crate) fn learner_master(&self) -> i64 {
+        self.learner_master.load(Ordering::Relaxed)
+    }
+
+    /// The committed membership.
+    pub(crate) fn members(&self) -> Arc<Membership> {
+        self.members.read().unwrap_or_else(PoisonError::into_inner).clone()
+    }
+
+    /// Replaces the membership. Client addresses that came from the static file are kept.
+    pub(crate) fn set_members(&self, list: &Membership) {
+        let mut list = list.clone();
+        let mut members = self.members.write().unwrap_or_else(PoisonError::into_inner);
+        for member in list.members.values_mut().filter(|member| member.client.is_none()) {
+            let before = members.members.get(&member.id);
+            if let Some(before) = before.filter(|before| before.client_from_static_file) {
+                member.client.clone_from(&before.client);
+                member.client_from_static_file = true;
+            }
+        }
+        *members = Arc::new(list);
+    }
+
+    /// Calls `work` now and after every `interval`, until the server stops.
+    pub(crate) fn repeat_until_stopped(&self, interval: Duration, mut work: impl FnMut()) {
+        while !self.is_stopping() {
+            work();
+            thread::sleep(interval);
+        }
+    }
+}
