@@ -9,10 +9,10 @@ use zab::wire::HostPort;
 use super::shutdown::Shutdown;
 use net::{ListenError, Listener, listen};
 
-/// How long to wait when the system has no socket left.
+/// The backoff after `accept` fails, usually for lack of file descriptors.
 const EXHAUSTED_PAUSE: Duration = Duration::from_millis(200);
 
-/// Why a port for the other servers is not open.
+/// Why the election port or the quorum port cannot be opened.
 #[derive(Debug, Error)]
 #[error("{}", explain(.purpose, .cause))]
 pub struct PortError {
@@ -20,7 +20,7 @@ pub struct PortError {
     cause: ListenError,
 }
 
-/// Which of the two ports of `server.N` it is about belongs into the sentence.
+/// Explains a bind error, naming which of the two ports of `server.N` it concerns.
 fn explain(purpose: &str, cause: &ListenError) -> String {
     match cause {
         ListenError::Taken { port, owner } => {
@@ -44,8 +44,7 @@ fn explain(purpose: &str, cause: &ListenError) -> String {
     }
 }
 
-/// What of a server's own addresses is to be listened on: each port once if all addresses of the
-/// machine are meant anyway.
+/// The addresses to bind; with `on_all_addresses`, one per port.
 pub(super) fn to_open(addresses: &[HostPort], on_all_addresses: bool) -> Vec<HostPort> {
     let mut chosen: Vec<HostPort> = Vec::new();
     for address in addresses {
@@ -56,7 +55,7 @@ pub(super) fn to_open(addresses: &[HostPort], on_all_addresses: bool) -> Vec<Hos
     chosen
 }
 
-/// Listens on one address of this server, or with its port on all addresses of the machine.
+/// Binds one address, or its port on the wildcard address.
 pub(super) fn open(
     purpose: &'static str,
     address: &HostPort,
@@ -66,7 +65,7 @@ pub(super) fn open(
     listen(host, address.port, None).map_err(|cause| PortError { purpose, cause })
 }
 
-/// Hands every connection to `each` until it is over.
+/// Passes every connection to `each` until shutdown.
 pub(super) fn accept(
     listener: &Listener,
     shutdown: &Shutdown,

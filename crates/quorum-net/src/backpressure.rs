@@ -1,25 +1,25 @@
 use std::sync::mpsc::{Receiver, RecvTimeoutError};
 use std::time::Duration;
 
-/// Reading is at most twice so far ahead of the disk.
+/// Reading is at most two windows ahead of the disk.
 const WINDOW_BYTES: usize = 8 << 20;
-/// How often somebody who waits for the disk is asked whether to go on.
+/// How often a wait for the disk checks for cancellation.
 const WAIT_STEP: Duration = Duration::from_millis(20);
 
-/// Keeps the reading of old transactions in step with the disk that they are for.
+/// Limits reading during synchronization to the speed of the local disk.
 ///
 /// A leader reads its log faster than a learner writes its own, and the difference would fill the
 /// learner's memory.
 #[derive(Debug, Default)]
 pub(super) struct DiskBackpressure {
     window_bytes: usize,
-    /// Says when the disk has the stride before this one.
+    /// Signals when the previous window has reached the log thread.
     mark: Option<Receiver<()>>,
 }
 
 impl DiskBackpressure {
-    /// So many bytes were read. At the end of a stride this sets a `mark`, and waits for
-    /// the one before as long as `goes_on` says so.
+    /// Counts bytes read. At the end of a window this sets a `mark`, and waits for the previous one
+    /// while `goes_on` returns true.
     pub(super) fn step(
         &mut self,
         bytes: usize,
@@ -57,7 +57,7 @@ mod tests {
         assert_eq!(waits.get(), 0);
         backpressure.step(WINDOW_BYTES, || second, goes_on);
         assert_eq!(waits.get(), 3);
-        // A link that is stopped does not wait for a full disk.
+        // A stopped link does not wait for a full disk.
         backpressure.step(WINDOW_BYTES, || channel().1, || false);
     }
 }

@@ -13,12 +13,12 @@ use super::stream::{HandshakeLimit, Stream};
 use super::tls::QuorumTls;
 use net::{Resolved, resolve};
 
-/// How much longer than the one before it an address has to wait for its turn.
+/// The delay before the next address is tried in parallel, as in Happy Eyeballs.
 const HEAD_START: Duration = Duration::from_millis(200);
-/// How long the last known address of a name is tried before the name is looked up again: enough for
-/// the system to repeat a lost call.
+/// How long a stale cached address is tried before the name is resolved again; enough for one SYN
+/// retransmission.
 const STALE_MAX: Duration = Duration::from_millis(1500);
-/// How often it is asked whether the connection is still wanted.
+/// How often a wait checks for cancellation.
 const CANCEL_CHECK_INTERVAL: Duration = Duration::from_millis(20);
 
 /// Why no address of a server could be connected to.
@@ -34,7 +34,7 @@ pub(super) enum Unreachable {
     Silent(String),
     #[error("it has no address that can be connected to")]
     NoAddress,
-    /// Nobody wants to know any more.
+    /// The attempt was cancelled.
     #[error("given up")]
     Unwanted,
 }
@@ -70,8 +70,8 @@ pub(super) struct ConnectOptions<'a> {
     pub(super) tls: Option<&'a QuorumTls>,
 }
 
-/// Connects to the one of `addresses` that answers first, and agrees with it on TLS if told so.
-/// Gives up soon after `is_wanted` says so. Gives the address, too.
+/// Connects to the first of `addresses` that answers, with TLS if configured; returns the stream
+/// and that address. Cancelled when `is_wanted` returns false.
 pub(super) fn connect(
     addresses: &[HostPort],
     options: ConnectOptions<'_>,
@@ -137,7 +137,7 @@ struct Attempts {
 }
 
 impl Attempts {
-    /// Calls the next address if it is its turn.
+    /// Starts connecting to the next address if it is due.
     fn begin_next(&mut self) {
         while self.calls.is_empty() || Instant::now() >= self.next_at {
             let Some((address, named)) = self.targets.pop_front() else { return };
@@ -151,12 +151,12 @@ impl Attempts {
         }
     }
 
-    /// Waits a little for one that answers.
+    /// Waits briefly for an attempt to succeed.
     fn wait(&mut self) -> Option<(TcpStream, HostPort)> {
         let mut ready: Vec<_> =
             self.calls.iter().map(|(_, _, socket)| PollFd::new(socket, PollFlags::OUT)).collect();
         let timeout = Timespec::try_from(CANCEL_CHECK_INTERVAL).ok();
-        // An interrupted wait is as good as one in vain.
+        // An interrupted poll is treated as a timeout.
         let _ = poll(&mut ready, timeout.as_ref());
         let answered: Vec<bool> = ready.iter().map(|socket| !socket.revents().is_empty()).collect();
         for at in (0..answered.len()).rev().filter(|at| answered[*at]) {
@@ -194,7 +194,7 @@ fn outcome(socket: &Socket) -> io::Result<()> {
     if let Some(error) = socket.take_error()? {
         return Err(error);
     }
-    // A port of the range for source ports on which nobody listens can be connected to itself.
+    // TCP self-connect: a closed port in the ephemeral range can be connected to itself.
     if socket.local_addr()?.as_socket() == socket.peer_addr()?.as_socket() {
         return Err(ErrorKind::ConnectionRefused.into());
     }

@@ -4,17 +4,17 @@ use std::io;
 use std::net::{IpAddr, Shutdown, TcpStream};
 use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
 
-/// How many connections may be about to say who they are. Each has a thread.
+/// The limit of pending handshakes. Each has a thread.
 const SLOTS: usize = 100;
-/// Together with those that have lost their place, and whose threads have not noticed yet.
+/// The limit including evicted connections whose threads have not exited yet.
 const THREADS_MAX: usize = 2 * SLOTS;
 
-/// Why a connection has lost its place, for the log.
+/// The logged reason for an eviction.
 pub(super) const EVICTED: &str = "it is one of too many that do not say who they are; only \
                                       servers of this ensemble should connect here";
 
-/// Keeps those who only knock from taking every thread, and from keeping a server out: when all places
-/// are taken, the address with the most loses its oldest.
+/// Bounds pending handshakes, so that idle connections cannot exhaust threads or lock a member out.
+/// When all slots are taken, the address with the most loses its oldest.
 #[derive(Debug, Clone, Default)]
 pub(super) struct HandshakeSlots(Arc<Mutex<State>>);
 
@@ -33,7 +33,7 @@ struct PendingConn {
     socket: TcpStream,
 }
 
-/// A place that is free again when it is dropped.
+/// A slot, released on drop.
 #[derive(Debug)]
 pub(super) struct HandshakeSlot {
     slots: HandshakeSlots,
@@ -60,7 +60,7 @@ impl HandshakeSlots {
         Ok(HandshakeSlot { slots: self.clone(), number })
     }
 
-    /// Hangs up on all that have a place, and gives out no more.
+    /// Disconnects all pending connections and refuses new ones.
     pub(super) fn close(&self) {
         let mut state = self.lock();
         state.is_closed = true;
@@ -92,13 +92,13 @@ impl State {
 
 impl PendingConn {
     fn disconnect(&self) {
-        // Fails only for a connection that is gone already.
+        // Fails only if the connection is already closed.
         let _ = self.socket.shutdown(Shutdown::Both);
     }
 }
 
 impl HandshakeSlot {
-    /// Whether its connection was ended to make room.
+    /// Whether the connection was closed to free its slot.
     pub(super) fn is_evicted(&self) -> bool {
         !self.slots.lock().pending_conns.contains_key(&self.number)
     }

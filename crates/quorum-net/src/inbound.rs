@@ -5,22 +5,22 @@ use zab::wire::{Decoded, Error, KnownIds, QuorumPacket};
 
 use super::read_buffer::{ROOM_BYTES, ReadBuffer};
 
-/// What [`Inbound::packets_guess`] goes by.
+/// The average packet size that [`Inbound::packets_guess`] assumes.
 const USUAL_PACKET_BYTES: usize = 512;
 
-/// The largest packet on the quorum port: its data, and who asks.
+/// The largest packet on the quorum port: its data plus the client's identities.
 pub(super) fn packet_max_bytes(limits: Limits) -> usize {
     2 * limits.record_max_bytes()
 }
 
-/// What came from another server and was not looked at yet.
+/// A buffered reader for the messages of another server.
 #[derive(Debug)]
 pub(super) struct Inbound<R> {
     stream: R,
     bytes: ReadBuffer,
     start: usize,
     end: usize,
-    /// The largest message; there is never more room than for two.
+    /// The size limit of a message; the buffer never exceeds twice that.
     max_bytes: usize,
     known: KnownIds,
 }
@@ -39,7 +39,7 @@ impl<R: Read> Inbound<R> {
         &mut self.stream
     }
 
-    /// The stream; what was received and not looked at is lost.
+    /// Returns the stream, discarding buffered bytes.
     pub(super) fn into_stream(self) -> R {
         self.stream
     }
@@ -48,23 +48,23 @@ impl<R: Read> Inbound<R> {
         &self.bytes[self.start..self.end]
     }
 
-    /// Whether the last read used all the room that it had.
+    /// Whether the last read filled the buffer.
     pub(super) fn was_filled(&self) -> bool {
         self.end == self.bytes.len()
     }
 
-    /// About how many packets were received.
+    /// An estimate of the number of buffered packets.
     pub(super) fn packets_guess(&self) -> usize {
         self.received().len().min(ROOM_BYTES).div_ceil(USUAL_PACKET_BYTES)
     }
 
-    /// The first `count` bytes received are done with.
+    /// Discards the first `count` buffered bytes.
     pub(super) fn consume(&mut self, count: usize) {
         self.start += count;
         assert!(self.start <= self.end);
     }
 
-    /// The next whole packet of the quorum port, if it is there.
+    /// Decodes the next quorum packet, if it is complete.
     pub(super) fn next_packet(&mut self, limits: Limits) -> Result<Option<QuorumPacket>, Error> {
         let received = &self.bytes[self.start..self.end];
         let keep = |data: &[u8]| self.bytes.share(data);
@@ -77,10 +77,11 @@ impl<R: Read> Inbound<R> {
         }
     }
 
-    /// Waits for more; 0 is the end of the stream.
+    /// Reads once; 0 is the end of the stream.
     ///
     /// # Errors
-    /// What the stream reports, and [`ErrorKind::InvalidData`] for a message above the limit.
+    ///
+    /// The stream's errors, and [`ErrorKind::InvalidData`] for a message above the limit.
     pub(super) fn fill(&mut self) -> io::Result<usize> {
         let kept = self.start..self.end;
         if kept.len() > self.max_bytes {
@@ -101,7 +102,7 @@ impl<R: Read> Inbound<R> {
     }
 }
 
-/// For streams between messages: first what was received already, then what comes.
+/// Reads raw data between messages, such as a snapshot, starting with the buffered bytes.
 impl<R: Read> Read for Inbound<R> {
     fn read(&mut self, into: &mut [u8]) -> io::Result<usize> {
         if self.received().is_empty() {

@@ -27,82 +27,82 @@ use super::tls::QuorumTls;
 use super::tracker::Tracker;
 use super::transfer::Transfer;
 
-/// What a packet takes beside its data, bytes.
+/// The approximate overhead of a packet.
 const PACKET_BYTES: usize = 64;
 
-/// Half of the first pause between two attempts.
+/// Half of the first backoff between connection attempts.
 const FIRST_PAUSE: Duration = Duration::from_millis(2);
 
-/// After so many attempts in vain observers turn to the leader. Followers that have just found it
-/// need a moment before they serve.
+/// After this many failed attempts an observer falls back to the leader. Observer masters need a
+/// moment after an election before they serve.
 const MASTER_ATTEMPTS: u32 = 10;
 
 const STOPPED: &str = "this server has stopped following";
 const CLOSED: &str = "the leader closed the connection";
 
-/// What a link to the leader has to tell.
+/// An event of a [`LeaderLink`].
 #[derive(Debug)]
 pub enum LeaderEvent {
-    /// There is a connection to this address.
+    /// The connection to this address is established.
     Connected(HostPort),
-    /// The leader said something: all that one read brought, or up to a SNAP and with it.
+    /// The packets of one read, ending early after a SNAP.
     Packets(Vec<FromLeader>),
-    /// Part of the snapshot that SNAP announced has come, or reading waits for the disk.
+    /// Part of a snapshot has arrived, or reading is waiting for the disk.
     Progress,
-    /// The snapshot has come, and its sink has taken it.
+    /// The snapshot is complete and stored.
     SnapshotReceived,
-    /// There is no connection, or none any more, with the reason. The last event.
+    /// The connection failed or closed, with the reason. The last event.
     Disconnected(String),
 }
 
-/// Where the leader's history goes. Called on the thread that reads from the leader.
+/// Stores the leader's history. Called on the thread that reads from the leader.
 pub trait HistorySink: Send + Sync {
-    /// Reads the snapshot up to its signature and with it, and not a byte more: packets follow.
-    /// Small reads cost little, the stream is buffered.
+    /// Reads the snapshot and its signature, and no further: packets follow. The stream is
+    /// buffered.
     ///
     /// # Errors
-    /// A sentence for the log; the connection is closed then.
+    ///
+    /// The reason for the log; the connection is then closed.
     fn receive(&self, zxid: Zxid, stream: &mut dyn Read) -> Result<(), String>;
 
-    /// Gives a channel that is closed when the disk has about reached the packets told so far.
+    /// Returns a channel that closes when the log thread has reached the packets emitted so far.
     fn mark(&self) -> Receiver<()>;
 }
 
-/// Where the leader is, and how long it is looked for.
+/// The addresses, timeouts and security settings of a [`LeaderLink`].
 #[derive(Debug, Clone)]
 pub struct LeaderLinkSettings {
     /// The quorum addresses of the leader; the first that answers is taken.
     pub addresses: Vec<HostPort>,
-    /// Followers that an observer learns from (`observerMasterPort`). The leader is asked only when
-    /// none of them can be reached for a while.
+    /// Observer masters (`observerMasterPort`). The leader is the fallback if none is reachable.
     pub masters: Vec<HostPort>,
-    /// How long to wait before the leader is asked at all.
+    /// The delay before the first attempt.
     pub backoff: Duration,
-    /// How long connecting may take: initLimit, or `connectToLearnerMasterLimit`, in time.
+    /// The connect timeout: initLimit or `connectToLearnerMasterLimit`.
     pub connect_timeout: Duration,
-    /// How often it is tried. The leader may not know yet that it leads: on a busy machine that
-    /// takes more than the 5 attempts of Java, and who gives up leaves it to wait for initLimit.
+    /// The limit of connection attempts. On a busy host the leader may need longer to listen than
+    /// Java's 5 attempts allow, and would then wait until initLimit.
     pub attempts: u32,
-    /// Between two attempts (`zookeeper.leaderConnectDelayDuringRetryMs`).
+    /// The delay between attempts (`zookeeper.leaderConnectDelayDuringRetryMs`).
     pub attempt_pause: Duration,
-    /// Let the system find dead connections (`zookeeper.tcpKeepAlive`).
+    /// TCP keepalive (`zookeeper.tcpKeepAlive`).
     pub keep_alive: bool,
     /// TLS, if this server connects with it.
     pub tls: Option<Arc<QuorumTls>>,
-    /// Logins between servers, if there are any.
+    /// Quorum SASL, if enabled.
     pub sasl: Option<Arc<QuorumSasl>>,
-    /// Who reads the connection from UPTODATE on, in place of its thread.
+    /// Takes over reading from the link's thread after UPTODATE.
     pub reactor: Option<Arc<dyn Reactor>>,
-    /// How much may wait for the leader, bytes; the connection is closed when it is more.
+    /// The limit of the send queue; the connection is closed above it.
     pub waiting_max_bytes: usize,
-    /// How many packets of each direction are remembered for the end of the connection.
+    /// How many recent packets per direction are logged when the connection ends.
     pub tracked_packets_max: usize,
     /// `jute.maxbuffer`.
     pub limits: Limits,
 }
 
 impl LeaderLinkSettings {
-    /// The defaults for a leader at these addresses: Java's, but for the attempts.
+    /// Java's defaults, except for `attempts`.
     pub fn new(addresses: Vec<HostPort>) -> Self {
         LeaderLinkSettings {
             addresses,
@@ -122,7 +122,7 @@ impl LeaderLinkSettings {
     }
 }
 
-/// A connection to the leader. See the [module](super).
+/// A connection to the leader. See the [crate documentation](crate).
 #[derive(Debug)]
 pub struct LeaderLink {
     context: Arc<LinkContext>,
@@ -137,15 +137,16 @@ struct LinkContext {
     shutdown: Shutdown,
     /// The connection, once there is one.
     writing: Mutex<Option<Writer>>,
-    /// Why it ended; the first reason is the true one.
+    /// Why the connection ended; the first reason wins.
     end: Mutex<Option<String>>,
 }
 
 impl LeaderLink {
-    /// Begins to connect.
+    /// Starts connecting in the background.
     ///
     /// # Errors
-    /// When the system has no threads or sockets left.
+    ///
+    /// When threads or sockets are exhausted.
     pub fn connect(
         settings: LeaderLinkSettings,
         sink: Arc<dyn HistorySink>,
@@ -175,7 +176,7 @@ impl LeaderLink {
         Ok(LeaderLink { context })
     }
 
-    /// Sends packets, behind all that was sent before.
+    /// Sends packets in order. Never blocks.
     pub fn send(&self, packets: Vec<FromLearner>) {
         let bytes = packets.iter().map(size_bytes).sum();
         if let Err(waiting) = self.context.sender.send(packets, bytes, &*self.context) {
@@ -205,7 +206,7 @@ impl LinkContext {
         }
     }
 
-    /// Ends the connection; gives the reason that counts.
+    /// Closes the connection; returns the first recorded reason.
     fn close(&self, why: String) -> String {
         let why = lock(&self.end).get_or_insert(why).clone();
         if let Some(writing) = &*lock(&self.writing) {
@@ -224,7 +225,7 @@ impl Encoder<FromLearner> for LinkContext {
         Ok(())
     }
 
-    /// Nothing is large.
+    /// A learner has no bulk transfers.
     fn transfer(&self, _: FromLearner, _: &mut OutBuffer<Writer>) -> Result<(), String> {
         Ok(())
     }
@@ -249,11 +250,11 @@ fn size_bytes(packet: &FromLearner) -> usize {
         }
 }
 
-/// The life of the connection, and why it ended.
+/// Runs the connection; the error is why it ended.
 fn run(context: &Arc<LinkContext>, sink: &dyn HistorySink) -> Result<Infallible, String> {
     let (Stream { reading, mut writing }, address) = find_leader(context)?;
     *lock(&context.writing) = Some(writing.clone());
-    // Whoever said it before may have found no connection to close.
+    // An earlier `stop` found no connection to close.
     if context.shutdown.is_triggered() {
         return Err(STOPPED.to_owned());
     }
@@ -305,7 +306,7 @@ fn find_leader(context: &LinkContext) -> Result<(Stream, HostPort), String> {
             }
             Err(_) => {}
         }
-        // An elected leader listens a moment later: the first pauses are short, and do not count.
+        // A new leader listens a moment later, so the first retries are quick and do not count.
         if pause < settings.attempt_pause {
             pause *= 2;
         } else {
@@ -328,7 +329,7 @@ fn read(
     mut inbound: Inbound<Reader>,
     sink: &dyn HistorySink,
 ) -> Result<Infallible, String> {
-    // Until UPTODATE. Afterwards the clients here would wait, too.
+    // Backpressure ends with UPTODATE; afterwards it would delay this server's clients.
     let mut backpressure = Some(DiskBackpressure::default());
     let mut reactor = context.settings.reactor.as_deref();
     let waits_on = || {
@@ -356,7 +357,7 @@ fn read(
     }
 }
 
-/// Leaves the reading to `reactor` as long as that wants it.
+/// Lets `reactor` read until it drops the connection.
 fn read_in_reactor(
     context: &Arc<LinkContext>,
     reactor: &dyn Reactor,
@@ -370,7 +371,7 @@ fn read_in_reactor(
     register(reactor, inbound, CLOSED, emit).wait()
 }
 
-/// Tells what has come. After a SNAP it gives what the snapshot holds that follows on the stream.
+/// Emits the buffered packets. After a SNAP, returns the zxid of the snapshot that follows.
 fn deliver(
     context: &LinkContext,
     inbound: &mut Inbound<Reader>,

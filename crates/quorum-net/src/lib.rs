@@ -1,16 +1,17 @@
-//! The connections between the servers of an ensemble, as Java 3.5 to 3.9 makes and expects them.
+//! The connections between the servers of an ensemble, compatible with Java 3.5 to 3.9.
 //!
-//! [`ElectionPort`] carries votes between all servers for as long as they live. While a server
-//! leads, its [`LearnerPort`] serves those that follow; a server that follows has a [`LeaderLink`].
-//! What the bytes mean is known by `zab`; here are sockets and threads only.
+//! [`ElectionPort`] carries votes between all servers. A leader or observer master serves learners
+//! on a [`LearnerPort`]; a learner has a [`LeaderLink`]. The protocol is in `zab`; this crate has
+//! only sockets and threads.
 //!
-//! Every connection has a thread that reads and one that writes. What happens is told to a
-//! callback on these threads. It may call anything here, but must never wait for somebody who is
-//! inside of `stop`. A [`Reactor`] may read in place of a thread; `stop` waits for it, too, so what is
-//! told there must not call that.
+//! Every connection has a reader thread and a writer thread, which emit events to a callback. The
+//! callback may call into this crate, but must not wait for a thread that is in `stop`. A
+//! [`Reactor`] can take over reading; `stop` waits for it too, so a callback that runs on the
+//! reactor must not call `stop`.
 //!
-//! Invariant: but for starting and stopping nothing here makes its caller wait.
-//! Invariant: after `stop` has returned nothing is told, sent or taken any more.
+//! Invariant: only starting and stopping block the caller.
+//!
+//! Invariant: after `stop` returns, nothing is emitted, sent or accepted.
 
 mod accept;
 mod backpressure;

@@ -2,27 +2,27 @@ use std::sync::{PoisonError, RwLock};
 
 use credentials::canonical_host;
 
-/// The hosts of an ensemble's servers: only they may log in with Kerberos, for others have tickets,
-/// too.
+/// The hosts of the ensemble's members. Kerberos authentication is restricted to them, because
+/// other hosts of the realm have tickets, too.
 #[derive(Debug, Default)]
 pub struct MemberHosts {
     names: RwLock<Vec<String>>,
-    /// `zookeeper.kerberos.canonicalizeHostNames`: tickets have the names that addresses go by.
+    /// `zookeeper.kerberos.canonicalizeHostNames`: principals contain canonical host names.
     is_canonical: bool,
 }
 
 impl MemberHosts {
-    /// Nobody yet.
+    /// Creates an empty set.
     pub fn new(is_canonical: bool) -> Self {
         MemberHosts { names: RwLock::default(), is_canonical }
     }
 
-    /// The server list has changed, or is about to.
+    /// Replaces the hosts after a committed or pending membership change.
     pub fn replace(&self, names: Vec<String>) {
         *self.names.write().unwrap_or_else(PoisonError::into_inner) = names;
     }
 
-    /// Whether a server of the ensemble is there. May ask for the names of addresses.
+    /// Whether `host` belongs to a member. May block on a reverse DNS lookup.
     pub(super) fn contains(&self, host: &str) -> bool {
         let names = self.names.read().unwrap_or_else(PoisonError::into_inner).clone();
         names.iter().any(|name| name == host)

@@ -2,10 +2,10 @@ use std::io::{self, Write};
 
 use super::stream::Writer;
 
-/// What is sent with one system call, at most and about.
+/// The approximate limit of one write.
 const PIECE_BYTES: usize = 256 << 10;
 
-/// Collects what is to be written, so that it leaves in large pieces.
+/// A write buffer that flushes in large chunks.
 #[derive(Debug)]
 pub(super) struct OutBuffer<W> {
     stream: W,
@@ -17,17 +17,17 @@ impl<W: Write> OutBuffer<W> {
         OutBuffer { stream, bytes: Vec::new() }
     }
 
-    /// Where to append.
+    /// The buffer to append to.
     pub(super) fn bytes(&mut self) -> &mut Vec<u8> {
         &mut self.bytes
     }
 
-    /// Whether it is time to write.
+    /// Whether a full chunk is buffered.
     pub(super) fn is_large(&self) -> bool {
         self.bytes.len() >= PIECE_BYTES
     }
 
-    /// Writes what there is if it is a large piece.
+    /// Flushes if a full chunk is buffered.
     pub(super) fn flush_if_large(&mut self) -> io::Result<()> {
         if self.is_large() { self.flush() } else { Ok(()) }
     }

@@ -2,32 +2,32 @@ use std::ops::{Deref, Range};
 
 use bytes::{Bytes, BytesMut};
 
-/// Room for what one read brings.
+/// The size of a read buffer.
 pub(super) const ROOM_BYTES: usize = 64 << 10;
 
-/// So many buffers of a connection may be held by what was read into them.
+/// The limit of buffers that one connection's packets may keep alive.
 const SHARED_MAX: usize = 16;
 
-/// Memory that a connection reads into, and that its packets point into instead of having a copy.
+/// A read buffer that packets reference instead of copying.
 ///
-/// A packet of a few bytes holds a whole buffer. So there are only a few, each used again when its
-/// packets are gone; while all are held, by a slow disk for example, packets are copies.
+/// Even a small packet keeps a whole buffer alive, so there are only a few, each reused when its
+/// packets are dropped. While all are in use, as with a slow disk, packets are copied.
 #[derive(Debug, Default)]
 pub(super) struct ReadBuffer {
     bytes: Bytes,
-    /// Earlier ones, the latest last.
+    /// Earlier buffers, newest last.
     earlier: Vec<Bytes>,
     /// Whether there will be another buffer for the next read.
     may_share: bool,
 }
 
 impl ReadBuffer {
-    /// `part` of this buffer, to be kept.
+    /// Returns `part` of this buffer, shared if possible and otherwise copied.
     pub(super) fn share(&self, part: &[u8]) -> Bytes {
         if self.may_share { self.bytes.slice_ref(part) } else { Bytes::copy_from_slice(part) }
     }
 
-    /// Begins anew with what is in `kept`, and gives `read` the room behind it.
+    /// Moves `kept` to the front, and gives `read` the space after it.
     pub(super) fn refill<T>(&mut self, kept: Range<usize>, read: impl FnOnce(&mut [u8]) -> T) -> T {
         let filled = kept.len();
         let mut bytes = self.writable(kept);
@@ -44,7 +44,7 @@ impl ReadBuffer {
         result
     }
 
-    /// A buffer that nobody else has, with `kept` at its front.
+    /// An unshared buffer with `kept` at its front.
     fn writable(&mut self, kept: Range<usize>) -> BytesMut {
         let bytes = std::mem::take(&mut self.bytes);
         if bytes.is_empty() || bytes.is_unique() {
@@ -63,7 +63,7 @@ impl ReadBuffer {
         other
     }
 
-    /// The latest: it is the most likely to be in the processor's cache.
+    /// The newest unshared buffer, which is the most likely to be in the CPU cache.
     fn free(&self) -> Option<usize> {
         self.earlier.iter().rposition(Bytes::is_unique)
     }

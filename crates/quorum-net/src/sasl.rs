@@ -1,4 +1,4 @@
-//! Servers log in with SASL before they say anything else to each other.
+//! Quorum SASL: servers authenticate before they exchange votes or packets.
 
 use std::io::{self, ErrorKind, Write as _};
 use std::sync::Arc;
@@ -15,21 +15,20 @@ use super::stream::{HandshakeLimit, Reader, Writer};
 use super::tls::{CANCEL_CHECK_INTERVAL, is_timeout};
 use credentials::{Gate, Identity, IdentityError, Said, Who};
 
-/// Who may connect, and how this server logs in elsewhere.
+/// The SASL configuration for incoming and outgoing quorum connections.
 #[derive(Debug, Clone)]
 pub struct QuorumSasl {
-    /// How others log in.
+    /// Authenticates incoming connections.
     pub gate: Gate,
-    /// Where they may come from.
+    /// The hosts whose Kerberos principals are accepted.
     pub hosts: Arc<MemberHosts>,
-    /// Whether others must log in (`quorum.auth.serverRequireSasl`).
+    /// Whether incoming connections must authenticate (`quorum.auth.serverRequireSasl`).
     pub is_required: bool,
-    /// Who this server is for others; `None` if it does not log in
-    /// (`quorum.auth.learnerRequireSasl`).
+    /// The identity for outgoing connections; `None` without `quorum.auth.learnerRequireSasl`.
     pub identity: Option<Identity>,
 }
 
-/// Why a login between servers failed.
+/// Why quorum authentication failed.
 #[derive(Debug, Error)]
 pub(super) enum AuthError {
     #[error("the connection ended while logging in: {0}")]
@@ -55,7 +54,7 @@ pub(super) enum AuthError {
     NotMember(String),
 }
 
-/// A connection on which somebody logs in.
+/// A connection during its SASL exchange.
 pub(super) struct SaslHandshake<'a> {
     pub(super) inbound: &'a mut Inbound<Reader>,
     pub(super) writing: &'a mut Writer,
@@ -63,7 +62,7 @@ pub(super) struct SaslHandshake<'a> {
 }
 
 impl QuorumSasl {
-    /// Logs in at a server that was connected to, if this one does that.
+    /// Authenticates an outgoing connection, if an identity is configured.
     pub(super) fn authenticate(
         &self,
         mut handshake: SaslHandshake<'_>,
@@ -88,8 +87,8 @@ impl QuorumSasl {
         }
     }
 
-    /// Lets in who has connected. Unless logins are required a failure is only logged: that is how
-    /// an ensemble begins with them while it runs.
+    /// Authenticates an incoming connection. Unless SASL is required a failure is only logged,
+    /// which allows enabling it by a rolling restart.
     pub(super) fn admit(&self, mut handshake: SaslHandshake<'_>) -> Result<(), AuthError> {
         let from = handshake.inbound.stream().remote_address();
         match self.check(&mut handshake) {
@@ -107,7 +106,7 @@ impl QuorumSasl {
         }
         let user = self.exchange(handshake);
         if user.is_err() {
-            // Whether it still listens does not matter.
+            // The other side may have disconnected already.
             let _ = handshake.send(LoginStatus::Refused, Some(Vec::new()));
         }
         user
@@ -128,7 +127,7 @@ impl QuorumSasl {
         }
     }
 
-    /// Whether somebody who has proved who it is may be a server of this ensemble; its name.
+    /// Checks that an authenticated subject is an ensemble member; returns its name.
     fn member(&self, who: Who, acting_as: String) -> Result<String, AuthError> {
         let (name, is_member) = match who {
             Who::User(user) => (user, true),
@@ -163,8 +162,7 @@ impl SaslHandshake<'_> {
         }
     }
 
-    /// Looks at the first bytes and leaves them there. Who says nothing, or hangs up, does not want
-    /// to log in.
+    /// Peeks for a SASL packet. A timeout or end of stream means that there is none.
     fn begins_with_login(&mut self) -> io::Result<bool> {
         let deadline = Instant::now() + self.limit.timeout;
         while LoginPacket::may_begin(self.inbound.received()) {
@@ -180,7 +178,7 @@ impl SaslHandshake<'_> {
         Ok(false)
     }
 
-    /// Waits for more, but not for ever, and only as long as somebody wants to know.
+    /// Reads more bytes, until the deadline or cancellation.
     fn fill(&mut self, deadline: Instant) -> io::Result<()> {
         self.inbound.stream().set_read_timeout(Some(CANCEL_CHECK_INTERVAL))?;
         let result = loop {

@@ -4,7 +4,7 @@ use std::thread::{self, Builder, JoinHandle};
 
 use tracing::error;
 
-/// The threads mostly wait. Only what is touched of a stack costs memory.
+/// Only the pages that a thread touches cost memory.
 const STACK_BYTES: usize = 1 << 20;
 
 /// The threads of one port or link.
@@ -27,8 +27,7 @@ impl ThreadGroup {
         Ok(())
     }
 
-    /// Waits until all have ended, but for the calling one: an event may be what makes its
-    /// receiver stop.
+    /// Joins all threads except the current one, because an event callback may call `stop`.
     pub(super) fn join(&self) {
         loop {
             let threads = std::mem::take(&mut *self.lock());

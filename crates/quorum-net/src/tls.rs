@@ -1,4 +1,4 @@
-//! TLS between servers: who begins, and with which keys.
+//! Quorum TLS: keys, port unification and handshakes.
 
 use std::fmt;
 use std::io::{self, ErrorKind};
@@ -11,38 +11,38 @@ use rustls::{ClientConfig, ClientConnection, Connection, ServerConfig, ServerCon
 
 use net::handshake_failure;
 
-/// What every TLS connection begins with.
+/// The first byte of a TLS connection.
 const TLS_HANDSHAKE: u8 = 0x16;
-/// How often it is asked whether the connection is still wanted.
+/// How often a wait checks for cancellation.
 pub(super) const CANCEL_CHECK_INTERVAL: Duration = Duration::from_millis(50);
 
-/// Whether a server at an address may show a certificate. It may take its time.
+/// Verifies that a certificate matches the connecting server's address. May block.
 pub type CallerCheck = dyn Fn(&CertificateDer<'_>, IpAddr) -> bool + Send + Sync;
 
-/// How servers speak with each other when it is not plain text alone.
+/// The TLS configuration of quorum connections.
 pub struct QuorumTls {
     keys: RwLock<QuorumKeys>,
     /// Whether connections that this server opens have TLS (`sslQuorum`).
     pub connects_with_tls: bool,
-    /// Whether others may come with plain text (`portUnification`).
+    /// Whether incoming plaintext connections are accepted (`portUnification`).
     pub accepts_plaintext: bool,
-    /// How long to wait for the bytes that tell TLS from plain text.
+    /// How long to wait for the first byte, which distinguishes TLS from plaintext.
     pub detection_timeout: Duration,
-    /// Who may connect with a certificate that is trusted; `None` for everybody.
+    /// Client hostname verification; `None` accepts every trusted certificate.
     pub caller_check: Option<Box<CallerCheck>>,
 }
 
-/// The own key and whom to trust, for both directions.
+/// The key and trust configuration for both directions.
 #[derive(Debug, Clone)]
 pub struct QuorumKeys {
-    /// For connections that this server opens.
+    /// For outgoing connections.
     pub connecting: Arc<ClientConfig>,
-    /// For those that others open.
+    /// For incoming connections.
     pub accepting: Arc<ServerConfig>,
 }
 
 impl QuorumTls {
-    /// Both directions with TLS, and no plain text.
+    /// Requires TLS in both directions.
     pub fn new(keys: QuorumKeys) -> Self {
         QuorumTls {
             keys: RwLock::new(keys),
@@ -53,7 +53,7 @@ impl QuorumTls {
         }
     }
 
-    /// Takes other keys for the connections to come.
+    /// Replaces the keys for new connections.
     pub fn set_keys(&self, keys: QuorumKeys) {
         *self.keys.write().unwrap_or_else(PoisonError::into_inner) = keys;
     }
@@ -62,7 +62,7 @@ impl QuorumTls {
         self.keys.read().unwrap_or_else(PoisonError::into_inner).clone()
     }
 
-    /// Agrees with the server called `host` that was connected to. `None` for plain text.
+    /// Performs the client handshake with `host`. `None` for plaintext.
     pub(super) fn connect(
         &self,
         socket: &TcpStream,
@@ -73,7 +73,7 @@ impl QuorumTls {
         if !self.connects_with_tls {
             return Ok(None);
         }
-        // A name that cannot be one in TLS can still be one that the machine knows.
+        // A name that is invalid in TLS may still resolve, so fall back to the IP address.
         let name = match ServerName::try_from(host.to_owned()) {
             Ok(name) => name,
             Err(_) => socket.peer_addr()?.ip().into(),
@@ -82,7 +82,7 @@ impl QuorumTls {
         handshake(session.map_err(io::Error::other)?.into(), socket, timeout, is_wanted).map(Some)
     }
 
-    /// Agrees with whoever has connected. `None` for plain text.
+    /// Performs the server handshake. `None` for plaintext.
     pub(super) fn accept(
         &self,
         socket: &TcpStream,
@@ -114,7 +114,7 @@ impl QuorumTls {
         }
     }
 
-    /// Who says nothing speaks plain text, as in Java.
+    /// As in Java, a connection that sends nothing in time counts as plaintext.
     fn begins_with_tls(
         &self,
         socket: &TcpStream,
@@ -157,7 +157,7 @@ fn handshake(
     Ok(session)
 }
 
-/// Repeats what waits for the socket until it is done, its time is up or nobody wants it any more.
+/// Retries a blocking socket operation until it completes, times out or is cancelled.
 fn retry_until_timeout<T>(
     socket: &TcpStream,
     timeout: Duration,

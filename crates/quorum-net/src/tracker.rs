@@ -1,4 +1,4 @@
-//! The last packets of a connection, for whoever wonders why it ended (`messageTracker.Enabled`).
+//! Logs the last packets of a connection when it ends (`messageTracker.Enabled`).
 //!
 //! Source: `MessageTracker`.
 
@@ -12,7 +12,7 @@ use zab::wire::PacketKind;
 
 type Recent = VecDeque<(Instant, PacketKind)>;
 
-/// Remembers what was said in each direction.
+/// The most recent packet kinds in each direction.
 #[derive(Debug, Default)]
 pub(super) struct Tracker {
     /// How many packets of each direction; 0 remembers nothing and costs nothing.
@@ -45,7 +45,7 @@ impl Tracker {
         recent.push_back((Instant::now(), kind));
     }
 
-    /// Writes down what was said to and by `other` before the connection ended.
+    /// Logs the packets exchanged with `other`.
     pub(super) fn log(&self, other: &str) {
         if self.packets_max == 0 {
             return;

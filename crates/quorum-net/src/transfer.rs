@@ -1,12 +1,12 @@
 use std::io::{self, Read, Write};
 use std::time::{Duration, Instant};
 
-/// How often it is reported that a transfer flows.
+/// The minimum interval between progress reports.
 const REPORT_EVERY: Duration = Duration::from_millis(100);
-/// How much may flow between two looks at the clock.
+/// How many bytes may pass between two reads of the clock.
 const LOOK_EVERY_BYTES: usize = 16 << 10;
 
-/// A stream that says now and then that it flows.
+/// A stream that periodically reports progress.
 pub(super) struct Transfer<'a, S> {
     stream: S,
     on_progress: &'a dyn Fn(),
@@ -23,7 +23,7 @@ impl<'a, S> Transfer<'a, S> {
         &mut self.stream
     }
 
-    /// So many bytes went past.
+    /// Counts transferred bytes.
     pub(super) fn moved(&mut self, bytes: usize) {
         self.since_look_bytes += bytes;
         if self.since_look_bytes < LOOK_EVERY_BYTES {

@@ -35,6 +35,6 @@ impl Clock {
 
 /// Milliseconds since 1970.
 pub(crate) fn wall_ms() -> i64 {
-    // A clock before 1970 is no clock; zero is as good as any number then.
+    // A clock set before 1970 reads as zero.
     SystemTime::now().duration_since(UNIX_EPOCH).map_or(0, |since| since.as_millis() as i64)
 }

@@ -2,14 +2,14 @@ use std::fmt;
 use std::sync::Arc;
 use std::thread;
 
-/// Why a running server has to end.
+/// A fatal error of a running server.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub enum Failure {
     /// The transaction log cannot be written.
     Log(String),
-    /// A thread ended that must not.
+    /// An essential thread has exited.
     Thread(&'static str),
-    /// Nobody can vote with this server.
+    /// The election port cannot be opened.
     ElectionPort(String),
 }
 
@@ -23,7 +23,7 @@ impl fmt::Display for Failure {
     }
 }
 
-/// Where threads report that the server has to end.
+/// The callback through which threads report fatal errors.
 #[derive(Clone)]
 pub(crate) struct FailureSink(Arc<dyn Fn(Failure) + Send + Sync>);
 
@@ -37,7 +37,7 @@ impl FailureSink {
     }
 }
 
-/// Reports it when `body` panics: a server without this thread must not look alive.
+/// Reports a panic of `body`: a server that has lost a thread must not appear healthy.
 pub(crate) fn guarded(
     name: &'static str,
     failures: &FailureSink,
@@ -64,8 +64,8 @@ mod tests {
 
     use super::*;
 
-    /// Bytes that the network had changed ended one thread of a server at PagerDuty. All others went on,
-    /// and nobody took over from it.
+    /// At PagerDuty, corrupted packets killed one thread of a server. The others kept running, so
+    /// no failover happened.
     #[test]
     fn a_server_ends_when_it_loses_a_thread() {
         let (report, reported) = mpsc::channel();

@@ -1,4 +1,4 @@
-//! From the configuration to what the parts of a server want to know.
+//! Translates the configuration into the settings of each component.
 
 use std::path::{Path, PathBuf};
 use std::sync::Arc;
@@ -19,7 +19,7 @@ use zab::Replays;
 
 /// The upper limit of `nio.numSelectorThreads` and of its default.
 const IO_THREADS_MAX: usize = 64;
-/// Session ids of a standalone server say 1, although it reports 0.
+/// A standalone server's session ids contain server id 1, although it reports 0.
 const STANDALONE: ServerId = ServerId(1);
 
 pub(crate) fn peer(config: &Config, io_threads: u16, limits: Limits, seed: u64) -> Settings {
@@ -56,7 +56,7 @@ pub(crate) fn peer(config: &Config, io_threads: u16, limits: Limits, seed: u64) 
     }
 }
 
-/// `nio.numSelectorThreads`, or by default one for each processor that the log thread leaves.
+/// `nio.numSelectorThreads`; by default the number of CPUs minus one for the log thread.
 pub(crate) fn io_threads(config: &Config, processors: usize) -> usize {
     io_thread_count(config.properties.value("zookeeper.nio.numSelectorThreads"), processors)
 }
@@ -183,7 +183,7 @@ fn ephemeral(config: &Config) -> EphemeralRules {
     }
 }
 
-/// What stands for `user:password` in ACLs of the scheme digest, and in `superDigest`.
+/// The id of `user:password` in digest ACLs and in `superDigest`.
 pub fn digest_id(config: &Config, user_and_password: &str) -> String {
     peer::auth::digest_id(algorithm(config.auth.digest_algorithm), user_and_password)
 }

@@ -141,7 +141,7 @@ fn snapshots_want_credentials_for_the_root() {
     }
     only(perms::ALL, "10.0.0.1");
     assert_eq!(as_who(&[ALL_ON_ROOT]), refused);
-    // CVE-2024-51504: whoever named the right address in a header was let in.
+    // CVE-2024-51504: a spoofed address header was enough to authenticate.
     let pretends = [("Authorization", "ip"), ("X-Forwarded-For", "10.0.0.1")];
     assert_eq!(as_who(&pretends), refused);
 }
@@ -226,7 +226,7 @@ fn what_is_switched_off_or_too_frequent_says_so_by_its_status() {
     }
 }
 
-/// ZOOKEEPER-5050: whoever reached the machine could read paths and settings, unless told otherwise.
+/// ZOOKEEPER-5050: by default, any host could read paths and settings.
 #[test]
 fn zk5050_only_this_machine_is_answered_unless_told_otherwise() {
     let server = Running::start(&[], "");

@@ -1,4 +1,4 @@
-//! What the members of an ensemble tell operators.
+//! The admin commands and metrics of ensemble members.
 
 mod common;
 
@@ -15,7 +15,7 @@ use tempfile::TempDir;
 use testkit::client::{Client, Hello, PATIENCE, request};
 use testkit::process::{four_letter_word, free_port};
 
-/// The root of a new tree lets everybody do everything, but wants to know a name.
+/// The root of a new tree has an open ACL, but the command still requires credentials.
 const ANYBODY: (&str, &str) = ("Authorization", "digest any:body");
 
 /// Two voters and an observer, in this process.
@@ -259,7 +259,7 @@ fn a_follower_tells_its_local_sessions_from_others() {
     ensemble.servers.into_iter().for_each(Server::stop);
 }
 
-/// One member with another tree would be the end of the ensemble's agreement.
+/// Restoring one member would make it diverge from the ensemble.
 #[test]
 fn a_member_is_not_restored_while_others_run() {
     let ensemble = Ensemble::start("");

@@ -1,4 +1,4 @@
-//! Every admin command beside the Java server's, where that is installed.
+//! Compares every admin command with the Java server's, if that is installed.
 
 mod common;
 

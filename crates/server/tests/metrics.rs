@@ -1,4 +1,4 @@
-//! Metrics: each moves when its thing happens, in all three places where they are shown.
+//! Metrics in `mntr`, the `monitor` command and the Prometheus page.
 
 mod common;
 

@@ -1,4 +1,4 @@
-//! Metrics that move when something goes wrong: each is driven by its trouble.
+//! The metrics of failures and rejections.
 
 mod common;
 
@@ -65,7 +65,7 @@ fn requests_that_wait_in_line() {
         let hello = Hello::with_timeout_ms(timeout_ms);
         let mut client = Client::connect(server.address(), &hello).unwrap();
         let set = request::set_data(Some("/"), Some(b"x"), -1);
-        // The server may have given the session up already.
+        // The session may have expired already.
         let _ = client.send_all((0..500).map(|_| (OpCode::SetData, &set[..])));
         client
     };

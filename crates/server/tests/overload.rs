@@ -1,4 +1,4 @@
-//! Clients that ask for too much, or for nonsense.
+//! Overload and malformed client input.
 
 mod common;
 
@@ -122,7 +122,7 @@ fn a_connection_without_a_session_is_closed_after_a_while() {
 
 const PATIENT: &str = "maxSessionTimeout=600000";
 
-/// While it only reads, nothing is heard of it, and a busy machine takes its time.
+/// A client with a long session timeout: it sends no pings while it reads.
 fn patient_client(server: &Running) -> Client {
     Client::connect(server.address(), &Hello::with_timeout_ms(600_000)).unwrap()
 }
@@ -201,12 +201,12 @@ fn a_client_that_counts_a_large_tree_again_and_again_lets_others_pass() {
     assert!(sent < COUNTS, "all of them came first");
 }
 
-/// A watcher that is told less than happened would never know; one that is hung up on looks again.
+/// A watcher cannot notice a dropped event, but it resynchronizes after a disconnect.
 #[test]
 fn a_watcher_that_reads_nothing_is_closed_and_nothing_is_left_out() {
     let server = Running::start(&[PATIENT], "");
     let (mut writer, mut watcher) = (patient_client(&server), patient_client(&server));
-    // Events name the path; a long one fills what the system keeps for the watcher, too.
+    // Events contain the path, so a long one quickly fills the socket buffers.
     let path = format!("/{}", "n".repeat(900_000));
     writer.create(&path, b"", 0).unwrap();
     watcher.call(OpCode::AddWatch, &request::path_version(Some(&path), 0)).unwrap();
@@ -251,8 +251,8 @@ fn throttled_requests_are_answered_in_order() {
     }
 }
 
-/// Sends more writes than are answered at once, and does not wait. The server may give up a session
-/// so short at any time, on a busy machine before it has begun.
+/// Pipelines many writes without waiting for replies. So short a session may expire at any time,
+/// even during the handshake.
 fn flood(server: &Running) -> Option<Client> {
     let mut client = Client::connect(server.address(), &Hello::with_timeout_ms(1)).ok()?;
     let set = request::set_data(Some("/"), Some(b"x"), -1);

@@ -1,4 +1,4 @@
-//! Clients log in with DIGEST-MD5 (`ZooKeeperServer.processSasl`).
+//! Client authentication with DIGEST-MD5 (`ZooKeeperServer.processSasl`).
 
 mod common;
 
@@ -53,7 +53,7 @@ fn who_logs_in_has_a_name_in_acls() {
     assert_eq!(malformed.unwrap_err().code(), Some(ErrorCode::InvalidAcl));
 }
 
-/// Nobody can tell a name that is not there, and no attempt leaves anything to the next one
+/// An unknown user is indistinguishable from a wrong password, and attempts share no state
 /// (ZOOKEEPER-4839).
 #[test]
 fn a_wrong_password_and_an_unknown_name_end_the_connection() {
@@ -155,7 +155,7 @@ fn what_cannot_be_meant_stops_the_start() {
     assert!(kerberos.contains("section Server: a service needs a keytab"), "{kerberos}");
     let malformed = why("Server {\n  x", "");
     assert!(malformed.contains("jaas.conf") && malformed.contains("line 2"), "{malformed}");
-    // ZOOKEEPER-4889, 5043: Java went on with what is forbidden.
+    // ZOOKEEPER-4889, 5043: Java kept using the forbidden mechanism.
     let forbidden = why(LOGINS, "-Dzookeeper.fips-mode=true");
     assert!(forbidden.contains("forbids DIGEST-MD5"), "{forbidden}");
 }

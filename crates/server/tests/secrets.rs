@@ -1,4 +1,4 @@
-//! What a client may not read, it does not learn by other ways.
+//! Data that ACLs protect does not leak through other requests.
 
 mod common;
 
@@ -14,7 +14,7 @@ fn bob(server: &Running) -> Client {
     bob
 }
 
-/// CVE-2024-23944: a persistent watch told the names of nodes that its owner could not see.
+/// CVE-2024-23944: a persistent watch leaked the names of nodes that its owner could not read.
 #[test]
 fn a_watch_does_not_tell_of_hidden_nodes() {
     let server = Running::start(&[], "");

@@ -11,7 +11,7 @@ use testkit::java::skip;
 use testkit::keys::{Keys, PASSWORD};
 use testkit::process::Error;
 
-/// Keys, unless something is missing on this machine.
+/// Test keys; `None` if a required tool is missing.
 fn keys(test: &str) -> Option<Keys> {
     let missing = |what: &str| Error::PeerMissing {
         what: what.to_owned(),
@@ -40,7 +40,7 @@ fn curl(keys: &Keys, address: SocketAddr, path: &str, more: &[&str]) -> Result<S
     }
 }
 
-/// A server with these lines and a key store for other servers.
+/// A server with these lines and a quorum key store.
 fn start(keys: &Keys, lines: &[&str]) -> Running {
     keys.pkcs12("server", &[]).unwrap();
     keys.trust_store("jks", "JKS").unwrap();

@@ -1,4 +1,4 @@
-//! The port for TLS, and what it knows of its clients.
+//! The TLS client port and x509 authentication.
 
 mod common;
 
@@ -37,7 +37,7 @@ fn secure_address(server: &Running) -> SocketAddr {
     server.server().secure_address().unwrap()
 }
 
-/// What a client with this key trusts and shows.
+/// The TLS configuration of a client with this key.
 fn tls(keys: &Keys, name: &str) -> Arc<ClientConfig> {
     let (own, trust) = (keys.text(&format!("{name}.pem")), keys.text("ca.pem"));
     let value = |name: &str| match name {
@@ -78,7 +78,7 @@ async fn a_client_is_who_its_certificate_says() {
     let admin = server.server().admin_address().unwrap();
     let shown = get(admin, "/commands/connections").json();
     assert_eq!(shown["secure_connections"].as_array().unwrap().len(), 2);
-    // Each port tells of its own.
+    // Each port lists only its own connections.
     let session = format!("sid={},", client.session().id);
     assert!(!server.word("cons").contains(&session));
     let (port, patience) = (secure_address(&server).port(), Duration::from_secs(10));
@@ -178,7 +178,7 @@ async fn changed_keys_are_taken_up() {
     let server = start(&keys, &["client.certReload=true"]);
     let address = secure_address(&server);
     let before = connect(&keys, "client", address).await.unwrap();
-    // Another authority, and whom it vouches for.
+    // A certificate from an untrusted CA.
     let others = Keys::make().unwrap();
     others.pkcs12("server", &[]).unwrap();
     for name in ["ca.pem", "server.p12"] {

@@ -192,14 +192,13 @@ fn a_silent_session_expires_with_its_ephemerals() {
     assert!(matches!(resumed, Err(Error::SessionRefused)));
 }
 
-/// ZOOKEEPER-1049, 1669, 3169: everybody came back at once, and sessions ended that had done nothing
-/// wrong.
+/// ZOOKEEPER-1049, 1669, 3169: healthy sessions expired when all clients reconnected at once.
 #[test]
 fn zk1049_thousands_come_back_at_once_and_keep_their_sessions() {
     const ALL: usize = 3000;
     let lines = ["maxClientCnxns=0", "maxSessionTimeout=600000"];
     let mut server = Running::start(&lines, SEVERAL_IO_THREADS);
-    // Every third one stays away, and ends.
+    // Every third session does not reconnect, and expires.
     let timeout_ms = |n: usize| if n.is_multiple_of(3) { 400 } else { 600_000 };
     let hellos: Vec<_> = (0..ALL).map(|n| Hello::with_timeout_ms(timeout_ms(n))).collect();
     let mut sessions = greet_all(&server, &hellos);

@@ -23,14 +23,14 @@ pub(super) struct ElectionContext {
     /// Set once an own host name resolves, or the port stops. No vote is sent before: a server
     /// that cannot listen could win the election and then not lead.
     pub(super) may_connect: OnceLock<()>,
-    /// Those who accept connections.
+    /// The threads that accept connections.
     pub(super) listeners: ThreadGroup,
     /// All other threads.
     pub(super) threads: ThreadGroup,
     pub(super) log_limiter: LogRateLimiter,
     events: Arc<dyn Fn(ElectionEvent) + Send + Sync>,
     peers: Mutex<BTreeMap<ServerId, Arc<Peer>>>,
-    /// For connections that have not said yet who they are.
+    /// Limits the connections that have not completed their handshake.
     pub(super) slots: HandshakeSlots,
     last_number: AtomicU64,
     next_anonymous: AtomicI64,
@@ -66,7 +66,7 @@ impl ElectionContext {
         }
     }
 
-    /// Tells what has become of the connection to a peer.
+    /// Emits the pending link changes of a peer.
     pub(super) fn emit_changes(&self, peer: &Peer) {
         peer.emit_changes(|change| {
             self.emit(match change {
@@ -76,7 +76,7 @@ impl ElectionContext {
         });
     }
 
-    /// A number for a connection.
+    /// A unique connection number.
     pub(super) fn next_number(&self) -> u64 {
         self.last_number.fetch_add(1, Relaxed) + 1
     }
@@ -94,7 +94,7 @@ impl ElectionContext {
         self.lock_peers().values().cloned().collect()
     }
 
-    /// Forgets a peer that is over.
+    /// Removes a peer that has ended.
     pub(super) fn remove(&self, peer: &Arc<Peer>) {
         let mut peers = self.lock_peers();
         if peers.get(&peer.id).is_some_and(|known| Arc::ptr_eq(known, peer)) {

@@ -1,4 +1,4 @@
-//! Connections that others open: who is it, and what becomes of the connection.
+//! The handshake of incoming election connections.
 
 use std::io::{self, ErrorKind};
 use std::net::{IpAddr, SocketAddr, TcpStream};
@@ -19,7 +19,7 @@ use crate::inbound::Inbound;
 use crate::sasl::{AuthError, SaslHandshake};
 use crate::stream::{HandshakeLimit, Reader, Stream};
 
-/// Why a connection to the election port is closed again.
+/// Why an incoming election connection is rejected.
 #[derive(Debug, Error)]
 enum Refusal {
     #[error("{0}; only servers of this ensemble should connect here")]
@@ -46,7 +46,7 @@ enum Refusal {
 }
 
 impl Refusal {
-    /// What the log is not to hear twice.
+    /// The key for rate-limiting the log.
     fn kind(&self) -> &'static str {
         match self {
             Refusal::Garbage(_) | Refusal::Silent(_) => "garbage",
@@ -61,7 +61,7 @@ impl Refusal {
     }
 }
 
-/// Takes a connection on a thread of its own.
+/// Handles an accepted connection on a new thread.
 pub(super) fn receive(context: &Arc<ElectionContext>, socket: TcpStream, from: SocketAddr) {
     let handler = context.clone();
     let spawned = context.slots.take(&socket, from.ip()).and_then(|slot| {
@@ -109,7 +109,7 @@ fn handshake(
     receive_server(context, server, has_address, link, inbound)
 }
 
-/// Who it is, and whether it may come in.
+/// Reads the initial message and authenticates its sender.
 fn identify(
     context: &ElectionContext,
     handshake: SaslHandshake<'_>,
@@ -121,7 +121,7 @@ fn identify(
     Ok(initial_message)
 }
 
-/// `None` for a connection without a single byte: somebody has looked whether the port is open.
+/// `None` if the connection closes without sending a byte, as a TCP probe does.
 fn read_initial_message(
     context: &ElectionContext,
     inbound: &mut Inbound<Reader>,
@@ -143,12 +143,12 @@ fn read_initial_message(
     }
 }
 
-/// An address that means "all of this machine" is of no use elsewhere.
+/// A wildcard address cannot be connected to from another host.
 fn is_usable(address: &HostPort) -> bool {
     !address.host.parse::<IpAddr>().is_ok_and(|ip| ip.is_unspecified())
 }
 
-/// Keeps the connection of a server with a bigger id, calls a smaller one back.
+/// Keeps the connection of a server with a higher id; calls one with a lower id back.
 fn receive_server(
     context: &Arc<ElectionContext>,
     server: ServerId,
@@ -168,7 +168,7 @@ fn receive_server(
             None if is_anonymous => {
                 add_non_member(context, id).ok_or(Refusal::TooManyNonMembers)?
             }
-            // Whatever speaks another protocol looks like a server that does not say where it is.
+            // Bytes of another protocol decode as a server id without an address.
             None if !has_address || id.0 < 0 => return Err(Refusal::Unknown(id.0)),
             None => receive_non_member(context, id)?,
         };
@@ -182,14 +182,14 @@ fn receive_server(
                 return Ok(());
             }
             Offered::Rejected => return Err(Refusal::DuplicateId(id.0)),
-            // A stranger whose last connection has just ended.
+            // A non-member whose last connection has just ended.
             Offered::Over => context.remove(&peer),
         }
     }
     Ok(())
 }
 
-/// A server that is no member may want to become one, and asks who leads.
+/// Accepts a non-member, which may be looking for the leader in order to join.
 fn receive_non_member(context: &Arc<ElectionContext>, id: ServerId) -> Result<Arc<Peer>, Refusal> {
     if !context.settings.accepts_non_members {
         return Err(Refusal::Unknown(id.0));

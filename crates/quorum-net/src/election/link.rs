@@ -11,26 +11,26 @@ use super::peer::{Link, Offered, Peer};
 use crate::inbound::Inbound;
 use crate::stream::Reader;
 
-/// A message with its length.
+/// The largest message, including its length prefix.
 pub(super) const MESSAGE_MAX_BYTES: usize = ELECTION_MESSAGE_MAX_BYTES + 4;
 
-/// A vote that the other machine has not confirmed after this time is lost: after a cut in the
-/// network a new connection is up sooner than the system repeats itself on the old one.
+/// Closes a connection whose data stays unacknowledged this long: after a partition, reconnecting
+/// is faster than TCP's retransmission backoff.
 pub(super) const TCP_USER_TIMEOUT: Duration = Duration::from_secs(10);
 
-/// Makes a connection the one to its peer, if it is wanted.
+/// Offers a connection to its peer, and emits `LinkUp` if the peer takes it.
 pub(super) fn attach(context: &ElectionContext, peer: &Peer, link: Link) -> Offered {
     let offered = peer.offer(link);
     if offered == Offered::Taken {
         info!("Election connection to server {} established", peer.id.0);
-        // It may have called from a new address, and be needed there as a leader.
+        // The peer may have a new IP address, which is needed if it becomes the leader.
         peer.configured().iter().for_each(|address| net::refresh_host(&address.host));
         context.emit_changes(peer);
     }
     offered
 }
 
-/// Reads from the connection as long as it lives.
+/// Reads from the connection until it closes.
 pub(super) fn serve_link(
     context: &ElectionContext,
     peer: &Peer,
@@ -49,7 +49,7 @@ pub(super) fn detach(context: &ElectionContext, peer: &Peer, link: &Link, why: &
     }
 }
 
-/// Reads votes until the connection ends; gives why it has.
+/// Reads notifications until the connection ends; returns the reason.
 fn read_notifications(
     context: &ElectionContext,
     peer: &Peer,
@@ -62,7 +62,7 @@ fn read_notifications(
                 Ok(Ok(notification)) => {
                     context.emit(ElectionEvent::Notification { from: peer.id, notification });
                 }
-                // Java goes on with the next one, too.
+                // Java also skips an undecodable notification.
                 Ok(Err(error)) => {
                     if context.log_limiter.is_news("vote", peer.id.0) {
                         let (server, from) = (peer.id.0, inbound.stream().remote_address());

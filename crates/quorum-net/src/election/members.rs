@@ -11,7 +11,7 @@ use super::context::ElectionContext;
 use super::peer::Peer;
 use super::send_worker;
 
-/// How many servers that are no members may be connected.
+/// The limit of connected non-members.
 const NON_MEMBERS_MAX: usize = 100;
 
 pub(super) fn add_member(
@@ -24,8 +24,7 @@ pub(super) fn add_member(
     send_worker::start(context, peer)
 }
 
-/// Makes these the members. In one step: whoever connects meanwhile is either found here or finds
-/// itself among them.
+/// Replaces the members atomically, so that a concurrent connection never creates a second peer.
 pub(super) fn set_members(
     context: &Arc<ElectionContext>,
     members: &BTreeMap<ServerId, Vec<HostPort>>,
@@ -42,16 +41,16 @@ pub(super) fn set_members(
     Ok(())
 }
 
-/// Takes in a server that is no member, if there is room.
+/// Adds a non-member, unless the limit is reached.
 pub(super) fn add_non_member(context: &Arc<ElectionContext>, id: ServerId) -> Option<Arc<Peer>> {
     let mut peers = context.lock_peers();
-    // Under the lock, so that whoever says it finds all peers that there will be.
+    // Checked under the lock, so that `stop` sees every peer.
     if context.shutdown.is_triggered()
         || peers.len() >= context.settings.members.len() + NON_MEMBERS_MAX
     {
         return None;
     }
-    // It may have connected twice, or have become a member in this moment.
+    // It may have connected twice, or just have become a member.
     if let Some(known) = peers.get(&id) {
         return Some(known.clone());
     }

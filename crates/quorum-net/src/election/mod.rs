@@ -1,5 +1,5 @@
-//! The election port: one connection between each two servers, which the one with the bigger id
-//! opens. The smaller one only knocks: it connects, says who it is and closes, and is called back.
+//! The election port: one connection per pair of servers, opened by the one with the higher id. The
+//! other requests a callback: it connects, sends its initial message and closes.
 //!
 //! Source: `QuorumCnxManager`.
 
@@ -20,20 +20,20 @@ pub use settings::ElectionSettings;
 
 use super::PortError;
 
-/// What an election port has to tell.
+/// An event of an [`ElectionPort`].
 #[derive(Debug)]
 pub enum ElectionEvent {
-    /// A notification came.
+    /// A notification was received.
     Notification {
-        /// Who sent it.
+        /// The sender.
         from: ServerId,
-        /// What it says.
+        /// The notification.
         notification: Notification,
     },
-    /// There is a connection to this server, maybe instead of another one.
+    /// A connection to this server is established; it may replace an earlier one.
     LinkUp(ServerId),
-    /// The connection to this server is gone, or nothing answers at its address.
+    /// The connection to this server has closed, or the server is unreachable.
     LinkDown(ServerId),
-    /// An own address is not to be had. Java ends the process now, with exit code 14.
+    /// No election address can be bound. Java exits with code 14 in this case.
     PortFailed(PortError),
 }

@@ -7,22 +7,22 @@ use zab::wire::{HostPort, Notification};
 
 use crate::stream::Writer;
 
-/// The pauses between attempts to connect double from the first to the last of these.
+/// The bounds of the exponential backoff between connection attempts.
 const BACKOFF_MIN: Duration = Duration::from_millis(100);
 const BACKOFF_MAX: Duration = Duration::from_secs(3);
-/// How long a server that was knocked at may take to call back before it is knocked at again:
-/// Java drops the connection it has for every knock.
+/// How long to wait for a callback before requesting another: Java drops its current connection on
+/// every request.
 const CALLBACK_TIMEOUT: Duration = Duration::from_secs(1);
-/// Within this time after a connection was made a knock has crossed it on its way, and another
-/// server that says it is the same one is the one that is turned away.
+/// While a connection is this new, a callback request is assumed to have crossed it, and a second
+/// server with the same id is rejected.
 const YOUNG: Duration = Duration::from_secs(1);
-/// A connection that lived this long is no sign of a storm.
+/// A connection that has lasted this long resets the backoff.
 const STABLE: Duration = Duration::from_secs(10);
-/// What was said longer ago is not said again on a new connection: it is about an election that
-/// is over, and a server that has just started would believe it.
+/// Older notifications are not resent on a new connection: they belong to a finished election, and
+/// would mislead a server that has just started.
 const REPEAT_MAX_AGE: Duration = Duration::from_secs(10);
 
-/// Another server, as far as its election connection goes.
+/// The election connection state for one other server.
 #[derive(Debug)]
 pub(super) struct Peer {
     pub(super) id: ServerId,
@@ -32,23 +32,23 @@ pub(super) struct Peer {
 
 #[derive(Debug)]
 struct State {
-    /// Where the server list has it; empty for a server that is no member.
+    /// The addresses in the server list; empty for a non-member.
     configured: Vec<HostPort>,
     link: Option<Link>,
-    /// What is to be said.
+    /// The next notification to send.
     waiting: Option<Outgoing>,
-    /// What was said last.
+    /// The last notification sent.
     last: Option<Outgoing>,
-    /// Where the server says that it listens.
+    /// The addresses in the server's initial message.
     announced: Vec<HostPort>,
     wants_link: bool,
     backoff: Duration,
     connect_at: Instant,
     is_known_down: bool,
-    /// What has become of the connection and was not told yet.
+    /// Link changes that have not been emitted yet.
     changes: VecDeque<Change>,
     is_emitting: bool,
-    /// It was in touch, or is a member: a stranger is served until its last connection ends.
+    /// The server has connected at least once. A non-member ends with its last connection.
     has_begun: bool,
     is_over: bool,
 }
@@ -65,30 +65,30 @@ struct Outgoing {
     at: Instant,
 }
 
-/// A connection that votes travel on.
+/// An established election connection.
 #[derive(Debug, Clone)]
 pub(super) struct Link {
     pub(super) number: u64,
     pub(super) writing: Writer,
-    /// Where the other server says that it listens; empty if it was not asked.
+    /// The addresses that the other server announced; empty if unknown.
     pub(super) announced: Vec<HostPort>,
     pub(super) since: Instant,
 }
 
-/// What the thread of a peer has to do.
+/// The next task of a peer's send worker.
 #[derive(Debug)]
 pub(super) enum Job {
     Send(Notification, Link),
     Connect(Vec<HostPort>),
 }
 
-/// What became of a connection that was offered.
+/// The result of [`Peer::offer`].
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub(super) enum Offered {
     Taken,
     /// Another server with the same id has just connected.
     Rejected,
-    /// The peer is not served any more.
+    /// The peer has ended.
     Over,
 }
 
@@ -112,14 +112,14 @@ impl Peer {
         Peer { id, state: Mutex::new(state), changed: Condvar::new() }
     }
 
-    /// The server list has changed: the peer may have moved, become a member, or be none any more.
-    /// False if this one is not served any more.
+    /// Applies a membership change; `addresses` is empty for a non-member. Returns false if the
+    /// peer has ended.
     pub(super) fn configure(&self, addresses: Vec<HostPort>) -> bool {
         let mut state = self.lock();
         if state.is_over || state.configured == addresses {
             return !state.is_over;
         }
-        // What it said of itself before may be what has changed.
+        // The announced addresses may be stale now.
         state.announced.clear();
         state.configured = addresses;
         state.wants_link &= state.is_member();
@@ -129,7 +129,7 @@ impl Peer {
         true
     }
 
-    /// Where the server list has it.
+    /// The addresses in the server list.
     pub(super) fn configured(&self) -> Vec<HostPort> {
         self.lock().configured.clone()
     }
@@ -147,7 +147,7 @@ impl Peer {
         self.changed.notify_one();
     }
 
-    /// The server has a bigger id, or this one has called it: from now on this is its connection.
+    /// Makes `link` the peer's connection, replacing any earlier one.
     pub(super) fn offer(&self, mut link: Link) -> Offered {
         let mut state = self.lock();
         if state.is_over {
@@ -173,8 +173,8 @@ impl Peer {
         Offered::Taken
     }
 
-    /// A server with a smaller id wants to be called; it knows of no connection. Gives whether
-    /// another one that says it is the same has one.
+    /// Handles the callback request of a server with a lower id. Returns whether another server
+    /// with the same id is connected.
     pub(super) fn callback_requested(&self, announced: Vec<HostPort>) -> bool {
         let mut state = self.lock();
         let mut is_duplicate = false;
@@ -189,7 +189,7 @@ impl Peer {
         state.announced = announced;
         state.wants_link = true;
         state.has_begun = true;
-        // It is there again, so the pauses of the time before are over.
+        // The server is up again, so reset the backoff.
         let backoff = state.backoff.min(BACKOFF_MIN);
         let saved = state.backoff - backoff;
         state.connect_at -= saved;
@@ -198,14 +198,14 @@ impl Peer {
         is_duplicate
     }
 
-    /// Whether it was still this connection that has ended.
+    /// Records the end of a connection; returns whether it was the current one.
     pub(super) fn lost(&self, number: u64, me: ServerId) -> bool {
         let mut state = self.lock();
         let Some(link) = state.link.take_if(|link| link.number == number) else { return false };
         if link.since.elapsed() >= STABLE {
             state.backoff = Duration::ZERO;
         }
-        // Whoever opens the connections opens the next one.
+        // The server with the higher id reconnects.
         state.wants_link = state.is_member() && self.id < me && !state.is_over;
         state.is_known_down = true;
         state.changes.push_back(Change::Down);
@@ -213,7 +213,7 @@ impl Peer {
         true
     }
 
-    /// Nothing answers. A stranger is not tried again.
+    /// Records a failed connection attempt. A non-member is not retried.
     pub(super) fn unreachable(&self) {
         let mut state = self.lock();
         state.wants_link &= state.is_member();
@@ -222,8 +222,8 @@ impl Peer {
         }
     }
 
-    /// Tells what has become of the connection, in order and with no lock held. What changes
-    /// while another thread is at it is told there.
+    /// Emits link changes in order, without holding the lock. If another thread is already
+    /// emitting, that thread also emits the new changes.
     pub(super) fn emit_changes(&self, emit: impl Fn(Change)) {
         let mut state = self.lock();
         if std::mem::replace(&mut state.is_emitting, true) {
@@ -237,20 +237,20 @@ impl Peer {
         state.is_emitting = false;
     }
 
-    /// It was asked to call back.
+    /// Records that this server has requested a callback.
     pub(super) fn requested_callback(&self) {
         let mut state = self.lock();
         state.backoff = state.backoff.max(CALLBACK_TIMEOUT);
         state.connect_at = Instant::now() + state.backoff;
     }
 
-    /// Whether an attempt to connect still makes sense.
+    /// Whether a connection attempt is still needed.
     pub(super) fn wants_link(&self) -> bool {
         let state = self.lock();
         state.wants_link && !state.is_over
     }
 
-    /// Waits for something to do; `None` when there will be nothing any more.
+    /// Waits for the next job; `None` once the peer has ended.
     pub(super) fn next_job(&self) -> Option<Job> {
         let mut state = self.lock();
         while !state.is_over {
@@ -275,7 +275,7 @@ impl Peer {
         None
     }
 
-    /// Closes its connection for good.
+    /// Ends the peer and closes its connection.
     pub(super) fn end(&self) {
         let mut state = self.lock();
         state.is_over = true;
@@ -308,8 +308,7 @@ impl State {
         !self.configured.is_empty()
     }
 
-    /// Where to try, the last word of the server itself first; each attempt makes the next pause
-    /// longer.
+    /// The addresses to try, announced ones first. Each call doubles the backoff.
     fn addresses(&mut self) -> Vec<HostPort> {
         self.backoff = (self.backoff * 2).clamp(BACKOFF_MIN, BACKOFF_MAX);
         self.connect_at = Instant::now() + self.backoff;
@@ -338,7 +337,7 @@ impl Link {
     }
 }
 
-/// Whether two servers cannot be the same one by where they say that they listen.
+/// Whether the announced addresses show that these are two different servers.
 fn differ(one: &[HostPort], other: &[HostPort]) -> bool {
     !one.is_empty() && !other.is_empty() && one != other
 }
@@ -369,9 +368,9 @@ mod tests {
         let peer = Peer::new(ServerId(3), announced(1));
         assert_eq!(peer.offer(link(1, 1, young)), Offered::Taken);
         assert_eq!(peer.offer(link(2, 2, young)), Offered::Rejected);
-        // The same server may connect as often as it likes.
+        // The same server may reconnect at any time.
         assert_eq!(peer.offer(link(3, 1, Instant::now() - 2 * YOUNG)), Offered::Taken);
-        // Nobody knows whether the old connection still has somebody at its end.
+        // An old connection may be dead, so it is replaced.
         assert_eq!(peer.offer(link(4, 2, young)), Offered::Taken);
         assert!(!peer.lost(3, ServerId(9)));
         assert!(peer.lost(4, ServerId(9)));
@@ -409,7 +408,7 @@ mod tests {
         peer.want_link();
         peer.configure(announced(2));
         assert!(matches!(peer.next_job(), Some(Job::Connect(to)) if to == announced(2)));
-        // Who is no member any more is served until its connection ends, and not called.
+        // A removed member is served until its connection ends, and not reconnected.
         peer.offer(link(1, 2, Instant::now()));
         peer.configure(Vec::new());
         assert!(peer.lost(1, ServerId(9)));

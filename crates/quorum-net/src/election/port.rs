@@ -13,22 +13,22 @@ use super::{ElectionEvent, ElectionSettings, handshake, members};
 use crate::accept::{accept, open, to_open};
 use net::wait_for_own_name;
 
-/// Between two attempts to get a port.
+/// The delay between bind attempts.
 const BIND_PAUSE: Duration = Duration::from_secs(1);
 
-/// The connections that votes travel on. See the [module](super::super).
+/// The election connections to all other servers. See the [crate documentation](crate).
 #[derive(Debug)]
 pub struct ElectionPort {
     context: Arc<ElectionContext>,
 }
 
 impl ElectionPort {
-    /// Listens, and waits for something to say.
+    /// Starts listening and creates the peers.
     ///
     /// # Errors
-    /// When the system has no threads or sockets left. A port that is taken is an
-    /// [event](ElectionEvent::PortFailed), because that may change. One of several addresses may
-    /// fail: only when there is none left, nobody can reach this server.
+    ///
+    /// When threads or sockets are exhausted. Binding is retried in the background, and
+    /// [`ElectionEvent::PortFailed`] is emitted only if it fails for every address.
     pub fn start(
         settings: ElectionSettings,
         events: Arc<dyn Fn(ElectionEvent) + Send + Sync>,
@@ -36,7 +36,7 @@ impl ElectionPort {
         let port = ElectionPort { context: Arc::new(ElectionContext::new(settings, events)?) };
         let context = &port.context;
         let settings = &context.settings;
-        // Before anybody can connect: a member that is not known yet would be a stranger for ever.
+        // Add members before listening, or an early connection would be taken for a non-member.
         for (member, addresses) in &settings.members {
             if *member != settings.me {
                 members::add_member(context, *member, addresses.clone())?;
@@ -57,29 +57,30 @@ impl ElectionPort {
         Ok(port)
     }
 
-    /// Sends a notification as soon as there is a connection, and sees to it that there is one.
-    /// A newer one to the same server takes the place of one that still waits.
+    /// Sends a notification, connecting first if necessary. It replaces an unsent notification to
+    /// the same server.
     pub fn notify(&self, to: ServerId, notification: Notification) {
         if let Some(peer) = self.context.peer(to) {
             peer.send(notification);
         }
     }
 
-    /// The server list has changed: `members` are all others that are in it, or about to be.
+    /// Applies a membership change: `members` are all other current and joining members.
     ///
     /// # Errors
-    /// When the system has no threads left.
+    ///
+    /// When threads are exhausted.
     pub fn set_members(&self, members: &BTreeMap<ServerId, Vec<HostPort>>) -> io::Result<()> {
         members::set_members(&self.context, members)
     }
 
-    /// Connects to all members that there is no connection to.
+    /// Connects to every member that has no connection.
     pub fn reconnect(&self) {
         self.context.peers().iter().for_each(|peer| peer.want_link());
     }
 
-    /// Closes everything and waits for the threads. Nobody can connect any more when the first
-    /// connection ends: whoever notices that would call again, and wait for a vote.
+    /// Closes everything and joins the threads. The listeners close first: otherwise a disconnected
+    /// server would reconnect and wait for a vote.
     pub fn stop(&self) {
         self.context.shutdown.trigger();
         self.context.may_connect.get_or_init(|| ());

@@ -1,4 +1,4 @@
-//! The thread of each peer: it connects and it says what is to be said.
+//! The thread of each peer, which connects and sends notifications.
 
 use std::io::{self, Write as _};
 use std::sync::Arc;
@@ -15,7 +15,7 @@ use crate::inbound::Inbound;
 use crate::sasl::SaslHandshake;
 use crate::stream::{HandshakeLimit, Reader, Stream, Writer};
 
-/// Gives a peer its thread.
+/// Starts a peer's thread.
 pub(super) fn start(context: &Arc<ElectionContext>, peer: Arc<Peer>) -> io::Result<()> {
     let speaker = context.clone();
     context.threads.spawn(format!("votes for {}", peer.id.0), move || run(&speaker, &peer))
@@ -38,7 +38,7 @@ fn send(notification: &Notification, mut link: Link) {
     put_election_frame(&mut frame, &message);
     if let Err(error) = link.writing.write_all(&frame) {
         debug!("cannot send a vote: {error}");
-        // Whoever reads from it notices and sees to the rest.
+        // The reader notices the disconnect and cleans up.
         link.writing.disconnect();
     }
 }
@@ -50,7 +50,7 @@ fn connect_to(context: &Arc<ElectionContext>, peer: &Arc<Peer>, addresses: &[Hos
         tls: context.settings.tls.as_deref(),
     };
     match connect(addresses, options, context.settings.connect_timeout, &is_wanted) {
-        // It has connected by itself, and must not take this for a wish to be called once more.
+        // The peer has connected meanwhile, and must not see this as another callback request.
         Ok(_) if !is_wanted() => {}
         Ok((stream, address)) => {
             context.log_limiter.forget("unreachable", peer.id.0);
@@ -75,7 +75,7 @@ fn connect_to(context: &Arc<ElectionContext>, peer: &Arc<Peer>, addresses: &[Hos
     }
 }
 
-/// Says who this server is. Keeps the connection if this one has the bigger id.
+/// Sends the initial message. Keeps the connection if this server has the higher id.
 fn send_initial_message(
     context: &Arc<ElectionContext>,
     peer: &Arc<Peer>,
@@ -83,7 +83,7 @@ fn send_initial_message(
     host: &str,
 ) -> io::Result<()> {
     stream.set_tcp_user_timeout(TCP_USER_TIMEOUT)?;
-    // In one piece: Java reads the addresses with a single read.
+    // One write, because Java reads the addresses with a single read.
     stream.writing.write_all(&context.initial_message)?;
     let Stream { reading, mut writing } = stream;
     let mut inbound = Inbound::new(reading, MESSAGE_MAX_BYTES);

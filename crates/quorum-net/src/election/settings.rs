@@ -8,34 +8,33 @@ use zab::wire::HostPort;
 
 use crate::{QuorumSasl, QuorumTls};
 
-/// Who is who on the election ports, and how patient this server is.
+/// The addresses, timeouts and security settings of an election port.
 #[derive(Debug, Clone)]
 pub struct ElectionSettings {
     /// This server.
     pub me: ServerId,
-    /// Its own election addresses: all are listened on, and told to others.
+    /// This server's election addresses, which are bound and announced.
     pub addresses: Vec<HostPort>,
-    /// Listen with these ports on all addresses of the machine (`quorumListenOnAllIPs`).
+    /// Bind these ports on the wildcard address (`quorumListenOnAllIPs`).
     pub listen_on_all_addresses: bool,
     /// The election addresses of every other member, observers too.
     pub members: BTreeMap<ServerId, Vec<HostPort>>,
-    /// Whether servers that are not among `members` get a connection, as Java gives them: they
-    /// want to join. Otherwise they are turned away with a warning.
+    /// Whether servers outside `members` may connect in order to join, as in Java. Otherwise they
+    /// are rejected with a warning.
     pub accepts_non_members: bool,
-    /// Tell others all own addresses (`multiAddress.enabled`); servers before 3.6 refuse that.
+    /// Announce all addresses (`multiAddress.enabled`); servers before 3.6 reject that.
     pub announces_all_addresses: bool,
-    /// How long connecting may take (`zookeeper.cnxTimeout`).
+    /// The connect timeout (`zookeeper.cnxTimeout`).
     pub connect_timeout: Duration,
-    /// How long a server that connects may take to say who it is.
+    /// The timeout for each of TLS, the initial message and SASL.
     pub handshake_timeout: Duration,
-    /// Let the system find dead connections (`zookeeper.tcpKeepAlive`).
+    /// TCP keepalive (`zookeeper.tcpKeepAlive`).
     pub keep_alive: bool,
     /// TLS, for connections in both directions.
     pub tls: Option<Arc<QuorumTls>>,
-    /// Logins between servers, if there are any.
+    /// Quorum SASL, if enabled.
     pub sasl: Option<Arc<QuorumSasl>>,
-    /// How often a taken port is tried, once a second (`zookeeper.electionPortBindRetry`); 0 for
-    /// ever.
+    /// Bind attempts, one per second (`zookeeper.electionPortBindRetry`); 0 is unlimited.
     pub bind_attempts: u32,
     /// Cleared once binding can no longer end the server: it listens, or waits without a limit.
     pub is_binding: Arc<AtomicBool>,

@@ -19,10 +19,10 @@ use crate::inbound::{Inbound, packet_max_bytes};
 use crate::sasl::SaslHandshake;
 use crate::stream::{HandshakeLimit, Stream};
 
-/// The last number given to a learner, of all ports: none is used again.
+/// The last learner id, shared by all ports so that none is reused.
 static LAST_LEARNER: AtomicU64 = AtomicU64::new(0);
 
-/// Serves all that connect to `listener`.
+/// Starts the thread that accepts learners on `listener`.
 pub(super) fn listen(context: &Arc<PortContext>, listener: Listener) -> io::Result<()> {
     let acceptor = context.clone();
     context.threads.spawn(format!("learners {}", listener.address), move || {
@@ -34,7 +34,7 @@ pub(super) fn listen(context: &Arc<PortContext>, listener: Listener) -> io::Resu
     })
 }
 
-/// Takes a connection on a thread of its own: agreeing on TLS takes two.
+/// Handles an accepted connection on a new thread, because handshakes block.
 fn receive(context: &Arc<PortContext>, socket: TcpStream, from: SocketAddr) -> io::Result<()> {
     let slot = context.slots.take(&socket, from.ip())?;
     let server = context.clone();

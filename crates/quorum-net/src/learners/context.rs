@@ -25,7 +25,7 @@ pub(super) struct PortContext {
     pub(super) threads: ThreadGroup,
     pub(super) shutdown: Shutdown,
     pub(super) log_limiter: LogRateLimiter,
-    /// For connections that have not sent a packet yet.
+    /// Limits the connections that have not sent a packet yet.
     pub(super) slots: HandshakeSlots,
 }
 
@@ -70,7 +70,7 @@ impl PortContext {
 
     pub(super) fn add(&self, learner: &Arc<Learner>) -> io::Result<()> {
         let mut learners = self.lock();
-        // Under the lock, so that whoever says it finds all learners that there will be.
+        // Checked under the lock, so that `stop` sees every learner.
         if self.shutdown.is_triggered() {
             return Err(io::Error::other("this server leads no more"));
         }

@@ -15,9 +15,9 @@ pub(super) struct Learner {
     pub(super) sender: PacketSender<Item>,
     pub(super) writing: Writer,
     pub(super) tracker: Tracker,
-    /// When something was last transferred to it.
+    /// When a bulk transfer last made progress.
     transferred: Mutex<Option<Instant>>,
-    /// Why the connection ended; the first reason is the true one.
+    /// Why the connection ended; the first reason wins.
     end: Mutex<Option<String>>,
 }
 

@@ -1,4 +1,4 @@
-//! The quorum port of a leader: learners connect to it, are synchronized and hear what is decided.
+//! The quorum port of a leader or observer master, to which learners connect.
 //!
 //! Source: `LearnerHandler`, without the protocol, which is `zab`'s.
 
@@ -21,16 +21,16 @@ use zab::wire::FromLearner;
 pub use port::{LearnerPort, LearnerPortError};
 pub use settings::LearnerPortSettings;
 
-/// What a learner port has to tell.
+/// An event of a [`LearnerPort`].
 #[derive(Debug)]
 pub enum LearnerEvent {
     /// A learner connected.
     Connected(LearnerId, SocketAddr),
-    /// A learner said something: all that one read brought.
+    /// The packets of one read from a learner.
     Packets(LearnerId, Vec<FromLearner>),
-    /// What waited for a learner leaves now.
+    /// Items were dequeued for sending.
     Leaving {
-        /// Whom it is for.
+        /// The receiver.
         learner: LearnerId,
         /// How many items.
         items: usize,
@@ -39,21 +39,22 @@ pub enum LearnerEvent {
         /// How long the oldest of them waited.
         waited: Duration,
     },
-    /// Part of a snapshot or of old transactions left for a learner.
+    /// A snapshot or log replay has made progress.
     Progress(LearnerId),
-    /// All of an [`Entries`](zab::leader::Item::Entries) has left for a learner.
+    /// An [`Entries`](zab::leader::Item::Entries) item has been sent completely.
     EntriesSent(LearnerId),
-    /// A learner's connection is gone, with the reason.
+    /// A learner's connection has closed, with the reason.
     Disconnected(LearnerId, String),
 }
 
-/// Where learners get from what they missed. Called on the threads that write to them.
+/// Supplies the history that learners lack. Called on their writer threads.
 pub trait HistorySource: Send + Sync {
-    /// Hands every entry of [`Item::Entries`] to `each`: its zxid, and the record with header,
-    /// body and digest.
+    /// Passes each entry of [`zab::leader::Item::Entries`] to `each`: its zxid, and the record with
+    /// header, body and digest.
     ///
     /// # Errors
-    /// A sentence for the log; also when `each` fails.
+    ///
+    /// The reason for the log, also when `each` fails.
     fn entries(
         &self,
         after: Zxid,
@@ -61,10 +62,10 @@ pub trait HistorySource: Send + Sync {
         each: &mut dyn FnMut(Zxid, &[u8]) -> io::Result<()>,
     ) -> Result<(), String>;
 
-    /// Writes the snapshot of exactly this zxid, as it goes to learners: with its signature at the
-    /// end.
+    /// Writes the snapshot of exactly this zxid, followed by its signature.
     ///
     /// # Errors
-    /// A sentence for the log; also when `out` fails.
+    ///
+    /// The reason for the log, also when `out` fails.
     fn snapshot(&self, zxid: Zxid, out: &mut dyn Write) -> Result<(), String>;
 }

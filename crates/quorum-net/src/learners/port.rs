@@ -18,25 +18,26 @@ pub enum LearnerPortError {
     /// This server has no quorum address.
     #[error("this server has no quorum address that learners could connect to")]
     NoAddress,
-    /// The last address that was tried is not to be had.
+    /// No address can be bound; this is the last error.
     #[error(transparent)]
     Port(PortError),
-    /// The system has no threads or sockets left.
+    /// Threads or sockets are exhausted.
     #[error("no learner can be served: {0}")]
     System(#[from] io::Error),
 }
 
-/// The connections of a leader to those that follow. See the [module](super::super).
+/// The connections to this server's learners. See the [crate documentation](crate).
 #[derive(Debug)]
 pub struct LearnerPort {
     context: Arc<PortContext>,
 }
 
 impl LearnerPort {
-    /// Listens; learners are served from now on.
+    /// Starts listening for learners.
     ///
     /// # Errors
-    /// When none of the addresses is to be had; one that is missing is logged.
+    ///
+    /// When no address can be bound. If only some fail, they are logged.
     pub fn start(
         settings: LearnerPortSettings,
         history: Arc<dyn HistorySource>,
@@ -61,14 +62,14 @@ impl LearnerPort {
         Ok(port)
     }
 
-    /// Sends items to a learner, behind all that was sent before.
+    /// Sends items to a learner in order. Never blocks.
     pub fn send(&self, to: LearnerId, items: Vec<Item>) {
         if let Some(learner) = self.context.learner(to) {
             send(&self.context, &learner, items);
         }
     }
 
-    /// Closes the connection of a learner, whatever is on its way.
+    /// Closes a learner's connection, discarding unsent items.
     pub fn close(&self, learner: LearnerId) {
         if let Some(learner) = self.context.learner(learner) {
             learner.close("this server closed it".to_owned());

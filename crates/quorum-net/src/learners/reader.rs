@@ -16,7 +16,7 @@ use crate::stream::Reader;
 
 const CLOSED: &str = "it closed the connection";
 
-/// Reads what a learner says as long as its connection lives. It needs its place until its first packet.
+/// Reads from a learner until it disconnects. `slot` is held until its first packet.
 pub(super) fn serve(
     context: &Arc<PortContext>,
     learner: &Arc<Learner>,
@@ -51,7 +51,7 @@ fn read(
     }
 }
 
-/// Leaves the reading to `reactor` as long as that wants it.
+/// Lets `reactor` read until it drops the connection.
 fn read_in_reactor(
     context: &Arc<PortContext>,
     learner: &Arc<Learner>,
@@ -70,7 +70,7 @@ fn read_in_reactor(
     )
 }
 
-/// The learner has said nothing for as long as it may, unless something was on its way to it.
+/// Handles a read timeout, which is an error unless a bulk transfer was in progress.
 fn check_read_timeout(context: &PortContext, learner: &Learner) -> Result<(), String> {
     let read_timeout = context.settings.read_timeout;
     match learner.was_transferred_to_within(read_timeout) {
@@ -79,7 +79,7 @@ fn check_read_timeout(context: &PortContext, learner: &Learner) -> Result<(), St
     }
 }
 
-/// Tells what has come; the first packet makes `slot` free.
+/// Emits the buffered packets; the first one releases `slot`.
 fn deliver(
     context: &PortContext,
     learner: &Learner,

@@ -6,27 +6,26 @@ use zab::wire::HostPort;
 
 use crate::{QuorumSasl, QuorumTls, Reactor};
 
-/// Where learners connect, and how patient their leader is.
+/// The addresses, timeouts and security settings of a learner port.
 #[derive(Debug, Clone)]
 pub struct LearnerPortSettings {
     /// The quorum addresses of this server.
     pub addresses: Vec<HostPort>,
-    /// Listen with these ports on all addresses of the machine (`quorumListenOnAllIPs`).
+    /// Bind these ports on the wildcard address (`quorumListenOnAllIPs`).
     pub listen_on_all_addresses: bool,
-    /// Let the system find dead connections (`zookeeper.tcpKeepAlive`).
+    /// TCP keepalive (`zookeeper.tcpKeepAlive`).
     pub keep_alive: bool,
     /// TLS, if learners connect with it.
     pub tls: Option<Arc<QuorumTls>>,
-    /// Logins between servers, if there are any.
+    /// Quorum SASL, if enabled.
     pub sasl: Option<Arc<QuorumSasl>>,
-    /// Who reads a learner's connection after its first packet, in place of its thread.
+    /// Takes over reading from a learner's thread after its first packet.
     pub reactor: Option<Arc<dyn Reactor>>,
-    /// How long a learner may say nothing while nothing is transferred to it: initLimit and
-    /// syncLimit together, in time.
+    /// The read timeout outside bulk transfers: initLimit plus syncLimit.
     pub read_timeout: Duration,
-    /// How much may wait for a learner, bytes; it is disconnected when it falls behind more.
+    /// The limit of a learner's send queue; the learner is disconnected above it.
     pub waiting_max_bytes: usize,
-    /// How many packets of each direction are remembered for the end of a connection.
+    /// How many recent packets per direction are logged when a connection ends.
     pub tracked_packets_max: usize,
     /// `jute.maxbuffer`.
     pub limits: Limits,

@@ -1,4 +1,4 @@
-//! What goes to a learner.
+//! Writes packets, log entries and snapshots to a learner.
 
 use std::io;
 use std::time::Duration;
@@ -16,7 +16,7 @@ use crate::sender::Encoder;
 use crate::stream::Writer;
 use crate::transfer::Transfer;
 
-/// Sends items, behind all that was sent before.
+/// Sends items in order, and disconnects a learner whose queue is full.
 pub(super) fn send(context: &PortContext, learner: &Learner, items: Vec<Item>) {
     let bytes = items.iter().map(Item::size_bytes).sum();
     if let Err(waiting) = learner.sender.send(items, bytes, &ToLearner { context, learner }) {
@@ -59,7 +59,7 @@ impl Encoder<Item> for ToLearner<'_> {
     fn transfer(&self, item: Item, out: &mut OutBuffer<Writer>) -> Result<(), String> {
         let ToLearner { context, learner } = self;
         match item {
-            // Packed already.
+            // `encode` handles packets.
             Item::Say(_) => Ok(()),
             Item::Entries { after, ends } => {
                 transfer(context, learner, out, |out| {
@@ -78,7 +78,7 @@ impl Encoder<Item> for ToLearner<'_> {
     }
 }
 
-/// Sends something large, and says that it flows.
+/// Runs a bulk transfer and reports its progress.
 fn transfer(
     context: &PortContext,
     learner: &Learner,
@@ -91,12 +91,12 @@ fn transfer(
     };
     learner.note_transfer();
     let result = send(&mut Transfer::new(out, &on_progress));
-    // From now on the learner has something to say.
+    // The read timeout starts again now.
     learner.note_transfer();
     result
 }
 
-/// A decided entry as learners get it: PROPOSAL and COMMIT.
+/// Writes a committed entry as PROPOSAL and COMMIT.
 fn put_entry(
     out: &mut Transfer<'_, &mut OutBuffer<Writer>>,
     zxid: Zxid,

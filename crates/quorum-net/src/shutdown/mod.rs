@@ -11,11 +11,11 @@ use rustix::fd::AsFd;
 use rustix::io::Errno;
 use system::{SocketEnd, socket_pair};
 
-/// The word that it is over. It ends every wait for a listening socket.
+/// A shutdown signal that interrupts sleeps and waits on listening sockets.
 #[derive(Debug)]
 pub(super) struct Shutdown {
     is_triggered: AtomicBool,
-    /// Readable for ever once it is said.
+    /// Stays readable once the signal is triggered.
     read_end: SocketEnd,
     write_end: SocketEnd,
 }
@@ -28,7 +28,7 @@ impl Shutdown {
 
     pub(super) fn trigger(&self) {
         self.is_triggered.store(true, SeqCst);
-        // Fails only if it was done already.
+        // Fails only if it was triggered before.
         let _ = self.write_end.shutdown(std::net::Shutdown::Both);
     }
 
@@ -36,14 +36,14 @@ impl Shutdown {
         self.is_triggered.load(SeqCst)
     }
 
-    /// Waits until `socket` has something; `false` when it is over.
+    /// Waits until `socket` is readable; returns false on shutdown.
     pub(super) fn wait_for(&self, socket: &impl AsFd) -> bool {
         let mut both =
             [PollFd::new(socket, PollFlags::IN), PollFd::new(&self.read_end, PollFlags::IN)];
         self.poll(&mut both, None)
     }
 
-    /// Lets time pass; `false` when it is over.
+    /// Sleeps; returns false on shutdown.
     pub(super) fn sleep(&self, duration: Duration) -> bool {
         self.poll(&mut [PollFd::new(&self.read_end, PollFlags::IN)], Some(duration))
     }

@@ -14,35 +14,35 @@ pub(crate) use system::SUPPORTS_NONBLOCKING_READS;
 use super::tls::QuorumTls;
 use net::set_client_options;
 
-/// Read at once from a connection with TLS.
+/// The size of one read from a TLS connection.
 const CIPHERTEXT_BYTES: usize = 64 << 10;
 /// Capacity that the buffer of outgoing ciphertext keeps.
 const OUTGOING_KEPT_BYTES: usize = 512 << 10;
-/// How long the other side may take to read the last words.
+/// How long a graceful close waits for the other side.
 const LINGER: Duration = Duration::from_secs(1);
 
-/// The halves of a connection between two servers.
+/// The two halves of a connection between servers.
 ///
-/// TLS is in here: both sides agree before a byte of ours is on it, and everybody else goes on
-/// reading and writing. SASL comes behind that, see [`QuorumSasl`](super::QuorumSasl).
+/// TLS is handled here and is transparent to callers. SASL runs on top of it, see
+/// [`QuorumSasl`](crate::QuorumSasl).
 #[derive(Debug)]
 pub(super) struct Stream {
     pub(super) reading: Reader,
     pub(super) writing: Writer,
 }
 
-/// Where the bytes of the other server come from.
+/// The read half.
 #[derive(Debug)]
 pub(super) struct Reader {
     shared: Arc<SharedSocket>,
-    /// Received and not opened yet; empty without TLS.
+    /// Received and not yet decrypted; empty without TLS.
     ciphertext: Vec<u8>,
     waiting: Range<usize>,
     /// A read that finds nothing fails with [`ErrorKind::WouldBlock`].
     is_nonblocking: bool,
 }
 
-/// Where bytes for the other server go. All clones are the same connection.
+/// The write half. Clones share the connection.
 #[derive(Debug, Clone)]
 pub(super) struct Writer(Arc<SharedSocket>);
 
@@ -52,15 +52,15 @@ struct SharedSocket {
     tls: Option<TlsState>,
 }
 
-/// Both halves need the keys. Nobody waits for the socket while holding the session.
+/// The TLS session that both halves share. No thread blocks on the socket while it holds `session`.
 #[derive(Debug)]
 struct TlsState {
     session: Mutex<Connection>,
-    /// Held while writing, so that records leave in the order in which they were sealed.
+    /// Held while writing, so that records are sent in the order of their encryption.
     outgoing: Mutex<Vec<u8>>,
 }
 
-/// How patient somebody is with a connection that begins.
+/// The timeout and cancellation check of a handshake.
 pub(super) struct HandshakeLimit<'a> {
     pub(super) timeout: Duration,
     pub(super) is_wanted: &'a dyn Fn() -> bool,
@@ -108,8 +108,7 @@ impl Stream {
         Stream { reading, writing: Writer(shared) }
     }
 
-    /// Ends the connection when the other machine has not confirmed for so long what was sent.
-    /// Linux only; elsewhere the system decides.
+    /// Closes the connection when sent data stays unacknowledged for `timeout`. Linux only.
     pub(super) fn set_tcp_user_timeout(&self, timeout: Duration) -> io::Result<()> {
         #[cfg(target_os = "linux")]
         socket2::SockRef::from(&self.writing.0.socket).set_tcp_user_timeout(Some(timeout))?;
@@ -117,8 +116,8 @@ impl Stream {
         Ok(())
     }
 
-    /// Closes the connection so that what was written arrives. A socket that is closed with
-    /// something unread is reset, and TLS always says something of its own.
+    /// Closes gracefully, so that written data arrives. Closing a socket with unread data resets
+    /// it, and TLS always sends records of its own.
     pub(super) fn end(mut self) {
         let Some(tls) = &self.writing.0.tls else { return };
         lock(&tls.session).send_close_notify();
@@ -133,19 +132,19 @@ impl Stream {
 }
 
 fn set_options(socket: &TcpStream, keep_alive: bool) -> io::Result<()> {
-    // Some systems hand on the listener's mode.
+    // On some systems an accepted socket inherits the listener's non-blocking mode.
     socket.set_nonblocking(false)?;
     set_client_options(socket, keep_alive)
 }
 
 impl Reader {
-    /// Where the other side is, for the log.
+    /// The remote address, for the log.
     pub(super) fn remote_address(&self) -> String {
         let address = self.shared.socket.peer_addr();
         address.map_or_else(|_| "an unknown address".to_owned(), |address| address.to_string())
     }
 
-    /// How long a read waits, `None` for ever.
+    /// Sets the read timeout; `None` blocks indefinitely.
     pub(super) fn set_read_timeout(&self, timeout: Option<Duration>) -> io::Result<()> {
         self.shared.socket.set_read_timeout(timeout)
     }
@@ -165,7 +164,7 @@ impl Reader {
         self.shared.socket.try_clone()
     }
 
-    /// Opens what has come until there is something for `into`. `None` when more has to come.
+    /// Decrypts buffered ciphertext into `into`; `None` if more is needed.
     fn decrypt(&mut self, tls: &TlsState, into: &mut [u8]) -> io::Result<Option<usize>> {
         let mut session = lock(&tls.session);
         loop {
@@ -205,9 +204,9 @@ impl Writer {
         self.0.tls.as_ref().is_some_and(|tls| !lock(&tls.outgoing).is_empty())
     }
 
-    /// Ends the connection for both halves, whoever waits for them.
+    /// Shuts down both halves, which wakes blocked readers and writers.
     pub(super) fn disconnect(&self) {
-        // Fails only for a connection that is gone already.
+        // Fails only if the connection is already closed.
         let _ = self.0.socket.shutdown(Shutdown::Both);
     }
 }

@@ -17,7 +17,7 @@ pub(super) fn read_nonblocking(socket: &TcpStream, into: &mut [u8]) -> io::Resul
     Ok(recv(socket, into, RecvFlags::DONTWAIT)?.0)
 }
 
-/// Writes what the socket takes without waiting; gives how much.
+/// Writes what the socket accepts without blocking; returns the count.
 pub(super) fn write_nonblocking(socket: &TcpStream, bytes: &[u8]) -> io::Result<usize> {
     match send(socket, bytes, SendFlags::DONTWAIT | NO_SIGPIPE) {
         Err(Errno::AGAIN | Errno::INTR) => Ok(0),

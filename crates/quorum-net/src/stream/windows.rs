@@ -1,14 +1,14 @@
 use std::io;
 use std::net::TcpStream;
 
-/// Here a socket that waits otherwise cannot be asked not to.
+/// Windows has no per-call non-blocking flag.
 pub(crate) const SUPPORTS_NONBLOCKING_READS: bool = false;
 
 pub(super) fn read_nonblocking(_socket: &TcpStream, _into: &mut [u8]) -> io::Result<usize> {
     Err(io::ErrorKind::Unsupported.into())
 }
 
-/// Nothing, for the same reason.
+/// Writes nothing, for the same reason; the writer thread sends everything.
 pub(super) fn write_nonblocking(_socket: &TcpStream, _bytes: &[u8]) -> io::Result<usize> {
     Ok(0)
 }

@@ -15,19 +15,19 @@ use zab::wire::{HostPort, InitialMessage, Notification, put_election_frame};
 /// Far more than anything takes, even on a loaded machine.
 pub const TIMEOUT: Duration = Duration::from_secs(60);
 
-/// A place on this machine where nobody listens yet.
+/// A loopback address with a free port.
 pub fn place() -> HostPort {
     HostPort { host: "127.0.0.1".to_owned(), port: free_port().unwrap() }
 }
 
-/// A callback and where what it is told comes out.
+/// A callback and the receiver of its events.
 pub fn events<T: Send + 'static>() -> (Arc<dyn Fn(T) + Send + Sync>, Receiver<T>) {
     let (sender, receiver) = channel();
-    // A test that has seen enough listens no more.
+    // The test may have dropped the receiver.
     (Arc::new(move |event| drop(sender.send(event))), receiver)
 }
 
-/// The first event that `pick` has a use for; others are passed over.
+/// The first event that `pick` accepts; others are skipped.
 #[track_caller]
 pub fn wait_for<T: Debug, R>(events: &Receiver<T>, mut pick: impl FnMut(T) -> Option<R>) -> R {
     loop {
@@ -54,7 +54,7 @@ pub fn start_with(
     (ElectionPort::start(settings, callback).unwrap(), events)
 }
 
-/// A vote that can be told from others by its round.
+/// A vote that is identified by its round.
 pub fn vote(round: i64) -> Notification {
     Notification {
         state: ServerState::Looking,

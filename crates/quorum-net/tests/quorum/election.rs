@@ -1,4 +1,4 @@
-//! Who connects to whom, and what arrives.
+//! Election connections and the delivery of notifications.
 
 use std::collections::BTreeMap;
 use std::net::TcpStream;
@@ -109,7 +109,7 @@ fn a_server_that_dies_is_reported_and_found_again() {
     wait_for_link(&events, 1);
 }
 
-/// Else the others call a server that is on its way out, and wait for its vote.
+/// Otherwise the others would reconnect to a stopping server and wait for its vote.
 #[test]
 fn whoever_sees_a_connection_end_finds_the_port_closed() {
     for _ in 0..50 {
@@ -140,7 +140,7 @@ fn a_port_that_is_taken_is_tried_so_often_and_then_reported() {
     drop(owner);
 }
 
-/// With several addresses (`multiAddress.enabled`) one that is not there stops nobody.
+/// With several addresses (`multiAddress.enabled`), one that cannot be bound is not fatal.
 #[test]
 fn a_port_that_fails_is_no_matter_while_there_is_another() {
     let slots = three();
@@ -159,11 +159,11 @@ fn a_port_that_fails_is_no_matter_while_there_is_another() {
     });
 }
 
-/// ZOOKEEPER-2164, 2930, 3756, 900: connecting to a machine that does not answer kept votes from
-/// all others. ZOOKEEPER-3320: so did a name that nobody knows.
+/// ZOOKEEPER-2164, 2930, 3756, 900: connecting to an unresponsive host delayed the votes to all
+/// others. ZOOKEEPER-3320: so did an unresolvable name.
 #[test]
 fn zk3756_a_server_that_does_not_answer_delays_no_vote() {
-    // A full queue: whoever connects now gets no answer at all.
+    // With a full backlog, further connection attempts get no answer.
     let silent = Socket::new(Domain::IPV4, Type::STREAM, None).unwrap();
     silent.bind(&testkit::process::loopback(0).into()).unwrap();
     silent.listen(0).unwrap();
@@ -179,7 +179,7 @@ fn zk3756_a_server_that_does_not_answer_delays_no_vote() {
     };
     let (port, _events) = start_with(4, &slots, forever);
     (1..3).for_each(|to| port.notify(ServerId(to), vote(to)));
-    // By then both are being called.
+    // By then both connection attempts are in progress.
     std::thread::sleep(Duration::from_millis(100));
     port.notify(ServerId(3), vote(3));
     let call = accept(&three);
@@ -187,10 +187,10 @@ fn zk3756_a_server_that_does_not_answer_delays_no_vote() {
     expect(&call, &framed(&vote(3)));
 }
 
-/// It was taken for a server that wants to join, and what was said to it went to nobody.
+/// Regression: an early member was taken for a non-member, and its notifications were lost.
 #[test]
 fn a_member_that_connects_at_once_is_a_member() {
-    // Many, so that there is time to come between.
+    // Many members widen the race window.
     let last = 200;
     let slots: BTreeMap<i64, HostPort> = (1..=last).map(|id| (id, place())).collect();
     let (own, its) = (slots[&1].clone(), slots[&last].clone());

@@ -64,7 +64,7 @@ fn java_votes_with_us_and_follows_us() {
         }
         Err(error) => panic!("{error}"),
     };
-    // Java calls the one, and has to be called by the other.
+    // Java connects to one server, and requests a callback from the other.
     let (_one, from_java_to_one) = start(1, &election);
     let (three, from_java_to_three) = start(3, &election);
     let (callback, from_learners) = events();
@@ -75,7 +75,7 @@ fn java_votes_with_us_and_follows_us() {
     assert_eq!((own.state, own.zxid), (ServerState::Looking, Zxid::ZERO));
     assert!(own.config.as_ref().is_some_and(|config| config.as_str().contains("server.3=")));
     java_votes_for(&from_java_to_three, 2);
-    // Java does not mind what only our own servers read.
+    // Java ignores Oxkeeper's extensions.
     let proposed = own.config.clone();
     three.notify(ServerId(2), Notification { leader: ServerId(3), proposed, ..own });
     java_votes_for(&from_java_to_one, 3);

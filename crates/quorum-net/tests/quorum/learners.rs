@@ -64,7 +64,7 @@ impl HistorySink for Sink {
     fn receive(&self, zxid: Zxid, stream: &mut dyn Read) -> Result<(), String> {
         assert_eq!(zxid, Zxid::new(1, 5));
         let mut got = vec![0; SNAPSHOT_BYTES + SIGNATURE.len()];
-        // In steps that fit nothing.
+        // Read sizes that align with no boundary.
         for piece in got.chunks_mut(77_777) {
             stream.read_exact(piece).map_err(|error| error.to_string())?;
         }

@@ -1,4 +1,4 @@
-//! Connections that somebody reads in place of their threads. Here that is the test.
+//! Connections that are read by a reactor, which the test plays.
 
 use std::net::TcpStream;
 use std::sync::Arc;
@@ -37,9 +37,9 @@ fn bytes(packet: &QuorumPacket) -> Vec<u8> {
     bytes
 }
 
-/// Waits until the socket has something, as a borrower does, and reads once.
+/// Waits until the socket is readable, as a reactor does, and reads once.
 fn read(half: &mut ReadHalf) -> ReadStatus {
-    // Whatever is wrong, the read finds it, too.
+    // The read reports any error, too.
     let _ = half.socket().unwrap().peek(&mut [0]);
     half.read()
 }
@@ -48,7 +48,7 @@ fn ack(counter: u32) -> FromLearner {
     FromLearner::Ack { zxid: Zxid::new(1, counter) }
 }
 
-/// A link that has heard UPTODATE from the test.
+/// A link that has received UPTODATE from the test.
 struct Following {
     link: LeaderLink,
     events: Receiver<LeaderEvent>,
@@ -87,7 +87,7 @@ fn end_of(events: &Receiver<LeaderEvent>) -> String {
     })
 }
 
-/// A port that has heard one packet from the test.
+/// A port that has received one packet from the test.
 struct Leading {
     _port: LearnerPort,
     events: Receiver<LearnerEvent>,
@@ -124,7 +124,7 @@ fn the_borrower_never_waits_and_is_told_what_is_left() {
     assert_eq!(read(&mut half), ReadStatus::Drained);
     assert_eq!(from_leader(&events), [commit(3)]);
 
-    // Whoever goes by what is left, and by the socket's word otherwise, gets all of it.
+    // Following `ReadStatus` and readiness alone must deliver every packet.
     let large = FromLeader::Proposal(txn(4, &vec![7; 900_000]));
     let mut left = ReadStatus::WouldBlock;
     std::thread::scope(|scope| {

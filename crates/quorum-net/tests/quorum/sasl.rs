@@ -1,4 +1,4 @@
-//! Servers that log in before they say anything else.
+//! Quorum SASL authentication.
 
 use std::collections::BTreeMap;
 use std::sync::Arc;
@@ -13,7 +13,7 @@ use zab::wire::FromLearner;
 use crate::common::*;
 use crate::learners::{commit, connected, follow_with, lead_with};
 
-/// A server that everybody knows as zk, and that logs in with this password if it does.
+/// A server that accepts the user zk, and authenticates with this password, if any.
 fn sasl(is_required: bool, password: Option<&str>) -> QuorumSasl {
     let logins =
         "S { org.apache.zookeeper.server.auth.DigestLoginModule required user_zk=secret; };";
@@ -71,7 +71,7 @@ fn who_does_not_log_in_is_turned_away() {
     assert!(from_learners.try_recv().is_err(), "nobody has become a learner");
 }
 
-/// With a login, and with the first bytes of somebody who has none looked at for one.
+/// Covers a learner that authenticates, and one whose first bytes are only peeked at.
 #[test]
 fn packets_follow_a_login_or_none() {
     for (is_required, password) in [(true, Some("secret")), (false, None)] {

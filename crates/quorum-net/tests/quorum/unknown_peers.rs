@@ -1,4 +1,4 @@
-//! What does not belong on the election port harms nobody.
+//! Unknown peers and invalid input on the election port.
 
 use std::collections::BTreeMap;
 
@@ -62,7 +62,7 @@ fn a_frame_that_is_too_long_ends_its_connection_only() {
         wait_for_link(&events, id);
         socket
     });
-    // Too short to be a vote, passed over; then a length that nobody sends.
+    // A frame too short for a vote is skipped; then comes an invalid length.
     say(&two, &[0, 0, 0, 1, 7]);
     say(&two, &framed(&vote(1)));
     wait_for_vote(&events, 2, 1);
@@ -84,7 +84,7 @@ fn servers_that_want_to_join_are_answered() {
     port.notify(ServerId(7), vote(7));
     expect(&bigger, &framed(&vote(7)));
 
-    // It is called back where it says that it is.
+    // The callback goes to the announced address.
     let smaller = listen(&zero);
     say(&connect(&slots[&2]), &initial_message(0, &zero));
     let call = accept(&smaller);

@@ -9,7 +9,7 @@ use tracing::warn;
 use super::context::Caller;
 use crate::admin::handle::ServerHandle;
 
-/// Why a command is not carried out, in Java's words.
+/// Why a command is refused, with Java's message.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub(super) struct Refusal {
     pub(super) status: StatusCode,
@@ -22,8 +22,8 @@ const NOT_AUTHENTICATED: Refusal =
     Refusal { status: StatusCode::UNAUTHORIZED, text: "Not authenticated" };
 const NOT_AUTHORIZED: Refusal = Refusal { status: StatusCode::FORBIDDEN, text: "Not authorized" };
 
-/// Whether the caller may do everything to the root node. `header` is `<scheme> <credentials>` with
-/// a scheme of ZooKeeper's, as a client would authenticate.
+/// Checks that the caller has all permissions on the root node. `header` is `<scheme>
+/// <credentials>`, with a ZooKeeper authentication scheme.
 pub(super) fn check(
     server: &ServerHandle,
     header: Option<&str>,
@@ -38,7 +38,7 @@ pub(super) fn check(
 }
 
 fn authenticate(server: &ServerHandle, header: &str, caller: &Caller) -> Option<Vec<Id>> {
-    // As Java splits: blanks at the end do not count.
+    // As in Java's `split`, trailing spaces are ignored.
     let mut words = header.trim_end_matches(' ').split(' ');
     let (scheme, credentials) = (words.next()?, words.next());
     if words.next().is_some() || !matches!(scheme, "digest" | "ip" | "x509") {
@@ -55,8 +55,8 @@ fn authenticate(server: &ServerHandle, header: &str, caller: &Caller) -> Option<
     }
 }
 
-/// HTTPS has checked the certificate against the quorum trust store. As in Java, it is an identity
-/// only if the trust store for clients vouches for it, too.
+/// HTTPS has validated the certificate against the quorum trust store. As in Java, it is an
+/// identity only if the client trust store accepts it, too.
 fn certificate_ids(server: &ServerHandle, caller: &Caller) -> Result<Vec<Id>, String> {
     let no_provider = "the x509 provider is off; set secureClientPort or an authProvider";
     let x509 = server.rules().x509.as_ref().ok_or(no_provider)?;

@@ -10,11 +10,10 @@ use http_body::{Frame, SizeHint};
 use tokio::sync::mpsc::{Receiver, Sender};
 
 const CHUNK_BYTES: usize = 64 * 1024;
-/// How long a caller may take for the next bytes of what it uploads.
+/// The read timeout of an upload.
 const TIMEOUT: Duration = Duration::from_secs(60);
 
-/// A file on its way to the caller. Reading a piece of it blocks this thread, which has nothing
-/// more urgent to do.
+/// A file as a response body. Reading a chunk blocks the admin thread, which is acceptable.
 pub(super) struct Download {
     file: File,
     left_bytes: u64,
@@ -50,7 +49,7 @@ impl http_body::Body for Download {
     }
 }
 
-/// What a caller sends, for a thread that reads it piece by piece.
+/// A request body as a blocking reader.
 pub(super) struct Upload {
     chunks: Receiver<io::Result<Bytes>>,
     rest: Bytes,
@@ -76,7 +75,7 @@ impl Read for Upload {
     }
 }
 
-/// Feeds an [`Upload`] until the body ends or nobody reads on.
+/// Feeds an [`Upload`] until the body ends or the reader is dropped.
 pub(super) async fn feed(mut body: Body, to: Sender<io::Result<Bytes>>) {
     loop {
         let next = poll_fn(|context| http_body::Body::poll_frame(Pin::new(&mut body), context));

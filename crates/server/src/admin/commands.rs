@@ -3,22 +3,22 @@ use super::json::{Fields, Json, fields};
 use super::{gauges, member, sessions, settings, stats};
 use crate::observe::metrics::Number;
 
-/// How a command is carried out.
+/// How a command is executed.
 #[derive(Clone, Copy)]
 pub(super) enum Action {
-    /// It answers with fields. A field `error` takes the place of the general one.
+    /// Returns JSON fields. A field `error` replaces the default one.
     Fields(fn(&CommandRequest<'_>) -> Fields),
-    /// A snapshot is taken and sent.
+    /// Takes and streams a snapshot.
     Snapshot,
-    /// A snapshot is received and takes the tree's place.
+    /// Replaces the tree with an uploaded snapshot.
     Restore,
 }
 
 /// A command of the admin server (`Commands`).
 pub(super) struct Command {
-    /// The first is the one that answers show.
+    /// The primary name, which responses show, and its aliases.
     pub(super) names: &'static [&'static str],
-    /// Whether it is only answered while clients are served.
+    /// Whether the command requires a serving server.
     pub(super) needs_serving: bool,
     pub(super) action: Action,
 }

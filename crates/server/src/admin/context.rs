@@ -23,7 +23,7 @@ pub(super) struct Admin {
     pub(super) restores: RateLimiter,
 }
 
-/// Who asks.
+/// The HTTP client of a request.
 #[derive(Clone)]
 pub(super) struct Caller {
     pub(super) address: IpAddr,
@@ -36,7 +36,7 @@ impl Admin {
         let interval = server.config().admin.rate_limiter_interval_ms.max(0) as u64;
         Admin {
             server,
-            // Java takes the same number for microseconds here.
+            // Java reads the same setting as microseconds here.
             snapshots: RateLimiter::new(Duration::from_micros(interval)),
             restores: RateLimiter::new(Duration::from_millis(interval)),
         }

@@ -23,16 +23,16 @@ use super::{auth, gauges, health, log_level, top_paths};
 use crate::observe::metrics::{Counter, prometheus};
 use crate::observe::snapshot_status::SnapshotFile;
 
-/// Pieces of an upload that wait to be read.
+/// How many chunks of an upload are buffered.
 const UPLOAD_CHUNKS: usize = 16;
 const NOT_SERVING: &str = "This ZooKeeper instance is not currently serving requests";
-/// Java replaces the tree of one member, and what is proposed next means something else there.
+/// Java replaces the tree of one member, which then diverges from the others.
 const NOT_IN_ENSEMBLE: &str = "a running ensemble cannot be restored: stop all its members; on each, \
                                move version-2 out of dataDir and dataLogDir, and put the snapshot \
                                into a new version-2 in dataDir as snapshot.<last_zxid in hex>; \
                                then start them";
 
-/// Every path of the admin port.
+/// The routes of the admin port.
 pub(super) fn router(admin: Arc<Admin>) -> Router {
     Router::new()
         .route("/livez", get(health::live))
@@ -44,7 +44,7 @@ pub(super) fn router(admin: Arc<Admin>) -> Router {
         .with_state(admin)
 }
 
-/// Every path of the port that the Prometheus provider has for itself.
+/// The routes of the Prometheus provider's own port.
 pub(super) fn metrics_router(admin: Arc<Admin>) -> Router {
     Router::new().route("/metrics", get(metrics)).with_state(admin)
 }
@@ -136,7 +136,7 @@ async fn run(admin: Arc<Admin>, caller: Caller, name: &str, request: Request) ->
     }
 }
 
-/// The caller's address, or the one that a proxy says it calls for.
+/// The caller's address, or the one in `X-Forwarded-For` if that header is trusted.
 fn address(admin: &Admin, caller: &Caller, headers: &HeaderMap) -> IpAddr {
     if !admin.server.config().admin.use_x_forwarded_for {
         return caller.address;
@@ -156,7 +156,7 @@ fn query(request: &Request) -> BTreeMap<String, String> {
     query
 }
 
-/// A command's answer. A field `error` of its own stands where it put it.
+/// A command's response. The command's own `error` field keeps its position.
 fn answer(status: StatusCode, name: &str, mut data: Fields, error: Option<&str>) -> Response {
     let has_error = data.iter().any(|(name, _)| name == "error");
     data.push(("command".to_owned(), name.into()));
@@ -184,7 +184,7 @@ fn failed(name: &str) -> Response {
     answer(StatusCode::INTERNAL_SERVER_ERROR, name, Fields::new(), None)
 }
 
-/// Whether snapshots can be taken and restored at all, else what to answer.
+/// Checks the settings that `snapshot` and `restore` require; the error is the response.
 fn check_enabled(admin: &Admin, name: &str, is_enabled: bool) -> Result<(), Response> {
     let refuse = |status| Err(answer(status, name, Fields::new(), None));
     if !is_enabled {
@@ -234,7 +234,7 @@ async fn snapshot(admin: Arc<Admin>, name: &str, query: BTreeMap<String, String>
     }
 }
 
-/// Takes a snapshot and opens it: a purge cannot take it away then.
+/// Takes a snapshot and opens it, so that a purge cannot interrupt the download.
 fn take(server: &ServerHandle) -> Result<(SnapshotFile, File, u64), String> {
     let written = server.take_snapshot()?;
     let opened = File::open(&written.path).and_then(|file| {

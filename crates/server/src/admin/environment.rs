@@ -3,11 +3,10 @@ use std::path::PathBuf;
 use crate::admin::handle::ServerHandle;
 use crate::system;
 
-/// What Java prints for a property that is not there.
+/// What Java prints for a missing property.
 pub(crate) const ABSENT: &str = "<NA>";
 
-/// What `envi` shows. The keys are Java's, because tools look for them; a native server has
-/// nothing to say to most of them.
+/// The entries of `envi`. Tools expect Java's keys, though most do not apply to a native server.
 pub(crate) fn list(server: &ServerHandle) -> Vec<(&'static str, String)> {
     let absent = || ABSENT.to_owned();
     let folder = |path: Option<PathBuf>| path.map_or(absent(), |path| path.display().to_string());
@@ -29,7 +28,7 @@ pub(crate) fn list(server: &ServerHandle) -> Vec<(&'static str, String)> {
         ("user.name", system::user_name().unwrap_or_else(absent)),
         ("user.home", folder(std::env::home_dir())),
         ("user.dir", folder(std::env::current_dir().ok())),
-        // Where Java shows its heap: what the machine has, and what this process uses of it.
+        // Java shows its heap here; these are the host's memory and the resident set size.
         ("os.memory.free", mb(memory.available_kib)),
         ("os.memory.max", mb(memory.machine_kib)),
         ("os.memory.total", mb(memory.resident_kib)),

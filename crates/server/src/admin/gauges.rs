@@ -11,7 +11,7 @@ use super::handle::ServerHandle;
 use crate::observe::metrics::{Number, Reading, Readings, mntr};
 use crate::system::{descriptors_max, open_descriptors};
 
-/// Every metric with its present value.
+/// Every metric with its current value.
 pub(super) fn all(server: &ServerHandle) -> Readings {
     let mut readings = read(server);
     server.metrics().read(&mut readings);
@@ -23,7 +23,7 @@ pub(super) fn mntr_entries(server: &ServerHandle, put: &mut dyn FnMut(&str, Numb
     mntr::entries(server.metrics().provider(), || all(server), put);
 }
 
-/// The metrics that are looked up on demand, not counted.
+/// The gauges, which are read on demand.
 fn read(server: &ServerHandle) -> Readings {
     let stats = server.stats();
     let whole = |value: i64| Reading::Gauge(Number::Whole(value));
@@ -58,7 +58,7 @@ fn read(server: &ServerHandle) -> Readings {
     readings
 }
 
-/// What only members of an ensemble have.
+/// The gauges of an ensemble member.
 fn read_member(server: &ServerHandle, readings: &mut Readings) {
     let Some(member) = server.member() else { return };
     let membership = server.status().members();
@@ -166,7 +166,7 @@ fn add_quota(
     let Ok(track) = StatsTrack::parse(node.data().bytes().unwrap_or_default()) else { return };
     let sums = namespaces.entry(namespace.to_owned()).or_default();
     if name == quota::LIMITS_NAME {
-        // The hard limit is the one in force where there is one.
+        // A hard limit takes precedence over the soft one.
         let limit = |hard: i64, soft: i64| if hard > -1 { hard } else { soft };
         sums.count_limit += limit(track.count_hard_limit(), track.count());
         sums.bytes_limit += limit(track.byte_hard_limit(), track.bytes());

@@ -1,4 +1,4 @@
-//! All that the admin server and the four-letter words can see of a server, or do to it.
+//! The interface through which the admin server and the four-letter words access a server.
 
 use std::io::Read;
 use std::path::{Path, PathBuf};
@@ -39,7 +39,7 @@ pub(crate) struct ServerInfo {
     pub(crate) secure_client_port: i32,
 }
 
-/// Some methods wait for other threads, so no I/O thread may use it.
+/// A handle of a running server. Some methods block, so I/O threads must not use it.
 pub(crate) struct ServerHandle {
     shared: Arc<Shared>,
     core: CoreHandle,

@@ -7,12 +7,12 @@ use axum::http::StatusCode;
 use super::context::Admin;
 use crate::status;
 
-/// Whether the process works: it does if it can say so. A server that loads its data is alive.
+/// The liveness probe. It also succeeds while data is being loaded.
 pub(super) async fn live() -> &'static str {
     "ok\n"
 }
 
-/// Whether clients should be sent here.
+/// The readiness probe: whether clients should be routed here.
 pub(super) async fn ready(State(admin): State<Arc<Admin>>) -> (StatusCode, &'static str) {
     let server = &admin.server;
     let reason = match server.status().state() {

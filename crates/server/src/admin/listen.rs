@@ -23,28 +23,27 @@ use super::ports::{self, Port};
 use super::transport::{HttpConn, Transport};
 use crate::observe::metrics::Counter;
 
-/// Callers at the same time; others wait to be accepted.
+/// The limit of concurrent connections; further ones wait in the backlog.
 const CONNECTIONS_MAX: usize = 64;
-/// Commands that run at the same time; others wait.
+/// The limit of concurrent commands; further ones are queued.
 const COMMANDS_MAX: usize = 4;
-/// How long the thread of a command waits for the next one.
+/// The idle timeout of a command thread.
 const COMMAND_THREAD_IDLE: Duration = Duration::from_secs(5);
-/// How long to wait when the process has no descriptors left.
+/// The backoff after `accept` fails, usually for lack of file descriptors.
 const ACCEPT_AGAIN: Duration = Duration::from_millis(100);
 
 /// The HTTP listeners of a server. Dropping it closes them.
 #[derive(Debug, Default)]
 pub(crate) struct AdminServer {
-    /// Where commands are answered, if anywhere.
+    /// The address of the admin port, if it is open.
     pub(crate) address: Option<SocketAddr>,
-    /// Where the Prometheus provider answers, the plain port first.
+    /// The addresses of the Prometheus provider, the HTTP port first.
     pub(crate) metrics_addresses: Vec<SocketAddr>,
     running: Option<(oneshot::Sender<()>, JoinHandle<()>)>,
 }
 
 impl AdminServer {
-    /// Starts what the configuration asks for. Nothing here keeps clients from being served: what
-    /// cannot be had is said in the log.
+    /// Starts the configured listeners. Failures are logged and do not stop the server.
     pub(crate) fn start(server: &Arc<ServerHandle>) -> Self {
         let (admin, metrics) = (ports::admin(server.config()), ports::metrics(server.config()));
         let address = admin.as_ref().map(|port| port.listener.address);
@@ -101,16 +100,16 @@ fn run(
             let endpoint = Endpoint { server: server.clone(), transport: port.transport, router };
             tokio::spawn(accept(listener, endpoint));
         }
-        // Nothing is ever sent.
+        // The sender is only ever dropped.
         let _ = stopped.await;
         Ok(())
     });
-    // A command may still wait for a thread that has ended already.
+    // A command may still be waiting for a thread that has exited.
     runtime.shutdown_background();
     result
 }
 
-/// What a caller meets at a port.
+/// The transport and routes of one port.
 #[derive(Clone)]
 struct Endpoint {
     server: Arc<ServerHandle>,
@@ -164,7 +163,7 @@ impl Endpoint {
         }
         let mut http = http1::Builder::new();
         http.timer(TokioTimer::new());
-        // From the end of an answer to the next question.
+        // The idle timeout between a response and the next request.
         let idle = u64::try_from(self.server.config().admin.idle_timeout_ms).ok();
         let idle = idle.filter(|idle_ms| *idle_ms > 0).map(Duration::from_millis);
         http.header_read_timeout(idle);
@@ -175,7 +174,7 @@ impl Endpoint {
     }
 }
 
-/// Has a browser come back with HTTPS for a day, as Java does.
+/// Adds Java's HSTS header, valid for one day.
 async fn add_hsts(mut response: Response) -> Response {
     let day = HeaderValue::from_static("max-age=86400; includeSubDomains");
     response.headers_mut().insert(STRICT_TRANSPORT_SECURITY, day);

@@ -12,14 +12,14 @@ use crate::observe::log_level::{self, LEVELS};
 const NO_LOG: (StatusCode, &str) =
     (StatusCode::NOT_FOUND, "this process has no log whose level could be changed\n");
 
-/// The least level of log lines.
+/// Returns the log level.
 pub(super) async fn get() -> Result<String, (StatusCode, &'static str)> {
     let control = log_level::control().ok_or(NO_LOG)?;
     Ok(format!("{}\n", control.get()))
 }
 
-/// Changes it until the next start. From this machine everybody may; others authenticate as for a
-/// snapshot.
+/// Sets the log level until the next restart. Callers that are not on loopback must authenticate as
+/// for a snapshot.
 pub(super) async fn put(
     State(admin): State<Arc<Admin>>,
     Extension(caller): Extension<Caller>,

@@ -21,8 +21,7 @@ pub(super) fn leader(request: &CommandRequest<'_>) -> Fields {
     ])
 }
 
-/// The observers that learn from this server, as far as they have come
-/// (`LearnerHandler.getLearnerHandlerInfo`).
+/// The observers that this server has synchronized (`LearnerHandler.getLearnerHandlerInfo`).
 pub(super) fn observers(request: &CommandRequest<'_>) -> Fields {
     let learners = request.server.member().and_then(|member| member.learners).unwrap_or_default();
     let synced = learners.iter().filter(|learner| learner.is_synced && !learner.is_follower);
@@ -76,7 +75,7 @@ pub(super) fn zab_state(request: &CommandRequest<'_>) -> Fields {
         return fields([("voting", false.into()), ("zabstate", "".into())]);
     };
     if member.zab_state == ZabState::Election {
-        // Java has no server object then.
+        // Java has no server object during an election.
         return fields([("voting", false.into()), ("zabstate", "".into())]);
     }
     let zxid = server.tree().last_processed();
@@ -95,7 +94,7 @@ pub(super) fn zab_state(request: &CommandRequest<'_>) -> Fields {
     ])
 }
 
-/// Java's object of several addresses, without trying which of them can be reached.
+/// Java's JSON form of `MultipleAddresses`, without its reachability checks.
 fn addresses(member: &Member, port: fn(&PeerAddress) -> u16) -> Json {
     let texts = || member.addresses.iter().map(|address| host_port(&address.host, port(address)));
     let first = || texts().next().unwrap_or_default();

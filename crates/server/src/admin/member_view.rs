@@ -4,22 +4,22 @@ use zab::{ServerState, ZabState};
 
 use super::handle::ServerHandle;
 
-/// A member of an ensemble, as operators are told of it.
+/// A copy of an ensemble member's state, for monitoring.
 #[derive(Debug)]
 pub(crate) struct MemberView {
     pub(crate) state: ServerState,
     pub(crate) zab_state: ZabState,
-    /// Whether it may vote with its data.
+    /// Whether its data is trusted, so that it may vote.
     pub(crate) vouches: bool,
-    /// Whom it follows, or itself.
+    /// The current leader, which may be this server.
     pub(crate) leader: Option<ServerId>,
-    /// Those that learn from this server; `None` if nobody can.
+    /// `None` unless this server is the leader or an observer master.
     pub(crate) learners: Option<Vec<LearnerView>>,
-    /// What a leader knows besides.
+    /// `None` unless this server is the leader.
     pub(crate) leading: Option<LeadingView>,
 }
 
-/// A leader, as operators are told of it.
+/// The state that only a leader has.
 #[derive(Debug)]
 pub(crate) struct LeadingView {
     pub(crate) pending_syncs: usize,
@@ -27,8 +27,8 @@ pub(crate) struct LeadingView {
 }
 
 impl ServerHandle {
-    /// This server as a member; `None` for a standalone one, and while there are only reads: then
-    /// it works alone, too (`ReadOnlyZooKeeperServer`).
+    /// The member state; `None` for a standalone server and in read-only mode, where Java also
+    /// behaves as one (`ReadOnlyZooKeeperServer`).
     pub(crate) fn member(&self) -> Option<MemberView> {
         let config = self.config();
         if !config.is_distributed() || self.status().is_read_only() {
@@ -57,7 +57,7 @@ impl ServerHandle {
         })?
     }
 
-    /// The first lines of `mntr` behind the version.
+    /// The lines of `mntr` that follow the version.
     pub(crate) fn role(&self) -> Vec<(&'static str, String)> {
         let mut role = vec![("server_state", self.status().mode().to_owned())];
         let Some(member) = self.member() else { return role };

@@ -1,5 +1,4 @@
-//! Which HTTP ports a server opens, and how they speak. Nothing here keeps clients from being
-//! served: what cannot be had is said in the log.
+//! Opens the configured HTTP ports. Failures are logged and do not stop the server.
 
 use config::{Config, MetricsProvider};
 use net::{ListenError, Listener};
@@ -14,7 +13,7 @@ pub(super) struct Port {
     pub(super) transport: Transport,
 }
 
-/// The port of the commands.
+/// Opens the admin port.
 pub(super) fn admin(config: &Config) -> Option<Port> {
     let admin = &config.admin;
     if !admin.enabled {
@@ -45,7 +44,7 @@ pub(super) fn admin(config: &Config) -> Option<Port> {
     }
 }
 
-/// As in Java, the admin server shows the key that is for other servers.
+/// As in Java, HTTPS uses the quorum key store.
 fn admin_transport(config: &Config) -> Result<Transport, tls::Error> {
     let admin = &config.admin;
     if !admin.force_https && !admin.port_unification {
@@ -58,15 +57,14 @@ fn admin_transport(config: &Config) -> Result<Transport, tls::Error> {
     Ok(if admin.force_https { Transport::Secure(secure) } else { Transport::Either(secure) })
 }
 
-/// The ports that `PrometheusMetricsProvider` opens: a plain one, a secure one, both, or one that
-/// is both.
+/// Opens the ports of `PrometheusMetricsProvider`: HTTP, HTTPS, both, or one unified port.
 pub(super) fn metrics(config: &Config) -> Vec<Port> {
     if config.metrics.provider != MetricsProvider::Prometheus {
         return Vec::new();
     }
     let setting = |name| config.metrics.settings.get(name).map(|value| value.trim());
     let https = setting("httpsPort").filter(|port| *port != "-1");
-    // Without any port, Java 3.9 has this one and 3.10 does not start.
+    // With no port configured, Java 3.9 uses this one and 3.10 does not start.
     let default = if https.is_none() { Some("7000") } else { None };
     let http = setting("httpPort").filter(|port| *port != "-1").or(default);
     let is_one = http == https && http != Some("0");
@@ -119,7 +117,7 @@ fn metrics_port(
 fn listen(host: &str, port: &str) -> Result<Listener, String> {
     let port = port.parse::<u16>().map_err(|_| format!("{port} is no port"))?;
     net::listen(Some(host), port, None).map_err(|error| match error {
-        // Without the advice about clientPort.
+        // The error's own text advises on clientPort, which does not apply here.
         ListenError::Taken { port, owner } => {
             format!("port {port} is taken by {}", owner.as_deref().unwrap_or("another process"))
         }

@@ -1,7 +1,7 @@
 use std::sync::{Mutex, PoisonError};
 use std::time::{Duration, Instant};
 
-/// Lets one call through in each interval (`RateLimiter`).
+/// Allows one call per interval (`RateLimiter`).
 #[derive(Debug)]
 pub(super) struct RateLimiter {
     interval: Duration,

@@ -6,7 +6,7 @@ use super::context::CommandRequest;
 use super::environment;
 use super::json::{Fields, Json, fields};
 
-/// What stands in the place of a secret. Java shows them to everybody.
+/// Replaces secrets, which Java shows to every caller.
 const HIDDEN: &str = "(hidden)";
 
 pub(super) fn configuration(request: &CommandRequest<'_>) -> Fields {
@@ -50,7 +50,7 @@ fn without_secret(line: &str) -> String {
 
 pub(super) fn system_properties(request: &CommandRequest<'_>) -> Fields {
     let server = request.server;
-    // The part of a JVM's own properties that means something here.
+    // The JVM's standard properties that apply to a native server.
     let mut properties: Fields = environment::list(server)
         .into_iter()
         .filter(|(name, value)| {

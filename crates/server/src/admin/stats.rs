@@ -26,7 +26,7 @@ pub(super) fn digests(request: &CommandRequest<'_>) -> Fields {
     fields([("digests", request.server.tree().digest_log().map(digest).collect())])
 }
 
-/// What `server_stats` says, and the first part of `stats`.
+/// The response of `server_stats`, and the first part of `stats`.
 pub(super) fn stats(request: &CommandRequest<'_>) -> Fields {
     let server = request.server;
     let (zxid, nodes) = {
@@ -52,7 +52,7 @@ pub(super) fn stats(request: &CommandRequest<'_>) -> Fields {
         ("num_alive_client_connections", i64::from(server.connection_count()).into()),
         ("uptime", server.clock().monotonic_ms().into()),
         ("auth_failed_count", 0.into()),
-        // Java's way to write mTLS.
+        // Java's JSON spelling of mTLS.
         ("non_mtlsremote_conn_count", 0.into()),
         ("non_mtlslocal_conn_count", 0.into()),
     ]);

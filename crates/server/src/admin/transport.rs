@@ -1,4 +1,4 @@
-//! How a port speaks: HTTP, HTTPS, or whichever a caller begins with.
+//! The transport of an HTTP port: plaintext, TLS, or both (port unification).
 
 use std::io;
 use std::time::Duration;
@@ -9,17 +9,17 @@ use tokio::net::TcpStream;
 use tokio::time::timeout;
 use tokio_rustls::TlsAcceptor;
 
-/// How long a caller may take until both sides have agreed on their keys.
+/// The timeout of a TLS handshake.
 const HANDSHAKE_MAX: Duration = Duration::from_secs(10);
-/// What every TLS connection begins with.
+/// The first byte of a TLS connection.
 const TLS_HANDSHAKE: u8 = 0x16;
 
-/// What a port expects.
+/// The protocol of a port.
 #[derive(Clone)]
 pub(super) enum Transport {
     Plain,
     Secure(TlsAcceptor),
-    /// The first byte tells.
+    /// Detected from the first byte.
     Either(TlsAcceptor),
 }
 
@@ -31,7 +31,7 @@ pub(super) struct HttpConn {
     pub(super) certificates: Vec<CertificateDer<'static>>,
 }
 
-/// What HTTP is spoken over.
+/// A plaintext or TLS stream.
 pub(super) trait Stream: AsyncRead + AsyncWrite + Send + Unpin {}
 impl<T: AsyncRead + AsyncWrite + Send + Unpin> Stream for T {}
 
@@ -44,7 +44,7 @@ impl Transport {
         }
     }
 
-    /// Agrees with a caller on how to speak.
+    /// Detects the protocol and performs the TLS handshake, if any.
     pub(super) async fn begin(&self, socket: TcpStream) -> io::Result<HttpConn> {
         match self {
             Transport::Plain => Ok(plain(socket)),

@@ -14,13 +14,13 @@ use super::thread::IoThread;
 use super::tls_config::{ListenerKind, has_netty};
 use crate::observe::metrics::Counter;
 
-/// Connections taken in one round; the others have their turn first.
+/// The limit of accepts per round, so that established connections are not starved.
 const ACCEPTS_MAX: usize = 64;
-/// How long to wait when the process has no descriptors left, ms.
+/// The backoff after `accept` fails, usually for lack of file descriptors.
 const RETRY_MS: i64 = 100;
 
 impl IoThread<'_> {
-    /// Takes new clients at another address than before. If that cannot be had, at the old one.
+    /// Moves the client port. If the new address cannot be bound, the old one stays.
     pub(super) fn listen_at(&mut self, wanted: &ListenAddress) {
         let Some(at) = self.acceptors.iter().position(Acceptor::is_plain) else { return };
         let Ok(present) = self.acceptors[at].listener.local_addr() else { return };
@@ -33,7 +33,7 @@ impl IoThread<'_> {
         }
         let old = ListenAddress { host: Some(present.ip().to_string()), port: present.port() };
         if wanted.port == present.port() {
-            // The system gives a port to one listener only.
+            // The old listener must release the port first.
             let kind = self.acceptors[at].kind;
             self.acceptors[at].listener = match unused() {
                 Ok(listener) => listener,
@@ -55,7 +55,7 @@ impl IoThread<'_> {
             .and_then(|listener| {
                 let mut socket = TcpListener::from_std(listener.socket);
                 let registry = self.poll.registry();
-                // The token belongs to the place; the old listener gives it up first.
+                // The new listener reuses the old one's token.
                 let _ = registry.deregister(&mut self.acceptors[at].listener);
                 registry.register(&mut socket, Token(LISTEN - at), Interest::READABLE)?;
                 Ok((socket, listener.address))
@@ -74,7 +74,7 @@ impl IoThread<'_> {
         }
     }
 
-    /// Accepts at the listener with this number.
+    /// Accepts connections on the listener with index `at`.
     pub(super) fn accept(&mut self, at: usize) {
         let now_ms = self.now_ms();
         let Some(acceptor) = self.acceptors.get_mut(at) else { return };
@@ -105,7 +105,7 @@ impl IoThread<'_> {
             return;
         }
         if net::set_client_options(&socket, self.shared.config.listeners.tcp_keep_alive).is_err() {
-            // It is gone already.
+            // The client has already disconnected.
             self.clients.connections.leave(address.ip().to_canonical());
             return;
         }
@@ -125,7 +125,7 @@ impl IoThread<'_> {
         }
     }
 
-    /// Whether the time and the work of a handshake are spent on the connection.
+    /// Whether a connection may start its TLS handshake. Plaintext connections always pass.
     fn may_begin(&self, kind: ListenerKind, address: SocketAddr) -> bool {
         let (shared, clients) = (self.shared, self.clients);
         let Some(tls) = clients.tls.as_ref().filter(|_| kind != ListenerKind::Plain) else {
@@ -152,7 +152,7 @@ impl IoThread<'_> {
         may_begin
     }
 
-    /// Logs at most once a second: a flood of connections must not become a flood of lines.
+    /// Logs at most once a second, so that a connection flood does not flood the log.
     fn warn_rate_limited(&mut self, at: usize, text: &str) {
         let now_ms = self.now_ms();
         let Some(acceptor) = self.acceptors.get_mut(at) else { return };
@@ -163,12 +163,12 @@ impl IoThread<'_> {
     }
 }
 
-/// A listener that nobody knows, in the place of one that has to be closed.
+/// A placeholder for a listener that has to be closed.
 fn unused() -> io::Result<TcpListener> {
     TcpListener::bind(SocketAddr::from((Ipv4Addr::LOCALHOST, 0)))
 }
 
-/// Errors that say something about one connection, not about the listener.
+/// Whether the error concerns one connection rather than the listener.
 fn is_of_the_client(error: &io::Error) -> bool {
     matches!(
         error.kind(),

@@ -13,9 +13,9 @@ use crate::observe::audit::{Entry, Outcome};
 use crate::observe::metrics::is_update;
 use crate::shared::Shared;
 
-/// Writes of this thread's clients between their arrival and their answer.
+/// The outstanding writes of this thread's clients, for the audit log.
 ///
-/// They outlive their connection: who disconnects at once is written down, too.
+/// Entries outlive their connection, so that a client cannot evade the log by disconnecting.
 #[derive(Debug, Default)]
 pub(super) struct Audit {
     trails: HashMap<ConnId, Trail, RandomState>,
@@ -27,18 +27,18 @@ pub(super) struct Audit {
 struct Trail {
     session: SessionId,
     ip: IpAddr,
-    /// How often clients had been disconnected when it began.
+    /// The value of `Audit::disconnects` when the trail was created.
     disconnects: u32,
     asked: VecDeque<Asked>,
 }
 
-/// A request as its line will show it.
+/// The audit fields of a request that awaits its reply.
 #[derive(Debug)]
 struct Asked {
     op: OpCode,
     user: String,
     acl: Option<String>,
-    /// One, or those of a multi.
+    /// One change, or the parts of a multi.
     changes: Vec<Change>,
 }
 
@@ -50,14 +50,14 @@ struct Change {
 }
 
 impl Audit {
-    /// A request goes to the core.
+    /// Records a request that is forwarded to the core.
     pub(super) fn asked(&mut self, conn: &Conn, op: OpCode, body: &[u8], shared: &Shared) {
         if !is_audited(op) {
             return;
         }
         let mut reader = Reader::with_limits(body, shared.limits);
         let Ok(request) = Request::decode(op, &mut reader) else { return };
-        // The newest first: who logged in stands before the address it came from.
+        // Newest first, so that the user precedes the IP address.
         let names = conn.ids.iter().rev().map(|id| shared.rules.user_name(id));
         let names: Vec<&str> = names.filter(|name| !name.trim().is_empty()).collect();
         let (changes, acl) = describe(&request);
@@ -72,7 +72,7 @@ impl Audit {
         trail.asked.push_back(asked);
     }
 
-    /// The core answered. Requests are answered in their order, so it is the oldest of its kind.
+    /// Logs a reply. Replies are in order, so it belongs to the oldest request.
     pub(super) fn answered(&mut self, conn: ConnId, op: OpCode, frame: &[u8], limits: Limits) {
         if !is_audited(op) {
             return;
@@ -85,8 +85,8 @@ impl Audit {
         }
     }
 
-    /// All clients were disconnected. The core may answer them still, but not those of the last
-    /// time: a server without a leader forgets what it was asked.
+    /// Called when all clients are disconnected. Drops the entries that were already pending the
+    /// previous time: a server that loses its leader never answers them.
     pub(super) fn disconnected_all(&mut self) {
         let disconnects = self.disconnects;
         self.trails.retain(|_, trail| trail.disconnects == disconnects);
@@ -94,7 +94,7 @@ impl Audit {
     }
 }
 
-/// Sessions are written down elsewhere.
+/// Session creation and closing are not audited here.
 fn is_audited(op: OpCode) -> bool {
     is_update(op) && !matches!(op, OpCode::CreateSession | OpCode::CloseSession)
 }
@@ -121,7 +121,7 @@ fn describe(request: &Request<'_>) -> (Vec<Change>, Option<String>) {
 
 fn describe_part(part: &SubRequest<'_>) -> Change {
     let (operation, mode) = match part {
-        // Java knows the mode by the path asked for: not of those that get a number.
+        // Java looks the mode up by the requested path, so it has none for sequential nodes.
         SubRequest::Create(create) if create.op != OpCode::CreateTtl => {
             let mode = CreateMode::from_flags(create.flags).filter(|mode| !mode.is_sequential());
             ("create", mode.map(mode_text))
@@ -144,7 +144,7 @@ impl Trail {
             return;
         }
         let Some(change) = asked.changes.first() else { return };
-        // A node with a number has its name from the answer.
+        // The name of a sequential node is in the reply.
         let created = (is_success && change.operation == "create")
             .then(|| reader.string().ok().flatten())
             .flatten();
@@ -182,7 +182,7 @@ impl Trail {
     }
 }
 
-/// The paths in the answer to a multi, one place for each part; `None` if it failed.
+/// The created paths in a multi's reply, one entry per part; `None` if it failed.
 fn created_paths(reader: &mut Reader<'_>, changes: &[Change]) -> Option<Vec<Option<String>>> {
     let mut paths = Vec::with_capacity(changes.len());
     for _ in changes {
@@ -217,7 +217,7 @@ fn mode_text(mode: CreateMode) -> &'static str {
     }
 }
 
-/// `ZKUtil.aclToString`, which has nothing between two entries.
+/// `ZKUtil.aclToString`, which puts no separator between entries.
 fn acl_text(acl: &AclList) -> String {
     let letters = [
         (perms::CREATE, 'c'),

@@ -8,7 +8,7 @@ use super::conn::Conn;
 use super::requests::{RequestHandler, Taken};
 use crate::observe::metrics::Counter;
 
-/// What is answered at once, ahead of the connection's requests that are still in process.
+/// Requests that are answered immediately, ahead of the connection's outstanding ones.
 impl RequestHandler<'_> {
     pub(super) fn auth(&mut self, conn: &mut Conn, xid: i32, body: &[u8]) -> Taken {
         let mut reader = Reader::with_limits(body, self.shared.limits);
@@ -18,7 +18,7 @@ impl RequestHandler<'_> {
         };
         let address = net::java_address(conn.address);
         let outcome = match &*scheme {
-            // Its certificate has said it all.
+            // The TLS handshake has already authenticated the client.
             "x509" if conn.ids.iter().any(|id| id.scheme() == "x509") => {
                 Outcome::Accepted(Vec::new())
             }
@@ -50,8 +50,8 @@ impl RequestHandler<'_> {
         }
     }
 
-    /// Identities go to the leader with every write. It hangs up on a server that sends too large
-    /// a packet, and so on all of its clients.
+    /// Identities are forwarded with every write. The leader disconnects a learner that sends an
+    /// oversized packet, which would affect all of its clients.
     fn may_add_ids(&self, conn: &Conn, more: &[Id]) -> bool {
         let ids = conn.ids.iter().chain(more.iter().filter(|id| !conn.ids.contains(id)));
         let fields = ids.flat_map(|id| [&id.scheme, &id.id]);

@@ -2,24 +2,24 @@ use std::fmt;
 
 use net::BadLength;
 
-/// Why a connection is closed without being asked for it.
+/// Why the server closes a client connection.
 #[derive(Debug)]
 pub(super) enum CloseCause {
-    /// A length that no client sends.
+    /// An invalid frame length.
     Length(BadLength),
-    /// Data is still being loaded.
+    /// The server is loading its data or has no leader.
     NotServing,
-    /// The bytes of a frame are not what they should be.
+    /// A frame cannot be decoded.
     Malformed(&'static str, jute::Error),
-    /// As before, where the decoder does not say more.
+    /// As `Malformed`, without a decoder error.
     Unreadable(&'static str),
-    /// Too many large requests at once.
+    /// `largeRequestMaxBytes` would be exceeded.
     LargeRequest(usize),
-    /// Too many handshakes at once.
+    /// The connection throttle rejected the handshake.
     ConnectionThrottle,
     /// The client authenticated for another ensemble.
     WrongEnsemble,
-    /// A request waited longer than its session may be silent.
+    /// A request waited longer than the session timeout.
     Stale,
 }
 

@@ -12,9 +12,9 @@ use super::info::{ConnInfo, ConnStats};
 use super::tls_session::TlsSession;
 use crate::limits::InFlight;
 
-/// A connection with more than this to send is not read from (slow reader).
+/// Backpressure: a connection with more unsent bytes than this is not read from.
 pub(super) const OUT_PAUSE_BYTES: usize = 1 << 20;
-/// A connection that lets more events than this pile up is closed.
+/// A connection with more unsent bytes of watch events than this is closed.
 const EVENTS_MAX_BYTES: usize = 16 << 20;
 
 /// A client connection.
@@ -28,62 +28,62 @@ const EVENTS_MAX_BYTES: usize = 16 << 20;
 pub(super) struct Conn {
     pub(super) id: ConnId,
     pub(super) socket: TcpStream,
-    /// `None` for plain text.
+    /// `None` for plaintext.
     pub(super) tls: Option<Box<TlsSession>>,
-    /// It came through the port for TLS only.
+    /// Accepted on `secureClientPort`.
     pub(super) is_of_secure_port: bool,
     pub(super) address: SocketAddr,
     pub(super) phase: Phase,
     pub(super) session: Option<SessionId>,
-    /// Its handshake named a session.
+    /// The handshake resumes an existing session.
     pub(super) renews: bool,
-    /// How long it may be silent: until it has a session, `nio.sessionlessCnxnTimeout`.
+    /// The idle timeout; `nio.sessionlessCnxnTimeout` until there is a session.
     pub(super) timeout_ms: i32,
     /// When something was last received or sent.
     pub(super) last_io_ms: i64,
     /// When something was last received.
     pub(super) last_seen_ms: i64,
     pub(super) ids: Arc<[Id]>,
-    /// Its login with SASL, once it began one.
+    /// The SASL exchange, once one has started.
     pub(super) sasl: Option<Box<Visit>>,
     pub(super) fence: Fence,
-    /// Bytes received and not yet understood.
+    /// Bytes received and not yet processed.
     pub(super) inbound: Vec<u8>,
-    /// `inbound` may begin with whole frames: they were held back.
+    /// `inbound` may start with complete frames that were held back.
     pub(super) is_held: bool,
-    /// Its next request waits for room in the pipeline.
+    /// The next request is waiting for pipeline capacity.
     pub(super) is_stalled: bool,
-    /// When the frames were held back for lack of room in the pipeline, µs.
+    /// When the request throttle first held the next request back.
     pub(super) stalled_us: Option<i64>,
     pub(super) out: Outbound,
     /// The socket may have something to read.
     pub(super) is_readable: bool,
-    /// The client sends no more.
+    /// The client has closed its write side.
     pub(super) is_half_closed: bool,
-    /// In the thread's list of connections to look at again.
+    /// In the thread's list of rescheduled connections.
     pub(super) is_queued: bool,
     /// In the thread's list of connections to flush.
     pub(super) is_dirty: bool,
-    /// The kernel takes no more for now.
+    /// The socket's send buffer is full.
     pub(super) is_blocked: bool,
     /// To be closed once `out` is flushed; nothing is read any more.
     pub(super) is_closing: bool,
-    /// Events among the bytes in `out`.
+    /// The bytes of watch events in `out`.
     pub(super) unsent_event_bytes: usize,
     pub(super) in_flight: InFlight,
     pub(super) stats: ConnStats,
 }
 
-/// How far a connection has come.
+/// The state of a connection.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub(super) enum Phase {
-    /// Nothing is known yet.
+    /// No frame has been received yet.
     New,
-    /// Its handshake is with the core; frames wait.
+    /// The core is processing the handshake; further frames wait.
     Connecting,
-    /// It has a session.
+    /// The session is established.
     Ready,
-    /// It asked for a four-letter word.
+    /// The client sent a four-letter word.
     Word,
 }
 
@@ -127,7 +127,7 @@ impl Conn {
         }
     }
 
-    /// The client's address; IPv4 also where it came through an IPv6 socket.
+    /// The client's address, with IPv4-mapped addresses converted to IPv4.
     pub(super) fn ip(&self) -> IpAddr {
         self.address.ip().to_canonical()
     }
@@ -143,12 +143,12 @@ impl Conn {
         self.ids = ids.into();
     }
 
-    /// Whether a connection has so much to send that nothing more is taken from it.
+    /// Whether reading is paused because of unsent replies.
     pub(super) fn is_slow_reader(&self) -> bool {
         self.out.len() > OUT_PAUSE_BYTES
     }
 
-    /// Whether even events are too many.
+    /// Whether the unsent watch events exceed their limit.
     pub(super) fn has_event_backlog(&self) -> bool {
         self.unsent_event_bytes > EVENTS_MAX_BYTES
     }

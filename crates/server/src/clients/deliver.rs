@@ -11,7 +11,7 @@ use crate::limits::is_read;
 use crate::observe::metrics::Counter;
 
 impl IoThread<'_> {
-    /// Does what the core wants, in its order.
+    /// Delivers a batch from the core, in order.
     pub(super) fn deliver(&mut self, batch: IoBatch) {
         let mut rest = &batch.bytes[..];
         let mut frame = |len: usize| {
@@ -49,7 +49,7 @@ impl IoThread<'_> {
         self.shared.stats.in_process.fetch_sub(answered, Relaxed);
     }
 
-    /// Gives whether the request was still counted as one in process.
+    /// Returns whether the request still counted as outstanding.
     fn reply(&mut self, id: ConnId, frame: &[u8], reply: &Reply) -> bool {
         if let Some(audit) = &mut self.handler.audit {
             audit.answered(id, reply.op, frame, self.shared.limits);
@@ -73,7 +73,7 @@ impl IoThread<'_> {
         true
     }
 
-    /// A reply for a connection that is gone. The last one may have set a watch for it.
+    /// Drops a reply for a closed connection. Its requests may have set watches since the close.
     fn answered_nobody(&mut self, id: ConnId) -> bool {
         let Some(count) = self.leaving.get_mut(&id) else { return false };
         self.shared.metrics.count(Counter::StaleReplies, 1);
@@ -163,7 +163,7 @@ impl IoThread<'_> {
         }
     }
 
-    /// Who has sent something since this was last asked.
+    /// Reports the connections that have received data since the last report.
     fn report_active(&mut self) {
         let now_ms = self.now_ms();
         let since_ms = std::mem::replace(&mut self.reported_ms, now_ms);
@@ -175,7 +175,7 @@ impl IoThread<'_> {
     }
 }
 
-/// What is known of a reply besides its frame.
+/// The metadata of a reply frame.
 struct Reply {
     op: OpCode,
     xid: i32,
@@ -184,13 +184,12 @@ struct Reply {
     close: bool,
 }
 
-/// Whether there is something to be taken from the connection that no event will tell of.
+/// Whether the connection has input for which no readiness event will come.
 fn waits(conn: &Conn) -> bool {
     conn.is_held || conn.is_readable
 }
 
-/// Whether the reply's header has an error. Of several frames, the first is looked at: those
-/// with events before them have none.
+/// Whether the first frame's header has an error. A reply that is preceded by events has none.
 fn header_has_error(frame: &[u8]) -> bool {
     let err = frame.get(4 + ReplyHeader::LEN - 4..4 + ReplyHeader::LEN);
     err.is_some_and(|err| err.iter().any(|byte| *byte != 0))

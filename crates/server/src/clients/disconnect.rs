@@ -6,8 +6,8 @@ use super::conn::Phase;
 use super::thread::IoThread;
 
 impl IoThread<'_> {
-    /// Closes the connections of all clients. The core has forgotten their requests, so nobody
-    /// waits for answers; four-letter words are still answered.
+    /// Closes all client connections except those of four-letter words. The core has dropped their
+    /// requests, so no replies are expected.
     pub(super) fn disconnect_all(&mut self) {
         self.handler.to_core = RequestBatch::default();
         let clients = self.conns.values().filter(|conn| conn.phase != Phase::Word);

@@ -2,10 +2,9 @@ use std::collections::BTreeMap;
 
 use peer::ConnId;
 
-/// When to look at which connection for idleness (`ExpiryQueue` of connections).
+/// Schedules idle checks of connections (`ExpiryQueue`).
 ///
-/// Nothing is done when a connection moves: it is looked at in its old place and put where it
-/// belongs then.
+/// Activity does not touch the queue: a connection is rescheduled when its bucket is due.
 #[derive(Debug)]
 pub(super) struct Expiry {
     interval_ms: i64,
@@ -22,7 +21,7 @@ impl Expiry {
         (time_ms / self.interval_ms + 1) * self.interval_ms
     }
 
-    /// Looks at `conn` at `at_ms`.
+    /// Schedules a check of `conn` at `at_ms`.
     pub(super) fn put(&mut self, conn: ConnId, at_ms: i64) {
         self.buckets.entry(at_ms).or_default().push(conn);
     }
@@ -32,7 +31,7 @@ impl Expiry {
         self.buckets.first_key_value().map(|(at_ms, _)| *at_ms)
     }
 
-    /// The connections to look at now.
+    /// Removes and returns the first bucket, if it is due.
     pub(super) fn take_due(&mut self, now_ms: i64) -> Option<Vec<ConnId>> {
         let first = self.buckets.first_entry().filter(|first| *first.key() <= now_ms)?;
         Some(first.remove())

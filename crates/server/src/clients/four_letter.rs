@@ -3,14 +3,14 @@ use peer::ConnId;
 /// A four-letter word for the thread that answers them.
 #[derive(Debug, Clone, Copy)]
 pub(crate) struct FourLetterRequest {
-    /// Where it came from and where the answer goes.
+    /// The connection that gets the answer.
     pub(crate) conn: ConnId,
     pub(crate) word: Word,
-    /// It came through the port for TLS only. Connections are told of by port.
+    /// Received on `secureClientPort`. Each port lists only its own connections.
     pub(crate) is_secure: bool,
     /// The mask of `stmk`.
     pub(crate) trace_mask: Option<i64>,
-    /// Whether the white list has it.
+    /// Whether `4lw.commands.whitelist` allows the word.
     pub(crate) is_allowed: bool,
 }
 
@@ -36,7 +36,7 @@ pub(crate) enum Word {
     Wchc,
     Wchp,
     Wchs,
-    /// What telnet sends when its user gives up; known only to say that it is not allowed.
+    /// What telnet sends on Ctrl-C; recognized only to answer that it is not allowed.
     TelnetClose,
 }
 
@@ -63,12 +63,12 @@ const ALL: &[(Word, [u8; 4], &str)] = &[
 ];
 
 impl Word {
-    /// The word that these first bytes of a connection are.
+    /// Recognizes a word in the first four bytes of a connection.
     pub(crate) fn from_bytes(bytes: [u8; 4]) -> Option<Self> {
         ALL.iter().find(|row| row.1 == bytes).map(|row| row.0)
     }
 
-    /// Its name in the white list.
+    /// The name in `4lw.commands.whitelist`.
     pub(crate) fn name(self) -> &'static str {
         ALL.iter().find(|row| row.0 == self).map_or("", |row| row.2)
     }

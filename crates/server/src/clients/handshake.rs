@@ -11,23 +11,23 @@ use super::four_letter::{FourLetterRequest, Word};
 use super::requests::{RequestHandler, Taken};
 use crate::observe::metrics::{Basic, Counter};
 
-/// The bytes of `stmk` behind the word.
+/// The size of the argument of `stmk`.
 const MASK_BYTES: usize = 8;
 
 impl RequestHandler<'_> {
-    /// Whether the connection begins with a four-letter word; then it is on its way.
+    /// If the connection starts with a four-letter word, forwards it and returns true.
     pub(super) fn is_word(&mut self, conn: &mut Conn, rest: &[u8]) -> bool {
         let Some((head, behind)) = rest.split_first_chunk::<4>() else { return false };
         let Some(word) = Word::from_bytes(*head) else { return false };
         let is_allowed = self.shared.config.four_letter_words.allows(word.name());
         if word == Word::TelnetClose && is_allowed {
-            // It has no answer of its own and is no good length either.
+            // It has no answer, and fails next as an invalid frame length.
             return false;
         }
         let trace_mask = behind.first_chunk::<MASK_BYTES>().map(|mask| i64::from_be_bytes(*mask));
         conn.phase = Phase::Word;
         conn.stats.received += 1;
-        // At once: the answer counts its own question, as Java's does.
+        // Counted immediately: as in Java, the answer includes its own request.
         self.shared.stats.packets_received.fetch_add(1, Relaxed);
         self.shared.metrics.count(Counter::BytesReceivedCount, 4);
         debug!("Processing {} command from {}", word.name(), net::java_address(conn.address));
@@ -37,7 +37,7 @@ impl RequestHandler<'_> {
         true
     }
 
-    /// Takes the handshake and gives it to the core.
+    /// Decodes the connect request and posts it to the core.
     pub(super) fn handshake(&mut self, conn: &mut Conn, frame: &[u8]) -> Taken {
         if !self.shared.status.is_serving() {
             self.shared.metrics.count(Counter::CnxnClosedWithoutZkServerRunning, 1);

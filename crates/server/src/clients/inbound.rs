@@ -10,18 +10,18 @@ use super::thread::{IoThread, SCRATCH_BYTES};
 use crate::observe::metrics::Counter;
 use crate::system::SOCKETS_WAIT_FOR_AN_EMPTY_READ;
 
-/// Up to this much of a partial frame is put before the next bytes, so that one buffer holds both.
+/// A partial frame up to this size is copied in front of the next read, to keep it contiguous.
 pub(super) const KEPT_IN_SCRATCH_MAX: usize = SCRATCH_BYTES / 2;
 /// An empty buffer of up to this size is kept.
 const INBOUND_KEPT_BYTES: usize = 256;
-/// With so many requests for it the core begins before the others are read.
+/// The core runs early once this many requests are waiting for it.
 const CORE_BATCH: usize = 128;
-/// A prime, so that no connection is always first or last.
+/// The rotation step of the polling order; a prime, so that no connection is always first.
 const TURN: usize = 7919;
 
-/// What comes in: bytes to frames, frames to [`super::requests::RequestHandler`].
+/// The read path: splits bytes into frames for [`super::requests::RequestHandler`].
 impl IoThread<'_> {
-    /// Looks at a connection in the next round, or in this one if that part of it is still ahead.
+    /// Schedules a connection to be processed without a readiness event.
     pub(super) fn reschedule(&mut self, id: ConnId) {
         if let Some(conn) = self.conns.get_mut(&id)
             && !conn.is_queued
@@ -31,7 +31,8 @@ impl IoThread<'_> {
         }
     }
 
-    /// Begins at another connection each time: near a limit, the first ones get most of it.
+    /// Processes the rescheduled connections. The start rotates for fairness: near a limit, the
+    /// first ones get most of the capacity.
     pub(super) fn pump_again(&mut self) {
         let mut again = std::mem::take(&mut self.again);
         self.turn = self.turn.wrapping_add(TURN);
@@ -45,7 +46,7 @@ impl IoThread<'_> {
         }
     }
 
-    /// Understands what was held back, or reads once and understands that.
+    /// Processes the frames that were held back, or else reads once and processes the result.
     pub(super) fn pump(&mut self, id: ConnId) {
         let Some(conn) = self.conns.get_mut(&id) else { return };
         if conn.phase == Phase::Word || !self.handler.may_read(conn) {
@@ -81,7 +82,7 @@ impl IoThread<'_> {
         }
     }
 
-    /// `scratch` holds what was kept of the connection, if that is little, and `count` new bytes.
+    /// `scratch` holds the connection's partial frame, if it is small, and `count` new bytes.
     fn process_received(&mut self, id: ConnId, scratch: &[u8], count: usize) {
         let now_ms = self.now_ms();
         let Some(conn) = self.conns.get_mut(&id) else { return };
@@ -98,7 +99,7 @@ impl IoThread<'_> {
         }
     }
 
-    /// Works through whole frames; keeps the rest.
+    /// Processes complete frames and keeps the rest.
     fn process_frames(&mut self, id: ConnId, bytes: &[u8]) {
         let shared = self.shared;
         let mut at = 0;
@@ -108,7 +109,7 @@ impl IoThread<'_> {
             match self.handler.advance(conn, bytes, &mut at, tree.as_deref()) {
                 Step::WantsTree => {
                     tree = Some(shared.tree());
-                    // Events first: they were sent before this tree was seen.
+                    // Deliver watch events before any reply that is read from this tree.
                     self.take_messages();
                 }
                 Step::Partial => break,
@@ -138,7 +139,7 @@ impl IoThread<'_> {
         }
     }
 
-    /// The client closed its side. Replies still on their way are not waited for, as in Java.
+    /// The client closed its side. As in Java, outstanding replies are dropped.
     fn ended(&mut self, id: ConnId) {
         let Some(conn) = self.conns.get(&id) else { return };
         let (address, session) = (net::java_address(conn.address), conn.session_text());
@@ -158,7 +159,7 @@ impl IoThread<'_> {
     }
 }
 
-/// What a read brought.
+/// The result of one read.
 pub(super) enum Received {
     Bytes(usize),
     Nothing,
@@ -166,8 +167,7 @@ pub(super) enum Received {
     Failed(io::Error),
 }
 
-/// Puts what is kept of the connection, if that is little, to the front of `scratch`; gives the
-/// room behind it.
+/// Copies a small partial frame to the front of `scratch`; returns the space after it.
 fn behind_kept<'s>(conn: &Conn, scratch: &'s mut [u8]) -> &'s mut [u8] {
     let kept = match conn.inbound.len() {
         kept if kept <= KEPT_IN_SCRATCH_MAX => {
@@ -184,8 +184,8 @@ pub(super) fn receive(conn: &mut Conn, room: &mut [u8]) -> Received {
     match read(&conn.socket, room) {
         Ok(0) => Received::End,
         Ok(count) => {
-            // The queue reports edges: a full buffer may have left something behind, and an end of
-            // the stream that was reported already is not reported again.
+            // Readiness is edge-triggered: a full buffer may have left bytes behind, and a reported
+            // end of stream is not reported again.
             conn.is_readable =
                 count == room.len() || conn.is_half_closed || SOCKETS_WAIT_FOR_AN_EMPTY_READ;
             Received::Bytes(count)
@@ -204,7 +204,7 @@ pub(super) fn read(mut socket: &TcpStream, room: &mut [u8]) -> io::Result<usize>
 }
 
 impl Conn {
-    /// What it means that nothing could be read.
+    /// Interprets a read error.
     pub(super) fn not_received(&mut self, error: io::Error) -> Received {
         if error.kind() != ErrorKind::WouldBlock {
             return Received::Failed(error);

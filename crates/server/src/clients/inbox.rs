@@ -24,17 +24,17 @@ pub(crate) enum IoMessage {
     Adopt(TcpStream, SocketAddr, ListenerKind),
     /// A connection to another server, to be read here.
     QuorumConn(ReadHalf),
-    /// Take new clients at this address, unless that is where they come already.
+    /// Move the client port to this address, if it differs.
     ListenAt(ListenAddress),
     /// The answer to a four-letter word.
     Word { conn: ConnId, answer: Vec<u8> },
     /// Describe all connections.
     Describe(Sender<Vec<ConnInfo>>),
-    /// Set the counters of connections back (`crst`): of all, or of one kind of port.
+    /// Reset the counters of all connections, or of those on one kind of port (`crst`).
     ResetStats { are_secure: Option<bool> },
     /// Close the connections of all clients: there is no leader, or another tree is restored.
     DisconnectAll,
-    /// Close everything and end.
+    /// Close all connections and exit.
     Stop,
 }
 

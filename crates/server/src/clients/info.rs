@@ -38,25 +38,25 @@ pub(super) struct Answered {
     pub(super) latency_ms: i64,
 }
 
-/// What operators are told about a connection.
+/// A connection as monitoring commands show it.
 #[derive(Debug, Clone)]
 pub(crate) struct ConnInfo {
     pub(crate) id: ConnId,
     pub(crate) address: SocketAddr,
-    /// It came through the port for TLS only.
+    /// Accepted on `secureClientPort`.
     pub(crate) is_secure: bool,
-    /// 1: it is read from, 4: it waits to be written to; 0 for a four-letter word.
+    /// Java's NIO interest set: 1 for read, 4 for write; 0 for a four-letter word.
     pub(crate) interest: u8,
     pub(crate) queued: u32,
     pub(crate) session: Option<SessionId>,
     pub(crate) timeout_ms: i32,
-    /// When it is closed unless something is heard, on the monotonic clock.
+    /// The idle deadline, on the monotonic clock.
     pub(crate) expires_ms: i64,
     pub(crate) stats: ConnStats,
 }
 
 impl ConnStats {
-    /// Java's fields before anything was put into them.
+    /// Java's initial values.
     pub(super) fn new() -> Self {
         ConnStats {
             established_ms: wall_ms(),
@@ -74,7 +74,7 @@ impl ConnStats {
         }
     }
 
-    /// Back to the start, but for the age.
+    /// Resets everything except the time of establishment.
     pub(super) fn reset(&mut self) {
         *self = ConnStats {
             established_ms: self.established_ms,
@@ -85,7 +85,7 @@ impl ConnStats {
         };
     }
 
-    /// The least latency, 0 before the first answer.
+    /// The minimum latency; 0 before the first reply.
     pub(crate) fn min_latency_ms(&self) -> i64 {
         Some(self.min_latency_ms).filter(|min| *min != i64::MAX).unwrap_or(0)
     }
@@ -95,11 +95,11 @@ impl ConnStats {
     }
 
     pub(super) fn answered(&mut self, request: &Answered) {
-        // Special xids are no client's last real operation.
+        // Negative xids are reserved for pings, authentication and the like.
         if request.xid >= 0 {
             self.last_cxid = Some(request.xid);
         }
-        // A refused write has left Java's switch before its name is set.
+        // Java does not record the name of a failed write.
         let has_name = !(request.is_error && is_update(request.op));
         self.last_op = has_name.then(|| request.op.last_operation()).flatten();
         self.last_zxid = request.zxid;

@@ -1,4 +1,4 @@
-//! The login configuration: what its sections mean for a server.
+//! Turns sections of the JAAS file into SASL authenticators and identities.
 
 use std::fmt::Display;
 use std::path::PathBuf;
@@ -12,16 +12,16 @@ use thiserror::Error;
 pub(super) const FILE: &str = "java.security.auth.login.config";
 pub(super) const RULES: &str = "zookeeper.security.auth_to_local";
 
-/// Why clients cannot log in as the configuration wants it.
+/// Why SASL cannot be set up as configured.
 #[derive(Debug, Error)]
 pub enum SaslError {
-    /// The login configuration cannot be used.
+    /// The JAAS file cannot be read or parsed.
     #[error("{0}")]
     File(#[from] LoginFileError),
-    /// A section is asked for, but no file.
+    /// A setting requires a JAAS file, but none is named.
     #[error("{0}, but there is no login configuration; name it with -D{FILE}=...")]
     NoFile(String),
-    /// The mechanism is forbidden.
+    /// FIPS mode forbids DIGEST-MD5.
     #[error(
         "zookeeper.fips-mode=true forbids DIGEST-MD5, with which clients or servers are to log in; \
          take out one of both"
@@ -30,25 +30,25 @@ pub enum SaslError {
     /// The section cannot be used.
     #[error("{path}: {source}", path = .path.display())]
     Login {
-        /// The login configuration.
+        /// The JAAS file.
         path: PathBuf,
         /// What is wrong with its section.
         source: LoginError,
     },
-    /// The section asks for Kerberos, and nobody could log in with it.
+    /// The section's Kerberos settings are unusable.
     #[error("{path}, section {section}: {why}", path = .path.display())]
     Kerberos {
-        /// The login configuration.
+        /// The JAAS file.
         path: PathBuf,
         /// Its section.
         section: String,
         /// What is wrong.
         why: String,
     },
-    /// The rules for the names of principals are none.
+    /// The `auth_to_local` rules are invalid.
     #[error("{RULES}: {0}")]
     Rules(#[from] RuleError),
-    /// The operator wants a start without a realm to fail.
+    /// `requireKerberosConfig` is set, but there is no default realm.
     #[error(
         "no default realm of Kerberos is known, and zookeeper.requireKerberosConfig=true demands one: \
          name it in /etc/krb5.conf, or that file with -Djava.security.krb5.conf=..."
@@ -56,7 +56,7 @@ pub enum SaslError {
     NoRealm,
 }
 
-/// Its sections, and what gives them a meaning.
+/// The parsed JAAS file and the Kerberos configuration.
 pub(crate) struct Jaas<'a> {
     config: &'a Config,
     pub(crate) path: PathBuf,
@@ -78,7 +78,7 @@ impl<'a> Jaas<'a> {
         self.sections.section(section).is_some()
     }
 
-    /// How others log in here.
+    /// The authenticator for incoming connections.
     pub(crate) fn gate(&self, section: &str) -> Result<Gate, SaslError> {
         if let Some(service) = KerberosLogin::of_section(&self.sections, section) {
             let (skew, allows_weak) = (self.krb5.clock_skew_seconds, self.krb5.allows_weak_crypto);
@@ -91,7 +91,7 @@ impl<'a> Jaas<'a> {
         Ok(Gate::Passwords(Arc::new(users)))
     }
 
-    /// Who this server is for others. `service` is what they are called.
+    /// This server's identity on outgoing connections. `service` is the other side's service name.
     pub(crate) fn identity(
         &self,
         section: &str,
@@ -110,7 +110,7 @@ impl<'a> Jaas<'a> {
         Ok(credentials.into())
     }
 
-    /// Whoever asks for FIPS mode must not get DIGEST-MD5 unnoticed.
+    /// FIPS mode must not silently allow DIGEST-MD5.
     fn forbid_passwords_in_fips_mode(&self) -> Result<(), SaslError> {
         match self.config.properties.is_true("zookeeper.fips-mode") {
             true => Err(SaslError::Fips),

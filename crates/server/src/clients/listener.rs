@@ -6,15 +6,15 @@ use super::tls_config::ListenerKind;
 pub(super) const LISTEN: usize = usize::MAX - 1;
 pub(super) const LISTENERS_MAX: usize = 2;
 
-/// Accepts connections and deals them out.
+/// Accepts connections and distributes them over the I/O threads.
 #[derive(Debug)]
 pub(super) struct Acceptor {
     pub(super) listener: TcpListener,
     pub(super) kind: ListenerKind,
     pub(super) next_io: usize,
-    /// When to look at the listener although it reports nothing new.
+    /// When to call `accept` again without a readiness event.
     pub(super) retry_ms: Option<i64>,
-    /// Refusals are logged once per this moment's second.
+    /// Warnings are suppressed until this time.
     pub(super) quiet_until_ms: i64,
 }
 
@@ -23,7 +23,7 @@ impl Acceptor {
         Acceptor { listener, kind, next_io: 0, retry_ms: None, quiet_until_ms: 0 }
     }
 
-    /// Whether clients come here with plain text.
+    /// Whether the listener accepts plaintext.
     pub(super) fn is_plain(&self) -> bool {
         self.kind != ListenerKind::Secure
     }

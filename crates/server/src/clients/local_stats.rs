@@ -6,15 +6,15 @@ use crate::clock::Clock;
 use crate::observe::metrics::{Advanced, Counter, Metrics, is_update};
 use crate::observe::stats::ServerStats;
 
-/// What one round of an I/O thread adds to the server's counters, put together so that threads
-/// do not fight for them with every request.
+/// The statistics of one round of an I/O thread, accumulated locally to avoid contention on the
+/// shared counters.
 #[derive(Debug, Default)]
 pub(super) struct LocalStats {
     pub(super) packets_received: u64,
     pub(super) packets_sent: u64,
     pub(super) bytes_received: i64,
     pub(super) watch_bytes: i64,
-    /// Requests that did not have to wait for others.
+    /// Requests that passed while the request throttle is off.
     pub(super) unthrottled: usize,
     response_bytes: i64,
     response_last: i64,
@@ -50,8 +50,7 @@ impl LocalStats {
         }
     }
 
-    /// Adds everything to the server's counters and starts again. The round has begun at
-    /// `began_us`.
+    /// Adds everything to the server's counters and resets. The round started at `began_us`.
     pub(super) fn publish(
         &mut self,
         stats: &ServerStats,

@@ -1,11 +1,11 @@
-//! The I/O threads: each owns its connections, answers their reads, and hands everything else
-//! to the core in batches.
+//! The I/O threads: each owns its connections, answers their reads, and hands everything else to
+//! the core in batches.
 //!
-//! One round of a thread: wait for readiness, take what other threads sent, read and understand
-//! what arrived, hand requests to the core, write. Every step works on groups.
+//! One round of a thread: poll for readiness, drain the inbox, read and process frames, post
+//! requests to the core, flush. Every step works on batches.
 //!
-//! Invariant: whoever answers a read holds the tree and has first delivered everything the core
-//! has sent, so that an event goes out before the data it announces.
+//! Invariant: before it answers a read, a thread locks the tree and delivers everything that the
+//! core has sent, so that a watch event precedes the data it announces.
 
 mod accept;
 mod audit;

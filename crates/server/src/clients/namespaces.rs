@@ -2,8 +2,7 @@ use proto::{OpCode, ReplyHeader};
 
 use crate::observe::metrics::{KeyedSummary, Metrics, namespace};
 
-/// Namespaces that are told apart in one round of an I/O thread; with more, some are handed in
-/// earlier.
+/// The limit of namespaces that an I/O thread accumulates; more cause an early publish.
 const NAMES_MAX: usize = 16;
 /// What Java adds for the stat of a node.
 const STAT_BYTES: usize = 68;
@@ -15,13 +14,13 @@ pub(super) struct Namespaces(Vec<Namespace>);
 #[derive(Debug)]
 struct Namespace {
     name: Box<str>,
-    /// One number a read.
+    /// One sample per read.
     bytes: Vec<i64>,
 }
 
 impl Namespaces {
-    /// A read that succeeded. `body` is the request's, `reply` the frame of the answer, `None` if
-    /// the core will make it: then only path and stat are counted.
+    /// Counts a successful read. `body` is the request's; `reply` is `None` if the core answers,
+    /// and then only the path and stat are counted.
     pub(super) fn read(&mut self, op: OpCode, body: &[u8], reply: Option<&[u8]>, to: &Metrics) {
         if !matches!(
             op,
@@ -59,7 +58,7 @@ fn path(body: &[u8]) -> Option<&str> {
     std::str::from_utf8(rest.get(..length)?).ok()
 }
 
-/// The data, or the names of the children, in a reply.
+/// The size of the data or of the child names in a reply.
 fn content_bytes(op: OpCode, reply: &[u8]) -> Option<usize> {
     let body = reply.get(ReplyHeader::LEN..)?;
     let count = i32::from_be_bytes(*body.first_chunk::<4>()?).max(0) as usize;

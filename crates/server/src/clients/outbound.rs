@@ -10,7 +10,7 @@ use super::thread::IoThread;
 /// Java sends long answers in pieces of this size, and counts each as a packet.
 const WORD_CHUNK_BYTES: usize = 8192;
 
-/// What goes out, and the end of a connection.
+/// The write path, and closing connections.
 impl IoThread<'_> {
     pub(super) fn mark_dirty(&mut self, id: ConnId) {
         if let Some(conn) = self.conns.get_mut(&id)
@@ -64,11 +64,11 @@ impl IoThread<'_> {
         }
     }
 
-    /// Ends a connection and everything that hangs on it.
+    /// Closes a connection and releases its watches and limits.
     pub(super) fn close(&mut self, id: ConnId) {
         let Some(mut conn) = self.conns.remove(&id) else { return };
         self.close_secure(&mut conn);
-        // The client may be faster; then there is nothing to shut down.
+        // Fails only if the client has already disconnected.
         let _ = conn.socket.shutdown(Shutdown::Both);
         self.clients.connections.leave(conn.ip());
         self.handler.limits.closed(&conn.in_flight);
@@ -77,7 +77,7 @@ impl IoThread<'_> {
             if conn.fence.with_core() > 0 {
                 self.leaving.insert(id, conn.fence.with_core());
             }
-            // What it sent before comes first.
+            // The connection's requests must reach the core before its close.
             self.post_requests();
             let last_seen_ms = conn.last_seen_ms;
             self.core.post(Input::Closed { conn: id, last_seen_ms });
@@ -89,7 +89,7 @@ impl IoThread<'_> {
         );
     }
 
-    /// A four-letter word is answered; then the connection is done.
+    /// Sends the answer to a four-letter word, then closes the connection.
     pub(super) fn word_answer(&mut self, id: ConnId, answer: &[u8]) {
         let Some(conn) = self.conns.get_mut(&id) else { return };
         conn.out.buffer().extend_from_slice(answer);

@@ -1,4 +1,4 @@
-//! The ports for clients: for plain text, for TLS, or both.
+//! Opens the client ports: plaintext, TLS, or both.
 
 use std::net::{SocketAddr, TcpListener};
 use std::thread;
@@ -45,17 +45,17 @@ impl ClientPorts {
         }))
     }
 
-    /// Where clients connect with plain text.
+    /// The address of `clientPort`.
     pub(crate) fn plain(&self) -> Option<SocketAddr> {
         self.plain.as_ref().map(|listener| listener.address)
     }
 
-    /// Where they connect with TLS.
+    /// The address of `secureClientPort`.
     pub(crate) fn secure(&self) -> Option<SocketAddr> {
         self.secure.as_ref().map(|listener| listener.address)
     }
 
-    /// The sockets, each with how its connections begin.
+    /// The sockets, each with its kind.
     pub(crate) fn into_listeners(self) -> Vec<(TcpListener, ListenerKind)> {
         let plain = self.plain.map(|listener| (listener.socket, self.plain_listener_kind));
         let secure = self.secure.map(|listener| (listener.socket, ListenerKind::Secure));
@@ -63,13 +63,13 @@ impl ClientPorts {
     }
 }
 
-/// Listens for clients where the server list says now (`ServerCnxnFactory.reconfigure`). Those that
-/// are connected stay.
+/// Moves the client port after a reconfiguration (`ServerCnxnFactory.reconfigure`). Established
+/// connections stay open.
 pub(crate) fn rebind(clients: &Clients, members: &Membership, me: ServerId) {
     let Some(wanted) = members.members.get(&me).and_then(|member| member.client.as_ref()) else {
         return;
     };
-    // Names are resolved here: an I/O thread has no time for that.
+    // Resolve here, because an I/O thread must not block.
     let host = wanted.host.as_deref().unwrap_or("0.0.0.0");
     let resolved =
         net::resolve(host, wanted.port, &|| true).map(|found| found.addresses.first().copied());

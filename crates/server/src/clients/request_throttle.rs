@@ -10,8 +10,7 @@ use crate::observe::metrics::{Advanced, Counter};
 
 /// `RequestThrottler`, which is off by default.
 impl RequestHandler<'_> {
-    /// `RequestThrottler`: above `request_throttle_max_requests` a request waits here.
-    /// `None` lets it go on.
+    /// Holds a request back above `request_throttle_max_requests`. `None` lets it proceed.
     pub(super) fn throttle_request(
         &mut self,
         conn: &mut Conn,
@@ -21,7 +20,7 @@ impl RequestHandler<'_> {
     ) -> Option<Taken> {
         let throttle = &self.shared.config.request_throttle;
         let Some(max) = throttle.max_requests else {
-            // Nobody waits: a sample of zero, handed in with the others of this round.
+            // The throttle is off: record a wait of zero, published at the end of the round.
             self.local_stats.unthrottled += 1;
             return None;
         };
@@ -44,7 +43,7 @@ impl RequestHandler<'_> {
             return None;
         }
         if conn.fence.with_core() > 0 {
-            // Replies keep their order: this one comes when those before it have come.
+            // Replies are ordered, so the rejection waits for the outstanding ones.
             return Some(self.stall(conn));
         }
         let Some(tree) = tree else { return Some(Taken::WantsTree) };
@@ -53,7 +52,7 @@ impl RequestHandler<'_> {
         Some(Taken::Yes)
     }
 
-    /// Takes nothing more from the connection until [`super::IoThread`] looks at it again.
+    /// Pauses reading from the connection until [`super::IoThread`] resumes it.
     fn stall(&mut self, conn: &mut Conn) -> Taken {
         conn.is_stalled = true;
         self.stalled.push(conn.id);

@@ -20,7 +20,7 @@ use crate::observe::metrics::Counter;
 use crate::pipeline::CoreHandle;
 use crate::shared::Shared;
 
-/// What understanding requests needs besides the connection itself.
+/// Processes the frames of an I/O thread's connections.
 pub(super) struct RequestHandler<'a> {
     pub(super) shared: &'a Shared,
     pub(super) clients: &'a Clients,
@@ -30,10 +30,9 @@ pub(super) struct RequestHandler<'a> {
     pub(super) local_stats: LocalStats,
     /// The time of this round on the server's monotonic clock.
     pub(super) now_us: i64,
-    /// Connections whose next request waits for room in the pipeline.
+    /// Connections that the request throttle has paused.
     pub(super) stalled: Vec<peer::ConnId>,
-    /// The last read may have taken long for a short reply. Its connection lets the others and the
-    /// core have the tree before it goes on.
+    /// The last read scanned a subtree. Its connection yields the tree lock before it continues.
     pub(super) has_searched: bool,
     pub(super) limits: RequestLimits<'a>,
     /// With `audit.enable`.
@@ -41,32 +40,32 @@ pub(super) struct RequestHandler<'a> {
     pub(super) slow: SlowRequests,
 }
 
-/// Why [`RequestHandler::advance`] came back.
+/// Why [`RequestHandler::advance`] returned.
 pub(super) enum Step {
     /// The next request is a read: call again with the tree.
     WantsTree,
-    /// What is left is not a whole frame.
+    /// The remaining bytes are an incomplete frame.
     Partial,
     /// The next frame has to wait.
     Held,
-    /// The connection has to go.
+    /// The connection must be closed.
     Close(CloseCause),
 }
 
-/// What came of one frame.
+/// The result of processing one frame.
 pub(super) enum Taken {
-    /// It is done with.
+    /// The frame was answered or forwarded.
     Yes,
-    /// It is a read.
+    /// The frame is a read, which needs the tree.
     WantsTree,
-    /// It has to wait.
+    /// The frame has to wait.
     Held,
-    /// The connection has to go.
+    /// The connection must be closed.
     Close(CloseCause),
 }
 
 impl RequestHandler<'_> {
-    /// Whether anything may be taken from the connection now.
+    /// Whether the connection may be read from now.
     pub(super) fn may_read(&self, conn: &Conn) -> bool {
         !conn.is_closing
             && !conn.is_stalled
@@ -75,7 +74,7 @@ impl RequestHandler<'_> {
             && self.limits.allows_more(&conn.in_flight, conn.fence.with_core())
     }
 
-    /// Takes whole frames from `bytes`, moving `at` behind each.
+    /// Processes the complete frames in `bytes`, advancing `at` past each.
     pub(super) fn advance(
         &mut self,
         conn: &mut Conn,
@@ -115,7 +114,7 @@ impl RequestHandler<'_> {
         }
     }
 
-    /// What can be said of a frame before all of it is there.
+    /// Applies the checks that need only the length of an incomplete frame.
     fn partial(&self, conn: &mut Conn, rest: &[u8]) -> Step {
         conn.stalled_us = None;
         let Some((head, _)) = rest.split_first_chunk::<4>() else { return Step::Partial };
@@ -148,7 +147,7 @@ impl RequestHandler<'_> {
         if !self.limits.has_room_for(frame.len()) {
             return Taken::Close(self.refuse_large(frame.len()));
         }
-        // The sweep's own operation is nobody else's: Java lets any client delete with it.
+        // Only container cleanup may issue deleteContainer; Java accepts it from any client.
         let op = op.filter(|op| op.is_client_request() && *op != OpCode::DeleteContainer);
         let Some(op) = op else { return self.unknown(conn, &header) };
         if self.limits.queues(conn.id, &conn.in_flight, op, frame.len()) {
@@ -193,7 +192,7 @@ impl RequestHandler<'_> {
         self.answered(conn, op, xid, served.zxid, is_error, self.now_us);
     }
 
-    /// Notes that a request was answered.
+    /// Records the statistics of an answered request.
     pub(super) fn answered(
         &mut self,
         conn: &mut Conn,
@@ -242,13 +241,13 @@ impl RequestHandler<'_> {
         }
     }
 
-    /// Appends a reply that is made here.
+    /// Appends a reply without a body.
     pub(super) fn reply(&mut self, conn: &mut Conn, xid: i32, zxid: Zxid, err: ErrorCode) {
         let bytes = Frame::reply(conn.out.buffer(), xid, zxid, err).end();
         self.sent(conn, bytes);
     }
 
-    /// Counts a reply that was made here.
+    /// Counts a reply that this thread produced.
     pub(super) fn sent(&mut self, conn: &mut Conn, frame_bytes: usize) {
         self.local_stats.response(frame_bytes - 4);
         conn.stats.sent += 1;
@@ -269,7 +268,7 @@ impl WatchAccess for SharedWatches<'_> {
     }
 }
 
-/// Counts the frames of an answer: catch-up events come before the reply. Gives their number.
+/// Counts the frames of a response, catch-up events included; returns their number.
 pub(super) fn count_responses(mut frames: &[u8], local_stats: &mut LocalStats) -> u64 {
     let mut count = 0;
     while let Ok(FrameHead::Whole(frame)) = next_frame(frames, usize::MAX) {

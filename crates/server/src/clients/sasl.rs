@@ -11,7 +11,7 @@ use super::conn::Conn;
 use super::requests::{RequestHandler, Taken};
 use super::sasl_config::ClientSasl;
 
-/// Logins with SASL, answered at once like those of auth packets (`ZooKeeperServer.processSasl`).
+/// SASL requests, answered immediately like auth packets (`ZooKeeperServer.processSasl`).
 impl RequestHandler<'_> {
     pub(super) fn sasl(&mut self, conn: &mut Conn, xid: i32, body: &[u8]) -> Taken {
         let mut reader = Reader::with_limits(body, self.shared.limits);
@@ -20,7 +20,7 @@ impl RequestHandler<'_> {
             return Taken::Close(CloseCause::Unreadable("SASL packet"));
         };
         let Some(login) = &self.clients.sasl else {
-            // Java says yes to everything when nobody can log in, and means nothing by it.
+            // Without a SASL configuration Java answers OK and adds no identity.
             return self.reply_token(conn, xid, ErrorCode::Ok, None);
         };
         match exchange(conn, said, login) {
@@ -53,7 +53,7 @@ impl RequestHandler<'_> {
     }
 }
 
-/// Answers a message; the last one of an exchange gives the connection its identity.
+/// Answers one SASL token; the last step adds the identity to the connection.
 fn exchange(conn: &mut Conn, said: &[u8], login: &ClientSasl) -> Result<Option<Vec<u8>>, Error> {
     let visit = match &mut conn.sasl {
         Some(visit) => visit,
@@ -61,7 +61,7 @@ fn exchange(conn: &mut Conn, said: &[u8], login: &ClientSasl) -> Result<Option<V
     };
     let (who, token) = match visit.answer(said)? {
         Said::Challenge(token) => return Ok(Some(token)),
-        // As whom the client wants to act does not matter: it is who it is.
+        // The requested authorization id is ignored: only the authenticated identity counts.
         Said::Accepted { who, token, .. } => (who, token),
     };
     let name = login.name(who)?;

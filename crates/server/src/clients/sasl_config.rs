@@ -1,4 +1,4 @@
-//! Logins of clients with SASL: who may, and what they are then.
+//! The SASL configuration of the client ports.
 
 use std::sync::Arc;
 
@@ -14,15 +14,15 @@ use super::jaas::{FILE, Jaas, RULES, SaslError};
 const SECTION: &str = "zookeeper.sasl.serverconfig";
 const SUPER_PASSWORD: &str = "zookeeper.SASLAuthenticationProvider.superPassword";
 
-/// Who may log in, and how strict the server is.
+/// How clients authenticate with SASL, and what happens when they fail.
 #[derive(Debug)]
 pub(crate) struct ClientSasl {
     pub(crate) gate: Gate,
-    /// What those are called in ACLs whom Kerberos knows.
+    /// Maps Kerberos principals to ACL ids.
     names: Names,
     /// Ids that pass every check.
     super_users: Vec<String>,
-    /// What a client is told that was refused; `None` lets it stay.
+    /// The error for a client that fails to authenticate; `None` keeps it connected.
     pub(crate) refusal: Option<ErrorCode>,
 }
 
@@ -48,7 +48,7 @@ impl ClientSasl {
         Ok(Some(ClientSasl { gate, names, super_users, refusal }))
     }
 
-    /// The name in ACLs of somebody who logged in.
+    /// The ACL id of an authenticated subject.
     pub(crate) fn name(&self, who: Who) -> Result<String, sasl::Error> {
         match who {
             Who::User(user) => Ok(user),
@@ -56,7 +56,7 @@ impl ClientSasl {
         }
     }
 
-    /// What a client is that logged in as `user`.
+    /// The identities of a client that has authenticated as `user`.
     pub(crate) fn ids(&self, user: &str) -> Vec<Id> {
         let mut ids = vec![Id::new("sasl", user)];
         if self.super_users.iter().any(|name| name == user) {

@@ -3,15 +3,15 @@ use tracing::warn;
 use super::conn::Conn;
 use crate::shared::Shared;
 
-/// `zookeeper.request.warningthresholdms` without a setting.
+/// The default of `zookeeper.request.warningthresholdms`.
 const THRESHOLD_MS: i64 = 10_000;
-/// One warning in so much time; the others are counted.
+/// The minimum interval between warnings; suppressed ones are counted.
 const QUIET_MS: i64 = 1000;
 
-/// Tells of requests that took long, without flooding the log when all do.
+/// Logs slow requests, rate-limited.
 #[derive(Debug)]
 pub(super) struct SlowRequests {
-    /// `None` for never.
+    /// `None` disables the warning.
     threshold_ms: Option<i64>,
     quiet_until_ms: i64,
     suppressed: u64,

@@ -28,9 +28,9 @@ use crate::observe::metrics::Counter;
 use crate::pipeline::CoreHandle;
 use crate::shared::Shared;
 
-/// Events taken from the system at once.
+/// The limit of readiness events per poll.
 const EVENTS: usize = 256;
-/// Read at once from one connection.
+/// The size of one read from a connection.
 pub(super) const SCRATCH_BYTES: usize = 64 * 1024;
 
 /// One I/O thread.
@@ -43,24 +43,24 @@ pub(crate) struct IoThread<'a> {
     /// One for each port, on one of the threads.
     pub(super) acceptors: Vec<Acceptor>,
     pub(super) conns: HashMap<ConnId, Box<Conn>, RandomState>,
-    /// Connections that are gone while the core still works on requests of theirs, with how many.
+    /// Closed connections, with the number of their requests that the core has yet to answer.
     pub(super) leaving: HashMap<ConnId, u32, RandomState>,
     pub(super) handler: RequestHandler<'a>,
     pub(super) expiry: Expiry,
     pub(super) quorum: QuorumConns,
     next_conn: u64,
-    /// When the core last asked who is active.
+    /// When activity was last reported to the core.
     pub(super) reported_ms: i64,
-    /// What was just read.
+    /// The read buffer, shared by all connections.
     pub(super) scratch: Vec<u8>,
-    /// The same before TLS has opened it.
+    /// The read buffer for TLS records.
     pub(super) ciphertext: Vec<u8>,
     messages: Vec<IoMessage>,
-    /// To be written to at the end of the round.
+    /// Connections to flush at the end of the round.
     pub(super) dirty: Vec<ConnId>,
-    /// To be looked at in the next round although no event says so.
+    /// Connections to process without a readiness event.
     pub(super) again: Vec<ConnId>,
-    /// Where [`IoThread::pump_again`] begins.
+    /// The rotation of [`IoThread::pump_again`].
     pub(super) turn: usize,
     is_stopping: bool,
 }
@@ -118,10 +118,11 @@ impl<'a> IoThread<'a> {
         })
     }
 
-    /// Runs until it is told to stop.
+    /// Runs until [`IoMessage::Stop`].
     ///
     /// # Errors
-    /// When the system's readiness queue fails, which leaves nothing to be done here.
+    ///
+    /// When polling fails.
     pub(crate) fn run(mut self) -> io::Result<()> {
         let mut events = Events::with_capacity(EVENTS);
         while !self.is_stopping {
@@ -180,18 +181,18 @@ impl<'a> IoThread<'a> {
         &self.clients.inboxes[usize::from(self.number)].queue
     }
 
-    /// How long there is nothing to do on its own.
+    /// The time until the next timer.
     fn timeout(&self) -> Option<Duration> {
         let accept = self.acceptors.iter().filter_map(Acceptor::retry_ms).min();
         let stall_ms = i64::from(self.shared.config.request_throttle.stall_time_ms);
         let stall = (!self.handler.stalled.is_empty()).then(|| self.now_ms() + stall_ms);
         let next_ms = [self.expiry.next_ms(), accept, stall].into_iter().flatten().min()?;
         let wait_ms = (next_ms - self.shared.clock.monotonic_ms()).max(0);
-        // One more, because the clock is read in whole milliseconds.
+        // Round up, because the clock is read in whole milliseconds.
         Some(Duration::from_millis(wait_ms as u64 + 1))
     }
 
-    /// Takes what other threads sent.
+    /// Drains the inbox.
     pub(super) fn take_messages(&mut self) {
         let mut messages = std::mem::take(&mut self.messages);
         self.inbox().take(&mut messages);
@@ -203,7 +204,7 @@ impl<'a> IoThread<'a> {
                 IoMessage::ListenAt(address) => self.listen_at(&address),
                 IoMessage::Word { conn, answer } => self.word_answer(conn, &answer),
                 IoMessage::Describe(to) => {
-                    // Whoever asked may have given up.
+                    // The caller may have timed out.
                     let _ = to.send(self.describe());
                 }
                 IoMessage::ResetStats { are_secure } => {
@@ -221,7 +222,7 @@ impl<'a> IoThread<'a> {
         self.messages = messages;
     }
 
-    /// Takes a connection that was accepted.
+    /// Registers an accepted connection with this thread.
     pub(super) fn adopt(&mut self, mut socket: TcpStream, address: SocketAddr, kind: ListenerKind) {
         self.next_conn += 1;
         let id = ConnId::new(self.number, self.next_conn);
@@ -302,7 +303,7 @@ impl<'a> IoThread<'a> {
         }
     }
 
-    /// Lets connections go on that waited for room in the pipeline; what they find decides.
+    /// Reschedules throttled connections, which then check the throttle again.
     fn resume_stalled(&mut self) {
         for id in std::mem::take(&mut self.handler.stalled) {
             if let Some(conn) = self.conns.get_mut(&id) {
@@ -312,7 +313,7 @@ impl<'a> IoThread<'a> {
         }
     }
 
-    /// Last in a round, behind everything that can make room.
+    /// Runs last in a round, after every step that can free capacity.
     fn admit_large_writes(&mut self) {
         let mut admitted = Vec::new();
         self.handler.limits.admit_waiting_writes(|id| {

@@ -1,4 +1,4 @@
-//! TLS towards clients: what all I/O threads share of it.
+//! The TLS configuration of the client ports, shared by all I/O threads.
 
 use std::sync::atomic::{AtomicI64, Ordering::Relaxed};
 use std::sync::{Arc, PoisonError, RwLock};
@@ -10,24 +10,24 @@ use tls::{Family, Settings};
 use super::tls_reload;
 use crate::status::Status;
 
-/// How connections to a port begin.
+/// The protocol of a client port.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub(crate) enum ListenerKind {
     Plain,
     Secure,
-    /// `client.portUnification`: the first byte tells.
+    /// `client.portUnification`: detected from the first byte.
     Either,
 }
 
-/// Keys and counts for the ports that speak TLS.
+/// The keys and handshake limits of the TLS ports.
 pub(crate) struct ClientTls {
     pub(crate) settings: Settings,
     config: RwLock<Arc<ServerConfig>>,
-    /// Connections that have not agreed on their keys yet.
+    /// Handshakes in progress.
     pub(crate) handshakes: AtomicI64,
     /// `netty.server.outstandingHandshake.limit`
     handshakes_max: Option<i64>,
-    /// `netty.server.earlyDropSecureConnectionHandshakes`: no handshake while nobody is served.
+    /// `netty.server.earlyDropSecureConnectionHandshakes`: refuse handshakes while not serving.
     pub(crate) drops_early: bool,
 }
 
@@ -53,12 +53,12 @@ impl ClientTls {
         }))
     }
 
-    /// What a new connection is held against.
+    /// The current configuration for new connections.
     pub(crate) fn config(&self) -> Arc<ServerConfig> {
         self.config.read().unwrap_or_else(PoisonError::into_inner).clone()
     }
 
-    /// Counts one more handshake under way, unless there are too many.
+    /// Counts a new handshake; returns false if the limit is reached.
     pub(crate) fn begin(&self) -> bool {
         let under_way = self.handshakes.fetch_add(1, Relaxed) + 1;
         let is_admitted = self.handshakes_max.is_none_or(|max| under_way <= max);
@@ -68,12 +68,12 @@ impl ClientTls {
         is_admitted
     }
 
-    /// A handshake is over, one way or the other.
+    /// Counts the end of a handshake, successful or not.
     pub(crate) fn end(&self) {
         self.handshakes.fetch_sub(1, Relaxed);
     }
 
-    /// With `client.certReload`, takes new keys as soon as their files change.
+    /// Reloads the stores whenever their files change (`client.certReload`).
     pub(crate) fn watch(&self, status: &Status) {
         tls_reload::watch(status, &self.settings, |settings| {
             let config = tls::server_config(settings)?;
@@ -83,7 +83,7 @@ impl ClientTls {
     }
 }
 
-/// How the plain port speaks. Only Java's Netty factory can speak both.
+/// The protocol of `clientPort`. In Java, port unification requires the Netty factory.
 pub(crate) fn plain_listener_kind(config: &Config) -> ListenerKind {
     let is_unified =
         config.properties.is_true("zookeeper.client.portUnification") && has_netty(config);

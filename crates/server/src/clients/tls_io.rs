@@ -1,4 +1,4 @@
-//! TLS between the socket and the buffers of a connection. Plain connections have none of this.
+//! TLS between a connection's socket and its buffers. Plaintext connections bypass this module.
 
 use std::io;
 use std::net::SocketAddr;
@@ -14,9 +14,9 @@ use super::tls_session::Session;
 use crate::observe::metrics::Counter;
 use crate::system::SOCKETS_WAIT_FOR_AN_EMPTY_READ;
 
-/// What every TLS connection begins with.
+/// The first byte of a TLS connection.
 const TLS_HANDSHAKE: u8 = 0x16;
-/// Read at once from a socket, so that there is room for what comes out.
+/// The size of one read, chosen so that the plaintext fits into the scratch buffer.
 const CIPHERTEXT_BYTES: usize = SCRATCH_BYTES - KEPT_IN_SCRATCH_MAX - net::RECORD_MAX_BYTES;
 
 impl IoThread<'_> {
@@ -69,14 +69,14 @@ impl IoThread<'_> {
         }
     }
 
-    /// The client is who its certificate says, unless that is for somebody elsewhere.
+    /// Adds the certificate's x509 identity; returns false if hostname verification fails.
     fn authenticate_certificate(&mut self, id: ConnId) -> bool {
         self.end_handshake();
         let Some(conn) = self.conns.get_mut(&id) else { return false };
         let address = conn.address;
         let own = conn.tls.as_mut().and_then(|tls| tls.certificate());
         let names = self.clients.tls.as_ref().map(|tls| tls.settings.caller_names);
-        // A look-up would keep all clients of this thread waiting: only the address counts.
+        // A DNS lookup would block this thread, so only IP addresses are matched.
         let is_elsewhere = own
             .zip(names)
             .is_some_and(|(own, names)| !names.allow(own, address.ip(), |_| Vec::new()));
@@ -104,7 +104,7 @@ impl IoThread<'_> {
         }
     }
 
-    /// Ends the TLS side of a connection that is closed.
+    /// Sends close_notify, and counts an unfinished handshake as failed.
     pub(super) fn close_secure(&self, conn: &mut Conn) {
         let Some(tls) = &mut conn.tls else { return };
         tls.send_close_notify(&conn.socket);

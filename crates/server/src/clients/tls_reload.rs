@@ -1,4 +1,4 @@
-//! Takes up keys and certificates whose files have changed.
+//! Reloads key stores and trust stores when their files change.
 
 use std::fs;
 use std::path::{Path, PathBuf};
@@ -9,7 +9,7 @@ use tracing::{error, info};
 
 use crate::status::Status;
 
-/// How often the files are looked at.
+/// How often the files are checked.
 const LOOK_EVERY: Duration = Duration::from_secs(2);
 
 /// Calls `reload` after each change, until the server stops.

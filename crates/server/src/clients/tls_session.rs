@@ -14,9 +14,9 @@ use super::tls_config::{ClientTls, ListenerKind};
 #[derive(Debug)]
 pub(super) struct TlsSession {
     pub(super) session: Session,
-    /// The client has yet to be let in.
+    /// The handshake has not finished.
     pub(super) is_pending: bool,
-    /// The client said that it sends no more.
+    /// The client has sent close_notify.
     pub(super) has_ended: bool,
     /// Why the handshake failed, for the log when the connection is closed.
     pub(super) failure: Option<String>,
@@ -24,7 +24,7 @@ pub(super) struct TlsSession {
 
 #[derive(Debug)]
 pub(super) enum Session {
-    /// The first byte will tell whether it is TLS.
+    /// Port unification: the protocol has not been detected yet.
     Unknown(Arc<ServerConfig>),
     Tls(Box<ServerConnection>),
 }
@@ -62,13 +62,13 @@ impl TlsSession {
         }
     }
 
-    /// Whether both sides have agreed since this was last asked.
+    /// Whether the handshake has finished since the last call.
     pub(super) fn has_just_finished_handshake(&mut self) -> bool {
         let is_pending = self.session().is_none_or(|session| session.is_handshaking());
         std::mem::replace(&mut self.is_pending, is_pending) && !is_pending
     }
 
-    /// The client's certificate, if it showed one.
+    /// The client's certificate, if it presented one.
     pub(super) fn certificate(&mut self) -> Option<&CertificateDer<'static>> {
         self.session()?.peer_certificates()?.first()
     }
@@ -81,7 +81,7 @@ impl TlsSession {
         }
     }
 
-    /// Tells the client that nothing more comes. It may be gone.
+    /// Sends close_notify, ignoring errors.
     pub(super) fn send_close_notify(&mut self, mut socket: &TcpStream) {
         let Some(session) = self.session() else { return };
         session.send_close_notify();

@@ -25,12 +25,12 @@ pub(crate) struct DynamicConfigFiles {
     vfs: Arc<dyn Vfs>,
     main: PathBuf,
     me: ServerId,
-    /// The version that `zoo.cfg` names.
+    /// The committed version, which `zoo.cfg` names.
     in_force: i64,
 }
 
 impl DynamicConfigFiles {
-    /// `None` if clients may not change the list, or no file says it.
+    /// `None` if reconfiguration is disabled or there is no configuration file.
     pub(crate) fn of(config: &Config) -> Option<Self> {
         let Source::File(main) = &config.source else { return None };
         let ensemble = &config.ensemble;
@@ -43,7 +43,7 @@ impl DynamicConfigFiles {
         Some(files)
     }
 
-    /// Before the list leaves `zoo.cfg`, that is kept as it was.
+    /// Backs up `zoo.cfg` before its server lines move to a dynamic file.
     fn back_up(&self) {
         let copied = self.read(&self.main).and_then(|text| self.replace(".bak", &text));
         if let Err(error) = copied {
@@ -51,8 +51,7 @@ impl DynamicConfigFiles {
         }
     }
 
-    /// Makes the files say this. As in Java a server goes on that cannot write them: whoever starts it
-    /// again has to see to its list.
+    /// Writes the view. As in Java, a failure is logged and the server keeps running.
     pub(crate) fn keep(&mut self, view: &View) {
         if let Err(error) = self.write(view) {
             error!(
@@ -102,7 +101,7 @@ impl DynamicConfigFiles {
         Ok(text)
     }
 
-    /// Gives the file another content in one step.
+    /// Replaces a file atomically.
     fn replace(&self, suffix: &str, text: &[u8]) -> io::Result<()> {
         let (path, tmp) = (self.beside(suffix), self.beside(&format!("{suffix}.tmp")));
         let mut file = self.vfs.open(&tmp, OpenMode::Create)?;
@@ -126,13 +125,13 @@ fn folder(path: &Path) -> &Path {
     path.parent().filter(|parent| !parent.as_os_str().is_empty()).unwrap_or(Path::new("."))
 }
 
-/// As Java names it; with slashes, because a backslash would have to be doubled.
+/// The canonical path, as in Java; with forward slashes, which need no escaping.
 fn canonical(path: &Path) -> String {
     let path = path.canonicalize().or_else(|_| std::path::absolute(path));
     path.map(|path| path.display().to_string().replace('\\', "/")).unwrap_or_default()
 }
 
-/// The lines of a dynamic file, in order and without one at the end.
+/// The content of a dynamic file: sorted lines without a trailing newline.
 fn lines(configuration: &Configuration, with_version: bool) -> String {
     let text = configuration.text().as_str();
     let mut lines: Vec<&str> =
@@ -141,8 +140,8 @@ fn lines(configuration: &Configuration, with_version: bool) -> String {
     lines.join("\n")
 }
 
-/// The main file without its list, and with the name of the file that has it. Java rewrites the rest,
-/// too; here it stays as it is, with its comments.
+/// Rewrites the main file to name the dynamic file instead of listing servers. Unlike Java, this
+/// keeps all other lines and comments.
 fn name_list(text: &[u8], list: &str, has_client: bool) -> io::Result<Vec<u8>> {
     let entries = config::parse_properties(text).map_err(io::Error::other)?;
     let goes = |key: &str| {
@@ -236,7 +235,7 @@ mod tests {
         }
     }
 
-    /// What a start would take for the list in force, and for the one that follows.
+    /// The committed and pending versions that a restart would find.
     fn found(vfs: &MemVfs) -> (i64, Option<i64>) {
         let main = text(vfs, "zoo.cfg").expect("a main file");
         let named = main.lines().find_map(|line| line.strip_prefix("dynamicConfigFile="));

@@ -1,6 +1,6 @@
 //! Repeats the core's heartbeats while the core is busy, as with one very large transaction.
 //!
-//! A process that is frozen repeats nothing. A core that never returns is found by syncLimit.
+//! A frozen process repeats nothing, and syncLimit detects a core that hangs.
 
 use std::collections::BTreeMap;
 use std::sync::{Mutex, MutexGuard, PoisonError};
@@ -8,7 +8,7 @@ use std::time::{Duration, Instant};
 
 use zab::leader::LearnerId;
 
-/// Who gets heartbeats from this server.
+/// The destination of a heartbeat.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
 pub(super) enum Receiver {
     Leader,
@@ -35,12 +35,12 @@ impl HeartbeatRepeater {
         }
     }
 
-    /// When to look for overdue heartbeats.
+    /// When to check for overdue heartbeats.
     pub(super) fn next_check(&self) -> Option<Instant> {
         self.interval.map(|interval| Instant::now() + interval)
     }
 
-    /// The core sends one.
+    /// Records a heartbeat that the core has sent.
     pub(super) fn sent(&self, receiver: Receiver) {
         self.lock().insert(receiver, Instant::now());
     }
@@ -52,7 +52,7 @@ impl HeartbeatRepeater {
         last_sent.iter().filter(|(_, sent)| is_overdue(sent)).map(|(to, _)| *to).collect()
     }
 
-    /// The next role may have peers that know no heartbeats.
+    /// Forgets all receivers: the peers of the next role may not support heartbeats.
     pub(super) fn clear(&self) {
         self.lock().clear();
     }

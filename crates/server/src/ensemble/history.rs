@@ -14,7 +14,7 @@ use tracing::{error, warn};
 
 use crate::pipeline::{CoreHandle, DurableZxid, LogMessage};
 
-/// The files of a member, for those that send them to others or get them from the leader.
+/// Reads history for learners and stores the leader's snapshot.
 pub(crate) struct History {
     pub(crate) core: CoreHandle,
     pub(crate) files: Files,
@@ -52,7 +52,7 @@ impl HistorySource for History {
 }
 
 impl History {
-    /// Tells operator and peer. The learner comes again, and gets another plan.
+    /// Reports unreadable history. The learner reconnects and is synchronized another way.
     fn unreadable(&self, what: Input, why: &dyn Display) {
         warn!(
             "the history in this server's files cannot be sent to another server: {why}. A newer \
@@ -61,7 +61,7 @@ impl History {
         self.core.post(what);
     }
 
-    /// Tells the peer how far back the logs go, so that it plans with what is there.
+    /// Reports the oldest logged zxid, so that the peer plans no sync from purged logs.
     fn forget_purged(&self) {
         if let Some(first) = self.files.first_logged() {
             self.core.post(Input::Purged { first });
@@ -79,12 +79,12 @@ impl HistorySink for History {
             }
             error.to_string()
         })?;
-        // Before the core hears of it: what follows is appended to this.
+        // Queue it before the core is notified: later appends belong to this snapshot.
         self.log_thread.push(LogMessage::Incoming(Box::new(incoming)));
         Ok(())
     }
 
-    /// It goes the way of the packets: through the core to the log.
+    /// The marker takes the same path as packets: through the core to the log thread.
     fn mark(&self) -> Receiver<()> {
         let (reached, mark) = mpsc::channel();
         let log_thread = self.log_thread.clone();

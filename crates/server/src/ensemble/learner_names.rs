@@ -16,7 +16,7 @@ type Names = BTreeMap<LearnerId, (SocketAddr, Option<ServerId>)>;
 pub(super) struct LearnerNames(Mutex<Names>);
 
 impl LearnerNames {
-    /// Logs who comes and goes.
+    /// Logs connects and disconnects.
     pub(super) fn observe(&self, event: &LearnerEvent) {
         match event {
             LearnerEvent::Connected(learner, address) => {

@@ -30,7 +30,7 @@ use crate::observe::metrics::Basic;
 use crate::pipeline::{CoreHandle, LogMessage, QuorumSink};
 use crate::shared::Shared;
 
-/// How soon a resting observer notices that the server stops.
+/// How often an observer checks for shutdown during its backoff.
 const REST_STEP: Duration = Duration::from_millis(20);
 
 /// The connections to the other servers.
@@ -43,7 +43,7 @@ pub(crate) struct Links {
     clients: Arc<Clients>,
     topology: Mutex<Topology>,
     history: Arc<History>,
-    /// Another one when this server's own election address changes.
+    /// Replaced when this server's election address changes.
     election: RwLock<Arc<ElectionPort>>,
     failures: FailureSink,
     rebuffs: Rebuffs,
@@ -53,19 +53,19 @@ pub(crate) struct Links {
     commands: Mailbox<Command>,
 }
 
-/// The connections of the present role.
+/// The connections of the current role.
 enum Role {
     None,
     Leading(LearnerPort),
     Following {
         link: LeaderLink,
-        /// Where observers learn from this server.
+        /// Open while this server is an observer master.
         observers: Option<LearnerPort>,
     },
 }
 
 impl Role {
-    /// Where others learn from this server.
+    /// The port on which this server serves learners.
     fn learners(&self) -> Option<&LearnerPort> {
         match self {
             Role::None => None,
@@ -75,7 +75,7 @@ impl Role {
     }
 }
 
-/// What the links thread is asked to do.
+/// A message to the links thread.
 enum Command {
     Lead,
     Follow(ServerId),
@@ -89,7 +89,8 @@ impl Links {
     /// Opens the election port.
     ///
     /// # Errors
-    /// When the system has no threads or sockets left.
+    ///
+    /// When threads or sockets are exhausted.
     pub(crate) fn start(
         shared: Arc<Shared>,
         clients: Arc<Clients>,
@@ -148,8 +149,8 @@ impl Links {
                     }
                     Command::Reconfigure(view) => self.take_view(&view),
                     Command::Stop => {
-                        // Votes first: when the others notice that their leader is gone, nobody
-                        // waits for its vote.
+                        // Close the election port first, so that the next election does not wait
+                        // for this server's vote.
                         self.election().stop();
                         self.end_role();
                         return;
@@ -173,8 +174,8 @@ impl Links {
         }
     }
 
-    /// Not all observers look for a new leader at once: each rests for a part of the time that is
-    /// configured. Source: `Observer.waitForReconnectDelay`, `waitForObserverElectionDelay`.
+    /// Waits a random part of the configured delay, so that observers do not all reconnect at once.
+    /// Source: `Observer.waitForReconnectDelay`, `waitForObserverElectionDelay`.
     fn rest_as_observer(&self) {
         let rest_max = self.topology().observer_rest_max(&self.shared.config);
         if rest_max.is_zero() {
@@ -189,7 +190,7 @@ impl Links {
         }
     }
 
-    /// Follows the servers to where they are now, this one included.
+    /// Applies a new membership to the election port and the client port.
     fn take_view(&self, view: &View) {
         let mut topology = self.topology();
         let has_moved = topology.reconfigure(view);
@@ -207,7 +208,7 @@ impl Links {
         clients::rebind(&self.clients, &self.shared.status.members(), me);
     }
 
-    /// The old one first: it may have one of the new addresses.
+    /// Closes the old port first, because it may hold one of the new addresses.
     fn reopen_election_port(&self, topology: &Topology) -> std::io::Result<()> {
         self.election().stop();
         let new = Arc::new(open_election_port(&self.shared, &self.core, topology, &self.failures)?);
@@ -215,13 +216,14 @@ impl Links {
         Ok(())
     }
 
-    /// The lock is held until the port is in its place: whoever connects is answered through it.
+    /// Holds the role lock until the port is stored, so that replies to early learners are not
+    /// lost.
     fn begin_leading(&self) {
         let settings = self.topology().learner_port(&self.shared.config, self.shared.limits);
         let mut role = self.role();
         match self.serve_learners(settings) {
             Ok(port) => *role = Role::Leading(port),
-            // Nobody comes, so the leader gives up in time and another one is elected.
+            // No learner can connect, so the leader times out and a new election starts.
             Err(error) => warn!("cannot lead: {error}"),
         }
     }
@@ -293,7 +295,7 @@ impl Links {
         }
     }
 
-    /// Closes without the lock: the threads that end may want to send something first.
+    /// Closes without holding the lock, which the exiting threads may need to send.
     fn end_role(&self) {
         let role = std::mem::replace(&mut *self.role(), Role::None);
         match role {

@@ -1,5 +1,5 @@
-//! The oracle of two voters: a file whose first character is 1 as long as this server may decide alone.
-//! Source: `QuorumOracleMaj.askOracle`.
+//! The quorum oracle of a two-voter ensemble: a file that starts with 1 while this server may
+//! commit alone. Source: `QuorumOracleMaj.askOracle`.
 
 use std::fs::File;
 use std::io::{self, Read};
@@ -19,11 +19,12 @@ use crate::shared::Shared;
 /// How often the file is read.
 const READ_EVERY: Duration = Duration::from_millis(200);
 
-/// How long a 1 counts. Whoever writes the file must wait as long before it lets the other server.
+/// How long a 1 stays valid. The file's writer must wait this long before it enables the other
+/// server.
 const WORD_MS: i64 = 2000;
 
-/// Tells the core what the oracle says, until the server stops. A thread of its own may wait for a file
-/// that is on another machine or a device.
+/// Polls the oracle for the core until the server stops. It has its own thread, because reading a
+/// network file or a device may block.
 pub(super) fn listen_to_oracle(shared: &Arc<Shared>, core: &CoreHandle) -> io::Result<()> {
     let Quorum::Majority { oracle: Some(path) } = &shared.config.ensemble.membership.quorum else {
         return Ok(());

@@ -1,4 +1,4 @@
-//! Logins between this server and the others, from the settings `quorum.auth.*`.
+//! Builds the quorum SASL configuration from `quorum.auth.*`.
 
 use std::sync::Arc;
 
@@ -8,7 +8,7 @@ use quorum_net::{MemberHosts, QuorumSasl};
 use crate::clients::jaas::Jaas;
 use crate::clients::jaas::SaslError;
 
-/// `None` where servers do not log in.
+/// `None` if quorum SASL is disabled.
 pub(super) fn quorum_sasl(config: &Config) -> Result<Option<Arc<QuorumSasl>>, SaslError> {
     let wanted = &config.ensemble.sasl;
     if !wanted.enabled {

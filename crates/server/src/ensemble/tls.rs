@@ -1,4 +1,4 @@
-//! TLS between this server and the others, from the settings `ssl.quorum.*`.
+//! Builds the quorum TLS configuration from `ssl.quorum.*`.
 
 use std::net::IpAddr;
 use std::sync::Arc;
@@ -11,7 +11,7 @@ use tls::{CallerNames, Error, Family, Settings, client_config, server_config};
 use crate::clients::tls_reload;
 use crate::shared::Shared;
 
-/// `None` where all speak plain text.
+/// `None` if quorum connections are plaintext only.
 pub(super) fn quorum_tls(config: &Config) -> Result<Option<Arc<QuorumTls>>, Error> {
     let wanted = &config.ensemble.tls;
     if !wanted.enabled && !wanted.port_unification {
@@ -29,7 +29,7 @@ pub(super) fn quorum_tls(config: &Config) -> Result<Option<Arc<QuorumTls>>, Erro
     Ok(Some(Arc::new(tls)))
 }
 
-/// The addresses of a host, none when nobody knows it.
+/// The addresses of a host; empty if it cannot be resolved.
 fn look_up(host: &str) -> Vec<IpAddr> {
     let addresses = net::resolve(host, 0, &|| true).map(|found| found.addresses);
     addresses.into_iter().flatten().map(|address| address.ip()).collect()
@@ -43,7 +43,7 @@ fn keys(settings: &Settings) -> Result<QuorumKeys, Error> {
     Ok(QuorumKeys { connecting: client_config(settings)?, accepting: server_config(settings)? })
 }
 
-/// With `sslQuorumReloadCertFiles`, takes new keys as soon as their files change.
+/// Reloads the stores whenever their files change (`sslQuorumReloadCertFiles`).
 pub(super) fn watch_keys(shared: &Shared, tls: Option<&Arc<QuorumTls>>) -> io::Result<()> {
     let config = &shared.config;
     let Some(tls) = tls.filter(|_| config.ensemble.tls.reload_cert_files).cloned() else {
@@ -57,6 +57,6 @@ pub(super) fn watch_keys(shared: &Shared, tls: Option<&Arc<QuorumTls>>) -> io::R
             Ok(())
         });
     };
-    // It ends with the server.
+    // The thread exits when the server stops.
     thread::Builder::new().name("quorum key watch".to_owned()).spawn(work).map(drop)
 }

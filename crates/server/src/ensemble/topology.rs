@@ -22,48 +22,48 @@ use super::tls::quorum_tls;
 use crate::clients::jaas::SaslError;
 use crate::settings::{initial_counter, own_setting};
 
-/// A server looks for a leader at least so long before it answers reads without one.
+/// The minimum time without a leader before read-only mode starts.
 const READ_ONLY_AFTER_MS: i64 = 2000;
 
-/// A leader without followers gives up after this when those that elected it look for another one.
-/// Java waits for initLimit unless it is told otherwise, and nobody can write meanwhile.
+/// A leader without followers steps down after this if its voters are looking again. By default
+/// Java waits for initLimit, and no client can write meanwhile.
 const EPOCH_WAIT_MS: i64 = 2000;
 
 /// Longer than a disk stall of a second, and short enough for a failover within two.
 const HEARTBEAT_TIMEOUT_MS: i64 = 1400;
 
-/// Why a server cannot take its place in the ensemble.
+/// Why a server cannot join its ensemble.
 #[derive(Debug, Error)]
 pub enum EnsembleError {
     /// There is no `myid`.
     #[error("no myid says which of the server lines is this server")]
     NoId,
-    /// `myid` names nobody.
+    /// `myid` is not in the server list.
     #[error("myid is {0}, but the server list has no line server.{0}")]
     NotListed(ServerId),
-    /// The groups and weights do not fit.
+    /// The groups and weights are invalid.
     #[error("{0}")]
     Quorum(#[from] membership::quorum::Error),
-    /// There are no usable keys for TLS.
+    /// Quorum TLS cannot be set up.
     #[error("no TLS between servers: {0}")]
     Tls(#[from] tls::Error),
-    /// The servers cannot log in as they are to.
+    /// Quorum SASL cannot be set up.
     #[error("no SASL between servers: {0}")]
     Sasl(#[from] SaslError),
 }
 
-/// Followers that observers learn from, and where.
+/// Observer masters and their addresses.
 pub(crate) type Masters = Vec<(ServerId, Vec<HostPort>)>;
 
-/// Where this server stands in its ensemble, and how to reach the others.
+/// The ensemble's members and the settings for connecting to them.
 #[derive(Debug, Clone)]
 pub(crate) struct Topology {
     pub(crate) me: ServerId,
     members: BTreeMap<ServerId, Member>,
-    /// Those of a server list that is on its way.
+    /// The members of a pending configuration.
     joining: BTreeMap<ServerId, Member>,
     configuration: Configuration,
-    /// Where clients may change the server list.
+    /// `None` if reconfiguration is disabled.
     view: Option<View>,
     tls: Option<Arc<QuorumTls>>,
     sasl: Option<Arc<QuorumSasl>>,
@@ -96,13 +96,13 @@ impl Topology {
         Ok(topology)
     }
 
-    /// The server list has changed, or is about to. Gives whether this server has other election
-    /// addresses now.
+    /// Applies a committed or pending membership change. Returns whether this server's election
+    /// addresses have changed.
     pub(crate) fn reconfigure(&mut self, view: &View) -> bool {
         let own = |topology: &Topology| topology.members.get(&topology.me).map(election_addresses);
         let before = own(self);
         let mut members = view.committed().list().members.clone();
-        // Whoever is not in it stays where it is.
+        // A removed server keeps its own addresses.
         if let Some(me) = self.members.remove(&self.me) {
             members.entry(self.me).or_insert(me);
         }
@@ -112,7 +112,7 @@ impl Topology {
         own(self) != before
     }
 
-    /// Lets servers log in that belong to the ensemble, or are to.
+    /// Allows current and joining members to authenticate with Kerberos.
     fn update_member_hosts(&self) {
         let Some(sasl) = &self.sasl else { return };
         let members = self.members.values().chain(self.joining.values());
@@ -124,7 +124,7 @@ impl Topology {
         self.tls.as_ref()
     }
 
-    /// What the peer has to know. `new_ensemble_id` is random, for an ensemble that has no id yet.
+    /// The peer's settings. `new_ensemble_id` is random, for an ensemble that has no id yet.
     pub(crate) fn peer(
         &self,
         config: &Config,
@@ -145,7 +145,7 @@ impl Topology {
         }
     }
 
-    /// Where votes of the others come from and go to.
+    /// The election addresses of all other current and joining members.
     pub(crate) fn election_peers(&self) -> BTreeMap<ServerId, Vec<HostPort>> {
         let mut election_peers: BTreeMap<ServerId, Vec<HostPort>> = BTreeMap::new();
         for (id, member) in self.members.iter().chain(&self.joining) {
@@ -178,7 +178,7 @@ impl Topology {
         settings
     }
 
-    /// Where observers learn from this server while it follows; `None` if they are not to.
+    /// The settings of `observerMasterPort`; `None` if it is not configured.
     pub(crate) fn observer_port(
         &self,
         config: &Config,
@@ -204,7 +204,7 @@ impl Topology {
         settings
     }
 
-    /// How long this server rests at most when it has lost its leader; nothing if it votes.
+    /// The maximum backoff after losing the leader; zero for a voter.
     pub(crate) fn observer_rest_max(&self, config: &Config) -> Duration {
         if self.members[&self.me].role != Role::Observer {
             return Duration::ZERO;
@@ -213,8 +213,7 @@ impl Topology {
             + millis(config, "zookeeper.observer.election.DelayMs", 200)
     }
 
-    /// The followers that this observer learns from, and where; each time in another order, so that
-    /// observers spread.
+    /// The observer masters, shuffled to spread the observers over them.
     pub(crate) fn masters(&self, config: &Config, leader: ServerId) -> Masters {
         let observes = self.members[&self.me].role == Role::Observer;
         let Some(port) = config.ensemble.observer_master_port.filter(|_| observes) else {
@@ -233,7 +232,7 @@ impl Topology {
         masters.into_iter().map(|(_, master)| master).collect()
     }
 
-    /// `None` for a leader that nobody here knows.
+    /// `None` if the leader is not in the server list.
     pub(crate) fn leader_link(
         &self,
         config: &Config,
@@ -262,7 +261,7 @@ fn at_port(member: &Member, port: u16) -> Vec<HostPort> {
     member.addresses.iter().map(|a| HostPort { host: a.host.clone(), port }).collect()
 }
 
-/// The list as others are told it: without what only this server's main file says.
+/// The configuration without the client addresses that come from this server's static file.
 fn without_local_settings(list: &Membership) -> Result<Configuration, membership::quorum::Error> {
     let mut told = list.clone();
     for member in told.members.values_mut().filter(|member| member.client_from_static_file) {
@@ -351,7 +350,7 @@ fn millis(config: &Config, name: &str, default: u64) -> Duration {
     Duration::from_millis(ms)
 }
 
-/// How long a learner may take until it hears from its leader.
+/// `initLimit` as a duration.
 pub(super) fn init_limit(config: &Config) -> Duration {
     Duration::from_millis(ticks_ms(config, config.ensemble.init_limit_ticks).max(0) as u64)
 }

@@ -31,7 +31,7 @@ impl ConnectionThrottle {
         ConnectionThrottle { settings, state: Mutex::new(state) }
     }
 
-    /// Whether a handshake may go on; `renews` says that it names a session.
+    /// Whether a handshake may proceed; `renews` is true if it resumes a session.
     pub(crate) fn admits(&self, renews: bool, now_ms: i64) -> bool {
         let settings = &self.settings;
         if settings.tokens == 0 {
@@ -137,7 +137,8 @@ mod tests {
         assert!(throttle.admits(false, 11));
     }
 
-    /// ZOOKEEPER-4933: tokens overflowed after a quiet time, and nobody was let in any more.
+    /// ZOOKEEPER-4933: the tokens overflowed after an idle period, and all connections were
+    /// rejected.
     #[test]
     fn zk4933_a_long_pause_fills_the_bucket_and_no_more() {
         let quick = Settings { fill_count: i32::MAX, ..settings(2) };

@@ -5,17 +5,17 @@ use foldhash::fast::RandomState;
 use hashbrown::HashMap;
 use thiserror::Error;
 
-/// An eighth of the descriptors is kept from clients, within these bounds. A server that cannot
-/// open its next log has to stop.
+/// An eighth of the file descriptors, within these bounds, is reserved: a server that cannot open
+/// its next log file has to stop.
 const KEPT_DESCRIPTORS_MIN: u32 = 64;
 const KEPT_DESCRIPTORS_MAX: u32 = 2048;
 
-/// Who may connect: counts connections, all together and by address.
+/// Enforces the total and per-address connection limits.
 #[derive(Debug)]
 pub(crate) struct ConnectionLimits {
     per_address_max: Option<u32>,
     all_max: Option<u32>,
-    /// Of the process.
+    /// The process's file descriptor limit.
     descriptors_max: u32,
     counts: Mutex<Counts>,
 }
@@ -26,7 +26,7 @@ struct Counts {
     by_address: HashMap<IpAddr, u32, RandomState>,
 }
 
-/// Why a connection is turned away, in Java's words where it has any.
+/// Why a connection is refused, with Java's message where it has one.
 #[derive(Debug, PartialEq, Eq, Error)]
 pub(crate) enum Refused {
     #[error("Too many connections max allowed is {0}")]
@@ -69,7 +69,7 @@ impl ConnectionLimits {
         Ok(())
     }
 
-    /// A connection of `address` is gone.
+    /// Releases a connection of `address`.
     pub(crate) fn leave(&self, address: IpAddr) {
         let mut counts = self.lock();
         counts.all = counts.all.saturating_sub(1);

@@ -2,29 +2,30 @@ use std::collections::VecDeque;
 
 use peer::ConnId;
 
-/// How much all I/O threads together have with the core in heavy requests, about.
+/// The approximate limit of bytes in large requests that all I/O threads have in flight.
 const SERVER_MAX_BYTES: usize = 16 << 20;
 
-/// Heavy writes of all connections of an I/O thread, which take turns.
+/// A FIFO admission queue for the large writes of one I/O thread.
 ///
-/// A leader sends each write to every learner, so clients can bring more than its network carries.
-/// Without a bound the surplus waits for the learners, until all of them are let go as too slow.
+/// A leader sends each write to every learner, so clients can submit more than its network carries.
+/// Without a bound the surplus queues up for the learners, until all are disconnected as too slow.
 #[derive(Debug)]
 pub(super) struct LargeWriteQueue {
     max_bytes: usize,
     with_core_bytes: usize,
-    /// Who waits, and the size of its request.
+    /// The waiting connections and their request sizes.
     waiting: VecDeque<(ConnId, usize)>,
 }
 
 impl LargeWriteQueue {
-    /// For one of so many threads.
+    /// Creates the queue of one of `threads` I/O threads.
     pub(super) fn new(threads: usize) -> Self {
         let max_bytes = SERVER_MAX_BYTES / threads;
         LargeWriteQueue { max_bytes, with_core_bytes: 0, waiting: VecDeque::new() }
     }
 
-    /// Whether a request may go on at once. If not, it is in line for [`LargeWriteQueue::admit_waiting`].
+    /// Whether a request may proceed now. If not, it is queued for
+    /// [`LargeWriteQueue::admit_waiting`].
     pub(super) fn try_admit(&mut self, conn: ConnId, bytes: usize) -> bool {
         let is_free = self.waiting.is_empty() && self.with_core_bytes < self.max_bytes;
         if !is_free {
@@ -33,7 +34,7 @@ impl LargeWriteQueue {
         is_free
     }
 
-    /// Gives a turn to as many as there is room for. `takes_turn` says whether one is still there.
+    /// Admits as many requests as fit. `takes_turn` returns whether the connection still exists.
     pub(super) fn admit_waiting(&mut self, mut takes_turn: impl FnMut(ConnId) -> bool) {
         let mut promised_bytes = self.with_core_bytes;
         while promised_bytes < self.max_bytes
@@ -45,12 +46,12 @@ impl LargeWriteQueue {
         }
     }
 
-    /// A request goes to the core.
+    /// Accounts for a request that goes to the core.
     pub(super) fn enter(&mut self, bytes: usize) {
         self.with_core_bytes += bytes;
     }
 
-    /// It is answered, or its connection is gone.
+    /// Releases a request that was answered or whose connection has closed.
     pub(super) fn leave(&mut self, bytes: usize) {
         self.with_core_bytes -= bytes;
     }

@@ -47,7 +47,7 @@ struct Tracked {
 }
 
 impl InFlight {
-    /// Lets the write go ahead that [`RequestLimits::admit_waiting_writes`] has chosen.
+    /// Admits the write that [`RequestLimits::admit_waiting_writes`] has chosen.
     pub(crate) fn admit_write(&mut self) {
         self.is_write_admitted = true;
     }
@@ -95,7 +95,7 @@ impl<'a> RequestLimits<'a> {
             && !self.large_writes.try_admit(conn, bytes)
     }
 
-    /// Offers the room there is to queued writes. `resume` says whether a connection still exists.
+    /// Admits the queued writes that fit. `resume` returns whether a connection still exists.
     pub(crate) fn admit_waiting_writes(&mut self, resume: impl FnMut(ConnId) -> bool) {
         self.large_writes.admit_waiting(resume);
     }

@@ -1,7 +1,7 @@
 //! The audit log: who changed what, in Java's format.
 //!
-//! A line is an event of the target [`AUDIT_TARGET`]; whoever has the process's log decides where it
-//! goes. Reads are never here.
+//! Each line is a `tracing` event with the target [`AUDIT_TARGET`]; the subscriber decides where it
+//! goes. Reads are not audited.
 
 use std::fmt;
 use std::net::IpAddr;
@@ -17,12 +17,12 @@ use crate::system::user_name;
 /// The target of audit events.
 pub const AUDIT_TARGET: &str = "audit";
 
-/// What comes of an operation.
+/// The result of an operation.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub(crate) enum Outcome {
     Success,
     Failure,
-    /// It was only asked for.
+    /// The operation was requested; its result is unknown.
     Invoked,
 }
 
@@ -66,7 +66,7 @@ impl fmt::Display for Entry<'_> {
         for (number, (name, value)) in given.enumerate() {
             let separator = if number == 0 { "" } else { "\t" };
             write!(f, "{separator}{name}=")?;
-            // A client must not be able to write lines of its own.
+            // Escape control characters, so that a client cannot forge lines.
             for symbol in value.chars() {
                 match symbol.is_control() {
                     true => write!(f, "{}", symbol.escape_default())?,
@@ -78,21 +78,21 @@ impl fmt::Display for Entry<'_> {
     }
 }
 
-/// Clients are served from now on.
+/// Audits the start of the server.
 pub(crate) fn started(config: &Config) {
     if config.audit.enabled {
         server("serverStart", Outcome::Success);
     }
 }
 
-/// The server was asked to stop.
+/// Audits the request to stop.
 pub(crate) fn stopping(config: &Config) {
     if config.audit.enabled {
         server("serverStop", Outcome::Invoked);
     }
 }
 
-/// For whoever started a server with an audit log that did not come up.
+/// Audits a failed start.
 pub fn audit_failed_start() {
     server("serverStart", Outcome::Failure);
 }
@@ -101,12 +101,12 @@ fn server(operation: &str, outcome: Outcome) {
     Entry { user: user_name().as_deref(), operation, ..Entry::default() }.log(outcome);
 }
 
-/// Ephemerals that go with their sessions.
+/// Ephemerals that are deleted because their session ends.
 #[derive(Debug, Default)]
 pub(crate) struct Deletions(Vec<(SessionId, Vec<String>)>);
 
 impl Deletions {
-    /// Finds them among records that are about to be logged. The tree has them still.
+    /// Collects them from a batch that is about to be logged, while the tree still has them.
     pub(crate) fn collect(
         &mut self,
         batch: &LogBatch,
@@ -131,7 +131,7 @@ impl Deletions {
         }
     }
 
-    /// Writes them down once the records are on the disk.
+    /// Audits them; called once the batch is durable.
     pub(crate) fn log(&mut self) {
         for (session, paths) in self.0.drain(..) {
             let user = user_name();

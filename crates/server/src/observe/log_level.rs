@@ -1,13 +1,13 @@
-//! The least level of log lines, which can be changed while the server runs.
+//! Runtime control of the log level.
 
 use std::sync::OnceLock;
 
-/// The words for a level, in their order.
+/// The names of the levels, most verbose first.
 pub const LEVELS: [&str; 6] = ["TRACE", "DEBUG", "INFO", "WARN", "ERROR", "OFF"];
 
-/// What changes the level of the process's log.
+/// Reads and sets the log level of the process.
 pub trait LogLevel: Send + Sync {
-    /// The level in force, one of [`LEVELS`].
+    /// The current level, one of [`LEVELS`].
     fn get(&self) -> &'static str;
     /// Sets it to one of [`LEVELS`].
     fn set(&self, level: &'static str);
@@ -15,9 +15,9 @@ pub trait LogLevel: Send + Sync {
 
 static CONTROL: OnceLock<Box<dyn LogLevel>> = OnceLock::new();
 
-/// Says who has the log of this process; operators can change its level then.
+/// Registers the control that the admin server's `/log_level` uses.
 pub fn control_log_level(control: impl LogLevel + 'static) {
-    // A process has one log: whoever came first has it.
+    // A process has one logger, so the first registration wins.
     let _ = CONTROL.set(Box::new(control));
 }
 

@@ -15,7 +15,7 @@ pub(crate) fn report(notice: &Notice, metrics: &Metrics, members: &Membership) {
     match notice {
         Notice::DigestMismatch { zxid, count } => {
             metrics.count(Counter::DigestMismatchesCount, 1);
-            // Every later transaction is likely to have one, too.
+            // Later transactions will probably mismatch too, so back off exponentially.
             if count.is_power_of_two() {
                 error!(
                     "digest mismatch on txn {zxid}, {count} so far: the tree here is not the \

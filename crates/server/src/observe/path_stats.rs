@@ -1,4 +1,4 @@
-//! Which paths are asked for most (`RequestPathMetricsCollector`).
+//! Samples requests to find the busiest paths (`RequestPathMetricsCollector`).
 
 use std::collections::VecDeque;
 use std::sync::atomic::{AtomicU64, Ordering::Relaxed};
@@ -12,17 +12,17 @@ use tracing::info;
 
 use crate::clock::Clock;
 
-/// Clients choose the paths: beyond so many, new ones wait for the next slot.
+/// Clients choose the paths, so each slot tracks at most this many.
 const PATHS_MAX: usize = 10_000;
 
-/// Counts requests by path, those of the last minutes only.
+/// Counts requests by path over a sliding window.
 pub(crate) struct PathStats {
     settings: config::PathStats,
     drawn: AtomicU64,
     slots: Mutex<VecDeque<Slot>>,
 }
 
-/// Part of the time.
+/// One interval of the window.
 struct Slot {
     number: i64,
     reads: Counts,
@@ -43,10 +43,10 @@ impl PathStats {
         PathStats { settings, drawn: AtomicU64::new(0), slots: Mutex::default() }
     }
 
-    /// Counts a request, or not: a share of them is enough.
+    /// Counts a request if it is sampled.
     pub(crate) fn asked(&self, op: OpCode, body: &[u8], now_us: i64) {
         let Some(access) = access(op).filter(|_| self.is_drawn()) else { return };
-        // Whoever answers the request complains if it has none.
+        // A malformed path is reported when the request is processed.
         let Ok(Some(path)) = Reader::new(body).string() else { return };
         let path = cut(&path, self.settings.depth_max as usize);
         let mut slots = self.slots(now_us);
@@ -86,7 +86,7 @@ impl PathStats {
         }
     }
 
-    /// An even draw; requests often come in a pattern.
+    /// Samples pseudo-randomly, because requests often follow a periodic pattern.
     fn is_drawn(&self) -> bool {
         let drawn = self.drawn.fetch_add(0x9e37_79b9_7f4a_7c15, Relaxed);
         let mixed = (drawn ^ (drawn >> 30)).wrapping_mul(0xbf58_476d_1ce4_e5b9);
@@ -98,7 +98,7 @@ impl PathStats {
         now_us / 1_000_000 / i64::from(self.settings.slot_s)
     }
 
-    /// Those that count still.
+    /// The slots that are still in the window.
     fn slots(&self, now_us: i64) -> MutexGuard<'_, VecDeque<Slot>> {
         let mut slots = self.slots.lock().unwrap_or_else(PoisonError::into_inner);
         let first = self.slot_at(now_us) - i64::from(self.settings.slots) + 1;

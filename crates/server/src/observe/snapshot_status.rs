@@ -6,10 +6,10 @@ use proto::Zxid;
 use storage::snapshot::valid_snapshots;
 use storage::vfs::OsVfs;
 
-/// How often a waiting thread looks whether the server still runs.
+/// How often a waiting thread checks that the server is still serving.
 const LOOK: Duration = Duration::from_millis(200);
 
-/// What became of the snapshots of this run, for those who wait for one.
+/// The progress of this process's snapshots, for threads that wait for one.
 #[derive(Debug, Default)]
 pub(crate) struct SnapshotStatus {
     state: Mutex<State>,
@@ -38,7 +38,7 @@ impl SnapshotStatus {
         self.lock().begun += 1;
     }
 
-    /// `None`: it was given up.
+    /// Records the result; `Ok(None)` means cancelled.
     pub(crate) fn end(&self, result: Result<Option<SnapshotFile>, String>) {
         let mut state = self.lock();
         state.ended += 1;
@@ -69,11 +69,11 @@ impl SnapshotStatus {
         state.begun > state.ended
     }
 
-    /// Asks for a snapshot with `ask` and waits for one that was begun after that. It takes as
-    /// long as the tree is large.
+    /// Requests a snapshot and waits for one that starts after the request. There is no timeout.
     ///
     /// # Errors
-    /// Why there is none.
+    ///
+    /// Why the snapshot failed.
     pub(crate) fn take(
         &self,
         ask: impl FnOnce(),

@@ -10,9 +10,9 @@ pub(crate) struct ServerStats {
     /// Latencies of all requests, ms.
     pub(crate) latency: Summary,
     pub(crate) response_sizes: BufferStats,
-    /// Syncs of the log that took longer than the operator wants to know of.
+    /// Log syncs that exceeded `fsync.warningthresholdms`.
     pub(crate) slow_syncs: AtomicU64,
-    /// How often damaged data was replaced by a leader's, in the life of the directory.
+    /// How often this data directory was repaired from a leader.
     pub(crate) data_repairs: AtomicU64,
     /// Requests between their arrival and their reply.
     pub(crate) in_process: AtomicI64,
@@ -20,8 +20,8 @@ pub(crate) struct ServerStats {
     pub(crate) large_request_bytes: AtomicI64,
     /// TLS handshakes that failed.
     pub(crate) failed_tls_handshakes: AtomicI64,
-    /// Plain connections ever accepted from other machines and from this one. Java counts them with
-    /// its Netty factory only.
+    /// Plaintext connections accepted from remote hosts and from loopback. Java counts them only
+    /// with its Netty factory.
     pub(crate) plain_remote: AtomicI64,
     pub(crate) plain_local: AtomicI64,
 }
@@ -43,7 +43,7 @@ impl ServerStats {
         }
     }
 
-    /// What `srst` puts back to the start.
+    /// Resets the counters, for `srst`.
     pub(crate) fn reset(&self) {
         self.packets_received.store(0, Relaxed);
         self.packets_sent.store(0, Relaxed);

@@ -6,7 +6,7 @@ use proto::Zxid;
 /// How long a learner waits for this server's disk.
 const TIMEOUT: Duration = Duration::from_secs(10);
 
-/// How far the log is on the disk. Others may be sent only what is there to be read.
+/// The last durable zxid. Learners can be sent only the log up to it.
 #[derive(Debug, Default)]
 pub(crate) struct DurableZxid {
     upto: Mutex<Zxid>,
@@ -14,14 +14,13 @@ pub(crate) struct DurableZxid {
 }
 
 impl DurableZxid {
-    /// The log is on the disk up to here; lower than before after a cut.
+    /// Sets the durable zxid, which decreases after a truncation.
     pub(crate) fn set(&self, upto: Zxid) {
         *self.upto.lock().unwrap_or_else(PoisonError::into_inner) = upto;
         self.advanced.notify_all();
     }
 
-    /// Waits until the log is on the disk up to `zxid`. That is given to it already, so this takes
-    /// long only when the disk is full.
+    /// Waits until `zxid` is durable. It is already queued, so this is slow only on a full disk.
     pub(crate) fn wait_for(&self, zxid: Zxid) -> Result<(), String> {
         let upto = self.upto.lock().unwrap_or_else(PoisonError::into_inner);
         let waited = self.advanced.wait_timeout_while(upto, TIMEOUT, |upto| *upto < zxid);

@@ -21,11 +21,11 @@ use crate::observe::audit::Deletions;
 use crate::observe::metrics::{Advanced, Basic, Counter, share};
 use crate::shared::Shared;
 
-/// How long to wait before a full disk is tried again.
+/// The retry interval on a full disk.
 const RETRY: Duration = Duration::from_secs(1);
-/// How often the operator is reminded of it.
+/// How often a full disk is logged again.
 const REMIND: Duration = Duration::from_secs(60);
-/// A backlog is written in batches of about this size: each is copied into memory that the log keeps.
+/// A backlog is written in batches of about this size, which bounds the log's write buffer.
 const BATCH_MAX_BYTES: usize = 16 << 20;
 
 /// What the log thread does only in an ensemble.
@@ -36,8 +36,8 @@ pub(crate) struct MemberLog {
     pub(crate) write_view: Box<dyn FnMut(&View) + Send>,
 }
 
-/// The thread that writes the transaction log: whatever has queued up while the last batch was
-/// on its way to the disk is the next batch.
+/// The thread that writes the transaction log, with group commit: everything that queues up during
+/// one fsync is the next batch.
 pub(crate) struct LogThread {
     shared: Arc<Shared>,
     inbox: Arc<Mailbox<LogMessage>>,
@@ -46,7 +46,7 @@ pub(crate) struct LogThread {
     member: Option<MemberLog>,
     failures: FailureSink,
     deletions: Deletions,
-    /// Set when it is told to stop: what is committed then.
+    /// The committed zxid of [`LogMessage::Stop`], once it has arrived.
     stopped_at: Option<Zxid>,
 }
 
@@ -72,7 +72,7 @@ impl LogThread {
         }
     }
 
-    /// Runs until it is told to stop, or the log cannot be written any more.
+    /// Runs until [`LogMessage::Stop`] or a fatal write error.
     pub(crate) fn run(mut self) {
         let mut messages = Vec::new();
         while self.stopped_at.is_none() {
@@ -125,7 +125,7 @@ impl LogThread {
                 LogMessage::Roll(done) => {
                     self.commit()?;
                     self.disk.roll()?;
-                    // A snapshot that was given up waits no more.
+                    // A cancelled snapshot has dropped its receiver.
                     let _ = done.send(());
                 }
                 LogMessage::Mark(reached) => drop(reached),
@@ -209,8 +209,8 @@ impl LogThread {
         }
     }
 
-    /// Does what the protocol asks for. `snapshot` is one that was given up because the tree is
-    /// going to be replaced.
+    /// Executes a storage command. `snapshot` is the thread of a snapshot that was cancelled
+    /// because the tree will be replaced.
     fn duty(&mut self, duty: DiskDuty, snapshot: Option<JoinHandle<()>>) -> Result<(), DutyError> {
         if snapshot.is_some_and(|running| running.join().is_err()) {
             error!("the snapshot thread panicked");
@@ -237,7 +237,7 @@ impl LogThread {
         Ok(())
     }
 
-    /// A small file waits for room on the disk. Nobody counts on this server before.
+    /// Retries a command until the disk has space. The protocol waits for its result meanwhile.
     fn run_retrying_disk_full(&mut self, duty: DiskDuty) -> Result<Done, DutyError> {
         let mut is_first = true;
         loop {
@@ -260,9 +260,9 @@ impl LogThread {
         metrics.advanced(Advanced::SyncProcessorQueueFlushTimeMs).add(took_ms);
     }
 
-    /// A full disk: nothing is acknowledged, reads go on, and the batch is tried until it fits
-    /// or the server is stopped. Any other error is handed back: after a failed sync nobody
-    /// knows what the disk holds (fsyncgate).
+    /// On a full disk, retries the batch until it fits or the server stops; reads continue. Any
+    /// other error is returned, because the disk's state is unknown after a failed fsync
+    /// (fsyncgate).
     fn retry_while_disk_full(
         &mut self,
         error: storage::Error,

@@ -26,25 +26,25 @@ impl CoreMessage {
     }
 }
 
-/// What the log thread is asked to do.
+/// A message to the log thread.
 pub(crate) enum LogMessage {
     /// Write these records.
     Append(LogBatch),
-    /// Begin a new file with the next record, and say so when everything before it is on the disk.
+    /// Start a new log file with the next record, and reply when all earlier records are durable.
     Roll(Sender<()>),
-    /// Hang up when it is its turn.
+    /// A queue marker: the sender is dropped when the log thread reaches it.
     Mark(Sender<()>),
-    /// Do what the protocol of an ensemble asks for, behind everything appended before. The
-    /// snapshot that is being written has to end first.
+    /// Execute a storage command after all earlier appends, once the given snapshot thread has
+    /// exited.
     Duty(DiskDuty, Option<JoinHandle<()>>),
     /// The leader's snapshot: what is appended from now on belongs to it.
     Incoming(Box<Incoming>),
-    /// Record how far the log is durable, and that so much is committed.
+    /// Record how far the log is durable and committed.
     Checkpoint { committed: Zxid },
-    /// Write down who belongs to the ensemble. What is appended later counts on it.
+    /// Write the dynamic configuration, before any later append.
     KeepView(Box<View>),
-    /// Say when everything is done.
+    /// Send [`peer::Input::Drained`] when all earlier messages are done.
     Drain,
-    /// Finish what is there and end.
+    /// Write what is queued and exit.
     Stop { committed: Zxid },
 }

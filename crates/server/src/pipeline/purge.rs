@@ -8,7 +8,7 @@ use tracing::{error, info, warn};
 
 use super::core::CoreHandle;
 
-/// Removes old snapshots and logs now and then (`DatadirCleanupManager`).
+/// Periodically removes old snapshots and logs (`DatadirCleanupManager`).
 pub(crate) struct PurgeThread {
     pub(crate) core: CoreHandle,
     pub(crate) files: Files,
@@ -17,7 +17,7 @@ pub(crate) struct PurgeThread {
 }
 
 impl PurgeThread {
-    /// Runs as long as the process; the first purge is at once.
+    /// Runs for the life of the process; the first purge is immediate.
     pub(crate) fn run(self) {
         loop {
             info!("Purge task started.");
@@ -40,7 +40,7 @@ impl PurgeThread {
             }
             Err(error) => error!("Error occurred while purging: {error}"),
         }
-        // A leader must not promise to replay what is gone.
+        // A leader must not plan a sync from purged logs.
         if let Some(first) = self.files.first_logged() {
             self.core.post(Input::Purged { first });
         }

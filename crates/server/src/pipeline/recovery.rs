@@ -38,15 +38,15 @@ pub(crate) fn standalone_peer(
     Peer::new(settings, shared.rules.clone(), restored, session, shared.clock.now())
 }
 
-/// Frees the tree before another one is read: a machine need not have memory for two.
+/// Frees the tree before another is loaded, so that memory for one is enough.
 pub(crate) fn make_room(shared: &Shared) {
     let empty = DataTree::new(shared.tree().options());
     let old = std::mem::replace(&mut *shared.tree_mut(), empty);
-    // Without the lock, for it takes a while.
+    // Freeing is slow, so it happens outside the lock.
     drop(old);
 }
 
-/// Puts the tree that was read in its place, in `took`. Gives what the peer has to know.
+/// Installs a tree that was loaded in `took`. Returns the state that the peer needs.
 pub(crate) fn share(shared: &Shared, loaded: Loaded, took: Duration) -> Restored {
     let Loaded { tree, restored, recovered } = loaded;
     let (took_ms, txns) = (took.as_millis() as i64, recovered.txns_replayed);

@@ -19,12 +19,12 @@ use crate::settings;
 use crate::shared::Shared;
 use crate::status::State;
 
-/// How long requests that are in process may take before the restore is given up.
+/// How long a restore waits for outstanding requests.
 const QUIET_WITHIN: Duration = Duration::from_secs(60);
 const LOOK: Duration = Duration::from_millis(5);
 const STEP_NODES: usize = 4096;
 
-/// A tree that was sent to us.
+/// The decoded content of an uploaded snapshot.
 struct Sent {
     tree: DataTree,
     sessions: Vec<(SessionId, i32)>,
@@ -122,7 +122,7 @@ fn read(shared: &Shared, stream: Box<dyn Read + Send>, seed: u64) -> Result<Sent
     Ok(Sent { tree, sessions, zxid })
 }
 
-/// The tree as a file, so that the next start finds it.
+/// Writes the tree as a snapshot, so that it survives a restart.
 fn write(shared: &Shared, dir: &Path, sent: &mut Sent) -> Result<SnapshotFile, storage::Error> {
     let Some(plan) = sent.tree.begin_snapshot() else { unreachable!("the tree is nobody else's") };
     let options = settings::snapshot(&shared.config);

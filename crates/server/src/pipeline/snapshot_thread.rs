@@ -13,9 +13,9 @@ use crate::observe::metrics::Basic;
 use crate::observe::snapshot_status::SnapshotFile;
 use crate::shared::Shared;
 
-/// Nodes looked at under one hold of the tree: short against a group of commits.
+/// Nodes copied per acquisition of the tree lock; short compared with a batch of commits.
 const STEP_NODES: usize = 256;
-/// How soon a snapshot that waits for the log notices that it is given up.
+/// How often a snapshot that waits for the log checks for cancellation.
 const LOG_STEP: Duration = Duration::from_millis(20);
 
 /// Posts an input to the core.
@@ -35,8 +35,8 @@ impl SnapshotThread {
         SnapshotThread { shared, to_core, files, give_up: Arc::default(), running: None }
     }
 
-    /// Begins to write `snapshot` when `is_logged` says that the log has what it holds: a disk
-    /// that is slower than the others' may be behind. Its end is reported to the core.
+    /// Writes `snapshot` once `is_logged` reports its transactions durable, since the local disk
+    /// may lag behind the quorum. The end is reported to the core.
     pub(crate) fn begin(&mut self, snapshot: Snapshot, is_logged: Receiver<()>) {
         self.give_up = Arc::default();
         let job = Job {
@@ -62,20 +62,20 @@ impl SnapshotThread {
     /// Frees what the tree kept for a snapshot, which can take a while.
     pub(crate) fn discard(&self, ended: EndedSnapshot) {
         let thread = thread::Builder::new().name("snapshot".to_owned());
-        // Without a thread it is dropped at once, which is only slow.
+        // Without a thread it is dropped here, which is only slower.
         if let Err(error) = thread.spawn(move || drop(ended)) {
             debug!("cannot start a thread to free a snapshot: {error}");
         }
     }
 
-    /// Gives up a snapshot that is being written: the logs hold everything.
+    /// Cancels a running snapshot and waits for its thread. The logs hold all its data.
     pub(crate) fn stop(&mut self) {
         if self.give_up().is_some_and(|running| running.join().is_err()) {
             error!("the snapshot thread panicked");
         }
     }
 
-    /// As [`SnapshotThread::stop`], for somebody else to wait for the end.
+    /// As [`SnapshotThread::stop`], but the caller joins the thread.
     pub(crate) fn give_up(&mut self) -> Option<JoinHandle<()>> {
         self.give_up.store(true, Ordering::Relaxed);
         self.running.take()
@@ -110,7 +110,7 @@ impl Job {
         (self.to_core)(Input::SnapshotEnded);
     }
 
-    /// Whether the log has what the snapshot holds; false if it never will, or nobody wants to know.
+    /// Waits until the snapshot's transactions are durable; false on cancellation or log failure.
     fn wait_for_log(&self) -> bool {
         loop {
             match self.is_logged.recv_timeout(LOG_STEP) {
@@ -124,7 +124,7 @@ impl Job {
         }
     }
 
-    /// The file; `None` when it was given up.
+    /// Returns the file; `None` if cancelled.
     fn write(&self) -> Result<Option<SnapshotFile>, storage::Error> {
         if !self.wait_for_log() {
             return Ok(None);

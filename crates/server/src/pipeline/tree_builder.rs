@@ -1,7 +1,7 @@
-//! Two threads for a load: one reads, checks and decodes files, the other builds the tree.
+//! Loads data on two threads: one reads, verifies and decodes files, the other builds the tree.
 //!
-//! Half of the time of a load is decoding and half is finding places in memory, so this nearly halves
-//! the time until a server with a large tree answers.
+//! Decoding and building take about equal time, so this nearly halves the start-up time of a large
+//! tree.
 
 use std::borrow::Cow;
 use std::path::{Path, PathBuf};
@@ -12,16 +12,16 @@ use proto::{AclList, Data, SessionId, StatPersisted, TxnRecord, Zxid};
 use storage::snapshot::{SnapshotNode, SnapshotTail};
 use storage::{Progress, RecoverySink};
 
-/// What is handed over at once: enough to make the hand-over cheap, little enough to keep both busy.
+/// The batch size: large enough to amortize the hand-over, small enough to keep both threads busy.
 const BATCH: usize = 1024;
 const BATCH_BYTES: usize = 1 << 20;
 /// How many batches may wait.
 const BATCHES_WAITING: usize = 4;
 
-/// What became of a snapshot.
+/// Whether a snapshot was accepted.
 type Verdict = Result<(), String>;
 
-/// A [`persistence::Feed`]: `sink` runs on a thread of its own, if the system has one for it.
+/// A [`persistence::Feed`] that runs `sink` on its own thread, or inline if none can be started.
 pub(crate) fn feed(
     sink: &mut (dyn RecoverySink + Send),
     read: &mut dyn FnMut(&mut dyn RecoverySink),
@@ -44,7 +44,7 @@ pub(crate) fn feed(
     }
 }
 
-/// A part of what recovery reads, in its order.
+/// A message from the reading thread to the building thread.
 enum Piece {
     Snapshot { zxid: Zxid, sessions: Vec<(SessionId, i32)>, acls: Vec<(i64, AclList)> },
     Nodes(Nodes),
@@ -55,7 +55,7 @@ enum Piece {
     TxnsReplayed { path: PathBuf, txns: u64 },
 }
 
-/// Nodes of a snapshot, their paths in one piece.
+/// Nodes of a snapshot, with their paths concatenated.
 #[derive(Default)]
 struct Nodes {
     paths: String,
@@ -81,7 +81,7 @@ impl Nodes {
     }
 }
 
-/// The building thread: gives `sink` what comes in.
+/// The building thread: passes incoming pieces to `sink`.
 fn build(sink: &mut dyn RecoverySink, incoming: &Receiver<Piece>, verdicts: &SyncSender<Verdict>) {
     let mut verdict = Ok(());
     for piece in incoming {
@@ -123,7 +123,7 @@ struct Reading {
     nodes: Nodes,
     skipped: Vec<(Zxid, usize)>,
     txns: Vec<(TxnRecord, usize)>,
-    /// How much the collected records hold.
+    /// The size of the collected records.
     bytes: usize,
 }
 
@@ -133,7 +133,7 @@ impl Reading {
         Reading { pieces, verdict, nodes: Nodes::default(), skipped, txns, bytes: 0 }
     }
 
-    /// Sends what was collected. Nodes come alone, and what a snapshot holds before what follows it.
+    /// Sends what was collected: nodes, then skipped transactions, then those to replay.
     fn hand_over(&mut self) {
         self.bytes = 0;
         if !self.nodes.nodes.is_empty() {
@@ -154,14 +154,14 @@ impl Reading {
         }
     }
 
-    /// Sends a piece that comes alone, behind what was collected.
+    /// Sends what was collected, then `piece`.
     fn send_alone(&mut self, piece: Piece) {
         self.hand_over();
         self.send(piece);
     }
 
     fn send(&self, piece: Piece) {
-        // The other end is only gone after a panic there, and that goes on when the threads join.
+        // Fails only if the builder panicked, which propagates when the threads join.
         let _ = self.pieces.send(piece);
     }
 
@@ -229,7 +229,7 @@ mod tests {
 
     use super::*;
 
-    /// Writes down what comes, and refuses one node.
+    /// Records all calls, and rejects one node.
     #[derive(Default)]
     struct Sink {
         refused: Option<String>,
@@ -275,7 +275,7 @@ mod tests {
         }
     }
 
-    /// What recovery would call, with more nodes than a batch has. Gives the snapshot's verdict.
+    /// Makes the calls of a recovery with more than one batch of nodes; returns the verdict.
     fn read(sink: &mut dyn RecoverySink) -> Verdict {
         let acls = [(1, AclList::open())];
         sink.begin_snapshot(Zxid(7), &[(SessionId(1), 4000)], &acls)?;

@@ -8,10 +8,11 @@ use super::error::StartError;
 use crate::pipeline::recovery;
 use crate::settings;
 
-/// Makes a stopped server go on with what is left of its history; `None` if nothing is wrong.
+/// Lets a stopped server continue with its remaining history; `None` if nothing is damaged.
 ///
 /// # Errors
-/// When the server runs, or its files are out of reach.
+///
+/// When the server is running, or its files are inaccessible.
 pub fn accept_data_loss(config: &Config) -> Result<Option<Accepted>, StartError> {
     let vfs: Arc<dyn Vfs> = Arc::new(OsVfs);
     let dirs = settings::data_dirs(config);

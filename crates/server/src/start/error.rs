@@ -15,26 +15,26 @@ pub enum StartError {
     /// The configuration names no port for clients.
     #[error("clients have no port: set clientPort or secureClientPort in the configuration")]
     NoClientPort,
-    /// The port for TLS has no usable keys.
+    /// Client TLS cannot be set up.
     #[error("no TLS for clients: {0}")]
     Tls(#[from] tls::Error),
-    /// Every client would be refused.
+    /// None of the enforced authentication schemes is supported.
     #[error(
         "clients must authenticate with one of [{0}] (enforce.auth.schemes or \
          sessionRequireClientSASLAuth), and none of these is there yet: digest, ip, x509, sasl and \
          ensemble are"
     )]
     EnforcedSchemes(String),
-    /// Clients cannot log in as they are to.
+    /// Client SASL cannot be set up.
     #[error("no SASL for clients: {0}")]
     Sasl(#[from] SaslError),
-    /// A data directory cannot be used, or another server has it.
+    /// A data directory is unusable, or locked by another server.
     #[error("{0}")]
     Datadir(#[from] DirsError),
-    /// The client port cannot be listened on.
+    /// The client port cannot be bound.
     #[error("{0}")]
     Listen(#[from] ListenError),
-    /// The files on disk are not a state to start from.
+    /// The data cannot be recovered from the files on disk.
     #[error("{0}")]
     Recovery(#[from] RecoveryError),
     /// A file cannot be written.
@@ -43,21 +43,21 @@ pub enum StartError {
     /// The files on disk are damaged, and no other server can repair them.
     #[error("{0}")]
     Open(#[from] OpenError),
-    /// This server has no place in its ensemble.
+    /// The ensemble configuration is unusable.
     #[error("{0}")]
     Ensemble(#[from] EnsembleError),
     /// The system refused a thread, a descriptor or random numbers.
     #[error("the system refused {what}: {source}")]
     System {
-        /// What was asked for.
+        /// The resource that was requested.
         what: &'static str,
-        /// What it said.
+        /// The operating system's error.
         source: io::Error,
     },
 }
 
 impl StartError {
-    /// The code the process should end with.
+    /// The exit code of the process.
     pub fn exit_code(&self) -> ExitCode {
         match self {
             StartError::Ensemble(EnsembleError::Sasl(_)) => ExitCode::Unexpected,

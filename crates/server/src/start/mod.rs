@@ -51,13 +51,14 @@ pub struct Server {
 }
 
 impl Server {
-    /// Starts a server. A standalone one serves when this returns, a member of an ensemble looks
+    /// Starts a server. On return, a standalone server is serving and an ensemble member is looking
     /// for a leader.
     ///
-    /// `on_failure` is called, from one of the server's threads, when it cannot go on.
+    /// `on_failure` is called on one of the server's threads after a fatal error.
     ///
     /// # Errors
-    /// [`StartError`]; nothing runs then.
+    ///
+    /// [`StartError`]; the server is not running then.
     pub fn start(
         config: Config,
         version: Version,
@@ -137,28 +138,28 @@ impl Server {
         self.is_binding.as_ref().is_some_and(|is_binding| is_binding.load(Ordering::Relaxed))
     }
 
-    /// Where clients connect with plain text.
+    /// The address of `clientPort`.
     pub fn address(&self) -> Option<SocketAddr> {
         self.address
     }
 
-    /// Where clients connect with TLS.
+    /// The address of `secureClientPort`.
     pub fn secure_address(&self) -> Option<SocketAddr> {
         self.secure_address
     }
 
-    /// Where the admin server answers; `None` when it is off or its port was taken.
+    /// The address of the admin server; `None` if it is disabled or its port was in use.
     pub fn admin_address(&self) -> Option<SocketAddr> {
         self.admin.address
     }
 
-    /// Where the Prometheus provider answers, if it was asked for; the plain port first.
+    /// The addresses of the Prometheus provider, if configured; the HTTP port first.
     pub fn metrics_addresses(&self) -> &[SocketAddr] {
         &self.admin.metrics_addresses
     }
 
-    /// Stops in order: no more clients, then the other servers, who can elect somebody else at
-    /// once, then the pipeline, then the log's last sync.
+    /// Stops in order: clients, quorum connections (so that failover starts at once), the pipeline,
+    /// and the log's last fsync.
     pub fn stop(self) {
         audit::stopping(&self.shared.config);
         stop_io(&self.shared, &self.clients, self.io);
@@ -166,7 +167,7 @@ impl Server {
     }
 }
 
-/// Refuses a configuration under which nobody could send a request.
+/// Rejects a configuration under which no client could authenticate.
 fn check_schemes(rules: &Rules) -> Result<(), StartError> {
     let is_there =
         |scheme: &String| matches!(scheme.as_str(), "digest" | "ip" | "x509" | "sasl" | "ensemble");

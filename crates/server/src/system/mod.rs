@@ -1,4 +1,4 @@
-//! What a server asks its system about the machine and itself, and where sockets differ.
+//! Platform-specific host and process information, and socket behaviour.
 
 #[cfg_attr(unix, path = "unix.rs")]
 #[cfg_attr(windows, path = "windows.rs")]
@@ -17,16 +17,16 @@ pub(crate) fn user_name() -> Option<String> {
     NAME.get_or_init(here::find_user_name).clone()
 }
 
-/// What this process has used.
+/// The resource usage of this process.
 pub(crate) struct Usage {
     pub(crate) cpu_s: f64,
-    /// Since 1970.
+    /// Seconds since 1970.
     pub(crate) started_s: f64,
     pub(crate) virtual_bytes: f64,
     pub(crate) resident_bytes: f64,
 }
 
-/// What the machine has, and what this process uses of it.
+/// The host's memory and this process's resident set size.
 #[derive(Default)]
 pub(crate) struct Memory {
     pub(crate) machine_kib: u64,

@@ -7,10 +7,10 @@ use rustix::system::uname;
 use super::{Memory, Usage};
 use crate::clock::wall_ms;
 
-/// Linux counts processor time in hundredths of a second, whatever its own clock does.
+/// `/proc` reports CPU time in hundredths of a second, whatever the kernel's tick rate.
 const TICKS_PER_SECOND: f64 = 100.0;
 
-/// Whether a socket tells of new bytes only after a read that found none.
+/// Whether readiness is reported again only after a read has returned `WouldBlock`.
 pub(crate) const SOCKETS_WAIT_FOR_AN_EMPTY_READ: bool = false;
 
 pub(crate) fn host_name() -> Option<String> {
@@ -37,7 +37,7 @@ pub(crate) fn find_user_name() -> Option<String> {
 }
 
 pub(crate) fn open_descriptors() -> i64 {
-    // One of them is the folder that is being read.
+    // Listing the directory uses one descriptor itself.
     fs::read_dir("/proc/self/fd").map_or(-1, |entries| entries.count() as i64 - 1)
 }
 
@@ -45,13 +45,13 @@ pub(crate) fn descriptors_max() -> i64 {
     getrlimit(Resource::Nofile).current.map_or(-1, |max| max.min(i64::MAX as u64) as i64)
 }
 
-/// Takes all descriptors that the process may have, as a JVM does (`MaxFDLimit`): services are often
-/// started with 1024 of them, and leave it to that.
+/// Raises the soft descriptor limit to the hard one, as a JVM does (`MaxFDLimit`): services often
+/// start with a soft limit of 1024.
 pub(crate) fn raise_descriptors_max() {
     let Rlimit { current, maximum } = getrlimit(Resource::Nofile);
     // macOS refuses more than OPEN_MAX where the hard limit is unlimited.
     let macos_max = cfg!(target_vendor = "apple").then(|| current.unwrap_or(0).max(10_240));
-    // Otherwise the limit stays, and is named when clients reach it.
+    // On failure the old limit stays, and is logged when clients reach it.
     let _ = setrlimit(Resource::Nofile, Rlimit { current: maximum.or(macos_max), maximum });
 }
 
@@ -68,7 +68,7 @@ pub(crate) fn memory() -> Memory {
 /// `None` where there is no `/proc`.
 pub(crate) fn usage() -> Option<Usage> {
     let stat = fs::read_to_string("/proc/self/stat").ok()?;
-    // The name in parentheses may hold anything; numbers begin with field 3 behind it.
+    // The command name in parentheses may contain anything; field 3 follows it.
     let fields: Vec<&str> = stat.rsplit_once(')')?.1.split_whitespace().collect();
     let field = |number: usize| fields.get(number - 3)?.parse::<f64>().ok();
     let status = fs::read_to_string("/proc/self/status").ok()?;

@@ -4,7 +4,7 @@ use sysinfo::{ProcessRefreshKind, ProcessesToUpdate, System};
 
 use super::{Memory, Usage};
 
-/// Whether a socket tells of new bytes only after a read that found none.
+/// Whether readiness is reported again only after a read has returned `WouldBlock`.
 pub(crate) const SOCKETS_WAIT_FOR_AN_EMPTY_READ: bool = true;
 
 pub(crate) fn host_name() -> Option<String> {
@@ -23,17 +23,17 @@ pub(crate) fn find_user_name() -> Option<String> {
     env::var("USERNAME").ok()
 }
 
-/// Nobody counts them here; Java says the same.
+/// Not available on Windows; Java also reports -1.
 pub(crate) fn open_descriptors() -> i64 {
     -1
 }
 
-/// There is no limit that could be told.
+/// Windows has no such limit.
 pub(crate) fn descriptors_max() -> i64 {
     -1
 }
 
-/// There is none to raise.
+/// Windows has no limit to raise.
 pub(crate) fn raise_descriptors_max() {}
 
 pub(crate) fn memory() -> Memory {

@@ -1,4 +1,4 @@
-//! The little of HTTP that tests need.
+//! A minimal HTTP client.
 
 use std::io::{Read, Write};
 use std::net::{SocketAddr, TcpStream};
@@ -46,7 +46,7 @@ pub fn ask(
     }
     request += "\r\n";
     socket.write_all(request.as_bytes()).unwrap();
-    // Who refuses a body may close before it has read all of it.
+    // A server that rejects the body may close before reading all of it.
     let _ = socket.write_all(body);
     let mut answer = Vec::new();
     socket.read_to_end(&mut answer).unwrap();

@@ -30,7 +30,7 @@ pub(super) fn text(server: &ServerHandle) -> String {
         let members = server.status().members();
         put_member(config, &members, &mut out);
         if !server.status().is_read_only() {
-            // Without a new line at its end, as in Java.
+            // No trailing newline, as in Java.
             let _ = write!(out, "membership: \n{}", members.to_text());
         }
     }

@@ -1,7 +1,7 @@
-//! The four-letter words: short questions in plain text on the client port.
+//! Four-letter words: plain-text commands on the client port.
 //!
-//! An I/O thread recognises a word and sends what comes back; the answer is made by a thread of
-//! its own, because some answers visit every connection or every watch.
+//! An I/O thread recognizes a word and sends the response. A separate thread builds it, because
+//! some responses visit every connection or every watch.
 
 mod configuration;
 mod connections;

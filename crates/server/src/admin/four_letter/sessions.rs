@@ -7,8 +7,7 @@ use crate::admin::handle::ServerHandle;
 use crate::clock::wall_ms;
 use crate::observe::java_format;
 
-/// The answer of `dump`: sessions by the moment they expire, their ephemerals, and connections
-/// by the moment they are closed.
+/// The answer of `dump`: sessions and connections by expiry time, and ephemerals by session.
 pub(super) fn text(server: &ServerHandle) -> String {
     let mut out = "SessionTracker dump:\n".to_owned();
     put_sessions(server, &mut out);
@@ -41,7 +40,7 @@ fn put_expiring_sessions(what: &str, are_local: bool, server: &ServerHandle, out
     put_sets(what, lines.collect(), server, out);
 }
 
-/// A learner knows who has a session, but not until when (`UpgradeableSessionTracker`).
+/// A learner knows the global sessions but not their expiry (`UpgradeableSessionTracker`).
 fn put_known_sessions(server: &ServerHandle, out: &mut String) {
     let mut sessions = server.query_core(peer::Peer::sessions).unwrap_or_default();
     sessions.retain(|session| !session.is_local);
@@ -73,7 +72,7 @@ fn put_connections(server: &ServerHandle, out: &mut String) {
     put_sets("Connections", sets, server, out);
 }
 
-/// Groups with the moment each is due (`ExpiryQueue.dump`).
+/// Prints expiry buckets (`ExpiryQueue.dump`).
 fn put_sets(what: &str, sets: BTreeMap<i64, Vec<String>>, server: &ServerHandle, out: &mut String) {
     let all: usize = sets.values().map(Vec::len).sum();
     let _ = writeln!(out, "{what} Sets ({})/({all}):", sets.len());

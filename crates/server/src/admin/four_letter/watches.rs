@@ -51,7 +51,7 @@ fn sessions(connections: &[ConnInfo]) -> Sessions {
     connections.iter().map(|info| (info.id.watcher(), info.session.unwrap_or_default())).collect()
 }
 
-/// A connection that has gone in between is shown as one without session.
+/// A connection that has closed meanwhile is shown without a session.
 fn session_of(sessions: &Sessions, watcher: WatcherId) -> SessionId {
     sessions.get(&watcher).copied().unwrap_or_default()
 }

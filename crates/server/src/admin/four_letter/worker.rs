@@ -22,7 +22,7 @@ impl FourLetterThread {
         FourLetterThread { server }
     }
 
-    /// Runs as long as the process.
+    /// Runs for the life of the process.
     pub(crate) fn run(self) {
         self.server.serve_four_letter(|request| self.answer(request));
     }
@@ -67,7 +67,7 @@ impl FourLetterThread {
             Word::Wchs => watches::summary(&self.server),
             Word::Wchc => watches::by_session(&self.server, &self.server.connections()),
             Word::Wchp => watches::by_path(&self.server, &self.server.connections()),
-            // Answered before, or never here.
+            // Handled by `answer`, or never forwarded to this thread.
             Word::Ruok | Word::Gtmk | Word::Stmk | Word::Envi | Word::TelnetClose => String::new(),
         }
     }
@@ -130,7 +130,7 @@ impl FourLetterThread {
     }
 
     fn set_trace_mask(&self, mask: Option<i64>) -> String {
-        // Without its eight bytes the word says nothing; Java fails and closes.
+        // Without its eight-byte argument Java fails and closes the connection.
         let Some(mask) = mask else { return String::new() };
         self.server.trace_mask().store(mask, Relaxed);
         mask.to_string()

@@ -17,7 +17,7 @@ impl BufferStats {
         }
     }
 
-    /// Takes the range of a group of responses and the last of them, in bytes.
+    /// Records the last, minimum and maximum size of a batch, in bytes.
     pub(crate) fn add(&self, last: i64, min: i64, max: i64) {
         self.last.store(last, Relaxed);
         self.min.fetch_min(min, Relaxed);

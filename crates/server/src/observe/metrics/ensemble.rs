@@ -9,17 +9,17 @@ use super::summary::share;
 use super::{Advanced, Basic, Counter, Metrics};
 use crate::clock::Clock;
 
-/// What stands for no moment.
+/// Marks an unset timestamp.
 const NEVER: i64 = -1;
 
-/// What the metrics of an ensemble have to know of this server.
+/// The role and timestamps that the ensemble metrics depend on.
 #[derive(Debug)]
 pub(super) struct Role {
     /// The number of its [`ServerState`].
     state: AtomicU8,
     looking_since_ms: AtomicI64,
     unavailable_since_ms: AtomicI64,
-    /// When this learner promised the epoch: synchronization follows.
+    /// When this learner sent ACKEPOCH, which starts its synchronization.
     promised_ms: AtomicI64,
 }
 
@@ -35,18 +35,18 @@ impl Default for Role {
 }
 
 impl Metrics {
-    /// This server looks for a leader.
+    /// Records the start of an election.
     pub(crate) fn looking(&self, clock: &Clock) {
         let now_ms = clock.monotonic_ms();
         self.count(Counter::LookingCount, 1);
         self.role.state.store(ServerState::Looking as u8, Relaxed);
         self.role.looking_since_ms.store(now_ms, Relaxed);
-        // It was unavailable before, if it is.
+        // Keep the earlier timestamp if the server is already unavailable.
         let since = &self.role.unavailable_since_ms;
         let _ = since.compare_exchange(NEVER, now_ms, Relaxed, Relaxed);
     }
 
-    /// Counts what the peer wants on behalf of its ensemble.
+    /// Updates the ensemble metrics for an output of the peer.
     pub(crate) fn member_wants(&self, output: &Output, clock: &Clock) {
         match output {
             Output::Drain => self.looking(clock),
@@ -93,9 +93,9 @@ impl Metrics {
         }
     }
 
-    /// A round of commits is applied, which began so long ago (`CommitProcessor`).
+    /// Records a round of commits that took `took_ms` to apply (`CommitProcessor`).
     pub(super) fn member_applied(&self, committed: usize, waiting: usize, took_ms: i64) {
-        // Here nobody waits for a commit received: it is applied at once.
+        // Commits are applied immediately, so they have no queueing time.
         let processed = match (self.leads(), self.learns()) {
             (true, _) => Advanced::LocalWriteCommittedTimeMs,
             (_, true) => Advanced::ServerWriteCommittedTimeMs,
@@ -112,8 +112,8 @@ impl Metrics {
         self.advanced(processed).add_times(took_ms, committed);
     }
 
-    /// Reads were answered in a round of an I/O thread that began at `began_us`. Those that followed a
-    /// write of their connection have waited for it, the others for nothing.
+    /// Records the reads of an I/O round that started at `began_us`. `waited_ms` has the latencies
+    /// of those that waited for a write of their connection.
     pub(crate) fn member_read(
         &self,
         count: usize,
@@ -137,14 +137,14 @@ impl Metrics {
         self.advanced(Advanced::ReadFinalProcTimeMs).add_times(share(took_ms, count), count);
     }
 
-    /// Clients of a learner have waited so long for their writes. A leader knows it of all writes.
+    /// Records the write latencies of a learner's clients. A leader records them on commit.
     pub(crate) fn member_wrote(&self, waited_ms: &[i64]) {
         if self.learns() {
             self.advanced(Advanced::WriteCommitprocTimeMs).add_all(waited_ms);
         }
     }
 
-    /// Records were committed, so long after they were proposed.
+    /// Records transactions that were committed `waited_ms` after their proposal.
     pub(super) fn member_committed(&self, count: usize, waited_ms: i64, age_ms: i64) {
         if self.leads() {
             self.count(Counter::CommitCount, count as i64);
@@ -156,14 +156,14 @@ impl Metrics {
         }
     }
 
-    /// Records are on this server's disk, so long after they came: a voter acknowledges them.
+    /// Records transactions that became durable after `took_ms`, which is when a voter ACKs them.
     pub(super) fn member_logged(&self, count: usize, took_ms: i64) {
         if self.leads() || self.is(ServerState::Following) {
             self.advanced(Advanced::ProposalAckCreationLatency).add_times(took_ms, count);
         }
     }
 
-    /// Whether transactions are made here: on a leader or a standalone server.
+    /// Whether this server prepares transactions: a leader or a standalone server.
     pub(super) fn prepares(&self) -> bool {
         self.leads() || self.role.unavailable_since_ms.load(Relaxed) == NEVER && !self.learns()
     }
@@ -181,7 +181,7 @@ impl Metrics {
     }
 }
 
-/// How long ago it was, once.
+/// Clears a timestamp and returns its age.
 fn since(moment_ms: &AtomicI64, clock: &Clock) -> Option<i64> {
     let since_ms = moment_ms.swap(NEVER, Relaxed);
     (since_ms != NEVER).then(|| clock.monotonic_ms() - since_ms)

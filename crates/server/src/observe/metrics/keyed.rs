@@ -2,7 +2,7 @@ use std::collections::BTreeMap;
 use std::fmt;
 use std::sync::{Mutex, MutexGuard, PoisonError};
 
-/// Clients choose the names of namespaces: beyond so many, new ones share [`OTHERS`].
+/// Clients choose the namespaces, so keys beyond this limit share [`OTHERS`].
 const KEYS_MAX: usize = 1000;
 const OTHERS: &str = "others";
 
@@ -23,7 +23,7 @@ impl<T> Keyed<T> {
         Keyed { new: Box::new(new), by_key: Mutex::default() }
     }
 
-    /// Does something with the metric of `key`, which begins at zero.
+    /// Calls `change` with the metric of `key`, creating it if necessary.
     pub(super) fn with<R>(&self, key: &str, change: impl FnOnce(&T) -> R) -> R {
         let mut by_key = self.lock();
         if let Some(metric) = by_key.get(key) {
@@ -33,12 +33,12 @@ impl<T> Keyed<T> {
         change(by_key.entry(key.into()).or_insert_with(&self.new))
     }
 
-    /// Something of each key, in their order.
+    /// Maps each metric, in key order.
     pub(super) fn map<R>(&self, mut look: impl FnMut(&T) -> R) -> Vec<(String, R)> {
         self.lock().iter().map(|(key, metric)| (key.to_string(), look(metric))).collect()
     }
 
-    /// Sets each back. The keys stay.
+    /// Resets each metric and keeps the keys.
     pub(super) fn reset(&self, reset: impl FnMut(&T)) {
         self.lock().values().for_each(reset);
     }

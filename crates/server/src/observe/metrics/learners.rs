@@ -14,7 +14,7 @@ use crate::clock::{Clock, wall_ms};
 #[derive(Debug, Default)]
 pub(super) struct Learners(Mutex<BTreeMap<LearnerId, LearnerStats>>);
 
-/// What passed over a learner's connection (`LearnerHandler.getLearnerHandlerInfo`).
+/// The statistics of a learner's connection (`LearnerHandler.getLearnerHandlerInfo`).
 #[derive(Debug, Clone)]
 pub(crate) struct LearnerStats {
     pub(crate) address: SocketAddr,
@@ -23,16 +23,16 @@ pub(crate) struct LearnerStats {
     pub(crate) waiting: i64,
     pub(crate) waiting_bytes: i64,
     pub(crate) received: i64,
-    /// What the history brought counts once.
+    /// A snapshot or log replay counts as one packet.
     pub(crate) sent: i64,
     pub(crate) requests: i64,
-    /// The last one it was told of.
+    /// The last zxid sent to the learner.
     pub(crate) last_zxid: Option<Zxid>,
-    /// Its server, as the key of its summaries.
+    /// The server id, which is the key of its summaries.
     key: String,
-    /// A proposal that it has not acknowledged, and when that left, ms. One at a time is measured.
+    /// The proposal whose ACK latency is being sampled, and when it was sent, in ms.
     timed: Option<(Zxid, i64)>,
-    /// Where it is counted while it is synchronized.
+    /// The in-flight metric that counts the learner while it synchronizes.
     syncs: Option<Basic>,
 }
 
@@ -43,12 +43,12 @@ impl Learners {
 }
 
 impl Metrics {
-    /// What is known of a learner's connection.
+    /// The statistics of a learner's connection.
     pub(crate) fn learner(&self, learner: LearnerId) -> Option<LearnerStats> {
         self.learners.lock().get(&learner).cloned()
     }
 
-    /// Sets the counters of all learners back (`LearnerHandler.resetObserverConnectionStats`).
+    /// Resets the counters of all learners (`LearnerHandler.resetObserverConnectionStats`).
     pub(crate) fn reset_learners(&self) {
         for stats in self.learners.lock().values_mut() {
             (stats.received, stats.sent, stats.requests) = (0, 0, 0);
@@ -56,12 +56,12 @@ impl Metrics {
         }
     }
 
-    /// This server begins to lead: those who followed before are gone.
+    /// Drops the learners of the previous role.
     pub(crate) fn forget_learners(&self) {
         self.learners.lock().clear();
     }
 
-    /// Something happened to the connection of a learner.
+    /// Records an event of a learner's connection.
     pub(crate) fn learner_event(&self, event: &LearnerEvent, clock: &Clock) {
         let mut learners = self.learners.lock();
         match event {
@@ -95,7 +95,7 @@ impl Metrics {
                 stats.key = info.server.map_or(-1, |ServerId(id)| id).to_string();
             }
             FromLearner::Ack { zxid } => {
-                // The first answers NEWLEADER: it has everything.
+                // The first ACK answers NEWLEADER and ends the synchronization.
                 stats.syncs = None;
                 if let Some((_, sent_ms)) = stats.timed.take_if(|(timed, _)| *timed <= *zxid) {
                     let took_ms = clock.monotonic_ms() - sent_ms;
@@ -108,7 +108,7 @@ impl Metrics {
         }
     }
 
-    /// Items are on their way to a learner.
+    /// Records items that are queued for a learner.
     pub(crate) fn to_learner(&self, learner: LearnerId, items: &[Item], clock: &Clock) {
         let mut learners = self.learners.lock();
         let Some(stats) = learners.get_mut(&learner) else { return };

@@ -1,8 +1,8 @@
 //! Every metric of a server, by Java's names, in one registry (`ServerMetrics`).
 //!
-//! Whoever does something counts it here: [`Metrics::count`], [`Metrics::basic`],
-//! [`Metrics::advanced`], [`Metrics::keyed`]. [`Metrics::read`] gives
-//! the values, which [`mntr`] and [`prometheus`] format.
+//! Record with [`Metrics::count`], [`Metrics::basic`], [`Metrics::advanced`] and
+//! [`Metrics::keyed`]. [`Metrics::read`] returns the values, which [`mntr`] and [`prometheus`]
+//! format.
 
 mod buffer_stats;
 mod ensemble;
@@ -38,7 +38,7 @@ pub(crate) struct Metrics {
     advanced: Vec<Percentiles>,
     keyed_counters: Vec<Keyed<AtomicI64>>,
     keyed_summaries: Vec<Keyed<Percentiles>>,
-    /// Transactions on their way, to know how long they take.
+    /// The transactions in flight, for latency metrics.
     pub(crate) pipeline: pipeline::Pipeline,
     watch_events: watch_events::WatchEvents,
     role: ensemble::Role,
@@ -48,7 +48,7 @@ pub(crate) struct Metrics {
 
 impl Metrics {
     pub(crate) fn new(provider: MetricsProvider) -> Self {
-        // Prometheus also wants the median of the small ones.
+        // Prometheus also reports the median of basic summaries.
         let (basic, advanced) = match provider {
             MetricsProvider::Prometheus => (Samples::Recent, Samples::Recent),
             _ => (Samples::None, Samples::All),
@@ -79,7 +79,7 @@ impl Metrics {
         }
     }
 
-    /// Which of Java's back-ends the operator asked for.
+    /// The configured metrics provider.
     pub(crate) fn provider(&self) -> MetricsProvider {
         self.provider
     }
@@ -109,8 +109,8 @@ impl Metrics {
         self.keyed_summaries[summary as usize].with(key, |summary| summary.add_all(values));
     }
 
-    /// Everything back to the start. Those who scrape want numbers that only grow: nothing
-    /// happens then, as in Java.
+    /// Resets all metrics. As in Java, it does nothing under Prometheus, which expects monotonic
+    /// counters.
     pub(crate) fn reset(&self) {
         if self.provider == MetricsProvider::Prometheus {
             return;

@@ -1,8 +1,8 @@
 //! The metrics of a server, by Java's names (`ServerMetrics`).
 //!
-//! Those of parts that this server does not have stay at zero, because monitoring expects the keys:
-//! the queues and the pool of Java's commit stage, its caches of replies and dead watchers, Netty,
-//! the pauses of a JVM, observer masters.
+//! Metrics of components that this server lacks stay at zero, because monitoring expects the keys:
+//! the commit processor's queues and pool, the response and dead-watcher caches, Netty, JVM pauses
+//! and observer masters.
 
 macro_rules! names {
     ($(#[$doc:meta])* $kind:ident { $($variant:ident = $name:literal,)* }) => {
@@ -27,7 +27,7 @@ macro_rules! names {
 }
 
 names! {
-    /// Numbers that only grow.
+    /// Monotonic counters.
     Counter {
         SnapshotErrorCount = "snapshot_error_count",
         SnapshotRateLimitedCount = "snapshot_rate_limited_count",

@@ -10,12 +10,12 @@ use super::summary::share;
 use super::{Advanced, Basic, Counter, Metrics};
 use crate::clock::Clock;
 
-/// Transactions that are not both on the disk and in the tree. A member may apply one before its own
-/// disk has it.
+/// Transactions that are not yet both durable and applied. A member may apply one before it is
+/// durable locally.
 #[derive(Debug, Default)]
 pub(crate) struct Pipeline {
     batches: Mutex<VecDeque<Batch>>,
-    /// When the core began with the requests it is working on, µs.
+    /// When the core started preparing the current requests.
     prep_started_us: AtomicI64,
     applied: AtomicI64,
 }
@@ -27,16 +27,16 @@ struct Batch {
     count: usize,
     /// When they were handed to the log, on the monotonic clock.
     proposed_ms: i64,
-    /// The leader's clock when it made them.
+    /// The leader's wall-clock time in the first record.
     stamped_ms: i64,
-    /// Each record's share of the time to prepare them; `None` if a leader elsewhere did that.
+    /// Each record's share of the preparation time; `None` on a learner.
     prep_ms: Option<i64>,
     is_logged: bool,
     is_applied: bool,
 }
 
 impl Pipeline {
-    /// The last transaction in the tree, for who must not lock it.
+    /// The last applied zxid, readable without the tree lock.
     pub(crate) fn applied(&self) -> Zxid {
         Zxid(self.applied.load(Relaxed))
     }
@@ -45,7 +45,7 @@ impl Pipeline {
         self.batches.lock().unwrap_or_else(PoisonError::into_inner)
     }
 
-    /// What has come to a `station` now that everything up to `upto` has.
+    /// Marks the batches up to `upto` as past a stage; returns those that were not marked before.
     fn pass(&self, upto: Zxid, station: fn(&mut Batch) -> &mut bool) -> Vec<Batch> {
         let mut batches = self.batches();
         let mut passed = Vec::new();
@@ -59,27 +59,26 @@ impl Pipeline {
     }
 }
 
-/// The stations of a write, each called once for a whole group.
+/// The stages of a write; each method is called once per batch.
 impl Metrics {
-    /// The core starts a round. Whatever it proposes was prepared since, whether a client, a
-    /// learner or a timer asked for it.
+    /// The core starts a round; preparation time is measured from here.
     pub(crate) fn round_started(&self, clock: &Clock) {
         self.pipeline.prep_started_us.store(clock.monotonic_us(), Relaxed);
     }
 
-    /// The core takes an input up.
+    /// The core dequeues an input.
     pub(crate) fn arrived(&self, input: &Input, clock: &Clock) {
         let Input::Requests(batch) = input else { return };
         let now_us = clock.monotonic_us();
         let count = batch.items.len();
         if self.learns() {
-            // They go to the leader, whose prepare stage they wait for.
+            // A learner forwards requests to the leader instead of preparing them.
             self.basic(Basic::LearnerRequestProcessorQueueSize).add(count as i64);
             return;
         }
         self.count(Counter::PrepProcessorRequestQueued, count as i64);
         self.basic(Basic::PrepProcessorQueueSize).add(count as i64);
-        // They came in one round of an I/O thread, which looks at the clock once.
+        // The requests of a batch share the timestamp of their I/O round.
         let received_us = batch.items.first().map_or(now_us, |request| request.received_us);
         let waited_ms = (now_us - received_us).max(0) / 1000;
         self.advanced(Advanced::PrepProcessorQueueTimeMs).add_times(waited_ms, count);
@@ -104,7 +103,7 @@ impl Metrics {
         }
         let mut batches = self.pipeline.batches();
         if batches.back().is_some_and(|before| before.last >= last) {
-            // A new leader took proposals back.
+            // A new leader has truncated uncommitted proposals.
             batches.clear();
         }
         batches.push_back(Batch {
@@ -118,7 +117,7 @@ impl Metrics {
         });
     }
 
-    /// The log thread takes records up.
+    /// The log thread dequeues records.
     pub(crate) fn taken(&self, records: &LogBatch, clock: &Clock) {
         let Some(last) = records.last() else { return };
         let (waited_ms, prep_ms, size) = {
@@ -132,7 +131,7 @@ impl Metrics {
         self.logging(records, prep_ms);
     }
 
-    /// Everything up to `upto` is on the disk.
+    /// Everything up to `upto` is durable.
     pub(crate) fn logged(&self, upto: Zxid, clock: &Clock) {
         let now_ms = clock.monotonic_ms();
         let summary = self.advanced(Advanced::SyncProcessorQueueAndFlushTimeMs);
@@ -143,8 +142,7 @@ impl Metrics {
         }
     }
 
-    /// The tree has everything up to `upto`, and its watchers are about to be told. Work on it
-    /// began at `began_ms`.
+    /// Everything up to `upto` is applied, starting at `began_ms`; watch events follow.
     pub(crate) fn applied(&self, upto: Zxid, began_ms: i64, clock: &Clock) {
         self.pipeline.applied.store(upto.0, Relaxed);
         self.settle_events();
@@ -161,7 +159,7 @@ impl Metrics {
         for batch in committed {
             let age_ms = now.wall_ms - batch.stamped_ms;
             self.member_committed(batch.count, now.monotonic_ms - batch.proposed_ms, age_ms);
-            // Clocks of two machines may differ: a time below zero says nothing.
+            // Clock skew between hosts can make the age negative.
             if age_ms >= 0 {
                 self.advanced(Advanced::PropagationLatency).add_times(age_ms, batch.count);
             }

@@ -2,7 +2,7 @@ use super::Number;
 use super::readings::Reading;
 use crate::system::{self, descriptors_max, open_descriptors};
 
-/// What the system knows of this process, by the names all Prometheus clients use.
+/// The process metrics, by the standard Prometheus names.
 pub(super) fn read() -> Vec<(&'static str, Reading)> {
     let gauge = |value: f64| Reading::Gauge(Number::Real(value));
     let descriptors =

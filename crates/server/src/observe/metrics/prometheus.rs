@@ -43,7 +43,7 @@ impl Sample {
     }
 }
 
-/// The page. `with_process` adds what the system knows of the process; there is no JVM to tell of.
+/// Renders the page. `with_process` adds the process metrics, in place of Java's JVM metrics.
 pub(crate) fn page(mut readings: Readings, with_process: bool) -> String {
     if with_process {
         readings.extend(process::read());
@@ -51,7 +51,7 @@ pub(crate) fn page(mut readings: Readings, with_process: bool) -> String {
     let mut out = String::new();
     for (name, reading) in readings {
         let kind = match reading {
-            // The processor time, which is no whole number.
+            // CPU time is a fractional counter.
             Reading::Gauge(_) if name.ends_with("_total") => "counter",
             Reading::Gauge(_) | Reading::Gauges(_) => "gauge",
             Reading::Counter(_) | Reading::Counters(_) => "counter",

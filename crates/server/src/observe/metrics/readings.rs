@@ -4,7 +4,7 @@ use super::summary::Distribution;
 use super::{Advanced, Basic, Counter, KeyedCounter, KeyedSummary, Metrics, Percentiles};
 use crate::observe::java_format;
 
-/// A number as Java has it.
+/// A metric value with its Java type.
 #[derive(Debug, Clone, Copy, PartialEq)]
 pub(crate) enum Number {
     /// An int or a long.
@@ -30,16 +30,16 @@ impl Number {
     }
 }
 
-/// What a metric says.
+/// The value of a metric.
 #[derive(Debug, Clone, PartialEq)]
 pub(crate) enum Reading {
     /// A number that goes up and down.
     Gauge(Number),
-    /// One of them for each key.
+    /// One gauge per key.
     Gauges(Vec<(String, Number)>),
     /// A number that only grows.
     Counter(i64),
-    /// One of them for each key.
+    /// One counter per key.
     Counters(Vec<(String, i64)>),
     /// Samples.
     Summary(Detail, Distribution),

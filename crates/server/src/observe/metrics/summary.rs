@@ -4,7 +4,7 @@ use std::time::{Duration, Instant};
 
 use crate::observe::java_format;
 
-/// Count, sum, least and greatest of samples (`AvgMinMaxCounter`).
+/// The count, sum, minimum and maximum of samples (`AvgMinMaxCounter`).
 #[derive(Debug)]
 pub(crate) struct Summary {
     total: AtomicI64,
@@ -33,7 +33,7 @@ impl Summary {
         self.add(value.saturating_mul(count), count, value, value);
     }
 
-    /// Least and greatest rarely change, and looking costs less than an atomic write.
+    /// The minimum and maximum rarely change, and a load is cheaper than an atomic update.
     fn add(&self, total: i64, count: i64, min: i64, max: i64) {
         self.total.fetch_add(total, Relaxed);
         self.count.fetch_add(count, Relaxed);
@@ -57,21 +57,21 @@ impl Summary {
         java_format::average(self.total.load(Relaxed), self.count.load(Relaxed))
     }
 
-    /// The least sample, 0 without any.
+    /// The minimum; 0 without samples.
     pub(crate) fn min(&self) -> i64 {
         Some(self.min.load(Relaxed)).filter(|min| *min != i64::MAX).unwrap_or(0)
     }
 
-    /// The greatest sample, 0 without any.
+    /// The maximum; 0 without samples.
     pub(crate) fn max(&self) -> i64 {
         Some(self.max.load(Relaxed)).filter(|max| *max != i64::MIN).unwrap_or(0)
     }
 }
 
-/// How many samples stand for all of them.
+/// The size of a reservoir.
 const RESERVOIR: usize = 4096;
 
-/// How long samples count at least where only recent ones do.
+/// The length of one window of recent samples.
 const RECENT: Duration = Duration::from_secs(300);
 
 /// Which samples the quantiles are taken from.
@@ -81,14 +81,14 @@ pub(crate) enum Samples {
     None,
     /// All since the start (`AvgMinMaxPercentileCounter`).
     All,
-    /// Those of the last five to ten minutes, for who asks regularly.
+    /// Those of the last five to ten minutes, if they are read regularly.
     Recent,
-    /// The same from fewer, where clients can make many summaries.
+    /// As `Recent` with a smaller reservoir, for summaries whose keys clients choose.
     RecentFew,
 }
 
 impl Samples {
-    /// How many stand for all of them.
+    /// The size of the reservoir.
     fn max(self) -> usize {
         match self {
             Samples::None => 0,
@@ -98,7 +98,7 @@ impl Samples {
     }
 }
 
-/// A summary that also knows quantiles, from an even choice of samples.
+/// A summary with quantiles, estimated by reservoir sampling.
 #[derive(Debug)]
 pub(crate) struct Percentiles {
     summary: Summary,
@@ -109,7 +109,7 @@ pub(crate) struct Percentiles {
 struct Chosen {
     now: Reservoir,
     before: Reservoir,
-    /// When `now` was begun, if it ever ends.
+    /// When the current window started; `None` if windows do not rotate.
     since: Option<Instant>,
 }
 
@@ -121,7 +121,7 @@ struct Reservoir {
     random: u64,
 }
 
-/// A summary as it is at one moment.
+/// The values of a summary at one moment.
 #[derive(Debug, Clone, PartialEq)]
 pub(crate) struct Distribution {
     pub(crate) average: f64,
@@ -198,7 +198,7 @@ impl Percentiles {
 }
 
 impl Chosen {
-    /// The samples that count now. Only who asks makes old ones go: no timer is needed.
+    /// The current samples. Windows rotate on read, so no timer is needed.
     fn take_stock(&mut self) -> Vec<i64> {
         if self.since.is_some_and(|since| since.elapsed() > RECENT) {
             let next = Reservoir::new(self.now.max);
@@ -239,7 +239,7 @@ impl Reservoir {
         }
     }
 
-    /// As many places as `count` single offers would take on average.
+    /// Replaces as many slots as `count` single offers would on average.
     fn offer_times(&mut self, value: i64, count: usize) {
         let first = count.min(self.max - self.values.len());
         self.values.extend(std::iter::repeat_n(value, first));
@@ -252,7 +252,7 @@ impl Reservoir {
         }
     }
 
-    /// A Weyl sequence through a mixer: the choice only has to be even.
+    /// A mixed Weyl sequence: sampling only needs a uniform distribution.
     fn next_random(&mut self) -> u64 {
         self.random = self.random.wrapping_add(0x9e37_79b9_7f4a_7c15);
         let mixed = (self.random ^ (self.random >> 30)).wrapping_mul(0xbf58_476d_1ce4_e5b9);

@@ -22,24 +22,23 @@ pub(crate) fn is_update(op: OpCode) -> bool {
     )
 }
 
-/// What the records of one batch come to.
+/// The totals of one batch.
 #[derive(Default)]
 struct Sums {
     /// Nodes whose state was kept ahead of the tree (`ChangeRecord`s).
     changes: i64,
     closed_sessions: usize,
-    /// Bytes written below `namespace`, one number a write. Neighbours mostly share it.
+    /// Bytes written below `namespace`, one sample per write. Consecutive writes mostly share it.
     writes: Vec<i64>,
     namespace: String,
 }
 
 impl Metrics {
-    /// Counts what is in a batch on its way to the log. Every server sees all transactions here,
-    /// whoever asked for them.
+    /// Counts the transactions of a batch that is being logged. Every member sees all of them here.
     pub(crate) fn logging(&self, batch: &LogBatch, prep_ms: Option<i64>) {
         let mut sums = Sums { writes: Vec::with_capacity(batch.len()), ..Sums::default() };
         for (_, record) in batch.records() {
-            // Whatever cannot be read is not counted; replay would complain about it.
+            // Undecodable records are not counted; replay reports them.
             let _ = self.record(&mut Reader::new(record), &mut sums);
         }
         self.publish(&mut sums);

@@ -7,8 +7,8 @@ use proto::{EventKind, Zxid};
 
 use super::{Basic, Metrics};
 
-/// Watched changes whose watchers are being told, with how many there are. The events of one
-/// change can go to several I/O threads; they are one sample.
+/// The number of watchers that each change triggers. The events of one change can go to several I/O
+/// threads, but are one sample.
 #[derive(Debug, Default)]
 pub(super) struct WatchEvents(Mutex<Changes>);
 
@@ -35,7 +35,7 @@ impl Metrics {
         }
     }
 
-    /// All events so far were sent.
+    /// Records one sample per change, after all its events were sent.
     pub(super) fn settle_events(&self) {
         let mut changes = self.watch_events.changes();
         if changes.is_empty() {
