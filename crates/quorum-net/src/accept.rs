@@ -1,3 +1,5 @@
+//! Binds the election and quorum ports, and runs their accept loops.
+
 use std::io::ErrorKind;
 use std::net::{SocketAddr, TcpStream};
 use std::time::Duration;
@@ -77,7 +79,7 @@ pub(super) fn accept(
             Ok((socket, from)) => each(socket, (from.ip().to_canonical(), from.port()).into()),
             Err(error) if is_transient(error.kind()) => {}
             Err(error) => {
-                warn!("cannot accept a connection on {}: {error}", listener.address);
+                warn!("Cannot accept a connection on {}: {error}", listener.address);
                 shutdown.sleep(EXHAUSTED_PAUSE);
             }
         }

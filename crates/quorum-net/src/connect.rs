@@ -1,3 +1,5 @@
+//! Connects to another server, racing its addresses.
+
 use std::collections::VecDeque;
 use std::io::{self, ErrorKind};
 use std::net::{SocketAddr, TcpStream};
@@ -32,10 +34,10 @@ pub(super) enum Unreachable {
     Tls { host: String, source: io::Error },
     #[error("{0}: connection timed out")]
     Silent(String),
-    #[error("it has no address that can be connected to")]
+    #[error("no usable address")]
     NoAddress,
     /// The attempt was cancelled.
-    #[error("given up")]
+    #[error("cancelled")]
     Unwanted,
 }
 

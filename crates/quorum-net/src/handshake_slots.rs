@@ -10,8 +10,8 @@ const SLOTS: usize = 100;
 const THREADS_MAX: usize = 2 * SLOTS;
 
 /// The logged reason for an eviction.
-pub(super) const EVICTED: &str = "it is one of too many that do not say who they are; only \
-                                      servers of this ensemble should connect here";
+pub(super) const EVICTED: &str = "evicted: too many connections have not completed the handshake; \
+                                  only servers of this ensemble should connect here";
 
 /// Bounds pending handshakes, so that idle connections cannot exhaust threads or lock a member out.
 /// When all slots are taken, the address with the most loses its oldest.
@@ -47,7 +47,7 @@ impl HandshakeSlots {
             return Err(io::Error::other("the port is being closed"));
         }
         if state.threads >= THREADS_MAX {
-            return Err(io::Error::other("too many others are about to connect"));
+            return Err(io::Error::other("too many pending handshakes"));
         }
         let pending = PendingConn { from, socket: socket.try_clone()? };
         if state.pending_conns.len() >= SLOTS {

@@ -1,3 +1,5 @@
+//! Buffers incoming bytes and decodes quorum packets.
+
 use std::io::{self, ErrorKind, Read};
 
 use jute::Limits;
@@ -80,7 +82,6 @@ impl<R: Read> Inbound<R> {
     /// Reads once; 0 is the end of the stream.
     ///
     /// # Errors
-    ///
     /// The stream's errors, and [`ErrorKind::InvalidData`] for a message above the limit.
     pub(super) fn fill(&mut self) -> io::Result<usize> {
         let kept = self.start..self.end;

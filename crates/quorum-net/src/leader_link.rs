@@ -61,7 +61,6 @@ pub trait HistorySink: Send + Sync {
     /// buffered.
     ///
     /// # Errors
-    ///
     /// The reason for the log; the connection is then closed.
     fn receive(&self, zxid: Zxid, stream: &mut dyn Read) -> Result<(), String>;
 
@@ -145,7 +144,6 @@ impl LeaderLink {
     /// Starts connecting in the background.
     ///
     /// # Errors
-    ///
     /// When threads or sockets are exhausted.
     pub fn connect(
         settings: LeaderLinkSettings,
@@ -180,7 +178,7 @@ impl LeaderLink {
     pub fn send(&self, packets: Vec<FromLearner>) {
         let bytes = packets.iter().map(size_bytes).sum();
         if let Err(waiting) = self.context.sender.send(packets, bytes, &*self.context) {
-            let why = format!("the leader takes too slowly what it is sent: {waiting} bytes wait");
+            let why = format!("the leader reads too slowly: {waiting} bytes are queued");
             self.context.close(why);
         }
     }
@@ -265,7 +263,7 @@ fn run(context: &Arc<LinkContext>, sink: &dyn HistorySink) -> Result<Infallible,
     context
         .threads
         .spawn("to leader".to_owned(), move || write(&writer, writing))
-        .map_err(|error| format!("there is no thread to write to the leader: {error}"))?;
+        .map_err(|error| format!("cannot start the thread that writes to the leader: {error}"))?;
     read(context, inbound, sink)
 }
 
@@ -365,7 +363,7 @@ fn read_in_reactor(
 ) -> Result<Inbound<Reader>, String> {
     let context = context.clone();
     let emit = move |inbound: &mut _| match deliver(&context, inbound, &mut None)? {
-        Some(_) => Err("the leader sent what no leader sends: SNAP after UPTODATE".to_owned()),
+        Some(_) => Err("invalid packet from the leader: SNAP after UPTODATE".to_owned()),
         None => Ok(()),
     };
     register(reactor, inbound, CLOSED, emit).wait()
@@ -383,7 +381,7 @@ fn deliver(
     if !packets.is_empty() {
         context.emit(LeaderEvent::Packets(packets));
     }
-    result.map_err(|error| format!("the leader sent what no leader sends: {error}"))
+    result.map_err(|error| format!("invalid packet from the leader: {error}"))
 }
 
 fn take_packets(

@@ -31,7 +31,7 @@ pub struct QuorumSasl {
 /// Why quorum authentication failed.
 #[derive(Debug, Error)]
 pub(super) enum AuthError {
-    #[error("the connection ended while logging in: {0}")]
+    #[error("the connection failed during authentication: {0}")]
     Socket(#[from] io::Error),
     #[error("{0}")]
     Packet(#[from] zab::wire::Error),
@@ -39,18 +39,18 @@ pub(super) enum AuthError {
     Mechanism(#[from] sasl::Error),
     #[error("{0}")]
     Identity(#[from] IdentityError),
-    #[error("it does not let this server in; compare the login configurations of both")]
+    #[error("authentication rejected; check the JAAS files of both servers")]
     Refused,
-    #[error("it says that the login is over before both sides have proved who they are")]
+    #[error("the other server ended the exchange before mutual authentication was complete")]
     TooEarly,
     #[error(
-        "it does not log in, and has to (quorum.auth.serverRequireSasl); its log says why it cannot, or \
-         quorum.auth.learnerRequireSasl=true is missing there"
+        "it did not authenticate, which quorum.auth.serverRequireSasl requires; check its log, \
+         and set quorum.auth.learnerRequireSasl=true there"
     )]
     Missing,
     #[error("{0} may not act as {1}")]
     Impersonation(String, String),
-    #[error("{0} is no server of this ensemble")]
+    #[error("{0} is not a member of this ensemble")]
     NotMember(String),
 }
 
@@ -92,10 +92,13 @@ impl QuorumSasl {
     pub(super) fn admit(&self, mut handshake: SaslHandshake<'_>) -> Result<(), AuthError> {
         let from = handshake.inbound.stream().remote_address();
         match self.check(&mut handshake) {
-            Ok(user) => info!("{from} logged in as {user}"),
+            Ok(user) => info!("Quorum SASL: {from} authenticated as {user}"),
             Err(error) if self.is_required => return Err(error),
             Err(AuthError::Missing) => {}
-            Err(error) => warn!("{from} may connect, although its login failed: {error}"),
+            Err(error) => warn!(
+                "Quorum SASL authentication of {from} failed: {error}. Accepting it, because \
+                 quorum.auth.serverRequireSasl is false"
+            ),
         }
         Ok(())
     }

@@ -38,7 +38,7 @@ impl ThreadGroup {
             for thread in others {
                 let name = thread.thread().name().unwrap_or_default().to_owned();
                 if thread.join().is_err() {
-                    error!("the thread {name} had panicked");
+                    error!("Thread {name} panicked");
                 }
             }
         }

@@ -93,7 +93,8 @@ impl QuorumTls {
             return match self.accepts_plaintext {
                 true => Ok(None),
                 false => Err(io::Error::other(
-                    "it speaks plain text; set sslQuorum=true there, or portUnification=true here",
+                    "it connected without TLS; set sslQuorum=true there, or portUnification=true \
+                     here",
                 )),
             };
         }
@@ -107,8 +108,8 @@ impl QuorumTls {
         let own = session.peer_certificates().and_then(|chain| chain.first());
         match (&self.caller_check, own) {
             (Some(may_show), Some(own)) if !may_show(own, address) => Err(io::Error::other(
-                "its certificate is for another host; name this one in it, or set \
-                 ssl.quorum.clientHostnameVerification=false here",
+                "its certificate does not name its host; add the host to the subject alternative \
+                 names, or set ssl.quorum.clientHostnameVerification=false here",
             )),
             _ => Ok(()),
         }
@@ -135,7 +136,7 @@ impl fmt::Debug for QuorumTls {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         f.debug_struct("QuorumTls")
             .field("connects_with_tls", &self.connects_with_tls)
-            .field("takes_plain", &self.accepts_plaintext)
+            .field("accepts_plaintext", &self.accepts_plaintext)
             .finish_non_exhaustive()
     }
 }

@@ -50,8 +50,8 @@ impl Tracker {
         if self.packets_max == 0 {
             return;
         }
-        info!("last packets to {other}: {}", list(&self.sent));
-        info!("last packets from {other}: {}", list(&self.received));
+        info!("Last packets to {other}: {}", list(&self.sent));
+        info!("Last packets from {other}: {}", list(&self.received));
     }
 }
 

@@ -1,3 +1,5 @@
+//! Progress reports for bulk transfers.
+
 use std::io::{self, Read, Write};
 use std::time::{Duration, Instant};
 

@@ -207,5 +207,8 @@ fn a_store_that_cannot_be_used_stops_the_start() {
     let Err(error) = Server::start(config, version, |_| ()) else { panic!("it started") };
     assert_eq!(error.exit_code(), ExitCode::InvalidInvocation);
     let text = error.to_string();
-    assert!(text.starts_with("no TLS for clients: /no/such.pem (zookeeper.ssl.keyStore"), "{text}");
+    assert!(
+        text.starts_with("cannot set up client TLS: /no/such.pem (zookeeper.ssl.keyStore"),
+        "{text}"
+    );
 }

@@ -24,7 +24,9 @@ use crate::stream::{HandshakeLimit, Reader, Stream};
 enum Refusal {
     #[error("{0}; only servers of this ensemble should connect here")]
     Garbage(#[from] zab::wire::Error),
-    #[error("it did not say who it is ({0}); only servers of this ensemble should connect here")]
+    #[error(
+        "no initial message was received ({0}); only servers of this ensemble should connect here"
+    )]
     Silent(io::Error),
     #[error(
         "it has the same myid {0} as this server; write the N of each host's own server.N line \
@@ -41,7 +43,7 @@ enum Refusal {
     TooManyNonMembers,
     #[error("{EVICTED}")]
     Evicted,
-    #[error("there is no room for it ({0})")]
+    #[error("out of resources ({0})")]
     NoRoom(io::Error),
 }
 
@@ -52,11 +54,11 @@ impl Refusal {
             Refusal::Garbage(_) | Refusal::Silent(_) => "garbage",
             Refusal::SameId(_) => "same id",
             Refusal::Unknown(_) => "unknown",
-            Refusal::DuplicateId(_) => "double",
-            Refusal::Login(_) => "login",
-            Refusal::TooManyNonMembers => "strangers",
-            Refusal::Evicted => "crowd",
-            Refusal::NoRoom(_) => "no room",
+            Refusal::DuplicateId(_) => "duplicate id",
+            Refusal::Login(_) => "sasl",
+            Refusal::TooManyNonMembers => "non-members",
+            Refusal::Evicted => "evicted",
+            Refusal::NoRoom(_) => "resources",
         }
     }
 }
@@ -194,7 +196,7 @@ fn receive_non_member(context: &Arc<ElectionContext>, id: ServerId) -> Result<Ar
     if !context.settings.accepts_non_members {
         return Err(Refusal::Unknown(id.0));
     }
-    if context.log_limiter.is_news("stranger", id.0) {
+    if context.log_limiter.is_news("non-member", id.0) {
         info!(
             "Server {} is not in the server list, so its vote does not count. Unless it is joining, put the same server.N lines on every host",
             id.0

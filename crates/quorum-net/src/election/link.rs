@@ -67,8 +67,8 @@ fn read_notifications(
                     if context.log_limiter.is_news("vote", peer.id.0) {
                         let (server, from) = (peer.id.0, inbound.stream().remote_address());
                         warn!(
-                            "a vote of server {server} at {from} is passed over: {error}; check \
-                             which version runs there"
+                            "Ignoring a notification from server {server} at {from}: {error}; \
+                             check which version runs there"
                         );
                     }
                 }
@@ -76,8 +76,8 @@ fn read_notifications(
                     if context.log_limiter.is_news("frame", peer.id.0) {
                         let (server, from) = (peer.id.0, inbound.stream().remote_address());
                         warn!(
-                            "the election connection to server {server} at {from} is closed: \
-                             {error}; check what runs there"
+                            "Closing election connection to server {server} at {from}: {error}; \
+                             check what runs there"
                         );
                     }
                     return error.to_string();

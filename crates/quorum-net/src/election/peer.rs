@@ -1,3 +1,5 @@
+//! The connection state machine for one other server: backoff, callbacks and duplicate ids.
+
 use std::collections::VecDeque;
 use std::sync::{Condvar, Mutex, MutexGuard, PoisonError};
 use std::time::{Duration, Instant};

@@ -26,7 +26,6 @@ impl ElectionPort {
     /// Starts listening and creates the peers.
     ///
     /// # Errors
-    ///
     /// When threads or sockets are exhausted. Binding is retried in the background, and
     /// [`ElectionEvent::PortFailed`] is emitted only if it fails for every address.
     pub fn start(
@@ -68,7 +67,6 @@ impl ElectionPort {
     /// Applies a membership change: `members` are all other current and joining members.
     ///
     /// # Errors
-    ///
     /// When threads are exhausted.
     pub fn set_members(&self, members: &BTreeMap<ServerId, Vec<HostPort>>) -> io::Result<()> {
         members::set_members(&self.context, members)

@@ -37,7 +37,7 @@ fn send(notification: &Notification, mut link: Link) {
     notification.encode(&mut message);
     put_election_frame(&mut frame, &message);
     if let Err(error) = link.writing.write_all(&frame) {
-        debug!("cannot send a vote: {error}");
+        debug!("Cannot send a notification: {error}");
         // The reader notices the disconnect and cleans up.
         link.writing.disconnect();
     }
@@ -55,7 +55,7 @@ fn connect_to(context: &Arc<ElectionContext>, peer: &Arc<Peer>, addresses: &[Hos
         Ok((stream, address)) => {
             context.log_limiter.forget("unreachable", peer.id.0);
             if let Err(error) = send_initial_message(context, peer, stream, &address.host) {
-                debug!("server {} did not listen: {error}", peer.id.0);
+                debug!("Election handshake with server {} failed: {error}", peer.id.0);
             }
         }
         Err(Unreachable::Unwanted) => {}
@@ -122,7 +122,7 @@ fn authenticate(
     let result = sasl.authenticate(SaslHandshake { inbound, writing, limit: &limit }, host);
     if let Err(error) = &result
         && is_wanted()
-        && context.log_limiter.is_news("login", peer.id.0)
+        && context.log_limiter.is_news("sasl", peer.id.0)
     {
         warn!("Quorum SASL authentication with server {} failed: {error}", peer.id.0);
     }

@@ -70,7 +70,7 @@ fn handshake(
     let spawned =
         context.threads.spawn(format!("to learner {}", id.0), move || write(&writer, &written));
     if let Err(error) = spawned {
-        learner.close(format!("there is no thread for it ({error})"));
+        learner.close(format!("cannot start its writer thread ({error})"));
     }
     reader::serve(context, &learner, inbound, slot);
     context.remove(&learner);
@@ -79,6 +79,6 @@ fn handshake(
 
 fn log_refusal(context: &PortContext, from: SocketAddr, error: &io::Error) {
     if !context.shutdown.is_triggered() && context.log_limiter.is_news("no learner", from.ip()) {
-        warn!("a learner at {from} cannot be served: {error}");
+        warn!("Rejected quorum connection from {from}: {error}");
     }
 }

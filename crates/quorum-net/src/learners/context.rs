@@ -63,7 +63,7 @@ impl PortContext {
     pub(super) fn stop(&self) {
         self.shutdown.trigger();
         for learner in self.lock().values() {
-            learner.close("this server leads no more".to_owned());
+            learner.close("this server has stopped serving learners".to_owned());
         }
         self.threads.join();
     }
@@ -72,7 +72,7 @@ impl PortContext {
         let mut learners = self.lock();
         // Checked under the lock, so that `stop` sees every learner.
         if self.shutdown.is_triggered() {
-            return Err(io::Error::other("this server leads no more"));
+            return Err(io::Error::other("this server has stopped serving learners"));
         }
         if learners.len() >= LEARNERS_MAX {
             return Err(io::Error::other(format!("{LEARNERS_MAX} learners are connected already")));

@@ -53,7 +53,6 @@ pub trait HistorySource: Send + Sync {
     /// header, body and digest.
     ///
     /// # Errors
-    ///
     /// The reason for the log, also when `each` fails.
     fn entries(
         &self,
@@ -65,7 +64,6 @@ pub trait HistorySource: Send + Sync {
     /// Writes the snapshot of exactly this zxid, followed by its signature.
     ///
     /// # Errors
-    ///
     /// The reason for the log, also when `out` fails.
     fn snapshot(&self, zxid: Zxid, out: &mut dyn Write) -> Result<(), String>;
 }

@@ -22,7 +22,7 @@ pub enum LearnerPortError {
     #[error(transparent)]
     Port(PortError),
     /// Threads or sockets are exhausted.
-    #[error("no learner can be served: {0}")]
+    #[error("cannot serve learners: {0}")]
     System(#[from] io::Error),
 }
 
@@ -36,7 +36,6 @@ impl LearnerPort {
     /// Starts listening for learners.
     ///
     /// # Errors
-    ///
     /// When no address can be bound. If only some fail, they are logged.
     pub fn start(
         settings: LearnerPortSettings,

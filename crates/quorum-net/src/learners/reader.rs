@@ -75,7 +75,7 @@ fn check_read_timeout(context: &PortContext, learner: &Learner) -> Result<(), St
     let read_timeout = context.settings.read_timeout;
     match learner.was_transferred_to_within(read_timeout) {
         true => Ok(()),
-        false => Err(format!("it said nothing for {} ms", read_timeout.as_millis())),
+        false => Err(format!("read timed out after {} ms", read_timeout.as_millis())),
     }
 }
 
@@ -92,7 +92,7 @@ fn deliver(
         *slot = None;
         context.emit(LearnerEvent::Packets(learner.id, packets));
     }
-    result.map_err(|error| format!("it sent what no learner sends: {error}"))
+    result.map_err(|error| format!("invalid packet from the learner: {error}"))
 }
 
 fn take_packets(

@@ -20,7 +20,7 @@ use crate::transfer::Transfer;
 pub(super) fn send(context: &PortContext, learner: &Learner, items: Vec<Item>) {
     let bytes = items.iter().map(Item::size_bytes).sum();
     if let Err(waiting) = learner.sender.send(items, bytes, &ToLearner { context, learner }) {
-        let why = format!("it takes too slowly what it is sent: {waiting} bytes wait for it");
+        let why = format!("the learner reads too slowly: {waiting} bytes are queued");
         learner.close(why);
     }
 }

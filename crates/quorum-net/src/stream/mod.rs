@@ -1,3 +1,5 @@
+//! A plaintext or TLS connection, split into a read half and a write half.
+
 #[cfg_attr(unix, path = "unix.rs")]
 #[cfg_attr(windows, path = "windows.rs")]
 mod system;

@@ -223,7 +223,7 @@ fn a_learner_that_reads_nothing_is_given_up_and_harms_no_other() {
             _ => std::thread::yield_now(),
         }
     };
-    assert!(why.starts_with("it takes too slowly"), "{why}");
+    assert!(why.starts_with("the learner reads too slowly"), "{why}");
     leader.send(good, vec![Item::Say(FromLeader::UpToDate)]);
     wait_for(&from_leader, |event| {
         matches!(event, LeaderEvent::Packets(p) if p == [FromLeader::UpToDate]).then_some(())
@@ -253,7 +253,7 @@ fn whoever_speaks_nonsense_is_hung_up_on() {
             .then_some(())
     });
     let why = disconnected(&from_learners, learner);
-    assert!(why.starts_with("it sent what no learner sends"), "{why}");
+    assert!(why.starts_with("invalid packet from the learner"), "{why}");
     expect_end(&socket);
 }
 

@@ -175,7 +175,7 @@ fn the_end_comes_behind_the_last_packet_and_has_its_reason() {
     let Leading { _port, events, learner: (id, learner), mut half } = leading(TIMEOUT);
     say(&learner, b"GET / HTTP/1.1\r\n\r\n");
     assert_eq!(read(&mut half), ReadStatus::Closed);
-    assert!(disconnected(&events, id).starts_with("it sent what no learner sends"));
+    assert!(disconnected(&events, id).starts_with("invalid packet from the learner"));
     expect_end(&learner);
 }
 
@@ -196,7 +196,7 @@ fn a_silent_learner_is_given_up_while_it_is_lent() {
         leading(Duration::from_secs(2));
     expect_end(&learner);
     assert_eq!(read(&mut half), ReadStatus::Closed);
-    assert_eq!(disconnected(&events, id), "it said nothing for 2000 ms");
+    assert_eq!(disconnected(&events, id), "read timed out after 2000 ms");
 }
 
 fn quorum_tls(keys: &Keys) -> Option<Arc<QuorumTls>> {

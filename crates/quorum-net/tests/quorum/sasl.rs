@@ -67,7 +67,7 @@ fn who_does_not_log_in_is_turned_away() {
         LeaderEvent::Disconnected(why) => Some(why),
         _ => None,
     });
-    assert!(why.contains("does not let this server in"), "{why}");
+    assert!(why.contains("authentication rejected"), "{why}");
     assert!(from_learners.try_recv().is_err(), "nobody has become a learner");
 }
 

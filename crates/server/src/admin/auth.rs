@@ -1,3 +1,5 @@
+//! Authentication and authorization of admin commands.
+
 use axum::http::header::AUTHORIZATION;
 use axum::http::{HeaderMap, StatusCode};
 use peer::auth::Outcome;

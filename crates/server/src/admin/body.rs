@@ -1,3 +1,5 @@
+//! Streams snapshots as HTTP request and response bodies.
+
 use std::fs::File;
 use std::future::poll_fn;
 use std::io::{self, Read};
@@ -86,7 +88,7 @@ pub(super) async fn feed(mut body: Body, to: Sender<io::Result<Bytes>>) {
                 Err(_) => continue,
             },
             Ok(Some(Err(error))) => Err(io::Error::other(error)),
-            Err(_) => Err(io::Error::new(io::ErrorKind::TimedOut, "nothing more was sent")),
+            Err(_) => Err(io::Error::new(io::ErrorKind::TimedOut, "the upload timed out")),
         };
         let is_end = chunk.is_err();
         if to.send(chunk).await.is_err() || is_end {

@@ -1,3 +1,5 @@
+//! The table of admin commands.
+
 use super::context::CommandRequest;
 use super::json::{Fields, Json, fields};
 use super::{gauges, member, sessions, settings, stats};

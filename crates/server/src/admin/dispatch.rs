@@ -1,3 +1,5 @@
+//! Routes HTTP requests, and runs the snapshot and restore commands.
+
 use std::collections::BTreeMap;
 use std::fs::File;
 use std::net::IpAddr;
@@ -83,8 +85,7 @@ async fn command(
 }
 
 fn not_found(prefix: &str) -> Response {
-    (StatusCode::NOT_FOUND, format!("nothing is here; the commands are at {prefix}\n"))
-        .into_response()
+    (StatusCode::NOT_FOUND, format!("not found; the commands are at {prefix}\n")).into_response()
 }
 
 fn index(prefix: &str) -> Response {
@@ -116,7 +117,7 @@ async fn run(admin: Arc<Admin>, caller: Caller, name: &str, request: Request) ->
         let credentials = auth::header(request.headers());
         let caller = Caller { address, ..caller };
         if let Err(refusal) = auth::check(&admin.server, credentials, &caller) {
-            warn!("{name} was asked for by {address}: {}", refusal.text);
+            warn!("Admin command {name} from {address} refused: {}", refusal.text);
             return answer(refusal.status, name, Fields::new(), Some(refusal.text));
         }
     }
@@ -129,7 +130,7 @@ async fn run(admin: Arc<Admin>, caller: Caller, name: &str, request: Request) ->
         Action::Restore if is_post => restored(admin, name, request.into_body()).await,
         _ => {
             let method = if is_post { "GET" } else { "POST" };
-            let text = format!("this command wants {method}");
+            let text = format!("this command requires {method}");
             let refused = answer(StatusCode::METHOD_NOT_ALLOWED, name, Fields::new(), Some(&text));
             ([(ALLOW, method)], refused).into_response()
         }
@@ -188,11 +189,11 @@ fn failed(name: &str) -> Response {
 fn check_enabled(admin: &Admin, name: &str, is_enabled: bool) -> Result<(), Response> {
     let refuse = |status| Err(answer(status, name, Fields::new(), None));
     if !is_enabled {
-        warn!("the {name} command is disabled (zookeeper.admin.{name}.enabled)");
+        warn!("The {name} command is disabled; set zookeeper.admin.{name}.enabled=true");
         return refuse(StatusCode::SERVICE_UNAVAILABLE);
     }
     if !admin.server.config().storage.serialize_last_processed_zxid {
-        warn!("the {name} command wants zookeeper.serializeLastProcessedZxid.enabled=true");
+        warn!("The {name} command requires zookeeper.serializeLastProcessedZxid.enabled=true");
         return refuse(StatusCode::INTERNAL_SERVER_ERROR);
     }
     Ok(())
@@ -227,7 +228,7 @@ async fn snapshot(admin: Arc<Admin>, name: &str, query: BTreeMap<String, String>
             (headers, body).into_response()
         }
         Err(error) => {
-            warn!("no snapshot was taken for the {name} command: {error}");
+            warn!("The {name} command failed: {error}");
             metrics.count(Counter::SnapshotErrorCount, 1);
             failed(name)
         }
@@ -256,7 +257,7 @@ async fn restored(admin: Arc<Admin>, name: &str, body: Body) -> Response {
         return answer(StatusCode::CONFLICT, name, Fields::new(), Some(NOT_IN_ENSEMBLE));
     }
     if body.is_end_stream() {
-        warn!("the {name} command wants a snapshot as the body of the request");
+        warn!("The {name} command requires a snapshot as the request body");
         return answer(StatusCode::BAD_REQUEST, name, Fields::new(), None);
     }
     if !admin.restores.allows() {
@@ -270,8 +271,8 @@ async fn restored(admin: Arc<Admin>, name: &str, body: Body) -> Response {
     match work.await.unwrap_or_else(|error| Err(error.to_string())) {
         Ok(zxid) => answer(StatusCode::OK, name, fields([("last_zxid", zxid.0.into())]), None),
         Err(error) => {
-            warn!("nothing was restored: {error}");
-            info!("the tree is as it was before");
+            warn!("Restore failed: {error}");
+            info!("The data tree is unchanged");
             metrics.count(Counter::RestoreErrorCount, 1);
             failed(name)
         }

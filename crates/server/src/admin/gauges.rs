@@ -1,3 +1,5 @@
+//! Metrics that are read from the server's state on demand.
+
 use std::collections::BTreeMap;
 use std::sync::atomic::Ordering::Relaxed;
 

@@ -1,3 +1,5 @@
+//! The admin thread and its HTTP accept loops.
+
 use std::net::SocketAddr;
 use std::sync::Arc;
 use std::thread::{self, JoinHandle};
@@ -59,13 +61,13 @@ impl AdminServer {
             let admin = admin.map(|port| (port, router(state.clone())));
             let metrics = metrics.into_iter().map(|port| (port, metrics_router(state.clone())));
             if let Err(error) = run(&server, admin.into_iter().chain(metrics), stopped) {
-                error!("the admin server cannot run: {error}");
+                error!("AdminServer failed: {error}");
             }
         };
         match thread::Builder::new().name("admin".to_owned()).spawn(body) {
             Ok(thread) => AdminServer { address, metrics_addresses, running: Some((stop, thread)) },
             Err(error) => {
-                error!("no admin server: the system refused a thread: {error}");
+                error!("AdminServer not started: cannot create its thread: {error}");
                 AdminServer::default()
             }
         }
@@ -77,7 +79,7 @@ impl Drop for AdminServer {
         let Some((stop, thread)) = self.running.take() else { return };
         drop(stop);
         if thread.join().is_err() {
-            warn!("the admin thread had panicked");
+            warn!("The admin thread panicked");
         }
     }
 }
@@ -130,7 +132,7 @@ async fn accept(listener: TcpListener, endpoint: Endpoint) {
                 });
             }
             Err(error) => {
-                debug!("the admin server cannot accept a connection: {error}");
+                debug!("AdminServer cannot accept a connection: {error}");
                 tokio::time::sleep(ACCEPT_AGAIN).await;
             }
         }
@@ -169,7 +171,7 @@ impl Endpoint {
         http.header_read_timeout(idle);
         let service = TowerToHyperService::new(router);
         if let Err(error) = http.serve_connection(TokioIo::new(conn.stream), service).await {
-            debug!("the admin server lost {caller}: {error}");
+            debug!("AdminServer connection from {caller} failed: {error}");
         }
     }
 }

@@ -10,7 +10,7 @@ use super::context::{Admin, Caller};
 use crate::observe::log_level::{self, LEVELS};
 
 const NO_LOG: (StatusCode, &str) =
-    (StatusCode::NOT_FOUND, "this process has no log whose level could be changed\n");
+    (StatusCode::NOT_FOUND, "the log level of this process cannot be changed\n");
 
 /// Returns the log level.
 pub(super) async fn get() -> Result<String, (StatusCode, &'static str)> {
@@ -40,6 +40,6 @@ pub(super) async fn put(
     };
     let before = control.get();
     control.set(level);
-    warn!("the log level is {level} now, it was {before}; {} asked for it", caller.address);
+    warn!("Log level changed from {before} to {level} by {}", caller.address);
     Ok(format!("{level}\n"))
 }

@@ -1,3 +1,5 @@
+//! The admin commands about the ensemble: `leader`, `observers`, `voting_view`, `zabstate`.
+
 use config::{ListenAddress, Member, PeerAddress, Role};
 use net::java_address;
 use zab::ZabState;

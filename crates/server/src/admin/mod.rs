@@ -1,10 +1,8 @@
 //! The operator's interfaces: [`four_letter`] words and the HTTP admin server. Both see the server
 //! only through a [`ServerHandle`].
 //!
-//! The admin server offers commands as Java has them, health, metrics for Prometheus, the log level.
-//!
-//! It has a thread of its own. Commands wait for other threads and for the disk, so each runs in a
-//! further thread that goes again; requests of clients never wait for any of this.
+//! The admin server has its own thread. Commands can block, so they run on a small thread pool;
+//! client requests never wait for them.
 //!
 //! | path | answer |
 //! | --- | --- |

@@ -22,7 +22,10 @@ pub(super) fn admin(config: &Config) -> Option<Port> {
     let transport = match admin_transport(config) {
         Ok(transport) => transport,
         Err(error) => {
-            error!("no admin server, clients are served without it: HTTPS is asked for; {error}");
+            error!(
+                "AdminServer not started: cannot set up HTTPS: {error}. Clients are served \
+                 without it"
+            );
             return None;
         }
     };
@@ -115,7 +118,7 @@ fn metrics_port(
 }
 
 fn listen(host: &str, port: &str) -> Result<Listener, String> {
-    let port = port.parse::<u16>().map_err(|_| format!("{port} is no port"))?;
+    let port = port.parse::<u16>().map_err(|_| format!("{port} is not a valid port"))?;
     net::listen(Some(host), port, None).map_err(|error| match error {
         // The error's own text advises on clientPort, which does not apply here.
         ListenError::Taken { port, owner } => {

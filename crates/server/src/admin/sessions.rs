@@ -1,3 +1,5 @@
+//! The admin commands about connections, sessions and watches.
+
 use std::collections::BTreeMap;
 
 use proto::SessionId;

@@ -1,3 +1,5 @@
+//! The admin commands that show the configuration, with secrets hidden.
+
 use std::sync::atomic::Ordering::Relaxed;
 
 use config::keys;

@@ -1,3 +1,5 @@
+//! The admin commands `dirs`, `hash` and `server_stats`.
+
 use std::sync::atomic::Ordering::Relaxed;
 
 use storage::directory_size;

@@ -13,7 +13,7 @@ use crate::observe::path_stats::Access;
 pub(super) async fn top(State(admin): State<Arc<Admin>>) -> Response {
     let server = &admin.server;
     let Some(stats) = server.path_stats() else {
-        let text = "requests are counted by path with pathStats.enabled=true\n";
+        let text = "path statistics are off; set pathStats.enabled=true\n";
         return (StatusCode::NOT_FOUND, text).into_response();
     };
     let list = |access| -> Json {

@@ -1,3 +1,5 @@
+//! Accepts client connections, and moves the client port on reconfiguration.
+
 use std::io::{self, ErrorKind};
 use std::net::{Ipv4Addr, SocketAddr};
 use std::sync::atomic::Ordering::Relaxed;
@@ -37,7 +39,11 @@ impl IoThread<'_> {
             let kind = self.acceptors[at].kind;
             self.acceptors[at].listener = match unused() {
                 Ok(listener) => listener,
-                Err(error) => return error!("clients are served at {old} still: {error}"),
+                Err(error) => {
+                    return error!(
+                        "Cannot move the client port; still listening on {old}: {error}"
+                    );
+                }
             };
             if !self.reopen_listener(at, wanted, kind) {
                 self.reopen_listener(at, &old, kind);
@@ -62,7 +68,7 @@ impl IoThread<'_> {
             });
         match opened {
             Ok((socket, address)) => {
-                info!("clients are served on {address} from now on");
+                info!("Client port moved to {address}");
                 self.acceptors[at] = Acceptor::new(socket, kind);
                 self.clients.port.store(i32::from(address.port()), Relaxed);
                 true
@@ -146,7 +152,7 @@ impl IoThread<'_> {
         let may_begin = tls.begin();
         if !may_begin {
             shared.metrics.count(Counter::TlsHandshakeExceeded, 1);
-            let reason = "too many handshakes at once (netty.server.outstandingHandshake.limit)";
+            let reason = "too many concurrent handshakes (netty.server.outstandingHandshake.limit)";
             net::log_refused_handshake("client port", address, reason);
         }
         may_begin

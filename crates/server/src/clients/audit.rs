@@ -1,3 +1,5 @@
+//! Pairs client writes with their replies for the audit log.
+
 use std::collections::VecDeque;
 use std::net::IpAddr;
 

@@ -1,3 +1,5 @@
+//! Handles auth packets, and rejects unauthenticated or unknown requests.
+
 use jute::Reader;
 use peer::auth::Outcome;
 use proto::{ErrorCode, Id, OpCode, Request, RequestHeader, Zxid};
@@ -28,8 +30,8 @@ impl RequestHandler<'_> {
         match outcome {
             Outcome::Accepted(ids) if !self.may_add_ids(conn, &ids) => {
                 warn!(
-                    "Authentication failed for scheme: {scheme}, address {address}: all identities \
-                     of a connection together have to fit into jute.maxbuffer"
+                    "Authentication failed for scheme: {scheme}, address {address}: the \
+                     connection's identities would exceed jute.maxbuffer"
                 );
                 self.refuse(conn, xid, ErrorCode::AuthFailed)
             }

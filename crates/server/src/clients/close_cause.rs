@@ -60,10 +60,13 @@ impl fmt::Display for CloseCause {
             CloseCause::Unreadable(what) => write!(f, "malformed {what}"),
             CloseCause::LargeRequest(bytes) => write!(
                 f,
-                "Rejecting large request of {bytes} bytes: zookeeper.largeRequestMaxBytes is used up"
+                "Rejecting large request of {bytes} bytes: zookeeper.largeRequestMaxBytes would \
+                 be exceeded"
             ),
             CloseCause::ConnectionThrottle => f.write_str("connection throttle hit"),
-            CloseCause::WrongEnsemble => f.write_str("the client is looking for another ensemble"),
+            CloseCause::WrongEnsemble => f.write_str(
+"the client expects another ensemble; check its connect string and ensembleAuthName",
+),
             CloseCause::Stale => f.write_str("a request waited longer than the session timeout"),
         }
     }

@@ -20,7 +20,7 @@ const EVENTS_MAX_BYTES: usize = 16 << 20;
 /// A client connection.
 ///
 /// ```text
-///  New ──first frame──► Greeted ──answer of the core──► Ready
+///  New ──first frame──► Connecting ──reply from core──► Ready
 ///   │                                                     │
 ///   └─four-letter word──► Word              is_closing ◄──┘ after the last reply
 /// ```

@@ -1,3 +1,5 @@
+//! Delivers the core's replies and watch events to connections.
+
 use std::sync::atomic::Ordering::Relaxed;
 
 use peer::{CloseReason, ConnId, Frame, Input, IoBatch, IoItem};
@@ -129,7 +131,7 @@ impl IoThread<'_> {
         let Some(conn) = self.conns.get(&id) else { return };
         if conn.has_event_backlog() {
             warn!(
-                "Closing session {}: {} does not read its events, {} bytes are waiting",
+                "Closing session {}: {} does not read its watch events, {} bytes are queued",
                 conn.session_text(),
                 net::java_address(conn.address),
                 conn.unsent_event_bytes
@@ -149,10 +151,12 @@ impl IoThread<'_> {
                  ours, client must try another server"
             ),
             CloseReason::Reconnected => {
-                debug!("session {session} came back over another connection than {address}");
+                debug!("Session {session} reconnected; closing its old connection from {address}");
             }
             CloseReason::Expired => info!("Expiring session {session} of {address}"),
-            CloseReason::NotServing => debug!("no leader to serve {address} with"),
+            CloseReason::NotServing => {
+                debug!("Closing the connection from {address}: there is no leader")
+            }
         }
         self.close(id);
     }

@@ -1,3 +1,5 @@
+//! Handles the first bytes of a connection: a four-letter word or a connect request.
+
 use std::sync::atomic::Ordering::Relaxed;
 
 use jute::Reader;

@@ -1,3 +1,5 @@
+//! Reads from client sockets.
+
 use std::io::{self, ErrorKind, Read};
 
 use mio::net::TcpStream;
@@ -153,7 +155,7 @@ impl IoThread<'_> {
 
     fn failed(&mut self, id: ConnId, error: &io::Error) {
         if let Some(conn) = self.conns.get(&id) {
-            debug!("connection of {} failed: {error}", net::java_address(conn.address));
+            debug!("Connection from {} failed: {error}", net::java_address(conn.address));
             self.close(id);
         }
     }

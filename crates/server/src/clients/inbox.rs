@@ -55,7 +55,7 @@ impl IoInbox {
         if self.queue.needs_wake()
             && let Err(error) = self.waker.wake()
         {
-            tracing::error!("cannot wake an I/O thread: {error}");
+            tracing::error!("Cannot wake an I/O thread: {error}");
         }
     }
 

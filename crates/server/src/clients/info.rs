@@ -1,3 +1,5 @@
+//! Per-connection statistics, as `cons` and `stat` show them.
+
 use std::net::SocketAddr;
 
 use peer::ConnId;

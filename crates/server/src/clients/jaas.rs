@@ -19,12 +19,12 @@ pub enum SaslError {
     #[error("{0}")]
     File(#[from] LoginFileError),
     /// A setting requires a JAAS file, but none is named.
-    #[error("{0}, but there is no login configuration; name it with -D{FILE}=...")]
+    #[error("{0}, but there is no JAAS file; set -D{FILE}=...")]
     NoFile(String),
     /// FIPS mode forbids DIGEST-MD5.
     #[error(
-        "zookeeper.fips-mode=true forbids DIGEST-MD5, with which clients or servers are to log in; \
-         take out one of both"
+        "zookeeper.fips-mode=true forbids DIGEST-MD5, which the JAAS file uses; switch to \
+         Kerberos or turn off fips-mode"
     )]
     Fips,
     /// The section cannot be used.
@@ -50,8 +50,8 @@ pub enum SaslError {
     Rules(#[from] RuleError),
     /// `requireKerberosConfig` is set, but there is no default realm.
     #[error(
-        "no default realm of Kerberos is known, and zookeeper.requireKerberosConfig=true demands one: \
-         name it in /etc/krb5.conf, or that file with -Djava.security.krb5.conf=..."
+        "zookeeper.requireKerberosConfig=true, but there is no default Kerberos realm: set \
+         default_realm in /etc/krb5.conf, or name another file with -Djava.security.krb5.conf=..."
     )]
     NoRealm,
 }

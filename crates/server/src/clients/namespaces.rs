@@ -1,3 +1,5 @@
+//! Read statistics per top-level path.
+
 use proto::{OpCode, ReplyHeader};
 
 use crate::observe::metrics::{KeyedSummary, Metrics, namespace};

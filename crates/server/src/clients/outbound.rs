@@ -1,3 +1,5 @@
+//! Writes to client sockets and closes them.
+
 use std::net::Shutdown;
 
 use net::Flushed;
@@ -58,7 +60,7 @@ impl IoThread<'_> {
                 }
             }
             Err(error) => {
-                debug!("cannot send to {}: {error}", net::java_address(conn.address));
+                debug!("Cannot send to {}: {error}", net::java_address(conn.address));
                 self.close(id);
             }
         }

@@ -81,6 +81,9 @@ pub(crate) fn rebind(clients: &Clients, members: &Membership, me: ServerId) {
             // The first thread accepts for all.
             clients.inboxes[0].send(IoMessage::ListenAt(address));
         }
-        _ => error!("clients are served where they were: the address {wanted} cannot be resolved"),
+        _ => error!(
+            "Cannot resolve the new client address {wanted}; keeping the old one. Check DNS and \
+             the server.N line"
+        ),
     }
 }

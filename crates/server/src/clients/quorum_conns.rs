@@ -51,7 +51,9 @@ impl QuorumConns {
                 let (is_readable, is_half_closed) = (true, false);
                 self.conns.push(QuorumConn { token, half, socket, is_readable, is_half_closed });
             }
-            Err(error) => debug!("a quorum connection stays on its own thread: {error}"),
+            Err(error) => {
+                debug!("Cannot register a quorum connection; its own thread keeps reading: {error}")
+            }
         }
     }
 

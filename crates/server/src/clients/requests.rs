@@ -1,3 +1,5 @@
+//! Routes each request: reads are answered here, the rest is forwarded to the core.
+
 use std::sync::MutexGuard;
 use std::sync::atomic::Ordering::Relaxed;
 

@@ -33,8 +33,8 @@ impl ClientSasl {
         let Some((gate, names)) = gate_and_names(config)? else {
             if is_enforced {
                 warn!(
-                    "clients must log in with SASL and none can: name a login configuration with \
-                     -D{FILE}=..."
+                    "Client SASL is required but not configured, so every client is rejected: \
+                     name a JAAS file with -D{FILE}=..."
                 );
             }
             return Ok(None);
@@ -88,17 +88,17 @@ fn gate_and_names(config: &Config) -> Result<Option<(Gate, Names)>, SaslError> {
     };
     let path = jaas.path.display();
     if !jaas.has(section) {
-        warn!("clients cannot log in with SASL: {path} has no section {section}");
+        warn!("Client SASL is disabled: {path} has no section {section}");
         return Ok(None);
     }
     let mut gate = jaas.gate(section)?;
     match &mut gate {
-        Gate::Tickets(_) => info!("clients can log in with Kerberos, as section {section} says"),
+        Gate::Tickets(_) => info!("Client SASL enabled: Kerberos, JAAS section {section}"),
         Gate::Passwords(users) => {
             if let Some(password) = properties.value(SUPER_PASSWORD) {
                 Arc::make_mut(users).change_password("super", password);
             }
-            info!("{} users of {path} can log in with SASL", users.count());
+            info!("Client SASL enabled: DIGEST-MD5, {} users in {path}", users.count());
         }
     }
     Ok(Some((gate, names(config, &jaas.krb5)?)))

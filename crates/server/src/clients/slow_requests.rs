@@ -49,8 +49,8 @@ impl SlowRequests {
         };
         self.quiet_until_ms = now_ms + QUIET_MS;
         warn!(
-            "a {op:?} request of session {} from {} took {latency_ms} ms{others}. See fsynctime and \
-             outstanding_requests in mntr: the disk or the processor may be too busy",
+            "Slow {op:?} request of session {} from {} took {latency_ms} ms{others}. See \
+             fsynctime and outstanding_requests in mntr: the disk or CPU may be overloaded",
             conn.session_text(),
             net::java_address(conn.address)
         );

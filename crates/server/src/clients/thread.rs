@@ -1,3 +1,5 @@
+//! The event loop of an I/O thread.
+
 use std::io::{self, ErrorKind};
 use std::net::SocketAddr;
 use std::time::Duration;
@@ -121,7 +123,6 @@ impl<'a> IoThread<'a> {
     /// Runs until [`IoMessage::Stop`].
     ///
     /// # Errors
-    ///
     /// When polling fails.
     pub(crate) fn run(mut self) -> io::Result<()> {
         let mut events = Events::with_capacity(EVENTS);
@@ -234,7 +235,7 @@ impl<'a> IoThread<'a> {
         let tls = match tls {
             Ok(tls) => tls,
             Err(error) => {
-                warn!("cannot serve {}: {error}", net::java_address(address));
+                warn!("Cannot set up the connection from {}: {error}", net::java_address(address));
                 self.clients.connections.leave(address.ip().to_canonical());
                 if kind != ListenerKind::Plain {
                     self.end_handshake();
@@ -334,7 +335,7 @@ impl<'a> IoThread<'a> {
             return;
         }
         let (address, session) = (net::java_address(conn.address), conn.session_text());
-        info!("closing the idle connection of {address}, session {session}");
+        info!("Closing the idle connection of {address}, session {session}");
         self.shared.metrics.count(Counter::SessionlessConnectionsExpired, 1);
         self.close(id);
     }

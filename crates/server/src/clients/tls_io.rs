@@ -60,7 +60,9 @@ impl IoThread<'_> {
             self.mark_dirty(id);
         }
         if is_handshake_done && !self.authenticate_certificate(id) {
-            return Received::Failed(io::Error::other("its certificate is for another address"));
+            return Received::Failed(io::Error::other(
+                "the client certificate does not match its address",
+            ));
         }
         match opened {
             Ok(0) => Received::Nothing,

@@ -25,8 +25,10 @@ pub(crate) fn watch(
             seen = now;
             let family = settings.family.prefix();
             match reload(settings) {
-                Ok(()) => info!("new connections use the changed files of {family}*"),
-                Err(error) => error!("TLS goes on with the keys it has: {error}"),
+                Ok(()) => info!("Reloaded the TLS stores of {family}*; new connections use them"),
+                Err(error) => error!(
+                    "Cannot reload the TLS stores of {family}*; keeping the old keys: {error}"
+                ),
             }
         }
     });

@@ -1,12 +1,12 @@
-//! The files that say who belongs to an ensemble whose server list clients may change.
+//! Writes the dynamic configuration files of an ensemble with `reconfigEnabled`.
 //!
 //! ```text
-//!  zoo.cfg ── dynamicConfigFile ──► zoo.cfg.dynamic.<version>   in force
-//!                                   zoo.cfg.dynamic.next        proposed, perhaps in force elsewhere
+//!  zoo.cfg ── dynamicConfigFile ──► zoo.cfg.dynamic.<version>   committed
+//!                                   zoo.cfg.dynamic.next        pending, perhaps committed elsewhere
 //! ```
 //!
-//! Each is replaced as a whole, the list before the line that names it, and what is proposed goes last:
-//! wherever a crash comes between, a start finds a list that was in force and the one after it.
+//! Each file is replaced atomically, in this order: the committed list, `zoo.cfg`, the pending list.
+//! So after a crash at any point, a restart finds a committed configuration and its successor.
 //!
 //! Source: `QuorumPeerConfig.writeDynamicConfig`, `editStaticConfig`, `backupOldConfig`.
 
@@ -47,7 +47,7 @@ impl DynamicConfigFiles {
     fn back_up(&self) {
         let copied = self.read(&self.main).and_then(|text| self.replace(".bak", &text));
         if let Err(error) = copied {
-            error!("{} cannot be kept as it is: {error}", self.main.display());
+            error!("Cannot back up {}: {error}", self.main.display());
         }
     }
 
@@ -55,9 +55,9 @@ impl DynamicConfigFiles {
     pub(crate) fn keep(&mut self, view: &View) {
         if let Err(error) = self.write(view) {
             error!(
-                "the server list cannot be written beside {} ({error}): this server goes on, but it \
-                 would start again with an old list. Make the directory writable, and change the list \
-                 again",
+                "Cannot write the dynamic configuration next to {} ({error}): this server keeps \
+                 running, but would restart with a stale membership. Make the directory writable \
+                 and repeat the reconfig",
                 self.main.display()
             );
         }
@@ -74,7 +74,7 @@ impl DynamicConfigFiles {
             let text = name_list(&text, &canonical(&self.beside(&name)), has_client)?;
             self.replace("", &text)?;
             self.in_force = committed.version();
-            info!("the server list {:x} is in force", committed.version());
+            info!("Dynamic configuration version {:x} is committed", committed.version());
         }
         match view.pending() {
             Some(pending) => self.replace(".dynamic.next", lines(pending, true).as_bytes()),

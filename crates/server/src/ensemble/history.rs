@@ -1,3 +1,5 @@
+//! Connects the data files to the synchronization of learners.
+
 use std::fmt::Display;
 use std::io::{self, Read, Write};
 use std::sync::Arc;
@@ -55,8 +57,8 @@ impl History {
     /// Reports unreadable history. The learner reconnects and is synchronized another way.
     fn unreadable(&self, what: Input, why: &dyn Display) {
         warn!(
-            "the history in this server's files cannot be sent to another server: {why}. A newer \
-             snapshot stands in for it while there is a quorum; `oxkeeper doctor` checks the files"
+            "Cannot read this server's history to synchronize a learner: {why}. A newer snapshot \
+             is sent instead while there is a quorum; check the files with `oxkeeper doctor`"
         );
         self.core.post(what);
     }
@@ -74,7 +76,8 @@ impl HistorySink for History {
         let incoming = self.files.receive_snapshot(zxid, stream).map_err(|error| {
             if let TransferError::Storage(error) = &error {
                 error!(
-                    "{error}. This server takes no part until it can keep the leader's snapshot"
+                    "Cannot store the leader's snapshot: {error}. This server cannot join until \
+                     that succeeds"
                 );
             }
             error.to_string()

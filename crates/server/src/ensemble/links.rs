@@ -1,3 +1,5 @@
+//! Opens and closes quorum connections as the role changes.
+
 use std::sync::{Arc, Mutex, MutexGuard, PoisonError, RwLock};
 use std::thread;
 use std::time::{Duration, Instant};
@@ -89,7 +91,6 @@ impl Links {
     /// Opens the election port.
     ///
     /// # Errors
-    ///
     /// When threads or sockets are exhausted.
     pub(crate) fn start(
         shared: Arc<Shared>,
@@ -183,7 +184,7 @@ impl Links {
         }
         let part = getrandom::u32().unwrap_or(u32::MAX);
         let rest = rest_max.mul_f64(f64::from(part) / f64::from(u32::MAX));
-        info!("resting {} ms before looking for a leader", rest.as_millis());
+        info!("Observer backoff: waiting {} ms before looking for a leader", rest.as_millis());
         let end = Instant::now() + rest;
         while Instant::now() < end && !self.shared.status.is_stopping() {
             thread::sleep(REST_STEP.min(end.saturating_duration_since(Instant::now())));
@@ -201,7 +202,7 @@ impl Links {
         let me = topology.me;
         drop(topology);
         if let Err(error) = changed {
-            let what = format!("the votes of a new server list ({error})");
+            let what = format!("cannot apply the new membership to the election port: {error}");
             self.failures.report(Failure::ElectionPort(what));
         }
         self.shared.status.set_members(view.committed().list());
@@ -224,7 +225,7 @@ impl Links {
         match self.serve_learners(settings) {
             Ok(port) => *role = Role::Leading(port),
             // No learner can connect, so the leader times out and a new election starts.
-            Err(error) => warn!("cannot lead: {error}"),
+            Err(error) => warn!("Cannot lead: {error}"),
         }
     }
 
@@ -236,7 +237,7 @@ impl Links {
         };
         match self.serve_learners(settings) {
             Ok(port) => *observers = Some(port),
-            Err(error) => warn!("no observer can learn from this server: {error}"),
+            Err(error) => warn!("Cannot serve observers on observerMasterPort: {error}"),
         }
     }
 
@@ -267,9 +268,7 @@ impl Links {
                 settings.backoff = self.rebuffs.rest_before(leader);
                 if !settings.backoff.is_zero() {
                     let ms = settings.backoff.as_millis();
-                    info!(
-                        "attempts to follow server {leader} have failed: the next begins in {ms} ms"
-                    );
+                    info!("Repeatedly failed to follow server {leader}; retrying in {ms} ms");
                 }
                 let (status, core) = (self.shared.status.clone(), self.core.clone());
                 let events = move |event| {
@@ -288,7 +287,7 @@ impl Links {
             Ok(link) => *role = Role::Following { link, observers: None },
             Err(error) => {
                 drop(role);
-                warn!("cannot follow server {leader}: {error}");
+                warn!("Cannot follow server {leader}: {error}");
                 let gone = member::Input::Learner(learner::Input::Disconnected);
                 self.core.post(Input::Member(gone));
             }

@@ -1,14 +1,13 @@
-//! The driver's part of a member of an ensemble: connections to the others, and the duties that
-//! their protocol gives the disk.
+//! Drives an ensemble member: its quorum connections, role changes and configuration files.
 //!
 //! ```text
-//!  election port ─┐ votes                    ┌─► log thread: duties, in order with appends
+//!  election port ─┐ votes                    ┌─► log thread: commands, in order with appends
 //!  learner port ──┼─► core: Peer ── outputs ─┤
 //!  leader link ───┘ packets                  └─► links: one role at a time
 //! ```
 //!
-//! Invariant: a role's connections are closed, and their threads gone, before the disk says that
-//! it has nothing left to do for it; only then the next role can begin.
+//! Invariant: a role's connections are closed and their threads joined before the log thread is
+//! drained; only then can the next role begin.
 
 mod dynamic_config;
 mod heartbeats;

@@ -45,10 +45,10 @@ fn listen(shared: &Shared, core: &CoreHandle, path: &Path) {
         if before.as_ref() != Some(&says) {
             let path = path.display();
             match &says {
-                Ok(true) => info!("the oracle {path} lets this server decide alone"),
-                Ok(false) => info!("the oracle {path} does not let this server decide alone"),
+                Ok(true) => info!("Oracle {path} allows this server to commit alone"),
+                Ok(false) => info!("Oracle {path} does not allow this server to commit alone"),
                 Err(error) => {
-                    warn!("the oracle {path} cannot be read, which counts as a no: {error}")
+                    warn!("Cannot read oracle {path}: {error}. This server may not commit alone")
                 }
             }
             before = Some(says);

@@ -1,3 +1,5 @@
+//! Derives the settings of the peer and its quorum connections from the membership.
+
 use std::collections::BTreeMap;
 use std::sync::Arc;
 use std::sync::atomic::AtomicBool;
@@ -36,7 +38,10 @@ const HEARTBEAT_TIMEOUT_MS: i64 = 1400;
 #[derive(Debug, Error)]
 pub enum EnsembleError {
     /// There is no `myid`.
-    #[error("no myid says which of the server lines is this server")]
+    #[error(
+        "myid is missing: write the N of this server's server.N line into the file myid in \
+         dataDir"
+    )]
     NoId,
     /// `myid` is not in the server list.
     #[error("myid is {0}, but the server list has no line server.{0}")]
@@ -45,10 +50,10 @@ pub enum EnsembleError {
     #[error("{0}")]
     Quorum(#[from] membership::quorum::Error),
     /// Quorum TLS cannot be set up.
-    #[error("no TLS between servers: {0}")]
+    #[error("cannot set up quorum TLS: {0}")]
     Tls(#[from] tls::Error),
     /// Quorum SASL cannot be set up.
-    #[error("no SASL between servers: {0}")]
+    #[error("cannot set up quorum SASL: {0}")]
     Sasl(#[from] SaslError),
 }
 

@@ -34,8 +34,8 @@ pub(crate) enum Refused {
     #[error("Too many connections from /{0} - max is {1}")]
     Address(IpAddr, u32),
     #[error(
-        "this process may open {0} files and connections, and needs the rest for itself; raise \
-         `ulimit -n` (LimitNOFILE of systemd) and restart it"
+        "the limit of {0} file descriptors leaves none for more clients; raise `ulimit -n` \
+         (LimitNOFILE of systemd) and restart it"
     )]
     Descriptors(u32),
 }

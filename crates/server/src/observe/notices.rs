@@ -18,9 +18,9 @@ pub(crate) fn report(notice: &Notice, metrics: &Metrics, members: &Membership) {
             // Later transactions will probably mismatch too, so back off exponentially.
             if count.is_power_of_two() {
                 error!(
-                    "digest mismatch on txn {zxid}, {count} so far: the tree here is not the \
-                     leader's. The servers compare their digests, and the one that differs from a \
-                     quorum is repaired"
+                    "digest mismatch on txn {zxid}, {count} so far: this server's data tree \
+                     differs from the leader's. The servers compare their digests, and the one \
+                     that differs from a quorum is repaired"
                 );
             }
         }
@@ -50,23 +50,21 @@ pub(crate) fn report(notice: &Notice, metrics: &Metrics, members: &Membership) {
         Notice::Repair(notice) => repair(members, notice),
         Notice::LeadingEnded(why) => warn!("Leader shutting down: {why}"),
         Notice::DecidesAlone(true) => warn!(
-            "the other voter is away and the oracle lets this server decide alone: what is written from \
-             now on is on this disk only"
+            "The other voter is unreachable and the oracle allows this server to commit alone: \
+             new writes are not replicated"
         ),
-        Notice::DecidesAlone(false) => info!("this server decides alone no more"),
+        Notice::DecidesAlone(false) => info!("This server no longer commits alone"),
         Notice::FollowingEnded(why) => warn!("Stopped following the leader: {why}"),
         Notice::UnreadableTxn { zxid, reason } => warn!(
-            "the leader sent transaction {zxid}, which cannot be read ({reason}); the connection \
-             is closed"
+            "Cannot decode transaction {zxid} from the leader ({reason}); closing the connection"
         ),
         Notice::ConfigurationIgnored { zxid } => warn!(
-            "the ensemble has a new server list since {zxid}, which this server does not take: set \
-             reconfigEnabled=true here as on the others, and restart it"
+            "Ignoring the ensemble's membership change at {zxid}: set reconfigEnabled=true here \
+             as on the others, and restart it"
         ),
         Notice::SessionRefused { conn, session } => {
             debug!(
-                "connection {:x} named session {session}, which is gone, or a wrong \
-                    password",
+                "Connection {:x} cannot resume session {session}: expired or wrong password",
                 conn.0
             );
         }
@@ -95,8 +93,8 @@ fn repair(members: &Membership, notice: &member::Notice) {
             info!("A quorum of servers confirms the tree of this server: it needs no repair");
         }
         member::Notice::DigestUnresolved => error!(
-            "Digest mismatch without a majority that says which tree is right: this server goes on \
-             with its own. Start the voters that are down; `oxkeeper doctor` compares the servers"
+            "Digest mismatch, and no majority agrees on a digest: this server keeps its own tree. \
+             Start the voters that are down; `oxkeeper doctor` compares the servers"
         ),
     }
 }
@@ -139,8 +137,8 @@ fn waiting_text(
              a server that abstains and run `oxkeeper accept-data-loss` there"
         }
         (false, false) => {
-            "If that data is gone for good, stop a server that abstains and run \
-             `oxkeeper accept-data-loss` there"
+            "If that data is permanently lost, stop a server that abstains and run `oxkeeper \
+             accept-data-loss` there"
         }
     };
     match absent.is_empty() {

@@ -72,7 +72,6 @@ impl SnapshotStatus {
     /// Requests a snapshot and waits for one that starts after the request. There is no timeout.
     ///
     /// # Errors
-    ///
     /// Why the snapshot failed.
     pub(crate) fn take(
         &self,

@@ -25,7 +25,9 @@ impl DurableZxid {
         let upto = self.upto.lock().unwrap_or_else(PoisonError::into_inner);
         let waited = self.advanced.wait_timeout_while(upto, TIMEOUT, |upto| *upto < zxid);
         match waited.unwrap_or_else(PoisonError::into_inner).1.timed_out() {
-            true => Err(format!("this server's own log does not reach {zxid} yet")),
+            true => {
+                Err(format!("timed out waiting for this server's transaction log to reach {zxid}"))
+            }
             false => Ok(()),
         }
     }

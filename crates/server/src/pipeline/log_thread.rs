@@ -81,8 +81,8 @@ impl LogThread {
             if let Err(error) = self.write(&mut messages) {
                 if error.is_disk_full() && self.shared.status.is_stopping() {
                     warn!(
-                        "stopped while the disk is full: {error}. Writes that were not acknowledged \
-                         are not kept"
+                        "Stopped while the disk is full: {error}. Unacknowledged writes are \
+                         discarded"
                     );
                     return;
                 }
@@ -213,7 +213,7 @@ impl LogThread {
     /// because the tree will be replaced.
     fn duty(&mut self, duty: DiskDuty, snapshot: Option<JoinHandle<()>>) -> Result<(), DutyError> {
         if snapshot.is_some_and(|running| running.join().is_err()) {
-            error!("the snapshot thread panicked");
+            error!("The snapshot thread panicked");
         }
         if duty.replaces_tree() {
             recovery::make_room(&self.shared);
@@ -244,7 +244,10 @@ impl LogThread {
             match self.disk.duty(duty) {
                 Err(DutyError::NoRoom(error)) if !self.shared.status.is_stopping() => {
                     if std::mem::take(&mut is_first) {
-                        error!("{error}. This server takes no part until there is space");
+                        error!(
+                            "Disk full: this server cannot join the ensemble until space is \
+                             freed: {error}"
+                        );
                     }
                     std::thread::sleep(RETRY);
                 }
@@ -270,7 +273,7 @@ impl LogThread {
         if !error.is_disk_full() {
             return Err(error);
         }
-        error!("{error}. This server confirms no write until there is space; reads are served");
+        error!("Disk full: writes are blocked, reads are served: {error}");
         self.shared.status.is_log_disk_full.store(true, Relaxed);
         let mut reminded = Instant::now();
         loop {
@@ -279,14 +282,14 @@ impl LogThread {
                 Ok(stats) => {
                     self.shared.status.is_log_disk_full.store(false, Relaxed);
                     let upto = stats.upto.unwrap_or_default();
-                    info!("the transaction log is written again, up to {upto}");
+                    info!("Disk space is available again: writes resumed, durable up to {upto}");
                     return Ok(stats);
                 }
                 Err(error) if !error.is_disk_full() => return Err(error),
                 Err(error) if self.shared.status.is_stopping() => return Err(error),
                 Err(error) if reminded.elapsed() > REMIND => {
                     reminded = Instant::now();
-                    error!("still no space for the transaction log: {error}");
+                    error!("Disk still full, writes are still blocked: {error}");
                 }
                 Err(_) => {}
             }

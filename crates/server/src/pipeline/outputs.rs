@@ -103,7 +103,7 @@ impl Outputs {
     fn serve(&self, state: ServerState, peer: &Peer, shared: &Shared) {
         if state == ServerState::Looking {
             // Tools wait for the start of this message.
-            info!("Read-only server started: no leader is found, reads are answered");
+            info!("Read-only server started: there is no leader, serving reads only");
         } else if self.quorum.is_some() {
             let config = peer.member_of().map(|member| member.config().as_str());
             shared.metrics.config_written(config.map_or(0, str::len));

@@ -1,3 +1,5 @@
+//! Installs recovered data, at start-up and after a resynchronization.
+
 use std::sync::Arc;
 use std::time::Duration;
 

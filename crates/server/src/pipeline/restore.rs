@@ -64,7 +64,7 @@ impl Restore<'_> {
         let now_at = replaced?;
         let took_ms = started.elapsed().as_millis() as i64;
         shared.metrics.basic(Basic::RestoreTime).add(took_ms);
-        info!("restored {nodes} nodes of a snapshot at {zxid} as {now_at} in {took_ms} ms");
+        info!("Restored {nodes} nodes from a snapshot at {zxid} as {now_at} in {took_ms} ms");
         Ok(zxid)
     }
 
@@ -84,7 +84,7 @@ impl Restore<'_> {
                 None => thread::sleep(LOOK),
             }
         }
-        Err("requests in process did not come to an end; nothing was changed".to_owned())
+        Err("timed out waiting for outstanding requests; nothing was changed".to_owned())
     }
 
     fn replace(&self, peer: &mut Peer, sent: &mut Sent, seed: u64) -> Result<Zxid, String> {
@@ -115,7 +115,7 @@ fn read(shared: &Shared, stream: Box<dyn Read + Send>, seed: u64) -> Result<Sent
     }
     let tail = reader.finish().map_err(text)?;
     let zxid = tail.last_zxid.ok_or(
-        "the uploaded snapshot does not say its last zxid: it was taken with \
+        "the uploaded snapshot does not record its last zxid: it was taken with \
          serializeLastProcessedZxid.enabled=false",
     )?;
     let tree = loader.finish(zxid, None).map_err(|error| error.to_string())?;

@@ -52,7 +52,7 @@ impl SnapshotThread {
         match thread {
             Ok(handle) => self.running = Some(handle),
             Err(error) => {
-                error!("cannot start a thread to write a snapshot: {error}");
+                error!("Cannot start a thread to write a snapshot: {error}");
                 self.shared.snapshots.end(Err(error.to_string()));
                 (self.to_core)(Input::SnapshotEnded);
             }
@@ -64,14 +64,14 @@ impl SnapshotThread {
         let thread = thread::Builder::new().name("snapshot".to_owned());
         // Without a thread it is dropped here, which is only slower.
         if let Err(error) = thread.spawn(move || drop(ended)) {
-            debug!("cannot start a thread to free a snapshot: {error}");
+            debug!("Cannot start a thread to free a snapshot: {error}");
         }
     }
 
     /// Cancels a running snapshot and waits for its thread. The logs hold all its data.
     pub(crate) fn stop(&mut self) {
         if self.give_up().is_some_and(|running| running.join().is_err()) {
-            error!("the snapshot thread panicked");
+            error!("The snapshot thread panicked");
         }
     }
 
@@ -103,7 +103,9 @@ impl Job {
             }
             Ok(None) => {}
             Err(error) => {
-                error!("no snapshot was written: {error}. The transaction logs keep everything");
+                error!(
+                    "Snapshot failed: {error}. No data is lost: the transaction logs are complete"
+                );
             }
         }
         self.shared.snapshots.end(result.map_err(|error| error.to_string()));

@@ -11,7 +11,6 @@ use crate::settings;
 /// Lets a stopped server continue with its remaining history; `None` if nothing is damaged.
 ///
 /// # Errors
-///
 /// When the server is running, or its files are inaccessible.
 pub fn accept_data_loss(config: &Config) -> Result<Option<Accepted>, StartError> {
     let vfs: Arc<dyn Vfs> = Arc::new(OsVfs);

@@ -13,20 +13,22 @@ use crate::ensemble::EnsembleError;
 #[derive(Debug, Error)]
 pub enum StartError {
     /// The configuration names no port for clients.
-    #[error("clients have no port: set clientPort or secureClientPort in the configuration")]
+    #[error(
+        "no client port is configured: set clientPort or secureClientPort in the configuration"
+    )]
     NoClientPort,
     /// Client TLS cannot be set up.
-    #[error("no TLS for clients: {0}")]
+    #[error("cannot set up client TLS: {0}")]
     Tls(#[from] tls::Error),
     /// None of the enforced authentication schemes is supported.
     #[error(
         "clients must authenticate with one of [{0}] (enforce.auth.schemes or \
-         sessionRequireClientSASLAuth), and none of these is there yet: digest, ip, x509, sasl and \
-         ensemble are"
+         sessionRequireClientSASLAuth), but none of these is supported: use digest, ip, x509, \
+         sasl or ensemble"
     )]
     EnforcedSchemes(String),
     /// Client SASL cannot be set up.
-    #[error("no SASL for clients: {0}")]
+    #[error("cannot set up client SASL: {0}")]
     Sasl(#[from] SaslError),
     /// A data directory is unusable, or locked by another server.
     #[error("{0}")]
@@ -47,7 +49,7 @@ pub enum StartError {
     #[error("{0}")]
     Ensemble(#[from] EnsembleError),
     /// The system refused a thread, a descriptor or random numbers.
-    #[error("the system refused {what}: {source}")]
+    #[error("cannot obtain {what} from the operating system: {source}")]
     System {
         /// The resource that was requested.
         what: &'static str,

@@ -57,7 +57,6 @@ impl Server {
     /// `on_failure` is called on one of the server's threads after a fatal error.
     ///
     /// # Errors
-    ///
     /// [`StartError`]; the server is not running then.
     pub fn start(
         config: Config,
@@ -185,7 +184,7 @@ fn polls(config: &Config) -> std::io::Result<Vec<Poll>> {
 }
 
 fn poll_error(source: std::io::Error) -> StartError {
-    StartError::System { what: "a readiness queue", source }
+    StartError::System { what: "an event queue", source }
 }
 
 fn spawn_io(
@@ -204,7 +203,7 @@ fn spawn_io(
         let body = move || {
             let thread = IoThread::new(number, &shared, &clients, &core, poll, listeners);
             if let Err(error) = thread.and_then(IoThread::run) {
-                tracing::error!("an I/O thread cannot go on: {error}");
+                tracing::error!("I/O thread {number} failed: {error}");
                 on_error.report(Failure::Thread("I/O"));
             }
         };

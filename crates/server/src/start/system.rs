@@ -30,6 +30,6 @@ pub(super) fn random_seed() -> Result<u64, StartError> {
 
 pub(super) fn join(thread: JoinHandle<()>) {
     if thread.join().is_err() {
-        warn!("a thread had panicked");
+        warn!("A server thread panicked");
     }
 }

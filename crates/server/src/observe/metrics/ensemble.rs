@@ -1,3 +1,5 @@
+//! The metrics of elections, proposals and commits.
+
 use std::sync::atomic::{AtomicI64, AtomicU8, Ordering::Relaxed};
 
 use peer::{Notice, Output};

@@ -1,3 +1,5 @@
+//! Metrics with one value per namespace or server.
+
 use std::collections::BTreeMap;
 use std::fmt;
 use std::sync::{Mutex, MutexGuard, PoisonError};

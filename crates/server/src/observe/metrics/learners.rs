@@ -1,3 +1,5 @@
+//! The metrics of learner connections.
+
 use std::collections::BTreeMap;
 use std::net::SocketAddr;
 use std::sync::{Mutex, MutexGuard, PoisonError};

@@ -1,3 +1,5 @@
+//! Formats metrics as the keys of `mntr`.
+
 use config::MetricsProvider;
 
 use super::readings::{Detail, Reading, Readings};

@@ -1,3 +1,5 @@
+//! Times each stage of the write path.
+
 use std::collections::VecDeque;
 use std::sync::atomic::{AtomicI64, Ordering::Relaxed};
 use std::sync::{Mutex, MutexGuard, PoisonError};

@@ -1,3 +1,5 @@
+//! The values of metrics, independent of their output format.
+
 use std::sync::atomic::Ordering::Relaxed;
 
 use super::summary::Distribution;

@@ -1,3 +1,5 @@
+//! Summaries of samples, with and without quantiles.
+
 use std::sync::atomic::{AtomicI64, Ordering::Relaxed};
 use std::sync::{Mutex, MutexGuard, PoisonError};
 use std::time::{Duration, Instant};

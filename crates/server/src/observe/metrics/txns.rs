@@ -1,3 +1,5 @@
+//! Metrics that are derived from the content of transactions.
+
 use jute::{Error, Reader};
 use peer::LogBatch;
 use proto::{OpCode, TxnHeader, path};
