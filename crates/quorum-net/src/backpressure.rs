@@ -4,7 +4,7 @@ use std::time::Duration;
 /// Reading is at most two windows ahead of the disk.
 const WINDOW_BYTES: usize = 8 << 20;
 /// How often a wait for the disk checks for cancellation.
-const WAIT_STEP: Duration = Duration::from_millis(20);
+const CANCEL_CHECK_INTERVAL: Duration = Duration::from_millis(20);
 
 /// Limits reading during synchronization to the speed of the local disk.
 ///
@@ -32,7 +32,9 @@ impl DiskBackpressure {
         }
         self.window_bytes = 0;
         if let Some(before) = self.mark.replace(mark()) {
-            while before.recv_timeout(WAIT_STEP) == Err(RecvTimeoutError::Timeout) && goes_on() {}
+            while before.recv_timeout(CANCEL_CHECK_INTERVAL) == Err(RecvTimeoutError::Timeout)
+                && goes_on()
+            {}
         }
     }
 }
@@ -45,7 +47,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn the_second_stride_waits_for_the_disk_to_have_the_first() {
+    fn the_second_window_waits_until_the_first_is_written() {
         let (mut backpressure, waits) = (DiskBackpressure::default(), Cell::new(0));
         let [(first_done, first), (_never_done, second)] = [channel(), channel()];
         let goes_on = || {

@@ -16,7 +16,7 @@ use super::tls::QuorumTls;
 use net::{Resolved, resolve};
 
 /// The delay before the next address is tried in parallel, as in Happy Eyeballs.
-const HEAD_START: Duration = Duration::from_millis(200);
+const ATTEMPT_DELAY: Duration = Duration::from_millis(200);
 /// How long a stale cached address is tried before the name is resolved again; enough for one SYN
 /// retransmission.
 const STALE_MAX: Duration = Duration::from_millis(1500);
@@ -33,12 +33,12 @@ pub(super) enum Unreachable {
     #[error("the TLS handshake with {host} failed ({source})")]
     Tls { host: String, source: io::Error },
     #[error("{0}: connection timed out")]
-    Silent(String),
+    TimedOut(String),
     #[error("no usable address")]
     NoAddress,
     /// The attempt was cancelled.
     #[error("cancelled")]
-    Unwanted,
+    Cancelled,
 }
 
 impl Unreachable {
@@ -86,7 +86,7 @@ pub(super) fn connect(
     let limit = HandshakeLimit { timeout, is_wanted };
     match Stream::connected(socket, &address.host, options.keep_alive, options.tls, &limit) {
         Ok(stream) => Ok((stream, address)),
-        Err(_) if !is_wanted() => Err(Unreachable::Unwanted),
+        Err(_) if !is_wanted() => Err(Unreachable::Cancelled),
         Err(source) => Err(Unreachable::Tls { host: address.host, source }),
     }
 }
@@ -113,26 +113,27 @@ fn connect_socket(
     if is_all_stale {
         deadline = deadline.min(Instant::now() + STALE_MAX);
     }
-    let mut attempts = Attempts { targets, calls: Vec::new(), next_at: Instant::now(), error };
+    let mut attempts =
+        Attempts { targets, in_progress: Vec::new(), next_at: Instant::now(), error };
     while is_wanted() {
         attempts.begin_next();
-        if attempts.calls.is_empty() {
+        if attempts.in_progress.is_empty() {
             return Err(attempts.error);
         }
         if Instant::now() >= deadline {
-            return Err(Unreachable::Silent(attempts.called()));
+            return Err(Unreachable::TimedOut(attempts.pending_addresses()));
         }
         if let Some(connected) = attempts.wait() {
             return Ok(connected);
         }
     }
-    Err(Unreachable::Unwanted)
+    Err(Unreachable::Cancelled)
 }
 
 #[derive(Debug)]
 struct Attempts {
     targets: VecDeque<(SocketAddr, HostPort)>,
-    calls: Vec<(SocketAddr, HostPort, Socket)>,
+    in_progress: Vec<(SocketAddr, HostPort, Socket)>,
     next_at: Instant,
     /// The last failure.
     error: Unreachable,
@@ -141,12 +142,12 @@ struct Attempts {
 impl Attempts {
     /// Starts connecting to the next address if it is due.
     fn begin_next(&mut self) {
-        while self.calls.is_empty() || Instant::now() >= self.next_at {
+        while self.in_progress.is_empty() || Instant::now() >= self.next_at {
             let Some((address, named)) = self.targets.pop_front() else { return };
             match begin(address) {
                 Ok(socket) => {
-                    self.calls.push((address, named, socket));
-                    self.next_at = Instant::now() + HEAD_START;
+                    self.in_progress.push((address, named, socket));
+                    self.next_at = Instant::now() + ATTEMPT_DELAY;
                 }
                 Err(source) => self.error = Unreachable::Refused { address, source },
             }
@@ -155,14 +156,17 @@ impl Attempts {
 
     /// Waits briefly for an attempt to succeed.
     fn wait(&mut self) -> Option<(TcpStream, HostPort)> {
-        let mut ready: Vec<_> =
-            self.calls.iter().map(|(_, _, socket)| PollFd::new(socket, PollFlags::OUT)).collect();
+        let mut ready: Vec<_> = self
+            .in_progress
+            .iter()
+            .map(|(_, _, socket)| PollFd::new(socket, PollFlags::OUT))
+            .collect();
         let timeout = Timespec::try_from(CANCEL_CHECK_INTERVAL).ok();
         // An interrupted poll is treated as a timeout.
         let _ = poll(&mut ready, timeout.as_ref());
         let answered: Vec<bool> = ready.iter().map(|socket| !socket.revents().is_empty()).collect();
         for at in (0..answered.len()).rev().filter(|at| answered[*at]) {
-            let (address, named, socket) = self.calls.swap_remove(at);
+            let (address, named, socket) = self.in_progress.swap_remove(at);
             match outcome(&socket) {
                 Ok(()) => return Some((socket.into(), named)),
                 Err(source) => self.error = Unreachable::Refused { address, source },
@@ -171,9 +175,9 @@ impl Attempts {
         None
     }
 
-    fn called(&self) -> String {
+    fn pending_addresses(&self) -> String {
         let addresses: Vec<_> =
-            self.calls.iter().map(|(address, ..)| address.to_string()).collect();
+            self.in_progress.iter().map(|(address, ..)| address.to_string()).collect();
         addresses.join(", ")
     }
 }
@@ -234,7 +238,7 @@ mod tests {
         assert!(refused.starts_with(&format!("127.0.0.1:{unused}: ")), "{refused}");
         let unresolved = error(at("no-such-host.invalid", 1));
         assert!(unresolved.contains("no-such-host.invalid cannot be resolved"), "{unresolved}");
-        let nobody_cares = connect_socket(&[at("127.0.0.1", unused)], TIMEOUT, &|| false);
-        assert!(matches!(nobody_cares, Err(Unreachable::Unwanted)));
+        let cancelled = connect_socket(&[at("127.0.0.1", unused)], TIMEOUT, &|| false);
+        assert!(matches!(cancelled, Err(Unreachable::Cancelled)));
     }
 }

@@ -119,20 +119,20 @@ mod tests {
     use super::*;
 
     #[test]
-    fn a_crowd_loses_its_own_places_and_gets_no_more_threads() {
+    fn a_flood_evicts_only_its_own_connections_and_threads_stay_bounded() {
         let listener = TcpListener::bind("127.0.0.1:0").unwrap();
         let socket = TcpStream::connect(listener.local_addr().unwrap()).unwrap();
         let slots = HandshakeSlots::default();
         let take = |host| slots.take(&socket, [10, 0, 0, host].into());
         let member = take(1).unwrap();
-        let mut crowd: Vec<_> = (1..THREADS_MAX).map(|_| take(2).unwrap()).collect();
-        let (old, new) = crowd.split_at(THREADS_MAX - SLOTS);
+        let mut flood: Vec<_> = (1..THREADS_MAX).map(|_| take(2).unwrap()).collect();
+        let (old, new) = flood.split_at(THREADS_MAX - SLOTS);
         assert!(
             old.iter().all(HandshakeSlot::is_evicted) && !new.iter().any(HandshakeSlot::is_evicted)
         );
         assert!(!member.is_evicted());
         assert!(take(2).is_err());
-        crowd.retain(|slot| !slot.is_evicted());
+        flood.retain(|slot| !slot.is_evicted());
         assert!(take(3).is_ok());
         slots.close();
         assert!(take(3).is_err());

@@ -5,7 +5,7 @@ use std::io::{self, ErrorKind, Read};
 use jute::Limits;
 use zab::wire::{Decoded, Error, KnownIds, QuorumPacket};
 
-use super::read_buffer::{ROOM_BYTES, ReadBuffer};
+use super::read_buffer::{BUFFER_BYTES, ReadBuffer};
 
 /// The average packet size that [`Inbound::packets_guess`] assumes.
 const USUAL_PACKET_BYTES: usize = 512;
@@ -57,7 +57,7 @@ impl<R: Read> Inbound<R> {
 
     /// An estimate of the number of buffered packets.
     pub(super) fn packets_guess(&self) -> usize {
-        self.received().len().min(ROOM_BYTES).div_ceil(USUAL_PACKET_BYTES)
+        self.received().len().min(BUFFER_BYTES).div_ceil(USUAL_PACKET_BYTES)
     }
 
     /// Discards the first `count` buffered bytes.
@@ -107,7 +107,7 @@ impl<R: Read> Inbound<R> {
 impl<R: Read> Read for Inbound<R> {
     fn read(&mut self, into: &mut [u8]) -> io::Result<usize> {
         if self.received().is_empty() {
-            if into.len() >= ROOM_BYTES {
+            if into.len() >= BUFFER_BYTES {
                 return self.stream.read(into);
             }
             self.fill()?;

@@ -31,7 +31,7 @@ use super::transfer::Transfer;
 const PACKET_BYTES: usize = 64;
 
 /// Half of the first backoff between connection attempts.
-const FIRST_PAUSE: Duration = Duration::from_millis(2);
+const FIRST_BACKOFF: Duration = Duration::from_millis(2);
 
 /// After this many failed attempts an observer falls back to the leader. Observer masters need a
 /// moment after an election before they serve.
@@ -288,7 +288,7 @@ fn find_leader(context: &LinkContext) -> Result<(Stream, HostPort), String> {
     let deadline = Instant::now() + settings.connect_timeout;
     let is_wanted = || !context.shutdown.is_triggered();
     let mut attempt = 1;
-    let mut pause = FIRST_PAUSE;
+    let mut pause = FIRST_BACKOFF;
     let options = ConnectOptions { keep_alive: settings.keep_alive, tls: settings.tls.as_deref() };
     loop {
         let timeout = deadline.saturating_duration_since(Instant::now());

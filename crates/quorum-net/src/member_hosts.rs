@@ -45,7 +45,7 @@ mod tests {
     }
 
     #[test]
-    fn an_address_may_go_by_its_name() {
+    fn an_address_matches_its_canonical_name() {
         let name = canonical_host("127.0.0.1");
         for is_canonical in [false, true] {
             let hosts = MemberHosts::new(is_canonical);

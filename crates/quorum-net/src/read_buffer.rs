@@ -3,7 +3,7 @@ use std::ops::{Deref, Range};
 use bytes::{Bytes, BytesMut};
 
 /// The size of a read buffer.
-pub(super) const ROOM_BYTES: usize = 64 << 10;
+pub(super) const BUFFER_BYTES: usize = 64 << 10;
 
 /// The limit of buffers that one connection's packets may keep alive.
 const SHARED_MAX: usize = 16;
@@ -31,15 +31,15 @@ impl ReadBuffer {
     pub(super) fn refill<T>(&mut self, kept: Range<usize>, read: impl FnOnce(&mut [u8]) -> T) -> T {
         let filled = kept.len();
         let mut bytes = self.writable(kept);
-        if filled == 0 && bytes.len() > ROOM_BYTES {
+        if filled == 0 && bytes.len() > BUFFER_BYTES {
             bytes = BytesMut::new();
         }
-        if bytes.len() - filled < ROOM_BYTES / 4 {
-            bytes.resize((filled * 2).max(ROOM_BYTES), 0);
+        if bytes.len() - filled < BUFFER_BYTES / 4 {
+            bytes.resize((filled * 2).max(BUFFER_BYTES), 0);
         }
         let result = read(&mut bytes[filled..]);
         let has_next = self.earlier.len() < SHARED_MAX || self.free().is_some();
-        self.may_share = has_next && bytes.len() == ROOM_BYTES;
+        self.may_share = has_next && bytes.len() == BUFFER_BYTES;
         self.bytes = bytes.freeze();
         result
     }
@@ -56,7 +56,7 @@ impl ReadBuffer {
         }
         let mut other = match self.free() {
             Some(at) => BytesMut::from(self.earlier.remove(at)),
-            None => BytesMut::zeroed(ROOM_BYTES),
+            None => BytesMut::zeroed(BUFFER_BYTES),
         };
         other[..kept.len()].copy_from_slice(&bytes[kept]);
         self.earlier.push(bytes);
@@ -101,7 +101,7 @@ mod tests {
     }
 
     #[test]
-    fn two_buffers_do_for_packets_that_go_soon() {
+    fn short_lived_packets_need_only_two_buffers() {
         let mut buffer = ReadBuffer::default();
         let last = (0..100).map(|byte| receive(&mut buffer, byte)).reduce(|_held, next| next);
         assert_eq!(last, Some((Bytes::from_static(&[99]), false)));

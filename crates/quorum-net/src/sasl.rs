@@ -70,9 +70,9 @@ impl QuorumSasl {
     ) -> Result<(), AuthError> {
         let Some(identity) = &self.identity else { return Ok(()) };
         let mut client = identity.begin(Service::ENSEMBLE, host)?;
-        let mut said = client.first();
+        let mut message = client.first();
         loop {
-            handshake.send(LoginStatus::InProgress, Some(said))?;
+            handshake.send(LoginStatus::InProgress, Some(message))?;
             let LoginPacket { status, token } = handshake.receive()?;
             if status == LoginStatus::Refused {
                 identity.was_refused();
@@ -81,7 +81,7 @@ impl QuorumSasl {
             let answer = client.answer(&token.unwrap_or_default())?;
             match (status, answer) {
                 (LoginStatus::Success, None) => return Ok(()),
-                (LoginStatus::InProgress, Some(answer)) => said = answer,
+                (LoginStatus::InProgress, Some(answer)) => message = answer,
                 _ => return Err(AuthError::TooEarly),
             }
         }
@@ -104,7 +104,7 @@ impl QuorumSasl {
     }
 
     fn check(&self, handshake: &mut SaslHandshake<'_>) -> Result<String, AuthError> {
-        if !handshake.begins_with_login()? {
+        if !handshake.begins_with_sasl()? {
             return Err(AuthError::Missing);
         }
         let user = self.exchange(handshake);
@@ -118,8 +118,8 @@ impl QuorumSasl {
     fn exchange(&self, handshake: &mut SaslHandshake<'_>) -> Result<String, AuthError> {
         let mut visit = self.gate.begin(Service::ENSEMBLE)?;
         loop {
-            let said = handshake.receive()?.token.unwrap_or_default();
-            match visit.answer(&said)? {
+            let message = handshake.receive()?.token.unwrap_or_default();
+            match visit.answer(&message)? {
                 Said::Challenge(token) => handshake.send(LoginStatus::InProgress, Some(token))?,
                 Said::Accepted { who, acting_as, token } => {
                     let user = self.member(who, acting_as)?;
@@ -166,7 +166,7 @@ impl SaslHandshake<'_> {
     }
 
     /// Peeks for a SASL packet. A timeout or end of stream means that there is none.
-    fn begins_with_login(&mut self) -> io::Result<bool> {
+    fn begins_with_sasl(&mut self) -> io::Result<bool> {
         let deadline = Instant::now() + self.limit.timeout;
         while LoginPacket::may_begin(self.inbound.received()) {
             if self.inbound.received().len() >= size_of::<i64>() {

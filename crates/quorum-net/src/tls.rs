@@ -107,7 +107,7 @@ impl QuorumTls {
     fn check_caller(&self, session: &Connection, address: IpAddr) -> io::Result<()> {
         let own = session.peer_certificates().and_then(|chain| chain.first());
         match (&self.caller_check, own) {
-            (Some(may_show), Some(own)) if !may_show(own, address) => Err(io::Error::other(
+            (Some(verify), Some(own)) if !verify(own, address) => Err(io::Error::other(
                 "its certificate does not name its host; add the host to the subject alternative \
                  names, or set ssl.quorum.clientHostnameVerification=false here",
             )),

@@ -75,8 +75,11 @@ mod tests {
         for kind in [PacketKind::Snap, PacketKind::NewLeader, PacketKind::UpToDate] {
             tracker.sent(kind);
         }
-        let said = list(&tracker.sent);
-        assert!(said.starts_with("NEWLEADER ") && said.contains(" ms ago, UPTODATE "), "{said}");
+        let text_sent = list(&tracker.sent);
+        assert!(
+            text_sent.starts_with("NEWLEADER ") && text_sent.contains(" ms ago, UPTODATE "),
+            "{text_sent}"
+        );
         assert_eq!(list(&tracker.received), "none");
     }
 

@@ -6,19 +6,19 @@ use std::time::{Duration, Instant};
 /// The minimum interval between progress reports.
 const REPORT_EVERY: Duration = Duration::from_millis(100);
 /// How many bytes may pass between two reads of the clock.
-const LOOK_EVERY_BYTES: usize = 16 << 10;
+const CLOCK_CHECK_BYTES: usize = 16 << 10;
 
 /// A stream that periodically reports progress.
 pub(super) struct Transfer<'a, S> {
     stream: S,
     on_progress: &'a dyn Fn(),
-    since_look_bytes: usize,
+    unchecked_bytes: usize,
     reported: Instant,
 }
 
 impl<'a, S> Transfer<'a, S> {
     pub(super) fn new(stream: S, on_progress: &'a dyn Fn()) -> Self {
-        Transfer { stream, on_progress, since_look_bytes: 0, reported: Instant::now() }
+        Transfer { stream, on_progress, unchecked_bytes: 0, reported: Instant::now() }
     }
 
     pub(super) fn stream(&mut self) -> &mut S {
@@ -27,11 +27,11 @@ impl<'a, S> Transfer<'a, S> {
 
     /// Counts transferred bytes.
     pub(super) fn moved(&mut self, bytes: usize) {
-        self.since_look_bytes += bytes;
-        if self.since_look_bytes < LOOK_EVERY_BYTES {
+        self.unchecked_bytes += bytes;
+        if self.unchecked_bytes < CLOCK_CHECK_BYTES {
             return;
         }
-        self.since_look_bytes = 0;
+        self.unchecked_bytes = 0;
         if self.reported.elapsed() >= REPORT_EVERY {
             self.reported = Instant::now();
             (self.on_progress)();

@@ -62,7 +62,7 @@ fn the_index_links_every_command() {
 }
 
 #[test]
-fn commands_tell_what_clients_do() {
+fn commands_report_connections_sessions_and_watches() {
     let server = Running::start(&[], "");
     let mut client = server.connect();
     client.create("/e", b"12", 1).unwrap();
@@ -115,7 +115,7 @@ fn configurations_are_shown_without_their_secrets() {
 }
 
 #[test]
-fn snapshots_want_credentials_for_the_root() {
+fn snapshots_require_all_permissions_on_the_root() {
     let server = Running::start(&[NO_LIMIT], "");
     let address = server.server().admin_address().unwrap();
     let as_who = |headers: &[(&str, &str)]| {
@@ -208,7 +208,7 @@ fn a_bad_snapshot_changes_nothing() {
 }
 
 #[test]
-fn what_is_switched_off_or_too_frequent_says_so_by_its_status() {
+fn disabled_and_rate_limited_commands_return_error_statuses() {
     let server = Running::start(&["admin.snapshot.enabled=false"], "");
     assert_eq!(snapshot(&server, "").status, 503);
     let taken = [0; 9];
@@ -228,13 +228,13 @@ fn what_is_switched_off_or_too_frequent_says_so_by_its_status() {
 
 /// ZOOKEEPER-5050: by default, any host could read paths and settings.
 #[test]
-fn zk5050_only_this_machine_is_answered_unless_told_otherwise() {
+fn zk5050_the_admin_server_binds_loopback_by_default() {
     let server = Running::start(&[], "");
     assert!(server.server().admin_address().unwrap().ip().is_loopback());
 }
 
 #[test]
-fn health_is_for_everybody() {
+fn health_probes_need_no_authentication() {
     let server = Running::start(&[], "");
     let address = server.server().admin_address().unwrap();
     for path in ["/livez", "/readyz"] {

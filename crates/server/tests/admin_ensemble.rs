@@ -70,14 +70,14 @@ impl Ensemble {
 }
 
 #[test]
-fn each_member_knows_its_part() {
+fn each_member_reports_its_role() {
     let ensemble = Ensemble::start("");
     let leader = ensemble.ask(3, "leader")["leader_id"].as_u64().unwrap() as usize;
     assert!(leader == 1 || leader == 2);
     let follower = 3 - leader;
-    let told = json!({"is_leader": false, "leader_id": leader, "leader_ip": "127.0.0.1",
+    let expected = json!({"is_leader": false, "leader_id": leader, "leader_ip": "127.0.0.1",
         "command": "leader", "error": null});
-    assert_eq!(ensemble.ask(follower, "leader"), told);
+    assert_eq!(ensemble.ask(follower, "leader"), expected);
     assert_eq!(ensemble.ask(leader, "lead")["is_leader"], true);
 
     let mut client =

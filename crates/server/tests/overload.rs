@@ -89,10 +89,10 @@ fn enforced_authentication_comes_first() {
     let mut client = server.connect();
     client.ask(OpCode::Auth, &request::auth(Some("digest"), Some(b"u:p"))).unwrap();
     assert!(client.get_data("/", false).is_ok());
-    let mut stranger = server.connect();
-    let reply = stranger.ask(OpCode::Ping, &[]).unwrap();
+    let mut anonymous = server.connect();
+    let reply = anonymous.ask(OpCode::Ping, &[]).unwrap();
     assert_eq!(reply.header.err, -124);
-    assert!(matches!(stranger.receive(), Err(Error::Closed | Error::Socket(_))));
+    assert!(matches!(anonymous.receive(), Err(Error::Closed | Error::Socket(_))));
 }
 
 #[test]
@@ -120,17 +120,17 @@ fn a_connection_without_a_session_is_closed_after_a_while() {
     });
 }
 
-const PATIENT: &str = "maxSessionTimeout=600000";
+const LONG_TIMEOUT: &str = "maxSessionTimeout=600000";
 
 /// A client with a long session timeout: it sends no pings while it reads.
-fn patient_client(server: &Running) -> Client {
+fn long_timeout_client(server: &Running) -> Client {
     Client::connect(server.address(), &Hello::with_timeout_ms(600_000)).unwrap()
 }
 
 #[test]
 fn a_slow_reader_is_not_read_from() {
-    let server = Running::start(&[PATIENT], "");
-    let mut client = patient_client(&server);
+    let server = Running::start(&[LONG_TIMEOUT], "");
+    let mut client = long_timeout_client(&server);
     client.create("/a", &[7; 500_000], 0).unwrap();
     let get = request::path_watch(Some("/a"), false);
     let requests: Vec<_> = (0..400).map(|_| (OpCode::GetData, &get[..])).collect();
@@ -145,8 +145,8 @@ fn a_slow_reader_is_not_read_from() {
 
 #[test]
 fn reads_behind_a_write_are_bounded_too() {
-    let server = Running::start(&[PATIENT], "");
-    let mut client = patient_client(&server);
+    let server = Running::start(&[LONG_TIMEOUT], "");
+    let mut client = long_timeout_client(&server);
     client.create("/a", &[7; 500_000], 0).unwrap();
     let set = request::set_data(Some("/b"), Some(b""), -1);
     let get = request::path_watch(Some("/a"), false);
@@ -163,8 +163,8 @@ fn reads_behind_a_write_are_bounded_too() {
 
 #[test]
 fn each_part_of_a_multi_read_behind_a_write_counts() {
-    let server = Running::start(&[PATIENT], "");
-    let mut client = patient_client(&server);
+    let server = Running::start(&[LONG_TIMEOUT], "");
+    let mut client = long_timeout_client(&server);
     client.create("/a", &[7; 20_000], 0).unwrap();
     let set = request::set_data(Some("/b"), Some(b""), -1);
     let get = || request::Part::new(OpCode::GetData, request::path_watch(Some("/a"), false));
@@ -183,8 +183,8 @@ fn each_part_of_a_multi_read_behind_a_write_counts() {
 #[test]
 fn a_client_that_counts_a_large_tree_again_and_again_lets_others_pass() {
     const COUNTS: usize = 1500;
-    let server = Running::start(&[PATIENT], "");
-    let mut client = patient_client(&server);
+    let server = Running::start(&[LONG_TIMEOUT], "");
+    let mut client = long_timeout_client(&server);
     client.create("/a", b"", 0).unwrap();
     let (acl, mode) = (AclList::open(), CreateMode::PersistentSequential as i32);
     let create = request::create(Some("/a/"), None, Some(acl.entries()), mode);
@@ -204,8 +204,8 @@ fn a_client_that_counts_a_large_tree_again_and_again_lets_others_pass() {
 /// A watcher cannot notice a dropped event, but it resynchronizes after a disconnect.
 #[test]
 fn a_watcher_that_reads_nothing_is_closed_and_nothing_is_left_out() {
-    let server = Running::start(&[PATIENT], "");
-    let (mut writer, mut watcher) = (patient_client(&server), patient_client(&server));
+    let server = Running::start(&[LONG_TIMEOUT], "");
+    let (mut writer, mut watcher) = (long_timeout_client(&server), long_timeout_client(&server));
     // Events contain the path, so a long one quickly fills the socket buffers.
     let path = format!("/{}", "n".repeat(900_000));
     writer.create(&path, b"", 0).unwrap();

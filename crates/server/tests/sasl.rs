@@ -30,7 +30,7 @@ fn sasl(user: &str) -> Vec<Acl> {
 }
 
 #[test]
-fn who_logs_in_has_a_name_in_acls() {
+fn an_authenticated_client_has_an_acl_identity() {
     let (server, _file) = start(&[PROVIDER], "");
     let mut bob = server.connect();
     assert!(bob.log_in("bob", "bobsecret").unwrap().is_in);
@@ -69,7 +69,7 @@ fn a_wrong_password_and_an_unknown_name_end_the_connection() {
 }
 
 #[test]
-fn a_client_that_failed_may_stay_if_told_so() {
+fn a_failed_client_stays_connected_if_configured() {
     let (server, _file) = start(&["allowSaslFailedClients=true"], "");
     let mut client = server.connect();
     let Login { reply, is_in } = client.log_in("bob", "wrong").unwrap();
@@ -80,11 +80,11 @@ fn a_client_that_failed_may_stay_if_told_so() {
 }
 
 #[test]
-fn logging_in_can_be_a_duty() {
+fn sasl_can_be_required() {
     let lines = [PROVIDER, "sessionRequireClientSASLAuth=true", "allowSaslFailedClients=true"];
     let (server, _file) = start(&lines, "");
-    let mut stranger = server.connect();
-    assert_eq!(stranger.ask(OpCode::Ping, &[]).unwrap().header.err, -124);
+    let mut anonymous = server.connect();
+    assert_eq!(anonymous.ask(OpCode::Ping, &[]).unwrap().header.err, -124);
     let mut failing = server.connect();
     assert_eq!(failing.log_in("bob", "wrong").unwrap().reply.header.err, -124);
     let mut bob = server.connect();
@@ -126,14 +126,14 @@ fn acls_know_names_only_with_the_provider() {
 }
 
 #[test]
-fn a_file_without_the_section_means_no_logins() {
+fn a_jaas_file_without_the_section_disables_sasl() {
     let (server, _file) = start(&[], "-Dzookeeper.sasl.serverconfig=Other");
     let reply = server.connect().ask(OpCode::Sasl, &request::sasl(Some(b""))).unwrap();
     assert_eq!((reply.header.err, &reply.body[..]), (0, &[0xff; 4][..]));
 }
 
 #[test]
-fn what_cannot_be_meant_stops_the_start() {
+fn an_invalid_sasl_configuration_prevents_startup() {
     let folder = tempfile::tempdir().unwrap();
     let file = folder.path().join("jaas.conf");
     let why = |text: &str, flags: &str| {

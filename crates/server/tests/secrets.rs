@@ -16,7 +16,7 @@ fn bob(server: &Running) -> Client {
 
 /// CVE-2024-23944: a persistent watch leaked the names of nodes that its owner could not read.
 #[test]
-fn a_watch_does_not_tell_of_hidden_nodes() {
+fn a_watch_does_not_leak_unreadable_nodes() {
     let server = Running::start(&[], "");
     let (mut bob, mut eve) = (bob(&server), server.connect());
     eve.call(OpCode::AddWatch, &request::path_version(Some("/"), RECURSIVE)).unwrap();

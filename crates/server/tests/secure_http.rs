@@ -57,8 +57,8 @@ fn start(keys: &Keys, lines: &[&str]) -> Running {
 const STAY: &str = "strict-transport-security: max-age=86400; includeSubDomains";
 
 #[test]
-fn one_admin_port_speaks_both() {
-    let Some(keys) = keys("one_admin_port_speaks_both") else { return };
+fn one_admin_port_serves_http_and_https() {
+    let Some(keys) = keys("one_admin_port_serves_http_and_https") else { return };
     let server = start(&keys, &["admin.portUnification=true"]);
     let address = server.server().admin_address().unwrap();
     for version in [&["--tlsv1.3"][..], &["--tls-max", "1.2"]] {
@@ -72,8 +72,8 @@ fn one_admin_port_speaks_both() {
 }
 
 #[test]
-fn a_forced_admin_port_wants_certificates_if_told() {
-    let Some(keys) = keys("a_forced_admin_port_wants_certificates_if_told") else { return };
+fn the_https_admin_port_can_require_client_certificates() {
+    let Some(keys) = keys("the_https_admin_port_can_require_client_certificates") else { return };
     let server = start(&keys, &["admin.forceHttps=true", "admin.needClientAuth=true"]);
     let address = server.server().admin_address().unwrap();
     let client = keys.text("client.pem");
@@ -81,8 +81,8 @@ fn a_forced_admin_port_wants_certificates_if_told() {
     assert!(answer.contains("\"error\" : null"), "{answer}");
     assert!(curl(&keys, address, "/commands/ruok", &[]).is_err());
     let others = Keys::make().unwrap();
-    let stranger = others.text("client.pem");
-    assert!(curl(&keys, address, "/commands/ruok", &["--cert", &stranger]).is_err());
+    let anonymous = others.text("client.pem");
+    assert!(curl(&keys, address, "/commands/ruok", &["--cert", &anonymous]).is_err());
     // Plain text gets no answer.
     let mut socket = std::net::TcpStream::connect(address).unwrap();
     let mut answer = Vec::new();

@@ -107,8 +107,8 @@ async fn what_is_large_comes_through_whole() {
 }
 
 #[tokio::test]
-async fn strangers_are_counted_and_sent_away() {
-    let Some(keys) = Keys::for_test("strangers_are_counted_and_sent_away") else { return };
+async fn failed_handshakes_are_counted_and_closed() {
+    let Some(keys) = Keys::for_test("failed_handshakes_are_counted_and_closed") else { return };
     let others = Keys::make().unwrap();
     std::fs::copy(others.path("client.pem"), keys.path("stranger.pem")).unwrap();
     let server = start(&keys, &[]);
@@ -157,8 +157,8 @@ async fn one_port_speaks_both() {
 }
 
 #[tokio::test]
-async fn too_many_at_the_door_are_sent_away() {
-    let Some(keys) = Keys::for_test("too_many_at_the_door_are_sent_away") else { return };
+async fn handshakes_above_the_limit_are_rejected() {
+    let Some(keys) = Keys::for_test("handshakes_above_the_limit_are_rejected") else { return };
     let server = start(&keys, &["netty.server.outstandingHandshake.limit=1"]);
     let address = secure_address(&server);
     let silent = TcpStream::connect(address).unwrap();

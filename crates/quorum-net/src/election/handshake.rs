@@ -23,11 +23,11 @@ use crate::stream::{HandshakeLimit, Reader, Stream};
 #[derive(Debug, Error)]
 enum Refusal {
     #[error("{0}; only servers of this ensemble should connect here")]
-    Garbage(#[from] zab::wire::Error),
+    Malformed(#[from] zab::wire::Error),
     #[error(
         "no initial message was received ({0}); only servers of this ensemble should connect here"
     )]
-    Silent(io::Error),
+    NoInitialMessage(io::Error),
     #[error(
         "it has the same myid {0} as this server; write the N of each host's own server.N line \
          into its myid"
@@ -38,27 +38,27 @@ enum Refusal {
     #[error("another server with myid {0} is already connected; give one of them another myid")]
     DuplicateId(i64),
     #[error("{0}")]
-    Login(#[from] AuthError),
+    Auth(#[from] AuthError),
     #[error("too many servers that are not in the server list are connected")]
     TooManyNonMembers,
     #[error("{EVICTED}")]
     Evicted,
     #[error("out of resources ({0})")]
-    NoRoom(io::Error),
+    OutOfResources(io::Error),
 }
 
 impl Refusal {
     /// The key for rate-limiting the log.
     fn kind(&self) -> &'static str {
         match self {
-            Refusal::Garbage(_) | Refusal::Silent(_) => "garbage",
+            Refusal::Malformed(_) | Refusal::NoInitialMessage(_) => "garbage",
             Refusal::SameId(_) => "same id",
             Refusal::Unknown(_) => "unknown",
             Refusal::DuplicateId(_) => "duplicate id",
-            Refusal::Login(_) => "sasl",
+            Refusal::Auth(_) => "sasl",
             Refusal::TooManyNonMembers => "non-members",
             Refusal::Evicted => "evicted",
-            Refusal::NoRoom(_) => "resources",
+            Refusal::OutOfResources(_) => "resources",
         }
     }
 }
@@ -74,7 +74,7 @@ pub(super) fn receive(context: &Arc<ElectionContext>, socket: TcpStream, from: S
         })
     });
     if let Err(error) = spawned {
-        log_refusal(context, from, &Refusal::NoRoom(error));
+        log_refusal(context, from, &Refusal::OutOfResources(error));
     }
 }
 
@@ -93,8 +93,9 @@ fn handshake(
     let limit =
         HandshakeLimit { timeout: context.settings.handshake_timeout, is_wanted: &is_wanted };
     let (keep_alive, tls) = (context.settings.keep_alive, context.settings.tls.as_deref());
-    let stream = Stream::accepted(socket, keep_alive, tls, &limit).map_err(Refusal::Silent)?;
-    stream.set_tcp_user_timeout(TCP_USER_TIMEOUT).map_err(Refusal::Silent)?;
+    let stream =
+        Stream::accepted(socket, keep_alive, tls, &limit).map_err(Refusal::NoInitialMessage)?;
+    stream.set_tcp_user_timeout(TCP_USER_TIMEOUT).map_err(Refusal::NoInitialMessage)?;
     let Stream { reading, mut writing } = stream;
     let number = context.next_number();
     let mut inbound = Inbound::new(reading, MESSAGE_MAX_BYTES);
@@ -129,18 +130,18 @@ fn read_initial_message(
     inbound: &mut Inbound<Reader>,
 ) -> Result<Option<InitialMessage>, Refusal> {
     let timeout = Some(context.settings.handshake_timeout);
-    inbound.stream().set_read_timeout(timeout).map_err(Refusal::Silent)?;
+    inbound.stream().set_read_timeout(timeout).map_err(Refusal::NoInitialMessage)?;
     loop {
         if let Decoded::Whole { value, bytes } = InitialMessage::decode(inbound.received())? {
             inbound.consume(bytes);
-            inbound.stream().set_read_timeout(None).map_err(Refusal::Silent)?;
+            inbound.stream().set_read_timeout(None).map_err(Refusal::NoInitialMessage)?;
             return Ok(Some(value));
         }
         match inbound.fill() {
             Ok(0) if inbound.received().is_empty() => return Ok(None),
-            Ok(0) => return Err(Refusal::Silent(ErrorKind::UnexpectedEof.into())),
+            Ok(0) => return Err(Refusal::NoInitialMessage(ErrorKind::UnexpectedEof.into())),
             Ok(_) => {}
-            Err(error) => return Err(Refusal::Silent(error)),
+            Err(error) => return Err(Refusal::NoInitialMessage(error)),
         }
     }
 }
@@ -185,7 +186,7 @@ fn receive_server(
             }
             Offered::Rejected => return Err(Refusal::DuplicateId(id.0)),
             // A non-member whose last connection has just ended.
-            Offered::Over => context.remove(&peer),
+            Offered::Ended => context.remove(&peer),
         }
     }
     Ok(())

@@ -17,12 +17,12 @@ const BACKOFF_MAX: Duration = Duration::from_secs(3);
 const CALLBACK_TIMEOUT: Duration = Duration::from_secs(1);
 /// While a connection is this new, a callback request is assumed to have crossed it, and a second
 /// server with the same id is rejected.
-const YOUNG: Duration = Duration::from_secs(1);
+const RECENT: Duration = Duration::from_secs(1);
 /// A connection that has lasted this long resets the backoff.
 const STABLE: Duration = Duration::from_secs(10);
 /// Older notifications are not resent on a new connection: they belong to a finished election, and
 /// would mislead a server that has just started.
-const REPEAT_MAX_AGE: Duration = Duration::from_secs(10);
+const RESEND_MAX_AGE: Duration = Duration::from_secs(10);
 
 /// The election connection state for one other server.
 #[derive(Debug)]
@@ -52,7 +52,7 @@ struct State {
     is_emitting: bool,
     /// The server has connected at least once. A non-member ends with its last connection.
     has_begun: bool,
-    is_over: bool,
+    is_ended: bool,
 }
 
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
@@ -91,7 +91,7 @@ pub(super) enum Offered {
     /// Another server with the same id has just connected.
     Rejected,
     /// The peer has ended.
-    Over,
+    Ended,
 }
 
 impl Peer {
@@ -109,7 +109,7 @@ impl Peer {
             changes: VecDeque::new(),
             is_emitting: false,
             has_begun: false,
-            is_over: false,
+            is_ended: false,
         };
         Peer { id, state: Mutex::new(state), changed: Condvar::new() }
     }
@@ -118,8 +118,8 @@ impl Peer {
     /// peer has ended.
     pub(super) fn configure(&self, addresses: Vec<HostPort>) -> bool {
         let mut state = self.lock();
-        if state.is_over || state.configured == addresses {
-            return !state.is_over;
+        if state.is_ended || state.configured == addresses {
+            return !state.is_ended;
         }
         // The announced addresses may be stale now.
         state.announced.clear();
@@ -152,11 +152,11 @@ impl Peer {
     /// Makes `link` the peer's connection, replacing any earlier one.
     pub(super) fn offer(&self, mut link: Link) -> Offered {
         let mut state = self.lock();
-        if state.is_over {
-            return Offered::Over;
+        if state.is_ended {
+            return Offered::Ended;
         }
         if let Some(old) = &state.link {
-            if old.is_young() && differ(&old.announced, &link.announced) {
+            if old.is_recent() && differ(&old.announced, &link.announced) {
                 return Offered::Rejected;
             }
             old.writing.disconnect();
@@ -170,7 +170,7 @@ impl Peer {
         state.is_known_down = false;
         state.changes.push_back(Change::Up);
         let next = state.waiting.take().or_else(|| state.last.take());
-        state.waiting = next.filter(|outgoing| outgoing.at.elapsed() < REPEAT_MAX_AGE);
+        state.waiting = next.filter(|outgoing| outgoing.at.elapsed() < RESEND_MAX_AGE);
         self.changed.notify_one();
         Offered::Taken
     }
@@ -182,7 +182,7 @@ impl Peer {
         let mut is_duplicate = false;
         if let Some(link) = &state.link {
             is_duplicate = differ(&link.announced, &announced);
-            if link.is_young() {
+            if link.is_recent() {
                 return is_duplicate;
             }
             link.writing.disconnect();
@@ -208,7 +208,7 @@ impl Peer {
             state.backoff = Duration::ZERO;
         }
         // The server with the higher id reconnects.
-        state.wants_link = state.is_member() && self.id < me && !state.is_over;
+        state.wants_link = state.is_member() && self.id < me && !state.is_ended;
         state.is_known_down = true;
         state.changes.push_back(Change::Down);
         self.changed.notify_one();
@@ -249,13 +249,13 @@ impl Peer {
     /// Whether a connection attempt is still needed.
     pub(super) fn wants_link(&self) -> bool {
         let state = self.lock();
-        state.wants_link && !state.is_over
+        state.wants_link && !state.is_ended
     }
 
     /// Waits for the next job; `None` once the peer has ended.
     pub(super) fn next_job(&self) -> Option<Job> {
         let mut state = self.lock();
-        while !state.is_over {
+        while !state.is_ended {
             let timeout = if state.link.is_some() {
                 if let Some(job) = state.next_send() {
                     return Some(job);
@@ -273,14 +273,14 @@ impl Peer {
             };
             state = self.wait(state, timeout);
         }
-        state.is_over = true;
+        state.is_ended = true;
         None
     }
 
     /// Ends the peer and closes its connection.
     pub(super) fn end(&self) {
         let mut state = self.lock();
-        state.is_over = true;
+        state.is_ended = true;
         if let Some(link) = &state.link {
             link.writing.disconnect();
         }
@@ -334,8 +334,8 @@ impl State {
 }
 
 impl Link {
-    fn is_young(&self) -> bool {
-        self.since.elapsed() < YOUNG
+    fn is_recent(&self) -> bool {
+        self.since.elapsed() < RECENT
     }
 }
 
@@ -366,32 +366,32 @@ mod tests {
     #[test]
     fn of_two_servers_with_one_id_the_second_waits() {
         let hour = Duration::from_secs(3600);
-        let young = Instant::now() + hour;
+        let recent = Instant::now() + hour;
         let peer = Peer::new(ServerId(3), announced(1));
-        assert_eq!(peer.offer(link(1, 1, young)), Offered::Taken);
-        assert_eq!(peer.offer(link(2, 2, young)), Offered::Rejected);
+        assert_eq!(peer.offer(link(1, 1, recent)), Offered::Taken);
+        assert_eq!(peer.offer(link(2, 2, recent)), Offered::Rejected);
         // The same server may reconnect at any time.
-        assert_eq!(peer.offer(link(3, 1, Instant::now() - 2 * YOUNG)), Offered::Taken);
+        assert_eq!(peer.offer(link(3, 1, Instant::now() - 2 * RECENT)), Offered::Taken);
         // An old connection may be dead, so it is replaced.
-        assert_eq!(peer.offer(link(4, 2, young)), Offered::Taken);
+        assert_eq!(peer.offer(link(4, 2, recent)), Offered::Taken);
         assert!(!peer.lost(3, ServerId(9)));
         assert!(peer.lost(4, ServerId(9)));
     }
 
     #[test]
-    fn a_knock_that_crosses_a_call_is_no_wish_for_another() {
+    fn a_callback_request_that_crosses_a_new_connection_is_ignored() {
         let peer = Peer::new(ServerId(1), announced(1));
-        let young = Instant::now() + Duration::from_secs(3600);
-        peer.offer(link(1, 1, young));
+        let recent = Instant::now() + Duration::from_secs(3600);
+        peer.offer(link(1, 1, recent));
         assert!(!peer.callback_requested(announced(1)));
         assert!(peer.callback_requested(announced(2)));
         assert!(!peer.wants_link());
-        peer.offer(link(2, 1, Instant::now() - 2 * YOUNG));
+        peer.offer(link(2, 1, Instant::now() - 2 * RECENT));
         assert!(!peer.callback_requested(announced(1)));
         assert!(peer.wants_link());
     }
     #[test]
-    fn pauses_grow_until_there_is_a_sign_of_life() {
+    fn backoff_grows_until_the_peer_requests_a_callback() {
         let peer = Peer::new(ServerId(1), announced(1));
         peer.want_link();
         assert!(matches!(peer.next_job(), Some(Job::Connect(to)) if to == announced(1)));
@@ -418,15 +418,15 @@ mod tests {
     }
 
     #[test]
-    fn changes_are_told_in_order_even_from_inside() {
+    fn changes_are_emitted_in_order_even_reentrantly() {
         let peer = Peer::new(ServerId(1), announced(1));
         peer.offer(link(1, 1, Instant::now()));
-        let told = Mutex::new(Vec::new());
+        let emitted = Mutex::new(Vec::new());
         peer.emit_changes(|change| {
-            told.lock().unwrap().push(change);
+            emitted.lock().unwrap().push(change);
             peer.lost(1, ServerId(2));
             peer.emit_changes(|_| panic!("somebody is telling already"));
         });
-        assert_eq!(*told.lock().unwrap(), [Change::Up, Change::Down]);
+        assert_eq!(*emitted.lock().unwrap(), [Change::Up, Change::Down]);
     }
 }

@@ -17,8 +17,8 @@ use crate::stream::{HandshakeLimit, Reader, Stream, Writer};
 
 /// Starts a peer's thread.
 pub(super) fn start(context: &Arc<ElectionContext>, peer: Arc<Peer>) -> io::Result<()> {
-    let speaker = context.clone();
-    context.threads.spawn(format!("votes for {}", peer.id.0), move || run(&speaker, &peer))
+    let worker = context.clone();
+    context.threads.spawn(format!("votes for {}", peer.id.0), move || run(&worker, &peer))
 }
 
 fn run(context: &Arc<ElectionContext>, peer: &Arc<Peer>) {
@@ -58,7 +58,7 @@ fn connect_to(context: &Arc<ElectionContext>, peer: &Arc<Peer>, addresses: &[Hos
                 debug!("Election handshake with server {} failed: {error}", peer.id.0);
             }
         }
-        Err(Unreachable::Unwanted) => {}
+        Err(Unreachable::Cancelled) => {}
         Err(error) => {
             if context.log_limiter.is_news("unreachable", peer.id.0) {
                 let names: Vec<String> = addresses.iter().map(ToString::to_string).collect();

@@ -58,8 +58,9 @@ fn read_in_reactor(
     reactor: &dyn Reactor,
     inbound: Inbound<Reader>,
 ) -> Result<Inbound<Reader>, String> {
-    let (its_hub, its_learner) = (context.clone(), learner.clone());
-    let emit = move |inbound: &mut _| deliver(&its_hub, &its_learner, inbound, &mut None);
+    let (reactor_context, reactor_learner) = (context.clone(), learner.clone());
+    let emit =
+        move |inbound: &mut _| deliver(&reactor_context, &reactor_learner, inbound, &mut None);
     register(reactor, inbound, CLOSED, emit).wait_with_timeout(
         context.settings.read_timeout,
         || {

@@ -16,7 +16,7 @@ use zab::wire::{HostPort, InitialMessage, Notification, put_election_frame};
 pub const TIMEOUT: Duration = Duration::from_secs(60);
 
 /// A loopback address with a free port.
-pub fn place() -> HostPort {
+pub fn endpoint() -> HostPort {
     HostPort { host: "127.0.0.1".to_owned(), port: free_port().unwrap() }
 }
 
@@ -47,7 +47,8 @@ pub fn start_with(
     slots: &BTreeMap<i64, HostPort>,
     adjust: impl FnOnce(&mut ElectionSettings),
 ) -> (ElectionPort, Receiver<ElectionEvent>) {
-    let members = slots.iter().map(|(id, place)| (ServerId(*id), vec![place.clone()])).collect();
+    let members =
+        slots.iter().map(|(id, endpoint)| (ServerId(*id), vec![endpoint.clone()])).collect();
     let mut settings = ElectionSettings::new(ServerId(me), vec![slots[&me].clone()], members);
     adjust(&mut settings);
     let (callback, events) = events();
@@ -76,9 +77,9 @@ pub fn framed(notification: &Notification) -> Vec<u8> {
     frame
 }
 
-pub fn initial_message(server: i64, place: &HostPort) -> Vec<u8> {
+pub fn initial_message(server: i64, endpoint: &HostPort) -> Vec<u8> {
     let mut bytes = Vec::new();
-    let message = InitialMessage { server: ServerId(server), addresses: vec![place.clone()] };
+    let message = InitialMessage { server: ServerId(server), addresses: vec![endpoint.clone()] };
     message.encode(false, &mut bytes);
     bytes
 }
@@ -100,29 +101,29 @@ pub fn wait_for_link(events: &Receiver<ElectionEvent>, to: i64) {
     });
 }
 
-pub fn listen(place: &HostPort) -> TcpListener {
-    let listener = TcpListener::bind(loopback(place.port)).unwrap();
+pub fn listen(endpoint: &HostPort) -> TcpListener {
+    let listener = TcpListener::bind(loopback(endpoint.port)).unwrap();
     // For `accept`, too.
     socket2::SockRef::from(&listener).set_read_timeout(Some(TIMEOUT)).unwrap();
     listener
 }
 
-/// A connection to `place`, tried until somebody listens there.
-pub fn connect(place: &HostPort) -> TcpStream {
+/// A connection to `endpoint`, tried until somebody listens there.
+pub fn connect(endpoint: &HostPort) -> TcpStream {
     let socket = loop {
-        match TcpStream::connect(loopback(place.port)) {
+        match TcpStream::connect(loopback(endpoint.port)) {
             Ok(socket) => break socket,
             Err(_) => std::thread::sleep(Duration::from_millis(5)),
         }
     };
-    patient(socket)
+    with_timeouts(socket)
 }
 
 pub fn accept(listener: &TcpListener) -> TcpStream {
-    patient(listener.accept().unwrap().0)
+    with_timeouts(listener.accept().unwrap().0)
 }
 
-fn patient(socket: TcpStream) -> TcpStream {
+fn with_timeouts(socket: TcpStream) -> TcpStream {
     socket.set_read_timeout(Some(TIMEOUT)).unwrap();
     socket
 }

@@ -12,11 +12,11 @@ use zab::wire::HostPort;
 use crate::common::*;
 
 fn three() -> BTreeMap<i64, HostPort> {
-    (1..4).map(|id| (id, place())).collect()
+    (1..4).map(|id| (id, endpoint())).collect()
 }
 
 #[test]
-fn everybody_hears_everybody() {
+fn all_servers_exchange_votes() {
     let slots = three();
     let ports: Vec<_> = (1..4).map(|id| (id, start(id, &slots))).collect();
     for (me, (port, _)) in &ports {
@@ -37,7 +37,7 @@ fn everybody_hears_everybody() {
 }
 
 #[test]
-fn the_bigger_id_calls_and_the_smaller_one_only_knocks() {
+fn the_higher_id_connects_and_the_lower_requests_a_callback() {
     let slots = three();
     let (one, three) = (listen(&slots[&1]), listen(&slots[&3]));
     let (port, events) = start(2, &slots);
@@ -48,9 +48,9 @@ fn the_bigger_id_calls_and_the_smaller_one_only_knocks() {
     expect(&to_one, &framed(&vote(10)));
 
     port.notify(ServerId(3), vote(11));
-    let knock = accept(&three);
-    expect(&knock, &initial_message(2, &slots[&2]));
-    expect_end(&knock);
+    let callback_request = accept(&three);
+    expect(&callback_request, &initial_message(2, &slots[&2]));
+    expect_end(&callback_request);
     let from_three = connect(&slots[&2]);
     say(&from_three, &initial_message(3, &slots[&3]));
     expect(&from_three, &framed(&vote(11)));
@@ -59,13 +59,13 @@ fn the_bigger_id_calls_and_the_smaller_one_only_knocks() {
 }
 
 #[test]
-fn a_server_that_knocks_is_called_back() {
+fn a_callback_request_is_answered() {
     let slots = three();
     let (port, events) = start(2, &slots);
     let one = listen(&slots[&1]);
-    let knock = connect(&slots[&2]);
-    say(&knock, &initial_message(1, &slots[&1]));
-    expect_end(&knock);
+    let callback_request = connect(&slots[&2]);
+    say(&callback_request, &initial_message(1, &slots[&1]));
+    expect_end(&callback_request);
     let call = accept(&one);
     expect(&call, &initial_message(2, &slots[&2]));
     wait_for_link(&events, 1);
@@ -74,7 +74,7 @@ fn a_server_that_knocks_is_called_back() {
 }
 
 #[test]
-fn only_the_newest_word_waits_and_the_last_one_is_repeated() {
+fn only_the_newest_vote_is_queued_and_the_last_is_resent() {
     let slots = three();
     let (port, events) = start(2, &slots);
     (0..50).for_each(|round| port.notify(ServerId(3), vote(round)));
@@ -111,7 +111,7 @@ fn a_server_that_dies_is_reported_and_found_again() {
 
 /// Otherwise the others would reconnect to a stopping server and wait for its vote.
 #[test]
-fn whoever_sees_a_connection_end_finds_the_port_closed() {
+fn stop_closes_the_listener_before_the_connections() {
     for _ in 0..50 {
         let slots = three();
         let (port, events) = start(2, &slots);
@@ -127,7 +127,7 @@ fn whoever_sees_a_connection_end_finds_the_port_closed() {
 }
 
 #[test]
-fn a_port_that_is_taken_is_tried_so_often_and_then_reported() {
+fn a_port_in_use_is_retried_and_then_reported() {
     let slots = three();
     let owner = listen(&slots[&2]);
     let (_port, events) = start_with(2, &slots, |settings| settings.bind_attempts = 2);
@@ -142,7 +142,7 @@ fn a_port_that_is_taken_is_tried_so_often_and_then_reported() {
 
 /// With several addresses (`multiAddress.enabled`), one that cannot be bound is not fatal.
 #[test]
-fn a_port_that_fails_is_no_matter_while_there_is_another() {
+fn one_bound_address_is_enough() {
     let slots = three();
     let (_port, events) = start_with(2, &slots, |settings| {
         settings.bind_attempts = 1;
@@ -170,7 +170,7 @@ fn zk3756_a_server_that_does_not_answer_delays_no_vote() {
     let silent_at = silent.local_addr().unwrap().as_socket().unwrap();
     let _only_one = TcpStream::connect(silent_at).unwrap();
 
-    let mut slots: BTreeMap<_, _> = (1..5).map(|id| (id, place())).collect();
+    let mut slots: BTreeMap<_, _> = (1..5).map(|id| (id, endpoint())).collect();
     slots.insert(1, HostPort { host: "no-such-host.invalid".to_owned(), port: 1 });
     slots.insert(2, HostPort { host: "127.0.0.1".to_owned(), port: silent_at.port() });
     let three = listen(&slots[&3]);
@@ -192,7 +192,7 @@ fn zk3756_a_server_that_does_not_answer_delays_no_vote() {
 fn a_member_that_connects_at_once_is_a_member() {
     // Many members widen the race window.
     let last = 200;
-    let slots: BTreeMap<i64, HostPort> = (1..=last).map(|id| (id, place())).collect();
+    let slots: BTreeMap<i64, HostPort> = (1..=last).map(|id| (id, endpoint())).collect();
     let (own, its) = (slots[&1].clone(), slots[&last].clone());
     let early = std::thread::spawn(move || {
         let socket = loop {

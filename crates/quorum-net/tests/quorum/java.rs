@@ -29,8 +29,8 @@ fn start_java(
         .data_dir(data.path())
         .config("initLimit", 30)
         .config("syncLimit", 30);
-    for (id, place) in quorum {
-        let line = format!("{place}:{}", election[id].port);
+    for (id, endpoint) in quorum {
+        let line = format!("{endpoint}:{}", election[id].port);
         options = options.config(&format!("server.{id}"), line);
     }
     Ok((options.start(ServerKind::Java)?, data))
@@ -56,7 +56,7 @@ impl HistorySource for Nothing {
 
 #[test]
 fn java_votes_with_us_and_follows_us() {
-    let [quorum, election] = [(); 2].map(|()| (1..4).map(|id| (id, place())).collect());
+    let [quorum, election] = [(); 2].map(|()| (1..4).map(|id| (id, endpoint())).collect());
     let (_java, _data) = match start_java(2, &quorum, &election) {
         Ok(java) => java,
         Err(missing @ Error::PeerMissing { .. }) => {

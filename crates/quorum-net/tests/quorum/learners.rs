@@ -77,30 +77,30 @@ impl HistorySink for Sink {
     }
 }
 
-fn lead(place: &HostPort) -> (LearnerPort, Receiver<LearnerEvent>) {
-    lead_with(place, None)
+fn lead(endpoint: &HostPort) -> (LearnerPort, Receiver<LearnerEvent>) {
+    lead_with(endpoint, None)
 }
 
 pub fn lead_with(
-    place: &HostPort,
+    endpoint: &HostPort,
     sasl: Option<QuorumSasl>,
 ) -> (LearnerPort, Receiver<LearnerEvent>) {
-    let mut settings = LearnerPortSettings::new(vec![place.clone()]);
+    let mut settings = LearnerPortSettings::new(vec![endpoint.clone()]);
     settings.waiting_max_bytes = 20 << 20;
     settings.sasl = sasl.map(Arc::new);
     let (callback, events) = events();
     (LearnerPort::start(settings, Arc::new(History), callback).unwrap(), events)
 }
 
-fn follow(place: &HostPort) -> (LeaderLink, Receiver<LeaderEvent>) {
-    follow_with(place, None)
+fn follow(endpoint: &HostPort) -> (LeaderLink, Receiver<LeaderEvent>) {
+    follow_with(endpoint, None)
 }
 
 pub fn follow_with(
-    place: &HostPort,
+    endpoint: &HostPort,
     sasl: Option<QuorumSasl>,
 ) -> (LeaderLink, Receiver<LeaderEvent>) {
-    let mut settings = LeaderLinkSettings::new(vec![place.clone()]);
+    let mut settings = LeaderLinkSettings::new(vec![endpoint.clone()]);
     settings.attempts = u32::MAX;
     settings.connect_timeout = TIMEOUT;
     settings.sasl = sasl.map(Arc::new);
@@ -130,9 +130,9 @@ pub fn commit(counter: u32) -> FromLeader {
 #[test]
 fn thousands_of_packets_arrive_in_order_both_ways() {
     const COUNT: u32 = 20_000;
-    let place = place();
-    let (follower, from_leader) = follow(&place);
-    let (leader, from_learners) = lead(&place);
+    let endpoint = endpoint();
+    let (follower, from_leader) = follow(&endpoint);
+    let (leader, from_learners) = lead(&endpoint);
     let learner = connected(&from_learners);
     let proposal = |counter| FromLeader::Proposal(txn(counter, b"data"));
     for counter in 0..COUNT {
@@ -161,9 +161,9 @@ fn thousands_of_packets_arrive_in_order_both_ways() {
 
 #[test]
 fn a_snapshot_and_old_entries_come_between_packets() {
-    let place = place();
-    let (leader, from_learners) = lead(&place);
-    let (_follower, from_leader) = follow(&place);
+    let endpoint = endpoint();
+    let (leader, from_learners) = lead(&endpoint);
+    let (_follower, from_leader) = follow(&endpoint);
     let learner = connected(&from_learners);
     let (after, upto) = (Zxid::new(1, 5), Zxid::new(1, 8));
     let items = vec![
@@ -174,30 +174,31 @@ fn a_snapshot_and_old_entries_come_between_packets() {
     ];
     leader.send(learner, items);
 
-    let mut heard = Vec::new();
+    let mut received_events = Vec::new();
     wait_for(&from_leader, |event| {
         match event {
             LeaderEvent::Packets(packets) => {
-                heard.extend(packets.iter().map(|packet| format!("{:?}", packet.to_packet().kind)));
+                received_events
+                    .extend(packets.iter().map(|packet| format!("{:?}", packet.to_packet().kind)));
             }
-            LeaderEvent::SnapshotReceived => heard.push("the snapshot".to_owned()),
+            LeaderEvent::SnapshotReceived => received_events.push("the snapshot".to_owned()),
             LeaderEvent::Connected(_) | LeaderEvent::Progress => {}
             LeaderEvent::Disconnected(why) => panic!("{why}"),
         }
-        (heard.last().is_some_and(|last| last == "UpToDate")).then_some(())
+        (received_events.last().is_some_and(|last| last == "UpToDate")).then_some(())
     });
     let entry = "Proposal Commit";
     assert_eq!(
-        heard.join(" "),
+        received_events.join(" "),
         format!("Commit Snap the snapshot {entry} {entry} {entry} UpToDate")
     );
 }
 
 #[test]
 fn a_history_that_fails_ends_the_connection_with_its_reason() {
-    let place = place();
-    let (leader, from_learners) = lead(&place);
-    let (_follower, from_leader) = follow(&place);
+    let endpoint = endpoint();
+    let (leader, from_learners) = lead(&endpoint);
+    let (_follower, from_leader) = follow(&endpoint);
     let learner = connected(&from_learners);
     leader.send(learner, vec![Item::Snapshot { zxid: Zxid::new(1, 6) }]);
     assert!(disconnected(&from_learners, learner).starts_with("there is no snapshot"));
@@ -205,12 +206,12 @@ fn a_history_that_fails_ends_the_connection_with_its_reason() {
 }
 
 #[test]
-fn a_learner_that_reads_nothing_is_given_up_and_harms_no_other() {
-    let place = place();
-    let (leader, from_learners) = lead(&place);
-    let lazy = connect(&place);
+fn a_stalled_learner_is_disconnected_without_affecting_others() {
+    let endpoint = endpoint();
+    let (leader, from_learners) = lead(&endpoint);
+    let lazy = connect(&endpoint);
     let learner = connected(&from_learners);
-    let (_follower, from_leader) = follow(&place);
+    let (_follower, from_leader) = follow(&endpoint);
     let good = connected(&from_learners);
     let proposal = FromLeader::Proposal(txn(1, &vec![0; 1 << 20]));
     let why = loop {
@@ -232,10 +233,10 @@ fn a_learner_that_reads_nothing_is_given_up_and_harms_no_other() {
 }
 
 #[test]
-fn whoever_speaks_nonsense_is_hung_up_on() {
-    let place = place();
-    let (_leader, from_learners) = lead(&place);
-    let socket = connect(&place);
+fn an_invalid_packet_closes_the_connection() {
+    let endpoint = endpoint();
+    let (_leader, from_learners) = lead(&endpoint);
+    let socket = connect(&endpoint);
     let learner = connected(&from_learners);
     let info = LearnerInfo {
         server: Some(ServerId(1)),
@@ -259,26 +260,26 @@ fn whoever_speaks_nonsense_is_hung_up_on() {
 
 #[test]
 fn both_sides_notice_when_the_other_is_gone() {
-    let place = place();
-    let (leader, from_learners) = lead(&place);
-    let (follower, from_leader) = follow(&place);
+    let endpoint = endpoint();
+    let (leader, from_learners) = lead(&endpoint);
+    let (follower, from_leader) = follow(&endpoint);
     let learner = connected(&from_learners);
     follower.stop();
     disconnected(&from_learners, learner);
     assert!(!from_leader.try_iter().any(|event| matches!(event, LeaderEvent::Disconnected(_))));
 
-    let (_follower, from_leader) = follow(&place);
+    let (_follower, from_leader) = follow(&endpoint);
     let learner = connected(&from_learners);
     leader.close(learner);
     assert_eq!(disconnected(&from_learners, learner), "this server closed it");
     wait_for(&from_leader, |event| matches!(event, LeaderEvent::Disconnected(_)).then_some(()));
     leader.stop();
-    assert!(TcpStream::connect((place.host.as_str(), place.port)).is_err());
+    assert!(TcpStream::connect((endpoint.host.as_str(), endpoint.port)).is_err());
 }
 
 #[test]
 fn a_leader_that_does_not_listen_is_reported() {
-    let mut settings = LeaderLinkSettings::new(vec![place()]);
+    let mut settings = LeaderLinkSettings::new(vec![endpoint()]);
     settings.attempts = 2;
     let (callback, events) = events();
     let _link = LeaderLink::connect(settings, Arc::new(Sink), callback).unwrap();
@@ -291,9 +292,9 @@ fn a_leader_that_does_not_listen_is_reported() {
 
 #[test]
 fn half_a_snapshot_is_no_snapshot() {
-    let place = place();
-    let listener = listen(&place);
-    let (_follower, from_leader) = follow(&place);
+    let endpoint = endpoint();
+    let listener = listen(&endpoint);
+    let (_follower, from_leader) = follow(&endpoint);
     let leader = accept(&listener);
     let mut bytes = Vec::new();
     FromLeader::Snap { zxid: Zxid::new(1, 5) }.to_packet().encode(&mut bytes);
@@ -307,9 +308,9 @@ fn half_a_snapshot_is_no_snapshot() {
 }
 
 #[test]
-fn a_link_can_be_stopped_by_what_it_tells() {
-    let place = place();
-    let listener = listen(&place);
+fn a_link_can_be_stopped_from_its_callback() {
+    let endpoint = endpoint();
+    let listener = listen(&endpoint);
     let link = Arc::new(OnceLock::<LeaderLink>::new());
     let (told, events) = events::<&str>();
     let own = link.clone();
@@ -321,7 +322,7 @@ fn a_link_can_be_stopped_by_what_it_tells() {
             told("too late");
         }
     });
-    let settings = LeaderLinkSettings::new(vec![place]);
+    let settings = LeaderLinkSettings::new(vec![endpoint]);
     link.set(LeaderLink::connect(settings, Arc::new(Sink), callback).unwrap()).unwrap();
     let leader = accept(&listener);
     let mut bytes = Vec::new();

@@ -57,9 +57,9 @@ struct Following {
 }
 
 fn following() -> Following {
-    let place = place();
-    let listener = listen(&place);
-    let (mut settings, halves) = (LeaderLinkSettings::new(vec![place]), reactor());
+    let endpoint = endpoint();
+    let listener = listen(&endpoint);
+    let (mut settings, halves) = (LeaderLinkSettings::new(vec![endpoint]), reactor());
     settings.reactor = halves.0;
     let (callback, events) = events();
     let link = LeaderLink::connect(settings, Arc::new(Sink), callback).unwrap();
@@ -96,12 +96,12 @@ struct Leading {
 }
 
 fn leading(read_timeout: Duration) -> Leading {
-    let place = place();
-    let (mut settings, halves) = (LearnerPortSettings::new(vec![place.clone()]), reactor());
+    let endpoint = endpoint();
+    let (mut settings, halves) = (LearnerPortSettings::new(vec![endpoint.clone()]), reactor());
     (settings.reactor, settings.read_timeout) = (halves.0, read_timeout);
     let (callback, events) = events();
     let _port = LearnerPort::start(settings, Arc::new(History), callback).unwrap();
-    let socket = connect(&place);
+    let socket = connect(&endpoint);
     say(&socket, &bytes(&ack(1).to_packet()));
     let learner = (connected(&events), socket);
     assert_eq!(from_learner(&events), [ack(1)]);
@@ -117,7 +117,7 @@ fn from_learner(events: &Receiver<LearnerEvent>) -> Vec<FromLearner> {
 }
 
 #[test]
-fn the_borrower_never_waits_and_is_told_what_is_left() {
+fn reactor_reads_never_block_and_report_what_is_left() {
     let Following { link: _link, events, leader, mut half } = following();
     assert_eq!(half.read(), ReadStatus::WouldBlock);
     say(&leader, &bytes(&commit(3).to_packet()));
@@ -140,7 +140,7 @@ fn the_borrower_never_waits_and_is_told_what_is_left() {
 }
 
 #[test]
-fn a_loan_that_is_dropped_in_the_middle_of_a_packet_loses_nothing() {
+fn a_read_half_dropped_within_a_packet_loses_nothing() {
     let Following { link: _link, events, leader, mut half } = following();
     let packet = bytes(&commit(3).to_packet());
     say(&leader, &packet[..7]);
@@ -180,7 +180,7 @@ fn the_end_comes_behind_the_last_packet_and_has_its_reason() {
 }
 
 #[test]
-fn stopping_ends_the_loan() {
+fn stopping_closes_the_read_half() {
     let Following { link, events, leader, mut half } = following();
     std::thread::scope(|scope| {
         scope.spawn(|| link.stop());
@@ -191,7 +191,7 @@ fn stopping_ends_the_loan() {
 }
 
 #[test]
-fn a_silent_learner_is_given_up_while_it_is_lent() {
+fn the_read_timeout_applies_while_the_reactor_reads() {
     let Leading { _port, events, learner: (id, learner), mut half } =
         leading(Duration::from_secs(2));
     expect_end(&learner);
@@ -231,7 +231,7 @@ fn read_until(half: &mut ReadHalf, mut is_done: impl FnMut() -> bool) {
 #[test]
 fn tls_connections_are_read_by_the_reactor_and_survive_a_full_socket() {
     let Some(keys) = Keys::for_test("quorum TLS in a reactor") else { return };
-    let address = place();
+    let address = endpoint();
     let (mut settings, leader_reactor) =
         (LearnerPortSettings::new(vec![address.clone()]), reactor());
     (settings.reactor, settings.tls) = (leader_reactor.0, quorum_tls(&keys));

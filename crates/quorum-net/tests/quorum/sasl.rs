@@ -27,7 +27,7 @@ fn sasl(is_required: bool, password: Option<&str>) -> QuorumSasl {
 /// Votes go both ways between two servers.
 #[track_caller]
 fn vote_with_each_other(first: QuorumSasl, second: QuorumSasl) {
-    let slots: BTreeMap<i64, _> = (1..=2).map(|id| (id, place())).collect();
+    let slots: BTreeMap<i64, _> = (1..=2).map(|id| (id, endpoint())).collect();
     let (one, from_two) = start_with(1, &slots, |one| one.sasl = Some(Arc::new(first)));
     let (two, from_one) = start_with(2, &slots, |two| two.sasl = Some(Arc::new(second)));
     one.notify(ServerId(2), vote(7));
@@ -37,32 +37,32 @@ fn vote_with_each_other(first: QuorumSasl, second: QuorumSasl) {
 }
 
 #[test]
-fn who_logs_in_can_vote() {
+fn authenticated_servers_exchange_votes() {
     vote_with_each_other(sasl(true, Some("secret")), sasl(true, Some("secret")));
 }
 
 #[test]
-fn nobody_has_to_log_in_during_the_change() {
+fn authentication_is_optional_during_a_rolling_upgrade() {
     vote_with_each_other(sasl(false, None), sasl(false, Some("secret")));
     vote_with_each_other(sasl(false, Some("secret")), sasl(false, None));
 }
 
 #[test]
-fn who_does_not_log_in_is_turned_away() {
-    let slots: BTreeMap<i64, _> = (1..=2).map(|id| (id, place())).collect();
+fn unauthenticated_servers_are_rejected() {
+    let slots: BTreeMap<i64, _> = (1..=2).map(|id| (id, endpoint())).collect();
     let required = sasl(true, Some("secret"));
     let (_one, _events) = start_with(1, &slots, |one| one.sasl = Some(Arc::new(required.clone())));
-    let stranger = connect(&slots[&1]);
-    say(&stranger, &initial_message(2, &slots[&2]));
-    say(&stranger, &framed(&vote(7)));
-    expect_end(&stranger);
+    let unknown_peer = connect(&slots[&1]);
+    say(&unknown_peer, &initial_message(2, &slots[&2]));
+    say(&unknown_peer, &framed(&vote(7)));
+    expect_end(&unknown_peer);
 
-    let place = place();
-    let (_leader, from_learners) = lead_with(&place, Some(required));
-    let stranger = connect(&place);
-    say(&stranger, &[0; 40]);
-    expect_end(&stranger);
-    let (_link, from_leader) = follow_with(&place, Some(sasl(true, Some("other"))));
+    let endpoint = endpoint();
+    let (_leader, from_learners) = lead_with(&endpoint, Some(required));
+    let unknown_peer = connect(&endpoint);
+    say(&unknown_peer, &[0; 40]);
+    expect_end(&unknown_peer);
+    let (_link, from_leader) = follow_with(&endpoint, Some(sasl(true, Some("other"))));
     let why = wait_for(&from_leader, |event| match event {
         LeaderEvent::Disconnected(why) => Some(why),
         _ => None,
@@ -73,11 +73,11 @@ fn who_does_not_log_in_is_turned_away() {
 
 /// Covers a learner that authenticates, and one whose first bytes are only peeked at.
 #[test]
-fn packets_follow_a_login_or_none() {
+fn packets_flow_with_and_without_authentication() {
     for (is_required, password) in [(true, Some("secret")), (false, None)] {
-        let place = place();
-        let (leader, from_learners) = lead_with(&place, Some(sasl(is_required, None)));
-        let (link, from_leader) = follow_with(&place, Some(sasl(is_required, password)));
+        let endpoint = endpoint();
+        let (leader, from_learners) = lead_with(&endpoint, Some(sasl(is_required, None)));
+        let (link, from_leader) = follow_with(&endpoint, Some(sasl(is_required, password)));
         link.send(vec![FromLearner::Ack { zxid: Zxid::new(1, 1) }]);
         let learner = connected(&from_learners);
         leader.send(learner, vec![Item::Say(commit(1))]);

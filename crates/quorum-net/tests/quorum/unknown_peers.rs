@@ -9,7 +9,7 @@ use zab::wire::{ANONYMOUS_OBSERVER, HostPort};
 use crate::common::*;
 
 fn members() -> BTreeMap<i64, HostPort> {
-    (1..4).map(|id| (id, place())).collect()
+    (1..4).map(|id| (id, endpoint())).collect()
 }
 
 /// Server 2 with a connection from server 3, which must survive `harm`.
@@ -27,7 +27,7 @@ fn check(harm: impl FnOnce(&BTreeMap<i64, HostPort>)) {
 }
 
 #[test]
-fn garbage_is_hung_up_on() {
+fn garbage_closes_its_election_connection() {
     check(|slots| {
         let mut long = initial_message(3, &slots[&3]);
         long[16..20].copy_from_slice(&2049_i32.to_be_bytes());
@@ -44,10 +44,10 @@ fn garbage_is_hung_up_on() {
 }
 
 #[test]
-fn a_second_server_with_the_own_id_is_turned_away() {
+fn a_server_with_the_same_id_is_rejected() {
     check(|slots| {
         let socket = connect(&slots[&2]);
-        say(&socket, &initial_message(2, &place()));
+        say(&socket, &initial_message(2, &endpoint()));
         expect_end(&socket);
     });
 }
@@ -77,7 +77,7 @@ fn a_frame_that_is_too_long_ends_its_connection_only() {
 fn servers_that_want_to_join_are_answered() {
     let slots = members();
     let (port, events) = start(2, &slots);
-    let (seven, zero) = (place(), place());
+    let (seven, zero) = (endpoint(), endpoint());
     let bigger = connect(&slots[&2]);
     say(&bigger, &initial_message(7, &seven));
     wait_for_link(&events, 7);
@@ -92,7 +92,7 @@ fn servers_that_want_to_join_are_answered() {
     wait_for_link(&events, 0);
 
     let anonymous = connect(&slots[&2]);
-    say(&anonymous, &initial_message(ANONYMOUS_OBSERVER.0, &place()));
+    say(&anonymous, &initial_message(ANONYMOUS_OBSERVER.0, &endpoint()));
     wait_for_link(&events, -1);
     port.notify(ServerId(-1), vote(9));
     expect(&anonymous, &framed(&vote(9)));
@@ -103,6 +103,6 @@ fn servers_that_want_to_join_can_be_refused() {
     let slots = members();
     let (_port, _events) = start_with(2, &slots, |settings| settings.accepts_non_members = false);
     let socket = connect(&slots[&2]);
-    say(&socket, &initial_message(7, &place()));
+    say(&socket, &initial_message(7, &endpoint()));
     expect_end(&socket);
 }

@@ -127,7 +127,7 @@ async fn run(admin: Arc<Admin>, caller: Caller, name: &str, request: Request) ->
             run_handler(admin, name, handler, query(&request)).await
         }
         Action::Snapshot if !is_post => snapshot(admin, name, query(&request)).await,
-        Action::Restore if is_post => restored(admin, name, request.into_body()).await,
+        Action::Restore if is_post => run_restore(admin, name, request.into_body()).await,
         _ => {
             let method = if is_post { "GET" } else { "POST" };
             let text = format!("this command requires {method}");
@@ -211,8 +211,8 @@ async fn snapshot(admin: Arc<Admin>, name: &str, query: BTreeMap<String, String>
     }
     let is_streaming =
         query.get("streaming").is_none_or(|value| value.eq_ignore_ascii_case("true"));
-    let taker = admin.clone();
-    let written = spawn_blocking(move || take(&taker.server)).await;
+    let worker = admin.clone();
+    let written = spawn_blocking(move || take_and_open(&worker.server)).await;
     match written.unwrap_or_else(|error| Err(error.to_string())) {
         Ok((written, file, length_bytes)) => {
             let headers = [
@@ -236,7 +236,7 @@ async fn snapshot(admin: Arc<Admin>, name: &str, query: BTreeMap<String, String>
 }
 
 /// Takes a snapshot and opens it, so that a purge cannot interrupt the download.
-fn take(server: &ServerHandle) -> Result<(SnapshotFile, File, u64), String> {
+fn take_and_open(server: &ServerHandle) -> Result<(SnapshotFile, File, u64), String> {
     let written = server.take_snapshot()?;
     let opened = File::open(&written.path).and_then(|file| {
         let length_bytes = file.metadata()?.len();
@@ -247,7 +247,7 @@ fn take(server: &ServerHandle) -> Result<(SnapshotFile, File, u64), String> {
     Ok((written, file, length_bytes))
 }
 
-async fn restored(admin: Arc<Admin>, name: &str, body: Body) -> Response {
+async fn run_restore(admin: Arc<Admin>, name: &str, body: Body) -> Response {
     let metrics = admin.server.metrics();
     let is_enabled = admin.server.config().admin.restore_enabled;
     if let Err(refusal) = check_enabled(&admin, name, is_enabled) {

@@ -68,7 +68,7 @@ fn read_member(server: &ServerHandle, readings: &mut Readings) {
     let mut put = |name, value: i64| readings.push((name, Reading::Gauge(Number::Whole(value))));
     put("quorum_size", voters.len() as i64);
     put("data_repairs", server.stats().data_repairs.load(Relaxed) as i64);
-    put("data_needs_repair", i64::from(!member.vouches));
+    put("data_needs_repair", i64::from(!member.is_trusted));
     let Some(learners) = member.learners else { return };
     let count = |is_counted: &dyn Fn(&LearnerView) -> bool| {
         learners.iter().filter(|learner| is_counted(learner)).count() as i64

@@ -32,7 +32,7 @@ const COMMANDS_MAX: usize = 4;
 /// The idle timeout of a command thread.
 const COMMAND_THREAD_IDLE: Duration = Duration::from_secs(5);
 /// The backoff after `accept` fails, usually for lack of file descriptors.
-const ACCEPT_AGAIN: Duration = Duration::from_millis(100);
+const ACCEPT_BACKOFF: Duration = Duration::from_millis(100);
 
 /// The HTTP listeners of a server. Dropping it closes them.
 #[derive(Debug, Default)]
@@ -133,7 +133,7 @@ async fn accept(listener: TcpListener, endpoint: Endpoint) {
             }
             Err(error) => {
                 debug!("AdminServer cannot accept a connection: {error}");
-                tokio::time::sleep(ACCEPT_AGAIN).await;
+                tokio::time::sleep(ACCEPT_BACKOFF).await;
             }
         }
     }

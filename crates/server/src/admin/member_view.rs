@@ -10,7 +10,7 @@ pub(crate) struct MemberView {
     pub(crate) state: ServerState,
     pub(crate) zab_state: ZabState,
     /// Whether its data is trusted, so that it may vote.
-    pub(crate) vouches: bool,
+    pub(crate) is_trusted: bool,
     /// The current leader, which may be this server.
     pub(crate) leader: Option<ServerId>,
     /// `None` unless this server is the leader or an observer master.
@@ -47,7 +47,7 @@ impl ServerHandle {
                 learners: of_leader.or_else(of_follower),
                 state: member.state(),
                 zab_state: member.zab_state(),
-                vouches: member.vouches(),
+                is_trusted: member.vouches(),
                 leader: match &leading {
                     Some(_) => me,
                     None => member.learner().map(|(_, leader)| leader),

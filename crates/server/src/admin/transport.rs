@@ -10,7 +10,7 @@ use tokio::time::timeout;
 use tokio_rustls::TlsAcceptor;
 
 /// The timeout of a TLS handshake.
-const HANDSHAKE_MAX: Duration = Duration::from_secs(10);
+const HANDSHAKE_TIMEOUT: Duration = Duration::from_secs(10);
 /// The first byte of a TLS connection.
 const TLS_HANDSHAKE: u8 = 0x16;
 
@@ -51,7 +51,7 @@ impl Transport {
             Transport::Secure(acceptor) => secure(acceptor, socket).await,
             Transport::Either(acceptor) => {
                 let mut first = [0];
-                timeout(HANDSHAKE_MAX, socket.peek(&mut first)).await??;
+                timeout(HANDSHAKE_TIMEOUT, socket.peek(&mut first)).await??;
                 if first == [TLS_HANDSHAKE] {
                     return secure(acceptor, socket).await;
                 }
@@ -62,7 +62,7 @@ impl Transport {
 }
 
 async fn secure(acceptor: &TlsAcceptor, socket: TcpStream) -> io::Result<HttpConn> {
-    let stream = timeout(HANDSHAKE_MAX, acceptor.accept(socket)).await??;
+    let stream = timeout(HANDSHAKE_TIMEOUT, acceptor.accept(socket)).await??;
     let certificates = stream.get_ref().1.peer_certificates().unwrap_or_default().to_vec();
     Ok(HttpConn { stream: Box::new(stream), is_secure: true, certificates })
 }

@@ -37,7 +37,7 @@ impl IoThread<'_> {
         if wanted.port == present.port() {
             // The old listener must release the port first.
             let kind = self.acceptors[at].kind;
-            self.acceptors[at].listener = match unused() {
+            self.acceptors[at].listener = match placeholder_listener() {
                 Ok(listener) => listener,
                 Err(error) => {
                     return error!(
@@ -93,7 +93,7 @@ impl IoThread<'_> {
                     acceptor.retry_ms = None;
                     return;
                 }
-                Err(error) if is_of_the_client(&error) => {}
+                Err(error) if is_connection_error(&error) => {}
                 Err(error) => {
                     acceptor.retry_ms = Some(now_ms + RETRY_MS);
                     self.warn_rate_limited(at, &format!("Error accepting new connection: {error}"));
@@ -119,7 +119,7 @@ impl IoThread<'_> {
         let io = acceptor.next_io % self.clients.inboxes.len();
         acceptor.next_io = io + 1;
         let kind = acceptor.kind;
-        if !self.may_begin(kind, address) {
+        if !self.may_start_handshake(kind, address) {
             net::reset_on_close(&socket);
             self.clients.connections.leave(address.ip().to_canonical());
             return;
@@ -132,7 +132,7 @@ impl IoThread<'_> {
     }
 
     /// Whether a connection may start its TLS handshake. Plaintext connections always pass.
-    fn may_begin(&self, kind: ListenerKind, address: SocketAddr) -> bool {
+    fn may_start_handshake(&self, kind: ListenerKind, address: SocketAddr) -> bool {
         let (shared, clients) = (self.shared, self.clients);
         let Some(tls) = clients.tls.as_ref().filter(|_| kind != ListenerKind::Plain) else {
             if has_netty(&shared.config) {
@@ -149,13 +149,13 @@ impl IoThread<'_> {
             net::log_refused_handshake("client port", address, reason);
             return false;
         }
-        let may_begin = tls.begin();
-        if !may_begin {
+        let may_start_handshake = tls.begin();
+        if !may_start_handshake {
             shared.metrics.count(Counter::TlsHandshakeExceeded, 1);
             let reason = "too many concurrent handshakes (netty.server.outstandingHandshake.limit)";
             net::log_refused_handshake("client port", address, reason);
         }
-        may_begin
+        may_start_handshake
     }
 
     /// Logs at most once a second, so that a connection flood does not flood the log.
@@ -170,12 +170,12 @@ impl IoThread<'_> {
 }
 
 /// A placeholder for a listener that has to be closed.
-fn unused() -> io::Result<TcpListener> {
+fn placeholder_listener() -> io::Result<TcpListener> {
     TcpListener::bind(SocketAddr::from((Ipv4Addr::LOCALHOST, 0)))
 }
 
 /// Whether the error concerns one connection rather than the listener.
-fn is_of_the_client(error: &io::Error) -> bool {
+fn is_connection_error(error: &io::Error) -> bool {
     matches!(
         error.kind(),
         ErrorKind::ConnectionAborted | ErrorKind::ConnectionReset | ErrorKind::Interrupted

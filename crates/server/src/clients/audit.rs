@@ -31,12 +31,12 @@ struct Trail {
     ip: IpAddr,
     /// The value of `Audit::disconnects` when the trail was created.
     disconnects: u32,
-    asked: VecDeque<Asked>,
+    asked: VecDeque<PendingRequest>,
 }
 
 /// The audit fields of a request that awaits its reply.
 #[derive(Debug)]
-struct Asked {
+struct PendingRequest {
     op: OpCode,
     user: String,
     acl: Option<String>,
@@ -63,7 +63,7 @@ impl Audit {
         let names = conn.ids.iter().rev().map(|id| shared.rules.user_name(id));
         let names: Vec<&str> = names.filter(|name| !name.trim().is_empty()).collect();
         let (changes, acl) = describe(&request);
-        let asked = Asked { op, user: names.join(","), acl, changes };
+        let asked = PendingRequest { op, user: names.join(","), acl, changes };
         let disconnects = self.disconnects;
         let trail = self.trails.entry(conn.id).or_insert_with(|| Trail {
             session: conn.session.unwrap_or_default(),
@@ -138,7 +138,7 @@ fn describe_part(part: &SubRequest<'_>) -> Change {
 }
 
 impl Trail {
-    fn log(&self, asked: &Asked, reply: &[u8], limits: Limits) {
+    fn log(&self, asked: &PendingRequest, reply: &[u8], limits: Limits) {
         let mut reader = Reader::with_limits(reply, limits);
         let is_success = ReplyHeader::decode(&mut reader).is_ok_and(|header| header.err == 0);
         if asked.op == OpCode::Multi {
@@ -156,7 +156,7 @@ impl Trail {
     }
 
     /// A line for each part, or one for a multi that failed.
-    fn log_multi(&self, asked: &Asked, is_success: bool, reader: &mut Reader<'_>) {
+    fn log_multi(&self, asked: &PendingRequest, is_success: bool, reader: &mut Reader<'_>) {
         let paths = if is_success { created_paths(reader, &asked.changes) } else { None };
         let Some(created) = paths else {
             let failed = Change { operation: "multiOperation", path: None, mode: None };
@@ -171,7 +171,12 @@ impl Trail {
         }
     }
 
-    fn entry<'a>(&self, asked: &'a Asked, change: &'a Change, path: Option<&'a str>) -> Entry<'a> {
+    fn entry<'a>(
+        &self,
+        asked: &'a PendingRequest,
+        change: &'a Change,
+        path: Option<&'a str>,
+    ) -> Entry<'a> {
         Entry {
             session: Some(self.session),
             user: Some(&*asked.user).filter(|user| !user.is_empty()),

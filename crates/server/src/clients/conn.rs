@@ -31,7 +31,7 @@ pub(super) struct Conn {
     /// `None` for plaintext.
     pub(super) tls: Option<Box<TlsSession>>,
     /// Accepted on `secureClientPort`.
-    pub(super) is_of_secure_port: bool,
+    pub(super) is_on_secure_port: bool,
     pub(super) address: SocketAddr,
     pub(super) phase: Phase,
     pub(super) session: Option<SessionId>,
@@ -99,7 +99,7 @@ impl Conn {
             id,
             socket,
             tls: None,
-            is_of_secure_port: false,
+            is_on_secure_port: false,
             address,
             phase: Phase::New,
             session: None,
@@ -168,7 +168,7 @@ impl Conn {
         ConnInfo {
             id: self.id,
             address: self.address,
-            is_secure: self.is_of_secure_port,
+            is_secure: self.is_on_secure_port,
             interest,
             queued: self.fence.with_core(),
             session: self.session,

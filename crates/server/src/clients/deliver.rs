@@ -56,7 +56,7 @@ impl IoThread<'_> {
         if let Some(audit) = &mut self.handler.audit {
             audit.answered(id, reply.op, frame, self.shared.limits);
         }
-        let Some(conn) = self.conns.get_mut(&id) else { return self.answered_nobody(id) };
+        let Some(conn) = self.conns.get_mut(&id) else { return self.drop_stale_reply(id) };
         conn.fence.answered();
         self.handler.limits.answered(&mut conn.in_flight, reply.op);
         conn.out.buffer().extend_from_slice(frame);
@@ -67,21 +67,21 @@ impl IoThread<'_> {
             self.handler.local_stats.waited_ms.push(conn.stats.last_latency_ms);
         }
         conn.is_closing |= reply.close;
-        let waits = waits(conn);
+        let has_pending_input = has_pending_input(conn);
         self.mark_dirty(id);
-        if waits {
+        if has_pending_input {
             self.reschedule(id);
         }
         true
     }
 
     /// Drops a reply for a closed connection. Its requests may have set watches since the close.
-    fn answered_nobody(&mut self, id: ConnId) -> bool {
-        let Some(count) = self.leaving.get_mut(&id) else { return false };
+    fn drop_stale_reply(&mut self, id: ConnId) -> bool {
+        let Some(count) = self.closed_with_requests.get_mut(&id) else { return false };
         self.shared.metrics.count(Counter::StaleReplies, 1);
         *count -= 1;
         if *count == 0 {
-            self.leaving.remove(&id);
+            self.closed_with_requests.remove(&id);
             self.shared.watches().remove_watcher(id.watcher());
         }
         true
@@ -120,9 +120,9 @@ impl IoThread<'_> {
                 conn.is_closing = true;
             }
         }
-        let waits = waits(conn);
+        let has_pending_input = has_pending_input(conn);
         self.mark_dirty(id);
-        if waits {
+        if has_pending_input {
             self.reschedule(id);
         }
     }
@@ -189,7 +189,7 @@ struct Reply {
 }
 
 /// Whether the connection has input for which no readiness event will come.
-fn waits(conn: &Conn) -> bool {
+fn has_pending_input(conn: &Conn) -> bool {
     conn.is_held || conn.is_readable
 }
 

@@ -13,8 +13,9 @@ impl IoThread<'_> {
         let clients = self.conns.values().filter(|conn| conn.phase != Phase::Word);
         let clients: Vec<ConnId> = clients.map(|conn| conn.id).collect();
         clients.into_iter().for_each(|id| self.close(id));
-        let unanswered: i64 = self.leaving.values().map(|count| i64::from(*count)).sum();
-        self.leaving.clear();
+        let unanswered: i64 =
+            self.closed_with_requests.values().map(|count| i64::from(*count)).sum();
+        self.closed_with_requests.clear();
         if let Some(audit) = &mut self.handler.audit {
             audit.disconnected_all();
         }

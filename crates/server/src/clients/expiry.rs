@@ -43,7 +43,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn connections_are_looked_at_when_their_bucket_is_due() {
+    fn connections_are_checked_when_their_bucket_is_due() {
         let mut expiry = Expiry::new(10);
         assert_eq!(expiry.round_up(10), 20);
         expiry.put(ConnId(1), 20);

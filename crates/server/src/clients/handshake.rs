@@ -33,7 +33,7 @@ impl RequestHandler<'_> {
         self.shared.stats.packets_received.fetch_add(1, Relaxed);
         self.shared.metrics.count(Counter::BytesReceivedCount, 4);
         debug!("Processing {} command from {}", word.name(), net::java_address(conn.address));
-        let is_secure = conn.is_of_secure_port;
+        let is_secure = conn.is_on_secure_port;
         let request = FourLetterRequest { conn: conn.id, word, is_secure, trace_mask, is_allowed };
         self.clients.four_letter.push(request);
         true

@@ -10,7 +10,7 @@ use super::conn::{Conn, Phase};
 use super::requests::Step;
 use super::thread::{IoThread, SCRATCH_BYTES};
 use crate::observe::metrics::Counter;
-use crate::system::SOCKETS_WAIT_FOR_AN_EMPTY_READ;
+use crate::system::MUST_READ_UNTIL_WOULD_BLOCK;
 
 /// A partial frame up to this size is copied in front of the next read, to keep it contiguous.
 pub(super) const KEPT_IN_SCRATCH_MAX: usize = SCRATCH_BYTES / 2;
@@ -19,7 +19,7 @@ const INBOUND_KEPT_BYTES: usize = 256;
 /// The core runs early once this many requests are waiting for it.
 const CORE_BATCH: usize = 128;
 /// The rotation step of the polling order; a prime, so that no connection is always first.
-const TURN: usize = 7919;
+const ROTATION_STEP: usize = 7919;
 
 /// The read path: splits bytes into frames for [`super::requests::RequestHandler`].
 impl IoThread<'_> {
@@ -29,18 +29,18 @@ impl IoThread<'_> {
             && !conn.is_queued
         {
             conn.is_queued = true;
-            self.again.push(id);
+            self.rescheduled.push(id);
         }
     }
 
     /// Processes the rescheduled connections. The start rotates for fairness: near a limit, the
     /// first ones get most of the capacity.
-    pub(super) fn pump_again(&mut self) {
-        let mut again = std::mem::take(&mut self.again);
-        self.turn = self.turn.wrapping_add(TURN);
-        let first = self.turn % again.len().max(1);
-        again.rotate_left(first);
-        for id in again {
+    pub(super) fn pump_rescheduled(&mut self) {
+        let mut rescheduled = std::mem::take(&mut self.rescheduled);
+        self.turn = self.turn.wrapping_add(ROTATION_STEP);
+        let first = self.turn % rescheduled.len().max(1);
+        rescheduled.rotate_left(first);
+        for id in rescheduled {
             if let Some(conn) = self.conns.get_mut(&id) {
                 conn.is_queued = false;
                 self.pump(id);
@@ -60,7 +60,7 @@ impl IoThread<'_> {
             self.process_frames(id, &bytes);
         } else if conn.is_readable {
             let mut scratch = std::mem::take(&mut self.scratch);
-            let room = behind_kept(conn, &mut scratch);
+            let room = prepend_partial_frame(conn, &mut scratch);
             let received = match conn.tls {
                 None => receive(conn, room),
                 Some(_) => self.receive_secure(id, room),
@@ -170,7 +170,7 @@ pub(super) enum Received {
 }
 
 /// Copies a small partial frame to the front of `scratch`; returns the space after it.
-fn behind_kept<'s>(conn: &Conn, scratch: &'s mut [u8]) -> &'s mut [u8] {
+fn prepend_partial_frame<'s>(conn: &Conn, scratch: &'s mut [u8]) -> &'s mut [u8] {
     let kept = match conn.inbound.len() {
         kept if kept <= KEPT_IN_SCRATCH_MAX => {
             scratch[..kept].copy_from_slice(&conn.inbound);
@@ -189,7 +189,7 @@ pub(super) fn receive(conn: &mut Conn, room: &mut [u8]) -> Received {
             // Readiness is edge-triggered: a full buffer may have left bytes behind, and a reported
             // end of stream is not reported again.
             conn.is_readable =
-                count == room.len() || conn.is_half_closed || SOCKETS_WAIT_FOR_AN_EMPTY_READ;
+                count == room.len() || conn.is_half_closed || MUST_READ_UNTIL_WOULD_BLOCK;
             Received::Bytes(count)
         }
         Err(error) => conn.not_received(error),

@@ -77,7 +77,7 @@ impl IoThread<'_> {
         if matches!(conn.phase, Phase::Connecting | Phase::Ready) {
             self.shared.watches().remove_watcher(id.watcher());
             if conn.fence.with_core() > 0 {
-                self.leaving.insert(id, conn.fence.with_core());
+                self.closed_with_requests.insert(id, conn.fence.with_core());
             }
             // The connection's requests must reach the core before its close.
             self.post_requests();

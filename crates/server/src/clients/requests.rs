@@ -35,7 +35,7 @@ pub(super) struct RequestHandler<'a> {
     /// Connections that the request throttle has paused.
     pub(super) stalled: Vec<peer::ConnId>,
     /// The last read scanned a subtree. Its connection yields the tree lock before it continues.
-    pub(super) has_searched: bool,
+    pub(super) must_yield: bool,
     pub(super) limits: RequestLimits<'a>,
     /// With `audit.enable`.
     pub(super) audit: Option<Audit>,
@@ -86,7 +86,7 @@ impl RequestHandler<'_> {
     ) -> Step {
         loop {
             let rest = &bytes[*at..];
-            if std::mem::take(&mut self.has_searched) || !self.may_read(conn) {
+            if std::mem::take(&mut self.must_yield) || !self.may_read(conn) {
                 return if rest.is_empty() { Step::Partial } else { Step::Held };
             }
             if conn.phase == Phase::New && self.is_word(conn, rest) {
@@ -173,7 +173,7 @@ impl RequestHandler<'_> {
 
     fn read(&mut self, conn: &mut Conn, tree: &DataTree, xid: i32, op: OpCode, body: &[u8]) {
         self.count_path(op, body);
-        self.has_searched = matches!(op, OpCode::GetAllChildrenNumber | OpCode::GetEphemerals);
+        self.must_yield = matches!(op, OpCode::GetAllChildrenNumber | OpCode::GetEphemerals);
         let client = read::Client {
             conn: conn.id,
             session: conn.session.unwrap_or_default(),

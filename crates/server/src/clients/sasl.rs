@@ -15,7 +15,8 @@ use super::sasl_config::ClientSasl;
 impl RequestHandler<'_> {
     pub(super) fn sasl(&mut self, conn: &mut Conn, xid: i32, body: &[u8]) -> Taken {
         let mut reader = Reader::with_limits(body, self.shared.limits);
-        let Ok(Request::Sasl { token: Some(said) }) = Request::decode(OpCode::Sasl, &mut reader)
+        let Ok(Request::Sasl { token: Some(client_token) }) =
+            Request::decode(OpCode::Sasl, &mut reader)
         else {
             return Taken::Close(CloseCause::Unreadable("SASL packet"));
         };
@@ -23,7 +24,7 @@ impl RequestHandler<'_> {
             // Without a SASL configuration Java answers OK and adds no identity.
             return self.reply_token(conn, xid, ErrorCode::Ok, None);
         };
-        match exchange(conn, said, login) {
+        match exchange(conn, client_token, login) {
             Ok(token) => self.reply_token(conn, xid, ErrorCode::Ok, token.as_deref()),
             Err(error) => {
                 let address = net::java_address(conn.address);
@@ -54,12 +55,16 @@ impl RequestHandler<'_> {
 }
 
 /// Answers one SASL token; the last step adds the identity to the connection.
-fn exchange(conn: &mut Conn, said: &[u8], login: &ClientSasl) -> Result<Option<Vec<u8>>, Error> {
+fn exchange(
+    conn: &mut Conn,
+    client_token: &[u8],
+    login: &ClientSasl,
+) -> Result<Option<Vec<u8>>, Error> {
     let visit = match &mut conn.sasl {
         Some(visit) => visit,
         none => none.insert(Box::new(login.gate.begin(Service::CLIENTS)?)),
     };
-    let (who, token) = match visit.answer(said)? {
+    let (who, token) = match visit.answer(client_token)? {
         Said::Challenge(token) => return Ok(Some(token)),
         // The requested authorization id is ignored: only the authenticated identity counts.
         Said::Accepted { who, token, .. } => (who, token),

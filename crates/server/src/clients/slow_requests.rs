@@ -6,7 +6,7 @@ use crate::shared::Shared;
 /// The default of `zookeeper.request.warningthresholdms`.
 const THRESHOLD_MS: i64 = 10_000;
 /// The minimum interval between warnings; suppressed ones are counted.
-const QUIET_MS: i64 = 1000;
+const WARN_INTERVAL_MS: i64 = 1000;
 
 /// Logs slow requests, rate-limited.
 #[derive(Debug)]
@@ -47,7 +47,7 @@ impl SlowRequests {
             0 => String::new(),
             count => format!(", and {count} more since the last such line"),
         };
-        self.quiet_until_ms = now_ms + QUIET_MS;
+        self.quiet_until_ms = now_ms + WARN_INTERVAL_MS;
         warn!(
             "Slow {op:?} request of session {} from {} took {latency_ms} ms{others}. See \
              fsynctime and outstanding_requests in mntr: the disk or CPU may be overloaded",

@@ -46,7 +46,7 @@ pub(crate) struct IoThread<'a> {
     pub(super) acceptors: Vec<Acceptor>,
     pub(super) conns: HashMap<ConnId, Box<Conn>, RandomState>,
     /// Closed connections, with the number of their requests that the core has yet to answer.
-    pub(super) leaving: HashMap<ConnId, u32, RandomState>,
+    pub(super) closed_with_requests: HashMap<ConnId, u32, RandomState>,
     pub(super) handler: RequestHandler<'a>,
     pub(super) expiry: Expiry,
     pub(super) quorum: QuorumConns,
@@ -61,8 +61,8 @@ pub(crate) struct IoThread<'a> {
     /// Connections to flush at the end of the round.
     pub(super) dirty: Vec<ConnId>,
     /// Connections to process without a readiness event.
-    pub(super) again: Vec<ConnId>,
-    /// The rotation of [`IoThread::pump_again`].
+    pub(super) rescheduled: Vec<ConnId>,
+    /// The rotation of [`IoThread::pump_rescheduled`].
     pub(super) turn: usize,
     is_stopping: bool,
 }
@@ -92,7 +92,7 @@ impl<'a> IoThread<'a> {
             poll,
             acceptors,
             conns: HashMap::default(),
-            leaving: HashMap::default(),
+            closed_with_requests: HashMap::default(),
             handler: RequestHandler {
                 shared,
                 clients,
@@ -101,7 +101,7 @@ impl<'a> IoThread<'a> {
                 local_stats: LocalStats::default(),
                 now_us: 0,
                 stalled: Vec::new(),
-                has_searched: false,
+                must_yield: false,
                 limits: RequestLimits::new(shared, clients.inboxes.len()),
                 audit: shared.config.audit.enabled.then(Audit::default),
                 slow: SlowRequests::new(shared),
@@ -114,7 +114,7 @@ impl<'a> IoThread<'a> {
             ciphertext: Vec::new(),
             messages: Vec::new(),
             dirty: Vec::new(),
-            again: Vec::new(),
+            rescheduled: Vec::new(),
             turn: 0,
             is_stopping: false,
         })
@@ -148,7 +148,7 @@ impl<'a> IoThread<'a> {
                 }
             }
             self.resume_stalled();
-            self.pump_again();
+            self.pump_rescheduled();
             self.timers();
             self.run_core();
             self.take_messages();
@@ -168,7 +168,7 @@ impl<'a> IoThread<'a> {
 
     fn wait(&mut self, events: &mut Events) -> io::Result<()> {
         let may_sleep =
-            self.inbox().may_sleep() && self.again.is_empty() && !self.quorum.are_readable();
+            self.inbox().may_sleep() && self.rescheduled.is_empty() && !self.quorum.are_readable();
         let timeout = if may_sleep { self.timeout() } else { Some(Duration::ZERO) };
         let polled = self.poll.poll(events, timeout);
         self.inbox().woke_up();
@@ -212,7 +212,7 @@ impl<'a> IoThread<'a> {
                     let conns = self.conns.values_mut();
                     conns
                         .filter(|conn| {
-                            are_secure.is_none_or(|wanted| conn.is_of_secure_port == wanted)
+                            are_secure.is_none_or(|wanted| conn.is_on_secure_port == wanted)
                         })
                         .for_each(|conn| conn.stats.reset());
                 }
@@ -247,7 +247,7 @@ impl<'a> IoThread<'a> {
         let now_ms = self.now_ms();
         let mut conn = Conn::new(id, socket, address, timeout_ms, now_ms);
         conn.tls = tls;
-        conn.is_of_secure_port = kind == ListenerKind::Secure;
+        conn.is_on_secure_port = kind == ListenerKind::Secure;
         self.conns.insert(id, Box::new(conn));
         self.expiry.put(id, self.expiry.round_up(now_ms + i64::from(timeout_ms)));
     }

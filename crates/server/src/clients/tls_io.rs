@@ -12,7 +12,7 @@ use super::inbound::{KEPT_IN_SCRATCH_MAX, Received, read, receive};
 use super::thread::{IoThread, SCRATCH_BYTES};
 use super::tls_session::Session;
 use crate::observe::metrics::Counter;
-use crate::system::SOCKETS_WAIT_FOR_AN_EMPTY_READ;
+use crate::system::MUST_READ_UNTIL_WOULD_BLOCK;
 
 /// The first byte of a TLS connection.
 const TLS_HANDSHAKE: u8 = 0x16;
@@ -54,7 +54,7 @@ impl IoThread<'_> {
         conn.is_readable = count == CIPHERTEXT_BYTES
             || conn.is_half_closed
             || tls.has_ended
-            || SOCKETS_WAIT_FOR_AN_EMPTY_READ;
+            || MUST_READ_UNTIL_WOULD_BLOCK;
         let is_handshake_done = tls.has_just_finished_handshake();
         if tls.session().is_some_and(|session| session.wants_write()) {
             self.mark_dirty(id);
@@ -79,11 +79,11 @@ impl IoThread<'_> {
         let own = conn.tls.as_mut().and_then(|tls| tls.certificate());
         let names = self.clients.tls.as_ref().map(|tls| tls.settings.caller_names);
         // A DNS lookup would block this thread, so only IP addresses are matched.
-        let is_elsewhere = own
+        let is_mismatch = own
             .zip(names)
             .is_some_and(|(own, names)| !names.allow(own, address.ip(), |_| Vec::new()));
         let subject = own.and_then(|own| tls::subject(own));
-        if is_elsewhere {
+        if is_mismatch {
             let reason = format!(
                 "certificate {:?} does not name this IP address; add it to the subject alternative \
                  names, or set ssl.clientHostnameVerification=false",

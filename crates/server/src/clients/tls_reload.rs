@@ -10,7 +10,7 @@ use tracing::{error, info};
 use crate::status::Status;
 
 /// How often the files are checked.
-const LOOK_EVERY: Duration = Duration::from_secs(2);
+const CHECK_INTERVAL: Duration = Duration::from_secs(2);
 
 /// Calls `reload` after each change, until the server stops.
 pub(crate) fn watch(
@@ -19,7 +19,7 @@ pub(crate) fn watch(
     reload: impl Fn(&Settings) -> Result<(), tls::Error>,
 ) {
     let mut seen = changes(settings);
-    status.repeat_until_stopped(LOOK_EVERY, || {
+    status.repeat_until_stopped(CHECK_INTERVAL, || {
         let now = changes(settings);
         if now != seen {
             seen = now;

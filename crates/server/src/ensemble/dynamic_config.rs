@@ -26,7 +26,7 @@ pub(crate) struct DynamicConfigFiles {
     main: PathBuf,
     me: ServerId,
     /// The committed version, which `zoo.cfg` names.
-    in_force: i64,
+    committed_version: i64,
 }
 
 impl DynamicConfigFiles {
@@ -35,8 +35,8 @@ impl DynamicConfigFiles {
         let Source::File(main) = &config.source else { return None };
         let ensemble = &config.ensemble;
         let me = ensemble.my_id.filter(|_| ensemble.reconfig_enabled)?;
-        let (vfs, in_force) = (Arc::new(OsVfs), ensemble.membership.version);
-        let files = DynamicConfigFiles { vfs, main: main.clone(), me, in_force };
+        let (vfs, committed_version) = (Arc::new(OsVfs), ensemble.membership.version);
+        let files = DynamicConfigFiles { vfs, main: main.clone(), me, committed_version };
         if ensemble.dynamic_config_file.is_none() {
             files.back_up();
         }
@@ -65,15 +65,15 @@ impl DynamicConfigFiles {
 
     fn write(&mut self, view: &View) -> io::Result<()> {
         let committed = view.committed();
-        if committed.version() > self.in_force {
+        if committed.version() > self.committed_version {
             let name = format!(".dynamic.{:x}", committed.version());
             self.replace(&name, lines(committed, false).as_bytes())?;
             let has_client = committed.list().members.get(&self.me);
             let has_client = has_client.is_some_and(|member| member.client.is_some());
             let text = self.read(&self.main)?;
-            let text = name_list(&text, &canonical(&self.beside(&name)), has_client)?;
+            let text = rewrite_main_file(&text, &canonical(&self.beside(&name)), has_client)?;
             self.replace("", &text)?;
-            self.in_force = committed.version();
+            self.committed_version = committed.version();
             info!("Dynamic configuration version {:x} is committed", committed.version());
         }
         match view.pending() {
@@ -142,23 +142,23 @@ fn lines(configuration: &Configuration, with_version: bool) -> String {
 
 /// Rewrites the main file to name the dynamic file instead of listing servers. Unlike Java, this
 /// keeps all other lines and comments.
-fn name_list(text: &[u8], list: &str, has_client: bool) -> io::Result<Vec<u8>> {
+fn rewrite_main_file(text: &[u8], list: &str, has_client: bool) -> io::Result<Vec<u8>> {
     let entries = config::parse_properties(text).map_err(io::Error::other)?;
-    let goes = |key: &str| {
+    let is_moved = |key: &str| {
         let moved = ["server.", "group", "weight", "dynamicConfigFile", "peerType"];
         moved.iter().any(|start| key.starts_with(start))
             || has_client && key.starts_with("clientPort")
     };
-    let gone = entries.iter().chain(entries.overwritten()).filter(|entry| goes(&entry.key));
+    let gone = entries.iter().chain(entries.overwritten()).filter(|entry| is_moved(&entry.key));
     let gone: Vec<usize> = gone.map(|entry| entry.line as usize).collect();
     let mut kept = Vec::with_capacity(text.len() + list.len());
-    let mut is_going = false;
-    let mut goes_on = false;
+    let mut is_dropped = false;
+    let mut is_continued = false;
     for (at, line) in config::text::lines(text).iter().enumerate() {
-        is_going = gone.contains(&(at + 1)) || goes_on && is_going;
+        is_dropped = gone.contains(&(at + 1)) || is_continued && is_dropped;
         let backslashes = line.iter().rev().take_while(|byte| **byte == b'\\').count();
-        goes_on = backslashes % 2 == 1;
-        if !is_going {
+        is_continued = backslashes % 2 == 1;
+        if !is_dropped {
             kept.extend_from_slice(line);
             kept.push(b'\n');
         }
@@ -187,9 +187,9 @@ mod tests {
         Configuration::read(&ConfigText::new(&text)).expect("a list")
     }
 
-    fn files(vfs: &MemVfs, in_force: i64) -> DynamicConfigFiles {
+    fn files(vfs: &MemVfs, committed_version: i64) -> DynamicConfigFiles {
         let (vfs, main) = (Arc::new(vfs.clone()), "/conf/zoo.cfg".into());
-        DynamicConfigFiles { vfs, main, me: ServerId(1), in_force }
+        DynamicConfigFiles { vfs, main, me: ServerId(1), committed_version }
     }
 
     fn text(vfs: &MemVfs, name: &str) -> Option<String> {
@@ -229,7 +229,7 @@ mod tests {
     fn an_untidy_main_file_keeps_its_other_settings() {
         for ending in ["\r\n", "\r"] {
             let main = ["\u{feff}server.1=a:1:2", "tickTime=2000", "initLimit=10\\"].join(ending);
-            let written = name_list(main.as_bytes(), "/数/list", false).expect("rewritten");
+            let written = rewrite_main_file(main.as_bytes(), "/数/list", false).expect("rewritten");
             let want = "tickTime=2000\ninitLimit=10\\\n\ndynamicConfigFile=/\\u6570/list\n";
             assert_eq!(String::from_utf8(written).expect("text"), want);
         }
@@ -239,7 +239,7 @@ mod tests {
     fn found(vfs: &MemVfs) -> (i64, Option<i64>) {
         let main = text(vfs, "zoo.cfg").expect("a main file");
         let named = main.lines().find_map(|line| line.strip_prefix("dynamicConfigFile="));
-        let in_force = match named {
+        let committed_version = match named {
             None => {
                 assert_eq!(main, MAIN);
                 0
@@ -253,7 +253,7 @@ mod tests {
             let version = next.lines().last().and_then(|line| line.strip_prefix("version="));
             i64::from_str_radix(version.expect("a whole file"), 16).expect("a version")
         });
-        (in_force, next.filter(|next| *next > in_force))
+        (committed_version, next.filter(|next| *next > committed_version))
     }
 
     #[test]

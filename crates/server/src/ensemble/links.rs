@@ -21,7 +21,7 @@ use super::heartbeats::{HeartbeatRepeater, Receiver};
 use super::history::History;
 use super::inputs::{leader_inputs, learner_inputs};
 use super::learner_names::LearnerNames;
-use super::oracle::listen_to_oracle;
+use super::oracle::spawn_oracle_poller;
 use super::rebuffs::Rebuffs;
 use super::tls::watch_keys;
 use super::topology::Topology;
@@ -33,7 +33,7 @@ use crate::pipeline::{CoreHandle, LogMessage, QuorumSink};
 use crate::shared::Shared;
 
 /// How often an observer checks for shutdown during its backoff.
-const REST_STEP: Duration = Duration::from_millis(20);
+const STOP_CHECK_INTERVAL: Duration = Duration::from_millis(20);
 
 /// The connections to the other servers.
 ///
@@ -102,7 +102,7 @@ impl Links {
         let core = history.core.clone();
         let election = open_election_port(&shared, &core, &topology, &failures)?;
         watch_keys(&shared, topology.tls())?;
-        listen_to_oracle(&shared, &core)?;
+        spawn_oracle_poller(&shared, &core)?;
         let (role, commands) = (Mutex::new(Role::None), Mailbox::default());
         let (topology, election) = (Mutex::new(topology), RwLock::new(Arc::new(election)));
         let rebuffs = Rebuffs::new(init_limit(&shared.config));
@@ -141,14 +141,14 @@ impl Links {
                 match command {
                     Command::Lead => self.begin_leading(),
                     Command::Follow(leader) => self.begin_following(leader),
-                    Command::FeedObservers => self.begin_feeding(),
+                    Command::FeedObservers => self.begin_serving_observers(),
                     Command::Drain => {
                         self.end_role();
-                        self.rest_as_observer();
+                        self.observer_backoff();
                         info!("LOOKING for a leader");
                         self.history.log_thread.push(LogMessage::Drain);
                     }
-                    Command::Reconfigure(view) => self.take_view(&view),
+                    Command::Reconfigure(view) => self.apply_view(&view),
                     Command::Stop => {
                         // Close the election port first, so that the next election does not wait
                         // for this server's vote.
@@ -177,22 +177,22 @@ impl Links {
 
     /// Waits a random part of the configured delay, so that observers do not all reconnect at once.
     /// Source: `Observer.waitForReconnectDelay`, `waitForObserverElectionDelay`.
-    fn rest_as_observer(&self) {
-        let rest_max = self.topology().observer_rest_max(&self.shared.config);
-        if rest_max.is_zero() {
+    fn observer_backoff(&self) {
+        let backoff_max = self.topology().observer_backoff_max(&self.shared.config);
+        if backoff_max.is_zero() {
             return;
         }
         let part = getrandom::u32().unwrap_or(u32::MAX);
-        let rest = rest_max.mul_f64(f64::from(part) / f64::from(u32::MAX));
-        info!("Observer backoff: waiting {} ms before looking for a leader", rest.as_millis());
-        let end = Instant::now() + rest;
+        let delay = backoff_max.mul_f64(f64::from(part) / f64::from(u32::MAX));
+        info!("Observer backoff: waiting {} ms before looking for a leader", delay.as_millis());
+        let end = Instant::now() + delay;
         while Instant::now() < end && !self.shared.status.is_stopping() {
-            thread::sleep(REST_STEP.min(end.saturating_duration_since(Instant::now())));
+            thread::sleep(STOP_CHECK_INTERVAL.min(end.saturating_duration_since(Instant::now())));
         }
     }
 
     /// Applies a new membership to the election port and the client port.
-    fn take_view(&self, view: &View) {
+    fn apply_view(&self, view: &View) {
         let mut topology = self.topology();
         let has_moved = topology.reconfigure(view);
         let changed = match has_moved {
@@ -229,7 +229,7 @@ impl Links {
         }
     }
 
-    fn begin_feeding(&self) {
+    fn begin_serving_observers(&self) {
         let settings = self.topology().observer_port(&self.shared.config, self.shared.limits);
         let (Some(settings), Role::Following { observers, .. }) = (settings, &mut *self.role())
         else {

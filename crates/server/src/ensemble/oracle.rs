@@ -17,15 +17,15 @@ use crate::pipeline::CoreHandle;
 use crate::shared::Shared;
 
 /// How often the file is read.
-const READ_EVERY: Duration = Duration::from_millis(200);
+const POLL_INTERVAL: Duration = Duration::from_millis(200);
 
 /// How long a 1 stays valid. The file's writer must wait this long before it enables the other
 /// server.
-const WORD_MS: i64 = 2000;
+const LEASE_MS: i64 = 2000;
 
 /// Polls the oracle for the core until the server stops. It has its own thread, because reading a
 /// network file or a device may block.
-pub(super) fn listen_to_oracle(shared: &Arc<Shared>, core: &CoreHandle) -> io::Result<()> {
+pub(super) fn spawn_oracle_poller(shared: &Arc<Shared>, core: &CoreHandle) -> io::Result<()> {
     let Quorum::Majority { oracle: Some(path) } = &shared.config.ensemble.membership.quorum else {
         return Ok(());
     };
@@ -36,22 +36,22 @@ pub(super) fn listen_to_oracle(shared: &Arc<Shared>, core: &CoreHandle) -> io::R
 
 fn listen(shared: &Shared, core: &CoreHandle, path: &Path) {
     let mut before = None;
-    shared.status.repeat_until_stopped(READ_EVERY, || {
+    shared.status.repeat_until_stopped(POLL_INTERVAL, || {
         let asked_ms = shared.clock.monotonic_ms();
-        let says = ask(path).map_err(|error| error.to_string());
-        let until_ms = if says == Ok(true) { asked_ms + WORD_MS } else { asked_ms };
+        let result = ask(path).map_err(|error| error.to_string());
+        let until_ms = if result == Ok(true) { asked_ms + LEASE_MS } else { asked_ms };
         let input = Input::Member(member::Input::Oracle { until_ms });
         core.post(input);
-        if before.as_ref() != Some(&says) {
+        if before.as_ref() != Some(&result) {
             let path = path.display();
-            match &says {
+            match &result {
                 Ok(true) => info!("Oracle {path} allows this server to commit alone"),
                 Ok(false) => info!("Oracle {path} does not allow this server to commit alone"),
                 Err(error) => {
                     warn!("Cannot read oracle {path}: {error}. This server may not commit alone")
                 }
             }
-            before = Some(says);
+            before = Some(result);
         }
     });
 }

@@ -210,7 +210,7 @@ impl Topology {
     }
 
     /// The maximum backoff after losing the leader; zero for a voter.
-    pub(crate) fn observer_rest_max(&self, config: &Config) -> Duration {
+    pub(crate) fn observer_backoff_max(&self, config: &Config) -> Duration {
         if self.members[&self.me].role != Role::Observer {
             return Duration::ZERO;
         }
@@ -268,12 +268,12 @@ fn at_port(member: &Member, port: u16) -> Vec<HostPort> {
 
 /// The configuration without the client addresses that come from this server's static file.
 fn without_local_settings(list: &Membership) -> Result<Configuration, membership::quorum::Error> {
-    let mut told = list.clone();
-    for member in told.members.values_mut().filter(|member| member.client_from_static_file) {
+    let mut public = list.clone();
+    for member in public.members.values_mut().filter(|member| member.client_from_static_file) {
         member.client = None;
         member.client_from_static_file = false;
     }
-    Configuration::new(told)
+    Configuration::new(public)
 }
 
 pub(super) fn member_settings(config: &Config) -> member::Settings {

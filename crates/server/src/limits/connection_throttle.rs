@@ -148,7 +148,7 @@ mod tests {
     }
 
     #[test]
-    fn weights_make_new_sessions_dearer() {
+    fn new_sessions_cost_more_tokens_with_weights() {
         let weighed = Settings { weights_enabled: true, ..settings(4) };
         let throttle = ConnectionThrottle::new(weighed, 0, 1);
         assert!(throttle.admits(false, 0));

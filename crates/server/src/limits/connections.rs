@@ -7,8 +7,8 @@ use thiserror::Error;
 
 /// An eighth of the file descriptors, within these bounds, is reserved: a server that cannot open
 /// its next log file has to stop.
-const KEPT_DESCRIPTORS_MIN: u32 = 64;
-const KEPT_DESCRIPTORS_MAX: u32 = 2048;
+const RESERVED_DESCRIPTORS_MIN: u32 = 64;
+const RESERVED_DESCRIPTORS_MAX: u32 = 2048;
 
 /// Enforces the total and per-address connection limits.
 #[derive(Debug)]
@@ -88,7 +88,7 @@ impl ConnectionLimits {
 
     fn descriptors_for_clients(&self) -> u32 {
         let all = self.descriptors_max;
-        all - (all / 8).clamp(KEPT_DESCRIPTORS_MIN, KEPT_DESCRIPTORS_MAX).min(all / 2)
+        all - (all / 8).clamp(RESERVED_DESCRIPTORS_MIN, RESERVED_DESCRIPTORS_MAX).min(all / 2)
     }
 
     fn lock(&self) -> MutexGuard<'_, Counts> {
@@ -104,7 +104,7 @@ mod tests {
     const THERE: IpAddr = IpAddr::V6(std::net::Ipv6Addr::LOCALHOST);
 
     #[test]
-    fn the_caps_hold_and_places_come_back() {
+    fn limits_are_enforced_and_released() {
         let admission = ConnectionLimits::new(Some(1), Some(2), -1);
         assert_eq!(admission.enter(HERE), Ok(()));
         assert_eq!(admission.enter(HERE), Err(Refused::Address(HERE, 1)));

@@ -12,7 +12,7 @@ const SERVER_MAX_BYTES: usize = 16 << 20;
 #[derive(Debug)]
 pub(super) struct LargeWriteQueue {
     max_bytes: usize,
-    with_core_bytes: usize,
+    in_flight_bytes: usize,
     /// The waiting connections and their request sizes.
     waiting: VecDeque<(ConnId, usize)>,
 }
@@ -21,26 +21,26 @@ impl LargeWriteQueue {
     /// Creates the queue of one of `threads` I/O threads.
     pub(super) fn new(threads: usize) -> Self {
         let max_bytes = SERVER_MAX_BYTES / threads;
-        LargeWriteQueue { max_bytes, with_core_bytes: 0, waiting: VecDeque::new() }
+        LargeWriteQueue { max_bytes, in_flight_bytes: 0, waiting: VecDeque::new() }
     }
 
     /// Whether a request may proceed now. If not, it is queued for
     /// [`LargeWriteQueue::admit_waiting`].
     pub(super) fn try_admit(&mut self, conn: ConnId, bytes: usize) -> bool {
-        let is_free = self.waiting.is_empty() && self.with_core_bytes < self.max_bytes;
+        let is_free = self.waiting.is_empty() && self.in_flight_bytes < self.max_bytes;
         if !is_free {
             self.waiting.push_back((conn, bytes));
         }
         is_free
     }
 
-    /// Admits as many requests as fit. `takes_turn` returns whether the connection still exists.
-    pub(super) fn admit_waiting(&mut self, mut takes_turn: impl FnMut(ConnId) -> bool) {
-        let mut promised_bytes = self.with_core_bytes;
+    /// Admits as many requests as fit. `resume` returns whether the connection still exists.
+    pub(super) fn admit_waiting(&mut self, mut resume: impl FnMut(ConnId) -> bool) {
+        let mut promised_bytes = self.in_flight_bytes;
         while promised_bytes < self.max_bytes
             && let Some((conn, bytes)) = self.waiting.pop_front()
         {
-            if takes_turn(conn) {
+            if resume(conn) {
                 promised_bytes += bytes;
             }
         }
@@ -48,12 +48,12 @@ impl LargeWriteQueue {
 
     /// Accounts for a request that goes to the core.
     pub(super) fn enter(&mut self, bytes: usize) {
-        self.with_core_bytes += bytes;
+        self.in_flight_bytes += bytes;
     }
 
     /// Releases a request that was answered or whose connection has closed.
     pub(super) fn leave(&mut self, bytes: usize) {
-        self.with_core_bytes -= bytes;
+        self.in_flight_bytes -= bytes;
     }
 }
 
@@ -74,7 +74,7 @@ mod tests {
     }
 
     #[test]
-    fn turns_go_by_arrival_and_nothing_is_too_large_for_one() {
+    fn admission_is_fifo_and_accepts_one_request_of_any_size() {
         let mut queue = LargeWriteQueue::new(1);
         assert!(queue.try_admit(ConnId(0), 10 * HALF));
         queue.enter(10 * HALF);

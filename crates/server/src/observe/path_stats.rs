@@ -45,7 +45,7 @@ impl PathStats {
 
     /// Counts a request if it is sampled.
     pub(crate) fn asked(&self, op: OpCode, body: &[u8], now_us: i64) {
-        let Some(access) = access(op).filter(|_| self.is_drawn()) else { return };
+        let Some(access) = access(op).filter(|_| self.is_sampled()) else { return };
         // A malformed path is reported when the request is processed.
         let Ok(Some(path)) = Reader::new(body).string() else { return };
         let path = cut(&path, self.settings.depth_max as usize);
@@ -87,7 +87,7 @@ impl PathStats {
     }
 
     /// Samples pseudo-randomly, because requests often follow a periodic pattern.
-    fn is_drawn(&self) -> bool {
+    fn is_sampled(&self) -> bool {
         let drawn = self.drawn.fetch_add(0x9e37_79b9_7f4a_7c15, Relaxed);
         let mixed = (drawn ^ (drawn >> 30)).wrapping_mul(0xbf58_476d_1ce4_e5b9);
         let chance = (mixed >> 11) as f64 / (1_u64 << 53) as f64;

@@ -7,7 +7,7 @@ use storage::snapshot::valid_snapshots;
 use storage::vfs::OsVfs;
 
 /// How often a waiting thread checks that the server is still serving.
-const LOOK: Duration = Duration::from_millis(200);
+const CHECK_INTERVAL: Duration = Duration::from_millis(200);
 
 /// The progress of this process's snapshots, for threads that wait for one.
 #[derive(Debug, Default)]
@@ -85,8 +85,11 @@ impl SnapshotStatus {
             if !is_serving() {
                 return Err("the server is being stopped".to_owned());
             }
-            state =
-                self.changed.wait_timeout(state, LOOK).unwrap_or_else(PoisonError::into_inner).0;
+            state = self
+                .changed
+                .wait_timeout(state, CHECK_INTERVAL)
+                .unwrap_or_else(PoisonError::into_inner)
+                .0;
         }
         match (&state.failure, &state.last) {
             (None, Some(written)) => Ok(written.clone()),

@@ -24,7 +24,7 @@ use crate::shared::Shared;
 /// The retry interval on a full disk.
 const RETRY: Duration = Duration::from_secs(1);
 /// How often a full disk is logged again.
-const REMIND: Duration = Duration::from_secs(60);
+const REMINDER_INTERVAL: Duration = Duration::from_secs(60);
 /// A backlog is written in batches of about this size, which bounds the log's write buffer.
 const BATCH_MAX_BYTES: usize = 16 << 20;
 
@@ -216,7 +216,7 @@ impl LogThread {
             error!("The snapshot thread panicked");
         }
         if duty.replaces_tree() {
-            recovery::make_room(&self.shared);
+            recovery::free_tree(&self.shared);
         }
         let started = Instant::now();
         let Done { durable, loaded } = self.run_retrying_disk_full(duty)?;
@@ -287,7 +287,7 @@ impl LogThread {
                 }
                 Err(error) if !error.is_disk_full() => return Err(error),
                 Err(error) if self.shared.status.is_stopping() => return Err(error),
-                Err(error) if reminded.elapsed() > REMIND => {
+                Err(error) if reminded.elapsed() > REMINDER_INTERVAL => {
                     reminded = Instant::now();
                     error!("Disk still full, writes are still blocked: {error}");
                 }

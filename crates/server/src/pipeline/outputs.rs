@@ -46,7 +46,7 @@ impl Outputs {
     pub(super) fn dispatch(&mut self, peer: &mut Peer, shared: &Shared) {
         while let Some(output) = peer.poll_output() {
             if self.quorum.is_some() {
-                shared.metrics.member_wants(&output, &shared.clock);
+                shared.metrics.member_output(&output, &shared.clock);
             }
             match output {
                 Output::Append(batch) => {
@@ -71,7 +71,7 @@ impl Outputs {
                 Output::ToLearner(learner, item) => self.queue_for_learner(learner, item),
                 Output::ToLeader(packet) => self.to_leader.push(packet),
                 Output::Disk(duty) => {
-                    let snapshot = duty.replaces_tree().then(|| self.snapshots.give_up()).flatten();
+                    let snapshot = duty.replaces_tree().then(|| self.snapshots.cancel()).flatten();
                     self.log.push(LogMessage::Duty(duty, snapshot));
                 }
                 Output::KeepView(view) => self.log.push(LogMessage::KeepView(Box::new(view))),

@@ -41,7 +41,7 @@ pub(crate) fn standalone_peer(
 }
 
 /// Frees the tree before another is loaded, so that memory for one is enough.
-pub(crate) fn make_room(shared: &Shared) {
+pub(crate) fn free_tree(shared: &Shared) {
     let empty = DataTree::new(shared.tree().options());
     let old = std::mem::replace(&mut *shared.tree_mut(), empty);
     // Freeing is slow, so it happens outside the lock.

@@ -20,12 +20,12 @@ use crate::shared::Shared;
 use crate::status::State;
 
 /// How long a restore waits for outstanding requests.
-const QUIET_WITHIN: Duration = Duration::from_secs(60);
-const LOOK: Duration = Duration::from_millis(5);
+const DRAIN_TIMEOUT: Duration = Duration::from_secs(60);
+const POLL_INTERVAL: Duration = Duration::from_millis(5);
 const STEP_NODES: usize = 4096;
 
 /// The decoded content of an uploaded snapshot.
-struct Sent {
+struct Uploaded {
     tree: DataTree,
     sessions: Vec<(SessionId, i32)>,
     zxid: Zxid,
@@ -55,11 +55,11 @@ impl Restore<'_> {
         let started = Instant::now();
         let shared = self.shared;
         let seed = getrandom::u64().map_err(|error| error.to_string())?;
-        let sent = read(shared, stream, seed)?;
-        let (zxid, nodes) = (sent.zxid, sent.tree.node_count());
+        let uploaded = read(shared, stream, seed)?;
+        let (zxid, nodes) = (uploaded.zxid, uploaded.tree.node_count());
         shared.status.set_state(State::Starting);
         disconnect_clients();
-        let replaced = self.replace_when_idle(sent, seed);
+        let replaced = self.replace_when_idle(uploaded, seed);
         shared.status.set_state(State::Serving);
         let now_at = replaced?;
         let took_ms = started.elapsed().as_millis() as i64;
@@ -69,41 +69,41 @@ impl Restore<'_> {
     }
 
     /// Returns the zxid of the change.
-    fn replace_when_idle(&self, mut sent: Sent, seed: u64) -> Result<Zxid, String> {
-        let end = Instant::now() + QUIET_WITHIN;
+    fn replace_when_idle(&self, mut uploaded: Uploaded, seed: u64) -> Result<Zxid, String> {
+        let end = Instant::now() + DRAIN_TIMEOUT;
         while Instant::now() < end {
             if self.shared.status.is_stopping() {
                 return Err("the server is being stopped".to_owned());
             }
             let replaced = self.core.try_with_peer(|peer| {
                 let is_idle = peer.outstanding() == 0 && !self.shared.snapshots.is_running();
-                is_idle.then(|| self.replace(peer, &mut sent, seed))
+                is_idle.then(|| self.replace(peer, &mut uploaded, seed))
             });
             match replaced.flatten() {
                 Some(result) => return result,
-                None => thread::sleep(LOOK),
+                None => thread::sleep(POLL_INTERVAL),
             }
         }
         Err("timed out waiting for outstanding requests; nothing was changed".to_owned())
     }
 
-    fn replace(&self, peer: &mut Peer, sent: &mut Sent, seed: u64) -> Result<Zxid, String> {
+    fn replace(&self, peer: &mut Peer, uploaded: &mut Uploaded, seed: u64) -> Result<Zxid, String> {
         let shared = self.shared;
         let zxid = peer.last_proposed().next();
-        sent.tree.set_last_processed(zxid);
-        let written = write(shared, self.snap_dir, sent).map_err(|error| error.to_string())?;
+        uploaded.tree.set_last_processed(zxid);
+        let written = write(shared, self.snap_dir, uploaded).map_err(|error| error.to_string())?;
         shared.snapshots.begin();
         shared.snapshots.end(Ok(Some(written)));
-        let sessions = std::mem::take(&mut sent.sessions);
+        let sessions = std::mem::take(&mut uploaded.sessions);
         let restored = Restored { sessions, last_zxid: zxid, ..Restored::default() };
         *peer = standalone_peer(shared, self.io_threads, restored, seed);
-        std::mem::swap(&mut *shared.tree_mut(), &mut sent.tree);
+        std::mem::swap(&mut *shared.tree_mut(), &mut uploaded.tree);
         *shared.watches() = Watches::with_seed(seed);
         Ok(zxid)
     }
 }
 
-fn read(shared: &Shared, stream: Box<dyn Read + Send>, seed: u64) -> Result<Sent, String> {
+fn read(shared: &Shared, stream: Box<dyn Read + Send>, seed: u64) -> Result<Uploaded, String> {
     let text = |error: storage::Error| error.to_string();
     let name = Path::new("the uploaded snapshot");
     let mut reader = SnapshotReader::from_stream(stream, name, shared.limits).map_err(text)?;
@@ -119,27 +119,33 @@ fn read(shared: &Shared, stream: Box<dyn Read + Send>, seed: u64) -> Result<Sent
          serializeLastProcessedZxid.enabled=false",
     )?;
     let tree = loader.finish(zxid, None).map_err(|error| error.to_string())?;
-    Ok(Sent { tree, sessions, zxid })
+    Ok(Uploaded { tree, sessions, zxid })
 }
 
 /// Writes the tree as a snapshot, so that it survives a restart.
-fn write(shared: &Shared, dir: &Path, sent: &mut Sent) -> Result<SnapshotFile, storage::Error> {
-    let Some(plan) = sent.tree.begin_snapshot() else { unreachable!("the tree is nobody else's") };
+fn write(
+    shared: &Shared,
+    dir: &Path,
+    uploaded: &mut Uploaded,
+) -> Result<SnapshotFile, storage::Error> {
+    let Some(plan) = uploaded.tree.begin_snapshot() else {
+        unreachable!("the tree is nobody else's")
+    };
     let options = settings::snapshot(&shared.config);
     let vfs = Arc::new(OsVfs);
     let mut writer =
-        SnapshotWriter::create(vfs, dir, plan.zxid, options, &sent.sessions, &plan.acls)?;
+        SnapshotWriter::create(vfs, dir, plan.zxid, options, &uploaded.sessions, &plan.acls)?;
     let mut cursor = SnapshotCursor::default();
     let mut result = Ok(());
     let mut is_done = false;
     while !is_done && result.is_ok() {
-        is_done = sent.tree.walk_snapshot(&mut cursor, STEP_NODES, &mut |node| {
+        is_done = uploaded.tree.walk_snapshot(&mut cursor, STEP_NODES, &mut |node| {
             if result.is_ok() {
                 result = writer.node(node.path, node.data.bytes(), node.acl_key, &node.stat);
             }
         });
     }
-    drop(sent.tree.end_snapshot());
+    drop(uploaded.tree.end_snapshot());
     result?;
     let file = writer.finish(&SnapshotTail {
         digest: shared.config.tree.digest.then_some(plan.digest),

@@ -16,7 +16,7 @@ use crate::shared::Shared;
 /// Nodes copied per acquisition of the tree lock; short compared with a batch of commits.
 const STEP_NODES: usize = 256;
 /// How often a snapshot that waits for the log checks for cancellation.
-const LOG_STEP: Duration = Duration::from_millis(20);
+const CANCEL_CHECK_INTERVAL: Duration = Duration::from_millis(20);
 
 /// Posts an input to the core.
 type ToCore = Arc<dyn Fn(Input) + Send + Sync>;
@@ -26,24 +26,24 @@ pub(crate) struct SnapshotThread {
     shared: Arc<Shared>,
     to_core: ToCore,
     files: Files,
-    give_up: Arc<AtomicBool>,
+    cancel: Arc<AtomicBool>,
     running: Option<JoinHandle<()>>,
 }
 
 impl SnapshotThread {
     pub(crate) fn new(shared: Arc<Shared>, files: Files, to_core: ToCore) -> Self {
-        SnapshotThread { shared, to_core, files, give_up: Arc::default(), running: None }
+        SnapshotThread { shared, to_core, files, cancel: Arc::default(), running: None }
     }
 
     /// Writes `snapshot` once `is_logged` reports its transactions durable, since the local disk
     /// may lag behind the quorum. The end is reported to the core.
     pub(crate) fn begin(&mut self, snapshot: Snapshot, is_logged: Receiver<()>) {
-        self.give_up = Arc::default();
+        self.cancel = Arc::default();
         let job = Job {
             shared: self.shared.clone(),
             to_core: self.to_core.clone(),
             files: self.files.clone(),
-            give_up: self.give_up.clone(),
+            cancel: self.cancel.clone(),
             snapshot,
             is_logged,
         };
@@ -70,14 +70,14 @@ impl SnapshotThread {
 
     /// Cancels a running snapshot and waits for its thread. The logs hold all its data.
     pub(crate) fn stop(&mut self) {
-        if self.give_up().is_some_and(|running| running.join().is_err()) {
+        if self.cancel().is_some_and(|running| running.join().is_err()) {
             error!("The snapshot thread panicked");
         }
     }
 
     /// As [`SnapshotThread::stop`], but the caller joins the thread.
-    pub(crate) fn give_up(&mut self) -> Option<JoinHandle<()>> {
-        self.give_up.store(true, Ordering::Relaxed);
+    pub(crate) fn cancel(&mut self) -> Option<JoinHandle<()>> {
+        self.cancel.store(true, Ordering::Relaxed);
         self.running.take()
     }
 }
@@ -86,7 +86,7 @@ struct Job {
     shared: Arc<Shared>,
     to_core: ToCore,
     files: Files,
-    give_up: Arc<AtomicBool>,
+    cancel: Arc<AtomicBool>,
     snapshot: Snapshot,
     is_logged: Receiver<()>,
 }
@@ -115,10 +115,10 @@ impl Job {
     /// Waits until the snapshot's transactions are durable; false on cancellation or log failure.
     fn wait_for_log(&self) -> bool {
         loop {
-            match self.is_logged.recv_timeout(LOG_STEP) {
+            match self.is_logged.recv_timeout(CANCEL_CHECK_INTERVAL) {
                 Ok(()) => return true,
                 Err(RecvTimeoutError::Disconnected) => return false,
-                Err(RecvTimeoutError::Timeout) if self.give_up.load(Ordering::Relaxed) => {
+                Err(RecvTimeoutError::Timeout) if self.cancel.load(Ordering::Relaxed) => {
                     return false;
                 }
                 Err(RecvTimeoutError::Timeout) => {}
@@ -137,7 +137,7 @@ impl Job {
             if job.write()? {
                 break;
             }
-            if self.give_up.load(Ordering::Relaxed) {
+            if self.cancel.load(Ordering::Relaxed) {
                 return Ok(None);
             }
         }

@@ -168,10 +168,10 @@ impl Server {
 
 /// Rejects a configuration under which no client could authenticate.
 fn check_schemes(rules: &Rules) -> Result<(), StartError> {
-    let is_there =
+    let is_supported =
         |scheme: &String| matches!(scheme.as_str(), "digest" | "ip" | "x509" | "sasl" | "ensemble");
     let enforced = &rules.enforced_schemes;
-    if !enforced.is_empty() && !enforced.iter().any(is_there) {
+    if !enforced.is_empty() && !enforced.iter().any(is_supported) {
         return Err(StartError::EnforcedSchemes(enforced.join(", ")));
     }
     Ok(())

@@ -7,7 +7,7 @@ mod here;
 use std::sync::OnceLock;
 
 pub(crate) use here::{
-    SOCKETS_WAIT_FOR_AN_EMPTY_READ, descriptors_max, host_name, memory, open_descriptors, os_name,
+    MUST_READ_UNTIL_WOULD_BLOCK, descriptors_max, host_name, memory, open_descriptors, os_name,
     os_version, raise_descriptors_max, usage,
 };
 
@@ -40,7 +40,7 @@ mod tests {
     use crate::clock::wall_ms;
 
     #[test]
-    fn a_process_has_memory_and_a_past() {
+    fn the_process_reports_memory_and_start_time() {
         let usage = usage().unwrap();
         assert!(usage.resident_bytes > 100_000.0 && usage.started_s > 1e9);
         assert!(usage.started_s <= wall_ms() as f64 / 1000.0 + 1.0);

@@ -11,7 +11,7 @@ use crate::clock::wall_ms;
 const TICKS_PER_SECOND: f64 = 100.0;
 
 /// Whether readiness is reported again only after a read has returned `WouldBlock`.
-pub(crate) const SOCKETS_WAIT_FOR_AN_EMPTY_READ: bool = false;
+pub(crate) const MUST_READ_UNTIL_WOULD_BLOCK: bool = false;
 
 pub(crate) fn host_name() -> Option<String> {
     text(uname().nodename())

@@ -5,7 +5,7 @@ use sysinfo::{ProcessRefreshKind, ProcessesToUpdate, System};
 use super::{Memory, Usage};
 
 /// Whether readiness is reported again only after a read has returned `WouldBlock`.
-pub(crate) const SOCKETS_WAIT_FOR_AN_EMPTY_READ: bool = true;
+pub(crate) const MUST_READ_UNTIL_WOULD_BLOCK: bool = true;
 
 pub(crate) fn host_name() -> Option<String> {
     System::host_name().ok()

@@ -22,7 +22,7 @@ pub(super) struct Role {
     looking_since_ms: AtomicI64,
     unavailable_since_ms: AtomicI64,
     /// When this learner sent ACKEPOCH, which starts its synchronization.
-    promised_ms: AtomicI64,
+    epoch_acked_ms: AtomicI64,
 }
 
 impl Default for Role {
@@ -31,7 +31,7 @@ impl Default for Role {
             state: AtomicU8::new(ServerState::Looking as u8),
             looking_since_ms: AtomicI64::new(NEVER),
             unavailable_since_ms: AtomicI64::new(NEVER),
-            promised_ms: AtomicI64::new(NEVER),
+            epoch_acked_ms: AtomicI64::new(NEVER),
         }
     }
 }
@@ -49,7 +49,7 @@ impl Metrics {
     }
 
     /// Updates the ensemble metrics for an output of the peer.
-    pub(crate) fn member_wants(&self, output: &Output, clock: &Clock) {
+    pub(crate) fn member_output(&self, output: &Output, clock: &Clock) {
         match output {
             Output::Drain => self.looking(clock),
             Output::Lead | Output::Follow { .. } => {
@@ -69,12 +69,12 @@ impl Metrics {
                     ServerState::Observing => Basic::ObserverSyncTime,
                     _ => Basic::FollowerSyncTime,
                 };
-                if let Some(took_ms) = since(&self.role.promised_ms, clock) {
+                if let Some(took_ms) = since(&self.role.epoch_acked_ms, clock) {
                     self.basic(synced).add(took_ms);
                 }
             }
             Output::ToLeader(FromLearner::AckEpoch { .. }) => {
-                self.role.promised_ms.store(clock.monotonic_ms(), Relaxed);
+                self.role.epoch_acked_ms.store(clock.monotonic_ms(), Relaxed);
             }
             Output::Notice(Notice::LeadingEnded(Ended::DisloyalVoter(_))) => {
                 self.count(Counter::QuitLeadingDueToDisloyalVoter, 1);
@@ -200,8 +200,8 @@ mod tests {
     fn a_leader_that_a_voter_leaves_is_counted() {
         let (metrics, clock) = (Metrics::new(MetricsProvider::Default), Clock::start());
         let ended = |why| Output::Notice(Notice::LeadingEnded(why));
-        metrics.member_wants(&ended(Ended::CounterUsedUp), &clock);
-        metrics.member_wants(&ended(Ended::DisloyalVoter(ServerId(1))), &clock);
+        metrics.member_output(&ended(Ended::CounterUsedUp), &clock);
+        metrics.member_output(&ended(Ended::DisloyalVoter(ServerId(1))), &clock);
         let count = &metrics.counters[Counter::QuitLeadingDueToDisloyalVoter as usize];
         assert_eq!(count.load(Relaxed), 1);
     }

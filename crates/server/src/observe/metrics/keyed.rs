@@ -72,7 +72,7 @@ mod tests {
     }
 
     #[test]
-    fn clients_cannot_make_keys_without_end() {
+    fn the_number_of_keys_is_bounded() {
         let keyed = Keyed::new(AtomicI64::default);
         for number in 0..KEYS_MAX + 10 {
             keyed.with(&format!("k{number:05}"), |value| value.fetch_add(1, Relaxed));

@@ -73,7 +73,7 @@ impl Metrics {
             LearnerEvent::Packets(learner, packets) => {
                 let Some(stats) = learners.get_mut(learner) else { return };
                 stats.received += packets.len() as i64;
-                packets.iter().for_each(|packet| self.learner_says(stats, packet, clock));
+                packets.iter().for_each(|packet| self.learner_packet(stats, packet, clock));
             }
             LearnerEvent::Leaving { learner, items, bytes, waited } => {
                 let Some(stats) = learners.get_mut(learner) else { return };
@@ -91,7 +91,7 @@ impl Metrics {
         }
     }
 
-    fn learner_says(&self, stats: &mut LearnerStats, packet: &FromLearner, clock: &Clock) {
+    fn learner_packet(&self, stats: &mut LearnerStats, packet: &FromLearner, clock: &Clock) {
         match packet {
             FromLearner::FollowerInfo { info, .. } | FromLearner::ObserverInfo { info, .. } => {
                 stats.key = info.server.map_or(-1, |ServerId(id)| id).to_string();

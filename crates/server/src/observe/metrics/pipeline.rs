@@ -48,11 +48,11 @@ impl Pipeline {
     }
 
     /// Marks the batches up to `upto` as past a stage; returns those that were not marked before.
-    fn pass(&self, upto: Zxid, station: fn(&mut Batch) -> &mut bool) -> Vec<Batch> {
+    fn pass(&self, upto: Zxid, stage: fn(&mut Batch) -> &mut bool) -> Vec<Batch> {
         let mut batches = self.batches();
         let mut passed = Vec::new();
         for batch in batches.iter_mut().take_while(|batch| batch.last <= upto) {
-            if !std::mem::replace(station(batch), true) {
+            if !std::mem::replace(stage(batch), true) {
                 passed.push(*batch);
             }
         }
@@ -147,7 +147,7 @@ impl Metrics {
     /// Everything up to `upto` is applied, starting at `began_ms`; watch events follow.
     pub(crate) fn applied(&self, upto: Zxid, began_ms: i64, clock: &Clock) {
         self.pipeline.applied.store(upto.0, Relaxed);
-        self.settle_events();
+        self.flush_watch_events();
         let now = clock.now();
         let waiting = {
             let batches = self.pipeline.batches();

@@ -104,11 +104,11 @@ impl Samples {
 #[derive(Debug)]
 pub(crate) struct Percentiles {
     summary: Summary,
-    chosen: Option<Mutex<Chosen>>,
+    windows: Option<Mutex<Windows>>,
 }
 
 #[derive(Debug)]
-struct Chosen {
+struct Windows {
     now: Reservoir,
     before: Reservoir,
     /// When the current window started; `None` if windows do not rotate.
@@ -137,13 +137,13 @@ pub(crate) struct Distribution {
 impl Percentiles {
     pub(crate) fn new(samples: Samples) -> Self {
         let is_moving = matches!(samples, Samples::Recent | Samples::RecentFew);
-        let chosen = Chosen {
+        let windows = Windows {
             now: Reservoir::new(samples.max()),
             before: Reservoir::new(samples.max()),
             since: is_moving.then(Instant::now),
         };
-        let chosen = (samples != Samples::None).then(|| Mutex::new(chosen));
-        Percentiles { summary: Summary::new(), chosen }
+        let windows = (samples != Samples::None).then(|| Mutex::new(windows));
+        Percentiles { summary: Summary::new(), windows }
     }
 
     pub(crate) fn add(&self, value: i64) {
@@ -156,8 +156,8 @@ impl Percentiles {
             return;
         }
         self.summary.add_all(values);
-        if let Some(mut chosen) = self.chosen() {
-            values.iter().for_each(|value| chosen.now.offer(*value));
+        if let Some(mut windows) = self.windows() {
+            values.iter().for_each(|value| windows.now.offer(*value));
         }
     }
 
@@ -167,21 +167,22 @@ impl Percentiles {
             return;
         }
         self.summary.add_times(value, count as i64);
-        if let Some(mut chosen) = self.chosen() {
-            chosen.now.offer_times(value, count);
+        if let Some(mut windows) = self.windows() {
+            windows.now.offer_times(value, count);
         }
     }
 
     pub(crate) fn reset(&self) {
         self.summary.reset();
-        if let Some(mut chosen) = self.chosen() {
-            chosen.now = Reservoir::new(chosen.now.max);
-            chosen.before = Reservoir::new(chosen.now.max);
+        if let Some(mut windows) = self.windows() {
+            windows.now = Reservoir::new(windows.now.max);
+            windows.before = Reservoir::new(windows.now.max);
         }
     }
 
     pub(crate) fn distribution(&self) -> Distribution {
-        let mut sorted = self.chosen().map(|mut chosen| chosen.take_stock()).unwrap_or_default();
+        let mut sorted =
+            self.windows().map(|mut windows| windows.current_samples()).unwrap_or_default();
         sorted.sort_unstable();
         let summary = &self.summary;
         Distribution {
@@ -194,14 +195,14 @@ impl Percentiles {
         }
     }
 
-    fn chosen(&self) -> Option<MutexGuard<'_, Chosen>> {
-        Some(self.chosen.as_ref()?.lock().unwrap_or_else(PoisonError::into_inner))
+    fn windows(&self) -> Option<MutexGuard<'_, Windows>> {
+        Some(self.windows.as_ref()?.lock().unwrap_or_else(PoisonError::into_inner))
     }
 }
 
-impl Chosen {
+impl Windows {
     /// The current samples. Windows rotate on read, so no timer is needed.
-    fn take_stock(&mut self) -> Vec<i64> {
+    fn current_samples(&mut self) -> Vec<i64> {
         if self.since.is_some_and(|since| since.elapsed() > RECENT) {
             let next = Reservoir::new(self.now.max);
             self.before = std::mem::replace(&mut self.now, next);
@@ -305,7 +306,7 @@ mod tests {
     }
 
     #[test]
-    fn many_equal_samples_get_their_share_of_the_places() {
+    fn repeated_samples_get_their_share_of_the_reservoir() {
         let percentiles = Percentiles::new(Samples::All);
         percentiles.add_times(0, 10_000);
         (0..100).for_each(|_| percentiles.add_times(1, 100));
@@ -319,7 +320,7 @@ mod tests {
         let percentiles = Percentiles::new(Samples::Recent);
         let let_time_pass = || {
             let past = Instant::now().checked_sub(RECENT * 2);
-            percentiles.chosen().unwrap().since = past;
+            percentiles.windows().unwrap().since = past;
         };
         percentiles.add(7);
         let_time_pass();

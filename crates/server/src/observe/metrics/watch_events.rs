@@ -36,7 +36,7 @@ impl Metrics {
     }
 
     /// Records one sample per change, after all its events were sent.
-    pub(super) fn settle_events(&self) {
+    pub(super) fn flush_watch_events(&self) {
         let mut changes = self.watch_events.changes();
         if changes.is_empty() {
             return;

@@ -19,7 +19,7 @@ fn is_above_zero(server: &Running, name: &str) -> bool {
 }
 
 #[test]
-fn clients_that_are_turned_away() {
+fn rejected_clients_are_counted() {
     let server = Running::start(&["maxClientCnxns=2"], "");
     let two = [server.connect(), server.connect()];
     assert!(Client::connect(server.address(), &Hello::default()).is_err());
@@ -60,7 +60,7 @@ fn names_of_ensembles() {
 }
 
 #[test]
-fn requests_that_wait_in_line() {
+fn throttled_requests_are_counted() {
     let flood = |server: &Running, timeout_ms: i32| {
         let hello = Hello::with_timeout_ms(timeout_ms);
         let mut client = Client::connect(server.address(), &hello).unwrap();

@@ -7,7 +7,7 @@ use proto::OpCode;
 use testkit::client::request;
 
 #[test]
-fn words_outside_the_white_list_say_so() {
+fn words_outside_the_whitelist_are_refused() {
     let server = Running::start(&["4lw.commands.whitelist=ruok"], "");
     assert_eq!(server.word("ruok"), "imok");
     let refused = " is not executed because it is not in the whitelist.\n";
