@@ -81,8 +81,8 @@ async fn a_client_is_who_its_certificate_says() {
     // Each port lists only its own connections.
     let session = format!("sid={},", client.session().id);
     assert!(!server.word("cons").contains(&session));
-    let (port, patience) = (secure_address(&server).port(), Duration::from_secs(10));
-    let asked = net::ask_word_tls("localhost", port, "cons", patience, tls(&keys, "boss"));
+    let (port, timeout) = (secure_address(&server).port(), Duration::from_secs(10));
+    let asked = net::ask_word_tls("localhost", port, "cons", timeout, tls(&keys, "boss"));
     assert!(asked.unwrap().contains(&session));
 }
 
