@@ -1,3 +1,5 @@
+//! Connects to another server, racing its addresses.
+
 use std::collections::VecDeque;
 use std::io::{self, ErrorKind};
 use std::net::{SocketAddr, TcpStream};
@@ -13,12 +15,12 @@ use super::stream::{HandshakeLimit, Stream};
 use super::tls::QuorumTls;
 use net::{Resolved, resolve};
 
-/// How much longer than the one before it an address has to wait for its turn.
-const HEAD_START: Duration = Duration::from_millis(200);
-/// How long the last known address of a name is tried before the name is looked up again: enough for
-/// the system to repeat a lost call.
+/// The delay before the next address is tried in parallel, as in Happy Eyeballs.
+const ATTEMPT_DELAY: Duration = Duration::from_millis(200);
+/// How long a stale cached address is tried before the name is resolved again; enough for one SYN
+/// retransmission.
 const STALE_MAX: Duration = Duration::from_millis(1500);
-/// How often it is asked whether the connection is still wanted.
+/// How often a wait checks for cancellation.
 const CANCEL_CHECK_INTERVAL: Duration = Duration::from_millis(20);
 
 /// Why no address of a server could be connected to.
@@ -31,12 +33,12 @@ pub(super) enum Unreachable {
     #[error("the TLS handshake with {host} failed ({source})")]
     Tls { host: String, source: io::Error },
     #[error("{0}: connection timed out")]
-    Silent(String),
-    #[error("it has no address that can be connected to")]
+    TimedOut(String),
+    #[error("no usable address")]
     NoAddress,
-    /// Nobody wants to know any more.
-    #[error("given up")]
-    Unwanted,
+    /// The attempt was cancelled.
+    #[error("cancelled")]
+    Cancelled,
 }
 
 impl Unreachable {
@@ -70,8 +72,8 @@ pub(super) struct ConnectOptions<'a> {
     pub(super) tls: Option<&'a QuorumTls>,
 }
 
-/// Connects to the one of `addresses` that answers first, and agrees with it on TLS if told so.
-/// Gives up soon after `is_wanted` says so. Gives the address, too.
+/// Connects to the first of `addresses` that answers, with TLS if configured; returns the stream
+/// and that address. Cancelled when `is_wanted` returns false.
 pub(super) fn connect(
     addresses: &[HostPort],
     options: ConnectOptions<'_>,
@@ -84,7 +86,7 @@ pub(super) fn connect(
     let limit = HandshakeLimit { timeout, is_wanted };
     match Stream::connected(socket, &address.host, options.keep_alive, options.tls, &limit) {
         Ok(stream) => Ok((stream, address)),
-        Err(_) if !is_wanted() => Err(Unreachable::Unwanted),
+        Err(_) if !is_wanted() => Err(Unreachable::Cancelled),
         Err(source) => Err(Unreachable::Tls { host: address.host, source }),
     }
 }
@@ -111,56 +113,60 @@ fn connect_socket(
     if is_all_stale {
         deadline = deadline.min(Instant::now() + STALE_MAX);
     }
-    let mut attempts = Attempts { targets, calls: Vec::new(), next_at: Instant::now(), error };
+    let mut attempts =
+        Attempts { targets, in_progress: Vec::new(), next_at: Instant::now(), error };
     while is_wanted() {
         attempts.begin_next();
-        if attempts.calls.is_empty() {
+        if attempts.in_progress.is_empty() {
             return Err(attempts.error);
         }
         if Instant::now() >= deadline {
-            return Err(Unreachable::Silent(attempts.called()));
+            return Err(Unreachable::TimedOut(attempts.pending_addresses()));
         }
         if let Some(connected) = attempts.wait() {
             return Ok(connected);
         }
     }
-    Err(Unreachable::Unwanted)
+    Err(Unreachable::Cancelled)
 }
 
 #[derive(Debug)]
 struct Attempts {
     targets: VecDeque<(SocketAddr, HostPort)>,
-    calls: Vec<(SocketAddr, HostPort, Socket)>,
+    in_progress: Vec<(SocketAddr, HostPort, Socket)>,
     next_at: Instant,
     /// The last failure.
     error: Unreachable,
 }
 
 impl Attempts {
-    /// Calls the next address if it is its turn.
+    /// Starts connecting to the next address if it is due.
     fn begin_next(&mut self) {
-        while self.calls.is_empty() || Instant::now() >= self.next_at {
+        while self.in_progress.is_empty() || Instant::now() >= self.next_at {
             let Some((address, named)) = self.targets.pop_front() else { return };
             match begin(address) {
                 Ok(socket) => {
-                    self.calls.push((address, named, socket));
-                    self.next_at = Instant::now() + HEAD_START;
+                    self.in_progress.push((address, named, socket));
+                    self.next_at = Instant::now() + ATTEMPT_DELAY;
                 }
                 Err(source) => self.error = Unreachable::Refused { address, source },
             }
         }
     }
 
-    /// Waits a little for one that answers.
+    /// Waits briefly for an attempt to succeed.
     fn wait(&mut self) -> Option<(TcpStream, HostPort)> {
-        let mut ready: Vec<_> =
-            self.calls.iter().map(|(_, _, socket)| PollFd::new(socket, PollFlags::OUT)).collect();
+        let mut ready: Vec<_> = self
+            .in_progress
+            .iter()
+            .map(|(_, _, socket)| PollFd::new(socket, PollFlags::OUT))
+            .collect();
         let timeout = Timespec::try_from(CANCEL_CHECK_INTERVAL).ok();
-        // An interrupted wait is as good as one in vain.
+        // An interrupted poll is treated as a timeout.
         let _ = poll(&mut ready, timeout.as_ref());
         let answered: Vec<bool> = ready.iter().map(|socket| !socket.revents().is_empty()).collect();
         for at in (0..answered.len()).rev().filter(|at| answered[*at]) {
-            let (address, named, socket) = self.calls.swap_remove(at);
+            let (address, named, socket) = self.in_progress.swap_remove(at);
             match outcome(&socket) {
                 Ok(()) => return Some((socket.into(), named)),
                 Err(source) => self.error = Unreachable::Refused { address, source },
@@ -169,9 +175,9 @@ impl Attempts {
         None
     }
 
-    fn called(&self) -> String {
+    fn pending_addresses(&self) -> String {
         let addresses: Vec<_> =
-            self.calls.iter().map(|(address, ..)| address.to_string()).collect();
+            self.in_progress.iter().map(|(address, ..)| address.to_string()).collect();
         addresses.join(", ")
     }
 }
@@ -194,7 +200,7 @@ fn outcome(socket: &Socket) -> io::Result<()> {
     if let Some(error) = socket.take_error()? {
         return Err(error);
     }
-    // A port of the range for source ports on which nobody listens can be connected to itself.
+    // TCP self-connect: a closed port in the ephemeral range can be connected to itself.
     if socket.local_addr()?.as_socket() == socket.peer_addr()?.as_socket() {
         return Err(ErrorKind::ConnectionRefused.into());
     }
@@ -232,7 +238,7 @@ mod tests {
         assert!(refused.starts_with(&format!("127.0.0.1:{unused}: ")), "{refused}");
         let unresolved = error(at("no-such-host.invalid", 1));
         assert!(unresolved.contains("no-such-host.invalid cannot be resolved"), "{unresolved}");
-        let nobody_cares = connect_socket(&[at("127.0.0.1", unused)], TIMEOUT, &|| false);
-        assert!(matches!(nobody_cares, Err(Unreachable::Unwanted)));
+        let cancelled = connect_socket(&[at("127.0.0.1", unused)], TIMEOUT, &|| false);
+        assert!(matches!(cancelled, Err(Unreachable::Cancelled)));
     }
 }

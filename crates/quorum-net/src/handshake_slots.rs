@@ -4,17 +4,17 @@ use std::io;
 use std::net::{IpAddr, Shutdown, TcpStream};
 use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
 
-/// How many connections may be about to say who they are. Each has a thread.
+/// The limit of pending handshakes. Each has a thread.
 const SLOTS: usize = 100;
-/// Together with those that have lost their place, and whose threads have not noticed yet.
+/// The limit including evicted connections whose threads have not exited yet.
 const THREADS_MAX: usize = 2 * SLOTS;
 
-/// Why a connection has lost its place, for the log.
-pub(super) const EVICTED: &str = "it is one of too many that do not say who they are; only \
-                                      servers of this ensemble should connect here";
+/// The logged reason for an eviction.
+pub(super) const EVICTED: &str = "evicted: too many connections have not completed the handshake; \
+                                  only servers of this ensemble should connect here";
 
-/// Keeps those who only knock from taking every thread, and from keeping a server out: when all places
-/// are taken, the address with the most loses its oldest.
+/// Bounds pending handshakes, so that idle connections cannot exhaust threads or lock a member out.
+/// When all slots are taken, the address with the most loses its oldest.
 #[derive(Debug, Clone, Default)]
 pub(super) struct HandshakeSlots(Arc<Mutex<State>>);
 
@@ -33,7 +33,7 @@ struct PendingConn {
     socket: TcpStream,
 }
 
-/// A place that is free again when it is dropped.
+/// A slot, released on drop.
 #[derive(Debug)]
 pub(super) struct HandshakeSlot {
     slots: HandshakeSlots,
@@ -47,7 +47,7 @@ impl HandshakeSlots {
             return Err(io::Error::other("the port is being closed"));
         }
         if state.threads >= THREADS_MAX {
-            return Err(io::Error::other("too many others are about to connect"));
+            return Err(io::Error::other("too many pending handshakes"));
         }
         let pending = PendingConn { from, socket: socket.try_clone()? };
         if state.pending_conns.len() >= SLOTS {
@@ -60,7 +60,7 @@ impl HandshakeSlots {
         Ok(HandshakeSlot { slots: self.clone(), number })
     }
 
-    /// Hangs up on all that have a place, and gives out no more.
+    /// Disconnects all pending connections and refuses new ones.
     pub(super) fn close(&self) {
         let mut state = self.lock();
         state.is_closed = true;
@@ -92,13 +92,13 @@ impl State {
 
 impl PendingConn {
     fn disconnect(&self) {
-        // Fails only for a connection that is gone already.
+        // Fails only if the connection is already closed.
         let _ = self.socket.shutdown(Shutdown::Both);
     }
 }
 
 impl HandshakeSlot {
-    /// Whether its connection was ended to make room.
+    /// Whether the connection was closed to free its slot.
     pub(super) fn is_evicted(&self) -> bool {
         !self.slots.lock().pending_conns.contains_key(&self.number)
     }
@@ -119,20 +119,20 @@ mod tests {
     use super::*;
 
     #[test]
-    fn a_crowd_loses_its_own_places_and_gets_no_more_threads() {
+    fn a_flood_evicts_only_its_own_connections_and_threads_stay_bounded() {
         let listener = TcpListener::bind("127.0.0.1:0").unwrap();
         let socket = TcpStream::connect(listener.local_addr().unwrap()).unwrap();
         let slots = HandshakeSlots::default();
         let take = |host| slots.take(&socket, [10, 0, 0, host].into());
         let member = take(1).unwrap();
-        let mut crowd: Vec<_> = (1..THREADS_MAX).map(|_| take(2).unwrap()).collect();
-        let (old, new) = crowd.split_at(THREADS_MAX - SLOTS);
+        let mut flood: Vec<_> = (1..THREADS_MAX).map(|_| take(2).unwrap()).collect();
+        let (old, new) = flood.split_at(THREADS_MAX - SLOTS);
         assert!(
             old.iter().all(HandshakeSlot::is_evicted) && !new.iter().any(HandshakeSlot::is_evicted)
         );
         assert!(!member.is_evicted());
         assert!(take(2).is_err());
-        crowd.retain(|slot| !slot.is_evicted());
+        flood.retain(|slot| !slot.is_evicted());
         assert!(take(3).is_ok());
         slots.close();
         assert!(take(3).is_err());

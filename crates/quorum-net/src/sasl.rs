@@ -1,4 +1,4 @@
-//! Servers log in with SASL before they say anything else to each other.
+//! Quorum SASL: servers authenticate before they exchange votes or packets.
 
 use std::io::{self, ErrorKind, Write as _};
 use std::sync::Arc;
@@ -15,24 +15,23 @@ use super::stream::{HandshakeLimit, Reader, Writer};
 use super::tls::{CANCEL_CHECK_INTERVAL, is_timeout};
 use credentials::{Gate, Identity, IdentityError, Said, Who};
 
-/// Who may connect, and how this server logs in elsewhere.
+/// The SASL configuration for incoming and outgoing quorum connections.
 #[derive(Debug, Clone)]
 pub struct QuorumSasl {
-    /// How others log in.
+    /// Authenticates incoming connections.
     pub gate: Gate,
-    /// Where they may come from.
+    /// The hosts whose Kerberos principals are accepted.
     pub hosts: Arc<MemberHosts>,
-    /// Whether others must log in (`quorum.auth.serverRequireSasl`).
+    /// Whether incoming connections must authenticate (`quorum.auth.serverRequireSasl`).
     pub is_required: bool,
-    /// Who this server is for others; `None` if it does not log in
-    /// (`quorum.auth.learnerRequireSasl`).
+    /// The identity for outgoing connections; `None` without `quorum.auth.learnerRequireSasl`.
     pub identity: Option<Identity>,
 }
 
-/// Why a login between servers failed.
+/// Why quorum authentication failed.
 #[derive(Debug, Error)]
 pub(super) enum AuthError {
-    #[error("the connection ended while logging in: {0}")]
+    #[error("the connection failed during authentication: {0}")]
     Socket(#[from] io::Error),
     #[error("{0}")]
     Packet(#[from] zab::wire::Error),
@@ -40,22 +39,22 @@ pub(super) enum AuthError {
     Mechanism(#[from] sasl::Error),
     #[error("{0}")]
     Identity(#[from] IdentityError),
-    #[error("it does not let this server in; compare the login configurations of both")]
+    #[error("authentication rejected; check the JAAS files of both servers")]
     Refused,
-    #[error("it says that the login is over before both sides have proved who they are")]
+    #[error("the other server ended the exchange before mutual authentication was complete")]
     TooEarly,
     #[error(
-        "it does not log in, and has to (quorum.auth.serverRequireSasl); its log says why it cannot, or \
-         quorum.auth.learnerRequireSasl=true is missing there"
+        "it did not authenticate, which quorum.auth.serverRequireSasl requires; check its log, \
+         and set quorum.auth.learnerRequireSasl=true there"
     )]
     Missing,
     #[error("{0} may not act as {1}")]
     Impersonation(String, String),
-    #[error("{0} is no server of this ensemble")]
+    #[error("{0} is not a member of this ensemble")]
     NotMember(String),
 }
 
-/// A connection on which somebody logs in.
+/// A connection during its SASL exchange.
 pub(super) struct SaslHandshake<'a> {
     pub(super) inbound: &'a mut Inbound<Reader>,
     pub(super) writing: &'a mut Writer,
@@ -63,7 +62,7 @@ pub(super) struct SaslHandshake<'a> {
 }
 
 impl QuorumSasl {
-    /// Logs in at a server that was connected to, if this one does that.
+    /// Authenticates an outgoing connection, if an identity is configured.
     pub(super) fn authenticate(
         &self,
         mut handshake: SaslHandshake<'_>,
@@ -71,9 +70,9 @@ impl QuorumSasl {
     ) -> Result<(), AuthError> {
         let Some(identity) = &self.identity else { return Ok(()) };
         let mut client = identity.begin(Service::ENSEMBLE, host)?;
-        let mut said = client.first();
+        let mut message = client.first();
         loop {
-            handshake.send(LoginStatus::InProgress, Some(said))?;
+            handshake.send(LoginStatus::InProgress, Some(message))?;
             let LoginPacket { status, token } = handshake.receive()?;
             if status == LoginStatus::Refused {
                 identity.was_refused();
@@ -82,32 +81,35 @@ impl QuorumSasl {
             let answer = client.answer(&token.unwrap_or_default())?;
             match (status, answer) {
                 (LoginStatus::Success, None) => return Ok(()),
-                (LoginStatus::InProgress, Some(answer)) => said = answer,
+                (LoginStatus::InProgress, Some(answer)) => message = answer,
                 _ => return Err(AuthError::TooEarly),
             }
         }
     }
 
-    /// Lets in who has connected. Unless logins are required a failure is only logged: that is how
-    /// an ensemble begins with them while it runs.
+    /// Authenticates an incoming connection. Unless SASL is required a failure is only logged,
+    /// which allows enabling it by a rolling restart.
     pub(super) fn admit(&self, mut handshake: SaslHandshake<'_>) -> Result<(), AuthError> {
         let from = handshake.inbound.stream().remote_address();
         match self.check(&mut handshake) {
-            Ok(user) => info!("{from} logged in as {user}"),
+            Ok(user) => info!("Quorum SASL: {from} authenticated as {user}"),
             Err(error) if self.is_required => return Err(error),
             Err(AuthError::Missing) => {}
-            Err(error) => warn!("{from} may connect, although its login failed: {error}"),
+            Err(error) => warn!(
+                "Quorum SASL authentication of {from} failed: {error}. Accepting it, because \
+                 quorum.auth.serverRequireSasl is false"
+            ),
         }
         Ok(())
     }
 
     fn check(&self, handshake: &mut SaslHandshake<'_>) -> Result<String, AuthError> {
-        if !handshake.begins_with_login()? {
+        if !handshake.begins_with_sasl()? {
             return Err(AuthError::Missing);
         }
         let user = self.exchange(handshake);
         if user.is_err() {
-            // Whether it still listens does not matter.
+            // The other side may have disconnected already.
             let _ = handshake.send(LoginStatus::Refused, Some(Vec::new()));
         }
         user
@@ -116,8 +118,8 @@ impl QuorumSasl {
     fn exchange(&self, handshake: &mut SaslHandshake<'_>) -> Result<String, AuthError> {
         let mut visit = self.gate.begin(Service::ENSEMBLE)?;
         loop {
-            let said = handshake.receive()?.token.unwrap_or_default();
-            match visit.answer(&said)? {
+            let message = handshake.receive()?.token.unwrap_or_default();
+            match visit.answer(&message)? {
                 Said::Challenge(token) => handshake.send(LoginStatus::InProgress, Some(token))?,
                 Said::Accepted { who, acting_as, token } => {
                     let user = self.member(who, acting_as)?;
@@ -128,7 +130,7 @@ impl QuorumSasl {
         }
     }
 
-    /// Whether somebody who has proved who it is may be a server of this ensemble; its name.
+    /// Checks that an authenticated subject is an ensemble member; returns its name.
     fn member(&self, who: Who, acting_as: String) -> Result<String, AuthError> {
         let (name, is_member) = match who {
             Who::User(user) => (user, true),
@@ -163,9 +165,8 @@ impl SaslHandshake<'_> {
         }
     }
 
-    /// Looks at the first bytes and leaves them there. Who says nothing, or hangs up, does not want
-    /// to log in.
-    fn begins_with_login(&mut self) -> io::Result<bool> {
+    /// Peeks for a SASL packet. A timeout or end of stream means that there is none.
+    fn begins_with_sasl(&mut self) -> io::Result<bool> {
         let deadline = Instant::now() + self.limit.timeout;
         while LoginPacket::may_begin(self.inbound.received()) {
             if self.inbound.received().len() >= size_of::<i64>() {
@@ -180,7 +181,7 @@ impl SaslHandshake<'_> {
         Ok(false)
     }
 
-    /// Waits for more, but not for ever, and only as long as somebody wants to know.
+    /// Reads more bytes, until the deadline or cancellation.
     fn fill(&mut self, deadline: Instant) -> io::Result<()> {
         self.inbound.stream().set_read_timeout(Some(CANCEL_CHECK_INTERVAL))?;
         let result = loop {

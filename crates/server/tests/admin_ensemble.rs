@@ -1,4 +1,4 @@
-//! What the members of an ensemble tell operators.
+//! The admin commands and metrics of ensemble members.
 
 mod common;
 
@@ -15,7 +15,7 @@ use tempfile::TempDir;
 use testkit::client::{Client, Hello, PATIENCE, request};
 use testkit::process::{four_letter_word, free_port};
 
-/// The root of a new tree lets everybody do everything, but wants to know a name.
+/// The root of a new tree has an open ACL, but the command still requires credentials.
 const ANYBODY: (&str, &str) = ("Authorization", "digest any:body");
 
 /// Two voters and an observer, in this process.
@@ -70,14 +70,14 @@ impl Ensemble {
 }
 
 #[test]
-fn each_member_knows_its_part() {
+fn each_member_reports_its_role() {
     let ensemble = Ensemble::start("");
     let leader = ensemble.ask(3, "leader")["leader_id"].as_u64().unwrap() as usize;
     assert!(leader == 1 || leader == 2);
     let follower = 3 - leader;
-    let told = json!({"is_leader": false, "leader_id": leader, "leader_ip": "127.0.0.1",
+    let expected = json!({"is_leader": false, "leader_id": leader, "leader_ip": "127.0.0.1",
         "command": "leader", "error": null});
-    assert_eq!(ensemble.ask(follower, "leader"), told);
+    assert_eq!(ensemble.ask(follower, "leader"), expected);
     assert_eq!(ensemble.ask(leader, "lead")["is_leader"], true);
 
     let mut client =
@@ -259,7 +259,7 @@ fn a_follower_tells_its_local_sessions_from_others() {
     ensemble.servers.into_iter().for_each(Server::stop);
 }
 
-/// One member with another tree would be the end of the ensemble's agreement.
+/// Restoring one member would make it diverge from the ensemble.
 #[test]
 fn a_member_is_not_restored_while_others_run() {
     let ensemble = Ensemble::start("");

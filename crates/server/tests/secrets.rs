@@ -1,4 +1,4 @@
-//! What a client may not read, it does not learn by other ways.
+//! Data that ACLs protect does not leak through other requests.
 
 mod common;
 
@@ -14,9 +14,9 @@ fn bob(server: &Running) -> Client {
     bob
 }
 
-/// CVE-2024-23944: a persistent watch told the names of nodes that its owner could not see.
+/// CVE-2024-23944: a persistent watch leaked the names of nodes that its owner could not read.
 #[test]
-fn a_watch_does_not_tell_of_hidden_nodes() {
+fn a_watch_does_not_leak_unreadable_nodes() {
     let server = Running::start(&[], "");
     let (mut bob, mut eve) = (bob(&server), server.connect());
     eve.call(OpCode::AddWatch, &request::path_version(Some("/"), RECURSIVE)).unwrap();

@@ -1,4 +1,4 @@
-//! The port for TLS, and what it knows of its clients.
+//! The TLS client port and x509 authentication.
 
 mod common;
 
@@ -37,7 +37,7 @@ fn secure_address(server: &Running) -> SocketAddr {
     server.server().secure_address().unwrap()
 }
 
-/// What a client with this key trusts and shows.
+/// The TLS configuration of a client with this key.
 fn tls(keys: &Keys, name: &str) -> Arc<ClientConfig> {
     let (own, trust) = (keys.text(&format!("{name}.pem")), keys.text("ca.pem"));
     let value = |name: &str| match name {
@@ -78,11 +78,11 @@ async fn a_client_is_who_its_certificate_says() {
     let admin = server.server().admin_address().unwrap();
     let shown = get(admin, "/commands/connections").json();
     assert_eq!(shown["secure_connections"].as_array().unwrap().len(), 2);
-    // Each port tells of its own.
+    // Each port lists only its own connections.
     let session = format!("sid={},", client.session().id);
     assert!(!server.word("cons").contains(&session));
-    let (port, patience) = (secure_address(&server).port(), Duration::from_secs(10));
-    let asked = net::ask_word_tls("localhost", port, "cons", patience, tls(&keys, "boss"));
+    let (port, timeout) = (secure_address(&server).port(), Duration::from_secs(10));
+    let asked = net::ask_word_tls("localhost", port, "cons", timeout, tls(&keys, "boss"));
     assert!(asked.unwrap().contains(&session));
 }
 
@@ -107,8 +107,8 @@ async fn what_is_large_comes_through_whole() {
 }
 
 #[tokio::test]
-async fn strangers_are_counted_and_sent_away() {
-    let Some(keys) = Keys::for_test("strangers_are_counted_and_sent_away") else { return };
+async fn failed_handshakes_are_counted_and_closed() {
+    let Some(keys) = Keys::for_test("failed_handshakes_are_counted_and_closed") else { return };
     let others = Keys::make().unwrap();
     std::fs::copy(others.path("client.pem"), keys.path("stranger.pem")).unwrap();
     let server = start(&keys, &[]);
@@ -157,8 +157,8 @@ async fn one_port_speaks_both() {
 }
 
 #[tokio::test]
-async fn too_many_at_the_door_are_sent_away() {
-    let Some(keys) = Keys::for_test("too_many_at_the_door_are_sent_away") else { return };
+async fn handshakes_above_the_limit_are_rejected() {
+    let Some(keys) = Keys::for_test("handshakes_above_the_limit_are_rejected") else { return };
     let server = start(&keys, &["netty.server.outstandingHandshake.limit=1"]);
     let address = secure_address(&server);
     let silent = TcpStream::connect(address).unwrap();
@@ -178,7 +178,7 @@ async fn changed_keys_are_taken_up() {
     let server = start(&keys, &["client.certReload=true"]);
     let address = secure_address(&server);
     let before = connect(&keys, "client", address).await.unwrap();
-    // Another authority, and whom it vouches for.
+    // A certificate from an untrusted CA.
     let others = Keys::make().unwrap();
     others.pkcs12("server", &[]).unwrap();
     for name in ["ca.pem", "server.p12"] {
@@ -207,5 +207,8 @@ fn a_store_that_cannot_be_used_stops_the_start() {
     let Err(error) = Server::start(config, version, |_| ()) else { panic!("it started") };
     assert_eq!(error.exit_code(), ExitCode::InvalidInvocation);
     let text = error.to_string();
-    assert!(text.starts_with("no TLS for clients: /no/such.pem (zookeeper.ssl.keyStore"), "{text}");
+    assert!(
+        text.starts_with("cannot set up client TLS: /no/such.pem (zookeeper.ssl.keyStore"),
+        "{text}"
+    );
 }

@@ -1,4 +1,4 @@
-//! Connections that others open: who is it, and what becomes of the connection.
+//! The handshake of incoming election connections.
 
 use std::io::{self, ErrorKind};
 use std::net::{IpAddr, SocketAddr, TcpStream};
@@ -19,13 +19,15 @@ use crate::inbound::Inbound;
 use crate::sasl::{AuthError, SaslHandshake};
 use crate::stream::{HandshakeLimit, Reader, Stream};
 
-/// Why a connection to the election port is closed again.
+/// Why an incoming election connection is rejected.
 #[derive(Debug, Error)]
 enum Refusal {
     #[error("{0}; only servers of this ensemble should connect here")]
-    Garbage(#[from] zab::wire::Error),
-    #[error("it did not say who it is ({0}); only servers of this ensemble should connect here")]
-    Silent(io::Error),
+    Malformed(#[from] zab::wire::Error),
+    #[error(
+        "no initial message was received ({0}); only servers of this ensemble should connect here"
+    )]
+    NoInitialMessage(io::Error),
     #[error(
         "it has the same myid {0} as this server; write the N of each host's own server.N line \
          into its myid"
@@ -36,32 +38,32 @@ enum Refusal {
     #[error("another server with myid {0} is already connected; give one of them another myid")]
     DuplicateId(i64),
     #[error("{0}")]
-    Login(#[from] AuthError),
+    Auth(#[from] AuthError),
     #[error("too many servers that are not in the server list are connected")]
     TooManyNonMembers,
     #[error("{EVICTED}")]
     Evicted,
-    #[error("there is no room for it ({0})")]
-    NoRoom(io::Error),
+    #[error("out of resources ({0})")]
+    OutOfResources(io::Error),
 }
 
 impl Refusal {
-    /// What the log is not to hear twice.
+    /// The key for rate-limiting the log.
     fn kind(&self) -> &'static str {
         match self {
-            Refusal::Garbage(_) | Refusal::Silent(_) => "garbage",
+            Refusal::Malformed(_) | Refusal::NoInitialMessage(_) => "garbage",
             Refusal::SameId(_) => "same id",
             Refusal::Unknown(_) => "unknown",
-            Refusal::DuplicateId(_) => "double",
-            Refusal::Login(_) => "login",
-            Refusal::TooManyNonMembers => "strangers",
-            Refusal::Evicted => "crowd",
-            Refusal::NoRoom(_) => "no room",
+            Refusal::DuplicateId(_) => "duplicate id",
+            Refusal::Auth(_) => "sasl",
+            Refusal::TooManyNonMembers => "non-members",
+            Refusal::Evicted => "evicted",
+            Refusal::OutOfResources(_) => "resources",
         }
     }
 }
 
-/// Takes a connection on a thread of its own.
+/// Handles an accepted connection on a new thread.
 pub(super) fn receive(context: &Arc<ElectionContext>, socket: TcpStream, from: SocketAddr) {
     let handler = context.clone();
     let spawned = context.slots.take(&socket, from.ip()).and_then(|slot| {
@@ -72,7 +74,7 @@ pub(super) fn receive(context: &Arc<ElectionContext>, socket: TcpStream, from: S
         })
     });
     if let Err(error) = spawned {
-        log_refusal(context, from, &Refusal::NoRoom(error));
+        log_refusal(context, from, &Refusal::OutOfResources(error));
     }
 }
 
@@ -91,8 +93,9 @@ fn handshake(
     let limit =
         HandshakeLimit { timeout: context.settings.handshake_timeout, is_wanted: &is_wanted };
     let (keep_alive, tls) = (context.settings.keep_alive, context.settings.tls.as_deref());
-    let stream = Stream::accepted(socket, keep_alive, tls, &limit).map_err(Refusal::Silent)?;
-    stream.set_tcp_user_timeout(TCP_USER_TIMEOUT).map_err(Refusal::Silent)?;
+    let stream =
+        Stream::accepted(socket, keep_alive, tls, &limit).map_err(Refusal::NoInitialMessage)?;
+    stream.set_tcp_user_timeout(TCP_USER_TIMEOUT).map_err(Refusal::NoInitialMessage)?;
     let Stream { reading, mut writing } = stream;
     let number = context.next_number();
     let mut inbound = Inbound::new(reading, MESSAGE_MAX_BYTES);
@@ -109,7 +112,7 @@ fn handshake(
     receive_server(context, server, has_address, link, inbound)
 }
 
-/// Who it is, and whether it may come in.
+/// Reads the initial message and authenticates its sender.
 fn identify(
     context: &ElectionContext,
     handshake: SaslHandshake<'_>,
@@ -121,34 +124,34 @@ fn identify(
     Ok(initial_message)
 }
 
-/// `None` for a connection without a single byte: somebody has looked whether the port is open.
+/// `None` if the connection closes without sending a byte, as a TCP probe does.
 fn read_initial_message(
     context: &ElectionContext,
     inbound: &mut Inbound<Reader>,
 ) -> Result<Option<InitialMessage>, Refusal> {
     let timeout = Some(context.settings.handshake_timeout);
-    inbound.stream().set_read_timeout(timeout).map_err(Refusal::Silent)?;
+    inbound.stream().set_read_timeout(timeout).map_err(Refusal::NoInitialMessage)?;
     loop {
         if let Decoded::Whole { value, bytes } = InitialMessage::decode(inbound.received())? {
             inbound.consume(bytes);
-            inbound.stream().set_read_timeout(None).map_err(Refusal::Silent)?;
+            inbound.stream().set_read_timeout(None).map_err(Refusal::NoInitialMessage)?;
             return Ok(Some(value));
         }
         match inbound.fill() {
             Ok(0) if inbound.received().is_empty() => return Ok(None),
-            Ok(0) => return Err(Refusal::Silent(ErrorKind::UnexpectedEof.into())),
+            Ok(0) => return Err(Refusal::NoInitialMessage(ErrorKind::UnexpectedEof.into())),
             Ok(_) => {}
-            Err(error) => return Err(Refusal::Silent(error)),
+            Err(error) => return Err(Refusal::NoInitialMessage(error)),
         }
     }
 }
 
-/// An address that means "all of this machine" is of no use elsewhere.
+/// A wildcard address cannot be connected to from another host.
 fn is_usable(address: &HostPort) -> bool {
     !address.host.parse::<IpAddr>().is_ok_and(|ip| ip.is_unspecified())
 }
 
-/// Keeps the connection of a server with a bigger id, calls a smaller one back.
+/// Keeps the connection of a server with a higher id; calls one with a lower id back.
 fn receive_server(
     context: &Arc<ElectionContext>,
     server: ServerId,
@@ -168,7 +171,7 @@ fn receive_server(
             None if is_anonymous => {
                 add_non_member(context, id).ok_or(Refusal::TooManyNonMembers)?
             }
-            // Whatever speaks another protocol looks like a server that does not say where it is.
+            // Bytes of another protocol decode as a server id without an address.
             None if !has_address || id.0 < 0 => return Err(Refusal::Unknown(id.0)),
             None => receive_non_member(context, id)?,
         };
@@ -182,19 +185,19 @@ fn receive_server(
                 return Ok(());
             }
             Offered::Rejected => return Err(Refusal::DuplicateId(id.0)),
-            // A stranger whose last connection has just ended.
-            Offered::Over => context.remove(&peer),
+            // A non-member whose last connection has just ended.
+            Offered::Ended => context.remove(&peer),
         }
     }
     Ok(())
 }
 
-/// A server that is no member may want to become one, and asks who leads.
+/// Accepts a non-member, which may be looking for the leader in order to join.
 fn receive_non_member(context: &Arc<ElectionContext>, id: ServerId) -> Result<Arc<Peer>, Refusal> {
     if !context.settings.accepts_non_members {
         return Err(Refusal::Unknown(id.0));
     }
-    if context.log_limiter.is_news("stranger", id.0) {
+    if context.log_limiter.is_news("non-member", id.0) {
         info!(
             "Server {} is not in the server list, so its vote does not count. Unless it is joining, put the same server.N lines on every host",
             id.0

@@ -1,3 +1,5 @@
+//! The connection state machine for one other server: backoff, callbacks and duplicate ids.
+
 use std::collections::VecDeque;
 use std::sync::{Condvar, Mutex, MutexGuard, PoisonError};
 use std::time::{Duration, Instant};
@@ -7,22 +9,22 @@ use zab::wire::{HostPort, Notification};
 
 use crate::stream::Writer;
 
-/// The pauses between attempts to connect double from the first to the last of these.
+/// The bounds of the exponential backoff between connection attempts.
 const BACKOFF_MIN: Duration = Duration::from_millis(100);
 const BACKOFF_MAX: Duration = Duration::from_secs(3);
-/// How long a server that was knocked at may take to call back before it is knocked at again:
-/// Java drops the connection it has for every knock.
+/// How long to wait for a callback before requesting another: Java drops its current connection on
+/// every request.
 const CALLBACK_TIMEOUT: Duration = Duration::from_secs(1);
-/// Within this time after a connection was made a knock has crossed it on its way, and another
-/// server that says it is the same one is the one that is turned away.
-const YOUNG: Duration = Duration::from_secs(1);
-/// A connection that lived this long is no sign of a storm.
+/// While a connection is this new, a callback request is assumed to have crossed it, and a second
+/// server with the same id is rejected.
+const RECENT: Duration = Duration::from_secs(1);
+/// A connection that has lasted this long resets the backoff.
 const STABLE: Duration = Duration::from_secs(10);
-/// What was said longer ago is not said again on a new connection: it is about an election that
-/// is over, and a server that has just started would believe it.
-const REPEAT_MAX_AGE: Duration = Duration::from_secs(10);
+/// Older notifications are not resent on a new connection: they belong to a finished election, and
+/// would mislead a server that has just started.
+const RESEND_MAX_AGE: Duration = Duration::from_secs(10);
 
-/// Another server, as far as its election connection goes.
+/// The election connection state for one other server.
 #[derive(Debug)]
 pub(super) struct Peer {
     pub(super) id: ServerId,
@@ -32,25 +34,25 @@ pub(super) struct Peer {
 
 #[derive(Debug)]
 struct State {
-    /// Where the server list has it; empty for a server that is no member.
+    /// The addresses in the server list; empty for a non-member.
     configured: Vec<HostPort>,
     link: Option<Link>,
-    /// What is to be said.
+    /// The next notification to send.
     waiting: Option<Outgoing>,
-    /// What was said last.
+    /// The last notification sent.
     last: Option<Outgoing>,
-    /// Where the server says that it listens.
+    /// The addresses in the server's initial message.
     announced: Vec<HostPort>,
     wants_link: bool,
     backoff: Duration,
     connect_at: Instant,
     is_known_down: bool,
-    /// What has become of the connection and was not told yet.
+    /// Link changes that have not been emitted yet.
     changes: VecDeque<Change>,
     is_emitting: bool,
-    /// It was in touch, or is a member: a stranger is served until its last connection ends.
+    /// The server has connected at least once. A non-member ends with its last connection.
     has_begun: bool,
-    is_over: bool,
+    is_ended: bool,
 }
 
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
@@ -65,31 +67,31 @@ struct Outgoing {
     at: Instant,
 }
 
-/// A connection that votes travel on.
+/// An established election connection.
 #[derive(Debug, Clone)]
 pub(super) struct Link {
     pub(super) number: u64,
     pub(super) writing: Writer,
-    /// Where the other server says that it listens; empty if it was not asked.
+    /// The addresses that the other server announced; empty if unknown.
     pub(super) announced: Vec<HostPort>,
     pub(super) since: Instant,
 }
 
-/// What the thread of a peer has to do.
+/// The next task of a peer's send worker.
 #[derive(Debug)]
 pub(super) enum Job {
     Send(Notification, Link),
     Connect(Vec<HostPort>),
 }
 
-/// What became of a connection that was offered.
+/// The result of [`Peer::offer`].
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub(super) enum Offered {
     Taken,
     /// Another server with the same id has just connected.
     Rejected,
-    /// The peer is not served any more.
-    Over,
+    /// The peer has ended.
+    Ended,
 }
 
 impl Peer {
@@ -107,19 +109,19 @@ impl Peer {
             changes: VecDeque::new(),
             is_emitting: false,
             has_begun: false,
-            is_over: false,
+            is_ended: false,
         };
         Peer { id, state: Mutex::new(state), changed: Condvar::new() }
     }
 
-    /// The server list has changed: the peer may have moved, become a member, or be none any more.
-    /// False if this one is not served any more.
+    /// Applies a membership change; `addresses` is empty for a non-member. Returns false if the
+    /// peer has ended.
     pub(super) fn configure(&self, addresses: Vec<HostPort>) -> bool {
         let mut state = self.lock();
-        if state.is_over || state.configured == addresses {
-            return !state.is_over;
+        if state.is_ended || state.configured == addresses {
+            return !state.is_ended;
         }
-        // What it said of itself before may be what has changed.
+        // The announced addresses may be stale now.
         state.announced.clear();
         state.configured = addresses;
         state.wants_link &= state.is_member();
@@ -129,7 +131,7 @@ impl Peer {
         true
     }
 
-    /// Where the server list has it.
+    /// The addresses in the server list.
     pub(super) fn configured(&self) -> Vec<HostPort> {
         self.lock().configured.clone()
     }
@@ -147,14 +149,14 @@ impl Peer {
         self.changed.notify_one();
     }
 
-    /// The server has a bigger id, or this one has called it: from now on this is its connection.
+    /// Makes `link` the peer's connection, replacing any earlier one.
     pub(super) fn offer(&self, mut link: Link) -> Offered {
         let mut state = self.lock();
-        if state.is_over {
-            return Offered::Over;
+        if state.is_ended {
+            return Offered::Ended;
         }
         if let Some(old) = &state.link {
-            if old.is_young() && differ(&old.announced, &link.announced) {
+            if old.is_recent() && differ(&old.announced, &link.announced) {
                 return Offered::Rejected;
             }
             old.writing.disconnect();
@@ -168,19 +170,19 @@ impl Peer {
         state.is_known_down = false;
         state.changes.push_back(Change::Up);
         let next = state.waiting.take().or_else(|| state.last.take());
-        state.waiting = next.filter(|outgoing| outgoing.at.elapsed() < REPEAT_MAX_AGE);
+        state.waiting = next.filter(|outgoing| outgoing.at.elapsed() < RESEND_MAX_AGE);
         self.changed.notify_one();
         Offered::Taken
     }
 
-    /// A server with a smaller id wants to be called; it knows of no connection. Gives whether
-    /// another one that says it is the same has one.
+    /// Handles the callback request of a server with a lower id. Returns whether another server
+    /// with the same id is connected.
     pub(super) fn callback_requested(&self, announced: Vec<HostPort>) -> bool {
         let mut state = self.lock();
         let mut is_duplicate = false;
         if let Some(link) = &state.link {
             is_duplicate = differ(&link.announced, &announced);
-            if link.is_young() {
+            if link.is_recent() {
                 return is_duplicate;
             }
             link.writing.disconnect();
@@ -189,7 +191,7 @@ impl Peer {
         state.announced = announced;
         state.wants_link = true;
         state.has_begun = true;
-        // It is there again, so the pauses of the time before are over.
+        // The server is up again, so reset the backoff.
         let backoff = state.backoff.min(BACKOFF_MIN);
         let saved = state.backoff - backoff;
         state.connect_at -= saved;
@@ -198,22 +200,22 @@ impl Peer {
         is_duplicate
     }
 
-    /// Whether it was still this connection that has ended.
+    /// Records the end of a connection; returns whether it was the current one.
     pub(super) fn lost(&self, number: u64, me: ServerId) -> bool {
         let mut state = self.lock();
         let Some(link) = state.link.take_if(|link| link.number == number) else { return false };
         if link.since.elapsed() >= STABLE {
             state.backoff = Duration::ZERO;
         }
-        // Whoever opens the connections opens the next one.
-        state.wants_link = state.is_member() && self.id < me && !state.is_over;
+        // The server with the higher id reconnects.
+        state.wants_link = state.is_member() && self.id < me && !state.is_ended;
         state.is_known_down = true;
         state.changes.push_back(Change::Down);
         self.changed.notify_one();
         true
     }
 
-    /// Nothing answers. A stranger is not tried again.
+    /// Records a failed connection attempt. A non-member is not retried.
     pub(super) fn unreachable(&self) {
         let mut state = self.lock();
         state.wants_link &= state.is_member();
@@ -222,8 +224,8 @@ impl Peer {
         }
     }
 
-    /// Tells what has become of the connection, in order and with no lock held. What changes
-    /// while another thread is at it is told there.
+    /// Emits link changes in order, without holding the lock. If another thread is already
+    /// emitting, that thread also emits the new changes.
     pub(super) fn emit_changes(&self, emit: impl Fn(Change)) {
         let mut state = self.lock();
         if std::mem::replace(&mut state.is_emitting, true) {
@@ -237,23 +239,23 @@ impl Peer {
         state.is_emitting = false;
     }
 
-    /// It was asked to call back.
+    /// Records that this server has requested a callback.
     pub(super) fn requested_callback(&self) {
         let mut state = self.lock();
         state.backoff = state.backoff.max(CALLBACK_TIMEOUT);
         state.connect_at = Instant::now() + state.backoff;
     }
 
-    /// Whether an attempt to connect still makes sense.
+    /// Whether a connection attempt is still needed.
     pub(super) fn wants_link(&self) -> bool {
         let state = self.lock();
-        state.wants_link && !state.is_over
+        state.wants_link && !state.is_ended
     }
 
-    /// Waits for something to do; `None` when there will be nothing any more.
+    /// Waits for the next job; `None` once the peer has ended.
     pub(super) fn next_job(&self) -> Option<Job> {
         let mut state = self.lock();
-        while !state.is_over {
+        while !state.is_ended {
             let timeout = if state.link.is_some() {
                 if let Some(job) = state.next_send() {
                     return Some(job);
@@ -271,14 +273,14 @@ impl Peer {
             };
             state = self.wait(state, timeout);
         }
-        state.is_over = true;
+        state.is_ended = true;
         None
     }
 
-    /// Closes its connection for good.
+    /// Ends the peer and closes its connection.
     pub(super) fn end(&self) {
         let mut state = self.lock();
-        state.is_over = true;
+        state.is_ended = true;
         if let Some(link) = &state.link {
             link.writing.disconnect();
         }
@@ -308,8 +310,7 @@ impl State {
         !self.configured.is_empty()
     }
 
-    /// Where to try, the last word of the server itself first; each attempt makes the next pause
-    /// longer.
+    /// The addresses to try, announced ones first. Each call doubles the backoff.
     fn addresses(&mut self) -> Vec<HostPort> {
         self.backoff = (self.backoff * 2).clamp(BACKOFF_MIN, BACKOFF_MAX);
         self.connect_at = Instant::now() + self.backoff;
@@ -333,12 +334,12 @@ impl State {
 }
 
 impl Link {
-    fn is_young(&self) -> bool {
-        self.since.elapsed() < YOUNG
+    fn is_recent(&self) -> bool {
+        self.since.elapsed() < RECENT
     }
 }
 
-/// Whether two servers cannot be the same one by where they say that they listen.
+/// Whether the announced addresses show that these are two different servers.
 fn differ(one: &[HostPort], other: &[HostPort]) -> bool {
     !one.is_empty() && !other.is_empty() && one != other
 }
@@ -365,32 +366,32 @@ mod tests {
     #[test]
     fn of_two_servers_with_one_id_the_second_waits() {
         let hour = Duration::from_secs(3600);
-        let young = Instant::now() + hour;
+        let recent = Instant::now() + hour;
         let peer = Peer::new(ServerId(3), announced(1));
-        assert_eq!(peer.offer(link(1, 1, young)), Offered::Taken);
-        assert_eq!(peer.offer(link(2, 2, young)), Offered::Rejected);
-        // The same server may connect as often as it likes.
-        assert_eq!(peer.offer(link(3, 1, Instant::now() - 2 * YOUNG)), Offered::Taken);
-        // Nobody knows whether the old connection still has somebody at its end.
-        assert_eq!(peer.offer(link(4, 2, young)), Offered::Taken);
+        assert_eq!(peer.offer(link(1, 1, recent)), Offered::Taken);
+        assert_eq!(peer.offer(link(2, 2, recent)), Offered::Rejected);
+        // The same server may reconnect at any time.
+        assert_eq!(peer.offer(link(3, 1, Instant::now() - 2 * RECENT)), Offered::Taken);
+        // An old connection may be dead, so it is replaced.
+        assert_eq!(peer.offer(link(4, 2, recent)), Offered::Taken);
         assert!(!peer.lost(3, ServerId(9)));
         assert!(peer.lost(4, ServerId(9)));
     }
 
     #[test]
-    fn a_knock_that_crosses_a_call_is_no_wish_for_another() {
+    fn a_callback_request_that_crosses_a_new_connection_is_ignored() {
         let peer = Peer::new(ServerId(1), announced(1));
-        let young = Instant::now() + Duration::from_secs(3600);
-        peer.offer(link(1, 1, young));
+        let recent = Instant::now() + Duration::from_secs(3600);
+        peer.offer(link(1, 1, recent));
         assert!(!peer.callback_requested(announced(1)));
         assert!(peer.callback_requested(announced(2)));
         assert!(!peer.wants_link());
-        peer.offer(link(2, 1, Instant::now() - 2 * YOUNG));
+        peer.offer(link(2, 1, Instant::now() - 2 * RECENT));
         assert!(!peer.callback_requested(announced(1)));
         assert!(peer.wants_link());
     }
     #[test]
-    fn pauses_grow_until_there_is_a_sign_of_life() {
+    fn backoff_grows_until_the_peer_requests_a_callback() {
         let peer = Peer::new(ServerId(1), announced(1));
         peer.want_link();
         assert!(matches!(peer.next_job(), Some(Job::Connect(to)) if to == announced(1)));
@@ -409,7 +410,7 @@ mod tests {
         peer.want_link();
         peer.configure(announced(2));
         assert!(matches!(peer.next_job(), Some(Job::Connect(to)) if to == announced(2)));
-        // Who is no member any more is served until its connection ends, and not called.
+        // A removed member is served until its connection ends, and not reconnected.
         peer.offer(link(1, 2, Instant::now()));
         peer.configure(Vec::new());
         assert!(peer.lost(1, ServerId(9)));
@@ -417,15 +418,15 @@ mod tests {
     }
 
     #[test]
-    fn changes_are_told_in_order_even_from_inside() {
+    fn changes_are_emitted_in_order_even_reentrantly() {
         let peer = Peer::new(ServerId(1), announced(1));
         peer.offer(link(1, 1, Instant::now()));
-        let told = Mutex::new(Vec::new());
+        let emitted = Mutex::new(Vec::new());
         peer.emit_changes(|change| {
-            told.lock().unwrap().push(change);
+            emitted.lock().unwrap().push(change);
             peer.lost(1, ServerId(2));
             peer.emit_changes(|_| panic!("somebody is telling already"));
         });
-        assert_eq!(*told.lock().unwrap(), [Change::Up, Change::Down]);
+        assert_eq!(*emitted.lock().unwrap(), [Change::Up, Change::Down]);
     }
 }

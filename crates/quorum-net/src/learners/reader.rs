@@ -16,7 +16,7 @@ use crate::stream::Reader;
 
 const CLOSED: &str = "it closed the connection";
 
-/// Reads what a learner says as long as its connection lives. It needs its place until its first packet.
+/// Reads from a learner until it disconnects. `slot` is held until its first packet.
 pub(super) fn serve(
     context: &Arc<PortContext>,
     learner: &Arc<Learner>,
@@ -51,15 +51,16 @@ fn read(
     }
 }
 
-/// Leaves the reading to `reactor` as long as that wants it.
+/// Lets `reactor` read until it drops the connection.
 fn read_in_reactor(
     context: &Arc<PortContext>,
     learner: &Arc<Learner>,
     reactor: &dyn Reactor,
     inbound: Inbound<Reader>,
 ) -> Result<Inbound<Reader>, String> {
-    let (its_hub, its_learner) = (context.clone(), learner.clone());
-    let emit = move |inbound: &mut _| deliver(&its_hub, &its_learner, inbound, &mut None);
+    let (reactor_context, reactor_learner) = (context.clone(), learner.clone());
+    let emit =
+        move |inbound: &mut _| deliver(&reactor_context, &reactor_learner, inbound, &mut None);
     register(reactor, inbound, CLOSED, emit).wait_with_timeout(
         context.settings.read_timeout,
         || {
@@ -70,16 +71,16 @@ fn read_in_reactor(
     )
 }
 
-/// The learner has said nothing for as long as it may, unless something was on its way to it.
+/// Handles a read timeout, which is an error unless a bulk transfer was in progress.
 fn check_read_timeout(context: &PortContext, learner: &Learner) -> Result<(), String> {
     let read_timeout = context.settings.read_timeout;
     match learner.was_transferred_to_within(read_timeout) {
         true => Ok(()),
-        false => Err(format!("it said nothing for {} ms", read_timeout.as_millis())),
+        false => Err(format!("read timed out after {} ms", read_timeout.as_millis())),
     }
 }
 
-/// Tells what has come; the first packet makes `slot` free.
+/// Emits the buffered packets; the first one releases `slot`.
 fn deliver(
     context: &PortContext,
     learner: &Learner,
@@ -92,7 +93,7 @@ fn deliver(
         *slot = None;
         context.emit(LearnerEvent::Packets(learner.id, packets));
     }
-    result.map_err(|error| format!("it sent what no learner sends: {error}"))
+    result.map_err(|error| format!("invalid packet from the learner: {error}"))
 }
 
 fn take_packets(

@@ -29,8 +29,8 @@ fn start_java(
         .data_dir(data.path())
         .config("initLimit", 30)
         .config("syncLimit", 30);
-    for (id, place) in quorum {
-        let line = format!("{place}:{}", election[id].port);
+    for (id, endpoint) in quorum {
+        let line = format!("{endpoint}:{}", election[id].port);
         options = options.config(&format!("server.{id}"), line);
     }
     Ok((options.start(ServerKind::Java)?, data))
@@ -56,7 +56,7 @@ impl HistorySource for Nothing {
 
 #[test]
 fn java_votes_with_us_and_follows_us() {
-    let [quorum, election] = [(); 2].map(|()| (1..4).map(|id| (id, place())).collect());
+    let [quorum, election] = [(); 2].map(|()| (1..4).map(|id| (id, endpoint())).collect());
     let (_java, _data) = match start_java(2, &quorum, &election) {
         Ok(java) => java,
         Err(missing @ Error::PeerMissing { .. }) => {
@@ -64,7 +64,7 @@ fn java_votes_with_us_and_follows_us() {
         }
         Err(error) => panic!("{error}"),
     };
-    // Java calls the one, and has to be called by the other.
+    // Java connects to one server, and requests a callback from the other.
     let (_one, from_java_to_one) = start(1, &election);
     let (three, from_java_to_three) = start(3, &election);
     let (callback, from_learners) = events();
@@ -75,7 +75,7 @@ fn java_votes_with_us_and_follows_us() {
     assert_eq!((own.state, own.zxid), (ServerState::Looking, Zxid::ZERO));
     assert!(own.config.as_ref().is_some_and(|config| config.as_str().contains("server.3=")));
     java_votes_for(&from_java_to_three, 2);
-    // Java does not mind what only our own servers read.
+    // Java ignores Oxkeeper's extensions.
     let proposed = own.config.clone();
     three.notify(ServerId(2), Notification { leader: ServerId(3), proposed, ..own });
     java_votes_for(&from_java_to_one, 3);

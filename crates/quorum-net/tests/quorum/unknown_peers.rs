@@ -1,4 +1,4 @@
-//! What does not belong on the election port harms nobody.
+//! Unknown peers and invalid input on the election port.
 
 use std::collections::BTreeMap;
 
@@ -9,7 +9,7 @@ use zab::wire::{ANONYMOUS_OBSERVER, HostPort};
 use crate::common::*;
 
 fn members() -> BTreeMap<i64, HostPort> {
-    (1..4).map(|id| (id, place())).collect()
+    (1..4).map(|id| (id, endpoint())).collect()
 }
 
 /// Server 2 with a connection from server 3, which must survive `harm`.
@@ -27,7 +27,7 @@ fn check(harm: impl FnOnce(&BTreeMap<i64, HostPort>)) {
 }
 
 #[test]
-fn garbage_is_hung_up_on() {
+fn garbage_closes_its_election_connection() {
     check(|slots| {
         let mut long = initial_message(3, &slots[&3]);
         long[16..20].copy_from_slice(&2049_i32.to_be_bytes());
@@ -44,10 +44,10 @@ fn garbage_is_hung_up_on() {
 }
 
 #[test]
-fn a_second_server_with_the_own_id_is_turned_away() {
+fn a_server_with_the_same_id_is_rejected() {
     check(|slots| {
         let socket = connect(&slots[&2]);
-        say(&socket, &initial_message(2, &place()));
+        say(&socket, &initial_message(2, &endpoint()));
         expect_end(&socket);
     });
 }
@@ -62,7 +62,7 @@ fn a_frame_that_is_too_long_ends_its_connection_only() {
         wait_for_link(&events, id);
         socket
     });
-    // Too short to be a vote, passed over; then a length that nobody sends.
+    // A frame too short for a vote is skipped; then comes an invalid length.
     say(&two, &[0, 0, 0, 1, 7]);
     say(&two, &framed(&vote(1)));
     wait_for_vote(&events, 2, 1);
@@ -77,14 +77,14 @@ fn a_frame_that_is_too_long_ends_its_connection_only() {
 fn servers_that_want_to_join_are_answered() {
     let slots = members();
     let (port, events) = start(2, &slots);
-    let (seven, zero) = (place(), place());
+    let (seven, zero) = (endpoint(), endpoint());
     let bigger = connect(&slots[&2]);
     say(&bigger, &initial_message(7, &seven));
     wait_for_link(&events, 7);
     port.notify(ServerId(7), vote(7));
     expect(&bigger, &framed(&vote(7)));
 
-    // It is called back where it says that it is.
+    // The callback goes to the announced address.
     let smaller = listen(&zero);
     say(&connect(&slots[&2]), &initial_message(0, &zero));
     let call = accept(&smaller);
@@ -92,7 +92,7 @@ fn servers_that_want_to_join_are_answered() {
     wait_for_link(&events, 0);
 
     let anonymous = connect(&slots[&2]);
-    say(&anonymous, &initial_message(ANONYMOUS_OBSERVER.0, &place()));
+    say(&anonymous, &initial_message(ANONYMOUS_OBSERVER.0, &endpoint()));
     wait_for_link(&events, -1);
     port.notify(ServerId(-1), vote(9));
     expect(&anonymous, &framed(&vote(9)));
@@ -103,6 +103,6 @@ fn servers_that_want_to_join_can_be_refused() {
     let slots = members();
     let (_port, _events) = start_with(2, &slots, |settings| settings.accepts_non_members = false);
     let socket = connect(&slots[&2]);
-    say(&socket, &initial_message(7, &place()));
+    say(&socket, &initial_message(7, &endpoint()));
     expect_end(&socket);
 }

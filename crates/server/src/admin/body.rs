@@ -1,3 +1,5 @@
+//! Streams snapshots as HTTP request and response bodies.
+
 use std::fs::File;
 use std::future::poll_fn;
 use std::io::{self, Read};
@@ -10,11 +12,10 @@ use http_body::{Frame, SizeHint};
 use tokio::sync::mpsc::{Receiver, Sender};
 
 const CHUNK_BYTES: usize = 64 * 1024;
-/// How long a caller may take for the next bytes of what it uploads.
+/// The read timeout of an upload.
 const TIMEOUT: Duration = Duration::from_secs(60);
 
-/// A file on its way to the caller. Reading a piece of it blocks this thread, which has nothing
-/// more urgent to do.
+/// A file as a response body. Reading a chunk blocks the admin thread, which is acceptable.
 pub(super) struct Download {
     file: File,
     left_bytes: u64,
@@ -50,7 +51,7 @@ impl http_body::Body for Download {
     }
 }
 
-/// What a caller sends, for a thread that reads it piece by piece.
+/// A request body as a blocking reader.
 pub(super) struct Upload {
     chunks: Receiver<io::Result<Bytes>>,
     rest: Bytes,
@@ -76,7 +77,7 @@ impl Read for Upload {
     }
 }
 
-/// Feeds an [`Upload`] until the body ends or nobody reads on.
+/// Feeds an [`Upload`] until the body ends or the reader is dropped.
 pub(super) async fn feed(mut body: Body, to: Sender<io::Result<Bytes>>) {
     loop {
         let next = poll_fn(|context| http_body::Body::poll_frame(Pin::new(&mut body), context));
@@ -87,7 +88,7 @@ pub(super) async fn feed(mut body: Body, to: Sender<io::Result<Bytes>>) {
                 Err(_) => continue,
             },
             Ok(Some(Err(error))) => Err(io::Error::other(error)),
-            Err(_) => Err(io::Error::new(io::ErrorKind::TimedOut, "nothing more was sent")),
+            Err(_) => Err(io::Error::new(io::ErrorKind::TimedOut, "the upload timed out")),
         };
         let is_end = chunk.is_err();
         if to.send(chunk).await.is_err() || is_end {

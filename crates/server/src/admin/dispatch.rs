@@ -1,3 +1,5 @@
+//! Routes HTTP requests, and runs the snapshot and restore commands.
+
 use std::collections::BTreeMap;
 use std::fs::File;
 use std::net::IpAddr;
@@ -23,16 +25,16 @@ use super::{auth, gauges, health, log_level, top_paths};
 use crate::observe::metrics::{Counter, prometheus};
 use crate::observe::snapshot_status::SnapshotFile;
 
-/// Pieces of an upload that wait to be read.
+/// How many chunks of an upload are buffered.
 const UPLOAD_CHUNKS: usize = 16;
 const NOT_SERVING: &str = "This ZooKeeper instance is not currently serving requests";
-/// Java replaces the tree of one member, and what is proposed next means something else there.
+/// Java replaces the tree of one member, which then diverges from the others.
 const NOT_IN_ENSEMBLE: &str = "a running ensemble cannot be restored: stop all its members; on each, \
                                move version-2 out of dataDir and dataLogDir, and put the snapshot \
                                into a new version-2 in dataDir as snapshot.<last_zxid in hex>; \
                                then start them";
 
-/// Every path of the admin port.
+/// The routes of the admin port.
 pub(super) fn router(admin: Arc<Admin>) -> Router {
     Router::new()
         .route("/livez", get(health::live))
@@ -44,7 +46,7 @@ pub(super) fn router(admin: Arc<Admin>) -> Router {
         .with_state(admin)
 }
 
-/// Every path of the port that the Prometheus provider has for itself.
+/// The routes of the Prometheus provider's own port.
 pub(super) fn metrics_router(admin: Arc<Admin>) -> Router {
     Router::new().route("/metrics", get(metrics)).with_state(admin)
 }
@@ -83,8 +85,7 @@ async fn command(
 }
 
 fn not_found(prefix: &str) -> Response {
-    (StatusCode::NOT_FOUND, format!("nothing is here; the commands are at {prefix}\n"))
-        .into_response()
+    (StatusCode::NOT_FOUND, format!("not found; the commands are at {prefix}\n")).into_response()
 }
 
 fn index(prefix: &str) -> Response {
@@ -116,7 +117,7 @@ async fn run(admin: Arc<Admin>, caller: Caller, name: &str, request: Request) ->
         let credentials = auth::header(request.headers());
         let caller = Caller { address, ..caller };
         if let Err(refusal) = auth::check(&admin.server, credentials, &caller) {
-            warn!("{name} was asked for by {address}: {}", refusal.text);
+            warn!("Admin command {name} from {address} refused: {}", refusal.text);
             return answer(refusal.status, name, Fields::new(), Some(refusal.text));
         }
     }
@@ -126,17 +127,17 @@ async fn run(admin: Arc<Admin>, caller: Caller, name: &str, request: Request) ->
             run_handler(admin, name, handler, query(&request)).await
         }
         Action::Snapshot if !is_post => snapshot(admin, name, query(&request)).await,
-        Action::Restore if is_post => restored(admin, name, request.into_body()).await,
+        Action::Restore if is_post => run_restore(admin, name, request.into_body()).await,
         _ => {
             let method = if is_post { "GET" } else { "POST" };
-            let text = format!("this command wants {method}");
+            let text = format!("this command requires {method}");
             let refused = answer(StatusCode::METHOD_NOT_ALLOWED, name, Fields::new(), Some(&text));
             ([(ALLOW, method)], refused).into_response()
         }
     }
 }
 
-/// The caller's address, or the one that a proxy says it calls for.
+/// The caller's address, or the one in `X-Forwarded-For` if that header is trusted.
 fn address(admin: &Admin, caller: &Caller, headers: &HeaderMap) -> IpAddr {
     if !admin.server.config().admin.use_x_forwarded_for {
         return caller.address;
@@ -156,7 +157,7 @@ fn query(request: &Request) -> BTreeMap<String, String> {
     query
 }
 
-/// A command's answer. A field `error` of its own stands where it put it.
+/// A command's response. The command's own `error` field keeps its position.
 fn answer(status: StatusCode, name: &str, mut data: Fields, error: Option<&str>) -> Response {
     let has_error = data.iter().any(|(name, _)| name == "error");
     data.push(("command".to_owned(), name.into()));
@@ -184,15 +185,15 @@ fn failed(name: &str) -> Response {
     answer(StatusCode::INTERNAL_SERVER_ERROR, name, Fields::new(), None)
 }
 
-/// Whether snapshots can be taken and restored at all, else what to answer.
+/// Checks the settings that `snapshot` and `restore` require; the error is the response.
 fn check_enabled(admin: &Admin, name: &str, is_enabled: bool) -> Result<(), Response> {
     let refuse = |status| Err(answer(status, name, Fields::new(), None));
     if !is_enabled {
-        warn!("the {name} command is disabled (zookeeper.admin.{name}.enabled)");
+        warn!("The {name} command is disabled; set zookeeper.admin.{name}.enabled=true");
         return refuse(StatusCode::SERVICE_UNAVAILABLE);
     }
     if !admin.server.config().storage.serialize_last_processed_zxid {
-        warn!("the {name} command wants zookeeper.serializeLastProcessedZxid.enabled=true");
+        warn!("The {name} command requires zookeeper.serializeLastProcessedZxid.enabled=true");
         return refuse(StatusCode::INTERNAL_SERVER_ERROR);
     }
     Ok(())
@@ -210,8 +211,8 @@ async fn snapshot(admin: Arc<Admin>, name: &str, query: BTreeMap<String, String>
     }
     let is_streaming =
         query.get("streaming").is_none_or(|value| value.eq_ignore_ascii_case("true"));
-    let taker = admin.clone();
-    let written = spawn_blocking(move || take(&taker.server)).await;
+    let worker = admin.clone();
+    let written = spawn_blocking(move || take_and_open(&worker.server)).await;
     match written.unwrap_or_else(|error| Err(error.to_string())) {
         Ok((written, file, length_bytes)) => {
             let headers = [
@@ -227,15 +228,15 @@ async fn snapshot(admin: Arc<Admin>, name: &str, query: BTreeMap<String, String>
             (headers, body).into_response()
         }
         Err(error) => {
-            warn!("no snapshot was taken for the {name} command: {error}");
+            warn!("The {name} command failed: {error}");
             metrics.count(Counter::SnapshotErrorCount, 1);
             failed(name)
         }
     }
 }
 
-/// Takes a snapshot and opens it: a purge cannot take it away then.
-fn take(server: &ServerHandle) -> Result<(SnapshotFile, File, u64), String> {
+/// Takes a snapshot and opens it, so that a purge cannot interrupt the download.
+fn take_and_open(server: &ServerHandle) -> Result<(SnapshotFile, File, u64), String> {
     let written = server.take_snapshot()?;
     let opened = File::open(&written.path).and_then(|file| {
         let length_bytes = file.metadata()?.len();
@@ -246,7 +247,7 @@ fn take(server: &ServerHandle) -> Result<(SnapshotFile, File, u64), String> {
     Ok((written, file, length_bytes))
 }
 
-async fn restored(admin: Arc<Admin>, name: &str, body: Body) -> Response {
+async fn run_restore(admin: Arc<Admin>, name: &str, body: Body) -> Response {
     let metrics = admin.server.metrics();
     let is_enabled = admin.server.config().admin.restore_enabled;
     if let Err(refusal) = check_enabled(&admin, name, is_enabled) {
@@ -256,7 +257,7 @@ async fn restored(admin: Arc<Admin>, name: &str, body: Body) -> Response {
         return answer(StatusCode::CONFLICT, name, Fields::new(), Some(NOT_IN_ENSEMBLE));
     }
     if body.is_end_stream() {
-        warn!("the {name} command wants a snapshot as the body of the request");
+        warn!("The {name} command requires a snapshot as the request body");
         return answer(StatusCode::BAD_REQUEST, name, Fields::new(), None);
     }
     if !admin.restores.allows() {
@@ -270,8 +271,8 @@ async fn restored(admin: Arc<Admin>, name: &str, body: Body) -> Response {
     match work.await.unwrap_or_else(|error| Err(error.to_string())) {
         Ok(zxid) => answer(StatusCode::OK, name, fields([("last_zxid", zxid.0.into())]), None),
         Err(error) => {
-            warn!("nothing was restored: {error}");
-            info!("the tree is as it was before");
+            warn!("Restore failed: {error}");
+            info!("The data tree is unchanged");
             metrics.count(Counter::RestoreErrorCount, 1);
             failed(name)
         }

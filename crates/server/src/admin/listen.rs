@@ -1,3 +1,5 @@
+//! The admin thread and its HTTP accept loops.
+
 use std::net::SocketAddr;
 use std::sync::Arc;
 use std::thread::{self, JoinHandle};
@@ -23,28 +25,27 @@ use super::ports::{self, Port};
 use super::transport::{HttpConn, Transport};
 use crate::observe::metrics::Counter;
 
-/// Callers at the same time; others wait to be accepted.
+/// The limit of concurrent connections; further ones wait in the backlog.
 const CONNECTIONS_MAX: usize = 64;
-/// Commands that run at the same time; others wait.
+/// The limit of concurrent commands; further ones are queued.
 const COMMANDS_MAX: usize = 4;
-/// How long the thread of a command waits for the next one.
+/// The idle timeout of a command thread.
 const COMMAND_THREAD_IDLE: Duration = Duration::from_secs(5);
-/// How long to wait when the process has no descriptors left.
-const ACCEPT_AGAIN: Duration = Duration::from_millis(100);
+/// The backoff after `accept` fails, usually for lack of file descriptors.
+const ACCEPT_BACKOFF: Duration = Duration::from_millis(100);
 
 /// The HTTP listeners of a server. Dropping it closes them.
 #[derive(Debug, Default)]
 pub(crate) struct AdminServer {
-    /// Where commands are answered, if anywhere.
+    /// The address of the admin port, if it is open.
     pub(crate) address: Option<SocketAddr>,
-    /// Where the Prometheus provider answers, the plain port first.
+    /// The addresses of the Prometheus provider, the HTTP port first.
     pub(crate) metrics_addresses: Vec<SocketAddr>,
     running: Option<(oneshot::Sender<()>, JoinHandle<()>)>,
 }
 
 impl AdminServer {
-    /// Starts what the configuration asks for. Nothing here keeps clients from being served: what
-    /// cannot be had is said in the log.
+    /// Starts the configured listeners. Failures are logged and do not stop the server.
     pub(crate) fn start(server: &Arc<ServerHandle>) -> Self {
         let (admin, metrics) = (ports::admin(server.config()), ports::metrics(server.config()));
         let address = admin.as_ref().map(|port| port.listener.address);
@@ -60,13 +61,13 @@ impl AdminServer {
             let admin = admin.map(|port| (port, router(state.clone())));
             let metrics = metrics.into_iter().map(|port| (port, metrics_router(state.clone())));
             if let Err(error) = run(&server, admin.into_iter().chain(metrics), stopped) {
-                error!("the admin server cannot run: {error}");
+                error!("AdminServer failed: {error}");
             }
         };
         match thread::Builder::new().name("admin".to_owned()).spawn(body) {
             Ok(thread) => AdminServer { address, metrics_addresses, running: Some((stop, thread)) },
             Err(error) => {
-                error!("no admin server: the system refused a thread: {error}");
+                error!("AdminServer not started: cannot create its thread: {error}");
                 AdminServer::default()
             }
         }
@@ -78,7 +79,7 @@ impl Drop for AdminServer {
         let Some((stop, thread)) = self.running.take() else { return };
         drop(stop);
         if thread.join().is_err() {
-            warn!("the admin thread had panicked");
+            warn!("The admin thread panicked");
         }
     }
 }
@@ -101,16 +102,16 @@ fn run(
             let endpoint = Endpoint { server: server.clone(), transport: port.transport, router };
             tokio::spawn(accept(listener, endpoint));
         }
-        // Nothing is ever sent.
+        // The sender is only ever dropped.
         let _ = stopped.await;
         Ok(())
     });
-    // A command may still wait for a thread that has ended already.
+    // A command may still be waiting for a thread that has exited.
     runtime.shutdown_background();
     result
 }
 
-/// What a caller meets at a port.
+/// The transport and routes of one port.
 #[derive(Clone)]
 struct Endpoint {
     server: Arc<ServerHandle>,
@@ -131,8 +132,8 @@ async fn accept(listener: TcpListener, endpoint: Endpoint) {
                 });
             }
             Err(error) => {
-                debug!("the admin server cannot accept a connection: {error}");
-                tokio::time::sleep(ACCEPT_AGAIN).await;
+                debug!("AdminServer cannot accept a connection: {error}");
+                tokio::time::sleep(ACCEPT_BACKOFF).await;
             }
         }
     }
@@ -164,18 +165,18 @@ impl Endpoint {
         }
         let mut http = http1::Builder::new();
         http.timer(TokioTimer::new());
-        // From the end of an answer to the next question.
+        // The idle timeout between a response and the next request.
         let idle = u64::try_from(self.server.config().admin.idle_timeout_ms).ok();
         let idle = idle.filter(|idle_ms| *idle_ms > 0).map(Duration::from_millis);
         http.header_read_timeout(idle);
         let service = TowerToHyperService::new(router);
         if let Err(error) = http.serve_connection(TokioIo::new(conn.stream), service).await {
-            debug!("the admin server lost {caller}: {error}");
+            debug!("AdminServer connection from {caller} failed: {error}");
         }
     }
 }
 
-/// Has a browser come back with HTTPS for a day, as Java does.
+/// Adds Java's HSTS header, valid for one day.
 async fn add_hsts(mut response: Response) -> Response {
     let day = HeaderValue::from_static("max-age=86400; includeSubDomains");
     response.headers_mut().insert(STRICT_TRANSPORT_SECURITY, day);

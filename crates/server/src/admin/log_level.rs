@@ -10,16 +10,16 @@ use super::context::{Admin, Caller};
 use crate::observe::log_level::{self, LEVELS};
 
 const NO_LOG: (StatusCode, &str) =
-    (StatusCode::NOT_FOUND, "this process has no log whose level could be changed\n");
+    (StatusCode::NOT_FOUND, "the log level of this process cannot be changed\n");
 
-/// The least level of log lines.
+/// Returns the log level.
 pub(super) async fn get() -> Result<String, (StatusCode, &'static str)> {
     let control = log_level::control().ok_or(NO_LOG)?;
     Ok(format!("{}\n", control.get()))
 }
 
-/// Changes it until the next start. From this machine everybody may; others authenticate as for a
-/// snapshot.
+/// Sets the log level until the next restart. Callers that are not on loopback must authenticate as
+/// for a snapshot.
 pub(super) async fn put(
     State(admin): State<Arc<Admin>>,
     Extension(caller): Extension<Caller>,
@@ -40,6 +40,6 @@ pub(super) async fn put(
     };
     let before = control.get();
     control.set(level);
-    warn!("the log level is {level} now, it was {before}; {} asked for it", caller.address);
+    warn!("Log level changed from {before} to {level} by {}", caller.address);
     Ok(format!("{level}\n"))
 }

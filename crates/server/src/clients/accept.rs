@@ -1,3 +1,5 @@
+//! Accepts client connections, and moves the client port on reconfiguration.
+
 use std::io::{self, ErrorKind};
 use std::net::{Ipv4Addr, SocketAddr};
 use std::sync::atomic::Ordering::Relaxed;
@@ -14,13 +16,13 @@ use super::thread::IoThread;
 use super::tls_config::{ListenerKind, has_netty};
 use crate::observe::metrics::Counter;
 
-/// Connections taken in one round; the others have their turn first.
+/// The limit of accepts per round, so that established connections are not starved.
 const ACCEPTS_MAX: usize = 64;
-/// How long to wait when the process has no descriptors left, ms.
+/// The backoff after `accept` fails, usually for lack of file descriptors.
 const RETRY_MS: i64 = 100;
 
 impl IoThread<'_> {
-    /// Takes new clients at another address than before. If that cannot be had, at the old one.
+    /// Moves the client port. If the new address cannot be bound, the old one stays.
     pub(super) fn listen_at(&mut self, wanted: &ListenAddress) {
         let Some(at) = self.acceptors.iter().position(Acceptor::is_plain) else { return };
         let Ok(present) = self.acceptors[at].listener.local_addr() else { return };
@@ -33,11 +35,15 @@ impl IoThread<'_> {
         }
         let old = ListenAddress { host: Some(present.ip().to_string()), port: present.port() };
         if wanted.port == present.port() {
-            // The system gives a port to one listener only.
+            // The old listener must release the port first.
             let kind = self.acceptors[at].kind;
-            self.acceptors[at].listener = match unused() {
+            self.acceptors[at].listener = match placeholder_listener() {
                 Ok(listener) => listener,
-                Err(error) => return error!("clients are served at {old} still: {error}"),
+                Err(error) => {
+                    return error!(
+                        "Cannot move the client port; still listening on {old}: {error}"
+                    );
+                }
             };
             if !self.reopen_listener(at, wanted, kind) {
                 self.reopen_listener(at, &old, kind);
@@ -55,14 +61,14 @@ impl IoThread<'_> {
             .and_then(|listener| {
                 let mut socket = TcpListener::from_std(listener.socket);
                 let registry = self.poll.registry();
-                // The token belongs to the place; the old listener gives it up first.
+                // The new listener reuses the old one's token.
                 let _ = registry.deregister(&mut self.acceptors[at].listener);
                 registry.register(&mut socket, Token(LISTEN - at), Interest::READABLE)?;
                 Ok((socket, listener.address))
             });
         match opened {
             Ok((socket, address)) => {
-                info!("clients are served on {address} from now on");
+                info!("Client port moved to {address}");
                 self.acceptors[at] = Acceptor::new(socket, kind);
                 self.clients.port.store(i32::from(address.port()), Relaxed);
                 true
@@ -74,7 +80,7 @@ impl IoThread<'_> {
         }
     }
 
-    /// Accepts at the listener with this number.
+    /// Accepts connections on the listener with index `at`.
     pub(super) fn accept(&mut self, at: usize) {
         let now_ms = self.now_ms();
         let Some(acceptor) = self.acceptors.get_mut(at) else { return };
@@ -87,7 +93,7 @@ impl IoThread<'_> {
                     acceptor.retry_ms = None;
                     return;
                 }
-                Err(error) if is_of_the_client(&error) => {}
+                Err(error) if is_connection_error(&error) => {}
                 Err(error) => {
                     acceptor.retry_ms = Some(now_ms + RETRY_MS);
                     self.warn_rate_limited(at, &format!("Error accepting new connection: {error}"));
@@ -105,7 +111,7 @@ impl IoThread<'_> {
             return;
         }
         if net::set_client_options(&socket, self.shared.config.listeners.tcp_keep_alive).is_err() {
-            // It is gone already.
+            // The client has already disconnected.
             self.clients.connections.leave(address.ip().to_canonical());
             return;
         }
@@ -113,7 +119,7 @@ impl IoThread<'_> {
         let io = acceptor.next_io % self.clients.inboxes.len();
         acceptor.next_io = io + 1;
         let kind = acceptor.kind;
-        if !self.may_begin(kind, address) {
+        if !self.may_start_handshake(kind, address) {
             net::reset_on_close(&socket);
             self.clients.connections.leave(address.ip().to_canonical());
             return;
@@ -125,8 +131,8 @@ impl IoThread<'_> {
         }
     }
 
-    /// Whether the time and the work of a handshake are spent on the connection.
-    fn may_begin(&self, kind: ListenerKind, address: SocketAddr) -> bool {
+    /// Whether a connection may start its TLS handshake. Plaintext connections always pass.
+    fn may_start_handshake(&self, kind: ListenerKind, address: SocketAddr) -> bool {
         let (shared, clients) = (self.shared, self.clients);
         let Some(tls) = clients.tls.as_ref().filter(|_| kind != ListenerKind::Plain) else {
             if has_netty(&shared.config) {
@@ -143,16 +149,16 @@ impl IoThread<'_> {
             net::log_refused_handshake("client port", address, reason);
             return false;
         }
-        let may_begin = tls.begin();
-        if !may_begin {
+        let may_start_handshake = tls.begin();
+        if !may_start_handshake {
             shared.metrics.count(Counter::TlsHandshakeExceeded, 1);
-            let reason = "too many handshakes at once (netty.server.outstandingHandshake.limit)";
+            let reason = "too many concurrent handshakes (netty.server.outstandingHandshake.limit)";
             net::log_refused_handshake("client port", address, reason);
         }
-        may_begin
+        may_start_handshake
     }
 
-    /// Logs at most once a second: a flood of connections must not become a flood of lines.
+    /// Logs at most once a second, so that a connection flood does not flood the log.
     fn warn_rate_limited(&mut self, at: usize, text: &str) {
         let now_ms = self.now_ms();
         let Some(acceptor) = self.acceptors.get_mut(at) else { return };
@@ -163,13 +169,13 @@ impl IoThread<'_> {
     }
 }
 
-/// A listener that nobody knows, in the place of one that has to be closed.
-fn unused() -> io::Result<TcpListener> {
+/// A placeholder for a listener that has to be closed.
+fn placeholder_listener() -> io::Result<TcpListener> {
     TcpListener::bind(SocketAddr::from((Ipv4Addr::LOCALHOST, 0)))
 }
 
-/// Errors that say something about one connection, not about the listener.
-fn is_of_the_client(error: &io::Error) -> bool {
+/// Whether the error concerns one connection rather than the listener.
+fn is_connection_error(error: &io::Error) -> bool {
     matches!(
         error.kind(),
         ErrorKind::ConnectionAborted | ErrorKind::ConnectionReset | ErrorKind::Interrupted

@@ -2,24 +2,24 @@ use std::fmt;
 
 use net::BadLength;
 
-/// Why a connection is closed without being asked for it.
+/// Why the server closes a client connection.
 #[derive(Debug)]
 pub(super) enum CloseCause {
-    /// A length that no client sends.
+    /// An invalid frame length.
     Length(BadLength),
-    /// Data is still being loaded.
+    /// The server is loading its data or has no leader.
     NotServing,
-    /// The bytes of a frame are not what they should be.
+    /// A frame cannot be decoded.
     Malformed(&'static str, jute::Error),
-    /// As before, where the decoder does not say more.
+    /// As `Malformed`, without a decoder error.
     Unreadable(&'static str),
-    /// Too many large requests at once.
+    /// `largeRequestMaxBytes` would be exceeded.
     LargeRequest(usize),
-    /// Too many handshakes at once.
+    /// The connection throttle rejected the handshake.
     ConnectionThrottle,
     /// The client authenticated for another ensemble.
     WrongEnsemble,
-    /// A request waited longer than its session may be silent.
+    /// A request waited longer than the session timeout.
     Stale,
 }
 
@@ -60,10 +60,13 @@ impl fmt::Display for CloseCause {
             CloseCause::Unreadable(what) => write!(f, "malformed {what}"),
             CloseCause::LargeRequest(bytes) => write!(
                 f,
-                "Rejecting large request of {bytes} bytes: zookeeper.largeRequestMaxBytes is used up"
+                "Rejecting large request of {bytes} bytes: zookeeper.largeRequestMaxBytes would \
+                 be exceeded"
             ),
             CloseCause::ConnectionThrottle => f.write_str("connection throttle hit"),
-            CloseCause::WrongEnsemble => f.write_str("the client is looking for another ensemble"),
+            CloseCause::WrongEnsemble => f.write_str(
+"the client expects another ensemble; check its connect string and ensembleAuthName",
+),
             CloseCause::Stale => f.write_str("a request waited longer than the session timeout"),
         }
     }

@@ -1,3 +1,5 @@
+//! Delivers the core's replies and watch events to connections.
+
 use std::sync::atomic::Ordering::Relaxed;
 
 use peer::{CloseReason, ConnId, Frame, Input, IoBatch, IoItem};
@@ -11,7 +13,7 @@ use crate::limits::is_read;
 use crate::observe::metrics::Counter;
 
 impl IoThread<'_> {
-    /// Does what the core wants, in its order.
+    /// Delivers a batch from the core, in order.
     pub(super) fn deliver(&mut self, batch: IoBatch) {
         let mut rest = &batch.bytes[..];
         let mut frame = |len: usize| {
@@ -49,12 +51,12 @@ impl IoThread<'_> {
         self.shared.stats.in_process.fetch_sub(answered, Relaxed);
     }
 
-    /// Gives whether the request was still counted as one in process.
+    /// Returns whether the request still counted as outstanding.
     fn reply(&mut self, id: ConnId, frame: &[u8], reply: &Reply) -> bool {
         if let Some(audit) = &mut self.handler.audit {
             audit.answered(id, reply.op, frame, self.shared.limits);
         }
-        let Some(conn) = self.conns.get_mut(&id) else { return self.answered_nobody(id) };
+        let Some(conn) = self.conns.get_mut(&id) else { return self.drop_stale_reply(id) };
         conn.fence.answered();
         self.handler.limits.answered(&mut conn.in_flight, reply.op);
         conn.out.buffer().extend_from_slice(frame);
@@ -65,21 +67,21 @@ impl IoThread<'_> {
             self.handler.local_stats.waited_ms.push(conn.stats.last_latency_ms);
         }
         conn.is_closing |= reply.close;
-        let waits = waits(conn);
+        let has_pending_input = has_pending_input(conn);
         self.mark_dirty(id);
-        if waits {
+        if has_pending_input {
             self.reschedule(id);
         }
         true
     }
 
-    /// A reply for a connection that is gone. The last one may have set a watch for it.
-    fn answered_nobody(&mut self, id: ConnId) -> bool {
-        let Some(count) = self.leaving.get_mut(&id) else { return false };
+    /// Drops a reply for a closed connection. Its requests may have set watches since the close.
+    fn drop_stale_reply(&mut self, id: ConnId) -> bool {
+        let Some(count) = self.closed_with_requests.get_mut(&id) else { return false };
         self.shared.metrics.count(Counter::StaleReplies, 1);
         *count -= 1;
         if *count == 0 {
-            self.leaving.remove(&id);
+            self.closed_with_requests.remove(&id);
             self.shared.watches().remove_watcher(id.watcher());
         }
         true
@@ -118,9 +120,9 @@ impl IoThread<'_> {
                 conn.is_closing = true;
             }
         }
-        let waits = waits(conn);
+        let has_pending_input = has_pending_input(conn);
         self.mark_dirty(id);
-        if waits {
+        if has_pending_input {
             self.reschedule(id);
         }
     }
@@ -129,7 +131,7 @@ impl IoThread<'_> {
         let Some(conn) = self.conns.get(&id) else { return };
         if conn.has_event_backlog() {
             warn!(
-                "Closing session {}: {} does not read its events, {} bytes are waiting",
+                "Closing session {}: {} does not read its watch events, {} bytes are queued",
                 conn.session_text(),
                 net::java_address(conn.address),
                 conn.unsent_event_bytes
@@ -149,10 +151,12 @@ impl IoThread<'_> {
                  ours, client must try another server"
             ),
             CloseReason::Reconnected => {
-                debug!("session {session} came back over another connection than {address}");
+                debug!("Session {session} reconnected; closing its old connection from {address}");
             }
             CloseReason::Expired => info!("Expiring session {session} of {address}"),
-            CloseReason::NotServing => debug!("no leader to serve {address} with"),
+            CloseReason::NotServing => {
+                debug!("Closing the connection from {address}: there is no leader")
+            }
         }
         self.close(id);
     }
@@ -163,7 +167,7 @@ impl IoThread<'_> {
         }
     }
 
-    /// Who has sent something since this was last asked.
+    /// Reports the connections that have received data since the last report.
     fn report_active(&mut self) {
         let now_ms = self.now_ms();
         let since_ms = std::mem::replace(&mut self.reported_ms, now_ms);
@@ -175,7 +179,7 @@ impl IoThread<'_> {
     }
 }
 
-/// What is known of a reply besides its frame.
+/// The metadata of a reply frame.
 struct Reply {
     op: OpCode,
     xid: i32,
@@ -184,13 +188,12 @@ struct Reply {
     close: bool,
 }
 
-/// Whether there is something to be taken from the connection that no event will tell of.
-fn waits(conn: &Conn) -> bool {
+/// Whether the connection has input for which no readiness event will come.
+fn has_pending_input(conn: &Conn) -> bool {
     conn.is_held || conn.is_readable
 }
 
-/// Whether the reply's header has an error. Of several frames, the first is looked at: those
-/// with events before them have none.
+/// Whether the first frame's header has an error. A reply that is preceded by events has none.
 fn header_has_error(frame: &[u8]) -> bool {
     let err = frame.get(4 + ReplyHeader::LEN - 4..4 + ReplyHeader::LEN);
     err.is_some_and(|err| err.iter().any(|byte| *byte != 0))

@@ -6,15 +6,16 @@ use super::conn::Phase;
 use super::thread::IoThread;
 
 impl IoThread<'_> {
-    /// Closes the connections of all clients. The core has forgotten their requests, so nobody
-    /// waits for answers; four-letter words are still answered.
+    /// Closes all client connections except those of four-letter words. The core has dropped their
+    /// requests, so no replies are expected.
     pub(super) fn disconnect_all(&mut self) {
         self.handler.to_core = RequestBatch::default();
         let clients = self.conns.values().filter(|conn| conn.phase != Phase::Word);
         let clients: Vec<ConnId> = clients.map(|conn| conn.id).collect();
         clients.into_iter().for_each(|id| self.close(id));
-        let unanswered: i64 = self.leaving.values().map(|count| i64::from(*count)).sum();
-        self.leaving.clear();
+        let unanswered: i64 =
+            self.closed_with_requests.values().map(|count| i64::from(*count)).sum();
+        self.closed_with_requests.clear();
         if let Some(audit) = &mut self.handler.audit {
             audit.disconnected_all();
         }

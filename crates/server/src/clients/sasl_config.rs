@@ -1,4 +1,4 @@
-//! Logins of clients with SASL: who may, and what they are then.
+//! The SASL configuration of the client ports.
 
 use std::sync::Arc;
 
@@ -14,15 +14,15 @@ use super::jaas::{FILE, Jaas, RULES, SaslError};
 const SECTION: &str = "zookeeper.sasl.serverconfig";
 const SUPER_PASSWORD: &str = "zookeeper.SASLAuthenticationProvider.superPassword";
 
-/// Who may log in, and how strict the server is.
+/// How clients authenticate with SASL, and what happens when they fail.
 #[derive(Debug)]
 pub(crate) struct ClientSasl {
     pub(crate) gate: Gate,
-    /// What those are called in ACLs whom Kerberos knows.
+    /// Maps Kerberos principals to ACL ids.
     names: Names,
     /// Ids that pass every check.
     super_users: Vec<String>,
-    /// What a client is told that was refused; `None` lets it stay.
+    /// The error for a client that fails to authenticate; `None` keeps it connected.
     pub(crate) refusal: Option<ErrorCode>,
 }
 
@@ -33,8 +33,8 @@ impl ClientSasl {
         let Some((gate, names)) = gate_and_names(config)? else {
             if is_enforced {
                 warn!(
-                    "clients must log in with SASL and none can: name a login configuration with \
-                     -D{FILE}=..."
+                    "Client SASL is required but not configured, so every client is rejected: \
+                     name a JAAS file with -D{FILE}=..."
                 );
             }
             return Ok(None);
@@ -48,7 +48,7 @@ impl ClientSasl {
         Ok(Some(ClientSasl { gate, names, super_users, refusal }))
     }
 
-    /// The name in ACLs of somebody who logged in.
+    /// The ACL id of an authenticated subject.
     pub(crate) fn name(&self, who: Who) -> Result<String, sasl::Error> {
         match who {
             Who::User(user) => Ok(user),
@@ -56,7 +56,7 @@ impl ClientSasl {
         }
     }
 
-    /// What a client is that logged in as `user`.
+    /// The identities of a client that has authenticated as `user`.
     pub(crate) fn ids(&self, user: &str) -> Vec<Id> {
         let mut ids = vec![Id::new("sasl", user)];
         if self.super_users.iter().any(|name| name == user) {
@@ -88,17 +88,17 @@ fn gate_and_names(config: &Config) -> Result<Option<(Gate, Names)>, SaslError> {
     };
     let path = jaas.path.display();
     if !jaas.has(section) {
-        warn!("clients cannot log in with SASL: {path} has no section {section}");
+        warn!("Client SASL is disabled: {path} has no section {section}");
         return Ok(None);
     }
     let mut gate = jaas.gate(section)?;
     match &mut gate {
-        Gate::Tickets(_) => info!("clients can log in with Kerberos, as section {section} says"),
+        Gate::Tickets(_) => info!("Client SASL enabled: Kerberos, JAAS section {section}"),
         Gate::Passwords(users) => {
             if let Some(password) = properties.value(SUPER_PASSWORD) {
                 Arc::make_mut(users).change_password("super", password);
             }
-            info!("{} users of {path} can log in with SASL", users.count());
+            info!("Client SASL enabled: DIGEST-MD5, {} users in {path}", users.count());
         }
     }
     Ok(Some((gate, names(config, &jaas.krb5)?)))

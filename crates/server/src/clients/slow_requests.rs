@@ -3,15 +3,15 @@ use tracing::warn;
 use super::conn::Conn;
 use crate::shared::Shared;
 
-/// `zookeeper.request.warningthresholdms` without a setting.
+/// The default of `zookeeper.request.warningthresholdms`.
 const THRESHOLD_MS: i64 = 10_000;
-/// One warning in so much time; the others are counted.
-const QUIET_MS: i64 = 1000;
+/// The minimum interval between warnings; suppressed ones are counted.
+const WARN_INTERVAL_MS: i64 = 1000;
 
-/// Tells of requests that took long, without flooding the log when all do.
+/// Logs slow requests, rate-limited.
 #[derive(Debug)]
 pub(super) struct SlowRequests {
-    /// `None` for never.
+    /// `None` disables the warning.
     threshold_ms: Option<i64>,
     quiet_until_ms: i64,
     suppressed: u64,
@@ -47,10 +47,10 @@ impl SlowRequests {
             0 => String::new(),
             count => format!(", and {count} more since the last such line"),
         };
-        self.quiet_until_ms = now_ms + QUIET_MS;
+        self.quiet_until_ms = now_ms + WARN_INTERVAL_MS;
         warn!(
-            "a {op:?} request of session {} from {} took {latency_ms} ms{others}. See fsynctime and \
-             outstanding_requests in mntr: the disk or the processor may be too busy",
+            "Slow {op:?} request of session {} from {} took {latency_ms} ms{others}. See \
+             fsynctime and outstanding_requests in mntr: the disk or CPU may be overloaded",
             conn.session_text(),
             net::java_address(conn.address)
         );

@@ -1,4 +1,4 @@
-//! TLS between the socket and the buffers of a connection. Plain connections have none of this.
+//! TLS between a connection's socket and its buffers. Plaintext connections bypass this module.
 
 use std::io;
 use std::net::SocketAddr;
@@ -12,11 +12,11 @@ use super::inbound::{KEPT_IN_SCRATCH_MAX, Received, read, receive};
 use super::thread::{IoThread, SCRATCH_BYTES};
 use super::tls_session::Session;
 use crate::observe::metrics::Counter;
-use crate::system::SOCKETS_WAIT_FOR_AN_EMPTY_READ;
+use crate::system::MUST_READ_UNTIL_WOULD_BLOCK;
 
-/// What every TLS connection begins with.
+/// The first byte of a TLS connection.
 const TLS_HANDSHAKE: u8 = 0x16;
-/// Read at once from a socket, so that there is room for what comes out.
+/// The size of one read, chosen so that the plaintext fits into the scratch buffer.
 const CIPHERTEXT_BYTES: usize = SCRATCH_BYTES - KEPT_IN_SCRATCH_MAX - net::RECORD_MAX_BYTES;
 
 impl IoThread<'_> {
@@ -54,13 +54,15 @@ impl IoThread<'_> {
         conn.is_readable = count == CIPHERTEXT_BYTES
             || conn.is_half_closed
             || tls.has_ended
-            || SOCKETS_WAIT_FOR_AN_EMPTY_READ;
+            || MUST_READ_UNTIL_WOULD_BLOCK;
         let is_handshake_done = tls.has_just_finished_handshake();
         if tls.session().is_some_and(|session| session.wants_write()) {
             self.mark_dirty(id);
         }
         if is_handshake_done && !self.authenticate_certificate(id) {
-            return Received::Failed(io::Error::other("its certificate is for another address"));
+            return Received::Failed(io::Error::other(
+                "the client certificate does not match its address",
+            ));
         }
         match opened {
             Ok(0) => Received::Nothing,
@@ -69,19 +71,19 @@ impl IoThread<'_> {
         }
     }
 
-    /// The client is who its certificate says, unless that is for somebody elsewhere.
+    /// Adds the certificate's x509 identity; returns false if hostname verification fails.
     fn authenticate_certificate(&mut self, id: ConnId) -> bool {
         self.end_handshake();
         let Some(conn) = self.conns.get_mut(&id) else { return false };
         let address = conn.address;
         let own = conn.tls.as_mut().and_then(|tls| tls.certificate());
         let names = self.clients.tls.as_ref().map(|tls| tls.settings.caller_names);
-        // A look-up would keep all clients of this thread waiting: only the address counts.
-        let is_elsewhere = own
+        // A DNS lookup would block this thread, so only IP addresses are matched.
+        let is_mismatch = own
             .zip(names)
             .is_some_and(|(own, names)| !names.allow(own, address.ip(), |_| Vec::new()));
         let subject = own.and_then(|own| tls::subject(own));
-        if is_elsewhere {
+        if is_mismatch {
             let reason = format!(
                 "certificate {:?} does not name this IP address; add it to the subject alternative \
                  names, or set ssl.clientHostnameVerification=false",
@@ -104,7 +106,7 @@ impl IoThread<'_> {
         }
     }
 
-    /// Ends the TLS side of a connection that is closed.
+    /// Sends close_notify, and counts an unfinished handshake as failed.
     pub(super) fn close_secure(&self, conn: &mut Conn) {
         let Some(tls) = &mut conn.tls else { return };
         tls.send_close_notify(&conn.socket);

@@ -1,4 +1,4 @@
-//! Takes up keys and certificates whose files have changed.
+//! Reloads key stores and trust stores when their files change.
 
 use std::fs;
 use std::path::{Path, PathBuf};
@@ -9,8 +9,8 @@ use tracing::{error, info};
 
 use crate::status::Status;
 
-/// How often the files are looked at.
-const LOOK_EVERY: Duration = Duration::from_secs(2);
+/// How often the files are checked.
+const CHECK_INTERVAL: Duration = Duration::from_secs(2);
 
 /// Calls `reload` after each change, until the server stops.
 pub(crate) fn watch(
@@ -19,14 +19,16 @@ pub(crate) fn watch(
     reload: impl Fn(&Settings) -> Result<(), tls::Error>,
 ) {
     let mut seen = changes(settings);
-    status.repeat_until_stopped(LOOK_EVERY, || {
+    status.repeat_until_stopped(CHECK_INTERVAL, || {
         let now = changes(settings);
         if now != seen {
             seen = now;
             let family = settings.family.prefix();
             match reload(settings) {
-                Ok(()) => info!("new connections use the changed files of {family}*"),
-                Err(error) => error!("TLS goes on with the keys it has: {error}"),
+                Ok(()) => info!("Reloaded the TLS stores of {family}*; new connections use them"),
+                Err(error) => error!(
+                    "Cannot reload the TLS stores of {family}*; keeping the old keys: {error}"
+                ),
             }
         }
     });

@@ -1,12 +1,12 @@
-//! The files that say who belongs to an ensemble whose server list clients may change.
+//! Writes the dynamic configuration files of an ensemble with `reconfigEnabled`.
 //!
 //! ```text
-//!  zoo.cfg ── dynamicConfigFile ──► zoo.cfg.dynamic.<version>   in force
-//!                                   zoo.cfg.dynamic.next        proposed, perhaps in force elsewhere
+//!  zoo.cfg ── dynamicConfigFile ──► zoo.cfg.dynamic.<version>   committed
+//!                                   zoo.cfg.dynamic.next        pending, perhaps committed elsewhere
 //! ```
 //!
-//! Each is replaced as a whole, the list before the line that names it, and what is proposed goes last:
-//! wherever a crash comes between, a start finds a list that was in force and the one after it.
+//! Each file is replaced atomically, in this order: the committed list, `zoo.cfg`, the pending list.
+//! So after a crash at any point, a restart finds a committed configuration and its successor.
 //!
 //! Source: `QuorumPeerConfig.writeDynamicConfig`, `editStaticConfig`, `backupOldConfig`.
 
@@ -25,40 +25,39 @@ pub(crate) struct DynamicConfigFiles {
     vfs: Arc<dyn Vfs>,
     main: PathBuf,
     me: ServerId,
-    /// The version that `zoo.cfg` names.
-    in_force: i64,
+    /// The committed version, which `zoo.cfg` names.
+    committed_version: i64,
 }
 
 impl DynamicConfigFiles {
-    /// `None` if clients may not change the list, or no file says it.
+    /// `None` if reconfiguration is disabled or there is no configuration file.
     pub(crate) fn of(config: &Config) -> Option<Self> {
         let Source::File(main) = &config.source else { return None };
         let ensemble = &config.ensemble;
         let me = ensemble.my_id.filter(|_| ensemble.reconfig_enabled)?;
-        let (vfs, in_force) = (Arc::new(OsVfs), ensemble.membership.version);
-        let files = DynamicConfigFiles { vfs, main: main.clone(), me, in_force };
+        let (vfs, committed_version) = (Arc::new(OsVfs), ensemble.membership.version);
+        let files = DynamicConfigFiles { vfs, main: main.clone(), me, committed_version };
         if ensemble.dynamic_config_file.is_none() {
             files.back_up();
         }
         Some(files)
     }
 
-    /// Before the list leaves `zoo.cfg`, that is kept as it was.
+    /// Backs up `zoo.cfg` before its server lines move to a dynamic file.
     fn back_up(&self) {
         let copied = self.read(&self.main).and_then(|text| self.replace(".bak", &text));
         if let Err(error) = copied {
-            error!("{} cannot be kept as it is: {error}", self.main.display());
+            error!("Cannot back up {}: {error}", self.main.display());
         }
     }
 
-    /// Makes the files say this. As in Java a server goes on that cannot write them: whoever starts it
-    /// again has to see to its list.
+    /// Writes the view. As in Java, a failure is logged and the server keeps running.
     pub(crate) fn keep(&mut self, view: &View) {
         if let Err(error) = self.write(view) {
             error!(
-                "the server list cannot be written beside {} ({error}): this server goes on, but it \
-                 would start again with an old list. Make the directory writable, and change the list \
-                 again",
+                "Cannot write the dynamic configuration next to {} ({error}): this server keeps \
+                 running, but would restart with a stale membership. Make the directory writable \
+                 and repeat the reconfig",
                 self.main.display()
             );
         }
@@ -66,16 +65,16 @@ impl DynamicConfigFiles {
 
     fn write(&mut self, view: &View) -> io::Result<()> {
         let committed = view.committed();
-        if committed.version() > self.in_force {
+        if committed.version() > self.committed_version {
             let name = format!(".dynamic.{:x}", committed.version());
             self.replace(&name, lines(committed, false).as_bytes())?;
             let has_client = committed.list().members.get(&self.me);
             let has_client = has_client.is_some_and(|member| member.client.is_some());
             let text = self.read(&self.main)?;
-            let text = name_list(&text, &canonical(&self.beside(&name)), has_client)?;
+            let text = rewrite_main_file(&text, &canonical(&self.beside(&name)), has_client)?;
             self.replace("", &text)?;
-            self.in_force = committed.version();
-            info!("the server list {:x} is in force", committed.version());
+            self.committed_version = committed.version();
+            info!("Dynamic configuration version {:x} is committed", committed.version());
         }
         match view.pending() {
             Some(pending) => self.replace(".dynamic.next", lines(pending, true).as_bytes()),
@@ -102,7 +101,7 @@ impl DynamicConfigFiles {
         Ok(text)
     }
 
-    /// Gives the file another content in one step.
+    /// Replaces a file atomically.
     fn replace(&self, suffix: &str, text: &[u8]) -> io::Result<()> {
         let (path, tmp) = (self.beside(suffix), self.beside(&format!("{suffix}.tmp")));
         let mut file = self.vfs.open(&tmp, OpenMode::Create)?;
@@ -126,13 +125,13 @@ fn folder(path: &Path) -> &Path {
     path.parent().filter(|parent| !parent.as_os_str().is_empty()).unwrap_or(Path::new("."))
 }
 
-/// As Java names it; with slashes, because a backslash would have to be doubled.
+/// The canonical path, as in Java; with forward slashes, which need no escaping.
 fn canonical(path: &Path) -> String {
     let path = path.canonicalize().or_else(|_| std::path::absolute(path));
     path.map(|path| path.display().to_string().replace('\\', "/")).unwrap_or_default()
 }
 
-/// The lines of a dynamic file, in order and without one at the end.
+/// The content of a dynamic file: sorted lines without a trailing newline.
 fn lines(configuration: &Configuration, with_version: bool) -> String {
     let text = configuration.text().as_str();
     let mut lines: Vec<&str> =
@@ -141,25 +140,25 @@ fn lines(configuration: &Configuration, with_version: bool) -> String {
     lines.join("\n")
 }
 
-/// The main file without its list, and with the name of the file that has it. Java rewrites the rest,
-/// too; here it stays as it is, with its comments.
-fn name_list(text: &[u8], list: &str, has_client: bool) -> io::Result<Vec<u8>> {
+/// Rewrites the main file to name the dynamic file instead of listing servers. Unlike Java, this
+/// keeps all other lines and comments.
+fn rewrite_main_file(text: &[u8], list: &str, has_client: bool) -> io::Result<Vec<u8>> {
     let entries = config::parse_properties(text).map_err(io::Error::other)?;
-    let goes = |key: &str| {
+    let is_moved = |key: &str| {
         let moved = ["server.", "group", "weight", "dynamicConfigFile", "peerType"];
         moved.iter().any(|start| key.starts_with(start))
             || has_client && key.starts_with("clientPort")
     };
-    let gone = entries.iter().chain(entries.overwritten()).filter(|entry| goes(&entry.key));
+    let gone = entries.iter().chain(entries.overwritten()).filter(|entry| is_moved(&entry.key));
     let gone: Vec<usize> = gone.map(|entry| entry.line as usize).collect();
     let mut kept = Vec::with_capacity(text.len() + list.len());
-    let mut is_going = false;
-    let mut goes_on = false;
+    let mut is_dropped = false;
+    let mut is_continued = false;
     for (at, line) in config::text::lines(text).iter().enumerate() {
-        is_going = gone.contains(&(at + 1)) || goes_on && is_going;
+        is_dropped = gone.contains(&(at + 1)) || is_continued && is_dropped;
         let backslashes = line.iter().rev().take_while(|byte| **byte == b'\\').count();
-        goes_on = backslashes % 2 == 1;
-        if !is_going {
+        is_continued = backslashes % 2 == 1;
+        if !is_dropped {
             kept.extend_from_slice(line);
             kept.push(b'\n');
         }
@@ -188,9 +187,9 @@ mod tests {
         Configuration::read(&ConfigText::new(&text)).expect("a list")
     }
 
-    fn files(vfs: &MemVfs, in_force: i64) -> DynamicConfigFiles {
+    fn files(vfs: &MemVfs, committed_version: i64) -> DynamicConfigFiles {
         let (vfs, main) = (Arc::new(vfs.clone()), "/conf/zoo.cfg".into());
-        DynamicConfigFiles { vfs, main, me: ServerId(1), in_force }
+        DynamicConfigFiles { vfs, main, me: ServerId(1), committed_version }
     }
 
     fn text(vfs: &MemVfs, name: &str) -> Option<String> {
@@ -230,17 +229,17 @@ mod tests {
     fn an_untidy_main_file_keeps_its_other_settings() {
         for ending in ["\r\n", "\r"] {
             let main = ["\u{feff}server.1=a:1:2", "tickTime=2000", "initLimit=10\\"].join(ending);
-            let written = name_list(main.as_bytes(), "/数/list", false).expect("rewritten");
+            let written = rewrite_main_file(main.as_bytes(), "/数/list", false).expect("rewritten");
             let want = "tickTime=2000\ninitLimit=10\\\n\ndynamicConfigFile=/\\u6570/list\n";
             assert_eq!(String::from_utf8(written).expect("text"), want);
         }
     }
 
-    /// What a start would take for the list in force, and for the one that follows.
+    /// The committed and pending versions that a restart would find.
     fn found(vfs: &MemVfs) -> (i64, Option<i64>) {
         let main = text(vfs, "zoo.cfg").expect("a main file");
         let named = main.lines().find_map(|line| line.strip_prefix("dynamicConfigFile="));
-        let in_force = match named {
+        let committed_version = match named {
             None => {
                 assert_eq!(main, MAIN);
                 0
@@ -254,7 +253,7 @@ mod tests {
             let version = next.lines().last().and_then(|line| line.strip_prefix("version="));
             i64::from_str_radix(version.expect("a whole file"), 16).expect("a version")
         });
-        (in_force, next.filter(|next| *next > in_force))
+        (committed_version, next.filter(|next| *next > committed_version))
     }
 
     #[test]

@@ -1,3 +1,5 @@
+//! Opens and closes quorum connections as the role changes.
+
 use std::sync::{Arc, Mutex, MutexGuard, PoisonError, RwLock};
 use std::thread;
 use std::time::{Duration, Instant};
@@ -19,7 +21,7 @@ use super::heartbeats::{HeartbeatRepeater, Receiver};
 use super::history::History;
 use super::inputs::{leader_inputs, learner_inputs};
 use super::learner_names::LearnerNames;
-use super::oracle::listen_to_oracle;
+use super::oracle::spawn_oracle_poller;
 use super::rebuffs::Rebuffs;
 use super::tls::watch_keys;
 use super::topology::Topology;
@@ -30,8 +32,8 @@ use crate::observe::metrics::Basic;
 use crate::pipeline::{CoreHandle, LogMessage, QuorumSink};
 use crate::shared::Shared;
 
-/// How soon a resting observer notices that the server stops.
-const REST_STEP: Duration = Duration::from_millis(20);
+/// How often an observer checks for shutdown during its backoff.
+const STOP_CHECK_INTERVAL: Duration = Duration::from_millis(20);
 
 /// The connections to the other servers.
 ///
@@ -43,7 +45,7 @@ pub(crate) struct Links {
     clients: Arc<Clients>,
     topology: Mutex<Topology>,
     history: Arc<History>,
-    /// Another one when this server's own election address changes.
+    /// Replaced when this server's election address changes.
     election: RwLock<Arc<ElectionPort>>,
     failures: FailureSink,
     rebuffs: Rebuffs,
@@ -53,19 +55,19 @@ pub(crate) struct Links {
     commands: Mailbox<Command>,
 }
 
-/// The connections of the present role.
+/// The connections of the current role.
 enum Role {
     None,
     Leading(LearnerPort),
     Following {
         link: LeaderLink,
-        /// Where observers learn from this server.
+        /// Open while this server is an observer master.
         observers: Option<LearnerPort>,
     },
 }
 
 impl Role {
-    /// Where others learn from this server.
+    /// The port on which this server serves learners.
     fn learners(&self) -> Option<&LearnerPort> {
         match self {
             Role::None => None,
@@ -75,7 +77,7 @@ impl Role {
     }
 }
 
-/// What the links thread is asked to do.
+/// A message to the links thread.
 enum Command {
     Lead,
     Follow(ServerId),
@@ -89,7 +91,7 @@ impl Links {
     /// Opens the election port.
     ///
     /// # Errors
-    /// When the system has no threads or sockets left.
+    /// When threads or sockets are exhausted.
     pub(crate) fn start(
         shared: Arc<Shared>,
         clients: Arc<Clients>,
@@ -100,7 +102,7 @@ impl Links {
         let core = history.core.clone();
         let election = open_election_port(&shared, &core, &topology, &failures)?;
         watch_keys(&shared, topology.tls())?;
-        listen_to_oracle(&shared, &core)?;
+        spawn_oracle_poller(&shared, &core)?;
         let (role, commands) = (Mutex::new(Role::None), Mailbox::default());
         let (topology, election) = (Mutex::new(topology), RwLock::new(Arc::new(election)));
         let rebuffs = Rebuffs::new(init_limit(&shared.config));
@@ -139,17 +141,17 @@ impl Links {
                 match command {
                     Command::Lead => self.begin_leading(),
                     Command::Follow(leader) => self.begin_following(leader),
-                    Command::FeedObservers => self.begin_feeding(),
+                    Command::FeedObservers => self.begin_serving_observers(),
                     Command::Drain => {
                         self.end_role();
-                        self.rest_as_observer();
+                        self.observer_backoff();
                         info!("LOOKING for a leader");
                         self.history.log_thread.push(LogMessage::Drain);
                     }
-                    Command::Reconfigure(view) => self.take_view(&view),
+                    Command::Reconfigure(view) => self.apply_view(&view),
                     Command::Stop => {
-                        // Votes first: when the others notice that their leader is gone, nobody
-                        // waits for its vote.
+                        // Close the election port first, so that the next election does not wait
+                        // for this server's vote.
                         self.election().stop();
                         self.end_role();
                         return;
@@ -173,24 +175,24 @@ impl Links {
         }
     }
 
-    /// Not all observers look for a new leader at once: each rests for a part of the time that is
-    /// configured. Source: `Observer.waitForReconnectDelay`, `waitForObserverElectionDelay`.
-    fn rest_as_observer(&self) {
-        let rest_max = self.topology().observer_rest_max(&self.shared.config);
-        if rest_max.is_zero() {
+    /// Waits a random part of the configured delay, so that observers do not all reconnect at once.
+    /// Source: `Observer.waitForReconnectDelay`, `waitForObserverElectionDelay`.
+    fn observer_backoff(&self) {
+        let backoff_max = self.topology().observer_backoff_max(&self.shared.config);
+        if backoff_max.is_zero() {
             return;
         }
         let part = getrandom::u32().unwrap_or(u32::MAX);
-        let rest = rest_max.mul_f64(f64::from(part) / f64::from(u32::MAX));
-        info!("resting {} ms before looking for a leader", rest.as_millis());
-        let end = Instant::now() + rest;
+        let delay = backoff_max.mul_f64(f64::from(part) / f64::from(u32::MAX));
+        info!("Observer backoff: waiting {} ms before looking for a leader", delay.as_millis());
+        let end = Instant::now() + delay;
         while Instant::now() < end && !self.shared.status.is_stopping() {
-            thread::sleep(REST_STEP.min(end.saturating_duration_since(Instant::now())));
+            thread::sleep(STOP_CHECK_INTERVAL.min(end.saturating_duration_since(Instant::now())));
         }
     }
 
-    /// Follows the servers to where they are now, this one included.
-    fn take_view(&self, view: &View) {
+    /// Applies a new membership to the election port and the client port.
+    fn apply_view(&self, view: &View) {
         let mut topology = self.topology();
         let has_moved = topology.reconfigure(view);
         let changed = match has_moved {
@@ -200,14 +202,14 @@ impl Links {
         let me = topology.me;
         drop(topology);
         if let Err(error) = changed {
-            let what = format!("the votes of a new server list ({error})");
+            let what = format!("cannot apply the new membership to the election port: {error}");
             self.failures.report(Failure::ElectionPort(what));
         }
         self.shared.status.set_members(view.committed().list());
         clients::rebind(&self.clients, &self.shared.status.members(), me);
     }
 
-    /// The old one first: it may have one of the new addresses.
+    /// Closes the old port first, because it may hold one of the new addresses.
     fn reopen_election_port(&self, topology: &Topology) -> std::io::Result<()> {
         self.election().stop();
         let new = Arc::new(open_election_port(&self.shared, &self.core, topology, &self.failures)?);
@@ -215,18 +217,19 @@ impl Links {
         Ok(())
     }
 
-    /// The lock is held until the port is in its place: whoever connects is answered through it.
+    /// Holds the role lock until the port is stored, so that replies to early learners are not
+    /// lost.
     fn begin_leading(&self) {
         let settings = self.topology().learner_port(&self.shared.config, self.shared.limits);
         let mut role = self.role();
         match self.serve_learners(settings) {
             Ok(port) => *role = Role::Leading(port),
-            // Nobody comes, so the leader gives up in time and another one is elected.
-            Err(error) => warn!("cannot lead: {error}"),
+            // No learner can connect, so the leader times out and a new election starts.
+            Err(error) => warn!("Cannot lead: {error}"),
         }
     }
 
-    fn begin_feeding(&self) {
+    fn begin_serving_observers(&self) {
         let settings = self.topology().observer_port(&self.shared.config, self.shared.limits);
         let (Some(settings), Role::Following { observers, .. }) = (settings, &mut *self.role())
         else {
@@ -234,7 +237,7 @@ impl Links {
         };
         match self.serve_learners(settings) {
             Ok(port) => *observers = Some(port),
-            Err(error) => warn!("no observer can learn from this server: {error}"),
+            Err(error) => warn!("Cannot serve observers on observerMasterPort: {error}"),
         }
     }
 
@@ -265,9 +268,7 @@ impl Links {
                 settings.backoff = self.rebuffs.rest_before(leader);
                 if !settings.backoff.is_zero() {
                     let ms = settings.backoff.as_millis();
-                    info!(
-                        "attempts to follow server {leader} have failed: the next begins in {ms} ms"
-                    );
+                    info!("Repeatedly failed to follow server {leader}; retrying in {ms} ms");
                 }
                 let (status, core) = (self.shared.status.clone(), self.core.clone());
                 let events = move |event| {
@@ -286,14 +287,14 @@ impl Links {
             Ok(link) => *role = Role::Following { link, observers: None },
             Err(error) => {
                 drop(role);
-                warn!("cannot follow server {leader}: {error}");
+                warn!("Cannot follow server {leader}: {error}");
                 let gone = member::Input::Learner(learner::Input::Disconnected);
                 self.core.post(Input::Member(gone));
             }
         }
     }
 
-    /// Closes without the lock: the threads that end may want to send something first.
+    /// Closes without holding the lock, which the exiting threads may need to send.
     fn end_role(&self) {
         let role = std::mem::replace(&mut *self.role(), Role::None);
         match role {

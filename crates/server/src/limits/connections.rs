@@ -5,17 +5,17 @@ use foldhash::fast::RandomState;
 use hashbrown::HashMap;
 use thiserror::Error;
 
-/// An eighth of the descriptors is kept from clients, within these bounds. A server that cannot
-/// open its next log has to stop.
-const KEPT_DESCRIPTORS_MIN: u32 = 64;
-const KEPT_DESCRIPTORS_MAX: u32 = 2048;
+/// An eighth of the file descriptors, within these bounds, is reserved: a server that cannot open
+/// its next log file has to stop.
+const RESERVED_DESCRIPTORS_MIN: u32 = 64;
+const RESERVED_DESCRIPTORS_MAX: u32 = 2048;
 
-/// Who may connect: counts connections, all together and by address.
+/// Enforces the total and per-address connection limits.
 #[derive(Debug)]
 pub(crate) struct ConnectionLimits {
     per_address_max: Option<u32>,
     all_max: Option<u32>,
-    /// Of the process.
+    /// The process's file descriptor limit.
     descriptors_max: u32,
     counts: Mutex<Counts>,
 }
@@ -26,7 +26,7 @@ struct Counts {
     by_address: HashMap<IpAddr, u32, RandomState>,
 }
 
-/// Why a connection is turned away, in Java's words where it has any.
+/// Why a connection is refused, with Java's message where it has one.
 #[derive(Debug, PartialEq, Eq, Error)]
 pub(crate) enum Refused {
     #[error("Too many connections max allowed is {0}")]
@@ -34,8 +34,8 @@ pub(crate) enum Refused {
     #[error("Too many connections from /{0} - max is {1}")]
     Address(IpAddr, u32),
     #[error(
-        "this process may open {0} files and connections, and needs the rest for itself; raise \
-         `ulimit -n` (LimitNOFILE of systemd) and restart it"
+        "the limit of {0} file descriptors leaves none for more clients; raise `ulimit -n` \
+         (LimitNOFILE of systemd) and restart it"
     )]
     Descriptors(u32),
 }
@@ -69,7 +69,7 @@ impl ConnectionLimits {
         Ok(())
     }
 
-    /// A connection of `address` is gone.
+    /// Releases a connection of `address`.
     pub(crate) fn leave(&self, address: IpAddr) {
         let mut counts = self.lock();
         counts.all = counts.all.saturating_sub(1);
@@ -88,7 +88,7 @@ impl ConnectionLimits {
 
     fn descriptors_for_clients(&self) -> u32 {
         let all = self.descriptors_max;
-        all - (all / 8).clamp(KEPT_DESCRIPTORS_MIN, KEPT_DESCRIPTORS_MAX).min(all / 2)
+        all - (all / 8).clamp(RESERVED_DESCRIPTORS_MIN, RESERVED_DESCRIPTORS_MAX).min(all / 2)
     }
 
     fn lock(&self) -> MutexGuard<'_, Counts> {
@@ -104,7 +104,7 @@ mod tests {
     const THERE: IpAddr = IpAddr::V6(std::net::Ipv6Addr::LOCALHOST);
 
     #[test]
-    fn the_caps_hold_and_places_come_back() {
+    fn limits_are_enforced_and_released() {
         let admission = ConnectionLimits::new(Some(1), Some(2), -1);
         assert_eq!(admission.enter(HERE), Ok(()));
         assert_eq!(admission.enter(HERE), Err(Refused::Address(HERE, 1)));

@@ -13,10 +13,10 @@ use crate::observe::metrics::Basic;
 use crate::observe::snapshot_status::SnapshotFile;
 use crate::shared::Shared;
 
-/// Nodes looked at under one hold of the tree: short against a group of commits.
+/// Nodes copied per acquisition of the tree lock; short compared with a batch of commits.
 const STEP_NODES: usize = 256;
-/// How soon a snapshot that waits for the log notices that it is given up.
-const LOG_STEP: Duration = Duration::from_millis(20);
+/// How often a snapshot that waits for the log checks for cancellation.
+const CANCEL_CHECK_INTERVAL: Duration = Duration::from_millis(20);
 
 /// Posts an input to the core.
 type ToCore = Arc<dyn Fn(Input) + Send + Sync>;
@@ -26,24 +26,24 @@ pub(crate) struct SnapshotThread {
     shared: Arc<Shared>,
     to_core: ToCore,
     files: Files,
-    give_up: Arc<AtomicBool>,
+    cancel: Arc<AtomicBool>,
     running: Option<JoinHandle<()>>,
 }
 
 impl SnapshotThread {
     pub(crate) fn new(shared: Arc<Shared>, files: Files, to_core: ToCore) -> Self {
-        SnapshotThread { shared, to_core, files, give_up: Arc::default(), running: None }
+        SnapshotThread { shared, to_core, files, cancel: Arc::default(), running: None }
     }
 
-    /// Begins to write `snapshot` when `is_logged` says that the log has what it holds: a disk
-    /// that is slower than the others' may be behind. Its end is reported to the core.
+    /// Writes `snapshot` once `is_logged` reports its transactions durable, since the local disk
+    /// may lag behind the quorum. The end is reported to the core.
     pub(crate) fn begin(&mut self, snapshot: Snapshot, is_logged: Receiver<()>) {
-        self.give_up = Arc::default();
+        self.cancel = Arc::default();
         let job = Job {
             shared: self.shared.clone(),
             to_core: self.to_core.clone(),
             files: self.files.clone(),
-            give_up: self.give_up.clone(),
+            cancel: self.cancel.clone(),
             snapshot,
             is_logged,
         };
@@ -52,7 +52,7 @@ impl SnapshotThread {
         match thread {
             Ok(handle) => self.running = Some(handle),
             Err(error) => {
-                error!("cannot start a thread to write a snapshot: {error}");
+                error!("Cannot start a thread to write a snapshot: {error}");
                 self.shared.snapshots.end(Err(error.to_string()));
                 (self.to_core)(Input::SnapshotEnded);
             }
@@ -62,22 +62,22 @@ impl SnapshotThread {
     /// Frees what the tree kept for a snapshot, which can take a while.
     pub(crate) fn discard(&self, ended: EndedSnapshot) {
         let thread = thread::Builder::new().name("snapshot".to_owned());
-        // Without a thread it is dropped at once, which is only slow.
+        // Without a thread it is dropped here, which is only slower.
         if let Err(error) = thread.spawn(move || drop(ended)) {
-            debug!("cannot start a thread to free a snapshot: {error}");
+            debug!("Cannot start a thread to free a snapshot: {error}");
         }
     }
 
-    /// Gives up a snapshot that is being written: the logs hold everything.
+    /// Cancels a running snapshot and waits for its thread. The logs hold all its data.
     pub(crate) fn stop(&mut self) {
-        if self.give_up().is_some_and(|running| running.join().is_err()) {
-            error!("the snapshot thread panicked");
+        if self.cancel().is_some_and(|running| running.join().is_err()) {
+            error!("The snapshot thread panicked");
         }
     }
 
-    /// As [`SnapshotThread::stop`], for somebody else to wait for the end.
-    pub(crate) fn give_up(&mut self) -> Option<JoinHandle<()>> {
-        self.give_up.store(true, Ordering::Relaxed);
+    /// As [`SnapshotThread::stop`], but the caller joins the thread.
+    pub(crate) fn cancel(&mut self) -> Option<JoinHandle<()>> {
+        self.cancel.store(true, Ordering::Relaxed);
         self.running.take()
     }
 }
@@ -86,7 +86,7 @@ struct Job {
     shared: Arc<Shared>,
     to_core: ToCore,
     files: Files,
-    give_up: Arc<AtomicBool>,
+    cancel: Arc<AtomicBool>,
     snapshot: Snapshot,
     is_logged: Receiver<()>,
 }
@@ -103,20 +103,22 @@ impl Job {
             }
             Ok(None) => {}
             Err(error) => {
-                error!("no snapshot was written: {error}. The transaction logs keep everything");
+                error!(
+                    "Snapshot failed: {error}. No data is lost: the transaction logs are complete"
+                );
             }
         }
         self.shared.snapshots.end(result.map_err(|error| error.to_string()));
         (self.to_core)(Input::SnapshotEnded);
     }
 
-    /// Whether the log has what the snapshot holds; false if it never will, or nobody wants to know.
+    /// Waits until the snapshot's transactions are durable; false on cancellation or log failure.
     fn wait_for_log(&self) -> bool {
         loop {
-            match self.is_logged.recv_timeout(LOG_STEP) {
+            match self.is_logged.recv_timeout(CANCEL_CHECK_INTERVAL) {
                 Ok(()) => return true,
                 Err(RecvTimeoutError::Disconnected) => return false,
-                Err(RecvTimeoutError::Timeout) if self.give_up.load(Ordering::Relaxed) => {
+                Err(RecvTimeoutError::Timeout) if self.cancel.load(Ordering::Relaxed) => {
                     return false;
                 }
                 Err(RecvTimeoutError::Timeout) => {}
@@ -124,7 +126,7 @@ impl Job {
         }
     }
 
-    /// The file; `None` when it was given up.
+    /// Returns the file; `None` if cancelled.
     fn write(&self) -> Result<Option<SnapshotFile>, storage::Error> {
         if !self.wait_for_log() {
             return Ok(None);
@@ -135,7 +137,7 @@ impl Job {
             if job.write()? {
                 break;
             }
-            if self.give_up.load(Ordering::Relaxed) {
+            if self.cancel.load(Ordering::Relaxed) {
                 return Ok(None);
             }
         }

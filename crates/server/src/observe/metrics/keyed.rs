@@ -1,8 +1,10 @@
+//! Metrics with one value per namespace or server.
+
 use std::collections::BTreeMap;
 use std::fmt;
 use std::sync::{Mutex, MutexGuard, PoisonError};
 
-/// Clients choose the names of namespaces: beyond so many, new ones share [`OTHERS`].
+/// Clients choose the namespaces, so keys beyond this limit share [`OTHERS`].
 const KEYS_MAX: usize = 1000;
 const OTHERS: &str = "others";
 
@@ -23,7 +25,7 @@ impl<T> Keyed<T> {
         Keyed { new: Box::new(new), by_key: Mutex::default() }
     }
 
-    /// Does something with the metric of `key`, which begins at zero.
+    /// Calls `change` with the metric of `key`, creating it if necessary.
     pub(super) fn with<R>(&self, key: &str, change: impl FnOnce(&T) -> R) -> R {
         let mut by_key = self.lock();
         if let Some(metric) = by_key.get(key) {
@@ -33,12 +35,12 @@ impl<T> Keyed<T> {
         change(by_key.entry(key.into()).or_insert_with(&self.new))
     }
 
-    /// Something of each key, in their order.
+    /// Maps each metric, in key order.
     pub(super) fn map<R>(&self, mut look: impl FnMut(&T) -> R) -> Vec<(String, R)> {
         self.lock().iter().map(|(key, metric)| (key.to_string(), look(metric))).collect()
     }
 
-    /// Sets each back. The keys stay.
+    /// Resets each metric and keeps the keys.
     pub(super) fn reset(&self, reset: impl FnMut(&T)) {
         self.lock().values().for_each(reset);
     }
@@ -70,7 +72,7 @@ mod tests {
     }
 
     #[test]
-    fn clients_cannot_make_keys_without_end() {
+    fn the_number_of_keys_is_bounded() {
         let keyed = Keyed::new(AtomicI64::default);
         for number in 0..KEYS_MAX + 10 {
             keyed.with(&format!("k{number:05}"), |value| value.fetch_add(1, Relaxed));

@@ -1,10 +1,12 @@
+//! Summaries of samples, with and without quantiles.
+
 use std::sync::atomic::{AtomicI64, Ordering::Relaxed};
 use std::sync::{Mutex, MutexGuard, PoisonError};
 use std::time::{Duration, Instant};
 
 use crate::observe::java_format;
 
-/// Count, sum, least and greatest of samples (`AvgMinMaxCounter`).
+/// The count, sum, minimum and maximum of samples (`AvgMinMaxCounter`).
 #[derive(Debug)]
 pub(crate) struct Summary {
     total: AtomicI64,
@@ -33,7 +35,7 @@ impl Summary {
         self.add(value.saturating_mul(count), count, value, value);
     }
 
-    /// Least and greatest rarely change, and looking costs less than an atomic write.
+    /// The minimum and maximum rarely change, and a load is cheaper than an atomic update.
     fn add(&self, total: i64, count: i64, min: i64, max: i64) {
         self.total.fetch_add(total, Relaxed);
         self.count.fetch_add(count, Relaxed);
@@ -57,21 +59,21 @@ impl Summary {
         java_format::average(self.total.load(Relaxed), self.count.load(Relaxed))
     }
 
-    /// The least sample, 0 without any.
+    /// The minimum; 0 without samples.
     pub(crate) fn min(&self) -> i64 {
         Some(self.min.load(Relaxed)).filter(|min| *min != i64::MAX).unwrap_or(0)
     }
 
-    /// The greatest sample, 0 without any.
+    /// The maximum; 0 without samples.
     pub(crate) fn max(&self) -> i64 {
         Some(self.max.load(Relaxed)).filter(|max| *max != i64::MIN).unwrap_or(0)
     }
 }
 
-/// How many samples stand for all of them.
+/// The size of a reservoir.
 const RESERVOIR: usize = 4096;
 
-/// How long samples count at least where only recent ones do.
+/// The length of one window of recent samples.
 const RECENT: Duration = Duration::from_secs(300);
 
 /// Which samples the quantiles are taken from.
@@ -81,14 +83,14 @@ pub(crate) enum Samples {
     None,
     /// All since the start (`AvgMinMaxPercentileCounter`).
     All,
-    /// Those of the last five to ten minutes, for who asks regularly.
+    /// Those of the last five to ten minutes, if they are read regularly.
     Recent,
-    /// The same from fewer, where clients can make many summaries.
+    /// As `Recent` with a smaller reservoir, for summaries whose keys clients choose.
     RecentFew,
 }
 
 impl Samples {
-    /// How many stand for all of them.
+    /// The size of the reservoir.
     fn max(self) -> usize {
         match self {
             Samples::None => 0,
@@ -98,18 +100,18 @@ impl Samples {
     }
 }
 
-/// A summary that also knows quantiles, from an even choice of samples.
+/// A summary with quantiles, estimated by reservoir sampling.
 #[derive(Debug)]
 pub(crate) struct Percentiles {
     summary: Summary,
-    chosen: Option<Mutex<Chosen>>,
+    windows: Option<Mutex<Windows>>,
 }
 
 #[derive(Debug)]
-struct Chosen {
+struct Windows {
     now: Reservoir,
     before: Reservoir,
-    /// When `now` was begun, if it ever ends.
+    /// When the current window started; `None` if windows do not rotate.
     since: Option<Instant>,
 }
 
@@ -121,7 +123,7 @@ struct Reservoir {
     random: u64,
 }
 
-/// A summary as it is at one moment.
+/// The values of a summary at one moment.
 #[derive(Debug, Clone, PartialEq)]
 pub(crate) struct Distribution {
     pub(crate) average: f64,
@@ -135,13 +137,13 @@ pub(crate) struct Distribution {
 impl Percentiles {
     pub(crate) fn new(samples: Samples) -> Self {
         let is_moving = matches!(samples, Samples::Recent | Samples::RecentFew);
-        let chosen = Chosen {
+        let windows = Windows {
             now: Reservoir::new(samples.max()),
             before: Reservoir::new(samples.max()),
             since: is_moving.then(Instant::now),
         };
-        let chosen = (samples != Samples::None).then(|| Mutex::new(chosen));
-        Percentiles { summary: Summary::new(), chosen }
+        let windows = (samples != Samples::None).then(|| Mutex::new(windows));
+        Percentiles { summary: Summary::new(), windows }
     }
 
     pub(crate) fn add(&self, value: i64) {
@@ -154,8 +156,8 @@ impl Percentiles {
             return;
         }
         self.summary.add_all(values);
-        if let Some(mut chosen) = self.chosen() {
-            values.iter().for_each(|value| chosen.now.offer(*value));
+        if let Some(mut windows) = self.windows() {
+            values.iter().for_each(|value| windows.now.offer(*value));
         }
     }
 
@@ -165,21 +167,22 @@ impl Percentiles {
             return;
         }
         self.summary.add_times(value, count as i64);
-        if let Some(mut chosen) = self.chosen() {
-            chosen.now.offer_times(value, count);
+        if let Some(mut windows) = self.windows() {
+            windows.now.offer_times(value, count);
         }
     }
 
     pub(crate) fn reset(&self) {
         self.summary.reset();
-        if let Some(mut chosen) = self.chosen() {
-            chosen.now = Reservoir::new(chosen.now.max);
-            chosen.before = Reservoir::new(chosen.now.max);
+        if let Some(mut windows) = self.windows() {
+            windows.now = Reservoir::new(windows.now.max);
+            windows.before = Reservoir::new(windows.now.max);
         }
     }
 
     pub(crate) fn distribution(&self) -> Distribution {
-        let mut sorted = self.chosen().map(|mut chosen| chosen.take_stock()).unwrap_or_default();
+        let mut sorted =
+            self.windows().map(|mut windows| windows.current_samples()).unwrap_or_default();
         sorted.sort_unstable();
         let summary = &self.summary;
         Distribution {
@@ -192,14 +195,14 @@ impl Percentiles {
         }
     }
 
-    fn chosen(&self) -> Option<MutexGuard<'_, Chosen>> {
-        Some(self.chosen.as_ref()?.lock().unwrap_or_else(PoisonError::into_inner))
+    fn windows(&self) -> Option<MutexGuard<'_, Windows>> {
+        Some(self.windows.as_ref()?.lock().unwrap_or_else(PoisonError::into_inner))
     }
 }
 
-impl Chosen {
-    /// The samples that count now. Only who asks makes old ones go: no timer is needed.
-    fn take_stock(&mut self) -> Vec<i64> {
+impl Windows {
+    /// The current samples. Windows rotate on read, so no timer is needed.
+    fn current_samples(&mut self) -> Vec<i64> {
         if self.since.is_some_and(|since| since.elapsed() > RECENT) {
             let next = Reservoir::new(self.now.max);
             self.before = std::mem::replace(&mut self.now, next);
@@ -239,7 +242,7 @@ impl Reservoir {
         }
     }
 
-    /// As many places as `count` single offers would take on average.
+    /// Replaces as many slots as `count` single offers would on average.
     fn offer_times(&mut self, value: i64, count: usize) {
         let first = count.min(self.max - self.values.len());
         self.values.extend(std::iter::repeat_n(value, first));
@@ -252,7 +255,7 @@ impl Reservoir {
         }
     }
 
-    /// A Weyl sequence through a mixer: the choice only has to be even.
+    /// A mixed Weyl sequence: sampling only needs a uniform distribution.
     fn next_random(&mut self) -> u64 {
         self.random = self.random.wrapping_add(0x9e37_79b9_7f4a_7c15);
         let mixed = (self.random ^ (self.random >> 30)).wrapping_mul(0xbf58_476d_1ce4_e5b9);
@@ -303,7 +306,7 @@ mod tests {
     }
 
     #[test]
-    fn many_equal_samples_get_their_share_of_the_places() {
+    fn repeated_samples_get_their_share_of_the_reservoir() {
         let percentiles = Percentiles::new(Samples::All);
         percentiles.add_times(0, 10_000);
         (0..100).for_each(|_| percentiles.add_times(1, 100));
@@ -317,7 +320,7 @@ mod tests {
         let percentiles = Percentiles::new(Samples::Recent);
         let let_time_pass = || {
             let past = Instant::now().checked_sub(RECENT * 2);
-            percentiles.chosen().unwrap().since = past;
+            percentiles.windows().unwrap().since = past;
         };
         percentiles.add(7);
         let_time_pass();
