@@ -1,4 +1,4 @@
-//! Writes down what was built and when, for `srvr`, `mntr` and `oxkeeper version`.
+//! Records the revision and its time, for `srvr`, `mntr` and `oxkeeper version`.
 
 use std::process::Command;
 

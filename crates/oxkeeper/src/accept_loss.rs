@@ -6,39 +6,42 @@ use server::Accepted;
 
 use crate::serve;
 
-/// Go on with what is left of damaged or lost data, on a stopped server
+/// Recover a stopped server from damaged or lost data, accepting the loss
 ///
-/// A server whose history is damaged, incomplete or empty does not vote, and a single server does
-/// not start. An ensemble repairs such a server by itself as long as a quorum is sound. Use this
-/// command only when that data is gone for good: it cuts the history at the first damage, keeps the
+/// A server whose history is damaged, incomplete or empty does not vote, and a standalone server
+/// does not start. An ensemble repairs such a server automatically while a quorum is intact. Use this
+/// command only when that data is gone for good: it truncates the history at the first damage, keeps the
 /// files that it changes in version-2/set-aside, and lets the server start and vote with the rest.
-/// Writes that clients were told of may be lost.
+/// Acknowledged writes may be lost.
 #[derive(Debug, Args)]
 #[command(after_help = "Example:\n  oxkeeper accept-data-loss conf/zoo.cfg")]
 pub(crate) struct AcceptDataLoss {
-    /// What the server is started with: its configuration file, and -Dname=value properties
+    /// The server's arguments: its configuration file and -Dname=value properties
     #[arg(
         required = true,
         allow_hyphen_values = true,
         trailing_var_arg = true,
-        value_name = "WORD"
+        value_name = "ARG"
     )]
-    words: Vec<String>,
+    args: Vec<String>,
 }
 
 impl AcceptDataLoss {
     pub(crate) fn run(&self) -> ExitCode {
-        let (properties, words) = serve::split_words(&self.words);
-        if words.is_empty() {
-            return fail(&"name the configuration file of the server", Code::InvalidInvocation);
+        let (properties, args) = serve::split_args(&self.args);
+        if args.is_empty() {
+            return fail(
+                &"missing argument: the server's configuration file",
+                Code::InvalidInvocation,
+            );
         }
-        let config = match serve::configure(&words, &properties) {
+        let config = match serve::configure(&args, &properties) {
             Ok(config) => config,
             Err(error) => return fail(&error, error.exit_code()),
         };
         match server::accept_data_loss(&config) {
             Ok(Some(accepted)) => print(&accepted),
-            Ok(None) => println!("The data of this server is sound: nothing was changed."),
+            Ok(None) => println!("This server's data is intact. Nothing was changed."),
             Err(error) => return fail(&error, error.exit_code()),
         }
         ExitCode::SUCCESS
@@ -54,10 +57,10 @@ fn print(Accepted { last, recorded, kept }: &Accepted) {
         );
     }
     match recorded > last {
-        true => println!("The history ends at {last}. It had reached {recorded} at least."),
+        true => println!("The history ends at {last}. It had reached at least {recorded}."),
         false => println!("The history ends at {last}."),
     }
-    println!("Start the server: it goes on with this history.");
+    println!("Start the server to continue from this history.");
 }
 
 fn fail(error: &dyn std::fmt::Display, code: Code) -> ExitCode {

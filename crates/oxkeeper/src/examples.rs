@@ -1,4 +1,4 @@
-//! What stands below the options of each command.
+//! The text below the options in each command's `--help`.
 
 pub(crate) const SERVER: &str = "\
 Examples:
@@ -8,8 +8,8 @@ Examples:
 
 pub(crate) const WORD: &str = "\
 Examples:
-  oxkeeper 4lw localhost 2181 srvr        how it is; always answered
-  oxkeeper 4lw localhost 2181 mntr        all metrics, if 4lw.commands.whitelist has the word
+  oxkeeper 4lw localhost 2181 srvr        status; always enabled
+  oxkeeper 4lw localhost 2181 mntr        all metrics, if 4lw.commands.whitelist includes mntr
   oxkeeper 4lw localhost 2281 srvr true   over TLS";
 
 pub(crate) const VERSION: &str = "\
@@ -23,8 +23,8 @@ Examples:
   oxkeeper purge /logs/zookeeper /var/lib/zookeeper -n 5   with a dataLogDir";
 
 pub(crate) const TXNLOG: &str = "\
-Options of its own, as zkTxnLogToolkit.sh has them:
-  -r   write a copy with right checksums, after a question each (-y: without; -v: show all records)
+Tool options, as for zkTxnLogToolkit.sh:
+  -r   write a copy with corrected checksums (-y: do not ask for each; -v: show all records)
   -c -z ZXID   write a copy that ends with ZXID
 
 Examples:
@@ -33,25 +33,25 @@ Examples:
   oxkeeper txnlog -c -z 0x1f version-2/log.1";
 
 pub(crate) const SNAPSHOT: &str = "\
-Options of its own, as zkSnapShotToolkit.sh has them:
-  -d      with the data of each node, in Base64
-  -json   what ncdu reads
+Tool options, as for zkSnapShotToolkit.sh:
+  -d      include each node's data, in Base64
+  -json   JSON output for ncdu
 
 Examples:
   oxkeeper snapshot version-2/snapshot.1f
   oxkeeper snapshot -json version-2/snapshot.1f | ncdu -f -";
 
 pub(crate) const SNAPSHOT_COMPARE: &str = "\
-Options of its own, as zkSnapshotComparer.sh has them:
+Tool options, as for zkSnapshotComparer.sh:
   -l FILE -r FILE      the two snapshots
-  -b BYTES -n NODES    the difference that is worth a line
-  -d   show what was left out   -i   ask where to look next
+  -b BYTES -n NODES    report only differences above these thresholds
+  -d   also show filtered nodes   -i   interactive mode
 
 Example:
   oxkeeper snapshot-compare -l snapshot.1 -r snapshot.1f -b 1000 -n 10";
 
 pub(crate) const SNAPSHOT_SUMMARY: &str = "\
-Words: the snapshot, the node to begin with, and how many levels to show (0: all).
+Arguments: the snapshot, the starting node, and the maximum depth (0: unlimited).
 
 Example:
   oxkeeper snapshot-summary version-2/snapshot.1f / 2";

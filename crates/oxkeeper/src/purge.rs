@@ -7,7 +7,7 @@ use jiff::tz::TimeZone;
 use storage::vfs::OsVfs;
 use storage::{DataDirs, purge};
 
-/// The least number of snapshots that Java keeps.
+/// The minimum number of snapshots that Java keeps.
 const COUNT_MIN: i32 = 3;
 const USAGE: &str = "Usage:
 PurgeTxnLog dataLogDir [snapDir] -n count
@@ -19,8 +19,8 @@ PurgeTxnLog dataLogDir [snapDir] -n count
 #[derive(Debug, Args)]
 pub(crate) struct Purge {
     /// dataLogDir [snapDir] -n count
-    #[arg(allow_hyphen_values = true, trailing_var_arg = true, value_name = "WORD")]
-    pub(crate) words: Vec<String>,
+    #[arg(allow_hyphen_values = true, trailing_var_arg = true, value_name = "ARG")]
+    pub(crate) args: Vec<String>,
 }
 
 impl Purge {
@@ -46,9 +46,9 @@ impl Purge {
         }
     }
 
-    /// The directories and the count; `None`, after saying why, when they make no sense.
+    /// The directories and the count; `None` if they are invalid, after printing the reason.
     fn parse(&self) -> Option<(DataDirs, usize)> {
-        let (log_dir, snap_dir, option, count) = match self.words.as_slice() {
+        let (log_dir, snap_dir, option, count) = match self.args.as_slice() {
             [log_dir, option, count] => (log_dir, log_dir, option, count),
             [log_dir, snap_dir, option, count] => (log_dir, snap_dir, option, count),
             _ => return None,

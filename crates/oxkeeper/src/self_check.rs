@@ -12,7 +12,7 @@ use tracing::warn;
 
 use crate::start_report;
 
-/// The other members are started by hand, one after the other: often at first, then for ten minutes.
+/// Probe counts and intervals. Operators start members one by one, which can take minutes.
 const SCHEDULE: [(usize, Duration); 2] =
     [(20, Duration::from_secs(3)), (20, Duration::from_secs(30))];
 
@@ -44,7 +44,7 @@ impl SelfCheck {
                 diagnosis.is_degraded
             };
             log(self.diagnose(Scope::OwnSetup));
-            if !start_report::is_wanted() {
+            if !start_report::is_requested() {
                 return;
             }
             for pause in SCHEDULE.into_iter().flat_map(|(count, pause)| vec![pause; count]) {
@@ -54,7 +54,7 @@ impl SelfCheck {
                 }
             }
         };
-        // The server does not depend on it.
+        // The server runs without the check if the thread cannot start.
         let _ = thread::Builder::new().name("self-check".to_owned()).spawn(watch);
     }
 

@@ -1,3 +1,5 @@
+//! `oxkeeper server`: startup, the banner, and shutdown on a signal or a failure.
+
 use std::io;
 use std::process::ExitCode;
 use std::thread;
@@ -11,7 +13,7 @@ use tracing::{error, info, warn};
 
 use crate::logging::{self, Log};
 use crate::self_check::SelfCheck;
-use crate::signals::{End, Signals};
+use crate::signals::{Outcome, Signals};
 use crate::start_report;
 use crate::system::{self, PerfData};
 use crate::version::version;
@@ -21,50 +23,51 @@ const EMBEDDED_DATA_DIR: &str = "./oxkeeper-data";
 
 const BIND_POLL_INTERVAL: Duration = Duration::from_millis(20);
 
-/// Set for servers that are to end with the process that started them.
-pub(crate) const WITH_PARENT: &str = "OXKEEPER_ENDS_WITH_PARENT";
+/// The environment variable that makes a server exit with its parent process.
+pub(crate) const EXIT_WITH_PARENT: &str = "OXKEEPER_ENDS_WITH_PARENT";
 
-/// Runs a server with the words of its command line until it is told to stop.
-pub(crate) fn run(words: &[String]) -> ExitCode {
-    if let Some(word) = words.iter().find(|word| is_unknown_option(word)) {
-        eprintln!(
-            "oxkeeper: there is no option {word}; oxkeeper server --help shows what there is"
-        );
+/// Runs a server with these command-line arguments until it is stopped.
+pub(crate) fn run(args: &[String]) -> ExitCode {
+    if let Some(arg) = args.iter().find(|arg| is_unknown_option(arg)) {
+        eprintln!("oxkeeper: unknown option {arg}; see oxkeeper server --help");
         return ExitCode::from(Code::InvalidInvocation.code());
     }
-    if std::env::var_os(WITH_PARENT).is_some()
-        && let Err(error) = system::end_with_parent()
+    if std::env::var_os(EXIT_WITH_PARENT).is_some()
+        && let Err(error) = system::exit_with_parent()
     {
-        eprintln!("oxkeeper: this server outlives the process that started it: {error}");
+        eprintln!("oxkeeper: cannot make this server exit with its parent process: {error}");
     }
-    let log = logging::begin();
-    let _visible = publish_for_jps(words);
-    let code =
-        Signals::register().and_then(|signals| start_and_serve(words.to_vec(), log, signals));
+    let log = logging::init();
+    let _perf_data = publish_for_jps(args);
+    let code = Signals::register().and_then(|signals| start_and_serve(args.to_vec(), log, signals));
     let code = code.unwrap_or_else(|error| {
-        tell(&format!("the system refused signals or a thread: {error}"), None, Code::Unexpected)
+        report_fatal(
+            &format!("cannot install signal handlers or start a thread: {error}"),
+            None,
+            Code::Unexpected,
+        )
     });
     ExitCode::from(code.code())
 }
 
-/// Starts the server in a thread of its own: loading can take a while, and a signal is not to
-/// wait for it. Nothing is acknowledged before the start is over, so it may be cut short.
-fn start_and_serve(words: Vec<String>, log: Log, mut signals: Signals) -> io::Result<Code> {
-    let self_check = self_check(&words);
+/// Starts the server on a separate thread, so that a signal need not wait for the data to load.
+/// No write is acknowledged during startup, so it is safe to abort.
+fn start_and_serve(args: Vec<String>, log: Log, mut signals: Signals) -> io::Result<Code> {
+    let self_check = self_check(&args);
     let explain = || self_check.iter().for_each(SelfCheck::explain_failure);
     let (report, mut failures) = unbounded_channel();
     let (started, start_result) = oneshot::channel();
-    let body = move || started.send(start(&words, &log, report)).is_ok();
+    let body = move || started.send(start(&args, &log, report)).is_ok();
     let starter = thread::Builder::new().name("main".to_owned()).spawn(body)?;
     let server = match signals.wait_for(start_result) {
-        End::Signal(name) => {
+        Outcome::Signal(name) => {
             info!("{name} received while starting");
             return Ok(Code::Finished);
         }
-        End::Event(Ok(Ok(server))) => server,
-        End::Event(Ok(Err(code))) => return Ok(code),
-        // The starter panicked and has said so.
-        End::Event(Err(_)) => return Ok(Code::Unexpected),
+        Outcome::Event(Ok(Ok(server))) => server,
+        Outcome::Event(Ok(Err(code))) => return Ok(code),
+        // The startup thread panicked and has printed the reason.
+        Outcome::Event(Err(_)) => return Ok(Code::Unexpected),
     };
     drop(starter);
     // A member exits if it cannot get its election port.
@@ -80,30 +83,30 @@ fn start_and_serve(words: Vec<String>, log: Log, mut signals: Signals) -> io::Re
         failures.recv().await
     };
     Ok(match signals.wait_for(failure) {
-        End::Signal(name) => {
+        Outcome::Signal(name) => {
             info!("{name} received, stopping");
             server.stop();
             info!("Exiting normally");
             Code::Finished
         }
-        End::Event(failure) => {
+        Outcome::Event(failure) => {
             let failure = failure.map_or_else(|| "unknown".to_owned(), |why| why.to_string());
             // The threads that are left may wait for the one that failed.
-            tell(&failure, None, Code::Unexpected)
+            report_fatal(&failure, None, Code::Unexpected)
         }
     })
 }
 
-/// The running server, or the code to end with after the reason was told.
-fn start(words: &[String], log: &Log, report: UnboundedSender<Failure>) -> Result<Server, Code> {
-    let self_check = self_check(words);
-    let (properties, words) = split_words(words);
-    // The causes first: the last line of the output is the error itself.
+/// The running server, or the exit code after the error was reported.
+fn start(args: &[String], log: &Log, report: UnboundedSender<Failure>) -> Result<Server, Code> {
+    let self_check = self_check(args);
+    let (properties, args) = split_args(args);
+    // Likely causes come first, so that the error itself is the last line of the output.
     let fail = |error: &dyn std::fmt::Display, line, code| {
         self_check.iter().for_each(|check| check.explain_failure());
-        tell(error, line, code)
+        report_fatal(error, line, code)
     };
-    let config = configure(&words, &properties)
+    let config = configure(&args, &properties)
         .map_err(|error| fail(&error, error.stderr_line(), error.exit_code()))?;
     log.configure(&config);
     info!("Starting oxkeeper, ZooKeeper version {}", version().full());
@@ -122,10 +125,10 @@ fn start(words: &[String], log: &Log, report: UnboundedSender<Failure>) -> Resul
     if waits_for_own_name(&config) {
         start_report::started();
     }
-    let welcome = Welcome::new(&config);
+    let banner = Banner::new(&config);
     let is_audited = config.audit.enabled;
     let on_failure = move |failure| {
-        // Nobody listens once the server is being stopped.
+        // The receiver is gone during shutdown.
         let _ = report.send(failure);
     };
     let server = Server::start(config, version(), on_failure).map_err(|error| {
@@ -140,12 +143,12 @@ fn start(words: &[String], log: &Log, report: UnboundedSender<Failure>) -> Resul
         };
         fail(&error, line, code)
     })?;
-    welcome.print(&server);
+    banner.print(&server);
     Ok(server)
 }
 
-/// Tells why the server does not start: in the log, and to whoever reads standard error.
-fn tell(error: &dyn std::fmt::Display, line: Option<&str>, code: Code) -> Code {
+/// Reports a fatal error to the log, to standard error and to the start script.
+fn report_fatal(error: &dyn std::fmt::Display, line: Option<&str>, code: Code) -> Code {
     error!("{error}");
     eprintln!("oxkeeper: {error}");
     start_report::problem(&error.to_string());
@@ -165,16 +168,16 @@ fn waits_for_own_name(config: &Config) -> bool {
 }
 
 /// `None` for a server without a configuration file.
-fn self_check(words: &[String]) -> Option<SelfCheck> {
-    let (properties, words) = split_words(words);
-    let [file] = words[..] else { return None };
+fn self_check(args: &[String]) -> Option<SelfCheck> {
+    let (properties, args) = split_args(args);
+    let [file] = args[..] else { return None };
     Some(SelfCheck { config: file.into(), properties })
 }
 
 /// Lets `jps` list this server, unless `oxkeeper.jps=false`.
-fn publish_for_jps(words: &[String]) -> Option<PerfData> {
+fn publish_for_jps(args: &[String]) -> Option<PerfData> {
     const PROPERTY: &str = "oxkeeper.jps";
-    let properties = split_words(words).0;
+    let properties = split_args(args).0;
     let is_requested = properties.is_true(PROPERTY);
     if properties.value(PROPERTY).is_some() && !is_requested {
         return None;
@@ -188,8 +191,8 @@ fn publish_for_jps(words: &[String]) -> Option<PerfData> {
     PerfData::publish().inspect_err(warn).ok()
 }
 
-/// Whether a word is neither ours nor an option of a JVM, which scripts may still pass.
-fn is_unknown_option(word: &str) -> bool {
+/// Whether a long option is neither Oxkeeper's nor a JVM's, which scripts may still pass.
+fn is_unknown_option(arg: &str) -> bool {
     const JVM: [&str; 12] = [
         "--add-exports",
         "--add-modules",
@@ -204,55 +207,55 @@ fn is_unknown_option(word: &str) -> bool {
         "--patch-module",
         "--upgrade-module-path",
     ];
-    let name = word.split('=').next().unwrap_or_default();
-    word.starts_with("--") && name != "--main-class" && !JVM.contains(&name)
+    let name = arg.split('=').next().unwrap_or_default();
+    arg.starts_with("--") && name != "--main-class" && !JVM.contains(&name)
 }
 
-/// Properties and flags, and the words that are left.
-pub(crate) fn split_words(words: &[String]) -> (SystemProperties, Vec<&str>) {
+/// Separates properties and flags from positional arguments.
+pub(crate) fn split_args(args: &[String]) -> (SystemProperties, Vec<&str>) {
     let mut flags = Vec::new();
     let mut rest = Vec::new();
-    let mut words = words.iter().map(String::as_str);
-    while let Some(word) = words.next() {
-        match word {
+    let mut args = args.iter().map(String::as_str);
+    while let Some(arg) = args.next() {
+        match arg {
             // The Java class that zkServer.sh would start.
-            "--main-class" => drop(words.next()),
-            // Flags of a JVM whose next word belongs to them.
-            "-cp" | "-classpath" | "--class-path" => drop(words.next()),
+            "--main-class" => drop(args.next()),
+            // JVM flags that take a value.
+            "-cp" | "-classpath" | "--class-path" => drop(args.next()),
             flag if flag.starts_with('-') => flags.push(flag),
-            word => rest.push(word),
+            arg => rest.push(arg),
         }
     }
     (SystemProperties::from_process(flags), rest)
 }
 
 pub(crate) fn configure(
-    words: &[&str],
+    args: &[&str],
     properties: &SystemProperties,
 ) -> Result<Config, config::Error> {
-    match words {
+    match args {
         [] => Config::default_embedded(EMBEDDED_DATA_DIR, properties),
         [file] => Config::from_file(file, properties),
-        words => Config::from_args(words, properties),
+        args => Config::from_args(args, properties),
     }
 }
 
-/// What is said once, to whoever started the server by hand.
-struct Welcome {
+/// The lines that announce a started server.
+struct Banner {
     is_embedded: bool,
     /// A member serves only once it has a quorum.
     activity: &'static str,
     data_dir: String,
 }
 
-impl Welcome {
+impl Banner {
     fn new(config: &Config) -> Self {
         let data_dir = std::path::absolute(&config.data_dir).map_or_else(
             |_| config.data_dir.display().to_string(),
             |dir| dir.display().to_string(),
         );
         let activity = if config.is_distributed() { "listening for" } else { "serving" };
-        Welcome { is_embedded: config.source == Source::Embedded, activity, data_dir }
+        Banner { is_embedded: config.source == Source::Embedded, activity, data_dir }
     }
 
     fn print(&self, server: &Server) {
@@ -263,11 +266,12 @@ impl Welcome {
         info!("{} clients on {address}, data in {}", self.activity, self.data_dir);
         if self.is_embedded {
             println!();
-            println!("  oxkeeper listens on {address}");
-            println!("  data is in          {}", self.data_dir);
-            println!("  connect with        zkCli.sh -server {address}, or any ZooKeeper client");
-            println!("  ask how it is with  oxkeeper 4lw {} {} srvr", address.ip(), address.port());
-            println!("  stop it with        Ctrl-C");
+            let (ip, port) = (address.ip(), address.port());
+            println!("  Listening on    {address}");
+            println!("  Data directory  {}", self.data_dir);
+            println!("  Connect         oxkeeper cli -server {address}, or any ZooKeeper client");
+            println!("  Check status    oxkeeper 4lw {ip} {port} srvr");
+            println!("  Stop            Ctrl-C");
             println!();
         }
     }

@@ -2,16 +2,16 @@ use std::io;
 
 use tokio::runtime::{Builder, Runtime};
 
-use crate::system::Ends;
+use crate::system::StopSignals;
 
-/// The signals that stop a process of ours.
+/// Waits for the signals that stop this process.
 pub(crate) struct Signals {
     runtime: Runtime,
-    ends: Ends,
+    stop_signals: StopSignals,
 }
 
-/// What came first.
-pub(crate) enum End<T> {
+/// Whichever occurred first.
+pub(crate) enum Outcome<T> {
     Signal(&'static str),
     Event(T),
 }
@@ -20,18 +20,18 @@ impl Signals {
     pub(crate) fn register() -> io::Result<Self> {
         let runtime = Builder::new_current_thread().enable_all().build()?;
         let context = runtime.enter();
-        let ends = Ends::register()?;
+        let stop_signals = StopSignals::register()?;
         drop(context);
-        Ok(Signals { runtime, ends })
+        Ok(Signals { runtime, stop_signals })
     }
 
-    pub(crate) fn wait_for<T>(&mut self, event: impl Future<Output = T>) -> End<T> {
+    pub(crate) fn wait_for<T>(&mut self, event: impl Future<Output = T>) -> Outcome<T> {
         self.runtime.block_on(async {
             tokio::select! {
-                // A server that has started is stopped in order, even if the signal is as early.
+                // A server that has started shuts down cleanly, even if the signal is ready too.
                 biased;
-                result = event => End::Event(result),
-                name = self.ends.next() => End::Signal(name),
+                result = event => Outcome::Event(result),
+                name = self.stop_signals.next() => Outcome::Signal(name),
             }
         })
     }

@@ -1,7 +1,7 @@
-//! How a server tells `zkServer.sh start` whether it has started.
+//! Reports the outcome of startup to `zkServer.sh start`.
 //!
-//! The script names an empty file. The server writes [`STARTED`] into it once nothing that is left
-//! of its start can fail, and the cause when it exits with an error.
+//! The script names an empty file. The server writes [`STARTED`] into it once no remaining
+//! startup step can fail, and the cause when it exits with an error.
 
 use std::fs::{self, File};
 use std::io::{self, Write};
@@ -18,7 +18,7 @@ use crate::system;
 const VARIABLE: &str = "OXKEEPER_START_REPORT";
 const STARTED: &str = "started\n";
 /// Loading a very large tree from a slow disk takes minutes.
-const WAIT_MAX: Duration = Duration::from_secs(600);
+const START_TIMEOUT: Duration = Duration::from_secs(600);
 const POLL_INTERVAL: Duration = Duration::from_millis(50);
 
 /// Opened once: the script removes the file when it has read it.
@@ -28,7 +28,7 @@ fn file() -> Option<&'static File> {
 }
 
 /// Whether `zkServer.sh start` has started this server.
-pub(crate) fn is_wanted() -> bool {
+pub(crate) fn is_requested() -> bool {
     file().is_some()
 }
 
@@ -56,14 +56,14 @@ pub(crate) struct AwaitStart {
 
 impl AwaitStart {
     pub(crate) fn run(&self) -> ExitCode {
-        let deadline = Instant::now() + WAIT_MAX;
+        let deadline = Instant::now() + START_TIMEOUT;
         loop {
             let is_running = system::is_running(self.pid);
             let Ok(report) = fs::read_to_string(&self.report) else { return ExitCode::FAILURE };
-            let is_late = Instant::now() > deadline;
+            let timed_out = Instant::now() > deadline;
             let problems = report.replace(STARTED, "");
-            if !is_running || is_late || (!report.is_empty() && problems.is_empty()) {
-                let late = if is_late { "oxkeeper: The server is still starting.\n" } else { "" };
+            if !is_running || timed_out || (!report.is_empty() && problems.is_empty()) {
+                let late = if timed_out { "oxkeeper: The server is still starting.\n" } else { "" };
                 let _ = write!(io::stdout(), "{problems}{late}");
                 return ExitCode::SUCCESS;
             }

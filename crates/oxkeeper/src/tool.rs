@@ -4,27 +4,27 @@ use std::process::ExitCode;
 use clap::Args;
 use toolkit::{Console, Settings};
 
-/// The words of an offline tool, which reads them as Apache's tool does.
+/// The arguments of an offline tool, which parses them as Apache's tool does.
 #[derive(Debug, Args)]
 pub(crate) struct Tool {
     /// Options and files, as Apache's tool takes them
-    #[arg(allow_hyphen_values = true, trailing_var_arg = true, value_name = "WORD")]
-    words: Vec<String>,
+    #[arg(allow_hyphen_values = true, trailing_var_arg = true, value_name = "ARG")]
+    args: Vec<String>,
 }
 
 impl Tool {
     pub(crate) fn run(&self, tool: Program) -> ExitCode {
-        run(tool, &self.words, &[])
+        run(tool, &self.args, &[])
     }
 }
 
-/// One of the toolkit.
+/// The entry point of a `toolkit` tool.
 pub(crate) type Program = fn(&[String], Settings, &mut Console<'_>) -> u8;
 
-/// Runs a tool with its words. `flags` are settings beside those of the environment.
-pub(crate) fn run(tool: Program, words: &[String], flags: &[String]) -> ExitCode {
+/// Runs a tool. `flags` are properties in addition to those of the environment.
+pub(crate) fn run(tool: Program, args: &[String], flags: &[String]) -> ExitCode {
     let (mut input, mut output, mut errors) =
         (io::stdin().lock(), io::stdout().lock(), io::stderr().lock());
     let mut console = Console::new(&mut input, &mut output, &mut errors);
-    tool(words, Settings::from_process(flags), &mut console).into()
+    tool(args, Settings::from_process(flags), &mut console).into()
 }

@@ -2,7 +2,7 @@ use std::process::ExitCode;
 
 use clap::Args;
 
-/// The ZooKeeper release whose job this program does; clients parse it.
+/// The ZooKeeper release that this program implements; clients parse it.
 const ZOOKEEPER: &str = "3.9.5";
 
 const JAVA_USAGE: &str = "\
@@ -14,7 +14,7 @@ pub(crate) fn version() -> server::Version {
     server::Version { name: name(), built: env!("OXKEEPER_TIME").to_owned() }
 }
 
-/// What is printed of the version (`VersionInfoMain` and `Version`).
+/// Selects the version format (`VersionInfoMain` and `Version`).
 #[derive(Debug, Default, Args)]
 #[group(multiple = false)]
 pub(crate) struct Show {
@@ -42,13 +42,13 @@ impl Show {
     }
 }
 
-/// What Java's `Version` prints for these words.
-pub(crate) fn run_java(words: &[String]) -> ExitCode {
-    let show = match words {
+/// Prints what Java's `Version` prints for these arguments.
+pub(crate) fn run_java(args: &[String]) -> ExitCode {
+    let show = match args {
         [] => Show { full: true, ..Show::default() },
-        [word] if word == "--full" => Show { full: true, ..Show::default() },
-        [word] if word == "--short" => Show { short: true, ..Show::default() },
-        [word] if word == "--revision" => Show { revision: true, ..Show::default() },
+        [arg] if arg == "--full" => Show { full: true, ..Show::default() },
+        [arg] if arg == "--short" => Show { short: true, ..Show::default() },
+        [arg] if arg == "--revision" => Show { revision: true, ..Show::default() },
         _ => {
             print!("{JAVA_USAGE}");
             return ExitCode::FAILURE;

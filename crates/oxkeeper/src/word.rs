@@ -4,44 +4,44 @@ use std::time::Duration;
 
 use clap::Args;
 
-/// As long as Java's tool waits.
-const PATIENCE: Duration = Duration::from_secs(5);
+/// The timeout of Java's tool.
+const TIMEOUT: Duration = Duration::from_secs(5);
 
-/// Asks a server with a four-letter word (`FourLetterWordMain`).
+/// Sends a four-letter word to a server (`FourLetterWordMain`).
 #[derive(Debug, Args)]
 pub(crate) struct Word {
-    /// Where the server is
+    /// The server's host name or address
     host: String,
     /// Its client port
     port: u16,
-    /// What to ask, such as srvr, mntr or ruok
+    /// The command, such as srvr, mntr or ruok
     word: String,
-    /// Whether the port speaks TLS; the keys are those of CLIENT_JVMFLAGS
+    /// Whether to use TLS, with the key stores named in CLIENT_JVMFLAGS
     #[arg(default_value = "false")]
     secure: String,
 }
 
 impl Word {
-    /// `None` unless there are as many words as Java's tool takes.
-    pub(crate) fn from_words(words: &[String]) -> Option<Result<Self, String>> {
-        let ([host, port, word], secure) = (words.first_chunk()?, words.get(3..)?);
+    /// `None` unless the number of arguments is one that Java's tool accepts.
+    pub(crate) fn from_args(args: &[String]) -> Option<Result<Self, String>> {
+        let ([host, port, word], secure) = (args.first_chunk()?, args.get(3..)?);
         let secure = match secure {
             [] => "false".to_owned(),
             [secure] => secure.clone(),
             _ => return None,
         };
-        let number = port.parse().map_err(|_| format!("{port:?} is no port"));
+        let number = port.parse().map_err(|_| format!("{port:?} is not a valid port"));
         let (host, word) = (host.clone(), word.clone());
         Some(number.map(|port| Word { host, port, word, secure }))
     }
 
-    /// `flags` are settings for TLS beside those of the environment.
+    /// `flags` are TLS properties in addition to those of the environment.
     pub(crate) fn run(&self, flags: &[String]) -> ExitCode {
         match self.ask(flags) {
             Ok(answer) => {
-                // Java ends every line and then the whole.
+                // Java terminates each line, then prints one more newline.
                 let end = if answer.is_empty() || answer.ends_with('\n') { "" } else { "\n" };
-                // Who reads it may have seen enough.
+                // The reader may have closed the pipe.
                 let _ = writeln!(io::stdout(), "{answer}{end}");
                 ExitCode::SUCCESS
             }
@@ -55,10 +55,11 @@ impl Word {
     fn ask(&self, flags: &[String]) -> Result<String, String> {
         let (host, port, word) = (&self.host, self.port, &self.word);
         let answer = if self.secure.eq_ignore_ascii_case("true") {
-            let tls = cli::tls_for_words(flags).map_err(|error| format!("no TLS: {error}"))?;
-            net::ask_word_tls(host, port, word, PATIENCE, tls)
+            let tls =
+                cli::tls_for_words(flags).map_err(|error| format!("cannot set up TLS: {error}"))?;
+            net::ask_word_tls(host, port, word, TIMEOUT, tls)
         } else {
-            net::ask_word(host, port, word, PATIENCE)
+            net::ask_word(host, port, word, TIMEOUT)
         };
         answer.map_err(|error| error.to_string())
     }

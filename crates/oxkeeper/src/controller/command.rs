@@ -5,7 +5,7 @@ use proto::SessionId;
 const PREFIX: &str = "command/";
 const DELAY_MS: i64 = 1000;
 
-/// What a tester wants (`ControlCommand`).
+/// A fault injection command (`ControlCommand`).
 #[derive(Debug, PartialEq, Eq)]
 pub(super) enum Command {
     Ping,
@@ -16,9 +16,9 @@ pub(super) enum Command {
     ExpireSession(Option<SessionId>),
     RejectConnections,
     AddDelay(Duration),
-    /// How many; below zero for all.
+    /// The count; negative for all.
     FailRequests(i64),
-    /// How many; below zero for all.
+    /// The count; negative for all.
     NoResponse(i64),
     Reset,
     ElectNewLeader,
@@ -35,7 +35,7 @@ impl Command {
         };
         let number = || {
             let decode =
-                |text| config::decode_long(text).ok_or_else(|| format!("{text:?} is no number"));
+                |text| config::decode_long(text).ok_or_else(|| format!("{text:?} is not a number"));
             parameter.map(decode).transpose()
         };
         let session = || Ok::<_, String>(number()?.map(SessionId));
@@ -54,7 +54,7 @@ impl Command {
             "NORESPONSE" => Command::NoResponse(number()?.unwrap_or(-1)),
             "RESET" => Command::Reset,
             "ELECTNEWLEADER" => Command::ElectNewLeader,
-            _ => return Err(format!("there is no command {name}")),
+            _ => return Err(format!("unknown command {name}")),
         })
     }
 }
@@ -64,7 +64,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn paths_are_javas() {
+    fn paths_are_parsed_as_in_java() {
         assert_eq!(Command::parse("command/ping"), Ok(Command::Ping));
         let session = Some(SessionId(0x1f));
         assert_eq!(

@@ -1,20 +1,20 @@
 use std::sync::{Mutex, MutexGuard, PoisonError};
 use std::time::Duration;
 
-/// How the server misbehaves at present.
+/// The faults that are currently injected.
 #[derive(Debug, Default)]
 pub(super) struct Faults(Mutex<Plan>);
 
 #[derive(Debug, Default)]
 pub(super) struct Plan {
-    /// Nobody new is let in.
-    pub(super) rejects: bool,
+    /// New connections are closed.
+    pub(super) rejects_connections: bool,
     /// How long each request waits first.
     pub(super) delay: Duration,
-    /// How many requests are refused next; below zero for all.
+    /// How many of the next requests fail; negative for all.
     pub(super) to_fail: i64,
-    /// How many answers are swallowed next; below zero for all.
-    pub(super) to_hold: i64,
+    /// How many of the next replies and events are dropped; negative for all.
+    pub(super) to_drop: i64,
 }
 
 impl Faults {
@@ -26,8 +26,8 @@ impl Faults {
         take(&mut self.plan().to_fail)
     }
 
-    pub(super) fn holds_next(&self) -> bool {
-        take(&mut self.plan().to_hold)
+    pub(super) fn drops_next(&self) -> bool {
+        take(&mut self.plan().to_drop)
     }
 }
 

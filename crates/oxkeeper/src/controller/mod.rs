@@ -1,12 +1,12 @@
-//! `ControllerService`: a server that fails on command, for those who test their clients.
+//! `ControllerService`: a server with fault injection, for testing clients.
 //!
-//! The server is an ordinary one on a port that nobody knows. Clients come through a [`Gate`], which
-//! spoils what passes. So a normal server has none of it, and only this class name starts it.
+//! The server is an ordinary one on an ephemeral port. Clients connect through a [`Proxy`], which
+//! injects the faults, so the server itself contains no fault injection code.
 
 mod command;
 mod faults;
-mod gate;
-mod port;
+mod http;
+mod proxy;
 
 use std::error::Error;
 use std::io;
@@ -20,18 +20,18 @@ use tokio::sync::mpsc::{UnboundedSender, unbounded_channel};
 use tracing::{error, info};
 
 use crate::logging;
-use crate::signals::{End, Signals};
+use crate::signals::{Outcome, Signals};
 use crate::version::version;
 use command::Command;
-use gate::Gate;
+use proxy::Proxy;
 
 const USAGE: &str = "Usage: TestControllerMain controller-port configfile";
 const CONTROLLER_PORT: &str = "zookeeper.controllerPort";
 const CLIENT_PORT: &str = "zookeeper.clientPortAddress";
 
-/// Runs it with the words behind the class until it is told to shut down.
-pub(crate) fn run(flags: &[String], words: &[String]) -> ExitCode {
-    match serve(flags, words) {
+/// Runs the service until `SHUTDOWN` or a signal.
+pub(crate) fn run(flags: &[String], args: &[String]) -> ExitCode {
+    match serve(flags, args) {
         Ok(()) => ExitCode::SUCCESS,
         Err(error) => {
             eprintln!("{error}\n{USAGE}");
@@ -40,8 +40,8 @@ pub(crate) fn run(flags: &[String], words: &[String]) -> ExitCode {
     }
 }
 
-fn serve(flags: &[String], words: &[String]) -> Result<(), Box<dyn Error>> {
-    let [file] = words else { return Err("Require config file as cmd line argument".into()) };
+fn serve(flags: &[String], args: &[String]) -> Result<(), Box<dyn Error>> {
+    let [file] = args else { return Err("Require config file as cmd line argument".into()) };
     let properties = SystemProperties::from_process(flags.iter().map(String::as_str));
     let mut config = Config::from_file(file, &properties)?;
     let port = |name: &str| properties.value(name).map(str::parse::<u16>).transpose();
@@ -50,7 +50,7 @@ fn serve(flags: &[String], words: &[String]) -> Result<(), Box<dyn Error>> {
     let configured = config.listeners.plain.as_ref().map(|address| address.port);
     let clients = port(CLIENT_PORT)?.or(configured).ok_or_else(|| missing(CLIENT_PORT))?;
     let (commands, clients) = (listen(commands)?, listen(clients)?);
-    let log = logging::begin();
+    let log = logging::init();
     log.configure(&config);
     preflight::check(&config)?;
 
@@ -58,19 +58,19 @@ fn serve(flags: &[String], words: &[String]) -> Result<(), Box<dyn Error>> {
     config.listeners.plain = Some(ListenAddress { host: Some(localhost), port: 0 });
     let mut signals = Signals::register()?;
     let (report, mut ended) = unbounded_channel();
-    let mut host = Host::start(config, report.clone())?;
-    let gate = Gate::open(clients.0, host.address()?)?;
+    let mut backend = Backend::start(config, report.clone())?;
+    let proxy = Proxy::open(clients.0, backend.address()?)?;
     info!("serving clients on {}, commands on {}", clients.1, commands.1);
     thread::Builder::new().name("commands".to_owned()).spawn(move || {
-        port::serve(&commands.0, |command| host.obey(command, &gate));
-        host.stop();
-        // Nobody listens once a signal has come.
+        http::serve(&commands.0, |command| backend.execute(command, &proxy));
+        backend.stop();
+        // The receiver is gone after a signal.
         let _ = report.send(None);
     })?;
     match signals.wait_for(ended.recv()) {
-        End::Event(Some(Some(failure))) => Err(failure.into()),
-        End::Event(_) => Ok(()),
-        End::Signal(name) => {
+        Outcome::Event(Some(Some(failure))) => Err(failure.into()),
+        Outcome::Event(_) => Ok(()),
+        Outcome::Signal(name) => {
             info!("{name} received");
             Ok(())
         }
@@ -84,19 +84,19 @@ fn listen(port: u16) -> io::Result<(TcpListener, SocketAddr)> {
     Ok((listener, address))
 }
 
-/// The server behind the gate.
-struct Host {
+/// The server behind the proxy.
+struct Backend {
     config: Config,
-    /// Takes why the server has failed.
+    /// Receives the reason when the server fails.
     report: UnboundedSender<Option<String>>,
     server: Option<Server>,
 }
 
-impl Host {
+impl Backend {
     fn start(config: Config, report: UnboundedSender<Option<String>>) -> io::Result<Self> {
-        let mut host = Host { config, report, server: None };
-        host.restart()?;
-        Ok(host)
+        let mut backend = Backend { config, report, server: None };
+        backend.restart()?;
+        Ok(backend)
     }
 
     fn restart(&mut self) -> io::Result<()> {
@@ -104,7 +104,7 @@ impl Host {
         let report = self.report.clone();
         let on_failure = move |failure: server::Failure| {
             error!("{failure}");
-            // Nobody listens once the program ends.
+            // The receiver is gone during shutdown.
             let _ = report.send(Some(failure.to_string()));
         };
         let server = Server::start(self.config.clone(), version(), on_failure);
@@ -123,22 +123,22 @@ impl Host {
         address.ok_or_else(|| io::Error::other("the server has no port"))
     }
 
-    /// Whether more commands may follow.
-    fn obey(&mut self, command: Command, gate: &Gate) -> io::Result<bool> {
+    /// Executes a command; false after `SHUTDOWN`.
+    fn execute(&mut self, command: Command, proxy: &Proxy) -> io::Result<bool> {
         match command {
             Command::Ping => {}
             Command::Shutdown => return Ok(false),
-            Command::CloseConnection(session) => gate.close(session),
-            Command::ExpireSession(session) => gate.expire(session)?,
-            Command::RejectConnections => gate.faults.plan().rejects = true,
-            Command::AddDelay(delay) => gate.faults.plan().delay = delay,
-            Command::FailRequests(count) => gate.faults.plan().to_fail = count,
-            Command::NoResponse(count) => gate.faults.plan().to_hold = count,
-            Command::Reset => *gate.faults.plan() = faults::Plan::default(),
+            Command::CloseConnection(session) => proxy.close(session),
+            Command::ExpireSession(session) => proxy.expire(session)?,
+            Command::RejectConnections => proxy.faults.plan().rejects_connections = true,
+            Command::AddDelay(delay) => proxy.faults.plan().delay = delay,
+            Command::FailRequests(count) => proxy.faults.plan().to_fail = count,
+            Command::NoResponse(count) => proxy.faults.plan().to_drop = count,
+            Command::Reset => *proxy.faults.plan() = faults::Plan::default(),
             Command::ElectNewLeader => {
-                // The others elect one of themselves when this one led.
+                // If this server was the leader, the others elect a new one.
                 self.restart()?;
-                gate.lead_to(self.address()?);
+                proxy.set_upstream(self.address()?);
             }
         }
         Ok(true)

@@ -2,12 +2,12 @@ use std::io::{self, Write};
 
 use super::member::{Member, Status};
 
-/// Shows the servers. On a terminal the table is renewed in its place, else it is printed whenever
+/// The status table. On a terminal it is redrawn in place; otherwise it is printed whenever
 /// a role changes.
 pub(super) struct Console {
     is_terminal: bool,
     shown: Vec<Status>,
-    /// Whether the table stands right above the line that is being typed.
+    /// Whether the table is directly above the line that is being typed.
     is_in_place: bool,
 }
 
@@ -23,7 +23,7 @@ impl Console {
         }
         let mut text = String::new();
         if self.is_in_place {
-            // Up over the table, and back to where somebody types.
+            // Save the cursor and move to the top of the table.
             text += &format!("\x1b7\x1b[{}A\r", now.len() + 1);
         }
         text += &format!("  {:<8}{:<18}{:<12}{}\x1b[K\n", "server", "clients", "role", "zxid");
@@ -55,22 +55,22 @@ impl Console {
         roles(&self.shown) != roles(now)
     }
 
-    pub(super) fn say(&self, text: &str) {
+    pub(super) fn print(&self, text: &str) {
         println!("{text}");
     }
 
-    /// Somebody has pressed return: the table has moved up.
+    /// The user pressed Return, so the table has scrolled up.
     pub(super) fn line_was_typed(&mut self) {
         self.is_in_place = false;
     }
 
-    /// Shows the table again in any case.
-    pub(super) fn forget(&mut self) {
+    /// Forces the next `show` to print the table.
+    pub(super) fn invalidate(&mut self) {
         self.shown.clear();
     }
 }
 
-/// Without what only a terminal understands.
+/// Removes the prompt and the escape sequences.
 fn plain(text: &str) -> String {
     let mut text = text.trim_end_matches("> ").to_owned();
     for sequence in ["\x1b[K", "\x1b[1m", "\x1b[0m"] {

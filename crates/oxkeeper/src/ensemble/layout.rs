@@ -7,7 +7,7 @@ use std::path::PathBuf;
 
 use super::Ensemble;
 
-/// Ports and folders as in the classic guide: `zoo1.cfg`, `data1`, ports 2181, 2888, 3888 and on.
+/// Ports and directories as in the classic guide: `zoo1.cfg`, `data1`, ports 2181, 2888, 3888 and on.
 pub(super) struct Layout {
     dir: PathBuf,
     count: u16,
@@ -15,7 +15,7 @@ pub(super) struct Layout {
 }
 
 impl Layout {
-    /// Writes the configurations. Data that is there already is kept.
+    /// Writes the configurations. Existing data is kept.
     pub(super) fn write(options: &Ensemble) -> io::Result<Self> {
         let Ensemble { servers, observers, client_port, quorum_port, election_port, .. } = options;
         fs::create_dir_all(&options.dir)?;
@@ -26,7 +26,9 @@ impl Layout {
         };
         let highest = client_port.max(quorum_port).max(election_port);
         if highest.checked_add(layout.count).is_none() {
-            return Err(io::Error::other(format!("port {highest} leaves no room for the others")));
+            return Err(io::Error::other(format!(
+                "port {highest} is too high: each server needs its own port, up to 65535"
+            )));
         }
         let mut list = String::new();
         for id in layout.ids() {
@@ -43,17 +45,17 @@ impl Layout {
         Ok(layout)
     }
 
-    fn write_server(&self, id: u16, list: &str, observes: bool) -> io::Result<()> {
+    fn write_server(&self, id: u16, list: &str, is_observer: bool) -> io::Result<()> {
         let data = self.dir.join(format!("data{id}"));
         fs::create_dir_all(&data)?;
         fs::write(data.join("myid"), format!("{id}\n"))?;
-        let peer_type = if observes { "peerType=observer\n" } else { "" };
+        let peer_type = if is_observer { "peerType=observer\n" } else { "" };
         let text = format!(
             "# Server {id} of an ensemble on one machine.\n\
              tickTime=2000\ninitLimit=10\nsyncLimit=5\n\
              dataDir={}\nclientPort={}\nclientPortAddress=127.0.0.1\n{peer_type}\
              4lw.commands.whitelist=*\nadmin.enableServer=false\n{list}",
-            // A backslash stands for itself only when there are two.
+            // Properties files need backslashes escaped.
             data.display().to_string().replace('\\', "\\\\"),
             self.client_port(id),
         );
@@ -82,14 +84,14 @@ impl Layout {
     }
 }
 
-/// A port that is taken would only show in a log.
+/// Checks in advance, because a server would report a port conflict only in its log.
 fn check_port(port: u16) -> io::Result<()> {
     match TcpListener::bind(("127.0.0.1", port)) {
         Ok(_) => Ok(()),
         Err(error) => {
             let owner = net::port_owner(port).map(|owner| format!(" by {owner}"));
             Err(io::Error::other(format!(
-                "port {port} cannot be had ({error}{}); choose others with --client-port, \
+                "cannot bind port {port} ({error}{}); choose other ports with --client-port, \
                  --quorum-port and --election-port",
                 owner.unwrap_or_default()
             )))

@@ -4,11 +4,11 @@ use std::process::{Child, Command};
 use std::time::Duration;
 
 use super::layout::Layout;
-use crate::serve::WITH_PARENT;
+use crate::serve::EXIT_WITH_PARENT;
 use crate::system;
 
-/// How long a server may take to say how it is.
-const PATIENCE: Duration = Duration::from_millis(500);
+/// How long to wait for the reply to `srvr`.
+const STATUS_TIMEOUT: Duration = Duration::from_millis(500);
 
 /// One server of the ensemble, and its process while it runs.
 pub(super) struct Member {
@@ -18,7 +18,7 @@ pub(super) struct Member {
     process: Option<Child>,
 }
 
-/// What a server says of itself.
+/// One row of the status table.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub(super) struct Status {
     pub(super) id: u16,
@@ -34,7 +34,7 @@ impl Member {
         command
             .arg("server")
             .arg(layout.config(id))
-            .env(WITH_PARENT, "1")
+            .env(EXIT_WITH_PARENT, "1")
             .stdout(log.try_clone()?)
             .stderr(log);
         system::make_stoppable(&mut command);
@@ -46,7 +46,7 @@ impl Member {
         self.id
     }
 
-    /// False if it runs already.
+    /// False if it is already running.
     pub(super) fn start_again(&mut self) -> io::Result<bool> {
         if self.is_running() {
             return Ok(false);
@@ -55,33 +55,33 @@ impl Member {
         Ok(true)
     }
 
-    /// False if it did not run.
+    /// False if it was not running.
     pub(super) fn kill(&mut self) -> bool {
-        let did = self.is_running();
+        let was_running = self.is_running();
         if let Some(process) = &mut self.process {
-            // It may have ended by itself.
+            // The process may have exited already.
             let _ = process.kill();
         }
         self.wait();
-        did
+        was_running
     }
 
-    /// False if it did not run.
+    /// False if it was not running.
     pub(super) fn stop(&mut self) -> bool {
-        let did = self.is_running();
-        self.ask_to_stop();
+        let was_running = self.is_running();
+        self.request_stop();
         self.wait();
-        did
+        was_running
     }
 
-    /// Asks it to stop, without waiting.
-    pub(super) fn ask_to_stop(&mut self) {
+    /// Requests a clean shutdown without waiting for it.
+    pub(super) fn request_stop(&mut self) {
         if let Some(process) = &mut self.process {
-            system::ask_to_stop(process);
+            system::request_stop(process);
         }
     }
 
-    /// Waits for the end of the process.
+    /// Waits for the process to exit.
     pub(super) fn wait(&mut self) {
         if let Some(mut process) = self.process.take()
             && let Err(error) = process.wait()
@@ -95,22 +95,23 @@ impl Member {
         self.process.as_mut().is_some_and(is_running)
     }
 
-    /// Asks the server how it is.
+    /// Queries the server with `srvr`.
     pub(super) fn status(&mut self) -> Status {
         let (id, port) = (self.id, self.port);
-        let say = |role: &str| Status { id, port, role: role.to_owned(), zxid: String::new() };
+        let with_role =
+            |role: &str| Status { id, port, role: role.to_owned(), zxid: String::new() };
         if !self.is_running() {
-            return say("down");
+            return with_role("down");
         }
-        let Ok(answer) = net::ask_word("127.0.0.1", port, "srvr", PATIENCE) else {
-            return say("starting");
+        let Ok(answer) = net::ask_word("127.0.0.1", port, "srvr", STATUS_TIMEOUT) else {
+            return with_role("starting");
         };
         let field = |name: &str| answer.lines().find_map(|line| line.strip_prefix(name));
         match field("Mode: ") {
             Some(role) => {
-                Status { zxid: field("Zxid: ").unwrap_or_default().to_owned(), ..say(role) }
+                Status { zxid: field("Zxid: ").unwrap_or_default().to_owned(), ..with_role(role) }
             }
-            None => say("looking"),
+            None => with_role("looking"),
         }
     }
 }

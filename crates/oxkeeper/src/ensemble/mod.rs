@@ -1,4 +1,4 @@
-//! `oxkeeper ensemble`: several servers on this machine, to look at and to play with.
+//! `oxkeeper ensemble`: an interactive local ensemble for experiments.
 
 mod console;
 mod layout;
@@ -17,15 +17,15 @@ use console::Console;
 use layout::Layout;
 use member::Member;
 
-/// How often the servers are asked how they are.
-const LOOK_EVERY: Duration = Duration::from_millis(300);
+/// How often the status table is refreshed.
+const POLL_INTERVAL: Duration = Duration::from_millis(300);
 
-const HELP: &str = "While it runs, type:
-  kill N     end server N at once, as kill -9 does
-  stop N     end server N in order
+const HELP: &str = "Commands:
+  kill N     kill server N, like kill -9
+  stop N     stop server N cleanly
   start N    start server N again
   status     show all servers
-  quit       stop all servers and leave; their data stays";
+  quit       stop all servers and exit; the data is kept";
 
 const EXAMPLES: &str = "\
 Examples:
@@ -39,22 +39,22 @@ While it runs, type kill 2 and watch the others elect a leader, then start 2.";
 #[derive(Debug, Args)]
 #[command(after_help = EXAMPLES)]
 pub(crate) struct Ensemble {
-    /// How many servers vote
+    /// Number of voting servers
     #[arg(long, default_value_t = 3, value_parser = clap::value_parser!(u16).range(1..=99))]
     pub(super) servers: u16,
-    /// How many servers only observe
+    /// Number of observers
     #[arg(long, default_value_t = 0, value_parser = clap::value_parser!(u16).range(0..=99))]
     pub(super) observers: u16,
-    /// Where configurations, data and logs are kept
-    #[arg(long, default_value = "./oxkeeper-ensemble", value_name = "FOLDER")]
+    /// Directory for configurations, data and logs
+    #[arg(long, default_value = "./oxkeeper-ensemble", value_name = "DIR")]
     pub(super) dir: PathBuf,
-    /// Client port of server 1; the others follow
+    /// Client port of server 1; the others use the next ports
     #[arg(long, default_value_t = 2181, value_name = "PORT")]
     pub(super) client_port: u16,
-    /// Quorum port of server 1; the others follow
+    /// Quorum port of server 1; the others use the next ports
     #[arg(long, default_value_t = 2888, value_name = "PORT")]
     pub(super) quorum_port: u16,
-    /// Election port of server 1; the others follow
+    /// Election port of server 1; the others use the next ports
     #[arg(long, default_value_t = 3888, value_name = "PORT")]
     pub(super) election_port: u16,
 }
@@ -76,12 +76,16 @@ impl Ensemble {
         for id in layout.ids() {
             members.push(Member::start(&layout, id)?);
         }
-        println!("{} servers, everything about them is in {}", members.len(), self.dir.display());
-        println!("connect with  zkCli.sh -server {}", layout.connect_string());
+        println!(
+            "Started {} servers; configurations, data and logs are in {}",
+            members.len(),
+            self.dir.display()
+        );
+        println!("Connect with: oxkeeper cli -server {}", layout.connect_string());
         println!("{HELP}\n");
         let result = watch(&mut members, &events()?);
-        // All at once, then one after the other.
-        members.iter_mut().for_each(Member::ask_to_stop);
+        // Signal all of them first, so that they shut down in parallel.
+        members.iter_mut().for_each(Member::request_stop);
         members.iter_mut().for_each(Member::wait);
         result
     }
@@ -93,14 +97,14 @@ enum Event {
     Signal,
 }
 
-/// Lines that are typed, and the signals to end. Without anybody who types it runs until then.
+/// Input lines and stop signals. At the end of the input the ensemble runs until a signal arrives.
 fn events() -> io::Result<Receiver<Event>> {
     let (sender, events) = channel();
     let mut signals = crate::signals::Signals::register()?;
     let lines = sender.clone();
     thread::Builder::new().name("signals".to_owned()).spawn(move || {
         signals.wait_for(std::future::pending::<()>());
-        // Whoever would hear it may be gone already.
+        // The receiver may be gone already.
         let _ = sender.send(Event::Signal);
     })?;
     thread::Builder::new().name("input".to_owned()).spawn(move || {
@@ -117,12 +121,12 @@ fn watch(members: &mut [Member], events: &Receiver<Event>) -> io::Result<()> {
     let mut console = Console::new(io::stdout().is_terminal());
     loop {
         console.show(members)?;
-        match events.recv_timeout(LOOK_EVERY) {
+        match events.recv_timeout(POLL_INTERVAL) {
             Err(RecvTimeoutError::Timeout) => {}
             Err(RecvTimeoutError::Disconnected) | Ok(Event::Signal) => return Ok(()),
             Ok(Event::Line(line)) => {
                 console.line_was_typed();
-                if !obey(line.trim(), members, &mut console)? {
+                if !execute(line.trim(), members, &mut console)? {
                     return Ok(());
                 }
             }
@@ -130,30 +134,32 @@ fn watch(members: &mut [Member], events: &Receiver<Event>) -> io::Result<()> {
     }
 }
 
-/// Does what was typed; false to end.
-fn obey(line: &str, members: &mut [Member], console: &mut Console) -> io::Result<bool> {
-    let (word, number) = line.split_once(' ').unwrap_or((line, ""));
-    match word {
+/// Executes an input line; false to quit.
+fn execute(line: &str, members: &mut [Member], console: &mut Console) -> io::Result<bool> {
+    let (command, number) = line.split_once(' ').unwrap_or((line, ""));
+    match command {
         "" | "status" => {}
         "quit" | "exit" => return Ok(false),
         "kill" | "stop" | "start" => {
             let id = number.trim().parse::<u16>().ok();
             let Some(member) = members.iter_mut().find(|member| Some(member.id()) == id) else {
-                console.say(&format!("{word} whom? There are servers 1 to {}", members.len()));
+                console
+                    .print(&format!("{command} needs a server number from 1 to {}", members.len()));
                 return Ok(true);
             };
-            let did = match word {
+            let changed = match command {
                 "kill" => member.kill(),
                 "stop" => member.stop(),
                 _ => member.start_again()?,
             };
-            if !did {
-                let state = if word == "start" { "runs" } else { "does not run" };
-                console.say(&format!("server {} {state}", member.id()));
+            if !changed {
+                let state =
+                    if command == "start" { "is already running" } else { "is not running" };
+                console.print(&format!("server {} {state}", member.id()));
             }
         }
-        _ => console.say(HELP),
+        _ => console.print(HELP),
     }
-    console.forget();
+    console.invalidate();
     Ok(true)
 }

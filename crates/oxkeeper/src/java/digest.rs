@@ -2,8 +2,8 @@ use std::process::ExitCode;
 
 use config::{Config, SystemProperties};
 
-/// Prints what stands for `user:password` in an ACL and in `superDigest`.
-pub(super) fn run(words: &[String], flags: &[String]) -> ExitCode {
+/// Prints the digest of each `user:password`, for use in an ACL and in `superDigest`.
+pub(super) fn run(args: &[String], flags: &[String]) -> ExitCode {
     let properties = SystemProperties::from_process(flags.iter().map(String::as_str));
     let config = match Config::default_embedded("", &properties) {
         Ok(config) => config,
@@ -12,8 +12,8 @@ pub(super) fn run(words: &[String], flags: &[String]) -> ExitCode {
             return ExitCode::FAILURE;
         }
     };
-    for word in words {
-        println!("{word}->{}", server::digest_id(&config, word));
+    for arg in args {
+        println!("{arg}->{}", server::digest_id(&config, arg));
     }
     ExitCode::SUCCESS
 }

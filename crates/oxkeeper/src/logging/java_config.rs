@@ -37,7 +37,7 @@ pub(super) struct Appender {
     pub rotates_by_time: bool,
 }
 
-/// The server's properties with those of the logging file, and what to tell the operator.
+/// The server's properties with those of the logging file, and messages for the operator.
 pub(super) struct Translation {
     pub properties: SystemProperties,
     pub info: Option<String>,
@@ -182,7 +182,7 @@ impl Translation {
         }
     }
 
-    /// What zoo.cfg or a flag sets stays.
+    /// Sets a property unless zoo.cfg or a flag has set it.
     fn set(&mut self, key: &str, value: &str, path: &Path) {
         let name = format!("zookeeper.{key}");
         if self.properties.value(&name).is_none() {

@@ -1,11 +1,11 @@
-//! The log of the process: lines on standard output, in a file that rolls over, or both; the audit
-//! log among them or in a file of its own.
+//! Logging to standard output, a rolling file, or both. Audit events go to the same outputs or to
+//! a separate file.
 
 mod java_config;
-mod line;
 mod log4j;
 mod logback;
 mod outputs;
+mod record;
 mod rolling;
 
 use std::sync::Arc;
@@ -21,22 +21,23 @@ use tracing_subscriber::util::SubscriberInitExt;
 use tracing_subscriber::{Layer, Registry};
 
 use config::Config;
-use line::Line;
 use outputs::Outputs;
+use record::Record;
 
-/// Changes what the log takes, and where it goes, once the configuration is known.
+/// Changes the log level and the outputs once the configuration is known.
 #[derive(Clone)]
 pub(crate) struct Log {
     filter: Handle<Targets, Registry>,
     outputs: Arc<Outputs>,
 }
 
-/// Begins to log to standard output, at INFO.
-pub(crate) fn begin() -> Log {
+/// Starts logging to standard output, at INFO.
+pub(crate) fn init() -> Log {
     let outputs = Arc::new(Outputs::default());
-    let (filter, handle) = reload::Layer::new(targets(outputs.least_level()));
+    let (filter, handle) = reload::Layer::new(targets(outputs.max_level()));
     // It fails only when called twice; the first one stays then.
-    let _ = tracing_subscriber::registry().with(filter).with(Lines(outputs.clone())).try_init();
+    let _ =
+        tracing_subscriber::registry().with(filter).with(OutputLayer(outputs.clone())).try_init();
     let log = Log { filter: handle, outputs };
     server::control_log_level(log.clone());
     log
@@ -55,7 +56,7 @@ impl Log {
     }
 
     fn apply(&self) {
-        let targets = targets(self.outputs.least_level());
+        let targets = targets(self.outputs.max_level());
         // The subscriber lives as long as the process.
         let _ = self.filter.modify(|filter| *filter = targets);
     }
@@ -63,7 +64,7 @@ impl Log {
 
 impl LogLevel for Log {
     fn get(&self) -> &'static str {
-        outputs::name_of(self.outputs.least_level())
+        outputs::name_of(self.outputs.max_level())
     }
 
     fn set(&self, level: &'static str) {
@@ -77,19 +78,19 @@ fn targets(level: LevelFilter) -> Targets {
     Targets::new().with_default(level).with_target(AUDIT_TARGET, LevelFilter::TRACE)
 }
 
-/// Turns events into lines.
-struct Lines(Arc<Outputs>);
+/// Writes `tracing` events to the outputs.
+struct OutputLayer(Arc<Outputs>);
 
-impl<S: Subscriber> Layer<S> for Lines {
+impl<S: Subscriber> Layer<S> for OutputLayer {
     fn on_event(&self, event: &Event<'_>, _: Context<'_, S>) {
         let mut message = Message::default();
         event.record(&mut message);
         let is_audit = event.metadata().target() == AUDIT_TARGET;
-        self.0.write(&Line::now(*event.metadata().level(), &message.text), is_audit);
+        self.0.write(&Record::now(*event.metadata().level(), &message.text), is_audit);
     }
 }
 
-/// The message of an event, and its fields behind it.
+/// The message of an event, followed by its fields.
 #[derive(Default)]
 struct Message {
     text: String,

@@ -5,16 +5,16 @@ use std::sync::{Mutex, MutexGuard, PoisonError};
 use config::{Config, SystemProperties};
 use tracing::level_filters::LevelFilter;
 
-use super::line::{Format, Line};
+use super::record::{Format, Record};
 use super::rolling::{RollingFile, parse_size};
 
-/// Java's sample configuration rolls like this.
+/// The rotation settings of Java's sample configuration.
 const FILE_MAX: &str = "256MB";
 const FILE_BACKUPS: u32 = 20;
 const AUDIT_MAX_BYTES: u64 = 10 << 20;
 const AUDIT_BACKUPS: u32 = 10;
 
-/// Where lines go.
+/// The console, the log file and the audit file.
 #[derive(Debug, Default)]
 pub(super) struct Outputs(Mutex<State>);
 
@@ -24,7 +24,7 @@ struct State {
     my_id: String,
     console: LevelFilter,
     file: Option<(LevelFilter, RollingFile)>,
-    /// Without it audit lines are among the others.
+    /// Without it, audit events go to the ordinary outputs.
     audit: Option<(LevelFilter, RollingFile)>,
 }
 
@@ -41,7 +41,7 @@ impl Default for State {
 }
 
 impl Outputs {
-    /// Gives a sentence for everything that cannot be as it was asked for.
+    /// Returns a warning for each setting that cannot be applied.
     pub(super) fn configure(&self, config: &Config, properties: &SystemProperties) -> Vec<String> {
         let mut problems = Vec::new();
         let mut state = self.lock();
@@ -57,7 +57,7 @@ impl Outputs {
             let size = properties.value("zookeeper.log.maxfilesize").unwrap_or(FILE_MAX);
             let max_bytes = parse_size(size).unwrap_or_else(|| {
                 problems.push(format!(
-                    "zookeeper.log.maxfilesize={size} is no size such as {FILE_MAX}, which counts"
+                    "zookeeper.log.maxfilesize={size} is not a valid size; using {FILE_MAX}"
                 ));
                 256 << 20
             });
@@ -79,14 +79,14 @@ impl Outputs {
         problems
     }
 
-    /// The level below which no output wants a line.
-    pub(super) fn least_level(&self) -> LevelFilter {
+    /// The most verbose level of any output.
+    pub(super) fn max_level(&self) -> LevelFilter {
         let state = self.lock();
         let file = state.file.as_ref().map_or(LevelFilter::OFF, |(level, _)| *level);
         state.console.max(file)
     }
 
-    /// The same for console and file.
+    /// Sets the level of both the console and the file.
     pub(super) fn set_level(&self, level: LevelFilter) {
         let mut state = self.lock();
         state.console = level;
@@ -95,21 +95,21 @@ impl Outputs {
         }
     }
 
-    pub(super) fn write(&self, line: &Line<'_>, is_audit: bool) {
+    pub(super) fn write(&self, record: &Record<'_>, is_audit: bool) {
         let mut state = self.lock();
         let State { format, my_id, console, file, audit } = &mut *state;
         if let Some((level, audit)) = audit.as_mut().filter(|_| is_audit) {
-            if line.level <= *level {
-                audit.write(&line.text(Format::Audit, my_id));
+            if record.level <= *level {
+                audit.write(&record.text(Format::Audit, my_id));
             }
             return;
         }
-        let text = line.text(*format, my_id);
-        if line.level <= *console {
-            // Whoever read it may be gone.
+        let text = record.text(*format, my_id);
+        if record.level <= *console {
+            // The reader may have closed the pipe.
             let _ = io::stdout().lock().write_all(text.as_bytes());
         }
-        if let Some((_, file)) = file.as_mut().filter(|(level, _)| line.level <= *level) {
+        if let Some((_, file)) = file.as_mut().filter(|(level, _)| record.level <= *level) {
             file.write(&text);
         }
     }
@@ -119,7 +119,7 @@ impl Outputs {
     }
 }
 
-/// Opens the file that the property `name` has, below `zookeeper.log.dir`.
+/// Opens the file named by the property `name`, below `zookeeper.log.dir`.
 fn open(
     properties: &SystemProperties,
     name: &str,
@@ -132,7 +132,7 @@ fn open(
         Ok(file) => Some(file),
         Err(error) => {
             problems.push(format!(
-                "no log file {}: {error}; its lines go to standard output",
+                "Cannot open log file {}: {error}; logging to standard output instead",
                 path.display()
             ));
             None
@@ -144,7 +144,7 @@ fn threshold(properties: &SystemProperties, name: &str) -> LevelFilter {
     properties.value(name).map_or(LevelFilter::INFO, level_of)
 }
 
-/// The level with this name; INFO for a word that is none.
+/// The level with this name; INFO for an unknown name.
 pub(super) fn level_of(name: &str) -> LevelFilter {
     match name.trim().to_ascii_uppercase().as_str() {
         "OFF" => LevelFilter::OFF,

@@ -2,8 +2,8 @@ use std::fs::{self, File, OpenOptions};
 use std::io::{self, Write};
 use std::path::{Path, PathBuf};
 
-/// A log file that is put aside when it is full: `x.log` becomes `x.log.1`, that `x.log.2`, and the
-/// oldest goes.
+/// A log file with rotation by size: `x.log` becomes `x.log.1`, that becomes `x.log.2`, and the
+/// oldest is deleted.
 #[derive(Debug)]
 pub(super) struct RollingFile {
     path: PathBuf,
@@ -14,7 +14,7 @@ pub(super) struct RollingFile {
 }
 
 impl RollingFile {
-    /// Opens the file to go on with it; its folder is made if there is none.
+    /// Opens the file for appending, and creates its directory if needed.
     pub(super) fn open(path: &Path, max_bytes: u64, backups: u32) -> io::Result<Self> {
         if let Some(folder) = path.parent().filter(|folder| !folder.as_os_str().is_empty()) {
             fs::create_dir_all(folder)?;
@@ -25,11 +25,11 @@ impl RollingFile {
         Ok(RollingFile { path, file, length_bytes, max_bytes, backups })
     }
 
-    /// Writes a line. Nobody is left to be told when a log cannot be written.
+    /// Writes a line. Errors are ignored, because there is nowhere to report them.
     pub(super) fn write(&mut self, line: &str) {
         let length_bytes = line.len() as u64;
         if self.length_bytes > 0 && self.length_bytes + length_bytes > self.max_bytes {
-            // If it cannot be put aside it grows on: better than to lose lines.
+            // If rotation fails the file keeps growing, which is better than losing lines.
             let _ = self.roll();
             self.length_bytes = 0;
         }
@@ -39,7 +39,7 @@ impl RollingFile {
 
     fn roll(&mut self) -> io::Result<()> {
         for number in (1..self.backups).rev() {
-            // There are as many as were needed so far.
+            // Not every backup exists yet.
             let _ = fs::rename(self.backup(number), self.backup(number + 1));
         }
         match self.backups {
@@ -81,7 +81,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn sizes_are_logbacks() {
+    fn sizes_are_parsed_as_in_logback() {
         assert_eq!(parse_size("256MB"), Some(256 << 20));
         assert_eq!(parse_size("10 kb"), Some(10 << 10));
         assert_eq!(parse_size("77"), Some(77));
@@ -91,7 +91,7 @@ mod tests {
     }
 
     #[test]
-    fn full_files_are_put_aside_and_the_oldest_goes() {
+    fn full_files_are_rotated_and_the_oldest_is_deleted() {
         let folder = tempfile::tempdir().unwrap();
         let path = folder.path().join("logs/x.log");
         let mut log = RollingFile::open(&path, 10, 2).unwrap();
@@ -103,7 +103,7 @@ mod tests {
         assert_eq!((read("x.log"), read("x.log.1")), ("line 3\n".into(), "line 2\n".into()));
         assert_eq!(read("x.log.2"), "line 1\n");
         assert!(!path.with_file_name("x.log.3").exists());
-        // It goes on where it was.
+        // Reopening appends.
         RollingFile::open(&path, 14, 2).unwrap().write("line 4\n");
         assert_eq!(read("x.log"), "line 3\nline 4\n");
     }

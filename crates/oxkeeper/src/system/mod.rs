@@ -1,10 +1,9 @@
-//! Where a process of ours depends on its operating system: how it is told to stop, and what is
-//! there on one system only.
+//! Platform-specific code: stop signals, child processes, and features that exist on one platform only.
 
 #[cfg_attr(unix, path = "unix.rs")]
 #[cfg_attr(windows, path = "windows.rs")]
-mod here;
+mod platform;
 
-pub(crate) use here::{
-    Ends, PerfData, ask_to_stop, end_with_parent, is_running, load, make_stoppable,
+pub(crate) use platform::{
+    PerfData, StopSignals, exit_with_parent, is_running, load, make_stoppable, request_stop,
 };

@@ -1,7 +1,7 @@
 //! Makes the server known to `jps`, for scripts that look for a `QuorumPeerMain` there.
 //!
-//! A Java process tells others about itself in a file of counters, `/tmp/hsperfdata_USER/PID`. `jps`
-//! wants one of them: the command.
+//! A JVM publishes performance counters in a file, `/tmp/hsperfdata_USER/PID`. `jps`
+//! needs one of them: the command.
 
 use std::fs::{self, File};
 use std::io::{self, Write as _};
@@ -12,12 +12,12 @@ use rustix::process::geteuid;
 
 const MAIN_CLASS: &str = "org.apache.zookeeper.server.quorum.QuorumPeerMain";
 const COUNTER: &str = "sun.rt.javaCommand";
-/// Readers map the file, and want whole pages.
+/// Readers map the file, and need whole pages.
 const FILE_LEN: usize = 4096;
 const PROLOGUE_LEN: usize = 32;
 const ENTRY_LEN: usize = 20;
 
-/// The file, as long as the value lives.
+/// The counter file; dropping the value removes it.
 #[derive(Debug)]
 pub(crate) struct PerfData {
     path: PathBuf,

@@ -10,18 +10,18 @@ use tracing::info;
 pub(crate) use ::bench as load;
 pub(crate) use perf_data::PerfData;
 
-/// The signals that stop a process of ours.
-pub(crate) struct Ends {
+/// The signals that stop this process.
+pub(crate) struct StopSignals {
     terminate: Signal,
     interrupt: Signal,
-    /// Asks a JVM for its threads, and does not stop it.
+    /// Makes a JVM print a thread dump, so it must not stop the server.
     quit: Signal,
     /// `None` when it is to be ignored, as `nohup` arranges it.
     hangup: Option<Signal>,
 }
 
-impl Ends {
-    /// Within a runtime.
+impl StopSignals {
+    /// Must be called inside a tokio runtime.
     pub(crate) fn register() -> io::Result<Self> {
         let terminate = signal(SignalKind::terminate())?;
         let interrupt = signal(SignalKind::interrupt())?;
@@ -32,19 +32,19 @@ impl Ends {
         };
         // With a handler, a write above `ulimit -f` fails instead of ending the process.
         let _ = signal(SignalKind::from_raw(Number::XFSZ.as_raw()))?;
-        Ok(Ends { terminate, interrupt, quit, hangup })
+        Ok(StopSignals { terminate, interrupt, quit, hangup })
     }
 
-    /// The name of the next one.
+    /// Waits for the next stop signal and returns its name.
     pub(crate) async fn next(&mut self) -> &'static str {
         loop {
             tokio::select! {
                 biased;
                 _ = self.terminate.recv() => return "SIGTERM",
                 _ = self.interrupt.recv() => return "SIGINT",
-                Some(_) = hung_up(&mut self.hangup) => return "SIGHUP",
+                Some(_) = next_hangup(&mut self.hangup) => return "SIGHUP",
                 Some(()) = self.quit.recv() => {
-                    info!("SIGQUIT: there is no thread dump; `oxkeeper doctor` tells how a server is");
+                    info!("SIGQUIT: no thread dump is available; run `oxkeeper doctor` to diagnose this server");
                 }
             }
         }
@@ -52,7 +52,7 @@ impl Ends {
 }
 
 /// The next SIGHUP; `None` at once when none is awaited.
-async fn hung_up(hangup: &mut Option<Signal>) -> Option<()> {
+async fn next_hangup(hangup: &mut Option<Signal>) -> Option<()> {
     hangup.as_mut()?.recv().await
 }
 
@@ -65,15 +65,15 @@ fn is_hangup_ignored() -> bool {
     ignored.is_some_and(|mask| u64::from_str_radix(mask.trim(), 16).is_ok_and(|mask| mask & 1 == 1))
 }
 
-/// Stops this process when the one that started it is gone.
+/// Stops this process when its parent exits.
 #[cfg(target_os = "linux")]
-pub(crate) fn end_with_parent() -> io::Result<()> {
+pub(crate) fn exit_with_parent() -> io::Result<()> {
     Ok(rustix::process::set_parent_process_death_signal(Some(Number::TERM))?)
 }
 
 /// Without a parent-death signal, a thread watches for the process to be reparented.
 #[cfg(not(target_os = "linux"))]
-pub(crate) fn end_with_parent() -> io::Result<()> {
+pub(crate) fn exit_with_parent() -> io::Result<()> {
     use rustix::process::{getpid, getppid};
 
     let parent = getppid();
@@ -91,12 +91,12 @@ pub(crate) fn is_running(pid: u32) -> bool {
     pid.try_into().ok().and_then(Pid::from_raw).is_some_and(|pid| test_kill_process(pid).is_ok())
 }
 
-/// Prepares a process that [`ask_to_stop`] can reach.
+/// Prepares a process that [`request_stop`] can reach.
 pub(crate) fn make_stoppable(command: &mut Command) {
     command.stdin(Stdio::null());
 }
 
-pub(crate) fn ask_to_stop(process: &mut Child) {
-    // It may have ended by itself; then there is nobody to tell.
+pub(crate) fn request_stop(process: &mut Child) {
+    // The process may have exited already.
     let _ = kill_process(Pid::from_child(process), Number::TERM);
 }

@@ -6,11 +6,11 @@ use std::thread;
 use tokio::signal::windows::{self, CtrlBreak, CtrlC, CtrlClose, CtrlLogoff, CtrlShutdown};
 use tokio::sync::Notify;
 
-/// Told when the parent has closed our standard input: nobody can send a signal here.
+/// Notified when the parent closes standard input, which replaces SIGTERM on Windows.
 static PARENT_GONE: OnceLock<Notify> = OnceLock::new();
 
-/// The events of the console and the system that stop a process of ours.
-pub(crate) struct Ends {
+/// The console and system events that stop this process.
+pub(crate) struct StopSignals {
     interrupt: CtrlC,
     terminate: CtrlBreak,
     close: CtrlClose,
@@ -18,10 +18,10 @@ pub(crate) struct Ends {
     shut_down: CtrlShutdown,
 }
 
-impl Ends {
-    /// Within a runtime.
+impl StopSignals {
+    /// Must be called inside a tokio runtime.
     pub(crate) fn register() -> io::Result<Self> {
-        Ok(Ends {
+        Ok(StopSignals {
             interrupt: windows::ctrl_c()?,
             terminate: windows::ctrl_break()?,
             close: windows::ctrl_close()?,
@@ -30,24 +30,24 @@ impl Ends {
         })
     }
 
-    /// The name of the next one.
+    /// Waits for the next stop event and returns its name.
     pub(crate) async fn next(&mut self) -> &'static str {
         tokio::select! {
             biased;
             _ = self.interrupt.recv() => "Ctrl-C",
             _ = self.terminate.recv() => "Ctrl-Break",
-            _ = self.close.recv() => "the end of the console",
-            _ = self.log_off.recv() => "the end of the user's session",
-            _ = self.shut_down.recv() => "the system's shutdown",
-            () = PARENT_GONE.get_or_init(Notify::new).notified() => "the parent's word",
+            _ = self.close.recv() => "Console close event",
+            _ = self.log_off.recv() => "Logoff event",
+            _ = self.shut_down.recv() => "Shutdown event",
+            () = PARENT_GONE.get_or_init(Notify::new).notified() => "Stop request from the parent process",
         }
     }
 }
 
-/// Stops this process when the one that started it is gone or wants it.
-pub(crate) fn end_with_parent() -> io::Result<()> {
+/// Stops this process when its parent exits or requests it.
+pub(crate) fn exit_with_parent() -> io::Result<()> {
     let listen = || {
-        // An error is an end too.
+        // A read error counts as end of input.
         let _ = io::copy(&mut io::stdin(), &mut io::sink());
         PARENT_GONE.get_or_init(Notify::new).notify_one();
     };
@@ -55,16 +55,16 @@ pub(crate) fn end_with_parent() -> io::Result<()> {
     Ok(())
 }
 
-/// Prepares a process that [`ask_to_stop`] can reach, if it calls [`end_with_parent`].
+/// Prepares a process that [`request_stop`] can reach, if it calls [`exit_with_parent`].
 pub(crate) fn make_stoppable(command: &mut Command) {
     command.stdin(Stdio::piped());
 }
 
-pub(crate) fn ask_to_stop(process: &mut Child) {
+pub(crate) fn request_stop(process: &mut Child) {
     drop(process.stdin.take());
 }
 
-/// Only `zkServer.sh` asks, which does not run here.
+/// Only `zkServer.sh` needs this, and it does not run on Windows.
 pub(crate) fn is_running(_: u32) -> bool {
     false
 }
@@ -79,7 +79,7 @@ impl PerfData {
     }
 }
 
-/// In the place of the load generator.
+/// Replaces the load generator, which does not build on Windows.
 pub(crate) mod load {
     /// Put load on a server and measure it: on Linux only
     #[derive(Debug, clap::Args)]

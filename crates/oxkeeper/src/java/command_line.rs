@@ -1,4 +1,4 @@
-/// The flags of `java` whose value is the next word.
+/// The flags of `java` whose value is the next argument.
 const WITH_VALUE: [&str; 14] = [
     "-cp",
     "-classpath",
@@ -18,35 +18,35 @@ const WITH_VALUE: [&str; 14] = [
 
 /// A command line that was written for `java`.
 #[derive(Debug, PartialEq, Eq)]
-pub(super) enum Line {
-    /// `java [flags] CLASS [words]`
+pub(super) enum CommandLine {
+    /// `java [flags] CLASS [args]`
     Class {
-        /// What stands before the class, without the class path and the like.
+        /// The flags before the class, without the class path and the like.
         flags: Vec<String>,
         class: String,
-        words: Vec<String>,
+        args: Vec<String>,
     },
     /// `java [flags] -version`, as start scripts ask to choose their flags.
     Version,
 }
 
-impl Line {
-    /// `None` for a line that is one of our own.
-    pub(super) fn parse(words: impl IntoIterator<Item = String>) -> Option<Self> {
+impl CommandLine {
+    /// `None` for a native `oxkeeper` command line.
+    pub(super) fn parse(args: impl IntoIterator<Item = String>) -> Option<Self> {
         let mut flags = Vec::new();
-        let mut words = words.into_iter();
-        while let Some(word) = words.next() {
-            if WITH_VALUE.contains(&word.as_str()) {
-                words.next();
-            } else if word == "-version" {
-                return Some(Line::Version);
-            } else if word.starts_with('-') {
-                flags.push(word);
+        let mut args = args.into_iter();
+        while let Some(arg) = args.next() {
+            if WITH_VALUE.contains(&arg.as_str()) {
+                args.next();
+            } else if arg == "-version" {
+                return Some(CommandLine::Version);
+            } else if arg.starts_with('-') {
+                flags.push(arg);
             } else {
-                return is_class(&word).then(|| Line::Class {
+                return is_class(&arg).then(|| CommandLine::Class {
                     flags,
-                    class: word,
-                    words: words.collect(),
+                    class: arg,
+                    args: args.collect(),
                 });
             }
         }
@@ -54,16 +54,16 @@ impl Line {
     }
 }
 
-/// Whether a word is a class in a package, `org.example.Main`: no file that a server is started
-/// with looks like it.
-fn is_class(word: &str) -> bool {
+/// Whether an argument is a qualified class name such as `org.example.Main`. Configuration file
+/// names do not have that form.
+fn is_class(arg: &str) -> bool {
     let is_name = |name: &str| {
         name.starts_with(|first: char| first.is_alphabetic() || first == '_')
             && name.chars().all(|letter| letter.is_alphanumeric() || "_$".contains(letter))
     };
-    let name = word.rsplit('.').next().unwrap_or_default();
-    word.split('.').count() > 2
-        && word.split('.').all(is_name)
+    let name = arg.rsplit('.').next().unwrap_or_default();
+    arg.split('.').count() > 2
+        && arg.split('.').all(is_name)
         && name.starts_with(char::is_uppercase)
 }
 
@@ -71,23 +71,23 @@ fn is_class(word: &str) -> bool {
 mod tests {
     use super::*;
 
-    fn parse(line: &str) -> Option<Line> {
-        Line::parse(line.split_whitespace().map(str::to_owned))
+    fn parse(line: &str) -> Option<CommandLine> {
+        CommandLine::parse(line.split_whitespace().map(str::to_owned))
     }
 
     #[test]
-    fn a_line_for_java_has_a_class() {
+    fn a_java_command_line_names_a_class() {
         let line = "-Xmx1G -Dzookeeper.x=y -cp /lib/*:conf --add-opens java.base/java.lang=ALL-UNNAMED \
                     org.apache.zookeeper.server.quorum.QuorumPeerMain conf/zoo.cfg";
-        let Some(Line::Class { flags, class, words }) = parse(line) else { panic!("{line}") };
+        let Some(CommandLine::Class { flags, class, args }) = parse(line) else { panic!("{line}") };
         assert_eq!(flags, ["-Xmx1G", "-Dzookeeper.x=y"]);
         assert_eq!(class, "org.apache.zookeeper.server.quorum.QuorumPeerMain");
-        assert_eq!(words, ["conf/zoo.cfg"]);
-        assert_eq!(parse("-d64 -version"), Some(Line::Version));
+        assert_eq!(args, ["conf/zoo.cfg"]);
+        assert_eq!(parse("-d64 -version"), Some(CommandLine::Version));
     }
 
     #[test]
-    fn our_own_lines_are_left_alone() {
+    fn native_command_lines_are_not_matched() {
         for line in [
             "",
             "--version",

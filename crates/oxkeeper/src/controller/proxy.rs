@@ -12,74 +12,74 @@ use tracing::warn;
 
 use super::faults::Faults;
 
-/// Above every packet: the first bytes are a four-letter word.
+/// Larger than any packet. A length above it is a four-letter word.
 const PACKET_MAX_BYTES: usize = 64 << 20;
 const TIMEOUT_MS: i32 = 10_000;
 
-/// Stands between clients and the server, and does to them what it is told.
+/// A TCP proxy between clients and the server that injects faults.
 #[derive(Debug)]
-pub(super) struct Gate {
+pub(super) struct Proxy {
     pub(super) faults: Faults,
     server: Mutex<SocketAddr>,
-    lines: Mutex<BTreeMap<u64, Line>>,
+    relays: Mutex<BTreeMap<u64, Relay>>,
 }
 
-/// A client's connection and the one to the server that belongs to it.
+/// A client connection and its upstream connection to the server.
 #[derive(Debug)]
-struct Line {
+struct Relay {
     client: TcpStream,
     server: TcpStream,
     session: Option<SessionId>,
 }
 
-impl Line {
+impl Relay {
     fn close(&self) {
-        // Whichever is closed already is what we want.
+        // Either side may be closed already.
         let _ = self.client.shutdown(Shutdown::Both);
         let _ = self.server.shutdown(Shutdown::Both);
     }
 }
 
-impl Gate {
-    /// Lets clients in from now on.
+impl Proxy {
+    /// Starts accepting clients.
     pub(super) fn open(listener: TcpListener, server: SocketAddr) -> io::Result<Arc<Self>> {
-        let (faults, lines) = (Faults::default(), Mutex::default());
-        let gate = Arc::new(Gate { faults, server: Mutex::new(server), lines });
-        let own = gate.clone();
-        thread::Builder::new().name("gate".to_owned()).spawn(move || {
+        let (faults, relays) = (Faults::default(), Mutex::default());
+        let proxy = Arc::new(Proxy { faults, server: Mutex::new(server), relays });
+        let own = proxy.clone();
+        thread::Builder::new().name("proxy".to_owned()).spawn(move || {
             for (number, client) in (0..).zip(listener.incoming().flatten()) {
-                let gate = own.clone();
-                if !gate.faults.plan().rejects {
-                    thread::spawn(move || gate.serve(number, client));
+                let proxy = own.clone();
+                if !proxy.faults.plan().rejects_connections {
+                    thread::spawn(move || proxy.serve(number, client));
                 }
             }
         })?;
-        Ok(gate)
+        Ok(proxy)
     }
 
-    /// The server is somewhere else now.
-    pub(super) fn lead_to(&self, server: SocketAddr) {
+    /// Sends new connections to another server address.
+    pub(super) fn set_upstream(&self, server: SocketAddr) {
         *self.server.lock().unwrap_or_else(PoisonError::into_inner) = server;
     }
 
     /// Closes the connections of a session, or all.
     pub(super) fn close(&self, session: Option<SessionId>) {
-        let lines = self.lines();
-        let is_meant = |line: &&Line| session.is_none() || line.session == session;
-        lines.values().filter(is_meant).for_each(Line::close);
+        let relays = self.relays();
+        let is_selected = |relay: &&Relay| session.is_none() || relay.session == session;
+        relays.values().filter(is_selected).for_each(Relay::close);
     }
 
     /// Ends a session, or all that are connected. Their clients learn it when they come back.
     pub(super) fn expire(&self, session: Option<SessionId>) -> io::Result<()> {
         let sessions: Vec<SessionId> = match session {
             Some(session) => vec![session],
-            None => self.lines().values().filter_map(|line| line.session).collect(),
+            None => self.relays().values().filter_map(|relay| relay.session).collect(),
         };
         sessions.into_iter().try_for_each(|session| self.close_session(session))
     }
 
-    fn lines(&self) -> MutexGuard<'_, BTreeMap<u64, Line>> {
-        self.lines.lock().unwrap_or_else(PoisonError::into_inner)
+    fn relays(&self) -> MutexGuard<'_, BTreeMap<u64, Relay>> {
+        self.relays.lock().unwrap_or_else(PoisonError::into_inner)
     }
 
     fn connect(&self) -> io::Result<TcpStream> {
@@ -93,18 +93,19 @@ impl Gate {
         if let Err(error) = self.relay(number, client)
             && error.kind() != io::ErrorKind::UnexpectedEof
         {
-            warn!("the connection of a client ended: {error}");
+            warn!("Proxied client connection failed: {error}");
         }
-        if let Some(line) = self.lines().remove(&number) {
-            line.close();
+        if let Some(relay) = self.relays().remove(&number) {
+            relay.close();
         }
     }
 
     fn relay(&self, number: u64, mut client: TcpStream) -> io::Result<()> {
         client.set_nodelay(true)?;
         let mut server = self.connect()?;
-        let line = Line { client: client.try_clone()?, server: server.try_clone()?, session: None };
-        self.lines().insert(number, line);
+        let relay =
+            Relay { client: client.try_clone()?, server: server.try_clone()?, session: None };
+        self.relays().insert(number, relay);
         let mut head = [0; 4];
         client.read_exact(&mut head)?;
         let length = u32::from_be_bytes(head) as usize;
@@ -113,30 +114,30 @@ impl Gate {
             server.shutdown(Shutdown::Write)?;
             return io::copy(&mut server, &mut client).map(drop);
         }
-        let mut hello = vec![0; length];
-        client.read_exact(&mut hello)?;
-        send(&mut server, &hello)?;
-        // Both sides write to the client: replies, and refusals of our own.
-        let answers = Mutex::new(client.try_clone()?);
+        let mut handshake = vec![0; length];
+        client.read_exact(&mut handshake)?;
+        send(&mut server, &handshake)?;
+        // Both threads write to the client: the server's replies, and injected errors.
+        let to_client = Mutex::new(client.try_clone()?);
         let from_server = server.try_clone()?;
         thread::scope(|scope| {
             let back = scope.spawn(|| {
-                let ended = self.answer(number, from_server, &answers);
+                let ended = self.forward_replies(number, from_server, &to_client);
                 let _ = client.shutdown(Shutdown::Both);
                 ended
             });
-            let ended = self.request(&client, &mut server, &answers);
+            let ended = self.forward_requests(&client, &mut server, &to_client);
             let _ = server.shutdown(Shutdown::Both);
             back.join().unwrap_or(Ok(())).and(ended)
         })
     }
 
-    /// Requests on their way to the server.
-    fn request(
+    /// Forwards requests to the server.
+    fn forward_requests(
         &self,
         mut client: &TcpStream,
         server: &mut TcpStream,
-        answers: &Mutex<TcpStream>,
+        to_client: &Mutex<TcpStream>,
     ) -> io::Result<()> {
         loop {
             let frame = receive(&mut client)?;
@@ -145,7 +146,7 @@ impl Gate {
                 let xid = header.map_err(io::Error::other)?.xid;
                 let mut refusal = Vec::new();
                 ReplyHeader::new(xid, Zxid::ZERO, ErrorCode::ApiError).encode(&mut refusal);
-                send(&mut answers.lock().unwrap_or_else(PoisonError::into_inner), &refusal)?;
+                send(&mut to_client.lock().unwrap_or_else(PoisonError::into_inner), &refusal)?;
                 continue;
             }
             let delay = self.faults.plan().delay;
@@ -154,29 +155,34 @@ impl Gate {
         }
     }
 
-    /// Answers and events on their way back.
-    fn answer(&self, number: u64, server: TcpStream, answers: &Mutex<TcpStream>) -> io::Result<()> {
-        let mut is_greeting = true;
+    /// Forwards replies and events to the client.
+    fn forward_replies(
+        &self,
+        number: u64,
+        server: TcpStream,
+        to_client: &Mutex<TcpStream>,
+    ) -> io::Result<()> {
+        let mut is_handshake = true;
         loop {
             let frame = receive(&mut &server)?;
-            if is_greeting {
-                let greeting = ConnectResponse::decode(&mut Reader::new(&frame));
-                let session = greeting.map_err(io::Error::other)?.session_id;
-                if let Some(line) = self.lines().get_mut(&number) {
-                    line.session = Some(session);
+            if is_handshake {
+                let response = ConnectResponse::decode(&mut Reader::new(&frame));
+                let session = response.map_err(io::Error::other)?.session_id;
+                if let Some(relay) = self.relays().get_mut(&number) {
+                    relay.session = Some(session);
                 }
-            } else if self.faults.holds_next() {
+            } else if self.faults.drops_next() {
                 continue;
             }
-            is_greeting = false;
-            send(&mut answers.lock().unwrap_or_else(PoisonError::into_inner), &frame)?;
+            is_handshake = false;
+            send(&mut to_client.lock().unwrap_or_else(PoisonError::into_inner), &frame)?;
         }
     }
 
     /// Takes a session over, as its client could, and closes it.
     fn close_session(&self, session: SessionId) -> io::Result<()> {
         let mut server = self.connect()?;
-        let mut hello = Vec::new();
+        let mut handshake = Vec::new();
         let request = ConnectRequest {
             protocol_version: 0,
             last_zxid_seen: Zxid::ZERO,
@@ -185,11 +191,11 @@ impl Gate {
             password: Some(proto::session::password(session).into()),
             read_only: Some(false),
         };
-        request.encode(&mut hello);
-        send(&mut server, &hello)?;
-        let greeting = ConnectResponse::decode(&mut Reader::new(&receive(&mut &server)?));
-        if greeting.map_err(io::Error::other)?.timeout_ms == 0 {
-            // It is gone already.
+        request.encode(&mut handshake);
+        send(&mut server, &handshake)?;
+        let response = ConnectResponse::decode(&mut Reader::new(&receive(&mut &server)?));
+        if response.map_err(io::Error::other)?.timeout_ms == 0 {
+            // The session has expired already.
             return Ok(());
         }
         let mut end = Vec::new();

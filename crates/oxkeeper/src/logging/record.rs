@@ -5,52 +5,56 @@ use std::thread;
 use jiff::Zoned;
 use tracing::Level;
 
-/// How lines look.
+/// The output format.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Default)]
 pub(super) enum Format {
     /// As logback prints them: `2026-11-23 00:32:16,584 [myid:] - INFO  [main] - text`.
     #[default]
     Text,
-    /// An object a line, for collectors.
+    /// One JSON object per line, for log collectors.
     Json,
-    /// As the sample configuration of Java has the audit file.
+    /// The audit file's pattern in Java's sample configuration.
     Audit,
 }
 
-/// What a line says.
-pub(super) struct Line<'a> {
+/// One log event.
+pub(super) struct Record<'a> {
     time: Zoned,
     pub(super) level: Level,
     thread: String,
     message: &'a str,
 }
 
-impl<'a> Line<'a> {
+impl<'a> Record<'a> {
     pub(super) fn now(level: Level, message: &'a str) -> Self {
         let thread = thread::current().name().unwrap_or("thread").to_owned();
-        Line { time: Zoned::now(), level, thread, message }
+        Record { time: Zoned::now(), level, thread, message }
     }
 
-    /// The line, with its end.
+    /// The formatted line, including the newline.
     pub(super) fn text(&self, format: Format, my_id: &str) -> String {
         let (level, thread, message) = (self.level.as_str(), &self.thread, self.message);
         match format {
             Format::Text => {
-                let (thread, message) = (one_line(thread), one_line(message));
+                let (thread, message) = (escape_controls(thread), escape_controls(message));
                 format!("{} [myid:{my_id}] - {level:<5} [{thread}] - {message}\n", self.time())
             }
             Format::Audit => {
-                format!("{} {level} o.a.z.a.Slf4jAuditLogger: {}\n", self.time(), one_line(message))
+                format!(
+                    "{} {level} o.a.z.a.Slf4jAuditLogger: {}\n",
+                    self.time(),
+                    escape_controls(message)
+                )
             }
             Format::Json => {
                 let mut line = String::from("{\"time\":\"");
                 let time = self.time.strftime("%Y-%m-%dT%H:%M:%S.%3f%:z");
                 let _ = write!(line, "{time}\",\"level\":\"{level}\",\"thread\":");
-                put_text(&mut line, thread);
+                push_json_string(&mut line, thread);
                 line += ",\"myid\":";
-                put_text(&mut line, my_id);
+                push_json_string(&mut line, my_id);
                 line += ",\"message\":";
-                put_text(&mut line, message);
+                push_json_string(&mut line, message);
                 line + "}\n"
             }
         }
@@ -63,7 +67,7 @@ impl<'a> Line<'a> {
 
 /// Messages quote what clients send, which must neither begin a line nor control a terminal. Tabs
 /// stay: they separate the fields of the audit log.
-fn one_line(text: &str) -> Cow<'_, str> {
+fn escape_controls(text: &str) -> Cow<'_, str> {
     let is_unsafe = |c: char| c != '\t' && (c.is_control() || matches!(c, '\u{2028}' | '\u{2029}'));
     if !text.contains(is_unsafe) {
         return text.into();
@@ -73,7 +77,7 @@ fn one_line(text: &str) -> Cow<'_, str> {
     text.chars().map(escape).collect::<String>().into()
 }
 
-fn put_text(out: &mut String, text: &str) {
+fn push_json_string(out: &mut String, text: &str) {
     out.push('"');
     for symbol in text.chars() {
         match symbol {
@@ -96,14 +100,14 @@ mod tests {
 
     use super::*;
 
-    fn line(message: &str) -> Line<'_> {
+    fn line(message: &str) -> Record<'_> {
         let time: Timestamp = "2026-11-23T00:32:16.584Z".parse().unwrap();
         let time = time.to_zoned(TimeZone::UTC);
-        Line { time, level: Level::INFO, thread: "main".to_owned(), message }
+        Record { time, level: Level::INFO, thread: "main".to_owned(), message }
     }
 
     #[test]
-    fn each_format_has_its_form() {
+    fn each_format_renders_a_record() {
         let text = "2026-11-23 00:32:16,584 [myid:] - INFO  [main] - hello\n";
         assert_eq!(line("hello").text(Format::Text, ""), text);
         let audit = "2026-11-23 00:32:16,584 INFO o.a.z.a.Slf4jAuditLogger: user=root\n";
