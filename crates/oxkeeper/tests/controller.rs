@@ -1,4 +1,4 @@
-//! The server that fails on command: each command, as a client sees it.
+//! `ControllerService`: the effect of each fault injection command on a client.
 
 use std::io::{BufRead, BufReader, Read, Write};
 use std::net::{SocketAddr, TcpStream};
@@ -59,66 +59,66 @@ impl Controlled {
     }
 
     #[track_caller]
-    fn obey(&self, path: &str) {
+    fn execute(&self, path: &str) {
         assert_eq!(self.command(path), (200, format!("command/{path}\n")));
     }
 }
 
 impl Drop for Controlled {
     fn drop(&mut self) {
-        // It has ended already, or is ended now.
+        // The process may have exited already.
         let _ = self.child.kill();
         let _ = self.child.wait();
     }
 }
 
 #[test]
-fn each_command_does_to_clients_what_it_says() {
+fn each_command_injects_its_fault() {
     let mut server = Controlled::start();
-    server.obey("PING");
+    server.execute("PING");
     assert_eq!(server.command("nothing").0, 400);
     let connect = || Client::connect(server.clients, &Hello::default());
     let mut client = connect().unwrap();
     client.create("/a", b"1", 1).unwrap();
 
-    server.obey("FAILREQUESTS/1");
+    server.execute("FAILREQUESTS/1");
     let refused = client.exists("/a", false).unwrap_err();
     assert_eq!(refused.code(), Some(proto::ErrorCode::ApiError));
     assert!(client.exists("/a", false).unwrap().is_some());
 
-    server.obey("ADDDELAY/300");
+    server.execute("ADDDELAY/300");
     let asked = Instant::now();
     client.exists("/a", false).unwrap();
     assert!(asked.elapsed() >= Duration::from_millis(300));
-    server.obey("RESET");
+    server.execute("RESET");
 
-    // Done, but nobody says so.
-    server.obey("NORESPONSE/1");
+    // The write is applied, but its reply is dropped.
+    server.execute("NORESPONSE/1");
     let body = request::set_data(Some("/a"), Some(b"2"), -1);
     client.send(OpCode::SetData, &body).unwrap();
     let read = client.send(OpCode::GetData, &request::path_watch(Some("/a"), false)).unwrap();
     assert_eq!(client.receive_reply().unwrap().header.xid, read);
     assert_eq!(client.get_data("/a", false).unwrap().0, b"2");
 
-    server.obey("CLOSECONNECTION");
+    server.execute("CLOSECONNECTION");
     client.wait_closed().unwrap();
     let resumed = Hello::resume(client.greeting());
     let mut client = Client::connect(server.clients, &resumed).unwrap();
     assert!(client.exists("/a", false).unwrap().is_some(), "the session lives");
 
-    server.obey(&format!("EXPIRESESSION/{}", client.session_id().0));
+    server.execute(&format!("EXPIRESESSION/{}", client.session_id().0));
     client.wait_closed().unwrap();
     assert_eq!(Client::connect_raw(server.clients, &resumed).unwrap().greeting().timeout_ms, 0);
     assert!(connect().unwrap().exists("/a", false).unwrap().is_none(), "its node is gone");
 
-    server.obey("REJECTCONNECTIONS");
+    server.execute("REJECTCONNECTIONS");
     assert!(connect().is_err());
-    server.obey("RESET");
+    server.execute("RESET");
     connect().unwrap();
 
-    server.obey("ELECTNEWLEADER");
+    server.execute("ELECTNEWLEADER");
     connect().unwrap();
-    server.obey("SHUTDOWN");
+    server.execute("SHUTDOWN");
     assert_eq!(server.child.wait().unwrap().code(), Some(0));
 }
 
@@ -129,17 +129,17 @@ fn an_ensemble_elects_another_leader_on_command() {
     let lines = format!("initLimit=10\nsyncLimit=5\n{}{}{}", line(1), line(2), line(3));
     let servers = [1, 2, 3].map(|id| Controlled::start_as(id, &lines));
     let leader = leader_of(&servers, None);
-    servers[leader].obey("ELECTNEWLEADER");
+    servers[leader].execute("ELECTNEWLEADER");
     leader_of(&servers, Some(leader));
 }
 
 /// Waits until one of them leads that is not `former`.
 fn leader_of(servers: &[Controlled], former: Option<usize>) -> usize {
-    let patience = Duration::from_secs(30);
-    let deadline = Instant::now() + patience;
+    let timeout = Duration::from_secs(30);
+    let deadline = Instant::now() + timeout;
     while Instant::now() < deadline {
         let leads = |server: &Controlled| {
-            let answer = four_letter_word(server.clients, "srvr", patience);
+            let answer = four_letter_word(server.clients, "srvr", timeout);
             answer.is_ok_and(|text| text.contains("Mode: leader"))
         };
         match servers.iter().position(leads) {
@@ -151,7 +151,7 @@ fn leader_of(servers: &[Controlled], former: Option<usize>) -> usize {
 }
 
 #[test]
-fn it_cannot_be_had_by_accident() {
+fn a_missing_configuration_prints_the_usage() {
     let start = |flags: &[&str]| {
         let mut command = Command::new(env!("CARGO_BIN_EXE_oxkeeper"));
         let class = "org.apache.zookeeper.server.controller.ControllerService";

@@ -1,4 +1,4 @@
-//! `oxkeeper doctor` on real servers: nothing wrong with them, and then something.
+//! `oxkeeper doctor` against real servers, healthy and broken.
 
 mod common;
 
@@ -8,20 +8,20 @@ use std::time::Duration;
 use common::Ensemble;
 use testkit::java::{ServerKind, ServerOptions};
 
-/// True of a machine that is busy with other tests, and no fault of the servers.
-const OF_THE_MACHINE: [&str; 6] =
+/// Checks that can fire merely because the machine is busy with other tests.
+const MACHINE_CHECKS: [&str; 6] =
     ["disk-slow", "disk-full", "fsync-slow", "memory-low", "swap", "huge-pages"];
 
-fn doctor(words: &[&str]) -> Output {
+fn doctor(args: &[&str]) -> Output {
     let mut command = Command::new(env!("CARGO_BIN_EXE_oxkeeper"));
-    // More time than anybody needs: it ends when everybody has answered.
-    command.args(["doctor", "--seconds", "60", "--admin-port", "1"]).args(words);
+    // A generous limit: the doctor exits as soon as all servers have answered.
+    command.args(["doctor", "--seconds", "60", "--admin-port", "1"]).args(args);
     command.stdin(Stdio::null()).output().expect("it runs")
 }
 
 /// The names of the checks that found something worse than a hint.
-fn faults(words: &[&str]) -> Vec<String> {
-    let output = doctor(&[&["--json"], words].concat());
+fn faults(args: &[&str]) -> Vec<String> {
+    let output = doctor(&[&["--json"], args].concat());
     let text = String::from_utf8_lossy(&output.stdout);
     let report: serde_json::Value = serde_json::from_str(&text).expect("JSON");
     let findings = report["findings"].as_array().expect("a list of findings").iter();
@@ -29,7 +29,7 @@ fn faults(words: &[&str]) -> Vec<String> {
     let mut names: Vec<String> =
         heavy.map(|finding| finding["check"].as_str().expect("a name").to_owned()).collect();
     assert_eq!(output.status.code(), Some(i32::from(!names.is_empty())), "{text}");
-    names.retain(|name| !OF_THE_MACHINE.contains(&name.as_str()));
+    names.retain(|name| !MACHINE_CHECKS.contains(&name.as_str()));
     names
 }
 
@@ -51,7 +51,7 @@ fn an_ensemble_is_healthy() {
     let ensemble = Ensemble::start();
     let server = |at| format!("127.0.0.1:{}", ensemble.client_port + at);
     let servers: Vec<String> = (0..3).map(server).collect();
-    // The last follower may still be on its way.
+    // The last follower may still be synchronizing.
     let mut found = faults(&[&servers.join(",")]);
     for _ in 0..60 {
         if found.is_empty() {
@@ -64,14 +64,14 @@ fn an_ensemble_is_healthy() {
 }
 
 #[test]
-fn what_cannot_be_looked_at_is_another_exit_code() {
+fn a_missing_target_exits_with_code_2() {
     let output = doctor(&["no/such/zoo.cfg"]);
     assert_eq!(output.status.code(), Some(2));
     assert!(String::from_utf8_lossy(&output.stderr).contains("no/such/zoo.cfg does not exist"));
 }
 
 #[test]
-fn what_is_safe_to_repair_is_repaired_when_asked_for() {
+fn fix_repairs_safe_faults_after_confirmation() {
     let folder = tempfile::tempdir().expect("a folder");
     let path = |name: &str| folder.path().join(name).display().to_string();
     std::fs::create_dir(path("data")).expect("a folder");
@@ -80,7 +80,7 @@ fn what_is_safe_to_repair_is_repaired_when_asked_for() {
     let text = format!("dataDir={}\nclientPort=1\nadmin.enableServer=false\n", path("data"));
     std::fs::write(path("zoo.cfg"), text).expect("a configuration");
     assert_eq!(faults(&[&path("zoo.cfg")]), ["purge-off", "pid-file-left"]);
-    // Nobody answers the questions.
+    // Standard input is empty, so nothing is confirmed.
     assert_eq!(doctor(&["--fix", &path("zoo.cfg")]).status.code(), Some(1));
     assert_eq!(doctor(&["--fix", "--yes", &path("zoo.cfg")]).status.code(), Some(0));
     assert_eq!(faults(&[&path("zoo.cfg")]), Vec::<String>::new());

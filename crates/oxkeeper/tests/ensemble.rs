@@ -4,13 +4,13 @@ mod common;
 
 use std::time::Instant;
 
-use common::{Ensemble, PATIENCE};
+use common::{Ensemble, TIMEOUT};
 
 /// The server that a table shows as the leader, other than `not`.
 fn leader(ensemble: &Ensemble, not: Option<&str>) -> String {
     let start = Instant::now();
-    while start.elapsed() < PATIENCE {
-        let Ok(line) = ensemble.lines.recv_timeout(PATIENCE) else { break };
+    while start.elapsed() < TIMEOUT {
+        let Ok(line) = ensemble.lines.recv_timeout(TIMEOUT) else { break };
         let words: Vec<&str> = line.split_whitespace().collect();
         if let [id, _, "leader", _] = words[..]
             && Some(id) != not

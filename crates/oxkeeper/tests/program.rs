@@ -1,4 +1,4 @@
-//! The program as scripts see it: words, texts and exit codes.
+//! The command line: arguments, output and exit codes.
 
 #[cfg(target_os = "linux")]
 mod hosts;
@@ -76,7 +76,7 @@ impl Server {
 
 impl Drop for Server {
     fn drop(&mut self) {
-        // It has ended already, or is ended now.
+        // The process may have exited already.
         let _ = self.child.kill();
         let _ = self.child.wait();
     }
@@ -92,7 +92,7 @@ fn configuration(folder: &TempDir, lines: &str) -> String {
 const LISTEN: &str = "clientPort=0\nclientPortAddress=127.0.0.1";
 
 #[test]
-fn the_version_is_javas_line() {
+fn the_version_has_javas_format() {
     let (code, out, _) = texts(&run(&["version"]));
     assert_eq!(code, 0);
     assert!(out.starts_with("Apache ZooKeeper, version 3.9.5-oxkeeper-"), "{out}");
@@ -105,14 +105,14 @@ fn the_version_is_javas_line() {
 }
 
 #[test]
-fn a_server_stops_in_order_on_every_signal() {
+fn a_server_shuts_down_cleanly_on_every_stop_signal() {
     for signal in [Signal::TERM, Signal::INT, Signal::HUP] {
         let folder = tempfile::tempdir().unwrap();
         let config = configuration(&folder, LISTEN);
         let mut server = Server::start(&["server", &config], folder.path());
         let (code, took) = server.signal(signal);
         assert_eq!(code, 0);
-        // Far more than it takes: a server that hangs is meant.
+        // The bound is generous: it only detects a hang.
         assert!(took < Duration::from_secs(10), "{took:?}");
     }
 }
@@ -132,7 +132,7 @@ fn a_server_under_nohup_outlives_its_terminal() {
 }
 
 #[test]
-fn a_server_outlives_the_wish_for_a_thread_dump() {
+fn sigquit_does_not_stop_a_server() {
     let folder = tempfile::tempdir().unwrap();
     let mut server = Server::start(&["server", &configuration(&folder, LISTEN)], folder.path());
     kill_process(Pid::from_child(&server.child), Signal::QUIT).unwrap();
@@ -141,7 +141,7 @@ fn a_server_outlives_the_wish_for_a_thread_dump() {
 }
 
 #[test]
-fn clients_get_the_descriptors_that_the_server_can_spare() {
+fn clients_cannot_use_the_reserved_file_descriptors() {
     let folder = tempfile::tempdir().unwrap();
     let config = configuration(&folder, &format!("{LISTEN}\nmaxClientCnxns=0\nsnapCount=20"));
     let limits = ["prlimit", "--nofile=100:256"];
@@ -175,7 +175,7 @@ fn all_forms_of_the_command_line_start_a_server() {
 }
 
 #[test]
-fn a_data_directory_serves_one_server() {
+fn a_data_directory_is_locked_against_a_second_server() {
     let folder = tempfile::tempdir().unwrap();
     let config = configuration(&folder, LISTEN);
     let first = Server::start(&["server", &config], folder.path());
@@ -186,7 +186,7 @@ fn a_data_directory_serves_one_server() {
 }
 
 #[test]
-fn a_taken_port_is_named() {
+fn a_port_conflict_is_reported() {
     let folder = tempfile::tempdir().unwrap();
     let config = configuration(&folder, LISTEN);
     let first = Server::start(&["server", &config], folder.path());
@@ -198,7 +198,7 @@ fn a_taken_port_is_named() {
 }
 
 #[test]
-fn bad_configurations_end_with_code_2() {
+fn bad_configurations_exit_with_code_2() {
     let folder = tempfile::tempdir().unwrap();
     let (code, _, err) = texts(&run(&["server", "/no/such/zoo.cfg"]));
     assert_eq!(code, 2);
@@ -212,36 +212,36 @@ fn bad_configurations_end_with_code_2() {
     let config = configuration(&folder, &format!("{LISTEN}\n{members}"));
     let (code, _, err) = texts(&run(&["server", &config]));
     assert_eq!(code, 2);
-    assert!(err.contains("myid"), "it does not say who it is: {err}");
+    assert!(err.contains("myid"), "the missing myid is not reported: {err}");
 }
 
 #[test]
-fn an_option_that_does_not_exist_is_named() {
+fn an_unknown_option_is_reported() {
     let (code, _, stderr) = texts(&run(&["server", "--foo"]));
     assert_eq!(code, 2);
-    assert!(stderr.contains("there is no option --foo"), "{stderr}");
+    assert!(stderr.contains("unknown option --foo"), "{stderr}");
 }
 
 #[test]
-fn a_scheme_that_nobody_can_have_is_refused_at_start() {
+fn enforcing_an_unsupported_scheme_prevents_startup() {
     let folder = TempDir::new().unwrap();
     let lines = "clientPort=0\nenforce.auth.enabled=true\nenforce.auth.schemes=key\n\
                  authProvider.1=org.apache.zookeeper.server.auth.KeyAuthenticationProvider\n";
     let file = configuration(&folder, lines);
     let (code, _, stderr) = texts(&run(&["server", &file]));
     assert_eq!(code, 2);
-    assert!(stderr.contains("none of these is there yet"), "{stderr}");
+    assert!(stderr.contains("[key]") && stderr.contains("enforce.auth.schemes"), "{stderr}");
 }
 
 #[test]
-fn asking_where_nobody_listens_fails() {
+fn a_four_letter_word_to_a_closed_port_fails() {
     let (code, out, err) = texts(&run(&["4lw", "127.0.0.1", "1", "srvr"]));
     assert_eq!((code, out.as_str()), (1, ""));
     assert!(err.contains("no answer to srvr from 127.0.0.1:1"), "{err}");
 }
 
 #[test]
-fn purge_has_javas_texts() {
+fn purge_prints_javas_messages() {
     let folder = tempfile::tempdir().unwrap();
     let path = folder.path().to_str().unwrap();
     let (code, out, _) = texts(&run(&["purge"]));
@@ -256,7 +256,7 @@ fn purge_has_javas_texts() {
 }
 
 #[test]
-fn help_teaches_by_example() {
+fn every_command_has_an_example_in_its_help() {
     let (code, out, _) = texts(&run(&["--help"]));
     assert_eq!(code, 0);
     assert!(out.contains("oxkeeper server conf/zoo.cfg"), "{out}");
@@ -287,7 +287,7 @@ fn file_with(path: &Path, wanted: &str) -> String {
 }
 
 #[test]
-fn the_log_is_text_in_its_own_file() {
+fn the_log_file_is_rotated() {
     let folder = tempfile::tempdir().unwrap();
     let config = configuration(&folder, &format!("{LISTEN}\nadmin.serverPort=0"));
     let logs = folder.path().join("logs");
@@ -303,7 +303,7 @@ fn the_log_is_text_in_its_own_file() {
 }
 
 #[test]
-fn the_log_is_objects_if_it_is_asked_for() {
+fn the_log_format_can_be_json() {
     let folder = tempfile::tempdir().unwrap();
     let lines = format!("{LISTEN}\nadmin.serverPort=0\nlog.format=json");
     let config = configuration(&folder, &lines);
@@ -319,7 +319,7 @@ fn the_log_is_objects_if_it_is_asked_for() {
 }
 
 #[test]
-fn the_level_changes_while_the_server_runs() {
+fn the_log_level_can_change_at_run_time() {
     let folder = tempfile::tempdir().unwrap();
     let config = configuration(&folder, &format!("{LISTEN}\nadmin.serverPort=0"));
     let log = folder.path().join("zk.log");
@@ -347,7 +347,7 @@ fn http(port: u16, method: &str, body: &str) -> String {
 }
 
 #[test]
-fn the_audit_log_has_javas_lines() {
+fn the_audit_log_has_javas_format() {
     let folder = tempfile::tempdir().unwrap();
     let lines = format!("{LISTEN}\nadmin.serverPort=0\naudit.enable=true\nmaxSessionTimeout=60000");
     let config = configuration(&folder, &lines);

@@ -1,4 +1,4 @@
-//! `oxkeeper ensemble`, as somebody at a terminal has it.
+//! `oxkeeper ensemble`, driven through its standard input and output.
 #![allow(dead_code, reason = "each test program uses its part")]
 
 use std::io::{BufRead, BufReader, Write};
@@ -10,13 +10,13 @@ use std::time::Duration;
 use tempfile::TempDir;
 
 /// Generous: the machine may be busy with other tests.
-pub const PATIENCE: Duration = Duration::from_secs(60);
+pub const TIMEOUT: Duration = Duration::from_secs(60);
 
-/// Three servers in one process. They end with the test.
+/// The command and its three servers. Dropping it stops them.
 pub struct Ensemble {
     process: Child,
     input: ChildStdin,
-    /// What it prints.
+    /// Its output.
     pub lines: Receiver<String>,
     /// The first of three ports in a row.
     pub client_port: u16,
@@ -24,9 +24,9 @@ pub struct Ensemble {
 }
 
 impl Ensemble {
-    /// Starts it on ports that are free; which ones those are is found by trying.
+    /// Starts it, trying port ranges until one is free.
     pub fn start() -> Self {
-        // Above those that tests get one by one.
+        // Above the range that `free_port` hands out.
         let first = 31_100 + std::process::id() as u16 % 800;
         let mut ports = (0..20).map(|attempt| first + attempt * 40);
         ports.find_map(Ensemble::try_start).expect("some ports are free")
@@ -50,13 +50,13 @@ impl Ensemble {
         let (sender, lines) = channel();
         thread::spawn(move || {
             for line in BufReader::new(output).lines().map_while(Result::ok) {
-                // It is read to its end, whoever listens: it must not wait for us.
+                // Keep draining the pipe without a receiver, so that the process never blocks.
                 let _ = sender.send(line);
             }
         });
         let ensemble = Ensemble { process, input, lines, client_port: port, _folder: folder };
         // Nothing is printed when a port is taken.
-        ensemble.lines.recv_timeout(PATIENCE).is_ok().then_some(ensemble)
+        ensemble.lines.recv_timeout(TIMEOUT).is_ok().then_some(ensemble)
     }
 
     pub fn type_line(&mut self, line: &str) {
@@ -64,7 +64,7 @@ impl Ensemble {
     }
 
     pub fn quit(&mut self) -> ExitStatus {
-        // Refused only when it has ended already.
+        // This fails only if the process has exited.
         let _ = self.input.write_all(b"quit\n");
         self.process.wait().expect("it ends")
     }

@@ -1,21 +1,21 @@
 //! A test host: private network and mount namespaces with their own `/etc/hosts`.
 
 use std::fs::{self, File};
-use std::io::{BufRead, BufReader};
 use std::os::unix::fs::PermissionsExt;
 use std::path::PathBuf;
-use std::process::{Child, Command, Stdio};
+use std::process::{Child, Command};
 use std::thread;
 use std::time::{Duration, Instant};
 
 use tempfile::TempDir;
 
+use super::namespaces::Namespaces;
+
 /// Every host has its own ports.
 pub const CLIENT_PORT: u16 = 2181;
 
 pub struct Host {
-    /// Keeps the namespaces alive until its input closes.
-    init: Child,
+    namespaces: Namespaces,
     dir: TempDir,
 }
 
@@ -28,10 +28,6 @@ pub struct Server {
 impl Host {
     /// `None`, with a note, for a user who may not create namespaces.
     pub fn new() -> Option<Self> {
-        if !rustix::process::geteuid().is_root() {
-            eprintln!("SKIPPED {}: needs root", thread::current().name().unwrap_or("a test"));
-            return None;
-        }
         let dir = tempfile::tempdir().unwrap();
         fs::set_permissions(dir.path(), fs::Permissions::from_mode(0o755)).unwrap();
         fs::write(dir.path().join("hosts"), "127.0.0.1 localhost\n").unwrap();
@@ -41,21 +37,16 @@ impl Host {
         let setup = "ip link set lo up && mount --bind hosts /etc/hosts && \
                      mount --bind nsswitch.conf /etc/nsswitch.conf && \
                      mount --bind \"$0\" oxkeeper && echo ready && exec cat";
-        let mut init = Command::new("unshare")
-            .args(["--net", "--mount", "sh", "-c", setup, env!("CARGO_BIN_EXE_oxkeeper")])
-            .current_dir(dir.path())
-            .stdin(Stdio::piped())
-            .stdout(Stdio::piped())
-            .spawn()
-            .unwrap();
-        let mut line = String::new();
-        BufReader::new(init.stdout.take().unwrap()).read_line(&mut line).unwrap();
-        assert_eq!(line, "ready\n", "no namespaces; interop/setup.sh hosts installs the tools");
-        Some(Host { init, dir })
+        let namespaces = Namespaces::create(
+            Command::new("unshare")
+                .args(["--net", "--mount", "sh", "-c", setup, env!("CARGO_BIN_EXE_oxkeeper")])
+                .current_dir(dir.path()),
+        )?;
+        Some(Host { namespaces, dir })
     }
 
     pub fn pid(&self) -> u32 {
-        self.init.id()
+        self.namespaces.pid()
     }
 
     pub fn path(&self, name: &str) -> String {
@@ -126,13 +117,6 @@ impl Host {
 
     pub fn shell(&self, command: &str) -> String {
         self.run(&format!("./oxkeeper cli -server 127.0.0.1:{CLIENT_PORT} {command}"))
-    }
-}
-
-impl Drop for Host {
-    fn drop(&mut self) {
-        // Waiting closes its input.
-        let _ = self.init.wait();
     }
 }
 

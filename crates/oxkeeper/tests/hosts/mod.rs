@@ -3,4 +3,6 @@
 mod addresses;
 mod file_systems;
 mod host;
+#[path = "../common/namespaces.rs"]
+mod namespaces;
 mod tls;

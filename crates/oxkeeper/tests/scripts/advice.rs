@@ -1,6 +1,6 @@
 //! The doctor's commands that need a real server, an installation or another user.
 
-use crate::cluster::{HOME, Host, assert_line, cluster, side_by_side};
+use crate::cluster::{HOME, Host, assert_line, cluster, in_parallel};
 
 /// A running single server with the node `/keep`, started in `dir` with an untidy configuration.
 fn server_with_data(data_dir: &str, dir: &str) -> Option<Host> {
@@ -15,14 +15,14 @@ fn server_with_data(data_dir: &str, dir: &str) -> Option<Host> {
 }
 
 #[track_caller]
-fn has_the_data(host: &Host) {
+fn assert_data_is_kept(host: &Host) {
     host.wait_until_serving();
     assert_line(&host.user("zkCli.sh get /keep"), &["precious"]);
 }
 
 #[test]
-fn the_data_is_there_after_every_cure() {
-    side_by_side(&[
+fn every_suggested_fix_keeps_the_data() {
+    in_parallel(&[
         || moved("/opt/zookeeper/data # snapshots", "value-odd", "nobody"),
         || moved("/opt/zookeeper/data # snapshots", "value-odd", "root"),
         || moved("\"/opt/zookeeper/data\"", "value-odd", "nobody"),
@@ -35,14 +35,14 @@ fn the_data_is_there_after_every_cure() {
     ]);
 }
 
-/// The server is running, and was started in a directory that the doctor is not.
+/// The server is running, and was started in another directory than the doctor.
 fn moved(data_dir: &str, check: &str, user: &str) {
     let Some(host) = server_with_data(data_dir, "/tmp/some where") else { return };
     let refused = host.run("oxkeeper doctor --move dataDir=/tmp/elsewhere");
     assert!(!refused.is_ok && refused.stderr.contains("stop it first"), "{refused:?}");
     host.follow_advice(user, check, true);
     host.start();
-    has_the_data(&host);
+    assert_data_is_kept(&host);
 }
 
 fn relative_and_stopped() {
@@ -51,7 +51,7 @@ fn relative_and_stopped() {
     host.follow_advice("nobody", "path-relative", true);
     // Root's command must not start the server as root.
     host.follow_advice("root", "server-down", true);
-    has_the_data(&host);
+    assert_data_is_kept(&host);
     host.user("zkServer.sh stop");
 }
 
@@ -66,7 +66,7 @@ fn started_once_as_root() {
     host.follow_advice("nobody", "foreign-files", true);
     host.user(&format!("mkdir {HOME}/data/version-2/incoming"));
     host.follow_advice("nobody", "history-left", true);
-    has_the_data(&host);
+    assert_data_is_kept(&host);
 
     host.user(r"zkCli.sh create '/a b' x; zkCli.sh create '/a b/c'; zkCli.sh setquota -n 1 '/a b'");
     host.follow_advice("nobody", "quota-exceeded", false);
@@ -77,5 +77,5 @@ fn a_log_directory_was_added() {
     host.user(&format!("oxkeeper doctor --set 'dataLogDir={HOME}/txn logs'"));
     host.follow_advice("root", "dirs-mixed-up", true);
     host.start();
-    has_the_data(&host);
+    assert_data_is_kept(&host);
 }

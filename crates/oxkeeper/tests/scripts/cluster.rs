@@ -3,19 +3,20 @@
 //! Each has its own network, mount, UTS and PID namespaces, with private `/opt`, `/tmp`, `/var/lib`
 //! and `/etc/hosts`. Its processes end with it.
 
-use std::io::{BufRead, BufReader};
-use std::process::{Child, Command, Stdio};
+use std::process::{Command, Stdio};
 use std::sync::atomic::{AtomicUsize, Ordering};
 use std::thread;
 use std::time::{Duration, Instant};
 
 use serde_json::Value;
 
+use crate::namespaces::Namespaces;
+
 pub const HOME: &str = "/opt/zookeeper";
 pub const SERVER_LINES: &str =
     "server.1=zk1:2888:3888\nserver.2=zk2:2888:3888\nserver.3=zk3:2888:3888";
-/// True of a machine that is busy with other tests.
-pub const OF_THE_MACHINE: [&str; 5] =
+/// Checks that can fire merely because the machine is busy with other tests.
+pub const MACHINE_CHECKS: [&str; 5] =
     ["disk-slow", "disk-full", "fsync-slow", "memory-low", "swap"];
 
 /// Arguments: the checkout, the program, the host's number. The stand-in for `sudo` does nothing,
@@ -38,8 +39,7 @@ const SETUP: &str = r#"
 
 pub struct Host {
     pub id: usize,
-    /// Keeps the namespaces alive until its input closes.
-    init: Child,
+    namespaces: Namespaces,
 }
 
 /// What a script has printed.
@@ -52,20 +52,16 @@ pub struct Run {
 
 /// Installed hosts with the guide's configuration and their own `myid`; `None` without root.
 pub fn cluster<const N: usize>() -> Option<[Host; N]> {
-    if !rustix::process::geteuid().is_root() {
-        eprintln!("SKIPPED {}: needs root", thread::current().name().unwrap_or("a test"));
-        return None;
-    }
-    let hosts: [Host; N] = std::array::from_fn(|at| Host::new(at + 1));
+    let hosts: Vec<Host> = (1..=N).map(Host::new).collect::<Option<_>>()?;
     hosts[0].root("ip link add eth0 type bridge");
     for host in &hosts[1..] {
         // The process ids are those of this test's namespace.
-        let (id, pid) = (host.id, host.init.id());
+        let (id, pid) = (host.id, host.namespaces.pid());
         let link = format!(
             "ip link add to{id} type veth peer name eth0 netns {pid} && \
              ip link set to{id} master eth0 up"
         );
-        let first = hosts[0].init.id().to_string();
+        let first = hosts[0].namespaces.pid().to_string();
         let status = Command::new("nsenter").args(["-t", &first, "-n", "sh", "-c", &link]).status();
         assert!(status.unwrap().success());
     }
@@ -78,29 +74,24 @@ pub fn cluster<const N: usize>() -> Option<[Host; N]> {
         ));
         host.set_data_dir(&format!("{HOME}/data"));
     }
-    Some(hosts)
+    hosts.try_into().ok()
 }
 
 impl Host {
-    fn new(id: usize) -> Self {
+    fn new(id: usize) -> Option<Self> {
         let checkout = concat!(env!("CARGO_MANIFEST_DIR"), "/../..");
-        let mut init = Command::new("unshare")
-            .args(["--net", "--mount", "--uts", "--pid", "--fork", "--mount-proc", "--kill-child"])
-            .args(["bash", "-ec", SETUP, "-", checkout, env!("CARGO_BIN_EXE_oxkeeper")])
-            .arg(id.to_string())
-            .stdin(Stdio::piped())
-            .stdout(Stdio::piped())
-            .spawn()
-            .unwrap();
-        let mut line = String::new();
-        BufReader::new(init.stdout.take().unwrap()).read_line(&mut line).unwrap();
-        assert_eq!(line, "ready\n", "no namespaces; interop/setup.sh hosts installs the tools");
-        Host { id, init }
+        let namespaces = Namespaces::create(
+            Command::new("unshare")
+                .args(["--net", "--mount", "--uts", "--pid", "--fork", "--mount-proc"])
+                .args(["--kill-child", "bash", "-ec", SETUP, "-", checkout])
+                .args([env!("CARGO_BIN_EXE_oxkeeper"), &id.to_string()]),
+        )?;
+        Some(Host { id, namespaces })
     }
 
     /// Runs a bash script in `/tmp`.
     pub fn run_as(&self, user: &str, script: &str) -> Run {
-        let pid = self.init.id();
+        let pid = self.namespaces.pid();
         let output = Command::new("nsenter")
             .args(["-t", &pid.to_string(), "--net", "--mount", "--uts"])
             .arg(format!("--pid=/proc/{pid}/ns/pid_for_children"))
@@ -139,7 +130,7 @@ impl Host {
         self.user(&format!("sed -i 's|^dataDir=.*|dataDir={value}|' {HOME}/conf/zoo.cfg"));
     }
 
-    /// Makes it a single server.
+    /// Makes it a standalone server.
     pub fn remove_server_lines(&self) {
         self.user(&format!("sed -i '/^server/d' {HOME}/conf/zoo.cfg"));
     }
@@ -174,8 +165,8 @@ impl Host {
             if has_line(&text, parts) {
                 return;
             }
-            let (id, is_late) = (self.id, Instant::now() > deadline);
-            assert!(!is_late, "zk{id}: no line with {parts:?} in\n{text}\n{}", self.out_file());
+            let (id, timed_out) = (self.id, Instant::now() > deadline);
+            assert!(!timed_out, "zk{id}: no line with {parts:?} in\n{text}\n{}", self.out_file());
             thread::sleep(Duration::from_millis(500));
         }
     }
@@ -185,7 +176,7 @@ impl Host {
         let run = self.run_as(user, "oxkeeper doctor --json --seconds 15");
         let report: Value = serde_json::from_str(&run.stdout).unwrap_or_else(|_| panic!("{run:?}"));
         let mut findings = report["findings"].as_array().unwrap().clone();
-        findings.retain(|finding| !OF_THE_MACHINE.iter().any(|name| finding["check"] == *name));
+        findings.retain(|finding| !MACHINE_CHECKS.iter().any(|name| finding["check"] == *name));
         findings
     }
 
@@ -204,7 +195,7 @@ impl Host {
         });
     }
 
-    /// Runs the doctor's command for a check. One that is meant to cure has to.
+    /// Runs the doctor's command for a check. With `cures`, the finding must be gone afterwards.
     #[track_caller]
     pub fn follow_advice(&self, user: &str, check: &str, cures: bool) {
         let findings = self.findings_as(user);
@@ -232,13 +223,6 @@ impl Run {
     }
 }
 
-impl Drop for Host {
-    fn drop(&mut self) {
-        // Waiting closes its input.
-        let _ = self.init.wait();
-    }
-}
-
 fn has_line(text: &str, parts: &[&str]) -> bool {
     text.lines().any(|line| parts.iter().all(|part| line.contains(part)))
 }
@@ -249,7 +233,7 @@ pub fn assert_line(text: &str, parts: &[&str]) {
 }
 
 /// Runs a few cases at a time; they mostly wait.
-pub fn side_by_side(cases: &[fn()]) {
+pub fn in_parallel(cases: &[fn()]) {
     let next = AtomicUsize::new(0);
     thread::scope(|scope| {
         for _ in 0..3 {

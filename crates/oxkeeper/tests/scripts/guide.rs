@@ -1,20 +1,20 @@
-//! The usual guide to three hosts, and the mistakes that its readers make.
+//! The usual three-host setup, and the common mistakes in it.
 
-use crate::cluster::{HOME, Host, OF_THE_MACHINE, assert_line, cluster, side_by_side};
+use crate::cluster::{HOME, Host, MACHINE_CHECKS, assert_line, cluster, in_parallel};
 
 const NOT_RUNNING: &str = "Client port found: 2181. Client address: localhost. Client SSL: false.\n\
                            Error contacting service. It is probably not running.\n";
 
 /// Cause and fix are in the `.out` file, on standard error of `status`, and in the doctor's report.
 #[track_caller]
-fn is_explained(host: &Host, check: &str, parts: &[&str]) {
+fn assert_explained(host: &Host, check: &str, parts: &[&str]) {
     host.eventually(parts, || host.out_file());
     host.eventually(parts, || host.status().notes());
     host.eventually(parts, || host.doctor(check));
 }
 
 #[track_caller]
-fn fails_to_start(host: &Host, result: &str, parts: &[&str]) {
+fn assert_start_fails(host: &Host, result: &str, parts: &[&str]) {
     let run = host.run("zkServer.sh start");
     assert_eq!(run.stdout, format!("Starting zookeeper ... {result}\n"), "{run:?}");
     assert!(!run.is_ok);
@@ -22,12 +22,12 @@ fn fails_to_start(host: &Host, result: &str, parts: &[&str]) {
 }
 
 #[track_caller]
-fn has_no_faults(host: &Host, what: &str) {
+fn assert_no_faults(host: &Host, what: &str) {
     host.eventually(&["faults: 0"], || {
         let report = host.run(&format!("cd {HOME}/conf; oxkeeper doctor {what}")).stdout;
         let is_fault = |line: &&str| {
-            let is_of_machine = OF_THE_MACHINE.iter().any(|check| line.contains(check));
-            (line.starts_with("BROKEN") || line.starts_with("RISK")) && !is_of_machine
+            let is_machine_check = MACHINE_CHECKS.iter().any(|check| line.contains(check));
+            (line.starts_with("BROKEN") || line.starts_with("RISK")) && !is_machine_check
         };
         assert_line(&report, &["Looked at"]);
         format!("faults: {}\n{report}", report.lines().filter(is_fault).count())
@@ -40,7 +40,7 @@ fn start_all(hosts: &[Host]) {
 
 #[test]
 fn the_guide_works() {
-    side_by_side(&[three_hosts, pseudo_distributed, a_dead_server_is_replaced]);
+    in_parallel(&[three_hosts, pseudo_distributed, a_dead_server_is_replaced]);
 }
 
 fn three_hosts() {
@@ -48,7 +48,7 @@ fn three_hosts() {
     let [zk1, zk2, zk3] = &hosts;
     let no_quorum = ["has no quorum", "server 2 at zk2:3888", "Start the other servers"];
     assert_line(&zk1.start(), &no_quorum);
-    is_explained(zk1, "no-quorum", &no_quorum);
+    assert_explained(zk1, "no-quorum", &no_quorum);
     assert_line(&zk1.out_file(), &["Cannot open channel to 2 at election address zk2:3888"]);
     zk1.follow_advice("nobody", "no-quorum", false);
     let status = zk1.status();
@@ -66,7 +66,7 @@ fn three_hosts() {
         let status = host.status();
         assert!(status.is_ok && status.notes().is_empty(), "{status:?}");
     }
-    has_no_faults(zk1, "zk1:2181,zk2:2181,zk3:2181");
+    assert_no_faults(zk1, "zk1:2181,zk2:2181,zk3:2181");
     if let Some(listed) = Some(zk1.run("jps")).filter(|run| run.is_ok) {
         assert_line(&listed.stdout, &[" QuorumPeerMain"]);
     }
@@ -98,7 +98,7 @@ fn pseudo_distributed() {
     for what in
         ["zoo1.cfg", "zoo2.cfg", "zoo3.cfg", all, "localhost:2181,localhost:2182,localhost:2183"]
     {
-        has_no_faults(&host, what);
+        assert_no_faults(&host, what);
     }
     assert_eq!(host.run("zkServer.sh status zoo3.cfg").notes(), "");
 
@@ -143,7 +143,7 @@ fn a_dead_server_is_replaced() {
 
 #[test]
 fn mistakes_in_the_setup_are_explained() {
-    side_by_side(&[
+    in_parallel(&[
         myid_was_copied,
         || own_name("sed 's/10.31.0.1 zk1/127.0.1.1\tzk1 alias/'", "name-loopback", "127.0.1.1"),
         || own_name("grep -v zk1", "name-unknown", "cannot be resolved"),
@@ -160,8 +160,8 @@ fn myid_was_copied() {
     zk1.start();
     zk2.user(&format!("echo 1 > {HOME}/data/myid"));
     let cause = ["myid is 1", "this host is server.2", "echo 2 >"];
-    fails_to_start(&zk2, "FAILED TO START", &cause);
-    is_explained(&zk2, "myid-wrong", &cause);
+    assert_start_fails(&zk2, "FAILED TO START", &cause);
+    assert_explained(&zk2, "myid-wrong", &cause);
     zk2.follow_advice("nobody", "myid-wrong", true);
     zk2.start();
     zk2.wait_until_serving();
@@ -173,7 +173,7 @@ fn own_name(edit: &str, check: &str, cause: &str) {
     let parts = ["zk1", cause, "/etc/hosts"];
     assert_line(&zk1.start(), &parts);
     zk2.start();
-    is_explained(&zk1, check, &parts);
+    assert_explained(&zk1, check, &parts);
     zk1.follow_advice("nobody", check, true);
     assert_line(&zk1.user("cat /etc/hosts"), &["10.31.0.3 zk3"]);
     zk1.user("zkServer.sh restart");
@@ -185,8 +185,8 @@ fn data_dir(value: &str, check: &str, cause: &str) {
     let Some([host]) = cluster() else { return };
     host.set_data_dir(value);
     let parts = ["dataDir", cause, "absolute path", "dataDir=/opt/zookeeper/data"];
-    fails_to_start(&host, "FAILED TO START", &parts);
-    is_explained(&host, check, &parts);
+    assert_start_fails(&host, "FAILED TO START", &parts);
+    assert_explained(&host, check, &parts);
     host.follow_advice("nobody", check, true);
     host.start();
 }
@@ -195,19 +195,19 @@ fn owned_by_root() {
     let Some([host]) = cluster() else { return };
     host.root(&format!("chown -R root {HOME}/data"));
     let cause = ["cannot write dataDir", "owned by root", "chown -R nobody /opt/zookeeper/data"];
-    fails_to_start(&host, "FAILED TO WRITE PID", &cause);
-    is_explained(&host, "dir-owner", &cause);
+    assert_start_fails(&host, "FAILED TO WRITE PID", &cause);
+    assert_explained(&host, "dir-owner", &cause);
     host.follow_advice("nobody", "dir-owner", true);
 
     host.root(&format!("chown -R root {HOME}/logs"));
     let cause = ["log directory", "owned by root", "chown -R nobody /opt/zookeeper/logs"];
-    fails_to_start(&host, "FAILED TO START", &cause);
+    assert_start_fails(&host, "FAILED TO START", &cause);
     assert_line(&host.status().notes(), &cause);
     host.follow_advice("root", "dir-owner", true);
 
     host.remove_server_lines();
     host.set_data_dir("/var/lib/zookeeper");
-    fails_to_start(&host, "FAILED TO WRITE PID", &["cannot create dataDir", "mkdir -p"]);
+    assert_start_fails(&host, "FAILED TO WRITE PID", &["cannot create dataDir", "mkdir -p"]);
     host.follow_advice("nobody", "dir-owner", true);
     host.start();
 
@@ -228,9 +228,9 @@ fn ports_are_taken() {
         match port {
             // Only a leader needs it.
             "2888" => assert_line(&host.start(), &cause),
-            _ => fails_to_start(&host, "FAILED TO START", &cause),
+            _ => assert_start_fails(&host, "FAILED TO START", &cause),
         }
-        is_explained(&host, "port-taken", &cause);
+        assert_explained(&host, "port-taken", &cause);
         host.follow_advice("nobody", "port-taken", false);
         host.user(&format!("rm ready; kill {other}"));
     }
@@ -246,14 +246,14 @@ fn server_lines_are_missing() {
     let cause = ["no server.N lines", "standalone", "add a line server.N=HOST:2888:3888"];
     assert_line(&zk2.start(), &cause);
     assert_line(&zk2.out_file(), &["running in standalone mode"]);
-    is_explained(&zk2, "standalone", &cause);
+    assert_explained(&zk2, "standalone", &cause);
     zk1.start();
-    is_explained(&zk1, "member-alone", &["server 2", "without the server.N lines"]);
+    assert_explained(&zk1, "member-alone", &["server 2", "without the server.N lines"]);
 }
 
 #[test]
 fn a_firewall_is_explained() {
-    side_by_side(&[
+    in_parallel(&[
         || firewall("drop", "2181", "client-port"),
         || firewall("drop", "2888", "quorum-port"),
         || firewall("drop", "3888", "election-port"),
@@ -278,7 +278,7 @@ fn firewall(action: &str, ports: &str, check: &str) {
     start_all(&hosts[..2]);
     let cure = ["firewall", "open TCP port", ports.trim_start_matches("2181, ")];
     assert_line(&hosts[2].start(), &cure);
-    is_explained(&hosts[0], check, &cure);
+    assert_explained(&hosts[0], check, &cure);
     if ports == "2181" {
         // The shell is still connecting when it says so.
         hosts[0].user("sleep 600 2>&- | zkCli.sh -server zk2:2181 > shell 2>&1 &");

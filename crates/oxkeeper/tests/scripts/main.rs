@@ -1,8 +1,10 @@
-//! The scripts of `bin/` with the program itself.
+//! The scripts in `bin/`, run against the real binary.
 
 mod advice;
 mod cluster;
 mod guide;
+#[path = "../common/namespaces.rs"]
+mod namespaces;
 mod pid_file;
 mod site_files;
 
@@ -14,7 +16,7 @@ use std::time::{Duration, Instant};
 use tempfile::TempDir;
 use testkit::process::free_port;
 
-/// Names the folder that `jps` looks into.
+/// Determines the directory that `jps` reads.
 const USER: &str = "oxkeeper-test";
 
 /// The scripts of the checkout and a configuration.
@@ -49,9 +51,9 @@ impl Installed {
         self.folder.path().join(name)
     }
 
-    fn run(&self, script: &str, words: &[&str]) -> Output {
+    fn run(&self, script: &str, args: &[&str]) -> Output {
         Command::new(self.path("bin").join(script))
-            .args(words)
+            .args(args)
             .env_clear()
             .env("PATH", std::env::var_os("PATH").unwrap())
             .env("USER", USER)
@@ -60,13 +62,13 @@ impl Installed {
             .unwrap()
     }
 
-    /// Runs a script that has to succeed; what it prints.
+    /// Runs a script that must succeed, and returns its output.
     #[track_caller]
-    fn succeed(&self, script: &str, words: &[&str]) -> String {
-        let output = self.run(script, words);
+    fn succeed(&self, script: &str, args: &[&str]) -> String {
+        let output = self.run(script, args);
         let (out, err) =
             (String::from_utf8_lossy(&output.stdout), String::from_utf8_lossy(&output.stderr));
-        assert!(output.status.success(), "{script} {words:?}: {out}{err}");
+        assert!(output.status.success(), "{script} {args:?}: {out}{err}");
         out.into_owned()
     }
 }
@@ -78,16 +80,16 @@ impl Drop for Installed {
     }
 }
 
-fn wait_until(what: &str, mut is_so: impl FnMut() -> bool) {
+fn wait_until(what: &str, mut condition: impl FnMut() -> bool) {
     let deadline = Instant::now() + Duration::from_secs(60);
-    while !is_so() {
-        assert!(Instant::now() < deadline, "not in a minute: {what}");
+    while !condition() {
+        assert!(Instant::now() < deadline, "timed out waiting until {what}");
         std::thread::sleep(Duration::from_millis(50));
     }
 }
 
 #[test]
-fn a_server_is_started_found_looked_into_and_stopped() {
+fn the_scripts_start_list_inspect_and_stop_a_server() {
     let installed = Installed::new();
     assert_eq!(installed.succeed("zkServer.sh", &["start"]), "Starting zookeeper ... STARTED\n");
     wait_until("it serves", || installed.run("zkServer.sh", &["status"]).status.success());
@@ -106,11 +108,11 @@ fn a_server_is_started_found_looked_into_and_stopped() {
     let snapshot = snapshot.to_str().unwrap();
     let nodes = installed.succeed("zkSnapShotToolkit.sh", &[snapshot]);
     assert!(nodes.starts_with("ZNode Details (count=5):\n----\n/\n"), "{nodes}");
-    let words = [snapshot, "/", "0"];
-    let sums = installed.succeed("zkSnapshotRecursiveSummaryToolkit.sh", &words);
+    let args = [snapshot, "/", "0"];
+    let sums = installed.succeed("zkSnapshotRecursiveSummaryToolkit.sh", &args);
     assert!(sums.starts_with(" /\n   children: 3\n"), "{sums}");
-    let words = ["-l", snapshot, "-r", snapshot, "-b", "0", "-n", "0"];
-    let comparison = installed.succeed("zkSnapshotComparer.sh", &words);
+    let args = ["-l", snapshot, "-r", snapshot, "-b", "0", "-n", "0"];
+    let comparison = installed.succeed("zkSnapshotComparer.sh", &args);
     assert!(comparison.ends_with("All layers compared.\n"), "{comparison}");
     let help = installed.succeed("zkTxnLogToolkit.sh", &["-h"]);
     assert!(help.starts_with("usage: TxnLogToolkit [-dhrvc] "), "{help}");
@@ -121,7 +123,7 @@ fn a_server_is_started_found_looked_into_and_stopped() {
 }
 
 #[test]
-fn an_ensemble_on_one_machine_is_started_and_stopped_as_one() {
+fn zk_sh_starts_and_stops_a_local_ensemble() {
     let installed = Installed::new();
     let mut text = format!(
         "tickTime=500\ninitLimit=60\nsyncLimit=60\ndataDir={}\nadmin.enableServer=false\n",
@@ -138,10 +140,10 @@ fn an_ensemble_on_one_machine_is_started_and_stopped_as_one() {
     assert_eq!(started.matches("Starting zookeeper ... STARTED\n").count(), 3, "{started}");
     wait_until("one leads and two follow", || {
         let status = installed.run("zk.sh", &["status"]);
-        let said = String::from_utf8_lossy(&status.stdout);
+        let printed = String::from_utf8_lossy(&status.stdout);
         status.status.success()
-            && said.matches("Mode: leader\n").count() == 1
-            && said.matches("Mode: follower\n").count() == 2
+            && printed.matches("Mode: leader\n").count() == 1
+            && printed.matches("Mode: follower\n").count() == 2
     });
     let stopped = installed.succeed("zk.sh", &["stop"]);
     assert_eq!(stopped.matches("Stopping zookeeper ... STOPPED\n").count(), 3, "{stopped}");

@@ -28,8 +28,8 @@ fn a_process_that_is_not_the_server_is_left_alone() {
     assert!(has_survived);
     assert_eq!(String::from_utf8_lossy(&started.stdout), STARTED);
     for output in outputs {
-        let said = String::from_utf8_lossy(&output.stdout);
-        assert!(output.status.success() && said.contains("no zookeeper to stop"), "{said}");
+        let printed = String::from_utf8_lossy(&output.stdout);
+        assert!(output.status.success() && printed.contains("no zookeeper to stop"), "{printed}");
     }
 }
 

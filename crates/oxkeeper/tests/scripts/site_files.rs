@@ -43,8 +43,8 @@ impl Site {
     }
 
     /// Whether a command of the shell succeeds, and all that it prints.
-    fn cli(&self, words: &[&str]) -> (bool, String) {
-        let output = self.installed.run("zkCli.sh", &[&["-server", &self.address], words].concat());
+    fn cli(&self, args: &[&str]) -> (bool, String) {
+        let output = self.installed.run("zkCli.sh", &[&["-server", &self.address], args].concat());
         let printed = String::from_utf8([output.stdout, output.stderr].concat()).unwrap();
         (output.status.success(), printed)
     }

@@ -9,9 +9,9 @@ use testkit::process::free_port;
 
 const PACKAGE: &str = "org.apache.zookeeper.";
 
-fn ours(flags: &[&str], class: &str, words: &[&str]) -> Command {
+fn ours(flags: &[&str], class: &str, args: &[&str]) -> Command {
     let mut command = Command::new(env!("CARGO_BIN_EXE_oxkeeper"));
-    command.args(flags).args(["-cp", "/no/such.jar"]).arg(format!("{PACKAGE}{class}")).args(words);
+    command.args(flags).args(["-cp", "/no/such.jar"]).arg(format!("{PACKAGE}{class}")).args(args);
     command.env_remove("JVMFLAGS").env_remove("SERVER_JVMFLAGS").env_remove("CLIENT_JVMFLAGS");
     command
 }
@@ -26,14 +26,14 @@ struct Running(Child);
 
 impl Drop for Running {
     fn drop(&mut self) {
-        // It has ended already, or is ended now.
+        // The process may have exited already.
         let _ = self.0.kill();
         let _ = self.0.wait();
     }
 }
 
 #[test]
-fn a_server_is_started_and_asked_as_with_java() {
+fn java_command_lines_start_and_query_a_server() {
     let folder = tempfile::tempdir().unwrap();
     let port = free_port().unwrap();
     let data = folder.path().join("data");
@@ -45,16 +45,16 @@ fn a_server_is_started_and_asked_as_with_java() {
     fs::write(&file, text).unwrap();
     let flags =
         ["-Xmx1G", "-Dzookeeper.4lw.commands.whitelist=conf", "--add-opens", "java.base/java.io=x"];
-    let words = [file.to_str().unwrap()];
-    let server = ours(&flags, "server.quorum.QuorumPeerMain", &words)
+    let args = [file.to_str().unwrap()];
+    let server = ours(&flags, "server.quorum.QuorumPeerMain", &args)
         .stdout(Stdio::null())
         .spawn()
         .map(Running)
         .unwrap();
     let end = Instant::now() + Duration::from_secs(60);
     let answer = loop {
-        let words = ["127.0.0.1", &port.to_string(), "conf"];
-        let asked = ours(&[], "client.FourLetterWordMain", &words).output().unwrap();
+        let args = ["127.0.0.1", &port.to_string(), "conf"];
+        let asked = ours(&[], "client.FourLetterWordMain", &args).output().unwrap();
         match texts(&asked) {
             (0, answer, _) if !answer.contains("not currently serving") => break answer,
             refused => assert!(Instant::now() < end, "{refused:?}"),
@@ -70,16 +70,16 @@ fn a_server_is_started_and_asked_as_with_java() {
     assert!(texts(&listed.unwrap()).1.ends_with("[zookeeper]\n"));
 }
 
-/// Texts and exit codes of both, where Java does not end with a trace.
+/// Compares output and exit codes, in the cases where Java prints no stack trace.
 #[test]
-fn all_programs_say_what_java_says() {
+fn main_classes_match_javas_output() {
     let class_path = match java_class_path() {
         Ok(path) => path,
-        Err(why) => return skip("all_programs_say_what_java_says", &why),
+        Err(why) => return skip("main_classes_match_javas_output", &why),
     };
     let folder = tempfile::tempdir().unwrap();
     let path = folder.path().to_str().unwrap();
-    for (class, words) in [
+    for (class, args) in [
         ("Version", &["--short"][..]),
         ("Version", &["--none"]),
         ("Version", &["--short", "--full"]),
@@ -101,18 +101,18 @@ fn all_programs_say_what_java_says() {
         let theirs = Command::new("java")
             .args(["-XX:TieredStopAtLevel=1", "-XX:+UseSerialGC", "-cp", &class_path])
             .arg(format!("{PACKAGE}{class}"))
-            .args(words)
+            .args(args)
             .output()
             .unwrap();
         let (mut theirs, mut ours) =
-            (texts(&theirs), texts(&ours(&["-Xmx1G"], class, words).output().unwrap()));
-        // Logs, with their traces, are none of the program's own words; ours say the reason first.
+            (texts(&theirs), texts(&ours(&["-Xmx1G"], class, args).output().unwrap()));
+        // Log lines are not compared, nor is the reason that Oxkeeper prints first.
         for (_, out, _) in [&mut theirs, &mut ours] {
             *out = without_log(out).trim_end().to_owned();
         }
         ours.2 = ours.2.lines().filter(|line| !line.starts_with("oxkeeper: ")).collect();
         theirs.2 = theirs.2.lines().collect();
-        assert_eq!(ours, theirs, "{class} {words:?}");
+        assert_eq!(ours, theirs, "{class} {args:?}");
     }
 }
 
@@ -126,12 +126,12 @@ fn without_log(text: &str) -> &str {
 }
 
 #[test]
-fn what_is_not_there_is_named() {
+fn unknown_classes_and_the_version_flag_are_handled() {
     let (code, out, err) = texts(&ours(&[], "server.Nothing", &[]).output().unwrap());
     assert_eq!((code, out.as_str()), (1, ""));
     let start = "Error: Could not find or load main class org.apache.zookeeper.server.Nothing: ";
     assert!(err.starts_with(start) && err.lines().count() == 1, "{err}");
-    // As start scripts read the release of Java.
+    // Start scripts parse the Java version like this.
     let asked = Command::new(env!("CARGO_BIN_EXE_oxkeeper")).arg("-version").output().unwrap();
     let (code, _, err) = texts(&asked);
     assert_eq!((code, err.split('"').nth(1)), (0, Some("17.0.0")), "{err}");
