@@ -1,127 +1,130 @@
-//! Runs the commands of the guides: what an operator copies has to work and to answer what stands
-//! there.
+//! Runs the commands in `docs/*.md` and compares their output with what the pages show.
 //!
-//! A comment before a block of commands says what becomes of it:
+//! On a page that has any such comment, every `sh` and `console` block needs one:
 //!
 //! ```text
-//! <!-- run: NAME -->            in the sandbox NAME of this page, after its earlier blocks
-//! <!-- not run: REASON -->      it needs what a test does not have
+//! <!-- run: NAME -->            in this page's sandbox NAME, after its earlier blocks
+//! <!-- run: PAGE.md#NAME -->    in another page's sandbox, after that page's blocks
+//! <!-- not run: REASON -->      the block needs something that a test does not have
 //! ```
 //!
-//! `run` takes more, with semicolons between: `on zk1 zk2` are the hosts, `set key=value ...` adds to
-//! `conf/zoo.cfg` and `first COMMAND` is done before, both once. In the output `...` stands for anything,
-//! and a number for any number.
+//! `run` takes options, separated by semicolons: `on zk1 zk2` names the hosts. When a host is first
+//! used, `set key=value ...` adds to its `conf/zoo.cfg` and `first COMMAND` runs. In the expected
+//! output, `...` matches anything and a number matches any number.
 
+mod links;
 mod page;
+mod pattern;
 mod sandbox;
-mod shape;
 
+use std::cmp::Reverse;
 use std::collections::BTreeMap;
-use std::io::Write as _;
-use std::path::Path;
-use std::{fs, io, thread};
+use std::path::{Path, PathBuf};
+use std::sync::atomic::{AtomicUsize, Ordering};
+use std::{fs, thread};
 
-use page::{Block, Marker};
+use page::{Setup, Step};
 use sandbox::Sandbox;
 
-fn read(name: &str) -> String {
-    let path = Path::new(env!("CARGO_MANIFEST_DIR")).join("../../docs").join(name);
-    fs::read_to_string(&path).unwrap_or_else(|error| panic!("{}: {error}", path.display()))
+/// Sandboxes mostly wait for servers.
+const PARALLEL_SANDBOXES: usize = 10;
+
+/// A block that is run.
+struct Job {
+    page: String,
+    setup: Setup,
+    steps: Vec<Step>,
 }
 
-/// Runs a page, its sandboxes side by side.
-fn run(name: &str) {
-    let blocks = page::blocks(&read(name));
-    let mut scenes: BTreeMap<&str, Vec<&Block>> = BTreeMap::new();
-    let mut left_out = Vec::new();
-    for block in &blocks {
-        match &block.marker {
-            Marker::Run(needs) => scenes.entry(&needs.scene).or_default().push(block),
-            Marker::NotRun(reason) => left_out.push(format!("line {}: {reason}", block.line)),
-            Marker::None => panic!(
-                "{name}, line {}: put <!-- run: NAME --> or <!-- not run: REASON --> before it",
-                block.line
-            ),
+fn checkout() -> PathBuf {
+    Path::new(env!("CARGO_MANIFEST_DIR")).join("../..")
+}
+
+fn markdown_files(dir: &Path) -> Vec<PathBuf> {
+    let paths = fs::read_dir(dir).unwrap().map(|entry| entry.unwrap().path());
+    let mut paths: Vec<_> = paths.filter(|path| path.extension() == Some("md".as_ref())).collect();
+    paths.sort();
+    paths
+}
+
+/// The text of each page in `docs/`, by file name.
+fn pages() -> BTreeMap<String, String> {
+    let read = |path: PathBuf| {
+        let name = path.file_name().unwrap().to_string_lossy().into_owned();
+        (name, fs::read_to_string(path).unwrap())
+    };
+    markdown_files(&checkout().join("docs")).into_iter().map(read).collect()
+}
+
+/// The blocks of each sandbox in their order, longest sandbox first.
+fn sandboxes() -> Vec<Vec<Job>> {
+    let mut sandboxes: BTreeMap<String, Vec<Job>> = BTreeMap::new();
+    for (name, text) in pages().into_iter().filter(|(_, text)| page::has_markers(text)) {
+        for page::Block { line, marker, steps } in page::blocks(&text) {
+            let setup = match marker {
+                page::Marker::Run(setup) => setup,
+                page::Marker::NotRun => continue,
+                page::Marker::None => panic!(
+                    "docs/{name}:{line}: put <!-- run: NAME --> or <!-- not run: REASON --> before it"
+                ),
+            };
+            let key = match setup.sandbox.contains('#') {
+                true => setup.sandbox.clone(),
+                false => format!("{name}#{}", setup.sandbox),
+            };
+            sandboxes.entry(key).or_default().push(Job { page: name.clone(), setup, steps });
         }
     }
-    let wrong: Vec<String> = thread::scope(|scope| {
-        let running: Vec<_> =
-            scenes.values().map(|blocks| scope.spawn(|| run_scene(blocks))).collect();
-        running.into_iter().flat_map(|scene| scene.join().expect("a sandbox works")).collect()
-    });
-    // Not by println, which a passing test keeps to itself.
-    let _ = writeln!(
-        io::stderr(),
-        "{name}: {} blocks run, {} not run\n  {}",
-        blocks.len() - left_out.len(),
-        left_out.len(),
-        left_out.join("\n  ")
-    );
-    assert!(wrong.is_empty(), "docs/{name}\n\n{}", wrong.join("\n"));
+    let mut sandboxes: Vec<_> = sandboxes.into_values().collect();
+    for jobs in &mut sandboxes {
+        jobs.sort_by_key(|job| job.setup.sandbox.contains('#'));
+    }
+    sandboxes.sort_by_key(|jobs| Reverse(jobs.len()));
+    sandboxes
 }
 
-/// Runs the blocks of one sandbox in their order; what did not answer as it should.
-fn run_scene(blocks: &[&Block]) -> Vec<String> {
+/// Runs the blocks of one sandbox, and returns the mismatches.
+fn run(jobs: &[Job]) -> Vec<String> {
     let mut sandbox = Sandbox::new();
-    let mut wrong = Vec::new();
-    for block in blocks {
-        let Marker::Run(needs) = &block.marker else { continue };
-        for host in &needs.hosts {
-            sandbox.prepare(host, needs);
-            for step in &block.steps {
-                if let Err(answer) = sandbox.run(host, step) {
-                    wrong
-                        .push(format!("line {}, on {host}: {}\n{answer}", step.line, step.command));
+    let mut failures = Vec::new();
+    for Job { page, setup, steps } in jobs {
+        for host in &setup.hosts {
+            sandbox.prepare(host, setup);
+            for step @ Step { line, command, .. } in steps {
+                if let Err(output) = sandbox.run(host, step) {
+                    failures.push(format!("docs/{page}:{line}, on {host}: {command}\n{output}"));
                 }
             }
         }
     }
-    wrong
+    failures
 }
 
-/// A translation has the same commands, settings and outputs.
-fn same_blocks(name: &str, translation: &str) {
-    let texts = |name| -> Vec<String> {
-        page::fenced(&read(name))
-            .into_iter()
-            .filter(|one| one.language != "text")
-            .map(|one| one.text)
-            .collect()
+#[test]
+fn commands_print_what_the_pages_show() {
+    let sandboxes = sandboxes();
+    assert!(!sandboxes.is_empty());
+    let next = AtomicUsize::new(0);
+    let work = || {
+        let take = || sandboxes.get(next.fetch_add(1, Ordering::Relaxed));
+        std::iter::from_fn(take).flat_map(|jobs| run(jobs)).collect::<Vec<_>>()
     };
-    let (ours, theirs) = (texts(name), texts(translation));
-    for (our, their) in ours.iter().zip(&theirs) {
-        assert_eq!(our, their, "docs/{name} and docs/{translation}");
+    let failures: Vec<String> = thread::scope(|scope| {
+        let workers: Vec<_> = (0..PARALLEL_SANDBOXES).map(|_| scope.spawn(work)).collect();
+        workers.into_iter().flat_map(|worker| worker.join().expect("a sandbox works")).collect()
+    });
+    assert!(failures.is_empty(), "{}", failures.join("\n\n"));
+}
+
+#[test]
+fn translations_show_the_same_commands_and_output() {
+    let pages = pages();
+    let blocks = |name: &str| page::fenced(&pages[name]).into_iter().map(|block| block.text);
+    for topic in ["install", "migrate", "ensembles", "troubleshooting"] {
+        let (english, chinese) = (format!("{topic}.md"), format!("{topic}.zh.md"));
+        for (original, translated) in blocks(&english).zip(blocks(&chinese)) {
+            assert_eq!(original, translated, "docs/{chinese}");
+        }
+        assert_eq!(blocks(&english).count(), blocks(&chinese).count(), "docs/{chinese}");
     }
-    assert_eq!(ours.len(), theirs.len(), "blocks of docs/{name} and docs/{translation}");
-}
-
-#[test]
-fn the_guide_to_ensembles_says_what_happens() {
-    run("ensembles.md");
-}
-
-#[test]
-fn the_guide_to_one_server_says_what_happens() {
-    run("operations.md");
-}
-
-#[test]
-fn the_page_about_scripts_says_what_happens() {
-    run("tools.md");
-}
-
-#[test]
-fn the_page_about_the_shell_says_what_happens() {
-    run("shell.md");
-}
-
-#[test]
-fn the_page_about_the_doctor_says_what_happens() {
-    run("doctor.md");
-}
-
-#[test]
-fn translations_show_the_same_commands() {
-    same_blocks("operations.md", "operations.zh.md");
-    same_blocks("ensembles.md", "ensembles.zh.md");
 }

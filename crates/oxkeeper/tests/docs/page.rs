@@ -1,25 +1,25 @@
-//! The blocks of commands in a page.
+//! Parses the command blocks of a Markdown page.
 
 use crate::sandbox::SHELL;
 
-/// What becomes of a block.
+/// The comment before a block, which says whether it is run.
 pub enum Marker {
     None,
-    Run(Needs),
-    NotRun(String),
+    Run(Setup),
+    NotRun,
 }
 
-/// Where a block runs, and what has to be there.
+/// Where a block runs, and how its sandbox is prepared.
 #[derive(Default)]
-pub struct Needs {
-    pub scene: String,
+pub struct Setup {
+    pub sandbox: String,
     pub hosts: Vec<String>,
     /// Lines for `conf/zoo.cfg`.
     pub settings: Vec<String>,
     pub first: Option<String>,
 }
 
-/// A command and the lines that it is said to print; `None` where the page shows no output.
+/// A command and the lines that the page shows as its output; `None` where the page shows no output.
 pub struct Step {
     pub line: usize,
     pub command: String,
@@ -39,6 +39,11 @@ pub struct Fenced {
     pub text: String,
     /// The last line before it that is not empty.
     before: String,
+}
+
+/// Whether the page's commands are tested.
+pub fn has_markers(page: &str) -> bool {
+    page.contains("<!-- run: ") || page.contains("<!-- not run: ")
 }
 
 /// Blocks of commands: those called `console` or `sh`.
@@ -83,40 +88,40 @@ fn marker(text: &str) -> Marker {
     let Some(text) = text.strip_prefix("<!-- ").and_then(|text| text.strip_suffix(" -->")) else {
         return Marker::None;
     };
-    if let Some(reason) = text.strip_prefix("not run: ") {
-        return Marker::NotRun(reason.to_owned());
+    if text.starts_with("not run: ") {
+        return Marker::NotRun;
     }
     let Some(text) = text.strip_prefix("run: ") else { return Marker::None };
     let mut parts = text.split("; ");
-    let mut needs =
-        Needs { scene: parts.next().unwrap_or_default().to_owned(), ..Needs::default() };
+    let mut setup =
+        Setup { sandbox: parts.next().unwrap_or_default().to_owned(), ..Setup::default() };
     let words = |text: &str| text.split(' ').map(str::to_owned).collect();
     for part in parts {
         match part.split_once(' ') {
-            Some(("on", hosts)) => needs.hosts = words(hosts),
-            Some(("set", settings)) => needs.settings = words(settings),
-            Some(("first", command)) => needs.first = Some(command.to_owned()),
-            _ => panic!("nothing is called {part:?} in <!-- run: {text} -->"),
+            Some(("on", hosts)) => setup.hosts = words(hosts),
+            Some(("set", settings)) => setup.settings = words(settings),
+            Some(("first", command)) => setup.first = Some(command.to_owned()),
+            _ => panic!("unknown option {part:?} in <!-- run: {text} -->"),
         }
     }
-    if needs.hosts.is_empty() {
-        needs.hosts.push("localhost".to_owned());
+    if setup.hosts.is_empty() {
+        setup.hosts.push("localhost".to_owned());
     }
-    Marker::Run(needs)
+    Marker::Run(setup)
 }
 
-/// Commands begin with `$`; what a shell of ZooKeeper is asked goes to one shell together.
+/// Commands begin with `$`; consecutive `[zk: ...]` lines go to one `zkCli.sh` process.
 fn steps(text: &str, first_line: usize) -> Vec<Step> {
     let mut steps: Vec<Step> = Vec::new();
-    let mut goes_on = None;
+    let mut terminator = None;
     for (line, text) in (first_line..).zip(text.lines()) {
-        if let (Some(end), Some(step)) = (&goes_on, steps.last_mut()) {
+        if let (Some(end), Some(step)) = (&terminator, steps.last_mut()) {
             step.command += &format!("\n{text}");
             if text == *end || *end == "\\" && !text.ends_with('\\') {
-                goes_on = None;
+                terminator = None;
             }
         } else if let Some(command) = text.strip_prefix("$ ") {
-            goes_on = match command.split_once("<<") {
+            terminator = match command.split_once("<<") {
                 Some((_, end)) => Some(end.trim().trim_matches('\'')),
                 None => command.ends_with('\\').then_some("\\"),
             };

@@ -1,4 +1,4 @@
-//! Hosts that are folders, each with an installation, ports and a shell of its own.
+//! Simulated hosts: each is a directory with its own installation, ports and shell.
 
 use std::collections::BTreeMap;
 use std::io::{BufRead, BufReader, Write};
@@ -12,33 +12,33 @@ use std::{fs, thread};
 use tempfile::TempDir;
 use testkit::process::free_port;
 
-use crate::page::{Needs, Step};
-use crate::shape;
+use crate::page::{Setup, Step};
+use crate::pattern;
 
-/// Stands for the shell of ZooKeeper: the lines below it are typed there.
+/// Marks a step whose remaining lines are typed into `zkCli.sh`.
 pub const SHELL: &str = "[zk]";
 
 /// What `cargo xtask dist` makes.
 const INSTALLED: &str = concat!("oxkeeper-", env!("CARGO_PKG_VERSION"), "-bin");
-/// Folders of the pages that are in the sandbox.
+/// Absolute paths in the pages that are redirected into the sandbox.
 const FOLDERS: [&str; 5] = ["/opt", "/var", "/backup", "/srv", "/tmp"];
 /// Ports of the pages, for each host.
 const PORTS: [u16; 15] =
     [2181, 2182, 2183, 2184, 2281, 2888, 2889, 2890, 2891, 3888, 3889, 3890, 3891, 7000, 8080];
 const HOSTS: [&str; 4] = ["localhost", "zk1", "zk2", "zk3"];
 /// Generous: the machine may be busy.
-const PATIENCE: Duration = Duration::from_secs(60);
-/// Printed behind the output of a command.
+const TIMEOUT: Duration = Duration::from_secs(60);
+/// Printed after the output of a command.
 const END: &str = "== end of the output ==";
-/// Commands that change nothing, and may be asked again until the answer fits.
-const QUESTIONS: [&str; 7] = ["status", " 4lw ", "grep ", "tail ", "curl http", " get /", "ls "];
+/// Read-only commands, which are retried until their output matches.
+const READ_ONLY: [&str; 7] = ["status", " 4lw ", "grep ", "tail ", "curl http", " get /", "ls "];
 
 pub struct Sandbox {
     folder: TempDir,
     ports: BTreeMap<(&'static str, u16), u16>,
     shells: BTreeMap<String, Shell>,
-    /// A command did not answer as it should: those behind it are not waited for.
-    is_wrong: bool,
+    /// After the first mismatch, later commands are not retried.
+    has_failed: bool,
 }
 
 impl Sandbox {
@@ -50,30 +50,30 @@ impl Sandbox {
             }
         }
         let folder = tempfile::Builder::new().prefix("oxkeeper-docs-").tempdir().expect("a folder");
-        Sandbox { folder, ports, shells: BTreeMap::new(), is_wrong: false }
+        Sandbox { folder, ports, shells: BTreeMap::new(), has_failed: false }
     }
 
     /// Installs a host when it is seen first.
-    pub fn prepare(&mut self, host: &str, needs: &Needs) {
+    pub fn prepare(&mut self, host: &str, setup: &Setup) {
         if self.shells.contains_key(host) {
             return;
         }
         let root = self.folder.path().join(host);
         install(&root);
         let own = "dataDir=/var/lib/zookeeper\ntickTime=2000\nclientPort=2181";
-        let lines = format!("{own}\n{}\n", needs.settings.join("\n"));
+        let lines = format!("{own}\n{}\n", setup.settings.join("\n"));
         let config = self.translate(host, &lines);
         fs::write(root.join("opt").join(INSTALLED).join("conf/zoo.cfg"), config)
             .expect("a zoo.cfg");
         let admin = self.ports[&(name(host), 8080)];
         self.shells.insert(host.to_owned(), Shell::start(&root, admin));
-        if let Some(first) = &needs.first {
+        if let Some(first) = &setup.first {
             let first = self.translate(host, first);
             self.shells.get_mut(host).expect("it was made").run(&first);
         }
     }
 
-    /// Runs a command; the answer if it is not the one that the page shows.
+    /// Runs a command. The error is its output, if that differs from the page.
     pub fn run(&mut self, host: &str, step: &Step) -> Result<(), String> {
         let command = match step.command.strip_prefix(SHELL) {
             Some(lines) => self.translate(
@@ -82,7 +82,7 @@ impl Sandbox {
             ),
             None => self.translate(host, &step.command),
         };
-        let is_question = QUESTIONS.iter().any(|word| command.contains(word));
+        let is_read_only = READ_ONLY.iter().any(|word| command.contains(word));
         let root = self.folder.path().join(host).display().to_string();
         let shell = self.shells.get_mut(host).expect("the host was prepared");
         let start = Instant::now();
@@ -94,16 +94,16 @@ impl Sandbox {
                 found.drain(..greeting.map_or(0, |at| at + 1));
             }
             // On a busy machine the scripts may find that an election is not over yet.
-            found.retain(|line| !line.starts_with("oxkeeper: ") || !is_passing_remark(line));
+            found.retain(|line| !line.starts_with("oxkeeper: ") || !is_transient_warning(line));
             let fits = match &step.output {
-                Some(expected) => shape::fits(expected, &found),
+                Some(expected) => pattern::matches(expected, &found),
                 None => code == "0",
             };
             if fits {
                 return Ok(());
             }
-            if !is_question || self.is_wrong || start.elapsed() > PATIENCE {
-                self.is_wrong = true;
+            if !is_read_only || self.has_failed || start.elapsed() > TIMEOUT {
+                self.has_failed = true;
                 return Err(format!("{}\n(exit code {code})", found.join("\n")));
             }
             thread::sleep(Duration::from_millis(200));
@@ -114,7 +114,7 @@ impl Sandbox {
     fn translate(&self, host: &str, text: &str) -> String {
         let text = with_root(&self.folder.path().join(host).display().to_string(), text);
         let text = self.translate_ports(name(host), &text);
-        // Nobody outside is to reach a test.
+        // Test servers listen on loopback only.
         let port = self.ports[&(name(host), 2181)];
         let line = format!("clientPort={port}");
         text.replace(&line, &format!("{line}\nclientPortAddress=127.0.0.1"))
@@ -145,7 +145,7 @@ impl Sandbox {
     }
 }
 
-fn is_passing_remark(line: &str) -> bool {
+fn is_transient_warning(line: &str) -> bool {
     line.contains("If that lasts") || line.contains("have not formed a quorum")
 }
 
@@ -204,7 +204,7 @@ fn install(root: &Path) {
 }
 
 impl Drop for Sandbox {
-    /// Ends what was started here: the processes that name our folder.
+    /// Kills the processes that were started here, recognized by the sandbox path.
     fn drop(&mut self) {
         self.shells.clear();
         let folder = self.folder.path().as_os_str().as_encoded_bytes().to_vec();
@@ -258,13 +258,13 @@ impl Shell {
         Shell { process, input, lines }
     }
 
-    /// The exit code and what was printed, without what every script says first.
+    /// The exit code and what was printed, without the two lines that every script prints first.
     fn run(&mut self, command: &str) -> (String, Vec<String>) {
         writeln!(self.input, "{{\n{command}\n}} < /dev/null\nprintf '\\n{END}%s\\n' $?")
             .expect("bash reads");
         let mut found = Vec::new();
         loop {
-            let line = match self.lines.recv_timeout(2 * PATIENCE) {
+            let line = match self.lines.recv_timeout(2 * TIMEOUT) {
                 Ok(line) => line,
                 Err(RecvTimeoutError::Timeout) => panic!("no end of {command}: {found:?}"),
                 Err(RecvTimeoutError::Disconnected) => {

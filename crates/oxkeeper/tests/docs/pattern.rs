@@ -1,21 +1,21 @@
-//! Whether an output looks as a page says.
+//! Matches a command's output against the output that a page shows.
 
 /// `...` in a line stands for anything, and a line of it for any lines.
-pub fn fits(expected: &[String], found: &[String]) -> bool {
+pub fn matches(expected: &[String], found: &[String]) -> bool {
     match expected.split_first() {
         None => found.iter().all(|line| line.trim().is_empty()),
         Some((line, rest)) if line.trim() == "..." => {
-            (0..=found.len()).any(|skipped| fits(rest, &found[skipped..]))
+            (0..=found.len()).any(|skipped| matches(rest, &found[skipped..]))
         }
         Some((line, rest)) => match found.split_first() {
-            Some((first, others)) => line_fits(line, first) && fits(rest, others),
-            None => line.trim().is_empty() && fits(rest, found),
+            Some((first, others)) => line_matches(line, first) && matches(rest, others),
+            None => line.trim().is_empty() && matches(rest, found),
         },
     }
 }
 
-fn line_fits(expected: &str, found: &str) -> bool {
-    // The revision of the build is no number.
+fn line_matches(expected: &str, found: &str) -> bool {
+    // The revision of the build is not a number.
     let expected = without_numbers(&expected.replace("REV", "..."));
     let found = without_numbers(found);
     let parts: Vec<&str> = expected.split("...").collect();
@@ -62,10 +62,10 @@ fn without_numbers(line: &str) -> String {
 #[test]
 fn dots_stand_for_anything_and_numbers_for_numbers() {
     let lines = |text: &str| -> Vec<String> { text.lines().map(str::to_owned).collect() };
-    let fits = |expected, found| fits(&lines(expected), &lines(found));
-    assert!(fits("pid 12 at 0x1f\n...\nend", "pid 7 at 0x2\na\nb\nend\n"));
-    assert!(fits("... INFO ... port 1", "2026-01-01 INFO [x] - port 2181"));
-    assert!(!fits("Mode: leader", "Mode: follower"));
-    assert!(!fits("a", "a\nb"));
-    assert!(!fits("a\nb", "a"));
+    let matches = |expected, found| matches(&lines(expected), &lines(found));
+    assert!(matches("pid 12 at 0x1f\n...\nend", "pid 7 at 0x2\na\nb\nend\n"));
+    assert!(matches("... INFO ... port 1", "2026-01-01 INFO [x] - port 2181"));
+    assert!(!matches("Mode: leader", "Mode: follower"));
+    assert!(!matches("a", "a\nb"));
+    assert!(!matches("a\nb", "a"));
 }
