@@ -5,7 +5,8 @@ use sasl::{
     Answer, DigestServer, Error, GssapiAnswer, GssapiServer, KerberosLogin, Service, Users,
 };
 
-use super::{KeytabError, KeytabFile, login_random, now};
+use crate::krb5::{KeytabError, KeytabFile, now};
+use crate::random::login_random;
 
 /// How a service lets others in.
 #[derive(Debug, Clone)]

@@ -1,12 +1,9 @@
-use std::sync::Arc;
-
-use sasl::{ClientSide, Credentials, DigestClient, GssapiClient, Service};
+use sasl::{ClientSide, Credentials, DigestClient, Service};
 use thiserror::Error;
 
-use super::{TicketError, Tickets, canonical_host, login_random, now};
-
-/// What stands for the host name in the name of a service.
-const HOST: &str = "_HOST";
+#[cfg(feature = "kerberos")]
+use crate::krb5::{TicketError, Tickets, canonical_host, now};
+use crate::random::login_random;
 
 /// Who this process is for others.
 #[derive(Debug, Clone)]
@@ -14,9 +11,10 @@ pub enum Identity {
     /// Somebody with a password (DIGEST-MD5).
     Password(Credentials),
     /// Somebody whom Kerberos knows (GSSAPI).
+    #[cfg(feature = "kerberos")]
     Kerberos {
         /// Gets the tickets.
-        tickets: Arc<Tickets>,
+        tickets: std::sync::Arc<Tickets>,
         /// The name of the services to log in at, `name/host`; `_HOST` stands for the host's name.
         service: String,
         /// Whether that is the name that the host's address goes by, whatever it was called here.
@@ -29,6 +27,7 @@ pub enum Identity {
 pub enum IdentityError {
     /// There is no ticket.
     #[error("no ticket: {0}")]
+    #[cfg(feature = "kerberos")]
     Ticket(#[from] TicketError),
     /// The first message cannot be made.
     #[error("{0}")]
@@ -40,24 +39,25 @@ impl Identity {
     ///
     /// # Errors
     /// [`IdentityError`]
+    #[cfg_attr(not(feature = "kerberos"), expect(unused_variables, reason = "`host`"))]
     pub fn begin(&self, kind: Service, host: &str) -> Result<ClientSide, IdentityError> {
-        let (tickets, service, is_canonical) = match self {
+        match self {
             Identity::Password(credentials) => {
                 let client = DigestClient::new(kind, credentials.clone(), login_random()?);
-                return Ok(ClientSide::Digest(client));
+                Ok(ClientSide::Digest(client))
             }
+            #[cfg(feature = "kerberos")]
             Identity::Kerberos { tickets, service, is_canonical } => {
-                (tickets, service, is_canonical)
+                let host = if *is_canonical { canonical_host(host) } else { host.to_owned() };
+                let ticket = tickets.ticket_for(&service.replace("_HOST", &host.to_lowercase()))?;
+                Ok(ClientSide::Gssapi(sasl::GssapiClient::new(&ticket, now(), &login_random()?)?))
             }
-        };
-        let host = if *is_canonical { canonical_host(host) } else { host.to_owned() };
-        let ticket = tickets.ticket_for(&service.replace(HOST, &host.to_lowercase()))?;
-        let client = GssapiClient::new(&ticket, now(), &login_random()?)?;
-        Ok(ClientSide::Gssapi(client))
+        }
     }
 
     /// Hears that a server did not let it in.
     pub fn was_refused(&self) {
+        #[cfg(feature = "kerberos")]
         if let Identity::Kerberos { tickets, .. } = self {
             tickets.forget();
         }

@@ -6,26 +6,16 @@
 //! | [`Gate`] | how a service lets others in |
 //! | [`Identity`] | who this process is for others |
 
-mod canonical;
+#[cfg(feature = "kerberos")]
 mod gate;
 mod identity;
-mod kdc_link;
-mod keytab_file;
+#[cfg(feature = "kerberos")]
+mod krb5;
 mod random;
-mod tickets;
 
-use std::time::{SystemTime, UNIX_EPOCH};
-
-use kerberos::Moment;
-
-pub use canonical::canonical_host;
+#[cfg(feature = "kerberos")]
 pub use gate::{Gate, GateError, Said, Visit, Who};
 pub use identity::{Identity, IdentityError};
-pub use keytab_file::{KeytabError, KeytabFile};
+#[cfg(feature = "kerberos")]
+pub use krb5::{Centres, KeytabError, KeytabFile, TicketError, Tickets, canonical_host};
 pub use random::login_random;
-pub use tickets::{Centres, TicketError, Tickets};
-
-fn now() -> Moment {
-    // A clock before 1970 is no clock; nobody is let in with it.
-    Moment(SystemTime::now().duration_since(UNIX_EPOCH).unwrap_or_default())
-}

@@ -7,7 +7,6 @@
 
 mod address;
 mod frame;
-mod handshake_log;
 mod ip_preference;
 mod listen;
 mod log_rate_limiter;
@@ -16,12 +15,12 @@ mod outbound;
 mod own_name;
 mod port_owner;
 mod resolver;
-mod tls_io;
+#[cfg(feature = "tls")]
+mod tls;
 mod word_client;
 
 pub use address::java_address;
 pub use frame::{BadLength, FrameHead, next_frame};
-pub use handshake_log::{handshake_failure, log_refused_handshake};
 pub use ip_preference::IpPreference;
 pub use listen::{ListenError, Listener, listen, reset_on_close, set_client_options};
 pub use log_rate_limiter::LogRateLimiter;
@@ -30,5 +29,9 @@ pub use outbound::{Flushed, Outbound};
 pub use own_name::wait_for_own_name;
 pub use port_owner::port_owner;
 pub use resolver::{Resolved, ask_system, refresh_host, resolve};
-pub use tls_io::{Opened, RECORD_MAX_BYTES, decrypt_tls, flush_tls};
-pub use word_client::{WordError, ask_word, ask_word_tls};
+#[cfg(feature = "tls")]
+pub use tls::{
+    Decrypted, RECORD_MAX_BYTES, ask_word_tls, decrypt_tls, flush_tls, handshake_failure,
+    log_refused_handshake,
+};
+pub use word_client::{WordError, ask_word};

@@ -1,10 +1,7 @@
 use std::io::{self, ErrorKind, Read, Write};
 use std::net::{Shutdown, TcpStream, ToSocketAddrs};
-use std::sync::Arc;
 use std::time::Duration;
 
-use rustls::pki_types::ServerName;
-use rustls::{ClientConfig, ClientConnection, StreamOwned};
 use thiserror::Error;
 
 /// Why a four-letter word got no answer.
@@ -30,43 +27,8 @@ pub fn ask_word(
     ask(host, port, word, patience).map_err(|source| no_answer(host, port, word, source))
 }
 
-/// The same at a port that speaks TLS.
-///
-/// # Errors
-/// As [`ask_word`], and when the two do not trust each other.
-pub fn ask_word_tls(
-    host: &str,
-    port: u16,
-    word: &str,
-    patience: Duration,
-    tls: Arc<ClientConfig>,
-) -> Result<String, WordError> {
-    ask_sealed(host, port, word, patience, tls)
-        .map_err(|source| no_answer(host, port, word, source))
-}
-
-fn no_answer(host: &str, port: u16, word: &str, source: io::Error) -> WordError {
+pub(crate) fn no_answer(host: &str, port: u16, word: &str, source: io::Error) -> WordError {
     WordError { word: word.to_owned(), host: host.to_owned(), port, source }
-}
-
-fn ask_sealed(
-    host: &str,
-    port: u16,
-    word: &str,
-    patience: Duration,
-    tls: Arc<ClientConfig>,
-) -> io::Result<String> {
-    let name = ServerName::try_from(host.to_owned()).map_err(io::Error::other)?;
-    let session = ClientConnection::new(tls, name).map_err(io::Error::other)?;
-    let mut stream = StreamOwned::new(session, connect(host, port, patience)?);
-    stream.write_all(word.as_bytes())?;
-    let mut answer = Vec::new();
-    match stream.read_to_end(&mut answer) {
-        // Some servers hang up without a word of TLS.
-        Err(error) if error.kind() == ErrorKind::UnexpectedEof && !answer.is_empty() => {}
-        read => drop(read?),
-    }
-    Ok(String::from_utf8_lossy(&answer).into_owned())
 }
 
 fn ask(host: &str, port: u16, word: &str, patience: Duration) -> io::Result<String> {
@@ -83,7 +45,7 @@ fn ask(host: &str, port: u16, word: &str, patience: Duration) -> io::Result<Stri
     Ok(String::from_utf8_lossy(&answer).into_owned())
 }
 
-fn connect(host: &str, port: u16, patience: Duration) -> io::Result<TcpStream> {
+pub(crate) fn connect(host: &str, port: u16, patience: Duration) -> io::Result<TcpStream> {
     let mut last = io::Error::from(ErrorKind::NotFound);
     for address in (host, port).to_socket_addrs()? {
         match TcpStream::connect_timeout(&address, patience) {

@@ -9,7 +9,7 @@ use tokio::sync::{oneshot, watch};
 
 use crate::connect_string::ConnectString;
 use crate::driver::{Command, Status};
-use crate::machine::{Answer, Call, Input, OnReply, WatcherId};
+use crate::machine::{Call, Input, OnReply, Reply, WatcherId};
 use crate::path::Chroot;
 use crate::pending::body;
 use crate::{Error, Options, Pending, Server, State, Watcher};
@@ -27,14 +27,14 @@ pub struct Client {
     next_watcher: Arc<AtomicU64>,
 }
 
-/// What it takes to go on with a session elsewhere: see [`Options::resume`].
+/// What another client needs to resume a session; see [`Options::resume`].
 #[derive(Debug, Clone, Default, PartialEq, Eq)]
 pub struct Session {
-    /// Its number, 0 before there is one.
+    /// The session id; 0 until the session is established.
     pub id: SessionId,
-    /// Its password.
+    /// The session password.
     pub password: [u8; 16],
-    /// How long the servers keep it without a word from its client.
+    /// The negotiated session timeout.
     pub timeout: Duration,
 }
 
@@ -56,30 +56,30 @@ impl Client {
         Client { commands, status, servers, chroot, next_watcher: Arc::default() }
     }
 
-    /// The servers it may connect to, as they were named.
+    /// The servers of the connect string.
     pub fn servers(&self) -> &[Server] {
         &self.servers
     }
 
-    /// How the client stands with its session.
+    /// The current connection state.
     pub fn state(&self) -> State {
         self.status.borrow().state
     }
 
-    /// The session.
+    /// The current session.
     pub fn session(&self) -> Session {
         self.status.borrow().session.clone()
     }
 
-    /// Why the last attempt to connect failed, if it did.
+    /// Why the last connection or connection attempt failed; `None` while connected.
     pub fn trouble(&self) -> Option<String> {
-        self.status.borrow().trouble.clone()
+        self.status.borrow().last_error.clone()
     }
 
-    /// Waits until there is a connection.
+    /// Waits until the client is connected.
     ///
     /// # Errors
-    /// SESSIONEXPIRED or AUTHFAILED when there will never be one.
+    /// SESSIONEXPIRED or AUTHFAILED if it never will be.
     pub async fn connected(&self) -> Result<(), Error> {
         let mut status = self.status.clone();
         let settled = |status: &Status| status.state.is_connected() || !status.state.is_alive();
@@ -94,32 +94,32 @@ impl Client {
         }
     }
 
-    /// A new listener; see [`Watcher`].
+    /// Creates a [`Watcher`].
     pub fn watcher(&self) -> Watcher {
         let id = WatcherId(self.next_watcher.fetch_add(1, Ordering::Relaxed));
         let (sender, events) = unbounded_channel();
-        // A client that has ended drops the sender, and the watcher hears the end.
+        // A closed client drops the sender, which ends the watcher's stream.
         let _ = self.commands.send(Command::Listen(id, sender));
         Watcher { id, events, commands: self.commands.downgrade() }
     }
 
-    /// Shows the servers who the caller is, now and after every reconnect. An empty proof is sent
-    /// as null, for schemes that need none.
+    /// Authenticates with `scheme`, now and after every reconnect. An empty `auth` is sent as null,
+    /// for schemes that need none.
     ///
-    /// A refusal, AUTHFAILED, is the end of this client.
+    /// If the server rejects it, the client ends in [`State::AuthFailed`].
     pub fn add_auth(&self, scheme: &str, auth: &[u8]) -> Pending<()> {
-        let (token, answer) = oneshot::channel();
+        let (token, reply) = oneshot::channel();
         let (scheme, auth) = (scheme.to_owned(), auth.to_owned());
-        self.tell(Input::Authenticate { scheme, auth, token });
-        Pending::new(answer, None, body(|_| Ok(())))
+        self.send(Input::Authenticate { scheme, auth, token });
+        Pending::new(reply, None, body(|_| Ok(())))
     }
 
-    /// Ends the session: its ephemerals are gone, and so are its watches. Requests made before
-    /// are answered before. Without a connection the session is left to its timeout.
+    /// Closes the session, which deletes its ephemerals and watches. Earlier requests complete
+    /// first. While disconnected, the session is left to expire.
     pub fn close(&self) -> Pending<()> {
-        let (token, answer) = oneshot::channel();
-        self.tell(Input::Close(token));
-        Pending::new(answer, None, body(|_| Ok(())))
+        let (token, reply) = oneshot::channel();
+        self.send(Input::Close(token));
+        Pending::new(reply, None, body(|_| Ok(())))
     }
 
     pub(crate) fn chroot(&self) -> &Chroot {
@@ -135,13 +135,13 @@ impl Client {
     ) -> Pending<T> {
         let mut body = Vec::new();
         request.encode(&mut body);
-        let (token, answer) = oneshot::channel();
-        self.tell(Input::Call(Call { op: request.op(), body, on_reply, token }));
-        Pending::new(answer, path, read)
+        let (token, reply) = oneshot::channel();
+        self.send(Input::Call(Call { op: request.op(), body, on_reply, token }));
+        Pending::new(reply, path, read)
     }
 
-    /// A request that sets no watch and fails with any code.
-    pub(crate) fn ask<T>(
+    /// Submits a request that sets no watch and treats every error code as a failure.
+    pub(crate) fn request<T>(
         &self,
         request: &Request<'_>,
         path: Option<&str>,
@@ -150,9 +150,9 @@ impl Client {
         self.call(request, path, OnReply::Nothing, body(read))
     }
 
-    fn tell(&self, input: Input<'static, oneshot::Sender<Answer>>) {
-        // The driver ends only after the last client, or with the runtime; then the sender of the
-        // answer is dropped with the command, and the caller hears that.
+    fn send(&self, input: Input<'static, oneshot::Sender<Reply>>) {
+        // The driver stops only after the last handle, or with the runtime. The reply sender is
+        // then dropped with the command, which fails the caller's future.
         let _ = self.commands.send(Command::Machine(input));
     }
 }

@@ -3,13 +3,13 @@ use std::fmt;
 use crate::Error;
 use crate::path::{self, Chroot};
 
-/// What clients connect to when no port is given.
+/// The port for a server without one.
 const DEFAULT_PORT: u16 = 2181;
 
-/// A server as it was named; its addresses are looked up at every attempt.
+/// A server of the connect string. Its name is resolved at every connection attempt.
 #[derive(Debug, Clone, PartialEq, Eq, Hash)]
 pub struct Server {
-    /// Name or address, without brackets.
+    /// Host name or IP address, without brackets.
     pub host: String,
     /// The client port.
     pub port: u16,
@@ -24,7 +24,7 @@ impl fmt::Display for Server {
     }
 }
 
-/// `host:port,host:port/chroot`, taken apart.
+/// A parsed `host:port,host:port/chroot`.
 #[derive(Debug, Clone)]
 pub(crate) struct ConnectString {
     pub servers: Vec<Server>,
@@ -56,7 +56,9 @@ fn server(text: &str) -> Result<Server, Error> {
     let port = match port {
         "" => DEFAULT_PORT,
         port => port.parse().map_err(|_| {
-            Error::bad_argument(format!("'{port}' in '{text}' is no port; ports are 1 to 65535"))
+            Error::bad_argument(format!(
+                "'{port}' in '{text}' is not a port; use a number from 1 to 65535"
+            ))
         })?,
     };
     Ok(Server { host: host.to_owned(), port })
@@ -72,7 +74,7 @@ mod tests {
     }
 
     #[test]
-    fn servers_and_chroot_are_taken_apart() {
+    fn servers_and_chroot_are_parsed() {
         assert_eq!(servers("a"), "a:2181 ");
         assert_eq!(servers("a:1, b:2,c:"), "a:1 b:2 c:2181 ");
         assert_eq!(servers("[::1]:5,[::2]"), "[::1]:5 [::2]:2181 ");
@@ -82,9 +84,9 @@ mod tests {
     }
 
     #[test]
-    fn what_makes_no_sense_is_named() {
+    fn invalid_connect_strings_are_explained() {
         let error = |text: &str| ConnectString::parse(text).unwrap_err().to_string();
-        assert!(error("a:b").contains("'b' in 'a:b' is no port"), "{}", error("a:b"));
+        assert!(error("a:b").contains("'b' in 'a:b' is not a port"), "{}", error("a:b"));
         assert!(error("/x").contains("names no server"));
         assert!(error("a/x/").contains("must not end with /"));
     }

@@ -2,9 +2,9 @@ use std::fmt;
 
 use proto::ErrorCode;
 
-/// Why an operation failed: a code of ZooKeeper, the node it was about, and what else is known.
+/// Why an operation failed: a ZooKeeper error code, with the path and details where known.
 ///
-/// CONNECTIONLOSS means that nobody knows whether the operation took place.
+/// After CONNECTIONLOSS it is unknown whether the operation took effect.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct Error {
     code: ErrorCode,
@@ -13,49 +13,52 @@ pub struct Error {
 }
 
 impl Error {
-    /// An error of this kind.
+    /// An error with this code.
     pub fn new(code: ErrorCode) -> Self {
         Error { code, path: None, detail: None }
     }
 
-    /// The same about a node.
+    /// Sets the path.
     #[must_use]
     pub fn at(mut self, path: &str) -> Self {
         self.path = Some(path.into());
         self
     }
 
-    /// The same with an explanation.
+    /// Sets the detail message.
     #[must_use]
     pub fn because(mut self, detail: impl Into<Box<str>>) -> Self {
         self.detail = Some(detail.into());
         self
     }
 
-    /// The code, the server's or one that clients make, such as CONNECTIONLOSS.
+    /// The error code, from the server or from the client (such as CONNECTIONLOSS).
     pub fn code(&self) -> ErrorCode {
         self.code
     }
 
-    /// The node it was about, as the caller named it.
+    /// The path, as the caller gave it.
     pub fn path(&self) -> Option<&str> {
         self.path.as_deref()
     }
 
-    /// What is known beyond the code.
+    /// The detail message.
     pub fn detail(&self) -> Option<&str> {
         self.detail.as_deref()
     }
 
-    /// What the caller gave makes no sense; nothing was sent.
+    /// An invalid argument; nothing was sent.
     pub(crate) fn bad_argument(detail: impl Into<Box<str>>) -> Self {
         Error::new(ErrorCode::BadArguments).because(detail)
     }
 
-    /// The error of a number from a reply.
+    /// The error for the code in a reply header.
     pub(crate) fn from_code(code: i32) -> Self {
         ErrorCode::from_code(code).map_or_else(
-            || Error::new(ErrorCode::ApiError).because(format!("the server answered {code}")),
+            || {
+                Error::new(ErrorCode::ApiError)
+                    .because(format!("unknown error code {code} from the server"))
+            },
             Error::new,
         )
     }
@@ -79,6 +82,6 @@ impl std::error::Error for Error {}
 impl From<jute::Error> for Error {
     fn from(error: jute::Error) -> Self {
         Error::new(ErrorCode::MarshallingError)
-            .because(format!("the server's reply cannot be read: {error}"))
+            .because(format!("malformed reply from the server: {error}"))
     }
 }

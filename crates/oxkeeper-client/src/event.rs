@@ -1,56 +1,56 @@
 use proto::{EventKind, Zxid};
 
-/// How a client stands with its session.
+/// The state of a client's connection and session.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Hash)]
 pub enum State {
-    /// It looks for a server; the session lives on for its timeout.
+    /// Connecting or reconnecting. The session stays valid until its timeout.
     Connecting,
-    /// It can read and write.
+    /// Connected to a server that serves reads and writes.
     Connected,
-    /// Its server has lost the quorum and answers reads only; the client looks for a better one.
+    /// Connected to a read-only server without a quorum. The client looks for a read-write server.
     ConnectedReadOnly,
-    /// The session is over and its ephemerals are gone. Only a new client helps.
+    /// The session has expired and its ephemerals are deleted. Create a new client.
     Expired,
-    /// A server refused the credentials. Only a new client helps.
+    /// A server rejected the credentials. Create a new client.
     AuthFailed,
     /// The client was closed.
     Closed,
 }
 
 impl State {
-    /// Whether the client still has, or tries to have, a session.
+    /// Whether the client has a session or is trying to get one.
     pub fn is_alive(self) -> bool {
         matches!(self, State::Connecting | State::Connected | State::ConnectedReadOnly)
     }
 
-    /// Whether there is a server to talk to.
+    /// Whether the client is connected to a server.
     pub fn is_connected(self) -> bool {
         matches!(self, State::Connected | State::ConnectedReadOnly)
     }
 }
 
-/// What a [`crate::Watcher`] is told.
+/// An event delivered to a [`crate::Watcher`].
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub enum Event {
     /// The client's state changed.
     State(State),
-    /// A server took the client's name and password; see [`Options::login`](crate::Options::login).
+    /// SASL authentication succeeded on the current connection.
     LoggedIn,
-    /// Something happened to a watched node.
+    /// A watched node changed.
     Node {
-        /// What.
+        /// The kind of change.
         kind: EventKind,
-        /// Where.
+        /// The node's path.
         path: String,
-        /// By which transaction; -1 from servers before 3.9 and for what happened while the client
-        /// was not connected.
+        /// The transaction that made the change; -1 from servers before 3.9 and for changes made
+        /// while the client was disconnected.
         zxid: Zxid,
     },
     /// Watches were removed on request.
     Unwatched {
-        /// Which.
+        /// The kind of the watches.
         kind: Unwatched,
-        /// From where.
+        /// The path that they were set on.
         path: String,
     },
 }
@@ -58,10 +58,10 @@ pub enum Event {
 /// The kind of a removed watch.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
 pub enum Unwatched {
-    /// Set by a read of data or by exists.
+    /// Set by `get` or `exists`.
     Data,
-    /// Set by a read of children.
+    /// Set by `children`.
     Children,
-    /// Set to stay.
+    /// Set by `add_watch`.
     Persistent,
 }

@@ -1,10 +1,10 @@
 //! A client for Apache ZooKeeper, Oxkeeper and every server that speaks their protocol.
 //!
 //! ```no_run
-//! use client::{Client, CreateMode, ErrorCode};
+//! use oxkeeper_client::{Client, CreateMode, ErrorCode};
 //!
 //! # #[tokio::main(flavor = "current_thread")]
-//! # async fn main() -> Result<(), client::Error> {
+//! # async fn main() -> Result<(), oxkeeper_client::Error> {
 //! let client = Client::connect("zk1:2181,zk2:2181,zk3:2181/app").await?;
 //!
 //! client.create("/greeting", "hello").await?;
@@ -27,14 +27,25 @@
 //! # }
 //! ```
 //!
-//! A client keeps one session. When its server goes away it finds another, shows its credentials
-//! and sets its watches again; what was on its way then fails with CONNECTIONLOSS, and only the
-//! caller can know whether to repeat it. Every request is queued when its method is called, and
-//! awaiting it is a matter of the answer only: see [`Pending`].
+//! A client keeps one session. When its server fails, it fails over to another, authenticates again
+//! and restores its watches. Requests in flight then fail with CONNECTIONLOSS, and only the caller
+//! can know whether to retry them. A request is queued when its method is called, not when it is
+//! awaited: see [`Pending`].
 //!
-//! Everything that decides is in `machine`, which knows no socket and no clock; `driver` gives it
-//! both, as a task of tokio. Recipes (locks, elections, queues) will be modules beside them, made
-//! of nothing but [`Client`].
+//! # Features
+//!
+//! All are on by default. Only `tls` needs a C compiler, and `kerberos` does on Windows.
+//!
+//! | feature | adds |
+//! | --- | --- |
+//! | `tls` | `Options::tls`, with rustls and AWS-LC |
+//! | `sasl` | `Options::login` with a user name and password (DIGEST-MD5) |
+//! | `kerberos` | `Identity::Kerberos` and `Tickets` (GSSAPI); implies `sasl` |
+//!
+//! # Layout
+//!
+//! The protocol logic is in `machine`, a state machine without sockets or a clock. `driver` runs it
+//! as a tokio task.
 
 mod client;
 mod connect_string;
@@ -48,11 +59,15 @@ mod operations;
 mod options;
 pub mod path;
 mod pending;
+mod security;
 mod watcher;
 
 pub use client::{Client, Session};
 pub use connect_string::Server;
-pub use credentials::{Identity, Tickets};
+#[cfg(feature = "sasl")]
+pub use credentials::Identity;
+#[cfg(feature = "kerberos")]
+pub use credentials::Tickets;
 pub use error::Error;
 pub use event::{Event, State, Unwatched};
 pub use multi::{Op, OpResult, ReadOp, ReadResult};
@@ -64,5 +79,8 @@ pub use proto::{
     Acl, AclList, AddWatchMode, CreateMode, Data, ErrorCode, EventKind, Id, Reconfig, SessionId,
     Stat, WatcherKind, Zxid, perms,
 };
-pub use sasl::{Credentials, KerberosLogin};
+#[cfg(feature = "sasl")]
+pub use sasl::Credentials;
+#[cfg(feature = "kerberos")]
+pub use sasl::KerberosLogin;
 pub use watcher::Watcher;

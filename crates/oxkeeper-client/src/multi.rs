@@ -21,27 +21,27 @@ pub enum Op<'a> {
         data: &'a [u8],
         version: Option<i32>,
     },
-    /// Fails the transaction when the node is not there in this version.
+    /// Fails the transaction unless the node exists with this version.
     Check {
         path: &'a str,
         version: Option<i32>,
     },
 }
 
-/// What came of an [`Op`].
+/// The result of an [`Op`].
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub enum OpResult {
     /// The path of the new node.
     Created(String),
-    /// It is gone.
+    /// The node was deleted.
     Deleted,
     /// The node's stat afterwards.
     Set(Stat),
-    /// It is as expected.
+    /// The check passed.
     Checked,
 }
 
-/// One question of [`Client::multi_read`].
+/// One read of [`Client::multi_read`].
 #[derive(Debug, Clone, Copy)]
 pub enum ReadOp<'a> {
     /// Data and stat of this node.
@@ -50,7 +50,7 @@ pub enum ReadOp<'a> {
     Children(&'a str),
 }
 
-/// The answer to a [`ReadOp`].
+/// The result of a [`ReadOp`].
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub enum ReadResult {
     /// Data and stat.
@@ -60,13 +60,14 @@ pub enum ReadResult {
 }
 
 impl Client {
-    /// Makes all these changes or none.
+    /// Applies all operations atomically, or none.
     ///
     /// When one of them fails, the error has its code and path.
     ///
     /// ```no_run
-    /// # async fn example(client: client::Client) -> Result<(), client::Error> {
-    /// use client::Op;
+    /// # use oxkeeper_client::{Client, Error};
+    /// # async fn example(client: Client) -> Result<(), Error> {
+    /// use oxkeeper_client::Op;
     ///
     /// client.multi(&[
     ///     Op::Check { path: "/leader", version: Some(3) },
@@ -79,37 +80,37 @@ impl Client {
     pub fn multi(&self, ops: &[Op<'_>]) -> Pending<Vec<OpResult>> {
         let parts = match ops.iter().map(|op| op.request(self.chroot())).collect() {
             Ok(parts) => parts,
-            Err(error) => return Pending::refused(error),
+            Err(error) => return Pending::rejected(error),
         };
         let paths: Vec<String> = ops.iter().map(|op| op.path().to_owned()).collect();
         let chroot = self.chroot().clone();
-        self.ask(&Request::Multi(MultiRequest { parts }), None, move |r| {
+        self.request(&Request::Multi(MultiRequest { parts }), None, move |r| {
             let mut results = Vec::new();
             for (at, result) in
                 parts_of(r, |part, r| change_result(part, r, &chroot))?.into_iter().enumerate()
             {
                 match result {
                     Ok(result) => results.push(result),
-                    // Of a transaction that failed, these are the parts that did not.
+                    // In a failed transaction, the other operations report OK as their error.
                     Err(error) if error.code() == ErrorCode::Ok => {}
-                    Err(error) => return Err(about(error, paths.get(at))),
+                    Err(error) => return Err(with_path(error, paths.get(at))),
                 }
             }
             Ok(results)
         })
     }
 
-    /// Reads many nodes at one moment. Each answer may be an error of its own.
+    /// Reads several nodes from one consistent state. Each read can fail by itself.
     pub fn multi_read(&self, ops: &[ReadOp<'_>]) -> Pending<Vec<Result<ReadResult, Error>>> {
         let parts = match ops.iter().map(|op| op.request(self.chroot())).collect() {
             Ok(parts) => parts,
-            Err(error) => return Pending::refused(error),
+            Err(error) => return Pending::rejected(error),
         };
         let paths: Vec<String> = ops.iter().map(|op| op.path().to_owned()).collect();
-        self.ask(&Request::MultiRead(MultiRequest { parts }), None, move |r| {
+        self.request(&Request::MultiRead(MultiRequest { parts }), None, move |r| {
             let results = parts_of(r, read_result)?.into_iter().enumerate();
             let named = |(at, result): (usize, Result<_, _>)| {
-                result.map_err(|error| about(error, paths.get(at)))
+                result.map_err(|error| with_path(error, paths.get(at)))
             };
             Ok(results.map(named).collect())
         })
@@ -161,14 +162,14 @@ impl<'a> ReadOp<'a> {
     }
 }
 
-fn about(error: Error, path: Option<&String>) -> Error {
+fn with_path(error: Error, path: Option<&String>) -> Error {
     match path {
         Some(path) => error.at(path),
         None => error,
     }
 }
 
-/// Reads the answers of a multi. The outer error is about the bytes, the inner ones are results.
+/// Decodes the results of a multi. The outer error is a decoding error.
 fn parts_of<T>(
     r: &mut Reader<'_>,
     mut read: impl FnMut(MultiHeader, &mut Reader<'_>) -> Result<T, Error>,
@@ -224,5 +225,5 @@ fn read_result(header: MultiHeader, r: &mut Reader<'_>) -> Result<ReadResult, Er
 
 fn unknown(header: MultiHeader) -> Error {
     Error::new(ErrorCode::MarshallingError)
-        .because(format!("the answer has a part of the unknown kind {}", header.op))
+        .because(format!("the multi reply has a result with the unknown opcode {}", header.op))
 }

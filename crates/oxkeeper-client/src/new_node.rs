@@ -5,14 +5,15 @@ use proto::{AclList, CreateMode, CreateRequest, OpCode, TTL_MAX_MS};
 use crate::path::{self, Chroot};
 use crate::{Error, ErrorCode};
 
-/// What a node to be created is like.
+/// The data, mode, ACL and TTL of a node to create.
 ///
-/// Data alone makes a persistent node that everybody may use, a mode alone one without data.
+/// Data alone converts to a persistent node with an open ACL, a mode alone to a node without data.
 ///
 /// ```no_run
-/// # async fn example(client: client::Client) -> Result<(), client::Error> {
+/// # use oxkeeper_client::{Client, Error};
+/// # async fn example(client: Client) -> Result<(), Error> {
 /// use std::time::Duration;
-/// use client::{AclList, CreateMode, NewNode};
+/// use oxkeeper_client::{AclList, CreateMode, NewNode};
 ///
 /// client.create("/plain", "data").await?;
 /// client.create("/lock-", CreateMode::EphemeralSequential).await?;
@@ -30,36 +31,36 @@ pub struct NewNode<'a> {
 }
 
 impl<'a> NewNode<'a> {
-    /// With this data; without, it is null, which is not the same as empty.
+    /// Sets the data. The default is null, which differs from empty.
     #[must_use]
     pub fn data(mut self, data: &'a [u8]) -> Self {
         self.data = Some(data);
         self
     }
 
-    /// Of this kind; persistent when nothing is said.
+    /// Sets the mode. The default is persistent.
     #[must_use]
     pub fn mode(mut self, mode: CreateMode) -> Self {
         self.mode = mode;
         self
     }
 
-    /// With this ACL; open to everybody when nothing is said.
+    /// Sets the ACL. The default is `world:anyone` with all permissions.
     #[must_use]
     pub fn acl(mut self, acl: AclList) -> Self {
         self.acl = acl;
         self
     }
 
-    /// Deleted by the servers when it had no children and no change for so long. Only for
-    /// persistent nodes, and only where the servers have extended types enabled.
+    /// Sets a TTL: the servers delete the node once it is childless and unchanged for this long.
+    /// Only for persistent nodes, and only with `extendedTypesEnabled` on the servers.
     #[must_use]
     pub fn ttl(mut self, ttl: Duration) -> Self {
         self.ttl = Some(ttl);
         self
     }
 
-    /// `with_stat`: as create2, where the mode leaves a choice.
+    /// `with_stat` selects create2 unless the mode needs its own opcode.
     pub(crate) fn request(
         &self,
         path: &str,

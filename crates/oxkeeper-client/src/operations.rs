@@ -9,18 +9,18 @@ use crate::machine::{OnReply, Watched, WatcherId};
 use crate::pending::body;
 use crate::{Client, Error, NewNode, Pending, Watcher};
 
-/// Reads that also set a watch, and watches that stay; see [`Client::watching`].
+/// Reads that also set a watch, and persistent watches; see [`Client::watching`].
 #[derive(Debug, Clone, Copy)]
 pub struct Watching<'a> {
     client: &'a Client,
     watcher: Option<WatcherId>,
 }
 
-/// Versions: `None` is any.
+/// A `version` of `None` matches any version.
 impl Client {
-    /// Creates a node and gives its path, which of a sequential node is news.
+    /// Creates a node and returns its path, which for a sequential node ends in its number.
     ///
-    /// Fails with NONODE without a parent and with NODEEXISTS.
+    /// Fails with NONODE if the parent is missing, and with NODEEXISTS.
     pub fn create<'a>(&self, path: &str, node: impl Into<NewNode<'a>>) -> Pending<String> {
         let chroot = self.chroot().clone();
         self.create_as(path, &node.into(), false, move |r| {
@@ -28,7 +28,7 @@ impl Client {
         })
     }
 
-    /// The same, and gives the stat too. For servers since 3.5.
+    /// Like [`Client::create`], and also returns the stat. Needs a server of 3.5 or later.
     pub fn create2<'a>(&self, path: &str, node: impl Into<NewNode<'a>>) -> Pending<(String, Stat)> {
         let chroot = self.chroot().clone();
         self.create_as(path, &node.into(), true, move |r| {
@@ -45,30 +45,30 @@ impl Client {
         read: impl FnOnce(&mut Reader<'_>) -> Result<T, Error> + Send + 'static,
     ) -> Pending<T> {
         match node.request(path, self.chroot(), with_stat) {
-            Ok(create) => self.ask(&Request::Create(create), Some(path), read),
-            Err(error) => Pending::refused(error),
+            Ok(create) => self.request(&Request::Create(create), Some(path), read),
+            Err(error) => Pending::rejected(error),
         }
     }
 
     /// Deletes a node. Fails with NOTEMPTY while it has children.
     pub fn delete(&self, path: &str, version: Option<i32>) -> Pending<()> {
         let version = version.unwrap_or(-1);
-        self.ask_at(path, |path| Request::Delete { path, version }, |_| Ok(()))
+        self.request_at(path, |path| Request::Delete { path, version }, |_| Ok(()))
     }
 
-    /// Changes a node's data.
+    /// Sets a node's data.
     pub fn set(&self, path: &str, data: &[u8], version: Option<i32>) -> Pending<Stat> {
         self.set_or_null(path, Some(data), version)
     }
 
-    /// Takes a node's data away: null is not the same as empty.
+    /// Sets a node's data to null, which differs from empty.
     pub fn set_null(&self, path: &str, version: Option<i32>) -> Pending<Stat> {
         self.set_or_null(path, None, version)
     }
 
     fn set_or_null(&self, path: &str, data: Option<&[u8]>, version: Option<i32>) -> Pending<Stat> {
         let version = version.unwrap_or(-1);
-        self.ask_at(path, |path| Request::SetData { path, data, version }, stat)
+        self.request_at(path, |path| Request::SetData { path, data, version }, stat)
     }
 
     /// A node's stat, `None` when there is no such node.
@@ -86,12 +86,12 @@ impl Client {
         self.reading().children(path)
     }
 
-    /// The same with the node's stat.
+    /// Like [`Client::children`], and also returns the node's stat.
     pub fn children2(&self, path: &str) -> Pending<(Vec<String>, Stat)> {
         self.reading().children2(path)
     }
 
-    /// The ensemble's configuration, whatever the chroot.
+    /// The ensemble's configuration, regardless of the chroot.
     pub fn config(&self) -> Pending<(Data, Stat)> {
         self.reading().config()
     }
@@ -101,40 +101,40 @@ impl Client {
         let read = |r: &mut Reader<'_>| {
             Ok((AclList::decode(r)?.unwrap_or_else(AclList::empty), Stat::decode(r)?))
         };
-        self.ask_at(path, |path| Request::GetAcl { path }, read)
+        self.request_at(path, |path| Request::GetAcl { path }, read)
     }
 
     /// Changes a node's ACL. The version is that of the ACL, [`Stat::aversion`].
     pub fn set_acl(&self, path: &str, acl: &AclList, version: Option<i32>) -> Pending<Stat> {
         if acl.entries().is_empty() {
-            return Pending::refused(Error::new(ErrorCode::InvalidAcl));
+            return Pending::rejected(Error::new(ErrorCode::InvalidAcl));
         }
         let (acl, version) = (Some(acl.clone()), version.unwrap_or(-1));
-        self.ask_at(path, |path| Request::SetAcl { path, acl, version }, stat)
+        self.request_at(path, |path| Request::SetAcl { path, acl, version }, stat)
     }
 
-    /// Waits until the server of this client knows what the leader knows now.
+    /// Waits until this client's server has caught up with the leader.
     pub fn sync(&self, path: &str) -> Pending<()> {
-        self.ask_at(path, |path| Request::Sync { path }, |_| Ok(()))
+        self.request_at(path, |path| Request::Sync { path }, |_| Ok(()))
     }
 
-    /// How many nodes there are below a node.
+    /// The number of a node's descendants.
     pub fn all_children_number(&self, path: &str) -> Pending<i32> {
-        self.ask_at(path, |path| Request::GetAllChildrenNumber { path }, |r| Ok(r.i32()?))
+        self.request_at(path, |path| Request::GetAllChildrenNumber { path }, |r| Ok(r.i32()?))
     }
 
-    /// The ephemerals of this session whose paths begin with a prefix. Prefix and paths are the
-    /// servers', without a chroot.
+    /// This session's ephemerals under a path prefix. The chroot applies to neither the prefix nor
+    /// the results.
     pub fn ephemerals(&self, prefix: &str) -> Pending<Vec<String>> {
         if let Err(error) = crate::path::check(prefix) {
-            return Pending::refused(error);
+            return Pending::rejected(error);
         }
-        self.ask(&Request::GetEphemerals { prefix: Some(prefix.into()) }, None, strings)
+        self.request(&Request::GetEphemerals { prefix: Some(prefix.into()) }, None, strings)
     }
 
-    /// Who this client is to its server: schemes and identities.
+    /// The identities that the server has authenticated for this connection.
     pub fn who_am_i(&self) -> Pending<Vec<Id>> {
-        self.ask(&Request::WhoAmI, None, |r| {
+        self.request(&Request::WhoAmI, None, |r| {
             let id = |r: &mut Reader<'_>| -> Result<Id, jute::Error> {
                 let (scheme, id) = (r.string()?, r.string()?);
                 Ok(Id { scheme: scheme.map(boxed), id: id.map(boxed) })
@@ -143,47 +143,47 @@ impl Client {
         })
     }
 
-    /// Changes the members of the ensemble and gives the new configuration.
+    /// Changes the ensemble's membership and returns the new configuration.
     pub fn reconfig(&self, change: Reconfig<'_>) -> Pending<(Data, Stat)> {
-        self.ask(&Request::Reconfig(change), None, data_and_stat)
+        self.request(&Request::Reconfig(change), None, data_and_stat)
     }
 
     /// Reads with this view set a watch for the watcher: `client.watching(&watcher).get("/a")`.
     ///
-    /// Such a watch fires once. One of `exists` waits for a node that is not there, too.
-    /// [`Watching::add_watch`] sets one that stays.
+    /// Such a watch fires once. `exists` also sets it on a missing node. [`Watching::add_watch`]
+    /// sets a persistent watch.
     pub fn watching<'a>(&'a self, watcher: &Watcher) -> Watching<'a> {
         Watching { client: self, watcher: Some(watcher.id) }
     }
 
-    /// Removes all watches of this client of one kind, or of any, from a node. Their watchers hear
-    /// of it. `local`: also when there is no server to ask.
+    /// Removes this client's watches of `kind` from a node and notifies their watchers. With
+    /// `local` they are removed even if no server can be reached.
     ///
     /// Fails with NOWATCHER when there is none.
     pub fn remove_watches(&self, path: &str, kind: WatcherKind, local: bool) -> Pending<()> {
         let server_path = match self.chroot().checked(path) {
             Ok(path) => Some(path),
-            Err(error) => return Pending::refused(error),
+            Err(error) => return Pending::rejected(error),
         };
         let request = Request::RemoveWatches { path: server_path, kind };
         let on_reply = OnReply::Unwatch { kind, path: path.to_owned(), local };
         self.call(&request, Some(path), on_reply, body(|_| Ok(())))
     }
 
-    /// Reads without watches, where one kind of reads is wanted for both.
+    /// A view that sets no watches, for code that reads both with and without them.
     pub fn reading(&self) -> Watching<'_> {
         Watching { client: self, watcher: None }
     }
 
-    fn ask_at<'a, T>(
+    fn request_at<'a, T>(
         &self,
         path: &'a str,
         request: impl FnOnce(Option<Cow<'a, str>>) -> Request<'a>,
         read: impl FnOnce(&mut Reader<'_>) -> Result<T, Error> + Send + 'static,
     ) -> Pending<T> {
         match self.chroot().checked(path) {
-            Ok(server_path) => self.ask(&request(Some(server_path)), Some(path), read),
-            Err(error) => Pending::refused(error),
+            Ok(server_path) => self.request(&request(Some(server_path)), Some(path), read),
+            Err(error) => Pending::rejected(error),
         }
     }
 }
@@ -192,9 +192,9 @@ impl Watching<'_> {
     /// As [`Client::exists`].
     pub fn exists(&self, path: &str) -> Pending<Option<Stat>> {
         let request = |path| Request::Exists { path, watch: self.watches() };
-        self.read(path, Watched::Exists, request, |answer| match answer {
+        self.read(path, Watched::Exists, request, |reply| match reply {
             Err(error) if error.code() == ErrorCode::NoNode => Ok(None),
-            answer => body(stat)(answer).map(Some),
+            reply => body(stat)(reply).map(Some),
         })
     }
 
@@ -227,7 +227,7 @@ impl Watching<'_> {
     /// Watches a node, or its whole subtree, until [`Client::remove_watches`]. For servers since
     /// 3.6.
     ///
-    /// What happens while the client is not connected is not told afterwards: read again after each
+    /// Changes made while the client is disconnected are not reported: read again after each
     /// [`State::Connected`](crate::State::Connected).
     pub fn add_watch(&self, path: &str, mode: AddWatchMode) -> Pending<()> {
         let request = |path| Request::AddWatch { path, mode };
@@ -257,7 +257,7 @@ impl Watching<'_> {
                 let request = request(Some(server_path));
                 self.client.call(&request, Some(path), self.on_reply(what, path), read)
             }
-            Err(error) => Pending::refused(error),
+            Err(error) => Pending::rejected(error),
         }
     }
 }

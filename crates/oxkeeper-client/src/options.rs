@@ -1,23 +1,22 @@
-use std::sync::Arc;
 use std::time::Duration;
 
-use credentials::Identity;
 use proto::ErrorCode;
-use rustls::ClientConfig;
 
 use crate::client::{Client, Session};
 use crate::connect_string::ConnectString;
-use crate::driver::{self, Manner};
+use crate::driver::{self, ConnectOptions};
 use crate::machine::Settings;
 use crate::{Error, Watcher};
 
-/// How a client connects.
+/// Connection options of a client.
 ///
 /// ```no_run
-/// # async fn example() -> Result<(), client::Error> {
+/// # async fn example() -> Result<(), oxkeeper_client::Error> {
 /// use std::time::Duration;
 ///
-/// let options = client::Options::new().session_timeout(Duration::from_secs(10)).read_only(true);
+/// use oxkeeper_client::Options;
+///
+/// let options = Options::new().session_timeout(Duration::from_secs(10)).read_only(true);
 /// let client = options.connect("localhost:2181").await?;
 /// # Ok(())
 /// # }
@@ -27,8 +26,7 @@ pub struct Options {
     timeout: Duration,
     allows_read_only: bool,
     session: Option<Session>,
-    tls: Option<Arc<ClientConfig>>,
-    login: Option<Identity>,
+    connect: ConnectOptions,
 }
 
 impl Default for Options {
@@ -38,82 +36,83 @@ impl Default for Options {
 }
 
 impl Options {
-    /// A session timeout of 30 seconds, on servers that read and write.
+    /// The defaults: a session timeout of 30 seconds, no read-only servers, no TLS and no SASL.
     pub fn new() -> Self {
         Options {
             timeout: Duration::from_secs(30),
             allows_read_only: false,
             session: None,
-            tls: None,
-            login: None,
+            connect: ConnectOptions::default(),
         }
     }
 
-    /// How long the servers keep the session without a word from this client. They may grant
-    /// another time, see [`Client::session`].
+    /// Sets the session timeout to request. The server may negotiate another one; see
+    /// [`Client::session`].
     #[must_use]
     pub fn session_timeout(mut self, timeout: Duration) -> Self {
-        // It travels as a 32-bit number.
+        // The wire format has 32 bits for it.
         let longest = Duration::from_millis(i32::MAX as u64);
         self.timeout = timeout.clamp(Duration::from_millis(1), longest);
         self
     }
 
-    /// Whether a server that has lost its quorum and answers reads only will do for a while.
+    /// Sets whether to accept a read-only server until a read-write one is found.
     #[must_use]
     pub fn read_only(mut self, allowed: bool) -> Self {
         self.allows_read_only = allowed;
         self
     }
 
-    /// Goes on with the session of an earlier client.
+    /// Resumes the session of an earlier client.
     #[must_use]
     pub fn resume(mut self, session: Session) -> Self {
         self.session = Some(session);
         self
     }
 
-    /// Connects with TLS, to ports that speak it. What is in `config` decides whom to trust.
+    /// Connects with TLS. `config` holds the trusted certificates and the client certificate.
     #[must_use]
-    pub fn tls(mut self, config: Arc<ClientConfig>) -> Self {
-        self.tls = Some(config);
+    #[cfg(feature = "tls")]
+    pub fn tls(mut self, config: std::sync::Arc<rustls::ClientConfig>) -> Self {
+        self.connect.tls = Some(crate::security::TlsConfig(config));
         self
     }
 
-    /// Logs in with SASL on every connection, by a password or a ticket of Kerberos, before
-    /// anything else is said. A refusal is the end of the client:
+    /// Authenticates every connection with SASL, by password (DIGEST-MD5) or Kerberos (GSSAPI),
+    /// before any request is sent. If a server rejects it, the client ends in
     /// [`State::AuthFailed`](crate::State::AuthFailed).
     #[must_use]
-    pub fn login(mut self, identity: impl Into<Identity>) -> Self {
-        self.login = Some(identity.into());
+    #[cfg(feature = "sasl")]
+    pub fn login(mut self, identity: impl Into<crate::Identity>) -> Self {
+        self.connect.identity = Some(identity.into());
         self
     }
 
-    /// Connects to `host:port[,host:port...][/chroot]` and waits for the session, for as long as
-    /// the session timeout.
+    /// Connects to `host:port[,host:port...][/chroot]` and waits up to the session timeout for a
+    /// session.
     ///
     /// # Errors
-    /// BADARGUMENTS for a text that names no servers, CONNECTIONLOSS when none of them answered in
-    /// time, SESSIONEXPIRED for a session to resume that is gone.
+    /// BADARGUMENTS for an invalid connect string, CONNECTIONLOSS if no server responded in time,
+    /// SESSIONEXPIRED if the session to resume has expired.
     pub async fn connect(self, servers: &str) -> Result<Client, Error> {
         let timeout = self.timeout;
         let (client, _) = self.open(servers)?;
         match tokio::time::timeout(timeout, client.connected()).await {
             Ok(connected) => connected.map(|()| client),
             Err(_) => {
-                let trouble = client.trouble().unwrap_or_else(|| "no answer".to_owned());
+                let trouble = client.trouble().unwrap_or_else(|| "connection timed out".to_owned());
                 Err(Error::new(ErrorCode::ConnectionLoss).because(format!("{servers}: {trouble}")))
             }
         }
     }
 
-    /// Begins to connect and returns at once. What is asked before there is a connection waits
-    /// for it. The watcher hears of every change of the client's state from the first on.
+    /// Starts connecting and returns at once. Requests are queued until there is a connection. The
+    /// watcher receives every state change, including the first.
     ///
-    /// To be called inside a tokio runtime with I/O and time.
+    /// Must be called inside a tokio runtime with I/O and time enabled.
     ///
     /// # Errors
-    /// BADARGUMENTS for a text that names no servers.
+    /// BADARGUMENTS for an invalid connect string.
     pub fn open(self, servers: &str) -> Result<(Client, Watcher), Error> {
         let parsed = ConnectString::parse(servers)?;
         let settings = Settings {
@@ -123,8 +122,7 @@ impl Options {
             allows_read_only: self.allows_read_only,
             session: self.session,
         };
-        let manner = Manner { tls: self.tls, login: self.login };
-        let (commands, status) = driver::spawn(settings, manner);
+        let (commands, status) = driver::spawn(settings, self.connect);
         let client = Client::new(commands, status, parsed);
         let watcher = client.watcher();
         Ok((client, watcher))

@@ -1,19 +1,19 @@
-//! Paths as callers give them and as servers see them.
+//! Path validation and chroot translation.
 
 use std::borrow::Cow;
 use std::sync::Arc;
 
 use crate::Error;
 
-/// Refuses a path that no node can have, with the words of Java's client.
+/// Validates a path, with the messages of Java's client.
 ///
 /// # Errors
-/// BADARGUMENTS, and [`Error::detail`] says what is wrong where.
+/// BADARGUMENTS; [`Error::detail`] has the cause and its position.
 pub fn check(path: &str) -> Result<(), Error> {
     if proto::path::is_valid(path) { Ok(()) } else { Err(Error::bad_argument(problem(path))) }
 }
 
-/// The same for the path of a sequential node, which still gets its number.
+/// Validates the path prefix of a sequential node.
 pub(crate) fn check_sequential(path: &str) -> Result<(), Error> {
     check(&format!("{path}1"))
 }
@@ -34,7 +34,7 @@ fn problem(path: &str) -> String {
     format!("Invalid path string \"{path}\" caused by {what} @{at}")
 }
 
-/// What is wrong at one UTF-16 unit; positions are counted as Java counts them.
+/// The problem at one UTF-16 unit, if any. Positions are counted as in Java.
 fn unit_problem(units: &[u16], at: usize) -> Option<&'static str> {
     const SLASH: u16 = b'/' as u16;
     const DOT: u16 = b'.' as u16;
@@ -52,23 +52,23 @@ fn unit_problem(units: &[u16], at: usize) -> Option<&'static str> {
     }
 }
 
-/// The node that a client takes for the root; empty for the real one.
+/// The path prefix of a client; empty without a chroot.
 #[derive(Debug, Clone, Default)]
 pub(crate) struct Chroot(Arc<str>);
 
 impl Chroot {
-    /// A checked path; `/` is the real root.
+    /// `path` must be valid; `/` means no chroot.
     pub fn new(path: &str) -> Self {
         Chroot(path.strip_suffix('/').unwrap_or(path).into())
     }
 
-    /// The server's path for a caller's, if that can be one.
+    /// Validates a client path and converts it to a server path.
     pub fn checked<'a>(&self, path: &'a str) -> Result<Cow<'a, str>, Error> {
         check(path)?;
         Ok(self.prepend(path))
     }
 
-    /// The server's path for a caller's.
+    /// Converts a client path to a server path.
     pub fn prepend<'a>(&self, path: &'a str) -> Cow<'a, str> {
         match (self.0.is_empty(), path) {
             (true, path) => Cow::Borrowed(path),
@@ -77,7 +77,7 @@ impl Chroot {
         }
     }
 
-    /// The caller's path for a server's. Nodes of ZooKeeper itself keep theirs.
+    /// Converts a server path to a client path. Paths outside the chroot are unchanged.
     pub fn strip<'a>(&self, path: &'a str) -> &'a str {
         match path.strip_prefix(&*self.0) {
             Some("") => "/",
@@ -110,7 +110,7 @@ mod tests {
     }
 
     #[test]
-    fn a_chroot_is_put_on_and_taken_off() {
+    fn a_chroot_is_prepended_and_stripped() {
         let chroot = Chroot::new("/app");
         assert_eq!(chroot.prepend("/"), "/app");
         assert_eq!(chroot.prepend("/x"), "/app/x");

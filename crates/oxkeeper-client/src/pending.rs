@@ -6,47 +6,47 @@ use jute::Reader;
 use tokio::sync::oneshot;
 
 use crate::Error;
-use crate::machine::Answer;
+use crate::machine::Reply;
 
 type Read<T> = Box<dyn FnOnce(Result<Vec<u8>, Error>) -> Result<T, Error> + Send>;
 
-/// The answer to a request that is on its way.
+/// The future result of a request.
 ///
-/// The request was queued when this was made, behind all earlier ones of its client: requests
-/// take effect in the order of the calls, whether or not anybody awaits them. So a caller may make
-/// many and await them together. Dropping this drops the answer, not the request.
-#[must_use = "the request is on its way, but only its answer tells whether it worked"]
+/// The request is already queued behind all earlier ones of its client. Requests take effect in
+/// call order whether or not they are awaited, so a caller can pipeline them. Dropping this future
+/// discards the result and does not cancel the request.
+#[must_use = "the request is already queued, but only its result shows whether it succeeded"]
 pub struct Pending<T> {
-    answer: Source,
+    reply: Source,
     path: Option<Box<str>>,
     read: Option<Read<T>>,
 }
 
 enum Source {
-    Refused(Option<Error>),
-    Server(oneshot::Receiver<Answer>),
+    Rejected(Option<Error>),
+    Server(oneshot::Receiver<Reply>),
 }
 
 impl<T> Pending<T> {
-    /// Of a request that was not sent.
-    pub(crate) fn refused(error: Error) -> Self {
-        Pending { answer: Source::Refused(Some(error)), path: None, read: None }
+    /// The result of a request that was rejected before sending.
+    pub(crate) fn rejected(error: Error) -> Self {
+        Pending { reply: Source::Rejected(Some(error)), path: None, read: None }
     }
 
     pub(crate) fn new(
-        answer: oneshot::Receiver<Answer>,
+        reply: oneshot::Receiver<Reply>,
         path: Option<&str>,
         read: impl FnOnce(Result<Vec<u8>, Error>) -> Result<T, Error> + Send + 'static,
     ) -> Self {
         Pending {
-            answer: Source::Server(answer),
+            reply: Source::Server(reply),
             path: path.map(Into::into),
             read: Some(Box::new(read)),
         }
     }
 
-    fn finish(&mut self, answer: Answer) -> Result<T, Error> {
-        let answer = answer.map_err(|code| {
+    fn finish(&mut self, reply: Reply) -> Result<T, Error> {
+        let reply = reply.map_err(|code| {
             let error = Error::from_code(code);
             match &self.path {
                 Some(path) => error.at(path),
@@ -54,7 +54,7 @@ impl<T> Pending<T> {
             }
         });
         let read = self.read.take().expect("a finished future is not polled again");
-        read(answer)
+        read(reply)
     }
 }
 
@@ -62,16 +62,16 @@ impl<T> Future for Pending<T> {
     type Output = Result<T, Error>;
 
     fn poll(mut self: Pin<&mut Self>, context: &mut Context<'_>) -> Poll<Self::Output> {
-        let answer = match &mut self.answer {
-            Source::Refused(error) => {
+        let reply = match &mut self.reply {
+            Source::Rejected(error) => {
                 let error = error.take().expect("a finished future is not polled again");
                 return Poll::Ready(Err(error));
             }
-            Source::Server(answer) => std::task::ready!(Pin::new(answer).poll(context)),
+            Source::Server(reply) => std::task::ready!(Pin::new(reply).poll(context)),
         };
-        // Without an answer the client has ended before it saw the request.
-        let answer = answer.unwrap_or(Err(proto::ErrorCode::SessionExpired.code()));
-        Poll::Ready(self.finish(answer))
+        // The sender is dropped if the driver stopped before it saw the request.
+        let reply = reply.unwrap_or(Err(proto::ErrorCode::SessionExpired.code()));
+        Poll::Ready(self.finish(reply))
     }
 }
 
@@ -81,12 +81,12 @@ impl<T> fmt::Debug for Pending<T> {
     }
 }
 
-/// Reads the body of a good reply and passes errors on.
+/// Decodes the body of a successful reply and passes errors through.
 pub(crate) fn body<T>(
     read: impl FnOnce(&mut Reader<'_>) -> Result<T, Error> + Send + 'static,
 ) -> impl FnOnce(Result<Vec<u8>, Error>) -> Result<T, Error> + Send + 'static {
-    move |answer| {
-        let body = answer?;
+    move |reply| {
+        let body = reply?;
         // The frame was bounded when it was received.
         let limits = jute::Limits { max_buffer_bytes: body.len(), extra_bytes: 0 };
         read(&mut Reader::with_limits(&body, limits))

@@ -4,26 +4,26 @@ use crate::Event;
 use crate::driver::Command;
 use crate::machine::{Input, WatcherId};
 
-/// Hears of changes of the client's state and of nodes that are watched with it.
+/// Receives the client's state changes and the events of the watches set with it.
 ///
-/// Watches are set with [`crate::Client::watching`]. An event is here before any answer that shows
-/// the change. Events wait here until they are taken, so take them, or drop the watcher: its
-/// watches go with it.
+/// Watches are set with [`crate::Client::watching`]. An event arrives before any reply that shows
+/// the change. The queue is unbounded, so either consume the events or drop the watcher, which also
+/// drops its watches.
 #[derive(Debug)]
 pub struct Watcher {
     pub(crate) id: WatcherId,
     pub(crate) events: UnboundedReceiver<Event>,
-    /// Weak: a watcher alone does not keep a session.
+    /// Weak, so that a watcher alone does not keep the session open.
     pub(crate) commands: WeakUnboundedSender<Command>,
 }
 
 impl Watcher {
-    /// The next event; `None` when the client has ended and all is told. Cancel safe.
+    /// The next event; `None` after the last event of a client that has ended. Cancel safe.
     pub async fn next(&mut self) -> Option<Event> {
         self.events.recv().await
     }
 
-    /// The next event if it is here already.
+    /// The next event, if one is queued.
     pub fn try_next(&mut self) -> Option<Event> {
         self.events.try_recv().ok()
     }
@@ -32,7 +32,7 @@ impl Watcher {
 impl Drop for Watcher {
     fn drop(&mut self) {
         if let Some(commands) = self.commands.upgrade() {
-            // A client that has ended has forgotten it.
+            // If the driver has stopped, there is nothing to remove.
             let _ = commands.send(Command::Machine(Input::Forget(self.id)));
         }
     }

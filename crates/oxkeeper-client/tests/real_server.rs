@@ -2,17 +2,17 @@
 
 use std::time::Duration;
 
-use client::{
+use oxkeeper_client::{
     Acl, AclList, AddWatchMode, CreateMode, ErrorCode, Event, EventKind, Id, NewNode, Op, OpResult,
     Options, ReadOp, ReadResult, Reconfig, State, WatcherKind, perms,
 };
 use testkit::java::{ServerKind, ServerOptions, skip};
 use testkit::process::{Error, ServerProcess};
 
-/// A server, or `None` after saying why the test is skipped.
+/// A server; `None` if the test is skipped.
 fn server(test: &str) -> Option<ServerProcess> {
     let options = ServerOptions::new()
-        // No session expires because the machine is slow.
+        // Long enough that no session expires on a slow machine.
         .config("maxSessionTimeout", 120_000)
         .property("zookeeper.extendedTypesEnabled", true);
     match options.start(ServerKind::Ox) {
@@ -121,7 +121,7 @@ async fn a_transaction_is_all_or_nothing() {
 async fn requests_take_effect_in_the_order_of_the_calls() {
     let Some(server) = server("requests_take_effect_in_the_order_of_the_calls") else { return };
     let client = session_timeout().connect(&server.connect_string()).await.unwrap();
-    // Neither awaited nor kept: made all the same.
+    // A request takes effect even if its future is dropped.
     drop(client.create("/a", "0"));
     let sets: Vec<_> = (0..500).map(|number| client.set("/a", b"x", Some(number))).collect();
     for set in sets {
@@ -200,7 +200,7 @@ fn a_session_outlives_its_program_and_can_be_resumed() {
     });
 }
 
-/// Runs in a runtime that ends afterwards, and with it all connections, as when a program dies.
+/// Runs in its own runtime, whose end drops all connections as a crash would.
 fn as_program<T>(work: impl Future<Output = T>) -> T {
     let runtime = tokio::runtime::Builder::new_current_thread().enable_all().build();
     runtime.unwrap().block_on(work)
@@ -223,7 +223,7 @@ async fn the_last_clone_closes_the_session() {
 }
 
 #[tokio::test]
-async fn nobody_at_home_is_said_with_the_reason() {
+async fn an_unreachable_server_is_reported_with_the_reason() {
     let options = Options::new().session_timeout(Duration::from_secs(2));
     let error = options.connect("127.0.0.1:1").await.unwrap_err();
     assert_eq!(error.code(), ErrorCode::ConnectionLoss);

@@ -1,4 +1,4 @@
-use crate::{DigestClient, Error, GssapiClient};
+use crate::{DigestClient, Error};
 
 /// The side that logs in, by either mechanism.
 #[derive(Debug)]
@@ -6,7 +6,8 @@ pub enum ClientSide {
     /// With a password.
     Digest(DigestClient),
     /// With a ticket.
-    Gssapi(GssapiClient),
+    #[cfg(feature = "kerberos")]
+    Gssapi(crate::GssapiClient),
 }
 
 impl ClientSide {
@@ -15,13 +16,23 @@ impl ClientSide {
         match self {
             // The server speaks first, once it is asked.
             ClientSide::Digest(_) => Vec::new(),
+            #[cfg(feature = "kerberos")]
             ClientSide::Gssapi(client) => client.first(),
         }
     }
 
     /// Whether it has said everything, and only waits to hear that this will do.
     pub fn is_done(&self) -> bool {
-        matches!(self, ClientSide::Gssapi(client) if client.is_done())
+        match self {
+            ClientSide::Digest(_) => false,
+            #[cfg(feature = "kerberos")]
+            ClientSide::Gssapi(client) => client.is_done(),
+        }
+    }
+
+    /// Whether the mechanism is DIGEST-MD5.
+    pub fn uses_password(&self) -> bool {
+        matches!(self, ClientSide::Digest(_))
     }
 
     /// Answers the server's message; `None` when both sides have proved who they are.
@@ -31,6 +42,7 @@ impl ClientSide {
     pub fn answer(&mut self, message: &[u8]) -> Result<Option<Vec<u8>>, Error> {
         match self {
             ClientSide::Digest(client) => client.answer(message),
+            #[cfg(feature = "kerberos")]
             ClientSide::Gssapi(client) => client.answer(message),
         }
     }

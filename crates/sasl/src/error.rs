@@ -39,6 +39,7 @@ pub enum Error {
     NoRandomness,
     /// Kerberos refuses the client.
     #[error("{0}")]
+    #[cfg(feature = "kerberos")]
     Kerberos(#[from] kerberos::Error),
     /// A name of Kerberos that has more parts than ZooKeeper can use.
     #[error("the name {0:?} is neither name@REALM nor name/host@REALM")]

@@ -16,10 +16,12 @@ mod client;
 mod client_side;
 mod directives;
 mod error;
+#[cfg(feature = "kerberos")]
 mod gssapi;
 mod jaas;
 mod lexer;
 mod login;
+#[cfg(feature = "kerberos")]
 mod names;
 mod proof;
 mod server;
@@ -27,9 +29,11 @@ mod server;
 pub use client::DigestClient;
 pub use client_side::ClientSide;
 pub use error::Error;
+#[cfg(feature = "kerberos")]
 pub use gssapi::{GssapiAnswer, GssapiClient, GssapiServer};
 pub use jaas::{JaasError, LoginConfig, LoginModule};
 pub use login::{Credentials, KerberosLogin, LoginError, Users};
+#[cfg(feature = "kerberos")]
 pub use names::{Names, RuleError};
 pub use proof::{RANDOM_BYTES, Service};
 pub use server::{Answer, DigestServer};

@@ -1,90 +1,88 @@
-//! The connection to the present server.
+//! The connection to the current server.
 
 use std::fmt::Display;
 use std::io::{self, ErrorKind, Write};
 use std::pin::Pin;
 
-use net::{FrameHead, Opened, Outbound, next_frame};
-use rustls::ClientConnection;
-use sasl::ClientSide;
+use net::{FrameHead, Outbound, next_frame};
 use tokio::io::Interest;
 use tokio::net::TcpStream;
 
-use super::connect::{self, Line, Manner};
+use super::connect::{self, ConnectOptions, Stream};
 use crate::Server;
+use crate::security::SaslClient;
 
-/// A client that cannot take a large answer cannot repair a large node, so this is far above what
-/// servers allow themselves.
+/// Far above the servers' limit: a client that cannot read an oversized node cannot repair it.
 const FRAME_MAX_BYTES: usize = 64 << 20;
-/// Read from the socket in one go.
+/// The size of one socket read.
 const CHUNK_BYTES: usize = 16 << 10;
 
-/// Who is to log in on a new connection, if anybody is.
-type Login = Option<Box<ClientSide>>;
-type Opening = Pin<Box<dyn Future<Output = io::Result<(Line, Login)>> + Send>>;
+type Opening = Pin<Box<dyn Future<Output = io::Result<(Stream, Option<Box<SaslClient>>)>> + Send>>;
 
 pub(super) struct Link {
-    manner: Manner,
-    side: Side,
+    options: ConnectOptions,
+    state: LinkState,
     server: Option<Server>,
     input: Vec<u8>,
     output: Outbound,
 }
 
 #[derive(Default)]
-enum Side {
+enum LinkState {
     #[default]
     None,
     Connecting(Opening),
-    Open(Line),
+    Open(Stream),
 }
 
-/// What happened on a link.
-pub(super) enum Moved {
-    Linked(Login),
-    /// There may be whole frames.
+/// An event on the connection.
+pub(super) enum LinkEvent {
+    Connected(Option<Box<SaslClient>>),
+    /// Bytes arrived, which may complete frames.
     Input,
-    /// The socket takes more.
+    /// The socket is writable.
     Output,
-    /// Why there is no connection.
-    Ended(String),
+    /// The connection failed or was closed, with the reason.
+    Closed(String),
 }
 
 impl Link {
-    pub fn new(manner: Manner) -> Self {
+    pub fn new(options: ConnectOptions) -> Self {
         let output = Outbound::default();
-        Link { manner, side: Side::None, server: None, input: Vec::new(), output }
+        Link { options, state: LinkState::None, server: None, input: Vec::new(), output }
     }
 
     pub fn connect(&mut self, server: Server, attempt: u32) {
-        let opening = connect::open(server.clone(), attempt, self.manner.clone());
-        self.side = Side::Connecting(Box::pin(opening));
+        let opening = connect::open(server.clone(), attempt, self.options.clone());
+        self.state = LinkState::Connecting(Box::pin(opening));
         self.server = Some(server);
     }
 
     pub fn close(&mut self) {
-        self.side = Side::None;
+        self.state = LinkState::None;
         self.input.clear();
         self.output.clear();
     }
 
-    /// Waits for something to happen, forever without a connection. Cancel safe.
-    pub async fn next(&mut self) -> Moved {
-        let moved = match &mut self.side {
-            Side::None => std::future::pending().await,
-            Side::Connecting(connecting) => match connecting.await {
-                Ok((line, login)) => {
-                    self.side = Side::Open(line);
-                    Ok(Moved::Linked(login))
+    /// Waits for the next event; pends forever while disconnected. Cancel safe.
+    pub async fn next(&mut self) -> LinkEvent {
+        let event = match &mut self.state {
+            LinkState::None => std::future::pending().await,
+            LinkState::Connecting(connecting) => match connecting.await {
+                Ok((stream, sasl)) => {
+                    self.state = LinkState::Open(stream);
+                    Ok(LinkEvent::Connected(sasl))
                 }
                 Err(error) => Err(error),
             },
-            Side::Open(line) => moved(line, &mut self.input, !self.output.is_empty()).await,
+            LinkState::Open(stream) => {
+                wait_ready(stream, &mut self.input, !self.output.is_empty()).await
+            }
         };
-        moved.unwrap_or_else(|error| Moved::Ended(self.trouble(&error)))
+        event.unwrap_or_else(|error| LinkEvent::Closed(self.describe(&error)))
     }
 
-    /// Hands out the whole frames that have arrived.
+    /// Passes each complete frame to `take`.
     pub fn frames(&mut self, mut take: impl FnMut(&[u8])) -> Result<(), String> {
         let mut taken = 0;
         loop {
@@ -95,7 +93,7 @@ impl Link {
                 }
                 Ok(FrameHead::Partial) => break,
                 Err(error) => {
-                    return Err(self.trouble(&io::Error::new(ErrorKind::InvalidData, error)));
+                    return Err(self.describe(&io::Error::new(ErrorKind::InvalidData, error)));
                 }
             }
         }
@@ -103,74 +101,62 @@ impl Link {
         Ok(())
     }
 
-    /// Where to append what is to be sent.
+    /// The send buffer.
     pub fn output(&mut self) -> &mut Vec<u8> {
         self.output.buffer()
     }
 
-    /// Sends what the socket takes.
+    /// Writes as much as the socket accepts.
     pub fn flush(&mut self) -> Result<(), String> {
-        let Side::Open(line) = &mut self.side else { return Ok(()) };
-        let socket = TryWrite(&line.socket);
-        let flushed = match &mut line.tls {
+        let LinkState::Open(stream) = &mut self.state else { return Ok(()) };
+        let socket = TryWrite(&stream.socket);
+        let flushed = match &mut stream.tls {
             None => self.output.flush(socket),
-            Some(tls) => net::flush_tls(tls, &mut self.output, socket),
+            Some(tls) => tls.flush(&mut self.output, socket),
         };
         match flushed {
             Ok(_) => Ok(()),
-            Err(error) => Err(self.trouble(&error)),
+            Err(error) => Err(self.describe(&error)),
         }
     }
 
-    /// What is wrong, and with whom.
-    pub fn trouble(&self, what: &dyn Display) -> String {
+    /// Prefixes an error with the server's address.
+    pub fn describe(&self, what: &dyn Display) -> String {
         let server = self.server.as_ref().map(ToString::to_string).unwrap_or_default();
         format!("{server}: {what}")
     }
 }
 
-async fn moved(line: &mut Line, input: &mut Vec<u8>, has_output: bool) -> io::Result<Moved> {
-    let has_output = has_output || line.tls.as_ref().is_some_and(|tls| tls.wants_write());
+async fn wait_ready(
+    stream: &mut Stream,
+    input: &mut Vec<u8>,
+    has_output: bool,
+) -> io::Result<LinkEvent> {
+    let has_output = has_output || stream.tls.as_ref().is_some_and(|tls| tls.wants_write());
     let interest =
         if has_output { Interest::READABLE | Interest::WRITABLE } else { Interest::READABLE };
-    let ready = line.socket.ready(interest).await?;
+    let ready = stream.socket.ready(interest).await?;
     if !ready.is_readable() {
-        return Ok(Moved::Output);
+        return Ok(LinkEvent::Output);
     }
-    let received = match &mut line.tls {
+    let received = match &mut stream.tls {
         None => {
             input.reserve(CHUNK_BYTES);
-            line.socket.try_read_buf(input)
+            stream.socket.try_read_buf(input)
         }
-        Some(tls) => receive_sealed(&line.socket, tls, input),
+        Some(tls) => tls.read(&stream.socket, input),
     };
     match received {
-        Ok(0) => Err(io::Error::new(ErrorKind::ConnectionAborted, "the server hung up")),
-        Ok(_) => Ok(Moved::Input),
-        Err(error) if error.kind() == ErrorKind::WouldBlock => Ok(Moved::Output),
+        Ok(0) => {
+            Err(io::Error::new(ErrorKind::ConnectionAborted, "connection closed by the server"))
+        }
+        Ok(_) => Ok(LinkEvent::Input),
+        Err(error) if error.kind() == ErrorKind::WouldBlock => Ok(LinkEvent::Output),
         Err(error) => Err(error),
     }
 }
 
-/// Gives how many bytes were received, of which some may be for TLS alone.
-fn receive_sealed(
-    socket: &TcpStream,
-    tls: &mut ClientConnection,
-    input: &mut Vec<u8>,
-) -> io::Result<usize> {
-    let mut sealed = [0; CHUNK_BYTES];
-    let received = socket.try_read(&mut sealed)?;
-    let start = input.len();
-    input.resize(start + received + net::RECORD_MAX_BYTES, 0);
-    let opened = net::decrypt_tls(tls, &sealed[..received], &mut input[start..]);
-    input.truncate(start + opened.as_ref().map_or(0, |opened| opened.count));
-    match opened? {
-        Opened { count: 0, is_end: true } => Ok(0),
-        _ => Ok(received),
-    }
-}
-
-/// The writing half as [`Outbound`] wants it.
+/// Adapts tokio's `try_write` to [`Write`], for [`Outbound`].
 struct TryWrite<'a>(&'a TcpStream);
 
 impl Write for TryWrite<'_> {

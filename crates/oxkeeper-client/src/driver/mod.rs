@@ -1,4 +1,4 @@
-//! Gives the machine a clock, sockets and callers: one task a client.
+//! Runs the state machine with a clock, sockets and callers, as one tokio task per client.
 
 mod connect;
 mod link;
@@ -10,47 +10,47 @@ use std::time::Instant;
 use tokio::sync::mpsc::{UnboundedReceiver, UnboundedSender, unbounded_channel};
 use tokio::sync::{oneshot, watch};
 
-use crate::machine::{Answer, Input, Machine, Output, Settings, WatcherId};
+use crate::machine::{Input, Machine, Output, Reply, Settings, WatcherId};
 use crate::{Event, Session, State};
-pub(crate) use connect::Manner;
-use link::{Link, Moved};
+pub(crate) use connect::ConnectOptions;
+use link::{Link, LinkEvent};
 use probe::Probe;
 
-type Token = oneshot::Sender<Answer>;
+type Token = oneshot::Sender<Reply>;
 
-/// What handles and watchers say to the task.
+/// A message from a handle or a watcher to the task.
 #[derive(Debug)]
 pub(crate) enum Command {
     Machine(Input<'static, Token>),
     Listen(WatcherId, UnboundedSender<Event>),
 }
 
-/// What every handle can see.
+/// The state that the task publishes to all handles.
 #[derive(Debug, Clone)]
 pub(crate) struct Status {
     pub state: State,
     pub session: Session,
-    /// Why the last attempt to connect failed.
-    pub trouble: Option<String>,
+    /// Why the last connection or connection attempt failed.
+    pub last_error: Option<String>,
 }
 
-/// So many commands are taken in before the answers are looked at again.
+/// The most commands handled before the socket is polled again.
 const COMMANDS_MAX: usize = 256;
 
-/// Starts the task of a client.
+/// Spawns the client's task.
 pub(crate) fn spawn(
     settings: Settings,
-    manner: Manner,
+    options: ConnectOptions,
 ) -> (UnboundedSender<Command>, watch::Receiver<Status>) {
     let (commands, receiver) = unbounded_channel();
     let machine = Machine::new(Instant::now(), settings, seed());
     let status =
-        Status { state: State::Connecting, session: machine.session().clone(), trouble: None };
+        Status { state: State::Connecting, session: machine.session().clone(), last_error: None };
     let (sender, status) = watch::channel(status);
     let driver = Driver {
         machine,
-        probe: Probe::new(manner.tls.clone()),
-        link: Link::new(manner),
+        probe: Probe::new(options.tls.clone()),
+        link: Link::new(options),
         listeners: HashMap::new(),
         status: sender,
     };
@@ -58,7 +58,7 @@ pub(crate) fn spawn(
     (commands, status)
 }
 
-/// Only spreads clients over servers, so a system without randomness will do.
+/// The seed only spreads clients over servers, so the process id is a good enough fallback.
 fn seed() -> u64 {
     getrandom::u64().unwrap_or_else(|_| u64::from(std::process::id()))
 }
@@ -72,28 +72,28 @@ struct Driver {
 }
 
 impl Driver {
-    /// Runs until every handle is gone and the session is closed.
+    /// Runs until every handle is dropped and the session is closed.
     async fn run(mut self, mut commands: UnboundedReceiver<Command>) {
         let mut batch = Vec::new();
         let mut has_callers = true;
-        while has_callers || !self.machine.is_over() {
+        while has_callers || !self.machine.has_ended() {
             let due = self.machine.poll_timeout();
             tokio::select! {
                 count = commands.recv_many(&mut batch, COMMANDS_MAX), if has_callers => {
                     if count == 0 {
                         has_callers = false;
-                        // Nobody waits for this answer.
+                        // No caller awaits this result.
                         self.handle(Input::Close(oneshot::channel().0));
                     }
                     batch.drain(..).for_each(|command| self.on_command(command));
                 }
-                moved = self.link.next() => self.on_moved(moved),
-                (server, takes_writes) = self.probe.next() => {
-                    self.handle(Input::Probed { server, takes_writes });
+                event = self.link.next() => self.on_link_event(event),
+                (server, is_read_write) = self.probe.next() => {
+                    self.handle(Input::Probed { server, is_read_write });
                 }
                 () = sleep_until(due) => self.handle(Input::Timeout),
             }
-            self.act();
+            self.execute_outputs();
         }
     }
 
@@ -103,8 +103,8 @@ impl Driver {
 
     fn on_command(&mut self, command: Command) {
         match command {
-            // After the end there is nothing to hear, and who listens learns it at once.
-            Command::Listen(_, listener) if self.machine.is_over() => drop(listener),
+            // After the session has ended, dropping the sender ends the watcher's stream at once.
+            Command::Listen(_, listener) if self.machine.has_ended() => drop(listener),
             Command::Listen(id, listener) => drop(self.listeners.insert(id, listener)),
             Command::Machine(input) => {
                 if let Input::Forget(id) = &input {
@@ -115,41 +115,41 @@ impl Driver {
         }
     }
 
-    fn on_moved(&mut self, moved: Moved) {
-        match moved {
-            Moved::Linked(login) => self.handle(Input::Linked { login }),
-            Moved::Input => {
+    fn on_link_event(&mut self, event: LinkEvent) {
+        match event {
+            LinkEvent::Connected(sasl) => self.handle(Input::Connected { sasl }),
+            LinkEvent::Input => {
                 let now = Instant::now();
                 let machine = &mut self.machine;
                 let good = self.link.frames(|frame| machine.handle(now, Input::Frame(frame)));
-                if let Err(trouble) = good {
-                    self.on_trouble(trouble);
+                if let Err(reason) = good {
+                    self.on_failure(reason);
                 }
             }
-            Moved::Output => {}
-            Moved::Ended(trouble) => self.on_trouble(trouble),
+            LinkEvent::Output => {}
+            LinkEvent::Closed(reason) => self.on_failure(reason),
         }
     }
 
-    fn on_trouble(&mut self, trouble: String) {
-        self.status.send_modify(|status| status.trouble = Some(trouble));
-        self.handle(Input::Unlinked);
+    fn on_failure(&mut self, reason: String) {
+        self.status.send_modify(|status| status.last_error = Some(reason));
+        self.handle(Input::Disconnected);
     }
 
-    /// Carries out what the machine wants.
-    fn act(&mut self) {
+    /// Executes the state machine's outputs.
+    fn execute_outputs(&mut self) {
         while let Some(output) = self.machine.poll_output() {
             match output {
                 Output::Connect { server, attempt } => self.link.connect(server, attempt),
-                Output::Trouble(why) => {
-                    let trouble = self.link.trouble(&why);
-                    self.status.send_modify(|status| status.trouble = Some(trouble));
+                Output::Failure(why) => {
+                    let reason = self.link.describe(&why);
+                    self.status.send_modify(|status| status.last_error = Some(reason));
                 }
                 Output::Disconnect => self.link.close(),
-                Output::Probe(server) => self.probe.ask(server),
-                Output::Answer(token, answer) => {
+                Output::Probe(server) => self.probe.start(server),
+                Output::Reply(token, reply) => {
                     // The caller may have stopped waiting.
-                    let _ = token.send(answer);
+                    let _ = token.send(reply);
                 }
                 Output::Event(watchers, event) => {
                     for listener in watchers.iter().filter_map(|id| self.listeners.get(id)) {
@@ -157,18 +157,18 @@ impl Driver {
                     }
                 }
                 Output::State(state) => self.on_state(state),
-                Output::LoggedIn => self.tell_all(&Event::LoggedIn),
+                Output::LoggedIn => self.broadcast(&Event::LoggedIn),
             }
         }
         self.machine.take_bytes(self.link.output());
-        if let Err(trouble) = self.link.flush() {
-            self.on_trouble(trouble);
-            // One level deep: nothing is sent on a connection that was given up.
-            self.act();
+        if let Err(reason) = self.link.flush() {
+            self.on_failure(reason);
+            // This recurses only once: nothing is sent on a closed connection.
+            self.execute_outputs();
         }
     }
 
-    fn tell_all(&self, event: &Event) {
+    fn broadcast(&self, event: &Event) {
         for listener in self.listeners.values() {
             let _ = listener.send(event.clone());
         }
@@ -179,12 +179,12 @@ impl Driver {
             status.state = state;
             status.session = self.machine.session().clone();
             if state.is_connected() {
-                status.trouble = None;
+                status.last_error = None;
             }
         });
-        self.tell_all(&Event::State(state));
+        self.broadcast(&Event::State(state));
         if !state.is_alive() {
-            // Watchers hear the end after the last event.
+            // Dropping the senders ends each watcher's stream after the last event.
             self.listeners.clear();
         }
     }

@@ -1,60 +1,59 @@
-//! Asks a server on the side whether it takes writes.
+//! Probes a server with `isro`, on a separate connection, to find one that accepts writes.
 
 use std::io;
 use std::pin::Pin;
-use std::sync::Arc;
 use std::time::Duration;
 
-use rustls::ClientConfig;
 use tokio::io::{AsyncRead, AsyncReadExt, AsyncWrite, AsyncWriteExt};
 
 use super::connect;
 use crate::Server;
+use crate::security::TlsConfig;
 
-const PATIENCE: Duration = Duration::from_secs(1);
+const TIMEOUT: Duration = Duration::from_secs(1);
 
-type Asked = Pin<Box<dyn Future<Output = (Server, bool)> + Send>>;
+type ProbeFuture = Pin<Box<dyn Future<Output = (Server, bool)> + Send>>;
 
-/// At most one question at a time.
+/// Runs at most one probe at a time.
 pub(super) struct Probe {
-    tls: Option<Arc<ClientConfig>>,
-    asked: Option<Asked>,
+    tls: Option<TlsConfig>,
+    running: Option<ProbeFuture>,
 }
 
 impl Probe {
-    pub fn new(tls: Option<Arc<ClientConfig>>) -> Self {
-        Probe { tls, asked: None }
+    pub fn new(tls: Option<TlsConfig>) -> Self {
+        Probe { tls, running: None }
     }
 
-    pub fn ask(&mut self, server: Server) {
+    pub fn start(&mut self, server: Server) {
         let tls = self.tls.clone();
-        self.asked = Some(Box::pin(async move {
-            let answer = tokio::time::timeout(PATIENCE, takes_writes(&server, tls)).await;
-            // A server that does not answer is no better one.
+        self.running = Some(Box::pin(async move {
+            let answer = tokio::time::timeout(TIMEOUT, is_read_write(&server, tls)).await;
+            // A server that does not respond counts as read-only.
             (server, matches!(answer, Ok(Ok(true))))
         }));
     }
 
-    /// The answer, once; waits forever without a question. Cancel safe.
+    /// The result of the running probe; pends forever without one. Cancel safe.
     pub async fn next(&mut self) -> (Server, bool) {
-        let answer = match &mut self.asked {
-            Some(asked) => asked.await,
+        let answer = match &mut self.running {
+            Some(running) => running.await,
             None => std::future::pending().await,
         };
-        self.asked = None;
+        self.running = None;
         answer
     }
 }
 
-async fn takes_writes(server: &Server, tls: Option<Arc<ClientConfig>>) -> io::Result<bool> {
+async fn is_read_write(server: &Server, tls: Option<TlsConfig>) -> io::Result<bool> {
     let socket = connect::open_socket(server, 0).await?;
     match tls {
-        None => ask(socket).await,
-        Some(tls) => ask(connect::secure(server, socket, tls).await?).await,
+        None => send_isro(socket).await,
+        Some(tls) => send_isro(tls.stream(&server.host, socket).await?).await,
     }
 }
 
-async fn ask(mut stream: impl AsyncRead + AsyncWrite + Unpin) -> io::Result<bool> {
+async fn send_isro(mut stream: impl AsyncRead + AsyncWrite + Unpin) -> io::Result<bool> {
     stream.write_all(b"isro").await?;
     let mut answer = [0; 2];
     stream.read_exact(&mut answer).await?;

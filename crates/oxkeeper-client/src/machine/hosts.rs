@@ -2,102 +2,102 @@ use std::time::Duration;
 
 use crate::Server;
 
-/// After a live connection is lost, clients come back spread over this time.
-const SPREAD: Duration = Duration::from_millis(100);
-/// The pause after every server was tried once, doubled with every further round.
-const REST_MIN: Duration = Duration::from_millis(100);
-const REST_MAX: Duration = Duration::from_secs(1);
-/// How long the first attempt waits for an answer, doubled with every silence. A Java server that is
-/// just starting may take a connection and forget it.
-const PATIENCE: Duration = Duration::from_secs(3);
+/// The most jitter before reconnecting after an established connection is lost.
+const RECONNECT_JITTER: Duration = Duration::from_millis(100);
+/// The backoff after every server has failed once. It doubles with each further round.
+const BACKOFF_MIN: Duration = Duration::from_millis(100);
+const BACKOFF_MAX: Duration = Duration::from_secs(1);
+/// The timeout of the first connection attempt. It doubles after each attempt that times out. It is
+/// short because a starting Java server may accept a connection and never respond.
+const FIRST_CONNECT_TIMEOUT: Duration = Duration::from_secs(3);
 
-/// Which server is next, and after what rest.
+/// Chooses the next server and the backoff before connecting to it.
 #[derive(Debug)]
 pub(super) struct Hosts {
     servers: Vec<Server>,
     next: usize,
     attempts: u32,
-    /// Attempts that failed since the last connection.
+    /// Failed attempts since the last connection.
     failures: u32,
-    /// Those among them without any answer.
-    silences: u32,
+    /// The failed attempts that timed out.
+    timeouts: u32,
     preferred: Option<Server>,
     random: Random,
 }
 
 impl Hosts {
-    /// The servers in an order of this client's own, so that many clients spread over them.
+    /// Shuffles the servers, so that many clients spread over them.
     pub fn new(mut servers: Vec<Server>, seed: u64) -> Self {
         let mut random = Random(seed);
         for at in (1..servers.len()).rev() {
             servers.swap(at, random.below(at as u64 + 1) as usize);
         }
-        Hosts { servers, next: 0, attempts: 0, failures: 0, silences: 0, preferred: None, random }
+        Hosts { servers, next: 0, attempts: 0, failures: 0, timeouts: 0, preferred: None, random }
     }
 
     pub fn count(&self) -> u32 {
         self.servers.len() as u32
     }
 
-    /// The server to try, and how many attempts there were before.
+    /// The server to try, and the number of the round.
     pub fn next(&mut self) -> (Server, u32) {
-        let server = self.preferred.take().unwrap_or_else(|| self.peek());
+        let server = self.preferred.take().unwrap_or_else(|| self.advance());
         self.attempts += 1;
         (server, self.attempts / self.count())
     }
 
-    /// The next one in the round, without connecting to it.
-    pub fn peek(&mut self) -> Server {
+    /// Advances the round robin without counting an attempt.
+    pub fn advance(&mut self) -> Server {
         let server = self.servers[self.next].clone();
         self.next = (self.next + 1) % self.servers.len();
         server
     }
 
-    /// The next attempt goes there.
+    /// Makes `server` the target of the next attempt.
     pub fn prefer(&mut self, server: Server) {
         self.preferred = Some(server);
     }
 
     pub fn connected(&mut self) {
         self.failures = 0;
-        self.silences = 0;
+        self.timeouts = 0;
     }
 
-    /// How long the next attempt may take.
-    pub fn patience(&self, longest: Duration) -> Duration {
-        longest.min(PATIENCE * 2_u32.pow(self.silences.min(10)))
+    /// The timeout of the next attempt.
+    pub fn connect_timeout(&self, longest: Duration) -> Duration {
+        longest.min(FIRST_CONNECT_TIMEOUT * 2_u32.pow(self.timeouts.min(10)))
     }
 
-    /// An attempt got no answer. Returns whether it was given all the time there is.
-    pub fn fell_silent(&mut self, longest: Duration) -> bool {
-        let was_patient = self.patience(longest) == longest;
-        self.silences += 1;
-        was_patient
+    /// Records a timeout. Returns whether the attempt had the longest timeout.
+    pub fn timed_out(&mut self, longest: Duration) -> bool {
+        let had_full_timeout = self.connect_timeout(longest) == longest;
+        self.timeouts += 1;
+        had_full_timeout
     }
 
-    /// An attempt failed. Returns whether every server has been tried once more.
+    /// Records a failure. Returns whether it completes a round over all servers.
     pub fn failed(&mut self) -> bool {
         self.failures += 1;
         self.failures.is_multiple_of(self.count())
     }
 
-    /// How long to wait before the next attempt.
-    pub fn rest(&mut self) -> Duration {
+    /// The delay before the next attempt.
+    pub fn backoff(&mut self) -> Duration {
         if self.preferred.is_some() {
             return Duration::ZERO;
         }
         if self.failures == 0 {
-            return self.part_of(SPREAD);
+            return self.jitter(RECONNECT_JITTER);
         }
         if !self.failures.is_multiple_of(self.count()) {
             return Duration::ZERO;
         }
         let rounds = (self.failures / self.count()).min(10);
-        let rest = (REST_MIN * 2_u32.pow(rounds - 1)).min(REST_MAX);
-        rest / 2 + self.part_of(rest / 2)
+        let backoff = (BACKOFF_MIN * 2_u32.pow(rounds - 1)).min(BACKOFF_MAX);
+        backoff / 2 + self.jitter(backoff / 2)
     }
 
-    fn part_of(&mut self, time: Duration) -> Duration {
+    fn jitter(&mut self, time: Duration) -> Duration {
         Duration::from_micros(self.random.below(time.as_micros() as u64 + 1))
     }
 }
@@ -144,18 +144,18 @@ mod tests {
     }
 
     #[test]
-    fn only_a_whole_round_of_failures_is_followed_by_a_rest() {
+    fn backoff_follows_only_a_whole_round_of_failures() {
         let mut hosts = Hosts::new(servers(2), 1);
         assert!(!hosts.failed());
-        assert_eq!(hosts.rest(), Duration::ZERO);
+        assert_eq!(hosts.backoff(), Duration::ZERO);
         assert!(hosts.failed());
-        let rest = hosts.rest();
-        assert!((REST_MIN / 2..=REST_MIN).contains(&rest), "{rest:?}");
+        let backoff = hosts.backoff();
+        assert!((BACKOFF_MIN / 2..=BACKOFF_MIN).contains(&backoff), "{backoff:?}");
         for _ in 0..100 {
             hosts.failed();
         }
-        assert!(hosts.rest() <= REST_MAX);
+        assert!(hosts.backoff() <= BACKOFF_MAX);
         hosts.connected();
-        assert!(hosts.rest() <= SPREAD);
+        assert!(hosts.backoff() <= RECONNECT_JITTER);
     }
 }

@@ -1,27 +1,27 @@
 use proto::{AddWatchMode, OpCode, WatcherKind};
-use sasl::ClientSide;
 
+use crate::security::SaslClient;
 use crate::{Event, Server, State};
 
-/// The body of a reply, or the code that refuses the request.
-pub(crate) type Answer = Result<Vec<u8>, i32>;
+/// The body of a reply, or its error code.
+pub(crate) type Reply = Result<Vec<u8>, i32>;
 
-/// Names a watcher of this client.
+/// Identifies a watcher of this client.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Hash)]
 pub(crate) struct WatcherId(pub u64);
 
-/// A request of the caller. `T` is how the driver finds who waits for the answer.
+/// A caller's request. The driver uses the token `T` to find who awaits the reply.
 #[derive(Debug)]
 pub(crate) struct Call<T> {
     pub op: OpCode,
     /// The encoded request without its header.
     pub body: Vec<u8>,
-    /// What a reply changes on this side.
+    /// How the reply changes the watch table.
     pub on_reply: OnReply,
     pub token: T,
 }
 
-/// What a reply changes in the table of watches. Paths are the caller's.
+/// How a reply changes the watch table. Paths are relative to the chroot.
 #[derive(Debug)]
 pub(crate) enum OnReply {
     Nothing,
@@ -30,7 +30,7 @@ pub(crate) enum OnReply {
         path: String,
         watcher: WatcherId,
     },
-    /// `local`: also when no server could be asked.
+    /// With `local`, the watches are removed even if the request fails.
     Unwatch {
         kind: WatcherKind,
         path: String,
@@ -38,7 +38,7 @@ pub(crate) enum OnReply {
     },
 }
 
-/// Which request sets a watch.
+/// The request that sets a watch.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub(crate) enum Watched {
     Exists,
@@ -47,46 +47,46 @@ pub(crate) enum Watched {
     Added(AddWatchMode),
 }
 
-/// Everything that can happen to a client.
+/// An input of the state machine.
 #[derive(Debug)]
 pub(crate) enum Input<'a, T> {
-    /// The caller asks something.
+    /// The caller submits a request.
     Call(Call<T>),
-    /// The caller shows who it is, now and after every reconnect.
+    /// The caller adds credentials, which are sent now and after every reconnect.
     Authenticate { scheme: String, auth: Vec<u8>, token: T },
-    /// Nobody listens to this watcher anymore.
+    /// This watcher was dropped.
     Forget(WatcherId),
-    /// The caller is done.
+    /// The caller closes the session.
     Close(T),
-    /// The connection asked for is there, and perhaps somebody to log in on it.
-    Linked { login: Option<Box<ClientSide>> },
-    /// There is no connection, or not anymore.
-    Unlinked,
-    /// A frame arrived, without its length.
+    /// The requested connection is open. `sasl` is the SASL exchange to run on it, if any.
+    Connected { sasl: Option<Box<SaslClient>> },
+    /// The connection was lost or could not be opened.
+    Disconnected,
+    /// A frame arrived; the length prefix is removed.
     Frame(&'a [u8]),
-    /// Whether a server asked by [`Output::Probe`] takes writes.
-    Probed { server: Server, takes_writes: bool },
-    /// The time of `poll_timeout` has come.
+    /// The result of an [`Output::Probe`].
+    Probed { server: Server, is_read_write: bool },
+    /// The deadline from `poll_timeout` has passed.
     Timeout,
 }
 
-/// Everything a client can want.
+/// An action that the state machine asks of the driver.
 #[derive(Debug, PartialEq, Eq)]
 pub(crate) enum Output<T> {
-    /// Open a connection. `attempt` grows, to choose among several addresses.
+    /// Open a connection. `attempt` rotates through the addresses of a host.
     Connect { server: Server, attempt: u32 },
-    /// Keep in mind why the connection is given up, for whoever asks.
-    Trouble(&'static str),
-    /// Drop the connection and what was not sent.
+    /// Record why the connection is closed.
+    Failure(&'static str),
+    /// Close the connection and discard unsent bytes.
     Disconnect,
-    /// Ask this server, on a connection of its own, whether it takes writes.
+    /// Probe whether this server accepts writes.
     Probe(Server),
-    /// Tell the caller.
-    Answer(T, Answer),
-    /// Tell these watchers.
+    /// Complete the caller's request.
+    Reply(T, Reply),
+    /// Deliver an event to these watchers.
     Event(Vec<WatcherId>, Event),
-    /// Tell everybody.
+    /// Publish a state change.
     State(State),
-    /// Tell everybody that the login on this connection is done.
+    /// Notify all watchers that SASL authentication succeeded.
     LoggedIn,
 }

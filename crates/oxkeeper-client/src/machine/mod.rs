@@ -1,25 +1,26 @@
-//! The client's session as a state machine: inputs in, outputs out, the time as a value.
+//! The client session as a sans-IO state machine.
 //!
 //! ```text
-//!  Resting ──► Linking ──► Greeting ──► (LoggingIn) ──► Connected ──► Over
-//!     ▲           │            │              │              │          ▲
-//!     └───────────┴────────────┴──────────────┴──────────────┘          └── expired, refused or closed
+//!  Backoff ──► Connecting ──► Handshake ──► (Authenticating) ──► Connected ──► Ended
+//!     ▲            │              │                 │                │           ▲
+//!     └────────────┴──────────────┴─────────────────┴────────────────┘           │
+//!                                                       expired, rejected or closed
 //! ```
 //!
-//! [`Machine::handle`] takes an [`Input`]; then the driver carries out what
-//! [`Machine::poll_output`] gives, sends what [`Machine::take_bytes`] gives, and comes back with
-//! [`Input::Timeout`] at [`Machine::poll_timeout`].
+//! After each [`Machine::handle`] the driver executes the outputs of [`Machine::poll_output`],
+//! sends the bytes of [`Machine::take_bytes`], and schedules an [`Input::Timeout`] for
+//! [`Machine::poll_timeout`].
 
+mod connection;
 mod hosts;
 mod io;
-mod link;
-mod login;
+mod sasl;
 mod session;
-mod timing;
+mod timeouts;
 mod watches;
 
 #[cfg(test)]
 mod tests;
 
-pub(crate) use io::{Answer, Call, Input, OnReply, Output, Watched, WatcherId};
+pub(crate) use io::{Call, Input, OnReply, Output, Reply, Watched, WatcherId};
 pub(crate) use session::{Machine, Settings};

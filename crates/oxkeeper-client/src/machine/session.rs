@@ -3,77 +3,78 @@ use std::time::{Duration, Instant};
 
 use proto::{ErrorCode, OpCode, ReplyHeader, WatcherEvent, Zxid, xid};
 use proto::{EventKind, RequestHeader};
-use sasl::ClientSide;
 
 use super::hosts::Hosts;
-use super::login::Login;
-use super::timing::Timing;
+use super::sasl::SaslExchange;
+use super::timeouts::Timeouts;
 use super::watches::Watches;
-use super::{Answer, Call, Input, OnReply, Output};
+use super::{Call, Input, OnReply, Output, Reply};
 use crate::path::Chroot;
+use crate::security::SaslClient;
 use crate::{Event, Server, Session, State};
 
-/// What a client is told at its birth.
+/// The fixed settings of a client.
 #[derive(Debug, Clone)]
 pub(crate) struct Settings {
     pub servers: Vec<Server>,
     pub chroot: Chroot,
-    /// The session timeout asked for.
+    /// The requested session timeout.
     pub timeout: Duration,
-    /// Whether a server without a quorum will do.
+    /// Whether to accept a read-only server.
     pub allows_read_only: bool,
-    /// A session to go on with.
+    /// A session to resume.
     pub session: Option<Session>,
 }
 
-/// See the module.
+/// The state machine; see the parent module.
 #[derive(Debug)]
 pub(crate) struct Machine<T> {
     pub(super) settings: Settings,
     pub(super) hosts: Hosts,
-    pub(super) timing: Timing,
+    pub(super) timeouts: Timeouts,
     pub(super) phase: Phase,
     pub(super) session: Session,
-    /// Sessions of read-only servers are known to nobody else.
+    /// False for a session from a read-only server, which no other server knows.
     pub(super) has_real_session: bool,
-    /// The newest state seen in replies and events: no server behind it may serve us.
+    /// The highest zxid seen in replies and events. A server that is behind it must refuse us.
     pub(super) zxid_seen: Zxid,
-    /// The newest state seen in replies. Watches are set again relative to it, because a
-    /// transaction may cause several events and the connection may end between them.
+    /// The highest zxid seen in replies. Watches are restored relative to it, because a transaction
+    /// may cause several events and the connection may drop between them.
     pub(super) zxid_replied: Zxid,
     next_xid: i32,
-    /// Requests that wait for a connection.
-    pub(super) waiting: VecDeque<Call<T>>,
-    /// Requests that wait for their replies, which come in this order.
+    /// Requests queued until there is a connection.
+    pub(super) queued: VecDeque<Call<T>>,
+    /// Requests in flight. Replies arrive in this order.
     pub(super) sent: VecDeque<Sent<T>>,
     pub(super) credentials: Vec<Credential<T>>,
-    /// How many of the credentials this connection has answered.
-    pub(super) credentials_answered: usize,
+    /// How many of the credentials were acknowledged on this connection.
+    pub(super) credentials_acked: usize,
     pub(super) watches: Watches,
     pub(super) closing: Option<T>,
-    pub(super) last_heard: Instant,
+    pub(super) last_received: Instant,
     pub(super) last_sent: Instant,
     pub(super) outputs: VecDeque<Output<T>>,
     pub(super) bytes: Vec<u8>,
 }
 
-/// Where the machine is; see the picture in the module.
+/// The phase of the connection; see the diagram in the parent module.
 #[derive(Debug)]
 pub(super) enum Phase {
-    Resting { until: Instant },
-    Linking { give_up: Instant },
-    Greeting { give_up: Instant, login: Option<Box<ClientSide>> },
-    LoggingIn(Box<Login>),
-    Connected(Live),
-    Over(State),
+    Backoff { until: Instant },
+    Connecting { deadline: Instant },
+    Handshake { deadline: Instant, sasl: Option<Box<SaslClient>> },
+    Authenticating(Box<SaslExchange>),
+    Connected(Established),
+    Ended(State),
 }
 
-/// A connection with a session.
+/// An established connection.
 #[derive(Debug, Clone, Default, PartialEq, Eq)]
-pub(super) struct Live {
-    /// Whether anything came after the greeting. A server that greets and hangs up has failed.
-    pub is_proven: bool,
-    /// On a read-only server: how the search for a better one goes.
+pub(super) struct Established {
+    /// Whether any frame followed the handshake. A connection closed before that counts as a failed
+    /// attempt.
+    pub has_responded: bool,
+    /// On a read-only server: the search for a read-write one.
     pub search: Option<Search>,
 }
 
@@ -81,7 +82,7 @@ pub(super) struct Live {
 pub(super) struct Search {
     pub next: Instant,
     pub interval: Duration,
-    /// Found; the move waits until no reply is on its way.
+    /// One was found; the move waits until no request is in flight.
     pub found: bool,
 }
 
@@ -96,38 +97,38 @@ pub(super) struct Sent<T> {
 pub(super) struct Credential<T> {
     pub scheme: String,
     pub auth: Vec<u8>,
-    /// Who waits for the first answer.
+    /// The caller that awaits the first acknowledgement.
     pub token: Option<T>,
 }
 
 impl<T> Machine<T> {
-    /// A client that will look for a server at the first timeout.
+    /// Creates a client that starts connecting at its first timeout.
     pub fn new(now: Instant, settings: Settings, seed: u64) -> Self {
         let hosts = Hosts::new(settings.servers.clone(), seed);
         Machine {
-            timing: Timing::new(settings.timeout, hosts.count()),
+            timeouts: Timeouts::new(settings.timeout, hosts.count()),
             hosts,
-            phase: Phase::Resting { until: now },
+            phase: Phase::Backoff { until: now },
             session: settings.session.clone().unwrap_or_default(),
             has_real_session: settings.session.is_some(),
             settings,
             zxid_seen: Zxid::ZERO,
             zxid_replied: Zxid::ZERO,
             next_xid: 1,
-            waiting: VecDeque::new(),
+            queued: VecDeque::new(),
             sent: VecDeque::new(),
             credentials: Vec::new(),
-            credentials_answered: 0,
+            credentials_acked: 0,
             watches: Watches::default(),
             closing: None,
-            last_heard: now,
+            last_received: now,
             last_sent: now,
             outputs: VecDeque::new(),
             bytes: Vec::new(),
         }
     }
 
-    /// Takes in what happened.
+    /// Processes one input.
     pub fn handle(&mut self, now: Instant, input: Input<'_, T>) {
         match input {
             Input::Call(call) => self.on_call(now, call),
@@ -136,38 +137,38 @@ impl<T> Machine<T> {
             }
             Input::Forget(watcher) => self.watches.forget(watcher),
             Input::Close(token) => self.on_close(now, token),
-            Input::Linked { login } => self.greet(now, login),
-            Input::Unlinked => self.lose_link(now),
+            Input::Connected { sasl } => self.send_connect_request(now, sasl),
+            Input::Disconnected => self.on_disconnect(now),
             Input::Frame(frame) => self.on_frame(now, frame),
-            Input::Probed { server, takes_writes } => self.on_probed(now, server, takes_writes),
+            Input::Probed { server, is_read_write } => self.on_probed(now, server, is_read_write),
             Input::Timeout => self.on_timeout(now),
         }
         self.move_if_ready(now);
     }
 
-    /// The next thing to do, in order.
+    /// The next action for the driver.
     pub fn poll_output(&mut self) -> Option<Output<T>> {
         self.outputs.pop_front()
     }
 
-    /// Appends what is to be sent on the present connection.
+    /// Appends the bytes to send on the current connection.
     pub fn take_bytes(&mut self, out: &mut Vec<u8>) {
         out.append(&mut self.bytes);
     }
 
-    /// The session, all zeros before the first greeting.
+    /// The session; all zeros before the first handshake.
     pub fn session(&self) -> &Session {
         &self.session
     }
 
-    /// Whether nothing will ever happen again.
-    pub fn is_over(&self) -> bool {
-        matches!(self.phase, Phase::Over(_))
+    /// Whether the client has reached a final state.
+    pub fn has_ended(&self) -> bool {
+        matches!(self.phase, Phase::Ended(_))
     }
 
     fn on_call(&mut self, now: Instant, call: Call<T>) {
         match &self.phase {
-            Phase::Over(state) => {
+            Phase::Ended(state) => {
                 let code = code_after(*state);
                 self.finish(call.on_reply, call.token, Err(code));
             }
@@ -177,7 +178,7 @@ impl<T> Machine<T> {
             Phase::Connected(live) if live.search.as_ref().is_none_or(|search| !search.found) => {
                 self.send_call(now, call);
             }
-            _ => self.waiting.push_back(call),
+            _ => self.queued.push_back(call),
         }
     }
 
@@ -189,7 +190,7 @@ impl<T> Machine<T> {
 
     pub(super) fn take_xid(&mut self) -> i32 {
         let xid = self.next_xid;
-        // Negative numbers have meanings of their own.
+        // Negative xids are reserved.
         self.next_xid = xid.checked_add(1).unwrap_or(1);
         xid
     }
@@ -202,8 +203,8 @@ impl<T> Machine<T> {
     }
 
     fn on_close(&mut self, now: Instant, token: T) {
-        if self.is_over() || self.closing.is_some() {
-            self.outputs.push_back(Output::Answer(token, Ok(Vec::new())));
+        if self.has_ended() || self.closing.is_some() {
+            self.outputs.push_back(Output::Reply(token, Ok(Vec::new())));
             return;
         }
         self.closing = Some(token);
@@ -217,31 +218,32 @@ impl<T> Machine<T> {
     }
 
     fn on_frame(&mut self, now: Instant, frame: &[u8]) {
-        self.last_heard = now;
-        let understood = match &mut self.phase {
-            Phase::Greeting { .. } => self.on_greeting(now, frame),
-            Phase::LoggingIn(_) => self.on_login_answer(now, frame),
+        self.last_received = now;
+        let result = match &mut self.phase {
+            Phase::Handshake { .. } => self.on_connect_response(now, frame),
+            Phase::Authenticating(_) => self.on_sasl_reply(now, frame),
             Phase::Connected(live) => {
-                live.is_proven = true;
+                live.has_responded = true;
                 self.hosts.connected();
                 self.on_packet(frame)
             }
             _ => Ok(()),
         };
-        if understood.is_err() {
-            // This is no ZooKeeper, or one that refuses in its own way, or we have lost our place.
-            self.give_up(now, "it does not answer as ZooKeeper does");
+        if result.is_err() {
+            // The peer is not a ZooKeeper server, or the stream is out of sync.
+            self.abort(now, "protocol error: the response is not a valid ZooKeeper reply");
         }
     }
 
-    fn on_packet(&mut self, frame: &[u8]) -> Result<(), Nonsense> {
+    fn on_packet(&mut self, frame: &[u8]) -> Result<(), ProtocolError> {
         let mut reader = jute::Reader::new(frame);
         let header = ReplyHeader::decode(&mut reader)?;
         match header.xid {
             xid::PING => Ok(()),
-            // An error here is from a server too old for this kind of watch: it was never set.
+            // An error here comes from a server too old for this kind of watch, so it was never
+            // set.
             xid::SET_WATCHES => Ok(()),
-            xid::AUTH => self.on_credential_answer(header.err),
+            xid::AUTH => self.on_auth_reply(header.err),
             xid::NOTIFICATION => {
                 self.zxid_seen = self.zxid_seen.max(header.zxid);
                 let event = WatcherEvent::decode(&mut reader)?;
@@ -256,8 +258,8 @@ impl<T> Machine<T> {
         }
     }
 
-    fn on_event(&mut self, zxid: Zxid, event: &WatcherEvent) -> Result<(), Nonsense> {
-        let kind = EventKind::from_code(event.kind).ok_or(Nonsense)?;
+    fn on_event(&mut self, zxid: Zxid, event: &WatcherEvent) -> Result<(), ProtocolError> {
+        let kind = EventKind::from_code(event.kind).ok_or(ProtocolError)?;
         let path = self.settings.chroot.strip(&event.path);
         let watchers = self.watches.fire(kind, path);
         if !watchers.is_empty() {
@@ -267,26 +269,26 @@ impl<T> Machine<T> {
         Ok(())
     }
 
-    fn on_reply(&mut self, header: ReplyHeader, body: &[u8]) -> Result<(), Nonsense> {
+    fn on_reply(&mut self, header: ReplyHeader, body: &[u8]) -> Result<(), ProtocolError> {
         let Some(sent) = self.sent.pop_front() else {
             if self.closing.is_none() {
-                return Err(Nonsense);
+                return Err(ProtocolError);
             }
             self.end(State::Closed);
             return Ok(());
         };
         if sent.xid != header.xid {
             self.sent.push_front(sent);
-            return Err(Nonsense);
+            return Err(ProtocolError);
         }
-        let answer = if header.err == 0 { Ok(body.to_vec()) } else { Err(header.err) };
-        self.finish(sent.on_reply, sent.token, answer);
+        let reply = if header.err == 0 { Ok(body.to_vec()) } else { Err(header.err) };
+        self.finish(sent.on_reply, sent.token, reply);
         Ok(())
     }
 
-    /// Answers a call, after the watches are what the answer says.
-    fn finish(&mut self, on_reply: OnReply, token: T, mut answer: Answer) {
-        let code = answer.as_ref().err().copied().unwrap_or(0);
+    /// Updates the watch table, then completes the call.
+    fn finish(&mut self, on_reply: OnReply, token: T, mut reply: Reply) {
+        let code = reply.as_ref().err().copied().unwrap_or(0);
         match on_reply {
             OnReply::Nothing => {}
             OnReply::Watch { what, path, watcher } => self.watches.add(what, path, watcher, code),
@@ -294,9 +296,9 @@ impl<T> Machine<T> {
                 if code == 0 || local {
                     let removed = self.watches.remove(kind, &path);
                     if !removed.is_empty() {
-                        answer = Ok(Vec::new());
+                        reply = Ok(Vec::new());
                     } else if code != 0 {
-                        answer = Err(ErrorCode::NoWatcher.code());
+                        reply = Err(ErrorCode::NoWatcher.code());
                     }
                     for (kind, watchers) in removed {
                         let event = Event::Unwatched { kind, path: path.clone() };
@@ -305,7 +307,7 @@ impl<T> Machine<T> {
                 }
             }
         }
-        self.outputs.push_back(Output::Answer(token, answer));
+        self.outputs.push_back(Output::Reply(token, reply));
     }
 
     pub(super) fn fail_sent(&mut self, code: i32) {
@@ -314,37 +316,37 @@ impl<T> Machine<T> {
         }
     }
 
-    pub(super) fn fail_waiting(&mut self, code: i32) {
-        for call in std::mem::take(&mut self.waiting) {
+    pub(super) fn fail_queued(&mut self, code: i32) {
+        for call in std::mem::take(&mut self.queued) {
             self.finish(call.on_reply, call.token, Err(code));
         }
     }
 
-    /// The last state of all. Everybody who waits is told.
+    /// Enters a final state and completes all pending calls.
     pub(super) fn end(&mut self, state: State) {
-        self.phase = Phase::Over(state);
+        self.phase = Phase::Ended(state);
         self.bytes.clear();
         self.outputs.push_back(Output::Disconnect);
         let code = code_after(state);
         self.fail_sent(code);
-        self.fail_waiting(code);
+        self.fail_queued(code);
         for token in self.credentials.drain(..).filter_map(|credential| credential.token) {
-            self.outputs.push_back(Output::Answer(token, Err(code)));
+            self.outputs.push_back(Output::Reply(token, Err(code)));
         }
         self.outputs.push_back(Output::State(state));
         if let Some(token) = self.closing.take() {
-            self.outputs.push_back(Output::Answer(token, Ok(Vec::new())));
+            self.outputs.push_back(Output::Reply(token, Ok(Vec::new())));
         }
     }
 }
 
-/// What a server that is one does not send.
+/// The server sent something that the protocol does not allow.
 #[derive(Debug)]
-pub(super) struct Nonsense;
+pub(super) struct ProtocolError;
 
-impl From<jute::Error> for Nonsense {
+impl From<jute::Error> for ProtocolError {
     fn from(_: jute::Error) -> Self {
-        Nonsense
+        ProtocolError
     }
 }
 

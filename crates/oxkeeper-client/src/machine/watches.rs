@@ -8,16 +8,16 @@ use super::{Watched, WatcherId};
 use crate::Unwatched;
 use crate::path::Chroot;
 
-/// Paths of one setWatches hold this many bytes, or one path more: frames have a limit.
+/// A setWatches request is cut after this many bytes of paths, to stay below the frame limit.
 const CHUNK_BYTES: usize = 128 * 1024;
 
 type Table = BTreeMap<String, Vec<WatcherId>>;
 
-/// Who watches what, as the server should know it; all of it is told to the next server.
+/// The client's watch table, which is replayed to the server after a reconnect.
 #[derive(Debug, Default)]
 pub(super) struct Watches {
     tables: [Table; TABLES],
-    /// Watchers that nobody listens to, not yet removed from the tables.
+    /// Dropped watchers that are still in the tables.
     forgotten: Vec<WatcherId>,
 }
 
@@ -29,7 +29,7 @@ const RECURSIVE: usize = 4;
 const TABLES: usize = 5;
 
 impl Watches {
-    /// Notes the watch that a reply with this code has set, if it has.
+    /// Records the watch that a reply with this code has set, if any.
     pub fn add(&mut self, what: Watched, path: String, watcher: WatcherId, code: i32) {
         let missing = code == ErrorCode::NoNode.code();
         let table = match what {
@@ -46,29 +46,29 @@ impl Watches {
         }
     }
 
-    /// Who is to hear of an event; watches that fire once are gone afterwards.
+    /// Returns the watchers of an event and removes the one-shot watches that it triggers.
     pub fn fire(&mut self, kind: EventKind, path: &str) -> Vec<WatcherId> {
         let once: &[usize] = match kind {
             EventKind::NodeCreated | EventKind::NodeDataChanged => &[DATA, EXIST],
             EventKind::NodeChildrenChanged => &[CHILD],
             EventKind::NodeDeleted => &[DATA, EXIST, CHILD],
         };
-        let mut hearers: Vec<WatcherId> =
+        let mut watchers: Vec<WatcherId> =
             once.iter().filter_map(|table| self.tables[*table].remove(path)).flatten().collect();
-        hearers.extend(self.tables[PERSISTENT].get(path).into_iter().flatten());
-        // A recursive watch tells of nodes that come and go, not of their parents' lists; such an
-        // event is there for an ordinary watch on the same path.
+        watchers.extend(self.tables[PERSISTENT].get(path).into_iter().flatten());
+        // A recursive watch gets no NodeChildrenChanged; that event is for a one-shot watch on the
+        // same path.
         if kind != EventKind::NodeChildrenChanged && !self.tables[RECURSIVE].is_empty() {
             for path in with_ancestors(path) {
-                hearers.extend(self.tables[RECURSIVE].get(path).into_iter().flatten());
+                watchers.extend(self.tables[RECURSIVE].get(path).into_iter().flatten());
             }
         }
-        hearers.sort_unstable();
-        hearers.dedup();
-        hearers
+        watchers.sort_unstable();
+        watchers.dedup();
+        watchers
     }
 
-    /// Takes watches away and says whose they were.
+    /// Removes watches and returns their watchers.
     pub fn remove(&mut self, kind: WatcherKind, path: &str) -> Vec<(Unwatched, Vec<WatcherId>)> {
         let tables: &[usize] = match kind {
             WatcherKind::Data => &[DATA, EXIST],
@@ -94,7 +94,7 @@ impl Watches {
         removed.into_iter().collect()
     }
 
-    /// The tables are swept once enough watchers have gone, so that each costs little.
+    /// Sweeps the tables only once enough watchers are dropped, which amortizes the cost.
     pub fn forget(&mut self, watcher: WatcherId) {
         self.forgotten.push(watcher);
         let paths: usize = self.tables.iter().map(BTreeMap::len).sum();
@@ -111,7 +111,7 @@ impl Watches {
         let mut bytes = 0;
         for (table, paths) in self.tables.iter().enumerate() {
             for path in paths.keys() {
-                // The one node that clients reach through any chroot.
+                // The config node is exempt from the chroot.
                 let path = match path.as_str() {
                     CONFIG => Cow::Borrowed(CONFIG),
                     path => chroot.prepend(path),
@@ -192,7 +192,7 @@ mod tests {
     }
 
     #[test]
-    fn a_recursive_watch_hears_of_the_whole_subtree() {
+    fn a_recursive_watch_covers_the_whole_subtree() {
         let mut watches = Watches::default();
         watches.add(Watched::Added(AddWatchMode::PersistentRecursive), "/a".into(), ME, 0);
         watches.add(Watched::Added(AddWatchMode::PersistentRecursive), "/".into(), YOU, 0);
@@ -203,7 +203,7 @@ mod tests {
     }
 
     #[test]
-    fn removal_says_what_was_removed() {
+    fn removal_returns_the_removed_watches() {
         let mut watches = Watches::default();
         watches.add(Watched::Data, "/a".into(), ME, 0);
         watches.add(Watched::Added(AddWatchMode::Persistent), "/a".into(), ME, 0);

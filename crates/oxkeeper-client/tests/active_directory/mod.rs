@@ -1,4 +1,4 @@
-//! The habits of Active Directory, staged with MIT's KDC: Java's shell and ours at our server.
+//! Active Directory's behaviour, reproduced with MIT's KDC, for Java's shell and ours.
 
 use std::fs;
 use std::process::Command;

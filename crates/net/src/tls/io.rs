@@ -11,7 +11,7 @@ pub const RECORD_MAX_BYTES: usize = 17 << 10;
 
 /// What came out of received bytes.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
-pub struct Opened {
+pub struct Decrypted {
     /// So many bytes of plain text.
     pub count: usize,
     /// The other side sends no more.
@@ -27,8 +27,8 @@ pub fn decrypt_tls<Data: SideData>(
     session: &mut ConnectionCommon<Data>,
     mut sealed: &[u8],
     room: &mut [u8],
-) -> io::Result<Opened> {
-    let mut opened = Opened { count: 0, is_end: false };
+) -> io::Result<Decrypted> {
+    let mut opened = Decrypted { count: 0, is_end: false };
     while !sealed.is_empty() {
         session.read_tls(&mut sealed)?;
         let state = session.process_new_packets().map_err(io::Error::other)?;

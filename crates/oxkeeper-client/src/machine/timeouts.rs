@@ -1,25 +1,25 @@
 use std::time::Duration;
 
-/// No connection is left without a sign of life for longer.
+/// The longest interval between heartbeats.
 const PING_MAX: Duration = Duration::from_secs(10);
 
-/// The patience of a client, all derived from the session timeout.
+/// A client's timeouts, all derived from the session timeout.
 #[derive(Debug, Clone, Copy)]
-pub(super) struct Timing {
-    /// For a connection and its greeting.
+pub(super) struct Timeouts {
+    /// The timeout for connecting and the session handshake.
     pub connect: Duration,
-    /// After this silence of ours a ping is due.
+    /// A ping is sent after this long without a request.
     pub ping: Duration,
-    /// After this silence of the server the connection is given up.
+    /// The connection is closed after this long without a frame from the server.
     pub read: Duration,
-    /// After this silence of all servers the session is taken for gone.
+    /// The session counts as expired after this long without a frame from any server.
     pub expire: Duration,
 }
 
-impl Timing {
+impl Timeouts {
     pub fn new(session: Duration, servers: u32) -> Self {
         let read = session * 2 / 3;
-        Timing {
+        Timeouts {
             connect: session / servers,
             ping: (read / 2).min(PING_MAX),
             read,

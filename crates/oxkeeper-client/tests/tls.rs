@@ -1,22 +1,22 @@
-//! TLS between programs: our client and Java's, our server and Java's.
+//! TLS between our client and Java's, and our server and Java's.
 
 use std::process::Command;
 use std::time::Duration;
 
-use client::{Event, EventKind, Id, Options};
+use oxkeeper_client::{Event, EventKind, Id, Options};
 use testkit::java::{ServerKind, ServerOptions, java_class_path, ox_binary, skip};
 use testkit::keys::{Keys, PASSWORD};
 use testkit::process::{Error, ServerProcess, free_port};
 use tls::{Family, Settings, client_config};
 
-/// A server with a port for TLS, and keys for it.
-struct Scene {
+/// A server with a TLS port, and its keys.
+struct Fixture {
     keys: Keys,
     secure: String,
     _server: ServerProcess,
 }
 
-impl Scene {
+impl Fixture {
     fn new(kind: ServerKind) -> Result<Self, Error> {
         let keys = Keys::make()?;
         keys.pkcs12("server", &[])?;
@@ -31,7 +31,7 @@ impl Scene {
             .config("ssl.trustStore.location", keys.text("trust.jks"))
             .config("ssl.trustStore.password", PASSWORD)
             .start(kind)?;
-        Ok(Scene { keys, secure: format!("127.0.0.1:{port}"), _server: server })
+        Ok(Fixture { keys, secure: format!("127.0.0.1:{port}"), _server: server })
     }
 
     /// `-D` flags of a client.
@@ -48,18 +48,18 @@ impl Scene {
     }
 }
 
-/// A scene, or `None` after saying why the test is skipped.
-fn scene(test: &str, kind: ServerKind) -> Option<Scene> {
-    match Scene::new(kind) {
+/// A fixture; `None` if the test is skipped.
+fn fixture(test: &str, kind: ServerKind) -> Option<Fixture> {
+    match Fixture::new(kind) {
         Err(why @ Error::PeerMissing { .. }) => {
             skip(test, &why);
             None
         }
-        scene => Some(scene.unwrap_or_else(|error| panic!("{error}"))),
+        fixture => Some(fixture.unwrap_or_else(|error| panic!("{error}"))),
     }
 }
 
-/// What a program printed; it has to end well.
+/// The output of a program, which must succeed.
 fn run(command: &mut Command) -> String {
     let output = command.output().unwrap();
     let said = String::from_utf8_lossy(&output.stdout).into_owned();
@@ -68,8 +68,8 @@ fn run(command: &mut Command) -> String {
 }
 
 async fn our_client_is_served(test: &str, kind: ServerKind) {
-    let Some(scene) = scene(test, kind) else { return };
-    let (own, trust) = (scene.keys.text("client.pem"), scene.keys.text("ca.pem"));
+    let Some(fixture) = fixture(test, kind) else { return };
+    let (own, trust) = (fixture.keys.text("client.pem"), fixture.keys.text("ca.pem"));
     let value = |name: &str| match name {
         "zookeeper.ssl.keyStore.location" => Some(&*own),
         "zookeeper.ssl.trustStore.location" => Some(&*trust),
@@ -77,7 +77,7 @@ async fn our_client_is_served(test: &str, kind: ServerKind) {
     };
     let config = client_config(&Settings::read(Family::Clients, value).unwrap()).unwrap();
     let options = Options::new().session_timeout(Duration::from_secs(30)).tls(config);
-    let client = options.connect(&scene.secure).await.unwrap();
+    let client = options.connect(&fixture.secure).await.unwrap();
     let who = client.who_am_i().await.unwrap();
     assert!(who.contains(&Id::new("x509", "CN=client,O=Oxkeeper")), "{who:?}");
     let large = vec![7; 700_000];
@@ -110,43 +110,43 @@ fn oxkeeper_serves_javas_shell() {
         Ok(class_path) => class_path,
         Err(why) => return skip(test, &why),
     };
-    let Some(scene) = scene(test, ServerKind::Ox) else { return };
+    let Some(fixture) = fixture(test, ServerKind::Ox) else { return };
     let shell = |words: &[&str]| {
         let mut java = Command::new("java");
         java.args(["-cp", &class_path])
-            .args(scene.flags())
+            .args(fixture.flags())
             .arg("org.apache.zookeeper.ZooKeeperMain");
-        run(java.args(["-waitforconnection", "-server", &scene.secure]).args(words))
+        run(java.args(["-waitforconnection", "-server", &fixture.secure]).args(words))
     };
     shell(&["create", "/a", "hello"]);
     assert!(shell(&["get", "/a"]).ends_with("hello\n"));
     let word = "org.apache.zookeeper.client.FourLetterWordMain";
     let mut java = Command::new("java");
-    java.args(["-cp", &class_path]).args(scene.flags()).arg(word);
-    let (host, port) = scene.secure.split_once(':').unwrap();
+    java.args(["-cp", &class_path]).args(fixture.flags()).arg(word);
+    let (host, port) = fixture.secure.split_once(':').unwrap();
     let answer = run(java.args([host, port, "srvr", "true"]));
     assert!(answer.contains("Mode: standalone\n"), "{answer}");
 }
 
 #[test]
-fn our_shell_and_words_speak_tls() {
+fn our_shell_and_four_letter_words_use_tls() {
     let test = "our_shell_and_words_speak_tls";
     let ours = match ox_binary() {
         Ok(ours) => ours,
         Err(why) => return skip(test, &why),
     };
-    let Some(scene) = scene(test, ServerKind::Ox) else { return };
-    let flags = scene.flags().join(" ");
+    let Some(fixture) = fixture(test, ServerKind::Ox) else { return };
+    let flags = fixture.flags().join(" ");
     let run_ours =
         |words: &[&str]| run(Command::new(&ours).env("CLIENT_JVMFLAGS", &flags).args(words));
-    run_ours(&["cli", "-server", &scene.secure, "create", "/a", "hello"]);
-    assert!(run_ours(&["cli", "-server", &scene.secure, "get", "/a"]).ends_with("hello\n"));
-    let (host, port) = scene.secure.split_once(':').unwrap();
+    run_ours(&["cli", "-server", &fixture.secure, "create", "/a", "hello"]);
+    assert!(run_ours(&["cli", "-server", &fixture.secure, "get", "/a"]).ends_with("hello\n"));
+    let (host, port) = fixture.secure.split_once(':').unwrap();
     assert!(run_ours(&["4lw", host, port, "srvr", "true"]).contains("Mode: standalone\n"));
-    // The same from a file.
-    let lines: String = scene.flags().iter().map(|flag| format!("{}\n", &flag[2..])).collect();
-    scene.keys.write("client.cfg", &lines).unwrap();
-    let file = scene.keys.text("client.cfg");
-    let words = ["cli", "-client-configuration", &file, "-server", &scene.secure, "ls", "/"];
+    // The same settings, from a file.
+    let lines: String = fixture.flags().iter().map(|flag| format!("{}\n", &flag[2..])).collect();
+    fixture.keys.write("client.cfg", &lines).unwrap();
+    let file = fixture.keys.text("client.cfg");
+    let words = ["cli", "-client-configuration", &file, "-server", &fixture.secure, "ls", "/"];
     assert!(run(Command::new(&ours).args(words)).ends_with("[a, zookeeper]\n"));
 }

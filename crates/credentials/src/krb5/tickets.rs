@@ -10,7 +10,9 @@ use kerberos::{
 use sasl::KerberosLogin;
 use thiserror::Error;
 
-use super::{KeytabError, KeytabFile, kdc_link, login_random, now};
+use super::keytab_file::{KeytabError, KeytabFile};
+use super::{kdc_link, now};
+use crate::random::login_random;
 
 /// A ticket is replaced so long before its end, if the key distribution centre gives another one.
 const SPARE_SECONDS: u64 = 60;

@@ -1,4 +1,7 @@
-//! The machine against a server that is played by the test.
+//! Tests of the state machine against a scripted server.
+
+#[cfg(feature = "sasl")]
+mod sasl;
 
 use std::time::{Duration, Instant};
 
@@ -9,26 +12,22 @@ use proto::{
     Request, RequestHeader, SessionId, WatcherEvent, Zxid, xid,
 };
 
-use sasl::{
-    Answer, ClientSide, Credentials, DigestClient, DigestServer, LoginConfig, RANDOM_BYTES,
-    Service, Users,
-};
-
 use super::{Call, Input, Machine, OnReply, Output, Settings, Watched, WatcherId};
 use crate::path::Chroot;
+use crate::security::SaslClient;
 use crate::{Event, Server, State};
 
 const ME: WatcherId = WatcherId(1);
 const TIMEOUT: Duration = Duration::from_secs(9);
 
-const LINKED: Input<'static, &str> = Input::Linked { login: None };
+const CONNECTED: Input<'static, &str> = Input::Connected { sasl: None };
 
-/// A machine, the time, and what its server sees.
+/// A state machine with a simulated clock.
 struct World {
     machine: Machine<&'static str>,
     now: Instant,
-    /// Who logs in on each connection.
-    login: fn() -> Option<Box<ClientSide>>,
+    /// Creates the SASL exchange for each connection.
+    sasl: fn() -> Option<Box<SaslClient>>,
 }
 
 impl World {
@@ -47,7 +46,7 @@ impl World {
         };
         change(&mut settings);
         let now = Instant::now();
-        World { machine: Machine::new(now, settings, 1), now, login: || None }
+        World { machine: Machine::new(now, settings, 1), now, sasl: || None }
     }
 
     /// Runs the clock to the next timeout, which must come within `limit`.
@@ -86,24 +85,24 @@ impl World {
         self.connect_to(SessionId(7), false)
     }
 
-    /// Lets the machine connect; returns its greeting.
+    /// Completes a connection; returns the client's connect request.
     fn connect_to(&mut self, session_id: SessionId, read_only: bool) -> ConnectRequest {
         self.wait(Duration::from_secs(2));
         let outputs = self.outputs();
         assert!(matches!(outputs[..], [.., Output::Connect { .. }]), "{outputs:?}");
-        self.machine.handle(self.now, Input::Linked { login: (self.login)() });
-        let greeting = ConnectRequest::decode(&mut Reader::new(&self.sent()[0])).unwrap();
+        self.machine.handle(self.now, Input::Connected { sasl: (self.sasl)() });
+        let request = ConnectRequest::decode(&mut Reader::new(&self.sent()[0])).unwrap();
         let timeout_ms = TIMEOUT.as_millis() as i32;
-        self.greet(ConnectResponse {
+        self.respond(ConnectResponse {
             timeout_ms,
             session_id,
             password: [9; 16],
             read_only: Some(read_only),
         });
-        greeting
+        request
     }
 
-    fn greet(&mut self, answer: ConnectResponse) {
+    fn respond(&mut self, answer: ConnectResponse) {
         let mut frame = Vec::new();
         answer.encode(&mut frame);
         self.machine.handle(self.now, Input::Frame(&frame));
@@ -123,7 +122,7 @@ impl World {
         self.machine.handle(self.now, Input::Frame(&frame));
     }
 
-    fn ask(&mut self, token: &'static str) {
+    fn request(&mut self, token: &'static str) {
         self.call(OpCode::GetData, OnReply::Nothing, token);
     }
 
@@ -138,7 +137,7 @@ impl World {
     }
 
     fn cut(&mut self) {
-        self.machine.handle(self.now, Input::Unlinked);
+        self.machine.handle(self.now, Input::Disconnected);
     }
 }
 
@@ -147,7 +146,7 @@ fn body() -> Vec<u8> {
 }
 
 fn lost(token: &'static str) -> Output<&'static str> {
-    Output::Answer(token, Err(ErrorCode::ConnectionLoss.code()))
+    Output::Reply(token, Err(ErrorCode::ConnectionLoss.code()))
 }
 
 fn node(kind: EventKind, path: &str, zxid: i64) -> Output<&'static str> {
@@ -157,41 +156,41 @@ fn node(kind: EventKind, path: &str, zxid: i64) -> Output<&'static str> {
 #[test]
 fn a_call_waits_for_the_connection_and_is_answered() {
     let mut world = World::new(1);
-    world.ask("a");
-    let greeting = world.connect();
-    assert_eq!((greeting.session_id, greeting.last_zxid_seen), (SessionId(0), Zxid(0)));
+    world.request("a");
+    let request = world.connect();
+    assert_eq!((request.session_id, request.last_zxid_seen), (SessionId(0), Zxid(0)));
     assert_eq!(world.outputs(), [Output::State(State::Connected)]);
     assert_eq!(world.operations(), [(1, OpCode::GetData)]);
     world.reply(1, 5, 0);
-    assert_eq!(world.outputs(), [Output::Answer("a", Ok(body()))]);
+    assert_eq!(world.outputs(), [Output::Reply("a", Ok(body()))]);
 }
 
 #[test]
 fn a_lost_connection_fails_what_was_sent_and_resumes_the_session() {
     let mut world = World::new(1);
     world.connect();
-    world.ask("answered");
+    world.request("answered");
     world.reply(1, 5, 0);
-    world.ask("sent");
+    world.request("sent");
     world.outputs();
     world.cut();
     assert_eq!(
         world.outputs(),
         [Output::Disconnect, lost("sent"), Output::State(State::Connecting)]
     );
-    world.ask("later");
+    world.request("later");
     world.sent();
-    let greeting = world.connect();
-    assert_eq!(greeting.session_id, SessionId(7));
-    assert_eq!(greeting.password.as_deref(), Some(&[9; 16][..]));
-    assert_eq!(greeting.last_zxid_seen, Zxid(5));
+    let request = world.connect();
+    assert_eq!(request.session_id, SessionId(7));
+    assert_eq!(request.password.as_deref(), Some(&[9; 16][..]));
+    assert_eq!(request.last_zxid_seen, Zxid(5));
     assert_eq!(world.operations(), [(3, OpCode::GetData)]);
 }
 
 #[test]
 fn a_waiting_call_fails_when_no_server_is_left_to_try() {
     let mut world = World::new(2);
-    world.ask("a");
+    world.request("a");
     for round_is_over in [false, true] {
         world.wait(Duration::ZERO);
         assert!(matches!(world.outputs()[..], [Output::Connect { .. }]));
@@ -202,18 +201,18 @@ fn a_waiting_call_fails_when_no_server_is_left_to_try() {
 }
 
 #[test]
-fn a_server_that_takes_a_connection_and_forgets_it_is_tried_again_soon() {
+fn the_connect_timeout_starts_short_and_doubles() {
     let mut world = World::new(1);
-    world.ask("a");
-    for (patience_s, answers) in [(3, 0), (6, 0), (9, 1)] {
+    world.request("a");
+    for (timeout_s, answers) in [(3, 0), (6, 0), (9, 1)] {
         world.wait(Duration::from_secs(1));
-        world.machine.handle(world.now, LINKED);
+        world.machine.handle(world.now, CONNECTED);
         world.outputs();
         let begin = world.now;
         world.wait(TIMEOUT);
-        assert_eq!(world.now, begin + Duration::from_secs(patience_s));
+        assert_eq!(world.now, begin + Duration::from_secs(timeout_s));
         let outputs = world.outputs();
-        assert_eq!(outputs[..2], [Output::Trouble("no answer in time"), Output::Disconnect]);
+        assert_eq!(outputs[..2], [Output::Failure("connection timed out"), Output::Disconnect]);
         assert_eq!(outputs[2..], [lost("a")][..answers]);
     }
 }
@@ -267,64 +266,8 @@ fn a_chroot_stays_between_client_and_server() {
     assert_eq!(world.outputs(), [node(EventKind::NodeDataChanged, "/a", 12)]);
 }
 
-/// A machine that logs in as bob, connected as far as that goes, with a request that waits.
-fn logging_in() -> World {
-    let bob = || {
-        let credentials = Credentials { user: "bob".into(), password: "secret".into() };
-        let client = DigestClient::new(Service::CLIENTS, credentials, [7; RANDOM_BYTES]);
-        Some(Box::new(ClientSide::Digest(client)))
-    };
-    let mut world = World { login: bob, ..World::new(1) };
-    world.ask("a");
-    world.connect();
-    world
-}
-
 #[test]
-fn everything_waits_for_the_login() {
-    let logins =
-        "S { org.apache.zookeeper.server.auth.DigestLoginModule required user_bob=secret; };";
-    let users = Users::of_section(&LoginConfig::parse(logins, |_| None).unwrap(), "S").unwrap();
-    let mut server = DigestServer::new(Service::CLIENTS, [1; RANDOM_BYTES]);
-    let mut world = logging_in();
-    for xid in 1..=2 {
-        let frame = world.sent().pop().unwrap();
-        let mut reader = Reader::new(&frame);
-        let header = RequestHeader { xid, op: OpCode::Sasl.code() };
-        assert_eq!(RequestHeader::decode(&mut reader).unwrap(), header);
-        let answer = server.answer(reader.buffer().unwrap().unwrap(), &users).unwrap();
-        let (Answer::Challenge(token) | Answer::Accepted { token, .. }) = answer;
-        let mut frame = Vec::new();
-        ReplyHeader { xid, zxid: Zxid(0), err: 0 }.encode(&mut frame);
-        frame.put_buffer(Some(&token));
-        assert!(world.outputs().is_empty());
-        world.machine.handle(world.now, Input::Frame(&frame));
-    }
-    assert_eq!(world.outputs(), [Output::State(State::Connected), Output::LoggedIn]);
-    assert_eq!(world.operations(), [(3, OpCode::GetData)]);
-}
-
-#[test]
-fn a_refused_login_is_the_end() {
-    let mut world = logging_in();
-    world.outputs();
-    world.reply(1, 0, ErrorCode::AuthFailed.code());
-    let outputs = world.outputs();
-    let answer = Output::Answer("a", Err(ErrorCode::AuthFailed.code()));
-    assert!(outputs.contains(&answer), "{outputs:?}");
-    assert_eq!(outputs.last(), Some(&Output::State(State::AuthFailed)));
-}
-
-#[test]
-fn a_login_that_is_cut_off_begins_again() {
-    let mut world = logging_in();
-    world.cut();
-    world.connect();
-    assert_eq!(world.operations(), [(2, OpCode::Sasl)]);
-}
-
-#[test]
-fn credentials_are_shown_to_every_connection() {
+fn credentials_are_sent_on_every_connection() {
     let mut world = World::new(1);
     world.connect();
     let input =
@@ -333,16 +276,16 @@ fn credentials_are_shown_to_every_connection() {
     assert_eq!(world.operations(), [(xid::AUTH, OpCode::Auth)]);
     world.outputs();
     world.reply(xid::AUTH, 0, 0);
-    assert_eq!(world.outputs(), [Output::Answer("auth", Ok(vec![]))]);
+    assert_eq!(world.outputs(), [Output::Reply("auth", Ok(vec![]))]);
     world.cut();
-    world.ask("a");
+    world.request("a");
     world.connect();
     assert_eq!(world.operations(), [(xid::AUTH, OpCode::Auth), (1, OpCode::GetData)]);
     world.outputs();
     world.reply(xid::AUTH, 0, ErrorCode::AuthFailed.code());
-    let failed = Output::Answer("a", Err(ErrorCode::AuthFailed.code()));
+    let failed = Output::Reply("a", Err(ErrorCode::AuthFailed.code()));
     assert_eq!(world.outputs(), [Output::Disconnect, failed, Output::State(State::AuthFailed)]);
-    assert!(world.machine.is_over());
+    assert!(world.machine.has_ended());
 }
 
 #[test]
@@ -350,16 +293,16 @@ fn a_server_that_knows_no_such_session_ends_it() {
     let mut world = World::new(1);
     world.connect();
     world.cut();
-    world.ask("a");
+    world.request("a");
     world.wait(Duration::from_secs(1));
-    world.machine.handle(world.now, LINKED);
+    world.machine.handle(world.now, CONNECTED);
     world.outputs();
-    world.greet(ConnectResponse::refused(Some(false)));
+    world.respond(ConnectResponse::refused(Some(false)));
     let expired = ErrorCode::SessionExpired.code();
-    let answer = Output::Answer("a", Err(expired));
+    let answer = Output::Reply("a", Err(expired));
     assert_eq!(world.outputs(), [Output::Disconnect, answer, Output::State(State::Expired)]);
-    world.ask("b");
-    assert_eq!(world.outputs(), [Output::Answer("b", Err(expired))]);
+    world.request("b");
+    assert_eq!(world.outputs(), [Output::Reply("b", Err(expired))]);
     assert_eq!(world.machine.poll_timeout(), None);
 }
 
@@ -369,7 +312,7 @@ fn a_session_without_any_server_expires_on_its_own() {
     world.connect();
     world.cut();
     let end = world.now + TIMEOUT * 4 / 3;
-    while !world.machine.is_over() {
+    while !world.machine.has_ended() {
         world.wait(TIMEOUT);
         let connects = |output: &Output<_>| matches!(output, Output::Connect { .. });
         if world.outputs().iter().any(connects) {
@@ -380,7 +323,7 @@ fn a_session_without_any_server_expires_on_its_own() {
 }
 
 #[test]
-fn a_silent_server_is_pinged_and_then_left() {
+fn missed_heartbeats_close_the_connection() {
     let mut world = World::new(1);
     world.connect();
     world.outputs();
@@ -390,34 +333,34 @@ fn a_silent_server_is_pinged_and_then_left() {
     world.wait(TIMEOUT / 3);
     assert_eq!(world.operations(), [(xid::PING, OpCode::Ping)]);
     world.wait(TIMEOUT / 3);
-    let trouble = Output::Trouble("it fell silent");
+    let reason = Output::Failure("no response to heartbeats");
     let state = Output::State(State::Connecting);
-    assert_eq!(world.outputs(), [trouble, Output::Disconnect, state]);
+    assert_eq!(world.outputs(), [reason, Output::Disconnect, state]);
 }
 
 #[test]
-fn a_read_only_server_is_left_for_a_better_one_without_losing_a_reply() {
+fn the_move_to_a_read_write_server_loses_no_reply() {
     let mut world = World::with(2, |settings| settings.allows_read_only = true);
     world.connect_to(SessionId(3), true);
     assert_eq!(world.outputs(), [Output::State(State::ConnectedReadOnly)]);
-    world.ask("a");
+    world.request("a");
     world.wait(Duration::from_secs(1));
     let outputs = world.outputs();
     let [Output::Probe(server)] = &outputs[..] else { panic!("{outputs:?}") };
-    let probed = Input::Probed { server: server.clone(), takes_writes: true };
+    let probed = Input::Probed { server: server.clone(), is_read_write: true };
     world.machine.handle(world.now, probed);
-    world.ask("b");
+    world.request("b");
     assert_eq!(world.outputs(), []);
     world.reply(1, 5, 0);
-    let answer = Output::Answer("a", Ok(body()));
+    let answer = Output::Reply("a", Ok(body()));
     assert_eq!(world.outputs(), [answer, Output::Disconnect, Output::State(State::Connecting)]);
     world.wait(Duration::ZERO);
     assert_eq!(world.outputs(), [Output::Connect { server: server.clone(), attempt: 1 }]);
-    world.machine.handle(world.now, LINKED);
+    world.machine.handle(world.now, CONNECTED);
     let frames = world.sent();
-    let greeting = ConnectRequest::decode(&mut Reader::new(&frames[frames.len() - 1])).unwrap();
-    // The session of a read-only server is nobody else's.
-    assert_eq!(greeting.session_id, SessionId(0));
+    let request = ConnectRequest::decode(&mut Reader::new(&frames[frames.len() - 1])).unwrap();
+    // No other server knows a read-only server's session.
+    assert_eq!(request.session_id, SessionId(0));
 }
 
 #[test]
@@ -425,40 +368,40 @@ fn close_waits_for_the_answers_before_it() {
     let mut world = World::new(1);
     world.connect();
     world.outputs();
-    world.ask("a");
+    world.request("a");
     world.machine.handle(world.now, Input::Close("close"));
     assert_eq!(world.operations(), [(1, OpCode::GetData), (2, OpCode::CloseSession)]);
     world.reply(1, 5, 0);
-    assert_eq!(world.outputs(), [Output::Answer("a", Ok(body()))]);
+    assert_eq!(world.outputs(), [Output::Reply("a", Ok(body()))]);
     world.reply(2, 6, 0);
-    let closed = Output::Answer("close", Ok(vec![]));
+    let closed = Output::Reply("close", Ok(vec![]));
     assert_eq!(world.outputs(), [Output::Disconnect, Output::State(State::Closed), closed]);
 }
 
 #[test]
-fn an_answer_to_another_question_ends_the_connection() {
+fn a_reply_with_the_wrong_xid_closes_the_connection() {
     let mut world = World::new(1);
     world.connect();
     world.outputs();
-    world.ask("a");
+    world.request("a");
     world.reply(4, 5, 0);
-    let trouble = Output::Trouble("it does not answer as ZooKeeper does");
+    let reason = Output::Failure("protocol error: the response is not a valid ZooKeeper reply");
     let state = Output::State(State::Connecting);
-    assert_eq!(world.outputs(), [trouble, Output::Disconnect, lost("a"), state]);
+    assert_eq!(world.outputs(), [reason, Output::Disconnect, lost("a"), state]);
 }
 
 proptest! {
     /// Whatever a server sends, it costs at most the connection.
     #[test]
     fn no_frame_makes_the_machine_panic(
-        greeting in proptest::collection::vec(any::<u8>(), 0..60),
+        request in proptest::collection::vec(any::<u8>(), 0..60),
         xid in -10..5_i32,
         frames in proptest::collection::vec(proptest::collection::vec(any::<u8>(), 0..40), 0..4),
     ) {
         let mut world = World::new(1);
         world.wait(Duration::ZERO);
-        world.machine.handle(world.now, LINKED);
-        world.machine.handle(world.now, Input::Frame(&greeting));
+        world.machine.handle(world.now, CONNECTED);
+        world.machine.handle(world.now, Input::Frame(&request));
         let mut world = World::new(1);
         world.connect();
         world.watch(Watched::Data, "/a", "a");
@@ -468,7 +411,7 @@ proptest! {
             world.machine.handle(world.now, Input::Frame(&frame));
         }
         let outputs = world.outputs();
-        let answers = outputs.iter().filter(|output| matches!(output, Output::Answer(..)));
+        let answers = outputs.iter().filter(|output| matches!(output, Output::Reply(..)));
         prop_assert!(answers.count() <= 1);
     }
 }

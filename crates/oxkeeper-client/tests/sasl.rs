@@ -1,11 +1,11 @@
-//! Logins with SASL: our client, our shell and Java's, at our server and Java's.
+//! SASL authentication of our client, our shell and Java's, against our server and Java's.
 
 mod active_directory;
 
 use std::fs;
 use std::process::{Command, Output};
 
-use client::{Acl, AclList, Credentials, ErrorCode, Event, Id, Options, State, perms};
+use oxkeeper_client::{Acl, AclList, Credentials, ErrorCode, Event, Id, Options, State, perms};
 use tempfile::TempDir;
 use testkit::java::{ServerKind, ServerOptions, java_class_path, ox_binary, skip};
 use testkit::keys::Keys;
@@ -22,16 +22,16 @@ Kerberos { com.sun.security.auth.module.Krb5LoginModule required useTicketCache=
     ticketCache="/nowhere"; };
 "#;
 
-/// A server where bob can log in.
-struct Scene {
+/// A server with the SASL user bob.
+struct Fixture {
     /// The flag that names [`LOGINS`].
     flag: String,
     server: ServerProcess,
     _folder: TempDir,
 }
 
-impl Scene {
-    /// `None` after saying why the test is skipped.
+impl Fixture {
+    /// `None` if the test is skipped.
     fn new(test: &str, kind: ServerKind, options: ServerOptions) -> Option<Self> {
         let folder = tempfile::tempdir().unwrap();
         let file = folder.path().join("jaas.conf");
@@ -49,10 +49,10 @@ impl Scene {
             Err(other) => panic!("{other}"),
         };
         let flag = format!("-Djava.security.auth.login.config={}", file.display());
-        Some(Scene { flag, server, _folder: folder })
+        Some(Fixture { flag, server, _folder: folder })
     }
 
-    /// What our shell says to `whoami`, with these flags besides.
+    /// The output of our shell's `whoami`, with these extra flags.
     fn our_shell(&self, flags: &str) -> Output {
         let mut shell = Command::new(ox_binary().unwrap());
         shell.env("CLIENT_JVMFLAGS", format!("{} {flags}", self.flag));
@@ -65,20 +65,20 @@ fn bob(password: &str) -> Options {
 }
 
 async fn our_client_logs_in(test: &str, kind: ServerKind) {
-    let Some(scene) = Scene::new(test, kind, ServerOptions::new()) else { return };
-    let servers = scene.server.connect_string();
+    let Some(fixture) = Fixture::new(test, kind, ServerOptions::new()) else { return };
+    let servers = fixture.server.connect_string();
     let (client, mut watcher) = bob("bobsecret").open(&servers).unwrap();
     assert_eq!(watcher.next().await, Some(Event::State(State::Connected)));
     assert_eq!(watcher.next().await, Some(Event::LoggedIn));
     assert!(client.who_am_i().await.unwrap().contains(&Id::new("sasl", "bob")));
     let own = AclList::from(vec![Acl { perms: perms::ALL, id: Id::new("auth", "") }]);
-    client.create("/bob", client::NewNode::from("x").acl(own)).await.unwrap();
+    client.create("/bob", oxkeeper_client::NewNode::from("x").acl(own)).await.unwrap();
     let stranger = Options::new().connect(&servers).await.unwrap();
     assert_eq!(stranger.get("/bob").await.unwrap_err().code(), ErrorCode::NoAuth);
     client.close().await.unwrap();
     let refused = bob("other").connect(&servers).await.unwrap_err();
     assert_eq!(refused.code(), ErrorCode::AuthFailed);
-    assert!(refused.to_string().contains("does not take this name and password"), "{refused}");
+    assert!(refused.to_string().contains("rejected the user name or password"), "{refused}");
 }
 
 #[tokio::test]
@@ -94,16 +94,16 @@ async fn our_client_logs_in_at_java() {
 #[test]
 fn our_shell_logs_in_as_its_settings_say() {
     let test = "our_shell_logs_in_as_its_settings_say";
-    let Some(scene) = Scene::new(test, ServerKind::Ox, ServerOptions::new()) else { return };
+    let Some(fixture) = Fixture::new(test, ServerKind::Ox, ServerOptions::new()) else { return };
     let said = |flags: &str| {
-        let Output { stdout, stderr, .. } = scene.our_shell(flags);
+        let Output { stdout, stderr, .. } = fixture.our_shell(flags);
         String::from_utf8([stdout, stderr].concat()).unwrap()
     };
     assert!(said("").contains("sasl: bob\n"));
     assert!(!said("-Dzookeeper.sasl.client=false").contains("sasl: "));
     let section = |name| said(&format!("-Dzookeeper.sasl.clientconfig={name}"));
     assert!(
-        section("Wrong").contains("does not take this name and password"),
+        section("Wrong").contains("rejected the user name or password"),
         "{}",
         section("Wrong")
     );
@@ -119,16 +119,16 @@ fn javas_shell_logs_in_at_oxkeeper() {
         Ok(class_path) => class_path,
         Err(why) => return skip(test, &why),
     };
-    let Some(scene) = Scene::new(test, ServerKind::Ox, ServerOptions::new()) else { return };
+    let Some(fixture) = Fixture::new(test, ServerKind::Ox, ServerOptions::new()) else { return };
     let mut java = Command::new("java");
-    java.args(["-cp", &class_path, &scene.flag, "-Dzookeeper.fips-mode=false"]);
+    java.args(["-cp", &class_path, &fixture.flag, "-Dzookeeper.fips-mode=false"]);
     java.args(["org.apache.zookeeper.ZooKeeperMain", "-waitforconnection", "-server"]);
-    let output = java.args([&scene.server.connect_string(), "whoami"]).output().unwrap();
+    let output = java.args([&fixture.server.connect_string(), "whoami"]).output().unwrap();
     assert!(String::from_utf8_lossy(&output.stdout).contains("sasl: bob\n"), "{output:?}");
 }
 
 #[tokio::test]
-async fn logins_travel_in_tls() {
+async fn sasl_works_over_tls() {
     let Some(keys) = Keys::for_test("logins_travel_in_tls") else { return };
     let port = free_port().unwrap();
     let options = ServerOptions::new()
@@ -137,7 +137,9 @@ async fn logins_travel_in_tls() {
         .config("secureClientPortAddress", "127.0.0.1")
         .config("ssl.keyStore.location", keys.text("server.pem"))
         .config("ssl.clientAuth", "none");
-    let Some(_scene) = Scene::new("logins_travel_in_tls", ServerKind::Ox, options) else { return };
+    let Some(_scene) = Fixture::new("logins_travel_in_tls", ServerKind::Ox, options) else {
+        return;
+    };
     let trust = keys.text("ca.pem");
     let value = |name: &str| (name == "zookeeper.ssl.trustStore.location").then_some(&*trust);
     let config = client_config(&Settings::read(Family::Clients, value).unwrap()).unwrap();
