@@ -5,37 +5,37 @@ use thiserror::Error;
 use crate::krb5::{TicketError, Tickets, canonical_host, now};
 use crate::random::login_random;
 
-/// Who this process is for others.
+/// The credentials with which this process authenticates to a server.
 #[derive(Debug, Clone)]
 pub enum Identity {
-    /// Somebody with a password (DIGEST-MD5).
+    /// A user name and password (DIGEST-MD5).
     Password(Credentials),
-    /// Somebody whom Kerberos knows (GSSAPI).
+    /// A Kerberos principal (GSSAPI).
     #[cfg(feature = "kerberos")]
     Kerberos {
-        /// Gets the tickets.
+        /// The source of service tickets.
         tickets: std::sync::Arc<Tickets>,
-        /// The name of the services to log in at, `name/host`; `_HOST` stands for the host's name.
+        /// The server's principal, `name/host`. `_HOST` is replaced by the server's host name.
         service: String,
-        /// Whether that is the name that the host's address goes by, whatever it was called here.
+        /// Whether to canonicalize that host name by reverse DNS.
         is_canonical: bool,
     },
 }
 
-/// Why a login cannot even begin.
+/// Why a SASL exchange cannot be started.
 #[derive(Debug, Error)]
 pub enum IdentityError {
-    /// There is no ticket.
-    #[error("no ticket: {0}")]
+    /// No service ticket could be obtained.
+    #[error("cannot get a Kerberos ticket: {0}")]
     #[cfg(feature = "kerberos")]
     Ticket(#[from] TicketError),
-    /// The first message cannot be made.
+    /// The initial token cannot be created.
     #[error("{0}")]
     Mechanism(#[from] sasl::Error),
 }
 
 impl Identity {
-    /// Begins to log in at the server on `host`. May ask for a ticket first, and wait for it.
+    /// Starts an exchange with the server on `host`. May block to fetch a ticket from the KDC.
     ///
     /// # Errors
     /// [`IdentityError`]
@@ -55,7 +55,7 @@ impl Identity {
         }
     }
 
-    /// Hears that a server did not let it in.
+    /// Records that a server rejected this identity, which discards cached tickets.
     pub fn was_refused(&self) {
         #[cfg(feature = "kerberos")]
         if let Identity::Kerberos { tickets, .. } = self {

@@ -1,21 +1,25 @@
-//! What logins with SASL need beside the messages: files with keys, random bytes, a clock, and the
-//! centre that gives tickets.
+//! The I/O that SASL needs: keytabs, ticket caches, the KDC, random bytes and the clock. The
+//! mechanisms themselves are in the sans-IO crates `sasl` and `kerberos`.
 //!
-//! | type | what it is |
+//! | type | purpose |
 //! | --- | --- |
-//! | [`Gate`] | how a service lets others in |
-//! | [`Identity`] | who this process is for others |
+//! | [`Authenticator`] | the server side: authenticates clients by password or ticket |
+//! | [`Identity`] | the client side: this process's own credentials |
+//! | [`Tickets`] | fetches and caches Kerberos service tickets |
+//! | [`KeytabFile`] | a keytab that is reloaded when it changes |
+//!
+//! Without the `kerberos` feature only [`Identity`] with a password remains, for the client.
 
 #[cfg(feature = "kerberos")]
-mod gate;
+mod authenticator;
 mod identity;
 #[cfg(feature = "kerberos")]
 mod krb5;
 mod random;
 
 #[cfg(feature = "kerberos")]
-pub use gate::{Gate, GateError, Said, Visit, Who};
+pub use authenticator::{Authenticator, AuthenticatorError, ServerExchange, ServerStep, Subject};
 pub use identity::{Identity, IdentityError};
 #[cfg(feature = "kerberos")]
-pub use krb5::{Centres, KeytabError, KeytabFile, TicketError, Tickets, canonical_host};
+pub use krb5::{Kdcs, KeytabError, KeytabFile, TicketError, Tickets, canonical_host};
 pub use random::login_random;

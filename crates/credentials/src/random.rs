@@ -1,6 +1,6 @@
 use sasl::Error;
 
-/// Random bytes for one login with SASL, on either side. They are never to be used again.
+/// Random bytes for one SASL exchange, on either side. They must not be reused.
 ///
 /// # Errors
 /// [`Error::NoRandomness`]

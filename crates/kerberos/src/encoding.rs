@@ -1,4 +1,4 @@
-//! How values of this side get into messages, and keys out of them.
+//! DER encoding and encryption of message parts.
 
 use der::asn1::OctetString;
 
@@ -6,33 +6,33 @@ use crate::messages::{EncryptedData, EncryptionKey};
 use crate::random::{Random, confounder};
 use crate::{Error, Key};
 
-/// A whole message.
+/// Encodes a message.
 pub fn encode(message: &impl der::Encode) -> Result<Vec<u8>, Error> {
-    message.to_der().map_err(unwritable)
+    message.to_der().map_err(unencodable)
 }
 
-/// Bytes as a part of a message.
+/// Wraps bytes in an OCTET STRING.
 pub fn octets(bytes: Vec<u8>) -> Result<OctetString, Error> {
-    OctetString::new(bytes).map_err(unwritable)
+    OctetString::new(bytes).map_err(unencodable)
 }
 
-/// Something that only who has the key can read.
+/// Encodes and encrypts a message part.
 pub fn encrypted(
     key: &Key,
-    used_for: u32,
-    secret: &impl der::Encode,
+    key_usage: u32,
+    enc_part: &impl der::Encode,
     random: &Random,
 ) -> Result<EncryptedData, Error> {
-    let bytes = octets(key.encrypt(used_for, &encode(secret)?, confounder(random)))?;
+    let bytes = octets(key.encrypt(key_usage, &encode(enc_part)?, confounder(random)))?;
     Ok(EncryptedData { cipher: key.cipher().number(), key_version: None, bytes })
 }
 
-pub fn unwritable(_: der::Error) -> Error {
-    Error::Unreadable("what this side wants to say")
+pub fn unencodable(_: der::Error) -> Error {
+    Error::Malformed("an outgoing message")
 }
 
 impl EncryptionKey {
-    /// Goes inside of something encrypted only.
+    /// The result must only be sent encrypted.
     pub fn of(key: &Key) -> Result<Self, Error> {
         Ok(EncryptionKey { cipher: key.cipher().number(), bytes: octets(key.bytes().to_vec())? })
     }

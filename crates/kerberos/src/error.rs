@@ -2,27 +2,27 @@ use thiserror::Error;
 
 use crate::Principal;
 
-/// Why somebody is not let in, or a keytab cannot be used. The sentences are for the log of this
-/// side: the other one is told no reason.
+/// Why authentication failed or a keytab cannot be used. The message is for the local log; the peer
+/// gets no reason.
 #[derive(Debug, Clone, PartialEq, Eq, Error)]
 pub enum Error {
-    /// It is not what it should be.
-    #[error("{0} of a Kerberos login cannot be read")]
-    Unreadable(&'static str),
-    /// Another version, or another mechanism.
-    #[error("this is no Kerberos login, but something else")]
+    /// A message or a part of one is malformed.
+    #[error("malformed Kerberos data: {0} cannot be read")]
+    Malformed(&'static str),
+    /// Another protocol version or mechanism.
+    #[error("the token is not a Kerberos 5 token")]
     Mechanism,
-    /// A way to encrypt that is too old or too new.
+    /// An unsupported encryption type.
     #[error(
-        "encryption type {0} is not supported; give the principal keys of aes256-cts-hmac-sha1-96 or \
-         aes256-cts-hmac-sha384-192"
+        "encryption type {0} is not supported; give the principal aes256-cts-hmac-sha1-96 or \
+         aes256-cts-hmac-sha384-192 keys"
     )]
     Cipher(i32),
     /// rc4-hmac, which `krb5.conf` does not allow.
     #[error(
         "encryption type rc4-hmac is disabled; enable AES for the account (in Active Directory: \
-         msDS-SupportedEncryptionTypes) and write the keytab anew, or set allow_weak_crypto = true \
-         in [libdefaults] of krb5.conf"
+         msDS-SupportedEncryptionTypes) and regenerate the keytab, or set allow_weak_crypto = \
+         true in [libdefaults] of krb5.conf"
     )]
     WeakCipher,
     /// The KDC wants pre-authentication with one of these encryption types, if it names any.
@@ -30,83 +30,90 @@ pub enum Error {
     PreauthRequired(Vec<i32>),
     /// The keytab has no key for the ticket.
     #[error(
-        "the keytab has no key of {service} with version {version} and encryption type {cipher}; \
-         write it anew if the key was changed"
+        "the keytab has no key for {service} with version {version} and encryption type {cipher}; \
+         regenerate it if the key was changed"
     )]
     NoKey {
-        /// Whom the ticket is for.
+        /// The ticket's service principal.
         service: Principal,
         /// The key's version.
         version: u32,
         /// The key's encryption type.
         cipher: i32,
     },
-    /// The ticket is for somebody else.
-    #[error("the ticket is for {ticket}, and this is {own}")]
+    /// The ticket is for another service.
+    #[error("the ticket is for {ticket}, but this service is {own}")]
     OtherService {
-        /// Whom the ticket is for.
+        /// The ticket's service principal.
         ticket: Principal,
-        /// Who this is.
+        /// This service's principal.
         own: Principal,
     },
-    /// The keytab's key does not fit the ticket.
-    #[error("the keytab has another key of {0} than the ticket was made with; write it anew")]
-    OldKeytab(Principal),
-    /// A key does not fit what was encrypted.
-    #[error("something was encrypted with another key, or changed on its way")]
+    /// The keytab's key does not decrypt the ticket.
+    #[error("the keytab's key for {0} does not decrypt the ticket; regenerate the keytab")]
+    StaleKeytab(Principal),
+    /// An integrity check failed.
+    #[error(
+        "integrity check failed: the message was encrypted with another key or modified in transit"
+    )]
     WrongKey,
-    /// Client and service do not agree on the time.
-    #[error("the clock of {client} differs by {seconds} s; no more than {max} s are allowed")]
-    Clock {
-        /// Who came.
+    /// The clock skew is too great.
+    #[error(
+        "clock skew too great: the clock of {client} differs by {seconds} s, the limit is {max} s"
+    )]
+    ClockSkew {
+        /// The client's principal.
         client: Principal,
-        /// How much.
+        /// The skew.
         seconds: u64,
-        /// How much may be.
+        /// The allowed skew.
         max: u64,
     },
-    /// The ticket is not valid yet or no more.
-    #[error("the ticket of {0} is not valid now")]
+    /// The ticket has expired or is not yet valid.
+    #[error("the ticket of {0} has expired or is not yet valid")]
     Expired(Principal),
-    /// Somebody sent again what had been sent before.
-    #[error("{0} logged in with this message before; somebody may have copied it")]
+    /// An authenticator was replayed.
+    #[error("replay detected: {0} has already authenticated with this token")]
     Replay(Principal),
-    /// The ticket is somebody else's.
-    #[error("{client} shows a ticket of {owner}")]
-    Stolen {
-        /// Who came.
+    /// The authenticator and the ticket name different clients.
+    #[error("{client} presented a ticket of {owner}")]
+    ClientMismatch {
+        /// The client's principal.
         client: Principal,
-        /// Whose it is.
+        /// The client in the ticket.
         owner: Principal,
     },
-    /// A name that is of no realm.
-    #[error("{0} has no realm, and there is no default one; name it in krb5.conf")]
+    /// A principal without a realm.
+    #[error("{0} has no realm; add one, or set default_realm in krb5.conf")]
     NoRealm(String),
-    /// The keytab has no key of who logs in.
-    #[error("the keytab has no key of {0}")]
+    /// The keytab has no key for the client principal.
+    #[error("the keytab has no key for {0}")]
     NoOwnKey(Principal),
-    /// The key distribution centre gives no ticket.
-    #[error("the key distribution centre gives no ticket for {service}: error {code}{why}")]
+    /// The KDC refused to issue a ticket.
+    #[error("the KDC refused a ticket for {service}: error {code}{why}")]
     Refused {
-        /// Whom it should be for.
+        /// The requested service.
         service: Principal,
-        /// The number of the reason (RFC 4120, section 7.5.9).
+        /// The error code (RFC 4120, section 7.5.9).
         code: i32,
-        /// The reason, if it is one of the usual ones.
+        /// An explanation for common codes.
         why: &'static str,
     },
-    /// The key distribution centre gives another ticket.
-    #[error("a ticket for {asked} was asked for, and one for {given} came: another realm has it")]
+    /// The KDC issued a ticket for another service.
+    #[error(
+        "requested a ticket for {asked} but received one for {given}; the service is in another \
+         realm"
+    )]
     OtherTicket {
-        /// Whom it should be for.
+        /// The requested service.
         asked: Principal,
-        /// Whom it is for.
+        /// The service in the reply.
         given: Principal,
     },
-    /// The ticket cache has nothing to log in with.
+    /// The ticket cache has no usable ticket.
     #[error("the ticket cache cannot be used: {0}")]
     Cache(&'static str),
-    /// The keytab is not what it should be.
-    #[error("it is no keytab: {0}")]
+    /// The keytab is malformed.
+    #[error("invalid keytab: {0}")]
     Keytab(&'static str),
 }

@@ -1,6 +1,6 @@
-//! Numbers and counted texts, as MIT's files have them.
+//! Integers and length-prefixed strings in MIT's file formats.
 
-/// What is still to be read. An error means that it ends too early.
+/// The unread bytes. An error means that the input is truncated.
 pub(crate) struct Fields<'a>(pub(crate) &'a [u8]);
 
 impl<'a> Fields<'a> {
@@ -14,7 +14,7 @@ impl<'a> Fields<'a> {
         Ok(self.take(BYTES)?.iter().fold(0, |number, byte| number << 8 | u32::from(*byte)))
     }
 
-    /// Bytes behind their number.
+    /// Length-prefixed bytes.
     pub(crate) fn counted<const BYTES: usize>(&mut self) -> Result<&'a [u8], ()> {
         let count = self.number::<BYTES>()?;
         self.take(count as usize)

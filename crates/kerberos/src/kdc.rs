@@ -1,24 +1,25 @@
-//! What a key distribution centre is asked for, and what it gives (RFC 4120, sections 3.1 and 3.3).
+//! The AS and TGS exchanges with the KDC (RFC 4120, sections 3.1 and 3.3).
 //!
-//! Two questions lead to a service: the first one is answered with a ticket for further questions.
+//! The AS exchange yields a ticket-granting ticket (TGT), with which TGS exchanges get service
+//! tickets.
 
 use der::Decode;
 use der::asn1::{BitString, GeneralizedTime};
 
 use crate::crypto::Cipher;
-use crate::encoding::{encode, encrypted, octets, unwritable};
+use crate::encoding::{encode, encrypted, octets, unencodable};
 use crate::initiator::ap_req;
 use crate::messages::{
-    AS_REQ, AsRep, AsReq, Checksum, EtypeInfo, KdcRepBody, KdcRepSecret, KdcReqBody, KrbError,
-    PaData, TGS_REQ, Tagged, Text, TgsRep, TgsReq, Ticket, TimeProof, VERSION, Wish,
+    AS_REQ, AsRep, AsReq, Checksum, EncKdcRepPart, EtypeInfo, KdcRepBody, KdcReqBody, KdcReqParams,
+    KrbError, PaData, PaEncTimestamp, TGS_REQ, Tagged, Text, TgsRep, TgsReq, Ticket, VERSION,
 };
 use crate::random::{Random, number};
-use crate::time::{Moment, seconds};
+use crate::time::{Timestamp, seconds};
 use crate::{Error, Key, Principal, usage};
 
-/// Kinds of proof.
-const BY_TICKET: i32 = 1;
-const BY_TIME: i32 = 2;
+/// Types of pre-authentication data.
+const PA_TGS_REQ: i32 = 1;
+const PA_ENC_TIMESTAMP: i32 = 2;
 const ETYPE_INFO2: i32 = 19;
 const PREAUTH_REQUIRED: i32 = 25;
 /// The KDC option that allows a referral to another realm (RFC 6806).
@@ -26,27 +27,27 @@ const CANONICALIZE: [u8; 4] = [0, 1, 0, 0];
 /// NT-SRV-HST: MIT's KDC refers only names of this type.
 const HOST_BASED: i32 = 3;
 
-/// A ticket of this side, and the key that belongs to it.
+/// A ticket with its session key.
 #[derive(Debug, Clone)]
-pub struct OwnTicket {
+pub struct Credential {
     pub(crate) client: Principal,
     pub(crate) ticket: Tagged<1, Ticket>,
     pub(crate) key: Key,
-    /// Until when it is valid, seconds since 1970.
+    /// The expiry, in seconds since 1970.
     pub(crate) ends: u64,
 }
 
-/// A question that waits for its answer.
+/// A request to the KDC, with what is needed to validate the reply.
 #[derive(Debug)]
-pub struct Question {
-    /// What to send.
+pub struct KdcRequest {
+    /// The encoded request.
     pub bytes: Vec<u8>,
     nonce: i32,
     service: Principal,
     allows_referral: bool,
 }
 
-/// What is asked for in [`ask_with_ticket`].
+/// Options of a [`tgs_request`].
 #[derive(Debug, Clone, Copy, Default)]
 pub struct TicketOptions {
     /// The session key may be rc4-hmac.
@@ -55,43 +56,48 @@ pub struct TicketOptions {
     pub allows_referral: bool,
 }
 
-impl OwnTicket {
+impl Credential {
     /// The realm whose KDC takes this ticket; `None` for the ticket of an ordinary service.
     pub fn referral(&self) -> Option<String> {
         let Tagged(ticket) = &self.ticket;
         Principal::from_message(&ticket.service, &ticket.realm).granting_realm().map(str::to_owned)
     }
 
-    /// Whose it is.
+    /// The client principal.
     pub fn client(&self) -> &Principal {
         &self.client
     }
 
-    /// Whether it is valid for a while yet.
-    pub fn is_good(&self, now: Moment, seconds: u64) -> bool {
+    /// Whether the ticket stays valid for `seconds` more.
+    pub fn is_valid_for(&self, now: Timestamp, seconds: u64) -> bool {
         now.seconds() + seconds < self.ends
     }
 }
 
-/// Asks for the first ticket of somebody who has `keys`. Without `preauth` the KDC may answer
-/// [`Error::PreauthRequired`] and say which key it wants; guessing would count as a wrong password.
-pub fn ask_with_key(
+/// Builds an AS-REQ for a TGT. Without `preauth` the KDC may answer [`Error::PreauthRequired`] and
+/// name the key that it wants; guessing would count as a wrong password.
+pub fn as_request(
     client: &Principal,
     keys: &[&Key],
     preauth: Option<&Key>,
-    now: Moment,
+    now: Timestamp,
     random: &Random,
-) -> Result<Question, Error> {
+) -> Result<KdcRequest, Error> {
     if keys.is_empty() {
         return Err(Error::NoOwnKey(client.clone()));
     }
-    let (time, microseconds) = now.written()?;
+    let (time, microseconds) = now.to_wire()?;
     let prove = |key| {
-        let proof = encrypted(key, usage::TIME, &TimeProof { time, microseconds }, random)?;
-        Ok::<_, Error>(vec![PaData { kind: BY_TIME, bytes: octets(encode(&proof)?)? }])
+        let proof = encrypted(
+            key,
+            usage::PA_ENC_TIMESTAMP,
+            &PaEncTimestamp { time, microseconds },
+            random,
+        )?;
+        Ok::<_, Error>(vec![PaData { kind: PA_ENC_TIMESTAMP, bytes: octets(encode(&proof)?)? }])
     };
-    let proofs = preauth.map(prove).transpose()?;
-    let service = Principal::ticket_office(client.realm(), client.realm());
+    let padata = preauth.map(prove).transpose()?;
+    let service = Principal::krbtgt(client.realm(), client.realm());
     let mut ciphers = Vec::new();
     for cipher in preauth.iter().chain(keys).map(|key| key.cipher().number()) {
         if !ciphers.contains(&cipher) {
@@ -99,109 +105,115 @@ pub fn ask_with_key(
         }
     }
     let nonce = number(random);
-    let wish = wish(Some(client), &service, ciphers, nonce)?;
-    let body = KdcReqBody { version: VERSION, message: AS_REQ, proofs, wish };
-    let question: AsReq = Tagged(body);
-    Ok(Question { bytes: encode(&question)?, nonce, service, allows_referral: false })
+    let params = params(Some(client), &service, ciphers, nonce)?;
+    let body = KdcReqBody { version: VERSION, message: AS_REQ, padata, params };
+    let request: AsReq = Tagged(body);
+    Ok(KdcRequest { bytes: encode(&request)?, nonce, service, allows_referral: false })
 }
 
-/// The answer to [`ask_with_key`].
-pub fn first_ticket(question: &Question, answer: &[u8], keys: &[&Key]) -> Result<OwnTicket, Error> {
-    let Tagged(answer) = AsRep::from_der(answer).map_err(|_| refusal(answer, question))?;
-    let cipher = answer.secret.cipher;
+/// Decodes the reply to an [`as_request`].
+pub fn parse_as_reply(
+    request: &KdcRequest,
+    reply: &[u8],
+    keys: &[&Key],
+) -> Result<Credential, Error> {
+    let Tagged(reply) = AsRep::from_der(reply).map_err(|_| refusal(reply, request))?;
+    let cipher = reply.enc_part.cipher;
     let mut ticket = Err(Error::Cipher(cipher));
     for key in keys.iter().filter(|key| key.cipher().number() == cipher) {
         if matches!(ticket, Err(Error::Cipher(_) | Error::WrongKey)) {
-            ticket = own_ticket(question, answer.clone(), key, usage::FIRST_REPLY);
+            ticket = decrypt_reply(request, reply.clone(), key, usage::AS_REP);
         }
     }
     ticket
 }
 
-/// Asks for a ticket of a service.
-pub fn ask_with_ticket(
-    own: &OwnTicket,
+/// Builds a TGS-REQ for a service ticket.
+pub fn tgs_request(
+    own: &Credential,
     service: &Principal,
     TicketOptions { allows_weak, allows_referral }: TicketOptions,
-    now: Moment,
+    now: Timestamp,
     random: &Random,
-) -> Result<Question, Error> {
+) -> Result<KdcRequest, Error> {
     let nonce = number(random);
     let ciphers = Cipher::permitted(allows_weak).into_iter().map(Cipher::number).collect();
-    let mut wish = wish(None, service, ciphers, nonce)?;
+    let mut params = params(None, service, ciphers, nonce)?;
     if allows_referral {
-        wish.options = BitString::from_bytes(&CANONICALIZE).map_err(unwritable)?;
-        wish.service.kind = HOST_BASED;
+        params.options = BitString::from_bytes(&CANONICALIZE).map_err(unencodable)?;
+        params.service.kind = HOST_BASED;
     }
-    let bytes = encode(&wish)?;
+    let bytes = encode(&params)?;
     let checksum = Checksum {
         kind: own.key.cipher().checksum_number(),
-        bytes: octets(own.key.checksum(usage::WISH_CHECKSUM, &[&bytes]))?,
+        bytes: octets(own.key.checksum(usage::TGS_REQ_CHECKSUM, &[&bytes]))?,
     };
-    let proof = ap_req(own, usage::WISH_AUTHENTICATOR, checksum, None, now, random)?;
-    let proofs = Some(vec![PaData { kind: BY_TICKET, bytes: octets(proof)? }]);
-    let question: TgsReq = Tagged(KdcReqBody { version: VERSION, message: TGS_REQ, proofs, wish });
-    Ok(Question { bytes: encode(&question)?, nonce, service: service.clone(), allows_referral })
+    let proof = ap_req(own, usage::TGS_REQ_AUTHENTICATOR, checksum, None, now, random)?;
+    let padata = Some(vec![PaData { kind: PA_TGS_REQ, bytes: octets(proof)? }]);
+    let request: TgsReq = Tagged(KdcReqBody { version: VERSION, message: TGS_REQ, padata, params });
+    Ok(KdcRequest { bytes: encode(&request)?, nonce, service: service.clone(), allows_referral })
 }
 
-/// The answer to [`ask_with_ticket`].
-pub fn next_ticket(
-    question: &Question,
-    answer: &[u8],
-    asked_with: &OwnTicket,
-) -> Result<OwnTicket, Error> {
-    let Tagged(answer) = TgsRep::from_der(answer).map_err(|_| refusal(answer, question))?;
-    own_ticket(question, answer, &asked_with.key, usage::REPLY)
+/// Decodes the reply to a [`tgs_request`].
+pub fn parse_tgs_reply(
+    request: &KdcRequest,
+    reply: &[u8],
+    tgt: &Credential,
+) -> Result<Credential, Error> {
+    let Tagged(reply) = TgsRep::from_der(reply).map_err(|_| refusal(reply, request))?;
+    decrypt_reply(request, reply, &tgt.key, usage::TGS_REP)
 }
 
-fn own_ticket(
-    question: &Question,
-    answer: KdcRepBody,
+fn decrypt_reply(
+    request: &KdcRequest,
+    reply: KdcRepBody,
     key: &Key,
-    used_for: u32,
-) -> Result<OwnTicket, Error> {
-    let secret = key.decrypt(used_for, answer.secret.bytes.as_bytes())?;
-    // Old centres mark the answer to a first question as that to a later one.
-    let secret = Tagged::<25, KdcRepSecret>::from_der(&secret)
-        .map(|Tagged(secret)| secret)
-        .or_else(|_| Tagged::<26, KdcRepSecret>::from_der(&secret).map(|Tagged(secret)| secret))
-        .map_err(|_| Error::Unreadable("a ticket's key"))?;
-    let service = Principal::from_message(&secret.service, &secret.realm);
-    let is_referral = question.allows_referral && service.granting_realm().is_some();
-    let is_expected = is_referral || service.matches(&question.service);
-    if secret.nonce != i64::from(question.nonce) || !is_expected {
-        return Err(Error::OtherTicket { asked: question.service.clone(), given: service });
+    key_usage: u32,
+) -> Result<Credential, Error> {
+    let enc_part = key.decrypt(key_usage, reply.enc_part.bytes.as_bytes())?;
+    // Old KDCs tag an EncASRepPart as EncTGSRepPart.
+    let enc_part = Tagged::<25, EncKdcRepPart>::from_der(&enc_part)
+        .map(|Tagged(enc_part)| enc_part)
+        .or_else(|_| {
+            Tagged::<26, EncKdcRepPart>::from_der(&enc_part).map(|Tagged(enc_part)| enc_part)
+        })
+        .map_err(|_| Error::Malformed("a ticket's key"))?;
+    let service = Principal::from_message(&enc_part.service, &enc_part.realm);
+    let is_referral = request.allows_referral && service.granting_realm().is_some();
+    let is_expected = is_referral || service.matches(&request.service);
+    if enc_part.nonce != i64::from(request.nonce) || !is_expected {
+        return Err(Error::OtherTicket { asked: request.service.clone(), given: service });
     }
-    Ok(OwnTicket {
-        client: Principal::from_message(&answer.client, &answer.client_realm),
-        ticket: answer.ticket,
-        key: secret.key.key()?,
-        ends: seconds(secret.ends),
+    Ok(Credential {
+        client: Principal::from_message(&reply.client, &reply.client_realm),
+        ticket: reply.ticket,
+        key: enc_part.key.key()?,
+        ends: seconds(enc_part.ends),
     })
 }
 
-fn wish(
+fn params(
     client: Option<&Principal>,
     service: &Principal,
     ciphers: Vec<i32>,
     nonce: i32,
-) -> Result<Wish, Error> {
-    Ok(Wish {
-        options: BitString::from_bytes(&[0; 4]).map_err(unwritable)?,
+) -> Result<KdcReqParams, Error> {
+    Ok(KdcReqParams {
+        options: BitString::from_bytes(&[0; 4]).map_err(unencodable)?,
         client: client.map(Principal::name),
         realm: Text(service.realm().to_owned()),
         service: service.name(),
-        // As long as possible.
+        // Zero requests the maximum lifetime.
         until: GeneralizedTime::from_unix_duration(std::time::Duration::ZERO)
-            .map_err(unwritable)?,
+            .map_err(unencodable)?,
         nonce,
         ciphers,
     })
 }
 
-fn refusal(answer: &[u8], question: &Question) -> Error {
-    let Ok(Tagged(error)) = KrbError::from_der(answer) else {
-        return Error::Unreadable("the answer of the key distribution centre");
+fn refusal(reply: &[u8], request: &KdcRequest) -> Error {
+    let Ok(Tagged(error)) = KrbError::from_der(reply) else {
+        return Error::Malformed("the KDC's reply");
     };
     if error.code == PREAUTH_REQUIRED {
         let hints = error.data.and_then(|data| Vec::<PaData>::from_der(data.as_bytes()).ok());
@@ -210,15 +222,18 @@ fn refusal(answer: &[u8], question: &Question) -> Error {
         return Error::PreauthRequired(keys.flatten().map(|key| key.cipher).collect());
     }
     let why = match error.code {
-        6 => ", it does not know who asks",
-        7 => ", it does not know that service; is the host name the one of the keytab?",
-        14 => ", it has no key of an encryption type that both know",
+        6 => ", client not found in the Kerberos database",
+        7 => {
+            ", service not found in the Kerberos database; check that the host name matches the \
+             keytab"
+        }
+        14 => ", no encryption type in common",
         18 => ", the account is disabled or locked",
         23 => ", the account's password has expired",
-        24 => ", the key is another one; write the keytab anew",
+        24 => ", pre-authentication failed; regenerate the keytab",
         32 => ", the ticket has expired; get a new one with kinit",
-        37 => ", the clocks differ too much",
+        37 => ", clock skew too great",
         _ => "",
     };
-    Error::Refused { service: question.service.clone(), code: error.code, why }
+    Error::Refused { service: request.service.clone(), code: error.code, why }
 }

@@ -9,7 +9,7 @@ use crate::{Error, Key, Principal};
 /// The format's first bytes.
 const MAGIC: [u8; 2] = [5, 2];
 
-/// What a keytab holds.
+/// A parsed keytab.
 #[derive(Debug, Clone, Default)]
 pub struct Keytab {
     entries: Vec<Entry>,
@@ -23,28 +23,27 @@ struct Entry {
 }
 
 impl Keytab {
-    /// Reads a keytab. Keys that nobody should use any more are left out.
+    /// Parses a keytab. Keys of unsupported encryption types are skipped.
     ///
     /// # Errors
     /// [`Error::Keytab`]
     pub fn parse(bytes: &[u8]) -> Result<Self, Error> {
-        let bytes =
-            bytes.strip_prefix(&MAGIC).ok_or(Error::Keytab("it begins with other bytes"))?;
+        let bytes = bytes.strip_prefix(&MAGIC).ok_or(Error::Keytab("unknown file format"))?;
         let mut rest = Fields(bytes);
         let mut entries = Vec::new();
         // Some tools pad the file with zeros.
         while rest.0.len() >= 4 || rest.0.iter().any(|byte| *byte != 0) {
-            let size = rest.number::<4>().map_err(cut_off)? as i32;
-            let bytes = rest.take(size.unsigned_abs() as usize).map_err(cut_off)?;
+            let size = rest.number::<4>().map_err(truncated)? as i32;
+            let bytes = rest.take(size.unsigned_abs() as usize).map_err(truncated)?;
             // A removed entry leaves a hole of its size.
             if size > 0 {
-                entries.extend(entry(Fields(bytes)).map_err(cut_off)?);
+                entries.extend(entry(Fields(bytes)).map_err(truncated)?);
             }
         }
         Ok(Keytab { entries })
     }
 
-    /// Whose keys there are, each named once.
+    /// The distinct principals that have keys.
     pub fn principals(&self) -> Vec<&Principal> {
         let mut known: Vec<&Principal> = Vec::new();
         for Entry { principal, .. } in &self.entries {
@@ -74,11 +73,11 @@ impl Keytab {
     }
 }
 
-fn cut_off(_: ()) -> Error {
-    Error::Keytab("it is cut off")
+fn truncated(_: ()) -> Error {
+    Error::Keytab("it is truncated")
 }
 
-/// `None` for keys that nobody should use any more.
+/// `None` for a key of an unsupported encryption type.
 fn entry(mut fields: Fields<'_>) -> Result<Option<Entry>, ()> {
     let count = fields.number::<2>()?;
     let realm = fields.text::<2>()?;
@@ -87,7 +86,7 @@ fn entry(mut fields: Fields<'_>) -> Result<Option<Entry>, ()> {
     let short_version = fields.number::<1>()?;
     let cipher = fields.number::<2>()? as i32;
     let bytes = fields.counted::<2>()?;
-    // Versions above 255 follow the key; without them zeros or nothing do.
+    // A 32-bit version may follow the key; zero or none means that the 8-bit one applies.
     let version = fields.number::<4>().ok().filter(|version| *version > 0).unwrap_or(short_version);
     let principal = Principal::new(parts, realm);
     Ok(Key::new(cipher, bytes).ok().map(|key| Entry { principal, version, key }))

@@ -1,18 +1,18 @@
-//! Kerberos as far as a login needs it, for both sides.
+//! The parts of Kerberos that SASL GSSAPI needs, for clients and services.
 //!
 //! ```text
-//!  key distribution centre     client                             service
-//!    │ ◄──── ask_with_key ───────│                                  │
-//!    │ ───── first_ticket ─────► │                                  │
-//!    │ ◄──── ask_with_ticket ────│                                  │
-//!    │ ───── next_ticket ──────► │                                  │
-//!                                │ ─────── Initiator::begin ──────► │
-//!                                │ ◄─────── Acceptor::accept ────── │  keytab, time, replays
-//!                                │ ◄─── Context: wrapped words ───► │
+//!  KDC                      client                         service
+//!   │ ◄───── as_request ───── │                               │
+//!   │ ─── parse_as_reply ───► │                               │
+//!   │ ◄──── tgs_request ───── │                               │
+//!   │ ─── parse_tgs_reply ──► │                               │
+//!                             │ ────── Initiator::begin ────► │
+//!                             │ ◄───── Acceptor::accept ───── │  keytab, clock, replay cache
+//!                             │ ◄─── Context: wrap tokens ──► │
 //! ```
 //!
-//! A service asks nobody: its keytab is enough. Nothing here knows a socket, a file, a clock or a
-//! random source. Formats: RFC 4120 and 4121 (messages), 3961, 3962, 4757 and 8009 (encryption).
+//! A service never contacts the KDC: its keytab is enough. This crate is sans-IO. Formats: RFC 4120
+//! and 4121 (messages), 3961, 3962, 4757 and 8009 (encryption).
 
 mod acceptor;
 mod context;
@@ -42,10 +42,10 @@ pub use crypto::{Cipher, Key};
 pub use error::Error;
 pub use initiator::Initiator;
 pub use kdc::{
-    OwnTicket, Question, TicketOptions, ask_with_key, ask_with_ticket, first_ticket, next_ticket,
+    Credential, KdcRequest, TicketOptions, as_request, parse_as_reply, parse_tgs_reply, tgs_request,
 };
 pub use keytab::Keytab;
 pub use principal::Principal;
 pub use random::{RANDOM_BYTES, Random};
-pub use ticket_cache::ticket_of_cache;
-pub use time::Moment;
+pub use ticket_cache::tgt_from_cache;
+pub use time::Timestamp;

@@ -1,4 +1,4 @@
-//! Kerberos' messages (RFC 4120, section 5).
+//! The Kerberos messages (RFC 4120, section 5).
 
 use der::asn1::{Any, BitString, GeneralizedTime, OctetString};
 use der::{
@@ -8,21 +8,21 @@ use der::{
 
 /// The protocol's version.
 pub const VERSION: i32 = 5;
-/// Numbers of messages.
+/// Message types.
 pub const AS_REQ: i32 = 10;
 pub const TGS_REQ: i32 = 12;
 pub const AP_REQ: i32 = 14;
 pub const AP_REP: i32 = 15;
 
-/// A sequence with a tag of its own in front: how Kerberos marks what a message is.
+/// A sequence with an APPLICATION tag.
 #[derive(Debug, Clone)]
 pub struct Tagged<const NUMBER: u32, T>(pub T);
 
-/// A part of a name, or a realm.
+/// A KerberosString: a name component or a realm.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct Text(pub String);
 
-/// Who somebody is within a realm.
+/// A principal without its realm.
 #[derive(Debug, Clone, PartialEq, Eq, Sequence)]
 #[asn1(tag_mode = "EXPLICIT")]
 pub struct PrincipalName {
@@ -32,7 +32,7 @@ pub struct PrincipalName {
     pub parts: Vec<Text>,
 }
 
-/// Something that only who has the key can read.
+/// A ciphertext with its encryption type.
 #[derive(Debug, Clone, Sequence)]
 #[asn1(tag_mode = "EXPLICIT")]
 pub struct EncryptedData {
@@ -44,7 +44,7 @@ pub struct EncryptedData {
     pub bytes: OctetString,
 }
 
-/// A key inside of something encrypted.
+/// A key inside an encrypted part.
 #[derive(Debug, Clone, Sequence)]
 #[asn1(tag_mode = "EXPLICIT")]
 pub struct EncryptionKey {
@@ -54,9 +54,9 @@ pub struct EncryptionKey {
     pub bytes: OctetString,
 }
 
-/// What a key distribution centre is asked for a first ticket, with a key.
+/// AS-REQ: requests a TGT.
 pub type AsReq = Tagged<10, KdcReqBody>;
-/// What it is asked for further tickets, with the first one.
+/// TGS-REQ: requests a service ticket with a TGT.
 pub type TgsReq = Tagged<12, KdcReqBody>;
 
 /// See [`AsReq`] and [`TgsReq`].
@@ -68,12 +68,12 @@ pub struct KdcReqBody {
     #[asn1(context_specific = "2")]
     pub message: i32,
     #[asn1(context_specific = "3", optional = "true")]
-    pub proofs: Option<Vec<PaData>>,
+    pub padata: Option<Vec<PaData>>,
     #[asn1(context_specific = "4")]
-    pub wish: Wish,
+    pub params: KdcReqParams,
 }
 
-/// How somebody proves to a key distribution centre who he is.
+/// Pre-authentication data.
 #[derive(Debug, Clone, Sequence)]
 #[asn1(tag_mode = "EXPLICIT")]
 pub struct PaData {
@@ -96,20 +96,20 @@ pub struct EtypeInfo {
     pub parameters: Option<Any>,
 }
 
-/// The time, encrypted with the key of who asks.
+/// PA-ENC-TS-ENC: the timestamp that the client encrypts for pre-authentication.
 #[derive(Debug, Clone, Sequence)]
 #[asn1(tag_mode = "EXPLICIT")]
-pub struct TimeProof {
+pub struct PaEncTimestamp {
     #[asn1(context_specific = "0")]
     pub time: GeneralizedTime,
     #[asn1(context_specific = "1")]
     pub microseconds: i32,
 }
 
-/// The ticket that is wanted.
+/// KDC-REQ-BODY: describes the requested ticket.
 #[derive(Debug, Clone, Sequence)]
 #[asn1(tag_mode = "EXPLICIT")]
-pub struct Wish {
+pub struct KdcReqParams {
     #[asn1(context_specific = "0")]
     pub options: BitString,
     #[asn1(context_specific = "1", optional = "true")]
@@ -148,13 +148,13 @@ pub struct KdcRepBody {
     #[asn1(context_specific = "5")]
     pub ticket: Tagged<1, Ticket>,
     #[asn1(context_specific = "6")]
-    pub secret: EncryptedData,
+    pub enc_part: EncryptedData,
 }
 
-/// What only who asked can read of the answer.
+/// The encrypted part of a KDC reply.
 #[derive(Debug, Clone, Sequence)]
 #[asn1(tag_mode = "EXPLICIT")]
-pub struct KdcRepSecret {
+pub struct EncKdcRepPart {
     #[asn1(context_specific = "0")]
     pub key: EncryptionKey,
     #[asn1(context_specific = "1")]
@@ -166,7 +166,7 @@ pub struct KdcRepSecret {
     #[asn1(context_specific = "4")]
     pub flags: BitString,
     #[asn1(context_specific = "5")]
-    pub logged_in: GeneralizedTime,
+    pub auth_time: GeneralizedTime,
     #[asn1(context_specific = "6", optional = "true")]
     pub starts: Option<GeneralizedTime>,
     #[asn1(context_specific = "7")]
@@ -180,10 +180,10 @@ pub struct KdcRepSecret {
     #[asn1(context_specific = "11", optional = "true")]
     pub addresses: Option<Any>,
     #[asn1(context_specific = "12", optional = "true")]
-    pub proofs: Option<Any>,
+    pub padata: Option<Any>,
 }
 
-/// Why there is no ticket.
+/// KRB-ERROR.
 pub type KrbError = Tagged<30, KrbErrorBody>;
 
 /// See [`KrbError`].
@@ -218,7 +218,7 @@ pub struct KrbErrorBody {
     pub data: Option<OctetString>,
 }
 
-/// What somebody asks a service with.
+/// AP-REQ: authenticates a client to a service.
 pub type ApReq = Tagged<14, ApReqBody>;
 
 /// See [`ApReq`].
@@ -237,7 +237,7 @@ pub struct ApReqBody {
     pub authenticator: EncryptedData,
 }
 
-/// What the key distribution centre gave somebody for one service.
+/// A ticket for one service.
 #[derive(Debug, Clone, Sequence)]
 #[asn1(tag_mode = "EXPLICIT")]
 pub struct Ticket {
@@ -248,16 +248,16 @@ pub struct Ticket {
     #[asn1(context_specific = "2")]
     pub service: PrincipalName,
     #[asn1(context_specific = "3")]
-    pub secret: EncryptedData,
+    pub enc_part: EncryptedData,
 }
 
-/// What only the service can read of a ticket.
-pub type TicketSecret = Tagged<3, TicketSecretBody>;
+/// The encrypted part of a ticket, which only the service can decrypt.
+pub type EncTicketPart = Tagged<3, EncTicketPartBody>;
 
-/// See [`TicketSecret`].
+/// See [`EncTicketPart`].
 #[derive(Debug, Clone, Sequence)]
 #[asn1(tag_mode = "EXPLICIT")]
-pub struct TicketSecretBody {
+pub struct EncTicketPartBody {
     #[asn1(context_specific = "0")]
     pub flags: BitString,
     #[asn1(context_specific = "1")]
@@ -269,7 +269,7 @@ pub struct TicketSecretBody {
     #[asn1(context_specific = "4")]
     pub transited: Any,
     #[asn1(context_specific = "5")]
-    pub logged_in: GeneralizedTime,
+    pub auth_time: GeneralizedTime,
     #[asn1(context_specific = "6", optional = "true")]
     pub starts: Option<GeneralizedTime>,
     #[asn1(context_specific = "7")]
@@ -282,7 +282,7 @@ pub struct TicketSecretBody {
     pub authorization: Option<Any>,
 }
 
-/// Proves that who shows a ticket has its key, too.
+/// Proves that the sender of a ticket knows its session key.
 pub type Authenticator = Tagged<2, AuthenticatorBody>;
 
 /// See [`Authenticator`].
@@ -309,7 +309,7 @@ pub struct AuthenticatorBody {
     pub authorization: Option<Any>,
 }
 
-/// In an [`Authenticator`] it holds what GSS-API asks for.
+/// In an [`Authenticator`] it holds the GSS-API flags.
 #[derive(Debug, Clone, Sequence)]
 #[asn1(tag_mode = "EXPLICIT")]
 pub struct Checksum {
@@ -319,7 +319,7 @@ pub struct Checksum {
     pub bytes: OctetString,
 }
 
-/// What a service answers who wants to know that it is the right one.
+/// AP-REP: authenticates the service to the client.
 pub type ApRep = Tagged<15, ApRepBody>;
 
 /// See [`ApRep`].
@@ -331,16 +331,16 @@ pub struct ApRepBody {
     #[asn1(context_specific = "1")]
     pub message: i32,
     #[asn1(context_specific = "2")]
-    pub secret: EncryptedData,
+    pub enc_part: EncryptedData,
 }
 
-/// The proof in an [`ApRep`]: the time of the authenticator.
-pub type ApRepSecret = Tagged<27, ApRepSecretBody>;
+/// The encrypted part of an [`ApRep`], which repeats the authenticator's timestamp.
+pub type EncApRepPart = Tagged<27, EncApRepPartBody>;
 
-/// See [`ApRepSecret`].
+/// See [`EncApRepPart`].
 #[derive(Debug, Clone, Sequence)]
 #[asn1(tag_mode = "EXPLICIT")]
-pub struct ApRepSecretBody {
+pub struct EncApRepPartBody {
     #[asn1(context_specific = "0")]
     pub time: GeneralizedTime,
     #[asn1(context_specific = "1")]
@@ -360,7 +360,7 @@ impl<'a> DecodeValue<'a> for Text {
 
     fn decode_value<R: Reader<'a>>(reader: &mut R, header: Header) -> der::Result<Self> {
         let bytes = reader.read_vec(header.length())?;
-        // Two names that only differ in what is no text must not become one.
+        // A lossy conversion could map two names to one.
         let text = String::from_utf8(bytes);
         text.map(Text).map_err(|_| ErrorKind::Value { tag: Tag::GeneralString }.into())
     }

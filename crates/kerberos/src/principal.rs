@@ -3,13 +3,13 @@ use std::fmt;
 use crate::Error;
 use crate::messages::{PrincipalName, Text};
 
-/// What names of users and of services are marked with.
-const NAMES: i32 = 1;
+/// NT-PRINCIPAL.
+const NT_PRINCIPAL: i32 = 1;
 /// NT-SRV-INST; read-only domain controllers insist on it for `krbtgt`.
 const SERVICE_INSTANCE: i32 = 2;
 const TICKET_SERVICE: &str = "krbtgt";
 
-/// Somebody in a realm: `name@REALM` or `name/host@REALM`.
+/// A principal: `name@REALM` or `name/host@REALM`.
 #[derive(Debug, Clone, PartialEq, Eq, Hash)]
 pub struct Principal {
     parts: Vec<String>,
@@ -17,10 +17,10 @@ pub struct Principal {
 }
 
 impl Principal {
-    /// Reads a name; one without a realm is of the realm given.
+    /// Parses a principal, with `default_realm` if it has no realm.
     ///
     /// # Errors
-    /// [`Error::NoRealm`] when neither says one.
+    /// [`Error::NoRealm`] when both are empty.
     pub fn parse(name: &str, default_realm: &str) -> Result<Self, Error> {
         let (parts, realm) = name.rsplit_once('@').unwrap_or((name, default_realm));
         if realm.is_empty() {
@@ -30,18 +30,18 @@ impl Principal {
         Ok(Principal { parts, realm: realm.to_owned() })
     }
 
-    /// Its name, and what follows it: a host, for most services.
+    /// The name components; for most services the second is a host.
     pub fn parts(&self) -> &[String] {
         &self.parts
     }
 
-    /// Its realm.
+    /// The realm.
     pub fn realm(&self) -> &str {
         &self.realm
     }
 
-    /// Who gives tickets in a realm, as another realm knows it.
-    pub fn ticket_office(of: &str, known_to: &str) -> Self {
+    /// The ticket-granting service of realm `of`, as registered in realm `known_to`.
+    pub fn krbtgt(of: &str, known_to: &str) -> Self {
         Principal {
             parts: vec![TICKET_SERVICE.to_owned(), of.to_owned()],
             realm: known_to.to_owned(),
@@ -83,7 +83,7 @@ impl Principal {
     }
 
     pub(crate) fn name(&self) -> PrincipalName {
-        let kind = if self.granting_realm().is_some() { SERVICE_INSTANCE } else { NAMES };
+        let kind = if self.granting_realm().is_some() { SERVICE_INSTANCE } else { NT_PRINCIPAL };
         PrincipalName { kind, parts: self.parts.iter().cloned().map(Text).collect() }
     }
 }

@@ -2,18 +2,18 @@
 
 use crate::crypto::BLOCK_BYTES;
 
-/// Random bytes that one message takes. They must never have been used before.
+/// The number of random bytes for one message. They must not be reused.
 pub const RANDOM_BYTES: usize = 64;
 
 /// See [`RANDOM_BYTES`].
 pub type Random = [u8; RANDOM_BYTES];
 
-/// What stands in front of an encrypted text.
+/// The random block that precedes a plaintext.
 pub(crate) fn confounder(random: &Random) -> [u8; BLOCK_BYTES] {
     std::array::from_fn(|at| random[at])
 }
 
-/// A number without a sign.
+/// A non-negative number.
 pub(crate) fn number(random: &Random) -> i32 {
     i32::from_be_bytes([random[16] & 0x7f, random[17], random[18], random[19]])
 }

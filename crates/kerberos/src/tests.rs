@@ -13,8 +13,8 @@ use crate::messages::*;
 const NOW: u64 = 1_800_000_000;
 const RANDOM: Random = [5; RANDOM_BYTES];
 
-fn at(seconds: u64) -> Moment {
-    Moment(Duration::new(seconds, 123_456_000))
+fn at(seconds: u64) -> Timestamp {
+    Timestamp(Duration::new(seconds, 123_456_000))
 }
 
 fn time(seconds: u64) -> GeneralizedTime {
@@ -44,25 +44,25 @@ fn keytab(principal: &Principal, version: u8, key: &Key) -> Vec<u8> {
 }
 
 /// A ticket as a centre makes it, valid from `NOW` for ten hours.
-fn ticket(client: &Principal, service: &Principal, service_key: &Key, key: &Key) -> OwnTicket {
-    let secret: TicketSecret = Tagged(TicketSecretBody {
+fn ticket(client: &Principal, service: &Principal, service_key: &Key, key: &Key) -> Credential {
+    let enc_part: EncTicketPart = Tagged(EncTicketPartBody {
         flags: BitString::from_bytes(&[0; 4]).unwrap(),
         key: EncryptionKey::of(key).unwrap(),
         client_realm: Text(client.realm().to_owned()),
         client: client.name(),
         transited: Any::null(),
-        logged_in: time(NOW),
+        auth_time: time(NOW),
         starts: None,
         ends: time(NOW + 36000),
         renewable_until: None,
         addresses: None,
         authorization: None,
     });
-    let mut secret = encrypted(service_key, usage::TICKET, &secret, &RANDOM).unwrap();
-    secret.key_version = Some(3);
+    let mut enc_part = encrypted(service_key, usage::TICKET, &enc_part, &RANDOM).unwrap();
+    enc_part.key_version = Some(3);
     let realm = Text(service.realm().to_owned());
-    let ticket = Tagged(Ticket { version: VERSION, realm, service: service.name(), secret });
-    OwnTicket { client: client.clone(), ticket, key: key.clone(), ends: NOW + 36000 }
+    let ticket = Tagged(Ticket { version: VERSION, realm, service: service.name(), enc_part });
+    Credential { client: client.clone(), ticket, key: key.clone(), ends: NOW + 36000 }
 }
 
 /// A service with a key, and somebody with a ticket for it.
@@ -70,7 +70,7 @@ struct Scene {
     service: Principal,
     keytab: Keytab,
     acceptor: Acceptor,
-    ticket: OwnTicket,
+    ticket: Credential,
 }
 
 impl Scene {
@@ -85,7 +85,7 @@ impl Scene {
         }
     }
 
-    fn token(&self, now: Moment) -> (Initiator, Vec<u8>) {
+    fn token(&self, now: Timestamp) -> (Initiator, Vec<u8>) {
         Initiator::begin(&self.ticket, now, &RANDOM).unwrap()
     }
 
@@ -132,11 +132,11 @@ fn nobody_comes_twice_with_one_message() {
 fn tickets_and_clocks_have_their_time() {
     let scene = Scene::new(Cipher::Aes256Sha1);
     let refused = |sent, seen| scene.accept(&scene.token(at(sent)).1, seen).unwrap_err();
-    assert!(matches!(refused(NOW, NOW + 301), Error::Clock { seconds: 301, .. }));
-    assert!(matches!(refused(NOW + 301, NOW), Error::Clock { seconds: 301, .. }));
+    assert!(matches!(refused(NOW, NOW + 301), Error::ClockSkew { seconds: 301, .. }));
+    assert!(matches!(refused(NOW + 301, NOW), Error::ClockSkew { seconds: 301, .. }));
     let strict = Scene { acceptor: Acceptor::new(None, 60), ..Scene::new(Cipher::Aes256Sha1) };
     let late = strict.accept(&strict.token(at(NOW)).1, NOW + 61).unwrap_err();
-    assert!(matches!(late, Error::Clock { seconds: 61, max: 60, .. }));
+    assert!(matches!(late, Error::ClockSkew { seconds: 61, max: 60, .. }));
     assert_eq!(refused(NOW - 400, NOW - 400), Error::Expired(who("bob")));
     assert_eq!(refused(NOW + 37000, NOW + 37000), Error::Expired(who("bob")));
 }
@@ -149,14 +149,14 @@ fn a_ticket_counts_for_its_service_and_owner_only() {
     assert!(matches!(refused(&scene), Error::OtherService { .. }));
     scene.acceptor = Acceptor::new(None, CLOCK_SKEW_SECONDS);
     scene.ticket.client = who("eve");
-    assert!(matches!(refused(&scene), Error::Stolen { .. }));
+    assert!(matches!(refused(&scene), Error::ClientMismatch { .. }));
     scene.ticket.client = who("bob");
     let key = key_of(Cipher::Aes256Sha1, 1);
     let other = key_of(Cipher::Aes256Sha1, 9);
     scene.keytab = Keytab::parse(&keytab(&scene.service, 4, &other)).unwrap();
     assert!(matches!(refused(&scene), Error::NoKey { version: 3, cipher: 18, .. }));
     scene.keytab = Keytab::parse(&keytab(&scene.service, 3, &other)).unwrap();
-    assert_eq!(refused(&scene), Error::OldKeytab(scene.service.clone()));
+    assert_eq!(refused(&scene), Error::StaleKeytab(scene.service.clone()));
     scene.ticket.key = key_of(Cipher::Aes256Sha1, 9);
     scene.keytab = Keytab::parse(&keytab(&scene.service, 3, &key)).unwrap();
     assert_eq!(refused(&scene), Error::WrongKey);
@@ -180,26 +180,26 @@ fn the_key_counts_whatever_its_version_and_the_spelling_of_its_name() {
 }
 
 /// A centre that gives everybody everything.
-fn answer(message: i32, asked: &KdcReqBody, reply_key: &Key, used_for: u32) -> Vec<u8> {
-    let service = Principal::from_message(&asked.wish.service, &asked.wish.realm);
+fn answer(message: i32, asked: &KdcReqBody, reply_key: &Key, key_usage: u32) -> Vec<u8> {
+    let service = Principal::from_message(&asked.params.service, &asked.params.realm);
     let (client, session_key) = (who("bob"), key_of(Cipher::Aes128Sha1, 4));
     let own = ticket(&client, &service, &key_of(Cipher::Aes256Sha1, 3), &session_key);
-    let secret = KdcRepSecret {
+    let enc_part = EncKdcRepPart {
         key: EncryptionKey::of(&session_key).unwrap(),
         last_requests: Any::null(),
-        nonce: i64::from(asked.wish.nonce),
+        nonce: i64::from(asked.params.nonce),
         key_ends: None,
         flags: BitString::from_bytes(&[0; 4]).unwrap(),
-        logged_in: time(NOW),
+        auth_time: time(NOW),
         starts: None,
         ends: time(own.ends),
         renewable_until: None,
-        realm: asked.wish.realm.clone(),
-        service: asked.wish.service.clone(),
+        realm: asked.params.realm.clone(),
+        service: asked.params.service.clone(),
         addresses: None,
-        proofs: None,
+        padata: None,
     };
-    let secret = Tagged::<25, _>(secret);
+    let enc_part = Tagged::<25, _>(enc_part);
     let body = KdcRepBody {
         version: VERSION,
         message,
@@ -207,7 +207,7 @@ fn answer(message: i32, asked: &KdcReqBody, reply_key: &Key, used_for: u32) -> V
         client_realm: Text("HERE".to_owned()),
         client: client.name(),
         ticket: own.ticket,
-        secret: encrypted(reply_key, used_for, &secret, &RANDOM).unwrap(),
+        enc_part: encrypted(reply_key, key_usage, &enc_part, &RANDOM).unwrap(),
     };
     match message {
         11 => Tagged::<11, _>(body).to_der().unwrap(),
@@ -218,39 +218,41 @@ fn answer(message: i32, asked: &KdcReqBody, reply_key: &Key, used_for: u32) -> V
 #[test]
 fn two_questions_lead_to_a_service() {
     let key = key_of(Cipher::Aes256Sha2, 7);
-    let question = ask_with_key(&who("bob"), &[&key], Some(&key), at(NOW), &RANDOM).unwrap();
-    let Tagged(asked) = AsReq::from_der(&question.bytes).unwrap();
+    let request = as_request(&who("bob"), &[&key], Some(&key), at(NOW), &RANDOM).unwrap();
+    let Tagged(asked) = AsReq::from_der(&request.bytes).unwrap();
     let proof =
-        EncryptedData::from_der(asked.proofs.as_ref().unwrap()[0].bytes.as_bytes()).unwrap();
-    let proof = key.decrypt(usage::TIME, proof.bytes.as_bytes()).unwrap();
-    assert_eq!(TimeProof::from_der(&proof).unwrap().time, time(NOW));
-    let reply = answer(11, &asked, &key, usage::FIRST_REPLY);
-    let first = first_ticket(&question, &reply, &[&key]).unwrap();
+        EncryptedData::from_der(asked.padata.as_ref().unwrap()[0].bytes.as_bytes()).unwrap();
+    let proof = key.decrypt(usage::PA_ENC_TIMESTAMP, proof.bytes.as_bytes()).unwrap();
+    assert_eq!(PaEncTimestamp::from_der(&proof).unwrap().time, time(NOW));
+    let reply = answer(11, &asked, &key, usage::AS_REP);
+    let first = parse_as_reply(&request, &reply, &[&key]).unwrap();
 
     let ask = |allows_referral| {
         let options = TicketOptions { allows_referral, ..TicketOptions::default() };
-        ask_with_ticket(&first, &who("zookeeper/a.org"), options, at(NOW), &RANDOM).unwrap()
+        tgs_request(&first, &who("zookeeper/a.org"), options, at(NOW), &RANDOM).unwrap()
     };
-    let question = ask(false);
-    let Tagged(asked) = TgsReq::from_der(&question.bytes).unwrap();
-    let ticket = next_ticket(&question, &answer(13, &asked, &first.key, usage::REPLY), &first);
+    let request = ask(false);
+    let Tagged(asked) = TgsReq::from_der(&request.bytes).unwrap();
+    let ticket = parse_tgs_reply(&request, &answer(13, &asked, &first.key, usage::TGS_REP), &first);
     let ticket = ticket.unwrap();
     assert_eq!(ticket.client(), &who("bob"));
-    assert!(ticket.is_good(at(NOW), 60) && !ticket.is_good(at(NOW + 35950), 60));
+    assert!(ticket.is_valid_for(at(NOW), 60) && !ticket.is_valid_for(at(NOW + 35950), 60));
 
     // A ticket for somebody else, or an answer to another question, is none.
     let mut other = asked.clone();
-    other.wish.service = who("other/a.org").name();
-    let given = next_ticket(&question, &answer(13, &other, &first.key, usage::REPLY), &first);
+    other.params.service = who("other/a.org").name();
+    let given = parse_tgs_reply(&request, &answer(13, &other, &first.key, usage::TGS_REP), &first);
     assert!(matches!(given.unwrap_err(), Error::OtherTicket { .. }));
-    other.wish.service = who("krbtgt/THERE").name();
-    let referral = answer(13, &other, &first.key, usage::REPLY);
-    assert!(next_ticket(&question, &referral, &first).is_err());
-    let referred = next_ticket(&ask(true), &referral, &first).unwrap();
+    other.params.service = who("krbtgt/THERE").name();
+    let referral = answer(13, &other, &first.key, usage::TGS_REP);
+    assert!(parse_tgs_reply(&request, &referral, &first).is_err());
+    let referred = parse_tgs_reply(&ask(true), &referral, &first).unwrap();
     assert_eq!((referred.referral(), ticket.referral()), (Some("THERE".to_owned()), None));
     other = asked;
-    other.wish.nonce += 1;
-    assert!(next_ticket(&question, &answer(13, &other, &first.key, usage::REPLY), &first).is_err());
+    other.params.nonce += 1;
+    assert!(
+        parse_tgs_reply(&request, &answer(13, &other, &first.key, usage::TGS_REP), &first).is_err()
+    );
 }
 
 proptest! {
@@ -276,9 +278,9 @@ proptest! {
         let mut context = scene.accept(&token, NOW).unwrap().context;
         prop_assert!(context.unwrap(&bytes).is_err());
         let _ = Keytab::parse(&[&[5, 2], &bytes[..]].concat());
-        let _ = ticket_of_cache(&[&[5, 4], &bytes[..]].concat());
+        let _ = tgt_from_cache(&[&[5, 4], &bytes[..]].concat());
         let key = key_of(Cipher::Aes256Sha1, 7);
-        let question = ask_with_key(&who("bob"), &[&key], Some(&key), at(NOW), &RANDOM).unwrap();
-        prop_assert!(first_ticket(&question, &bytes, &[&key]).is_err());
+        let request = as_request(&who("bob"), &[&key], Some(&key), at(NOW), &RANDOM).unwrap();
+        prop_assert!(parse_as_reply(&request, &bytes, &[&key]).is_err());
     }
 }

@@ -4,30 +4,30 @@
 use der::Decode;
 
 use crate::fields::Fields;
-use crate::kdc::OwnTicket;
+use crate::kdc::Credential;
 use crate::messages::{Tagged, Ticket};
 use crate::{Error, Key, Principal};
 
-/// The ticket with which its owner can ask for others.
+/// Finds the ticket-granting ticket in a ticket cache.
 ///
 /// # Errors
 /// [`Error::Cache`] when there is none.
-pub fn ticket_of_cache(bytes: &[u8]) -> Result<OwnTicket, Error> {
+pub fn tgt_from_cache(bytes: &[u8]) -> Result<Credential, Error> {
     let [5, version @ (3 | 4), bytes @ ..] = bytes else {
-        return Err(Error::Cache("it begins with other bytes"));
+        return Err(Error::Cache("unknown file format"));
     };
     let mut fields = Fields(bytes);
-    let cut_off = |()| Error::Cache("it is cut off");
+    let truncated = |()| Error::Cache("it is truncated");
     if *version == 4 {
-        let _header = fields.counted::<2>().map_err(cut_off)?;
+        let _header = fields.counted::<2>().map_err(truncated)?;
     }
-    let owner = principal(&mut fields).map_err(cut_off)?;
+    let owner = principal(&mut fields).map_err(truncated)?;
     while !fields.0.is_empty() {
-        if let Some(ticket) = entry(&mut fields, &owner, *version).map_err(cut_off)? {
+        if let Some(ticket) = entry(&mut fields, &owner, *version).map_err(truncated)? {
             return Ok(ticket);
         }
     }
-    Err(Error::Cache("it has no ticket to ask for others with; get one with kinit"))
+    Err(Error::Cache("it has no ticket-granting ticket; get one with kinit"))
 }
 
 fn principal(fields: &mut Fields<'_>) -> Result<Principal, ()> {
@@ -37,8 +37,12 @@ fn principal(fields: &mut Fields<'_>) -> Result<Principal, ()> {
     Ok(Principal::new(parts, realm))
 }
 
-/// `None` for tickets of other services, and for what is no ticket at all.
-fn entry(fields: &mut Fields<'_>, owner: &Principal, version: u8) -> Result<Option<OwnTicket>, ()> {
+/// `None` for service tickets and configuration entries.
+fn entry(
+    fields: &mut Fields<'_>,
+    owner: &Principal,
+    version: u8,
+) -> Result<Option<Credential>, ()> {
     let (client, service) = (principal(fields)?, principal(fields)?);
     let cipher = fields.number::<2>()?;
     if version == 3 {
@@ -56,9 +60,9 @@ fn entry(fields: &mut Fields<'_>, owner: &Principal, version: u8) -> Result<Opti
     }
     let ticket = fields.counted::<4>()?;
     fields.counted::<4>()?;
-    let is_it = client == *owner
-        && service.matches(&Principal::ticket_office(owner.realm(), owner.realm()));
+    let is_it =
+        client == *owner && service.matches(&Principal::krbtgt(owner.realm(), owner.realm()));
     let parsed = (Key::new(cipher as i32, key), Tagged::<1, Ticket>::from_der(ticket));
     let (true, (Ok(key), Ok(ticket))) = (is_it, parsed) else { return Ok(None) };
-    Ok(Some(OwnTicket { client, ticket, key, ends: u64::from(ends) }))
+    Ok(Some(Credential { client, ticket, key, ends: u64::from(ends) }))
 }

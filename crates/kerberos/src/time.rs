@@ -4,19 +4,19 @@ use der::asn1::GeneralizedTime;
 
 use crate::Error;
 
-/// A time as Kerberos writes it: since 1970.
+/// The time since 1970.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
-pub struct Moment(pub Duration);
+pub struct Timestamp(pub Duration);
 
-impl Moment {
+impl Timestamp {
     pub(crate) fn seconds(self) -> u64 {
         self.0.as_secs()
     }
 
-    /// The time in whole seconds, and the rest of it.
-    pub(crate) fn written(self) -> Result<(GeneralizedTime, i32), Error> {
+    /// The whole seconds and the microseconds.
+    pub(crate) fn to_wire(self) -> Result<(GeneralizedTime, i32), Error> {
         let time = GeneralizedTime::from_unix_duration(Duration::from_secs(self.seconds()));
-        Ok((time.map_err(|_| Error::Unreadable("the time"))?, self.0.subsec_micros() as i32))
+        Ok((time.map_err(|_| Error::Malformed("the time"))?, self.0.subsec_micros() as i32))
     }
 }
 

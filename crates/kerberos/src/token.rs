@@ -1,4 +1,4 @@
-//! How GSS-API marks the messages of a mechanism (RFC 2743, section 3.1).
+//! The framing of GSS-API tokens (RFC 2743, section 3.1).
 
 use crate::Error;
 
@@ -6,19 +6,19 @@ use crate::Error;
 const KERBEROS: [u8; 11] = [0x06, 9, 0x2a, 0x86, 0x48, 0x86, 0xf7, 0x12, 1, 2, 2];
 const TAG: u8 = 0x60;
 
-/// What follows the name of the mechanism.
+/// The token id that follows the mechanism's OID.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub enum Kind {
-    /// A client's first message.
+    /// An AP-REQ.
     Request = 0x0100,
-    /// The answer to it.
+    /// An AP-REP.
     Reply = 0x0200,
-    /// A wrapped message under an rc4-hmac key.
+    /// A wrap token under an rc4-hmac key.
     Wrap = 0x0201,
 }
 
-/// Takes a message out of its frame.
-pub fn open(token: &[u8], kind: Kind) -> Result<&[u8], Error> {
+/// Removes a token's framing.
+pub fn unframe(token: &[u8], kind: Kind) -> Result<&[u8], Error> {
     let (tag, rest) = token.split_first().ok_or(Error::Mechanism)?;
     let (size, rest) = length(rest).ok_or(Error::Mechanism)?;
     if *tag != TAG || size != rest.len() {
@@ -28,8 +28,8 @@ pub fn open(token: &[u8], kind: Kind) -> Result<&[u8], Error> {
     message.strip_prefix(&(kind as u16).to_be_bytes()).ok_or(Error::Mechanism)
 }
 
-/// Puts a message into its frame.
-pub fn close(message: &[u8], kind: Kind) -> Vec<u8> {
+/// Frames a message as a token.
+pub fn frame(message: &[u8], kind: Kind) -> Vec<u8> {
     let size = KERBEROS.len() + 2 + message.len();
     let mut token = vec![TAG];
     match u8::try_from(size) {
@@ -47,7 +47,7 @@ pub fn close(message: &[u8], kind: Kind) -> Vec<u8> {
     token
 }
 
-/// A length of DER, and what follows it.
+/// A DER length and the bytes after it.
 fn length(bytes: &[u8]) -> Option<(usize, &[u8])> {
     let (first, rest) = bytes.split_first()?;
     if *first < 0x80 {

@@ -1,3 +1,5 @@
+//! Socket addresses in Java's notation.
+
 use std::net::{IpAddr, SocketAddr};
 
 /// A socket address as Java's `InetSocketAddress` prints it: `/1.2.3.4:5678`, and IPv6 with all

@@ -1,27 +1,29 @@
+//! Length-prefixed frames.
+
 use thiserror::Error;
 
-/// A frame length that no peer in its right mind sends.
+/// A frame length that is negative or above the limit.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Error)]
-#[error("a frame length of {length}, allowed are 0 to {max_bytes} (jute.maxbuffer)")]
+#[error("invalid frame length {length}, allowed are 0 to {max_bytes} (jute.maxbuffer)")]
 pub struct BadLength {
-    /// The length announced.
+    /// The length in the frame's prefix.
     pub length: i32,
-    /// The largest one allowed.
+    /// The limit.
     pub max_bytes: usize,
 }
 
-/// What stands at the front of the bytes received so far.
+/// The frame at the start of a receive buffer.
 #[derive(Debug, PartialEq, Eq)]
 pub enum FrameHead<'a> {
-    /// A whole frame, without its length.
+    /// A complete frame, without its length prefix.
     Whole(&'a [u8]),
-    /// The front of one.
+    /// An incomplete frame.
     Partial,
 }
 
-/// Looks at the front of `bytes` for a frame of at most `max_bytes`.
+/// Finds the frame of at most `max_bytes` at the start of `bytes`.
 ///
-/// The length is judged as soon as its four bytes are there, before any memory is spent on it.
+/// The length is checked as soon as the prefix is complete, before any memory is allocated for it.
 pub fn next_frame(bytes: &[u8], max_bytes: usize) -> Result<FrameHead<'_>, BadLength> {
     let Some((head, rest)) = bytes.split_first_chunk::<4>() else {
         return Ok(FrameHead::Partial);

@@ -1,3 +1,5 @@
+//! Listening sockets and socket options.
+
 use std::io::{self, ErrorKind};
 use std::net::{IpAddr, Ipv4Addr, Ipv6Addr, SocketAddr, TcpListener};
 use std::time::Duration;
@@ -6,7 +8,9 @@ use rustix::fd::AsFd;
 use socket2::{Domain, Protocol, SockRef, Socket, Type};
 use thiserror::Error;
 
-use crate::{IpPreference, port_owner, resolve};
+use crate::ip_preference::IpPreference;
+use crate::port_owner::port_owner;
+use crate::resolver::resolve;
 
 /// Java's default, and what Linux caps most systems at.
 const DEFAULT_BACKLOG: i32 = 1024;
@@ -16,22 +20,22 @@ const DEFAULT_BACKLOG: i32 = 1024;
 pub struct Listener {
     /// The socket.
     pub socket: TcpListener,
-    /// Where it listens; the port is known even if 0 was asked for.
+    /// The bound address, with the actual port if 0 was requested.
     pub address: SocketAddr,
 }
 
-/// Why nothing listens.
+/// Why a port cannot be opened.
 #[derive(Debug, Error)]
 pub enum ListenError {
-    /// The name has no address.
+    /// The host name does not resolve.
     #[error("the host name {host} cannot be resolved ({source}); check it or use an address")]
     Unresolved {
         /// The name.
         host: String,
-        /// What the resolver said.
+        /// The resolver's error.
         source: io::Error,
     },
-    /// Another process has the port.
+    /// The port is already in use.
     #[error(
         "port {port} is taken{}; stop that process or choose another clientPort",
         .owner.as_ref().map(|owner| format!(" by {owner}")).unwrap_or_default()
@@ -39,15 +43,15 @@ pub enum ListenError {
     Taken {
         /// The port.
         port: u16,
-        /// The process that has it, if that can be found out.
+        /// The process that listens on it, if known.
         owner: Option<String>,
     },
-    /// Anything else.
+    /// Any other failure to bind.
     #[error("cannot listen on {address} ({source})")]
     Refused {
         /// The address.
         address: SocketAddr,
-        /// What the system said.
+        /// The I/O error.
         source: io::Error,
     },
 }
@@ -79,10 +83,10 @@ pub fn listen(
     bind(address, backlog).map_err(|source| refused(address, source))
 }
 
-/// Low latency, no lingering close, and probes of dead peers if asked for.
+/// Sets `TCP_NODELAY`, disables `SO_LINGER`, and sets `SO_KEEPALIVE` as given.
 ///
 /// # Errors
-/// What the system reports, for a socket that is already gone.
+/// When the socket is already closed.
 pub fn set_client_options(socket: &impl AsFd, keep_alive: bool) -> io::Result<()> {
     let socket = socket.as_fd();
     let socket = SockRef::from(&socket);
@@ -91,10 +95,10 @@ pub fn set_client_options(socket: &impl AsFd, keep_alive: bool) -> io::Result<()
     socket.set_keepalive(keep_alive)
 }
 
-/// Makes closing the socket discard what is on its way and reset the connection, so that nothing
-/// lingers of a client that was turned away.
+/// Makes closing the socket reset the connection, so that a rejected client leaves no `TIME_WAIT`
+/// entry.
 pub fn reset_on_close(socket: &impl AsFd) {
-    // A socket that takes no options is gone already.
+    // This fails only for a socket that is already closed.
     let _ = SockRef::from(&socket.as_fd()).set_linger(Some(Duration::ZERO));
 }
 
@@ -115,7 +119,7 @@ fn listen_everywhere(port: u16, backlog: i32) -> Result<Listener, ListenError> {
 fn bind(address: SocketAddr, backlog: i32) -> io::Result<Listener> {
     let domain = Domain::for_address(address);
     let socket = Socket::new(domain, Type::STREAM, Some(Protocol::TCP))?;
-    // On Windows it would let others take the port away, and is not needed after a restart.
+    // On Windows, `SO_REUSEADDR` lets other processes steal the port, and restarts do not need it.
     socket.set_reuse_address(cfg!(unix))?;
     if domain == Domain::IPV6 {
         socket.set_only_v6(!address.ip().is_unspecified())?;

@@ -1,35 +1,38 @@
+//! Rate limiting of repeated log messages.
+
 use std::collections::HashMap;
 use std::sync::{Mutex, PoisonError};
 use std::time::{Duration, Instant};
 
-/// How long nothing is said again of the same trouble with the same server.
-const SILENCE: Duration = Duration::from_secs(60);
-/// Nobody can fill the log, or this memory, by coming from many places.
-const COMPLAINTS_MAX: usize = 1000;
+/// How long a repeated message is suppressed.
+const INTERVAL: Duration = Duration::from_secs(60);
+/// Bounds the log and this table when messages come from many sources.
+const ENTRIES_MAX: usize = 1000;
 
-/// Which troubles with other servers the log has heard of lately.
+/// Suppresses repeated log messages, by kind and peer.
 #[derive(Debug, Default)]
 pub struct LogRateLimiter(Mutex<HashMap<(&'static str, String), Instant>>);
 
 impl LogRateLimiter {
-    /// Whether trouble of this kind with `whom` is to be logged.
-    pub fn is_news(&self, kind: &'static str, whom: impl ToString) -> bool {
-        let mut said = self.0.lock().unwrap_or_else(PoisonError::into_inner);
-        if said.len() >= COMPLAINTS_MAX {
-            said.retain(|_, at| at.elapsed() < SILENCE);
+    /// Whether to log a message of this kind about `peer` now.
+    pub fn should_log(&self, kind: &'static str, peer: impl ToString) -> bool {
+        let mut logged = self.0.lock().unwrap_or_else(PoisonError::into_inner);
+        if logged.len() >= ENTRIES_MAX {
+            logged.retain(|_, at| at.elapsed() < INTERVAL);
         }
-        let key = (kind, whom.to_string());
-        if said.get(&key).is_some_and(|at| at.elapsed() < SILENCE) || said.len() >= COMPLAINTS_MAX {
+        let key = (kind, peer.to_string());
+        if logged.get(&key).is_some_and(|at| at.elapsed() < INTERVAL) || logged.len() >= ENTRIES_MAX
+        {
             return false;
         }
-        said.insert(key, Instant::now());
+        logged.insert(key, Instant::now());
         true
     }
 
-    /// The trouble is over: the next is news again.
-    pub fn forget(&self, kind: &'static str, whom: impl ToString) {
-        let mut said = self.0.lock().unwrap_or_else(PoisonError::into_inner);
-        said.remove(&(kind, whom.to_string()));
+    /// Resets the limit, so that the next such message is logged.
+    pub fn forget(&self, kind: &'static str, peer: impl ToString) {
+        let mut logged = self.0.lock().unwrap_or_else(PoisonError::into_inner);
+        logged.remove(&(kind, peer.to_string()));
     }
 }
 
@@ -38,15 +41,15 @@ mod tests {
     use super::*;
 
     #[test]
-    fn the_same_trouble_is_news_once() {
-        let complaints = LogRateLimiter::default();
-        assert!(complaints.is_news("garbage", "10.0.0.1"));
-        assert!(!complaints.is_news("garbage", "10.0.0.1"));
-        assert!(complaints.is_news("garbage", "10.0.0.2"));
-        complaints.forget("garbage", "10.0.0.1");
-        assert!(complaints.is_news("garbage", "10.0.0.1"));
-        let news = (0..2 * COMPLAINTS_MAX).filter(|n| complaints.is_news("garbage", n)).count();
-        assert!(news < COMPLAINTS_MAX);
-        assert!(!complaints.is_news("garbage", "10.0.0.3"));
+    fn a_repeated_message_is_logged_once() {
+        let limiter = LogRateLimiter::default();
+        assert!(limiter.should_log("garbage", "10.0.0.1"));
+        assert!(!limiter.should_log("garbage", "10.0.0.1"));
+        assert!(limiter.should_log("garbage", "10.0.0.2"));
+        limiter.forget("garbage", "10.0.0.1");
+        assert!(limiter.should_log("garbage", "10.0.0.1"));
+        let logged = (0..2 * ENTRIES_MAX).filter(|n| limiter.should_log("garbage", n)).count();
+        assert!(logged < ENTRIES_MAX);
+        assert!(!limiter.should_log("garbage", "10.0.0.3"));
     }
 }

@@ -1,17 +1,19 @@
+//! The send buffer of a connection.
+
 use std::io::{self, ErrorKind, Write};
 
-/// What came of an attempt to send.
+/// The result of a flush.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub enum Flushed {
-    /// Everything is with the kernel.
+    /// Everything was written.
     All,
-    /// The kernel takes no more for now; try again when the socket is writable.
+    /// The socket's buffer is full; flush again when it is writable.
     Blocked,
 }
 
-/// Bytes on their way to a socket that may be slow.
+/// The send buffer of a non-blocking socket.
 ///
-/// A connection with nothing to send holds no memory here.
+/// An idle connection holds almost no memory here.
 #[derive(Debug, Default)]
 pub struct Outbound {
     bytes: Vec<u8>,
@@ -22,25 +24,25 @@ pub struct Outbound {
 const KEPT_BYTES: usize = 1024;
 
 impl Outbound {
-    /// Where to append.
+    /// The buffer to append to.
     pub fn buffer(&mut self) -> &mut Vec<u8> {
         &mut self.bytes
     }
 
-    /// How many bytes wait.
+    /// The number of unsent bytes.
     pub fn len(&self) -> usize {
         self.bytes.len() - self.sent
     }
 
-    /// Whether nothing waits.
+    /// Whether everything has been sent.
     pub fn is_empty(&self) -> bool {
         self.len() == 0
     }
 
-    /// Writes as much as the socket takes.
+    /// Writes as much as the socket accepts.
     ///
     /// # Errors
-    /// What the socket reports, but for "would block" and "interrupted".
+    /// Any socket error except `WouldBlock` and `Interrupted`.
     pub fn flush(&mut self, mut socket: impl Write) -> io::Result<Flushed> {
         while !self.is_empty() {
             match socket.write(&self.bytes[self.sent..]) {
@@ -48,7 +50,7 @@ impl Outbound {
                 Ok(count) => self.sent += count,
                 Err(error) if error.kind() == ErrorKind::Interrupted => {}
                 Err(error) if error.kind() == ErrorKind::WouldBlock => {
-                    self.forget_sent();
+                    self.compact();
                     return Ok(Flushed::Blocked);
                 }
                 Err(error) => return Err(error),
@@ -58,7 +60,7 @@ impl Outbound {
         Ok(Flushed::All)
     }
 
-    /// Drops what waits.
+    /// Discards the unsent bytes.
     pub fn clear(&mut self) {
         self.sent = 0;
         self.bytes.clear();
@@ -67,7 +69,7 @@ impl Outbound {
 
     /// Moves the rest to the front once the part sent is the larger one, so that every byte is
     /// moved at most once on average.
-    fn forget_sent(&mut self) {
+    fn compact(&mut self) {
         if self.sent > self.bytes.len() / 2 {
             self.bytes.drain(..self.sent);
             self.sent = 0;
@@ -79,10 +81,10 @@ impl Outbound {
 mod tests {
     use super::*;
 
-    /// A socket that takes so many bytes, then blocks.
-    struct Narrow(usize, Vec<u8>);
+    /// A socket that accepts a number of bytes and then blocks.
+    struct LimitedSocket(usize, Vec<u8>);
 
-    impl Write for &mut Narrow {
+    impl Write for &mut LimitedSocket {
         fn write(&mut self, bytes: &[u8]) -> io::Result<usize> {
             let count = bytes.len().min(self.0);
             if count == 0 {
@@ -99,10 +101,10 @@ mod tests {
     }
 
     #[test]
-    fn what_the_socket_does_not_take_waits() {
+    fn unsent_bytes_stay_buffered() {
         let mut out = Outbound::default();
         out.buffer().extend_from_slice(b"abcdef");
-        let mut socket = Narrow(4, Vec::new());
+        let mut socket = LimitedSocket(4, Vec::new());
         assert_eq!(out.flush(&mut socket).unwrap(), Flushed::Blocked);
         assert_eq!(out.len(), 2);
         out.buffer().extend_from_slice(b"gh");

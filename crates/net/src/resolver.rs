@@ -1,8 +1,8 @@
-//! The addresses of host names, also while the name service is slow or gone.
+//! Host name resolution that survives a slow or failed DNS server.
 //!
-//! A name is looked up whenever it is needed, because servers move. Without an answer the last one
-//! counts: what takes a leader away often takes a name server, too, and the others have to find each
-//! other just then.
+//! A name is resolved at every use, because servers move. If the lookup fails, the last result is
+//! used: an outage that takes down the leader often takes down DNS too, just when the other servers
+//! must find each other.
 //!
 //! Source: `MultipleAddresses.recreateSocketAddress`.
 
@@ -15,56 +15,56 @@ use std::time::{Duration, Instant};
 
 use tracing::warn;
 
-use crate::IpPreference;
+use crate::ip_preference::IpPreference;
 
-/// How long a look-up is waited for when there is an earlier answer.
-const ANSWER_MAX: Duration = Duration::from_millis(200);
-/// How often it is asked whether the answer is still wanted.
-const GLANCE: Duration = Duration::from_millis(20);
-/// More are not remembered: strangers bring names, too.
-const NAMES_MAX: usize = 4096;
+/// The lookup timeout when there is a cached result.
+const LOOKUP_TIMEOUT: Duration = Duration::from_millis(200);
+/// How often a waiting lookup checks whether it was cancelled.
+const CANCEL_POLL_INTERVAL: Duration = Duration::from_millis(20);
+/// Bounds the cache, because unauthenticated peers supply names too.
+const CACHE_ENTRIES_MAX: usize = 4096;
 
-/// Of the whole process, as the system's resolver is.
-static NAMES: Mutex<BTreeMap<String, Arc<Name>>> = Mutex::new(BTreeMap::new());
+/// Process-wide, like the system's resolver.
+static CACHE: Mutex<BTreeMap<String, Arc<CacheEntry>>> = Mutex::new(BTreeMap::new());
 
-/// Where a host is.
+/// The addresses of a host.
 #[derive(Debug, PartialEq, Eq)]
 pub struct Resolved {
     /// In the order of the [`IpPreference`].
     pub addresses: Vec<SocketAddr>,
-    /// They are from an earlier time, and the host may have moved since.
+    /// The addresses come from the cache, and the host may have moved since.
     pub is_stale: bool,
 }
 
-/// Looks `host` up. Without an answer within 200 ms the last one counts; if there never was one, it
-/// is waited for while `is_wanted`.
+/// Resolves `host`. Falls back to the cached result after 200 ms; without one, waits as long as
+/// `is_wanted` returns true.
 ///
 /// # Errors
-/// What the system says of a name that it has never resolved, or a timeout.
+/// The resolver's error for a name that has never resolved, or a timeout.
 pub fn resolve(host: &str, port: u16, is_wanted: &dyn Fn() -> bool) -> io::Result<Resolved> {
     match host.parse::<IpAddr>() {
         Ok(ip) => Ok(Resolved { addresses: vec![(ip, port).into()], is_stale: false }),
-        Err(_) => name_of(host).resolve(port, ask_system, is_wanted),
+        Err(_) => cache_entry(host).resolve(port, resolve_uncached, is_wanted),
     }
 }
 
-/// Looks `host` up in the background, for a time when that cannot be done.
+/// Resolves `host` in the background, to fill the cache before DNS fails.
 pub fn refresh_host(host: &str) {
     if host.parse::<IpAddr>().is_err() {
-        drop(name_of(host).ask(ask_system));
+        drop(cache_entry(host).start_lookup(resolve_uncached));
     }
 }
 
-fn name_of(host: &str) -> Arc<Name> {
-    let mut names = NAMES.lock().unwrap_or_else(PoisonError::into_inner);
-    if names.len() >= NAMES_MAX && !names.contains_key(host) {
-        return Name::new(host);
+fn cache_entry(host: &str) -> Arc<CacheEntry> {
+    let mut names = CACHE.lock().unwrap_or_else(PoisonError::into_inner);
+    if names.len() >= CACHE_ENTRIES_MAX && !names.contains_key(host) {
+        return CacheEntry::new(host);
     }
-    names.entry(host.to_owned()).or_insert_with(|| Name::new(host)).clone()
+    names.entry(host.to_owned()).or_insert_with(|| CacheEntry::new(host)).clone()
 }
 
 /// One blocking lookup, without the cache.
-pub fn ask_system(host: &str) -> Answer {
+pub fn resolve_uncached(host: &str) -> LookupResult {
     let mut addresses = Vec::from_iter((host, 0).to_socket_addrs()?);
     IpPreference::current().apply(&mut addresses);
     if addresses.is_empty() {
@@ -75,40 +75,44 @@ pub fn ask_system(host: &str) -> Answer {
     Ok(addresses)
 }
 
-type Answer = io::Result<Vec<SocketAddr>>;
+type LookupResult = io::Result<Vec<SocketAddr>>;
 
-struct Name {
+struct CacheEntry {
     host: String,
     state: Mutex<State>,
-    answered: Condvar,
+    finished: Condvar,
 }
 
 #[derive(Default)]
 struct State {
     addresses: Vec<SocketAddr>,
-    /// Why the last look-up has not renewed them.
+    /// Why the last lookup failed.
     failure: Option<String>,
-    /// When the look-up began that is on its way.
-    asked: Option<Instant>,
+    /// When the lookup in progress started.
+    started: Option<Instant>,
 }
 
-impl Name {
+impl CacheEntry {
     fn new(host: &str) -> Arc<Self> {
-        Arc::new(Name { host: host.to_owned(), state: Mutex::default(), answered: Condvar::new() })
+        Arc::new(CacheEntry {
+            host: host.to_owned(),
+            state: Mutex::default(),
+            finished: Condvar::new(),
+        })
     }
 
     fn resolve(
         self: &Arc<Self>,
         port: u16,
-        service: impl FnOnce(&str) -> Answer + Send + 'static,
+        lookup: impl FnOnce(&str) -> LookupResult + Send + 'static,
         is_wanted: &dyn Fn() -> bool,
     ) -> io::Result<Resolved> {
-        let mut state = self.ask(service);
-        let asked = state.asked;
-        let is_open = |state: &State| asked.is_some() && state.asked == asked;
-        let is_overdue = || asked.is_some_and(|at| at.elapsed() >= ANSWER_MAX);
-        while is_open(&state) && (state.addresses.is_empty() || !is_overdue()) {
-            drop(self.answered.wait_timeout(state, GLANCE));
+        let mut state = self.start_lookup(lookup);
+        let started = state.started;
+        let is_pending = |state: &State| started.is_some() && state.started == started;
+        let is_overdue = || started.is_some_and(|at| at.elapsed() >= LOOKUP_TIMEOUT);
+        while is_pending(&state) && (state.addresses.is_empty() || !is_overdue()) {
+            drop(self.finished.wait_timeout(state, CANCEL_POLL_INTERVAL));
             if !is_wanted() {
                 return Err(ErrorKind::TimedOut.into());
             }
@@ -119,27 +123,28 @@ impl Name {
         }
         let mut addresses = state.addresses.clone();
         addresses.iter_mut().for_each(|address| address.set_port(port));
-        Ok(Resolved { addresses, is_stale: is_open(&state) || state.failure.is_some() })
+        Ok(Resolved { addresses, is_stale: is_pending(&state) || state.failure.is_some() })
     }
 
-    /// One look-up at a time, on a thread of its own: the system's resolver cannot be interrupted.
-    fn ask(
+    /// Runs one lookup at a time, on its own thread, because the system's resolver cannot be
+    /// interrupted.
+    fn start_lookup(
         self: &Arc<Self>,
-        service: impl FnOnce(&str) -> Answer + Send + 'static,
+        lookup: impl FnOnce(&str) -> LookupResult + Send + 'static,
     ) -> MutexGuard<'_, State> {
         let mut state = self.lock();
-        if state.asked.is_none() {
+        if state.started.is_none() {
             let name = self.clone();
-            let look_up = move || name.take(service(&name.host));
+            let look_up = move || name.finish_lookup(lookup(&name.host));
             match thread::Builder::new().name("resolver".to_owned()).spawn(look_up) {
-                Ok(_) => state.asked = Some(Instant::now()),
+                Ok(_) => state.started = Some(Instant::now()),
                 Err(error) => state.failure = Some(error.to_string()),
             }
         }
         state
     }
 
-    fn take(&self, answer: Answer) {
+    fn finish_lookup(&self, answer: LookupResult) {
         let mut state = self.lock();
         match answer {
             Ok(addresses) => (state.addresses, state.failure) = (addresses, None),
@@ -155,8 +160,8 @@ impl Name {
                 state.failure = Some(error.to_string());
             }
         }
-        state.asked = None;
-        self.answered.notify_all();
+        state.started = None;
+        self.finished.notify_all();
     }
 
     fn lock(&self) -> MutexGuard<'_, State> {
@@ -180,38 +185,38 @@ mod tests {
         Resolved { addresses: at(host, PORT), is_stale: true }
     }
 
-    fn gone(_: &str) -> Answer {
+    fn gone(_: &str) -> LookupResult {
         Err(io::Error::other("no name server"))
     }
 
-    fn known() -> Arc<Name> {
-        let name = Name::new("zk1");
+    fn known() -> Arc<CacheEntry> {
+        let name = CacheEntry::new("zk1");
         let first = name.resolve(PORT, |_| Ok(at(1, 0)), &|| true).unwrap();
         assert_eq!(first, Resolved { addresses: at(1, PORT), is_stale: false });
         name
     }
 
     #[test]
-    fn the_last_address_outlives_the_name_service() {
+    fn the_cached_address_survives_a_dns_failure() {
         assert_eq!(known().resolve(PORT, gone, &|| true).unwrap(), stale(1));
-        let never_known = Name::new("zk2").resolve(PORT, gone, &|| true);
+        let never_known = CacheEntry::new("zk2").resolve(PORT, gone, &|| true);
         assert_eq!(never_known.unwrap_err().to_string(), "no name server");
     }
 
     #[test]
-    fn a_late_answer_holds_nobody_up_and_counts_the_next_time() {
-        let (name, (answer, answered)) = (known(), mpsc::channel());
-        let slow = move |_: &str| Ok(answered.recv().unwrap());
+    fn a_slow_lookup_blocks_no_caller_and_fills_the_cache() {
+        let (name, (answer, finished)) = (known(), mpsc::channel());
+        let slow = move |_: &str| Ok(finished.recv().unwrap());
         assert_eq!(name.resolve(PORT, slow, &|| true).unwrap(), stale(1));
         assert_eq!(name.resolve(PORT, |_| Ok(at(9, 0)), &|| true).unwrap(), stale(1));
         answer.send(at(2, 0)).unwrap();
-        drop(name.answered.wait_while(name.lock(), |state| state.asked.is_some()));
+        drop(name.finished.wait_while(name.lock(), |state| state.started.is_some()));
         assert_eq!(name.resolve(PORT, gone, &|| true).unwrap(), stale(2));
     }
 
-    /// Other servers say where they are, and a thread cannot be named after all that they may say.
+    /// Peers supply host names, including ones that are invalid as thread names.
     #[test]
-    fn what_is_no_name_is_an_error() {
+    fn an_invalid_name_is_an_error() {
         assert!(resolve("zk\0", PORT, &|| true).is_err());
     }
 }

@@ -1,27 +1,27 @@
 use crate::{DigestClient, Error};
 
-/// The side that logs in, by either mechanism.
+/// The client side of an exchange, for either mechanism.
 #[derive(Debug)]
 pub enum ClientSide {
-    /// With a password.
+    /// DIGEST-MD5.
     Digest(DigestClient),
-    /// With a ticket.
+    /// GSSAPI.
     #[cfg(feature = "kerberos")]
     Gssapi(crate::GssapiClient),
 }
 
 impl ClientSide {
-    /// What it says first.
+    /// The initial token.
     pub fn first(&mut self) -> Vec<u8> {
         match self {
-            // The server speaks first, once it is asked.
+            // DIGEST-MD5 starts with the server's challenge, which an empty token requests.
             ClientSide::Digest(_) => Vec::new(),
             #[cfg(feature = "kerberos")]
             ClientSide::Gssapi(client) => client.first(),
         }
     }
 
-    /// Whether it has said everything, and only waits to hear that this will do.
+    /// Whether the client has sent its last token and only awaits the server's confirmation.
     pub fn is_done(&self) -> bool {
         match self {
             ClientSide::Digest(_) => false,
@@ -35,10 +35,11 @@ impl ClientSide {
         matches!(self, ClientSide::Digest(_))
     }
 
-    /// Answers the server's message; `None` when both sides have proved who they are.
+    /// Processes the server's token and returns the response; `None` once authentication is
+    /// complete.
     ///
     /// # Errors
-    /// When the server is not to be trusted, or speaks something else.
+    /// When the token is malformed or the server fails to authenticate itself.
     pub fn answer(&mut self, message: &[u8]) -> Result<Option<Vec<u8>>, Error> {
         match self {
             ClientSide::Digest(client) => client.answer(message),

@@ -1,50 +1,50 @@
 use thiserror::Error;
 
-/// Why an exchange failed. The sentences are for this side's log: the other side is told no reason.
+/// Why an exchange failed. The message is for the local log; the peer gets no reason.
 #[derive(Debug, Clone, PartialEq, Eq, Error)]
 pub enum Error {
-    /// More than the mechanism allows.
-    #[error("a message of {0} bytes is too long")]
+    /// The token exceeds the mechanism's limit.
+    #[error("a SASL token of {0} bytes is too long")]
     TooLong(usize),
-    /// No list of `name="value"`.
-    #[error("a message cannot be read: {0}")]
+    /// The token cannot be parsed.
+    #[error("malformed SASL token: {0}")]
     Unreadable(&'static str),
-    /// Something that has to be there is not.
-    #[error("a message does not say {0}")]
+    /// A required directive is missing.
+    #[error("the SASL token lacks the directive {0}")]
     Missing(&'static str),
-    /// Something is said twice.
-    #[error("a message says {0} more than once")]
+    /// A directive is repeated.
+    #[error("the SASL token repeats the directive {0}")]
     Repeated(&'static str),
-    /// Something that this side does not speak or did not say.
-    #[error("a message says {name}={got:?}, expected {expected}")]
+    /// A directive has an unsupported or wrong value.
+    #[error("the SASL token has {name}={got:?}, expected {expected}")]
     Unexpected {
-        /// What it is about.
+        /// The directive.
         name: &'static str,
-        /// What came.
+        /// The received value.
         got: String,
-        /// What would have been right.
+        /// The expected value.
         expected: String,
     },
-    /// Nobody of that name may log in.
-    #[error("there is no user {0:?}")]
+    /// The user does not exist.
+    #[error("unknown user {0:?}")]
     UnknownUser(String),
-    /// The proof does not fit the password.
-    #[error("the password of user {0:?} is another one")]
+    /// The digest does not match the password.
+    #[error("wrong password for user {0:?}")]
     WrongPassword(String),
-    /// The other side does not know the password that it should know.
+    /// The server's `rspauth` does not match the password.
     #[error("the server does not know the password of user {0:?}")]
     UnprovenServer(String),
-    /// Without random bytes nobody can be trusted.
-    #[error("the system has no random numbers")]
+    /// The system's random source failed.
+    #[error("the system's random number source failed")]
     NoRandomness,
-    /// Kerberos refuses the client.
+    /// Kerberos authentication failed.
     #[error("{0}")]
     #[cfg(feature = "kerberos")]
     Kerberos(#[from] kerberos::Error),
-    /// A name of Kerberos that has more parts than ZooKeeper can use.
-    #[error("the name {0:?} is neither name@REALM nor name/host@REALM")]
+    /// A principal with more components than ZooKeeper supports.
+    #[error("the principal {0:?} is neither name@REALM nor name/host@REALM")]
     Name(String),
-    /// An exchange is done once.
-    #[error("a message came after the end of the exchange")]
-    Over,
+    /// The exchange has already ended.
+    #[error("a SASL token arrived after the end of the exchange")]
+    Finished,
 }

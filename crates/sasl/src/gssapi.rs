@@ -1,13 +1,13 @@
-use kerberos::{Accepted, Context, Initiator, Moment, OwnTicket, Principal, Random};
+use kerberos::{Accepted, Context, Credential, Initiator, Principal, Random, Timestamp};
 
 use crate::Error;
 
-/// The only protection that ZooKeeper has for what follows a login: none (RFC 4752, section 3.3).
+/// ZooKeeper uses no SASL security layer (RFC 4752, section 3.3).
 const NO_LAYER: u8 = 1;
-/// That, and a size of messages, which means nothing then.
+/// The offered layers and the maximum message size, which is unused without a layer.
 const OFFER: [u8; 4] = [NO_LAYER, 0, 0, 0];
 
-/// The side that lets somebody in who has a ticket of Kerberos (mechanism GSSAPI).
+/// The server side of GSSAPI.
 ///
 /// ```text
 ///  Asked ──ticket──► Proved ──empty──► Offered ──choice──► Over
@@ -21,56 +21,60 @@ pub struct GssapiServer {
 #[derive(Debug, Default)]
 enum Step {
     #[default]
-    Asked,
-    /// It gave its own proof, and the client is to say that it believes it.
-    Proved(Principal, Context),
-    /// It said what protection there is.
+    Initial,
+    /// The AP-REP is sent; the client must confirm it with an empty token.
+    AwaitingConfirmation(Principal, Context),
+    /// The security layers are offered.
     Offered(Principal, Context),
-    Over,
+    Finished,
 }
 
-/// What a server answers.
+/// The outcome of one step on the server.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub enum GssapiAnswer {
-    /// The client has to say more.
+    /// The exchange continues with this challenge.
     Challenge(Vec<u8>),
-    /// Everything is said.
+    /// The client is authenticated.
     Accepted {
-        /// Who the client is.
+        /// The client's principal.
         client: Principal,
-        /// As whom it wants to act; the client itself if it does not say.
+        /// The authorization id; by default the client's principal.
         acting_as: String,
     },
 }
 
 impl GssapiServer {
-    /// Answers a client's message. `accept` reads the ticket, which only the first one has.
+    /// Processes a token from the client. `accept` validates the ticket in the first one.
     ///
     /// # Errors
-    /// When the client is not let in. Every later message fails, too.
+    /// When authentication fails. Every later token fails too.
     pub fn answer(
         &mut self,
         message: &[u8],
         accept: impl FnOnce(&[u8]) -> Result<Accepted, Error>,
     ) -> Result<GssapiAnswer, Error> {
-        match std::mem::replace(&mut self.step, Step::Over) {
-            Step::Asked => {
+        match std::mem::replace(&mut self.step, Step::Finished) {
+            Step::Initial => {
                 let Accepted { client, reply, context } = accept(message)?;
                 let Some(reply) = reply else { return Ok(self.offer(client, context)) };
-                self.step = Step::Proved(client, context);
+                self.step = Step::AwaitingConfirmation(client, context);
                 Ok(GssapiAnswer::Challenge(reply))
             }
-            Step::Proved(client, context) if message.is_empty() => Ok(self.offer(client, context)),
-            Step::Proved(..) => Err(Error::Unreadable("something came where nothing should")),
+            Step::AwaitingConfirmation(client, context) if message.is_empty() => {
+                Ok(self.offer(client, context))
+            }
+            Step::AwaitingConfirmation(..) => Err(Error::Unreadable("expected an empty token")),
             Step::Offered(client, mut context) => match &context.unwrap(message)?[..] {
                 [NO_LAYER, _, _, _, name @ ..] => {
                     let name = String::from_utf8_lossy(name).into_owned();
                     let acting_as = if name.is_empty() { client.to_string() } else { name };
                     Ok(GssapiAnswer::Accepted { client, acting_as })
                 }
-                _ => Err(Error::Unreadable("it asks for a protection that was not offered")),
+                _ => {
+                    Err(Error::Unreadable("the client chose a security layer that was not offered"))
+                }
             },
-            Step::Over => Err(Error::Over),
+            Step::Finished => Err(Error::Finished),
         }
     }
 
@@ -81,7 +85,7 @@ impl GssapiServer {
     }
 }
 
-/// The side that logs in with a ticket. It speaks first.
+/// The client side of GSSAPI.
 ///
 /// ```text
 ///  Shown ──proof of the service──► Waiting ──offer──► Over
@@ -89,58 +93,61 @@ impl GssapiServer {
 #[derive(Debug)]
 pub struct GssapiClient {
     acting_as: String,
-    /// What it says first.
+    /// The initial token, with the ticket.
     token: Vec<u8>,
     step: ClientStep,
 }
 
 #[derive(Debug)]
 enum ClientStep {
-    Shown(Initiator),
-    Waiting(Context),
-    Over,
+    AwaitingApRep(Initiator),
+    AwaitingOffer(Context),
+    Finished,
 }
 
 impl GssapiClient {
-    /// Begins an exchange with the service that the ticket is for.
+    /// Starts an exchange with the ticket's service.
     ///
     /// # Errors
-    /// When the ticket's owner cannot be written.
-    pub fn new(ticket: &OwnTicket, now: Moment, random: &Random) -> Result<Self, Error> {
+    /// When the AP-REQ cannot be encoded.
+    pub fn new(ticket: &Credential, now: Timestamp, random: &Random) -> Result<Self, Error> {
         let (initiator, token) = Initiator::begin(ticket, now, random)?;
         let acting_as = ticket.client().to_string();
-        Ok(GssapiClient { acting_as, token, step: ClientStep::Shown(initiator) })
+        Ok(GssapiClient { acting_as, token, step: ClientStep::AwaitingApRep(initiator) })
     }
 
-    /// Whether it has said everything.
+    /// Whether the client has sent its last token and only awaits the server's confirmation.
     pub fn is_done(&self) -> bool {
-        matches!(self.step, ClientStep::Over)
+        matches!(self.step, ClientStep::Finished)
     }
 
-    /// Shows the ticket.
+    /// The initial token, with the ticket.
     pub fn first(&mut self) -> Vec<u8> {
         std::mem::take(&mut self.token)
     }
 
-    /// Answers the server's message; `None` when there is nothing more to say.
+    /// Processes the server's token and returns the response; `None` once authentication is
+    /// complete.
     ///
     /// # Errors
-    /// When the server is not to be trusted, or speaks something else.
+    /// When the token is malformed or the server fails to authenticate itself.
     pub fn answer(&mut self, message: &[u8]) -> Result<Option<Vec<u8>>, Error> {
-        match std::mem::replace(&mut self.step, ClientStep::Over) {
-            ClientStep::Shown(initiator) => {
-                self.step = ClientStep::Waiting(initiator.finish(message)?);
+        match std::mem::replace(&mut self.step, ClientStep::Finished) {
+            ClientStep::AwaitingApRep(initiator) => {
+                self.step = ClientStep::AwaitingOffer(initiator.finish(message)?);
                 Ok(Some(Vec::new()))
             }
-            ClientStep::Waiting(mut context) => {
+            ClientStep::AwaitingOffer(mut context) => {
                 let offered = context.unwrap(message)?;
                 if offered.first().is_none_or(|layers| layers & NO_LAYER == 0) {
-                    return Err(Error::Unreadable("it asks for a protection that this side lacks"));
+                    return Err(Error::Unreadable(
+                        "the server requires a security layer, which is not supported",
+                    ));
                 }
                 Ok(Some(context.wrap(&[&[NO_LAYER, 0, 0, 0], self.acting_as.as_bytes()].concat())))
             }
-            ClientStep::Over if message.is_empty() => Ok(None),
-            ClientStep::Over => Err(Error::Over),
+            ClientStep::Finished if message.is_empty() => Ok(None),
+            ClientStep::Finished => Err(Error::Finished),
         }
     }
 }

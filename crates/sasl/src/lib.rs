@@ -1,39 +1,31 @@
-//! SASL as ZooKeeper's clients and servers use it: the mechanisms DIGEST-MD5 and GSSAPI, the login
-//! configuration of Java that says who may log in.
+//! SASL as ZooKeeper uses it: the mechanisms DIGEST-MD5 and GSSAPI, and Java's JAAS configuration.
 //!
-//! Nothing here knows a socket, a file or a random source: messages, texts and random bytes come in
-//! as values.
+//! This crate is sans-IO: tokens, file contents and random bytes come in as values. GSSAPI is
+//! behind the `kerberos` feature.
 //!
-//! | module | what it decides |
+//! | type | purpose |
 //! | --- | --- |
-//! | [`DigestServer`], [`DigestClient`] | the two sides of an exchange with a password |
-//! | [`GssapiServer`], [`GssapiClient`] | those of one with a ticket of Kerberos |
-//! | [`Names`] | what such a client is called in ACLs |
-//! | [`LoginConfig`] | what a JAAS file says |
-//! | [`Users`], [`Credentials`], [`KerberosLogin`] | what ZooKeeper takes from one of its sections |
+//! | [`DigestServer`], [`DigestClient`] | password authentication |
+//! | [`GssapiServer`], [`GssapiClient`] | Kerberos authentication |
+//! | [`AuthToLocal`] | maps principals to ACL ids |
+//! | [`LoginConfig`] | a parsed JAAS file |
+//! | [`Users`], [`Credentials`], [`KerberosLogin`] | the settings in one of its sections |
 
-mod client;
+#[cfg(feature = "kerberos")]
+mod auth_to_local;
 mod client_side;
-mod directives;
+mod digest;
 mod error;
 #[cfg(feature = "kerberos")]
 mod gssapi;
 mod jaas;
-mod lexer;
-mod login;
-#[cfg(feature = "kerberos")]
-mod names;
-mod proof;
-mod server;
 
-pub use client::DigestClient;
+#[cfg(feature = "kerberos")]
+pub use auth_to_local::{AuthToLocal, RuleError};
 pub use client_side::ClientSide;
+pub use digest::{Answer, DigestClient, DigestServer, RANDOM_BYTES, Service};
 pub use error::Error;
 #[cfg(feature = "kerberos")]
 pub use gssapi::{GssapiAnswer, GssapiClient, GssapiServer};
+pub use jaas::section::{Credentials, KerberosLogin, LoginError, Users};
 pub use jaas::{JaasError, LoginConfig, LoginModule};
-pub use login::{Credentials, KerberosLogin, LoginError, Users};
-#[cfg(feature = "kerberos")]
-pub use names::{Names, RuleError};
-pub use proof::{RANDOM_BYTES, Service};
-pub use server::{Answer, DigestServer};

@@ -51,7 +51,7 @@ fn an_exchange_is_over_after_a_failure() {
     let mut server = DigestServer::new(Service::CLIENTS, [1; 30]);
     server.answer(b"", &users()).unwrap();
     assert!(server.answer(b"", &users()).is_err());
-    assert_eq!(server.answer(b"", &users()), Err(Error::Over));
+    assert_eq!(server.answer(b"", &users()), Err(Error::Finished));
 }
 
 /// What Java's client said to this server's challenge, for the three users.

@@ -4,7 +4,7 @@ use thiserror::Error;
 
 use crate::settings::LEGACY_SETTING;
 
-/// Why there is no TLS. Each sentence names the setting or the file.
+/// Why TLS cannot be set up. Each message names the setting or the file.
 #[derive(Debug, Error)]
 pub enum Error {
     /// A store cannot be used.
@@ -14,37 +14,34 @@ pub enum Error {
         path: String,
         /// The setting that names it, such as `zookeeper.ssl.keyStore.location`.
         name: String,
-        /// What is wrong with it.
+        /// The cause.
         problem: Problem,
     },
-    /// There has to be a key store.
+    /// A server needs a key store.
     #[error("Keystore is required for SSL server: {0}")]
     NoKeyStore(String),
-    /// There has to be a trust store.
-    #[error(
-        "callers have to show a certificate, and nothing says which ones to trust: set {0}, or ask \
-         for none"
-    )]
+    /// Client authentication needs a trust store.
+    #[error("client authentication needs a trust store: set {0}, or set clientAuth to none")]
     NoTrustStore(String),
-    /// A client has to know its servers.
-    #[error("nothing says which servers to trust: set {0}")]
-    NobodyToTrust(String),
-    /// A setting says nothing that can be done.
+    /// A client needs a trust store.
+    #[error("no trust store is configured to verify servers: set {0}")]
+    NoClientTrustStore(String),
+    /// A setting has an invalid or unsupported value.
     #[error("{key}={value}: {reason}")]
     Setting {
         /// Its full name.
         key: String,
         /// Its value.
         value: String,
-        /// What is wrong, and what to write.
+        /// The cause and the remedy.
         reason: String,
     },
-    /// Key, certificate and settings do not fit together.
+    /// rustls rejects the combination of key, certificate and settings.
     #[error("TLS cannot be set up with {path}: {source}")]
     Refused {
         /// The key store.
         path: String,
-        /// What the TLS library says.
+        /// The error from rustls.
         source: rustls::Error,
     },
 }
@@ -52,15 +49,15 @@ pub enum Error {
 /// What is wrong with a store.
 #[derive(Debug, Error)]
 pub enum Problem {
-    /// The file or that of its password cannot be read.
+    /// The store or its password file cannot be read.
     #[error("{file} cannot be read ({source}); correct the path, or the file's owner and mode")]
     Unreadable {
-        /// Which one.
+        /// The file.
         file: String,
-        /// What the system says.
+        /// The I/O error.
         source: io::Error,
     },
-    /// Neither `.type` nor the file's name tells what it is.
+    /// Neither `.type` nor the file name gives the format.
     #[error(
         "Unable to auto-detect store file type from file name; end it in .jks, .pem or .p12, or set \
          the type"
@@ -68,52 +65,49 @@ pub enum Problem {
     UnknownType,
     /// `BCFKS`.
     #[error(
-        "BCFKS stores cannot be read; make a PKCS12 one of it with keytool -importkeystore \
-         -deststoretype PKCS12"
+        "BCFKS stores are not supported; convert it with keytool -importkeystore -deststoretype \
+         PKCS12"
     )]
     Bcfks,
-    /// The store does not open.
-    #[error("the password does not open it; correct the store's password or passwordPath")]
+    /// The store's password is wrong.
+    #[error("wrong password; correct the store's password or passwordPath")]
     WrongPassword,
     /// The key has another password than the store.
-    #[error(
-        "the store opens, but not the key in it; give the key the store's password with keytool \
-         -keypasswd"
-    )]
+    #[error("the key's password differs from the store's; make them equal with keytool -keypasswd")]
     KeyPassword,
     /// OpenSSL's old encryption, which Java does not read either.
-    #[error("its key is encrypted in an old way; write it again with openssl pkcs8 -topk8")]
+    #[error("its key uses OpenSSL's legacy PEM encryption; convert it with openssl pkcs8 -topk8")]
     OldEncryption,
     /// A key store without a private key.
-    #[error("there is no private key in it; a key store needs one, and its certificates")]
+    #[error("there is no private key in it; a key store needs one, with its certificate chain")]
     NoKey,
-    /// They do not belong together.
-    #[error("its private key is not that of its first certificate; put the own certificate first")]
-    OtherKey,
+    /// The key does not match the certificate.
+    #[error("its private key does not match its first certificate; put the leaf certificate first")]
+    KeyMismatch,
     /// A short RSA key, which the settings forbid.
     #[error("its RSA key has fewer than 2048 bits; reissue it, or set {LEGACY_SETTING}=true")]
     LegacyKey,
     /// Encrypted or authenticated with an algorithm that is not implemented.
     #[error(
-        "it is protected with the unsupported algorithm {0}; write it again with keytool \
+        "it is protected with the unsupported algorithm {0}; convert it with keytool \
          -importkeystore or openssl pkcs8 -topk8"
     )]
     Algorithm(String),
-    /// Nothing to show or to trust.
+    /// A store without a certificate.
     #[error("there is no certificate in it")]
     NoCertificate,
     /// `ssl.crl` without lists.
     #[error(
-        "revocation is to be checked, but there is no list in it; add the authorities' lists to the \
-         PEM file (BEGIN X509 CRL)"
+        "revocation checking (crl) is on, but the store has no CRL; add the CAs' lists to the PEM \
+         file (BEGIN X509 CRL)"
     )]
     NoRevocationList,
-    /// Anything else.
-    #[error("it is damaged, or no {kind} store ({detail})")]
+    /// The file is malformed.
+    #[error("it is damaged or not a {kind} store ({detail})")]
     Damaged {
-        /// What it should be.
+        /// The expected format.
         kind: &'static str,
-        /// What its reader says.
+        /// The cause.
         detail: String,
     },
 }

@@ -1,38 +1,38 @@
-//! TLS as ZooKeeper configures it: key and trust stores of Java, names of protocols and cipher
-//! suites, and who is let in. What comes out are configurations for `rustls`.
+//! TLS as ZooKeeper configures it: Java's key and trust stores, protocol and cipher suite names,
+//! and certificate validation. The results are `rustls` configurations.
 //!
-//! | module | what it decides |
+//! | item | purpose |
 //! | --- | --- |
-//! | [`Settings`] | which properties say what, for clients, servers and metrics |
-//! | [`StoreFile`] | how a PEM, PKCS12 or JKS file becomes keys and certificates |
-//! | [`server_config`], [`client_config`] | whose certificates are accepted |
-//! | [`Validator`] | whether a trust store vouches for a certificate chain |
-//! | [`subject`] | how a certificate's owner is written in ACLs |
-//! | [`Witness`] | what a server shows to somebody who trusts nobody yet |
+//! | [`Settings`] | reads the `ssl.*` properties for clients, servers and metrics |
+//! | [`StoreFile`] | loads keys and certificates from PEM, PKCS12 and JKS files |
+//! | [`server_config`], [`client_config`] | build the `rustls` configurations |
+//! | [`Validator`] | validates certificate chains as Java's PKIX validator does |
+//! | [`subject`] | formats a certificate's subject for ACLs |
+//! | [`CertProbe`] | reads a server's certificate without trusting it |
 
 mod asn1;
+mod cert_probe;
 mod client;
-mod direct;
+mod client_verifier;
 mod error;
-mod identity;
-mod names;
+mod hostname;
+mod key_manager;
+mod pkix;
 mod protocol;
 mod server;
 mod settings;
-mod short_key;
+mod short_rsa_key;
 mod signature;
 mod store;
 mod subject;
-mod trust;
-mod witness;
 
+pub use cert_probe::{CertProbe, CertSummary};
 pub use client::client_config;
-pub use direct::{Refusal, Use, Validator};
 pub use error::{Error, Problem};
-pub use names::CallerNames;
+pub use hostname::ClientHostnameCheck;
+pub use pkix::{Refusal, Use, Validator};
 pub use rustls;
 pub use server::server_config;
 pub use settings::{ClientAuth, Family, Settings};
 pub use store::{Identity, Password, StoreFile, StoreKind, Trusted};
 pub use subject::subject;
-pub use witness::{Shown, Witness};

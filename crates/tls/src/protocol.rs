@@ -7,7 +7,7 @@ use rustls::version::{TLS12, TLS13};
 use rustls::{CipherSuite, SupportedCipherSuite, SupportedProtocolVersion};
 use tracing::warn;
 
-/// The protocol versions to speak, at least one.
+/// The enabled protocol versions, at least one.
 #[derive(Debug, Clone)]
 pub struct Versions(pub Vec<&'static SupportedProtocolVersion>);
 
@@ -24,11 +24,14 @@ impl Versions {
                 "TLSv1.3" => versions.push(&TLS13),
                 "TLSv1.2" => versions.push(&TLS12),
                 "TLS" => versions.extend(Self::all().0),
-                _ => warn!("{name} is not spoken any more; TLSv1.2 and TLSv1.3 are"),
+                _ => warn!(
+                    "Ignoring the unsupported protocol {name}; only TLSv1.2 and TLSv1.3 are \
+                     supported"
+                ),
             }
         }
         if versions.is_empty() {
-            Err("only TLSv1.2 and TLSv1.3 are spoken")
+            Err("only TLSv1.2 and TLSv1.3 are supported")
         } else {
             Ok(Versions(versions))
         }
@@ -48,17 +51,20 @@ impl Suites {
         for name in names(list) {
             match known.iter().find(|suite| java_name(suite.suite()) == name) {
                 Some(suite) => suites.push(*suite),
-                None => warn!("the cipher suite {name} is not offered any more"),
+                None => warn!("Ignoring the unsupported cipher suite {name}"),
             }
         }
         if suites.is_empty() {
             let all: Vec<String> = known.iter().map(|suite| java_name(suite.suite())).collect();
-            return Err(format!("none of them is offered; choose from {}", all.join(", ")));
+            return Err(format!(
+                "none of these cipher suites is supported; choose from {}",
+                all.join(", ")
+            ));
         }
         Ok(Suites(Some(suites)))
     }
 
-    /// The library's cryptography with these suites.
+    /// The crypto provider restricted to these suites.
     pub fn provider(&self) -> Arc<CryptoProvider> {
         let mut provider = aws_lc_rs::default_provider();
         if let Some(suites) = &self.0 {

@@ -3,11 +3,11 @@ use std::sync::Arc;
 use rustls::ServerConfig;
 use rustls::server::WebPkiClientVerifier;
 
-use crate::identity::OwnKeys;
-use crate::trust::Callers;
+use crate::client_verifier::ClientVerifier;
+use crate::key_manager::KeyManager;
 use crate::{ClientAuth, Error, Settings};
 
-/// What a listener needs: the own key, and whom to let in. Reads both stores.
+/// Builds a listener's TLS configuration from the key store and the trust store.
 ///
 /// # Errors
 /// [`Error`], one variant per cause.
@@ -17,19 +17,19 @@ pub fn server_config(settings: &Settings) -> Result<Arc<ServerConfig>, Error> {
     let key_store =
         key_store.ok_or_else(|| Error::NoKeyStore(format!("{prefix}keyStore.location")))?;
     let provider = settings.suites.provider();
-    let own_keys = Arc::new(OwnKeys::load(key_store, settings)?);
-    let callers = match (settings.client_auth, &settings.trust_store) {
+    let key_manager = Arc::new(KeyManager::load(key_store, settings)?);
+    let verifier = match (settings.client_auth, &settings.trust_store) {
         (ClientAuth::None, _) => WebPkiClientVerifier::no_client_auth(),
         (_, None) => return Err(Error::NoTrustStore(format!("{prefix}trustStore.location"))),
         (auth, Some(store)) => {
-            Arc::new(Callers::new(store.validator(settings)?, auth == ClientAuth::Want))
+            Arc::new(ClientVerifier::new(store.validator(settings)?, auth == ClientAuth::Want))
         }
     };
     let refused = |source| Error::Refused { path: key_store.path.display().to_string(), source };
     let config = ServerConfig::builder_with_provider(provider)
         .with_protocol_versions(&settings.versions.0)
         .map_err(refused)?
-        .with_client_cert_verifier(callers)
-        .with_cert_resolver(own_keys);
+        .with_client_cert_verifier(verifier)
+        .with_cert_resolver(key_manager);
     Ok(Arc::new(config))
 }

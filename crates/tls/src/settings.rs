@@ -3,12 +3,12 @@ use std::time::Duration;
 
 use crate::protocol::{Suites, Versions};
 use crate::store::JVM_TRUST_STORE;
-use crate::{CallerNames, Error, Password, StoreFile, StoreKind};
+use crate::{ClientHostnameCheck, Error, Password, StoreFile, StoreKind};
 
 /// Whether SHA-1 signatures and RSA keys of 1024 to 2047 bits are accepted, as by Java 17.
 pub(crate) const LEGACY_SETTING: &str = "oxkeeper.ssl.allowLegacyCertificates";
 
-/// Whose settings they are. Each family has the same names behind a beginning of its own.
+/// A group of TLS settings. All groups have the same names after their own prefix.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub enum Family {
     /// `zookeeper.ssl.*`: the port for clients, and clients.
@@ -20,7 +20,7 @@ pub enum Family {
 }
 
 impl Family {
-    /// What its names begin with.
+    /// The prefix of its settings.
     pub fn prefix(self) -> &'static str {
         match self {
             Family::Clients => "zookeeper.ssl.",
@@ -30,37 +30,37 @@ impl Family {
     }
 }
 
-/// Whether callers show a certificate.
+/// Whether clients must present a certificate.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub enum ClientAuth {
-    /// They are not asked.
+    /// No certificate is requested.
     None,
-    /// They are asked; a bad one is refused, none is accepted.
+    /// A certificate is optional, but an invalid one is rejected.
     Want,
-    /// They have to.
+    /// A certificate is required.
     Need,
 }
 
 /// One family of TLS settings, read and checked. The files are read when they are needed.
 #[derive(Debug, Clone)]
 pub struct Settings {
-    /// Whose they are.
+    /// The group that they were read from.
     pub family: Family,
-    /// The own key.
+    /// The local key and certificate chain.
     pub key_store: Option<StoreFile>,
-    /// Whom to trust.
+    /// The trusted certificates.
     pub trust_store: Option<StoreFile>,
-    /// Whether callers show a certificate.
+    /// Whether clients must present a certificate.
     pub client_auth: ClientAuth,
     /// Whether revocation lists are checked.
     pub revocation: bool,
-    /// Whether a client checks that a certificate is for the server it asked for.
+    /// Whether a client verifies the server's host name.
     pub checks_server_names: bool,
-    /// Whose certificates callers may show.
-    pub caller_names: CallerNames,
+    /// How a server verifies a client's host name.
+    pub client_hostname_check: ClientHostnameCheck,
     /// How long to wait for the bytes that tell TLS from plain text.
     pub detection_timeout: Duration,
-    /// `javax.net.ssl.trustStore`: whom a client trusts without a trust store of ZooKeeper's.
+    /// `javax.net.ssl.trustStore`: a client's fallback when no trust store is configured.
     pub(crate) default_trust_store: Option<StoreFile>,
     pub(crate) allows_legacy: bool,
     pub(crate) versions: Versions,
@@ -78,7 +78,7 @@ impl Settings {
         value: impl Fn(&str) -> Option<&'a str>,
     ) -> Result<Self, Error> {
         let reader = Reader { family, value: &value };
-        reader.refuse_what_is_not_there()?;
+        reader.reject_unsupported()?;
         let suites = reader.text("ciphersuites");
         let suites = Suites::parse(suites)
             .map_err(|reason| reader.error("ciphersuites", suites.unwrap_or_default(), reason))?;
@@ -97,7 +97,7 @@ impl Settings {
             },
             revocation: reader.is_true("crl"),
             checks_server_names: reader.checks_server_names(),
-            caller_names: reader.caller_names(),
+            client_hostname_check: reader.client_hostname_check(),
             detection_timeout: reader.detection_timeout(),
             versions: reader.versions()?,
             suites,
@@ -118,7 +118,7 @@ struct Reader<'r, V> {
 }
 
 impl<'a, V: Fn(&str) -> Option<&'a str>> Reader<'_, V> {
-    /// A setting by its last words. Empty is not set.
+    /// A setting by its name without the prefix. An empty value counts as unset.
     fn text(&self, name: &str) -> Option<&'a str> {
         (self.value)(&format!("{}{name}", self.family.prefix())).filter(|text| !text.is_empty())
     }
@@ -132,29 +132,29 @@ impl<'a, V: Fn(&str) -> Option<&'a str>> Reader<'_, V> {
         Error::Setting { key, value: value.to_owned(), reason: reason.into() }
     }
 
-    /// `true` or `false`, or what counts when it is not set.
+    /// A boolean setting with a default.
     fn is_true_or(&self, name: &str, default: bool) -> bool {
         if self.text(name).is_some() { self.is_true(name) } else { default }
     }
 
-    /// Servers leave names alone in FIPS mode, as Java does while its platform checks certificates.
+    /// In FIPS mode, servers skip hostname verification, as Java's do.
     fn checks_server_names(&self) -> bool {
         self.is_true_or("hostnameVerification", true)
             && !(self.family == Family::Servers && self.is_fips())
     }
 
-    /// So does everybody with the names of callers. Otherwise servers know each other by name unless
-    /// they are told otherwise, and clients may come from anywhere.
-    fn caller_names(&self) -> CallerNames {
+    /// Client host names are not verified in FIPS mode. Otherwise the default is to verify them
+    /// between servers only.
+    fn client_hostname_check(&self) -> ClientHostnameCheck {
         let are_servers = self.family == Family::Servers;
         let is_checked = self.checks_server_names()
             && self.is_true_or("clientHostnameVerification", are_servers);
         if self.is_fips() || !is_checked {
-            CallerNames::Any
+            ClientHostnameCheck::Any
         } else if self.is_true_or("allowReverseDnsLookup", are_servers) {
-            CallerNames::Host
+            ClientHostnameCheck::Host
         } else {
-            CallerNames::Address
+            ClientHostnameCheck::Address
         }
     }
 
@@ -163,10 +163,10 @@ impl<'a, V: Fn(&str) -> Option<&'a str>> Reader<'_, V> {
         mode.is_none_or(|mode| mode.trim().eq_ignore_ascii_case("true"))
     }
 
-    /// Less safety than was asked for would not be noticed.
-    fn refuse_what_is_not_there(&self) -> Result<(), Error> {
+    /// Ignoring these settings would silently weaken security.
+    fn reject_unsupported(&self) -> Result<(), Error> {
         if self.is_true("ocsp") {
-            let reason = "revocation cannot be asked for online; use revocation lists (crl)";
+            let reason = "OCSP is not supported; use revocation lists (crl)";
             return Err(self.error("ocsp", "true", reason));
         }
         match self.text("context.supplier.class") {
@@ -178,7 +178,7 @@ impl<'a, V: Fn(&str) -> Option<&'a str>> Reader<'_, V> {
         }
     }
 
-    /// What is enabled, else what Java makes of the one protocol that is named.
+    /// `enabledProtocols` if set, else the versions that Java derives from `protocol`.
     fn versions(&self) -> Result<Versions, Error> {
         let parse = |name: &str, value: &str| {
             Versions::parse(value).map_err(|reason| self.error(name, value, reason))
@@ -247,7 +247,7 @@ impl<'a, V: Fn(&str) -> Option<&'a str>> Reader<'_, V> {
         }
     }
 
-    /// Two switches in the place of one word, both on unless set.
+    /// The metrics endpoint has two booleans in place of `clientAuth`; both default to true.
     fn metrics_client_auth(&self) -> ClientAuth {
         let is_on = |name| self.text(name).is_none() || self.is_true(name);
         match (is_on("need.client.auth"), is_on("want.client.auth")) {
@@ -305,7 +305,7 @@ mod tests {
     }
 
     #[test]
-    fn what_cannot_be_done_is_refused_with_its_name() {
+    fn unsupported_settings_are_rejected_by_name() {
         for (name, value, wanted) in [
             ("clientAuth", "maybe", "zookeeper.ssl.clientAuth=maybe: must be none, want or need"),
             ("ocsp", "TRUE", "use revocation lists"),

@@ -1,5 +1,5 @@
-//! The owner of a certificate as Java writes it: RFC 2253, last part first. ACLs of the scheme
-//! `x509` hold this text, so every character counts.
+//! A certificate's subject as Java formats it (RFC 2253). `x509` ACLs store this text, so it must
+//! match exactly.
 
 use std::fmt::Write;
 

@@ -7,81 +7,81 @@ use kerberos::{Keytab, Principal};
 use thiserror::Error;
 use tracing::warn;
 
-/// Keys of Kerberos in a file. It is read anew when it has changed: keys are changed while servers
-/// run.
+/// A keytab file that is reloaded when it changes, because keys are rotated while servers run.
 #[derive(Debug)]
 pub struct KeytabFile {
     path: PathBuf,
-    last: Mutex<Reading>,
+    last: Mutex<Loaded>,
 }
 
 #[derive(Debug, Clone)]
-struct Reading {
+struct Loaded {
     stamp: Stamp,
     keytab: Arc<Keytab>,
 }
 
-/// When a file was written, and how long it is; `None` when it is not there.
+/// A file's modification time and size; `None` if it is missing.
 type Stamp = Option<(SystemTime, u64)>;
 
 /// Why a keytab cannot be used.
 #[derive(Debug, Error)]
 pub enum KeytabError {
-    /// It cannot be read.
+    /// The file cannot be read or parsed.
     #[error("the keytab {path} cannot be read: {why}", path = .path.display())]
     Unreadable {
-        /// Which one.
+        /// The file.
         path: PathBuf,
-        /// What is wrong.
+        /// The cause.
         why: String,
     },
-    /// It holds the keys of others.
-    #[error("the keytab {path} has no key of {principal}; it has keys of {known}", path = .path.display())]
+    /// The file has no key for the principal.
+    #[error("the keytab {path} has no key for {principal}; it has keys for {known}", path = .path.display())]
     NoKey {
-        /// Which one.
+        /// The file.
         path: PathBuf,
-        /// Who is missing.
+        /// The principal without a key.
         principal: Principal,
-        /// Who is there.
+        /// The principals that have keys.
         known: String,
     },
 }
 
 impl KeytabFile {
-    /// Reads the keys of `principal`, or of anybody.
+    /// Loads a keytab and checks that it has a key for `principal`, if one is given.
     ///
     /// # Errors
     /// [`KeytabError`]
     pub fn open(path: &Path, principal: Option<&Principal>) -> Result<Self, KeytabError> {
         let path = path.to_owned();
-        let reading = match read(&path) {
-            Ok(reading) => reading,
+        let loaded = match read(&path) {
+            Ok(loaded) => loaded,
             Err(why) => return Err(KeytabError::Unreadable { path, why }),
         };
-        let known = reading.keytab.principals();
+        let known = loaded.keytab.principals();
         if let Some(principal) =
-            principal.filter(|principal| reading.keytab.keys(principal).is_empty())
+            principal.filter(|principal| loaded.keytab.keys(principal).is_empty())
         {
             let known: Vec<String> = known.into_iter().map(Principal::to_string).collect();
             let (principal, known) = (principal.clone(), known.join(", "));
             return Err(KeytabError::NoKey { path, principal, known });
         }
-        Ok(KeytabFile { path, last: Mutex::new(reading) })
+        Ok(KeytabFile { path, last: Mutex::new(loaded) })
     }
 
-    /// The keys as they are now, or as they were while the file could be read.
+    /// The current keys, or the last ones that could be loaded.
     pub fn current(&self) -> Arc<Keytab> {
         let mut last = self.last.lock().unwrap_or_else(PoisonError::into_inner);
         let stamp = stamp(&self.path);
         if stamp != last.stamp {
             match read(&self.path) {
-                Ok(reading) => *last = reading,
-                // Somebody may be writing it. It is read again when it has changed again.
+                Ok(loaded) => *last = loaded,
+                // The file may be half written. The next change triggers another attempt.
                 Err(why) => {
                     last.stamp = stamp;
                     let path = self.path.display();
                     warn!(
-                        "the keytab {path} cannot be read: {why}; the keys from before still count"
+                        "the keytab {path} cannot be read: {why}; the previously loaded keys stay \
+                         in use"
                     );
                 }
             }
@@ -90,12 +90,12 @@ impl KeytabFile {
     }
 }
 
-fn read(path: &Path) -> Result<Reading, String> {
-    // The time comes first: what is written in between is read again.
+fn read(path: &Path) -> Result<Loaded, String> {
+    // The stamp is taken first, so that a concurrent write causes another reload.
     let stamp = stamp(path);
     let bytes = fs::read(path).map_err(|error| error.to_string())?;
     let keytab = Keytab::parse(&bytes).map_err(|error| error.to_string())?;
-    Ok(Reading { stamp, keytab: Arc::new(keytab) })
+    Ok(Loaded { stamp, keytab: Arc::new(keytab) })
 }
 
 fn stamp(path: &Path) -> Stamp {
@@ -108,7 +108,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn keys_are_read_anew_and_outlive_a_file_that_is_none() {
+    fn keys_are_reloaded_and_survive_a_broken_file() {
         let folder = tempfile::tempdir().unwrap();
         let path = folder.path().join("keytab");
         assert!(KeytabFile::open(&path, None).is_err());

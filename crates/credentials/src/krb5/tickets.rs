@@ -4,109 +4,107 @@ use std::sync::{Mutex, MutexGuard, PoisonError};
 use std::{fs, io};
 
 use kerberos::{
-    Cipher, OwnTicket, Principal, Question, TicketOptions, ask_with_key, ask_with_ticket,
-    first_ticket, next_ticket, ticket_of_cache,
+    Cipher, Credential, KdcRequest, Principal, TicketOptions, as_request, parse_as_reply,
+    parse_tgs_reply, tgs_request, tgt_from_cache,
 };
 use sasl::KerberosLogin;
 use thiserror::Error;
 
 use super::keytab_file::{KeytabError, KeytabFile};
-use super::{kdc_link, now};
+use super::{kdc_client, now};
 use crate::random::login_random;
 
-/// A ticket is replaced so long before its end, if the key distribution centre gives another one.
-const SPARE_SECONDS: u64 = 60;
+/// A ticket is replaced this long before it expires, if the KDC issues a new one.
+const RENEW_BEFORE_SECONDS: u64 = 60;
 /// As Java's `sun.security.krb5.maxReferrals`.
 const REFERRALS_MAX: usize = 5;
 /// KDC_ERR_S_PRINCIPAL_UNKNOWN
 const UNKNOWN_SERVICE: i32 = 7;
 
-/// Where the key distribution centres of each realm are, `host` or `host:port`.
-pub type Centres = BTreeMap<String, Vec<String>>;
+/// The KDCs of each realm, as `host` or `host:port`.
+pub type Kdcs = BTreeMap<String, Vec<String>>;
 
-/// Tickets of somebody for services, kept until they end.
+/// Fetches the service tickets of one principal and caches them until they expire.
 #[derive(Debug)]
 pub struct Tickets {
     owner: Owner,
-    centres: Centres,
+    kdcs: Kdcs,
     allows_weak: bool,
-    /// By the service's name.
-    have: Mutex<HashMap<String, OwnTicket>>,
+    /// Keyed by service name.
+    cache: Mutex<HashMap<String, Credential>>,
 }
 
 #[derive(Debug)]
 enum Owner {
     Keytab(KeytabFile, Principal),
-    /// The file in which `kinit` leaves a ticket.
+    /// The ticket cache that `kinit` writes.
     Cache(PathBuf),
 }
 
-/// Where `kinit` leaves a ticket if it is not told otherwise.
-fn usual_cache() -> String {
+/// The default ticket cache of `kinit`.
+fn default_cache() -> String {
     let named = std::env::var("KRB5CCNAME").ok();
     let named = named.map(|name| name.strip_prefix("FILE:").map(str::to_owned).unwrap_or(name));
     #[cfg(unix)]
-    let usual = || format!("/tmp/krb5cc_{}", rustix::process::getuid().as_raw());
+    let default = || format!("/tmp/krb5cc_{}", rustix::process::getuid().as_raw());
     #[cfg(not(unix))]
-    let usual = || "krb5cc".to_owned();
-    named.unwrap_or_else(usual)
+    let default = || "krb5cc".to_owned();
+    named.unwrap_or_else(default)
 }
 
-/// Why there is no ticket.
+/// Why no ticket could be obtained.
 #[derive(Debug, Error)]
 pub enum TicketError {
-    /// Kerberos says no.
+    /// A Kerberos protocol error.
     #[error("{0}")]
     Kerberos(#[from] kerberos::Error),
-    /// Keys alone do not say whose they are.
+    /// A keytab is configured without a principal.
     #[error("a keytab needs a principal: principal=\"...\"")]
-    Nobody,
-    /// There are no keys.
+    NoPrincipal,
+    /// The keytab cannot be used.
     #[error("{0}")]
     Keytab(#[from] KeytabError),
-    /// The cache is not there.
+    /// The ticket cache cannot be read.
     #[error("the ticket cache {path} cannot be read ({source}); get a ticket with kinit", path = .path.display())]
     Cache {
-        /// Which one.
+        /// The file.
         path: PathBuf,
-        /// What the system says.
+        /// The I/O error.
         source: io::Error,
     },
-    /// It has ended.
+    /// The cached ticket-granting ticket has expired.
     #[error("the ticket of {0} has expired; get a new one with kinit")]
     Expired(Principal),
-    /// Nobody can be asked.
-    #[error(
-        "krb5.conf names no key distribution centre of {0}: write `kdc = host` for it into [realms]"
-    )]
-    NoCentre(String),
-    /// Nobody answers.
-    #[error("no key distribution centre answers: {0}")]
-    Silent(String),
-    /// The system has no random numbers.
+    /// No KDC is configured for the realm.
+    #[error("krb5.conf has no KDC for realm {0}: add `kdc = host` for it under [realms]")]
+    NoKdc(String),
+    /// No KDC of the realm is reachable.
+    #[error("no KDC is reachable: {0}")]
+    KdcUnreachable(String),
+    /// The system's random source failed.
     #[error("{0}")]
     Random(#[from] sasl::Error),
 }
 
 impl Tickets {
-    /// Those of somebody who has a keytab, or has called `kinit`, or will do so.
+    /// Uses the keytab of `login` if it has one, else the ticket cache, which may be filled later.
     ///
     /// # Errors
-    /// [`TicketError::Keytab`], and a principal that is none.
+    /// When the keytab cannot be used or the principal is invalid.
     pub fn new(
         login: &KerberosLogin,
         default_realm: &str,
-        centres: Centres,
+        kdcs: Kdcs,
     ) -> Result<Self, TicketError> {
         let owner = match &login.keytab {
             Some(keytab) => {
-                let name = login.principal.as_deref().ok_or(TicketError::Nobody)?;
+                let name = login.principal.as_deref().ok_or(TicketError::NoPrincipal)?;
                 let owner = Principal::parse(name, default_realm)?;
                 Owner::Keytab(KeytabFile::open(keytab.as_ref(), Some(&owner))?, owner)
             }
-            None => Owner::Cache(login.ticket_cache.clone().unwrap_or_else(usual_cache).into()),
+            None => Owner::Cache(login.ticket_cache.clone().unwrap_or_else(default_cache).into()),
         };
-        Ok(Tickets { owner, centres, allows_weak: false, have: Mutex::default() })
+        Ok(Tickets { owner, kdcs, allows_weak: false, cache: Mutex::default() })
     }
 
     /// Whether rc4-hmac keys are used (`allow_weak_crypto` of `krb5.conf`).
@@ -115,20 +113,22 @@ impl Tickets {
         Tickets { allows_weak, ..self }
     }
 
-    /// A ticket for a service; without a realm it is of the owner's. Whoever else wants one waits
-    /// meanwhile.
+    /// A ticket for `service`, whose realm defaults to the client's. Concurrent callers wait for
+    /// each other.
     ///
     /// # Errors
     /// [`TicketError`]
-    pub fn ticket_for(&self, service: &str) -> Result<OwnTicket, TicketError> {
-        let mut have = self.have();
-        let old = have.get(service).filter(|ticket| ticket.is_good(now(), 0)).cloned();
-        if let Some(ticket) = old.clone().filter(|ticket| ticket.is_good(now(), SPARE_SECONDS)) {
+    pub fn ticket_for(&self, service: &str) -> Result<Credential, TicketError> {
+        let mut cache = self.cache();
+        let old = cache.get(service).filter(|ticket| ticket.is_valid_for(now(), 0)).cloned();
+        if let Some(ticket) =
+            old.clone().filter(|ticket| ticket.is_valid_for(now(), RENEW_BEFORE_SECONDS))
+        {
             return Ok(ticket);
         }
         match (self.new_ticket(service), old) {
             (Ok(ticket), _) => {
-                have.insert(service.to_owned(), ticket.clone());
+                cache.insert(service.to_owned(), ticket.clone());
                 Ok(ticket)
             }
             (Err(_), Some(old)) => Ok(old),
@@ -136,22 +136,22 @@ impl Tickets {
         }
     }
 
-    fn new_ticket(&self, service: &str) -> Result<OwnTicket, TicketError> {
-        let first = self.first_ticket()?;
-        let own_realm = first.client().realm().to_owned();
+    fn new_ticket(&self, service: &str) -> Result<Credential, TicketError> {
+        let tgt = self.tgt()?;
+        let own_realm = tgt.client().realm().to_owned();
         let service = Principal::parse(service, &own_realm)?;
-        // Realms that trust each other give tickets for each other's centres.
-        let first = match service.realm() == own_realm {
-            true => first,
+        // Another realm's KDC needs a cross-realm ticket.
+        let tgt = match service.realm() == own_realm {
+            true => tgt,
             false => {
-                let office = Principal::ticket_office(service.realm(), &own_realm);
-                self.next_ticket(&first, &office, false)?
+                let krbtgt = Principal::krbtgt(service.realm(), &own_realm);
+                self.request_ticket(&tgt, &krbtgt, false)?
             }
         };
-        match self.next_ticket(&first, &service, false) {
+        match self.request_ticket(&tgt, &service, false) {
             Err(TicketError::Kerberos(
                 unknown @ kerberos::Error::Refused { code: UNKNOWN_SERVICE, .. },
-            )) => self.follow_referrals(first, service)?.ok_or(unknown.into()),
+            )) => self.follow_referrals(tgt, service)?.ok_or(unknown.into()),
             ticket => ticket,
         }
     }
@@ -159,42 +159,42 @@ impl Tickets {
     /// In an Active Directory forest the KDC knows which domain has a service.
     fn follow_referrals(
         &self,
-        mut ticket: OwnTicket,
+        mut ticket: Credential,
         mut service: Principal,
-    ) -> Result<Option<OwnTicket>, TicketError> {
+    ) -> Result<Option<Credential>, TicketError> {
         for _ in 0..=REFERRALS_MAX {
-            ticket = self.next_ticket(&ticket, &service, true)?;
+            ticket = self.request_ticket(&ticket, &service, true)?;
             let Some(realm) = ticket.referral() else { return Ok(Some(ticket)) };
             service = service.in_realm(&realm);
         }
         Ok(None)
     }
 
-    fn next_ticket(
+    fn request_ticket(
         &self,
-        first: &OwnTicket,
+        tgt: &Credential,
         service: &Principal,
         allows_referral: bool,
-    ) -> Result<OwnTicket, TicketError> {
+    ) -> Result<Credential, TicketError> {
         let options = TicketOptions { allows_weak: self.allows_weak, allows_referral };
-        let question = ask_with_ticket(first, service, options, now(), &login_random()?)?;
-        Ok(next_ticket(&question, &self.ask(&question, service.realm())?, first)?)
+        let request = tgs_request(tgt, service, options, now(), &login_random()?)?;
+        Ok(parse_tgs_reply(&request, &self.send(&request, service.realm())?, tgt)?)
     }
 
-    /// Asks anew next time: a service whose key has changed does not take older tickets.
+    /// Discards the cached tickets, which a service rejects after its key has been rotated.
     pub fn forget(&self) {
-        self.have().clear();
+        self.cache().clear();
     }
 
-    /// The ticket to ask for others with.
-    fn first_ticket(&self) -> Result<OwnTicket, TicketError> {
+    /// The ticket-granting ticket.
+    fn tgt(&self) -> Result<Credential, TicketError> {
         match &self.owner {
-            Owner::Keytab(keytab, owner) => self.ticket_by_key(keytab, owner),
+            Owner::Keytab(keytab, owner) => self.tgt_from_keytab(keytab, owner),
             Owner::Cache(path) => {
                 let bytes = fs::read(path)
                     .map_err(|source| TicketError::Cache { path: path.clone(), source })?;
-                let ticket = ticket_of_cache(&bytes)?;
-                match ticket.is_good(now(), 0) {
+                let ticket = tgt_from_cache(&bytes)?;
+                match ticket.is_valid_for(now(), 0) {
                     true => Ok(ticket),
                     false => Err(TicketError::Expired(ticket.client().clone())),
                 }
@@ -202,11 +202,11 @@ impl Tickets {
         }
     }
 
-    fn ticket_by_key(
+    fn tgt_from_keytab(
         &self,
         keytab: &KeytabFile,
         owner: &Principal,
-    ) -> Result<OwnTicket, TicketError> {
+    ) -> Result<Credential, TicketError> {
         let keytab = keytab.current();
         let mut keys = keytab.keys(owner);
         if !self.allows_weak && keys.iter().any(|key| key.cipher() == Cipher::Rc4) {
@@ -214,8 +214,8 @@ impl Tickets {
             keys.first().ok_or(kerberos::Error::WeakCipher)?;
         }
         let ask = |preauth| {
-            let question = ask_with_key(owner, &keys, preauth, now(), &login_random()?)?;
-            Ok(first_ticket(&question, &self.ask(&question, owner.realm())?, &keys)?)
+            let request = as_request(owner, &keys, preauth, now(), &login_random()?)?;
+            Ok(parse_as_reply(&request, &self.send(&request, owner.realm())?, &keys)?)
         };
         match ask(None) {
             Err(TicketError::Kerberos(kerberos::Error::PreauthRequired(wanted))) => {
@@ -227,22 +227,22 @@ impl Tickets {
         }
     }
 
-    /// Asks one centre of a realm after the other until one answers.
-    fn ask(&self, question: &Question, realm: &str) -> Result<Vec<u8>, TicketError> {
-        let mut silent = Vec::new();
-        for centre in self.centres.get(realm).into_iter().flatten() {
-            match kdc_link::ask(centre, &question.bytes) {
-                Ok(answer) => return Ok(answer),
-                Err(error) => silent.push(format!("{centre}: {error}")),
+    /// Tries the KDCs of a realm in order until one replies.
+    fn send(&self, request: &KdcRequest, realm: &str) -> Result<Vec<u8>, TicketError> {
+        let mut failures = Vec::new();
+        for kdc in self.kdcs.get(realm).into_iter().flatten() {
+            match kdc_client::send(kdc, &request.bytes) {
+                Ok(reply) => return Ok(reply),
+                Err(error) => failures.push(format!("{kdc}: {error}")),
             }
         }
-        match silent.is_empty() {
-            true => Err(TicketError::NoCentre(realm.to_owned())),
-            false => Err(TicketError::Silent(silent.join("; "))),
+        match failures.is_empty() {
+            true => Err(TicketError::NoKdc(realm.to_owned())),
+            false => Err(TicketError::KdcUnreachable(failures.join("; "))),
         }
     }
 
-    fn have(&self) -> MutexGuard<'_, HashMap<String, OwnTicket>> {
-        self.have.lock().unwrap_or_else(PoisonError::into_inner)
+    fn cache(&self) -> MutexGuard<'_, HashMap<String, Credential>> {
+        self.cache.lock().unwrap_or_else(PoisonError::into_inner)
     }
 }

@@ -10,7 +10,7 @@ use sha2::{Sha256, Sha384};
 
 use crate::{Error, rc4_hmac};
 
-/// The size of an AES block, and of what is random in front of every plain text.
+/// The size of an AES block and of the confounder.
 pub const BLOCK_BYTES: usize = 16;
 
 /// Encryption types. Java 17 refuses the older ones, too.
@@ -35,7 +35,7 @@ pub struct Key {
     bytes: Vec<u8>,
 }
 
-/// What a key derived from another one is for; the last byte of its constant.
+/// The purpose of a derived key; the last byte of its derivation constant.
 #[derive(Clone, Copy)]
 enum Purpose {
     Checksum = 0x99,
@@ -44,7 +44,7 @@ enum Purpose {
 }
 
 impl Cipher {
-    /// All that are not weak, those first that every side knows.
+    /// The strong encryption types, the most widely supported first.
     pub const USUAL: [Cipher; 4] =
         [Cipher::Aes256Sha1, Cipher::Aes128Sha1, Cipher::Aes256Sha2, Cipher::Aes128Sha2];
 
@@ -109,11 +109,11 @@ impl Key {
         let cipher = Cipher::from_number(number).ok_or(Error::Cipher(number))?;
         match bytes.len() == cipher.key_bytes() {
             true => Ok(Key { cipher, bytes: bytes.to_vec() }),
-            false => Err(Error::Unreadable("a key")),
+            false => Err(Error::Malformed("a key")),
         }
     }
 
-    /// What it encrypts with.
+    /// The key's encryption type.
     pub fn cipher(&self) -> Cipher {
         self.cipher
     }
@@ -122,7 +122,7 @@ impl Key {
         &self.bytes
     }
 
-    /// Encrypts a text for one use. `confounder` must be random.
+    /// Encrypts for a key usage. `confounder` must be random.
     pub fn encrypt(&self, usage: u32, plain: &[u8], confounder: [u8; BLOCK_BYTES]) -> Vec<u8> {
         if self.cipher == Cipher::Rc4 {
             return rc4_hmac::encrypt(&self.bytes, usage, plain, &confounder);
@@ -138,13 +138,14 @@ impl Key {
         text
     }
 
-    /// The text that was encrypted for this use with this key.
+    /// Decrypts and verifies a ciphertext for a key usage.
     pub fn decrypt(&self, usage: u32, encrypted: &[u8]) -> Result<Vec<u8>, Error> {
         if self.cipher == Cipher::Rc4 {
             return rc4_hmac::decrypt(&self.bytes, usage, encrypted);
         }
         let sum_at = encrypted.len().checked_sub(self.cipher.checksum_bytes());
-        let sum_at = sum_at.filter(|at| *at >= BLOCK_BYTES).ok_or(Error::Unreadable("a cipher"))?;
+        let sum_at =
+            sum_at.filter(|at| *at >= BLOCK_BYTES).ok_or(Error::Malformed("a ciphertext"))?;
         let (text, sum) = encrypted.split_at(sum_at);
         let mut plain = text.to_vec();
         cbc(&self.derive(usage, Purpose::Encryption), &mut plain, false);
@@ -161,12 +162,12 @@ impl Key {
         Ok(plain)
     }
 
-    /// What proves that somebody with this key said `parts`.
+    /// The keyed checksum of `parts`.
     pub fn checksum(&self, usage: u32, parts: &[&[u8]]) -> Vec<u8> {
         self.sum(usage, Purpose::Checksum, parts)
     }
 
-    /// Whether somebody with this key said `parts`; takes as long for every wrong sum.
+    /// Verifies a keyed checksum in constant time.
     pub fn is_checksum(&self, usage: u32, parts: &[&[u8]], sum: &[u8]) -> bool {
         self.is_sum(usage, Purpose::Checksum, parts, sum)
     }
@@ -198,7 +199,7 @@ impl Key {
         sum.len() == self.cipher.checksum_bytes() && is_right.is_ok()
     }
 
-    /// An AES key for one use and purpose only.
+    /// Derives the AES key for one usage and purpose.
     fn derive(&self, usage: u32, purpose: Purpose) -> Vec<u8> {
         let mut constant = [0; 5];
         constant[..4].copy_from_slice(&usage.to_be_bytes());
@@ -238,8 +239,7 @@ impl std::fmt::Debug for Key {
     }
 }
 
-/// AES in CBC mode whose last two blocks are exchanged, from an IV of zeros. `text` has a whole
-/// block at least.
+/// AES-CBC with ciphertext stealing and a zero IV. `text` has at least one block.
 fn cbc(key: &[u8], text: &mut [u8], encrypts: bool) {
     match key.len() {
         16 => cbc_with::<Aes128>(key, text, encrypts),
@@ -251,8 +251,8 @@ fn cbc_with<C>(key: &[u8], text: &mut [u8], encrypts: bool)
 where
     C: KeyInit + BlockCipherEncrypt + BlockCipherDecrypt + BlockSizeUser<BlockSize = U16>,
 {
-    let cipher = C::new_from_slice(key).expect("keys have its size");
-    // The library takes a single block for two.
+    let cipher = C::new_from_slice(key).expect("the key has the cipher's size");
+    // The library mishandles a single block.
     if let Ok(block) = <&mut [u8; BLOCK_BYTES]>::try_from(&mut *text) {
         let block = block.into();
         return if encrypts { cipher.encrypt_block(block) } else { cipher.decrypt_block(block) };
@@ -274,12 +274,12 @@ fn mac<M: Mac + KeyInit>(key: &[u8], parts: &[&[u8]]) -> M {
     mac
 }
 
-/// `n-fold` of RFC 3961 to one block: copies of the input, each turned right by 13 bits more, are
+/// `n-fold` of RFC 3961 to one block: copies of the input, each rotated right by 13 more bits, are
 /// added in ones' complement.
 fn fold(input: &[u8]) -> [u8; BLOCK_BYTES] {
     let bits = input.len() * 8;
     let bit = |at: usize| input[at / 8] >> (7 - at % 8) & 1;
-    // As many copies as it takes until both ends meet.
+    // The least common multiple of the input and block sizes.
     let total_bits = (1..).map(|copies| copies * bits).find(|all| all % (BLOCK_BYTES * 8) == 0);
     let total_bits = total_bits.expect("a common multiple");
     let mut sum = [0_u8; BLOCK_BYTES];
@@ -288,8 +288,8 @@ fn fold(input: &[u8]) -> [u8; BLOCK_BYTES] {
         for at in (0..BLOCK_BYTES).rev() {
             let first = (chunk * BLOCK_BYTES + at) * 8;
             let byte = (first..first + 8).fold(0, |byte, position| {
-                let turned = position / bits * 13;
-                byte << 1 | bit((position % bits + bits * 13 - turned % bits) % bits)
+                let rotation = position / bits * 13;
+                byte << 1 | bit((position % bits + bits * 13 - rotation % bits) % bits)
             });
             let added = u16::from(sum[at]) + u16::from(byte) + carry;
             (sum[at], carry) = (added as u8, added >> 8);

@@ -1,5 +1,6 @@
+//! Which process listens on a port, for error messages.
+
 #[cfg(any(windows, test))]
-#[path = "netstat.rs"]
 mod netstat;
 #[cfg_attr(unix, path = "unix.rs")]
 #[cfg_attr(windows, path = "windows.rs")]

@@ -3,7 +3,7 @@ pub(super) fn listening_pid(table: &str, port: u16) -> Option<u32> {
     let wanted = format!(":{port}");
     table.lines().find_map(|line| {
         let fields: Vec<&str> = line.split_whitespace().collect();
-        // The word for "listening" is in the user's language, but nobody is at the other end.
+        // The state column is localized, so a listener is recognized by its empty remote address.
         let [_, local, "0.0.0.0:0" | "[::]:0", .., pid] = fields[..] else { return None };
         if local.ends_with(&wanted) { pid.parse().ok() } else { None }
     })

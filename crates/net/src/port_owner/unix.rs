@@ -1,7 +1,7 @@
 use std::fs;
 use std::path::Path;
 
-/// The number and the name of the process that listens on a port.
+/// The pid and name of the process that listens on a port.
 pub(super) fn listener(port: u16) -> Option<(u32, String)> {
     let inode = ["/proc/net/tcp", "/proc/net/tcp6"]
         .iter()

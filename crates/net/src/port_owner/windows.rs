@@ -4,7 +4,7 @@ use sysinfo::{Pid, ProcessesToUpdate, System};
 
 use super::netstat::listening_pid;
 
-/// The number and the name of the process that listens on a port.
+/// The pid and name of the process that listens on a port.
 pub(super) fn listener(port: u16) -> Option<(u32, String)> {
     let output = Command::new("netstat").arg("-ano").output().ok()?;
     let pid = listening_pid(&String::from_utf8_lossy(&output.stdout), port)?;

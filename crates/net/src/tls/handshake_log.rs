@@ -7,13 +7,13 @@ use std::sync::LazyLock;
 use rustls::{CertificateError, Error, InvalidMessage, PeerIncompatible};
 use tracing::warn;
 
-use crate::LogRateLimiter;
-use crate::java_address;
+use crate::address::java_address;
+use crate::log_rate_limiter::LogRateLimiter;
 
 /// Logs at most once a minute for each port, peer IP address and reason.
 pub fn log_refused_handshake(port: &'static str, peer: SocketAddr, reason: &str) {
     static LOGGED: LazyLock<LogRateLimiter> = LazyLock::new(LogRateLimiter::default);
-    if LOGGED.is_news(port, format!("{} {reason}", peer.ip())) {
+    if LOGGED.should_log(port, format!("{} {reason}", peer.ip())) {
         warn!("Unsuccessful handshake with {} on the {port}: {reason}", java_address(peer));
     }
 }

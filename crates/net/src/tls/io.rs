@@ -1,51 +1,52 @@
-//! TLS between a socket that does not wait and the buffers of a connection.
+//! TLS between a non-blocking socket and a connection's buffers.
 
 use std::io::{self, ErrorKind, Read, Write};
 
 use rustls::{ConnectionCommon, SideData, Writer};
 
-use crate::{Flushed, Outbound};
+use crate::outbound::{Flushed, Outbound};
 
-/// What TLS puts into one piece, at most.
+/// The maximum size of a TLS record.
 pub const RECORD_MAX_BYTES: usize = 17 << 10;
 
-/// What came out of received bytes.
+/// The result of [`decrypt_tls`].
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub struct Decrypted {
-    /// So many bytes of plain text.
+    /// The number of plaintext bytes.
     pub count: usize,
-    /// The other side sends no more.
+    /// The peer has sent `close_notify`.
     pub is_end: bool,
 }
 
-/// Opens what was received into `room`, which has to be larger by [`RECORD_MAX_BYTES`]: a record may
-/// have begun before.
+/// Decrypts `ciphertext` into `plaintext`, which must be larger by [`RECORD_MAX_BYTES`] because a
+/// partial record may be buffered.
 ///
 /// # Errors
-/// When the other side is not to be trusted, or does not speak TLS. [`flush_tls`] tells it so.
+/// When the peer is not trusted or does not use TLS. [`flush_tls`] then sends the alert.
 pub fn decrypt_tls<Data: SideData>(
     session: &mut ConnectionCommon<Data>,
-    mut sealed: &[u8],
-    room: &mut [u8],
+    mut ciphertext: &[u8],
+    plaintext: &mut [u8],
 ) -> io::Result<Decrypted> {
-    let mut opened = Decrypted { count: 0, is_end: false };
-    while !sealed.is_empty() {
-        session.read_tls(&mut sealed)?;
+    let mut decrypted = Decrypted { count: 0, is_end: false };
+    while !ciphertext.is_empty() {
+        session.read_tls(&mut ciphertext)?;
         let state = session.process_new_packets().map_err(io::Error::other)?;
-        opened.is_end |= state.peer_has_closed();
-        while opened.count < room.len() {
-            match session.reader().read(&mut room[opened.count..]) {
+        decrypted.is_end |= state.peer_has_closed();
+        while decrypted.count < plaintext.len() {
+            match session.reader().read(&mut plaintext[decrypted.count..]) {
                 Ok(0) => break,
-                Ok(count) => opened.count += count,
+                Ok(count) => decrypted.count += count,
                 Err(error) if error.kind() == ErrorKind::WouldBlock => break,
                 Err(error) => return Err(error),
             }
         }
     }
-    Ok(opened)
+    Ok(decrypted)
 }
 
-/// Seals what waits and writes as much as the socket takes, also what TLS itself has to say.
+/// Encrypts `out` and writes as much as the socket accepts, including handshake messages and
+/// alerts.
 ///
 /// # Errors
 /// As [`Outbound::flush`].
@@ -69,15 +70,15 @@ pub fn flush_tls<Data: SideData>(
         if out.is_empty() {
             return Ok(Flushed::All);
         }
-        // Whatever it leaves has room again once the rest is written.
-        out.flush(Sealer(session.writer()))?;
+        // What rustls does not accept now fits once its buffer has been written.
+        out.flush(PlaintextWriter(session.writer()))?;
     }
 }
 
-/// Says "not now" where the library says that it took nothing.
-struct Sealer<'a>(Writer<'a>);
+/// Turns rustls's `Ok(0)` for a full buffer into `WouldBlock`.
+struct PlaintextWriter<'a>(Writer<'a>);
 
-impl Write for Sealer<'_> {
+impl Write for PlaintextWriter<'_> {
     fn write(&mut self, bytes: &[u8]) -> io::Result<usize> {
         match self.0.write(bytes)? {
             0 => Err(ErrorKind::WouldBlock.into()),

@@ -1,13 +1,16 @@
-//! Login configurations of Java (JAAS): which modules log somebody in, and with what options.
+//! The parser of Java's JAAS login configuration.
+
+mod lexer;
+pub(crate) mod section;
 
 use std::collections::BTreeMap;
 use std::fmt;
 
 use thiserror::Error;
 
-use crate::lexer::{Lexer, Token};
+use self::lexer::{Lexer, Token};
 
-/// What a login configuration says: modules by section.
+/// A parsed JAAS file: login modules by section.
 ///
 /// ```text
 /// Server {
@@ -25,35 +28,37 @@ pub struct LoginConfig {
 pub struct LoginModule {
     /// The name of its Java class.
     pub class: String,
-    /// Its options; the last one of a name counts.
+    /// Its options; of duplicates the last one wins.
     pub options: BTreeMap<String, String>,
 }
 
-/// Why a text is no login configuration.
+/// A syntax error in a JAAS file.
 #[derive(Debug, Clone, PartialEq, Eq, Error)]
 pub enum JaasError {
-    /// Something else should stand there.
-    #[error("line {line}: {found} stands where {expected} should")]
+    /// An unexpected token.
+    #[error("line {line}: expected {expected}, found {found}")]
     Expected {
-        /// Where, from 1.
+        /// The line number, from 1.
         line: usize,
-        /// What should be there.
+        /// The expected token.
         expected: &'static str,
-        /// What is.
+        /// The token found.
         found: String,
     },
-    /// A module's weight is a word that there is not.
-    #[error("line {line}: {word} is none of required, requisite, sufficient and optional")]
+    /// An invalid control flag.
+    #[error(
+        "line {line}: invalid control flag {word}; use required, requisite, sufficient or optional"
+    )]
     Flag {
-        /// Where, from 1.
+        /// The line number, from 1.
         line: usize,
-        /// What stands there.
+        /// The token found.
         word: String,
     },
-    /// A section is there twice.
-    #[error("line {line}: there is a section {name} already; make one of both")]
-    Twice {
-        /// Where the second one ends, from 1.
+    /// A duplicate section.
+    #[error("line {line}: duplicate section {name}; merge the two")]
+    DuplicateSection {
+        /// The line where the second one ends, from 1.
         line: usize,
         /// Its name.
         name: String,
@@ -61,7 +66,7 @@ pub enum JaasError {
     /// `${name}` without such a property.
     #[error("line {line}: there is no property {name}; set it with -D{name}=...")]
     NoProperty {
-        /// Where, from 1.
+        /// The line number, from 1.
         line: usize,
         /// The property's name.
         name: String,
@@ -69,7 +74,7 @@ pub enum JaasError {
 }
 
 impl LoginConfig {
-    /// Reads a configuration. `property` gives the values that `${name}` stands for.
+    /// Parses a configuration. `property` resolves `${name}`.
     ///
     /// # Errors
     /// [`JaasError`]
@@ -84,14 +89,14 @@ impl LoginConfig {
         while parser.next != Token::End {
             let (name, modules) = parser.section()?;
             if sections.contains_key(&name) {
-                return Err(JaasError::Twice { line: parser.lexer.line, name });
+                return Err(JaasError::DuplicateSection { line: parser.lexer.line, name });
             }
             sections.insert(name, modules);
         }
         Ok(LoginConfig { sections })
     }
 
-    /// The modules of a section. An empty section is as good as none.
+    /// The modules of a section. An empty section counts as missing.
     pub fn section(&self, name: &str) -> Option<&[LoginModule]> {
         self.sections.get(name).map(Vec::as_slice).filter(|modules| !modules.is_empty())
     }
@@ -150,14 +155,14 @@ impl<'p, P: Fn(&str) -> Option<&'p str>> Parser<'_, P> {
     fn word(&mut self, expected: &'static str) -> Result<String, JaasError> {
         match self.advance() {
             (Token::Word(word), _) => Ok(word),
-            other => Err(surprise(other, expected)),
+            other => Err(unexpected(other, expected)),
         }
     }
 
     fn sign(&mut self, sign: char, expected: &'static str) -> Result<(), JaasError> {
         match self.advance() {
             (Token::Sign(found), _) if found == sign => Ok(()),
-            other => Err(surprise(other, expected)),
+            other => Err(unexpected(other, expected)),
         }
     }
 
@@ -168,9 +173,9 @@ impl<'p, P: Fn(&str) -> Option<&'p str>> Parser<'_, P> {
     }
 }
 
-fn surprise((token, line): (Token, usize), expected: &'static str) -> JaasError {
+fn unexpected((token, line): (Token, usize), expected: &'static str) -> JaasError {
     let found = match token {
-        // It may be a password: quotes that are forgotten somewhere put it anywhere.
+        // The word is not shown: with a missing quote it may be a password.
         Token::Word(_) => "another word".to_owned(),
         Token::Number(_) => "a number without quotes".to_owned(),
         Token::Sign(sign) => format!("{sign:?}"),
@@ -179,7 +184,7 @@ fn surprise((token, line): (Token, usize), expected: &'static str) -> JaasError 
     JaasError::Expected { line, expected, found }
 }
 
-/// Puts in the properties that `${name}` stands for; `${/}` is what separates folders.
+/// Expands `${name}` to the property's value and `${/}` to the path separator.
 fn expand<'a>(
     value: &str,
     property: impl Fn(&str) -> Option<&'a str>,
@@ -189,7 +194,7 @@ fn expand<'a>(
     let mut rest = value;
     while let Some((before, after)) = rest.split_once("${") {
         expanded.push_str(before);
-        // Java leaves `${{...}}` to others, and what does not end as it is.
+        // Java leaves `${{...}}` and an unterminated `${` as they are.
         let close = if after.starts_with('{') { "}}" } else { "}" };
         let Some((name, after)) = after.split_once(close) else {
             expanded.push_str("${");

@@ -1,4 +1,4 @@
-//! Java's own format: entries one after the other, then a checksum that knows the password.
+//! Java's JKS format: a list of entries, then a checksum keyed with the password.
 //!
 //! ```text
 //! FEEDFEED  version:u32  count:u32
@@ -37,8 +37,8 @@ pub fn identities(bytes: &[u8], password: &str) -> Result<Vec<Result<Identity, P
     Ok(keys.collect())
 }
 
-/// The entries that are certificates; those of a key are for others to trust. Without a password
-/// the checksum is not verified, as for the JVM's own trust store.
+/// The trusted-certificate entries, without the chains of keys. Without a password the checksum is
+/// not verified, as for the JVM's own trust store.
 pub fn trusted(bytes: &[u8], password: &str) -> Result<Trusted, Problem> {
     let password = Some(password).filter(|password| !password.is_empty());
     let certificates = entries(bytes, password)?.into_iter().filter_map(|entry| match entry {
@@ -54,7 +54,7 @@ enum Entry<'a> {
 }
 
 fn entries<'a>(bytes: &'a [u8], password: Option<&str>) -> Result<Vec<Entry<'a>>, Problem> {
-    let content = bytes.len().checked_sub(DIGEST_BYTES).ok_or_else(cut_off)?;
+    let content = bytes.len().checked_sub(DIGEST_BYTES).ok_or_else(truncated)?;
     let (content, digest) = bytes.split_at(content);
     let checksum = |password| {
         let hasher = Sha1::new().chain_update(utf16(password)).chain_update(b"Mighty Aphrodite");
@@ -63,7 +63,7 @@ fn entries<'a>(bytes: &'a [u8], password: Option<&str>) -> Result<Vec<Entry<'a>>
     if password.is_some_and(|password| checksum(password).as_slice() != digest) {
         return Err(Problem::WrongPassword);
     }
-    let mut reader = Reader(content.get(MAGIC.len()..).ok_or_else(cut_off)?);
+    let mut reader = Reader(content.get(MAGIC.len()..).ok_or_else(truncated)?);
     let has_types = match reader.u32()? {
         1 => false,
         2 => true,
@@ -80,8 +80,8 @@ fn unprotect(protected: &[u8], password: &str) -> Result<Vec<u8>, Problem> {
     let (rest, _algorithm) = Any::from_der(&info.content).map_err(|error| unreadable(&error))?;
     let (_, data) = OctetString::from_der(rest).map_err(|error| unreadable(&error))?;
     let data = data.as_ref();
-    let (salt, data) = data.split_at_checked(DIGEST_BYTES).ok_or_else(cut_off)?;
-    let key = data.len().checked_sub(DIGEST_BYTES).ok_or_else(cut_off)?;
+    let (salt, data) = data.split_at_checked(DIGEST_BYTES).ok_or_else(truncated)?;
+    let key = data.len().checked_sub(DIGEST_BYTES).ok_or_else(truncated)?;
     let (encrypted, check) = data.split_at(key);
     let password = utf16(password);
     let hash = |tail: &[u8]| Sha1::new().chain_update(&password).chain_update(tail).finalize();
@@ -101,7 +101,7 @@ struct Reader<'a>(&'a [u8]);
 
 impl<'a> Reader<'a> {
     fn take(&mut self, count: usize) -> Result<&'a [u8], Problem> {
-        let (taken, rest) = self.0.split_at_checked(count).ok_or_else(cut_off)?;
+        let (taken, rest) = self.0.split_at_checked(count).ok_or_else(truncated)?;
         self.0 = rest;
         Ok(taken)
     }
@@ -146,8 +146,8 @@ impl<'a> Reader<'a> {
     }
 }
 
-fn cut_off() -> Problem {
-    damaged("it is cut off".to_owned())
+fn truncated() -> Problem {
+    damaged("it is truncated".to_owned())
 }
 
 fn damaged(detail: String) -> Problem {

@@ -1,4 +1,4 @@
-//! Key and trust stores: files of three formats, one content.
+//! Key and trust stores in the formats JKS, PKCS12 and PEM.
 
 mod jks;
 mod pbe;
@@ -25,21 +25,21 @@ pub enum StoreKind {
     Pem,
     /// PKCS #12.
     Pkcs12,
-    /// Of Bouncy Castle; never read.
+    /// Bouncy Castle's format, which is not supported.
     Bcfks,
 }
 
-/// What opens a store.
+/// The password of a store.
 #[derive(Clone, PartialEq, Eq)]
 pub enum Password {
-    /// As it stands in the settings.
+    /// Given in the settings.
     Text(String),
-    /// In this file, without the end of its last line.
+    /// Read from this file, without the final newline.
     File(PathBuf),
 }
 
 impl fmt::Debug for Password {
-    /// A debug print ends in logs.
+    /// Hides the password, because debug output ends up in logs.
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         match self {
             Password::Text(_) => f.write_str("(hidden)"),
@@ -48,34 +48,34 @@ impl fmt::Debug for Password {
     }
 }
 
-/// A store as the settings describe it.
+/// The location, type and password of a store.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct StoreFile {
-    /// Its settings without their last word, such as `zookeeper.ssl.keyStore`.
+    /// The prefix of its settings, such as `zookeeper.ssl.keyStore`.
     pub name: String,
-    /// Where it is.
+    /// The file.
     pub path: PathBuf,
-    /// What `.type` says; without it, the ending of the path decides.
+    /// The `.type` setting; without it, the file extension decides.
     pub kind: Option<StoreKind>,
-    /// What opens it.
+    /// The password of a store.
     pub password: Password,
 }
 
-/// A private key and the certificates that vouch for it.
+/// A private key and its certificate chain.
 #[derive(Debug)]
 pub struct Identity {
-    /// The own certificate, then those of its issuers.
+    /// The leaf certificate, then its issuers.
     pub chain: Vec<CertificateDer<'static>>,
     /// The key.
     pub key: PrivateKeyDer<'static>,
 }
 
-/// What a trust store holds.
+/// The content of a trust store.
 #[derive(Debug, Default)]
 pub struct Trusted {
-    /// Authorities, or the very certificates of others.
+    /// CA certificates, or directly trusted peer certificates.
     pub certificates: Vec<CertificateDer<'static>>,
-    /// What authorities took back.
+    /// Certificate revocation lists.
     pub revocations: Vec<CertificateRevocationListDer<'static>>,
 }
 
@@ -90,7 +90,7 @@ impl StoreKind {
             Content::Pkcs12 => pkcs12::identities(bytes, password)?,
             Content::Pem => vec![pem::identity(bytes, password)],
         };
-        // As in Java, a key that does not open is passed over if there is another.
+        // As in Java, a key that cannot be decrypted is skipped if there is another.
         let (usable, unusable): (Vec<_>, Vec<_>) = identities.into_iter().partition(Result::is_ok);
         if usable.is_empty() {
             return Err(unusable.into_iter().find_map(Result::err).unwrap_or(Problem::NoKey));
@@ -168,7 +168,7 @@ impl StoreFile {
         if let Some(kind) = self.kind {
             return Ok(kind);
         }
-        // As in Java, only these endings and only in small letters.
+        // As in Java, only these extensions and only in lower case.
         match self.path.extension().and_then(|ending| ending.to_str()) {
             Some("jks") => Ok(StoreKind::Jks),
             Some("pem") => Ok(StoreKind::Pem),
@@ -179,7 +179,7 @@ impl StoreFile {
     }
 }
 
-/// What is in the file, whatever it is called.
+/// The actual format of a file, regardless of its declared type.
 #[derive(Clone, Copy)]
 enum Content {
     Jks,

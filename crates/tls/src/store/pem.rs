@@ -41,7 +41,7 @@ pub fn trusted(bytes: &[u8]) -> Result<Trusted, Problem> {
             "TRUSTED CERTIFICATE" => {
                 let der = section.der()?;
                 let certificate =
-                    Value::parse(&der).ok_or_else(|| damaged("a certificate is cut off"))?;
+                    Value::parse(&der).ok_or_else(|| damaged("a certificate is truncated"))?;
                 trusted.certificates.push(certificate.encoded.to_vec().into());
             }
             "X509 CRL" => trusted.revocations.push(section.der()?.into()),
@@ -60,7 +60,7 @@ fn key(section: &Section<'_>, password: &str) -> Result<PrivateKeyDer<'static>, 
         "RSA PRIVATE KEY" => PrivatePkcs1KeyDer::from(der).into(),
         "EC PRIVATE KEY" => PrivateSec1KeyDer::from(der).into(),
         "ENCRYPTED PRIVATE KEY" => {
-            let info = Value::parse(&der).ok_or_else(|| damaged("the key is cut off"))?;
+            let info = Value::parse(&der).ok_or_else(|| damaged("the key is truncated"))?;
             pbe::decrypt_key(&info, password)?
         }
         _ => PrivatePkcs8KeyDer::from(der).into(),

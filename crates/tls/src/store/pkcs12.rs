@@ -16,7 +16,7 @@ use sha2::{Digest, Sha224, Sha256, Sha384, Sha512, Sha512_224, Sha512_256};
 use super::{Identity, Trusted, pbe};
 use crate::Problem;
 use crate::asn1::Value;
-use crate::direct::Certificate;
+use crate::pkix::Certificate;
 
 const DATA: &str = "1.2.840.113549.1.7.1";
 const ENCRYPTED_DATA: &str = "1.2.840.113549.1.7.6";
@@ -202,5 +202,5 @@ fn parse(bytes: &[u8]) -> Result<Value<'_>, Problem> {
 }
 
 fn malformed() -> Problem {
-    Problem::Damaged { kind: "PKCS12", detail: "it is cut off or malformed".to_owned() }
+    Problem::Damaged { kind: "PKCS12", detail: "it is truncated or malformed".to_owned() }
 }

@@ -24,12 +24,12 @@ fn of_several_keys_a_valid_one_that_fits_is_shown() {
     import(&keys, "all.p12", "all.jks", "JKS");
     for store in ["all.p12", "all.jks"] {
         let own = [("keyStore.location", store), ("keyStore.password", PASSWORD), SERVER[1]];
-        let shown = |more: &[(&str, &str)]| {
+        let summary = |more: &[(&str, &str)]| {
             let (client, _) = agree(&keys, "localhost", &[CLIENT, more].concat(), &own).unwrap();
             subject(&client.peer_certificates().unwrap()[0]).unwrap()
         };
-        assert!(["CN=c-server", "CN=d-rsa"].contains(&&*shown(&[])), "{store}");
-        let suite = |name| shown(&[("protocol", "TLSv1.2"), ("ciphersuites", name)]);
+        assert!(["CN=c-server", "CN=d-rsa"].contains(&&*summary(&[])), "{store}");
+        let suite = |name| summary(&[("protocol", "TLSv1.2"), ("ciphersuites", name)]);
         assert_eq!(suite("TLS_ECDHE_RSA_WITH_AES_128_GCM_SHA256"), "CN=d-rsa");
         assert_eq!(suite("TLS_ECDHE_ECDSA_WITH_AES_128_GCM_SHA256"), "CN=c-server");
         let client = meet(&keys, "localhost", &own, SERVER).unwrap();

@@ -1,4 +1,4 @@
-//! What somebody is called in ACLs who logged in with Kerberos.
+//! The mapping from Kerberos principals to ACL ids.
 
 use kerberos::Principal;
 use regex_lite::Regex;
@@ -6,10 +6,10 @@ use thiserror::Error;
 
 use crate::Error;
 
-/// Makes ids of principals: `zookeeper.security.auth_to_local` and what belongs to it.
+/// Maps principals to ids by `zookeeper.security.auth_to_local` and its related settings.
 #[derive(Debug, Clone)]
-pub struct Names {
-    /// The first rule that fits decides.
+pub struct AuthToLocal {
+    /// The first matching rule applies.
     rules: Vec<Rule>,
     default_realm: String,
     /// `zookeeper.kerberos.removeHostFromPrincipal`
@@ -18,10 +18,10 @@ pub struct Names {
     pub without_realm: bool,
 }
 
-/// Why a text has no rules.
+/// An invalid `auth_to_local` rule.
 #[derive(Debug, Clone, PartialEq, Eq, Error)]
 #[error(
-    "{rule:?} is no rule for the names of principals: {why}; expected DEFAULT or \
+    "{rule:?} is not a valid auth_to_local rule: {why}; expected DEFAULT or \
      RULE:[parts:format](pattern)s/pattern/text/g"
 )]
 pub struct RuleError {
@@ -31,7 +31,7 @@ pub struct RuleError {
 
 #[derive(Debug, Clone)]
 enum Rule {
-    /// Whoever is of this server's realm keeps the first part of the name.
+    /// Maps a principal of the default realm to its first component.
     Default,
     Rewrite(Rewrite),
 }
@@ -39,11 +39,11 @@ enum Rule {
 /// `RULE:[2:$1.$2@$0](pattern)s/from/to/g`
 #[derive(Debug, Clone)]
 struct Rewrite {
-    /// For names of so many parts, 1 or 2.
+    /// The number of components that the rule applies to, 1 or 2.
     parts: usize,
     /// A text in which `$0` stands for the realm, `$1` and `$2` for the parts.
     format: String,
-    /// Fits the whole text that comes of it.
+    /// Must match the whole formatted text.
     pattern: Option<Regex>,
     change: Option<Change>,
 }
@@ -62,8 +62,8 @@ struct Parts<'a> {
     realm: &'a str,
 }
 
-impl Names {
-    /// Reads rules, one behind the other with or without space between them.
+impl AuthToLocal {
+    /// Parses a sequence of rules, with or without whitespace between them.
     ///
     /// # Errors
     /// [`RuleError`]
@@ -77,10 +77,10 @@ impl Names {
             rest = behind.trim_start();
         }
         let default_realm = default_realm.to_owned();
-        Ok(Names { rules, default_realm, without_host: false, without_realm: false })
+        Ok(AuthToLocal { rules, default_realm, without_host: false, without_realm: false })
     }
 
-    /// The id of a principal; its whole name where no rule fits.
+    /// The id of a principal; its full name if no rule matches.
     ///
     /// # Errors
     /// [`Error::Name`]
@@ -106,9 +106,9 @@ impl Rule {
         if let Some(rest) = text.strip_prefix("DEFAULT") {
             return Ok((Rule::Default, rest));
         }
-        let rest = text.strip_prefix("RULE:[").ok_or("it begins with neither word")?;
+        let rest = text.strip_prefix("RULE:[").ok_or("it starts with neither DEFAULT nor RULE")?;
         let (parts, rest) = rest.split_once(':').ok_or("a colon is missing")?;
-        let parts = parts.parse().map_err(|_| "the number of parts is none")?;
+        let parts = parts.parse().map_err(|_| "the number of components is not a number")?;
         let (format, mut rest) = rest.split_once(']').ok_or("a ] is missing")?;
         let mut pattern = None;
         if let Some(behind) = rest.strip_prefix('(') {
@@ -131,10 +131,10 @@ impl Rule {
         Ok((Rule::Rewrite(rewrite), rest))
     }
 
-    fn apply(&self, who: &Parts<'_>, default_realm: &str) -> Option<String> {
+    fn apply(&self, parts: &Parts<'_>, default_realm: &str) -> Option<String> {
         match self {
-            Rule::Default => (who.realm == default_realm).then(|| who.name.to_owned()),
-            Rule::Rewrite(rewrite) => rewrite.apply(who),
+            Rule::Default => (parts.realm == default_realm).then(|| parts.name.to_owned()),
+            Rule::Rewrite(rewrite) => rewrite.apply(parts),
         }
     }
 }
@@ -148,22 +148,26 @@ impl Rewrite {
                 .is_some_and(|part| part as usize <= self.parts)
         };
         let mut after_dollars = self.format.split('$').skip(1);
-        if after_dollars.all(is_known) { Ok(()) } else { Err("a $ names no part") }
+        if after_dollars.all(is_known) {
+            Ok(())
+        } else {
+            Err("a $ refers to a component that does not exist")
+        }
     }
 
-    fn apply(&self, who: &Parts<'_>) -> Option<String> {
-        if self.parts != 1 + usize::from(who.host.is_some()) {
+    fn apply(&self, parts: &Parts<'_>) -> Option<String> {
+        if self.parts != 1 + usize::from(parts.host.is_some()) {
             return None;
         }
-        let host = who.host.unwrap_or_default();
+        let host = parts.host.unwrap_or_default();
         let mut text = String::new();
         let mut pieces = self.format.split('$');
         text.push_str(pieces.next().unwrap_or_default());
         for piece in pieces {
             let (part, rest) = piece.split_at(1);
             text.push_str(match part {
-                "0" => who.realm,
-                "1" => who.name,
+                "0" => parts.realm,
+                "1" => parts.name,
                 _ => host,
             });
             text.push_str(rest);
@@ -180,7 +184,7 @@ impl Rewrite {
 }
 
 impl<'a> Parts<'a> {
-    /// `None` for names that ZooKeeper could take for another one.
+    /// `None` for ambiguous names, which ZooKeeper could confuse with others.
     fn of(principal: &'a Principal) -> Option<Self> {
         let (name, host) = match principal.parts() {
             [name] => (name, None),
@@ -194,7 +198,7 @@ impl<'a> Parts<'a> {
 }
 
 fn regex(text: &str) -> Result<Regex, &'static str> {
-    Regex::new(text).map_err(|_| "a pattern is none, or uses what only Java has")
+    Regex::new(text).map_err(|_| "a pattern is invalid or uses Java-only syntax")
 }
 
 #[cfg(test)]
@@ -202,32 +206,32 @@ mod tests {
     use super::*;
 
     fn id(rules: &str, principal: &str) -> String {
-        Names::new(rules, "HERE").unwrap().id(&who(principal)).unwrap()
+        AuthToLocal::new(rules, "HERE").unwrap().id(&parse(principal)).unwrap()
     }
 
-    fn who(name: &str) -> Principal {
+    fn parse(name: &str) -> Principal {
         Principal::parse(name, "").unwrap()
     }
 
     #[test]
-    fn names_keep_host_and_realm_if_nothing_else_is_said() {
+    fn ids_keep_host_and_realm_by_default() {
         assert_eq!(id("DEFAULT", "bob@HERE"), "bob@HERE");
         assert_eq!(id("DEFAULT", "zk/a.org@HERE"), "zk/a.org@HERE");
-        let mut names = Names::new("DEFAULT", "HERE").unwrap();
+        let mut names = AuthToLocal::new("DEFAULT", "HERE").unwrap();
         names.without_realm = true;
-        assert_eq!(names.id(&who("zk/a.org@HERE")).unwrap(), "zk/a.org");
+        assert_eq!(names.id(&parse("zk/a.org@HERE")).unwrap(), "zk/a.org");
         names.without_host = true;
-        assert_eq!(names.id(&who("zk/a.org@HERE")).unwrap(), "zk");
-        // No rule fits a foreign realm: it must not become somebody of this one.
-        assert_eq!(names.id(&who("bob@THERE")).unwrap(), "bob@THERE");
-        assert!(names.id(&who("a/b/c@HERE")).is_err());
+        assert_eq!(names.id(&parse("zk/a.org@HERE")).unwrap(), "zk");
+        // No rule matches a foreign realm, so its users cannot pass for local ones.
+        assert_eq!(names.id(&parse("bob@THERE")).unwrap(), "bob@THERE");
+        assert!(names.id(&parse("a/b/c@HERE")).is_err());
     }
 
     #[test]
-    fn the_first_rule_that_fits_decides() {
+    fn the_first_matching_rule_applies() {
         let rules = "RULE:[2:$1@$0](dn@HERE)s/.*/hdfs/ RULE:[1:$1@$0](.*@THERE)s/@.*//\n\
                      RULE:[2:$1.$2]s/[.]/_/g DEFAULT";
-        let mut names = Names::new(rules, "HERE").unwrap();
+        let mut names = AuthToLocal::new(rules, "HERE").unwrap();
         (names.without_host, names.without_realm) = (true, true);
         let expected = [
             ("dn/a.org@HERE", "hdfs"),
@@ -237,17 +241,17 @@ mod tests {
             ("eve@ELSEWHERE", "eve@ELSEWHERE"),
         ];
         for (principal, id) in expected {
-            assert_eq!(names.id(&who(principal)).unwrap(), id, "{principal}");
+            assert_eq!(names.id(&parse(principal)).unwrap(), id, "{principal}");
         }
         assert_eq!(id("RULE:[1:$1]s/(b)o/$1x/", "bob@HERE"), "bxb@HERE");
     }
 
     #[test]
-    fn what_is_no_rule_is_named() {
+    fn invalid_rules_are_reported() {
         for rules in
             ["default", "RULE:[1]", "RULE:[1:$2]", "RULE:[1:$]", "RULE:[1:$1](", "RULE:[1:$1](*)"]
         {
-            let error = Names::new(rules, "HERE").unwrap_err().to_string();
+            let error = AuthToLocal::new(rules, "HERE").unwrap_err().to_string();
             assert!(error.contains(&format!("{rules:?}")), "{error}");
         }
     }

@@ -7,37 +7,36 @@ use std::time::Duration;
 use rustls::pki_types::ServerName;
 use rustls::{ClientConfig, ClientConnection, StreamOwned};
 
-use crate::word_client::{WordError, connect, no_answer};
+use crate::four_letter::{WordError, connect, no_answer};
 
-/// The same at a port that speaks TLS.
+/// Sends a four-letter word over TLS and returns the whole response.
 ///
 /// # Errors
-/// As [`ask_word`](crate::ask_word), and when the two do not trust each other.
+/// As [`ask_word`](crate::ask_word), and when the TLS handshake fails.
 pub fn ask_word_tls(
     host: &str,
     port: u16,
     word: &str,
-    patience: Duration,
+    timeout: Duration,
     tls: Arc<ClientConfig>,
 ) -> Result<String, WordError> {
-    ask_sealed(host, port, word, patience, tls)
-        .map_err(|source| no_answer(host, port, word, source))
+    ask_tls(host, port, word, timeout, tls).map_err(|source| no_answer(host, port, word, source))
 }
 
-fn ask_sealed(
+fn ask_tls(
     host: &str,
     port: u16,
     word: &str,
-    patience: Duration,
+    timeout: Duration,
     tls: Arc<ClientConfig>,
 ) -> io::Result<String> {
     let name = ServerName::try_from(host.to_owned()).map_err(io::Error::other)?;
     let session = ClientConnection::new(tls, name).map_err(io::Error::other)?;
-    let mut stream = StreamOwned::new(session, connect(host, port, patience)?);
+    let mut stream = StreamOwned::new(session, connect(host, port, timeout)?);
     stream.write_all(word.as_bytes())?;
     let mut answer = Vec::new();
     match stream.read_to_end(&mut answer) {
-        // Some servers hang up without a word of TLS.
+        // Some servers close the connection without `close_notify`.
         Err(error) if error.kind() == ErrorKind::UnexpectedEof && !answer.is_empty() => {}
         read => drop(read?),
     }

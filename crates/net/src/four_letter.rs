@@ -1,10 +1,12 @@
+//! A blocking client for four-letter words.
+
 use std::io::{self, ErrorKind, Read, Write};
 use std::net::{Shutdown, TcpStream, ToSocketAddrs};
 use std::time::Duration;
 
 use thiserror::Error;
 
-/// Why a four-letter word got no answer.
+/// Why a four-letter word got no response.
 #[derive(Debug, Error)]
 #[error("no answer to {word} from {host}:{port} ({source})")]
 pub struct WordError {
@@ -14,27 +16,22 @@ pub struct WordError {
     source: io::Error,
 }
 
-/// Sends a four-letter word and gives the whole answer (`FourLetterWordMain`).
+/// Sends a four-letter word and returns the whole response (`FourLetterWordMain`).
 ///
 /// # Errors
-/// When the server cannot be reached or falls silent for longer than `patience`.
-pub fn ask_word(
-    host: &str,
-    port: u16,
-    word: &str,
-    patience: Duration,
-) -> Result<String, WordError> {
-    ask(host, port, word, patience).map_err(|source| no_answer(host, port, word, source))
+/// When the server is unreachable or does not respond within `timeout`.
+pub fn ask_word(host: &str, port: u16, word: &str, timeout: Duration) -> Result<String, WordError> {
+    ask(host, port, word, timeout).map_err(|source| no_answer(host, port, word, source))
 }
 
 pub(crate) fn no_answer(host: &str, port: u16, word: &str, source: io::Error) -> WordError {
     WordError { word: word.to_owned(), host: host.to_owned(), port, source }
 }
 
-fn ask(host: &str, port: u16, word: &str, patience: Duration) -> io::Result<String> {
-    let mut socket = connect(host, port, patience)?;
+fn ask(host: &str, port: u16, word: &str, timeout: Duration) -> io::Result<String> {
+    let mut socket = connect(host, port, timeout)?;
     socket.write_all(word.as_bytes())?;
-    // As nc does; a server that has closed already has answered already.
+    // Half-closes as nc does. A server that has already closed has already responded.
     if let Err(error) = socket.shutdown(Shutdown::Write)
         && error.kind() != ErrorKind::NotConnected
     {
@@ -45,13 +42,13 @@ fn ask(host: &str, port: u16, word: &str, patience: Duration) -> io::Result<Stri
     Ok(String::from_utf8_lossy(&answer).into_owned())
 }
 
-pub(crate) fn connect(host: &str, port: u16, patience: Duration) -> io::Result<TcpStream> {
+pub(crate) fn connect(host: &str, port: u16, timeout: Duration) -> io::Result<TcpStream> {
     let mut last = io::Error::from(ErrorKind::NotFound);
     for address in (host, port).to_socket_addrs()? {
-        match TcpStream::connect_timeout(&address, patience) {
+        match TcpStream::connect_timeout(&address, timeout) {
             Ok(socket) => {
-                socket.set_read_timeout(Some(patience))?;
-                socket.set_write_timeout(Some(patience))?;
+                socket.set_read_timeout(Some(timeout))?;
+                socket.set_write_timeout(Some(timeout))?;
                 return Ok(socket);
             }
             Err(error) => last = error,

@@ -1,27 +1,27 @@
-//! Whom a certificate is for.
+//! Hostname verification.
 
 use std::net::IpAddr;
 
 use rustls::pki_types::{CertificateDer, ServerName};
 use x509_parser::prelude::{FromDer, GeneralName, X509Certificate};
 
-/// Whose certificates callers may show (`clientHostnameVerification`).
+/// How a client's certificate is matched against its address (`clientHostnameVerification`).
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
-pub enum CallerNames {
-    /// Those of anybody who is trusted.
+pub enum ClientHostnameCheck {
+    /// No verification: any trusted certificate is accepted.
     Any,
-    /// Those for the address that the caller has.
+    /// The certificate must name the client's IP address.
     Address,
-    /// Also those for a host that has this address (`allowReverseDnsLookup`).
+    /// It may also name a host that resolves to that address (`allowReverseDnsLookup`).
     Host,
 }
 
-impl CallerNames {
-    /// Whether a caller at `address` may show the certificate `own`. `look_up` finds the addresses
-    /// of a host: the hosts that the certificate names are looked up, not the address, because what
-    /// an address is called is decided by whoever owns it.
+impl ClientHostnameCheck {
+    /// Whether a client at `address` may present the certificate `own`. `look_up` resolves a host
+    /// name. The certificate's names are resolved forwards, because whoever owns an address
+    /// controls its reverse DNS.
     ///
-    /// Source: `ZKTrustManager.checkClientTrusted`, which asks for the name of the address.
+    /// Source: `ZKTrustManager.checkClientTrusted`, which uses reverse DNS.
     pub fn allow(
         self,
         own: &CertificateDer<'_>,
@@ -31,9 +31,9 @@ impl CallerNames {
         let address = address.to_canonical();
         let has_address =
             |host: &String| look_up(host).into_iter().any(|found| found.to_canonical() == address);
-        self == CallerNames::Any
+        self == ClientHostnameCheck::Any
             || has_name(own, &ServerName::from(address))
-            || self == CallerNames::Host && hosts(own).iter().any(has_address)
+            || self == ClientHostnameCheck::Host && hosts(own).iter().any(has_address)
     }
 }
 
@@ -78,7 +78,8 @@ fn named_hosts(own: &CertificateDer<'_>) -> (Vec<String>, Option<String>) {
     (listed.collect(), common.map(str::to_owned))
 }
 
-/// `*` in the first label fits any part of that label, as in `*.example.com` and `zk*.example.com`.
+/// `*` in the first label matches any part of that label, as in `*.example.com` and
+/// `zk*.example.com`.
 pub(crate) fn is_host(pattern: &str, host: &str) -> bool {
     let pattern = pattern.to_ascii_lowercase();
     let host = host.strip_suffix('.').unwrap_or(host).to_ascii_lowercase();

@@ -24,7 +24,7 @@ pub enum Reason {
          to the peer's key store"
     )]
     UnknownIssuer(String),
-    #[error("has a bad signature; the CA of that name has another key")]
+    #[error("has a bad signature; the trusted CA of that name has a different key")]
     BadSignature,
     #[error("is signed with the unsupported algorithm {0}; reissue it with SHA-256")]
     Algorithm(String),

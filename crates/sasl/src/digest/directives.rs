@@ -2,7 +2,7 @@
 
 use crate::Error;
 
-/// What a message says, in its order.
+/// The directives of a message, in order.
 #[derive(Debug, PartialEq, Eq)]
 pub(crate) struct Directives(Vec<(String, Vec<u8>)>);
 
@@ -30,7 +30,7 @@ impl Directives {
         }
     }
 
-    /// The value of a name that may be there once.
+    /// The value of an optional directive, which must not be repeated.
     pub(crate) fn get(&self, name: &'static str) -> Result<Option<&[u8]>, Error> {
         let mut values = self.all(name);
         match (values.next(), values.next()) {
@@ -39,18 +39,18 @@ impl Directives {
         }
     }
 
-    /// The value of a name that has to be there.
-    pub(crate) fn need(&self, name: &'static str) -> Result<&[u8], Error> {
+    /// The value of a required directive.
+    pub(crate) fn require(&self, name: &'static str) -> Result<&[u8], Error> {
         self.get(name)?.ok_or(Error::Missing(name))
     }
 
-    /// Every value of a name.
+    /// All values of a directive.
     pub(crate) fn all(&self, name: &'static str) -> impl Iterator<Item = &[u8]> {
         self.0.iter().filter(move |(known, _)| known == name).map(|(_, value)| value.as_slice())
     }
 }
 
-/// The value as it stands between quotes.
+/// Escapes a value for use between quotes.
 pub(crate) fn quoted(value: &str) -> String {
     let is_special = |c: char| matches!(c, '"' | '\\') || (c.is_ascii_control() && !is_text(c));
     let mut text = String::with_capacity(value.len());
@@ -85,13 +85,13 @@ fn take_value(rest: &mut &[u8]) -> Result<Vec<u8>, Error> {
     *rest = bytes.as_slice();
     match rest.first() {
         Some(byte) if !is_blank(*byte) && *byte != b',' => {
-            Err(Error::Unreadable("something follows a quoted value"))
+            Err(Error::Unreadable("text follows a quoted value"))
         }
         _ => Ok(value),
     }
 }
 
-const OPEN: &str = "a quoted value does not end";
+const OPEN: &str = "unterminated quoted value";
 
 fn take<'a>(rest: &mut &'a [u8], is_wanted: impl Fn(u8) -> bool) -> &'a [u8] {
     let end = rest.iter().position(|byte| !is_wanted(*byte)).unwrap_or(rest.len());
@@ -119,14 +119,14 @@ mod tests {
         let message = br#"realm="a,b" , NONCE = "x\"y",algorithm=md5-sess qop=auth,,"#;
         let directives = Directives::parse(message).unwrap();
         assert_eq!(directives.get("realm"), Ok(Some(&b"a,b"[..])));
-        assert_eq!(directives.need("nonce"), Ok(&b"x\"y"[..]));
-        assert_eq!(directives.need("algorithm"), Ok(&b"md5-sess"[..]));
-        assert_eq!(directives.need("qop"), Ok(&b"auth"[..]));
-        assert_eq!(directives.need("maxbuf"), Err(Error::Missing("maxbuf")));
+        assert_eq!(directives.require("nonce"), Ok(&b"x\"y"[..]));
+        assert_eq!(directives.require("algorithm"), Ok(&b"md5-sess"[..]));
+        assert_eq!(directives.require("qop"), Ok(&b"auth"[..]));
+        assert_eq!(directives.require("maxbuf"), Err(Error::Missing("maxbuf")));
     }
 
     #[test]
-    fn what_is_no_list_is_refused() {
+    fn malformed_directives_are_rejected() {
         for bad in ["realm", "realm=", "=x", "realm=\"x", "realm=\"x\"y", "realm=\"x\\", "a b=c"] {
             let result = Directives::parse(bad.as_bytes());
             assert!(matches!(result, Err(Error::Unreadable(_))), "{bad}: {result:?}");
@@ -145,7 +145,7 @@ mod tests {
         fn what_is_quoted_is_read_back(value: String) {
             let message = format!("a=\"{}\",b=1", quoted(&value));
             let directives = Directives::parse(message.as_bytes()).unwrap();
-            prop_assert_eq!(directives.need("a").unwrap(), value.as_bytes());
+            prop_assert_eq!(directives.require("a").unwrap(), value.as_bytes());
         }
     }
 }

@@ -9,43 +9,43 @@ use x509_parser::prelude::{FromDer, X509Certificate};
 use crate::protocol::Suites;
 use crate::subject;
 
-/// What a server says of itself before anybody has to trust it.
+/// What a server's certificate claims, unverified.
 #[derive(Debug, Clone, PartialEq, Eq)]
-pub struct Shown {
-    /// The owner, as ACLs name it.
-    pub owner: String,
-    /// The last second of its validity, since 1970.
+pub struct CertSummary {
+    /// The subject, as in ACLs.
+    pub subject: String,
+    /// The expiry, in seconds since 1970.
     pub valid_until_s: i64,
 }
 
-/// Looks at a server's certificate and ends the handshake there. Nothing is ever sent to a server
-/// that was reached in this way.
+/// Records a server's certificate and aborts the handshake, so no data is ever sent to the
+/// unverified server.
 #[derive(Debug)]
-pub struct Witness {
-    shown: Mutex<Option<Shown>>,
+pub struct CertProbe {
+    summary: Mutex<Option<CertSummary>>,
     algorithms: WebPkiSupportedAlgorithms,
 }
 
-impl Witness {
-    /// A witness, and the configuration that lets it see one handshake.
+impl CertProbe {
+    /// Creates a probe and the client configuration for one handshake.
     ///
     /// # Errors
-    /// When no version of TLS is there.
+    /// When no TLS version is available.
     pub fn new() -> Result<(Arc<Self>, Arc<ClientConfig>), rustls::Error> {
         let provider = Suites::default().provider();
         let algorithms = provider.signature_verification_algorithms;
-        let witness = Arc::new(Witness { shown: Mutex::new(None), algorithms });
+        let probe = Arc::new(CertProbe { summary: Mutex::new(None), algorithms });
         let config = ClientConfig::builder_with_provider(provider)
             .with_safe_default_protocol_versions()?
             .dangerous()
-            .with_custom_certificate_verifier(witness.clone())
+            .with_custom_certificate_verifier(probe.clone())
             .with_no_client_auth();
-        Ok((witness, Arc::new(config)))
+        Ok((probe, Arc::new(config)))
     }
 
-    /// What was seen, if the handshake came so far.
-    pub fn shown(&self) -> Option<Shown> {
-        self.shown.lock().unwrap_or_else(PoisonError::into_inner).clone()
+    /// The certificate, if the handshake got that far.
+    pub fn summary(&self) -> Option<CertSummary> {
+        self.summary.lock().unwrap_or_else(PoisonError::into_inner).clone()
     }
 }
 
@@ -53,7 +53,7 @@ fn refuse<T>() -> Result<T, rustls::Error> {
     Err(CertificateError::ApplicationVerificationFailure.into())
 }
 
-impl ServerCertVerifier for Witness {
+impl ServerCertVerifier for CertProbe {
     fn verify_server_cert(
         &self,
         own: &CertificateDer<'_>,
@@ -62,11 +62,12 @@ impl ServerCertVerifier for Witness {
         _: &[u8],
         _: UnixTime,
     ) -> Result<ServerCertVerified, rustls::Error> {
-        if let (Some(owner), Ok((_, certificate))) = (subject(own), X509Certificate::from_der(own))
+        if let (Some(subject), Ok((_, certificate))) =
+            (subject(own), X509Certificate::from_der(own))
         {
             let valid_until_s = certificate.validity().not_after.timestamp();
-            *self.shown.lock().unwrap_or_else(PoisonError::into_inner) =
-                Some(Shown { owner, valid_until_s });
+            *self.summary.lock().unwrap_or_else(PoisonError::into_inner) =
+                Some(CertSummary { subject, valid_until_s });
         }
         refuse()
     }

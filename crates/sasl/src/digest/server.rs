@@ -1,17 +1,17 @@
-use crate::directives::Directives;
-use crate::proof::{Proof, is_equal, nonce};
+use super::directives::Directives;
+use super::hash::{DigestInput, constant_time_eq, nonce};
 use crate::{Error, RANDOM_BYTES, Service, Users};
 
-/// Java takes no longer message from a client.
+/// Java's limit for a response.
 const RESPONSE_MAX_BYTES: usize = 4096;
 
-/// The side that lets somebody in.
+/// The server side of DIGEST-MD5.
 ///
 /// ```text
 ///  Asked ──any message──► Challenged ──proof──► Over
 /// ```
 ///
-/// It is made for one exchange, and remembers nobody: a login that failed leaves nothing behind.
+/// An instance serves one exchange, so a failed attempt leaves no state behind.
 #[derive(Debug)]
 pub struct DigestServer {
     service: Service,
@@ -21,50 +21,50 @@ pub struct DigestServer {
 
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 enum Step {
-    Asked,
+    Initial,
     Challenged,
-    Over,
+    Finished,
 }
 
-/// What a server answers.
+/// The outcome of one step on the server.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub enum Answer {
-    /// The client has to say more.
+    /// The exchange continues with this challenge.
     Challenge(Vec<u8>),
-    /// The client is who it says.
+    /// The client is authenticated.
     Accepted {
-        /// Whose password it knows.
+        /// The authenticated user.
         user: String,
-        /// As whom it wants to act; the user itself if it does not say.
+        /// The authorization id; by default the user.
         acting_as: String,
-        /// The server's own proof.
+        /// The server's `rspauth`.
         token: Vec<u8>,
     },
 }
 
 impl DigestServer {
-    /// Begins an exchange. The random bytes must never have been used before.
+    /// Starts an exchange. The random bytes must not be reused.
     pub fn new(service: Service, random: [u8; RANDOM_BYTES]) -> Self {
-        DigestServer { service, nonce: nonce(random), step: Step::Asked }
+        DigestServer { service, nonce: nonce(random), step: Step::Initial }
     }
 
-    /// Answers a client's message.
+    /// Processes a token from the client.
     ///
     /// # Errors
-    /// When the client is not let in. Every later message fails, too.
+    /// When authentication fails. Every later token fails too.
     pub fn answer(&mut self, message: &[u8], users: &Users) -> Result<Answer, Error> {
-        let step = std::mem::replace(&mut self.step, Step::Over);
+        let step = std::mem::replace(&mut self.step, Step::Finished);
         if message.len() > RESPONSE_MAX_BYTES {
             return Err(Error::TooLong(message.len()));
         }
         match step {
-            // What the first message says does not matter: the server speaks first.
-            Step::Asked => {
+            // The content of the initial token is ignored.
+            Step::Initial => {
                 self.step = Step::Challenged;
                 Ok(Answer::Challenge(self.challenge().into_bytes()))
             }
             Step::Challenged => self.check(&Directives::parse(message)?, users),
-            Step::Over => Err(Error::Over),
+            Step::Finished => Err(Error::Finished),
         }
     }
 
@@ -73,46 +73,46 @@ impl DigestServer {
         format!("realm=\"{realm}\",nonce=\"{nonce}\",charset=utf-8,algorithm=md5-sess")
     }
 
-    fn check(&self, said: &Directives, users: &Users) -> Result<Answer, Error> {
-        expect(said, "charset", "utf-8", Some("utf-8"))?;
-        expect(said, "realm", self.service.realm(), Some(""))?;
-        expect(said, "nonce", &self.nonce, None)?;
-        expect(said, "qop", "auth", Some("auth"))?;
-        let uri = text(said.need("digest-uri")?);
+    fn check(&self, directives: &Directives, users: &Users) -> Result<Answer, Error> {
+        expect(directives, "charset", "utf-8", Some("utf-8"))?;
+        expect(directives, "realm", self.service.realm(), Some(""))?;
+        expect(directives, "nonce", &self.nonce, None)?;
+        expect(directives, "qop", "auth", Some("auth"))?;
+        let uri = text(directives.require("digest-uri")?);
         if !uri.eq_ignore_ascii_case(&self.service.uri()) {
             return Err(unexpected("digest-uri", uri, &self.service.uri()));
         }
-        let user = text(said.need("username")?);
-        let response = said.need("response")?;
-        let acting_as = said.get("authzid")?;
+        let user = text(directives.require("username")?);
+        let response = directives.require("response")?;
+        let acting_as = directives.get("authzid")?;
         let password = users.password(&user).ok_or_else(|| Error::UnknownUser(user.clone()))?;
-        let proof = Proof {
+        let input = DigestInput {
             user: &user,
             realm: self.service.realm(),
             password,
             nonce: self.nonce.as_bytes(),
-            cnonce: said.need("cnonce")?,
+            cnonce: directives.require("cnonce")?,
             acting_as,
             uri: &uri,
             is_utf8: true,
         };
-        if !is_equal(response, proof.of_client().as_bytes()) {
+        if !constant_time_eq(response, input.client_response().as_bytes()) {
             return Err(Error::WrongPassword(user));
         }
-        let token = format!("rspauth={}", proof.of_server()).into_bytes();
+        let token = format!("rspauth={}", input.rspauth()).into_bytes();
         let acting_as = acting_as.map_or_else(|| user.clone(), text);
         Ok(Answer::Accepted { user, acting_as, token })
     }
 }
 
-/// Checks what may have one value only. `default` is what silence means.
+/// Checks that a directive has the wanted value; `default` applies if it is absent.
 fn expect(
-    said: &Directives,
+    directives: &Directives,
     name: &'static str,
     wanted: &str,
     default: Option<&str>,
 ) -> Result<(), Error> {
-    let got = match (said.get(name)?, default) {
+    let got = match (directives.get(name)?, default) {
         (Some(value), _) => text(value),
         (None, Some(default)) => default.to_owned(),
         (None, None) => return Err(Error::Missing(name)),

@@ -1,4 +1,4 @@
-//! The keys of a key store, and which of them a peer is shown.
+//! The keys of a key store, and the choice of which to present to a peer.
 
 use std::sync::Arc;
 
@@ -9,19 +9,19 @@ use rustls::sign::CertifiedKey;
 use rustls::{SignatureScheme, SupportedCipherSuite};
 use tracing::warn;
 
-use crate::direct::{Certificate, Reason, Use};
-use crate::short_key::ShortRsaKey;
+use crate::pkix::{Certificate, Reason, Use};
+use crate::short_rsa_key::ShortRsaKey;
 use crate::{Error, Identity, Problem, Settings, StoreFile};
 
 /// At least one key. The choice is made for each handshake, as by Java's PKIX key manager: a key
 /// of a type that the peer can use, preferably one that it has no reason to refuse.
 #[derive(Debug)]
-pub struct OwnKeys {
+pub struct KeyManager {
     keys: Vec<Arc<CertifiedKey>>,
     suites: Vec<SupportedCipherSuite>,
 }
 
-impl OwnKeys {
+impl KeyManager {
     /// Keys that cannot be used are left out, unless there is no other.
     pub fn load(store: &StoreFile, settings: &Settings) -> Result<Self, Error> {
         let loaded = store.identities()?.into_iter().map(|one| load_key(one, store, settings));
@@ -33,12 +33,12 @@ impl OwnKeys {
             warn!("Ignoring one of several keys: {error}");
         }
         let suites = settings.suites.provider().cipher_suites.clone();
-        let own = OwnKeys { keys: keys.into_iter().flatten().collect(), suites };
+        let own = KeyManager { keys: keys.into_iter().flatten().collect(), suites };
         own.warn_if_expired(store);
         Ok(own)
     }
 
-    /// No reason not to start: who has this very certificate in a trust store does not look at dates.
+    /// Only a warning: a peer that trusts this very certificate ignores its dates.
     fn warn_if_expired(&self, store: &StoreFile) {
         let ends = self.keys.iter().map(|key| match leaf(key)?.check_dates(now()) {
             Err(Reason::Expired(end)) => Some(end),
@@ -46,9 +46,7 @@ impl OwnKeys {
         });
         if let Some(end) = ends.collect::<Option<Vec<_>>>().and_then(|mut ends| ends.pop()) {
             let path = store.path.display();
-            warn!(
-                "{path}: the certificate was valid until {end}, and others refuse it now: renew it"
-            );
+            warn!("{path}: the certificate expired on {end}, and peers will reject it; renew it");
         }
     }
 
@@ -74,7 +72,7 @@ impl OwnKeys {
     }
 }
 
-impl ResolvesServerCert for OwnKeys {
+impl ResolvesServerCert for KeyManager {
     fn resolve(&self, hello: ClientHello<'_>) -> Option<Arc<CertifiedKey>> {
         let common =
             || self.suites.iter().filter(|one| hello.cipher_suites().contains(&one.suite()));
@@ -84,7 +82,7 @@ impl ResolvesServerCert for OwnKeys {
     }
 }
 
-impl ResolvesClientCert for OwnKeys {
+impl ResolvesClientCert for KeyManager {
     fn resolve(&self, issuers: &[&[u8]], schemes: &[SignatureScheme]) -> Option<Arc<CertifiedKey>> {
         self.choose(Use::Client, schemes, |key| {
             let mut chain = key.cert.iter().filter_map(|der| Certificate::parse(der).ok());
@@ -97,7 +95,7 @@ impl ResolvesClientCert for OwnKeys {
     }
 }
 
-/// The library would also look at the form of the certificate, which is a matter for the peer.
+/// Avoids rustls's check of the certificate's form, which is for the peer to judge.
 fn load_key(
     Identity { chain, key }: Identity,
     store: &StoreFile,
@@ -115,7 +113,7 @@ fn load_key(
     let certified = CertifiedKey::new(chain, key);
     let own = leaf(&certified).ok_or_else(|| store.error(Problem::NoCertificate))?;
     if certified.key.public_key().is_some_and(|key| *key != *own.key()) {
-        return Err(store.error(Problem::OtherKey));
+        return Err(store.error(Problem::KeyMismatch));
     }
     Ok(Arc::new(certified))
 }

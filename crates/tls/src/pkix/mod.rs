@@ -32,7 +32,7 @@ const CHAIN_MAX: usize = 10;
 /// Bounds the search through certificates that share their names.
 const SIGNATURES_MAX: usize = 50;
 
-/// Decides whether a trust store vouches for a certificate.
+/// Validates certificate chains against a trust store.
 #[derive(Debug)]
 pub struct Validator {
     anchors: Vec<Anchor>,
@@ -135,7 +135,7 @@ impl Validator {
             if self.is_signed(&last, &anchor, search) {
                 match self.check_path(path, &anchor, search.now) {
                     Ok(()) => return true,
-                    // Says more than a signature that did not fit another candidate.
+                    // This is more specific than a bad signature of another candidate.
                     Err(refusal) => search.refusal = Some(refusal),
                 }
             }

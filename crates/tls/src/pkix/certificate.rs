@@ -118,7 +118,7 @@ impl<'a> Certificate<'a> {
                 matches!(extension.oid.as_bytes(), [0x55, 0x1d, last] if ENFORCED.contains(last));
             let is_refused = match extension.parsed_extension() {
                 ParsedExtension::ParseError { .. } => is_enforced || extension.critical,
-                // A qualifier is a text that somebody would have to read.
+                // A critical qualifier would have to be shown to a person.
                 ParsedExtension::CertificatePolicies(policies) => {
                     extension.critical && policies.iter().any(|one| one.policy_qualifiers.is_some())
                 }
@@ -145,8 +145,9 @@ impl<'a> Certificate<'a> {
         }
     }
 
-    /// As in Java, a trusted certificate of an ordinary server or client vouches for nobody else:
-    /// whoever has its key could be anybody. Certificates before version 3 do not say what they are.
+    /// As in Java, a trusted end-entity certificate is no trust anchor: its key holder could
+    /// impersonate anyone. Certificates before version 3 have no basic constraints and are
+    /// accepted.
     pub(super) fn may_be_anchor(&self) -> bool {
         self.parsed.version() != X509Version::V3 || self.check_authority(0).is_ok()
     }

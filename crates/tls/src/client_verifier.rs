@@ -1,27 +1,27 @@
-//! Which clients are accepted.
+//! Verification of client certificates.
 
 use rustls::client::danger::HandshakeSignatureValid;
 use rustls::pki_types::{CertificateDer, UnixTime};
 use rustls::server::danger::{ClientCertVerified, ClientCertVerifier};
 use rustls::{DigitallySignedStruct, DistinguishedName, SignatureScheme};
 
-use crate::direct::{Use, Validator};
+use crate::pkix::{Use, Validator};
 
-/// Accepts clients that the trust store vouches for.
+/// Verifies client certificates against a trust store.
 #[derive(Debug)]
-pub struct Callers {
+pub struct ClientVerifier {
     validator: Validator,
     subjects: Vec<DistinguishedName>,
     is_optional: bool,
 }
 
-impl Callers {
+impl ClientVerifier {
     pub fn new(validator: Validator, is_optional: bool) -> Self {
-        Callers { subjects: validator.subjects(), validator, is_optional }
+        ClientVerifier { subjects: validator.subjects(), validator, is_optional }
     }
 }
 
-impl ClientCertVerifier for Callers {
+impl ClientCertVerifier for ClientVerifier {
     fn client_auth_mandatory(&self) -> bool {
         !self.is_optional
     }

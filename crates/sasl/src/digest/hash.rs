@@ -1,16 +1,16 @@
-//! How a side proves that it knows the password without saying it (RFC 2831, section 2.1.2.1).
+//! The digest computation of DIGEST-MD5 (RFC 2831, section 2.1.2.1).
 
 use base64::Engine;
 use base64::engine::general_purpose::STANDARD;
 use md5::{Digest, Md5};
 
-/// Random bytes that a side needs for one exchange.
+/// The number of random bytes that each side needs for one exchange.
 pub const RANDOM_BYTES: usize = 30;
 
-/// How often the server's random text was used: an exchange is done once.
-pub(crate) const COUNT: &[u8] = b"00000001";
+/// The nonce count, which is always 1 because nonces are not reused.
+pub(crate) const NONCE_COUNT: &[u8] = b"00000001";
 
-/// Who speaks with whom: the names by which both sides know that they mean the same service.
+/// The SASL protocol and server names, which both sides must agree on.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub struct Service {
     protocol: &'static str,
@@ -18,9 +18,9 @@ pub struct Service {
 }
 
 impl Service {
-    /// Clients with a server.
+    /// Between a client and a server.
     pub const CLIENTS: Service = Service { protocol: "zookeeper", server: "zk-sasl-md5" };
-    /// Servers of an ensemble with each other.
+    /// Between the servers of an ensemble.
     pub const ENSEMBLE: Service =
         Service { protocol: "zookeeper-quorum", server: "zk-quorum-sasl-md5" };
 
@@ -34,41 +34,42 @@ impl Service {
     }
 }
 
-/// What both sides know in the end.
-pub(crate) struct Proof<'a> {
+/// The inputs of the digest.
+pub(crate) struct DigestInput<'a> {
     pub(crate) user: &'a str,
     pub(crate) realm: &'a str,
     pub(crate) password: &'a str,
-    /// The server's random text.
+    /// The server's nonce.
     pub(crate) nonce: &'a [u8],
-    /// The client's.
+    /// The client's nonce.
     pub(crate) cnonce: &'a [u8],
-    /// As whom the client wants to act, if it says so.
+    /// The authorization id, if the client sent one.
     pub(crate) acting_as: Option<&'a [u8]>,
     pub(crate) uri: &'a str,
     /// Whether names and passwords may have letters beyond Latin-1.
     pub(crate) is_utf8: bool,
 }
 
-impl Proof<'_> {
-    /// What only a client with the password can say.
-    pub(crate) fn of_client(&self) -> String {
+impl DigestInput<'_> {
+    /// The client's `response` value.
+    pub(crate) fn client_response(&self) -> String {
         self.response("AUTHENTICATE")
     }
 
-    /// What only a server with the password can say.
-    pub(crate) fn of_server(&self) -> String {
+    /// The server's `rspauth` value.
+    pub(crate) fn rspauth(&self) -> String {
         self.response("")
     }
 
     fn response(&self, method: &str) -> String {
         let secret = self.secret();
         let target = hex_digest(&[method.as_bytes(), self.uri.as_bytes()]);
-        let parts = [secret.as_bytes(), self.nonce, COUNT, self.cnonce, b"auth", target.as_bytes()];
+        let parts =
+            [secret.as_bytes(), self.nonce, NONCE_COUNT, self.cnonce, b"auth", target.as_bytes()];
         hex_digest(&parts)
     }
 
-    /// What the password has become in this exchange.
+    /// `H(A1)` in hex.
     fn secret(&self) -> String {
         let [user, realm, password] =
             [self.user, self.realm, self.password].map(|text| encode(text, self.is_utf8));
@@ -87,13 +88,13 @@ fn encode(text: &str, is_utf8: bool) -> Vec<u8> {
     text.chars().map(|c| u8::try_from(c).unwrap_or(b'?')).collect()
 }
 
-/// A random text without anything that needs quotes.
+/// A nonce that needs no escaping.
 pub(crate) fn nonce(random: [u8; RANDOM_BYTES]) -> String {
     STANDARD.encode(random)
 }
 
-/// Whether two texts are equal, in a time that does not tell where they differ.
-pub(crate) fn is_equal(a: &[u8], b: &[u8]) -> bool {
+/// Compares in constant time.
+pub(crate) fn constant_time_eq(a: &[u8], b: &[u8]) -> bool {
     a.len() == b.len() && a.iter().zip(b).fold(0, |sum, (a, b)| sum | (a ^ b)) == 0
 }
 

@@ -64,7 +64,7 @@ fn is_host_name(name: &str) -> bool {
 fn covers_excluded(name: &GeneralName<'_>, excluded: Option<&[GeneralSubtree<'_>]>) -> bool {
     let GeneralName::DNSName(pattern) = name else { return false };
     excluded.unwrap_or_default().iter().any(|subtree| {
-        matches!(subtree.base, GeneralName::DNSName(host) if crate::names::is_host(pattern, host))
+        matches!(subtree.base, GeneralName::DNSName(host) if crate::hostname::is_host(pattern, host))
     })
 }
 

@@ -1,11 +1,11 @@
-use crate::directives::{Directives, quoted};
-use crate::proof::{COUNT, Proof, is_equal, nonce};
+use super::directives::{Directives, quoted};
+use super::hash::{DigestInput, NONCE_COUNT, constant_time_eq, nonce};
 use crate::{Credentials, Error, RANDOM_BYTES, Service};
 
-/// Java takes no longer message from a server.
+/// Java's limit for a challenge.
 const CHALLENGE_MAX_BYTES: usize = 2048;
 
-/// The side that logs in. Its first message is empty: the server speaks first.
+/// The client side of DIGEST-MD5. Its initial token is empty.
 #[derive(Debug)]
 pub struct DigestClient {
     service: Service,
@@ -16,52 +16,59 @@ pub struct DigestClient {
 
 #[derive(Debug)]
 enum Step {
-    Asked,
-    /// It said its proof and waits for this one.
-    Proved(String),
-    Over,
+    Initial,
+    /// The response is sent; this is the expected `rspauth`.
+    AwaitingConfirmation(String),
+    Finished,
 }
 
 impl DigestClient {
-    /// Begins an exchange. The random bytes must never have been used before.
+    /// Starts an exchange. The random bytes must not be reused.
     pub fn new(service: Service, credentials: Credentials, random: [u8; RANDOM_BYTES]) -> Self {
-        DigestClient { service, credentials, cnonce: nonce(random), step: Step::Asked }
+        DigestClient { service, credentials, cnonce: nonce(random), step: Step::Initial }
     }
 
-    /// Answers the server's message; `None` when both sides have proved who they are.
+    /// Processes the server's token and returns the response; `None` once authentication is
+    /// complete.
     ///
     /// # Errors
-    /// When the server is not to be trusted, or speaks something else.
+    /// When the token is malformed or the server fails to authenticate itself.
     pub fn answer(&mut self, message: &[u8]) -> Result<Option<Vec<u8>>, Error> {
         if message.len() > CHALLENGE_MAX_BYTES {
             return Err(Error::TooLong(message.len()));
         }
-        let said = Directives::parse(message)?;
-        match std::mem::replace(&mut self.step, Step::Over) {
-            Step::Asked => self.prove(&said).map(Some),
-            Step::Proved(wanted) if is_equal(said.need("rspauth")?, wanted.as_bytes()) => Ok(None),
-            Step::Proved(_) => Err(Error::UnprovenServer(self.credentials.user.clone())),
-            Step::Over => Err(Error::Over),
+        let directives = Directives::parse(message)?;
+        match std::mem::replace(&mut self.step, Step::Finished) {
+            Step::Initial => self.respond(&directives).map(Some),
+            Step::AwaitingConfirmation(wanted)
+                if constant_time_eq(directives.require("rspauth")?, wanted.as_bytes()) =>
+            {
+                Ok(None)
+            }
+            Step::AwaitingConfirmation(_) => {
+                Err(Error::UnprovenServer(self.credentials.user.clone()))
+            }
+            Step::Finished => Err(Error::Finished),
         }
     }
 
-    fn prove(&mut self, said: &Directives) -> Result<Vec<u8>, Error> {
-        let is_utf8 = said.get("charset")?.is_some();
-        check(said, "charset", "utf-8")?;
-        said.need("algorithm")?;
-        check(said, "algorithm", "md5-sess")?;
-        if let Some(offered) = said.get("qop")?
+    fn respond(&mut self, directives: &Directives) -> Result<Vec<u8>, Error> {
+        let is_utf8 = directives.get("charset")?.is_some();
+        check(directives, "charset", "utf-8")?;
+        directives.require("algorithm")?;
+        check(directives, "algorithm", "md5-sess")?;
+        if let Some(offered) = directives.get("qop")?
             && !offered.split(|byte| matches!(byte, b',' | b' ' | b'\t')).any(|qop| qop == b"auth")
         {
             return Err(unexpected("qop", offered, "auth"));
         }
-        let server_nonce = said.need("nonce")?;
-        // With several to choose from, Java takes the first.
-        let realm = said.all("realm").next().unwrap_or_default();
+        let server_nonce = directives.require("nonce")?;
+        // Of several realms, Java takes the first.
+        let realm = directives.all("realm").next().unwrap_or_default();
         let realm = String::from_utf8_lossy(realm);
         let user = &self.credentials.user;
         let uri = self.service.uri();
-        let proof = Proof {
+        let input = DigestInput {
             user,
             realm: &realm,
             password: &self.credentials.password,
@@ -83,19 +90,19 @@ impl DigestClient {
             "nonce=\"{}\",nc={},cnonce=\"{}\",digest-uri=\"{uri}\",maxbuf=65536,response={},\
              qop=auth,authzid=\"{}\"",
             quoted(&String::from_utf8_lossy(server_nonce)),
-            String::from_utf8_lossy(COUNT),
+            String::from_utf8_lossy(NONCE_COUNT),
             self.cnonce,
-            proof.of_client(),
+            input.client_response(),
             quoted(user),
         ));
-        self.step = Step::Proved(proof.of_server());
+        self.step = Step::AwaitingConfirmation(input.rspauth());
         Ok(message.into_bytes())
     }
 }
 
-/// Checks what may have one value only, or none.
-fn check(said: &Directives, name: &'static str, wanted: &str) -> Result<(), Error> {
-    match said.get(name)? {
+/// Checks that a directive is absent or has the wanted value.
+fn check(directives: &Directives, name: &'static str, wanted: &str) -> Result<(), Error> {
+    match directives.get(name)? {
         Some(got) if got != wanted.as_bytes() => Err(unexpected(name, got, wanted)),
         _ => Ok(()),
     }

@@ -1,14 +1,14 @@
-//! The words of a login configuration, as Java's `StreamTokenizer` cuts them for it.
+//! The lexer for JAAS files, after Java's `StreamTokenizer`.
 
 use std::iter::Peekable;
 use std::str::Chars;
 
-/// What a configuration is made of.
+/// A token of a JAAS file.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub(crate) enum Token {
     /// A word, with or without quotes.
     Word(String),
-    /// A number without quotes, which nothing in the file may be.
+    /// An unquoted number, which is valid nowhere in the file.
     Number(String),
     /// Any other character.
     Sign(char),
@@ -69,7 +69,7 @@ impl<'a> Lexer<'a> {
         }
     }
 
-    /// What is left of a text in quotes. The end of the line ends it, too.
+    /// The rest of a quoted string. The end of the line also terminates it.
     fn quoted(&mut self) -> String {
         let mut text = String::new();
         while let Some(c) = self.chars.next_if(|c| !matches!(c, '\n' | '\r')) {

@@ -1,4 +1,4 @@
-//! What ZooKeeper takes from a section of a login configuration.
+//! The settings that ZooKeeper reads from a JAAS section.
 
 use std::collections::BTreeMap;
 use std::fmt;
@@ -18,54 +18,57 @@ const PASSWORD_MODULES: [&str; 3] = [
 ];
 /// Java's module for Kerberos.
 const KERBEROS: &str = "com.sun.security.auth.module.Krb5LoginModule";
-/// What options begin with that name a user.
+/// The prefix of options that define a user.
 const USER: &str = "user_";
 
-/// Who may log in: the options `user_NAME="password"`.
+/// The users that a server accepts: the options `user_NAME="password"`.
 #[derive(Clone, Default, PartialEq, Eq)]
 pub struct Users(BTreeMap<String, String>);
 
-/// Who somebody is: the options `username` and `password`.
+/// A user name and password: the JAAS options `username` and `password`.
 #[derive(Clone, PartialEq, Eq)]
 pub struct Credentials {
-    /// The name.
+    /// The user name.
     pub user: String,
     /// The password.
     pub password: String,
 }
 
-/// What a section says that asks for Kerberos.
+/// The options of a `Krb5LoginModule`.
 #[derive(Debug, Clone, Default, PartialEq, Eq)]
 pub struct KerberosLogin {
-    /// Who logs in, `name` or `name/host`, with or without `@REALM`.
+    /// The principal, `name` or `name/host`, with or without `@REALM`.
     pub principal: Option<String>,
-    /// The file with its keys.
+    /// The path of the keytab.
     pub keytab: Option<String>,
-    /// The file with its ticket, if it is another one than usual.
+    /// The path of the ticket cache, if it is not the default one.
     pub ticket_cache: Option<String>,
 }
 
-/// Why nobody can log in with a section.
+/// Why a JAAS section cannot be used.
 #[derive(Debug, Clone, PartialEq, Eq, Error)]
 pub enum LoginError {
-    /// There is none of that name.
+    /// The section is missing.
     #[error("there is no section {0}")]
     NoSection(String),
-    /// It asks for a class that is no part of ZooKeeper.
-    #[error("section {section} asks for {class}, which Oxkeeper does not have; use {DIGEST}")]
+    /// The section names an unsupported login module.
+    #[error(
+        "section {section} uses the login module {class}, which Oxkeeper does not support; use \
+         {DIGEST}"
+    )]
     UnknownModule {
         /// The section.
         section: String,
         /// The module.
         class: String,
     },
-    /// It does not say who logs in.
+    /// The section has no credentials.
     #[error("section {0} has no username and password")]
     NoCredentials(String),
 }
 
 impl Users {
-    /// Those of a section.
+    /// Reads the users of a JAAS section.
     ///
     /// # Errors
     /// [`LoginError`]
@@ -76,26 +79,26 @@ impl Users {
         Ok(Users(users.collect()))
     }
 
-    /// The password of a user, if there is one of that name.
+    /// The password of a user, if the user exists.
     pub fn password(&self, user: &str) -> Option<&str> {
         self.0.get(user).map(String::as_str)
     }
 
-    /// Gives a user another password; who is not there may still not log in.
+    /// Changes the password of an existing user; does nothing for an unknown one.
     pub fn change_password(&mut self, user: &str, password: &str) {
         if let Some(known) = self.0.get_mut(user) {
             password.clone_into(known);
         }
     }
 
-    /// How many there are.
+    /// The number of users.
     pub fn count(&self) -> usize {
         self.0.len()
     }
 }
 
 impl KerberosLogin {
-    /// That of a section; `None` when it does not ask for Kerberos.
+    /// Reads a JAAS section; `None` if it has no Kerberos module.
     pub fn of_section(config: &LoginConfig, section: &str) -> Option<Self> {
         let modules = config.section(section)?;
         let options = &modules.iter().find(|module| module.class == KERBEROS)?.options;
@@ -116,7 +119,7 @@ impl KerberosLogin {
 }
 
 impl Credentials {
-    /// Those of a section.
+    /// Reads the credentials of a JAAS section.
     ///
     /// # Errors
     /// [`LoginError`]

@@ -3,30 +3,30 @@
 use std::net::IpAddr;
 
 use testkit::keys::Keys;
-use tls::CallerNames::{self, Address, Any, Host};
+use tls::ClientHostnameCheck::{self, Address, Any, Host};
 use tls::{Family, Settings};
 
 /// What says that callers have to be who they are (`zookeeper.` before each).
-fn caller_names(family: Family, pairs: &[(&str, &str)]) -> CallerNames {
+fn client_hostname_check(family: Family, pairs: &[(&str, &str)]) -> ClientHostnameCheck {
     let value = |name: &str| {
         let known = |(known, _): &&(&str, &str)| name.strip_prefix("zookeeper.") == Some(known);
         pairs.iter().find(known).map(|(_, value)| *value)
     };
-    Settings::read(family, value).unwrap().caller_names
+    Settings::read(family, value).unwrap().client_hostname_check
 }
 
 #[test]
 fn servers_know_each_other_by_name_outside_of_fips_mode() {
     let plain = ("fips-mode", "false");
-    assert_eq!(caller_names(Family::Servers, &[]), Any);
-    assert_eq!(caller_names(Family::Servers, &[plain]), Host);
-    assert_eq!(caller_names(Family::Clients, &[plain]), Any);
-    let set = |name, value| caller_names(Family::Servers, &[plain, (name, value)]);
+    assert_eq!(client_hostname_check(Family::Servers, &[]), Any);
+    assert_eq!(client_hostname_check(Family::Servers, &[plain]), Host);
+    assert_eq!(client_hostname_check(Family::Clients, &[plain]), Any);
+    let set = |name, value| client_hostname_check(Family::Servers, &[plain, (name, value)]);
     assert_eq!(set("ssl.quorum.clientHostnameVerification", "false"), Any);
     assert_eq!(set("ssl.quorum.hostnameVerification", "false"), Any);
     assert_eq!(set("ssl.quorum.allowReverseDnsLookup", "false"), Address);
     let wanted = ("ssl.clientHostnameVerification", "true");
-    assert_eq!(caller_names(Family::Clients, &[plain, wanted]), Address);
+    assert_eq!(client_hostname_check(Family::Clients, &[plain, wanted]), Address);
 }
 
 #[test]
