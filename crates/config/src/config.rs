@@ -10,8 +10,7 @@ use membership::ListenAddress;
 use crate::ensemble::Ensemble;
 use crate::{Note, SystemProperties};
 
-/// Everything a server has to know before it starts. Numbers are in range, names
-/// carry their units, and what Java would refuse is not here.
+/// Everything a server needs to start. Values are validated, and field names carry their units.
 #[derive(Debug, Clone)]
 pub struct Config {
     /// What the configuration was made from.
@@ -28,23 +27,23 @@ pub struct Config {
     pub min_session_timeout_ms: i32,
     /// Longest session timeout granted; not below the shortest.
     pub max_session_timeout_ms: i32,
-    /// Where clients connect, and how many may.
+    /// Client listeners and connection limits.
     pub listeners: Listeners,
     /// The transaction log and the snapshots.
     pub storage: Storage,
     /// Deleting old snapshots and logs.
     pub purge: Purge,
-    /// What the tree allows and keeps.
+    /// Settings of the data tree.
     pub tree: Tree,
-    /// Sizes and numbers above which requests are refused or wait.
+    /// Limits on request sizes and outstanding requests.
     pub limits: Limits,
-    /// Waiting and dropping of requests under load.
+    /// Request throttling.
     pub request_throttle: RequestThrottle,
-    /// Dropping of new sessions under load.
+    /// Throttling of new sessions.
     pub connection_throttle: ConnectionThrottle,
-    /// Who may do what.
+    /// Authentication and super users.
     pub auth: Auth,
-    /// Four-letter words that are answered.
+    /// The four-letter word whitelist.
     pub four_letter_words: FourLetterWords,
     /// The HTTP admin server.
     pub admin: Admin,
@@ -54,12 +53,11 @@ pub struct Config {
     pub metrics: Metrics,
     /// Counting requests by path; `None` for off.
     pub path_stats: Option<PathStats>,
-    /// The other servers, if any, and what holds between servers.
+    /// The server list and the settings between servers.
     pub ensemble: Ensemble,
-    /// All properties in force: `-D` and, above them, the file's.
+    /// All effective properties: `-D` options, overridden by the file.
     pub properties: SystemProperties,
-    /// What the operator should be told; [`Config::warnings`] and [`Config::infos`] are
-    /// the lines to print.
+    /// Messages for the operator; see [`Config::warnings`] and [`Config::infos`].
     pub notes: Vec<Note>,
 }
 
@@ -70,12 +68,12 @@ impl Config {
         self.ensemble.is_distributed()
     }
 
-    /// Lines to warn with at start.
+    /// The warnings to log at startup.
     pub fn warnings(&self) -> Vec<String> {
         self.notes.iter().filter(|note| !note.is_info()).map(Note::to_string).collect()
     }
 
-    /// Lines for information at start: flags that only a JVM has a use for.
+    /// The informational lines to log at startup: ignored JVM flags.
     pub fn infos(&self) -> Vec<String> {
         self.notes.iter().filter(|note| note.is_info()).map(Note::to_string).collect()
     }
@@ -92,7 +90,7 @@ pub enum Source {
     Embedded,
 }
 
-/// Where clients connect, and how many may.
+/// Client listeners and connection limits.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct Listeners {
     /// The plain-text listener, if there is one.
@@ -114,11 +112,12 @@ pub struct Listeners {
 /// The transaction log and the snapshots.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct Storage {
-    /// Transactions after which a snapshot is due, half of them random. At least 2.
+    /// A snapshot is taken after a random number of transactions between half of this and this. At
+    /// least 2.
     pub snap_count: u32,
     /// The same in logged bytes; `None` for off.
     pub snap_size_limit_bytes: Option<u64>,
-    /// Size from which a new log file is begun; `None` for off.
+    /// The size at which the log is rolled; `None` for off.
     pub txn_log_size_limit_bytes: Option<u64>,
     /// Step by which a log file grows; 0 for no preallocation.
     pub preallocate_bytes: u64,
@@ -126,7 +125,7 @@ pub struct Storage {
     pub fsync_warning_threshold_ms: u64,
     /// Whether the log is synced before a write is acknowledged.
     pub force_sync: bool,
-    /// How long a transaction may wait for others to share its sync; 0 for not at all.
+    /// How long a transaction may wait for a group commit; 0 for not at all.
     pub flush_delay_ms: u64,
     /// How long the log waits for one more transaction while `flush_delay_ms` is set.
     pub max_write_queue_poll_time_ms: u64,
@@ -164,10 +163,10 @@ pub struct Purge {
     pub interval: Option<Duration>,
 }
 
-/// What the tree allows and keeps.
+/// Settings of the data tree.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct Tree {
-    /// Whether permissions are not checked at all.
+    /// Whether ACL checks are skipped.
     pub skip_acl: bool,
     /// Whether hard quotas refuse writes.
     pub enforce_quota: bool,
@@ -175,30 +174,30 @@ pub struct Tree {
     pub extended_types: bool,
     /// Whether times to live are read as 3.5.3 wrote them.
     pub emulate_353_ttl: bool,
-    /// Whether a digest of the tree goes along in logs and snapshots.
+    /// Whether logs and snapshots carry a digest of the tree.
     pub digest: bool,
-    /// Whether the end of a session lists its ephemeral nodes.
+    /// Whether a closeSession transaction lists the session's ephemeral nodes.
     pub close_session_txn: bool,
     /// Whether learners refuse writes without permission before forwarding.
     pub eager_acl_check: bool,
-    /// Time between sweeps for empty containers and outlived nodes. At least 1.
+    /// The interval between sweeps for empty containers and expired TTL nodes. At least 1.
     pub container_check_interval_ms: u32,
     /// Nodes such sweeps may delete in a minute. At least 1.
     pub container_max_per_minute: u32,
-    /// Age from which a container that never had a child goes; `None` for never.
+    /// The age at which a container that never had a child is deleted; `None` for never.
     pub container_max_never_used_ms: Option<u64>,
 }
 
-/// Sizes and numbers above which requests are refused or wait.
+/// Limits on request sizes and outstanding requests.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct Limits {
     /// Largest packet accepted (`jute.maxbuffer`).
     pub jute_max_buffer_bytes: u32,
     /// Added when records are read back from disk or peers. At least 1024.
     pub jute_extra_bytes: u32,
-    /// Requests in process above which connections are not read.
+    /// The number of outstanding requests at which backpressure stops reading from clients.
     pub global_outstanding: u32,
-    /// Bytes all large requests in process may have together. At least 1.
+    /// The total size of all outstanding large requests. At least 1.
     pub large_request_max_bytes: u32,
     /// Size from which a request is large; `None` for off.
     pub large_request_threshold_bytes: Option<u32>,
@@ -211,12 +210,12 @@ impl Limits {
     }
 }
 
-/// Waiting and dropping of requests under load.
+/// Request throttling.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct RequestThrottle {
-    /// Requests in process above which new ones wait; `None` for off.
+    /// The number of outstanding requests above which new ones are queued; `None` for off.
     pub max_requests: Option<u32>,
-    /// Longest wait before the number is looked at again.
+    /// The longest stall before the limit is checked again.
     pub stall_time_ms: u32,
     /// Whether stale requests are dropped while they wait.
     pub drop_stale: bool,
@@ -224,7 +223,7 @@ pub struct RequestThrottle {
     pub stale_connection_check: bool,
     /// Whether a request is stale once it is older than its session timeout.
     pub stale_latency_check: bool,
-    /// How long a stop waits for requests that wait.
+    /// How long a shutdown waits for queued requests.
     pub shutdown_timeout_ms: u32,
     /// Requests that waited longer get THROTTLEDOP; `None` for off.
     pub throttled_op_wait_time_ms: Option<u32>,
@@ -249,7 +248,7 @@ pub struct PathStats {
     pub top_max: u32,
 }
 
-/// Dropping of new sessions under load: a token bucket and the BLUE algorithm.
+/// Throttling of new sessions: a token bucket and the BLUE algorithm.
 #[derive(Debug, Clone, PartialEq)]
 pub struct ConnectionThrottle {
     /// Size of the bucket, weights applied; 0 or less for off.
@@ -272,11 +271,11 @@ pub struct ConnectionThrottle {
     pub global_session_weight: i32,
     /// Cost of a new local session.
     pub local_session_weight: i32,
-    /// Cost of a session that comes back.
+    /// Cost of a resumed session.
     pub renew_session_weight: i32,
 }
 
-/// Who may do what.
+/// Authentication and super users.
 #[derive(Clone, PartialEq, Eq)]
 pub struct Auth {
     /// Whether the digest scheme is offered.
@@ -289,7 +288,7 @@ pub struct Auth {
     pub sasl_super_users: Vec<String>,
     /// Certificate subject that passes every check.
     pub x509_super_user: Option<String>,
-    /// ACL id that fits every SASL user.
+    /// The ACL id that matches every SASL user.
     pub any_sasl_user_id: Option<String>,
     /// Names the ensemble scheme accepts; `None` for every name.
     pub ensemble_names: Option<Vec<String>>,
@@ -298,12 +297,12 @@ pub struct Auth {
     /// Schemes of which every connection needs one; `None` for no such rule. Never
     /// empty, and each scheme is offered.
     pub enforced_schemes: Option<Vec<String>>,
-    /// Whether a failed SASL login leaves the connection open.
+    /// Whether the connection stays open after SASL authentication fails.
     pub allow_sasl_failed_clients: bool,
 }
 
 impl fmt::Debug for Auth {
-    /// Leaves out the super user's digest: a debug print ends in logs.
+    /// Omits the super user's digest, because debug output ends up in logs.
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         f.debug_struct("Auth")
             .field("digest_enabled", &self.digest_enabled)
@@ -375,10 +374,10 @@ impl AuthProvider {
     }
 }
 
-/// Four-letter words that are answered.
+/// The four-letter word whitelist.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct FourLetterWords {
-    /// Whether every known word is.
+    /// Whether all words are allowed.
     pub all: bool,
     /// The words by name, `srvr` always among them.
     pub words: Vec<String>,
@@ -408,7 +407,7 @@ pub struct Admin {
     pub port_unification: bool,
     /// Only HTTPS; wins over unification.
     pub force_https: bool,
-    /// Whether HTTPS callers must show a certificate.
+    /// Whether HTTPS clients must present a certificate.
     pub need_client_auth: bool,
     /// Time between two snapshot or restore commands.
     pub rate_limiter_interval_ms: i32,
@@ -416,7 +415,7 @@ pub struct Admin {
     pub snapshot_enabled: bool,
     /// Whether the restore command works.
     pub restore_enabled: bool,
-    /// Whether callers are known by X-Forwarded-For.
+    /// Whether the client address is taken from X-Forwarded-For.
     pub use_x_forwarded_for: bool,
 }
 

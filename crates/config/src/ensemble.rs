@@ -1,14 +1,14 @@
-//! The list of servers and what holds between them.
+//! The server list and the settings between servers.
 
 use std::path::PathBuf;
 
 use membership::{Membership, Role};
 use proto::ServerId;
 
-/// The list of servers and what holds between them.
+/// The server list and the settings between servers.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct Ensemble {
-    /// This server's number, from `myid`; a standalone server needs none.
+    /// This server's id, from `myid`; a standalone server needs none.
     pub my_id: Option<ServerId>,
     /// The list in force. Empty for a plain standalone server.
     pub membership: Membership,
@@ -20,9 +20,9 @@ pub struct Ensemble {
     pub standalone_enabled: bool,
     /// Clients may change the list.
     pub reconfig_enabled: bool,
-    /// Ticks that joining and catching up may take.
+    /// The timeout in ticks for connecting to and synchronizing with a leader.
     pub init_limit_ticks: i32,
-    /// Ticks a server may lag behind its leader.
+    /// The timeout in ticks between a leader and a synchronized follower.
     pub sync_limit_ticks: i32,
     /// Ticks that opening the connection to a leader may take; 0 for the init limit.
     pub connect_to_learner_master_limit_ticks: i32,
@@ -58,9 +58,9 @@ impl Ensemble {
 pub struct MultiAddress {
     /// Whether several are allowed.
     pub enabled: bool,
-    /// Whether it is tried which of them answers.
+    /// Whether addresses are probed for reachability.
     pub reachability_check: bool,
-    /// How long such a try may take.
+    /// The timeout of such a probe.
     pub reachability_check_timeout_ms: i32,
 }
 
@@ -69,9 +69,9 @@ pub struct MultiAddress {
 pub struct QuorumTls {
     /// Whether it is used.
     pub enabled: bool,
-    /// Whether plain text is taken too.
+    /// Whether plaintext connections are accepted too.
     pub port_unification: bool,
-    /// Whether changed stores are read again.
+    /// Whether changed stores are reloaded.
     pub reload_cert_files: bool,
 }
 

@@ -1,4 +1,4 @@
-//! What stops a start, in a sentence an operator can act on.
+//! Configuration errors that prevent a start.
 
 use std::io;
 
@@ -44,7 +44,7 @@ pub enum Error {
         /// Java's sentence if it has one, and what is allowed.
         reason: String,
     },
-    /// Keys that are each fine do not fit together, or one is missing.
+    /// Keys contradict each other, or a required one is missing.
     #[error("Error processing {path}: {reason}")]
     Whole {
         /// The file.
@@ -52,7 +52,7 @@ pub enum Error {
         /// Java's sentence if it has one, and what to do.
         reason: String,
     },
-    /// A property asks for something that a start cannot do without.
+    /// A property has a value that the server cannot start with.
     #[error("{origin}: {key}={value}: {reason}")]
     Unusable {
         /// Where it was set.
@@ -78,7 +78,7 @@ pub enum Error {
         /// Java's sentence and what to do.
         reason: String,
     },
-    /// The words after the program's name make no sense.
+    /// The command line is invalid.
     #[error("{reason}. Usage: ZooKeeperServerMain configfile | port datadir [ticktime] [maxcnxns]")]
     Usage {
         /// Which word, and why.

@@ -4,9 +4,9 @@
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 #[repr(u8)]
 pub enum ExitCode {
-    /// Stopped in good order.
+    /// A clean shutdown.
     Finished = 0,
-    /// Something that has no code of its own.
+    /// An unexpected error.
     Unexpected = 1,
     /// Wrong arguments or an invalid configuration.
     InvalidInvocation = 2,
@@ -16,7 +16,7 @@ pub enum ExitCode {
     AdminServerFailed = 4,
     /// A snapshot could not be written.
     SnapshotFailed = 10,
-    /// A commit came that no proposal belongs to.
+    /// A commit matched no proposal.
     UnmatchedCommit = 12,
     /// A packet between servers could not be read.
     QuorumPacketError = 13,

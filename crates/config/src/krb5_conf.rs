@@ -1,4 +1,4 @@
-//! The configuration of Kerberos, as far as a login needs it: `krb5.conf`, which Java reads, too.
+//! The parts of `krb5.conf` that authentication needs.
 
 use std::collections::BTreeMap;
 use std::fs;
@@ -8,68 +8,68 @@ use crate::SystemProperties;
 
 const FILE: &str = "java.security.krb5.conf";
 const REALM: &str = "java.security.krb5.realm";
-const CENTRES: &str = "java.security.krb5.kdc";
-/// How deep files may include others.
+const KDCS: &str = "java.security.krb5.kdc";
+/// The maximum nesting of includes.
 const DEPTH_MAX: usize = 8;
 
-/// What `krb5.conf` and Java's properties say.
+/// The settings from `krb5.conf` and Java's Kerberos properties.
 #[derive(Debug, Clone, Default, PartialEq, Eq)]
 pub struct Krb5Conf {
-    /// The realm of names that have none.
+    /// The realm of principals without one.
     pub default_realm: Option<String>,
-    /// How much the clocks of clients may differ from a server's.
+    /// The allowed clock skew.
     pub clock_skew_seconds: Option<u64>,
     /// `allow_weak_crypto`: whether rc4-hmac may be used.
     pub allows_weak_crypto: bool,
-    /// Where the key distribution centres of each realm are, `host` or `host:port`.
-    pub centres: BTreeMap<String, Vec<String>>,
+    /// The KDCs of each realm, as `host` or `host:port`.
+    pub kdcs: BTreeMap<String, Vec<String>>,
 }
 
 impl Krb5Conf {
     /// Reads the file that `java.security.krb5.conf` names, else /etc/krb5.conf. The properties
-    /// `java.security.krb5.realm` and `java.security.krb5.kdc` count more. A file that cannot be
-    /// read says nothing, as in Java.
+    /// `java.security.krb5.realm` and `java.security.krb5.kdc` override it. An unreadable file is
+    /// ignored, as in Java.
     pub fn read(properties: &SystemProperties) -> Self {
         let value = |name| properties.value(name).filter(|value| !value.is_empty());
         let mut conf = Krb5Conf::default();
         let path = Path::new(value(FILE).unwrap_or("/etc/krb5.conf"));
-        conf.add_file(path, &mut Place::default(), DEPTH_MAX);
+        conf.add_file(path, &mut Position::default(), DEPTH_MAX);
         if let Some(realm) = value(REALM) {
             conf.default_realm = Some(realm.to_owned());
-            if let Some(centres) = value(CENTRES) {
-                conf.centres.insert(realm.to_owned(), separate(centres));
+            if let Some(kdcs) = value(KDCS) {
+                conf.kdcs.insert(realm.to_owned(), split_kdcs(kdcs));
             }
         }
         conf
     }
 
-    /// The default realm, or nothing where none is known.
+    /// The default realm; empty if there is none.
     pub fn realm(&self) -> &str {
         self.default_realm.as_deref().unwrap_or_default()
     }
 
-    fn add_file(&mut self, path: &Path, place: &mut Place, depth: usize) {
+    fn add_file(&mut self, path: &Path, position: &mut Position, depth: usize) {
         let Ok(bytes) = fs::read(path) else { return };
         for line in String::from_utf8_lossy(&bytes).lines().map(str::trim) {
             if let Some(depth) = depth.checked_sub(1)
                 && let Some(files) = included(line)
             {
-                files.iter().for_each(|file| self.add_file(file, place, depth));
+                files.iter().for_each(|file| self.add_file(file, position, depth));
             } else if let Some(section) = line.strip_prefix('[') {
                 let section = section.trim_end_matches(']').to_owned();
-                *place = Place { section, group: None };
+                *position = Position { section, group: None };
             } else if line.starts_with('}') {
-                place.group = None;
+                position.group = None;
             } else if let Some((name, value)) = line.split_once('=') {
-                self.add(place, name.trim_end(), value.trim().trim_matches('"'));
+                self.add(position, name.trim_end(), value.trim().trim_matches('"'));
             }
         }
     }
 
-    fn add(&mut self, place: &mut Place, name: &str, value: &str) {
-        match (place.section.as_str(), &place.group, name) {
-            (_, None, _) if value.starts_with('{') => place.group = Some(name.to_owned()),
-            // The first one counts.
+    fn add(&mut self, position: &mut Position, name: &str, value: &str) {
+        match (position.section.as_str(), &position.group, name) {
+            (_, None, _) if value.starts_with('{') => position.group = Some(name.to_owned()),
+            // The first one wins.
             ("libdefaults", None, "default_realm") => {
                 self.default_realm.get_or_insert_with(|| value.to_owned());
             }
@@ -78,29 +78,29 @@ impl Krb5Conf {
                 self.allows_weak_crypto = ["true", "yes"].contains(&&*value.to_ascii_lowercase());
             }
             ("realms", Some(realm), "kdc") => {
-                self.centres.entry(realm.clone()).or_default().push(value.to_owned());
+                self.kdcs.entry(realm.clone()).or_default().push(value.to_owned());
             }
             _ => {}
         }
     }
 }
 
-/// Where in a file a line stands.
+/// The parser's position in a file.
 #[derive(Debug, Default)]
-struct Place {
+struct Position {
     section: String,
-    /// What the braces around it belong to.
+    /// The name of the enclosing braces.
     group: Option<String>,
 }
 
-/// The files that a line stands for, if it stands for others.
+/// The files that an `include` or `includedir` line names.
 fn included(line: &str) -> Option<Vec<PathBuf>> {
     let Some(folder) = line.strip_prefix("includedir ") else {
         return Some(vec![line.strip_prefix("include ")?.trim().into()]);
     };
     let entries = fs::read_dir(folder.trim()).into_iter().flatten().flatten();
     let mut files: Vec<PathBuf> = entries.map(|entry| entry.path()).collect();
-    // What editors and packages leave behind does not count.
+    // Backup files of editors and package managers are skipped.
     let counts = |path: &PathBuf| {
         let name = path.file_name().unwrap_or_default().to_string_lossy();
         let is_plain = |letter: char| letter.is_ascii_alphanumeric() || "-_".contains(letter);
@@ -111,16 +111,16 @@ fn included(line: &str) -> Option<Vec<PathBuf>> {
     Some(files)
 }
 
-/// Java separates centres by colons, which stand before ports as well.
-fn separate(text: &str) -> Vec<String> {
-    let mut centres: Vec<String> = Vec::new();
+/// Java separates KDCs by colons, which also precede ports.
+fn split_kdcs(text: &str) -> Vec<String> {
+    let mut kdcs: Vec<String> = Vec::new();
     for part in text.split(':') {
-        match centres.last_mut() {
+        match kdcs.last_mut() {
             Some(host) if part.parse::<u16>().is_ok() => *host = format!("{host}:{part}"),
-            _ => centres.push(part.to_owned()),
+            _ => kdcs.push(part.to_owned()),
         }
     }
-    centres
+    kdcs
 }
 
 #[cfg(test)]
@@ -128,7 +128,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn realms_and_centres_are_found_where_java_finds_them() {
+    fn realms_and_kdcs_are_found_as_in_java() {
         let folder = tempfile::tempdir().unwrap();
         let (main, more) = (folder.path().join("krb5.conf"), folder.path().join("more.d"));
         let read = |text: &str, flags: &str| {
@@ -142,20 +142,20 @@ mod tests {
         let conf = read(text, "");
         assert_eq!(conf.default_realm.as_deref(), Some("A.ORG"));
         assert_eq!(conf.clock_skew_seconds, Some(60));
-        assert_eq!(conf.centres["A.ORG"], ["one", "two:750"]);
-        assert_eq!(conf.centres["B.ORG"], ["three"]);
-        assert!(!conf.centres.contains_key("C.ORG"));
+        assert_eq!(conf.kdcs["A.ORG"], ["one", "two:750"]);
+        assert_eq!(conf.kdcs["B.ORG"], ["three"]);
+        assert!(!conf.kdcs.contains_key("C.ORG"));
         let conf =
             read(text, "-Djava.security.krb5.realm=C.ORG -Djava.security.krb5.kdc=a:b:750:c");
         assert_eq!(conf.default_realm.as_deref(), Some("C.ORG"));
-        assert_eq!(conf.centres["C.ORG"], ["a", "b:750", "c"]);
+        assert_eq!(conf.kdcs["C.ORG"], ["a", "b:750", "c"]);
 
         fs::create_dir(&more).unwrap();
         fs::write(more.join("old.bak"), "[libdefaults]\ndefault_realm=NO").unwrap();
         fs::write(more.join("site"), "[libdefaults]\ndefault_realm=C.ORG").unwrap();
         let conf = read(&format!("includedir {}\n", more.display()), "");
         assert_eq!(conf.default_realm.as_deref(), Some("C.ORG"));
-        // A file that includes itself ends somewhere.
+        // A file that includes itself does not loop.
         assert_eq!(read(&format!("include {}\n", main.display()), ""), Krb5Conf::default());
     }
 }

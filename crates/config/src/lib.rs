@@ -1,24 +1,23 @@
-//! From `zoo.cfg`, `-D` properties and arguments to one checked struct.
+//! Loads and validates a server's configuration from `zoo.cfg`, `-D` properties and arguments.
 //!
-//! [`Config`] is what the server starts from. [`Config::from_file`] reads a file the
-//! way Java does: explicit keys are strict, every other key becomes a property
-//! `zookeeper.<key>`, and properties are lenient. [`keys`] is the table of all
-//! settings. Whatever touches the disk beyond reading the named files, or asks a
-//! resolver, is in [`preflight`].
+//! [`Config`] is what the server starts from. [`Config::from_file`] reads a file the way Java does:
+//! explicit keys are strict, every other key becomes a property `zookeeper.<key>`, and properties
+//! are lenient. [`keys`] is the table of all settings. Checks that write to the disk or resolve
+//! host names are in [`preflight`].
 //!
-//! This crate never prints and never starts anything: what the operator should be
-//! told comes back as [`Note`]s, what stops the start as an [`Error`].
+//! This crate prints and starts nothing: warnings are returned as [`Note`]s, fatal problems as an
+//! [`Error`].
 
 mod config;
 mod ensemble;
 mod error;
 mod exit_code;
+mod jaas_file;
+mod jvm_options;
 pub mod keys;
 mod krb5_conf;
 mod load;
-mod login_file;
 mod membership;
-mod nearest;
 mod note;
 mod origin;
 pub mod preflight;
@@ -27,10 +26,10 @@ mod sections;
 mod security;
 mod settings;
 mod static_file;
+mod suggest;
 mod system_properties;
 pub mod text;
 mod values;
-mod words;
 
 pub use ::membership::{
     Entry, ListenAddress, MalformedEscape, Member, Membership, PeerAddress, Properties, Quorum,
@@ -44,14 +43,14 @@ pub use config::{
 pub use ensemble::{Ensemble, MultiAddress, QuorumSasl, QuorumTls};
 pub use error::Error;
 pub use exit_code::ExitCode;
+pub use jaas_file::{LoginFileError, login_config, path_of_url};
 pub use krb5_conf::Krb5Conf;
 pub use load::config_version_of_name;
-pub use login_file::{LoginFileError, login_config, path_of_url};
 pub use membership::read_members;
-pub use nearest::key as nearest_key;
 pub use note::Note;
 pub use origin::Origin;
 pub use properties_file::{escape as escape_non_ascii, parse_properties};
 pub use proto::ServerId;
+pub use suggest::key as nearest_key;
 pub use system_properties::{Property, SystemProperties};
 pub use values::{lenient_i64 as decode_long, purge_interval as parse_purge_interval};

@@ -4,7 +4,7 @@ use std::fs;
 use std::io;
 use std::path::{Path, PathBuf};
 
-use crate::membership::{self, Reading};
+use crate::membership::{self, ListReader};
 use crate::settings::{self, Settings};
 use crate::static_file::StaticFile;
 use crate::{
@@ -50,7 +50,8 @@ impl Config {
             _ => return Err(usage(format!("Invalid number of arguments:[{}]", words.join(", ")))),
         };
         let number = |text: &str, what: &str| {
-            values::strict_i32(text).ok_or_else(|| usage(format!("{what} \"{text}\" is no number")))
+            values::strict_i32(text)
+                .ok_or_else(|| usage(format!("{what} \"{text}\" is not a number")))
         };
         let port = u16::try_from(number(port, "port")?)
             .map_err(|_| usage(format!("port out of range:{port}. It must be from 0 to 65535")))?;
@@ -149,16 +150,16 @@ fn ensemble(
     let list_path = read.dynamic_config_file.as_deref().unwrap_or(path);
     let several_addresses =
         ensemble.multi_address.enabled || Settings(properties).bool(MULTI_ADDRESS);
-    let reading = |path| Reading {
+    let reader = |path| ListReader {
         path,
         several_addresses,
         oracle: read.oracle_path.clone(),
         standalone_enabled: read.standalone_enabled,
     };
     ensemble.membership = if read.dynamic_config_file.is_some() {
-        reading(list_path).of_dynamic_file(&read_properties(list_path, notes)?, notes)?
+        reader(list_path).of_dynamic_file(&read_properties(list_path, notes)?, notes)?
     } else {
-        reading(list_path).of_static_file(file, notes)?
+        reader(list_path).of_static_file(file, notes)?
     };
     ensemble.my_id = my_id(path, &read.data_dir.clone().unwrap_or_default())?;
     set_client_address(path, &mut ensemble, read)?;
@@ -243,15 +244,15 @@ fn my_id(path: &Path, data_dir: &Path) -> Result<Option<ServerId>, Error> {
         None => Err(whole(
             path,
             format!(
-                "serverid {line} is not a number. The first line of {} must be the number of \
-                 this server and nothing else",
+                "serverid {line} is not a number. The first line of {} must hold only this \
+                 server's id",
                 file.display()
             ),
         )),
     }
 }
 
-/// The client address may stand in the list, in the main file, or alike in both.
+/// The client address may be in the server list, in the main file, or in both if they agree.
 fn set_client_address(
     path: &Path,
     ensemble: &mut Ensemble,
@@ -317,7 +318,7 @@ fn check_distributed(
         return Err(whole(
             path,
             format!(
-                "myid file is missing. Write this server's number into the file myid in dataDir, \
+                "myid file is missing. Write this server's id into the file myid in dataDir, \
                  which is {:?}",
                 read.data_dir.clone().unwrap_or_default()
             ),
@@ -328,7 +329,7 @@ fn check_distributed(
     if settings.bool(EXTENDED) && !(0..=254).contains(&id.0) {
         return Err(settings.unusable(
             EXTENDED,
-            format!("nodes with a time to live need a server id from 0 to 254, but myid is {id}"),
+            format!("TTL nodes need a server id from 0 to 254, but myid is {id}"),
         ));
     }
     Ok(())
@@ -342,9 +343,9 @@ fn pending(path: &Path, several_addresses: bool) -> Result<Option<Membership>, E
     if !next.exists() {
         return Ok(None);
     }
-    let reading =
-        Reading { path: &next, several_addresses, oracle: None, standalone_enabled: true };
-    reading.of_pending_file(&read_properties(&next, &mut Vec::new())?).map(Some)
+    let reader =
+        ListReader { path: &next, several_addresses, oracle: None, standalone_enabled: true };
+    reader.of_pending_file(&read_properties(&next, &mut Vec::new())?).map(Some)
 }
 
 fn read_properties(path: &Path, notes: &mut Vec<Note>) -> Result<Properties, Error> {

@@ -8,7 +8,7 @@ use crate::static_file::is_member_key;
 use crate::{Error, Note, Origin, values};
 
 /// How a list is to be read.
-pub struct Reading<'a> {
+pub struct ListReader<'a> {
     /// The file, for messages.
     pub path: &'a Path,
     /// Whether several addresses per server are switched on.
@@ -19,7 +19,7 @@ pub struct Reading<'a> {
     pub standalone_enabled: bool,
 }
 
-impl Reading<'_> {
+impl ListReader<'_> {
     /// The list among the entries of the main file.
     pub fn of_static_file(
         &self,
@@ -126,17 +126,18 @@ impl Reading<'_> {
     }
 }
 
-/// The list in a text, whatever else stands there and whether or not a server could start with it:
-/// a configuration file, or the answer of `conf`.
+/// Extracts the server list from a configuration file or a `conf` response, without checking that a
+/// server could start with it.
 ///
 /// # Errors
-/// When the text is no properties file, or its list has a flaw.
+/// When the text is not a properties file or its list is invalid.
 pub fn read_members(text: &[u8]) -> Result<Membership, Error> {
     let path = Path::new("the server list");
     let file = crate::parse_properties(text)
         .map_err(|source| Error::Syntax { path: path.display().to_string(), source })?;
-    let reading = Reading { path, several_addresses: true, oracle: None, standalone_enabled: true };
-    reading.of_pending_file(&file)
+    let reader =
+        ListReader { path, several_addresses: true, oracle: None, standalone_enabled: true };
+    reader.of_pending_file(&file)
 }
 
 /// The version a dynamic file has by its suffix: `zoo.cfg.dynamic.1001` is 0x1001.

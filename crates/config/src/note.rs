@@ -1,4 +1,4 @@
-//! Things the operator should know although the server starts.
+//! Startup warnings and notices about the configuration.
 
 use std::fmt;
 
@@ -14,7 +14,7 @@ pub enum Note {
         /// Where it was written.
         origin: Origin,
     },
-    /// A name nobody knows. It counts as a property, as Java takes it.
+    /// An unknown name. As in Java, it is still set as a property.
     UnknownKey {
         /// The name as written.
         key: String,
@@ -32,7 +32,7 @@ pub enum Note {
         /// How to set it instead.
         instead: String,
     },
-    /// A lenient setting that does not parse, so the default counts, as in Java.
+    /// A lenient setting that does not parse, so the default applies, as in Java.
     DefaultUsed {
         /// The name as written.
         key: String,
@@ -45,7 +45,7 @@ pub enum Note {
         /// The value in force.
         used: String,
     },
-    /// A value out of range that was moved into it, as Java does.
+    /// A value that was out of range and is adjusted, as in Java.
     Adjusted {
         /// The name as written.
         key: String,
@@ -58,11 +58,11 @@ pub enum Note {
         /// The value in force.
         used: String,
     },
-    /// A key was set twice in the file; the last line counts.
+    /// A key that is set twice in the file; the last line wins.
     Overwritten {
         /// The key.
         key: String,
-        /// The line that does not count.
+        /// The overridden line.
         origin: Origin,
     },
     /// A path that depends on the directory the server is started in.
@@ -104,7 +104,7 @@ impl fmt::Display for Note {
                 write!(f, "{origin}: {flag} is ignored: JVM only")
             }
             Self::UnknownKey { key, origin, nearest } => {
-                write!(f, "{origin}: nothing is called {key}, so it has no effect")?;
+                write!(f, "{origin}: unknown setting {key} has no effect")?;
                 match nearest {
                     Some(nearest) => write!(f, ". Did you mean {nearest}?"),
                     None => Ok(()),
@@ -120,7 +120,7 @@ impl fmt::Display for Note {
                 write!(f, "{origin}: {key}={value} must be {allowed}, so {used} is used")
             }
             Self::Overwritten { key, origin } => {
-                write!(f, "{origin}: {key} is set again further down, and the last line counts")
+                write!(f, "{origin}: {key} is set again further down, and the last line wins")
             }
             Self::RelativePath { path } => {
                 write!(f, "{path} is relative. Prepend ./ to indicate that you're sure!")

@@ -7,9 +7,8 @@ use std::path::{Path, PathBuf};
 
 use crate::{Config, Error, ListenAddress, Note, Origin};
 
-/// Makes sure that the data directories can be used and that names resolve. Creates
-/// missing directories unless `datadir.autocreate=false`. What a server can live with
-/// comes back as notes.
+/// Checks that the data directories are usable and that host names resolve. Creates missing
+/// directories unless `datadir.autocreate=false`. Non-fatal problems are returned as notes.
 pub fn check(config: &Config) -> Result<Vec<Note>, Error> {
     data_directories(config)?;
     let mut notes = my_id(config)?;
@@ -146,15 +145,15 @@ pub fn my_id(config: &Config) -> Result<Vec<Note>, Error> {
     let mut notes = Vec::new();
     if !known && !members.is_empty() {
         notes.push(Note::Ensemble(format!(
-            "{} says {id}, but the configuration lists no server.{id}. A standalone server does \
-             not need it",
+            "{} holds the id {id}, but the configuration lists no server.{id}. A standalone \
+             server does not need it",
             file.display()
         )));
     }
     if !(1..=255).contains(&id.0) {
         notes.push(Note::Ensemble(format!(
-            "{} says {id}, but a server id should be from 1 to 255: session ids hold its low 8 \
-             bits only",
+            "{} holds the id {id}, but a server id should be from 1 to 255: session ids hold its \
+             low 8 bits only",
             file.display()
         )));
     }
@@ -178,8 +177,8 @@ fn listener(config: &Config, address: &Option<ListenAddress>, key: &str) -> Resu
     let unknown = |why: String| Error::Whole {
         path: "the configuration".to_owned(),
         reason: format!(
-            "{key}={host}: the host does not resolve ({why}). Use a name that this machine knows, \
-             or an address"
+            "{key}={host}: the host does not resolve ({why}). Use a name that resolves on this \
+             machine, or an IP address"
         ),
     };
     match resolve(address) {
@@ -189,7 +188,7 @@ fn listener(config: &Config, address: &Option<ListenAddress>, key: &str) -> Resu
     }
 }
 
-/// Java starts all the same: the name may come to life later.
+/// Only a warning, as in Java: the name may resolve later.
 fn unresolved_members(config: &Config) -> Vec<Note> {
     let mut notes = Vec::new();
     if !config.is_distributed() {
@@ -199,8 +198,8 @@ fn unresolved_members(config: &Config) -> Vec<Note> {
         for address in &member.addresses {
             if let Err(source) = (address.host.as_str(), address.quorum_port).to_socket_addrs() {
                 notes.push(Note::Ensemble(format!(
-                    "server.{}: the host {} does not resolve ({source}). It is tried again when \
-                     the server connects",
+                    "server.{}: the host {} does not resolve ({source}). The lookup is retried at \
+                     each connection attempt",
                     member.id, address.host
                 )));
             }

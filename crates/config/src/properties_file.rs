@@ -1,4 +1,4 @@
-//! A properties file as people save it.
+//! Reads properties files leniently, as editors save them.
 //!
 //! What Java refuses although it can mean only one thing is accepted. What Java accepts keeps
 //! Java's meaning, with a warning where the author probably meant something else.
@@ -135,7 +135,7 @@ impl Written<'_> {
         value
     }
 
-    /// A Java server has put its data where its own reading of the bytes led it.
+    /// Prefers Java's reading of the bytes if that path exists, because the data is there.
     fn path(&self, warnings: &mut Vec<String>) -> &str {
         let (key, meant) = (self.key, self.value);
         let Some(java) = self.java_value.filter(|java| *java != meant) else { return meant };

@@ -288,8 +288,8 @@ fn extra_providers(settings: Settings<'_>, notes: &mut Vec<Note>) -> Vec<AuthPro
             Some("KeyAuthenticationProvider") => AuthProvider::Key,
             _ => {
                 notes.push(Note::Other(format!(
-                    "{}: Problems loading {class}: it is no class of ZooKeeper itself, so its \
-                     scheme is not offered",
+                    "{}: Problems loading {class}: Oxkeeper cannot load Java classes, so its \
+                     scheme is not available",
                     property.origin
                 )));
                 continue;
@@ -322,8 +322,8 @@ fn enforced_schemes(
     match schemes.iter().find(|scheme| !offered.contains(scheme.as_str())) {
         Some(scheme) => Err(Error::Rules {
             reason: format!(
-                "Authentication scheme {scheme} is not available. Offered: {}. More come with \
-                 authProvider.N",
+                "Authentication scheme {scheme} is not available. Available: {}. Enable others \
+                 with authProvider.N",
                 offered.iter().copied().collect::<Vec<_>>().join(", ")
             ),
         }),
@@ -407,8 +407,7 @@ pub fn check_console_threshold(settings: Settings<'_>) -> Option<Note> {
     settings.adjusted(NAME, "a level such as INFO or WARN", "INFO")
 }
 
-/// TLS connections log in with a scheme, which is registered unless it is a foreign
-/// one.
+/// Registers the authentication scheme of TLS clients, unless it is a custom one.
 pub fn register_tls_provider(
     source: &Source,
     properties: &mut SystemProperties,

@@ -5,7 +5,7 @@ use std::fs;
 
 use crate::settings::Settings;
 use crate::static_file::StaticFile;
-use crate::{Error, SystemProperties, login_file, parse_properties};
+use crate::{Error, SystemProperties, jaas_file, parse_properties};
 
 const X509_PROVIDER: &str = "org.apache.zookeeper.server.auth.X509AuthenticationProvider";
 
@@ -83,7 +83,7 @@ fn check_security_properties(properties: &SystemProperties, uses_tls: bool) -> R
     const NAME: &str = "java.security.properties";
     let Some(named) = properties.lookup(NAME) else { return Ok(()) };
     // A JVM ignores a file that it cannot read.
-    let bytes = fs::read(login_file::path_of_url(named)).unwrap_or_default();
+    let bytes = fs::read(jaas_file::path_of_url(named)).unwrap_or_default();
     for entry in parse_properties(&bytes).unwrap_or_default().iter() {
         let instead = match entry.key.as_str() {
             key if key.starts_with("login.config") => {

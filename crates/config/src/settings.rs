@@ -2,7 +2,7 @@
 
 use crate::keys::{self, KeySpec, Style};
 use crate::static_file::note_of_status;
-use crate::{Error, Note, Origin, Property, SystemProperties, nearest, values};
+use crate::{Error, Note, Origin, Property, SystemProperties, suggest, values};
 
 /// Reads properties by their full names, with defaults. A value that does not parse
 /// counts as not set; [`check`] has noted it.
@@ -25,19 +25,19 @@ impl<'a> Settings<'a> {
         self.text(name).and_then(values::lenient_i64).unwrap_or(default)
     }
 
-    /// A number that is none below 0: those count as 0.
+    /// A count; negative values become 0.
     pub fn count(self, name: &str, default: u32) -> u32 {
         let default = i32::try_from(default).unwrap_or(i32::MAX);
         u32::try_from(self.int(name, default)).unwrap_or(0)
     }
 
-    /// A cap that 0 and below lift.
+    /// A limit; 0 and below mean none.
     pub fn cap(self, name: &str, default: Option<u32>) -> Option<u32> {
         let count = self.count(name, default.unwrap_or(0));
         (count > 0).then_some(count)
     }
 
-    /// A number that has to be at least 1; otherwise the default counts, with a note.
+    /// A number of at least 1; otherwise the default applies, with a note.
     pub fn positive(self, name: &str, default: u32, notes: &mut Vec<Note>) -> u32 {
         match self.count(name, default) {
             0 => {
@@ -74,7 +74,7 @@ impl<'a> Settings<'a> {
         self.text(name) == Some(word)
     }
 
-    /// A number with a fraction that Java refuses to misread.
+    /// A decimal fraction; as in Java, an invalid one is an error.
     pub fn double(self, name: &str, default: f64) -> Result<f64, Error> {
         match self.text(name) {
             None => Ok(default),
@@ -83,7 +83,7 @@ impl<'a> Settings<'a> {
         }
     }
 
-    /// A decimal number that Java refuses to misread.
+    /// A decimal integer; as in Java, an invalid one is an error.
     pub fn strict_int(self, name: &str, default: i32) -> Result<i32, Error> {
         match self.text(name) {
             None => Ok(default),
@@ -168,12 +168,12 @@ fn note_of_unknown(name: &str, property: &Property) -> Option<Note> {
         let origin = property.origin.clone();
         return Some(Note::WrongPlace { key: name.to_owned(), origin, instead });
     }
-    // A name without the prefix is some other program's affair.
+    // A name without the prefix belongs to another program.
     stem?;
     Some(Note::UnknownKey {
         key: name.to_owned(),
         origin: property.origin.clone(),
-        nearest: nearest::property(name),
+        nearest: suggest::property(name),
     })
 }
 

@@ -4,10 +4,10 @@ use std::collections::BTreeMap;
 use std::path::{Path, PathBuf};
 use std::time::Duration;
 
-use crate::{Error, Note, Origin, Properties, Role, SystemProperties, keys, nearest, values};
+use crate::{Error, Note, Origin, Properties, Role, SystemProperties, keys, suggest, values};
 
-/// What the explicit keys of the file say, `None` or the default where they say
-/// nothing. Other keys have gone to the properties.
+/// The explicit keys of the file, with `None` or the default for unset ones. Other keys become
+/// properties.
 #[derive(Debug)]
 pub struct StaticFile {
     pub data_dir: Option<PathBuf>,
@@ -335,7 +335,7 @@ impl Setting<'_> {
 
     fn path(&self) -> Result<PathBuf, Error> {
         if self.value.is_empty() {
-            return Err(self.refuse("a path must follow".into()));
+            return Err(self.refuse("must be a path, not empty".into()));
         }
         Ok(PathBuf::from(self.value))
     }
@@ -411,12 +411,12 @@ impl Setting<'_> {
             note
         } else if keys::by_property(key).is_some() {
             let instead = match key.strip_prefix("zookeeper.") {
-                Some(stem) => format!("In the file it is called {stem}"),
+                Some(stem) => format!("In the file, write it as {stem}"),
                 None => format!("Put -D{key}={} into SERVER_JVMFLAGS", self.value),
             };
             Note::WrongPlace { key: key.to_owned(), origin, instead }
         } else {
-            Note::UnknownKey { key: key.to_owned(), origin, nearest: nearest::key(key) }
+            Note::UnknownKey { key: key.to_owned(), origin, nearest: suggest::key(key) }
         });
     }
 }

@@ -3,7 +3,7 @@
 use std::collections::BTreeMap;
 use std::{env, fs};
 
-use crate::{Note, Origin, text, values, words};
+use crate::{Note, Origin, jvm_options, text, values};
 
 /// Variables that a JVM reads before its command line, in its order. The last two are OpenJ9's.
 const BEFORE_COMMAND_LINE: [&str; 4] =
@@ -54,7 +54,7 @@ impl SystemProperties {
         Self::read(variable, &["SERVER_JVMFLAGS", "JVMFLAGS"], arguments)
     }
 
-    /// What a client of this process goes by: its environment, and the given `-D` arguments.
+    /// A client's properties: from its environment and the given `-D` arguments.
     pub fn from_client_process<'a>(arguments: impl IntoIterator<Item = &'a str>) -> Self {
         Self::read(variable, &["CLIENT_JVMFLAGS", "JVMFLAGS"], arguments)
     }
@@ -84,7 +84,7 @@ impl SystemProperties {
             properties.add_jvm_variable(name, variable(name));
         }
         for name in script_variables {
-            let words = words::split(&variable(name).unwrap_or_default());
+            let words = jvm_options::split(&variable(name).unwrap_or_default());
             properties.add_options(words, &Origin::Environment(name));
         }
         properties.add_options(arguments.into_iter().map(str::to_owned), &Origin::Argument);
@@ -139,7 +139,7 @@ impl SystemProperties {
 
     fn add_jvm_variable(&mut self, name: &'static str, text: Option<String>) {
         let origin = Origin::Environment(name);
-        match words::split_jvm_options(&text.unwrap_or_default()) {
+        match jvm_options::split_jvm_options(&text.unwrap_or_default()) {
             Some(words) => self.add_options(words, &origin),
             None => self.fail(&origin, "Unmatched quote. Close it or remove it".to_owned()),
         }
@@ -206,8 +206,8 @@ fn variable(name: &str) -> Option<String> {
 /// The options in the file that `@file` or `-XX:VMOptionsFile=file` names; `None` for other words.
 fn read_options_file(option: &str) -> Option<Result<Vec<String>, String>> {
     let (path, split): (_, fn(&str) -> _) = match option.strip_prefix('@') {
-        Some(path) => (path, words::split_argument_file),
-        None => (option.strip_prefix("-XX:VMOptionsFile=")?, words::split_jvm_options),
+        Some(path) => (path, jvm_options::split_argument_file),
+        None => (option.strip_prefix("-XX:VMOptionsFile=")?, jvm_options::split_jvm_options),
     };
     Some(match fs::read(path) {
         Ok(bytes) => split(&text::decode(&bytes))

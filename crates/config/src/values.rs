@@ -1,4 +1,4 @@
-//! How Java reads numbers and truth values, style by style.
+//! Parses numbers and booleans as Java does.
 //!
 //! Keys of the file itself are *strict*: a bad value stops the start. System
 //! properties are *lenient*: a bad value counts as if it were not set.
@@ -144,7 +144,7 @@ mod tests {
     }
 
     #[test]
-    fn truth_values_strict_and_lenient() {
+    fn booleans_strict_and_lenient() {
         assert_eq!(strict_bool("TRUE"), Some(true));
         assert_eq!(strict_bool("False"), Some(false));
         assert_eq!(strict_bool("yes"), None);

@@ -13,7 +13,7 @@ use crate::finding::Finding;
 
 /// How long an election or a synchronization may take before it is reported.
 const SETTLE_TIME: Duration = Duration::from_secs(4);
-/// The checks that also find something during an election, or on a busy machine.
+/// Checks that also fire during an election or on a busy machine.
 const TRANSIENT: [&str; 4] = ["no-leader", "cut-off", "not-serving", "server-silent"];
 const SETTLE_INTERVAL: Duration = Duration::from_millis(200);
 

@@ -13,12 +13,12 @@ use crate::evidence::{Evidence, Server};
 use crate::system::private_file;
 use crate::{Report, secrets};
 
-/// The end of a log file that is worth sending.
+/// How much of a log file's end goes into the bundle.
 const TAIL_BYTES: u64 = 256 << 10;
 const LOGS_MAX: usize = 6;
 
-/// Writes everything that helps others to help: configurations and logs without secrets, answers
-/// of the servers, lists of files, the report. No data of any node is in it.
+/// Writes the support bundle: configurations and logs with secrets redacted, server responses, file
+/// listings and the report. It contains no node data.
 pub(crate) fn write(path: &Path, evidence: &Evidence, report: &Report) -> io::Result<()> {
     let file = private_file().write(true).create(true).truncate(true).open(path)?;
     let mut bundle = Bundle(Builder::new(GzEncoder::new(file, Compression::default())));
@@ -51,7 +51,7 @@ impl Bundle {
     fn add_server(&mut self, server: &Server) -> io::Result<()> {
         let folder = server.address().replace([':', '[', ']'], "_");
         self.add(&format!("servers/{folder}/reach.txt"), &server.reach.to_string())?;
-        for (word, answer) in &server.answers {
+        for (word, answer) in &server.responses {
             self.add(&format!("servers/{folder}/{word}.txt"), answer)?;
         }
         Ok(())

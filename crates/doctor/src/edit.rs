@@ -27,7 +27,7 @@ pub(crate) fn apply(path: &Path, changes: &[Change]) -> io::Result<PathBuf> {
     Ok(backup)
 }
 
-/// Replaces the line that counts and comments out earlier ones. Other lines keep their numbers.
+/// Replaces the effective line and comments out earlier ones. Other lines keep their numbers.
 fn change(bytes: &[u8], key: &str, value: Option<&str>) -> io::Result<Vec<u8>> {
     let entries = parse_properties(bytes).map_err(io::Error::other)?;
     let mut lines = text::lines(bytes);

@@ -4,15 +4,15 @@ use serde::Serialize;
 
 use crate::repair::Repair;
 
-/// How bad a finding is. The order is that of the report.
+/// The severity of a finding, in report order.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Serialize)]
 #[serde(rename_all = "lowercase")]
-pub enum Weight {
+pub enum Severity {
     /// Something does not work, or data is in danger now.
     Broken,
-    /// It works, and will hurt one day.
+    /// It works now but is likely to cause a failure.
     Risk,
-    /// Good to know. Alone it leaves the exit code at 0.
+    /// For information. Hints alone leave the exit code at 0.
     Hint,
 }
 
@@ -21,15 +21,15 @@ pub enum Weight {
 pub struct Finding {
     /// The name of the check.
     pub check: &'static str,
-    /// How bad it is.
-    pub weight: Weight,
+    /// The severity.
+    pub weight: Severity,
     /// Where: a file and line, a server, a node.
     pub place: String,
-    /// What is the case.
+    /// What was observed.
     pub what: String,
     /// Why it matters.
     pub why: &'static str,
-    /// How to fix it, in words, where the command does not say it all.
+    /// How to fix it, where the command alone is not enough.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub fix: Option<String>,
     /// The next step, as a shell command.
@@ -58,19 +58,19 @@ impl Finding {
     }
 }
 
-/// A finding before its check has put name and reason to it.
+/// A finding without its check's name and explanation yet.
 #[derive(Debug)]
-pub struct Found(Finding);
+pub struct Problem(Finding);
 
-impl Found {
+impl Problem {
     /// With a command that changes nothing that the server uses.
     pub(crate) fn new(
-        weight: Weight,
+        weight: Severity,
         place: impl Display,
         what: impl Into<String>,
         next: impl Into<String>,
     ) -> Self {
-        Found(Finding {
+        Problem(Finding {
             check: "",
             weight,
             place: place.to_string(),
@@ -86,12 +86,12 @@ impl Found {
 
     /// With a command that removes the fault.
     pub(crate) fn curable(
-        weight: Weight,
+        weight: Severity,
         place: impl Display,
         what: impl Into<String>,
         cure: impl Into<String>,
     ) -> Self {
-        Found::new(weight, place, what, "").cure(Some(cure.into()))
+        Problem::new(weight, place, what, "").cure(Some(cure.into()))
     }
 
     /// Replaces the command with one that removes the fault, if one is known.

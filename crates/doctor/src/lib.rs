@@ -1,12 +1,11 @@
-//! Finds out what is wrong with a ZooKeeper server, running or not, Java's or ours, and names the
-//! next step.
+//! Diagnoses a ZooKeeper server, running or not, Java's or ours, and names the next step.
 //!
-//! [`evidence`] gathers what can be seen, everything at once and within seconds; the [`CHECKS`]
-//! judge it and never look for themselves. So a fault can be staged as files, a small server that
-//! answers words, or a value, and whoever adds a check writes one function and one line.
+//! [`evidence`] gathers the facts concurrently, within seconds. The [`CHECKS`] are functions of
+//! that evidence, so a test can stage a fault as files, a fake server or a value, and a new check
+//! is one function and one line in the table.
 //!
-//! Invariant: looking changes nothing. Files are recovered behind glass, servers are asked what
-//! costs them nothing, and only `--fix`, `--set` and `--move` write, after a copy.
+//! Invariant: a diagnosis changes nothing. Recovery runs on an in-memory overlay, servers get only
+//! cheap read-only queries, and only `--fix`, `--set` and `--move` write, after a backup.
 //!
 //! Invariant: a suggested command either removes the fault and keeps the data, or changes nothing
 //! that a server uses. The tests run each one.
@@ -14,10 +13,10 @@
 mod brief;
 mod bundle;
 mod checks;
+mod command;
 mod edit;
 pub mod evidence;
 mod finding;
-mod program;
 mod relocate;
 mod repair;
 mod report;
@@ -28,8 +27,8 @@ mod target;
 
 pub use brief::Diagnosis;
 pub use checks::{CHECKS, Check};
-pub use finding::{Finding, Weight};
-pub use program::{Args, main};
+pub use command::{Args, main};
+pub use finding::{Finding, Severity};
 pub use repair::Repair;
 pub use report::Report;
 pub use target::Target;

@@ -12,7 +12,7 @@ use storage::vfs::{OsVfs, Vfs};
 use crate::edit;
 use crate::system::{create_private_dir, sync, user_of};
 
-/// A change that loses nothing. What it touches is copied first.
+/// A lossless change. The file is backed up first.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize)]
 #[serde(tag = "action", rename_all = "snake_case")]
 pub enum Repair {
@@ -25,7 +25,7 @@ pub enum Repair {
     WriteFile {
         /// The file.
         path: PathBuf,
-        /// What it should say.
+        /// Its content.
         text: String,
     },
     /// Add a line to a configuration.
@@ -35,19 +35,19 @@ pub enum Repair {
         /// The line.
         line: String,
     },
-    /// Cut the torn end of a log.
+    /// Truncate the torn tail of a log.
     Cut {
         /// The log.
         path: PathBuf,
-        /// The length it should have.
+        /// The new length.
         len: u64,
-        /// The length it had when it was looked at.
+        /// The length at the time of the diagnosis.
         len_before: u64,
     },
 }
 
 impl Repair {
-    /// Copies what is there, then makes the change. Returns where the copy is.
+    /// Backs up the file and applies the change. Returns the backup's path.
     pub fn apply(&self) -> io::Result<Option<PathBuf>> {
         let path = self.path();
         let folder = path.parent().unwrap_or(Path::new("."));
@@ -72,7 +72,9 @@ impl Repair {
             Repair::Cut { len, len_before, .. } => {
                 let file = OpenOptions::new().write(true).open(path)?;
                 if file.metadata()?.len() != *len_before {
-                    return Err(io::Error::other("it has changed meanwhile; look again"));
+                    return Err(io::Error::other(
+                        "it has changed since the diagnosis; run the doctor again",
+                    ));
                 }
                 let copy = backup()?;
                 file.set_len(*len)?;
@@ -91,7 +93,7 @@ impl Repair {
     }
 }
 
-/// What is going to happen, as a question begins.
+/// The action as an imperative, for prompts and messages.
 impl fmt::Display for Repair {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         let path = self.path().display();
@@ -99,15 +101,15 @@ impl fmt::Display for Repair {
             Repair::RemoveFile { .. } => write!(f, "remove {path}"),
             Repair::WriteFile { text, .. } => write!(f, "write {:?} into {path}", text.trim()),
             Repair::AddLine { line, .. } => write!(f, "add {line} to {path}"),
-            Repair::Cut { len, .. } => write!(f, "cut {path} to {len} bytes"),
+            Repair::Cut { len, .. } => write!(f, "truncate {path} to {len} bytes"),
         }
     }
 }
 
-/// No server may run on files that are changed. Java takes no lock, but has them open.
+/// Files in use must not be changed. Java takes no lock, but has them open.
 pub(crate) fn lock(data_dir: &Path) -> io::Result<storage::DirsLock> {
     if let Some(user) = user_of(data_dir) {
-        return Err(io::Error::other(format!("{user} uses it now")));
+        return Err(io::Error::other(format!("it is in use by {user}")));
     }
     let vfs: Arc<dyn Vfs> = Arc::new(OsVfs);
     DataDirs::new(data_dir).lock(&vfs).map_err(io::Error::other)

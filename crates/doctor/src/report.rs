@@ -3,21 +3,21 @@ use std::fmt;
 use serde::Serialize;
 
 use crate::evidence::Evidence;
-use crate::{Finding, Weight, checks};
+use crate::{Finding, Severity, checks};
 
-/// What the doctor says.
+/// The result of a diagnosis.
 #[derive(Debug, Clone, Serialize)]
 pub struct Report {
-    /// What was looked at, in words.
+    /// The files and servers that were examined.
     pub looked_at: Vec<String>,
-    /// What took too long or could not be judged.
+    /// What was skipped or timed out.
     pub not_seen: Vec<String>,
-    /// The findings, the heaviest first.
+    /// The findings, the most severe first.
     pub findings: Vec<Finding>,
 }
 
 impl Report {
-    /// Judges the evidence.
+    /// Runs all checks on the evidence.
     pub fn new(evidence: &Evidence) -> Self {
         let mut looked_at: Vec<String> = Vec::new();
         looked_at.extend(evidence.configs.iter().map(|config| config.path.display().to_string()));
@@ -34,10 +34,10 @@ impl Report {
 
     /// 0 when nothing but hints was found, else 1.
     pub fn exit_code(&self) -> u8 {
-        u8::from(self.findings.iter().any(|finding| finding.weight != Weight::Hint))
+        u8::from(self.findings.iter().any(|finding| finding.weight != Severity::Hint))
     }
 
-    /// The report for programs.
+    /// The report as JSON.
     pub fn to_json(&self) -> String {
         serde_json::to_string_pretty(self).unwrap_or_default()
     }
@@ -47,9 +47,9 @@ impl fmt::Display for Report {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         for finding in &self.findings {
             let weight = match finding.weight {
-                Weight::Broken => "BROKEN",
-                Weight::Risk => "RISK  ",
-                Weight::Hint => "HINT  ",
+                Severity::Broken => "BROKEN",
+                Severity::Risk => "RISK  ",
+                Severity::Hint => "HINT  ",
             };
             writeln!(f, "{weight}  {}  {}", finding.check, finding.place)?;
             writeln!(f, "        {}", finding.what)?;
@@ -60,15 +60,15 @@ impl fmt::Display for Report {
             writeln!(f, "        next: {}\n", finding.next)?;
         }
         let count = |weight| self.findings.iter().filter(|found| found.weight == weight).count();
-        writeln!(f, "Looked at {}.", self.looked_at.join(", "))?;
+        writeln!(f, "Checked {}.", self.looked_at.join(", "))?;
         for missed in &self.not_seen {
-            writeln!(f, "Not seen: {missed}.")?;
+            writeln!(f, "Not checked: {missed}.")?;
         }
-        let hints = match count(Weight::Hint) {
+        let hints = match count(Severity::Hint) {
             1 => "1 hint".to_owned(),
             hints => format!("{hints} hints"),
         };
-        match (count(Weight::Broken), count(Weight::Risk)) {
+        match (count(Severity::Broken), count(Severity::Risk)) {
             _ if self.findings.is_empty() => write!(f, "Healthy."),
             (0, 0) => write!(f, "Healthy, {hints}."),
             (broken, risks) => write!(f, "{broken} broken, {risks} at risk, {hints}."),

@@ -1,7 +1,7 @@
-//! Keeps passwords out of what leaves the house.
+//! Redacts secrets from the support bundle and from findings.
 
-/// What stands behind one of these is nobody else's business.
-const MARKS: [&str; 8] = [
+/// Text after one of these markers is secret.
+const MARKERS: [&str; 8] = [
     "password",
     "passwd",
     "passphrase",
@@ -12,7 +12,7 @@ const MARKS: [&str; 8] = [
     "super:",
 ];
 
-/// The text with the rest of every line gone that names a secret.
+/// Redacts the rest of every line after a marker.
 pub(crate) fn remove(text: &str) -> String {
     text.lines().map(|line| clean(line) + "\n").collect()
 }
@@ -20,13 +20,13 @@ pub(crate) fn remove(text: &str) -> String {
 /// Whether the value of a key is a secret.
 pub(crate) fn is_named(key: &str) -> bool {
     let key = key.to_ascii_lowercase();
-    MARKS.iter().any(|mark| key.contains(mark))
+    MARKERS.iter().any(|mark| key.contains(mark))
 }
 
 fn clean(line: &str) -> String {
-    // Lower case letters of ASCII have the same place in the line.
+    // ASCII lowercasing preserves byte offsets.
     let lower = line.to_ascii_lowercase();
-    let ends = MARKS.iter().filter_map(|mark| Some(lower.find(mark)? + mark.len()));
+    let ends = MARKERS.iter().filter_map(|mark| Some(lower.find(mark)? + mark.len()));
     match ends.min() {
         Some(end) if end < line.len() => format!("{}(removed)", &line[..end]),
         _ => line.to_owned(),
@@ -38,7 +38,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn secrets_go_and_the_rest_stays() {
+    fn only_secrets_are_redacted() {
         let text = "dataDir=/d\nssl.keyStore.password=hunter2\nx -Da.superDigest=super:abc= y\n";
         let clean = remove(text);
         assert_eq!(

@@ -66,8 +66,8 @@ impl Installation {
     }
 
     /// Sends a four-letter word.
-    pub(crate) fn ask(&self, server: &Server, word: &str) -> String {
-        self.oxkeeper(&server.ask_command(word))
+    pub(crate) fn query(&self, server: &Server, word: &str) -> String {
+        self.oxkeeper(&server.four_letter_command(word))
     }
 
     /// One simple command, with `sudo` where that is needed and installed.

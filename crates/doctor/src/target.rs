@@ -5,7 +5,7 @@ use crate::evidence::Installation;
 /// The port of a server whose address names none.
 const CLIENT_PORT: u16 = 2181;
 
-/// Something to look at.
+/// Something to examine.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub enum Target {
     /// A running server, by its client port.
@@ -22,7 +22,7 @@ pub enum Target {
 }
 
 impl Target {
-    /// What a word of the command line stands for: a file, a folder, or `host:port,host:port`.
+    /// Parses an argument: a file, a directory, or `host:port,host:port`.
     pub fn parse(word: &str) -> Result<Vec<Target>, String> {
         let path = Path::new(word);
         if path.is_dir() {
@@ -37,8 +37,7 @@ impl Target {
         word.split(',').filter(|part| !part.is_empty()).map(server).collect()
     }
 
-    /// What to look at when nothing is named: the configuration at its usual place, or else the
-    /// server at the usual port.
+    /// The default target: the configuration in its usual place, or else the server on localhost.
     pub fn usual() -> Target {
         let told = std::env::var_os("ZOOCFGDIR").map(PathBuf::from);
         let installed = Installation::find(None).home.map(|home| home.join("conf"));
@@ -70,7 +69,9 @@ fn server(word: &str) -> Result<Target, String> {
         },
     };
     let port = port.map_or(Ok(CLIENT_PORT), |port| {
-        port.parse().map_err(|_| format!("{word}: {port:?} is no port; write host:2181"))
+        port.parse().map_err(|_| {
+            format!("{word}: {port:?} is not a port; expected host:port, such as host:2181")
+        })
     })?;
     Ok(Target::Server { host: host.to_owned(), port })
 }
@@ -84,7 +85,7 @@ mod tests {
     }
 
     #[test]
-    fn words_are_told_apart() {
+    fn arguments_are_classified() {
         let servers = Target::parse("zk1:2182,zk2,[::1]:7").expect("servers");
         assert_eq!(servers, [server("zk1", 2182), server("zk2", 2181), server("::1", 7)]);
         assert!(Target::parse("zk1:many").is_err());

@@ -10,8 +10,8 @@ const OFFER: [u8; 4] = [NO_LAYER, 0, 0, 0];
 /// The server side of GSSAPI.
 ///
 /// ```text
-///  Asked ──ticket──► Proved ──empty──► Offered ──choice──► Over
-///    └──ticket, no proof wanted──────────►┘
+/// Initial ──AP-REQ──► AwaitingConfirmation ──empty──► Offered ──choice──► Finished
+///    └──AP-REQ without mutual authentication────────────┘
 /// ```
 #[derive(Debug, Default)]
 pub struct GssapiServer {
@@ -88,7 +88,7 @@ impl GssapiServer {
 /// The client side of GSSAPI.
 ///
 /// ```text
-///  Shown ──proof of the service──► Waiting ──offer──► Over
+/// AwaitingApRep ──AP-REP──► AwaitingOffer ──offer──► Finished
 /// ```
 #[derive(Debug)]
 pub struct GssapiClient {

@@ -25,28 +25,28 @@ pub(super) static KEYS: &[KeySpec] = &[
         ("1000", "requests"),
         Int,
         STANDALONE,
-        "Requests in process above which connections are not read"
+        "Outstanding requests at which the server stops reading from clients (backpressure)"
     ),
     prop!(
         "maxCnxns",
         ("0", "connections"),
         Int,
         STANDALONE,
-        "Connections the server may hold; 0 removes the cap"
+        "Maximum number of client connections; 0 for no limit"
     ),
     prop!(
         "nio.sessionlessCnxnTimeout",
         ("10000", "ms"),
         Int,
         STANDALONE,
-        "How long a connection may stay without a session"
+        "Timeout for a connection to establish a session"
     ),
     prop!(
         "nio.numSelectorThreads",
         ("by cores", "threads"),
         Int,
         STANDALONE,
-        "Threads that read, answer and write for clients"
+        "Number of I/O threads for client connections"
     ),
     prop!(
         "nio.numWorkerThreads",
@@ -67,7 +67,7 @@ pub(super) static KEYS: &[KeySpec] = &[
         ("5000", "ms"),
         Long,
         Status::JvmOnly,
-        "How long a stop waits for NIO threads"
+        "Shutdown timeout of the NIO threads"
     ),
     prop!("clientTcpKeepAlive", ("false", "-"), Bool, STANDALONE, "SO_KEEPALIVE on client sockets"),
     prop!(
@@ -75,7 +75,7 @@ pub(super) static KEYS: &[KeySpec] = &[
         ("org.apache.zookeeper.server.NIOServerCnxnFactory", "class"),
         Class,
         STANDALONE,
-        "Java transport of the client listeners; as there, TLS wants Netty's"
+        "Java transport of the client listeners; as in Java, TLS requires Netty's"
     ),
     prop!(
         "netty.advancedFlowControl.enabled",
@@ -89,14 +89,14 @@ pub(super) static KEYS: &[KeySpec] = &[
         ("-1", "handshakes"),
         Int,
         STANDALONE,
-        "Unfinished TLS handshakes above which new ones are refused"
+        "Maximum number of TLS handshakes in progress"
     ),
     prop!(
         "netty.server.earlyDropSecureConnectionHandshakes",
         ("false", "-"),
         Bool,
         STANDALONE,
-        "TLS connections are dropped before the handshake while the server does not serve"
+        "Drop TLS connections before the handshake while the server is not serving"
     ),
     prop!(
         "commitProcessor.numWorkerThreads",
@@ -110,42 +110,42 @@ pub(super) static KEYS: &[KeySpec] = &[
         ("5000", "ms"),
         Long,
         Status::JvmOnly,
-        "How long a stop waits for those threads"
+        "Shutdown timeout of the commit processor's threads"
     ),
     prop!(
         "maxResponseCacheSize",
         ("400", "entries"),
         Int,
         Status::JvmOnly,
-        "Serialized getData replies kept"
+        "Size of the getData response cache"
     ),
     prop!(
         "maxGetChildrenResponseCacheSize",
         ("400", "entries"),
         Int,
         Status::JvmOnly,
-        "Serialized getChildren2 replies kept"
+        "Size of the getChildren2 response cache"
     ),
     prop!(
         "request_throttle_max_requests",
         ("0", "requests"),
         Int,
         STANDALONE,
-        "Requests in process above which new ones wait; 0 turns it off"
+        "Outstanding requests above which new ones are queued; 0 turns it off"
     ),
     prop!(
         "request_throttle_stall_time",
         ("100", "ms"),
         Int,
         STANDALONE,
-        "Longest wait before the number is looked at again"
+        "Longest stall before the throttler checks the limit again"
     ),
     prop!(
         "request_throttle_drop_stale",
         ("true", "-"),
         BoolTrue,
         STANDALONE,
-        "Stale requests are dropped while they wait"
+        "Drop stale requests from the throttler's queue"
     ),
     prop!(
         "request_stale_connection_check",
@@ -166,21 +166,21 @@ pub(super) static KEYS: &[KeySpec] = &[
         ("10000", "ms"),
         Int,
         STANDALONE,
-        "How long a stop waits for requests that wait"
+        "Shutdown timeout of the request throttler"
     ),
     prop!(
         "throttled_op_wait_time",
         ("0", "ms"),
         Int,
         STANDALONE,
-        "Requests that waited longer get error -127; 0 turns it off"
+        "Requests queued for longer fail with THROTTLEDOP (-127); 0 turns it off"
     ),
     prop!(
         "largeRequestMaxBytes",
         ("104857600", "bytes"),
         Int,
         STANDALONE,
-        "Bytes all large requests in process may have together"
+        "Total size of all outstanding large requests"
     ),
     prop!(
         "largeRequestThreshold",
@@ -229,21 +229,21 @@ pub(super) static KEYS: &[KeySpec] = &[
         ("0.002", "probability"),
         StrictDouble,
         STANDALONE,
-        "Step by which it falls"
+        "Step by which the drop probability falls"
     ),
     prop!(
         "connection_throttle_decrease_ratio",
         ("0", "ratio"),
         StrictDouble,
         STANDALONE,
-        "Fill of the bucket above which it falls"
+        "Fill level of the bucket above which the drop probability falls"
     ),
     prop!(
         "connection_throttle_weight_enabled",
         ("false", "-"),
         Bool,
         STANDALONE,
-        "Kinds of session cost different numbers of tokens"
+        "Weight sessions by kind when taking tokens"
     ),
     prop!(
         "connection_throttle_global_session_weight",
@@ -264,7 +264,7 @@ pub(super) static KEYS: &[KeySpec] = &[
         ("2", "tokens"),
         Int,
         STANDALONE,
-        "Cost of a session that comes back"
+        "Cost of a resumed session"
     ),
     prop!(
         "watchManagerName",
@@ -322,7 +322,7 @@ pub(super) static KEYS: &[KeySpec] = &[
         ("6", "components"),
         Int,
         STANDALONE,
-        "Components of a path that count"
+        "Path components that the statistics distinguish"
     ),
     prop!(
         "pathStats.sampleRate",
@@ -339,7 +339,7 @@ pub(super) static KEYS: &[KeySpec] = &[
         ("srvr", "-"),
         List,
         STANDALONE,
-        "Four-letter words that are answered, * for all; srvr always is"
+        "Four-letter words that are enabled, * for all; srvr always is"
     ),
     prop!(
         "admin.enableServer",
@@ -353,75 +353,99 @@ pub(super) static KEYS: &[KeySpec] = &[
         ("127.0.0.1", "host"),
         Host,
         STANDALONE,
-        "Address it binds; Java's default is every address"
+        "Address of the admin server; Java's default is every address"
     ),
-    prop!("admin.serverPort", ("8080", "port"), Int, STANDALONE, "Port it binds"),
+    prop!("admin.serverPort", ("8080", "port"), Int, STANDALONE, "Port of the admin server"),
     prop!(
         "admin.idleTimeout",
         ("30000", "ms"),
         Int,
         STANDALONE,
-        "How long its connections may stay idle"
+        "Idle timeout of admin server connections"
     ),
-    prop!("admin.commandURL", ("/commands", "-"), Text, STANDALONE, "Path its commands are under"),
+    prop!(
+        "admin.commandURL",
+        ("/commands", "-"),
+        Text,
+        STANDALONE,
+        "URL prefix of the admin commands"
+    ),
     prop!("admin.httpVersion", ("11", "-"), Int, Status::JvmOnly, "HTTP version: 9, 10, 11 or 20"),
-    prop!("admin.portUnification", ("false", "-"), Bool, STANDALONE, "HTTP and HTTPS on its port"),
-    prop!("admin.forceHttps", ("false", "-"), Bool, STANDALONE, "Only HTTPS on its port"),
+    prop!(
+        "admin.portUnification",
+        ("false", "-"),
+        Bool,
+        STANDALONE,
+        "Accept HTTP and HTTPS on the admin port"
+    ),
+    prop!(
+        "admin.forceHttps",
+        ("false", "-"),
+        Bool,
+        STANDALONE,
+        "Accept only HTTPS on the admin port"
+    ),
     prop!(
         "admin.needClientAuth",
         ("false", "-"),
         Bool,
         STANDALONE,
-        "HTTPS callers must show a certificate"
+        "Require a client certificate for HTTPS"
     ),
     prop!(
         "admin.rateLimiterIntervalInMS",
         ("300000", "ms"),
         StrictInt,
         STANDALONE,
-        "Time between two snapshot or restore commands"
+        "Minimum interval between two snapshot or restore commands"
     ),
     prop!(
         "admin.snapshot.enabled",
         ("true", "-"),
         BoolTrue,
         STANDALONE,
-        "The snapshot command works"
+        "Enable the snapshot admin command"
     ),
     prop!(
         "admin.restore.enabled",
         ("true", "-"),
         BoolTrue,
         STANDALONE,
-        "The restore command works"
+        "Enable the restore admin command"
     ),
     prop!(
         "IPAuthenticationProvider.usexforwardedfor",
         ("false", "-"),
         Bool,
         STANDALONE,
-        "Callers are known by X-Forwarded-For"
+        "Take the address of HTTP clients from X-Forwarded-For"
     ),
     bare(
         "java.net.preferIPv4Stack",
         ("false", "-"),
         Bool,
         STANDALONE,
-        "0.0.0.0 and host names stand for IPv4 addresses only",
+        "Use only IPv4 for 0.0.0.0 and host names",
     ),
     bare(
         "java.net.preferIPv6Addresses",
         ("false", "-"),
         OneOf(&["true", "false", "system"]),
         STANDALONE,
-        "A host name with addresses of both families stands for its IPv6 address",
+        "Prefer the IPv6 address of a host name that has both",
     ),
-    prop!("audit.enable", ("false", "-"), Bool, STANDALONE, "Writes of clients are logged"),
+    prop!(
+        "audit.enable",
+        ("false", "-"),
+        Bool,
+        STANDALONE,
+        "Enable the audit log of client writes"
+    ),
     prop!(
         "audit.impl.class",
         ("org.apache.zookeeper.audit.Slf4jAuditLogger", "class"),
         Class,
         STANDALONE,
-        "Java class the audit log goes to"
+        "Java class that writes the audit log"
     ),
 ];

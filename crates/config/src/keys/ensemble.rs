@@ -1,10 +1,10 @@
-//! Settings of a server that is one of several.
+//! Settings of ensemble members.
 
 use super::Style::{
     Bool, BoolTrue, DecimalOrDefault, Double, ExactWord, Hex, Int, Long, Member, OneOf, Path,
     StrictBool, StrictInt, StrictLong, Text,
 };
-use super::{JVM_INSIDE, KeySpec, MEMBER, STANDALONE, bare, file, prop};
+use super::{JVM_ONLY, KeySpec, MEMBER, STANDALONE, bare, file, prop};
 
 pub(super) static KEYS: &[KeySpec] = &[
     file(
@@ -12,28 +12,28 @@ pub(super) static KEYS: &[KeySpec] = &[
         ("0", "port"),
         StrictInt,
         MEMBER,
-        "Followers let observers connect here, and observers do; 0 turns it off",
+        "Port on which followers serve observers; 0 turns it off",
     ),
     file(
         "initLimit",
         ("0", "ticks"),
         StrictInt,
         MEMBER,
-        "How long joining and catching up with a leader may take; an ensemble needs it",
+        "Timeout for connecting to and synchronizing with a leader; required in an ensemble",
     ),
     file(
         "syncLimit",
         ("0", "ticks"),
         StrictInt,
         MEMBER,
-        "How far a server may lag behind its leader; an ensemble needs it",
+        "Timeout between a leader and a synchronized follower; required in an ensemble",
     ),
     file(
         "connectToLearnerMasterLimit",
         ("0", "ticks"),
         StrictInt,
         MEMBER,
-        "How long opening the connection to a leader may take; 0 means initLimit",
+        "Timeout for connecting to a leader; 0 means initLimit",
     ),
     file("electionAlg", ("3", "-"), StrictInt, MEMBER, "Election algorithm; 3 is the only one"),
     file(
@@ -54,7 +54,7 @@ pub(super) static KEYS: &[KeySpec] = &[
         "syncEnabled",
         ("true", "-"),
         StrictBool,
-        JVM_INSIDE,
+        JVM_ONLY,
         "Observers keep transactions and snapshots on disk; Oxkeeper's always do",
     )
     .property("zookeeper.observer.syncEnabled"),
@@ -70,21 +70,21 @@ pub(super) static KEYS: &[KeySpec] = &[
         ("true", "-"),
         StrictBool,
         MEMBER,
-        "A list with one voter runs without election; false makes it an ensemble of one",
+        "Run standalone if the list has one voter; false makes it an ensemble of one",
     ),
     file(
         "reconfigEnabled",
         ("false", "-"),
         StrictBool,
         MEMBER,
-        "Clients may change the server list",
+        "Allow dynamic reconfiguration of the membership",
     ),
     file(
         "localSessionsEnabled",
         ("false", "-"),
         StrictBool,
         MEMBER,
-        "New sessions stay on the server they began on",
+        "New sessions are local to their server",
     ),
     file(
         "localSessionsUpgradingEnabled",
@@ -99,14 +99,14 @@ pub(super) static KEYS: &[KeySpec] = &[
         ("false", "-"),
         StrictBool,
         MEMBER,
-        "Ports between servers take TLS and plain text",
+        "Accept both TLS and plaintext on the quorum and election ports",
     ),
     file(
         "sslQuorumReloadCertFiles",
         ("false", "-"),
         StrictBool,
         MEMBER,
-        "Changed stores for TLS between servers are read again",
+        "Reload the quorum key and trust stores when they change",
     ),
     file("quorum.auth.enableSasl", ("false", "-"), StrictBool, MEMBER, "SASL between servers"),
     file(
@@ -148,7 +148,7 @@ pub(super) static KEYS: &[KeySpec] = &[
         "quorum.cnxn.threads.size",
         ("20", "threads"),
         StrictInt,
-        JVM_INSIDE,
+        JVM_ONLY,
         "Threads for authenticated election connections",
     ),
     file(
@@ -163,16 +163,17 @@ pub(super) static KEYS: &[KeySpec] = &[
         "multiAddress.reachabilityCheckEnabled",
         ("true", "-"),
         StrictBool,
-        JVM_INSIDE,
-        "Tries which of several addresses answers; Oxkeeper connects to all and takes the first",
+        JVM_ONLY,
+        "Probe which of several addresses is reachable; Oxkeeper connects to all and uses the \
+         first",
     )
     .property("zookeeper.multiAddress.reachabilityCheckEnabled"),
     file(
         "multiAddress.reachabilityCheckTimeoutMs",
         ("1000", "ms"),
         StrictInt,
-        JVM_INSIDE,
-        "How long such a try may take",
+        JVM_ONLY,
+        "Timeout of the reachability probe",
     )
     .property("zookeeper.multiAddress.reachabilityCheckTimeoutMs"),
     file(
@@ -189,15 +190,16 @@ pub(super) static KEYS: &[KeySpec] = &[
         MEMBER,
         "Server N: host:quorumPort:electionPort[:role], more after |, client port after ;",
     ),
-    file("group.N", ("", "-"), Text, MEMBER, "Servers of group N, colons between them"),
-    file("weight.N", ("1", "-"), StrictLong, MEMBER, "Votes of server N"),
+    file("group.N", ("", "-"), Text, MEMBER, "Servers of group N, separated by colons"),
+    file("weight.N", ("1", "-"), StrictLong, MEMBER, "Voting weight of server N"),
     file("version", ("0", "-"), Hex, MEMBER, "Zxid of the change that made this server list"),
     prop!(
         "commitLogCount",
         ("500", "txns"),
         DecimalOrDefault,
         MEMBER,
-        "Transactions that learners get from the log whatever a snapshot takes; at least 500"
+        "Recent transactions that are always sent as a DIFF, regardless of the snapshot's size; \
+         at least 500"
     ),
     prop!(
         "snapshotSizeFactor",
@@ -211,9 +213,9 @@ pub(super) static KEYS: &[KeySpec] = &[
         ("10", "messages"),
         Int,
         MEMBER,
-        "Messages with a learner kept for its disconnect"
+        "Recent messages kept per learner, to log when it disconnects"
     ),
-    prop!("messageTracker.Enabled", ("false", "-"), Bool, MEMBER, "Keeps those messages"),
+    prop!("messageTracker.Enabled", ("false", "-"), Bool, MEMBER, "Enable the message tracker"),
     prop!(
         "leaderServes",
         ("yes", "-"),
@@ -225,22 +227,22 @@ pub(super) static KEYS: &[KeySpec] = &[
         "leader.nodelay",
         ("true", "-"),
         ExactWord("true"),
-        JVM_INSIDE,
-        "TCP_NODELAY towards learners; any text but true turns it off",
+        JVM_ONLY,
+        "TCP_NODELAY towards learners; any value but true turns it off",
     ),
     bare(
         "follower.nodelay",
         ("true", "-"),
         ExactWord("true"),
-        JVM_INSIDE,
-        "TCP_NODELAY towards the leader; any text but true turns it off",
+        JVM_ONLY,
+        "TCP_NODELAY towards the leader; any value but true turns it off",
     ),
     prop!(
         "cnxTimeout",
         ("5000", "ms"),
         StrictInt,
         MEMBER,
-        "How long opening an election connection may take"
+        "Timeout for opening an election connection"
     ),
     prop!(
         "quorumCnxnTimeoutMs",
@@ -254,35 +256,36 @@ pub(super) static KEYS: &[KeySpec] = &[
         ("3", "attempts"),
         Int,
         MEMBER,
-        "Attempts to bind the election port; 0 never gives up"
+        "Attempts to bind the election port; 0 retries forever"
     ),
     prop!(
         "fastleader.minNotificationInterval",
         ("200", "ms"),
         Int,
         MEMBER,
-        "First wait for votes in an election"
+        "Initial timeout for receiving votes in an election"
     ),
     prop!(
         "fastleader.maxNotificationInterval",
         ("60000", "ms"),
         Int,
         MEMBER,
-        "Longest wait for votes in an election"
+        "Maximum timeout for receiving votes in an election"
     ),
     prop!(
         "leader.ackLoggingFrequency",
         ("1000", "acks"),
         Int,
-        JVM_INSIDE,
-        "Every how many acks a follower's delay is measured; 0 turns it off"
+        JVM_ONLY,
+        "Measure a follower's latency at every Nth ACK; 0 turns it off"
     ),
     prop!(
         "leader.maxTimeToWaitForEpoch",
         ("2000", "ms"),
         Int,
         MEMBER,
-        "How long a new leader waits for voters that look for another one; -1 for initLimit, Java's default"
+        "How long a new leader waits for voters that have started another election; -1 for \
+         initLimit, Java's default"
     ),
     prop!(
         "leader.maxConcurrentSnapSyncs",
@@ -303,7 +306,7 @@ pub(super) static KEYS: &[KeySpec] = &[
         "leader.closeSocketAsync",
         ("false", "-"),
         Bool,
-        JVM_INSIDE,
+        JVM_ONLY,
         "A leader closes learner sockets in the background"
     )
     .older("leader.closeSocketAsync"),
@@ -311,7 +314,7 @@ pub(super) static KEYS: &[KeySpec] = &[
         "learner.closeSocketAsync",
         ("false", "-"),
         Bool,
-        JVM_INSIDE,
+        JVM_ONLY,
         "A learner closes its socket in the background"
     )
     .older("learner.closeSocketAsync"),
@@ -319,7 +322,7 @@ pub(super) static KEYS: &[KeySpec] = &[
         "learner.asyncSending",
         ("false", "-"),
         Bool,
-        JVM_INSIDE,
+        JVM_ONLY,
         "A learner sends to its leader in the background"
     )
     .older("learner.asyncSending"),
@@ -328,20 +331,20 @@ pub(super) static KEYS: &[KeySpec] = &[
         ("100", "ms"),
         Int,
         MEMBER,
-        "Pause between attempts to reach the leader"
+        "Delay between attempts to connect to the leader"
     ),
     prop!(
         "follower.skipLearnerRequestToNextProcessor",
         ("false", "-"),
         Bool,
-        JVM_INSIDE,
+        JVM_ONLY,
         "Requests of a follower's observers bypass its own commit stage"
     ),
     prop!(
         "forward_learner_requests_to_commit_processor_disabled",
         ("false", "-"),
         Bool,
-        JVM_INSIDE,
+        JVM_ONLY,
         "A leader keeps learners' requests out of its own commit stage"
     ),
     prop!(
@@ -349,21 +352,21 @@ pub(super) static KEYS: &[KeySpec] = &[
         ("0", "ms"),
         Long,
         MEMBER,
-        "Longest pause before an observer looks for a leader again; a random part of it is taken"
+        "Maximum random delay before an observer reconnects"
     ),
     prop!(
         "observer.election.DelayMs",
         ("200", "ms"),
         Long,
         MEMBER,
-        "The same, before it joins an election"
+        "Maximum random delay before an observer joins an election"
     ),
     prop!(
         "observerMaster.sizeLimit",
         ("33554432", "bytes"),
         Int,
-        JVM_INSIDE,
-        "Committed packets a follower keeps for its observers; here they get them from its log"
+        JVM_ONLY,
+        "Committed packets a follower buffers for its observers; Oxkeeper reads them from its log"
     ),
     prop!("tcpKeepAlive", ("false", "-"), Bool, MEMBER, "SO_KEEPALIVE on election sockets"),
     prop!(
@@ -371,14 +374,14 @@ pub(super) static KEYS: &[KeySpec] = &[
         ("false", "-"),
         Bool,
         MEMBER,
-        "A learner refuses writes that its own tree forbids before it forwards them"
+        "A learner checks ACLs before it forwards a write"
     ),
     bare(
         "readonlymode.enabled",
         ("false", "-"),
         Bool,
         MEMBER,
-        "A server cut off from its quorum answers reads of clients that allow it",
+        "A server without a quorum serves reads to clients that allow read-only mode",
     ),
     prop!(
         "kerberos.canonicalizeHostNames",
@@ -391,36 +394,36 @@ pub(super) static KEYS: &[KeySpec] = &[
         "commitProcessor.maxReadBatchSize",
         ("-1", "reads"),
         Int,
-        JVM_INSIDE,
-        "Reads taken before commits get their turn"
+        JVM_ONLY,
+        "Reads processed before switching to commits"
     ),
     prop!(
         "commitProcessor.maxCommitBatchSize",
         ("1", "commits"),
         Int,
-        JVM_INSIDE,
-        "Commits taken before reads get their turn"
+        JVM_ONLY,
+        "Commits processed before switching to reads"
     ),
     prop!(
         "test.allowDiscontinuousProposals",
         ("false", "-"),
         Bool,
-        JVM_INSIDE,
-        "For tests: gaps between committed proposals are let through"
+        JVM_ONLY,
+        "For tests: allow gaps between committed proposals"
     ),
     prop!(
         "testingonly.initialZxid",
         ("", "zxid"),
         DecimalOrDefault,
         MEMBER,
-        "For tests: a leader starts its counter behind this number"
+        "For tests: the initial zxid counter of a leader"
     ),
     prop!(
         "oxkeeper.heartbeatTimeoutMs",
         ("1400", "ms"),
         DecimalOrDefault,
         MEMBER,
-        "Silence after which an Oxkeeper leader or follower counts as failed; 0 leaves it to syncLimit"
+        "Heartbeat timeout between an Oxkeeper leader and follower; 0 leaves it to syncLimit"
     )
     .older("oxkeeper.heartbeatTimeoutMs"),
     prop!(
@@ -436,6 +439,6 @@ pub(super) static KEYS: &[KeySpec] = &[
         ("true", "-"),
         BoolTrue,
         STANDALONE,
-        "With false, an empty disk counts as data only with an initialize marker"
+        "With false, an empty data directory is a valid database only with an initialize marker"
     ),
 ];

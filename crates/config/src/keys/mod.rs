@@ -1,9 +1,9 @@
 //! Every setting of ZooKeeper 3.9, as a table: for checking, for suggestions when a
 //! name is mistyped, and for the reference page of the manual.
 
+mod client_and_logging;
 mod connections;
 mod ensemble;
-mod foreign;
 mod security;
 mod static_file;
 mod storage;
@@ -19,13 +19,13 @@ pub struct KeySpec {
     pub property: Option<&'static str>,
     /// A second, older property name that counts when the first is not set.
     pub older_property: Option<&'static str>,
-    /// What holds when it is not set, as text.
+    /// The default, as text.
     pub default: &'static str,
     /// Unit of the value, `-` for none.
     pub unit: &'static str,
     /// How the text is read.
     pub style: Style,
-    /// What it does, in a few words.
+    /// The description for the reference page.
     pub effect: &'static str,
     /// Whether this server acts on it.
     pub status: Status,
@@ -97,10 +97,10 @@ pub static KEYS: &[&[KeySpec]] = &[
     connections::KEYS,
     security::KEYS,
     tls::KEYS,
-    foreign::KEYS,
+    client_and_logging::KEYS,
 ];
 
-/// All settings in one row.
+/// All settings as one sequence.
 pub fn all() -> impl Iterator<Item = &'static KeySpec> {
     KEYS.iter().copied().flatten()
 }
@@ -149,7 +149,7 @@ fn matches_ending(pattern: &str, name: &str) -> bool {
 // Constructors that keep the tables to a line or two per setting.
 
 const MEMBER: Status = Status::Member;
-const JVM_INSIDE: Status = Status::JvmOnly;
+const JVM_ONLY: Status = Status::JvmOnly;
 const STANDALONE: Status = Status::Standalone;
 
 const fn spec(

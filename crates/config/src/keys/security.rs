@@ -1,7 +1,7 @@
 //! Settings of authentication and super users.
 
 use super::Style::{Bool, BoolTrue, Class, ExactWord, List, Long, Path, Text};
-use super::{JVM_INSIDE, KeySpec, STANDALONE, Status, bare, prop};
+use super::{JVM_ONLY, KeySpec, STANDALONE, Status, bare, prop};
 
 pub(super) static KEYS: &[KeySpec] = &[
     prop!(
@@ -9,14 +9,14 @@ pub(super) static KEYS: &[KeySpec] = &[
         ("true", "-"),
         BoolTrue,
         STANDALONE,
-        "The digest scheme is offered"
+        "Enable the digest authentication scheme"
     ),
     prop!(
         "DigestAuthenticationProvider.superDigest",
         ("", "-"),
         Text,
         STANDALONE,
-        "Digest id, super:base64, that passes every permission check"
+        "Digest id, super:base64, that bypasses all ACL checks"
     ),
     prop!(
         "DigestAuthenticationProvider.digestAlg",
@@ -30,7 +30,7 @@ pub(super) static KEYS: &[KeySpec] = &[
         ("", "-"),
         Text,
         STANDALONE,
-        "Certificate subject that passes every permission check"
+        "Certificate subject that bypasses all ACL checks"
     ),
     prop!(
         "SASLAuthenticationProvider.superPassword",
@@ -39,15 +39,15 @@ pub(super) static KEYS: &[KeySpec] = &[
         STANDALONE,
         "DIGEST-MD5 password of the user super"
     ),
-    prop!("superUser", ("", "-"), Text, STANDALONE, "SASL id that passes every permission check"),
-    prop!("superUser.*", ("", "-"), Text, STANDALONE, "More such ids"),
-    prop!("letAnySaslUserDoX", ("", "-"), Text, STANDALONE, "ACL id that fits every SASL user"),
+    prop!("superUser", ("", "-"), Text, STANDALONE, "SASL id that bypasses all ACL checks"),
+    prop!("superUser.*", ("", "-"), Text, STANDALONE, "Additional SASL super users"),
+    prop!("letAnySaslUserDoX", ("", "-"), Text, STANDALONE, "ACL id that matches every SASL user"),
     prop!(
         "ensembleAuthName",
         ("", "-"),
         List,
         STANDALONE,
-        "Names the ensemble scheme accepts; every name without it"
+        "Names that the ensemble scheme accepts; all names if unset"
     ),
     prop!(
         "enforce.auth.enabled",
@@ -61,7 +61,7 @@ pub(super) static KEYS: &[KeySpec] = &[
         ("", "-"),
         List,
         STANDALONE,
-        "Schemes of which one suffices for that"
+        "Schemes that satisfy enforce.auth.enabled"
     ),
     prop!(
         "sessionRequireClientSASLAuth",
@@ -75,14 +75,14 @@ pub(super) static KEYS: &[KeySpec] = &[
         ("false", "-"),
         Bool,
         STANDALONE,
-        "A failed SASL login does not end the connection"
+        "Keep the connection open when SASL authentication fails"
     ),
     prop!(
         "authProvider.*",
         ("", "class"),
         Class,
         STANDALONE,
-        "Offers one more scheme, by the name of its Java class"
+        "Enables another authentication scheme, by the name of its Java class"
     ),
     prop!("sasl.serverconfig", ("Server", "-"), Text, STANDALONE, "JAAS section of this server"),
     bare("java.security.auth.login.config", ("", "path"), Path, STANDALONE, "The JAAS file"),
@@ -91,41 +91,41 @@ pub(super) static KEYS: &[KeySpec] = &[
         ("/etc/krb5.conf", "path"),
         Path,
         STANDALONE,
-        "The file that names realms of Kerberos and their key distribution centres",
+        "Kerberos configuration file with the realms and their KDCs",
     ),
     bare(
         "java.security.krb5.realm",
         ("", "-"),
         Text,
         STANDALONE,
-        "The default realm of Kerberos, in the place of that file's",
+        "Default Kerberos realm; overrides krb5.conf",
     ),
     bare(
         "java.security.krb5.kdc",
         ("", "hosts"),
         Text,
         STANDALONE,
-        "That realm's key distribution centres, separated by colons",
+        "KDCs of that realm, separated by colons",
     ),
     prop!(
         "kerberos.removeHostFromPrincipal",
         ("false", "-"),
         ExactWord("true"),
         STANDALONE,
-        "SASL ids lose their host"
+        "Remove the host from a principal's SASL id"
     ),
     prop!(
         "kerberos.removeRealmFromPrincipal",
         ("false", "-"),
         ExactWord("true"),
         STANDALONE,
-        "SASL ids lose their realm"
+        "Remove the realm from a principal's SASL id"
     ),
     prop!(
         "kerberos.minReLoginTimeMs",
         ("60000", "ms"),
         Long,
-        JVM_INSIDE,
+        JVM_ONLY,
         "Shortest time between two Kerberos logins"
     ),
     prop!(
@@ -133,7 +133,7 @@ pub(super) static KEYS: &[KeySpec] = &[
         ("", "-"),
         ExactWord("true"),
         STANDALONE,
-        "A start without a default realm fails"
+        "Refuse to start without a default realm"
     ),
     prop!(
         "security.auth_to_local",
@@ -142,7 +142,7 @@ pub(super) static KEYS: &[KeySpec] = &[
         STANDALONE,
         "Rules that turn a principal into a short name"
     ),
-    prop!("kinit", ("/usr/bin/kinit", "path"), Path, JVM_INSIDE, "Program that renews tickets"),
+    prop!("kinit", ("/usr/bin/kinit", "path"), Path, JVM_ONLY, "Program that renews tickets"),
     bare(
         "sun.security.jgss.native",
         ("false", "-"),

@@ -9,35 +9,35 @@ pub(super) static KEYS: &[KeySpec] = &[
         ("100000", "txns"),
         Int,
         STANDALONE,
-        "A snapshot follows half this many logged transactions plus a random part"
+        "A snapshot is taken after a random number of transactions between half of this and this"
     ),
     prop!(
         "snapSizeLimitInKb",
         ("4194304", "KiB"),
         Long,
         STANDALONE,
-        "The same by bytes logged; 0 and below turn it off"
+        "Like snapCount, in logged bytes; 0 and below turn it off"
     ),
     prop!(
         "txnLogSizeLimitInKb",
         ("-1", "KiB"),
         Long,
         STANDALONE,
-        "Size from which a new log file is begun; 0 and below turn it off"
+        "Size at which the transaction log is rolled; 0 and below turn it off"
     ),
     prop!(
         "preAllocSize",
         ("65536", "KiB"),
         DecimalOrDefault,
         STANDALONE,
-        "Step by which a log file grows"
+        "Preallocation step of a transaction log file"
     ),
     prop!(
         "fsync.warningthresholdms",
         ("1000", "ms"),
         Long,
         STANDALONE,
-        "A sync of the log that takes longer is logged and counted"
+        "An fsync of the log that takes longer is logged and counted"
     )
     .older("fsync.warningthresholdms"),
     prop!(
@@ -45,21 +45,21 @@ pub(super) static KEYS: &[KeySpec] = &[
         ("10000", "ms"),
         Long,
         STANDALONE,
-        "A request that takes longer is logged; -1 for never. Not a setting of Java's"
+        "A request that takes longer is logged; -1 for never. Not a Java setting"
     ),
     prop!(
         "forceSync",
         ("yes", "-"),
         ExactWord("no"),
         STANDALONE,
-        "With no, writes are acknowledged before the disk has them"
+        "With no, writes are acknowledged without fsync"
     ),
     prop!(
         "flushDelay",
         ("0", "ms"),
         Long,
         STANDALONE,
-        "How long a transaction may wait for others to share its sync"
+        "How long a transaction may wait for a group commit"
     ),
     prop!(
         "maxWriteQueuePollTime",
@@ -73,7 +73,7 @@ pub(super) static KEYS: &[KeySpec] = &[
         ("1000", "txns"),
         Int,
         STANDALONE,
-        "Transactions after which a sync is due"
+        "Maximum transactions in one group commit"
     ),
     prop!(
         "datadir.autocreate",
@@ -108,43 +108,31 @@ pub(super) static KEYS: &[KeySpec] = &[
         ("true", "-"),
         BoolTrue,
         STANDALONE,
-        "A digest of the tree goes along in logs and snapshots"
+        "Record a digest of the tree in logs and snapshots"
     ),
     prop!(
         "closeSessionTxn.enabled",
         ("true", "-"),
         BoolTrue,
         STANDALONE,
-        "The end of a session lists the ephemeral nodes that go with it"
+        "A closeSession transaction lists the ephemeral nodes that it deletes"
     ),
-    prop!(
-        "skipACL",
-        ("no", "-"),
-        ExactWord("yes"),
-        STANDALONE,
-        "With yes, permissions are not checked"
-    ),
+    prop!("skipACL", ("no", "-"), ExactWord("yes"), STANDALONE, "With yes, ACLs are not checked"),
     prop!("enforceQuota", ("false", "-"), Bool, STANDALONE, "Writes over a hard quota are refused"),
-    prop!(
-        "extendedTypesEnabled",
-        ("false", "-"),
-        Bool,
-        STANDALONE,
-        "Nodes may have a time to live"
-    ),
+    prop!("extendedTypesEnabled", ("false", "-"), Bool, STANDALONE, "Enable TTL nodes"),
     prop!(
         "emulate353TTLNodes",
         ("false", "-"),
         Bool,
         STANDALONE,
-        "Times to live are read the way 3.5.3 wrote them"
+        "Read TTL nodes in the format of 3.5.3"
     ),
     bare(
         "znode.container.checkIntervalMs",
         ("60000", "ms"),
         Int,
         STANDALONE,
-        "Time between sweeps for empty containers and outlived nodes",
+        "Interval between sweeps for empty containers and expired TTL nodes",
     ),
     bare(
         "znode.container.maxPerMinute",
@@ -165,6 +153,6 @@ pub(super) static KEYS: &[KeySpec] = &[
         ("1024", "bytes"),
         Int,
         Status::JvmOnly,
-        "First size of a serialization buffer"
+        "Initial size of a serialization buffer"
     ),
 ];

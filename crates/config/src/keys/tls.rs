@@ -1,7 +1,7 @@
 //! Settings of TLS towards clients and between servers.
 
 use super::Style::{Bool, BoolTrue, Class, Int, List, OneOf, Path, Text};
-use super::{JVM_INSIDE, KeySpec, MEMBER, STANDALONE, Status, bare, prop};
+use super::{JVM_ONLY, KeySpec, MEMBER, STANDALONE, Status, bare, prop};
 
 pub(super) static KEYS: &[KeySpec] = &[
     prop!(
@@ -9,22 +9,22 @@ pub(super) static KEYS: &[KeySpec] = &[
         ("true", "-"),
         BoolTrue,
         STANDALONE,
-        "false has names checked, see ssl.quorum.hostnameVerification; if it is set to true, nobody \
-         logs in with DIGEST-MD5"
+        "false enables hostname verification, see ssl.quorum.hostnameVerification; an explicit \
+         true disables DIGEST-MD5"
     ),
     prop!(
         "client.portUnification",
         ("false", "-"),
         Bool,
         STANDALONE,
-        "clientPort takes TLS too, with the Netty factory"
+        "clientPort also accepts TLS; requires the Netty factory"
     ),
     prop!(
         "client.certReload",
         ("false", "-"),
         Bool,
         STANDALONE,
-        "Changed client stores are read again"
+        "Reload the client-facing key and trust stores when they change"
     ),
     prop!(
         "ssl.protocol",
@@ -48,7 +48,7 @@ pub(super) static KEYS: &[KeySpec] = &[
         ("", "path"),
         Path,
         STANDALONE,
-        "File with that password; it wins"
+        "File with the key store's password; overrides the password setting"
     ),
     prop!(
         "ssl.keyStore.type",
@@ -64,7 +64,7 @@ pub(super) static KEYS: &[KeySpec] = &[
         ("", "path"),
         Path,
         STANDALONE,
-        "File with the trust store's password; it wins"
+        "File with the trust store's password; overrides the password setting"
     ),
     prop!(
         "ssl.trustStore.type",
@@ -78,28 +78,28 @@ pub(super) static KEYS: &[KeySpec] = &[
         ("", "class"),
         Class,
         STANDALONE,
-        "Java class that builds the TLS context; refused here, name stores instead"
+        "Java class that builds the TLS context; not supported, configure stores instead"
     ),
     prop!(
         "ssl.hostnameVerification",
         ("true", "-"),
         BoolTrue,
         Status::ClientOnly,
-        "A connecting side checks the server's name"
+        "A client verifies the server's host name"
     ),
     prop!(
         "ssl.clientHostnameVerification",
         ("false", "-"),
         Bool,
         STANDALONE,
-        "A client's certificate has to name its address, with fips-mode=false"
+        "A client's certificate must match its address; needs fips-mode=false"
     ),
     prop!(
         "ssl.allowReverseDnsLookup",
         ("false", "-"),
         Bool,
-        JVM_INSIDE,
-        "A name that does not fit is tried again after a reverse look-up; Oxkeeper trusts none"
+        JVM_ONLY,
+        "Fall back to reverse DNS in hostname verification; Oxkeeper never does"
     ),
     prop!(
         "ssl.crl",
@@ -113,28 +113,28 @@ pub(super) static KEYS: &[KeySpec] = &[
         ("false", "-"),
         Bool,
         STANDALONE,
-        "Revocation is asked for online; refused here, ssl.crl does it with lists"
+        "OCSP revocation checking; not supported, use ssl.crl"
     ),
     prop!(
         "ssl.clientAuth",
         ("need", "-"),
         OneOf(&["none", "want", "need"]),
         STANDALONE,
-        "Whether clients show a certificate"
+        "Whether clients must present a certificate"
     ),
     prop!(
         "ssl.handshakeDetectionTimeoutMillis",
         ("5000", "ms"),
         Int,
         Status::JvmOnly,
-        "How long to wait for the bytes that tell TLS from plain text"
+        "Timeout for detecting TLS or plaintext on a unified port"
     ),
     prop!(
         "ssl.authProvider",
         ("x509", "-"),
         Text,
         STANDALONE,
-        "Scheme that TLS connections log in with"
+        "Authentication scheme of TLS clients"
     ),
     prop!(
         "ssl.sslProvider",
@@ -169,113 +169,119 @@ pub(super) static KEYS: &[KeySpec] = &[
         ("", "path"),
         Path,
         STANDALONE,
-        "Key and certificate of the admin server, and towards servers"
+        "Key store for quorum connections and the admin server"
     ),
     prop!(
         "ssl.quorum.keyStore.password",
         ("", "-"),
         Text,
         STANDALONE,
-        "Password of that key store"
+        "Password of the quorum key store"
     ),
     prop!(
         "ssl.quorum.keyStore.passwordPath",
         ("", "path"),
         Path,
         STANDALONE,
-        "File with that key store's password; it wins"
+        "File with the key store's password; overrides the password setting"
     ),
     prop!(
         "ssl.quorum.keyStore.type",
         ("by extension", "-"),
         OneOf(STORES),
         STANDALONE,
-        "Format of that key store"
+        "Format of the quorum key store"
     ),
     prop!(
         "ssl.quorum.trustStore.location",
         ("", "path"),
         Path,
         STANDALONE,
-        "Certificates of servers to trust"
+        "Trust store for quorum connections"
     ),
     prop!(
         "ssl.quorum.trustStore.password",
         ("", "-"),
         Text,
         STANDALONE,
-        "Password of that trust store"
+        "Password of the quorum trust store"
     ),
     prop!(
         "ssl.quorum.trustStore.passwordPath",
         ("", "path"),
         Path,
         STANDALONE,
-        "File with that trust store's password; it wins"
+        "File with the trust store's password; overrides the password setting"
     ),
     prop!(
         "ssl.quorum.trustStore.type",
         ("by extension", "-"),
         OneOf(STORES),
         STANDALONE,
-        "Format of that trust store"
+        "Format of the quorum trust store"
     ),
     prop!(
         "ssl.quorum.context.supplier.class",
         ("", "class"),
         Class,
         MEMBER,
-        "Java class that builds the TLS context between servers; refused here"
+        "Java class that builds the quorum TLS context; not supported"
     ),
     prop!(
         "ssl.quorum.hostnameVerification",
         ("true", "-"),
         BoolTrue,
         MEMBER,
-        "A connecting server checks the other one's name, with fips-mode=false"
+        "A connecting server verifies the peer's host name; needs fips-mode=false"
     ),
     prop!(
         "ssl.quorum.clientHostnameVerification",
         ("true", "-"),
         BoolTrue,
         MEMBER,
-        "The accepting server checks the connecting one's name, with fips-mode=false"
+        "An accepting server verifies the peer's host name; needs fips-mode=false"
     ),
     prop!(
         "ssl.quorum.allowReverseDnsLookup",
         ("true", "-"),
         BoolTrue,
         MEMBER,
-        "A certificate may also name a host that has the connecting server's address"
+        "A certificate may also name a host that resolves to the connecting server's address"
     ),
-    prop!("ssl.quorum.crl", ("false", "-"), Bool, STANDALONE, "Revocation lists between servers"),
+    prop!(
+        "ssl.quorum.crl",
+        ("false", "-"),
+        Bool,
+        STANDALONE,
+        "Check revocation lists on quorum connections"
+    ),
     prop!(
         "ssl.quorum.ocsp",
         ("false", "-"),
         Bool,
         MEMBER,
-        "Online revocation between servers; refused here"
+        "OCSP revocation checking on quorum connections; not supported"
     ),
     prop!(
         "ssl.quorum.clientAuth",
         ("need", "-"),
         OneOf(&["none", "want", "need"]),
         MEMBER,
-        "Whether connecting servers show a certificate"
+        "Whether connecting servers must present a certificate"
     ),
     prop!(
         "ssl.quorum.handshakeDetectionTimeoutMillis",
         ("5000", "ms"),
         Int,
         MEMBER,
-        "The wait that tells TLS from plain text, between servers"
+        "Timeout for detecting TLS or plaintext on quorum connections"
     ),
     prop!(
         "oxkeeper.ssl.allowLegacyCertificates",
         ("true", "-"),
         BoolTrue,
         STANDALONE,
-        "false refuses SHA-1 signatures and RSA keys below 2048 bits. Not a setting of Java's"
+        "false rejects SHA-1 signatures and RSA keys below 2048 bits. Not a Java setting"
     )
     .older("oxkeeper.ssl.allowLegacyCertificates"),
     bare(
@@ -283,7 +289,7 @@ pub(super) static KEYS: &[KeySpec] = &[
         ("", "path"),
         Path,
         MEMBER,
-        "Trust store of the shell and between servers when they have no other",
+        "Fallback trust store of the shell and of quorum connections",
     ),
     bare("javax.net.ssl.trustStorePassword", ("", "-"), Text, MEMBER, "Password of that store"),
     bare(

@@ -1,19 +1,19 @@
-//! Servers side by side.
+//! Checks that compare the servers of an ensemble: quorum, leader, lag and digests.
 
 use std::collections::{BTreeMap, BTreeSet};
 
-use super::members::ADD_LINES;
+use super::myid::ADD_LINES;
 use super::network::open_ports;
 use crate::evidence::{Evidence, MemberState, Purpose, Reach, Server};
-use crate::finding::{Found, Weight};
+use crate::finding::{Problem, Severity};
 use crate::shell::{on, probe_port};
 
-/// Busy servers are a few transactions apart when one is asked after the other.
+/// Busy servers differ by some transactions because they are not queried at the same instant.
 const BEHIND_MAX: i64 = 10_000;
-/// In a new epoch everybody begins together, but shows the old one until the first transaction.
+/// A server reports the old epoch's zxid until the first transaction of the new epoch.
 const BEHIND_IN_OLD_EPOCH_MAX: u32 = 100;
 
-/// The servers of an ensemble, and how many of them have a vote.
+/// The servers of an ensemble, and the number of voters.
 fn members(evidence: &Evidence) -> Option<(Vec<&Server>, usize)> {
     let servers: Vec<&Server> = evidence.servers.iter().collect();
     let voters = match evidence.list() {
@@ -34,7 +34,7 @@ fn leaders<'a>(servers: &[&'a Server]) -> Vec<&'a Server> {
 /// How many voters are running, and how many there are. `None` if some server serves or may do so.
 fn voters_up(evidence: &Evidence) -> Option<(usize, usize)> {
     let (servers, voters) = members(evidence)?;
-    if servers.iter().any(|server| server.is_serving() || server.is_sealed()) {
+    if servers.iter().any(|server| server.is_serving() || server.is_tls_rejected()) {
         return None;
     }
     let up = match evidence.list() {
@@ -50,7 +50,7 @@ fn member_ports(evidence: &Evidence) -> Vec<u16> {
     if ports.is_empty() { vec![2888, 3888] } else { ports }
 }
 
-pub(super) fn no_leader(evidence: &Evidence) -> Vec<Found> {
+pub(super) fn no_leader(evidence: &Evidence) -> Vec<Problem> {
     let Some((up, voters)) = voters_up(evidence).filter(|(up, voters)| *up > voters / 2) else {
         return Vec::new();
     };
@@ -62,17 +62,17 @@ pub(super) fn no_leader(evidence: &Evidence) -> Vec<Found> {
         format!("{up} of {voters} voters are running, but they have not formed a quorum");
     let mut ports = member_ports(evidence);
     // A rejected quorum port looks like one that nobody has opened yet.
-    if members.iter().filter(|it| it.is_voter && it.takes_votes()).count() == up {
+    if members.iter().filter(|it| it.is_voter && it.is_election_port_open()).count() == up {
         ports = members.iter().filter_map(|it| Some(it.port(Purpose::Quorum)?.port)).collect();
         what += "; their election ports can be reached, so a firewall probably rejects their \
                  quorum ports";
     }
     let fix = format!("For the other servers, {}.", open_ports(&ports, "every host"));
     let next = probe_port(&first.host, ports.first().copied().unwrap_or(first.port));
-    vec![Found::new(Weight::Broken, first.address(), what, next).fix(fix)]
+    vec![Problem::new(Severity::Broken, first.address(), what, next).fix(fix)]
 }
 
-pub(super) fn no_quorum(evidence: &Evidence) -> Vec<Found> {
+pub(super) fn no_quorum(evidence: &Evidence) -> Vec<Problem> {
     let is_short = |(up, voters): &(usize, usize)| (1..=voters / 2).contains(up);
     let Some((up, voters)) = voters_up(evidence).filter(is_short) else { return Vec::new() };
     let members = evidence.members();
@@ -104,11 +104,11 @@ pub(super) fn no_quorum(evidence: &Evidence) -> Vec<Found> {
     let running = members.iter().find(|member| member.is_running());
     let answering = evidence.servers.iter().find(|server| server.is_zookeeper());
     let place = running.map(|it| format!("server {}", it.id)).or(answering.map(Server::address));
-    vec![Found::new(Weight::Broken, place.unwrap_or_default(), what, probe).fix(fix)]
+    vec![Problem::new(Severity::Broken, place.unwrap_or_default(), what, probe).fix(fix)]
 }
 
-/// Up, and nothing seen from here says why it does not serve.
-pub(super) fn not_serving(evidence: &Evidence) -> Vec<Found> {
+/// A server that is running but not serving, for no reason visible from here.
+pub(super) fn not_serving(evidence: &Evidence) -> Vec<Problem> {
     let reasons = [no_leader(evidence), no_quorum(evidence), cut_off(evidence)];
     if reasons.iter().any(|found| !found.is_empty()) {
         return Vec::new();
@@ -117,19 +117,19 @@ pub(super) fn not_serving(evidence: &Evidence) -> Vec<Found> {
     let found = |server: &Server| {
         let what = "it is running but does not serve clients: it is loading its data, or has not \
                     joined a quorum";
-        Found::new(
-            Weight::Broken,
+        Problem::new(
+            Severity::Broken,
             server.address(),
             what,
-            evidence.installation.ask(server, "srvr"),
+            evidence.installation.query(server, "srvr"),
         )
-        .fix("If that lasts, its .out file says which server it cannot reach.")
+        .fix("If this persists, its .out file shows which server it cannot reach.")
     };
     evidence.servers.iter().filter(is_idle).map(found).collect()
 }
 
-/// Up, but without the others, while those serve.
-pub(super) fn cut_off(evidence: &Evidence) -> Vec<Found> {
+/// A server that is running outside a quorum that is serving.
+pub(super) fn cut_off(evidence: &Evidence) -> Vec<Problem> {
     let Some((servers, _)) = members(evidence) else { return Vec::new() };
     let Some(leader) = leaders(&servers).first().copied() else { return Vec::new() };
     let members = evidence.members();
@@ -142,15 +142,16 @@ pub(super) fn cut_off(evidence: &Evidence) -> Vec<Found> {
              synchronizing, or connections between them are blocked",
             leader.address()
         );
-        let fix = format!("If that lasts, {}.", open_ports(&member_ports(evidence), "every host"));
+        let fix =
+            format!("If this persists, {}.", open_ports(&member_ports(evidence), "every host"));
         let probe = probe_port(&leader.host, quorum.map_or(2888, |port| port.port));
-        Found::new(Weight::Broken, server.address(), what, on(&server.host, &probe)).fix(fix)
+        Problem::new(Severity::Broken, server.address(), what, on(&server.host, &probe)).fix(fix)
     };
     cut_off.map(found).collect()
 }
 
-/// A member of the list that runs without one.
-pub(super) fn member_alone(evidence: &Evidence) -> Vec<Found> {
+/// A listed member that runs standalone.
+pub(super) fn member_alone(evidence: &Evidence) -> Vec<Problem> {
     let members = evidence.members();
     let found = |member: &MemberState<'_>| {
         let server = member.server.filter(|server| server.mode() == Some("standalone"))?;
@@ -158,49 +159,49 @@ pub(super) fn member_alone(evidence: &Evidence) -> Vec<Found> {
             "server {} runs outside the ensemble: it was started without the server.N lines",
             member.id
         );
-        let next = evidence.installation.ask(server, "srvr");
-        Some(Found::new(Weight::Broken, server.address(), what, next).fix(ADD_LINES))
+        let next = evidence.installation.query(server, "srvr");
+        Some(Problem::new(Severity::Broken, server.address(), what, next).fix(ADD_LINES))
     };
     members.iter().filter(|_| members.len() > 1).filter_map(found).collect()
 }
 
-pub(super) fn two_leaders(evidence: &Evidence) -> Vec<Found> {
+pub(super) fn two_leaders(evidence: &Evidence) -> Vec<Problem> {
     let Some((servers, _)) = members(evidence) else { return Vec::new() };
     let leaders = leaders(&servers);
     let [first, second, ..] = leaders[..] else { return Vec::new() };
-    let what = format!("{} leads too: these are two ensembles", first.address());
-    vec![Found::new(
-        Weight::Broken,
+    let what = format!("{} is a leader too: these are two separate ensembles", first.address());
+    vec![Problem::new(
+        Severity::Broken,
         second.address(),
         what,
-        evidence.installation.ask(second, "conf"),
+        evidence.installation.query(second, "conf"),
     )]
 }
 
-pub(super) fn not_synced(evidence: &Evidence) -> Vec<Found> {
+pub(super) fn not_synced(evidence: &Evidence) -> Vec<Problem> {
     let Some((servers, voters)) = members(evidence) else { return Vec::new() };
     let leaders = leaders(&servers);
     let found = |leader: &&Server| {
         let synced = leader.metric("synced_followers")?;
         let missing = (voters - 1) as f64 - synced;
-        // Those that are down are told one by one.
+        // Members that are down have their own findings.
         let is_down =
             |it: &&MemberState<'_>| it.server.map_or(!it.is_running(), |it| !it.is_serving());
         let down = evidence.members().iter().filter(is_down).count() as f64;
         (missing > down && evidence.list().is_some()).then(|| {
             let what = format!("{synced} of {} followers are in sync with it", voters - 1);
-            Found::new(
-                Weight::Broken,
+            Problem::new(
+                Severity::Broken,
                 leader.address(),
                 what,
-                evidence.installation.ask(leader, "mntr"),
+                evidence.installation.query(leader, "mntr"),
             )
         })
     };
     leaders.iter().filter_map(found).collect()
 }
 
-pub(super) fn behind(evidence: &Evidence) -> Vec<Found> {
+pub(super) fn behind(evidence: &Evidence) -> Vec<Problem> {
     let Some((servers, _)) = members(evidence) else { return Vec::new() };
     let Some(newest) = servers.iter().filter_map(|server| server.zxid()).max() else {
         return Vec::new();
@@ -212,19 +213,20 @@ pub(super) fn behind(evidence: &Evidence) -> Vec<Found> {
             false => newest.0 - zxid.0 > BEHIND_MAX,
         };
         is_behind.then(|| {
-            let what = format!("it has transactions up to {zxid}, another member up to {newest}");
-            Found::new(
-                Weight::Risk,
+            let what =
+                format!("it lags behind: its last zxid is {zxid}, another member's is {newest}");
+            Problem::new(
+                Severity::Risk,
                 server.address(),
                 what,
-                evidence.installation.ask(server, "srvr"),
+                evidence.installation.query(server, "srvr"),
             )
         })
     };
     servers.iter().filter_map(found).collect()
 }
 
-pub(super) fn releases(evidence: &Evidence) -> Vec<Found> {
+pub(super) fn releases(evidence: &Evidence) -> Vec<Problem> {
     let mut by_release: BTreeMap<&str, &Server> = BTreeMap::new();
     for server in &evidence.servers {
         if let Some(release) = server.release() {
@@ -236,13 +238,14 @@ pub(super) fn releases(evidence: &Evidence) -> Vec<Found> {
         return Vec::new();
     };
     let all: Vec<&str> = by_release.keys().copied().collect();
-    let what = format!("it runs {oldest}; together they run {}", all.join(", "));
-    let next = evidence.installation.ask(server, "srvr");
-    vec![Found::new(Weight::Risk, server.address(), what, next)]
+    let what =
+        format!("it runs version {oldest}; the ensemble has the versions {}", all.join(", "));
+    let next = evidence.installation.query(server, "srvr");
+    vec![Problem::new(Severity::Risk, server.address(), what, next)]
 }
 
-/// One transaction, two trees.
-pub(super) fn digests(evidence: &Evidence) -> Vec<Found> {
+/// Servers with different tree digests at the same zxid.
+pub(super) fn digests(evidence: &Evidence) -> Vec<Problem> {
     let Some((first, others)) = evidence.servers.split_first() else { return Vec::new() };
     if members(evidence).is_none() {
         return Vec::new();
@@ -254,14 +257,15 @@ pub(super) fn digests(evidence: &Evidence) -> Vec<Found> {
             known.keys().filter(|zxid| digests.contains_key(zxid)).collect();
         let zxid = common.into_iter().find(|zxid| known.get(zxid) != digests.get(zxid))?;
         let what = format!(
-            "its tree and that of {} differ since transaction 0x{zxid:x} or a little earlier",
+            "its tree digest differs from that of {} at zxid 0x{zxid:x}; they diverged there or \
+             shortly before",
             first.address()
         );
-        Some(Found::new(
-            Weight::Broken,
+        Some(Problem::new(
+            Severity::Broken,
             other.address(),
             what,
-            evidence.installation.ask(other, "hash"),
+            evidence.installation.query(other, "hash"),
         ))
     };
     others.iter().filter_map(found).collect()

@@ -1,23 +1,23 @@
-//! Logs, snapshots and epochs: would a server start from them, and with everything?
+//! Checks of logs, snapshots and epoch files: would a server start from them without losing data?
 
 use storage::{Error, Note, RecoveryError};
 
 use super::cause;
-use super::folders::move_aside;
-use super::rebuild::{damaged, is_member};
+use super::directories::move_aside;
+use super::repairs::{damaged, is_member};
 use crate::evidence::{DataFiles, Evidence, History};
-use crate::finding::{Found, Weight};
+use crate::finding::{Problem, Severity};
 use crate::repair::Repair;
 use crate::shell::path as quoted;
 
-/// A clock that goes back further than this was set, not slewed.
+/// A larger backward step means that the clock was set, not slewed.
 const CLOCK_BACK_MIN_MS: i64 = 5000;
 
-/// What recovery refuses. Nothing is said of files that a running server changes meanwhile.
+/// Findings for recovery errors, except those that a running server's writes can cause.
 fn refused(
     evidence: &Evidence,
-    judge: impl Fn(&DataFiles, &RecoveryError) -> Option<Found>,
-) -> Vec<Found> {
+    judge: impl Fn(&DataFiles, &RecoveryError) -> Option<Problem>,
+) -> Vec<Problem> {
     let refusal = |data: &DataFiles| match &data.history {
         History::Refused(error) if !is_race(data, error) => judge(data, error),
         _ => None,
@@ -33,19 +33,19 @@ fn is_race(data: &DataFiles, error: &RecoveryError) -> bool {
         )
 }
 
-pub(super) fn log_damaged(evidence: &Evidence) -> Vec<Found> {
+pub(super) fn log_damaged(evidence: &Evidence) -> Vec<Problem> {
     refused(evidence, |data, error| match error {
         RecoveryError::Storage(Error::DamagedLog { path, .. } | Error::NotALog { path, .. })
         | RecoveryError::BadTxn { path, .. } => Some(damaged(evidence, data, path, cause(error))),
         RecoveryError::Storage(error @ (Error::Io { path, .. } | Error::ShortHeader { path })) => {
             let next = format!("ls -ld {}", quoted(path));
-            Some(Found::new(Weight::Broken, path.display(), cause(error), next))
+            Some(Problem::new(Severity::Broken, path.display(), cause(error), next))
         }
         _ => None,
     })
 }
 
-pub(super) fn gap(evidence: &Evidence) -> Vec<Found> {
+pub(super) fn gap(evidence: &Evidence) -> Vec<Problem> {
     refused(evidence, |data, error| match error {
         RecoveryError::Gap { path, .. } | RecoveryError::EndIsMissing { dir: path, .. } => {
             Some(damaged(evidence, data, path, error.cause()))
@@ -54,7 +54,7 @@ pub(super) fn gap(evidence: &Evidence) -> Vec<Found> {
     })
 }
 
-pub(super) fn no_snapshot(evidence: &Evidence) -> Vec<Found> {
+pub(super) fn no_snapshot(evidence: &Evidence) -> Vec<Problem> {
     refused(evidence, |data, error| {
         let place = match error {
             RecoveryError::LogsWithoutSnapshot { dir }
@@ -67,11 +67,14 @@ pub(super) fn no_snapshot(evidence: &Evidence) -> Vec<Found> {
     })
 }
 
-/// What recovery would repair or pass over.
-fn noted(evidence: &Evidence, judge: impl Fn(&DataFiles, &Note) -> Option<Found>) -> Vec<Found> {
+/// Findings for what recovery would repair or skip.
+fn noted(
+    evidence: &Evidence,
+    judge: impl Fn(&DataFiles, &Note) -> Option<Problem>,
+) -> Vec<Problem> {
     let mut found = Vec::new();
     for data in &evidence.data {
-        // The end of a log that is being written looks as if it was torn.
+        // The tail of a log that is being written looks torn.
         let History::Recovered(recovered, _) = &data.history else { continue };
         if !evidence.is_in_use(data) {
             found.extend(recovered.notes.iter().filter_map(|note| judge(data, note)));
@@ -80,7 +83,7 @@ fn noted(evidence: &Evidence, judge: impl Fn(&DataFiles, &Note) -> Option<Found>
     found
 }
 
-pub(super) fn torn(evidence: &Evidence) -> Vec<Found> {
+pub(super) fn torn(evidence: &Evidence) -> Vec<Problem> {
     // Not truncate or rm: by the time they run, a server may have written to the file.
     let cure = |data: &DataFiles| {
         let target = evidence.config_of(data).map_or(&data.dirs.data_dir, |config| &config.path);
@@ -91,74 +94,77 @@ pub(super) fn torn(evidence: &Evidence) -> Vec<Found> {
     noted(evidence, |data, note| match note {
         Note::CutTornTail { path, offset, len_before } => {
             let what = format!(
-                "it ends in the middle of a record at offset {offset}; the file has {len_before} \
-                 bytes. Nothing acknowledged is behind it, but Java may refuse to start"
+                "it ends in a partial record at offset {offset}; the file has {len_before} bytes. \
+                 No acknowledged write is lost, but Java may refuse to start"
             );
             let repair = Repair::Cut { path: path.clone(), len: *offset, len_before: *len_before };
             Some(
-                Found::curable(Weight::Risk, path.display(), what, cure(data)).repair(Some(repair)),
+                Problem::curable(Severity::Risk, path.display(), what, cure(data))
+                    .repair(Some(repair)),
             )
         }
         Note::RemovedUnfinishedLog { path } => {
             let what =
-                "its creation was cut short; it has no records, but Java may refuse to start";
+                "its creation was interrupted; it has no records, but Java may refuse to start";
             let repair = Repair::RemoveFile { path: path.clone() };
             Some(
-                Found::curable(Weight::Risk, path.display(), what, cure(data)).repair(Some(repair)),
+                Problem::curable(Severity::Risk, path.display(), what, cure(data))
+                    .repair(Some(repair)),
             )
         }
         _ => None,
     })
 }
 
-/// Recovery is content with a snapshot alone, and so would lose what was logged elsewhere.
-pub(super) fn logs_missing(evidence: &Evidence) -> Vec<Found> {
+/// Recovery accepts a snapshot without logs, and so would lose what was logged elsewhere.
+pub(super) fn logs_missing(evidence: &Evidence) -> Vec<Problem> {
     let found = |data: &DataFiles| {
         data.snapshots.last().filter(|newest| newest.zxid.0 > 0)?;
         data.logs.is_empty().then(|| {
-            let what = "there are snapshots, but no transaction logs; was dataLogDir another one?";
+            let what = "there are snapshots but no transaction logs; has dataLogDir changed?";
             let next = format!("ls -l {}", quoted(&data.dirs.snap_dir()));
-            Found::new(Weight::Hint, data.dirs.log_dir().display(), what, next)
+            Problem::new(Severity::Hint, data.dirs.log_dir().display(), what, next)
                 .fix("If so, move the log.* files from there before you start the server.")
         })
     };
     evidence.data.iter().filter_map(found).collect()
 }
 
-pub(super) fn snapshot_damaged(evidence: &Evidence) -> Vec<Found> {
+pub(super) fn snapshot_damaged(evidence: &Evidence) -> Vec<Problem> {
     noted(evidence, |data, note| match note {
         Note::SkippedSnapshot { path, reason } => {
-            let what =
-                format!("it cannot be used ({reason}); an older one and the logs replace it");
-            Some(Found::curable(Weight::Risk, path.display(), what, move_aside(data, path)))
+            let what = format!(
+                "it cannot be loaded ({reason}); recovery uses an older snapshot and the logs"
+            );
+            Some(Problem::curable(Severity::Risk, path.display(), what, move_aside(data, path)))
         }
         _ => None,
     })
 }
 
-pub(super) fn epochs(evidence: &Evidence) -> Vec<Found> {
+pub(super) fn epochs(evidence: &Evidence) -> Vec<Problem> {
     let found = |data: &DataFiles| {
         let error = data.epoch_error.as_ref().filter(|_| !evidence.is_in_use(data))?;
         let dir = data.dirs.snap_dir();
         if is_member(evidence, data) {
             return Some(damaged(evidence, data, &dir, cause(error)));
         }
-        // A single server has promised nothing to others, and derives its epochs from its data.
+        // A standalone server has made no promises to others, and derives its epochs from its data.
         let epochs = ["currentEpoch", "acceptedEpoch"].map(|name| dir.join(name));
         let existing = epochs.iter().filter(|file| data.files.iter().any(|it| it.path == **file));
         let cure = existing.map(|file| move_aside(data, file)).collect::<Vec<_>>().join(" && ");
-        let found = Found::curable(Weight::Broken, dir.display(), cause(error), cure);
-        Some(found.fix("A single server needs no epoch files; move them aside."))
+        let found = Problem::curable(Severity::Broken, dir.display(), cause(error), cure);
+        Some(found.fix("A standalone server needs no epoch files; move them aside."))
     };
     evidence.data.iter().filter_map(found).collect()
 }
 
-pub(super) fn digest(evidence: &Evidence) -> Vec<Found> {
+pub(super) fn digest(evidence: &Evidence) -> Vec<Problem> {
     let found = |data: &DataFiles| {
         let mismatch = data.history.contents()?.digest_mismatch?;
         let what = format!(
-            "after transaction {} the tree is not what the server that wrote it had: digest {} \
-             instead of {}",
+            "digest mismatch after transaction {}: the replayed tree has digest {}, the log \
+             records {}",
             mismatch.zxid, mismatch.actual, mismatch.expected
         );
         Some(damaged(evidence, data, &data.dirs.snap_dir(), what))
@@ -166,8 +172,8 @@ pub(super) fn digest(evidence: &Evidence) -> Vec<Found> {
     evidence.data.iter().filter_map(found).collect()
 }
 
-/// The first transaction that two servers have under one number, but not in common.
-pub(super) fn diverged(evidence: &Evidence) -> Vec<Found> {
+/// Finds the first zxid at which two servers have different transactions.
+pub(super) fn diverged(evidence: &Evidence) -> Vec<Problem> {
     let Some((first, others)) = evidence.data.split_first() else { return Vec::new() };
     let found = |other: &DataFiles| {
         let known = &first.recent.txns;
@@ -182,11 +188,11 @@ pub(super) fn diverged(evidence: &Evidence) -> Vec<Found> {
         };
         let zxid = differs.map(|(zxid, _)| *zxid).or_else(same_end)?;
         let what = format!(
-            "its history and that of {} are not the same at transaction {zxid}",
+            "its history diverges from that of {} at transaction {zxid}",
             first.dirs.data_dir.display()
         );
         let place = other.dirs.data_dir.display();
-        // The newer files are as likely to be the wrong ones: compare before one is given up.
+        // Either history may be the wrong one, so the command only compares them.
         let newest = |data: &DataFiles| data.snapshots.last().map(|file| file.path.clone());
         let next = match (newest(first), newest(other)) {
             (Some(a), Some(b)) => {
@@ -196,19 +202,17 @@ pub(super) fn diverged(evidence: &Evidence) -> Vec<Found> {
             }
             _ => format!("ls -l {}", quoted(&other.dirs.log_dir())),
         };
-        Some(Found::new(Weight::Broken, place, what, next))
+        Some(Problem::new(Severity::Broken, place, what, next))
     };
     others.iter().filter_map(found).collect()
 }
 
-pub(super) fn clock_back(evidence: &Evidence) -> Vec<Found> {
+pub(super) fn clock_back(evidence: &Evidence) -> Vec<Problem> {
     let found = |data: &DataFiles| {
         let (zxid, back_ms) = data.recent.clock_back.filter(|(_, ms)| *ms > CLOCK_BACK_MIN_MS)?;
-        let what = format!(
-            "at transaction {zxid} the leader's clock was {} s behind an earlier one",
-            back_ms / 1000
-        );
-        let found = Found::new(Weight::Risk, data.dirs.log_dir().display(), what, "date -u");
+        let what =
+            format!("the leader's clock went back at transaction {zxid}, by {} s", back_ms / 1000);
+        let found = Problem::new(Severity::Risk, data.dirs.log_dir().display(), what, "date -u");
         Some(found.fix("Synchronize the clocks of all hosts with NTP."))
     };
     evidence.data.iter().filter_map(found).collect()

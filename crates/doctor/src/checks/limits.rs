@@ -1,17 +1,17 @@
-//! Limits that are too small for what there is.
+//! Checks for limits that are too low.
 
 use crate::evidence::{ConfigFile, Evidence, Server};
-use crate::finding::{Found, Weight};
+use crate::finding::{Problem, Severity};
 
-/// A snapshot comes over the network at least this fast.
+/// The assumed minimum speed of a snapshot transfer.
 const TRANSFER_BYTES_PER_S: u64 = 20 << 20;
 const INIT_MIN_MS: i64 = 4000;
 const SYNC_MIN_MS: i64 = 2000;
-/// Behind one address there can be a whole cluster of clients.
+/// One address may be a whole cluster of clients behind NAT.
 const CLIENTS_MIN: i64 = 10;
 const DEFAULT_TICK_MS: i64 = 3000;
 
-pub(super) fn init_limit(evidence: &Evidence) -> Vec<Found> {
+pub(super) fn init_limit(evidence: &Evidence) -> Vec<Problem> {
     let found = |config: &ConfigFile| {
         let ticks = config.number("initLimit").filter(|_| config.is_member())?;
         let tick_ms = config.number("tickTime").unwrap_or(DEFAULT_TICK_MS).max(1);
@@ -22,45 +22,48 @@ pub(super) fn init_limit(evidence: &Evidence) -> Vec<Found> {
         let has_ms = ticks.saturating_mul(tick_ms);
         (ticks > 0 && has_ms < needed_ms).then(|| {
             let what = format!(
-                "initLimit={ticks} gives a member {has_ms} ms to catch up; with a snapshot of {} \
-                 MiB it needs {needed_ms}",
+                "initLimit={ticks} gives a follower {has_ms} ms to synchronize; a snapshot of {} \
+                 MiB needs {needed_ms} ms",
                 bytes >> 20
             );
             let enough = ticks_for(needed_ms, tick_ms).max(10);
             let next = evidence.installation.set(config, "initLimit", &enough.to_string());
-            Found::curable(Weight::Risk, config.place("initLimit"), what, next)
+            Problem::curable(Severity::Risk, config.place("initLimit"), what, next)
         })
     };
     evidence.configs.iter().filter_map(found).collect()
 }
 
-pub(super) fn sync_limit(evidence: &Evidence) -> Vec<Found> {
+pub(super) fn sync_limit(evidence: &Evidence) -> Vec<Problem> {
     let found = |config: &ConfigFile| {
         let ticks = config.number("syncLimit").filter(|_| config.is_member())?;
         let tick_ms = config.number("tickTime").unwrap_or(DEFAULT_TICK_MS).max(1);
         let has_ms = ticks.saturating_mul(tick_ms);
         (ticks > 0 && has_ms < SYNC_MIN_MS).then(|| {
-            let what = format!("syncLimit={ticks} drops a member that is silent for {has_ms} ms");
+            let what = format!(
+                "syncLimit={ticks} drops a follower after only {has_ms} ms without a response"
+            );
             let enough = ticks_for(SYNC_MIN_MS, tick_ms).max(5);
             let next = evidence.installation.set(config, "syncLimit", &enough.to_string());
-            Found::curable(Weight::Risk, config.place("syncLimit"), what, next)
+            Problem::curable(Severity::Risk, config.place("syncLimit"), what, next)
         })
     };
     evidence.configs.iter().filter_map(found).collect()
 }
 
-pub(super) fn client_connections(evidence: &Evidence) -> Vec<Found> {
+pub(super) fn client_connections(evidence: &Evidence) -> Vec<Problem> {
     let few = |config: &ConfigFile| {
         let max = config.number("maxClientCnxns").filter(|max| (1..CLIENTS_MIN).contains(max))?;
-        let what = format!("maxClientCnxns={max} is all that one address may open");
+        let what =
+            format!("maxClientCnxns={max} limits each client IP address to that many connections");
         let next = evidence.installation.set(config, "maxClientCnxns", "60");
-        Some(Found::curable(Weight::Risk, config.place("maxClientCnxns"), what, next))
+        Some(Problem::curable(Severity::Risk, config.place("maxClientCnxns"), what, next))
     };
     evidence.configs.iter().filter_map(few).collect()
 }
 
-/// Files and connections that a server may open.
-pub(super) fn open_files(evidence: &Evidence) -> Vec<Found> {
+/// Checks the file descriptor limit.
+pub(super) fn open_files(evidence: &Evidence) -> Vec<Problem> {
     let of_process = evidence.data.iter().filter_map(|data| {
         let user = data.user.as_ref()?;
         let next = format!("grep 'open files' /proc/{}/limits", user.pid);
@@ -68,24 +71,24 @@ pub(super) fn open_files(evidence: &Evidence) -> Vec<Found> {
     });
     let of_server = |server: &Server| {
         let max = server.metric("max_file_descriptor_count")?;
-        let next = evidence.installation.ask(server, "mntr");
+        let next = evidence.installation.query(server, "mntr");
         nearly_full(server.address(), server.metric("open_file_descriptor_count")?, max, next)
     };
     of_process.chain(evidence.servers.iter().filter_map(of_server)).collect()
 }
 
-fn nearly_full(place: String, open: f64, max: f64, next: String) -> Option<Found> {
+fn nearly_full(place: String, open: f64, max: f64, next: String) -> Option<Problem> {
     const LEAST: f64 = 1024.0;
     let is_little = max < LEAST || open > max * 0.8;
     (max > 0.0 && is_little).then(|| {
-        let what = format!("{open} of at most {max} files and connections are open");
+        let what = format!("{open} of at most {max} file descriptors are open");
         let fix = "Raise the limit to 65536 (LimitNOFILE in the systemd unit, or nofile in \
                    /etc/security/limits.conf) and restart the server.";
-        Found::new(Weight::Risk, place, what, next).fix(fix)
+        Problem::new(Severity::Risk, place, what, next).fix(fix)
     })
 }
 
-/// As many ticks as it takes.
+/// The ticks that cover `ms`, rounded up.
 fn ticks_for(ms: i64, tick_ms: i64) -> i64 {
     (ms + tick_ms - 1) / tick_ms
 }

@@ -1,37 +1,37 @@
-//! What is judged, and by which rule. [`CHECKS`] is the list; the rules stand beside it by subject.
+//! The checks. [`CHECKS`] lists them; the modules hold their rules by subject.
 
 mod contents;
+mod directories;
 mod ensemble;
 mod files;
-mod folders;
+mod hostnames;
 mod limits;
-mod lists;
 mod machine;
-mod members;
-mod names;
+mod myid;
 mod network;
 mod owners;
 mod paths;
 mod ports;
-mod rebuild;
+mod repairs;
+mod server_list;
 mod servers;
 mod settings;
-mod spelling;
+mod syntax;
 mod table;
 
 use crate::evidence::Evidence;
-use crate::{Finding, finding::Found};
+use crate::{Finding, finding::Problem};
 
 pub use table::CHECKS;
 
-/// A rule with its name.
+/// A named rule.
 #[derive(Debug)]
 pub struct Check {
-    /// The name that findings carry.
+    /// The check id in findings.
     pub name: &'static str,
     /// Why it matters.
     pub why: &'static str,
-    look: fn(&Evidence) -> Vec<Found>,
+    run: fn(&Evidence) -> Vec<Problem>,
 }
 
 /// The checks of the short diagnosis that need no other server.
@@ -49,7 +49,7 @@ pub(crate) const SETUP: &[&str] = &[
     "name-loopback",
 ];
 
-/// Those that are about the other members.
+/// The checks of the short diagnosis that involve the other members.
 pub(crate) const NETWORK: &[&str] = &[
     "server-down",
     "server-silent",
@@ -63,13 +63,13 @@ pub(crate) const NETWORK: &[&str] = &[
     "quorum-port",
 ];
 
-/// What an error is about, without the advice behind it: a finding has its own.
+/// An error's message without its advice, because a finding has its own.
 fn cause(error: &impl ToString) -> String {
     let text = error.to_string();
     text.split("; ").next().unwrap_or_default().to_owned()
 }
 
-/// All findings, the heaviest first, and those of one weight in the order of the table.
+/// All findings, by severity and then in the order of the table.
 pub(crate) fn run_all(evidence: &Evidence) -> Vec<Finding> {
     findings(evidence, CHECKS.iter())
 }
@@ -81,7 +81,7 @@ pub(crate) fn run(evidence: &Evidence, names: &[&str]) -> Vec<Finding> {
 
 fn findings(evidence: &Evidence, checks: impl Iterator<Item = &'static Check>) -> Vec<Finding> {
     let named = |check: &'static Check| {
-        (check.look)(evidence).into_iter().map(|found| found.named(check.name, check.why))
+        (check.run)(evidence).into_iter().map(|found| found.named(check.name, check.why))
     };
     let mut findings: Vec<Finding> = checks.flat_map(named).collect();
     findings.sort_by_key(|finding| finding.weight);

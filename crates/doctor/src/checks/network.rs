@@ -1,13 +1,13 @@
-//! Who can be reached from here.
+//! Checks of which ports are reachable from here, and of clock skew.
 
 use std::collections::BTreeSet;
 
 use crate::evidence::{Evidence, MemberState, PeerPort, Purpose, Reach, Server};
-use crate::finding::{Found, Weight};
+use crate::finding::{Problem, Severity};
 use crate::shell::{on, probe_port};
 
-/// Further apart than whole seconds and a slow answer explain.
-const CLOCK_APART_MAX_MS: i64 = 3000;
+/// More skew than the one-second resolution and a slow response can explain.
+const CLOCK_SKEW_MAX_MS: i64 = 3000;
 
 /// The fix for blocked ports. Which tool filters them cannot be seen from outside.
 pub(super) fn open_ports(ports: &[u16], host: &str) -> String {
@@ -21,14 +21,14 @@ pub(super) fn open_ports(ports: &[u16], host: &str) -> String {
 }
 
 fn is_closed(reach: &Reach) -> bool {
-    !matches!(reach, Reach::Open | Reach::NoName(_))
+    !matches!(reach, Reach::Open | Reach::Unresolved(_))
 }
 
 fn member_at<'a>(members: &'a [MemberState<'a>], server: &Server) -> Option<&'a MemberState<'a>> {
     members.iter().find(|member| member.server.is_some_and(|its| std::ptr::eq(its, server)))
 }
 
-pub(super) fn unreachable(evidence: &Evidence) -> Vec<Found> {
+pub(super) fn unreachable(evidence: &Evidence) -> Vec<Problem> {
     let members = evidence.members();
     let is_gone = |server: &&Server| {
         is_closed(&server.reach)
@@ -38,7 +38,7 @@ pub(super) fn unreachable(evidence: &Evidence) -> Vec<Found> {
     let is_named = gone.iter().any(|server| server.is_named);
     let runs_here = evidence.configs.iter().any(|config| config.process.is_some());
     if gone.len() == evidence.servers.len() && !is_named && !runs_here {
-        return nobody_runs(evidence, &gone);
+        return all_stopped(evidence, &gone);
     }
     let found = |server: &&Server| {
         let member = member_at(&members, server);
@@ -53,7 +53,7 @@ pub(super) fn unreachable(evidence: &Evidence) -> Vec<Found> {
         let fix = format!("Start it. If it is running, {}.", open_ports(&ports, &server.host));
         let probe = probe_port(&server.host, server.port);
         let cure = member.filter(|it| it.looks_stopped()).and_then(|it| start(evidence, it));
-        Found::new(Weight::Broken, server.address(), what, probe)
+        Problem::new(Severity::Broken, server.address(), what, probe)
             .fix(fix)
             .cure(cure)
             .routine(member.is_some_and(MemberState::looks_stopped))
@@ -71,23 +71,23 @@ fn start(evidence: &Evidence, member: &MemberState<'_>) -> Option<String> {
     installation.control("start", own?)
 }
 
-/// Before the first start that is how it should be.
-fn nobody_runs(evidence: &Evidence, servers: &[&Server]) -> Vec<Found> {
+/// No server is running, which is normal before the first start.
+fn all_stopped(evidence: &Evidence, servers: &[&Server]) -> Vec<Problem> {
     let Some(first) = servers.first().filter(|_| !evidence.configs.is_empty()) else {
         return Vec::new();
     };
     let had_data = evidence.data.iter().any(|data| data.has_history());
-    let weight = if had_data { Weight::Broken } else { Weight::Hint };
+    let weight = if had_data { Severity::Broken } else { Severity::Hint };
     let names: Vec<String> = servers.iter().map(|server| server.address()).collect();
     let starts = evidence.configs.iter().map(|it| evidence.installation.control("start", it));
     let cure = starts.collect::<Option<Vec<_>>>().map(|starts| starts.join(" && "));
     let probe = probe_port(&first.host, first.port);
-    let found = Found::new(weight, names.join(", "), "no server is running there", probe);
+    let found = Problem::new(weight, names.join(", "), "no server is running there", probe);
     vec![found.fix("Start the server, on every host if there are several.").cure(cure)]
 }
 
-/// Of a member that is known to run.
-pub(super) fn client_port(evidence: &Evidence) -> Vec<Found> {
+/// An unreachable client port of a member that is known to be running.
+pub(super) fn client_port(evidence: &Evidence) -> Vec<Problem> {
     let found = |member: MemberState<'_>| {
         let server = member.server.filter(|it| member.is_running() && is_closed(&it.reach))?;
         let what = format!(
@@ -101,14 +101,14 @@ pub(super) fn client_port(evidence: &Evidence) -> Vec<Found> {
         );
         let fix = format!("For clients, {}.", open_ports(&[server.port], &server.host));
         let probe = probe_port(&server.host, server.port);
-        Some(Found::new(Weight::Broken, server.address(), what, probe).fix(fix))
+        Some(Problem::new(Severity::Broken, server.address(), what, probe).fix(fix))
     };
     evidence.members().into_iter().filter_map(found).collect()
 }
 
-/// Every member listens there as long as it runs.
-pub(super) fn election_port(evidence: &Evidence) -> Vec<Found> {
-    let does_anybody_run = evidence.members().iter().any(MemberState::is_running);
+/// Every running member listens on its election port.
+pub(super) fn election_port(evidence: &Evidence) -> Vec<Problem> {
+    let is_any_running = evidence.members().iter().any(MemberState::is_running);
     closed_ports(evidence, Purpose::Election, |member, port| match member.is_running() {
         true if port.reach.is_filtered() => Some("a firewall blocks it"),
         true => Some(
@@ -118,12 +118,12 @@ pub(super) fn election_port(evidence: &Evidence) -> Vec<Found> {
         false if port.reach.is_filtered() && member.is_host_up() => Some("a firewall blocks it"),
         // It is reported by its client port.
         false if member.server.is_some() => None,
-        false => does_anybody_run.then_some("it is not running, or a firewall blocks it"),
+        false => is_any_running.then_some("it is not running, or a firewall blocks it"),
     })
 }
 
 /// Only a leader listens there; the host of any other member refuses the connection.
-pub(super) fn quorum_port(evidence: &Evidence) -> Vec<Found> {
+pub(super) fn quorum_port(evidence: &Evidence) -> Vec<Problem> {
     closed_ports(evidence, Purpose::Quorum, |member, port| {
         let leads = member.server.is_some_and(|server| server.mode() == Some("leader"));
         (leads || (port.reach.is_filtered() && member.is_host_up()))
@@ -131,12 +131,12 @@ pub(super) fn quorum_port(evidence: &Evidence) -> Vec<Found> {
     })
 }
 
-/// Ports that cannot be reached; `judge` gives the cause for those that should be.
+/// Findings for unreachable ports; `judge` gives the cause if the port should be open.
 fn closed_ports(
     evidence: &Evidence,
     purpose: Purpose,
     judge: impl Fn(&MemberState<'_>, &PeerPort) -> Option<&'static str>,
-) -> Vec<Found> {
+) -> Vec<Problem> {
     let kind = if purpose == Purpose::Election { "election" } else { "quorum" };
     let mut found = Vec::new();
     for member in evidence.members() {
@@ -148,21 +148,25 @@ fn closed_ports(
                 format!("the {kind} port of server {id} cannot be reached ({reach}): {cause}");
             let start = if member.is_running() { "For" } else { "Start it, and for" };
             let fix = format!("{start} the other servers, {}.", open_ports(&[*port], host));
-            let finding =
-                Found::new(Weight::Broken, format!("{host}:{port}"), what, probe_port(host, *port));
+            let finding = Problem::new(
+                Severity::Broken,
+                format!("{host}:{port}"),
+                what,
+                probe_port(host, *port),
+            );
             found.push(finding.fix(fix).routine(member.looks_stopped()));
         }
     }
     found
 }
 
-pub(super) fn clocks(evidence: &Evidence) -> Vec<Found> {
+pub(super) fn clocks(evidence: &Evidence) -> Vec<Problem> {
     let apart = |server: &Server| {
-        let ahead_ms = server.clock_ahead_ms.filter(|ms| ms.abs() > CLOCK_APART_MAX_MS)?;
+        let ahead_ms = server.clock_ahead_ms.filter(|ms| ms.abs() > CLOCK_SKEW_MAX_MS)?;
         let side = if ahead_ms > 0 { "ahead of" } else { "behind" };
-        let what = format!("its clock is {} s {side} the one here", ahead_ms.abs() / 1000);
+        let what = format!("its clock is {} s {side} this host's", ahead_ms.abs() / 1000);
         let next = format!("date -u && {}", on(&server.host, "date -u"));
-        let found = Found::new(Weight::Risk, server.address(), what, next);
+        let found = Problem::new(Severity::Risk, server.address(), what, next);
         Some((server.host.clone(), found.fix("Synchronize the clocks of all hosts with NTP.")))
     };
     let mut apart: Vec<_> = evidence.servers.iter().filter_map(apart).collect();

@@ -3,18 +3,18 @@
 use std::path::PathBuf;
 
 use crate::evidence::{DataFiles, Denied, DirState, Evidence, FileFacts, User};
-use crate::finding::{Found, Weight};
+use crate::finding::{Problem, Severity};
 use crate::shell::{path, quote};
 
 const OWNER_MAY_WRITE: u32 = 0o200;
 
 /// Typically created with `sudo`, for a server that an ordinary user starts.
-pub(super) fn wrong_owner(evidence: &Evidence) -> Vec<Found> {
+pub(super) fn wrong_owner(evidence: &Evidence) -> Vec<Problem> {
     let denied = evidence.configs.iter().flat_map(|config| &config.denied);
     denied.map(|(name, denied)| finding(evidence, name, denied)).collect()
 }
 
-fn finding(evidence: &Evidence, name: &str, denied: &Denied) -> Found {
+fn finding(evidence: &Evidence, name: &str, denied: &Denied) -> Problem {
     let Denied { dir, at, owner, user, state } = denied;
     let installation = &evidence.installation;
     let verb = if *state == DirState::Missing { "create" } else { "write" };
@@ -22,11 +22,11 @@ fn finding(evidence: &Evidence, name: &str, denied: &Denied) -> Found {
     let show = format!("ls -ld {}", path(at));
     if !owner.is_root() {
         let fix = format!("Start the server as user {owner}.");
-        return Found::new(Weight::Hint, dir.display(), what, show).fix(fix);
+        return Problem::new(Severity::Hint, dir.display(), what, show).fix(fix);
     }
     // Root only guesses that the server is meant for another user.
-    let weight = if installation.user.is_root() { Weight::Risk } else { Weight::Broken };
-    let found = Found::new(weight, dir.display(), what, show);
+    let weight = if installation.user.is_root() { Severity::Risk } else { Severity::Broken };
+    let found = Problem::new(weight, dir.display(), what, show);
     let (dir, user) = (path(dir), user.to_string());
     let chown = installation.as_root(&format!("chown -R {} {dir}", quote(&user)));
     let cure = match state {
@@ -44,7 +44,7 @@ fn finding(evidence: &Evidence, name: &str, denied: &Denied) -> Found {
     found.fix(format!("As root, make {user} the owner of the directory.")).cure(Some(cure))
 }
 
-pub(super) fn not_writable(evidence: &Evidence) -> Vec<Found> {
+pub(super) fn not_writable(evidence: &Evidence) -> Vec<Problem> {
     let folders = evidence.data.iter().flat_map(|data| &data.files).filter(|file| file.is_dir);
     let locked = folders.filter(|folder| folder.mode & OWNER_MAY_WRITE == 0);
     let found = |folder: &FileFacts| {
@@ -54,14 +54,14 @@ pub(super) fn not_writable(evidence: &Evidence) -> Vec<Found> {
         if owner != evidence.installation.user {
             cure = evidence.installation.as_root(&cure);
         }
-        Found::curable(Weight::Broken, folder.path.display(), what, cure)
+        Problem::curable(Severity::Broken, folder.path.display(), what, cure)
     };
     locked.map(found).collect()
 }
 
-/// Somebody has started the server as another user once.
-pub(super) fn foreign_files(evidence: &Evidence) -> Vec<Found> {
-    // Who wrote myid does not matter: the server only reads it.
+/// Files left by a server that was once started as another user.
+pub(super) fn foreign_files(evidence: &Evidence) -> Vec<Problem> {
+    // The owner of myid does not matter: the server only reads it.
     let found = |dir: PathBuf, data: &DataFiles| {
         let below = || data.files.iter().filter(|file| file.path.starts_with(&dir));
         // The directory comes first. Root can use anybody's files, so it never has to own them.
@@ -76,7 +76,7 @@ pub(super) fn foreign_files(evidence: &Evidence) -> Vec<Found> {
         let chown = format!("chown -RH {} {}", quote(&owner), path(&dir));
         let cure = evidence.installation.as_root(&chown);
         let fix = format!("As root, give the files to {owner}, and start the server as that user.");
-        Some(Found::curable(Weight::Broken, first.path.display(), what, cure).fix(fix))
+        Some(Problem::curable(Severity::Broken, first.path.display(), what, cure).fix(fix))
     };
     let both = evidence.data.iter().flat_map(|data| {
         let mut dirs = vec![data.dirs.snap_dir(), data.dirs.log_dir()];

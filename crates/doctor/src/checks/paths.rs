@@ -1,34 +1,35 @@
-//! Data directories that are not where their author thinks. A new value alone would start the
-//! server on an empty tree, so every cure takes the data along.
+//! Checks for data directories that are not where the operator intended. A new value alone would
+//! start the server on an empty tree, so every fix command also moves the data.
 
 use std::path::{Path, absolute};
 
 use crate::evidence::{ConfigFile, Directory, Evidence, PathFlaw};
-use crate::finding::{Found, Weight};
+use crate::finding::{Problem, Severity};
 use crate::shell::{path, quote, show_file};
 
 /// A comment, quotes or a backslash in the value.
-pub(super) fn syntax(evidence: &Evidence) -> Vec<Found> {
+pub(super) fn syntax(evidence: &Evidence) -> Vec<Problem> {
     each(evidence, |flaw, _| match flaw {
-        PathFlaw::Syntax(what) => Some((Weight::Risk, (*what).to_owned())),
+        PathFlaw::Syntax(what) => Some((Severity::Risk, (*what).to_owned())),
         _ => None,
     })
 }
 
-pub(super) fn variable(evidence: &Evidence) -> Vec<Found> {
+pub(super) fn variable(evidence: &Evidence) -> Vec<Problem> {
     each(evidence, |flaw, _| match flaw {
-        PathFlaw::Variable(name) => {
-            Some((Weight::Risk, format!("{name} is not expanded in this file but taken literally")))
-        }
+        PathFlaw::Variable(name) => Some((
+            Severity::Risk,
+            format!("{name} is not expanded in this file but taken literally"),
+        )),
         _ => None,
     })
 }
 
-pub(super) fn relative(evidence: &Evidence) -> Vec<Found> {
+pub(super) fn relative(evidence: &Evidence) -> Vec<Problem> {
     const WHAT: &str = "the path is relative to the directory in which the server is started";
     let mut found = each(evidence, |flaw, value| {
         // Java takes a leading ./ as a sign that it is meant.
-        let weight = if value.starts_with("./") { Weight::Hint } else { Weight::Risk };
+        let weight = if value.starts_with("./") { Severity::Hint } else { Severity::Risk };
         (*flaw == PathFlaw::Relative).then(|| (weight, WHAT.to_owned()))
     });
     const DYNAMIC: &str = "dynamicConfigFile";
@@ -41,24 +42,24 @@ pub(super) fn relative(evidence: &Evidence) -> Vec<Found> {
             .map(|whole| evidence.installation.set(config, DYNAMIC, &whole.to_string_lossy()));
         let what = format!("{DYNAMIC}={value}: {WHAT}");
         let finding =
-            Found::new(Weight::Risk, config.place(DYNAMIC), what, show_file(&config.path));
+            Problem::new(Severity::Risk, config.place(DYNAMIC), what, show_file(&config.path));
         found.push(finding.fix("Write an absolute path.").cure(cure));
     }
     found
 }
 
-pub(super) fn temporary(evidence: &Evidence) -> Vec<Found> {
+pub(super) fn temporary(evidence: &Evidence) -> Vec<Problem> {
     each(evidence, |flaw, _| {
         let what = "the path is that of the sample file, in /tmp";
-        (*flaw == PathFlaw::Temporary).then(|| (Weight::Risk, what.to_owned()))
+        (*flaw == PathFlaw::Temporary).then(|| (Severity::Risk, what.to_owned()))
     })
 }
 
-/// `judge` gets the flaw and the value, and gives the weight and the cause.
+/// `judge` gets the flaw and the value, and returns the severity and the cause.
 fn each(
     evidence: &Evidence,
-    judge: impl Fn(&PathFlaw, &str) -> Option<(Weight, String)>,
-) -> Vec<Found> {
+    judge: impl Fn(&PathFlaw, &str) -> Option<(Severity, String)>,
+) -> Vec<Problem> {
     let mut found = Vec::new();
     for config in &evidence.configs {
         for (at, directory) in config.directories.iter().enumerate() {
@@ -79,16 +80,16 @@ fn finding(
     evidence: &Evidence,
     config: &ConfigFile,
     directory: &Directory,
-    mut weight: Weight,
+    mut weight: Severity,
     mut what: String,
-) -> Found {
+) -> Problem {
     let (key, used) = (directory.key, &directory.path);
     let place = config.place(key);
     if directory.flaw != Some(PathFlaw::Temporary) && directory.intended.as_ref() != Some(used) {
         what += &format!(", so the server uses {}", path(used));
     }
     if directory.has_myid_elsewhere && key == "dataDir" && config.is_member() {
-        weight = Weight::Broken;
+        weight = Severity::Broken;
         what += " and does not find its myid";
     }
     if let [_, _, ..] = directory.with_data[..] {
@@ -98,7 +99,7 @@ fn finding(
             "Several directories hold data. Set {key} to the absolute path of the right one; \
              the others' data is not merged into it."
         );
-        return Found::new(weight.min(Weight::Risk), place, what, format!("ls -l {places}"))
+        return Problem::new(weight.min(Severity::Risk), place, what, format!("ls -l {places}"))
             .fix(fix);
     }
     let Some(intended) = &directory.intended else {
@@ -107,7 +108,7 @@ fn finding(
              its absolute path.",
             path(used)
         );
-        return Found::new(weight, place, what, show_file(&config.path)).fix(fix);
+        return Problem::new(weight, place, what, show_file(&config.path)).fix(fix);
     };
     let installation = &evidence.installation;
     let assignment = quote(&format!("{key}={}", intended.display())).into_owned();
@@ -117,7 +118,7 @@ fn finding(
             format!("--set {}", quote(&format!("{}={}", other.key, used.display())))
         };
         let cure = installation.edit(config, &keys.map(set).collect::<Vec<_>>().join(" "), false);
-        return Found::curable(weight, place, what, cure).fix("Write the absolute path.");
+        return Problem::curable(weight, place, what, cure).fix("Write the absolute path.");
     }
     let options = format!("--move {assignment} --from {}", path(used));
     let cure =
@@ -126,5 +127,5 @@ fn finding(
         "Stop the server, move its data to {}, write that absolute path, and start it again.",
         path(intended)
     );
-    Found::curable(weight, place, what, cure).fix(fix)
+    Problem::curable(weight, place, what, cure).fix(fix)
 }

@@ -1,16 +1,16 @@
-//! The ports of this machine that a configuration wants.
+//! Checks of the local ports that a configuration listens on.
 
 use std::collections::BTreeMap;
 use std::path::Path;
 
 use crate::evidence::{DataFiles, Evidence, OwnPort, Server, owner_pid};
-use crate::finding::{Found, Weight};
+use crate::finding::{Problem, Severity};
 use crate::shell::{show_file, show_listener};
 
 const ADMIN: &str = "admin.serverPort";
 
 /// Two listeners of one server on one port.
-pub(super) fn shared(evidence: &Evidence) -> Vec<Found> {
+pub(super) fn shared(evidence: &Evidence) -> Vec<Problem> {
     let mut found = Vec::new();
     for config in &evidence.configs {
         let mut keys: BTreeMap<u16, &str> = BTreeMap::new();
@@ -21,46 +21,46 @@ pub(super) fn shared(evidence: &Evidence) -> Vec<Found> {
             };
             let what = format!("{first} and {key} are both {port}");
             let finding =
-                Found::new(Weight::Broken, config.place(first), what, show_file(&config.path));
+                Problem::new(Severity::Broken, config.place(first), what, show_file(&config.path));
             found.push(finding.fix("Give one of them another port."));
         }
     }
     found
 }
 
-pub(super) fn taken(evidence: &Evidence) -> Vec<Found> {
+pub(super) fn taken(evidence: &Evidence) -> Vec<Problem> {
     let taken = evidence.own_ports.iter().filter(|port| port.is_taken && !is_own(evidence, port));
     let found = |port: &OwnPort| {
         let OwnPort { key, port: number, is_owner_server, .. } = *port;
         let owner = port.owner.as_deref().unwrap_or("a process of another user");
         let what = format!("port {number} ({key}) is taken by {owner}");
         let (weight, fix) = match key {
-            // Servers that share a machine share the default, and all but one do without.
+            // Servers on one machine share the default port, and all but one run without it.
             ADMIN => (
                 if is_owner_server || (port.owner.is_none() && shares_host(evidence)) {
-                    Weight::Hint
+                    Severity::Hint
                 } else {
-                    Weight::Risk
+                    Severity::Risk
                 },
                 format!("The server runs without its admin server; choose another {ADMIN}."),
             ),
             "its quorum port" | "its election port" if is_owner_server => (
-                Weight::Broken,
+                Severity::Broken,
                 "That is another server: give each one its own myid, and its own ports in the \
                  server.N lines."
                     .to_owned(),
             ),
             "its quorum port" | "its election port" => (
-                Weight::Broken,
+                Severity::Broken,
                 "Stop that process, or change the port in the server.N line on every host."
                     .to_owned(),
             ),
-            _ => (Weight::Broken, format!("Stop that process, or choose another {key}.")),
+            _ => (Severity::Broken, format!("Stop that process, or choose another {key}.")),
         };
         let place = evidence.configs[port.config].place(key);
-        Found::new(weight, place, what, show_listener(number))
+        Problem::new(weight, place, what, show_listener(number))
             .fix(fix)
-            .routine(weight == Weight::Hint)
+            .routine(weight == Severity::Hint)
     };
     taken.map(found).collect()
 }
@@ -86,17 +86,17 @@ fn is_own(evidence: &Evidence, port: &OwnPort) -> bool {
     if port.owner.is_some() && port.is_owner_server {
         return false;
     }
-    // It answers at its client port, and all its ports have one owner.
+    // It responds on its client port, and all its ports have one owner.
     let of_config = || evidence.own_ports.iter().filter(|other| other.config == port.config);
-    let answers = |other: &&OwnPort| {
+    let responses = |other: &&OwnPort| {
         let mut servers = evidence.servers.iter().filter(|server| server.port == other.port);
         ["clientPort", "secureClientPort"].contains(&other.key)
             && servers.any(|server| is_on(server, data))
     };
-    of_config().find(answers).is_some_and(|client| client.owner == port.owner)
+    of_config().find(responses).is_some_and(|client| client.owner == port.owner)
 }
 
-/// Whether a server runs on these files, as far as it tells.
+/// Whether a server runs on these files, as far as its responses show.
 fn is_on(server: &Server, data: Option<&DataFiles>) -> bool {
     let told = server.setting("dataDir").and_then(|dir| Path::new(dir).canonicalize().ok());
     let ours = data.and_then(|data| data.dirs.snap_dir().canonicalize().ok());

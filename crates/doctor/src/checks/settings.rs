@@ -1,11 +1,11 @@
-//! Keys of `zoo.cfg` that do something else than their author thinks.
+//! Checks for `zoo.cfg` keys that do not do what the operator intended.
 
 use std::path::Path;
 
 use config::{Error, Note, Origin, parse_purge_interval};
 
 use crate::evidence::{ConfigFile, DataFiles, Evidence};
-use crate::finding::{Found, Weight};
+use crate::finding::{Problem, Severity};
 use crate::repair::Repair;
 use crate::secrets;
 use crate::shell::{path, quote, show_file};
@@ -13,19 +13,20 @@ use crate::shell::{path, quote, show_file};
 /// Below this, old snapshots and logs are no danger to a disk yet.
 const UNPURGED_MAX_BYTES: u64 = 2 << 30;
 
-pub(super) fn refused(evidence: &Evidence) -> Vec<Found> {
+pub(super) fn refused(evidence: &Evidence) -> Vec<Problem> {
     let refused = evidence.configs.iter().filter_map(|config| {
         let error = config.loaded.as_ref().err()?;
         let text = error.to_string();
-        // Those have checks of their own, which know more.
-        let is_told = ["myid file is missing", "serverid "].iter().any(|it| text.contains(it));
+        // These errors have their own, more specific checks.
+        let has_own_check =
+            ["myid file is missing", "serverid "].iter().any(|it| text.contains(it));
         let (place, next) = place_of(config, error);
         let what = text.strip_prefix(&format!("{place}: ")).unwrap_or(&text).to_owned();
         let missing = [("initLimit", "10"), ("syncLimit", "5")]
             .into_iter()
             .find(|(key, _)| text.contains(&format!("{key} is not set")));
         let cure = missing.map(|(key, value)| evidence.installation.set(config, key, value));
-        (!is_told).then(|| Found::new(Weight::Broken, place, what, next).cure(cure))
+        (!has_own_check).then(|| Problem::new(Severity::Broken, place, what, next).cure(cure))
     });
     refused.collect()
 }
@@ -55,13 +56,13 @@ fn show(config: &ConfigFile, origin: &Origin) -> String {
     }
 }
 
-/// Findings about the notes of configurations that load. `cure` counts for a line of the file
-/// itself only.
+/// Findings for the notes of configurations that load. `cure` applies only to lines of the file
+/// itself.
 fn noted(
     evidence: &Evidence,
     origin_of: impl Fn(&Note) -> Option<&Origin>,
     cure: impl Fn(&ConfigFile, &Note) -> Option<String>,
-) -> Vec<Found> {
+) -> Vec<Problem> {
     let mut found = Vec::new();
     for config in &evidence.configs {
         for note in config.loaded.iter().flat_map(|loaded| &loaded.notes) {
@@ -70,13 +71,13 @@ fn noted(
             let what = text.strip_prefix(&format!("{origin}: ")).unwrap_or(&text).to_owned();
             let is_in_file = matches!(origin, Origin::File { path, .. } if *path == config.path);
             let cure = cure(config, note).filter(|_| is_in_file);
-            found.push(Found::new(Weight::Risk, origin, what, show(config, origin)).cure(cure));
+            found.push(Problem::new(Severity::Risk, origin, what, show(config, origin)).cure(cure));
         }
     }
     found
 }
 
-pub(super) fn unknown(evidence: &Evidence) -> Vec<Found> {
+pub(super) fn unknown(evidence: &Evidence) -> Vec<Problem> {
     noted(
         evidence,
         |note| match note {
@@ -108,7 +109,7 @@ pub(super) fn rename_command(
     Some(evidence.installation.edit(config, &options, false))
 }
 
-pub(super) fn twice(evidence: &Evidence) -> Vec<Found> {
+pub(super) fn twice(evidence: &Evidence) -> Vec<Problem> {
     noted(
         evidence,
         |note| match note {
@@ -117,7 +118,7 @@ pub(super) fn twice(evidence: &Evidence) -> Vec<Found> {
         },
         |config, note| {
             let Note::Overwritten { key, .. } = note else { return None };
-            // A value with a mistake has a finding of its own, whose cure this one would undo.
+            // A value with a mistake has its own finding, whose fix this one would undo.
             let has_flaw = config.directory(key).is_some_and(|directory| directory.flaw.is_some());
             let is_plain = !has_flaw && config.syntax_mistake(key).is_none();
             let value = config.value(key).filter(|_| is_plain && !secrets::is_named(key))?;
@@ -126,7 +127,7 @@ pub(super) fn twice(evidence: &Evidence) -> Vec<Found> {
     )
 }
 
-pub(super) fn misread(evidence: &Evidence) -> Vec<Found> {
+pub(super) fn misread(evidence: &Evidence) -> Vec<Problem> {
     noted(
         evidence,
         |note| match note {
@@ -144,24 +145,24 @@ pub(super) fn misread(evidence: &Evidence) -> Vec<Found> {
 }
 
 /// Key and trust stores that cannot be used.
-pub(super) fn keys(evidence: &Evidence) -> Vec<Found> {
+pub(super) fn keys(evidence: &Evidence) -> Vec<Problem> {
     let mut found = Vec::new();
     for config in &evidence.configs {
         let stores = config.entries().filter(|entry| entry.key.ends_with("Store.location"));
         let mut files: Vec<String> = stores.map(|entry| path(Path::new(&entry.value))).collect();
         files.push(path(&config.path));
         for refusal in &config.refused_stores {
-            // Who looks may have fewer rights than the server.
+            // The doctor may have fewer permissions than the server.
             let is_private = refusal.contains("Permission denied");
-            let weight = if is_private { Weight::Hint } else { Weight::Broken };
+            let weight = if is_private { Severity::Hint } else { Severity::Broken };
             let next = format!("ls -lL {} 2>&1 | cat", files.join(" "));
-            found.push(Found::new(weight, config.path.display(), refusal, next));
+            found.push(Problem::new(weight, config.path.display(), refusal, next));
         }
     }
     found
 }
 
-pub(super) fn purge(evidence: &Evidence) -> Vec<Found> {
+pub(super) fn purge(evidence: &Evidence) -> Vec<Problem> {
     const INTERVAL: &str = "autopurge.purgeInterval";
     let is_off = |config: &&ConfigFile| {
         config
@@ -171,34 +172,40 @@ pub(super) fn purge(evidence: &Evidence) -> Vec<Found> {
     let found = |config: &ConfigFile| {
         let data = evidence.data_of(config).filter(|data| data.has_history());
         let what = match data.map_or(0, |data| data.snapshots.len()) {
-            0 => format!("{INTERVAL} is off: nothing will ever be deleted"),
+            0 => format!("{INTERVAL} is off: old snapshots and logs will never be deleted"),
             snapshots => format!(
-                "{INTERVAL} is off: nothing is ever deleted (snapshots so far: {snapshots})"
+                "{INTERVAL} is off: old snapshots and logs are never deleted (snapshots so far: \
+                 {snapshots})"
             ),
         };
-        // It is the default, so it is no fault while the files are seen to be small.
+        // Off is the default, so it is only a hint while the files are small.
         let is_small = |data: &DataFiles| {
             let files = data.snapshots.iter().chain(&data.logs);
             files.map(|file| file.len).sum::<u64>() < UNPURGED_MAX_BYTES
         };
-        let weight = if data.is_some_and(is_small) { Weight::Hint } else { Weight::Risk };
+        let weight = if data.is_some_and(is_small) { Severity::Hint } else { Severity::Risk };
         let line = format!("{INTERVAL}=24");
         let repair = config
             .value(INTERVAL)
             .is_none()
             .then(|| Repair::AddLine { path: config.path.clone(), line });
         let cure = evidence.installation.set(config, INTERVAL, "24");
-        Found::curable(weight, config.place(INTERVAL), what, cure).repair(repair)
+        Problem::curable(weight, config.place(INTERVAL), what, cure).repair(repair)
     };
     evidence.configs.iter().filter(is_off).map(found).collect()
 }
 
-/// Switches that trade safety for something.
-pub(super) fn unsafe_switches(evidence: &Evidence) -> Vec<Found> {
+/// Settings that disable a safety mechanism.
+pub(super) fn unsafe_switches(evidence: &Evidence) -> Vec<Problem> {
     const TRUST_EMPTY: &str = "snapshot.trust.empty";
     const SWITCHES: [(&str, &str, &str, &str); 3] = [
         ("forceSync", "no", "yes", "acknowledged writes are lost when the power fails"),
-        ("skipACL", "yes", "no", "everybody may read and change every node"),
+        (
+            "skipACL",
+            "yes",
+            "no",
+            "ACLs are not checked, so every client can read and change every node",
+        ),
         (TRUST_EMPTY, "true", "false", "a server that lost its snapshots starts empty"),
     ];
     let mut found = Vec::new();
@@ -212,8 +219,8 @@ pub(super) fn unsafe_switches(evidence: &Evidence) -> Vec<Found> {
             if config.value(key).is_some_and(is_bad) && !(key == TRUST_EMPTY && needs_trust) {
                 let (place, cure) =
                     (config.place(key), evidence.installation.set(config, key, good));
-                found.push(Found::curable(
-                    Weight::Risk,
+                found.push(Problem::curable(
+                    Severity::Risk,
                     place,
                     format!("{key}={bad}: {what}"),
                     cure,

@@ -5,7 +5,7 @@ use std::path::{Path, PathBuf};
 use super::User;
 use crate::system::{may_write, owner_and_mode};
 
-/// What the names of files begin with that a server or its scripts create.
+/// The name prefixes of files that a server or its scripts create.
 const OWN_NAMES: [&str; 8] = [
     "version-2",
     "myid",
@@ -24,13 +24,13 @@ const SYSTEM_DIRECTORIES: [&str; 6] = ["/mnt", "/media", "/opt", "/srv", "/var/l
 pub struct Denied {
     /// The directory that the server needs.
     pub dir: PathBuf,
-    /// What refuses: the directory, its `version-2`, or its nearest existing parent.
+    /// The path that denies access: the directory, its `version-2`, or its nearest existing parent.
     pub at: PathBuf,
-    /// Who owns that.
+    /// The owner of that path.
     pub owner: User,
-    /// Who is refused.
+    /// The user who is denied.
     pub user: User,
-    /// What may be done about it.
+    /// Whether its owner can safely be changed.
     pub state: DirState,
 }
 

@@ -5,56 +5,57 @@ use std::time::{Duration, SystemTime, UNIX_EPOCH};
 
 use serde_json::Value;
 
-/// More than any answer has.
-const ANSWER_MAX_BYTES: u64 = 8 << 20;
+/// A bound far above any real response.
+const RESPONSE_MAX_BYTES: u64 = 8 << 20;
 
-/// What an admin server tells. Java answers there what its four-letter words keep back by default.
+/// The responses of an admin server. Java serves there what its default four-letter word whitelist
+/// blocks.
 #[derive(Debug, Default)]
 pub(super) struct AdminView {
-    /// Which server of the host it is.
+    /// The client port, which identifies the server on its host.
     pub(super) client_port: Option<u16>,
     /// How far its clock is ahead of ours; good to about a second.
     pub(super) clock_ahead_ms: Option<i64>,
-    /// Its answers, written as those of the four-letter words.
-    pub(super) answers: BTreeMap<&'static str, String>,
+    /// The responses, converted to the format of the four-letter words.
+    pub(super) responses: BTreeMap<&'static str, String>,
 }
 
 impl AdminView {
-    /// Asks with GET, for what changes nothing.
-    pub(super) fn ask(host: &str, port: u16, patience: Duration) -> Self {
+    /// Queries read-only commands with GET.
+    pub(super) fn query(host: &str, port: u16, timeout: Duration) -> Self {
         let mut view = AdminView::default();
         let before_ms = now_ms();
-        let Ok(answer) = get(host, port, "configuration", patience) else { return view };
+        let Ok(answer) = get(host, port, "configuration", timeout) else { return view };
         view.clock_ahead_ms = date_ms(&answer).map(|date| ahead_ms(date, before_ms, now_ms()));
         let Some(settings) = body(&answer) else { return view };
         view.client_port = number(&settings["client_port"]).and_then(|port| port.try_into().ok());
         if view.client_port.is_none() {
             return view;
         }
-        let ask = |command: &str| body(&get(host, port, command, patience).ok()?);
-        let list = ask("voting_view").map(|view| list(&view, host)).unwrap_or_default();
+        let query = |command: &str| body(&get(host, port, command, timeout).ok()?);
+        let list = query("voting_view").map(|view| list(&view, host)).unwrap_or_default();
         let data_dir = settings["data_dir"].as_str().unwrap_or_default();
         let id = number(&settings["server_id"]).unwrap_or(0);
-        view.answers.insert("conf", format!("dataDir={data_dir}\nserverId={id}\n{list}"));
-        view.answers.extend(ask("monitor").map(|numbers| ("mntr", metrics(&numbers))));
-        view.answers.extend(ask("hash").map(|hash| ("hash", digests(&hash))));
+        view.responses.insert("conf", format!("dataDir={data_dir}\nserverId={id}\n{list}"));
+        view.responses.extend(query("monitor").map(|numbers| ("mntr", metrics(&numbers))));
+        view.responses.extend(query("hash").map(|hash| ("hash", digests(&hash))));
         view
     }
 }
 
-/// A whole answer. HTTP/1.0 has no chunks and ends with the connection.
-fn get(host: &str, port: u16, command: &str, patience: Duration) -> io::Result<String> {
+/// The whole response. HTTP/1.0 has no chunks and ends with the connection.
+fn get(host: &str, port: u16, command: &str, timeout: Duration) -> io::Result<String> {
     let mut socket = Err(io::ErrorKind::NotFound.into());
     for address in (host, port).to_socket_addrs()? {
-        socket = socket.or_else(|_: io::Error| TcpStream::connect_timeout(&address, patience));
+        socket = socket.or_else(|_: io::Error| TcpStream::connect_timeout(&address, timeout));
     }
     let mut socket = socket?;
-    socket.set_read_timeout(Some(patience))?;
-    socket.set_write_timeout(Some(patience))?;
+    socket.set_read_timeout(Some(timeout))?;
+    socket.set_write_timeout(Some(timeout))?;
     let request = format!("GET /commands/{command} HTTP/1.0\r\nHost: {host}\r\n\r\n");
     socket.write_all(request.as_bytes())?;
     let mut answer = Vec::new();
-    socket.take(ANSWER_MAX_BYTES).read_to_end(&mut answer)?;
+    socket.take(RESPONSE_MAX_BYTES).read_to_end(&mut answer)?;
     Ok(String::from_utf8_lossy(&answer).into_owned())
 }
 
@@ -94,12 +95,12 @@ fn list(view: &Value, host: &str) -> String {
     view["current_config"].as_object().into_iter().flatten().filter_map(line).collect()
 }
 
-/// A number, or a text with one.
+/// A JSON number, or a string that holds one.
 fn number(value: &Value) -> Option<i64> {
     value.as_i64().or_else(|| value.as_str()?.parse().ok())
 }
 
-/// The header has whole seconds, and the answer took a while: the clocks agree if they can.
+/// The smallest skew consistent with the header's one-second resolution and the round trip.
 fn ahead_ms(date_ms: i64, before_ms: i64, after_ms: i64) -> i64 {
     let (least, most) = (date_ms - after_ms, date_ms + 999 - before_ms);
     if least > 0 { least } else { most.min(0) }

@@ -9,10 +9,10 @@ use super::directory::Context;
 use super::{Denied, Directory, Installation, ServerProcess, User};
 use crate::system::{may_write, owner_and_mode};
 
-/// Where Java's admin server listens unless told otherwise.
+/// The default port of Java's admin server.
 pub(crate) const ADMIN_PORT: u16 = 8080;
 
-/// A `zoo.cfg` as far as it can be read, also one that a server refuses.
+/// A `zoo.cfg` as far as it can be parsed, even if a server would reject it.
 #[derive(Debug)]
 pub struct ConfigFile {
     /// The file.
@@ -23,7 +23,7 @@ pub struct ConfigFile {
     pub lines: Properties,
     /// What a server would start with.
     pub loaded: Result<Config, config::Error>,
-    /// Why key and trust stores that it names cannot be used.
+    /// The errors from loading its key and trust stores.
     pub refused_stores: Vec<String>,
     /// The list of servers, from here or the dynamic file.
     pub list: Option<Membership>,
@@ -33,7 +33,7 @@ pub struct ConfigFile {
     pub denied: Vec<(&'static str, Denied)>,
     /// The server that runs with this file.
     pub process: Option<ServerProcess>,
-    /// Who owns the file.
+    /// The file's owner.
     pub owner: User,
     /// Whether this user may change it.
     pub is_writable: bool,
@@ -141,12 +141,12 @@ impl ConfigFile {
         self.value(key).or_else(|| self.properties.value(&format!("zookeeper.{key}")))
     }
 
-    /// The lines that count.
+    /// The effective entries.
     pub fn entries(&self) -> impl Iterator<Item = &Entry> {
         self.lines.iter()
     }
 
-    /// The value of a key as written, if it says anything.
+    /// The value of a key as written, unless it is empty.
     pub fn value(&self, key: &str) -> Option<&str> {
         value_of(&self.lines, key)
     }
@@ -179,12 +179,12 @@ impl ConfigFile {
         Some(text::first_line(&fs::read(self.data_dir()?.join("myid")).ok()?))
     }
 
-    /// This server's number, if it is one.
+    /// The id in `myid`, if it is a number.
     pub fn server_id(&self) -> Option<ServerId> {
         self.my_id()?.parse().ok().map(ServerId)
     }
 
-    /// Where a server with this file takes clients, by its own key or the list.
+    /// The plaintext client address, from `clientPort` or the server list.
     pub fn client_address(&self) -> Option<(String, u16)> {
         let members = &self.list.as_ref().map(|list| &list.members);
         let listed = || match members {
@@ -199,14 +199,14 @@ impl ConfigFile {
         })
     }
 
-    /// Where a server with this file takes clients that speak TLS.
+    /// The TLS client address.
     pub fn secure_address(&self) -> Option<(String, u16)> {
         let port = self.number("secureClientPort").and_then(|port| u16::try_from(port).ok());
         let host = || self.value("secureClientPortAddress").unwrap_or("0.0.0.0").to_owned();
         port.filter(|port| *port > 0).map(|port| (host(), port))
     }
 
-    /// The ports that a server with this file listens on: which key says so, host and port.
+    /// The ports that a server with this file listens on, as setting, host and port.
     pub fn own_ports(&self) -> Vec<(&'static str, String, u16)> {
         let port = |key: &str| self.setting(key)?.parse::<u16>().ok();
         let host = |key: &str| self.setting(key).unwrap_or("0.0.0.0").to_owned();

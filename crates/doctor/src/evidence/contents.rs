@@ -9,11 +9,11 @@ use super::history::QuotaDrift;
 
 /// How many examples of one kind are kept.
 const EXAMPLES_MAX: usize = 20;
-/// Below this, neither a node nor a list of children troubles anybody.
+/// Smaller nodes and child lists are not recorded.
 const LARGE_BYTES: usize = 256 << 10;
 const NODES_AT_ONCE: usize = 1 << 20;
 
-/// What is remarkable in a tree. Nothing of any node's data is kept.
+/// What the checks need to know about a tree. No node data is kept.
 #[derive(Debug, Default)]
 pub struct Contents {
     /// The last transaction.
@@ -26,17 +26,17 @@ pub struct Contents {
     pub data_bytes: u64,
     /// Ephemeral nodes of sessions that do not exist.
     pub orphans: Vec<String>,
-    /// Quotas that were counted wrong.
+    /// Quotas whose recorded usage is wrong.
     pub quota_drifts: Vec<QuotaDrift>,
-    /// Paths that use more than they may, with what they use and may.
+    /// Paths over their quota, each with its usage and limit.
     pub quotas_exceeded: Vec<(String, String)>,
     /// The largest nodes: path and bytes.
     pub large_nodes: Vec<(String, usize)>,
     /// The longest lists of children: path, number, bytes of a reply with their names.
     pub long_lists: Vec<(String, usize, usize)>,
-    /// The first transaction after which the tree is not what its writer had.
+    /// The first transaction whose digest does not match the replayed tree.
     pub digest_mismatch: Option<DigestMismatch>,
-    /// Nodes whose permissions the snapshot does not hold.
+    /// The number of nodes whose ACLs are missing from the snapshot.
     pub acls_lost: usize,
 }
 
@@ -92,7 +92,7 @@ impl Contents {
     }
 }
 
-/// The path under a quota and what is too much there.
+/// The path of an exceeded quota, with its usage and limit.
 fn exceeded(tree: &DataTree, limits: &SnapshotNode<'_>) -> Option<(String, String)> {
     let path = limits.path.strip_prefix(QUOTA)?.strip_suffix(LIMITS_NAME)?.strip_suffix('/')?;
     let limits = StatsTrack::parse(limits.data.bytes()?).ok()?;

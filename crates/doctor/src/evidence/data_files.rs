@@ -7,19 +7,19 @@ use jute::Limits;
 use storage::vfs::{OsVfs, Vfs};
 use storage::{DataDirs, EpochError, EpochStore, NamedFile, State, StateFile};
 
-use super::behind_glass::BehindGlass;
 use super::disk::Disk;
 use super::history::History;
+use super::overlay_vfs::OverlayVfs;
 use super::process::Process;
 use super::recent_txns::RecentTxns;
 use crate::system::{is_server, owner_and_mode, user_of};
 
 const PID_FILE: &str = "zookeeper_server.pid";
-/// Nodes take about this much more memory than they take in a snapshot.
+/// The approximate ratio of a tree's memory to its snapshot's size.
 pub(crate) const MEMORY_PER_SNAPSHOT_BYTE: u64 = 3;
-/// The same for one that is compressed.
-pub(crate) const MEMORY_PER_PACKED_BYTE: u64 = 12;
-/// Larger than any node that a server could have taken, small enough to search for.
+/// The same ratio for a compressed snapshot.
+pub(crate) const MEMORY_PER_COMPRESSED_BYTE: u64 = 12;
+/// Above any node size that a server accepts, yet small enough to scan for records.
 const READ_MAX_BYTES: usize = 16 << 20;
 const FOLDERS_MAX: usize = 3;
 const FILES_MAX: usize = 5000;
@@ -37,17 +37,17 @@ pub struct DataFiles {
     pub logs: Vec<NamedFile>,
     /// The text of `myid`.
     pub my_id: Option<String>,
-    /// What `zkServer.sh` left there.
+    /// The pid file of `zkServer.sh`.
     pub pid_file: Option<PidFile>,
-    /// The server that runs on the files.
+    /// The process that has the files open.
     pub user: Option<Process>,
     /// What `oxkeeper.state` says.
     pub state: Option<State>,
     /// The folders with histories that were replaced, and why each was.
     pub set_aside: Vec<(PathBuf, String)>,
-    /// Why the epoch files do not fit.
+    /// Why the epoch files are inconsistent.
     pub epoch_error: Option<EpochError>,
-    /// What a server would make of the files.
+    /// The result of recovering from the files.
     pub history: History,
     /// The last transactions.
     pub recent: RecentTxns,
@@ -66,7 +66,7 @@ pub struct FileFacts {
     pub len: u64,
     /// Time of the last change, in seconds since 1970.
     pub modified_s: i64,
-    /// The number of its owner.
+    /// The owner's uid.
     pub owner: u32,
     /// Its permissions.
     pub mode: u32,
@@ -77,15 +77,14 @@ pub struct FileFacts {
 pub struct PidFile {
     /// Where it is.
     pub path: PathBuf,
-    /// What it says.
+    /// Its content.
     pub text: String,
-    /// Whether that is a running server.
-    pub is_right: bool,
+    /// Whether it names a running server.
+    pub is_live: bool,
 }
 
 impl DataFiles {
-    /// Looks at everything that is there. Changes nothing but for a probe of the disk that leaves
-    /// no trace.
+    /// Inspects the directories. The only write is an fsync probe that leaves no file behind.
     pub(super) fn read(dirs: DataDirs, available_bytes: Option<u64>, until: Instant) -> Self {
         let dirs = dirs.deduplicated(&OsVfs);
         let limits = Limits::new(READ_MAX_BYTES);
@@ -123,7 +122,7 @@ impl DataFiles {
         }
     }
 
-    /// Whether there was ever anything.
+    /// Whether there is any snapshot or log.
     pub fn has_history(&self) -> bool {
         !self.snapshots.is_empty() || !self.logs.is_empty()
     }
@@ -138,7 +137,7 @@ fn memory_bytes(snapshot: &NamedFile) -> u64 {
     let name = snapshot.path.file_name().unwrap_or_default().to_string_lossy().into_owned();
     let factor = match storage::compression_of(&name) {
         storage::snapshot::Compression::None => MEMORY_PER_SNAPSHOT_BYTE,
-        _ => MEMORY_PER_PACKED_BYTE,
+        _ => MEMORY_PER_COMPRESSED_BYTE,
     };
     snapshot.len.saturating_mul(factor)
 }
@@ -157,11 +156,11 @@ fn reason_not_to_replay(
         file.path.file_name().is_some_and(|name| name.to_string_lossy().starts_with("pending-"))
     };
     let pending = files.iter().find(is_pending)?;
-    Some(format!("{} has to be finished by a server first", pending.path.display()))
+    Some(format!("a server must first complete {}", pending.path.display()))
 }
 
 fn read_state(dirs: &DataDirs) -> Option<State> {
-    StateFile::open(Arc::new(BehindGlass::default()), &dirs.snap_dir()).ok()?.1
+    StateFile::open(Arc::new(OverlayVfs::default()), &dirs.snap_dir()).ok()?.1
 }
 
 fn set_aside_reasons(dirs: &DataDirs) -> Vec<(PathBuf, String)> {
@@ -175,7 +174,7 @@ fn set_aside_reasons(dirs: &DataDirs) -> Vec<(PathBuf, String)> {
 
 fn epoch_error(dirs: &DataDirs, history: &History, state: Option<State>) -> Option<EpochError> {
     let History::Recovered(recovered, _) = history else { return None };
-    let vfs: Arc<dyn Vfs> = Arc::new(BehindGlass::default());
+    let vfs: Arc<dyn Vfs> = Arc::new(OverlayVfs::default());
     let copy = state.and_then(|state| state.epochs);
     EpochStore::new(vfs, &dirs.snap_dir()).load(recovered.last_zxid, copy).err()
 }
@@ -183,8 +182,8 @@ fn epoch_error(dirs: &DataDirs, history: &History, state: Option<State>) -> Opti
 fn pid_file(data_dir: &Path) -> Option<PidFile> {
     let path = data_dir.join(PID_FILE);
     let text = fs::read_to_string(&path).ok()?.trim().to_owned();
-    let is_right = text.parse().is_ok_and(is_server);
-    Some(PidFile { path, text, is_right })
+    let is_live = text.parse().is_ok_and(is_server);
+    Some(PidFile { path, text, is_live })
 }
 
 fn list(dir: &Path, depth: usize, files: &mut Vec<FileFacts>) {

@@ -1,4 +1,4 @@
-//! Where the data is when `dataDir` does not say what its author meant.
+//! Locates the data when `dataDir` does not mean what the operator intended.
 
 use std::env;
 use std::fs;
@@ -69,7 +69,7 @@ impl Directory {
         let is_relative = Path::new(value).is_relative();
         let bases = if is_relative { context.start_dirs() } else { Vec::new() };
         let best_base = |value: &str| {
-            // The first of equals.
+            // Of equal ranks the first wins.
             bases.iter().rev().max_by_key(|base| rank(&base.join(value))).cloned()
         };
         let running = context.server_cwd.filter(|_| is_relative).map(Path::to_owned);

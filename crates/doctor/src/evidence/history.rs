@@ -11,34 +11,34 @@ use storage::{DataDirs, Recovered, RecoveryError, RecoveryOptions, RecoverySink,
 use tree::quota::{STATS_NAME, StatsTrack, stats_path};
 use tree::{DataTree, Loader, Options, Watches};
 
-use super::behind_glass::BehindGlass;
 use super::contents::Contents;
+use super::overlay_vfs::OverlayVfs;
 
-/// How many nodes or transactions pass between two looks at the clock.
+/// The number of nodes or transactions between deadline checks.
 const CLOCK_EVERY: u64 = 4096;
 
-/// What a server would make of the files.
+/// The result of recovering from the files.
 #[derive(Debug)]
 pub enum History {
-    /// There are no folders yet: a new server makes them.
+    /// The directories do not exist yet; a new server creates them.
     None,
-    /// It would start, with this in its memory.
+    /// The server would start, with this tree.
     Recovered(Recovered, Box<Contents>),
-    /// It would refuse to.
+    /// The server would refuse to start.
     Refused(RecoveryError),
-    /// It was not tried, or not to the end, and why.
+    /// Recovery was skipped or cut short, for this reason.
     Unknown(String),
 }
 
 impl History {
     /// Recovers as a server does, without changing a file.
     pub(super) fn recover(dirs: &DataDirs, limits: Limits, until: Instant) -> Self {
-        let vfs: Arc<dyn Vfs> = Arc::new(BehindGlass::default());
+        let vfs: Arc<dyn Vfs> = Arc::new(OverlayVfs::default());
         let options = RecoveryOptions { limits, ..RecoveryOptions::default() };
         let mut replay = Replay::new(until);
         match recover(&vfs, dirs, &options, &mut replay) {
             _ if replay.is_late => {
-                History::Unknown("there is more than can be replayed in the time given".to_owned())
+                History::Unknown("the replay did not finish in time; raise --seconds".to_owned())
             }
             Ok(recovered) => {
                 let contents = Contents::of(replay.tree, &replay.sessions, replay.quota_drifts);
@@ -56,7 +56,7 @@ impl History {
         }
     }
 
-    /// What is in memory after a start.
+    /// The recovered tree.
     pub fn contents(&self) -> Option<&Contents> {
         match self {
             History::Recovered(_, contents) => Some(contents),
@@ -65,7 +65,7 @@ impl History {
     }
 }
 
-/// A quota node that said something else than there is.
+/// A quota whose recorded usage differs from the actual one.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct QuotaDrift {
     /// The limited path.
@@ -84,7 +84,7 @@ struct Replay {
     loader: Option<(Zxid, Loader)>,
     tree: DataTree,
     sessions: BTreeSet<SessionId>,
-    /// What the snapshot says of the usage of limited paths.
+    /// The quota usage recorded in the snapshot.
     counted: Vec<(String, i64)>,
     quota_drifts: Vec<QuotaDrift>,
     watches: Watches,
@@ -110,8 +110,8 @@ impl Replay {
         }
     }
 
-    /// Loading counts anew. What was counted before may be as far off as there were changes while
-    /// the snapshot was written.
+    /// Loading recounts the usage. The recorded count may be off by the number of changes made
+    /// while the fuzzy snapshot was written.
     fn find_quota_drifts(&mut self, changes_meanwhile: i64) {
         for (path, counted) in std::mem::take(&mut self.counted) {
             let stats = self.tree.find(&stats_path(&path)).map(|id| self.tree.node(id));
@@ -156,7 +156,7 @@ impl RecoverySink for Replay {
             return Err("an end came before its snapshot".to_owned());
         };
         self.tree = loader.finish(zxid, tail.digest).map_err(|error| error.to_string())?;
-        // Without the section nobody knows how long the snapshot took.
+        // Without the last-zxid section that number is unknown.
         let changes = tail.last_zxid.map_or(i64::MAX, |last| (last.0 - zxid.0).max(0));
         self.find_quota_drifts(changes);
         Ok(())
@@ -183,7 +183,7 @@ impl RecoverySink for Replay {
     }
 }
 
-/// The limited path that a node counts the usage of.
+/// The path whose usage a quota stats node records.
 fn counted_path(path: &str) -> Option<&str> {
     path.strip_prefix(QUOTA)?.strip_suffix(STATS_NAME)?.strip_suffix('/')
 }

@@ -40,7 +40,7 @@ impl fmt::Display for User {
     }
 }
 
-/// Where the program and the scripts are, and who runs them.
+/// The locations of the program and the scripts, and the current user.
 #[derive(Debug, Clone, Default)]
 pub struct Installation {
     /// This program.
@@ -53,7 +53,7 @@ pub struct Installation {
     pub log_dir: Option<PathBuf>,
     /// Whether systemd runs the server.
     pub is_service: bool,
-    /// Who runs the doctor.
+    /// The user who runs the doctor.
     pub user: User,
     /// Whether `sudo` is installed.
     pub has_sudo: bool,

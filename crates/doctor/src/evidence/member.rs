@@ -18,11 +18,13 @@ pub(crate) struct MemberState<'a> {
 
 impl MemberState<'_> {
     pub(crate) fn is_running(&self) -> bool {
-        self.runs_here || self.takes_votes() || self.server.is_some_and(Server::is_zookeeper)
+        self.runs_here
+            || self.is_election_port_open()
+            || self.server.is_some_and(Server::is_zookeeper)
     }
 
     /// Whether its election port can be reached.
-    pub(crate) fn takes_votes(&self) -> bool {
+    pub(crate) fn is_election_port_open(&self) -> bool {
         self.ports.iter().any(|port| port.purpose == Purpose::Election && port.reach == Reach::Open)
     }
 

@@ -1,8 +1,7 @@
-//! What can be seen, gathered at once and before anybody judges it.
+//! Gathers the evidence for the checks, concurrently and before any of them runs.
 
 mod access;
 mod admin;
-mod behind_glass;
 mod config_file;
 mod contents;
 mod data_files;
@@ -13,12 +12,13 @@ mod installation;
 mod machine;
 mod member;
 mod one_server;
+mod overlay_vfs;
+mod parallel;
 mod process;
-mod reach;
+mod reachability;
 mod recent_txns;
-mod seal;
 mod server;
-mod together;
+mod tls_probe;
 
 use std::collections::BTreeSet;
 use std::io;
@@ -34,7 +34,7 @@ pub use contents::Contents;
 pub use data_files::{DataFiles, FileFacts, PidFile};
 pub(crate) use directory::has_data;
 pub use directory::{Directory, PathFlaw};
-pub(crate) use disk::SYNC_QUICK;
+pub(crate) use disk::FSYNC_FAST;
 pub use disk::{Disk, SyncTimes};
 pub use history::{History, QuotaDrift};
 pub use installation::{Installation, User};
@@ -42,42 +42,42 @@ pub use machine::Machine;
 pub(crate) use member::MemberState;
 pub use one_server::Scope;
 pub use process::{Process, ServerProcess};
-pub use reach::{HostName, PeerPort, Purpose, Reach};
+pub use reachability::{HostName, PeerPort, Purpose, Reach};
 pub use recent_txns::RecentTxns;
-pub use seal::Seal;
 pub use server::Server;
+pub use tls_probe::TlsProbe;
 
 use crate::{Target, system};
 use admin::AdminView;
-use seal::Keys;
+use parallel::{Job, run_parallel};
 use server::WORDS;
-use together::{Job, together};
+use tls_probe::ClientTls;
 
-/// Which part of the time one answer may take: to connect, to ask, and all that twice when the
-/// servers tell of others.
-const PATIENCE_SHARE: u32 = 5;
+/// One probe's timeout is this fraction of the total time: connect and query, and both again for
+/// the members that the servers report.
+const TIMEOUT_DIVISOR: u32 = 5;
 
-/// What to look at, and how.
+/// What to examine, and how.
 #[derive(Debug, Clone)]
 pub struct Request {
     /// The servers, configurations and folders.
     pub targets: Vec<Target>,
-    /// Where admin servers listen, if the configuration does not say.
+    /// The admin server port, unless the configuration sets one.
     pub admin_port: u16,
-    /// After this the report is made from what is there.
+    /// The time limit, after which the report uses what has been gathered.
     pub time: Duration,
     /// Where `proc` and `sys` are; `/` but for tests.
     pub system: PathBuf,
 }
 
 impl Request {
-    /// How long a server may take to answer.
-    fn patience(&self) -> Duration {
-        self.time / PATIENCE_SHARE
+    /// The timeout of one probe.
+    fn timeout(&self) -> Duration {
+        self.time / TIMEOUT_DIVISOR
     }
 }
 
-/// Everything that is known.
+/// Everything that was gathered.
 #[derive(Debug, Default)]
 pub struct Evidence {
     /// The configurations that were named.
@@ -86,17 +86,17 @@ pub struct Evidence {
     pub data: Vec<DataFiles>,
     /// The servers, by their client ports.
     pub servers: Vec<Server>,
-    /// The ports for TLS of the configurations that have a plain one beside it.
+    /// The TLS ports of configurations that also have a plaintext port.
     pub secure_ports: Vec<SecurePort>,
     /// The ports between servers.
     pub peer_ports: Vec<PeerPort>,
     /// The hosts of the server list.
     pub hosts: Vec<HostName>,
-    /// The ports of this machine that the configurations want.
+    /// The local ports that the configurations listen on.
     pub own_ports: Vec<OwnPort>,
-    /// This machine; not looked at when only other machines matter.
+    /// This machine's memory settings.
     pub machine: Machine,
-    /// What was not ready in time.
+    /// The probes that did not finish in time.
     pub missed: Vec<String>,
     /// The program and scripts that suggested commands use.
     pub installation: Installation,
@@ -106,7 +106,7 @@ pub struct Evidence {
     pub(crate) has_probed_network: bool,
 }
 
-/// A port of this machine that a configuration wants.
+/// A local port that a configuration listens on.
 #[derive(Debug)]
 pub struct OwnPort {
     /// Which of [`Evidence::configs`].
@@ -115,26 +115,26 @@ pub struct OwnPort {
     pub key: &'static str,
     /// The port.
     pub port: u16,
-    /// Whether somebody listens there who is not known to be the configuration's server.
+    /// Whether a process other than the configuration's server listens on it.
     pub is_taken: bool,
-    /// Who, if that can be seen.
+    /// That process, if it is visible.
     pub owner: Option<String>,
     /// Whether that is a ZooKeeper server.
     pub is_owner_server: bool,
 }
 
-/// A port for TLS of this machine.
+/// A local TLS port.
 #[derive(Debug)]
 pub struct SecurePort {
     /// `host:port`
     pub address: String,
-    /// Whether somebody listens there.
+    /// Whether it accepts connections.
     pub is_open: bool,
-    /// `None` when it does not speak TLS.
-    pub seal: Option<Seal>,
+    /// `None` if it does not use TLS.
+    pub tls: Option<TlsProbe>,
 }
 
-/// One thing that was found out.
+/// The result of one probe.
 enum Fact {
     Data(Box<DataFiles>),
     Server(Server),
@@ -146,7 +146,7 @@ enum Fact {
 }
 
 impl Evidence {
-    /// Looks at everything at once. Fails when a configuration cannot be read at all.
+    /// Runs all probes concurrently. Fails when a configuration cannot be read at all.
     pub fn gather(request: &Request) -> io::Result<Self> {
         let start = Instant::now();
         let (soon, end) = (start + request.time * 2 / 3, start + request.time);
@@ -161,26 +161,26 @@ impl Evidence {
         let first = evidence.configs.first().map(|config| config.path.as_path());
         evidence.installation = Installation::find(first);
         // Which ports are asked depends on which hosts are this machine.
-        evidence.learn(evidence.host_jobs(), start + request.time / 3);
+        evidence.run_jobs(evidence.host_jobs(), start + request.time / 3);
         let mut jobs = evidence.data_jobs(request, start + request.time / 2);
-        jobs.extend(evidence.own_port_jobs(request.patience()));
+        jobs.extend(evidence.own_port_jobs(request.timeout()));
         jobs.extend(evidence.server_jobs(request));
         let had_list = evidence.list().is_some();
         if had_list {
             jobs.extend(evidence.member_jobs(request));
         }
-        // Whoever is asked later needs time to answer, or would be taken for silent.
-        evidence.learn(jobs, if had_list { end } else { soon });
+        // A second round needs time left, or its servers would be reported as unresponsive.
+        evidence.run_jobs(jobs, if had_list { end } else { soon });
         if !had_list && evidence.list().is_some() {
-            // The servers have told who else there is.
+            // The servers have reported the other members.
             let mut jobs = evidence.member_jobs(request);
             jobs.extend(evidence.host_jobs());
-            evidence.learn(jobs, end);
+            evidence.run_jobs(jobs, end);
         }
         Ok(evidence)
     }
 
-    /// The list of servers: of a configuration, or else as a server tells it.
+    /// The server list: from a configuration, or else as a server reports it.
     pub fn list(&self) -> Option<Membership> {
         let configured = self.configs.iter().find_map(|config| config.list.clone());
         configured.or_else(|| self.servers.iter().find_map(Server::list))
@@ -200,7 +200,7 @@ impl Evidence {
     /// Whether a server runs on the files, also one of another user.
     pub fn is_in_use(&self, data: &DataFiles) -> bool {
         data.user.is_some()
-            || data.pid_file.as_ref().is_some_and(|file| file.is_right)
+            || data.pid_file.as_ref().is_some_and(|file| file.is_live)
             || self.config_of(data).is_some_and(|config| config.process.is_some())
     }
 
@@ -295,30 +295,30 @@ impl Evidence {
     }
 
     fn server_jobs(&self, request: &Request) -> Vec<Job<Fact>> {
-        let patience = request.patience();
-        let keys = Keys::find(&self.configs);
+        let timeout = request.timeout();
+        let client_tls = ClientTls::find(&self.configs);
         let mut jobs = Vec::new();
         for target in &request.targets {
             if let Target::Server { host, port } = target {
-                jobs.extend(ask(host, *port, true, patience, &keys, &WORDS));
-                jobs.push(ask_admin(host, request.admin_port, patience));
+                jobs.extend(query(host, *port, true, timeout, &client_tls, &WORDS));
+                jobs.push(query_admin(host, request.admin_port, timeout));
             }
         }
         for config in self.configs.iter().filter(|config| !config.is_member()) {
             let plain = config.client_address();
             let secure = config.secure_address();
             if let (Some(_), Some((host, port))) = (&plain, &secure) {
-                jobs.push(look_at_seal(here(host), *port, patience));
+                jobs.push(probe_tls_port(here(host), *port, timeout));
             }
             let Some((host, port)) = plain.or(secure) else { continue };
             let host = here(&host);
-            jobs.extend(ask(host, port, false, patience, &keys, &WORDS));
-            jobs.push(ask_admin(host, self.admin_port(request), patience));
+            jobs.extend(query(host, port, false, timeout, &client_tls, &WORDS));
+            jobs.push(query_admin(host, self.admin_port(request), timeout));
         }
         jobs
     }
 
-    /// Everything about the members of the list that was not asked for yet.
+    /// Probes for the listed members that were not probed yet.
     fn member_jobs(&self, request: &Request) -> Vec<Job<Fact>> {
         let list = self.list().filter(|list| list.members.len() > 1);
         let Some(list) = list else { return Vec::new() };
@@ -327,23 +327,23 @@ impl Evidence {
                 self.servers.iter().any(|server| server.host == host && server.port == port);
             known || request.targets.contains(&Target::Server { host: host.to_owned(), port })
         };
-        let patience = request.patience();
-        let keys = Keys::find(&self.configs);
+        let timeout = request.timeout();
+        let client_tls = ClientTls::find(&self.configs);
         let mut jobs = Vec::new();
         let mut hosts = BTreeSet::new();
         for member in list.members.values() {
             for address in &member.addresses {
                 for (port, purpose) in ports_of(address) {
-                    jobs.push(connect(member.id, &address.host, port, purpose, patience));
+                    jobs.push(connect(member.id, &address.host, port, purpose, timeout));
                 }
                 if hosts.insert(address.host.clone()) {
-                    jobs.push(ask_admin(&address.host, self.admin_port(request), patience));
+                    jobs.push(query_admin(&address.host, self.admin_port(request), timeout));
                 }
             }
             if let Some((host, port)) = self.client_address(member)
                 && !is_asked(&host, port)
             {
-                jobs.extend(ask(&host, port, false, patience, &keys, &WORDS));
+                jobs.extend(query(&host, port, false, timeout, &client_tls, &WORDS));
             }
         }
         jobs
@@ -354,7 +354,7 @@ impl Evidence {
         configured.and_then(|port| u16::try_from(port).ok()).unwrap_or(request.admin_port)
     }
 
-    fn own_port_jobs(&self, patience: Duration) -> Vec<Job<Fact>> {
+    fn own_port_jobs(&self, timeout: Duration) -> Vec<Job<Fact>> {
         let mut jobs = Vec::new();
         for (at, config) in self.configs.iter().enumerate() {
             for (key, host, port) in config.own_ports() {
@@ -369,7 +369,7 @@ impl Evidence {
                         || pid.is_some_and(|pid| system::listens_on(pid, port) != Some(false));
                     // Asked twice: a server opens its quorum port when it becomes the leader.
                     let is_taken =
-                        !is_own() && Reach::of(&host, port, patience) == Reach::Open && !is_own();
+                        !is_own() && Reach::of(&host, port, timeout) == Reach::Open && !is_own();
                     let owner = if is_taken { net::port_owner(port) } else { None };
                     let is_owner_server =
                         owner.as_deref().and_then(owner_pid).is_some_and(system::is_server);
@@ -387,8 +387,8 @@ impl Evidence {
         jobs
     }
 
-    fn learn(&mut self, jobs: Vec<Job<Fact>>, until: Instant) {
-        let (facts, missed) = together(jobs, until);
+    fn run_jobs(&mut self, jobs: Vec<Job<Fact>>, until: Instant) {
+        let (facts, missed) = run_parallel(jobs, until);
         self.missed.extend(missed);
         let mut views = Vec::new();
         for fact in facts {
@@ -409,10 +409,10 @@ impl Evidence {
         for (host, reach) in reaches {
             let known = self.hosts.iter().find(|known| known.host == *host);
             if let Some(Err(reason)) = known.map(|known| &known.addresses) {
-                *reach = Reach::NoName(reason.clone());
+                *reach = Reach::Unresolved(reason.clone());
             }
         }
-        // Known by one name, and told by the others by another.
+        // A server may have been probed under two host names.
         let mut seen = BTreeSet::new();
         self.servers.retain(|server| {
             let machine = server.machine.clone().unwrap_or_else(|| server.host.clone());
@@ -427,64 +427,65 @@ impl Evidence {
     }
 }
 
-fn ask(
+fn query(
     host: &str,
     port: u16,
     is_named: bool,
-    patience: Duration,
-    keys: &Keys,
+    timeout: Duration,
+    client_tls: &ClientTls,
     words: &'static [&'static str],
 ) -> Option<Job<Fact>> {
     let silent = Fact::Server(Server::silent(host, port, is_named));
     let host = host.to_owned();
     let name = format!("the server at {host}:{port}");
-    let keys = keys.clone();
-    let work = move || Fact::Server(Server::ask(&host, port, is_named, patience, &keys, words));
-    (port > 0).then(|| Job::new(name, work).or_if_late(silent))
+    let client_tls = client_tls.clone();
+    let work =
+        move || Fact::Server(Server::query(&host, port, is_named, timeout, &client_tls, words));
+    (port > 0).then(|| Job::new(name, work).or_on_timeout(silent))
 }
 
-/// Nobody there is no fault: the server may be down, and its other port says so.
-fn look_at_seal(host: &str, port: u16, patience: Duration) -> Job<Fact> {
+/// A closed port is no finding here: the server may be down, which its other port shows.
+fn probe_tls_port(host: &str, port: u16, timeout: Duration) -> Job<Fact> {
     let host = host.to_owned();
-    Job::new(format!("the port for TLS at {host}:{port}"), move || {
-        let is_open = Reach::of(&host, port, patience) == Reach::Open;
-        let seal = if is_open { Seal::look(&host, port, patience) } else { None };
-        Fact::SecurePort(SecurePort { address: format!("{host}:{port}"), is_open, seal })
+    Job::new(format!("the TLS port {host}:{port}"), move || {
+        let is_open = Reach::of(&host, port, timeout) == Reach::Open;
+        let tls = if is_open { TlsProbe::probe(&host, port, timeout) } else { None };
+        Fact::SecurePort(SecurePort { address: format!("{host}:{port}"), is_open, tls })
     })
 }
 
-/// Whoever has no admin server says nothing; that is no fault.
-fn ask_admin(host: &str, port: u16, patience: Duration) -> Job<Fact> {
+/// A missing admin server is no finding.
+fn query_admin(host: &str, port: u16, timeout: Duration) -> Job<Fact> {
     let late = Fact::Admin(host.to_owned(), Box::default());
     let host = host.to_owned();
     let work = move || {
-        let view = AdminView::ask(&host, port, patience);
+        let view = AdminView::query(&host, port, timeout);
         Fact::Admin(host, Box::new(view))
     };
-    Job::new("", work).or_if_late(late)
+    Job::new("", work).or_on_timeout(late)
 }
 
 fn ports_of(address: &PeerAddress) -> [(u16, Purpose); 2] {
     [(address.quorum_port, Purpose::Quorum), (address.election_port, Purpose::Election)]
 }
 
-fn connect(id: ServerId, host: &str, port: u16, purpose: Purpose, patience: Duration) -> Job<Fact> {
+fn connect(id: ServerId, host: &str, port: u16, purpose: Purpose, timeout: Duration) -> Job<Fact> {
     let port_of = move |host: &str, reach| {
         Fact::PeerPort(PeerPort { id, host: host.to_owned(), port, purpose, reach })
     };
-    let silent = port_of(host, Reach::Silent);
+    let silent = port_of(host, Reach::TimedOut);
     let host = host.to_owned();
-    let work = move || port_of(&host, Reach::of(&host, port, patience));
-    Job::new("", work).or_if_late(silent)
+    let work = move || port_of(&host, Reach::of(&host, port, timeout));
+    Job::new("", work).or_on_timeout(silent)
 }
 
 fn resolve(host: &str) -> Job<Fact> {
-    let late = Fact::Host(HostName::unresolved(host, "the resolver does not answer".to_owned()));
+    let late = Fact::Host(HostName::unresolved(host, "the DNS lookup timed out".to_owned()));
     let host = host.to_owned();
-    Job::new("", move || Fact::Host(HostName::resolve(&host))).or_if_late(late)
+    Job::new("", move || Fact::Host(HostName::resolve(&host))).or_on_timeout(late)
 }
 
-/// Where a server of this machine is found that listens there.
+/// The host name at which to reach a local listener.
 fn here(host: &str) -> &str {
     if is_wildcard(host) { "localhost" } else { host }
 }

@@ -6,16 +6,16 @@ use std::time::{Duration, Instant};
 
 use config::{Member, SystemProperties};
 
-use super::seal::Keys;
+use super::tls_probe::ClientTls;
 use super::{
-    ConfigFile, Evidence, Installation, Purpose, Server, ServerProcess, ask, connect, here,
+    ConfigFile, Evidence, Installation, Purpose, Server, ServerProcess, connect, here, query,
 };
 
 const TIMEOUT: Duration = Duration::from_secs(1);
 /// For a round of jobs: a lookup, a connection and an answer.
 const ROUND_TIME: Duration = Duration::from_secs(3);
 
-/// Who asks, and how far the diagnosis may go.
+/// The caller of the diagnosis, which limits what it may probe.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub enum Scope {
     /// A server whose start has failed. No connection is opened.
@@ -59,10 +59,10 @@ impl Evidence {
             let own = evidence.configs[0].client_address();
             addresses.extend(own.map(|(host, port)| (here(&host).to_owned(), port)));
         }
-        let keys = Keys::find(&evidence.configs);
+        let client_tls = ClientTls::find(&evidence.configs);
         let mut jobs = evidence.own_port_jobs(TIMEOUT);
         for (host, port) in addresses {
-            jobs.extend(ask(&host, port, false, TIMEOUT, &keys, &["srvr"]));
+            jobs.extend(query(&host, port, false, TIMEOUT, &client_tls, &["srvr"]));
         }
         evidence.round(jobs);
         let mut jobs = Vec::new();
@@ -80,7 +80,7 @@ impl Evidence {
     }
 
     fn round(&mut self, jobs: Vec<super::Job<super::Fact>>) {
-        self.learn(jobs, Instant::now() + ROUND_TIME);
+        self.run_jobs(jobs, Instant::now() + ROUND_TIME);
     }
 
     pub(crate) fn is_own_server_serving(&self) -> bool {

@@ -7,21 +7,21 @@ use proto::{SessionId, TxnHeader, Zxid};
 use storage::log::LogReader;
 use storage::vfs::OsVfs;
 
-/// Enough to see where two histories part, and small.
+/// Enough to find where two histories diverge.
 const KEPT_MAX: usize = 200_000;
 const FILES_MAX: usize = 3;
 
-/// The heads of the last transactions in the logs.
+/// The headers of the last transactions in the logs.
 #[derive(Debug, Default)]
 pub struct RecentTxns {
-    /// Who asked for a transaction and when, in ms since 1970, by zxid.
+    /// The session and the time (ms since 1970) of each transaction, by zxid.
     pub txns: BTreeMap<Zxid, (SessionId, i64)>,
     /// The largest step back of the leader's clock, in ms, and the transaction behind it.
     pub clock_back: Option<(Zxid, i64)>,
 }
 
 impl RecentTxns {
-    /// Reads the newest logs. Damage ends a file here; recovery tells of it.
+    /// Reads the newest logs. Damage just ends a file here; recovery reports it.
     pub(super) fn read(log_dir: &Path, limits: Limits, until: Instant) -> Self {
         let mut recent = RecentTxns::default();
         let logs = storage::logs(&OsVfs, log_dir).unwrap_or_default();

@@ -5,33 +5,33 @@ use config::Membership;
 use proto::Zxid;
 
 use super::admin::AdminView;
-use super::reach::{self, Reach};
-use super::seal::{Keys, Seal};
+use super::reachability::{self, Reach};
+use super::tls_probe::{ClientTls, TlsProbe};
 use crate::shell::quote;
 
-/// What is asked, `srvr` first: it is never switched off. None of them changes anything or costs
-/// more than a few numbers.
+/// The four-letter words to send. `srvr` is first because it cannot be disabled. All are read-only
+/// and cheap.
 pub(super) const WORDS: [&str; 6] = ["srvr", "mntr", "conf", "hash", "wchs", "envi"];
 const NOT_SERVING: &str = "This ZooKeeper instance is not currently serving requests";
 const NOT_ALLOWED: &str = "is not executed because it is not in the whitelist";
 
-/// A server, asked over its client port and its admin port.
+/// A server, as probed on its client port and its admin port.
 #[derive(Debug)]
 pub struct Server {
     /// Name or address.
     pub host: String,
-    /// The same text for all names of its machine.
+    /// A key that is equal for all names of one machine.
     pub machine: Option<String>,
     /// Its client port.
     pub port: u16,
-    /// Whether somebody asked for this very server; else its port is a guess.
+    /// Whether it was named on the command line; otherwise its port is a guess.
     pub is_named: bool,
     /// Whether the client port can be reached.
     pub reach: Reach,
-    /// What the port shows of itself when it speaks TLS instead of plain text.
-    pub seal: Option<Seal>,
-    /// The answers by word; what is not answered is missing.
-    pub answers: BTreeMap<&'static str, String>,
+    /// Set if the client port uses TLS.
+    pub tls: Option<TlsProbe>,
+    /// The responses by four-letter word.
+    pub responses: BTreeMap<&'static str, String>,
     /// Whether the server list comes from the admin server: addresses instead of names, and as
     /// this machine resolves them.
     pub has_resolved_list: bool,
@@ -40,74 +40,81 @@ pub struct Server {
 }
 
 impl Server {
-    pub(super) fn ask(
+    pub(super) fn query(
         host: &str,
         port: u16,
         is_named: bool,
-        patience: Duration,
-        keys: &Keys,
+        timeout: Duration,
+        client_tls: &ClientTls,
         words: &[&'static str],
     ) -> Self {
-        let reach = Reach::of(host, port, patience);
-        let mut server =
-            Server { reach, machine: reach::machine(host), ..Server::silent(host, port, is_named) };
+        let reach = Reach::of(host, port, timeout);
+        let mut server = Server {
+            reach,
+            machine: reachability::machine(host),
+            ..Server::silent(host, port, is_named)
+        };
         if server.reach != Reach::Open {
             return server;
         }
-        let plain = |word: &str| net::ask_word(host, port, word, patience).map_err(drop);
+        let plain = |word: &str| net::ask_word(host, port, word, timeout).map_err(drop);
         let asked = Instant::now();
-        server.ask_all(words, plain);
-        // Who speaks TLS hangs up at once on hearing plain text.
+        server.query_all(words, plain);
+        // A TLS port closes a plaintext connection at once.
         if !server.is_zookeeper()
-            && asked.elapsed() < patience
-            && let Some(mut seal) = Seal::look(host, port, patience)
+            && asked.elapsed() < timeout
+            && let Some(mut tls) = TlsProbe::probe(host, port, timeout)
         {
-            server.answers.clear();
-            server.ask_all(words, |word| {
-                keys.ask(host, port, word, patience).map_err(|why| seal.refusal = Some(why))
+            server.responses.clear();
+            server.query_all(words, |word| {
+                client_tls.query(host, port, word, timeout).map_err(|why| tls.refusal = Some(why))
             });
-            server.seal = Some(seal);
+            server.tls = Some(tls);
         }
         server
     }
 
-    fn ask_all(&mut self, words: &[&'static str], mut ask: impl FnMut(&str) -> Result<String, ()>) {
+    fn query_all(
+        &mut self,
+        words: &[&'static str],
+        mut query: impl FnMut(&str) -> Result<String, ()>,
+    ) {
         for &word in words {
-            match ask(word) {
-                // What is no ZooKeeper server, or cannot be understood, need not be asked more.
+            match query(word) {
+                // This is not a ZooKeeper server, or it uses TLS.
                 Ok(answer) if word == "srvr" && answer.is_empty() => break,
                 Ok(answer) if !answer.contains(NOT_ALLOWED) => {
-                    self.answers.insert(word, answer);
+                    self.responses.insert(word, answer);
                 }
                 Ok(_) => {}
-                // What hangs once hangs again.
+                // After one timeout the other words would time out too.
                 Err(()) => break,
             }
         }
     }
 
-    /// A server that has said nothing.
+    /// A server that did not respond.
     pub(super) fn silent(host: &str, port: u16, is_named: bool) -> Self {
         Server {
             host: host.to_owned(),
             machine: None,
             port,
             is_named,
-            reach: Reach::Silent,
-            seal: None,
-            answers: BTreeMap::new(),
+            reach: Reach::TimedOut,
+            tls: None,
+            responses: BTreeMap::new(),
             has_resolved_list: false,
             clock_ahead_ms: None,
         }
     }
 
-    /// Adds what the admin server of its host tells: the time, and what no word has answered.
+    /// Adds the clock skew and any missing responses from its host's admin server.
     pub(super) fn add(&mut self, view: &AdminView) {
         self.clock_ahead_ms = view.clock_ahead_ms;
         if view.client_port == Some(self.port) {
-            self.has_resolved_list = !self.answers.contains_key("conf");
-            for (word, answer) in &view.answers {
-                self.answers.entry(word).or_insert_with(|| answer.clone());
+            self.has_resolved_list = !self.responses.contains_key("conf");
+            for (word, answer) in &view.responses {
+                self.responses.entry(word).or_insert_with(|| answer.clone());
             }
         }
     }
@@ -120,20 +127,21 @@ impl Server {
         }
     }
 
-    /// The arguments of `oxkeeper` that ask it again.
-    pub fn ask_command(&self, word: &str) -> String {
-        let secure = if self.seal.is_some() { " true" } else { "" };
+    /// The `oxkeeper` arguments that send it a four-letter word.
+    pub fn four_letter_command(&self, word: &str) -> String {
+        let secure = if self.tls.is_some() { " true" } else { "" };
         format!("4lw {} {} {word}{secure}", quote(&self.host), self.port)
     }
 
-    /// Whether it speaks TLS and does not talk to us: nobody can say how it is.
-    pub fn is_sealed(&self) -> bool {
-        self.seal.as_ref().is_some_and(|seal| seal.refusal.is_some())
+    /// Whether it uses TLS and could not be queried, so its state is unknown.
+    pub fn is_tls_rejected(&self) -> bool {
+        self.tls.as_ref().is_some_and(|tls| tls.refusal.is_some())
     }
 
     /// Whether it answers as a ZooKeeper server does.
     pub fn is_zookeeper(&self) -> bool {
-        self.is_serving() || self.answers.get("srvr").is_some_and(|text| text.contains(NOT_SERVING))
+        self.is_serving()
+            || self.responses.get("srvr").is_some_and(|text| text.contains(NOT_SERVING))
     }
 
     /// Whether it is this program rather than Apache's.
@@ -165,7 +173,7 @@ impl Server {
 
     /// A number of `mntr`, by its name without `zk_`.
     pub fn metric(&self, name: &str) -> Option<f64> {
-        let mut lines = self.answers.get("mntr")?.lines();
+        let mut lines = self.responses.get("mntr")?.lines();
         lines.find_map(|line| {
             let (key, value) = line.split_once(char::is_whitespace)?;
             (key.strip_prefix("zk_")? == name).then(|| value.trim().parse().ok())?
@@ -174,19 +182,19 @@ impl Server {
 
     /// A line of `conf`.
     pub fn setting(&self, key: &str) -> Option<&str> {
-        let mut lines = self.answers.get("conf")?.lines();
+        let mut lines = self.responses.get("conf")?.lines();
         lines.find_map(|line| line.strip_prefix(key)?.strip_prefix('=')).map(str::trim)
     }
 
     /// The list of servers as it knows it.
     pub fn list(&self) -> Option<Membership> {
-        let list = config::read_members(self.answers.get("conf")?.as_bytes()).ok()?;
+        let list = config::read_members(self.responses.get("conf")?.as_bytes()).ok()?;
         (!list.members.is_empty()).then_some(list)
     }
 
     /// The digests of its tree by zxid.
     pub fn digests(&self) -> BTreeMap<i64, i64> {
-        let lines = self.answers.get("hash").map(|text| text.lines()).into_iter().flatten();
+        let lines = self.responses.get("hash").map(|text| text.lines()).into_iter().flatten();
         let digest = |line: &str| {
             let (zxid, digest) = line.split_once(": ")?;
             Some((i64::from_str_radix(zxid, 16).ok()?, digest.trim().parse().ok()?))
@@ -195,6 +203,6 @@ impl Server {
     }
 
     fn line(&self, start: &str) -> Option<&str> {
-        self.answers.get("srvr")?.lines().find_map(|line| line.strip_prefix(start)).map(str::trim)
+        self.responses.get("srvr")?.lines().find_map(|line| line.strip_prefix(start)).map(str::trim)
     }
 }

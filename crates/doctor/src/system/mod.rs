@@ -1,17 +1,17 @@
-//! The doctor's questions to the operating system.
+//! Queries to the operating system.
 
 #[cfg_attr(unix, path = "unix.rs")]
 #[cfg_attr(windows, path = "windows.rs")]
 mod here;
 
 pub(crate) use here::{
-    copy_owner, create_private_dir, current_uid, is_same_file, is_server, listens_on, machine,
-    may_write, owner_and_mode, path_in_process, private_file, room, server_processes, sync,
+    copy_owner, create_private_dir, current_uid, free_space, is_same_file, is_server, listens_on,
+    machine, may_write, owner_and_mode, path_in_process, private_file, server_processes, sync,
     user_name, user_of, working_dir,
 };
 
-/// What can still be written to a file system.
-pub(crate) struct Room {
+/// The free space of a file system.
+pub(crate) struct FreeSpace {
     pub(crate) free_bytes: Option<u64>,
     /// `None` where there is no such limit.
     pub(crate) free_files: Option<u64>,

@@ -1,4 +1,4 @@
-//! What the doctor asks Unix. Processes and memory are Linux's to tell.
+//! The Unix implementation. Process and memory information needs Linux's `/proc`.
 
 use std::fs::{self, File, Metadata, OpenOptions};
 use std::io;
@@ -9,7 +9,7 @@ use rustix::fs::{Access, access};
 use rustix::io::Errno;
 use rustix::process::{Pid, geteuid, test_kill_process};
 
-use super::Room;
+use super::FreeSpace;
 use crate::evidence::{Machine, Process};
 
 /// Options for a new file that nobody else may read.
@@ -62,16 +62,20 @@ pub(crate) fn sync(path: &Path) -> io::Result<()> {
     File::open(path)?.sync_all()
 }
 
-/// The number of a file's owner, and its permissions.
+/// A file's uid and mode.
 pub(crate) fn owner_and_mode(meta: &Metadata) -> (u32, u32) {
     (meta.uid(), meta.mode())
 }
 
-pub(crate) fn room(dir: &Path) -> Room {
-    let room = rustix::fs::statvfs(dir).ok();
-    Room {
-        free_bytes: room.as_ref().map(|room| room.f_bavail.saturating_mul(room.f_frsize)),
-        free_files: room.filter(|room| room.f_files > 0).map(|room| room.f_favail),
+pub(crate) fn free_space(dir: &Path) -> FreeSpace {
+    let free_space = rustix::fs::statvfs(dir).ok();
+    FreeSpace {
+        free_bytes: free_space
+            .as_ref()
+            .map(|free_space| free_space.f_bavail.saturating_mul(free_space.f_frsize)),
+        free_files: free_space
+            .filter(|free_space| free_space.f_files > 0)
+            .map(|free_space| free_space.f_favail),
     }
 }
 
@@ -97,8 +101,8 @@ pub(crate) fn machine(root: &Path) -> Machine {
     }
 }
 
-/// Whoever has a file below `dir` open: the server that runs on it. `None` also when this
-/// user may not look at other users' processes.
+/// The process that has a file below `dir` open. `None` also if this user cannot inspect other
+/// users' processes.
 pub(crate) fn user_of(dir: &Path) -> Option<Process> {
     let dir = dir.canonicalize().ok()?;
     other_pids().find(|pid| has_open_below(*pid, &dir)).map(process)

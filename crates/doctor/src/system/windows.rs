@@ -1,4 +1,4 @@
-//! What the doctor asks Windows.
+//! The Windows implementation.
 
 use std::fs::{self, File, Metadata, OpenOptions};
 use std::io;
@@ -7,17 +7,17 @@ use std::path::{Path, PathBuf};
 
 use sysinfo::{Disks, System};
 
-use super::Room;
+use super::FreeSpace;
 use crate::evidence::{Machine, Process};
 
 const ERROR_SHARING_VIOLATION: i32 = 32;
 
-/// Options for a new file. Who may read it is decided by its folder.
+/// Options for a new file, which inherits its directory's permissions.
 pub(crate) fn private_file() -> OpenOptions {
     OpenOptions::new()
 }
 
-/// Creates a directory. Who may read it is decided by its parent.
+/// Creates a directory, which inherits its parent's permissions.
 pub(crate) fn create_private_dir(path: &Path) -> io::Result<()> {
     fs::create_dir(path)
 }
@@ -27,7 +27,7 @@ pub(crate) fn copy_owner(_: &Path, _: &Path) -> io::Result<()> {
     Ok(())
 }
 
-/// Users have no numbers here.
+/// Windows has no numeric uids.
 pub(crate) fn current_uid() -> u32 {
     0
 }
@@ -67,18 +67,18 @@ pub(crate) fn sync(path: &Path) -> io::Result<()> {
     File::options().write(true).open(path)?.sync_all()
 }
 
-/// Owners have no numbers here, and of the permissions only "read only" can be seen.
+/// Windows has no numeric uids, and only the read-only flag is examined.
 pub(crate) fn owner_and_mode(meta: &Metadata) -> (u32, u32) {
     (0, if meta.permissions().readonly() { 0o444 } else { 0o666 })
 }
 
-pub(crate) fn room(dir: &Path) -> Room {
+pub(crate) fn free_space(dir: &Path) -> FreeSpace {
     let dir = std::path::absolute(dir).unwrap_or_default();
     let disks = Disks::new_with_refreshed_list();
     let disks = disks.as_ref().map_or(&[][..], |disks| disks).iter();
     let disk = disks.filter(|disk| dir.starts_with(disk.mount_point()));
     let nearest = disk.max_by_key(|disk| disk.mount_point().as_os_str().len());
-    Room { free_bytes: nearest.map(|disk| disk.available_space()), free_files: None }
+    FreeSpace { free_bytes: nearest.map(|disk| disk.available_space()), free_files: None }
 }
 
 pub(crate) fn machine(_: &Path) -> Machine {
@@ -92,7 +92,7 @@ pub(crate) fn machine(_: &Path) -> Machine {
     }
 }
 
-/// Whoever has a log or a snapshot below `dir` open. The system does not say who it is.
+/// Detects that a log or snapshot below `dir` is open. Windows does not tell by which process.
 pub(crate) fn user_of(dir: &Path) -> Option<Process> {
     let files = fs::read_dir(dir.join("version-2")).ok()?.flatten();
     let is_open = files.map(|file| file.path()).any(|path| path.is_file() && is_open(&path));
@@ -105,7 +105,7 @@ pub(crate) fn user_of(dir: &Path) -> Option<Process> {
     })
 }
 
-/// Whether a file cannot be had alone.
+/// Whether opening the file exclusively fails.
 fn is_open(path: &Path) -> bool {
     let alone = File::options().read(true).share_mode(0).open(path);
     alone.is_err_and(|error| error.raw_os_error() == Some(ERROR_SHARING_VIOLATION))

@@ -60,13 +60,13 @@ pub fn look(site: &Site, mut members: Vec<Member>) -> Evidence {
             targets.push(Target::Server { host: "127.0.0.1".to_owned(), port: member.ports[0] });
         }
         let Some(client) = member.client.take() else { continue };
-        let answers = [
+        let responses = [
             ("srvr", member.srvr.clone()),
             ("mntr", member.mntr.clone()),
             ("hash", member.hash.clone()),
             ("conf", format!("serverId={}\n{list}version=0", member.id)),
         ];
-        FakeServer::serve(client, &answers);
+        FakeServer::serve(client, &responses);
     }
     site.look(&targets)
 }
@@ -82,8 +82,8 @@ fn ensemble(site: &Site, spoil: impl FnOnce(&mut Vec<Member>)) -> Evidence {
 }
 
 /// One server with these answers.
-fn alone(site: &Site, answers: &[(&'static str, String)]) -> Evidence {
-    let port = FakeServer::start(answers).port;
+fn alone(site: &Site, responses: &[(&'static str, String)]) -> Evidence {
+    let port = FakeServer::start(responses).port;
     site.look(&[Target::Server { host: "127.0.0.1".to_owned(), port }])
 }
 
@@ -99,10 +99,10 @@ fn with_admin(site: &Site, time: Timestamp) -> Evidence {
     let settings = format!(r#"{{"client_port": {port}, "data_dir": "/"}}"#);
     let date = time.strftime("%a, %d %b %Y %H:%M:%S GMT").to_string();
     let monitor = r#"{"digest_mismatches_count": 2, "command": "monitor", "error": null}"#;
-    let answers = [("configuration", settings), ("monitor", monitor.to_owned())];
+    let responses = [("configuration", settings), ("monitor", monitor.to_owned())];
     let request = Request {
         targets: vec![Target::Server { host: "127.0.0.1".to_owned(), port }],
-        admin_port: start_admin(date, &answers),
+        admin_port: start_admin(date, &responses),
         time: Duration::from_secs(60),
         system: site.path(""),
     };

@@ -9,14 +9,14 @@ pub struct FakeServer {
 }
 
 impl FakeServer {
-    pub fn start(answers: &[(&'static str, String)]) -> Self {
+    pub fn start(responses: &[(&'static str, String)]) -> Self {
         let (listener, port) = listen();
-        FakeServer::serve(listener, answers);
+        FakeServer::serve(listener, responses);
         FakeServer { port }
     }
 
-    pub fn serve(listener: TcpListener, answers: &[(&'static str, String)]) {
-        let answers: BTreeMap<&str, String> = answers.iter().cloned().collect();
+    pub fn serve(listener: TcpListener, responses: &[(&'static str, String)]) {
+        let responses: BTreeMap<&str, String> = responses.iter().cloned().collect();
         thread::spawn(move || {
             for mut socket in listener.incoming().flatten() {
                 let mut word = [0; 4];
@@ -25,7 +25,7 @@ impl FakeServer {
                     let word = String::from_utf8_lossy(&word).into_owned();
                     let off =
                         format!("{word} is not executed because it is not in the whitelist.\n");
-                    answer(&mut socket, answers.get(word.as_str()).unwrap_or(&off));
+                    answer(&mut socket, responses.get(word.as_str()).unwrap_or(&off));
                 }
             }
         });
@@ -33,16 +33,16 @@ impl FakeServer {
 }
 
 /// An admin server: the JSON by command, and one date for all.
-pub fn start_admin(date: String, answers: &[(&'static str, String)]) -> u16 {
+pub fn start_admin(date: String, responses: &[(&'static str, String)]) -> u16 {
     let (listener, port) = listen();
-    let answers: BTreeMap<&str, String> = answers.iter().cloned().collect();
+    let responses: BTreeMap<&str, String> = responses.iter().cloned().collect();
     thread::spawn(move || {
         for mut socket in listener.incoming().flatten() {
             let mut request = [0; 1024];
             let got = socket.read(&mut request).unwrap_or(0);
             let request = String::from_utf8_lossy(&request[..got]).into_owned();
             let command = request.split([' ', '/']).nth(3).unwrap_or_default();
-            let json = answers.get(command).map_or("{}", String::as_str);
+            let json = responses.get(command).map_or("{}", String::as_str);
             answer(&mut socket, &format!("HTTP/1.1 200 OK\r\nDate: {date}\r\n\r\n{json}"));
         }
     });

@@ -3,7 +3,7 @@
 use std::path::Path;
 
 use doctor::evidence::Evidence;
-use doctor::{Report, Weight};
+use doctor::{Report, Severity};
 
 use crate::ensembles::{look, members};
 use crate::fake_server::{FakeServer, srvr};
@@ -16,7 +16,7 @@ fn must_be_healthy(evidence: &Evidence) {
     // True on a machine that is busy with other tests.
     report.findings.retain(|finding| !["disk-slow", "disk-full"].contains(&finding.check));
     assert_eq!(report.exit_code(), 0, "{report}");
-    assert!(report.findings.iter().all(|finding| finding.weight == Weight::Hint), "{report}");
+    assert!(report.findings.iter().all(|finding| finding.weight == Severity::Hint), "{report}");
     assert!(report.not_seen.is_empty(), "{report}");
 }
 
@@ -52,12 +52,12 @@ fn a_port_that_belongs_to_the_server_itself() {
     Files::healthy(&site, "data");
     let told = |dir: &str| {
         let conf = format!("dataDir={}\n", site.path(dir).display());
-        let answers = [
+        let responses = [
             ("srvr", srvr("standalone", 6)),
             ("conf", conf),
             ("mntr", "zk_uptime\t5\n".to_owned()),
         ];
-        let port = FakeServer::start(&answers).port;
+        let port = FakeServer::start(&responses).port;
         site.config(&format!("clientPort={port}\nclientPortAddress=127.0.0.1\n"))
     };
     must_be_healthy(&told("data/version-2"));

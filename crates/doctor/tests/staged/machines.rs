@@ -36,7 +36,7 @@ fn machines() {
         ("disk-full", "df -h", |site| machine(site, |data| data.disk.free_files = Some(3))),
         ("disk-slow", "df -h", |site| {
             let time = Duration::from_millis(300);
-            machine(site, |data| data.disk.sync = Some(SyncTimes { shortest: time, middle: time }))
+            machine(site, |data| data.disk.sync = Some(SyncTimes { shortest: time, median: time }))
         }),
         ("swap", "VmSwap", |site| machine(site, |data| data.user = server(2048, 10))),
         ("open-files", "limits", |site| machine(site, |data| data.user = server(0, 4000))),

@@ -8,9 +8,9 @@ mod healthy;
 mod history;
 mod machines;
 mod repairs;
-mod sealed;
 mod settings;
 mod site;
+mod tls_ports;
 
 /// Faults that need several hosts or users are staged with the scripts.
 #[test]

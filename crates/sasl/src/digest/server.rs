@@ -8,7 +8,7 @@ const RESPONSE_MAX_BYTES: usize = 4096;
 /// The server side of DIGEST-MD5.
 ///
 /// ```text
-///  Asked ──any message──► Challenged ──proof──► Over
+/// Initial ──any token──► Challenged ──response──► Finished
 /// ```
 ///
 /// An instance serves one exchange, so a failed attempt leaves no state behind.

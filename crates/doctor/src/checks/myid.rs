@@ -1,4 +1,4 @@
-//! Who a server thinks it is.
+//! Checks of `myid`, and of servers that run standalone by mistake.
 
 use std::collections::BTreeMap;
 use std::path::Path;
@@ -6,7 +6,7 @@ use std::path::Path;
 use config::{Member, ServerId};
 
 use crate::evidence::{ConfigFile, Evidence};
-use crate::finding::{Found, Weight};
+use crate::finding::{Problem, Severity};
 use crate::repair::Repair;
 use crate::shell::{path, show_file};
 
@@ -14,7 +14,7 @@ pub(super) const ADD_LINES: &str = "For an ensemble, add a line server.N=HOST:28
      member to zoo.cfg on every host, and restart.";
 const RULE: &str = "Write the N of this host's server.N line into myid, and start the server.";
 
-pub(super) fn id_missing(evidence: &Evidence) -> Vec<Found> {
+pub(super) fn id_missing(evidence: &Evidence) -> Vec<Problem> {
     let found = |config: &ConfigFile| {
         let directory = config.directory("dataDir")?;
         let file = directory.path.join("myid");
@@ -31,14 +31,14 @@ pub(super) fn id_missing(evidence: &Evidence) -> Vec<Found> {
     evidence.configs.iter().filter_map(found).collect()
 }
 
-/// With a command that writes the id, if that is certain.
+/// A finding with a command that writes the id, if it is certain.
 fn id_finding(
     evidence: &Evidence,
     config: &ConfigFile,
     file: &Path,
     what: String,
     id: Option<ServerId>,
-) -> Found {
+) -> Problem {
     let installation = &evidence.installation;
     let dir = file.parent().unwrap_or(file);
     let cure = id.map(|id| {
@@ -55,7 +55,7 @@ fn id_finding(
         }
     });
     let show = format!("uname -n && {}", show_file(&config.list_path()));
-    Found::new(Weight::Broken, file.display(), what, show).fix(RULE).cure(cure)
+    Problem::new(Severity::Broken, file.display(), what, show).fix(RULE).cure(cure)
 }
 
 /// The only member whose address belongs to this machine, or that has this client port.
@@ -79,7 +79,7 @@ fn is_local(evidence: &Evidence, member: &Member) -> bool {
     member.addresses.iter().filter_map(|at| evidence.host(&at.host)).any(|host| host.is_local)
 }
 
-pub(super) fn id_wrong(evidence: &Evidence) -> Vec<Found> {
+pub(super) fn id_wrong(evidence: &Evidence) -> Vec<Problem> {
     let found = |config: &ConfigFile| {
         let file = config.data_dir()?.join("myid");
         let text = config.my_id().filter(|text| !text.is_empty() && config.is_member())?;
@@ -112,7 +112,7 @@ fn of_another_host(
     config: &ConfigFile,
     file: &Path,
     member: &Member,
-) -> Option<Found> {
+) -> Option<Problem> {
     let is_remote =
         |at: &config::PeerAddress| evidence.host(&at.host).is_some_and(|it| it.is_remote());
     if !member.addresses.iter().all(is_remote) {
@@ -131,7 +131,7 @@ fn of_another_host(
         .then(|| id_finding(evidence, config, file, what, None).fix(fix))
 }
 
-pub(super) fn id_twice(evidence: &Evidence) -> Vec<Found> {
+pub(super) fn id_twice(evidence: &Evidence) -> Vec<Problem> {
     let mut owners: BTreeMap<String, Vec<(String, String)>> = BTreeMap::new();
     for data in &evidence.data {
         if let Some(id) = &data.my_id {
@@ -143,9 +143,9 @@ pub(super) fn id_twice(evidence: &Evidence) -> Vec<Found> {
     let files_end = owners.clone();
     let mut servers: BTreeMap<String, Vec<(String, String)>> = BTreeMap::new();
     for server in evidence.servers.iter().filter(|server| server.mode() != Some("standalone")) {
-        // A server that does not know or tell its number says 0.
+        // A server that does not report its id shows 0.
         if let Some(id) = server.setting("serverId").filter(|id| *id != "0") {
-            let next = evidence.installation.ask(server, "conf");
+            let next = evidence.installation.query(server, "conf");
             servers.entry(id.to_owned()).or_default().push((server.address(), next));
         }
     }
@@ -155,20 +155,22 @@ pub(super) fn id_twice(evidence: &Evidence) -> Vec<Found> {
         let names: Vec<&str> = places.iter().map(|(place, _)| place.as_str()).collect();
         let what = format!("id {id} is used by {}", names.join(" and "));
         let (place, next) = places.pop()?;
-        Some(Found::new(Weight::Broken, place, what, next).fix("Give each server its own myid."))
+        Some(
+            Problem::new(Severity::Broken, place, what, next).fix("Give each server its own myid."),
+        )
     };
     twice.filter_map(found).collect()
 }
 
-/// Servers that should belong together and do not know of each other.
-pub(super) fn alone(evidence: &Evidence) -> Vec<Found> {
+/// Servers that run standalone although they seem meant for an ensemble.
+pub(super) fn alone(evidence: &Evidence) -> Vec<Problem> {
     let mut found = Vec::new();
     for config in &evidence.configs {
         let listed = config.list.as_ref().map_or(0, |list| list.members.len());
         let id = config.my_id().filter(|id| !id.is_empty());
-        // Many images give a server that is meant to be alone the number 1.
+        // Many container images give a standalone server the id 1.
         let is_first = id.as_ref().is_none_or(|id| id == "1");
-        let weight = if is_first { Weight::Hint } else { Weight::Risk };
+        let weight = if is_first { Severity::Hint } else { Severity::Risk };
         let what = match (listed, id) {
             _ if config.is_member() => continue,
             (0, Some(id)) => format!(
@@ -177,7 +179,7 @@ pub(super) fn alone(evidence: &Evidence) -> Vec<Found> {
             (0, None) => continue,
             _ => "the file has only one server.N line, so the server runs standalone".to_owned(),
         };
-        let found_here = Found::new(weight, config.path.display(), what, show_file(&config.path));
+        let found_here = Problem::new(weight, config.path.display(), what, show_file(&config.path));
         found.push(found_here.fix(ADD_LINES));
     }
     let alone = evidence.servers.iter().filter(|server| server.mode() == Some("standalone"));
@@ -185,11 +187,11 @@ pub(super) fn alone(evidence: &Evidence) -> Vec<Found> {
     if let [first, _, ..] = alone[..] {
         let names: Vec<String> = alone.iter().map(|server| server.address()).collect();
         let what = format!(
-            "{} each run standalone: a client sees other data on each of them",
+            "{} each run standalone: clients see different data on each of them",
             names.join(", ")
         );
-        let next = evidence.installation.ask(first, "srvr");
-        found.push(Found::new(Weight::Broken, first.address(), what, next).fix(ADD_LINES));
+        let next = evidence.installation.query(first, "srvr");
+        found.push(Problem::new(Severity::Broken, first.address(), what, next).fix(ADD_LINES));
     }
     found
 }

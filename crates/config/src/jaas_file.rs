@@ -1,4 +1,4 @@
-//! Java's login configuration, the file that `java.security.auth.login.config` names.
+//! Loads the JAAS file that `java.security.auth.login.config` names.
 
 use std::path::PathBuf;
 use std::{fs, io};
@@ -17,17 +17,17 @@ pub enum LoginFileError {
     /// The file cannot be read.
     #[error("{path} ({NAME}) cannot be read: {source}", path = .path.display())]
     Unreadable {
-        /// Which one.
+        /// The file.
         path: PathBuf,
-        /// What the system says.
+        /// The I/O error.
         source: io::Error,
     },
-    /// The file says something else.
+    /// The file has a syntax error.
     #[error("{path} ({NAME}), {source}", path = .path.display())]
     Malformed {
-        /// Which one.
+        /// The file.
         path: PathBuf,
-        /// Where and what.
+        /// The error, with its line.
         source: JaasError,
     },
 }
@@ -76,7 +76,7 @@ mod tests {
     }
 
     #[test]
-    fn what_is_wrong_is_said_with_file_and_line() {
+    fn errors_name_the_file_and_line() {
         let folder = tempfile::tempdir().unwrap();
         let file = folder.path().join("jaas.conf");
         let name = format!("-D{NAME}={}", file.display());

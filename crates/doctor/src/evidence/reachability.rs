@@ -5,31 +5,31 @@ use std::time::Duration;
 
 use config::ServerId;
 
-/// What came of an attempt to connect.
+/// The result of a connection attempt.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub enum Reach {
-    /// Somebody listens.
+    /// The connection succeeded.
     Open,
-    /// The machine is there and nobody listens.
+    /// The host is up, but nothing listens.
     Refused,
-    /// No answer at all: a firewall, or no machine.
-    Silent,
-    /// The name has no address.
-    NoName(String),
-    /// Something else.
+    /// The attempt timed out: a firewall drops it, or the host is down.
+    TimedOut,
+    /// The host name does not resolve.
+    Unresolved(String),
+    /// Any other error.
     Failed(String),
 }
 
 impl Reach {
-    /// Connects and closes again. A server notes that as a connection without a word.
-    pub(super) fn of(host: &str, port: u16, patience: Duration) -> Self {
+    /// Connects and closes again, which a server may log as an empty connection.
+    pub(super) fn of(host: &str, port: u16, timeout: Duration) -> Self {
         let addresses = match (host, port).to_socket_addrs() {
             Ok(addresses) => addresses,
-            Err(error) => return Reach::NoName(error.to_string()),
+            Err(error) => return Reach::Unresolved(error.to_string()),
         };
-        let mut last = Reach::NoName("no address".to_owned());
+        let mut last = Reach::Unresolved("no address".to_owned());
         for address in addresses {
-            match TcpStream::connect_timeout(&address, patience) {
+            match TcpStream::connect_timeout(&address, timeout) {
                 Ok(_) => return Reach::Open,
                 Err(error) => last = Reach::from(error),
             }
@@ -41,7 +41,7 @@ impl Reach {
 impl Reach {
     /// Whether packets are dropped or rejected on the way. A stopped server refuses instead.
     pub(crate) fn is_filtered(&self) -> bool {
-        matches!(self, Reach::Silent | Reach::Failed(_))
+        matches!(self, Reach::TimedOut | Reach::Failed(_))
     }
 }
 
@@ -49,7 +49,7 @@ impl From<io::Error> for Reach {
     fn from(error: io::Error) -> Self {
         match error.kind() {
             ErrorKind::ConnectionRefused => Reach::Refused,
-            ErrorKind::TimedOut | ErrorKind::WouldBlock => Reach::Silent,
+            ErrorKind::TimedOut | ErrorKind::WouldBlock => Reach::TimedOut,
             _ => Reach::Failed(error.to_string()),
         }
     }
@@ -60,8 +60,8 @@ impl fmt::Display for Reach {
         match self {
             Reach::Open => f.write_str("open"),
             Reach::Refused => f.write_str("connection refused"),
-            Reach::Silent => f.write_str("connection timed out"),
-            Reach::NoName(reason) => write!(f, "the host name cannot be resolved ({reason})"),
+            Reach::TimedOut => f.write_str("connection timed out"),
+            Reach::Unresolved(reason) => write!(f, "the host name cannot be resolved ({reason})"),
             Reach::Failed(reason) => f.write_str(reason),
         }
     }
@@ -79,7 +79,7 @@ pub enum Purpose {
 /// A port between servers, seen from here.
 #[derive(Debug)]
 pub struct PeerPort {
-    /// Whose it is.
+    /// The member that it belongs to.
     pub id: ServerId,
     /// Name or address.
     pub host: String,
@@ -96,9 +96,9 @@ pub struct PeerPort {
 pub struct HostName {
     /// The name.
     pub host: String,
-    /// The same text for all names of one machine.
+    /// A key that is equal for all names of one machine.
     pub machine: Option<String>,
-    /// What the resolver said.
+    /// The result of the lookup.
     pub addresses: Result<Vec<IpAddr>, String>,
     /// Whether one of the addresses belongs to this machine.
     pub is_local: bool,
@@ -140,19 +140,19 @@ impl HostName {
     }
 }
 
-/// Asks the routing table. Connecting a UDP socket sends nothing.
+/// Consults the routing table. Connecting a UDP socket sends nothing.
 fn source_address(to: IpAddr) -> Option<IpAddr> {
     let socket = UdpSocket::bind(if to.is_ipv4() { "0.0.0.0:0" } else { "[::]:0" }).ok()?;
     socket.connect((to, 1)).ok()?;
     Some(socket.local_addr().ok()?.ip())
 }
 
-/// The same text for all names of one machine: its address, or `here`.
+/// A key that is equal for all names of one machine: its address, or `here`.
 pub(super) fn machine(host: &str) -> Option<String> {
     let address = (host, 0).to_socket_addrs().ok()?.map(|address| address.ip()).min()?;
     let is_here = match address.is_loopback() {
-        // Others of this net are used to try out several servers. The second one is Debian's name
-        // of this machine.
+        // Other loopback addresses are used to simulate several hosts. Debian maps the host name to
+        // 127.0.1.1.
         true => ["127.0.0.1", "127.0.1.1", "::1"].contains(&address.to_string().as_str()),
         // Only an address of this machine can be bound.
         false => TcpListener::bind((address, 0)).is_ok(),

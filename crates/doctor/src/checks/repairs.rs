@@ -5,7 +5,7 @@ use std::path::Path;
 use storage::Condition;
 
 use crate::evidence::{DataFiles, Evidence, Server};
-use crate::finding::{Found, Weight};
+use crate::finding::{Problem, Severity};
 use crate::repair::timestamp;
 use crate::shell::{on, path};
 
@@ -21,7 +21,12 @@ pub(super) fn is_member(evidence: &Evidence, data: &DataFiles) -> bool {
 }
 
 /// A finding about damaged files.
-pub(super) fn damaged(evidence: &Evidence, data: &DataFiles, place: &Path, what: String) -> Found {
+pub(super) fn damaged(
+    evidence: &Evidence,
+    data: &DataFiles,
+    place: &Path,
+    what: String,
+) -> Problem {
     let fix = match is_member(evidence, data) {
         true => "Start this member while a quorum of the others runs: it moves these files aside \
                  and repairs itself from the leader. The command below only keeps a copy."
@@ -31,15 +36,15 @@ pub(super) fn damaged(evidence: &Evidence, data: &DataFiles, place: &Path, what:
             format!(
                 "Keep a copy with the command below, then restore version-2 from a backup. Do not \
                  start the server on an empty directory: it would serve an empty tree. Without a \
-                 backup, `oxkeeper accept-data-loss {config}` goes on with what is left."
+                 backup, `oxkeeper accept-data-loss {config}` continues with the remaining data."
             )
         }
     };
-    Found::new(Weight::Broken, place.display(), what, keep_copy(data)).fix(fix)
+    Problem::new(Severity::Broken, place.display(), what, keep_copy(data)).fix(fix)
 }
 
 /// The repairs that a directory shows, and those that a running server reports.
-pub(super) fn repairs(evidence: &Evidence) -> Vec<Found> {
+pub(super) fn repairs(evidence: &Evidence) -> Vec<Problem> {
     const CHECK_DISK: &str = "Nothing is left to repair. If the cause is unknown, check the disk.";
     let mut found = Vec::new();
     for data in &evidence.data {
@@ -47,18 +52,18 @@ pub(super) fn repairs(evidence: &Evidence) -> Vec<Found> {
         for (folder, reason) in &data.set_aside {
             let what = format!("files were set aside here: {reason} (repairs so far: {count})");
             let next = format!("ls -l {}", path(folder));
-            found.push(Found::new(Weight::Hint, folder.display(), what, next).fix(CHECK_DISK));
+            found.push(Problem::new(Severity::Hint, folder.display(), what, next).fix(CHECK_DISK));
         }
         if count > 0 && data.set_aside.is_empty() {
             let (dir, what) = (data.dirs.snap_dir(), repaired_text(count as f64));
             let next = format!("ls -l {}", path(&dir));
-            found.push(Found::new(Weight::Hint, dir.display(), what, next).fix(CHECK_DISK));
+            found.push(Problem::new(Severity::Hint, dir.display(), what, next).fix(CHECK_DISK));
         }
     }
     for server in &evidence.servers {
         if let Some(count) = server.metric("data_repairs").filter(|count| *count > 0.0) {
-            let next = evidence.installation.ask(server, "mntr");
-            let hint = Found::new(Weight::Hint, server.address(), repaired_text(count), next);
+            let next = evidence.installation.query(server, "mntr");
+            let hint = Problem::new(Severity::Hint, server.address(), repaired_text(count), next);
             found.push(hint.fix("version-2/set-aside/reason.txt on that server says why."));
         }
     }
@@ -70,31 +75,31 @@ fn repaired_text(count: f64) -> String {
 }
 
 /// Members that neither serve nor vote until a leader has repaired them.
-pub(super) fn awaited_repairs(evidence: &Evidence) -> Vec<Found> {
+pub(super) fn awaited_repairs(evidence: &Evidence) -> Vec<Problem> {
     const WHAT: &str = "this member has damaged or incomplete data, and waits for a leader";
-    const FIX: &str = "Start the other voters; the log names the ones that it needs. If their data \
-                       is gone for good, stop it and run `oxkeeper accept-data-loss zoo.cfg`.";
+    const FIX: &str = "Start the other voters; the log names the ones that it needs. If their data is \
+         permanently lost, stop it and run `oxkeeper accept-data-loss zoo.cfg`.";
     let is_marked =
         |data: &&DataFiles| data.state.is_some_and(|it| it.condition == Condition::Damaged);
     let on_disk = evidence.data.iter().filter(is_marked).map(|data| {
         let dir = data.dirs.snap_dir();
-        Found::new(Weight::Broken, dir.display(), WHAT, format!("ls -l {}", path(&dir)))
+        Problem::new(Severity::Broken, dir.display(), WHAT, format!("ls -l {}", path(&dir)))
     });
     let is_waiting =
         |server: &&Server| server.metric("data_needs_repair").is_some_and(|it| it > 0.0);
     let running = evidence.servers.iter().filter(is_waiting).map(|server| {
-        Found::new(
-            Weight::Broken,
+        Problem::new(
+            Severity::Broken,
             server.address(),
             WHAT,
-            evidence.installation.ask(server, "mntr"),
+            evidence.installation.query(server, "mntr"),
         )
     });
     on_disk.chain(running).map(|found| found.fix(FIX)).collect()
 }
 
 /// A running server whose tree does not match the digests of its transactions.
-pub(super) fn digest_mismatch(evidence: &Evidence, server: &Server, what: String) -> Found {
+pub(super) fn digest_mismatch(evidence: &Evidence, server: &Server, what: String) -> Problem {
     let fix = match server.mode() {
         Some("follower" | "observer") => {
             "Start the voters that are down: an Oxkeeper member repairs itself once a majority \
@@ -104,9 +109,9 @@ pub(super) fn digest_mismatch(evidence: &Evidence, server: &Server, what: String
     };
     let next = match server.setting("dataDir") {
         Some(dir) => on(&server.host, &format!("ls -l {}", path(Path::new(dir)))),
-        None => evidence.installation.ask(server, "mntr"),
+        None => evidence.installation.query(server, "mntr"),
     };
-    Found::new(Weight::Broken, server.address(), what, next).fix(fix)
+    Problem::new(Severity::Broken, server.address(), what, next).fix(fix)
 }
 
 fn keep_copy(data: &DataFiles) -> String {

@@ -9,7 +9,7 @@ use crate::edit::{self, Change};
 use crate::evidence::{Evidence, Request, Scope};
 use crate::{CHECKS, Diagnosis, Report, Target, bundle, relocate};
 
-const COULD_NOT_LOOK: u8 = 2;
+const EXIT_CANNOT_DIAGNOSE: u8 = 2;
 
 const EDITS_EXCLUDE: [&str; 5] = ["json", "fix", "bundle", "only", "brief"];
 
@@ -18,25 +18,25 @@ Examples:
   oxkeeper doctor conf/zoo.cfg                 a configuration, its data, and all servers it names
   oxkeeper doctor zk1:2181,zk2:2181,zk3:2181   running servers, Java's too
   oxkeeper doctor /var/lib/zookeeper           the files of a server, running or not
-  oxkeeper doctor --fix conf/zoo.cfg           also repair what is safe, after a question each
+  oxkeeper doctor --fix conf/zoo.cfg           also repair what is safe, asking before each
   oxkeeper doctor --set syncLimit=5 conf/zoo.cfg
   oxkeeper doctor --bundle help.tar.gz conf/zoo.cfg
 
-Exit code: 0 healthy, 1 something is broken or at risk, 2 there was nothing to look at.";
+Exit code: 0 healthy, 1 something is broken or at risk, 2 the diagnosis could not run.";
 
-/// Find out what is wrong with a server or an ensemble, and what to do next.
+/// Diagnose a server or an ensemble, and suggest fixes.
 #[derive(Debug, clap::Args)]
 #[command(after_help = EXAMPLES)]
 pub struct Args {
     /// host:port[,host:port...], a zoo.cfg or a dataDir; several to compare them
     ///
-    /// Without any: conf/zoo.cfg, or else the server on localhost:2181.
+    /// The default is conf/zoo.cfg, or else the server on localhost:2181.
     #[arg(value_name = "WHAT")]
     words: Vec<String>,
     /// Print the report as JSON
     #[arg(long)]
     json: bool,
-    /// Offer to repair what is safe to repair; a copy is kept of everything that is changed
+    /// Offer to apply the safe repairs; every changed file is backed up
     #[arg(long)]
     fix: bool,
     /// Repair without asking
@@ -45,7 +45,7 @@ pub struct Args {
     /// Report, and with --fix repair, only the findings of this check
     #[arg(long, value_name = "CHECK")]
     only: Option<String>,
-    /// Name problems of one server's setup and network, one a line; data files are not read
+    /// Print the setup and network problems of one server, one per line; data files are not read
     #[arg(long, conflicts_with_all = ["json", "fix", "bundle", "only"])]
     brief: bool,
     /// Set a key in the configuration, after a backup
@@ -66,25 +66,25 @@ pub struct Args {
     /// With --move: where the data is now, if the configured path is relative
     #[arg(long, value_name = "DIR", requires = "move_to")]
     from: Option<PathBuf>,
-    /// Write an archive for those who help: no data of nodes, no secrets
+    /// Write a support bundle, without node data and with secrets redacted
     #[arg(long, value_name = "FILE.tar.gz")]
     bundle: Option<PathBuf>,
-    /// Where admin servers listen; they tell the time
+    /// Port of the admin servers, which are queried for metrics and clock skew
     #[arg(long, default_value_t = 8080, value_name = "PORT")]
     admin_port: u16,
-    /// How long to look at most
+    /// Time limit of the diagnosis, in seconds
     #[arg(long, default_value_t = 8, value_name = "N")]
     seconds: u64,
-    /// List all checks and end
+    /// List all checks and exit
     #[arg(long)]
     checks: bool,
 }
 
-/// Runs the doctor of the command line and returns its exit code.
+/// Runs the `doctor` command and returns its exit code.
 pub fn main(args: &Args) -> u8 {
     if args.checks {
         for check in CHECKS {
-            say(format_args!("{:<20} {}", check.name, check.why));
+            print_line(format_args!("{:<20} {}", check.name, check.why));
         }
         return 0;
     }
@@ -92,14 +92,14 @@ pub fn main(args: &Args) -> u8 {
         Ok(code) => code,
         Err(error) => {
             eprintln!("oxkeeper doctor: {error}");
-            COULD_NOT_LOOK
+            EXIT_CANNOT_DIAGNOSE
         }
     }
 }
 
 fn assignment(word: &str) -> Result<(String, String), &'static str> {
     let (key, value) =
-        word.split_once('=').filter(|(key, _)| !key.is_empty()).ok_or("write KEY=VALUE")?;
+        word.split_once('=').filter(|(key, _)| !key.is_empty()).ok_or("expected KEY=VALUE")?;
     Ok((key.to_owned(), value.to_owned()))
 }
 
@@ -122,15 +122,15 @@ fn change(args: &Args, config: &Path) -> io::Result<u8> {
     let config = config.display();
     let backup =
         backup.map_err(|why| io::Error::other(format!("cannot change {config}: {why}")))?;
-    say(format_args!("Changed {config}; the previous version is {}.", backup.display()));
-    say("The change takes effect when the server is started again.");
+    print_line(format_args!("Changed {config}; the previous version is {}.", backup.display()));
+    print_line("The change takes effect when the server is started again.");
     Ok(0)
 }
 
 fn brief(config: &Path) -> u8 {
     let problems =
         Diagnosis::new(config, &SystemProperties::from_process([]), Scope::Script).problems;
-    problems.iter().for_each(|problem| say(format_args!("oxkeeper: {}", problem.summary())));
+    problems.iter().for_each(|problem| print_line(format_args!("oxkeeper: {}", problem.summary())));
     u8::from(!problems.is_empty())
 }
 
@@ -149,7 +149,7 @@ fn examine(args: &Args) -> io::Result<u8> {
         return change(args, only_config(&targets)?);
     }
     if let Some(name) = args.only.as_ref().filter(|name| CHECKS.iter().all(|it| it.name != *name)) {
-        return Err(io::Error::other(format!("there is no check {name}; --checks lists them")));
+        return Err(io::Error::other(format!("unknown check {name}; --checks lists them")));
     }
     let time = Duration::from_secs(args.seconds.max(1));
     let request = Request { targets, admin_port: args.admin_port, time, system: "/".into() };
@@ -157,13 +157,13 @@ fn examine(args: &Args) -> io::Result<u8> {
     let mut report = Report::new(&evidence);
     report.findings.retain(|finding| args.only.as_ref().is_none_or(|name| name == finding.check));
     if args.json {
-        say(report.to_json());
+        print_line(report.to_json());
     } else {
-        say(&report);
+        print_line(&report);
     }
     if let Some(path) = &args.bundle {
         bundle::write(path, &evidence, &report)?;
-        eprintln!("{} is written; look into it before you send it", path.display());
+        eprintln!("Wrote {}; review it before you share it", path.display());
     }
     if args.fix {
         repair(&mut report, args.yes);
@@ -171,12 +171,12 @@ fn examine(args: &Args) -> io::Result<u8> {
     Ok(report.exit_code())
 }
 
-/// Prints a line. Whoever has left, as `head` does, needs none.
-fn say(line: impl Display) {
+/// Prints a line and ignores a closed pipe.
+fn print_line(line: impl Display) {
     let _ = writeln!(io::stdout(), "{line}");
 }
 
-/// Repairs what may be repaired; what is done leaves the report.
+/// Applies the repairs and removes their findings from the report.
 fn repair(report: &mut Report, is_agreed: bool) {
     report.findings.retain(|finding| {
         let Some(repair) = &finding.repair else { return true };
@@ -185,7 +185,7 @@ fn repair(report: &mut Report, is_agreed: bool) {
         }
         match repair.apply() {
             Ok(copy) => {
-                let copy = copy.map(|copy| format!("; the old one is {}", copy.display()));
+                let copy = copy.map(|copy| format!("; the backup is {}", copy.display()));
                 eprintln!("done: {repair}{}", copy.unwrap_or_default());
                 false
             }
@@ -199,7 +199,7 @@ fn repair(report: &mut Report, is_agreed: bool) {
 
 fn is_wanted(question: &str) -> bool {
     eprint!("{question} [y/N] ");
-    // Nobody there to read it will not answer either.
+    // If the prompt cannot be shown, the answer is no.
     let _ = io::stderr().flush();
     let mut answer = String::new();
     let read = io::stdin().lock().read_line(&mut answer);

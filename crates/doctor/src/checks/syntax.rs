@@ -5,16 +5,19 @@ use config::{Entry, keys, nearest_key};
 use super::paths;
 use super::settings::rename_command;
 use crate::evidence::{ConfigFile, Evidence};
-use crate::finding::{Found, Weight};
+use crate::finding::{Problem, Severity};
 use crate::shell::show_file;
 
-fn each(evidence: &Evidence, judge: impl Fn(&ConfigFile, &Entry) -> Option<Found>) -> Vec<Found> {
+fn each(
+    evidence: &Evidence,
+    judge: impl Fn(&ConfigFile, &Entry) -> Option<Problem>,
+) -> Vec<Problem> {
     let of_config = |config| ConfigFile::entries(config).filter_map(|entry| judge(config, entry));
     evidence.configs.iter().flat_map(of_config).collect()
 }
 
 /// A mistyped key in a file that does not load. The notes of one that loads name them all.
-pub(super) fn mistyped(evidence: &Evidence) -> Vec<Found> {
+pub(super) fn mistyped(evidence: &Evidence) -> Vec<Problem> {
     each(evidence, |config, entry| {
         let key = entry.key.trim();
         if config.loaded.is_ok() || keys::by_key(key).is_some() || keys::by_property(key).is_some()
@@ -22,14 +25,14 @@ pub(super) fn mistyped(evidence: &Evidence) -> Vec<Found> {
             return None;
         }
         let nearest = nearest_key(key)?;
-        let what = format!("nothing is called {key}. Did you mean {nearest}?");
-        let found = Found::new(Weight::Risk, config.place(key), what, show_file(&config.path));
+        let what = format!("unknown setting {key}. Did you mean {nearest}?");
+        let found = Problem::new(Severity::Risk, config.place(key), what, show_file(&config.path));
         Some(found.cure(rename_command(evidence, config, key, nearest)))
     })
 }
 
 /// Quotes, comments behind a value and single backslashes.
-pub(super) fn odd_value(evidence: &Evidence) -> Vec<Found> {
+pub(super) fn odd_value(evidence: &Evidence) -> Vec<Problem> {
     let mut found = paths::syntax(evidence);
     found.extend(each(evidence, |config, entry| {
         let key = entry.key.trim();
@@ -40,7 +43,7 @@ pub(super) fn odd_value(evidence: &Evidence) -> Vec<Found> {
         let (what, meant) = config.syntax_mistake(key)?;
         let what = format!("{key}={}: {what}", entry.value.trim());
         let cure = evidence.installation.set(config, key, &meant);
-        Some(Found::curable(Weight::Risk, config.place(key), what, cure))
+        Some(Problem::curable(Severity::Risk, config.place(key), what, cure))
     }));
     found
 }

@@ -5,7 +5,7 @@ use std::sync::Arc;
 use std::thread;
 
 use doctor::{Report, Target};
-use testkit::keys::Keys;
+use testkit::keys::ClientTls;
 use tls::rustls::{ServerConfig, ServerConnection, StreamOwned};
 use tls::{Family, Settings};
 
@@ -38,14 +38,14 @@ fn serve(settings: &str) -> u16 {
 
 const NETTY: &str = "serverCnxnFactory=org.apache.zookeeper.server.NettyServerCnxnFactory";
 
-fn stores(keys: &Keys) -> String {
+fn stores(keys: &ClientTls) -> String {
     let (key, trust) = (keys.text("server.pem"), keys.text("ca.pem"));
     format!("ssl.keyStore.location={key}\nssl.trustStore.location={trust}\n")
 }
 
 #[test]
 fn a_port_for_tls_is_asked_with_the_keys_of_the_configuration() {
-    let Some(keys) = Keys::for_test("a_port_for_tls_is_asked") else { return };
+    let Some(keys) = ClientTls::for_test("a_port_for_tls_is_asked") else { return };
     let stores = stores(&keys);
     let port = serve(&stores);
     let lines =
@@ -53,8 +53,8 @@ fn a_port_for_tls_is_asked_with_the_keys_of_the_configuration() {
     let evidence = Site::new().config(&lines);
     let [server] = &evidence.servers[..] else { panic!("{:?}", evidence.servers) };
     assert_eq!(server.mode(), Some("standalone"), "{server:?}");
-    assert_eq!(server.seal.as_ref().unwrap().owner.as_deref(), Some("CN=server,O=Oxkeeper"));
-    assert!(server.ask_command("srvr").ends_with("srvr true"));
+    assert_eq!(server.tls.as_ref().unwrap().owner.as_deref(), Some("CN=server,O=Oxkeeper"));
+    assert!(server.four_letter_command("srvr").ends_with("srvr true"));
     let report = Report::new(&evidence);
     let names: Vec<&str> = report.findings.iter().map(|finding| finding.check).collect();
     assert!(!names.contains(&"server-silent") && !names.contains(&"tls-closed"), "{report}");
@@ -62,22 +62,22 @@ fn a_port_for_tls_is_asked_with_the_keys_of_the_configuration() {
 
 #[test]
 fn a_port_that_refuses_us_says_whose_it_is() {
-    let Some(keys) = Keys::for_test("a_port_that_refuses_us") else { return };
+    let Some(keys) = ClientTls::for_test("a_port_that_refuses_us") else { return };
     let port = serve(&stores(&keys));
     let target = Target::Server { host: "127.0.0.1".to_owned(), port };
     let site = Site::new();
     let report = Report::new(&site.look(&[target]));
     let found = |name: &str| report.findings.iter().find(|finding| finding.check == name);
-    let sealed = found("tls-closed").unwrap_or_else(|| panic!("{report}"));
-    assert!(sealed.what.contains("CN=server,O=Oxkeeper"), "{report}");
-    assert!(sealed.fix.as_ref().unwrap().contains("CLIENT_JVMFLAGS"), "{report}");
-    site.run_command(sealed).unwrap();
+    let tls_rejected = found("tls-closed").unwrap_or_else(|| panic!("{report}"));
+    assert!(tls_rejected.what.contains("CN=server,O=Oxkeeper"), "{report}");
+    assert!(tls_rejected.fix.as_ref().unwrap().contains("CLIENT_JVMFLAGS"), "{report}");
+    site.run_command(tls_rejected).unwrap();
     assert!(found("server-silent").is_none(), "{report}");
 }
 
 #[test]
 fn a_certificate_that_ends_soon_is_named_before() {
-    let Some(keys) = Keys::for_test("a_certificate_that_ends_soon") else { return };
+    let Some(keys) = ClientTls::for_test("a_certificate_that_ends_soon") else { return };
     let new = ["req", "-x509", "-newkey", "rsa:2048", "-nodes", "-days", "3", "-subj", "/CN=old"];
     keys.openssl(&[&new[..], &["-keyout", "old.key", "-out", "old.crt"]].concat()).unwrap();
     let read = |name: &str| std::fs::read_to_string(keys.path(name)).unwrap();
@@ -98,8 +98,8 @@ fn a_certificate_that_ends_soon_is_named_before() {
 #[test]
 fn plain_text_at_a_port_for_tls_is_a_fault() {
     let site = Site::new();
-    let answers = [("srvr", srvr("standalone", 7))];
-    let port = crate::fake_server::FakeServer::start(&answers).port;
+    let responses = [("srvr", srvr("standalone", 7))];
+    let port = crate::fake_server::FakeServer::start(&responses).port;
     let lines =
         format!("clientPort=1\nsecureClientPort={port}\nsecureClientPortAddress=127.0.0.1\n");
     let report = Report::new(&site.config(&lines));

@@ -1,8 +1,8 @@
-//! The known name that a mistyped one most likely meant.
+//! Suggestions for mistyped setting names.
 
 use crate::keys;
 
-/// The closest name a file may hold, if any is close enough to be a slip.
+/// The closest file key, if any is close enough to be a typo.
 pub fn key(mistyped: &str) -> Option<&'static str> {
     closest(mistyped, keys::all().filter_map(|spec| spec.key))
 }
@@ -14,7 +14,7 @@ pub fn property(mistyped: &str) -> Option<&'static str> {
 
 fn closest(mistyped: &str, names: impl Iterator<Item = &'static str>) -> Option<&'static str> {
     let wanted: Vec<char> = mistyped.to_lowercase().chars().take(LENGTH_MAX).collect();
-    // A third of the letters wrong is no slip any more.
+    // With more than a third of the letters wrong, it is not a typo.
     let allowed = (wanted.len() / 3).clamp(1, 6);
     names
         .filter(|name| name.len().abs_diff(wanted.len()) <= allowed)
@@ -47,7 +47,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn slips_are_recognised() {
+    fn typos_are_recognised() {
         for (mistyped, want) in [
             ("ticktime", Some("tickTime")),
             ("tickTme", Some("tickTime")),

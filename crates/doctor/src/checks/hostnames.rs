@@ -2,26 +2,26 @@
 
 use std::net::IpAddr;
 
-use super::lists::place;
+use super::server_list::place;
 use crate::evidence::{Evidence, HostName, Reach, Server};
-use crate::finding::{Found, Weight};
+use crate::finding::{Problem, Severity};
 use crate::shell::{quote, show_address};
 
-/// Of a server that was named on the command line.
-pub(super) fn unknown_server(evidence: &Evidence) -> Vec<Found> {
+/// For a server named on the command line.
+pub(super) fn unknown_server(evidence: &Evidence) -> Vec<Problem> {
     let found = |server: &Server| {
-        let is_unknown = matches!(server.reach, Reach::NoName(_));
+        let is_unknown = matches!(server.reach, Reach::Unresolved(_));
         (is_unknown && evidence.host(&server.host).is_none()).then(|| {
             let (what, next) = (server.reach.to_string(), show_address(&server.host));
-            Found::new(Weight::Broken, server.address(), what, next)
+            Problem::new(Severity::Broken, server.address(), what, next)
                 .fix("Correct the name, or add it to DNS or /etc/hosts.")
         })
     };
     evidence.servers.iter().filter_map(found).collect()
 }
 
-/// Of the server list.
-pub(super) fn unknown_member(evidence: &Evidence) -> Vec<Found> {
+/// For a host in the server list.
+pub(super) fn unknown_member(evidence: &Evidence) -> Vec<Problem> {
     let found = |host: &HostName| {
         let (name, reason) = (&host.host, host.addresses.as_ref().err()?);
         let whose = if is_own(evidence, host) { "this server's own" } else { "the" };
@@ -29,14 +29,14 @@ pub(super) fn unknown_member(evidence: &Evidence) -> Vec<Found> {
         let fix = format!(
             "Add {name} with its network address to /etc/hosts or DNS, or correct the server.N line."
         );
-        let found = Found::new(Weight::Broken, place(evidence).0, what, show_address(name));
+        let found = Problem::new(Severity::Broken, place(evidence).0, what, show_address(name));
         Some(found.fix(fix).cure(map_own_name(evidence, host)))
     };
     evidence.hosts.iter().filter_map(found).collect()
 }
 
 /// Debian and Ubuntu map the host's name to 127.0.1.1.
-pub(super) fn loopback(evidence: &Evidence) -> Vec<Found> {
+pub(super) fn loopback(evidence: &Evidence) -> Vec<Problem> {
     if !evidence.hosts.iter().any(HostName::is_remote) {
         return Vec::new();
     }
@@ -52,7 +52,7 @@ pub(super) fn loopback(evidence: &Evidence) -> Vec<Found> {
             false => "this server connects to its own host instead of that member",
         };
         let what = format!("{name} resolves to {address} here, so {consequence}");
-        let found = Found::new(Weight::Broken, place(evidence).0, what, show_address(name));
+        let found = Problem::new(Severity::Broken, place(evidence).0, what, show_address(name));
         if name == "localhost" || name.parse::<IpAddr>().is_ok() {
             return Some(
                 found.fix("Put the host's network name or address into the server.N line."),

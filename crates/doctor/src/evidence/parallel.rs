@@ -2,10 +2,10 @@ use std::sync::mpsc;
 use std::thread;
 use std::time::Instant;
 
-/// Something to find out, and what to say when it takes too long.
+/// A probe, with a fallback result for when it times out.
 pub(super) struct Job<T> {
     name: String,
-    /// What it means that nothing came; `None` when it means nothing.
+    /// The result to use on timeout; `None` reports the job as missed.
     late: Option<T>,
     work: Box<dyn FnOnce() -> T + Send>,
 }
@@ -15,15 +15,15 @@ impl<T> Job<T> {
         Job { name: name.into(), late: None, work: Box::new(work) }
     }
 
-    pub(super) fn or_if_late(self, late: T) -> Self {
+    pub(super) fn or_on_timeout(self, late: T) -> Self {
         Job { late: Some(late), ..self }
     }
 }
 
-/// Does all jobs at once. What was ready by `until`, in the order of the jobs, and the names of
-/// those that nothing is known of: a name that does not resolve or a disk that hangs must not hold
-/// up the report. Their threads end with the process.
-pub(super) fn together<T: Send + 'static>(
+/// Runs all jobs concurrently. Returns the results ready by `until`, in job order, and the names of
+/// the missed jobs. A hung DNS lookup or disk must not delay the report, so their threads are left
+/// to end with the process.
+pub(super) fn run_parallel<T: Send + 'static>(
     jobs: Vec<Job<T>>,
     until: Instant,
 ) -> (Vec<T>, Vec<String>) {
@@ -33,7 +33,7 @@ pub(super) fn together<T: Send + 'static>(
     for (at, Job { name, late, work }) in jobs.into_iter().enumerate() {
         let sender = sender.clone();
         waiting.push((name, late));
-        // Who comes too late finds nobody listening.
+        // After the deadline the receiver is gone.
         thread::spawn(move || sender.send((at, work())).ok());
     }
     drop(sender);

@@ -1,4 +1,4 @@
-//! Files in the wrong directory, and what was left lying there.
+//! Checks for files in the wrong directory and for leftover files.
 
 use std::path::Path;
 
@@ -6,11 +6,11 @@ use storage::NamedFile;
 use storage::vfs::OsVfs;
 
 use crate::evidence::{DataFiles, Evidence, PidFile};
-use crate::finding::{Found, Weight};
+use crate::finding::{Problem, Severity};
 use crate::repair::Repair;
 use crate::shell::{move_into, path};
 
-pub(super) fn mixed_up(evidence: &Evidence) -> Vec<Found> {
+pub(super) fn mixed_up(evidence: &Evidence) -> Vec<Problem> {
     let mut found = Vec::new();
     for data in evidence.data.iter().filter(|data| data.dirs.log_dir() != data.dirs.snap_dir()) {
         let (snap_dir, log_dir) = (data.dirs.snap_dir(), data.dirs.log_dir());
@@ -30,10 +30,11 @@ pub(super) fn mixed_up(evidence: &Evidence) -> Vec<Found> {
                 cure = evidence.installation.stopped(config, cure);
             }
             // Without a pid file the command could not stop a running server.
-            let can_stop = data.pid_file.as_ref().is_some_and(|file| file.is_right);
+            let can_stop = data.pid_file.as_ref().is_some_and(|file| file.is_live);
             let cure = (can_stop || !evidence.is_in_use(data)).then_some(cure);
             let show = format!("ls -l {from}");
-            let finding = Found::new(Weight::Broken, first.path.display(), what, show).cure(cure);
+            let finding =
+                Problem::new(Severity::Broken, first.path.display(), what, show).cure(cure);
             found.push(finding.fix("Move the files while the server is stopped."));
         };
         add(&snapshots, "snapshots are under dataLogDir", "snapshot", &log_dir, &snap_dir);
@@ -42,24 +43,24 @@ pub(super) fn mixed_up(evidence: &Evidence) -> Vec<Found> {
     found
 }
 
-/// A command that takes a file out of `version-2`, where any suffix leaves it a snapshot or a log.
+/// A command that moves a file out of `version-2`, where a new suffix would not hide it.
 pub(super) fn move_aside(data: &DataFiles, file: &Path) -> String {
     move_into(file, &data.dirs.data_dir.join(format!("damaged-{}", crate::repair::timestamp())))
 }
 
-pub(super) fn pid_file(evidence: &Evidence) -> Vec<Found> {
+pub(super) fn pid_file(evidence: &Evidence) -> Vec<Problem> {
     let wrong = evidence.data.iter().filter_map(|data| data.pid_file.as_ref());
     let found = |file: &PidFile| {
         let what = format!("it names process {:?}, which is not a running server", file.text);
         let next = format!("rm -f {}", path(&file.path));
-        Found::curable(Weight::Risk, file.path.display(), what, next)
+        Problem::curable(Severity::Risk, file.path.display(), what, next)
             .repair(Some(Repair::RemoveFile { path: file.path.clone() }))
     };
-    wrong.filter(|file| !file.is_right).map(found).collect()
+    wrong.filter(|file| !file.is_live).map(found).collect()
 }
 
-/// Histories that were put aside, or were on their way.
-pub(super) fn leftovers(evidence: &Evidence) -> Vec<Found> {
+/// Leftovers of repairs and of interrupted synchronizations.
+pub(super) fn leftovers(evidence: &Evidence) -> Vec<Problem> {
     let mut found = Vec::new();
     for data in &evidence.data {
         for file in &data.files {
@@ -68,29 +69,29 @@ pub(super) fn leftovers(evidence: &Evidence) -> Vec<Found> {
             let mib = || inside().map(|file| file.len).sum::<u64>() >> 20;
             let found_with = |weight, what: &str| {
                 let show = format!("ls -l {}", path(&file.path));
-                Found::new(weight, file.path.display(), what, show)
+                Problem::new(weight, file.path.display(), what, show)
             };
             let start = || evidence.installation.control("start", evidence.config_of(data)?);
             found.push(match &*name {
                 "set-aside" if file.is_dir => found_with(
-                    if data.has_history() { Weight::Hint } else { Weight::Risk },
-                    &format!("a damaged history of {} MiB was put aside here", mib()),
+                    if data.has_history() { Severity::Hint } else { Severity::Risk },
+                    &format!("a damaged history of {} MiB was set aside here", mib()),
                 )
                 .fix("It can be deleted once this member follows its leader."),
                 _ if evidence.is_in_use(data) => continue,
                 "incoming" if file.is_dir => found_with(
-                    Weight::Risk,
-                    "a history from the leader was on its way when the server stopped",
+                    Severity::Risk,
+                    "the server stopped while it was receiving a history from the leader",
                 )
                 .fix("Start the server: it completes or repeats the transfer.")
                 .cure(start()),
                 "incomplete" => found_with(
-                    Weight::Risk,
-                    "this member has not yet got everything from its leader; it does not vote",
+                    Severity::Risk,
+                    "this member has not finished synchronizing with a leader, so it does not vote",
                 )
                 .fix("Start the server while a quorum of the others runs."),
                 name if name.starts_with("pending-") => found_with(
-                    Weight::Risk,
+                    Severity::Risk,
                     "the history was being replaced when the server stopped",
                 )
                 .fix("Start the server: it completes the replacement.")
@@ -99,7 +100,7 @@ pub(super) fn leftovers(evidence: &Evidence) -> Vec<Found> {
                     && name.ends_with(".tmp")
                     && file.path.parent() == Some(&data.dirs.snap_dir()) =>
                 {
-                    found_with(Weight::Risk, "a snapshot that was never finished; Java may load it")
+                    found_with(Severity::Risk, "an incomplete snapshot, which Java may try to load")
                         .cure(Some(move_aside(data, &file.path)))
                 }
                 _ => continue,

@@ -7,18 +7,18 @@ use std::sync::{Mutex, MutexGuard, PoisonError};
 
 use storage::vfs::{Entry, Lock, MemVfs, OpenMode, OsVfs, Vfs, VfsFile};
 
-/// The real files, to be looked at only.
+/// A copy-on-write overlay over the real file system, which is never modified.
 ///
-/// Recovery repairs what it finds, and a doctor looks while a server may be running. So new files
-/// go to memory, removed ones are only hidden, and what is written to an old one is forgotten:
-/// recovery never reads again what it has cut.
+/// Recovery repairs what it finds, and the doctor may run next to a live server. So new files go to
+/// memory, removed files are only hidden, and writes to existing files are discarded: recovery
+/// never rereads what it has truncated.
 #[derive(Debug, Default)]
-pub(super) struct BehindGlass {
+pub(super) struct OverlayVfs {
     added: MemVfs,
     removed: Mutex<BTreeSet<PathBuf>>,
 }
 
-impl BehindGlass {
+impl OverlayVfs {
     fn removed(&self) -> MutexGuard<'_, BTreeSet<PathBuf>> {
         self.removed.lock().unwrap_or_else(PoisonError::into_inner)
     }
@@ -28,7 +28,7 @@ impl BehindGlass {
     }
 }
 
-impl Vfs for BehindGlass {
+impl Vfs for OverlayVfs {
     fn open(&self, path: &Path, mode: OpenMode) -> io::Result<Box<dyn VfsFile>> {
         if mode.creates() {
             self.added.create_dir_all(path.parent().unwrap_or(Path::new("")))?;
@@ -41,11 +41,11 @@ impl Vfs for BehindGlass {
         if self.removed().contains(path) {
             return Err(ErrorKind::NotFound.into());
         }
-        Ok(Box::new(Unchanged(OsVfs.open(path, OpenMode::Read)?)))
+        Ok(Box::new(DiscardWrites(OsVfs.open(path, OpenMode::Read)?)))
     }
 
     fn list(&self, dir: &Path) -> io::Result<Vec<Entry>> {
-        // A server makes the folders that are missing.
+        // A server would create a missing directory.
         let mut entries = if dir.exists() { OsVfs.list(dir)? } else { Vec::new() };
         let added = self.added.list(dir).unwrap_or_default();
         let added: Vec<Entry> = added.into_iter().filter(|entry| !entry.is_dir).collect();
@@ -107,16 +107,16 @@ impl Vfs for BehindGlass {
     }
 }
 
-/// A file that takes writes and does not change.
-struct Unchanged(Box<dyn VfsFile>);
+/// A read-only file that discards writes.
+struct DiscardWrites(Box<dyn VfsFile>);
 
-impl fmt::Debug for Unchanged {
+impl fmt::Debug for DiscardWrites {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         self.0.fmt(f)
     }
 }
 
-impl VfsFile for Unchanged {
+impl VfsFile for DiscardWrites {
     fn read_at(&self, buf: &mut [u8], offset: u64) -> io::Result<usize> {
         self.0.read_at(buf, offset)
     }

@@ -1,0 +1,88 @@
+use std::error::Error;
+use std::io;
+use std::sync::Arc;
+use std::time::{Duration, SystemTime};
+
+use config::SystemProperties;
+use tls::rustls::{self, ClientConfig};
+use tls::{CertProbe, CertSummary, Family, Settings};
+
+use super::ConfigFile;
+
+/// What a TLS port reveals without authentication.
+#[derive(Debug, Clone, PartialEq, Eq)]
+pub struct TlsProbe {
+    /// The subject of its certificate.
+    pub owner: Option<String>,
+    /// The seconds until it expires; negative once it has.
+    pub valid_for_s: Option<i64>,
+    /// Why a query over TLS failed; `None` if it succeeded.
+    pub refusal: Option<String>,
+}
+
+impl TlsProbe {
+    /// Reads a port's certificate; `None` if the port does not use TLS.
+    pub(super) fn probe(host: &str, port: u16, timeout: Duration) -> Option<Self> {
+        let (probe, config) = CertProbe::new().ok()?;
+        let error = net::ask_word_tls(host, port, "ruok", timeout, config).err()?;
+        let summary = probe.summary();
+        (summary.is_some() || is_tls_error(&error)).then(|| TlsProbe {
+            valid_for_s: summary.as_ref().map(|summary| valid_for_s(summary, SystemTime::now())),
+            owner: summary.map(|summary| summary.subject),
+            refusal: None,
+        })
+    }
+}
+
+fn valid_for_s(summary: &CertSummary, now: SystemTime) -> i64 {
+    let now = now.duration_since(SystemTime::UNIX_EPOCH).unwrap_or_default().as_secs();
+    summary.valid_until_s.saturating_sub_unsigned(now)
+}
+
+/// Whether the peer responded in TLS, even if only with an alert.
+fn is_tls_error(error: &net::WordError) -> bool {
+    let error = error.source().and_then(|source| source.downcast_ref::<io::Error>());
+    let inner = error.and_then(|error| error.get_ref()?.downcast_ref::<rustls::Error>());
+    inner.is_some_and(|inner| !matches!(inner, rustls::Error::InvalidMessage(_)))
+}
+
+/// The TLS client configuration, or why there is none.
+#[derive(Debug, Clone)]
+pub(super) struct ClientTls(Result<Arc<ClientConfig>, String>);
+
+impl ClientTls {
+    /// Uses the stores of `CLIENT_JVMFLAGS`, as `zkServer.sh status` does, or else those of a
+    /// configuration: a server usually trusts its own certificate.
+    pub(super) fn find(configs: &[ConfigFile]) -> Self {
+        let client = SystemProperties::from_client_process([]);
+        let loaded = configs.iter().filter_map(|config| config.loaded.as_ref().ok());
+        let all = std::iter::once(&client).chain(loaded.map(|config| &config.properties));
+        let has_keys = |properties: &&SystemProperties| {
+            properties.value("zookeeper.ssl.trustStore.location").is_some()
+        };
+        let nobody = "no trust store is configured".to_owned();
+        ClientTls(all.into_iter().find(has_keys).map_or(Err(nobody), |properties| {
+            let settings = Settings::read(Family::Clients, |name| properties.value(name));
+            let config = settings.and_then(|mut settings| {
+                // Servers are probed by address, which their certificates need not name.
+                settings.checks_server_names = false;
+                tls::client_config(&settings)
+            });
+            config.map_err(|error| error.to_string())
+        }))
+    }
+
+    /// Sends a four-letter word over TLS.
+    pub(super) fn query(
+        &self,
+        host: &str,
+        port: u16,
+        word: &str,
+        timeout: Duration,
+    ) -> Result<String, String> {
+        let answer = net::ask_word_tls(host, port, word, timeout, self.0.clone()?);
+        answer.map_err(|error| {
+            error.source().map_or_else(|| error.to_string(), |source| source.to_string())
+        })
+    }
+}
