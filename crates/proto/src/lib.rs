@@ -1,7 +1,8 @@
-//! ZooKeeper's vocabulary: id types, codes, and every record that crosses a socket or a disk.
+//! ZooKeeper's id types, codes, and every record of the wire and disk formats.
 //!
-//! Nothing here decides anything; it only names and encodes. Requests are decoded without
-//! copying ([`Request`]), transactions are owned ([`Txn`]) because they live until they are applied.
+//! This crate only defines and encodes them. Requests are decoded without copying ([`Request`]);
+//! transactions are owned ([`Txn`]) because they live until they are applied. [`OpClass`] is the
+//! one classification of opcodes into reads and writes.
 
 mod acl;
 mod connect;
@@ -12,6 +13,7 @@ mod error;
 mod ids;
 mod multi;
 mod op;
+mod op_class;
 pub mod path;
 mod planted;
 mod reply;
@@ -28,6 +30,7 @@ pub use error::ErrorCode;
 pub use ids::{ServerId, SessionId, Zxid};
 pub use multi::{MultiHeader, MultiRequest, SubRequest};
 pub use op::{CreateMode, OpCode};
+pub use op_class::{Access, OpClass};
 pub use planted::Defect;
 pub use reply::{EventKind, KeeperState, ReplyHeader, WatcherEvent, xid};
 pub use request::{

@@ -39,7 +39,7 @@ pub enum OpCode {
 }
 
 impl OpCode {
-    /// The number that travels.
+    /// The number on the wire.
     pub fn code(self) -> i32 {
         self as i32
     }
@@ -82,16 +82,6 @@ impl OpCode {
             -1 => OpCode::Error,
             _ => return None,
         })
-    }
-
-    /// Whether a client may send it (`Request.isValid`); createSession is made by the server only.
-    ///
-    /// A check outside of a multi is refused since 3.8.5 and 3.9.3.
-    pub fn is_client_request(self) -> bool {
-        !matches!(
-            self,
-            OpCode::Notification | OpCode::Error | OpCode::Check | OpCode::CreateSession
-        )
     }
 
     /// The code that `cons` shows as `lop`; `None` leaves the previous one.
