@@ -1,7 +1,7 @@
 //! The wire and disk encoding of ZooKeeper: big-endian, no tags, no padding, fields in order.
 //!
-//! [`Reader`] takes bytes from outside and never panics on them; [`Put`] appends to a byte
-//! vector. Records themselves live in `proto`. Start at [`Reader`].
+//! [`Reader`] parses untrusted bytes and never panics on them; [`Put`] appends to a byte vector.
+//! The records are in `proto`.
 //!
 //! Source: `BinaryInputArchive` / `BinaryOutputArchive` of ZooKeeper 3.9.
 

@@ -18,7 +18,7 @@ pub enum Error {
     /// A string or buffer length that is negative or above the limit.
     #[error("unreasonable length {length} at byte {offset}, the limit is {max} (jute.maxbuffer)")]
     UnreasonableLength {
-        /// Where the length stands.
+        /// The offset of the length field.
         offset: usize,
         /// The length read.
         length: i32,

@@ -64,7 +64,7 @@ pub fn java_utf8_len(text: &str) -> usize {
 }
 
 fn has_supplementary(text: &str) -> bool {
-    // Nearly every text is ASCII, and that is seen eight bytes at a time.
+    // Nearly every string is ASCII, which is checked eight bytes at a time.
     !text.is_ascii() && text.bytes().any(|b| b >= 0xf0)
 }
 

@@ -69,7 +69,7 @@ impl Id {
 pub struct Acl {
     /// Permission bits, see [`perms`].
     pub perms: i32,
-    /// Who has them.
+    /// The identity that has them.
     pub id: Id,
 }
 

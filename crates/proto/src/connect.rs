@@ -9,7 +9,7 @@ pub struct ConnectRequest {
     pub protocol_version: i32,
     /// The highest zxid the client has seen; a server behind it must not serve it.
     pub last_zxid_seen: Zxid,
-    /// The session timeout asked for, ms.
+    /// The requested session timeout, ms.
     pub timeout_ms: i32,
     /// The session to resume, 0 for a new one.
     pub session_id: SessionId,
@@ -48,7 +48,7 @@ impl ConnectRequest {
 /// The answer to a [`ConnectRequest`]; it carries no reply header.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct ConnectResponse {
-    /// The negotiated timeout, ms; 0 tells the client that its session is gone.
+    /// The negotiated timeout, ms; 0 means that the session has expired.
     pub timeout_ms: i32,
     /// The session, 0 when refused.
     pub session_id: SessionId,
@@ -59,7 +59,7 @@ pub struct ConnectResponse {
 }
 
 impl ConnectResponse {
-    /// The answer to a client whose session is gone or whose password is wrong.
+    /// The response to a client whose session has expired or whose password is wrong.
     pub fn refused(read_only: Option<bool>) -> Self {
         ConnectResponse { timeout_ms: 0, session_id: SessionId(0), password: [0; 16], read_only }
     }

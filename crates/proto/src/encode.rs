@@ -1,4 +1,4 @@
-//! Requests as bytes: what clients send.
+//! The encoding of requests.
 
 use jute::Put;
 
@@ -81,7 +81,7 @@ impl Request<'_> {
             }
             Request::Reconfig(reconfig) => reconfig.encode(out),
             Request::Auth { scheme, auth } => {
-                // A type that no server reads.
+                // The auth type, which no server reads.
                 out.put_i32(0);
                 out.put_string(scheme.as_deref());
                 out.put_buffer(*auth);

@@ -25,7 +25,7 @@ pub enum EphemeralType {
 #[error("Invalid ephemeralOwner. [{0:x}]")]
 pub struct InvalidOwner(pub i64);
 
-/// How owners are read; two properties switch it.
+/// The two properties that change how owners are interpreted.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Default)]
 pub struct EphemeralRules {
     /// `zookeeper.extendedTypesEnabled`: TTL nodes exist.

@@ -1,4 +1,4 @@
-/// The result codes of ZooKeeper (`KeeperException.Code`); negative numbers travel in replies.
+/// The result codes of ZooKeeper (`KeeperException.Code`).
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Hash, PartialOrd, Ord)]
 #[repr(i32)]
 pub enum ErrorCode {
@@ -116,7 +116,7 @@ const TABLE: &[(ErrorCode, &str, &str)] = &[
 ];
 
 impl ErrorCode {
-    /// The number that travels.
+    /// The number on the wire.
     pub fn code(self) -> i32 {
         self as i32
     }

@@ -30,8 +30,8 @@ impl Zxid {
         Zxid(self.0.wrapping_add(1))
     }
 
-    /// Whether this zxid may stand right behind `last` in a log. The counter of an epoch starts
-    /// behind `initial_counter`, which is 0 unless `zookeeper.testingonly.initialZxid` is set.
+    /// Whether this zxid may directly follow `last` in a log. The counter of an epoch starts after
+    /// `initial_counter`, which is 0 unless `zookeeper.testingonly.initialZxid` is set.
     pub fn follows(self, last: Zxid, initial_counter: u32) -> bool {
         // Logs of a rollover test stay readable after the property is removed.
         const ROLLOVER_TEST_MIN: u32 = 0xffff_0000;

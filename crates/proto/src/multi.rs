@@ -5,14 +5,14 @@ use jute::{Error, Put, Reader};
 use crate::request::{CreateRequest, RequestError};
 use crate::{CreateMode, OpCode};
 
-/// What stands before every part of a multi and of its answer, and closes both.
+/// The header before each part of a multi request or reply, and after the last.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub struct MultiHeader {
     /// The operation, -1 for an error result and for the end.
     pub op: i32,
     /// Whether this is the end.
     pub done: bool,
-    /// The result in answers, -1 in requests.
+    /// The result in replies, -1 in requests.
     pub err: i32,
 }
 
@@ -50,7 +50,7 @@ impl SubRequest<'_> {
         matches!(self, SubRequest::GetChildren { .. } | SubRequest::GetData { .. })
     }
 
-    /// The node it is about; `None` is null.
+    /// The path; `None` is null.
     pub fn path(&self) -> Option<&str> {
         match self {
             SubRequest::Create(create) => create.path.as_deref(),

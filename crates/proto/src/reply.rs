@@ -2,11 +2,11 @@ use jute::{Error, Put, Reader};
 
 use crate::{ErrorCode, Zxid};
 
-/// The xids with a meaning of their own; ordinary ones start at 1.
+/// The reserved xids; ordinary ones start at 1.
 pub mod xid {
     /// A notification from the server.
     pub const NOTIFICATION: i32 = -1;
-    /// A ping; the reply has it whatever came in.
+    /// A ping reply, whatever the request's xid was.
     pub const PING: i32 = -2;
     /// An auth packet.
     pub const AUTH: i32 = -4;
@@ -14,7 +14,7 @@ pub mod xid {
     pub const SET_WATCHES: i32 = -8;
 }
 
-/// What stands before the body of every reply and event (16 bytes).
+/// The header of every reply and event (16 bytes).
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub struct ReplyHeader {
     /// The request's xid.
@@ -57,7 +57,7 @@ pub enum EventKind {
     NodeDeleted = 2,
     /// Its data changed.
     NodeDataChanged = 3,
-    /// A child came or went.
+    /// A child was created or deleted.
     NodeChildrenChanged = 4,
 }
 

@@ -6,7 +6,7 @@ use thiserror::Error;
 use crate::multi::MultiRequest;
 use crate::{AclList, OpCode};
 
-/// What stands before the body of every request after the handshake.
+/// The header of every request after the handshake.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub struct RequestHeader {
     /// The client's number for the request.
@@ -43,7 +43,7 @@ pub enum RequestError {
     /// A watcher type or watch mode that does not exist.
     #[error("{0} {1} does not exist")]
     Unknown(&'static str, i32),
-    /// The operation has no place in a multi.
+    /// The operation is not allowed in a multi.
     #[error("operation {0} cannot be part of a multi")]
     NotInMulti(i32),
     /// Reads and writes in one multi.
@@ -117,7 +117,7 @@ impl<'a> CreateRequest<'a> {
     }
 }
 
-/// The watches to arm again after a reconnect (setWatches, setWatches2).
+/// The watches to restore after a reconnect (setWatches, setWatches2).
 #[derive(Debug, Clone, PartialEq, Eq, Default)]
 pub struct SetWatches<'a> {
     /// Changes after this zxid fire at once.
@@ -153,7 +153,7 @@ impl<'a> SetWatches<'a> {
 
 /// The body of a request, borrowed from the frame.
 ///
-/// Paths are `Option` because null travels; what null means differs per operation.
+/// Paths are `Option` because the wire format has null; its meaning differs per operation.
 #[derive(Debug, Clone, PartialEq, Eq)]
 #[allow(missing_docs, reason = "fields are named as in zookeeper.jute")]
 pub enum Request<'a> {

@@ -27,7 +27,7 @@ pub fn password(session: SessionId) -> [u8; 16] {
     bytes
 }
 
-/// Whether `given` is the password of `session`; takes the same time wherever they differ.
+/// Whether `given` is the password of `session`, compared in constant time.
 pub fn password_matches(session: SessionId, given: Option<&[u8]>) -> bool {
     let Some(given) = given else { return false };
     if session.0 == 0 || given.len() != 16 {

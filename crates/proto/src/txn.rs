@@ -5,14 +5,14 @@ use thiserror::Error;
 
 use crate::{AclList, Data, OpCode, SessionId, Zxid};
 
-/// What stands before every transaction in the log and in proposals.
+/// The header of every transaction in the log and in proposals.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub struct TxnHeader {
     /// The session that asked for it.
     pub client_id: SessionId,
     /// That session's number for the request.
     pub cxid: i32,
-    /// The place in the order.
+    /// The transaction id.
     pub zxid: Zxid,
     /// The leader's wall clock, ms since 1970.
     pub time_ms: i64,
@@ -158,7 +158,7 @@ pub enum Txn {
     Multi(Vec<Txn>),
 }
 
-/// Why bytes are not a transaction.
+/// Why a transaction cannot be decoded.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Error)]
 pub enum TxnError {
     /// The bytes are not the record.
@@ -175,7 +175,7 @@ pub enum TxnError {
 /// A transaction with its header and digest: what one log record or proposal holds.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct TxnRecord {
-    /// Who, when and which place in the order.
+    /// The session, time and zxid.
     pub header: TxnHeader,
     /// What changes.
     pub txn: Txn,

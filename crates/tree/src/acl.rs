@@ -2,10 +2,10 @@ use foldhash::quality::FixedState;
 use hashbrown::HashMap;
 use proto::{Acl, AclList, Id};
 
-/// The list that nearly all nodes have; it is not counted.
+/// The open ACL, which nearly all nodes have; it is not reference counted.
 pub(crate) const OPEN: u32 = 0;
 
-/// Every ACL in use, once (`ReferenceCountedACLCache`). A node holds the number of its list.
+/// The interned ACLs (`ReferenceCountedACLCache`). A node holds the id of its list.
 pub(crate) struct AclTable {
     /// Number 0 is [`OPEN`]. An unused entry has no references.
     entries: Vec<Entry>,
@@ -27,7 +27,7 @@ impl AclTable {
         }
     }
 
-    /// The number of `list`, counting one more use of it.
+    /// Interns `list` and adds a reference to it.
     pub(crate) fn acquire(&mut self, list: &AclList) -> u32 {
         if list.is_open() {
             return OPEN;
@@ -51,7 +51,7 @@ impl AclTable {
         id
     }
 
-    /// Counts one more use of a list that is in use.
+    /// Adds a reference to an interned list.
     pub(crate) fn acquire_again(&mut self, id: u32) -> u32 {
         if id != OPEN {
             self.entries[id as usize].references += 1;
@@ -59,7 +59,7 @@ impl AclTable {
         id
     }
 
-    /// Ends one use; the last one frees the number.
+    /// Drops a reference; the last one frees the id.
     pub(crate) fn release(&mut self, id: u32) {
         if id == OPEN {
             return;
@@ -95,8 +95,8 @@ pub(crate) fn key(id: u32) -> i64 {
     if id == OPEN { -1 } else { i64::from(id) }
 }
 
-/// What a node gets whose list is missing in the snapshot: nobody may do anything.
-pub(crate) fn nobody() -> AclList {
+/// The deny-all ACL for a node whose list is missing from the snapshot.
+pub(crate) fn deny_all() -> AclList {
     AclList::from(vec![Acl { perms: 0, id: Id::new("world", "anyone") }])
 }
 
@@ -117,8 +117,8 @@ mod tests {
         table.release(read);
         table.release(OPEN);
         assert_eq!(table.snapshot(), vec![]);
-        assert_eq!(table.acquire(&nobody()), read);
-        assert_eq!(table.list(read), &nobody());
+        assert_eq!(table.acquire(&deny_all()), read);
+        assert_eq!(table.list(read), &deny_all());
         assert_eq!(key(OPEN), -1);
     }
 }

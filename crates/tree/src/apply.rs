@@ -50,7 +50,7 @@ impl DataTree {
             Txn::Multi(parts) => step.multi(parts),
             single => step.single(single),
         };
-        // Only now: a multi is seen whole or not at all.
+        // This comes last, so that a multi is seen whole or not at all.
         self.last_processed = self.last_processed.max(header.zxid);
         self.digests.applied(header.zxid);
         if let Some(digest) = digest {
@@ -77,18 +77,18 @@ impl DataTree {
             op: OpCode::SetData.code(),
         };
         let mut step = Step { tree: self, header: &header, watches, events };
-        // The node was made sure of above.
+        // `ensure_own_nodes` has created the node.
         let _ = step.set_data(&Arc::from(path::CONFIG), &data, -1);
     }
 
-    /// Changes a node's stat or data with everything that must know of it.
+    /// Changes a node's stat or data, and updates the digest and any running snapshot.
     fn change(&mut self, path: &str, id: NodeId, change: impl FnOnce(&mut Node)) {
         self.keep_for_snapshot(id.0);
         let node = &mut self.arena[id.0];
         let Some(digest) = self.digests.node(path) else { return change(node) };
         self.digests.subtract(digest.of(node));
         change(node);
-        self.digests.add(digest.renew(node));
+        self.digests.add(digest.recompute(node));
     }
 
     /// As [`Self::change`], for what leaves the data alone.
@@ -126,7 +126,7 @@ impl DataTree {
         let Some(limited) = self.limits.enclosing(path) else { return };
         let Some(stats) = self.find(&quota::stats_path(limited)) else { return };
         let text = self.arena[stats.0].data.bytes().unwrap_or_default();
-        // A client that wrote something else into it has no usage.
+        // If a client has overwritten the stats node, usage is not tracked.
         let Ok(mut usage) = StatsTrack::parse(text) else { return };
         usage.add(count, bytes);
         self.keep_for_snapshot(stats.0);
@@ -149,7 +149,7 @@ impl DataTree {
     }
 }
 
-/// One transaction on its way into the tree.
+/// The application of one transaction.
 struct Step<'a> {
     tree: &'a mut DataTree,
     header: &'a TxnHeader,
@@ -253,7 +253,7 @@ impl Step<'_> {
             -1 => old_cversion.wrapping_add(1),
             given => given,
         };
-        // Replay over a fuzzy snapshot must not turn the parent back.
+        // Replay over a fuzzy snapshot must not roll the parent's cversion back.
         if is_later(cversion, old_cversion) {
             tree.change_stat(parent_path, parent, |ext| {
                 ext.cversion = cversion;
@@ -389,11 +389,11 @@ impl Step<'_> {
 
     fn close_session(&mut self, paths: Option<&[Arc<str>]>) {
         let session = self.header.client_id;
-        // A node that is gone already is not worth a word.
+        // A node that is already deleted is not an error.
         for path in paths.unwrap_or_default() {
             let _ = self.delete(path);
         }
-        // All of them in old logs, none otherwise.
+        // Old logs have no path list, so all ephemerals are still here.
         for path in self.tree.ephemerals(session) {
             let _ = self.delete(&path.into());
         }

@@ -5,7 +5,7 @@ use crate::node::{NONE, Node};
 const CHUNK_BITS: u32 = 14;
 const CHUNK_NODES: usize = 1 << CHUNK_BITS;
 
-/// All nodes, found by number. It grows by chunks, so that nothing is ever copied.
+/// All nodes, by id. It grows by chunks, so that nothing is ever copied.
 pub(crate) struct Arena {
     chunks: Vec<Vec<Node>>,
     /// The head of the list of unused slots.

@@ -10,8 +10,8 @@ use crate::index::Index;
 use crate::name::Name;
 use crate::node::{NONE, Node};
 use crate::owners::Owners;
+use crate::path_cache::PathCache;
 use crate::quota::LimitedPaths;
-use crate::recent::Recent;
 use crate::snapshot::Snapshot;
 
 /// How a tree is built.
@@ -39,8 +39,8 @@ impl NodeId {
 pub struct DataTree {
     pub(crate) arena: Arena,
     pub(crate) index: Index,
-    /// Of nodes with children.
-    pub(crate) recent: Recent,
+    /// Caches the lookup of parent paths.
+    pub(crate) path_cache: PathCache,
     pub(crate) acls: AclTable,
     pub(crate) owners: Owners,
     pub(crate) limits: LimitedPaths,
@@ -66,7 +66,7 @@ impl DataTree {
         let mut tree = DataTree {
             arena: Arena::new(),
             index: Index::new(options.hash_seed),
-            recent: Recent::new(options.hash_seed),
+            path_cache: PathCache::new(options.hash_seed),
             acls: AclTable::new(options.hash_seed),
             owners: Owners::new(options.ephemeral),
             limits: LimitedPaths::default(),
@@ -108,31 +108,31 @@ impl DataTree {
         self.options
     }
 
-    /// The node at `path`; `""` and `"/"` are the root, a path with an empty component is nowhere.
+    /// The node at `path`. `""` and `"/"` are the root; a path with an empty component is not
+    /// found.
     pub fn find(&self, path: &str) -> Option<NodeId> {
         if path.is_empty() || path == "/" {
             return Some(NodeId::ROOT);
         }
         let (above, name) = path.rsplit_once('/')?;
-        let parent = if above.is_empty() { NodeId::ROOT } else { self.find_recent(above)? };
+        let parent = if above.is_empty() { NodeId::ROOT } else { self.find_cached(above)? };
         self.child(parent, name)
     }
 
-    /// As [`DataTree::find`], for a node that probably has children: soon a path below it is
-    /// looked for.
+    /// Like [`DataTree::find`], and caches the result for later lookups below this node.
     pub(crate) fn find_parent(&self, path: &str) -> Option<NodeId> {
         if path.is_empty() || path == "/" {
             return Some(NodeId::ROOT);
         }
-        self.find_recent(path)
+        self.find_cached(path)
     }
 
-    fn find_recent(&self, path: &str) -> Option<NodeId> {
+    fn find_cached(&self, path: &str) -> Option<NodeId> {
         let walk = || {
             let mut names = path.strip_prefix('/')?.split('/');
             names.try_fold(NodeId::ROOT, |parent, name| self.child(parent, name))
         };
-        self.recent.find(&self.arena, path, || walk().map(|id| id.0)).map(NodeId)
+        self.path_cache.find(&self.arena, path, || walk().map(|id| id.0)).map(NodeId)
     }
 
     /// The child of `parent` with this name.
@@ -200,7 +200,7 @@ impl DataTree {
         self.digests.current(self.last_processed())
     }
 
-    /// Whether the latest digest that came with a transaction or snapshot was not this tree's.
+    /// Whether the latest digest comparison failed.
     pub fn digest_differs(&self) -> bool {
         self.digests.differs()
     }
@@ -210,7 +210,7 @@ impl DataTree {
         self.digests.awaited()
     }
 
-    /// How often the digest that came with a transaction or snapshot was another one.
+    /// The number of digest mismatches.
     pub fn digest_mismatches(&self) -> u64 {
         self.digests.mismatches()
     }
@@ -220,8 +220,8 @@ impl DataTree {
         self.digests.first_mismatch()
     }
 
-    /// How many nodes of the loaded snapshot had an ACL that the snapshot does not contain.
-    /// Nobody may touch them until a replayed transaction brings the ACL back.
+    /// The number of nodes whose ACL was missing from the loaded snapshot. They deny all access
+    /// until a replayed transaction restores the ACL.
     pub fn acls_lost(&self) -> usize {
         self.acls_lost
     }
@@ -354,11 +354,11 @@ impl DataTree {
 
     fn add_digest(&mut self, path: &str, id: u32) {
         if let Some(digest) = self.digests.node(path) {
-            self.digests.add(digest.renew(&mut self.arena[id]));
+            self.digests.add(digest.recompute(&mut self.arena[id]));
         }
     }
 
-    /// Counts the data size anew. Java counts the root twice here.
+    /// Recomputes the data size. Java counts the root twice here.
     pub(crate) fn count_data_size(&self) -> i64 {
         let mut size = self.arena[NodeId::ROOT.0].data.len() as i64 + 1;
         // The length of each node's path, kept while walking down.
@@ -424,7 +424,7 @@ impl<'a> NodeRef<'a> {
         self.node.persisted()
     }
 
-    /// What [`crate::node_digest`] says of the node, whose path is `path`.
+    /// The [`crate::node_digest`] of this node, whose path is `path`.
     pub fn digest(&self, path: &str) -> i64 {
         NodeDigest::new(path).map_or(0, |digest| digest.of(self.node))
     }
@@ -461,7 +461,7 @@ pub(crate) fn client_stat(node: &Node, owners: &Owners) -> Stat {
         ctime_ms: stat.ctime_ms,
         mtime_ms: stat.mtime_ms,
         version: stat.version,
-        // Stored are creations only; each had its deletion but for the children still there.
+        // The stored cversion counts creations only; every child that is gone adds a deletion.
         cversion: stat.cversion.wrapping_mul(2).wrapping_sub(num_children),
         aversion: stat.aversion,
         ephemeral_owner: if is_ephemeral { stat.ephemeral_owner } else { 0 },

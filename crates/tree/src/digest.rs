@@ -9,7 +9,7 @@ use crate::node::Node;
 const LOG_INTERVAL: i64 = 128;
 const LOG_MAX: usize = 1024;
 
-/// A transaction or snapshot after which the tree is not what its writer had.
+/// A transaction or snapshot whose digest does not match this tree's.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub struct DigestMismatch {
     /// The transaction.
@@ -42,7 +42,7 @@ impl NodeDigest {
         Some(NodeDigest(hasher))
     }
 
-    /// The digest of a node that did not change since [`NodeDigest::renew`].
+    /// The digest of a node that did not change since [`NodeDigest::recompute`].
     pub(crate) fn of(&self, node: &Node) -> i64 {
         match &node.ext {
             Some(ext) if ext.digest != 0 => i64::from(ext.digest),
@@ -51,7 +51,7 @@ impl NodeDigest {
     }
 
     /// The digest of a node that is new or changed. It is kept where that takes no extra memory.
-    pub(crate) fn renew(&self, node: &mut Node) -> i64 {
+    pub(crate) fn recompute(&self, node: &mut Node) -> i64 {
         let digest = self.compute(&node.data, &node.persisted());
         if let Some(ext) = &mut node.ext {
             ext.digest = digest as u32;
@@ -155,7 +155,7 @@ impl Digests {
             return;
         };
         self.from_snapshot = None;
-        // If it never comes, it was cut off, and nothing of it had been in the snapshot.
+        // If the zxid is skipped, it was truncated and was not in the snapshot.
         if expected.zxid == zxid && expected.version == TxnDigest::VERSION {
             self.check(zxid, expected.digest);
         }

@@ -9,10 +9,9 @@ const SHARDS: usize = 1024;
 
 /// Finds the child of a node by its name.
 ///
-/// It holds ids; names are compared in the arena, which is a wait for memory each time. So each id
-/// has half of its hash beside it: others are told apart by that, and a table that grows leaves the
-/// arena alone. The table is cut in shards, because growing moves everything at once: a shard moves
-/// a thousandth of the tree, and the shards do not grow together.
+/// It holds ids. Comparing names in the arena costs a cache miss, so each entry also stores half of
+/// its hash, which rejects most other entries and lets a table grow without reading the arena. The
+/// table is sharded to bound the pause of a resize: one shard holds a thousandth of the tree.
 pub(crate) struct Index {
     hasher: FixedState,
     shards: Box<[HashTable<Entry>]>,
@@ -24,9 +23,9 @@ struct Entry {
     half: u32,
 }
 
-/// Where a name belongs.
+/// The shard and hash half of a name.
 #[derive(Clone, Copy)]
-pub(crate) struct Place {
+pub(crate) struct IndexKey {
     shard: usize,
     half: u32,
 }
@@ -38,7 +37,7 @@ impl Index {
     }
 
     pub(crate) fn find(&self, arena: &Arena, parent: u32, name: &[u8]) -> Option<u32> {
-        let Place { shard, half } = self.place(parent, name);
+        let IndexKey { shard, half } = self.key(parent, name);
         self.shards[shard]
             .find(in_table(half), |entry| {
                 entry.half == half && {
@@ -49,9 +48,9 @@ impl Index {
             .map(|entry| entry.id)
     }
 
-    /// The first node at `place` that may be the one, by half of the hash alone.
-    pub(crate) fn guess(&self, place: Place) -> Option<u32> {
-        let Place { shard, half } = place;
+    /// The first node whose hash half matches `key`, without comparing names.
+    pub(crate) fn guess(&self, key: IndexKey) -> Option<u32> {
+        let IndexKey { shard, half } = key;
         self.shards[shard].find(in_table(half), |entry| entry.half == half).map(|entry| entry.id)
     }
 
@@ -66,30 +65,30 @@ impl Index {
 
     /// Adds a node that is in the arena with its parent set, and not yet here.
     pub(crate) fn insert(&mut self, arena: &Arena, id: u32) {
-        let Place { shard, half } = self.place_of(arena, id);
+        let IndexKey { shard, half } = self.key_of(arena, id);
         let entry = Entry { id, half };
         self.shards[shard].insert_unique(in_table(half), entry, |entry| in_table(entry.half));
     }
 
-    /// Forgets a node that is still in the arena.
+    /// Removes a node that is still in the arena.
     pub(crate) fn remove(&mut self, arena: &Arena, id: u32) {
-        let Place { shard, half } = self.place_of(arena, id);
+        let IndexKey { shard, half } = self.key_of(arena, id);
         if let Ok(entry) = self.shards[shard].find_entry(in_table(half), |entry| entry.id == id) {
             entry.remove();
         }
     }
 
-    fn place_of(&self, arena: &Arena, id: u32) -> Place {
+    fn key_of(&self, arena: &Arena, id: u32) -> IndexKey {
         let node = &arena[id];
-        self.place(node.parent, node.name.as_bytes())
+        self.key(node.parent, node.name.as_bytes())
     }
 
-    pub(crate) fn place(&self, parent: u32, name: &[u8]) -> Place {
+    pub(crate) fn key(&self, parent: u32, name: &[u8]) -> IndexKey {
         let mut hasher = self.hasher.build_hasher();
         hasher.write_u32(parent);
         hasher.write(name);
         let hash = hasher.finish();
-        Place { shard: hash as usize % SHARDS, half: (hash >> 32) as u32 }
+        IndexKey { shard: hash as usize % SHARDS, half: (hash >> 32) as u32 }
     }
 }
 

@@ -1,14 +1,14 @@
 //! The tree of znodes and the watches on it.
 //!
-//! Start at [`DataTree`]: `find` and `node` read, `apply` is the only way to change it, one
-//! decided transaction at a time. Applying never fails and never panics whatever the transaction
-//! says; what went wrong is in [`Applied::err`], as in ZooKeeper's replay.
+//! Start at [`DataTree`]: `find` and `node` read, and `apply` is the only way to change it, one
+//! committed transaction at a time. Applying never fails or panics, whatever the transaction;
+//! errors are reported in [`Applied::err`], as in ZooKeeper's replay.
 //!
 //! Invariant: no clock, no randomness, no I/O. The same transactions give the same tree, events
 //! and order of both on every server; no hash-map order can be seen.
 //!
-//! Invariant: paths are not stored. A node knows its name and its parent, an index finds the
-//! child of a parent by name, and a path is put together when somebody needs it.
+//! Invariant: paths are not stored. A node has its name and its parent, an index finds a parent's
+//! child by name, and paths are built on demand.
 //!
 //! Invariant: a snapshot is one version of the tree ([`DataTree::begin_snapshot`]), however many
 //! transactions are applied while it is written.
@@ -23,10 +23,10 @@ mod load;
 mod name;
 mod node;
 mod owners;
+mod path_cache;
+mod prefetch;
 pub mod quota;
-mod recent;
 mod snapshot;
-mod warm;
 mod watch;
 
 pub use apply::Applied;

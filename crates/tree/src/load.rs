@@ -9,15 +9,15 @@ use crate::name::Name;
 use crate::node::Node;
 use crate::quota;
 
-/// Why the records of a snapshot are not a tree.
+/// Why a snapshot's records do not form a tree.
 #[derive(Debug, Clone, PartialEq, Eq, Error)]
 pub enum LoadError {
     /// A node came before its parent, or without it.
     #[error("unable to find the parent of {0:?} in the snapshot; use an older snapshot")]
     NoParent(String),
-    /// A path twice.
-    #[error("{0:?} is twice in the snapshot; use an older snapshot")]
-    Twice(String),
+    /// A duplicate path.
+    #[error("{0:?} occurs twice in the snapshot; use an older snapshot")]
+    Duplicate(String),
     /// Not the path of a node.
     #[error("{0:?} in the snapshot is not a path; use an older snapshot")]
     BadPath(String),
@@ -29,7 +29,7 @@ pub enum LoadError {
 /// Builds a tree from a snapshot, record by record.
 pub struct Loader {
     tree: DataTree,
-    /// What the keys of the snapshot became.
+    /// Maps the snapshot's ACL keys to interned ids.
     acls: HashMap<i64, u32, FixedState>,
     root_seen: bool,
     /// The parent of the last node: siblings often follow each other.
@@ -54,7 +54,7 @@ impl Loader {
         loader
     }
 
-    /// Makes room for so many nodes in all, as far as that saves time.
+    /// Reserves space for this many nodes in total.
     pub fn expect(&mut self, nodes: usize) {
         self.tree.index.reserve(nodes);
     }
@@ -82,7 +82,7 @@ impl Loader {
         let parent =
             self.parent(parent_path).ok_or_else(|| LoadError::NoParent(path.to_owned()))?;
         if self.tree.child(parent, name).is_some() {
-            return Err(LoadError::Twice(path.to_owned()));
+            return Err(LoadError::Duplicate(path.to_owned()));
         }
         let acl = self.use_acl(acl_key);
         let node = Node::new(Name::new(name), data, acl, &stat);
@@ -98,7 +98,7 @@ impl Loader {
         if !self.root_seen {
             return Err(LoadError::NoRoot);
         }
-        // Each list has one use from `new`; without it only those remain that a node has.
+        // Drops the references taken in `new`, which leaves only the lists that nodes use.
         for &id in self.acls.values() {
             self.tree.acls.release(id);
         }
@@ -113,7 +113,7 @@ impl Loader {
 
     fn root(&mut self, data: Data, acl_key: i64, stat: &StatPersisted) -> Result<(), LoadError> {
         if self.root_seen {
-            return Err(LoadError::Twice(String::new()));
+            return Err(LoadError::Duplicate(String::new()));
         }
         self.root_seen = true;
         let acl = self.use_acl(acl_key);
@@ -139,14 +139,14 @@ impl Loader {
             Some(&id) => self.tree.acls.acquire_again(id),
             None => {
                 self.tree.acls_lost += 1;
-                self.tree.acls.acquire(&acl::nobody())
+                self.tree.acls.acquire(&acl::deny_all())
             }
         }
     }
 }
 
 impl DataTree {
-    /// Finds the limited paths and counts their usage anew.
+    /// Finds the paths with quotas and recounts their usage.
     fn load_quotas(&mut self) {
         let Some(top) = self.find(path::QUOTA) else { return };
         let limits: Vec<String> = self

@@ -26,7 +26,7 @@ pub(crate) struct Node {
 
 const _: () = assert!(size_of::<Node>() == 64);
 
-/// What most nodes do not need.
+/// The fields that most nodes do not need.
 pub(crate) struct Ext {
     pub(crate) mzxid: Zxid,
     pub(crate) mtime_ms: i64,

@@ -2,7 +2,7 @@ use std::collections::{BTreeMap, BTreeSet};
 
 use proto::{EphemeralRules, EphemeralType, SessionId};
 
-/// Which nodes go away by themselves: with their session, empty, or in time.
+/// The nodes that are deleted automatically: ephemerals, containers and TTL nodes.
 pub(crate) struct Owners {
     rules: EphemeralRules,
     /// A session stays listed when its last ephemeral is deleted, until it closes; `dump` and

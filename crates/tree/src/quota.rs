@@ -1,4 +1,4 @@
-//! Quotas: where they are kept, what their text says, and which one encloses a path.
+//! Quotas: their nodes, their text format, and which one applies to a path.
 
 use std::borrow::Cow;
 use std::collections::{BTreeMap, BTreeSet};
@@ -22,12 +22,12 @@ pub fn stats_path(path: &str) -> String {
     format!("{QUOTA}{path}/{STATS_NAME}")
 }
 
-/// The text of a limits or stats node is not one.
+/// The data of a limits or stats node is malformed.
 #[derive(Debug, Clone, PartialEq, Eq, Error)]
 #[error("{0:?} is not the text of a quota node (count=<n>,bytes=<n>)")]
 pub struct BadQuotaText(pub String);
 
-/// What a limits or stats node says (`StatsTrack`): numbers by name, -1 for no limit.
+/// The content of a limits or stats node (`StatsTrack`): named numbers, -1 for no limit.
 #[derive(Debug, Clone, PartialEq, Eq, Default)]
 pub struct StatsTrack(BTreeMap<String, i64>);
 
@@ -49,7 +49,7 @@ impl StatsTrack {
         Ok(StatsTrack(values))
     }
 
-    /// Usage, as a stats node says it.
+    /// The content of a stats node.
     pub fn usage(count: i64, bytes: i64) -> Self {
         StatsTrack([("count".to_owned(), count), ("bytes".to_owned(), bytes)].into())
     }

@@ -10,7 +10,7 @@ use crate::data_tree::DataTree;
 use crate::name::Name;
 use crate::node::NONE;
 
-/// What a snapshot says besides the nodes.
+/// The parts of a snapshot other than its nodes.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct SnapshotPlan {
     /// The last transaction in it.
@@ -41,7 +41,7 @@ pub struct SnapshotNode<'a> {
 pub struct SnapshotCursor {
     /// The next slot to look at.
     next: u32,
-    /// What was given out, also ahead of `next`: parents are given out before their children.
+    /// The nodes already emitted, including parents emitted ahead of `next`.
     done: BitSet,
     /// The path of `prefix_of`, then a name.
     path: String,
@@ -50,8 +50,8 @@ pub struct SnapshotCursor {
     chain: Vec<u32>,
 }
 
-/// What is left of a snapshot. Dropping it can take a while: do it where nobody waits.
-#[must_use = "drop it where nobody waits"]
+/// The remains of a snapshot. Dropping it can be slow, so do that off the request path.
+#[must_use = "drop it off the request path"]
 pub struct EndedSnapshot {
     _snapshot: Option<Snapshot>,
 }
@@ -62,7 +62,7 @@ impl std::fmt::Debug for EndedSnapshot {
     }
 }
 
-/// The tree as it was when the snapshot began, as far as it differs from the tree of now.
+/// The copy-on-write state of a running snapshot.
 ///
 /// A slot that was in use then is found in `saved` if it was changed since, else in the arena:
 /// every change saves the old state first. Slots that were not in use then do not matter.
@@ -103,9 +103,8 @@ impl DataTree {
         })
     }
 
-    /// Gives out the nodes of the snapshot: the root first, parents before children. About
-    /// `budget_nodes` nodes are looked at; true means that all were given out. Transactions may
-    /// be applied between two calls.
+    /// Emits the snapshot's nodes: the root first, parents before children. It visits about
+    /// `budget_nodes` slots and returns true when done. Transactions may be applied between calls.
     pub fn walk_snapshot(
         &self,
         cursor: &mut SnapshotCursor,
@@ -118,7 +117,7 @@ impl DataTree {
         let stop = cursor.next.saturating_add(budget).min(snapshot.slots);
         while cursor.next < stop {
             if snapshot.used.contains(cursor.next) {
-                view.give_out(cursor, out);
+                view.emit(cursor, out);
             }
             cursor.next += 1;
         }
@@ -179,22 +178,22 @@ struct View<'a> {
 }
 
 impl View<'_> {
-    /// Gives out the node in the cursor's slot, after those above it.
-    fn give_out(&self, cursor: &mut SnapshotCursor, out: &mut dyn FnMut(SnapshotNode<'_>)) {
+    /// Emits the node in the cursor's slot, after any ancestors not yet emitted.
+    fn emit(&self, cursor: &mut SnapshotCursor, out: &mut dyn FnMut(SnapshotNode<'_>)) {
         cursor.chain.clear();
         let mut id = cursor.next;
         while id != NONE && !cursor.done.contains(id) {
             cursor.chain.push(id);
-            id = self.place(id).0;
+            id = self.parent_and_name(id).0;
         }
         while let Some(id) = cursor.chain.pop() {
             self.set_path(cursor, id);
-            self.give_out_one(id, &cursor.path, out);
+            self.emit_one(id, &cursor.path, out);
             cursor.done.set(id);
         }
     }
 
-    fn give_out_one(&self, id: u32, path: &str, out: &mut dyn FnMut(SnapshotNode<'_>)) {
+    fn emit_one(&self, id: u32, path: &str, out: &mut dyn FnMut(SnapshotNode<'_>)) {
         let (data, acl, stat) = match self.snapshot.saved.get(&id) {
             Some(saved) => (&saved.data, saved.acl, saved.stat),
             None => {
@@ -207,7 +206,7 @@ impl View<'_> {
 
     /// Makes the cursor's path that of `id`; siblings share the work.
     fn set_path(&self, cursor: &mut SnapshotCursor, id: u32) {
-        let (parent, name) = self.place(id);
+        let (parent, name) = self.parent_and_name(id);
         if parent == NONE {
             cursor.path.clear();
             cursor.prefix_of = None;
@@ -231,7 +230,7 @@ impl View<'_> {
     fn names_down_to(&self, mut id: u32) -> Vec<&str> {
         let mut names = Vec::new();
         loop {
-            let (parent, name) = self.place(id);
+            let (parent, name) = self.parent_and_name(id);
             if parent == NONE {
                 return names;
             }
@@ -240,7 +239,7 @@ impl View<'_> {
         }
     }
 
-    fn place(&self, id: u32) -> (u32, &str) {
+    fn parent_and_name(&self, id: u32) -> (u32, &str) {
         match self.snapshot.saved.get(&id) {
             Some(saved) => (saved.parent, saved.name.as_str()),
             None => {

@@ -19,12 +19,12 @@ fn what_is_no_tree_is_refused_by_name() {
     let mut loader = Loader::new(options(), &[]);
     assert_eq!(node(&mut loader, "/a", -1), Err(LoadError::NoParent("/a".into())));
     node(&mut loader, "", -1).unwrap();
-    assert_eq!(node(&mut loader, "", -1), Err(LoadError::Twice("".into())));
+    assert_eq!(node(&mut loader, "", -1), Err(LoadError::Duplicate("".into())));
     assert_eq!(node(&mut loader, "/a/b", -1), Err(LoadError::NoParent("/a/b".into())));
     assert_eq!(node(&mut loader, "a", -1), Err(LoadError::BadPath("a".into())));
     assert_eq!(node(&mut loader, "/", -1), Err(LoadError::BadPath("/".into())));
     node(&mut loader, "/a", -1).unwrap();
-    assert_eq!(node(&mut loader, "/a", -1), Err(LoadError::Twice("/a".into())));
+    assert_eq!(node(&mut loader, "/a", -1), Err(LoadError::Duplicate("/a".into())));
     assert_eq!(node(&mut loader, "/a/", -1), Err(LoadError::BadPath("/a/".into())));
     assert!(loader.finish(Zxid(1), None).is_ok());
     assert_eq!(Loader::new(options(), &[]).finish(Zxid(1), None).err(), Some(LoadError::NoRoot));
@@ -53,8 +53,8 @@ fn acls_keep_their_meaning_and_unused_ones_go() {
     let mut world = World::around(loader.finish(Zxid(9), None).unwrap());
     assert_eq!(world.acl("/a"), acl_of("a"));
     assert_eq!(world.acl("/b"), AclList::open());
-    let nobody = world.acl("/lost");
-    assert!(nobody.entries().iter().all(|entry| entry.perms == 0));
+    let deny_all = world.acl("/lost");
+    assert!(deny_all.entries().iter().all(|entry| entry.perms == 0));
     assert_eq!(world.tree.acls_lost(), 1);
     let plan = world.tree.begin_snapshot().unwrap();
     let lists: Vec<_> = plan.acls.iter().map(|(_, list)| list.clone()).collect();

@@ -90,7 +90,7 @@ fn compare(world: &mut World, model: &mut Model) {
     assert_eq!(tree.approximate_data_size(), bytes.sum::<usize>() as i64 + 1);
     let watches: usize = model.watches.iter().map(|table| table.len()).sum();
     assert_eq!(world.watches.watch_count(), watches);
-    assert_eq!(world.heard(), std::mem::take(&mut model.events));
+    assert_eq!(world.recipients(), std::mem::take(&mut model.events));
 }
 
 fn paths_of(tree: &tree::DataTree, containers: bool) -> Vec<String> {

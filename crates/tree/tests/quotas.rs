@@ -110,10 +110,10 @@ proptest! {
     #[test]
     fn usage_equals_a_recount(steps in prop::collection::vec((0..4, 0..12usize, 0..9usize), 1..60)) {
         let mut world = with_quota("/q");
-        let places: Vec<String> = ["/q", "/q/a", "/q/a/b", "/r"].iter()
+        let keys: Vec<String> = ["/q", "/q/a", "/q/a/b", "/r"].iter()
             .flat_map(|top| ["x", "y", "z"].map(|name| format!("{top}/{name}"))).collect();
         for (what, place, size) in steps {
-            let (path, data) = (&places[place], "d".repeat(size));
+            let (path, data) = (&keys[place], "d".repeat(size));
             let txn = match what {
                 0 | 1 => create_with(path, &data),
                 2 => set_data(path, &data, 1),

@@ -35,7 +35,7 @@ fn any_bytes_may_be_announced_as_paths() {
     let before = dump(&world.tree);
     let paths: [&[u8]; 10] =
         [b"", b"/", b"//", b"a", b"/a", b"/a/", b"/a/b", b"/c/d", b"/x/y/z", b"/\xff/\0"];
-    world.tree.warm(paths.into_iter().cycle().take(1000));
+    world.tree.prefetch(paths.into_iter().cycle().take(1000));
     assert_eq!(dump(&world.tree), before);
 }
 
@@ -420,6 +420,6 @@ fn the_configuration_is_set_with_its_version_as_mzxid() {
     assert_eq!(world.text("/zookeeper/config"), "server.1=x");
     let stat = world.stat("/zookeeper/config");
     assert_eq!((stat.version, stat.mzxid, stat.mtime_ms), (-1, Zxid(0x100), 77));
-    assert_eq!(world.heard().len(), 1);
+    assert_eq!(world.recipients().len(), 1);
     assert_eq!(world.tree.last_processed(), Zxid::ZERO);
 }

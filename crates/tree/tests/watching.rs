@@ -9,7 +9,7 @@ use tree::{Event, WatchSummary};
 
 type Heard = Vec<(u64, EventKind, String)>;
 
-fn heard(events: &[(u64, EventKind, &str)]) -> Heard {
+fn recipients(events: &[(u64, EventKind, &str)]) -> Heard {
     events.iter().map(|(watcher, kind, path)| (*watcher, *kind, (*path).to_owned())).collect()
 }
 
@@ -28,7 +28,7 @@ fn a_standard_watch_fires_once() {
     world.watches.add_data("/a", w(1));
     world.done(&set_data("/a", "1", 1));
     world.done(&set_data("/a", "2", 2));
-    assert_eq!(world.heard(), heard(&[(1, NodeDataChanged, "/a")]));
+    assert_eq!(world.recipients(), recipients(&[(1, NodeDataChanged, "/a")]));
     assert_eq!(world.watches.watch_count(), 0);
 }
 
@@ -68,7 +68,7 @@ fn a_deletion_tells_node_and_parent_and_each_watcher_once() {
         (2, NodeDeleted, "/a/b"),
         (1, NodeChildrenChanged, "/a"),
     ];
-    assert_eq!(world.heard(), heard(&expected));
+    assert_eq!(world.recipients(), recipients(&expected));
     assert_eq!(world.watches.watch_count(), 0);
 }
 
@@ -77,7 +77,7 @@ fn the_parent_of_a_top_node_is_the_root() {
     let mut world = World::new();
     world.watches.add_child("/", w(1));
     world.done(&create("/a"));
-    assert_eq!(world.heard(), heard(&[(1, NodeChildrenChanged, "/")]));
+    assert_eq!(world.recipients(), recipients(&[(1, NodeChildrenChanged, "/")]));
 }
 
 #[test]
@@ -97,7 +97,7 @@ fn a_persistent_watch_stays() {
         (1, NodeChildrenChanged, "/a"),
         (1, NodeDeleted, "/a"),
     ];
-    assert_eq!(world.heard(), heard(&expected));
+    assert_eq!(world.recipients(), recipients(&expected));
 }
 
 #[test]
@@ -116,7 +116,7 @@ fn a_recursive_watch_sees_the_subtree_but_no_child_events() {
         (1, NodeDataChanged, "/a/b/c"),
         (1, NodeDeleted, "/a/b/c"),
     ];
-    assert_eq!(world.heard(), heard(&expected));
+    assert_eq!(world.recipients(), recipients(&expected));
 }
 
 #[test]
@@ -129,7 +129,7 @@ fn a_recursive_watch_on_the_root_sees_everything_once() {
     world.done(&create("/a/b"));
     world.done(&set_data("/", "1", 1));
     let expected = [(1, NodeCreated, "/a"), (1, NodeCreated, "/a/b"), (1, NodeDataChanged, "/")];
-    assert_eq!(world.heard(), heard(&expected));
+    assert_eq!(world.recipients(), recipients(&expected));
 }
 
 #[test]
@@ -140,7 +140,7 @@ fn several_modes_on_one_path_are_one_watch() {
     world.watches.add("/a", AddWatchMode::PersistentRecursive, w(1));
     assert_eq!(world.watches.watch_count(), 2, "one in each table");
     world.done(&set_data("/a", "1", 1));
-    assert_eq!(world.heard(), heard(&[(1, NodeDataChanged, "/a")]));
+    assert_eq!(world.recipients(), recipients(&[(1, NodeDataChanged, "/a")]));
     assert!(!world.watches.contains("/a", WatcherKind::Data, w(1)));
     assert!(world.watches.contains("/a", WatcherKind::Persistent, w(1)));
     assert!(world.watches.remove("/a", WatcherKind::Persistent, w(1)));
@@ -175,7 +175,7 @@ fn a_closed_connection_leaves_nothing() {
     world.watches.remove_watcher(w(1));
     assert_eq!(world.watches.watch_count(), 3);
     world.done(&delete("/a"));
-    assert_eq!(world.heard(), heard(&[(2, NodeDeleted, "/a")]));
+    assert_eq!(world.recipients(), recipients(&[(2, NodeDeleted, "/a")]));
     world.watches.remove_watcher(w(2));
     world.watches.remove_watcher(w(2));
     assert_eq!(world.watches.watch_count(), 0);
@@ -213,7 +213,7 @@ fn a_closed_session_triggers_as_deletions_do() {
     world.watches.add_child("/", w(1));
     world.apply_as(5, &Txn::CloseSession { paths: None });
     let expected = [(1, NodeDeleted, "/e"), (1, NodeChildrenChanged, "/")];
-    assert_eq!(world.heard(), heard(&expected));
+    assert_eq!(world.recipients(), recipients(&expected));
 }
 
 #[test]
@@ -226,7 +226,7 @@ fn what_fails_or_changes_only_the_acl_triggers_nothing() {
     world.apply(&delete("/x"));
     world.apply(&set_data("/x", "", 1));
     world.done(&Txn::SetAcl { path: "/a".into(), acl: AclList::read_only(), version: 1 });
-    assert_eq!(world.heard(), []);
+    assert_eq!(world.recipients(), []);
 }
 
 #[test]
@@ -255,7 +255,7 @@ fn a_reconnected_client_hears_what_it_missed_and_watches_the_rest() {
         (1, NodeChildrenChanged, "/parent"),
         (1, NodeDeleted, "/gone"),
     ];
-    assert_eq!(world.heard(), heard(&expected));
+    assert_eq!(world.recipients(), recipients(&expected));
     for (path, kind) in [
         ("/old", WatcherKind::Data),
         ("/never", WatcherKind::Data),
@@ -284,9 +284,9 @@ fn zk4655_a_persistent_watch_goes_on_where_the_client_comes_back() {
     };
     let World { tree, watches, events, .. } = &mut world;
     watches.set_watches(tree, &request, w(1), events);
-    assert_eq!(world.heard(), []);
+    assert_eq!(world.recipients(), []);
     world.done(&set_data("/a", "heard", 2));
     world.done(&set_data("/a/missed", "heard", 1));
     let expected = [(1, NodeDataChanged, "/a"), (1, NodeDataChanged, "/a/missed")];
-    assert_eq!(world.heard(), heard(&expected));
+    assert_eq!(world.recipients(), recipients(&expected));
 }

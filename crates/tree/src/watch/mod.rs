@@ -8,14 +8,14 @@ use proto::{AclList, AddWatchMode, EventKind, SetWatches, WatcherKind, Zxid};
 use crate::data_tree::DataTree;
 use table::{Change, Modes, Table};
 
-/// Who watches: a connection. Numbers are not used again.
+/// The connection that owns a watch. Ids are not reused.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Hash)]
 pub struct WatcherId(pub u64);
 
-/// A watched change, on its way to one watcher.
+/// A watch event for one watcher.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct Event {
-    /// Whom to tell.
+    /// The recipient.
     pub watcher: WatcherId,
     /// What happened.
     pub kind: EventKind,
@@ -23,7 +23,7 @@ pub struct Event {
     pub path: Arc<str>,
     /// The transaction; -1 for what a client missed while it was disconnected.
     pub zxid: Zxid,
-    /// The node's ACL: the event is for those who may READ. Empty means that it is not checked.
+    /// The node's ACL: delivery requires READ. An empty ACL is not checked.
     pub acl: AclList,
 }
 
@@ -122,8 +122,8 @@ impl Watches {
         self.child.remove_watcher(watcher);
     }
 
-    /// Arms a client's watches again after a reconnect. What changed after the client's last zxid
-    /// becomes an event at once.
+    /// Restores a client's watches after a reconnect. Changes after the client's last zxid fire at
+    /// once.
     pub fn set_watches(
         &mut self,
         tree: &DataTree,
@@ -210,9 +210,9 @@ impl Watches {
         events: &mut Vec<Event>,
     ) {
         let deleted = Change { kind: EventKind::NodeDeleted, path, shared: Some(path), zxid, acl };
-        // Who watches both data and children is told once.
-        let told = self.data.trigger(&deleted, &[], events);
-        self.child.trigger(&deleted, &told, events);
+        // A watcher of both data and children is notified once.
+        let triggered = self.data.trigger(&deleted, &[], events);
+        self.child.trigger(&deleted, &triggered, events);
         self.children_changed(path, zxid, parent_acl, events);
     }
 

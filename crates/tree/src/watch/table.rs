@@ -8,10 +8,10 @@ use smallvec::SmallVec;
 
 use super::{Event, WatcherId};
 
-/// The watchers that a change reached.
-pub(super) type Told = SmallVec<[WatcherId; 8]>;
+/// The watchers that a change triggered.
+pub(super) type Triggered = SmallVec<[WatcherId; 8]>;
 
-/// Who watches which path, in both directions (`WatchManager`).
+/// The watches, indexed by path and by watcher (`WatchManager`).
 pub(super) struct Table {
     paths: HashMap<Arc<str>, Watchers, FixedState>,
     /// A watcher whose watches all fired stays with an empty set until it is closed; `wchs`
@@ -22,7 +22,7 @@ pub(super) struct Table {
     recursive: usize,
 }
 
-/// A change to tell the watchers of.
+/// A change that may trigger watches.
 pub(super) struct Change<'a> {
     pub(super) kind: EventKind,
     pub(super) path: &'a str,
@@ -115,39 +115,39 @@ impl Table {
         change: &Change<'_>,
         skip: &[WatcherId],
         events: &mut Vec<Event>,
-    ) -> Told {
-        let mut told = Told::new();
+    ) -> Triggered {
+        let mut triggered = Triggered::new();
         if self.paths.is_empty() {
-            return told;
+            return triggered;
         }
-        let shared = self.fire(change.path, &mut told);
+        let shared = self.fire(change.path, &mut triggered);
         if self.recursive > 0 {
-            self.collect_recursive(change.path, &mut told);
-            told.sort_unstable();
-            told.dedup();
+            self.collect_recursive(change.path, &mut triggered);
+            triggered.sort_unstable();
+            triggered.dedup();
         }
-        if told.is_empty() {
-            return told;
+        if triggered.is_empty() {
+            return triggered;
         }
         let path = change.shared.cloned().or(shared).unwrap_or_else(|| change.path.into());
-        let heard = told.iter().filter(|watcher| skip.binary_search(watcher).is_err());
-        events.extend(heard.map(|&watcher| Event {
+        let recipients = triggered.iter().filter(|watcher| skip.binary_search(watcher).is_err());
+        events.extend(recipients.map(|&watcher| Event {
             watcher,
             kind: change.kind,
             path: Arc::clone(&path),
             zxid: change.zxid,
             acl: change.acl.clone(),
         }));
-        told
+        triggered
     }
 
     /// Collects the watchers of the path itself in order; returns the path as it is stored.
-    fn fire(&mut self, path: &str, told: &mut Told) -> Option<Arc<str>> {
+    fn fire(&mut self, path: &str, triggered: &mut Triggered) -> Option<Arc<str>> {
         let (stored, _) = self.paths.get_key_value(path)?;
         let stored = Arc::clone(stored);
         let watchers = self.paths.get_mut(path)?;
-        watchers.collect(told);
-        for &watcher in told.iter() {
+        watchers.collect(triggered);
+        for &watcher in triggered.iter() {
             let left = watchers.modes(watcher).without(Modes::STANDARD);
             watchers.set(watcher, left);
             if left.is_empty() {
@@ -163,8 +163,8 @@ impl Table {
         Some(stored)
     }
 
-    /// Collects who watches a subtree that contains the path.
-    fn collect_recursive(&self, path: &str, told: &mut Told) {
+    /// Collects the recursive watchers of the path's ancestors.
+    fn collect_recursive(&self, path: &str, triggered: &mut Triggered) {
         let mut path = path;
         while path != "/" {
             path = match proto::path::parent(path) {
@@ -173,7 +173,7 @@ impl Table {
                 None => return,
             };
             if let Some(watchers) = self.paths.get(path) {
-                watchers.collect_with(Modes::RECURSIVE, told);
+                watchers.collect_with(Modes::RECURSIVE, triggered);
             }
         }
     }
@@ -196,9 +196,9 @@ impl Table {
             .paths
             .iter()
             .map(|(path, watchers)| {
-                let mut told = Told::new();
-                watchers.collect(&mut told);
-                (Arc::clone(path), told.into_vec())
+                let mut triggered = Triggered::new();
+                watchers.collect(&mut triggered);
+                (Arc::clone(path), triggered.into_vec())
             })
             .collect();
         all.sort_unstable();
@@ -291,15 +291,15 @@ impl Watchers {
         }
     }
 
-    fn collect(&self, told: &mut Told) {
-        self.collect_with(Modes::ALL, told);
+    fn collect(&self, triggered: &mut Triggered) {
+        self.collect_with(Modes::ALL, triggered);
     }
 
-    fn collect_with(&self, modes: Modes, told: &mut Told) {
+    fn collect_with(&self, modes: Modes, triggered: &mut Triggered) {
         match self {
             Watchers::None => {}
-            Watchers::One(one, own) => told.extend(own.has(modes).then_some(*one)),
-            Watchers::Many(many) => told
+            Watchers::One(one, own) => triggered.extend(own.has(modes).then_some(*one)),
+            Watchers::Many(many) => triggered
                 .extend(many.iter().filter(|(_, own)| own.has(modes)).map(|(watcher, _)| *watcher)),
         }
     }

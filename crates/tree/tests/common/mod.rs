@@ -84,7 +84,7 @@ impl World {
     }
 
     /// The events since the last call: watcher, kind, path.
-    pub fn heard(&mut self) -> Vec<(u64, EventKind, String)> {
+    pub fn recipients(&mut self) -> Vec<(u64, EventKind, String)> {
         let events = std::mem::take(&mut self.events);
         events.into_iter().map(|e| (e.watcher.0, e.kind, e.path.to_string())).collect()
     }

@@ -136,8 +136,8 @@ impl Model {
         self.nodes.remove(path).ok_or(ErrorCode::NoNode)?;
         let below = format!("{path}/");
         self.nodes.retain(|other, _| !other.starts_with(&below));
-        let told = self.trigger(DATA, path, EventKind::NodeDeleted, &BTreeSet::new());
-        self.trigger(CHILD, path, EventKind::NodeDeleted, &told);
+        let triggered = self.trigger(DATA, path, EventKind::NodeDeleted, &BTreeSet::new());
+        self.trigger(CHILD, path, EventKind::NodeDeleted, &triggered);
         self.children_changed(parent);
         Ok(())
     }
@@ -164,20 +164,21 @@ impl Model {
         kind: EventKind,
         skip: &BTreeSet<u64>,
     ) -> BTreeSet<u64> {
-        let mut told = BTreeSet::new();
+        let mut triggered = BTreeSet::new();
         for ((watched, watcher), modes) in &mut self.watches[table] {
             let below = watched == "/" || path.starts_with(&format!("{watched}/"));
             if watched == path {
-                told.insert(*watcher);
+                triggered.insert(*watcher);
                 modes.remove(&Mode::Standard);
             } else if below && modes.contains(&Mode::Recursive) {
-                told.insert(*watcher);
+                triggered.insert(*watcher);
             }
         }
         self.watches[table].retain(|_, modes| !modes.is_empty());
-        let heard = told.difference(skip).map(|watcher| (*watcher, kind, path.to_owned()));
-        self.events.extend(heard);
-        told
+        let recipients =
+            triggered.difference(skip).map(|watcher| (*watcher, kind, path.to_owned()));
+        self.events.extend(recipients);
+        triggered
     }
 
     pub fn watch(&mut self, table: usize, path: &str, watcher: u64, mode: Mode) {

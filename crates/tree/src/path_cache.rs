@@ -8,22 +8,22 @@ use crate::node::NONE;
 
 const SLOTS: usize = 1024;
 
-/// Where paths were found lately, so that not every way begins at the root.
+/// A cache of recent path lookups, so that not every lookup starts at the root.
 ///
-/// An entry is a guess: it counts only if the node's names, up to the root, are the path. So
-/// nobody has to keep the entries right, and readers may write them.
-pub(crate) struct Recent {
+/// An entry is only a hint, verified against the node's names up to the root. So entries need no
+/// invalidation, and readers may write them.
+pub(crate) struct PathCache {
     hasher: FixedState,
     slots: Box<[AtomicU32]>,
 }
 
-impl Recent {
+impl PathCache {
     pub(crate) fn new(hash_seed: u64) -> Self {
         let slots = (0..SLOTS).map(|_| AtomicU32::new(NONE)).collect();
-        Recent { hasher: FixedState::with_seed(hash_seed), slots }
+        PathCache { hasher: FixedState::with_seed(hash_seed), slots }
     }
 
-    /// The node at `path`, from the last time or else from `find`.
+    /// The node at `path`, from the cache or else from `find`.
     pub(crate) fn find(
         &self,
         arena: &Arena,
@@ -40,7 +40,7 @@ impl Recent {
         Some(found)
     }
 
-    /// What [`Recent::find`] would try first. It may be any node, or none.
+    /// What [`PathCache::find`] would try first. It may be any node, or none.
     pub(crate) fn guess(&self, path: &[u8]) -> u32 {
         self.slot(path).load(Relaxed)
     }
