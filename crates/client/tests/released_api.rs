@@ -3,7 +3,7 @@
 //! Matches have no wildcard and struct literals no `..`, because a new variant or public field
 //! breaks existing programs too. Add to this file; never change it to follow the client.
 
-#![expect(dead_code, reason = "the functions only have to compile")]
+#![expect(dead_code, clippy::let_underscore_future, reason = "the functions only have to compile")]
 
 use std::borrow::Cow;
 use std::collections::BTreeMap;
