@@ -163,7 +163,7 @@ fn examine(args: &Args) -> io::Result<u8> {
     }
     if let Some(path) = &args.bundle {
         bundle::write(path, &evidence, &report)?;
-        eprintln!("Wrote {}; review it before you share it", path.display());
+        eprintln!("{} is written; review it before you share it", path.display());
     }
     if args.fix {
         repair(&mut report, args.yes);

@@ -60,7 +60,7 @@ impl fmt::Display for Report {
             writeln!(f, "        next: {}\n", finding.next)?;
         }
         let count = |weight| self.findings.iter().filter(|found| found.weight == weight).count();
-        writeln!(f, "Checked {}.", self.looked_at.join(", "))?;
+        writeln!(f, "Looked at {}.", self.looked_at.join(", "))?;
         for missed in &self.not_seen {
             writeln!(f, "Not checked: {missed}.")?;
         }

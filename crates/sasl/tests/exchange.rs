@@ -1,4 +1,4 @@
-//! Both sides with each other, and with what Java and the RFC say.
+//! DIGEST-MD5 between our client and server, and against Java's recorded tokens.
 
 use sasl::{Answer, Credentials, DigestClient, DigestServer, Error, LoginConfig, Service, Users};
 
@@ -14,8 +14,8 @@ fn client(user: &str, password: &str) -> DigestClient {
     DigestClient::new(Service::CLIENTS, credentials, [7; 30])
 }
 
-/// The whole exchange; gives who was let in.
-fn log_in(user: &str, password: &str) -> Result<String, Error> {
+/// Runs a whole exchange; returns the authenticated user.
+fn authenticate(user: &str, password: &str) -> Result<String, Error> {
     let mut server = DigestServer::new(Service::CLIENTS, [1; 30]);
     let mut client = client(user, password);
     let Answer::Challenge(challenge) = server.answer(b"", &users())? else {
@@ -31,19 +31,19 @@ fn log_in(user: &str, password: &str) -> Result<String, Error> {
 }
 
 #[test]
-fn who_knows_the_password_is_let_in() {
+fn the_right_password_authenticates() {
     for (user, password) in
         [("bob", "secret"), ("j\u{fc}rgen", "pa\u{df}"), ("\u{738b}", "\u{5bc6}")]
     {
-        assert_eq!(log_in(user, password).as_deref(), Ok(user));
+        assert_eq!(authenticate(user, password).as_deref(), Ok(user));
     }
 }
 
 #[test]
-fn nobody_else_is() {
-    assert_eq!(log_in("bob", "Secret"), Err(Error::WrongPassword("bob".to_owned())));
-    assert_eq!(log_in("eve", "secret"), Err(Error::UnknownUser("eve".to_owned())));
-    assert_eq!(log_in("", ""), Err(Error::UnknownUser(String::new())));
+fn wrong_credentials_are_rejected() {
+    assert_eq!(authenticate("bob", "Secret"), Err(Error::WrongPassword("bob".to_owned())));
+    assert_eq!(authenticate("eve", "secret"), Err(Error::UnknownUser("eve".to_owned())));
+    assert_eq!(authenticate("", ""), Err(Error::UnknownUser(String::new())));
 }
 
 #[test]
@@ -54,7 +54,7 @@ fn an_exchange_is_over_after_a_failure() {
     assert_eq!(server.answer(b"", &users()), Err(Error::Finished));
 }
 
-/// What Java's client said to this server's challenge, for the three users.
+/// The responses of Java's client to this server's challenge, for the three users.
 const JAVA: [&str; 3] = [
     r#"charset=utf-8,username="bob",realm="zk-sasl-md5",nonce="AQEBAQEBAQEBAQEBAQEBAQEBAQEBAQEBAQEBAQEB",nc=00000001,cnonce="iC2++hBN3vinfgAuTzKTsQva5EdJKQ3Po0Gn53lW",digest-uri="zookeeper/zk-sasl-md5",maxbuf=65536,response=79eaf6f815553a1e3c9eff4d53102603,qop=auth,authzid="bob""#,
     r#"charset=utf-8,username="jürgen",realm="zk-sasl-md5",nonce="AQEBAQEBAQEBAQEBAQEBAQEBAQEBAQEBAQEBAQEB",nc=00000001,cnonce="iq/ir6iGC3O7BeUr3z04CI8aLxvgo/Q18a3ugGHx",digest-uri="zookeeper/zk-sasl-md5",maxbuf=65536,response=ddf111211567b229a39b92cf532a1c94,qop=auth,authzid="jürgen""#,
@@ -62,7 +62,7 @@ const JAVA: [&str; 3] = [
 ];
 
 #[test]
-fn clients_of_java_are_let_in() {
+fn java_clients_authenticate() {
     for (message, user) in JAVA.into_iter().zip(["bob", "j\u{fc}rgen", "\u{738b}"]) {
         let mut server = DigestServer::new(Service::CLIENTS, [1; 30]);
         server.answer(b"", &users()).unwrap();
@@ -74,9 +74,9 @@ fn clients_of_java_are_let_in() {
     }
 }
 
-/// But for its random text and the proof that depends on it.
+/// Except for its nonce and the digest that depends on it.
 #[test]
-fn a_client_says_what_java_says() {
+fn the_client_response_matches_javas() {
     let challenge = DigestServer::new(Service::CLIENTS, [1; 30]).answer(b"", &users());
     let Ok(Answer::Challenge(challenge)) = challenge else { panic!("no challenge") };
     let said = client("bob", "secret").answer(&challenge).unwrap().unwrap();

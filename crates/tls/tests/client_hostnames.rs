@@ -1,4 +1,4 @@
-//! Whose certificates callers may show.
+//! Hostname verification of client certificates.
 
 use std::net::IpAddr;
 
@@ -6,7 +6,7 @@ use testkit::keys::Keys;
 use tls::ClientHostnameCheck::{self, Address, Any, Host};
 use tls::{Family, Settings};
 
-/// What says that callers have to be who they are (`zookeeper.` before each).
+/// The check that these settings select (without their `zookeeper.` prefix).
 fn client_hostname_check(family: Family, pairs: &[(&str, &str)]) -> ClientHostnameCheck {
     let value = |name: &str| {
         let known = |(known, _): &&(&str, &str)| name.strip_prefix("zookeeper.") == Some(known);
@@ -16,7 +16,7 @@ fn client_hostname_check(family: Family, pairs: &[(&str, &str)]) -> ClientHostna
 }
 
 #[test]
-fn servers_know_each_other_by_name_outside_of_fips_mode() {
+fn servers_verify_hostnames_outside_fips_mode() {
     let plain = ("fips-mode", "false");
     assert_eq!(client_hostname_check(Family::Servers, &[]), Any);
     assert_eq!(client_hostname_check(Family::Servers, &[plain]), Host);

@@ -1,4 +1,4 @@
-//! A client and a server meet in memory, each with stores that `openssl` made.
+//! In-memory handshakes, with stores that `openssl` made.
 
 mod certificates;
 mod key_choice;
@@ -9,7 +9,7 @@ use tls::rustls::pki_types::ServerName;
 use tls::rustls::{ClientConnection, ConnectionCommon, ServerConnection, SideData};
 use tls::{Family, Settings, client_config, server_config, subject};
 
-/// Settings by their last words, with their values.
+/// Settings without their prefix, with their values.
 type Pairs<'a> = &'a [(&'a str, &'a str)];
 
 fn settings(keys: &Keys, pairs: Pairs<'_>) -> Settings {
@@ -27,8 +27,13 @@ fn settings(keys: &Keys, pairs: Pairs<'_>) -> Settings {
     Settings::read(Family::Clients, value).unwrap()
 }
 
-/// The client's name as the server sees it, or why they do not come together.
-fn meet(keys: &Keys, host: &str, client: Pairs<'_>, server: Pairs<'_>) -> Result<String, String> {
+/// The client's subject as the server sees it, or why the handshake failed.
+fn handshake(
+    keys: &Keys,
+    host: &str,
+    client: Pairs<'_>,
+    server: Pairs<'_>,
+) -> Result<String, String> {
     let (_, server) = agree(keys, host, client, server)?;
     let own = server.peer_certificates().and_then(|chain| chain.first());
     Ok(own.and_then(|own| subject(own)).unwrap_or_default())
@@ -45,22 +50,22 @@ fn agree(
     let server = server_config(&settings(keys, server)).map_err(|error| error.to_string())?;
     let mut client = ClientConnection::new(client, name).unwrap();
     let mut server = ServerConnection::new(server).unwrap();
-    let mut room = vec![0; 100_000];
+    let mut plaintext = vec![0; 100_000];
     while client.is_handshaking() || server.is_handshaking() || server.wants_write() {
-        let sealed = sent(&mut client, &mut Outbound::default());
-        decrypt_tls(&mut server, &sealed, &mut room)
+        let ciphertext = sent(&mut client, &mut Outbound::default());
+        decrypt_tls(&mut server, &ciphertext, &mut plaintext)
             .map_err(|error| format!("the server says: {}", net::handshake_failure(&error)))?;
-        let sealed = sent(&mut server, &mut Outbound::default());
-        decrypt_tls(&mut client, &sealed, &mut room)
+        let ciphertext = sent(&mut server, &mut Outbound::default());
+        decrypt_tls(&mut client, &ciphertext, &mut plaintext)
             .map_err(|error| format!("the client says: {error}"))?;
     }
     Ok((client, server))
 }
 
 fn sent<Data: SideData>(from: &mut ConnectionCommon<Data>, out: &mut Outbound) -> Vec<u8> {
-    let mut sealed = Vec::new();
-    assert_eq!(flush_tls(from, out, &mut sealed).unwrap(), Flushed::All);
-    sealed
+    let mut ciphertext = Vec::new();
+    assert_eq!(flush_tls(from, out, &mut ciphertext).unwrap(), Flushed::All);
+    ciphertext
 }
 
 const CLIENT: Pairs<'_> = &[("keyStore.location", "client.pem"), ("trustStore.location", "ca.pem")];
@@ -68,48 +73,48 @@ const SERVER: Pairs<'_> = &[("keyStore.location", "server.pem"), ("trustStore.lo
 const ME: &str = "CN=client,O=Oxkeeper";
 
 #[test]
-fn both_show_who_they_are() {
-    let Some(keys) = Keys::for_test("both_show_who_they_are") else { return };
+fn both_sides_authenticate() {
+    let Some(keys) = Keys::for_test("both_sides_authenticate") else { return };
     for host in ["localhost", "127.0.0.1"] {
-        assert_eq!(meet(&keys, host, CLIENT, SERVER), Ok(ME.to_owned()));
+        assert_eq!(handshake(&keys, host, CLIENT, SERVER), Ok(ME.to_owned()));
     }
     let older = [SERVER, &[("protocol", "TLSv1.2")]].concat();
     let both = [CLIENT, &[("enabledProtocols", "TLSv1.2,TLSv1.3")]].concat();
-    assert_eq!(meet(&keys, "localhost", &both, &older), Ok(ME.to_owned()));
+    assert_eq!(handshake(&keys, "localhost", &both, &older), Ok(ME.to_owned()));
     // Both versions are on unless one is configured.
-    assert_eq!(meet(&keys, "localhost", CLIENT, &older), Ok(ME.to_owned()));
+    assert_eq!(handshake(&keys, "localhost", CLIENT, &older), Ok(ME.to_owned()));
     let older_client = [CLIENT, &[("protocol", "TLSv1.2")]].concat();
-    assert_eq!(meet(&keys, "localhost", &older_client, SERVER), Ok(ME.to_owned()));
+    assert_eq!(handshake(&keys, "localhost", &older_client, SERVER), Ok(ME.to_owned()));
     let newer = [SERVER, &[("protocol", "TLSv1.3")]].concat();
-    let error = meet(&keys, "localhost", &older_client, &newer).unwrap_err();
+    let error = handshake(&keys, "localhost", &older_client, &newer).unwrap_err();
     assert!(error.contains("no TLS protocol version in common"), "{error}");
 
-    let nobody = &CLIENT[1..];
-    let error = meet(&keys, "localhost", nobody, SERVER).unwrap_err();
+    let anonymous = &CLIENT[1..];
+    let error = handshake(&keys, "localhost", anonymous, SERVER).unwrap_err();
     assert!(error.contains("the server says: a client certificate is required"), "{error}");
     for auth in ["want", "none"] {
         let server = [SERVER, &[("clientAuth", auth)]].concat();
-        assert_eq!(meet(&keys, "localhost", nobody, &server), Ok(String::new()));
+        assert_eq!(handshake(&keys, "localhost", anonymous, &server), Ok(String::new()));
     }
 }
 
 #[test]
-fn a_server_has_to_be_the_one_that_was_asked_for() {
-    let Some(keys) = Keys::for_test("a_server_has_to_be_the_one_that_was_asked_for") else {
+fn the_server_hostname_is_verified() {
+    let Some(keys) = Keys::for_test("the_server_hostname_is_verified") else {
         return;
     };
-    let error = meet(&keys, "elsewhere", CLIENT, SERVER).unwrap_err();
+    let error = handshake(&keys, "elsewhere", CLIENT, SERVER).unwrap_err();
     assert!(error.contains("the client says: invalid peer certificate"), "{error}");
     let careless = [CLIENT, &[("hostnameVerification", "false")]].concat();
-    assert_eq!(meet(&keys, "elsewhere", &careless, SERVER), Ok(ME.to_owned()));
+    assert_eq!(handshake(&keys, "elsewhere", &careless, SERVER), Ok(ME.to_owned()));
     // Without a list of hosts the common name counts.
     keys.issue("plain", "/O=Oxkeeper/CN=*.example.com", &[]).unwrap();
     let server = [("keyStore.location", "plain.pem"), SERVER[1]];
-    assert_eq!(meet(&keys, "zk1.example.com", CLIENT, &server), Ok(ME.to_owned()));
-    assert!(meet(&keys, "a.zk1.example.com", CLIENT, &server).is_err());
+    assert_eq!(handshake(&keys, "zk1.example.com", CLIENT, &server), Ok(ME.to_owned()));
+    assert!(handshake(&keys, "a.zk1.example.com", CLIENT, &server).is_err());
 }
 
-/// One certificate for all, which vouches for itself: dates and uses do not matter then.
+/// One self-signed certificate for all: dates and key usage are then ignored.
 #[test]
 fn a_certificate_in_the_trust_store_is_trusted_by_itself() {
     let test = "a_certificate_in_the_trust_store_is_trusted_by_itself";
@@ -122,17 +127,17 @@ fn a_certificate_in_the_trust_store_is_trusted_by_itself() {
     let text = |name: &str| std::fs::read_to_string(keys.path(name)).unwrap();
     keys.write("own.pem", &(text("server.key") + &text("own.crt"))).unwrap();
     let own = [("keyStore.location", "own.pem"), ("trustStore.location", "own.pem")];
-    assert_eq!(meet(&keys, "localhost", &own, &own), Ok("CN=localhost".to_owned()));
-    assert!(meet(&keys, "localhost", CLIENT, &own).is_err());
+    assert_eq!(handshake(&keys, "localhost", &own, &own), Ok("CN=localhost".to_owned()));
+    assert!(handshake(&keys, "localhost", CLIENT, &own).is_err());
 }
 
-/// Else whoever has the key of one trusted client could be anybody.
+/// Otherwise the key of one trusted client could impersonate anyone.
 #[test]
-fn who_is_trusted_by_itself_vouches_for_nobody() {
-    let Some(keys) = Keys::for_test("who_is_trusted_by_itself_vouches_for_nobody") else { return };
+fn a_trusted_leaf_is_no_trust_anchor() {
+    let Some(keys) = Keys::for_test("a_trusted_leaf_is_no_trust_anchor") else { return };
     let text = |name: &str| std::fs::read_to_string(keys.path(name)).unwrap();
     let own = [SERVER[0], ("trustStore.location", "client.crt"), ("trustStore.type", "PEM")];
-    assert_eq!(meet(&keys, "localhost", CLIENT, &own), Ok(ME.to_owned()));
+    assert_eq!(handshake(&keys, "localhost", CLIENT, &own), Ok(ME.to_owned()));
 
     let request = ["req", "-new", "-key", "server.key", "-subj", "/CN=admin", "-out", "admin.csr"];
     keys.openssl(&request).unwrap();
@@ -143,14 +148,14 @@ fn who_is_trusted_by_itself_vouches_for_nobody() {
         keys.openssl(&[&sign[..], &out, version].concat()).unwrap();
         keys.write("admin.pem", &(text("server.key") + &text("admin.crt"))).unwrap();
         let admin = [("keyStore.location", "admin.pem"), CLIENT[1]];
-        let error = meet(&keys, "localhost", &admin, &own).unwrap_err();
+        let error = handshake(&keys, "localhost", &admin, &own).unwrap_err();
         assert!(error.contains("unknown issuer"), "{error}");
     }
 }
 
 /// Forms that the library refuses and Java accepts.
 #[test]
-fn old_certificates_and_those_of_authorities_are_let_in() {
+fn version_1_and_ca_certificates_are_accepted() {
     let test = "old_certificates_and_those_of_authorities_are_let_in";
     let Some(keys) = Keys::for_test(test) else { return };
     let text = |name: &str| std::fs::read_to_string(keys.path(name)).unwrap();
@@ -167,16 +172,16 @@ fn old_certificates_and_those_of_authorities_are_let_in() {
     let old = [("keyStore.location", "old.pem"), ("trustStore.location", "ca.pem")];
     for protocol in ["TLSv1.2", "TLSv1.3"] {
         let old = [&old[..], &[("protocol", protocol)]].concat();
-        assert_eq!(meet(&keys, "localhost", &old, &old), Ok("CN=localhost".to_owned()));
+        assert_eq!(handshake(&keys, "localhost", &old, &old), Ok("CN=localhost".to_owned()));
     }
     let others = Keys::make().unwrap();
     std::fs::copy(others.path("ca.pem"), keys.path("others.pem")).unwrap();
     let strict = [SERVER[0], ("trustStore.location", "others.pem")];
     // The name of the authority is the same, its key is not.
-    let error = meet(&keys, "localhost", &old, &strict).unwrap_err();
+    let error = handshake(&keys, "localhost", &old, &strict).unwrap_err();
     assert!(error.contains("bad signature"), "{error}");
     sign("-1");
-    let error = meet(&keys, "localhost", &old, SERVER).unwrap_err();
+    let error = handshake(&keys, "localhost", &old, SERVER).unwrap_err();
     assert!(error.contains("xpired"), "{error}");
 
     let authority = "basicConstraints=critical,CA:TRUE";
@@ -187,17 +192,17 @@ fn old_certificates_and_those_of_authorities_are_let_in() {
         keys.write("old.pem", &(text("client.key") + &text("old.crt"))).unwrap();
     };
     signed("extendedKeyUsage=clientAuth");
-    assert_eq!(meet(&keys, "localhost", &old, SERVER), Ok("CN=localhost".to_owned()));
+    assert_eq!(handshake(&keys, "localhost", &old, SERVER), Ok("CN=localhost".to_owned()));
     signed("extendedKeyUsage=serverAuth");
-    assert!(meet(&keys, "localhost", &old, SERVER).is_err());
+    assert!(handshake(&keys, "localhost", &old, SERVER).is_err());
 }
 
 #[test]
 fn a_revoked_certificate_is_refused() {
     let Some(keys) = Keys::for_test("a_revoked_certificate_is_refused") else { return };
     let server = [SERVER, &[("crl", "true")]].concat();
-    let error = meet(&keys, "localhost", CLIENT, &server).unwrap_err();
-    assert!(error.contains("add the authorities' lists to the PEM file"), "{error}");
+    let error = handshake(&keys, "localhost", CLIENT, &server).unwrap_err();
+    assert!(error.contains("add the CAs' lists to the PEM file"), "{error}");
     let config = "[ca]\ndefault_ca=a\n[a]\ndatabase=index\ndefault_md=sha256\ncrlnumber=number\n\
                   default_crl_days=30\n[crl_ext]\nauthorityKeyIdentifier=keyid:always\n";
     keys.write("ca.cnf", config).unwrap();
@@ -212,44 +217,44 @@ fn a_revoked_certificate_is_refused() {
     };
     let server = [SERVER[0], ("trustStore.location", "trust.pem"), ("crl", "true")];
     list();
-    assert_eq!(meet(&keys, "localhost", CLIENT, &server), Ok(ME.to_owned()));
+    assert_eq!(handshake(&keys, "localhost", CLIENT, &server), Ok(ME.to_owned()));
     // A list of that name says nothing unless the authority signed it.
     let others = Keys::make().unwrap();
     let (other_ca, other_key) = (others.text("ca.pem"), others.text("ca.key"));
     let forge = ["ca", "-config", "ca.cnf", "-cert", &other_ca, "-keyfile", &other_key, "-gencrl"];
     keys.openssl(&[&forge[..], &["-out", "forged.pem"]].concat()).unwrap();
     keys.write("trust.pem", &(text("ca.pem") + &text("forged.pem"))).unwrap();
-    let error = meet(&keys, "localhost", CLIENT, &server).unwrap_err();
+    let error = handshake(&keys, "localhost", CLIENT, &server).unwrap_err();
     assert!(error.contains("no known revocation status"), "{error}");
     keys.openssl(&[&ca[..], &["-revoke", "client.crt"]].concat()).unwrap();
     list();
-    let error = meet(&keys, "localhost", CLIENT, &server).unwrap_err();
+    let error = handshake(&keys, "localhost", CLIENT, &server).unwrap_err();
     assert!(error.contains("is revoked"), "{error}");
 }
 
-/// However it is cut, nothing stays behind in the middle.
+/// However the bytes are split, no plaintext stays buffered.
 #[test]
-fn what_has_come_is_there_at_once() {
-    let Some(keys) = Keys::for_test("what_has_come_is_there_at_once") else { return };
+fn received_records_are_decrypted_at_once() {
+    let Some(keys) = Keys::for_test("received_records_are_decrypted_at_once") else { return };
     let (mut client, mut server) = agree(&keys, "localhost", CLIENT, SERVER).unwrap();
     let text: Vec<u8> = (0..1_000_000_u32).map(|at| (at * 7 / 5) as u8).collect();
     let mut out = Outbound::default();
-    let mut sealed = Vec::new();
+    let mut ciphertext = Vec::new();
     for piece in text.chunks(23_456) {
         out.buffer().extend_from_slice(piece);
-        sealed.extend(sent(&mut client, &mut out));
+        ciphertext.extend(sent(&mut client, &mut out));
     }
     for size in [15_360, 1_000, 16_400] {
         let mut opened = Vec::new();
-        let mut room = vec![0; size + RECORD_MAX_BYTES];
-        for piece in sealed.chunks(size) {
-            let count = decrypt_tls(&mut server, piece, &mut room).unwrap().count;
-            assert!(count < room.len(), "there may be more");
-            opened.extend_from_slice(&room[..count]);
+        let mut plaintext = vec![0; size + RECORD_MAX_BYTES];
+        for piece in ciphertext.chunks(size) {
+            let count = decrypt_tls(&mut server, piece, &mut plaintext).unwrap().count;
+            assert!(count < plaintext.len(), "there may be more");
+            opened.extend_from_slice(&plaintext[..count]);
         }
         assert!(opened == text);
-        // The same once more, since nothing can be opened twice.
+        // A fresh copy, because records cannot be decrypted twice.
         out.buffer().extend_from_slice(&text);
-        sealed = sent(&mut client, &mut out);
+        ciphertext = sent(&mut client, &mut out);
     }
 }

@@ -6,7 +6,7 @@ use testkit::keys::{Keys, PASSWORD};
 use tls::rustls::pki_types::CertificateDer;
 use tls::{Family, Settings, StoreFile};
 
-/// Settings by their last words, with their values.
+/// Settings without their prefix, with their values.
 type More<'a> = &'a [(&'a str, &'a str)];
 
 /// The store that a configuration with these settings beside the location names.
@@ -81,7 +81,7 @@ fn every_encryption_that_java_reads_is_read() {
     let assert_opens = |file, what: &str| {
         assert_eq!(store(&keys, file, &[]).identity().expect(what).key, plain, "{what}");
         let error = store(&keys, file, &[("password", "wrong")]).identity().expect_err(what);
-        assert!(error.to_string().contains("the password does not open it"), "{what}: {error}");
+        assert!(error.to_string().contains("wrong password"), "{what}: {error}");
     };
     let read = |file: &str| fs::read_to_string(keys.path(file)).unwrap();
     let providers = ["-provider", "legacy", "-provider", "default"];
@@ -158,9 +158,9 @@ fn a_mistake_is_named_with_the_next_step() {
     let cases: &[(&str, More<'_>, &str)] = &[
         ("none.jks", &[], "cannot be read (No such file or directory (os error 2)); correct"),
         ("server.jks", &[("passwordPath", "/no/such")], "/no/such cannot be read"),
-        ("server.jks", &wrong, "the password does not open it; correct the store's password"),
-        ("server.p12", &wrong, "the password does not open it; correct the store's password"),
-        ("other.jks", &[], "not the key in it; give the key the store's password with keytool"),
+        ("server.jks", &wrong, "wrong password; correct the store's password"),
+        ("server.p12", &wrong, "wrong password; correct the store's password"),
+        ("other.jks", &[], "differs from the store's; make them equal with keytool"),
         ("trust.jks", &[], "there is no private key in it"),
         ("trust.p12", &[], "there is no private key in it"),
         ("ca.pem", &[], "there is no private key in it"),
@@ -168,8 +168,8 @@ fn a_mistake_is_named_with_the_next_step() {
         ("old.pem", &[], "openssl pkcs8 -topk8"),
         ("server.crt", &[], "file type from file name; end it in .jks, .pem or .p12"),
         ("server.jks", &[("type", "BCFKS")], "keytool -importkeystore -deststoretype PKCS12"),
-        ("cut.jks", &[], "the password does not open it"),
-        ("cut.p12", &[], "it is damaged, or no PKCS12 store"),
+        ("cut.jks", &[], "wrong password"),
+        ("cut.p12", &[], "it is damaged or not a PKCS12 store"),
     ];
     for (file, more, wanted) in cases {
         let error = store(&keys, file, more).identity().expect_err(file).to_string();

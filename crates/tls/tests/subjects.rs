@@ -1,11 +1,11 @@
-//! Owners of certificates, as Java 17 writes those that `openssl` makes.
+//! Certificate subjects, compared with Java 17's formatting.
 
 use testkit::keys::Keys;
 use tls::{Family, Settings, subject};
 
 #[test]
-fn owners_are_written_as_java_does() {
-    let Some(keys) = Keys::for_test("owners_are_written_as_java_does") else { return };
+fn subjects_are_formatted_as_in_java() {
+    let Some(keys) = Keys::for_test("subjects_are_formatted_as_in_java") else { return };
     let cases = [
         ("/C=US/O=A, Inc./CN=x", "CN=x,O=A\\, Inc.,C=US"),
         ("/CN=a=b+OU=c", "OU=c+CN=a\\=b"),

@@ -179,7 +179,7 @@ fn a_dynamic_file_holds_the_list_and_its_version() {
 }
 
 #[test]
-fn observers_can_be_told_not_to_sync_by_property() {
+fn observer_sync_can_be_disabled_by_property() {
     let text = "dataDir=%\nsyncEnabled=true\n";
     let config = loaded(Server::new().load_raw(text, &["-Dzookeeper.observer.syncEnabled=no"]));
     assert!(!config.ensemble.sync_enabled);

@@ -77,7 +77,7 @@ fn good_value(spec: &KeySpec) -> String {
 }
 
 /// Lines that a setting cannot do without.
-fn company(spec: &KeySpec) -> &'static str {
+fn required_lines(spec: &KeySpec) -> &'static str {
     match spec.name() {
         "clientPortAddress" => "clientPort=2181\n",
         "secureClientPort" => NETTY,
@@ -95,7 +95,7 @@ const NETTY: &str = "serverCnxnFactory=org.apache.zookeeper.server.NettyServerCn
 
 /// The lines of a file with this setting in the last one.
 fn file_with(spec: &KeySpec, key: &str, value: &str) -> String {
-    format!("{}{key}={value}\n", company(spec))
+    format!("{}{key}={value}\n", required_lines(spec))
 }
 
 #[track_caller]

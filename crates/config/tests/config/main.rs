@@ -1,5 +1,4 @@
-//! The configuration from outside: files, flags and arguments in, checked values, notes
-//! and errors out.
+//! Black-box tests of loading: files, flags and arguments in; values, notes and errors out.
 
 mod common;
 mod ensembles;

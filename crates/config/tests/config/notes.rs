@@ -1,4 +1,4 @@
-//! What the operator is told although the server starts.
+//! Startup warnings and notices.
 
 use crate::common::{Server, loaded};
 
@@ -11,32 +11,30 @@ fn notes(text: &str, words: &[&str]) -> Vec<String> {
 }
 
 #[test]
-fn an_unknown_key_is_a_property_and_is_told_once() {
+fn an_unknown_key_is_a_property_and_is_reported_once() {
     assert_eq!(
         notes("snapCuont=5", &[]),
-        [
-            "zoo.cfg line 2: nothing is called snapCuont, so it has no effect. Did you mean snapCount?"
-        ]
+        ["zoo.cfg line 2: unknown setting snapCuont has no effect. Did you mean snapCount?"]
     );
     assert_eq!(
         notes("entirely.else=5", &[]),
-        ["zoo.cfg line 2: nothing is called entirely.else, so it has no effect"]
+        ["zoo.cfg line 2: unknown setting entirely.else has no effect"]
     );
     let config = loaded(Server::new().load("entirely.else=5"));
     assert_eq!(config.properties.value("zookeeper.entirely.else"), Some("5"));
 }
 
 #[test]
-fn an_unknown_definition_is_told_if_it_is_zookeepers() {
+fn an_unknown_zookeeper_property_is_reported() {
     assert_eq!(
         notes("", &["-Dzookeeper.snapCuont=5", "-Dmy.program=x"]),
-        ["command line: nothing is called zookeeper.snapCuont, so it has no effect. Did you mean \
+        ["command line: unknown setting zookeeper.snapCuont has no effect. Did you mean \
          zookeeper.snapCount?"]
     );
 }
 
 #[test]
-fn a_known_name_in_the_wrong_place_is_told_where_it_belongs() {
+fn a_misplaced_setting_is_reported_with_its_right_place() {
     assert_eq!(
         notes("jute.maxbuffer=99", &[]),
         ["zoo.cfg line 2: jute.maxbuffer has no effect here. Put -Djute.maxbuffer=99 into \
@@ -45,7 +43,7 @@ fn a_known_name_in_the_wrong_place_is_told_where_it_belongs() {
     assert_eq!(
         notes("zookeeper.snapCount=5", &[]),
         [
-            "zoo.cfg line 2: zookeeper.snapCount has no effect here. In the file it is called snapCount"
+            "zoo.cfg line 2: zookeeper.snapCount has no effect here. In the file, write it as snapCount"
         ]
     );
     assert_eq!(
@@ -63,14 +61,11 @@ fn a_known_name_in_the_wrong_place_is_told_where_it_belongs() {
 fn jvm_flags_are_information_and_the_rest_warns() {
     let config = loaded(Server::new().load_with(&["-Xmx1g", "-Dzookeeper.x=1"]));
     assert_eq!(config.infos(), ["command line: -Xmx1g is ignored: JVM only"]);
-    assert_eq!(
-        config.warnings(),
-        ["command line: nothing is called zookeeper.x, so it has no effect"]
-    );
+    assert_eq!(config.warnings(), ["command line: unknown setting zookeeper.x has no effect"]);
 }
 
 #[test]
-fn a_malformed_lenient_value_is_told_with_what_counts() {
+fn a_malformed_lenient_value_is_reported_with_the_effective_one() {
     assert_eq!(
         notes("snapCount=many", &[]),
         ["zoo.cfg line 2: snapCount=many is not a whole number, so the default 100000 is used"]
@@ -82,7 +77,7 @@ fn a_malformed_lenient_value_is_told_with_what_counts() {
 }
 
 #[test]
-fn relative_paths_are_told_unless_they_begin_with_a_dot() {
+fn relative_paths_are_reported_unless_they_begin_with_a_dot() {
     let told = |text: &str| {
         let config = loaded(Server::new().load_raw(text, &[]));
         config.notes.iter().map(ToString::to_string).collect::<Vec<_>>()

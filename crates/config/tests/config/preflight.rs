@@ -25,7 +25,7 @@ fn missing_directories_are_created() {
 }
 
 #[test]
-fn missing_directories_stay_missing_when_told_so() {
+fn missing_directories_stay_missing_without_autocreate() {
     let server = Server::new();
     let config = loaded(server.load_raw("dataDir=%/a\ndatadir.autocreate=false\n", &[]));
     let error = refused(&config, "automatic data directory creation is disabled", 3);
@@ -67,7 +67,7 @@ fn mixed_up_directories_are_refused_by_the_file_that_shows_it() {
 }
 
 #[test]
-fn a_number_that_does_not_fit_is_told_or_refused() {
+fn a_bad_myid_is_warned_about_or_refused() {
     let server = Server::new();
     server.write("myid", "300\n");
     let config = loaded(server.load("server.1=127.0.0.1:1:2\n"));

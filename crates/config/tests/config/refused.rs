@@ -1,4 +1,4 @@
-//! What stops a start: Java's sentence, the place, and the exit code.
+//! Fatal errors: Java's message, the location, and the exit code.
 
 use config::{Config, ExitCode, SystemProperties};
 
@@ -121,7 +121,7 @@ fn classes_and_numbers_that_java_fails_on_later() {
 }
 
 #[test]
-fn access_rules_that_let_nobody_in() {
+fn unsatisfiable_authentication_rules() {
     let code = ExitCode::InvalidInvocation;
     check_raw(
         "dataDir=%\nenforce.auth.enabled=true",
@@ -146,16 +146,16 @@ fn access_rules_that_let_nobody_in() {
 }
 
 #[test]
-fn arguments_that_make_no_sense() {
+fn invalid_arguments() {
     let none = SystemProperties::default();
     for (words, want) in [
         (&["2181"][..], "Invalid number of arguments:[2181]"),
         (&["1", "2", "3", "4", "5"], "Invalid number of arguments:[1, 2, 3, 4, 5]"),
-        (&["x", "/data"], "port \"x\" is no number"),
+        (&["x", "/data"], "port \"x\" is not a number"),
         (&["65536", "/data"], "port out of range:65536"),
-        (&["2181", "/data", "fast"], "ticktime \"fast\" is no number"),
+        (&["2181", "/data", "fast"], "ticktime \"fast\" is not a number"),
         (&["2181", "/data", "0"], "ticktime 0 must be at least 1 ms"),
-        (&["2181", "/data", "2000", "many"], "maxcnxns \"many\" is no number"),
+        (&["2181", "/data", "2000", "many"], "maxcnxns \"many\" is not a number"),
     ] {
         let error = Config::from_args(words, &none).expect_err(want);
         assert!(error.to_string().starts_with(want), "{error}");

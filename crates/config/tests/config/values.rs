@@ -69,13 +69,13 @@ fn the_file_wins_over_definitions_and_is_read_without_its_prefix() {
 }
 
 #[test]
-fn the_last_of_two_lines_counts_and_the_first_is_told() {
+fn the_last_duplicate_wins_and_the_first_is_reported() {
     let config = loaded(Server::new().load("tickTime=1000\ntickTime=500\n"));
     assert_eq!(config.tick_time_ms, 500);
     let note = config.notes[0].to_string();
     assert!(
         note.ends_with(
-            "zoo.cfg line 2: tickTime is set again further down, and the last line counts"
+            "zoo.cfg line 2: tickTime is set again further down, and the last line wins"
         ),
         "{note}"
     );
@@ -153,7 +153,7 @@ fn numbers_out_of_range_are_moved_as_java_moves_them() {
 }
 
 #[test]
-fn words_of_one_meaning_only() {
+fn exact_word_settings() {
     let config = loaded(Server::new().load("forceSync=no\nskipACL=yes\nadmin.enableServer=false"));
     assert!(!config.storage.force_sync && config.tree.skip_acl && !config.admin.enabled);
     let config = loaded(Server::new().load("forceSync=NO\nskipACL=true\nadmin.enableServer=False"));

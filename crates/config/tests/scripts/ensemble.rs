@@ -59,7 +59,7 @@ fn servers_that_share_a_machine_get_folders_of_their_own() {
 }
 
 #[test]
-fn what_cannot_be_done_is_said() {
+fn errors_are_reported() {
     let prefix = Prefix::new();
     for (arguments, sentence) in [
         (&[][..], "Usage: "),

@@ -200,7 +200,7 @@ fn a_server_that_ends_at_once_failed_to_start() {
 }
 
 #[test]
-fn a_pid_file_that_cannot_be_written_is_said() {
+fn an_unwritable_pid_file_is_reported() {
     let prefix = Prefix::new();
     fs::create_dir(prefix.path("data/zookeeper_server.pid")).expect("directory in the way");
     let run = prefix.run("zkServer.sh", &["start"]);

@@ -123,7 +123,7 @@ pub(super) fn not_serving(evidence: &Evidence) -> Vec<Problem> {
             what,
             evidence.installation.query(server, "srvr"),
         )
-        .fix("If this persists, its .out file shows which server it cannot reach.")
+        .fix("If that lasts, its .out file shows which server it cannot reach.")
     };
     evidence.servers.iter().filter(is_idle).map(found).collect()
 }
@@ -142,8 +142,7 @@ pub(super) fn cut_off(evidence: &Evidence) -> Vec<Problem> {
              synchronizing, or connections between them are blocked",
             leader.address()
         );
-        let fix =
-            format!("If this persists, {}.", open_ports(&member_ports(evidence), "every host"));
+        let fix = format!("If that lasts, {}.", open_ports(&member_ports(evidence), "every host"));
         let probe = probe_port(&leader.host, quorum.map_or(2888, |port| port.port));
         Problem::new(Severity::Broken, server.address(), what, on(&server.host, &probe)).fix(fix)
     };

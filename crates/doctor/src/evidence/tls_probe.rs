@@ -60,8 +60,8 @@ impl ClientTls {
         let has_keys = |properties: &&SystemProperties| {
             properties.value("zookeeper.ssl.trustStore.location").is_some()
         };
-        let nobody = "no trust store is configured".to_owned();
-        ClientTls(all.into_iter().find(has_keys).map_or(Err(nobody), |properties| {
+        let missing = "no trust store is configured".to_owned();
+        ClientTls(all.into_iter().find(has_keys).map_or(Err(missing), |properties| {
             let settings = Settings::read(Family::Clients, |name| properties.value(name));
             let config = settings.and_then(|mut settings| {
                 // Servers are probed by address, which their certificates need not name.

@@ -1,4 +1,4 @@
-//! Running servers, one by one and together.
+//! Checks of running servers and ensembles.
 
 use std::net::TcpListener;
 use std::time::Duration;
@@ -25,7 +25,7 @@ pub struct Member {
     ports: [u16; 3],
 }
 
-/// Three members that are all right: the first one leads.
+/// Three healthy members, of which the first leads.
 pub fn members() -> Vec<Member> {
     let member = |at: usize| {
         let ((client, client_port), (quorum, quorum_port), (election, election_port)) =
@@ -45,8 +45,8 @@ pub fn members() -> Vec<Member> {
     (0..3).map(member).collect()
 }
 
-/// Lets them listen and looks at them.
-pub fn look(site: &Site, mut members: Vec<Member>) -> Evidence {
+/// Starts their fake servers and diagnoses them.
+pub fn diagnose(site: &Site, mut members: Vec<Member>) -> Evidence {
     let mut list = "membership: \n".to_owned();
     for (at, member) in members.iter().enumerate() {
         let [client, quorum, election] = member.ports;
@@ -68,7 +68,7 @@ pub fn look(site: &Site, mut members: Vec<Member>) -> Evidence {
         ];
         FakeServer::serve(client, &responses);
     }
-    site.look(&targets)
+    site.diagnose(&targets)
 }
 
 fn stop(member: &mut Member) {
@@ -78,13 +78,13 @@ fn stop(member: &mut Member) {
 fn ensemble(site: &Site, spoil: impl FnOnce(&mut Vec<Member>)) -> Evidence {
     let mut members = members();
     spoil(&mut members);
-    look(site, members)
+    diagnose(site, members)
 }
 
 /// One server with these answers.
 fn alone(site: &Site, responses: &[(&'static str, String)]) -> Evidence {
     let port = FakeServer::start(responses).port;
-    site.look(&[Target::Server { host: "127.0.0.1".to_owned(), port }])
+    site.diagnose(&[Target::Server { host: "127.0.0.1".to_owned(), port }])
 }
 
 fn with_metrics(site: &Site, metrics: &str) -> Evidence {
@@ -114,15 +114,15 @@ fn one_server() {
     const FAULTS: &[Fault] = &[
         ("server-down", "/dev/tcp", |site| {
             let port = listen().1;
-            site.look(&[Target::Server { host: "127.0.0.1".to_owned(), port }])
+            site.diagnose(&[Target::Server { host: "127.0.0.1".to_owned(), port }])
         }),
         ("host-unknown", "getent hosts -- no-such-host.invalid", |site| {
-            site.look(&[Target::Server { host: "no-such-host.invalid".to_owned(), port: 2181 }])
+            site.diagnose(&[Target::Server { host: "no-such-host.invalid".to_owned(), port: 2181 }])
         }),
         ("server-silent", "ss -ltnp", |site| {
             let (_silent, port) = listen();
             let target = Target::Server { host: "127.0.0.1".to_owned(), port };
-            site.look_for(&[target], Duration::from_secs(3))
+            site.diagnose_targets(&[target], Duration::from_secs(3))
         }),
         ("server-silent", "ss -ltnp", |site| alone(site, &[("srvr", "HTTP/1.1 400\n".to_owned())])),
         ("not-serving", "srvr", |site| alone(site, &[("srvr", NOT_SERVING.to_owned())])),

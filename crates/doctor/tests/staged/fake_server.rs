@@ -20,7 +20,7 @@ impl FakeServer {
         thread::spawn(move || {
             for mut socket in listener.incoming().flatten() {
                 let mut word = [0; 4];
-                // Who only tries the port says nothing.
+                // A port probe sends nothing.
                 if socket.read_exact(&mut word).is_ok() {
                     let word = String::from_utf8_lossy(&word).into_owned();
                     let off =

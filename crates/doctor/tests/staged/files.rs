@@ -15,7 +15,7 @@ use crate::site::{Fault, Site, must_name};
 fn history(site: &Site, spoil: impl FnOnce(&Files)) -> Evidence {
     let files = Files::healthy(site, "data");
     spoil(&files);
-    site.look_at_data("data")
+    site.diagnose_data("data")
 }
 
 /// A healthy history beside this state file.
@@ -29,7 +29,7 @@ fn with_state(site: &Site, state: State) -> Evidence {
 /// A snapshot with these nodes besides ZooKeeper's own.
 fn tree(site: &Site, nodes: &[Node<'_>]) -> Evidence {
     Files::empty(site, "data").snapshot(1, nodes, None);
-    site.look_at_data("data")
+    site.diagnose_data("data")
 }
 
 #[test]
@@ -106,25 +106,25 @@ fn damaged_histories() {
             Files::empty(site, "data").snapshot(2, &[], None);
             let files = Files { dir: site.path("data/version-2") };
             files.log(&[3, 4, 5], |zxid| TIME_MS - zxid * 60_000);
-            site.look_at_data("data")
+            site.diagnose_data("data")
         }),
         ("digest-wrong", "cp -a", |site| {
             Files::empty(site, "data").snapshot(2, &[("/a", b"1", -1, 0)], Some(12345));
-            site.look_at_data("data")
+            site.diagnose_data("data")
         }),
         ("diverged", "snapshot-compare", |site| {
             Files::healthy(site, "data");
             let other = Files::empty(site, "other");
             other.snapshot(2, &[], None);
             other.log(&[3, 4, 5], |zxid| TIME_MS + zxid / 5);
-            site.look(&[Target::Data(site.path("data")), Target::Data(site.path("other"))])
+            site.diagnose(&[Target::Data(site.path("data")), Target::Data(site.path("other"))])
         }),
     ];
     must_name(FAULTS);
 }
 
 #[test]
-fn nodes_that_make_trouble() {
+fn problematic_nodes() {
     const FAULTS: &[Fault] = &[
         ("ephemeral-orphaned", "snapshot-summary", |site| tree(site, &[("/lock", b"", -1, 99)])),
         ("quota-drift", "snapshot-summary", |site| {

@@ -1,11 +1,11 @@
-//! Nothing is wrong here, and nothing may be said but hints.
+//! Healthy setups, which must produce hints at most.
 
 use std::path::Path;
 
 use doctor::evidence::Evidence;
 use doctor::{Report, Severity};
 
-use crate::ensembles::{look, members};
+use crate::ensembles::{diagnose, members};
 use crate::fake_server::{FakeServer, srvr};
 use crate::history::Files;
 use crate::site::{Site, copy_all};
@@ -26,7 +26,7 @@ fn files_written_by_java() {
         let site = Site::new();
         let golden = Path::new(env!("CARGO_MANIFEST_DIR")).join("../storage/tests/golden");
         copy_all(&golden.join(variant), &site.path("data/version-2"));
-        let evidence = site.look_at_data("data");
+        let evidence = site.diagnose_data("data");
         assert!(evidence.data[0].history.contents().is_some(), "{variant}");
         must_be_healthy(&evidence);
     }
@@ -72,10 +72,10 @@ fn files_of_ours_and_a_copy_of_them() {
     Files::healthy(&site, "data");
     copy_all(&site.path("data/version-2"), &site.path("copy/version-2"));
     let targets = ["data", "copy"].map(|name| doctor::Target::Data(site.path(name)));
-    must_be_healthy(&site.look(&targets));
+    must_be_healthy(&site.diagnose(&targets));
 }
 
 #[test]
 fn an_ensemble() {
-    must_be_healthy(&look(&Site::new(), members()));
+    must_be_healthy(&diagnose(&Site::new(), members()));
 }

@@ -10,7 +10,7 @@ use crate::site::{Fault, Site, must_name};
 /// Healthy files on a machine with something wrong.
 fn machine(site: &Site, spoil: impl FnOnce(&mut DataFiles)) -> Evidence {
     Files::healthy(site, "data");
-    let mut evidence = site.look_at_data("data");
+    let mut evidence = site.diagnose_data("data");
     spoil(&mut evidence.data[0]);
     evidence
 }

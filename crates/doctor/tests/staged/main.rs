@@ -19,7 +19,7 @@ fn every_check_is_staged() {
         include_str!("ensembles.rs"),
         include_str!("files.rs"),
         include_str!("machines.rs"),
-        include_str!("sealed.rs"),
+        include_str!("tls_ports.rs"),
         include_str!("settings.rs"),
         include_str!("../../../oxkeeper/tests/scripts/guide.rs"),
         include_str!("../../../oxkeeper/tests/scripts/advice.rs"),

@@ -28,14 +28,14 @@ fn a_torn_log_is_cut_after_a_copy() {
     let files = Files::healthy(&site, "data");
     files.tear("log.3");
     let torn = fs::read(files.path("log.3")).expect("the log");
-    let copy = repaired(&site.look_at_data("data"), "log-torn").expect("a copy");
+    let copy = repaired(&site.diagnose_data("data"), "log-torn").expect("a copy");
     assert_eq!(fs::read(copy).expect("the copy"), torn);
     assert!(fs::metadata(files.path("log.3")).expect("the log").len() < torn.len() as u64);
-    must_be_gone(&site.look_at_data("data"), "log-torn");
+    must_be_gone(&site.diagnose_data("data"), "log-torn");
 }
 
 #[test]
-fn looking_changes_nothing() {
+fn a_diagnosis_changes_nothing() {
     let site = Site::new();
     let files = Files::healthy(&site, "data");
     files.log(&[7], |_| TIME_MS);
@@ -43,7 +43,7 @@ fn looking_changes_nothing() {
     site.write("data/version-2/incoming/log.9", "x");
     site.write("data/initialize", "");
     let seen = || {
-        let evidence = site.look_at_data("data");
+        let evidence = site.diagnose_data("data");
         let files = evidence.data[0].files.iter().filter(|file| !file.is_dir);
         files.map(|file| (file.path.clone(), file.len)).collect::<Vec<_>>()
     };
@@ -53,7 +53,7 @@ fn looking_changes_nothing() {
 }
 
 #[test]
-fn a_pid_file_goes_and_a_setting_comes() {
+fn a_stale_pid_file_is_removed_and_a_setting_added() {
     let site = Site::new();
     site.write("data/zookeeper_server.pid", "999999999");
     let evidence = site.config("");
@@ -62,14 +62,14 @@ fn a_pid_file_goes_and_a_setting_comes() {
 
     let config = site.write("conf/zoo.cfg", "dataDir=%/data\nclientPort=1");
     let target = [doctor::Target::Config(config.clone())];
-    repaired(&site.look(&target), "purge-off").expect("a copy");
+    repaired(&site.diagnose(&target), "purge-off").expect("a copy");
     let text = fs::read_to_string(config).expect("the configuration");
     assert!(text.ends_with("\nclientPort=1\nautopurge.purgeInterval=24\n"), "{text}");
-    must_be_gone(&site.look(&target), "purge-off");
+    must_be_gone(&site.diagnose(&target), "purge-off");
 }
 
 #[test]
-fn a_certain_number_is_written() {
+fn an_unambiguous_myid_is_written() {
     let site = Site::new();
     let list = "clientPort=6\ninitLimit=10\nsyncLimit=5\nserver.1=127.0.0.1:1:2;3\n\
                 server.2=127.0.0.1:4:5;6\nserver.3=127.0.0.1:7:8;9\n";

@@ -19,7 +19,7 @@ fn with_id(site: &Site, id: &str, lines: &str) -> Evidence {
 
 /// A configuration with these lines only.
 fn alone(site: &Site, lines: &str) -> Evidence {
-    site.look(&[Target::Config(site.write("zoo.cfg", lines))])
+    site.diagnose(&[Target::Config(site.write("zoo.cfg", lines))])
 }
 
 /// Two configurations side by side, each with its own data.
@@ -29,7 +29,7 @@ fn pair(site: &Site, ids: [&str; 2], lists: [&str; 2]) -> Evidence {
         let text = format!("dataDir=%/data{at}\nadmin.enableServer=false\n{}", lists[at]);
         Target::Config(site.write(&format!("zoo{at}.cfg"), &text))
     });
-    site.look(&targets)
+    site.diagnose(&targets)
 }
 
 #[test]
@@ -109,7 +109,7 @@ fn traps() {
         ("path-relative", "ls -l", |site| {
             Files::healthy(site, "kept");
             Files::healthy(site, "conf/kept");
-            site.look(&[Target::Config(site.write("conf/zoo.cfg", "dataDir=kept"))])
+            site.diagnose(&[Target::Config(site.write("conf/zoo.cfg", "dataDir=kept"))])
         }),
         ("path-variable", "cat -n", |site| alone(site, "dataDir=%/$NO_SUCH_VARIABLE/data")),
         ("key-unknown", "--set maxClientCnxns=5", |site| site.config("maxClientCnxn=5\n")),

@@ -57,15 +57,15 @@ impl Site {
         let text = format!(
             "dataDir=%/data\ntickTime=2000\nadmin.enableServer=false\nautopurge.purgeInterval=24\n{lines}"
         );
-        self.look(&[Target::Config(self.write("zoo.cfg", &text))])
+        self.diagnose(&[Target::Config(self.write("zoo.cfg", &text))])
     }
 
-    pub fn look(&self, targets: &[Target]) -> Evidence {
-        // Generous: it ends as soon as everybody has answered.
-        self.look_for(targets, Duration::from_secs(60))
+    pub fn diagnose(&self, targets: &[Target]) -> Evidence {
+        // Generous, because the diagnosis ends as soon as all probes have.
+        self.diagnose_targets(targets, Duration::from_secs(60))
     }
 
-    pub fn look_for(&self, targets: &[Target], time: Duration) -> Evidence {
+    pub fn diagnose_targets(&self, targets: &[Target], time: Duration) -> Evidence {
         // Nobody listens on port 1.
         let request =
             Request { targets: targets.to_vec(), admin_port: 1, time, system: self.path("") };
@@ -73,8 +73,8 @@ impl Site {
         Evidence::gather(&request).expect("there is something to look at")
     }
 
-    pub fn look_at_data(&self, name: &str) -> Evidence {
-        self.look(&[Target::Data(self.path(name))])
+    pub fn diagnose_data(&self, name: &str) -> Evidence {
+        self.diagnose(&[Target::Data(self.path(name))])
     }
 
     /// The report as the real program would make it; `None` if that is not built.

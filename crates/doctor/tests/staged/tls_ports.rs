@@ -1,11 +1,11 @@
-//! Ports that speak TLS.
+//! Checks of TLS ports.
 
 use std::io::{Read, Write};
 use std::sync::Arc;
 use std::thread;
 
 use doctor::{Report, Target};
-use testkit::keys::ClientTls;
+use testkit::keys::Keys;
 use tls::rustls::{ServerConfig, ServerConnection, StreamOwned};
 use tls::{Family, Settings};
 
@@ -38,14 +38,16 @@ fn serve(settings: &str) -> u16 {
 
 const NETTY: &str = "serverCnxnFactory=org.apache.zookeeper.server.NettyServerCnxnFactory";
 
-fn stores(keys: &ClientTls) -> String {
+fn stores(keys: &Keys) -> String {
     let (key, trust) = (keys.text("server.pem"), keys.text("ca.pem"));
     format!("ssl.keyStore.location={key}\nssl.trustStore.location={trust}\n")
 }
 
 #[test]
-fn a_port_for_tls_is_asked_with_the_keys_of_the_configuration() {
-    let Some(keys) = ClientTls::for_test("a_port_for_tls_is_asked") else { return };
+fn a_tls_port_is_queried_with_the_configured_stores() {
+    let Some(keys) = Keys::for_test("a_tls_port_is_queried_with_the_configured_stores") else {
+        return;
+    };
     let stores = stores(&keys);
     let port = serve(&stores);
     let lines =
@@ -61,12 +63,14 @@ fn a_port_for_tls_is_asked_with_the_keys_of_the_configuration() {
 }
 
 #[test]
-fn a_port_that_refuses_us_says_whose_it_is() {
-    let Some(keys) = ClientTls::for_test("a_port_that_refuses_us") else { return };
+fn a_rejecting_tls_port_is_reported_with_its_subject() {
+    let Some(keys) = Keys::for_test("a_rejecting_tls_port_is_reported_with_its_subject") else {
+        return;
+    };
     let port = serve(&stores(&keys));
     let target = Target::Server { host: "127.0.0.1".to_owned(), port };
     let site = Site::new();
-    let report = Report::new(&site.look(&[target]));
+    let report = Report::new(&site.diagnose(&[target]));
     let found = |name: &str| report.findings.iter().find(|finding| finding.check == name);
     let tls_rejected = found("tls-closed").unwrap_or_else(|| panic!("{report}"));
     assert!(tls_rejected.what.contains("CN=server,O=Oxkeeper"), "{report}");
@@ -76,8 +80,8 @@ fn a_port_that_refuses_us_says_whose_it_is() {
 }
 
 #[test]
-fn a_certificate_that_ends_soon_is_named_before() {
-    let Some(keys) = ClientTls::for_test("a_certificate_that_ends_soon") else { return };
+fn an_expiring_certificate_is_reported() {
+    let Some(keys) = Keys::for_test("an_expiring_certificate_is_reported") else { return };
     let new = ["req", "-x509", "-newkey", "rsa:2048", "-nodes", "-days", "3", "-subj", "/CN=old"];
     keys.openssl(&[&new[..], &["-keyout", "old.key", "-out", "old.crt"]].concat()).unwrap();
     let read = |name: &str| std::fs::read_to_string(keys.path(name)).unwrap();
@@ -90,13 +94,13 @@ fn a_certificate_that_ends_soon_is_named_before() {
     let report = Report::new(&site.config(&lines));
     let found = report.findings.iter().find(|finding| finding.check == "certificate-ends");
     let found = found.unwrap_or_else(|| panic!("{report}"));
-    assert!(found.what.contains("CN=old ends in "), "{report}");
+    assert!(found.what.contains("CN=old expires in "), "{report}");
     assert!(found.next.contains("openssl s_client"), "{report}");
     site.run_command(found).unwrap();
 }
 
 #[test]
-fn plain_text_at_a_port_for_tls_is_a_fault() {
+fn plaintext_on_a_tls_port_is_reported() {
     let site = Site::new();
     let responses = [("srvr", srvr("standalone", 7))];
     let port = crate::fake_server::FakeServer::start(&responses).port;

@@ -8,7 +8,7 @@ fn hex(text: &str) -> Vec<u8> {
 
 /// RFC 3962, appendix B; RFC 3961, appendix A.1.
 #[test]
-fn texts_are_folded() {
+fn n_fold_matches_the_rfc() {
     assert_eq!(fold(b"kerberos").to_vec(), hex("6b657262 65726f73 7b9b5b2b 93132b93"));
 }
 
@@ -32,7 +32,7 @@ fn keys_are_derived_with_sha2() {
 
 /// RFC 8009, appendix A.
 #[test]
-fn a_text_is_encrypted_as_published() {
+fn encryption_matches_the_rfc() {
     let key = Key::new(19, &hex("3705D96080C17728A0E800EAB6E0D23C")).unwrap();
     let confounder = hex("7E5895EAF2672435BAD817F545A37148").try_into().unwrap();
     let encrypted = key.encrypt(2, b"", confounder);
@@ -41,7 +41,7 @@ fn a_text_is_encrypted_as_published() {
 }
 
 #[test]
-fn only_the_same_key_and_use_read_a_text() {
+fn decryption_needs_the_same_key_and_usage() {
     for number in 17..=20 {
         let size = Cipher::from_number(number).unwrap().key_bytes();
         let key = Key::new(number, &vec![7; size]).unwrap();

@@ -38,30 +38,30 @@ fn sections_modules_and_options_are_read() {
 }
 
 #[test]
-fn what_is_wrong_is_said_with_its_line() {
+fn syntax_errors_name_their_line() {
     refused(
         "Server {\n a.B required\n",
-        "line 3: the end of the file stands where an option or ; should",
+        "line 3: expected an option or ;, found the end of the file",
     );
     refused(
         "Server {\n a.B needed; };",
-        "line 2: needed is none of required, requisite, sufficient and optional",
+        "line 2: invalid control flag needed; use required, requisite, sufficient or optional",
     );
     refused(
         "Server {\n a.B required user_x=12; };",
-        "line 2: a number without quotes stands where the value of an option, in quotes should",
+        "line 2: expected the value of an option, in quotes, found a number without quotes",
     );
     refused(
         "Server {\n a.B required x='y'; };",
-        "line 2: '\\'' stands where the value of an option, in quotes should",
+        "line 2: expected the value of an option, in quotes, found '\\''",
     );
-    refused("A { };\nA { };", "line 2: there is a section A already; make one of both");
-    refused("A { }", "line 1: the end of the file stands where ; after the } of a section should");
+    refused("A { };\nA { };", "line 2: duplicate section A; merge the two");
+    refused("A { }", "line 1: expected ; after the } of a section, found the end of the file");
     refused(
         "A { a.B required x=\"${nobody}\"; };",
         "line 1: there is no property nobody; set it with -Dnobody=...",
     );
-    refused("# A", "line 1: '#' stands where the name of a section should");
+    refused("# A", "line 1: expected the name of a section, found '#'");
 }
 
 #[test]

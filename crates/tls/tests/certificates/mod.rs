@@ -5,7 +5,7 @@ use std::process::Command;
 
 use testkit::keys::Keys;
 
-use super::{CLIENT, SERVER, meet};
+use super::{CLIENT, SERVER, handshake};
 
 const LEAF: &str = "basicConstraints=CA:FALSE";
 const CA: &str = "basicConstraints=critical,CA:TRUE";
@@ -124,14 +124,18 @@ pub fn issue(keys: &Keys, &(name, issuer, key, extensions, options): &Spec<'_>) 
 
 #[test]
 fn what_java_accepts_is_accepted_and_the_rest_is_refused_with_a_reason() {
-    let Some(keys) = Keys::for_test("what_java_accepts_is_accepted") else { return };
+    let Some(keys) =
+        Keys::for_test("what_java_accepts_is_accepted_and_the_rest_is_refused_with_a_reason")
+    else {
+        return;
+    };
     AUTHORITIES.iter().for_each(|spec| issue(&keys, spec));
     for (spec, reason) in CLIENTS {
         issue(&keys, spec);
         let store = format!("{}.pem", spec.0);
         for protocol in ["TLSv1.2", "TLSv1.3"] {
             let client = [("keyStore.location", &*store), CLIENT[1], ("protocol", protocol)];
-            match meet(&keys, "localhost", &client, SERVER) {
+            match handshake(&keys, "localhost", &client, SERVER) {
                 Ok(_) => assert_eq!(*reason, "", "{store} is accepted"),
                 Err(error) => {
                     assert!(!reason.is_empty() && error.contains(reason), "{store}: {error}")
@@ -152,24 +156,31 @@ fn what_java_accepts_is_accepted_and_the_rest_is_refused_with_a_reason() {
 
 #[test]
 fn legacy_certificates_can_be_refused_and_the_refusal_names_the_setting() {
-    let Some(keys) = Keys::for_test("legacy_certificates_can_be_refused") else { return };
+    let Some(keys) =
+        Keys::for_test("legacy_certificates_can_be_refused_and_the_refusal_names_the_setting")
+    else {
+        return;
+    };
     let setting = "oxkeeper.ssl.allowLegacyCertificates";
     let strict = [SERVER, &[(setting, "false")]].concat();
     issue(&keys, &("sha1", "ca", "ec", &[LEAF], "-sha1"));
     issue(&keys, &("short", "ca", "rsa1024", &[LEAF], ""));
     for store in ["sha1.pem", "short.pem"] {
-        let error = meet(&keys, "localhost", &[("keyStore.location", store), CLIENT[1]], &strict);
+        let error =
+            handshake(&keys, "localhost", &[("keyStore.location", store), CLIENT[1]], &strict);
         assert!(error.as_ref().unwrap_err().contains(setting), "{error:?}");
     }
-    assert!(meet(&keys, "localhost", CLIENT, &strict).is_ok());
+    assert!(handshake(&keys, "localhost", CLIENT, &strict).is_ok());
     let own = [("keyStore.location", "short.pem"), SERVER[1], (setting, "false")];
-    assert!(meet(&keys, "short", CLIENT, &own).unwrap_err().contains(setting));
-    assert!(meet(&keys, "short", CLIENT, &own[..2]).is_ok());
+    assert!(handshake(&keys, "short", CLIENT, &own).unwrap_err().contains(setting));
+    assert!(handshake(&keys, "short", CLIENT, &own[..2]).is_ok());
 }
 
 #[test]
 fn intermediates_may_come_in_any_order_and_among_others() {
-    let Some(keys) = Keys::for_test("intermediates_may_come_in_any_order") else { return };
+    let Some(keys) = Keys::for_test("intermediates_may_come_in_any_order_and_among_others") else {
+        return;
+    };
     let read = |file: &str| fs::read_to_string(keys.path(file)).unwrap();
     issue(&keys, &("upper", "ca", "ec", &[CA], "-days -1"));
     let expired = read("upper.crt");
@@ -180,7 +191,7 @@ fn intermediates_may_come_in_any_order_and_among_others() {
     let with = |others: &[&str]| {
         let own = read("app.key") + &read("app.crt") + &expired;
         keys.write("app.pem", &others.iter().fold(own, |all, file| all + &read(file))).unwrap();
-        meet(&keys, "localhost", &client, SERVER)
+        handshake(&keys, "localhost", &client, SERVER)
     };
     assert_eq!(with(&["ca.pem", "upper.crt", "server.crt", "lower.crt"]), Ok("CN=app".to_owned()));
     assert!(with(&["lower.crt"]).unwrap_err().contains("\"CN=upper\" expired"));
@@ -189,13 +200,15 @@ fn intermediates_may_come_in_any_order_and_among_others() {
 
 #[test]
 fn a_client_without_a_trust_store_uses_that_of_the_jvm() {
-    let Some(keys) = Keys::for_test("a_client_uses_the_trust_store_of_the_jvm") else { return };
+    let Some(keys) = Keys::for_test("a_client_without_a_trust_store_uses_that_of_the_jvm") else {
+        return;
+    };
     keys.trust_store("store", "JKS").unwrap();
     let jvm = ("javax.net.ssl.trustStore", "trust.store");
-    assert!(meet(&keys, "localhost", &[CLIENT[0], jvm], SERVER).is_ok());
+    assert!(handshake(&keys, "localhost", &[CLIENT[0], jvm], SERVER).is_ok());
     let wrong = [CLIENT[0], jvm, ("javax.net.ssl.trustStorePassword", "wrong")];
-    let error = meet(&keys, "localhost", &wrong, SERVER).unwrap_err();
-    assert!(error.contains("(javax.net.ssl.trustStore): the password"), "{error}");
+    let error = handshake(&keys, "localhost", &wrong, SERVER).unwrap_err();
+    assert!(error.contains("(javax.net.ssl.trustStore): wrong password"), "{error}");
     // It never decides who may use the client port.
-    assert!(meet(&keys, "localhost", CLIENT, &[SERVER[0], jvm]).is_err());
+    assert!(handshake(&keys, "localhost", CLIENT, &[SERVER[0], jvm]).is_err());
 }
