@@ -1,31 +1,25 @@
-//! What logins with SASL need beside the messages: files with keys, random bytes, a clock, and the
-//! centre that gives tickets.
+//! The I/O that SASL needs: keytabs, ticket caches, the KDC, random bytes and the clock. The
+//! mechanisms themselves are in the sans-IO crates `sasl` and `kerberos`.
 //!
-//! | type | what it is |
+//! | type | purpose |
 //! | --- | --- |
-//! | [`Gate`] | how a service lets others in |
-//! | [`Identity`] | who this process is for others |
+//! | [`Authenticator`] | the server side: authenticates clients by password or ticket |
+//! | [`Identity`] | the client side: this process's own credentials |
+//! | [`Tickets`] | fetches and caches Kerberos service tickets |
+//! | [`KeytabFile`] | a keytab that is reloaded when it changes |
+//!
+//! Without the `kerberos` feature only [`Identity`] with a password remains, for the client.
 
-mod canonical;
-mod gate;
+#[cfg(feature = "kerberos")]
+mod authenticator;
 mod identity;
-mod kdc_link;
-mod keytab_file;
+#[cfg(feature = "kerberos")]
+mod krb5;
 mod random;
-mod tickets;
 
-use std::time::{SystemTime, UNIX_EPOCH};
-
-use kerberos::Moment;
-
-pub use canonical::canonical_host;
-pub use gate::{Gate, GateError, Said, Visit, Who};
+#[cfg(feature = "kerberos")]
+pub use authenticator::{Authenticator, AuthenticatorError, ServerExchange, ServerStep, Subject};
 pub use identity::{Identity, IdentityError};
-pub use keytab_file::{KeytabError, KeytabFile};
+#[cfg(feature = "kerberos")]
+pub use krb5::{Kdcs, KeytabError, KeytabFile, TicketError, Tickets, canonical_host};
 pub use random::login_random;
-pub use tickets::{Centres, TicketError, Tickets};
-
-fn now() -> Moment {
-    // A clock before 1970 is no clock; nobody is let in with it.
-    Moment(SystemTime::now().duration_since(UNIX_EPOCH).unwrap_or_default())
-}

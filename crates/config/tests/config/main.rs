@@ -1,13 +1,12 @@
-//! The configuration from outside: files, flags and arguments in, checked values, notes
-//! and errors out.
+//! Black-box tests of loading: files, flags and arguments in; values, notes and errors out.
 
 mod common;
 mod ensembles;
 mod every_key;
 mod never_panics;
+mod notes;
 mod preflight;
 mod refused;
 mod security;
-mod told;
 mod untidy;
 mod values;

@@ -1,4 +1,4 @@
-//! Running servers, one by one and together.
+//! Checks of running servers and ensembles.
 
 use std::net::TcpListener;
 use std::time::Duration;
@@ -25,7 +25,7 @@ pub struct Member {
     ports: [u16; 3],
 }
 
-/// Three members that are all right: the first one leads.
+/// Three healthy members, of which the first leads.
 pub fn members() -> Vec<Member> {
     let member = |at: usize| {
         let ((client, client_port), (quorum, quorum_port), (election, election_port)) =
@@ -45,8 +45,8 @@ pub fn members() -> Vec<Member> {
     (0..3).map(member).collect()
 }
 
-/// Lets them listen and looks at them.
-pub fn look(site: &Site, mut members: Vec<Member>) -> Evidence {
+/// Starts their fake servers and diagnoses them.
+pub fn diagnose(site: &Site, mut members: Vec<Member>) -> Evidence {
     let mut list = "membership: \n".to_owned();
     for (at, member) in members.iter().enumerate() {
         let [client, quorum, election] = member.ports;
@@ -60,15 +60,15 @@ pub fn look(site: &Site, mut members: Vec<Member>) -> Evidence {
             targets.push(Target::Server { host: "127.0.0.1".to_owned(), port: member.ports[0] });
         }
         let Some(client) = member.client.take() else { continue };
-        let answers = [
+        let responses = [
             ("srvr", member.srvr.clone()),
             ("mntr", member.mntr.clone()),
             ("hash", member.hash.clone()),
             ("conf", format!("serverId={}\n{list}version=0", member.id)),
         ];
-        FakeServer::serve(client, &answers);
+        FakeServer::serve(client, &responses);
     }
-    site.look(&targets)
+    site.diagnose(&targets)
 }
 
 fn stop(member: &mut Member) {
@@ -78,13 +78,13 @@ fn stop(member: &mut Member) {
 fn ensemble(site: &Site, spoil: impl FnOnce(&mut Vec<Member>)) -> Evidence {
     let mut members = members();
     spoil(&mut members);
-    look(site, members)
+    diagnose(site, members)
 }
 
 /// One server with these answers.
-fn alone(site: &Site, answers: &[(&'static str, String)]) -> Evidence {
-    let port = FakeServer::start(answers).port;
-    site.look(&[Target::Server { host: "127.0.0.1".to_owned(), port }])
+fn alone(site: &Site, responses: &[(&'static str, String)]) -> Evidence {
+    let port = FakeServer::start(responses).port;
+    site.diagnose(&[Target::Server { host: "127.0.0.1".to_owned(), port }])
 }
 
 fn with_metrics(site: &Site, metrics: &str) -> Evidence {
@@ -99,10 +99,10 @@ fn with_admin(site: &Site, time: Timestamp) -> Evidence {
     let settings = format!(r#"{{"client_port": {port}, "data_dir": "/"}}"#);
     let date = time.strftime("%a, %d %b %Y %H:%M:%S GMT").to_string();
     let monitor = r#"{"digest_mismatches_count": 2, "command": "monitor", "error": null}"#;
-    let answers = [("configuration", settings), ("monitor", monitor.to_owned())];
+    let responses = [("configuration", settings), ("monitor", monitor.to_owned())];
     let request = Request {
         targets: vec![Target::Server { host: "127.0.0.1".to_owned(), port }],
-        admin_port: start_admin(date, &answers),
+        admin_port: start_admin(date, &responses),
         time: Duration::from_secs(60),
         system: site.path(""),
     };
@@ -114,15 +114,15 @@ fn one_server() {
     const FAULTS: &[Fault] = &[
         ("server-down", "/dev/tcp", |site| {
             let port = listen().1;
-            site.look(&[Target::Server { host: "127.0.0.1".to_owned(), port }])
+            site.diagnose(&[Target::Server { host: "127.0.0.1".to_owned(), port }])
         }),
         ("host-unknown", "getent hosts -- no-such-host.invalid", |site| {
-            site.look(&[Target::Server { host: "no-such-host.invalid".to_owned(), port: 2181 }])
+            site.diagnose(&[Target::Server { host: "no-such-host.invalid".to_owned(), port: 2181 }])
         }),
         ("server-silent", "ss -ltnp", |site| {
             let (_silent, port) = listen();
             let target = Target::Server { host: "127.0.0.1".to_owned(), port };
-            site.look_for(&[target], Duration::from_secs(3))
+            site.diagnose_targets(&[target], Duration::from_secs(3))
         }),
         ("server-silent", "ss -ltnp", |site| alone(site, &[("srvr", "HTTP/1.1 400\n".to_owned())])),
         ("not-serving", "srvr", |site| alone(site, &[("srvr", NOT_SERVING.to_owned())])),

@@ -1,11 +1,11 @@
-//! Nothing is wrong here, and nothing may be said but hints.
+//! Healthy setups, which must produce hints at most.
 
 use std::path::Path;
 
 use doctor::evidence::Evidence;
-use doctor::{Report, Weight};
+use doctor::{Report, Severity};
 
-use crate::ensembles::{look, members};
+use crate::ensembles::{diagnose, members};
 use crate::fake_server::{FakeServer, srvr};
 use crate::history::Files;
 use crate::site::{Site, copy_all};
@@ -16,7 +16,7 @@ fn must_be_healthy(evidence: &Evidence) {
     // True on a machine that is busy with other tests.
     report.findings.retain(|finding| !["disk-slow", "disk-full"].contains(&finding.check));
     assert_eq!(report.exit_code(), 0, "{report}");
-    assert!(report.findings.iter().all(|finding| finding.weight == Weight::Hint), "{report}");
+    assert!(report.findings.iter().all(|finding| finding.weight == Severity::Hint), "{report}");
     assert!(report.not_seen.is_empty(), "{report}");
 }
 
@@ -26,7 +26,7 @@ fn files_written_by_java() {
         let site = Site::new();
         let golden = Path::new(env!("CARGO_MANIFEST_DIR")).join("../storage/tests/golden");
         copy_all(&golden.join(variant), &site.path("data/version-2"));
-        let evidence = site.look_at_data("data");
+        let evidence = site.diagnose_data("data");
         assert!(evidence.data[0].history.contents().is_some(), "{variant}");
         must_be_healthy(&evidence);
     }
@@ -52,12 +52,12 @@ fn a_port_that_belongs_to_the_server_itself() {
     Files::healthy(&site, "data");
     let told = |dir: &str| {
         let conf = format!("dataDir={}\n", site.path(dir).display());
-        let answers = [
+        let responses = [
             ("srvr", srvr("standalone", 6)),
             ("conf", conf),
             ("mntr", "zk_uptime\t5\n".to_owned()),
         ];
-        let port = FakeServer::start(&answers).port;
+        let port = FakeServer::start(&responses).port;
         site.config(&format!("clientPort={port}\nclientPortAddress=127.0.0.1\n"))
     };
     must_be_healthy(&told("data/version-2"));
@@ -72,10 +72,10 @@ fn files_of_ours_and_a_copy_of_them() {
     Files::healthy(&site, "data");
     copy_all(&site.path("data/version-2"), &site.path("copy/version-2"));
     let targets = ["data", "copy"].map(|name| doctor::Target::Data(site.path(name)));
-    must_be_healthy(&site.look(&targets));
+    must_be_healthy(&site.diagnose(&targets));
 }
 
 #[test]
 fn an_ensemble() {
-    must_be_healthy(&look(&Site::new(), members()));
+    must_be_healthy(&diagnose(&Site::new(), members()));
 }

@@ -10,7 +10,7 @@ use crate::site::{Fault, Site, must_name};
 /// Healthy files on a machine with something wrong.
 fn machine(site: &Site, spoil: impl FnOnce(&mut DataFiles)) -> Evidence {
     Files::healthy(site, "data");
-    let mut evidence = site.look_at_data("data");
+    let mut evidence = site.diagnose_data("data");
     spoil(&mut evidence.data[0]);
     evidence
 }
@@ -36,7 +36,7 @@ fn machines() {
         ("disk-full", "df -h", |site| machine(site, |data| data.disk.free_files = Some(3))),
         ("disk-slow", "df -h", |site| {
             let time = Duration::from_millis(300);
-            machine(site, |data| data.disk.sync = Some(SyncTimes { shortest: time, middle: time }))
+            machine(site, |data| data.disk.sync = Some(SyncTimes { shortest: time, median: time }))
         }),
         ("swap", "VmSwap", |site| machine(site, |data| data.user = server(2048, 10))),
         ("open-files", "limits", |site| machine(site, |data| data.user = server(0, 4000))),

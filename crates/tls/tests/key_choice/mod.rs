@@ -3,11 +3,11 @@
 use testkit::keys::{Keys, PASSWORD};
 
 use super::certificates::issue;
-use super::{CLIENT, SERVER, agree, meet, subject};
+use super::{CLIENT, SERVER, agree, handshake, subject};
 
 #[test]
-fn of_several_keys_a_valid_one_that_fits_is_shown() {
-    let Some(keys) = Keys::for_test("of_several_keys_a_valid_one_that_fits_is_shown") else {
+fn a_valid_matching_key_is_chosen() {
+    let Some(keys) = Keys::for_test("a_valid_matching_key_is_chosen") else {
         return;
     };
     let host = "subjectAltName=DNS:localhost";
@@ -24,15 +24,15 @@ fn of_several_keys_a_valid_one_that_fits_is_shown() {
     import(&keys, "all.p12", "all.jks", "JKS");
     for store in ["all.p12", "all.jks"] {
         let own = [("keyStore.location", store), ("keyStore.password", PASSWORD), SERVER[1]];
-        let shown = |more: &[(&str, &str)]| {
+        let summary = |more: &[(&str, &str)]| {
             let (client, _) = agree(&keys, "localhost", &[CLIENT, more].concat(), &own).unwrap();
             subject(&client.peer_certificates().unwrap()[0]).unwrap()
         };
-        assert!(["CN=c-server", "CN=d-rsa"].contains(&&*shown(&[])), "{store}");
-        let suite = |name| shown(&[("protocol", "TLSv1.2"), ("ciphersuites", name)]);
+        assert!(["CN=c-server", "CN=d-rsa"].contains(&&*summary(&[])), "{store}");
+        let suite = |name| summary(&[("protocol", "TLSv1.2"), ("ciphersuites", name)]);
         assert_eq!(suite("TLS_ECDHE_RSA_WITH_AES_128_GCM_SHA256"), "CN=d-rsa");
         assert_eq!(suite("TLS_ECDHE_ECDSA_WITH_AES_128_GCM_SHA256"), "CN=c-server");
-        let client = meet(&keys, "localhost", &own, SERVER).unwrap();
+        let client = handshake(&keys, "localhost", &own, SERVER).unwrap();
         assert!(["CN=b-client", "CN=d-rsa"].contains(&&*client), "{store}");
     }
 }

@@ -1,0 +1,90 @@
+//! Loads the JAAS file that `java.security.auth.login.config` names.
+
+use std::path::PathBuf;
+use std::{fs, io};
+
+use percent_encoding::percent_decode_str;
+use sasl::{JaasError, LoginConfig};
+use thiserror::Error;
+
+use crate::{SystemProperties, text};
+
+const NAME: &str = "java.security.auth.login.config";
+
+/// Why the login configuration cannot be used.
+#[derive(Debug, Error)]
+pub enum LoginFileError {
+    /// The file cannot be read.
+    #[error("{path} ({NAME}) cannot be read: {source}", path = .path.display())]
+    Unreadable {
+        /// The file.
+        path: PathBuf,
+        /// The I/O error.
+        source: io::Error,
+    },
+    /// The file has a syntax error.
+    #[error("{path} ({NAME}), {source}", path = .path.display())]
+    Malformed {
+        /// The file.
+        path: PathBuf,
+        /// The error, with its line.
+        source: JaasError,
+    },
+}
+
+/// Reads the login configuration; `None` when no file is named.
+///
+/// # Errors
+/// [`LoginFileError`]
+pub fn login_config(
+    properties: &SystemProperties,
+) -> Result<Option<(PathBuf, LoginConfig)>, LoginFileError> {
+    let Some(named) = properties.value(NAME).filter(|path| !path.is_empty()) else {
+        return Ok(None);
+    };
+    let path = path_of_url(named);
+    let text = match fs::read(&path) {
+        Ok(bytes) => text::decode(&bytes),
+        Err(source) => return Err(LoginFileError::Unreadable { path, source }),
+    };
+    match LoginConfig::parse(&text, |name| properties.lookup(name)) {
+        Ok(config) => Ok(Some((path, config))),
+        Err(source) => Err(LoginFileError::Malformed { path, source }),
+    }
+}
+
+/// The file that a property names. Java takes a `file:` URL, too, and a `=` before either, which
+/// says that no other file counts.
+pub fn path_of_url(named: &str) -> PathBuf {
+    let named = named.strip_prefix('=').unwrap_or(named);
+    let Some(url) = named.strip_prefix("file:") else { return named.into() };
+    let path = url.strip_prefix("//").unwrap_or(url);
+    percent_decode_str(path).decode_utf8_lossy().into_owned().into()
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn files_are_named_as_for_java() {
+        for name in ["/a/jaas", "=/a/jaas", "file:/a/jaas", "=file:///a/jaas"] {
+            assert_eq!(path_of_url(name), PathBuf::from("/a/jaas"), "{name}");
+        }
+        assert_eq!(path_of_url("file:/a%20b/%E6%95%B0"), PathBuf::from("/a b/数"));
+        assert_eq!(path_of_url("/a%20b"), PathBuf::from("/a%20b"));
+    }
+
+    #[test]
+    fn errors_name_the_file_and_line() {
+        let folder = tempfile::tempdir().unwrap();
+        let file = folder.path().join("jaas.conf");
+        let name = format!("-D{NAME}={}", file.display());
+        let properties = SystemProperties::new(None, None, [name.as_str()]);
+        let error = || login_config(&properties).unwrap_err().to_string();
+        assert!(error().contains("cannot be read"), "{}", error());
+        fs::write(&file, "Server {\n\n}").unwrap();
+        assert!(error().contains("jaas.conf") && error().contains("line 3: "), "{}", error());
+        assert!(login_config(&SystemProperties::default()).unwrap().is_none());
+    }
+}

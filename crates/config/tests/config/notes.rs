@@ -1,0 +1,89 @@
+//! Startup warnings and notices.
+
+use crate::common::{Server, loaded};
+
+/// The notes of a file after its `dataDir` line, without the file's own path.
+fn notes(text: &str, words: &[&str]) -> Vec<String> {
+    let server = Server::new();
+    let config = loaded(server.load_raw(&format!("dataDir=%\n{text}"), words));
+    let path = server.path("zoo.cfg").display().to_string();
+    config.notes.iter().map(|note| note.to_string().replace(&path, "zoo.cfg")).collect()
+}
+
+#[test]
+fn an_unknown_key_is_a_property_and_is_reported_once() {
+    assert_eq!(
+        notes("snapCuont=5", &[]),
+        ["zoo.cfg line 2: unknown setting snapCuont has no effect. Did you mean snapCount?"]
+    );
+    assert_eq!(
+        notes("entirely.else=5", &[]),
+        ["zoo.cfg line 2: unknown setting entirely.else has no effect"]
+    );
+    let config = loaded(Server::new().load("entirely.else=5"));
+    assert_eq!(config.properties.value("zookeeper.entirely.else"), Some("5"));
+}
+
+#[test]
+fn an_unknown_zookeeper_property_is_reported() {
+    assert_eq!(
+        notes("", &["-Dzookeeper.snapCuont=5", "-Dmy.program=x"]),
+        ["command line: unknown setting zookeeper.snapCuont has no effect. Did you mean \
+         zookeeper.snapCount?"]
+    );
+}
+
+#[test]
+fn a_misplaced_setting_is_reported_with_its_right_place() {
+    assert_eq!(
+        notes("jute.maxbuffer=99", &[]),
+        ["zoo.cfg line 2: jute.maxbuffer has no effect here. Put -Djute.maxbuffer=99 into \
+         SERVER_JVMFLAGS"]
+    );
+    assert_eq!(
+        notes("zookeeper.snapCount=5", &[]),
+        [
+            "zoo.cfg line 2: zookeeper.snapCount has no effect here. In the file, write it as snapCount"
+        ]
+    );
+    assert_eq!(
+        notes("", &["-Dzookeeper.tickTime=5"]),
+        ["command line: zookeeper.tickTime has no effect here. It belongs in the configuration \
+         file, as tickTime"]
+    );
+    assert_eq!(
+        notes("", &["-DsnapCount=5"]),
+        ["command line: snapCount has no effect here. Write -Dzookeeper.snapCount"]
+    );
+}
+
+#[test]
+fn jvm_flags_are_information_and_the_rest_warns() {
+    let config = loaded(Server::new().load_with(&["-Xmx1g", "-Dzookeeper.x=1"]));
+    assert_eq!(config.infos(), ["command line: -Xmx1g is ignored: JVM only"]);
+    assert_eq!(config.warnings(), ["command line: unknown setting zookeeper.x has no effect"]);
+}
+
+#[test]
+fn a_malformed_lenient_value_is_reported_with_the_effective_one() {
+    assert_eq!(
+        notes("snapCount=many", &[]),
+        ["zoo.cfg line 2: snapCount=many is not a whole number, so the default 100000 is used"]
+    );
+    assert_eq!(
+        notes("digest.enabled=yes", &[]),
+        ["zoo.cfg line 2: digest.enabled=yes must be true or false, so false is used"]
+    );
+}
+
+#[test]
+fn relative_paths_are_reported_unless_they_begin_with_a_dot() {
+    let told = |text: &str| {
+        let config = loaded(Server::new().load_raw(text, &[]));
+        config.notes.iter().map(ToString::to_string).collect::<Vec<_>>()
+    };
+    assert_eq!(
+        told("dataDir=data\ndataLogDir=./log"),
+        ["data is relative. Prepend ./ to indicate that you're sure!"]
+    );
+}

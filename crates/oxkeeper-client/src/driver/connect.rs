@@ -1,0 +1,57 @@
+//! Opening a connection: TCP, then the optional TLS handshake.
+
+use std::io::{self, ErrorKind};
+
+use tokio::net::TcpStream;
+
+use crate::Server;
+use crate::security::{Identity, SaslClient, TlsConfig, TlsSession, start_sasl};
+
+/// An open connection.
+pub(super) struct Stream {
+    pub socket: TcpStream,
+    /// `None` for plaintext.
+    pub tls: Option<Box<TlsSession>>,
+}
+
+/// The security settings of a client's connections.
+#[derive(Debug, Clone, Default)]
+pub(crate) struct ConnectOptions {
+    pub tls: Option<TlsConfig>,
+    pub identity: Option<Identity>,
+}
+
+/// Opens a connection and prepares the SASL exchange to run on it, if there is one.
+pub(super) async fn open(
+    server: Server,
+    attempt: u32,
+    options: ConnectOptions,
+) -> io::Result<(Stream, Option<Box<SaslClient>>)> {
+    let socket = open_socket(&server, attempt).await?;
+    let sasl = match options.identity {
+        Some(identity) => Some(start_sasl(identity, server.host.clone()).await?),
+        None => None,
+    };
+    let Some(tls) = options.tls else { return Ok((Stream { socket, tls: None }, sasl)) };
+    let (socket, session) = tls.connect(&server.host, socket).await?;
+    Ok((Stream { socket, tls: Some(session) }, sasl))
+}
+
+/// Tries each address of a server, starting with a different one at each attempt.
+pub(super) async fn open_socket(server: &Server, attempt: u32) -> io::Result<TcpStream> {
+    let found = tokio::net::lookup_host((server.host.as_str(), server.port)).await?;
+    let mut addresses: Vec<_> = found.collect();
+    let first = attempt as usize % addresses.len().max(1);
+    addresses.rotate_left(first);
+    let mut last = io::Error::new(ErrorKind::NotFound, "the name has no address");
+    for address in addresses {
+        match TcpStream::connect(address).await {
+            Ok(socket) => {
+                net::set_client_options(&socket, false)?;
+                return Ok(socket);
+            }
+            Err(error) => last = error,
+        }
+    }
+    Err(last)
+}

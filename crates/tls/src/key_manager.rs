@@ -1,0 +1,127 @@
+//! The keys of a key store, and the choice of which to present to a peer.
+
+use std::sync::Arc;
+
+use rustls::client::ResolvesClientCert;
+use rustls::pki_types::UnixTime;
+use rustls::server::{ClientHello, ResolvesServerCert};
+use rustls::sign::CertifiedKey;
+use rustls::{SignatureScheme, SupportedCipherSuite};
+use tracing::warn;
+
+use crate::pkix::{Certificate, Reason, Use};
+use crate::short_rsa_key::ShortRsaKey;
+use crate::{Error, Identity, Problem, Settings, StoreFile};
+
+/// At least one key. The choice is made for each handshake, as by Java's PKIX key manager: a key
+/// of a type that the peer can use, preferably one that it has no reason to refuse.
+#[derive(Debug)]
+pub struct KeyManager {
+    keys: Vec<Arc<CertifiedKey>>,
+    suites: Vec<SupportedCipherSuite>,
+}
+
+impl KeyManager {
+    /// Keys that cannot be used are left out, unless there is no other.
+    pub fn load(store: &StoreFile, settings: &Settings) -> Result<Self, Error> {
+        let loaded = store.identities()?.into_iter().map(|one| load_key(one, store, settings));
+        let (keys, errors): (Vec<_>, Vec<_>) = loaded.partition(Result::is_ok);
+        for error in errors.into_iter().filter_map(Result::err) {
+            if keys.is_empty() {
+                return Err(error);
+            }
+            warn!("Ignoring one of several keys: {error}");
+        }
+        let suites = settings.suites.provider().cipher_suites.clone();
+        let own = KeyManager { keys: keys.into_iter().flatten().collect(), suites };
+        own.warn_if_expired(store);
+        Ok(own)
+    }
+
+    /// Only a warning: a peer that trusts this very certificate ignores its dates.
+    fn warn_if_expired(&self, store: &StoreFile) {
+        let ends = self.keys.iter().map(|key| match leaf(key)?.check_dates(now()) {
+            Err(Reason::Expired(end)) => Some(end),
+            _ => None,
+        });
+        if let Some(end) = ends.collect::<Option<Vec<_>>>().and_then(|mut ends| ends.pop()) {
+            let path = store.path.display();
+            warn!("{path}: the certificate expired on {end}, and peers will reject it; renew it");
+        }
+    }
+
+    fn choose(
+        &self,
+        usage: Use,
+        schemes: &[SignatureScheme],
+        is_wanted: impl Fn(&CertifiedKey) -> bool,
+    ) -> Option<Arc<CertifiedKey>> {
+        if let [only] = &self.keys[..] {
+            return Some(only.clone());
+        }
+        let drawbacks = |key: &&Arc<CertifiedKey>| {
+            let leaf = leaf(key);
+            [
+                key.key.choose_scheme(schemes).is_none(),
+                !is_wanted(key),
+                leaf.as_ref().is_none_or(|leaf| leaf.check_use(usage).is_err()),
+                leaf.as_ref().is_none_or(|leaf| leaf.check_dates(now()).is_err()),
+            ]
+        };
+        self.keys.iter().min_by_key(drawbacks).cloned()
+    }
+}
+
+impl ResolvesServerCert for KeyManager {
+    fn resolve(&self, hello: ClientHello<'_>) -> Option<Arc<CertifiedKey>> {
+        let common =
+            || self.suites.iter().filter(|one| hello.cipher_suites().contains(&one.suite()));
+        self.choose(Use::Server, hello.signature_schemes(), |key| {
+            common().any(|suite| suite.usable_for_signature_algorithm(key.key.algorithm()))
+        })
+    }
+}
+
+impl ResolvesClientCert for KeyManager {
+    fn resolve(&self, issuers: &[&[u8]], schemes: &[SignatureScheme]) -> Option<Arc<CertifiedKey>> {
+        self.choose(Use::Client, schemes, |key| {
+            let mut chain = key.cert.iter().filter_map(|der| Certificate::parse(der).ok());
+            chain.any(|certificate| issuers.contains(&certificate.parsed.issuer().as_raw()))
+        })
+    }
+
+    fn has_certs(&self) -> bool {
+        true
+    }
+}
+
+/// Avoids rustls's check of the certificate's form, which is for the peer to judge.
+fn load_key(
+    Identity { chain, key }: Identity,
+    store: &StoreFile,
+    settings: &Settings,
+) -> Result<Arc<CertifiedKey>, Error> {
+    let key = match ShortRsaKey::parse(&key) {
+        Some(_) if !settings.allows_legacy => return Err(store.error(Problem::LegacyKey)),
+        Some(short) => Arc::new(short),
+        None => {
+            let loaded = settings.suites.provider().key_provider.load_private_key(key);
+            let path = store.path.display().to_string();
+            loaded.map_err(|source| Error::Refused { path, source })?
+        }
+    };
+    let certified = CertifiedKey::new(chain, key);
+    let own = leaf(&certified).ok_or_else(|| store.error(Problem::NoCertificate))?;
+    if certified.key.public_key().is_some_and(|key| *key != *own.key()) {
+        return Err(store.error(Problem::KeyMismatch));
+    }
+    Ok(Arc::new(certified))
+}
+
+fn leaf(key: &CertifiedKey) -> Option<Certificate<'_>> {
+    Certificate::parse(key.cert.first()?).ok()
+}
+
+fn now() -> i64 {
+    UnixTime::now().as_secs() as i64
+}
