@@ -8,7 +8,7 @@ shift || true
 [ $# -gt 0 ] || set -- $(sed -n 's/^name = "\(.*\)"$/\1/p' Cargo.toml | grep -v oxkeeper-fuzz)
 
 # The first inputs, from the same place as those of the short run.
-cargo run --quiet --manifest-path ../Cargo.toml -p oxkeeper-testkit --example fuzz_seeds -- corpus
+cargo run --quiet --manifest-path ../Cargo.toml -p oxkeeper-conformance --example fuzz_seeds -- corpus
 
 for target in "$@"; do
     echo "== $target"

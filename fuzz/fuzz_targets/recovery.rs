@@ -1,3 +1,3 @@
 #![no_main]
 
-libfuzzer_sys::fuzz_target!(|input: &[u8]| testkit::fuzz::run("recovery", input));
+libfuzzer_sys::fuzz_target!(|input: &[u8]| conformance::fuzz::run("recovery", input));

@@ -12,7 +12,7 @@ use proto::{
 use crate::Error;
 
 /// How long the server may take for an answer outside of the measurement.
-const PATIENCE: Duration = Duration::from_secs(60);
+const TIMEOUT: Duration = Duration::from_secs(60);
 
 /// Housekeeping requests in flight.
 const WINDOW: usize = 1000;
@@ -23,9 +23,9 @@ const REPLY_MAX_BYTES: usize = 4 << 20;
 /// Connects and opens a session.
 pub fn open(server: SocketAddr, timeout_ms: i32) -> Result<TcpStream, Error> {
     let connection_error = |source| Error::Connection { server, source };
-    let mut stream = TcpStream::connect_timeout(&server, PATIENCE).map_err(connection_error)?;
+    let mut stream = TcpStream::connect_timeout(&server, TIMEOUT).map_err(connection_error)?;
     stream.set_nodelay(true).map_err(connection_error)?;
-    stream.set_read_timeout(Some(PATIENCE)).map_err(connection_error)?;
+    stream.set_read_timeout(Some(TIMEOUT)).map_err(connection_error)?;
     let greeting = shake_hands(&mut stream, timeout_ms).map_err(connection_error)?;
     if greeting.timeout_ms <= 0 {
         return Err(Error::SessionRefused { server });

@@ -14,6 +14,7 @@
 use std::ffi::OsString;
 use std::fmt::{self, Display, Write as _};
 use std::fs;
+use std::io;
 use std::net::SocketAddr;
 use std::path::{Path, PathBuf};
 use std::process::Command;
@@ -21,6 +22,7 @@ use std::str::FromStr;
 use std::sync::LazyLock;
 use std::time::Duration;
 
+use crate::io_threads;
 use crate::process::{Error, Launch, Readiness, ServerProcess, free_port, loopback};
 
 /// Whose server runs.
@@ -65,6 +67,8 @@ pub struct ServerOptions {
     config: Vec<(String, String)>,
     properties: Vec<(String, String)>,
     is_full_speed: bool,
+    io_threads: Option<u16>,
+    program: Option<PathBuf>,
     env: Vec<(String, String)>,
     heap_mb: u32,
     data_dir: Option<PathBuf>,
@@ -87,6 +91,8 @@ impl ServerOptions {
             config: Vec::new(),
             properties: vec![("zookeeper.admin.enableServer".into(), "false".into())],
             is_full_speed: false,
+            io_threads: None,
+            program: None,
             env: Vec::new(),
             // What zkServer.sh gives the Java server.
             heap_mb: 1000,
@@ -116,6 +122,21 @@ impl ServerOptions {
     #[must_use]
     pub fn full_speed(mut self) -> Self {
         self.is_full_speed = true;
+        self
+    }
+
+    /// The I/O threads of an Oxkeeper server, unless [`io_threads::VARIABLE`] is set. Default: the
+    /// server's own choice.
+    #[must_use]
+    pub fn io_threads(mut self, count: u16) -> Self {
+        self.io_threads = Some(count);
+        self
+    }
+
+    /// Another Oxkeeper program than [`ox_binary`].
+    #[must_use]
+    pub fn program(mut self, program: impl Into<PathBuf>) -> Self {
+        self.program = Some(program.into());
         self
     }
 
@@ -238,9 +259,17 @@ impl ServerOptions {
 
     fn ox_launch(&self, config: &Path, client_addr: SocketAddr) -> Result<Launch, Error> {
         let args = vec!["server".into(), config.into()];
-        let flags: Vec<String> = self.property_flags().collect();
+        let mut flags = Vec::new();
+        if let Some(count) = io_threads::forced().or(self.io_threads) {
+            // The test harness shows this line when the test fails.
+            eprintln!("ox server at {client_addr}: {count} I/O threads");
+            // It comes first, so that a test's own setting wins.
+            flags.push(format!("-D{}={count}", io_threads::PROPERTY));
+        }
+        flags.extend(self.property_flags());
         let env = vec![("JVMFLAGS".into(), flags.join(" ").into())];
-        Ok(self.launch(ox_binary()?.into(), args, env, client_addr))
+        let program = self.program.clone().map_or_else(ox_binary, Ok)?;
+        Ok(self.launch(program.into(), args, env, client_addr))
     }
 
     fn launch(
@@ -314,25 +343,37 @@ static HAS_JAVA: LazyLock<bool> =
 
 const SETUP_JAVA: &str = "run interop/setup.sh java";
 
-/// Our program: `OXKEEPER_BIN`, or the newer one of the release and the debug build.
+/// Set by `cargo xtask test` to the program that it has just built.
+pub const BUILT_BINARY_VARIABLE: &str = "OXKEEPER_TEST_BUILT_BIN";
+
+/// The Oxkeeper program under test: the one in `OXKEEPER_BIN` if that is set, else the debug build
+/// of the current sources. Cargo does not build it for the tests of other packages, so the first
+/// call does.
 ///
 /// # Errors
-/// [`Error::PeerMissing`] when neither was built.
+/// [`Error::File`] when a variable names no file, [`Error::Run`] when the build fails.
 pub fn ox_binary() -> Result<PathBuf, Error> {
-    let candidates = match std::env::var_os("OXKEEPER_BIN") {
-        Some(path) => vec![PathBuf::from(path)],
-        None => ["release", "debug"].map(|name| target_dir().join(name).join("oxkeeper")).to_vec(),
-    };
-    let built = |path: &PathBuf| fs::metadata(path).and_then(|meta| meta.modified()).ok();
-    candidates
-        .iter()
-        .filter(|path| built(path).is_some())
-        .max_by_key(|path| built(path))
-        .cloned()
-        .ok_or_else(|| Error::PeerMissing {
-            what: format!("the program {}", candidates[0].display()),
-            remedy: "run cargo build --release -p oxkeeper, or set OXKEEPER_BIN".to_owned(),
-        })
+    let named = ["OXKEEPER_BIN", BUILT_BINARY_VARIABLE].into_iter().find_map(std::env::var_os);
+    if let Some(path) = named.map(PathBuf::from) {
+        let found = fs::metadata(&path).and_then(|_| std::path::absolute(&path));
+        return found.map_err(|source| Error::File { path, source });
+    }
+    static BUILT: LazyLock<Result<PathBuf, String>> = LazyLock::new(build_ox_binary);
+    let error = |why| Error::Run { program: "cargo build".into(), source: io::Error::other(why) };
+    BUILT.clone().map_err(error)
+}
+
+/// `--workspace` selects the features that the tests were built with, so nothing compiles twice.
+fn build_ox_binary() -> Result<PathBuf, String> {
+    let output = Command::new(std::env::var_os("CARGO").unwrap_or_else(|| "cargo".into()))
+        .args(["build", "--quiet", "--workspace", "--bin", "oxkeeper"])
+        .current_dir(workspace_root())
+        .output()
+        .map_err(|error| error.to_string())?;
+    match output.status.success() {
+        true => Ok(target_dir().join("debug").join("oxkeeper")),
+        false => Err(String::from_utf8_lossy(&output.stderr).into_owned()),
+    }
 }
 
 /// Where Cargo puts what it builds.
@@ -382,6 +423,19 @@ mod tests {
             )
         );
         assert!(data_dir.is_dir());
+    }
+
+    #[test]
+    fn a_tests_own_io_thread_setting_comes_last() {
+        let options = ServerOptions::new()
+            .program("/bin/true")
+            .property(io_threads::PROPERTY, 7)
+            .io_threads(4);
+        let launch = options.ox_launch(Path::new("zoo.cfg"), loopback(2181)).unwrap();
+        let flags = launch.env[0].1.to_str().unwrap();
+        let count = io_threads::forced().unwrap_or(4);
+        assert!(flags.starts_with(&format!("-D{}={count} ", io_threads::PROPERTY)), "{flags}");
+        assert!(flags.ends_with(&format!(" -D{}=7", io_threads::PROPERTY)), "{flags}");
     }
 
     #[test]

@@ -12,7 +12,7 @@ use crate::process::Error;
 /// Opens every store that is made here.
 pub const PASSWORD: &str = "changeit";
 
-/// A folder with an authority and whom it vouches for. Each name has a file `name.pem` with its
+/// A folder with a CA and the certificates that it signed. Each name has a file `name.pem` with its
 /// private key and certificate; `ca.pem` is the authority's certificate alone.
 #[derive(Debug)]
 pub struct Keys {
@@ -55,7 +55,7 @@ impl Keys {
         }
     }
 
-    /// Has the authority vouch for a new key. `extensions` are OpenSSL's, such as
+    /// Issues a certificate for a new key. `extensions` are OpenSSL's, such as
     /// `extendedKeyUsage=clientAuth`.
     ///
     /// # Errors

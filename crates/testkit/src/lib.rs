@@ -1,16 +1,14 @@
-//! What tests and tools need around a server: a client that hides nothing, the oracle that holds
-//! Oxkeeper against the Java server, and the processes of both.
+//! Test harness: servers of both kinds as child processes, and a raw protocol client.
 //!
-//! Start at [`client`] for the wire, [`oracle`] for the comparison, [`proof`] for the files.
+//! Start at [`java::ServerOptions`] for one server, [`ensemble`] for several and [`client`] for the
+//! wire protocol. The checks that are built on them are in the `conformance` crate.
 
 pub mod client;
 pub mod ensemble;
-pub mod fuzz;
-pub mod history;
+pub mod io_threads;
 pub mod java;
 pub mod keys;
-pub mod oracle;
+pub mod probe;
 pub mod process;
-pub mod proof;
 #[cfg(unix)]
 pub mod realm;

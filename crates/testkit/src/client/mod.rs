@@ -24,7 +24,7 @@ pub use body::{Body, MultiResult};
 pub use login::Login;
 
 /// How long a client waits for the server before it gives up.
-pub const PATIENCE: Duration = Duration::from_secs(20);
+pub const TIMEOUT: Duration = Duration::from_secs(20);
 
 /// No server sends more; a larger length means that we lost the frame boundary.
 const FRAME_MAX_BYTES: usize = 64 << 20;
@@ -189,16 +189,16 @@ impl Client {
     /// Connects and shakes hands; also hands back the connection on which the session was
     /// refused (the greeting says so).
     pub fn connect_raw(server: SocketAddr, hello: &Hello) -> Result<Self, Error> {
-        Self::connect_within(server, hello, PATIENCE)
+        Self::connect_within(server, hello, TIMEOUT)
     }
 
-    /// As [`Client::connect_raw`], with a patience of its own, which stays.
+    /// As [`Client::connect_raw`], with a timeout that also applies to later calls.
     pub fn connect_within(
         server: SocketAddr,
         hello: &Hello,
-        patience: Duration,
+        timeout: Duration,
     ) -> Result<Self, Error> {
-        let mut wire = Wire::open(server, patience)?;
+        let mut wire = Wire::open(server, timeout)?;
         wire.send_frame(&hello.encode())?;
         let frame = wire.receive_frame()?;
         let mut reader = Reader::new(&frame);
@@ -227,9 +227,9 @@ impl Client {
         self.last_zxid
     }
 
-    /// How long to wait for a packet before [`Error::Silent`]; [`PATIENCE`] at first.
-    pub fn set_patience(&mut self, patience: Duration) -> Result<(), Error> {
-        self.wire.set_patience(patience)
+    /// How long to wait for a packet before [`Error::Silent`]; [`TIMEOUT`] at first.
+    pub fn set_timeout(&mut self, timeout: Duration) -> Result<(), Error> {
+        self.wire.set_timeout(timeout)
     }
 
     /// Numbers the next request so: a session that goes on over a new connection need not use a
@@ -470,24 +470,24 @@ fn unexpected(body: &Body) -> Error {
 #[derive(Debug)]
 struct Wire {
     stream: TcpStream,
-    patience: Duration,
+    timeout: Duration,
     input: Vec<u8>,
     taken: usize,
 }
 
 impl Wire {
-    fn open(server: SocketAddr, patience: Duration) -> Result<Self, Error> {
-        let stream = TcpStream::connect_timeout(&server, patience)?;
+    fn open(server: SocketAddr, timeout: Duration) -> Result<Self, Error> {
+        let stream = TcpStream::connect_timeout(&server, timeout)?;
         stream.set_nodelay(true)?;
-        stream.set_read_timeout(Some(patience))?;
-        stream.set_write_timeout(Some(PATIENCE))?;
-        Ok(Wire { stream, patience, input: Vec::new(), taken: 0 })
+        stream.set_read_timeout(Some(timeout))?;
+        stream.set_write_timeout(Some(TIMEOUT))?;
+        Ok(Wire { stream, timeout, input: Vec::new(), taken: 0 })
     }
 
-    fn set_patience(&mut self, patience: Duration) -> Result<(), Error> {
-        if patience != self.patience {
-            self.stream.set_read_timeout(Some(patience))?;
-            self.patience = patience;
+    fn set_timeout(&mut self, timeout: Duration) -> Result<(), Error> {
+        if timeout != self.timeout {
+            self.stream.set_read_timeout(Some(timeout))?;
+            self.timeout = timeout;
         }
         Ok(())
     }
@@ -523,7 +523,7 @@ impl Wire {
             match self.stream.read(&mut chunk) {
                 Ok(0) => return Err(Error::Closed),
                 Ok(count) => self.input.extend_from_slice(&chunk[..count]),
-                Err(error) if is_timeout(&error) => return Err(Error::Silent(self.patience)),
+                Err(error) if is_timeout(&error) => return Err(Error::Silent(self.timeout)),
                 Err(error) if error.kind() == io::ErrorKind::Interrupted => {}
                 Err(error) => return Err(from_io(error)),
             }

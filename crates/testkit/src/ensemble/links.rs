@@ -29,21 +29,21 @@ pub enum Flow {
     Cut,
 }
 
-const OPENING_PATIENCE: Duration = Duration::from_secs(1);
+const OPENING_TIMEOUT: Duration = Duration::from_secs(1);
 
 /// From whom to whom.
-type Way = (MyId, MyId);
+type Direction = (MyId, MyId);
 
 /// All links of an ensemble.
 #[derive(Debug)]
 pub struct Links {
-    hub: Arc<Hub>,
+    proxy: Arc<Proxy>,
     /// Where the first finds the second: quorum port and election port.
-    addrs: BTreeMap<Way, (SocketAddr, SocketAddr)>,
+    addrs: BTreeMap<Direction, (SocketAddr, SocketAddr)>,
 }
 
 #[derive(Debug, Default)]
-struct Hub {
+struct Proxy {
     state: Mutex<State>,
     changed: Condvar,
 }
@@ -51,9 +51,9 @@ struct Hub {
 #[derive(Debug, Default)]
 struct State {
     is_over: bool,
-    flows: BTreeMap<Way, Flow>,
+    flows: BTreeMap<Direction, Flow>,
     /// Open connections by number, with who opened them to whom.
-    open: BTreeMap<u64, (Way, TcpStream, TcpStream)>,
+    open: BTreeMap<u64, (Direction, TcpStream, TcpStream)>,
     last_number: u64,
 }
 
@@ -72,13 +72,13 @@ impl Links {
                 doors.push(((*from, *to), quorum, *real_quorum, election, *real_election));
             }
         }
-        let hub = Arc::new(Hub::default());
+        let proxy = Arc::new(Proxy::default());
         for (way, quorum, real_quorum, election, real_election) in doors {
             let (from, to) = way;
-            listen(&hub, way, quorum, real_quorum, None);
-            listen(&hub, way, election, real_election, Some(addrs[&(to, from)].1));
+            listen(&proxy, way, quorum, real_quorum, None);
+            listen(&proxy, way, election, real_election, Some(addrs[&(to, from)].1));
         }
-        Ok(Links { hub, addrs })
+        Ok(Links { proxy, addrs })
     }
 
     /// Where `from` finds `to`: quorum port and election port.
@@ -88,12 +88,12 @@ impl Links {
 
     /// Changes what happens to bytes from one server to another.
     pub fn set(&self, from: MyId, to: MyId, flow: Flow) {
-        let mut state = self.hub.lock();
+        let mut state = self.proxy.lock();
         state.flows.insert((from, to), flow);
         if flow == Flow::Cut {
             state.close(|way| way == (from, to) || way == (to, from));
         }
-        self.hub.changed.notify_all();
+        self.proxy.changed.notify_all();
     }
 
     /// Changes both directions between a server and all others.
@@ -105,18 +105,18 @@ impl Links {
 
     /// Opens everything.
     pub fn heal(&self) {
-        self.hub.lock().flows.clear();
-        self.hub.changed.notify_all();
+        self.proxy.lock().flows.clear();
+        self.proxy.changed.notify_all();
     }
 }
 
 impl Drop for Links {
     fn drop(&mut self) {
-        let mut state = self.hub.lock();
+        let mut state = self.proxy.lock();
         state.is_over = true;
         state.close(|_| true);
         drop(state);
-        self.hub.changed.notify_all();
+        self.proxy.changed.notify_all();
         for (quorum, election) in self.addrs.values() {
             // Whoever waits for connections looks up and sees that it is over.
             let _ = TcpStream::connect(quorum);
@@ -126,11 +126,11 @@ impl Drop for Links {
 }
 
 impl State {
-    fn flow(&self, way: Way) -> Flow {
+    fn flow(&self, way: Direction) -> Flow {
         self.flows.get(&way).copied().unwrap_or(Flow::Open)
     }
 
-    fn close(&mut self, is_meant: impl Fn(Way) -> bool) {
+    fn close(&mut self, is_meant: impl Fn(Direction) -> bool) {
         for (_, near, far) in self.open.values().filter(|(way, ..)| is_meant(*way)) {
             shut(near);
             shut(far);
@@ -138,13 +138,13 @@ impl State {
     }
 }
 
-impl Hub {
+impl Proxy {
     fn lock(&self) -> MutexGuard<'_, State> {
         self.state.lock().unwrap_or_else(PoisonError::into_inner)
     }
 
     /// Waits until bytes may go on; false when the connection is to be closed.
-    fn pass(&self, way: Way) -> bool {
+    fn pass(&self, way: Direction) -> bool {
         let mut state = self.lock();
         loop {
             match state.flow(way) {
@@ -165,48 +165,48 @@ impl Hub {
 }
 
 fn listen(
-    hub: &Arc<Hub>,
-    way: Way,
+    proxy: &Arc<Proxy>,
+    way: Direction,
     listener: TcpListener,
     target: SocketAddr,
     back: Option<SocketAddr>,
 ) {
-    let hub = hub.clone();
+    let proxy = proxy.clone();
     thread::spawn(move || {
         for near in listener.incoming().flatten() {
-            if hub.lock().is_over {
+            if proxy.lock().is_over {
                 return;
             }
-            let hub = hub.clone();
+            let proxy = proxy.clone();
             // A link that fails is one that breaks: the servers see it, and nobody else need.
-            thread::spawn(move || link(&hub, way, near, target, back));
+            thread::spawn(move || link(&proxy, way, near, target, back));
         }
     });
 }
 
 /// Carries one connection until either side ends it.
 fn link(
-    hub: &Arc<Hub>,
-    way: Way,
+    proxy: &Arc<Proxy>,
+    way: Direction,
     mut near: TcpStream,
     target: SocketAddr,
     back: Option<SocketAddr>,
 ) -> io::Result<()> {
-    if !hub.pass(way) {
+    if !proxy.pass(way) {
         return Ok(());
     }
     let mut far = connect(target)?;
     near.set_nodelay(true)?;
     far.set_nodelay(true)?;
     let number = {
-        let mut state = hub.lock();
+        let mut state = proxy.lock();
         state.last_number += 1;
         let number = state.last_number;
         state.open.insert(number, (way, near.try_clone()?, far.try_clone()?));
         number
     };
     let (mut from_far, mut to_near) = (far.try_clone()?, near.try_clone()?);
-    let answers = hub.clone();
+    let answers = proxy.clone();
     let backwards = thread::spawn(move || {
         pump(&answers, (way.1, way.0), &mut from_far, &mut to_near);
     });
@@ -215,19 +215,19 @@ fn link(
         None => Ok(()),
     };
     if greeted.is_ok() {
-        pump(hub, way, &mut near, &mut far);
+        pump(proxy, way, &mut near, &mut far);
     }
     shut(&near);
     shut(&far);
     let _ = backwards.join();
-    hub.lock().open.remove(&number);
+    proxy.lock().open.remove(&number);
     greeted
 }
 
 /// A server that has just been elected opens its port in a moment. Without the proxy the others
 /// would be refused and try again; here they are connected already and must be kept waiting.
 fn connect(target: SocketAddr) -> io::Result<TcpStream> {
-    let deadline = Instant::now() + OPENING_PATIENCE;
+    let deadline = Instant::now() + OPENING_TIMEOUT;
     loop {
         match TcpStream::connect(target) {
             Err(_) if Instant::now() < deadline => thread::sleep(Duration::from_millis(5)),
@@ -258,10 +258,10 @@ fn greet(near: &mut TcpStream, far: &mut TcpStream, back: SocketAddr) -> io::Res
     }
 }
 
-fn pump(hub: &Hub, way: Way, from: &mut TcpStream, to: &mut TcpStream) {
+fn pump(proxy: &Proxy, way: Direction, from: &mut TcpStream, to: &mut TcpStream) {
     let mut piece = vec![0; 1 << 16];
     while let Ok(count) = from.read(&mut piece) {
-        if !hub.pass(way) || count == 0 || to.write_all(&piece[..count]).is_err() {
+        if !proxy.pass(way) || count == 0 || to.write_all(&piece[..count]).is_err() {
             break;
         }
     }

@@ -34,11 +34,11 @@ impl Mode {
 }
 
 /// A server on a loaded machine answers in milliseconds; one that is stopped never does.
-const STATUS_PATIENCE: Duration = Duration::from_secs(2);
+const STATUS_TIMEOUT: Duration = Duration::from_secs(2);
 
 /// What the server at this address is, if it serves.
 pub fn status(server: SocketAddr) -> Option<Mode> {
-    let answer = four_letter_word(server, "srvr", STATUS_PATIENCE).ok()?;
+    let answer = four_letter_word(server, "srvr", STATUS_TIMEOUT).ok()?;
     Mode::from_word(answer.lines().find_map(|line| line.strip_prefix("Mode: "))?.trim())
 }
 

@@ -22,11 +22,14 @@ use std::io;
 use std::path::PathBuf;
 
 use crate::java::{ServerKind, ServerOptions};
-use crate::{client, process};
+use crate::{client, io_threads, process};
 
 pub use links::{Flow, Links};
 pub use member::{Mode, status};
-pub use running::{Ensemble, PATIENCE};
+pub use running::{Ensemble, TIMEOUT};
+
+/// The property for the silence after which an Oxkeeper peer counts as failed, in ms.
+pub const HEARTBEAT_TIMEOUT: &str = "zookeeper.oxkeeper.heartbeatTimeoutMs";
 
 /// What `myid` says: the members are numbered from 1 on.
 pub type MyId = u8;
@@ -54,8 +57,8 @@ pub enum Error {
         source: client::Error,
     },
     /// Something did not come true in time.
-    #[error("waited in vain until {what}; {state}")]
-    Waited {
+    #[error("timed out waiting until {what}; {state}")]
+    Timeout {
         /// What was waited for.
         what: String,
         /// What every member does instead.
@@ -70,6 +73,7 @@ pub struct EnsembleOptions {
     server: ServerOptions,
     has_links: bool,
     founders: Option<MyId>,
+    io_thread_index: Option<usize>,
 }
 
 #[derive(Debug, Clone)]
@@ -87,9 +91,17 @@ impl EnsembleOptions {
             .config("initLimit", 30)
             .config("syncLimit", 8)
             .config("maxClientCnxns", 0)
+            // The default of 1.4 s lets a stall of a busy machine start an election that no test
+            // expects. This is as long as syncLimit.
+            .property(HEARTBEAT_TIMEOUT, 4000)
             .heap_mb(256);
-        let options =
-            EnsembleOptions { members: Vec::new(), server, has_links: false, founders: None };
+        let options = EnsembleOptions {
+            members: Vec::new(),
+            server,
+            has_links: false,
+            founders: None,
+            io_thread_index: Some(io_threads::index_of_test()),
+        };
         options.with(kinds, false)
     }
 
@@ -134,6 +146,14 @@ impl EnsembleOptions {
     #[must_use]
     pub fn property(mut self, name: &str, value: impl Display) -> Self {
         self.server = self.server.property(name, value);
+        self
+    }
+
+    /// Member `id` gets [`io_threads::alternate`]`(index + id)` I/O threads; by default the index
+    /// follows from the test's name. With `None` the server options decide.
+    #[must_use]
+    pub fn alternate_io_threads(mut self, index: Option<usize>) -> Self {
+        self.io_thread_index = index;
         self
     }
 

@@ -11,15 +11,16 @@ use super::links::Links;
 use super::member::{Member, Mode, status};
 use super::{EnsembleOptions, Error, MyId};
 use crate::client::{Client, Hello};
+use crate::io_threads;
 use crate::java::{ServerKind, ServerOptions};
+use crate::probe;
 use crate::process::{ProcessUsage, Readiness};
-use crate::proof::probe;
 
 /// How long anything may take that must come true, on a slow and busy machine.
-pub const PATIENCE: Duration = Duration::from_secs(90);
+pub const TIMEOUT: Duration = Duration::from_secs(90);
 const POLL_INTERVAL: Duration = Duration::from_millis(25);
 /// How long a server may take to end when it is asked.
-const STOP_PATIENCE: Duration = Duration::from_secs(30);
+const STOP_TIMEOUT: Duration = Duration::from_secs(30);
 const SESSION_TIMEOUT_MS: i32 = 30_000;
 
 /// The members of one ensemble, running or not. Dropping it kills them; after a panic, or with
@@ -32,6 +33,8 @@ pub struct Ensemble {
     kept_logs: Vec<PathBuf>,
     /// See [`EnsembleOptions::founded_by`].
     founders: Option<MyId>,
+    /// See [`EnsembleOptions::alternate_io_threads`].
+    io_thread_index: Option<usize>,
     folder: Option<TempDir>,
 }
 
@@ -55,6 +58,7 @@ impl Ensemble {
             links,
             kept_logs: Vec::new(),
             founders: options.founders,
+            io_thread_index: options.io_thread_index,
             folder: Some(folder),
         })
     }
@@ -187,6 +191,9 @@ impl Ensemble {
             .data_dir(&me.data_dir)
             .client_port(me.client.port())
             .readiness(Readiness::Running);
+        if let Some(index) = self.io_thread_index {
+            options = options.io_threads(io_threads::alternate(index + usize::from(id)));
+        }
         if me.is_observer {
             options = options.config("peerType", "observer");
         }
@@ -213,11 +220,13 @@ impl Ensemble {
     /// Asks a member to stop, and waits until it has.
     ///
     /// # Errors
-    /// [`Error::Waited`] when it had to be killed.
+    /// [`Error::Timeout`] when it had to be killed.
     pub fn stop(&mut self, id: MyId) -> Result<(), Error> {
         let mut ended = None;
-        self.member_mut(id).end(|server| ended = server.terminate(STOP_PATIENCE).ok().flatten());
-        ended.map(drop).ok_or_else(|| self.waited(&format!("server {id} stopped when asked")))
+        self.member_mut(id).end(|server| ended = server.terminate(STOP_TIMEOUT).ok().flatten());
+        ended
+            .map(drop)
+            .ok_or_else(|| self.timeout_error(&format!("server {id} stopped when asked")))
     }
 
     /// Stops a member's process in its tracks (SIGSTOP).
@@ -245,14 +254,14 @@ impl Ensemble {
         Ok(())
     }
 
-    /// Fills a member's disk, or makes room again; see [`ServerProcess::set_room`].
+    /// Fills a member's disk, or makes room again; see [`ServerProcess::set_disk_space`].
     ///
     /// # Errors
     /// [`Error::Process`].
     ///
-    /// [`ServerProcess::set_room`]: crate::process::ServerProcess::set_room
-    pub fn set_room(&self, id: MyId, has_room: bool) -> Result<(), Error> {
-        self.limit_files(id, (!has_room).then_some(0))
+    /// [`ServerProcess::set_disk_space`]: crate::process::ServerProcess::set_disk_space
+    pub fn set_disk_space(&self, id: MyId, has_space: bool) -> Result<(), Error> {
+        self.limit_files(id, (!has_space).then_some(0))
     }
 
     /// Lets a member find its disk full behind so many bytes of any file; `None` ends that.
@@ -309,20 +318,20 @@ impl Ensemble {
     /// Waits until somebody leads.
     ///
     /// # Errors
-    /// [`Error::Waited`].
+    /// [`Error::Timeout`].
     pub fn wait_for_leader(&self) -> Result<MyId, Error> {
         let mut leader = None;
         self.wait_until("somebody leads", |ensemble| {
             leader = ensemble.leader();
             leader.is_some()
         })?;
-        leader.ok_or_else(|| self.waited("somebody leads"))
+        leader.ok_or_else(|| self.timeout_error("somebody leads"))
     }
 
     /// Waits until everybody who runs has a part in the ensemble.
     ///
     /// # Errors
-    /// [`Error::Waited`].
+    /// [`Error::Timeout`].
     pub fn wait_until_all_serve(&mut self) -> Result<(), Error> {
         let awake = self.awake();
         self.wait_until("everybody serves", |ensemble| {
@@ -336,7 +345,7 @@ impl Ensemble {
     /// Nobody may write meanwhile.
     ///
     /// # Errors
-    /// [`Error::Waited`].
+    /// [`Error::Timeout`].
     pub fn wait_until_equal(&mut self) -> Result<Zxid, Error> {
         self.wait_until_all_serve()?;
         let awake = self.awake();
@@ -359,23 +368,23 @@ impl Ensemble {
     /// Waits for anything.
     ///
     /// # Errors
-    /// [`Error::Waited`] when it does not come true within [`PATIENCE`].
+    /// [`Error::Timeout`] when it does not come true within [`TIMEOUT`].
     pub fn wait_until(
         &self,
         what: &str,
         mut is_true: impl FnMut(&Self) -> bool,
     ) -> Result<(), Error> {
-        let deadline = Instant::now() + PATIENCE;
+        let deadline = Instant::now() + TIMEOUT;
         while !is_true(self) {
             if Instant::now() >= deadline {
-                return Err(self.waited(what));
+                return Err(self.timeout_error(what));
             }
             thread::sleep(POLL_INTERVAL);
         }
         Ok(())
     }
 
-    fn waited(&self, what: &str) -> Error {
+    fn timeout_error(&self, what: &str) -> Error {
         let state = |member: &Member| {
             let (id, kind) = (member.id, member.kind);
             match (&member.server, member.is_paused) {
@@ -389,7 +398,7 @@ impl Ensemble {
             }
         };
         let state: Vec<String> = self.members.iter().map(state).collect();
-        Error::Waited { what: what.to_owned(), state: state.join(", ") }
+        Error::Timeout { what: what.to_owned(), state: state.join(", ") }
     }
 
     /// A client of a member, with a session of its own.

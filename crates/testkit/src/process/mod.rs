@@ -151,25 +151,25 @@ impl ServerProcess {
         }
     }
 
-    /// Asks the server to stop (SIGTERM) and waits for its end; after `patience` it is killed.
+    /// Asks the server to stop (SIGTERM) and waits for its end; after `timeout` it is killed.
     ///
     /// Returns how it ended, or `None` when it had to be killed or did not run.
     ///
     /// # Errors
     /// [`Error::Run`] when the signal cannot be sent.
-    pub fn terminate(&mut self, patience: Duration) -> Result<Option<ExitStatus>, Error> {
+    pub fn terminate(&mut self, timeout: Duration) -> Result<Option<ExitStatus>, Error> {
         if !self.is_running() {
             return Ok(self.child.take().and_then(|mut child| child.wait().ok()));
         }
         self.signal("TERM")?;
-        let status = self.wait_for_exit(patience);
+        let status = self.wait_for_exit(timeout);
         self.kill();
         Ok(status)
     }
 
-    /// Waits until the server ends by itself; `None` when it still runs after `patience`.
-    pub fn wait_for_exit(&mut self, patience: Duration) -> Option<ExitStatus> {
-        let deadline = Instant::now() + patience;
+    /// Waits until the server ends by itself; `None` when it still runs after `timeout`.
+    pub fn wait_for_exit(&mut self, timeout: Duration) -> Option<ExitStatus> {
+        let deadline = Instant::now() + timeout;
         loop {
             if let Ok(Some(status)) = self.child.as_mut()?.try_wait() {
                 return Some(status);
@@ -200,19 +200,19 @@ impl ServerProcess {
         }
     }
 
-    /// Whether the process may write. Without room it finds every disk full, as far as it writes
+    /// Whether the process may write. Without space it finds every disk full, as far as it writes
     /// files; what it has written stays. Does nothing when it does not run.
     ///
     /// # Errors
     /// [`Error::Run`] when the system does not let us limit it.
-    pub fn set_room(&self, has_room: bool) -> Result<(), Error> {
-        self.limit_files((!has_room).then_some(0))
+    pub fn set_disk_space(&self, has_space: bool) -> Result<(), Error> {
+        self.limit_files((!has_space).then_some(0))
     }
 
     /// Lets the process find the disk full behind so many bytes of any file; `None` ends that.
     ///
     /// # Errors
-    /// As [`ServerProcess::set_room`].
+    /// As [`ServerProcess::set_disk_space`].
     pub fn limit_files(&self, max_bytes: Option<u64>) -> Result<(), Error> {
         let Some(pid) = self.pid().and_then(|pid| Pid::from_raw(pid as i32)) else { return Ok(()) };
         // It began with our own limits.
@@ -391,6 +391,15 @@ mod tests {
         ServerProcess::start(launch, tempfile::tempdir().unwrap())
     }
 
+    #[track_caller]
+    fn wait_until(is_true: impl Fn() -> bool) {
+        let deadline = Instant::now() + Duration::from_secs(60);
+        while !is_true() {
+            assert!(Instant::now() < deadline, "timed out");
+            thread::sleep(POLL_INTERVAL);
+        }
+    }
+
     #[test]
     fn a_server_that_ends_early_shows_its_output() {
         let launch = Launch {
@@ -412,8 +421,9 @@ mod tests {
 
     #[test]
     fn terminate_returns_how_it_ended() {
-        let mut server = start(launch("trap 'exit 7' TERM; while :; do sleep 0.01; done")).unwrap();
-        thread::sleep(Duration::from_millis(50));
+        let script = "trap 'exit 7' TERM; echo trapped; while :; do sleep 0.01; done";
+        let mut server = start(launch(script)).unwrap();
+        wait_until(|| server.output().contains("trapped"));
         let status = server.terminate(Duration::from_secs(10)).unwrap();
         assert_eq!(status.and_then(|status| status.code()), Some(7));
         assert!(!server.is_running());
@@ -424,9 +434,8 @@ mod tests {
     #[test]
     fn usage_counts_cpu_and_memory() {
         let server = start(launch("while :; do :; done")).unwrap();
-        thread::sleep(Duration::from_millis(300));
+        wait_until(|| server.usage().unwrap().cpu() > Duration::ZERO);
         let usage = server.usage().unwrap();
-        assert!(usage.cpu() > Duration::ZERO, "{usage:?}");
         assert!(usage.rss_bytes > 0 && usage.rss_peak_bytes >= usage.rss_bytes, "{usage:?}");
     }
 }

@@ -8,6 +8,8 @@ use std::net::{TcpListener, UdpSocket};
 use std::ops::Range;
 use std::sync::{Mutex, PoisonError};
 
+use rustix::net::{self, AddressFamily, SocketFlags, SocketType};
+
 use super::{Error, loopback};
 
 /// Below the range that systems take source ports of connections from (32768 on Linux), so that
@@ -32,13 +34,10 @@ struct Claims {
 /// A port of 127.0.0.1 that nobody listens on. No other test process gets it, and this one again
 /// only after thousands of others.
 ///
-/// A process that another thread starts at this moment may hold the port a little longer. Who can
-/// take a listener does better with [`free_listener`].
-///
 /// # Errors
 /// [`Error::NoFreePort`] when all are taken.
 pub fn free_port() -> Result<u16, Error> {
-    free_listener().map(|(port, _)| port)
+    find_port(|port| can_bind(port).ok().map(|()| port))
 }
 
 /// The same, with a listener on it.
@@ -46,11 +45,24 @@ pub fn free_port() -> Result<u16, Error> {
 /// # Errors
 /// [`Error::NoFreePort`] when all are taken.
 pub fn free_listener() -> Result<(u16, TcpListener), Error> {
+    find_port(|port| Some((port, TcpListener::bind(loopback(port)).ok()?)))
+}
+
+fn find_port<T>(take: impl FnMut(u16) -> Option<T>) -> Result<T, Error> {
     let mut claims = CLAIMS.lock().unwrap_or_else(PoisonError::into_inner);
     (PORT_MIN..PORT_MAX)
         .map_while(|_| claims.next_port())
-        .find_map(|port| Some((port, TcpListener::bind(loopback(port)).ok()?)))
+        .find_map(take)
         .ok_or(Error::NoFreePort { from: PORT_MIN, to: PORT_MAX })
+}
+
+/// Binds without listening. A child that another thread forks right now holds a copy of the socket
+/// until its `exec`, and a copy that listens would keep the server from binding the port.
+fn can_bind(port: u16) -> rustix::io::Result<()> {
+    let socket =
+        net::socket_with(AddressFamily::INET, SocketType::STREAM, SocketFlags::CLOEXEC, None)?;
+    net::sockopt::set_socket_reuseaddr(&socket, true)?;
+    net::bind(&socket, &loopback(port))
 }
 
 impl Claims {
@@ -86,6 +98,12 @@ mod tests {
         let mut both = [Claims::new(), Claims::new()];
         let ports = (0..500).map(|turn| both[turn % 2].next_port().unwrap());
         assert_eq!(ports.collect::<std::collections::BTreeSet<_>>().len(), 500);
+    }
+
+    #[test]
+    fn a_port_with_a_listener_is_not_free() {
+        let (port, _listener) = free_listener().unwrap();
+        assert!(can_bind(port).is_err());
     }
 
     #[test]

@@ -1,0 +1,241 @@
+//! An ensemble under load while its servers and links fail, again and again.
+//!
+//! Clients work and note what they are told ([`crate::history`]). Meanwhile servers are killed,
+//! paused, wiped and cut off, one fault at a time, and a quorum of disks always survives. In the
+//! end all servers must hold the same tree, and the whole history must be true. Start at [`run`].
+
+use std::collections::BTreeMap;
+use std::thread;
+use std::time::{Duration, Instant};
+
+use super::Error;
+use super::workload;
+use crate::rng::Rng;
+use testkit::ensemble::{Ensemble, EnsembleOptions, Flow, HEARTBEAT_TIMEOUT, MyId};
+use testkit::java::ServerKind;
+use testkit::process::free_port;
+
+/// What to run.
+#[derive(Debug, Clone)]
+pub struct Options {
+    /// All draws follow from it; what the servers do meanwhile does not.
+    pub seed: u64,
+    /// How many faults.
+    pub rounds: usize,
+    /// No fault begins later than this.
+    pub time_max: Duration,
+    /// Whose servers vote.
+    pub voters: Vec<ServerKind>,
+    /// Whose servers observe.
+    pub observers: Vec<ServerKind>,
+    /// How many clients write and read.
+    pub clients: usize,
+    /// Which faults are drawn; [`Fault::ALL`] unless somebody looks for something.
+    pub faults: Vec<Fault>,
+}
+
+impl Default for Options {
+    fn default() -> Self {
+        Options {
+            seed: 1,
+            rounds: 12,
+            time_max: Duration::from_secs(60),
+            voters: vec![ServerKind::Ox; 3],
+            observers: Vec::new(),
+            clients: 4,
+            faults: Fault::ALL.to_vec(),
+        }
+    }
+}
+
+/// What happens to an ensemble.
+#[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
+pub enum Fault {
+    /// kill -9 of the leader; it comes back.
+    KillLeader,
+    /// kill -9 of another server; it comes back.
+    KillOther,
+    /// Everybody is killed at once, as by a power cut.
+    KillAll,
+    /// The leader is asked to stop; it comes back.
+    StopLeader,
+    /// The leader stands still for longer than the others wait for it, and goes on.
+    PauseLeader,
+    /// Another server stands still.
+    PauseOther,
+    /// Another server loses its disk.
+    WipeOther,
+    /// The leader's disk is full for a while.
+    FillLeader,
+    /// Another server's disk is full for a while.
+    FillOther,
+    /// Nobody reaches the leader any more.
+    CutLeader,
+    /// A server that does not lead reaches nobody.
+    CutOther,
+    /// What the leader says arrives nowhere; what others say does.
+    MuteLeader,
+    /// The leader hears nothing.
+    DeafLeader,
+    /// Everything to and from one server takes long.
+    Slow,
+}
+
+impl Fault {
+    /// All of them.
+    pub const ALL: &[Fault] = &[
+        Fault::KillLeader,
+        Fault::KillOther,
+        Fault::KillAll,
+        Fault::StopLeader,
+        Fault::PauseLeader,
+        Fault::PauseOther,
+        Fault::WipeOther,
+        Fault::FillLeader,
+        Fault::FillOther,
+        Fault::CutLeader,
+        Fault::CutOther,
+        Fault::MuteLeader,
+        Fault::DeafLeader,
+        Fault::Slow,
+    ];
+}
+
+/// What came out.
+#[derive(Debug, Default)]
+pub struct Report {
+    /// What clients saw, and whether it can be true.
+    pub workload: workload::Report,
+    /// How often each fault happened.
+    pub faults: BTreeMap<Fault, usize>,
+    /// The longest time from a fault's beginning until everybody served again.
+    pub slowest_recovery: Duration,
+}
+
+/// More than syncLimit, so that everybody notices.
+const LONG_PAUSE: Duration = Duration::from_secs(3);
+/// The longest time of undisturbed load between two faults.
+const CALM_MAX_MS: usize = 500;
+
+/// Runs it all. `progress` gets a line per fault.
+///
+/// # Errors
+/// When the ensemble cannot be started or its files cannot be read; what servers do wrong is a
+/// finding.
+pub fn run(options: &Options, mut progress: impl FnMut(&str)) -> Result<Report, Error> {
+    let mut ensemble = ensemble(options)?.start()?;
+    let mut report = Report::default();
+    report.workload =
+        workload::observe(&mut ensemble, options.clients, options.seed, |ensemble| {
+            inject_faults(ensemble, options, &mut report, &mut progress)
+        })?;
+    Ok(report)
+}
+
+fn ensemble(options: &Options) -> Result<EnsembleOptions, Error> {
+    let ensemble = workload::options(options.voters.iter().copied())
+        .observers(options.observers.iter().copied())
+        .with_links()
+        .alternate_io_threads(Some(options.seed as usize))
+        // The server's default, so that heartbeats detect the faults before syncLimit does.
+        .property(HEARTBEAT_TIMEOUT, 1400)
+        .config("tickTime", 250)
+        .config("initLimit", 60)
+        .property("zookeeper.preAllocSize", 1024)
+        // Snapshots happen, and more old transactions are wanted than the memory holds.
+        .property("zookeeper.snapCount", 3000)
+        .property("zookeeper.commitLogCount", 200)
+        // Who comes back late gets a snapshot with the one, and old logs with the other.
+        .property("zookeeper.snapshotSizeFactor", [1, 1_000_000][options.seed as usize % 2]);
+    // All are at one address, so that only one follower has the port. Ours do without it.
+    let mut kinds = options.voters.iter().chain(&options.observers);
+    Ok(match kinds.all(|kind| *kind == ServerKind::Ox) {
+        true => ensemble.config("observerMasterPort", free_port()?),
+        false => ensemble,
+    })
+}
+
+/// One fault after the other.
+fn inject_faults(
+    ensemble: &mut Ensemble,
+    options: &Options,
+    report: &mut Report,
+    progress: &mut impl FnMut(&str),
+) -> Result<(), Error> {
+    let mut rng = Rng::new(options.seed);
+    let begun = Instant::now();
+    for round in 0..options.rounds {
+        thread::sleep(Duration::from_millis(rng.below(CALM_MAX_MS) as u64));
+        if begun.elapsed() > options.time_max {
+            break;
+        }
+        // Every kind once before any comes twice.
+        let fault = options.faults[(round + options.seed as usize) % options.faults.len()];
+        let leader = ensemble.wait_for_leader()?;
+        ensemble.keep_logs()?;
+        let since = Instant::now();
+        inject(ensemble, fault, leader, &mut rng)?;
+        ensemble.links().heal();
+        ensemble.start_all()?;
+        ensemble.wait_until_all_serve()?;
+        let took = since.elapsed();
+        report.slowest_recovery = report.slowest_recovery.max(took);
+        *report.faults.entry(fault).or_default() += 1;
+        progress(&format!(
+            "{:5.1} s: {fault:?}, server {leader} led, {:?} leads; {:.1} s",
+            begun.elapsed().as_secs_f64(),
+            ensemble.leader(),
+            took.as_secs_f64()
+        ));
+    }
+    Ok(())
+}
+
+fn inject(ensemble: &mut Ensemble, fault: Fault, leader: MyId, rng: &mut Rng) -> Result<(), Error> {
+    let others: Vec<MyId> = ensemble.ids().into_iter().filter(|id| *id != leader).collect();
+    let other = others[rng.below(others.len())];
+    let short = Duration::from_millis(rng.below(1500) as u64);
+    match fault {
+        Fault::KillLeader | Fault::KillOther => {
+            ensemble.kill(if fault == Fault::KillLeader { leader } else { other });
+            thread::sleep(short);
+        }
+        Fault::KillAll => ensemble.ids().into_iter().for_each(|id| ensemble.kill(id)),
+        Fault::StopLeader => ensemble.stop(leader)?,
+        Fault::PauseLeader | Fault::PauseOther => {
+            let id = if fault == Fault::PauseLeader { leader } else { other };
+            ensemble.pause(id)?;
+            thread::sleep(LONG_PAUSE);
+            ensemble.resume(id)?;
+        }
+        Fault::WipeOther => ensemble.wipe(other)?,
+        Fault::FillLeader | Fault::FillOther => {
+            let id = if fault == Fault::FillLeader { leader } else { other };
+            // Java's server ends when it cannot write.
+            if ensemble.kind(id) == ServerKind::Ox {
+                ensemble.set_disk_space(id, false)?;
+                thread::sleep(LONG_PAUSE);
+                ensemble.set_disk_space(id, true)?;
+            }
+        }
+        Fault::CutLeader | Fault::CutOther => {
+            let id = if fault == Fault::CutLeader { leader } else { other };
+            ensemble.links().set_around(id, Flow::Cut);
+            thread::sleep(short);
+        }
+        Fault::MuteLeader | Fault::DeafLeader => {
+            for other in others {
+                let (from, to) =
+                    if fault == Fault::MuteLeader { (leader, other) } else { (other, leader) };
+                ensemble.links().set(from, to, Flow::Silent);
+            }
+            thread::sleep(LONG_PAUSE);
+        }
+        Fault::Slow => {
+            let id = if rng.chance(500) { leader } else { other };
+            ensemble.links().set_around(id, Flow::Slow(Duration::from_millis(40)));
+            thread::sleep(LONG_PAUSE);
+        }
+    }
+    Ok(())
+}

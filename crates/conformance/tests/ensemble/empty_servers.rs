@@ -1,0 +1,94 @@
+//! Empty is not new: wiped servers, first starts, growth and restores.
+
+use std::fs;
+
+use conformance::files;
+use testkit::ensemble::{Ensemble, MyId};
+use testkit::java::ServerKind::Ox;
+use testkit::java::ServerOptions;
+use testkit::probe;
+
+use crate::damage::{
+    A, B, C, assert_has, assert_they_wait_for_a, stop_all, three, version_2, wait_for_line,
+    with_lagging_c, write,
+};
+use crate::mixed::start_led_by_second;
+
+#[test]
+fn a_wiped_server_does_not_help_one_that_lags_to_lead() {
+    let mut ensemble = with_lagging_c(&three());
+    ensemble.wipe(B).unwrap();
+    assert_they_wait_for_a(&mut ensemble);
+}
+
+#[test]
+fn a_setting_lets_it_vote_as_in_java_and_what_is_lost_is_kept() {
+    let mut ensemble = with_lagging_c(&three().config("oxkeeper.emptyServerVotes", true));
+    ensemble.wipe(B).unwrap();
+    ensemble.start(B).unwrap();
+    ensemble.start(C).unwrap();
+    assert_has(&mut ensemble, "/before");
+    ensemble.start(A).unwrap();
+    wait_for_line(&ensemble, A, "acknowledged writes are lost");
+    ensemble.wait_until_equal().unwrap();
+    assert!(version_2(&ensemble, A).join("set-aside/log.100000001").exists());
+}
+
+/// Also if the two empty ones have elected a leader before it comes.
+#[test]
+fn one_server_grows_to_three() {
+    for comes_late in [false, true] {
+        let mut ensemble = three().create().unwrap();
+        let mut alone = ServerOptions::new().data_dir(ensemble.data_dir(B)).start(Ox).unwrap();
+        let mut client =
+            testkit::client::Client::connect(alone.client_addr(), &Default::default()).unwrap();
+        client.create("/grown", b"", 0).unwrap();
+        alone.kill();
+        if comes_late {
+            ensemble.start(A).unwrap();
+            ensemble.start(C).unwrap();
+            ensemble.wait_until_all_serve().unwrap();
+        }
+        ensemble.start_all().unwrap();
+        ensemble.wait_until("the data leads", |all| all.leader() == Some(B)).unwrap();
+        ensemble.wait_until_equal().unwrap();
+        assert!(ensemble.client(C).unwrap().exists("/grown", false).unwrap().is_some());
+    }
+}
+
+#[test]
+fn the_documented_restore_is_no_damage() {
+    let mut ensemble = start_led_by_second(&three());
+    write(&ensemble, A, "/kept");
+    let dir = ensemble.data_dir(A);
+    let read = |file: files::Named| {
+        (file.path.file_name().unwrap().to_owned(), fs::read(file.path).unwrap())
+    };
+    let backup: Vec<_> = files::snapshots(dir)
+        .unwrap()
+        .into_iter()
+        .chain(files::logs(dir).unwrap())
+        .map(read)
+        .collect();
+    write(&ensemble, A, "/later");
+    stop_all(&mut ensemble);
+    let restore = |ensemble: &Ensemble, id: MyId| {
+        let dir = version_2(ensemble, id);
+        fs::rename(&dir, dir.with_extension("old")).unwrap();
+        fs::create_dir(&dir).unwrap();
+        backup.iter().for_each(|(name, bytes)| fs::write(dir.join(name), bytes).unwrap());
+    };
+    ensemble.ids().into_iter().for_each(|id| restore(&ensemble, id));
+    // A quorum is enough, and the third may come later.
+    for id in [A, B, C] {
+        ensemble.start(id).unwrap();
+        if id != A {
+            assert_has(&mut ensemble, "/kept");
+        }
+    }
+    for id in ensemble.ids() {
+        assert_eq!(ensemble.client(id).unwrap().exists("/later", false).unwrap(), None);
+        assert_eq!(probe::metric(ensemble.addr(id), "zk_data_repairs").unwrap(), 0);
+        assert!(!ensemble.output(id).contains("ERROR"), "{}", ensemble.output(id));
+    }
+}

@@ -1,0 +1,96 @@
+//! Ensembles whose servers speak TLS with each other.
+
+use conformance::workload;
+use testkit::ensemble::{Ensemble, EnsembleOptions};
+use testkit::java::ServerKind::{self, Java, Ox};
+use testkit::keys::Keys;
+
+use crate::load::survives_failover;
+use crate::mixed::{has_java, start_led_by_second};
+
+/// Everybody shows the same key.
+fn options(keys: &Keys, voters: [ServerKind; 3]) -> EnsembleOptions {
+    workload::options(voters)
+        .config("ssl.quorum.keyStore.location", keys.text("server.pem"))
+        .config("ssl.quorum.trustStore.location", keys.text("ca.pem"))
+}
+
+/// Clients work on all servers while the leader dies and comes back.
+#[track_caller]
+fn works(mut ensemble: Ensemble) {
+    let leader = ensemble.wait_for_leader().unwrap();
+    survives_failover("with TLS", &mut ensemble, leader);
+}
+
+#[test]
+fn servers_agree_with_tls() {
+    let Some(keys) = Keys::for_test("servers_agree_with_tls") else { return };
+    works(options(&keys, [Ox; 3]).config("sslQuorum", true).start().unwrap());
+}
+
+#[test]
+fn ours_and_java_agree_with_tls() {
+    let test = "ours_and_java_agree_with_tls";
+    let Some(keys) = Keys::for_test(test).filter(|_| has_java(test)) else { return };
+    for voters in [[Java, Ox, Java], [Ox, Java, Ox]] {
+        works(start_led_by_second(&options(&keys, voters).config("sslQuorum", true)));
+    }
+}
+
+/// Outside of FIPS mode a certificate has to name the host that shows it.
+#[test]
+fn a_certificate_for_another_host_is_refused() {
+    let test = "a_certificate_for_another_host_is_refused";
+    let Some(keys) = Keys::for_test(test).filter(|_| has_java(test)) else { return };
+    keys.issue("elsewhere", "/CN=elsewhere", &["subjectAltName=IP:127.0.0.2"]).unwrap();
+    let options = options(&keys, [Ox, Java, Ox]).config("sslQuorum", true);
+    let options = options.property("zookeeper.fips-mode", false);
+    let stranger = keys.text("elsewhere.pem");
+    let options = options.config_of(3, "ssl.quorum.keyStore.location", stranger);
+    let mut ensemble = options.create().unwrap();
+    ensemble.start_all().unwrap();
+    assert_ne!(ensemble.wait_for_leader().unwrap(), 3);
+    let is_named =
+        |ensemble: &Ensemble| ensemble.output(1).contains("its certificate is for another host");
+    ensemble.wait_until("the first server says what is wrong", is_named).unwrap();
+    assert_eq!(ensemble.mode(3), None);
+}
+
+/// Half way from plain text to TLS, each server speaks what it was told and hears both.
+#[test]
+fn plain_text_and_tls_go_together_for_a_change() {
+    let test = "plain_text_and_tls_go_together_for_a_change";
+    let Some(keys) = Keys::for_test(test).filter(|_| has_java(test)) else { return };
+    let options = options(&keys, [Ox, Ox, Java]).config("portUnification", true);
+    works(options.config_of(1, "sslQuorum", true).config_of(3, "sslQuorum", true).start().unwrap());
+}
+
+/// A server that has started with new keys comes together with those that have read them since.
+#[test]
+fn changed_keys_are_taken_up() {
+    let Some(keys) = Keys::for_test("changed_keys_are_taken_up") else { return };
+    let options = options(&keys, [Ox; 3]).config("sslQuorumReloadCertFiles", true);
+    let mut ensemble = options.config("sslQuorum", true).start().unwrap();
+    let others = Keys::make().unwrap();
+    for name in ["ca.pem", "server.pem"] {
+        std::fs::copy(others.path(name), keys.path(name)).unwrap();
+    }
+    ensemble.stop(3).unwrap();
+    ensemble.start(3).unwrap();
+    ensemble.wait_until_all_serve().unwrap();
+}
+
+#[test]
+fn a_server_without_tls_is_left_out() {
+    let Some(keys) = Keys::for_test("a_server_without_tls_is_left_out") else { return };
+    let options =
+        options(&keys, [Ox; 3]).config("sslQuorum", true).config_of(3, "sslQuorum", false);
+    let mut ensemble = options.create().unwrap();
+    ensemble.start_all().unwrap();
+    assert_ne!(ensemble.wait_for_leader().unwrap(), 3);
+    let is_named = |ensemble: &Ensemble| {
+        (1..3).any(|id| ensemble.output(id).contains("it speaks plain text; set sslQuorum=true"))
+    };
+    ensemble.wait_until("somebody says what is wrong", is_named).unwrap();
+    assert_eq!(ensemble.mode(3), None);
+}

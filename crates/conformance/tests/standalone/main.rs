@@ -1,0 +1,12 @@
+//! Standalone servers as real processes.
+
+mod differential;
+mod explained;
+mod full_disk;
+mod garbage;
+mod kill9;
+mod large_session;
+mod snapshot_from_java;
+mod startup_errors;
+mod swap;
+mod sweeps;
