@@ -1,5 +1,6 @@
 """The servers and programs that interop tests run, and where they are. Standard library only."""
 
+import functools
 import os
 import pathlib
 import random
@@ -9,6 +10,7 @@ import subprocess
 import tempfile
 import threading
 import time
+import zlib
 
 ROOT = pathlib.Path(__file__).resolve().parent.parent
 
@@ -25,6 +27,8 @@ JAVA_MAIN = "org.apache.zookeeper.server.quorum.QuorumPeerMain"
 JAVA_CLI = "org.apache.zookeeper.ZooKeeperMain"
 
 KINDS = ("java", "ox")
+
+IO_THREADS_VARIABLE = "OXKEEPER_TEST_IO_THREADS"
 
 
 class PeerMissing(Exception):
@@ -52,19 +56,30 @@ def java_class_path():
     return f"{java}/conf:{java}/lib/*"
 
 
+@functools.cache
 def ox_binary():
-    """OXKEEPER_BIN, or the newer one of the release and the debug build."""
-    if os.environ.get("OXKEEPER_BIN"):
-        found = [pathlib.Path(os.environ["OXKEEPER_BIN"])]
-    else:
-        target = ROOT / (os.environ.get("CARGO_TARGET_DIR") or "target")
-        found = [target / profile / "oxkeeper" for profile in ("release", "debug")]
-    built = [path for path in found if path.is_file()]
-    if not built:
-        raise PeerMissing(
-            f"{found[0]} is missing: run cargo build --release -p oxkeeper, or set OXKEEPER_BIN"
-        )
-    return max(built, key=lambda path: path.stat().st_mtime)
+    """OXKEEPER_BIN, the program that `cargo xtask test` has built, or a debug build made now."""
+    named = os.environ.get("OXKEEPER_BIN") or os.environ.get("OXKEEPER_TEST_BUILT_BIN")
+    if named:
+        if not os.path.isfile(named):
+            raise PeerMissing(f"{named} is missing: correct or unset OXKEEPER_BIN")
+        return pathlib.Path(named).absolute()
+    if subprocess.run(["cargo", "build", "--quiet", "--workspace", "--bin", "oxkeeper"], cwd=ROOT).returncode:
+        raise PeerMissing("the program cannot be built: see Cargo's errors, or set OXKEEPER_BIN")
+    built = ROOT / (os.environ.get("CARGO_TARGET_DIR") or "target") / "debug" / "oxkeeper"
+    # Child processes need not build it again.
+    os.environ["OXKEEPER_TEST_BUILT_BIN"] = str(built)
+    return built
+
+
+def io_threads(test_class):
+    """OXKEEPER_TEST_IO_THREADS, or 1 or 4 by the name of the class: one run covers both."""
+    return int(os.environ.get(IO_THREADS_VARIABLE) or (1, 4)[zlib.crc32(test_class.encode()) % 2])
+
+
+def io_threads_flag(count):
+    """The property that gives an Oxkeeper server so many I/O threads."""
+    return f"-Dzookeeper.nio.numSelectorThreads={count}"
 
 
 def server_command(kind, config_path, properties=(), jvm_flags=()):
@@ -78,6 +93,8 @@ def server_command(kind, config_path, properties=(), jvm_flags=()):
         args += [*jvm_flags, *properties, JAVA_MAIN, str(config_path)]
     else:
         args = [str(ox_binary()), "server", str(config_path)]
+        if os.environ.get(IO_THREADS_VARIABLE):
+            properties = [io_threads_flag(os.environ[IO_THREADS_VARIABLE]), *properties]
         env["JVMFLAGS"] = " ".join(properties)
     return args, env
 

@@ -141,14 +141,16 @@ class Run:
                 raise
 
     def failed_again(self, outcomes):
-        """Classes with a failed test get one more try, one after the other; the second counts.
+        """Classes with a failed test get one more try, one after the other, for diagnosis: the first counts.
 
         Returns those that passed then."""
         failed = [name for name, all_of_it in outcomes.items() if failures(all_of_it)]
+        passed = []
         for name in failed:
             print(f"{self._suite.name}: once more, alone: {name}", flush=True)
-            outcomes[name] = self._class(name)
-        return [name for name in failed if not failures(outcomes[name])]
+            if not failures(self._class(name)):
+                passed.append(name)
+        return passed
 
     def _class(self, name):
         port_range = self._free_ranges.get()
@@ -164,7 +166,7 @@ class Run:
             command = ["java", *JVM_FLAGS, *self._properties(folder, port_range), *self._flags.get(name, []),
                        *classes, "oxkeeper.interop.RunClass",
                        f"{self._suite.package}.{name}", "outcomes", *self._excluded.get(name, [])]
-            in_time = self._run_jvm(command, folder)
+            in_time = self._run_jvm(command, folder, name)
         outcomes = read_outcomes(folder / "outcomes")
         if not in_time:
             outcomes.append(Outcome("failed", f"(ended after {self._suite.limit_s} s)", 0))
@@ -173,12 +175,13 @@ class Run:
         self._report(folder, name, outcomes, time.monotonic() - started)
         return outcomes
 
-    def _run_jvm(self, command, folder):
+    def _run_jvm(self, command, folder, name):
         """Whether it ended in time; it and its servers are gone afterwards."""
         deadline = time.monotonic() + self._suite.limit_s
+        environment = {**self._environment, "SERVER_JVMFLAGS": peers.io_threads_flag(peers.io_threads(name))}
         with open(folder / "tests.out", "wb") as output:
             # A process group of its own, so that its servers end with it.
-            jvm = subprocess.Popen(command, cwd=folder, env=self._environment, start_new_session=True,
+            jvm = subprocess.Popen(command, cwd=folder, env=environment, start_new_session=True,
                                    stdin=subprocess.DEVNULL, stdout=output, stderr=subprocess.STDOUT)
         while jvm.poll() is None:
             if self._over.wait(LOOK_S) or time.monotonic() > deadline:
@@ -195,7 +198,12 @@ class Run:
 
     def _report(self, folder, name, outcomes, took_s):
         bad = failures(outcomes)
-        print(f"  {name}: {len(outcomes) - len(bad)} of {len(outcomes)}, {took_s:.0f} s", flush=True)
+        threads = f", I/O threads: {peers.io_threads(name)}" if self._args.kind == "ox" else ""
+        print(f"  {name}: {len(outcomes) - len(bad)} of {len(outcomes)}, {took_s:.0f} s{threads}", flush=True)
+        if bad and not self._args.verbose:
+            # A flaky failure cannot be looked at later.
+            for text in (folder / "tests.out").read_text(errors="replace").split("FAILED ")[1:]:
+                print("FAILED", "\n".join(text.splitlines()[:20]), flush=True)
         if bad and self._args.verbose:
             for path in (folder / "tests.out", folder / "servers.out"):
                 if path.exists():
@@ -234,7 +242,7 @@ def sum_up(what, outcomes, unsteady, left_out, took_s):
     every = [outcome for all_of_it in outcomes.values() for outcome in all_of_it]
     words = collections.Counter(outcome.word for outcome in every)
     for name in unsteady:
-        print(f"  passed only when run alone: {name}")
+        print(f"  flaky, passed only when run alone: {name}")
     for name, all_of_it in outcomes.items():
         for outcome in failures(all_of_it):
             print(f"  failed: {name} {outcome.test}")

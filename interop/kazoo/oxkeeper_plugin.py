@@ -21,6 +21,8 @@ KIND = os.environ["KAZOO_SERVER"]
 SERVERS = int(os.environ["KAZOO_SERVERS"])
 # One server of the harness takes five ports in a row; the next server starts ten further on.
 PORTS_PER_SERVER = 10
+# Of the servers that this worker runs.
+_io_threads = None
 
 
 def pytest_configure(config):
@@ -34,6 +36,19 @@ def pytest_configure(config):
     _patch_harness()
     if not hasattr(config, "workerinput"):
         config.pluginmanager.register(_Outcomes(os.environ["KAZOO_OUTCOMES"]))
+
+
+@pytest.hookimpl(tryfirst=True)
+def pytest_runtest_setup(item):
+    """Stops the servers when this class needs another number of I/O threads; the harness restarts them."""
+    from kazoo.testing import harness
+
+    global _io_threads
+    wanted = peers.io_threads(item.nodeid.removeprefix("kazoo/tests/").rpartition("::")[0])
+    if KIND == "ox" and wanted != _io_threads:
+        _io_threads = wanted
+        for server in harness.CLUSTER or []:
+            server.stop()
 
 
 @pytest.hookimpl(wrapper=True)
@@ -60,6 +75,8 @@ def _start_server(args):
     assert args[-2] == peers.JAVA_MAIN, f"not the harness's command: {args}"
     config_path = args[-1]
     properties = [word for word in args if word.startswith("-D")]
+    if _io_threads:
+        properties.insert(0, peers.io_threads_flag(_io_threads))
     args, env = peers.server_command(KIND, config_path, properties)
     with open(_output_path(os.path.dirname(config_path)), "ab") as output:
         process = subprocess.Popen(

@@ -164,7 +164,7 @@ def read_outcomes(path):
 
 
 def rerun_failed(args, outcomes, excluded):
-    """Some of kazoo's tests depend on timing: those that failed get one more try, alone.
+    """Tests that failed get one more try, alone, for diagnosis: the first counts.
 
     Returns those that passed then."""
     failed = sorted(name for name in of(outcomes, "failed") if name not in excluded)
@@ -172,7 +172,6 @@ def rerun_failed(args, outcomes, excluded):
         return []
     print(f"kazoo: once more, alone: {len(failed)} failed tests", flush=True)
     again = run(args, failed)
-    outcomes.update(again)
     return [name for name in failed if again.get(name) == "passed"]
 
 
@@ -185,9 +184,10 @@ def print_counts(kind, outcomes, excluded, flaky, took_s):
     print(f"kazoo on {kind}: {counts['passed']} passed, {counts['failed']} failed, "
           f"{counts['skipped']} skipped by kazoo, {len(excluded)} excluded; {took_s:.0f} s")
     for name in flaky:
-        print(f"  passed only when run alone: {name}")
+        print(f"  flaky, passed only when run alone: {name}")
     for name in sorted(of(outcomes, "failed")):
-        print(f"  failed: {name}")
+        threads = f" (I/O threads: {peers.io_threads(name.rpartition('::')[0])})" if kind == "ox" else ""
+        print(f"  failed: {name}{threads}")
 
 
 def compare(outcomes, baseline, pattern):
