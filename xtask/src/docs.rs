@@ -1,4 +1,4 @@
-//! `cargo xtask docs`: the pages that are made from code, so that they cannot say anything else.
+//! `cargo xtask docs`: the pages that are generated from code.
 
 use std::fmt::Write as _;
 use std::fs;
@@ -7,10 +7,8 @@ use std::process::ExitCode;
 
 use anyhow::{Context, Result};
 use config::keys::{KEYS, KeySpec, Status, Style};
+use conformance::differential::explained;
 use testkit::java::workspace_root;
-
-/// The page about every setting.
-const CONFIGURATION: &str = "docs/configuration.md";
 
 /// A heading for each group of [`KEYS`].
 const GROUPS: [&str; 7] = [
@@ -29,7 +27,7 @@ const INTRODUCTION: &str = "\
 <!-- Made by `cargo xtask docs` from crates/config/src/keys; edit there. -->
 
 This page lists every key of `zoo.cfg` and every property of ZooKeeper 3.9, and says for each
-whether Oxkeeper acts on it. `docs/operations.md` tells how to run the server.
+whether Oxkeeper acts on it.
 
 ## How settings are read
 
@@ -60,7 +58,7 @@ whether Oxkeeper acts on it. `docs/operations.md` tells how to run the server.
 - **client**: a client reads it, not the server.
 ";
 
-/// Makes the pages that are made from code.
+/// Options of `cargo xtask docs`.
 #[derive(Debug, clap::Args)]
 pub struct Args {
     /// Writes nothing; fails when a page is not up to date.
@@ -76,24 +74,28 @@ pub fn run(args: &Args) -> Result<ExitCode> {
         breaches.iter().for_each(|breach| println!("docs: {breach}"));
         return Ok(if breaches.is_empty() { ExitCode::SUCCESS } else { ExitCode::FAILURE });
     }
-    let path = root.join(CONFIGURATION);
-    fs::write(&path, configuration())
-        .with_context(|| format!("cannot write {}", path.display()))?;
-    println!("docs: wrote {CONFIGURATION}");
+    for (name, text) in pages() {
+        let path = root.join(name);
+        fs::write(&path, text).with_context(|| format!("cannot write {}", path.display()))?;
+        println!("docs: wrote {name}");
+    }
     Ok(ExitCode::SUCCESS)
 }
 
-/// What is wrong with the pages in the checkout.
+/// The generated pages of the checkout that are missing or out of date.
 pub fn check(root: &Path) -> Vec<String> {
-    // A file that is not there is not up to date either.
-    let found = fs::read_to_string(root.join(CONFIGURATION)).unwrap_or_default();
-    match found == configuration() {
-        true => Vec::new(),
-        false => vec![format!("{CONFIGURATION}: does not fit the code; run cargo xtask docs")],
-    }
+    let is_stale = |(name, text): &(&str, String)| {
+        !fs::read_to_string(root.join(name)).is_ok_and(|found| found == *text)
+    };
+    let stale = pages().into_iter().filter(is_stale);
+    stale.map(|(name, _)| format!("{name}: is out of date; run cargo xtask docs")).collect()
 }
 
-/// The text of [`CONFIGURATION`].
+fn pages() -> [(&'static str, String); 2] {
+    [("docs/configuration.md", configuration()), ("docs/differences.md", explained::markdown())]
+}
+
+/// The page about every setting.
 fn configuration() -> String {
     let mut page = INTRODUCTION.to_owned();
     for (heading, keys) in GROUPS.iter().zip(KEYS) {

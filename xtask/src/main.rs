@@ -1,15 +1,16 @@
 //! What developers run: `cargo xtask <command>`.
 
 mod bench;
+mod differential;
 mod dist;
 mod docs;
+mod faults;
+mod install;
 mod macos;
-mod oracle;
-mod proof;
+mod pgo;
 mod sim;
 mod test;
 mod tidy;
-mod trained;
 
 use std::ffi::OsString;
 use std::process::ExitCode;
@@ -27,38 +28,46 @@ struct Args {
 
 #[derive(Debug, Subcommand)]
 enum Command {
-    /// Measures Oxkeeper and the Java server in turn and writes the numbers down.
+    /// Benchmarks Oxkeeper against the Java server or against another Oxkeeper program.
     Bench(bench::Args),
+    /// Installs the checkout with `cargo install --git` and uses the result elsewhere.
+    CheckInstall,
     /// Compiles the program for macOS, without running it.
     CheckMacos,
+    /// Runs every test and, meanwhile, the linters and build checks; a missing peer fails.
+    Ci,
+    /// Compares Oxkeeper's replies with the Java server's on random requests.
+    #[command(alias = "oracle")]
+    Differential(differential::Args),
     /// Makes the distribution folder and its archive.
     Dist(dist::Args),
-    /// Makes the pages that are made from code.
+    /// Writes the generated pages of the documentation.
     Docs(docs::Args),
-    /// Has the program in `OXKEEPER_BIN` do what servers do; a step of `dist` and `bench`.
-    #[command(hide = true)]
-    Lessons,
-    /// Compares Oxkeeper's answers with the Java server's on random requests.
-    Oracle(oracle::Args),
-    /// Kills, pauses, wipes and cuts off servers of ensembles under load, and checks every answer.
-    Proof(proof::Args),
+    /// Kills, pauses, wipes and partitions ensemble members under load, and checks every reply.
+    #[command(alias = "proof")]
+    Faults(faults::Args),
+    /// Runs the training workload of profile-guided optimization; a step of `dist` and `bench`.
+    #[command(hide = true, alias = "lessons")]
+    PgoWorkload(pgo::workload::Args),
     /// Runs the whole server core in simulated worlds full of faults.
     Sim(sim::Args),
-    /// Brings the peers and runs every test.
+    /// Installs the peers and runs every test.
     Test(test::Args),
-    /// Checks layering, forbidden words, licences and docs.
+    /// Checks layering, forbidden words, licences and generated docs.
     Tidy,
 }
 
 fn main() -> Result<ExitCode> {
     match Args::parse().command {
         Command::Bench(args) => bench::run(&args),
+        Command::CheckInstall => install::run(),
         Command::CheckMacos => macos::run(),
+        Command::Ci => test::run_ci(),
+        Command::Differential(args) => differential::run(&args),
         Command::Dist(args) => dist::run(&args),
         Command::Docs(args) => docs::run(&args),
-        Command::Lessons => trained::lessons::run(),
-        Command::Oracle(args) => oracle::run(&args),
-        Command::Proof(args) => proof::run(&args),
+        Command::Faults(args) => faults::run(&args),
+        Command::PgoWorkload(args) => pgo::workload::run(&args),
         Command::Sim(args) => sim::run(&args),
         Command::Test(args) => test::run(&args),
         Command::Tidy => tidy::run(),

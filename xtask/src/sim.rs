@@ -1,3 +1,5 @@
+//! `cargo xtask sim`: runs simulator seeds and schedules.
+
 use std::collections::BTreeSet;
 use std::fs;
 use std::num::ParseIntError;
@@ -91,7 +93,7 @@ pub fn run(args: &Args) -> Result<ExitCode> {
     if let Some(path) = &args.schedule {
         return play(path);
     }
-    let (started, mut told, mut sum) = (Instant::now(), Instant::now(), Sum::default());
+    let (started, mut printed, mut sum) = (Instant::now(), Instant::now(), Sum::default());
     for seed in args.from..args.from.saturating_add(args.seeds) {
         let report = sim::run(seed);
         sum.add(&report);
@@ -104,8 +106,8 @@ pub fn run(args: &Args) -> Result<ExitCode> {
             }
             println!("seed {seed}: {violation}");
         }
-        if told.elapsed() > EVERY || sum.seeds == args.seeds {
-            told = Instant::now();
+        if printed.elapsed() > EVERY || sum.seeds == args.seeds {
+            printed = Instant::now();
             sum.print(args.seeds, started.elapsed());
         }
     }

@@ -10,16 +10,16 @@ use anyhow::{Context, Result, ensure};
 use serde::Serialize;
 use testkit::client::{Client, Hello};
 use testkit::ensemble::{Ensemble, EnsembleOptions, MyId};
-use testkit::java::ServerKind;
-use testkit::proof::probe;
+use testkit::java::{ServerKind, ServerOptions};
+use testkit::probe;
 
 use super::load::{Target, generator};
-use super::{Plan, median, options};
+use super::{Plan, Side, median};
 
 /// How long clients write before and after a server goes.
 const AROUND: Duration = Duration::from_millis(500);
-/// Nobody is away for so long.
-const PATIENCE: Duration = Duration::from_secs(60);
+/// Far longer than any failover.
+const TIMEOUT: Duration = Duration::from_secs(60);
 const NODE: &str = "/failover";
 
 /// An ensemble that loses servers.
@@ -40,15 +40,16 @@ pub struct Recovery {
 }
 
 /// So many servers, configured as operators do.
-pub fn start(kind: ServerKind, members: u8) -> Result<Ensemble> {
-    let server = options().config("initLimit", 10).config("syncLimit", 5);
+pub fn start(kind: ServerKind, options: &ServerOptions, members: u8) -> Result<Ensemble> {
+    let server = options.clone().config("initLimit", 10).config("syncLimit", 5);
     let voters = EnsembleOptions::voters((0..members).map(|_| kind)).server(server);
-    Ok(voters.start()?)
+    Ok(voters.alternate_io_threads(None).start()?)
 }
 
 /// Kills, stops and starts members of an ensemble.
-pub fn recovery(kind: ServerKind, members: u8, plan: Plan) -> Result<Recovery> {
-    let mut ensemble = start(kind, members)?;
+pub fn recovery(side: &Side, members: u8, plan: Plan) -> Result<Recovery> {
+    let name = &side.name;
+    let mut ensemble = start(side.kind, &side.options, members)?;
     let leader = ensemble.wait_for_leader()?;
     ensemble.client(leader)?.create(NODE, b"0", 0)?;
     let leader_killed_ms = (0..plan.failures)
@@ -63,13 +64,13 @@ pub fn recovery(kind: ServerKind, members: u8, plan: Plan) -> Result<Recovery> {
         .map(|_| lose_leader(&mut ensemble, |ensemble, id| Ok(ensemble.stop(id)?)))
         .collect::<Result<Vec<f64>>>()?;
     eprintln!(
-        "{kind}: leader killed {leader_killed_ms:.0?} ms, stopped {leader_stopped_ms:.0?} ms"
+        "{name}: leader killed {leader_killed_ms:.0?} ms, stopped {leader_stopped_ms:.0?} ms"
     );
     let missed_writes = plan.missed_writes;
     let caught_up_ms = catch_up(&mut ensemble, missed_writes)?;
     let (keys, size) = (plan.big_nodes / 5, 1024);
     let new_member_ms = fill_new_member(&mut ensemble, keys, size)?;
-    eprintln!("{kind}: caught up in {caught_up_ms:.0} ms, new member in {new_member_ms:.0} ms");
+    eprintln!("{name}: caught up in {caught_up_ms:.0} ms, new member in {new_member_ms:.0} ms");
     Ok(Recovery {
         leader_killed_ms,
         leader_stopped_ms,
@@ -97,13 +98,13 @@ fn lose_leader(
             scope.spawn(|| write_without_pause(*server, &is_over, sender));
         }
         let gap = || -> Result<Duration> {
-            let first = successes.recv_timeout(PATIENCE).context("nobody can write")?;
+            let first = successes.recv_timeout(TIMEOUT).context("nobody can write")?;
             thread::sleep(AROUND);
             let lost = Instant::now();
             lose(ensemble, leader)?;
             let (mut last, mut longest) = (first, Duration::ZERO);
             while last < lost + AROUND {
-                let next = successes.recv_timeout(PATIENCE).context("nobody can write any more")?;
+                let next = successes.recv_timeout(TIMEOUT).context("nobody can write any more")?;
                 longest = longest.max(next.saturating_duration_since(last));
                 last = last.max(next);
             }
@@ -167,7 +168,7 @@ fn time_to_join(ensemble: &mut Ensemble, leader: MyId, member: MyId) -> Result<f
     while ensemble.mode(member).is_none()
         || probe::zxid(ensemble.addr(member)).is_ok_and(|zxid| zxid < target)
     {
-        ensure!(start.elapsed() < PATIENCE * 10, "server {member} does not come back");
+        ensure!(start.elapsed() < TIMEOUT * 10, "server {member} does not come back");
         thread::sleep(Duration::from_millis(5));
     }
     Ok(start.elapsed().as_secs_f64() * 1000.0)

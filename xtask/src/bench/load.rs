@@ -11,7 +11,7 @@ use testkit::java::{ServerKind, ox_binary};
 use testkit::process::ServerProcess;
 
 use super::ratio::Ratio;
-use super::{Plan, ensemble, median, options};
+use super::{Plan, Side, ensemble, median};
 
 /// Load before each run, until all requests are on their way.
 const RUN_UP_SECONDS: f64 = 0.3;
@@ -121,26 +121,28 @@ impl Target {
 /// Measures all cases, the servers in turn.
 pub fn measure(
     cases: &[Case],
-    kinds: [ServerKind; 2],
+    sides: &[Side; 2],
     members: u8,
     plan: Plan,
 ) -> Result<Vec<CaseResult>> {
     if members == 1 {
-        let servers = [options().start(kinds[0])?, options().start(kinds[1])?];
-        return measure_targets(cases, kinds, &servers.each_ref().map(Target::of_server), plan);
+        let start = |side: &Side| side.options.start(side.kind);
+        let servers = [start(&sides[0])?, start(&sides[1])?];
+        return measure_targets(cases, sides, &servers.each_ref().map(Target::of_server), plan);
     }
-    let mut servers = [ensemble::start(kinds[0], members)?, ensemble::start(kinds[1], members)?];
-    measure_targets(cases, kinds, &servers.each_mut().map(Target::of_ensemble), plan)
+    let start = |side: &Side| ensemble::start(side.kind, &side.options, members);
+    let mut servers = [start(&sides[0])?, start(&sides[1])?];
+    measure_targets(cases, sides, &servers.each_mut().map(Target::of_ensemble), plan)
 }
 
 fn measure_targets(
     cases: &[Case],
-    kinds: [ServerKind; 2],
+    sides: &[Side; 2],
     targets: &[Target; 2],
     plan: Plan,
 ) -> Result<Vec<CaseResult>> {
-    for (_, target) in kinds.iter().zip(targets).filter(|(kind, _)| **kind != ServerKind::Ox) {
-        let_compile(cases, target, plan.compiling_seconds)?;
+    for (_, target) in sides.iter().zip(targets).filter(|(side, _)| side.kind == ServerKind::Java) {
+        warm_up_jit(cases, target, plan.compiling_seconds)?;
     }
     let mut results = Vec::new();
     for case in cases {
@@ -153,7 +155,10 @@ fn measure_targets(
                 // The order changes from round to round, so that neither always comes first.
                 let index = (round + turn) % 2;
                 let report = run(*case, &targets[index], RUN_UP_SECONDS, plan.seconds)?;
-                eprintln!("{case}, {}: {:.0} operations/s", kinds[index], report.ops_per_second);
+                eprintln!(
+                    "{case}, {}: {:.0} operations/s",
+                    sides[index].name, report.ops_per_second
+                );
                 reports[index].push(report);
                 targets[index].purge()?;
             }
@@ -166,7 +171,7 @@ fn measure_targets(
 }
 
 /// A JVM needs about a minute of load on two processors until it is as fast as it gets.
-fn let_compile(cases: &[Case], target: &Target, seconds: f64) -> Result<()> {
+fn warm_up_jit(cases: &[Case], target: &Target, seconds: f64) -> Result<()> {
     for case in cases.iter().rev() {
         let report = run(*case, target, 0.0, seconds / cases.len() as f64)?;
         eprintln!("{case}, while the JVM compiles: {:.0} operations/s", report.ops_per_second);

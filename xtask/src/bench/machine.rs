@@ -50,14 +50,14 @@ impl Machine {
             processors: thread::available_parallelism().map_or(0, std::num::NonZero::get),
             memory_gib: (memory_kib / 1_048_576.0 * 10.0).round() / 10.0,
             system: system(),
-            java: said(Command::new("java").arg("-version")),
+            java: first_line(Command::new("java").arg("-version")),
             fdatasync_us: 0.0,
-            commit: said(
+            commit: first_line(
                 Command::new("git")
                     .args(["rev-parse", "--short", "HEAD"])
                     .current_dir(workspace_root()),
             ),
-            date: said(Command::new("date").args(["-u", "+%Y-%m-%d"])),
+            date: first_line(Command::new("date").args(["-u", "+%Y-%m-%d"])),
         }
     }
 }
@@ -69,12 +69,12 @@ fn field<'a>(text: &'a str, name: &str) -> Option<&'a str> {
 
 /// The kernel and its release, without the builder's suffix.
 fn system() -> String {
-    let text = said(Command::new("uname").arg("-sr"));
+    let text = first_line(Command::new("uname").arg("-sr"));
     text.split('-').next().unwrap_or_default().to_owned()
 }
 
 /// The first line that a command prints, on either stream.
-fn said(command: &mut Command) -> String {
+fn first_line(command: &mut Command) -> String {
     let Ok(output) = command.output() else { return "unknown".into() };
     let text = [output.stdout, output.stderr].concat();
     String::from_utf8_lossy(&text).lines().next().unwrap_or("unknown").to_owned()

@@ -1,5 +1,5 @@
-//! `cargo xtask bench --against java`: both servers, started the same way with fsync on, measured
-//! in turn with `oxkeeper bench`.
+//! `cargo xtask bench`: two servers, started the same way with fsync on, measured in turn with
+//! `oxkeeper bench`.
 
 mod document;
 pub mod ensemble;
@@ -9,6 +9,7 @@ mod ratio;
 mod start;
 mod stream;
 
+use std::path::{self, PathBuf};
 use std::process::ExitCode;
 use std::time::Duration;
 
@@ -16,7 +17,7 @@ use anyhow::{Result, ensure};
 use serde::Serialize;
 use testkit::java::{ServerKind, ServerOptions};
 
-use crate::{dist, trained};
+use crate::{dist, pgo};
 use ensemble::Recovery;
 use load::{Case, CaseResult};
 use machine::Machine;
@@ -29,15 +30,25 @@ pub struct Args {
     /// The server to compare with.
     #[arg(long, default_value = "java")]
     against: ServerKind,
+    /// Compare with this Oxkeeper program, such as an earlier release. Files are written only with
+    /// --name.
+    #[arg(long, value_name = "PROGRAM", conflicts_with = "against")]
+    baseline: Option<PathBuf>,
+    /// The I/O threads of every Oxkeeper server; by default each chooses by the number of cores.
+    #[arg(long, value_parser = clap::value_parser!(u16).range(1..))]
+    io_threads: Option<u16>,
+    /// Runs per case and server; more give a smaller error.
+    #[arg(long, value_parser = clap::value_parser!(u8).range(1..))]
+    rounds: Option<u8>,
     /// How many servers of each kind; with several, losing and gaining one is measured, too.
     #[arg(long, default_value_t = 1, value_parser = clap::value_parser!(u8).range(1..=9))]
     servers: u8,
-    /// Short runs of an untrained program: enough to see a trend, not for the record.
+    /// Short runs of a program without PGO: enough to see a trend, not for the record.
     #[arg(long)]
     quick: bool,
-    /// Measure the program as `cargo build --release` optimizes it, not as `dist` trains it.
-    #[arg(long)]
-    untrained: bool,
+    /// Build the program without profile-guided optimization.
+    #[arg(long, alias = "untrained")]
+    no_pgo: bool,
     /// Name of the files below docs/benchmarks; by default it tells what was compared.
     #[arg(long)]
     name: Option<String>,
@@ -56,6 +67,33 @@ pub struct Args {
     /// Print only, write no files.
     #[arg(long)]
     dry: bool,
+}
+
+/// One of the two sides of a comparison.
+#[derive(Debug, Clone)]
+pub struct Side {
+    /// Its name in tables.
+    name: String,
+    kind: ServerKind,
+    options: ServerOptions,
+}
+
+impl Args {
+    /// The side to compare with, then ours.
+    fn sides(&self) -> Result<[Side; 2]> {
+        let options = self.io_threads.into_iter().fold(options(), ServerOptions::io_threads);
+        let side =
+            |kind: ServerKind| Side { name: kind.to_string(), kind, options: options.clone() };
+        let other = match &self.baseline {
+            None => side(self.against),
+            Some(program) => {
+                ensure!(program.is_file(), "--baseline {}: no such file", program.display());
+                let options = options.clone().program(path::absolute(program)?);
+                Side { name: "baseline".to_owned(), kind: ServerKind::Ox, options }
+            }
+        };
+        Ok([other, side(ServerKind::Ox)])
+    }
 }
 
 /// How much is measured.
@@ -134,21 +172,23 @@ pub struct Results {
 /// Measures the program of the distribution, or the one in `OXKEEPER_BIN`, and writes
 /// `docs/benchmarks/NAME.{json,md}`.
 pub fn run(args: &Args) -> Result<ExitCode> {
+    let sides = args.sides()?;
+    let [other, ours] = &sides;
     if std::env::var_os("OXKEEPER_BIN").is_none() {
-        let program = dist::release(args.untrained || args.quick)?;
-        let mut again = trained::xtask_with(&program, std::env::args_os().skip(1))?;
+        let program = dist::release(!(args.no_pgo || args.quick))?;
+        let mut again = pgo::xtask_with(&program, std::env::args_os().skip(1))?;
         return Ok(if again.status()?.success() { ExitCode::SUCCESS } else { ExitCode::FAILURE });
     }
     let plan = if args.quick { QUICK } else { FULL };
+    let plan = Plan { rounds: args.rounds.map_or(plan.rounds, usize::from), ..plan };
     if args.recovery_only {
-        ensemble::recovery(ServerKind::Ox, args.servers, plan)?;
+        ensemble::recovery(ours, args.servers, plan)?;
         return Ok(ExitCode::SUCCESS);
     }
     if args.stream_only {
-        stream::measure(args.servers, plan)?;
+        stream::measure(ours, args.servers, plan)?;
         return Ok(ExitCode::SUCCESS);
     }
-    let kinds = [args.against, ServerKind::Ox];
     let cases: Vec<Case> = Case::all(args.servers)
         .into_iter()
         .filter(|case| args.only.as_ref().is_none_or(|only| case.to_string().contains(only)))
@@ -158,8 +198,8 @@ pub fn run(args: &Args) -> Result<ExitCode> {
         command: command_line(),
         machine: Machine::this()?,
         plan,
-        servers: kinds.map(|kind| kind.to_string()),
-        cases: load::measure(&cases, kinds, args.servers, plan)?,
+        servers: [other.name.clone(), ours.name.clone()],
+        cases: load::measure(&cases, &sides, args.servers, plan)?,
         idle: None,
         big: None,
         members: args.servers,
@@ -168,17 +208,17 @@ pub fn run(args: &Args) -> Result<ExitCode> {
         busy_stream: None,
     };
     if args.servers > 1 && !args.load_only {
-        let recovery = |kind| ensemble::recovery(kind, args.servers, plan);
-        results.recovery = Some([recovery(kinds[0])?, recovery(kinds[1])?]);
-        let (quiet, busy) = stream::measure(args.servers, plan)?;
+        let recovery = |side| ensemble::recovery(side, args.servers, plan);
+        results.recovery = Some([recovery(other)?, recovery(ours)?]);
+        let (quiet, busy) = stream::measure(ours, args.servers, plan)?;
         (results.streams, results.busy_stream) = (quiet, Some(busy));
     } else if !args.load_only {
-        results.idle = Some([start::idle(kinds[0], plan)?, start::idle(kinds[1], plan)?]);
-        results.big = Some([start::big(kinds[0], plan)?, start::big(kinds[1], plan)?]);
+        results.idle = Some([start::idle(other, plan)?, start::idle(ours, plan)?]);
+        results.big = Some([start::big(other, plan)?, start::big(ours, plan)?]);
     }
     let text = document::markdown(&results);
     println!("{text}");
-    if !args.dry {
+    if !args.dry && (args.baseline.is_none() || args.name.is_some()) {
         let name = args.name.clone().unwrap_or_else(|| match args.servers {
             1 => format!("against-{}", args.against),
             several => format!("against-{}-{several}-servers", args.against),

@@ -3,11 +3,10 @@ use std::time::{Duration, Instant};
 
 use anyhow::Result;
 use serde::Serialize;
-use testkit::java::ServerKind;
 use testkit::process::Readiness;
 
 use super::load::{Target, generator};
-use super::{Plan, median, options};
+use super::{Plan, Side, median};
 
 /// How long a server idles before its memory counts.
 const IDLE: Duration = Duration::from_secs(3);
@@ -37,23 +36,23 @@ pub struct Big {
 }
 
 /// Starts a server several times on an empty folder.
-pub fn idle(kind: ServerKind, plan: Plan) -> Result<Idle> {
+pub fn idle(side: &Side, plan: Plan) -> Result<Idle> {
     let mut starts_ms = Vec::new();
     let mut rss_bytes = Vec::new();
     for _ in 0..plan.starts {
-        let server = options().readiness(Readiness::Session).start(kind)?;
+        let server = side.options.clone().readiness(Readiness::Session).start(side.kind)?;
         starts_ms.push(server.start_took().as_secs_f64() * 1000.0);
         thread::sleep(IDLE);
         rss_bytes.push(server.usage()?.rss_bytes as f64);
     }
     let idle = Idle { start_ms: median(starts_ms), rss_bytes: median(rss_bytes) as u64 };
-    eprintln!("{kind}: first reply after {:.1} ms", idle.start_ms);
+    eprintln!("{}: first reply after {:.1} ms", side.name, idle.start_ms);
     Ok(idle)
 }
 
 /// Fills a server, kills it and starts it again.
-pub fn big(kind: ServerKind, plan: Plan) -> Result<Big> {
-    let mut server = options().start(kind)?;
+pub fn big(side: &Side, plan: Plan) -> Result<Big> {
+    let mut server = side.options.start(side.kind)?;
     let keys = plan.big_nodes.to_string();
     let start = Instant::now();
     generator(
@@ -67,7 +66,7 @@ pub fn big(kind: ServerKind, plan: Plan) -> Result<Big> {
     let start_seconds = server.start_took().as_secs_f64();
     thread::sleep(IDLE);
     let loaded_rss_bytes = server.usage()?.rss_bytes;
-    eprintln!("{kind}: {keys} nodes loaded in {start_seconds:.2} s");
+    eprintln!("{}: {keys} nodes loaded in {start_seconds:.2} s", side.name);
     Ok(Big {
         nodes: plan.big_nodes,
         create_seconds,

@@ -10,18 +10,17 @@ use std::time::{Duration, Instant, SystemTime};
 use anyhow::{Context as _, Result, ensure};
 use serde::Serialize;
 use testkit::ensemble::Ensemble;
-use testkit::java::ServerKind;
-use testkit::proof::probe;
+use testkit::probe;
 
-use super::Plan;
 use super::ensemble::{other_than, start};
 use super::load::{Target, Writers, generator};
+use super::{Plan, Side};
 
 const NODE_BYTES: usize = 1024;
 /// What a server without history begins with.
 const EMPTY: &str = "snapshot.0";
 const WARM_UP: Duration = Duration::from_secs(3);
-const PATIENCE: Duration = Duration::from_secs(300);
+const TIMEOUT: Duration = Duration::from_secs(300);
 
 /// How a new server got the leader's tree.
 #[derive(Debug, Clone, Serialize)]
@@ -57,8 +56,8 @@ pub struct BusyStream {
 }
 
 /// Fills an ensemble of ours and gives the tree to a new server: several times, and once under load.
-pub fn measure(members: u8, plan: Plan) -> Result<(Vec<Stream>, BusyStream)> {
-    let mut ensemble = start(ServerKind::Ox, members)?;
+pub fn measure(side: &Side, members: u8, plan: Plan) -> Result<(Vec<Stream>, BusyStream)> {
+    let mut ensemble = start(side.kind, &side.options, members)?;
     let (keys, size) = (plan.streamed_nodes.to_string(), NODE_BYTES.to_string());
     let target = Target::of_ensemble(&mut ensemble);
     generator(&target, &["--workload", "load", "--keys", &keys, "--size", &size, "--keep"])?;
@@ -82,7 +81,7 @@ fn replace_disk(ensemble: &mut Ensemble, plan: Plan) -> Result<Stream> {
     ensemble.start(new)?;
     // It gets its name when it is synced.
     while snapshot_since(since, ensemble.data_dir(new)).is_none() {
-        ensure!(start.elapsed() < PATIENCE, "server {new} does not get the tree");
+        ensure!(start.elapsed() < TIMEOUT, "server {new} does not get the tree");
         thread::sleep(Duration::from_millis(5));
     }
     let received_seconds = start.elapsed().as_secs_f64();
@@ -109,13 +108,13 @@ fn replace_disk_under_load(ensemble: &mut Ensemble) -> Result<BusyStream> {
     let new = other_than(ensemble, leader)?;
     ensemble.kill(new);
     ensemble.wipe(new)?;
-    let _writers = Writers::start(&Target::of_ensemble(ensemble), PATIENCE)?;
+    let _writers = Writers::start(&Target::of_ensemble(ensemble), TIMEOUT)?;
     thread::sleep(WARM_UP);
     let (before, first) = (ensemble.usage(leader)?, probe::zxid(ensemble.addr(leader))?);
     let start = Instant::now();
     ensemble.start(new)?;
     while ensemble.mode(new).is_none() {
-        ensure!(start.elapsed() < PATIENCE - WARM_UP, "server {new} does not catch up");
+        ensure!(start.elapsed() < TIMEOUT - WARM_UP, "server {new} does not catch up");
         thread::sleep(Duration::from_millis(50));
     }
     let last = probe::zxid(ensemble.addr(leader))?;
@@ -143,7 +142,7 @@ fn take_snapshots(ensemble: &mut Ensemble) -> Result<SystemTime> {
     let start = Instant::now();
     for id in ensemble.ids() {
         while snapshot_since(since, ensemble.data_dir(id)).is_none() {
-            ensure!(start.elapsed() < PATIENCE, "server {id} writes no snapshot of its tree");
+            ensure!(start.elapsed() < TIMEOUT, "server {id} writes no snapshot of its tree");
             thread::sleep(Duration::from_millis(50));
         }
     }

@@ -4,10 +4,15 @@ use std::ffi::OsString;
 use std::fs;
 use std::path::{Path, PathBuf};
 use std::process::Command;
+use std::time::{Duration, Instant};
 
 use anyhow::{Context, Result, ensure};
 use tempfile::TempDir;
 use testkit::process::free_port;
+
+use crate::install::create_and_read_a_node;
+
+const START_TIMEOUT: Duration = Duration::from_secs(60);
 
 /// What would make the scripts act on something else than the unpacked folder.
 const FOREIGN_ENV: &[&str] = &[
@@ -35,7 +40,7 @@ pub fn archive(archive: &Path, name: &str) -> Result<()> {
         .context("the archive has no conf/zoo_sample.cfg")?;
     let installed =
         Installed { scripts: folder.join("bin"), programs: None, root: folder, port: free_port()? };
-    installed.try_out("/tmp/zookeeper")?;
+    installed.start_use_and_stop("/tmp/zookeeper")?;
     println!("dist: started, asked and stopped a server of {}", archive.display());
     Ok(())
 }
@@ -56,7 +61,7 @@ pub fn package(package: &Path) -> Result<()> {
         root,
         port: free_port()?,
     };
-    installed.try_out("/var/lib/zookeeper")?;
+    installed.start_use_and_stop("/var/lib/zookeeper")?;
     println!("dist: started, asked and stopped a server of {}", package.display());
     Ok(())
 }
@@ -73,7 +78,7 @@ struct Installed {
 }
 
 impl Installed {
-    fn try_out(&self, data_dir: &str) -> Result<()> {
+    fn start_use_and_stop(&self, data_dir: &str) -> Result<()> {
         self.configure(data_dir)?;
         let status = self.status_line();
         self.expect("status", 1, &format!("{status}{GONE}"))?;
@@ -83,8 +88,8 @@ impl Installed {
         let again = format!("Starting zookeeper ... already running as process {pid}.\n");
         self.expect("start", 1, &again)?;
         self.expect("status", 0, &format!("{status}Mode: standalone\n"))?;
-        self.look_with_shell()?;
-        self.expect("stop", 0, "Stopping zookeeper ... STOPPED\n")?;
+        self.create_and_read_a_node()?;
+        self.expect("stop", 0, "StopOnDrop zookeeper ... STOPPED\n")?;
         self.expect("status", 1, &format!("{status}{GONE}"))?;
         ensure!(!self.out_file()?.is_empty(), "the .out file is empty");
         Ok(())
@@ -124,7 +129,7 @@ impl Installed {
 
     fn script_named(&self, name: &str, words: &[&str]) -> Command {
         let mut command = Command::new(self.scripts.join(name));
-        command.args(words).env("ZOO_LOG_DIR", self.logs());
+        command.args(words).current_dir(&self.root).env("ZOO_LOG_DIR", self.logs());
         for name in FOREIGN_ENV {
             command.env_remove(name);
         }
@@ -141,36 +146,29 @@ impl Installed {
     fn expect(&self, word: &str, code: i32, stdout: &str) -> Result<()> {
         let output = self.script(word).output().context("cannot run zkServer.sh")?;
         let said = String::from_utf8_lossy(&output.stdout);
-        let said_aside = String::from_utf8_lossy(&output.stderr);
+        let stderr = String::from_utf8_lossy(&output.stderr);
         let scripts = self.scripts.display();
-        let aside =
+        let expected_stderr =
             format!("ZooKeeper JMX enabled by default\nUsing config: {scripts}/../conf/zoo.cfg\n");
         ensure!(
-            output.status.code() == Some(code) && said == stdout && said_aside == aside,
-            "zkServer.sh {word}: wanted code {code}, {stdout:?} and {aside:?}; got {}, {said:?} \
-             and {said_aside:?}; the server said:\n{}",
+            output.status.code() == Some(code) && said == stdout && stderr == expected_stderr,
+            "zkServer.sh {word}: wanted code {code}, {stdout:?} and {expected_stderr:?}; got {}, {said:?} \
+             and {stderr:?}; the server said:\n{}",
             output.status,
             self.out_file().unwrap_or_default()
         );
         Ok(())
     }
 
-    /// The shell that came along sees the nodes of the server.
-    fn look_with_shell(&self) -> Result<()> {
+    fn create_and_read_a_node(&self) -> Result<()> {
         let server = format!("127.0.0.1:{}", self.port);
-        let output = self.script_named("zkCli.sh", &["-server", &server, "ls", "/"]).output()?;
-        let said = String::from_utf8_lossy(&output.stdout);
-        ensure!(
-            output.status.success() && said.ends_with("[zookeeper]\n"),
-            "zkCli.sh ls / ended with {} and said {said:?}",
-            output.status
-        );
-        Ok(())
+        create_and_read_a_node(|| self.script_named("zkCli.sh", &["-server", &server]))
     }
 
     /// STARTED says that the process exists; on a busy machine it may serve a little later.
     fn wait_until_serving(&self) -> Result<()> {
-        for _ in 0..100 {
+        let deadline = Instant::now() + START_TIMEOUT;
+        while Instant::now() < deadline {
             if self.script("status").output()?.status.success() {
                 return Ok(());
             }

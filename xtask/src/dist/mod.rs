@@ -13,10 +13,12 @@ use std::path::{Path, PathBuf};
 use std::process::{Command, ExitCode};
 
 use anyhow::{Context, Result, ensure};
-use testkit::java::{target_dir, workspace_root};
+use testkit::java::{ox_binary, target_dir, workspace_root};
 
-use crate::trained;
+use crate::pgo;
 
+/// The Cargo profile of the distributed program.
+pub const PROFILE: &str = "dist";
 /// The stripped program must not be larger.
 const BINARY_MAX_BYTES: u64 = 20_000_000;
 /// The release; the workspace has one version.
@@ -87,16 +89,16 @@ pub struct Args {
     /// and Rust's target of this name.
     #[arg(long, value_parser = [X86_64_TARGET, AARCH64_TARGET, WINDOWS_TARGET])]
     target: Option<String>,
-    /// The program to pack (default: it is built for glibc 2.17, and for this machine trained).
+    /// The program to pack (default: it is built for glibc 2.17, and for this machine with PGO).
     #[arg(long)]
     binary: Option<PathBuf>,
     /// Pack the slow and large program that the tests use, which is built sooner. Without
     /// --target it needs the glibc of this machine.
     #[arg(long, conflicts_with = "binary")]
     dev: bool,
-    /// Build the program once and do not train it: half the time, and a little slower.
-    #[arg(long, conflicts_with_all = ["binary", "dev"])]
-    untrained: bool,
+    /// Skip profile-guided optimization: half the build time, and a slightly slower program.
+    #[arg(long, alias = "untrained", conflicts_with_all = ["binary", "dev"])]
+    no_pgo: bool,
     /// Where to put what is made (default: dist in the checkout).
     #[arg(long)]
     out: Option<PathBuf>,
@@ -112,9 +114,9 @@ pub fn run(args: &Args) -> Result<ExitCode> {
     let system = System::of(args.target.as_deref());
     let binary = match &args.binary {
         Some(binary) => binary.clone(),
-        None if args.dev && args.target.is_none() => build_for_tests()?,
+        None if args.dev && args.target.is_none() => ox_binary()?,
         None if args.dev || system.target.is_some() => build(system, args.dev)?,
-        None => release(args.untrained)?,
+        None => release(!args.no_pgo)?,
     };
     ensure!(binary.is_file(), "{} is not there; without options it is built", binary.display());
     let out = args.out.clone().unwrap_or_else(|| root.join("dist"));
@@ -127,8 +129,8 @@ pub fn run(args: &Args) -> Result<ExitCode> {
     }
     let archive = out.join(format!("{name}.tar.gz"));
     pack(&out, &name, &archive)?;
-    tell(&program)?;
-    tell(&archive)?;
+    print_size(&program)?;
+    print_size(&archive)?;
     if system.is_windows() {
         if args.check {
             check_windows::archive(&archive, &name)?;
@@ -139,7 +141,7 @@ pub fn run(args: &Args) -> Result<ExitCode> {
         check_version(&binary)?;
     }
     let package = deb::pack(&root, &folder, &out, system.processor())?;
-    tell(&package)?;
+    print_size(&package)?;
     if args.check && system.target.is_some() {
         cross::check_emulated(&program, system.processor())?;
     } else if args.check {
@@ -149,23 +151,18 @@ pub fn run(args: &Args) -> Result<ExitCode> {
     Ok(ExitCode::SUCCESS)
 }
 
-fn tell(made: &Path) -> Result<()> {
+fn print_size(made: &Path) -> Result<()> {
     println!("dist: {} ({} bytes)", made.display(), fs::metadata(made)?.len());
     Ok(())
 }
 
 /// Builds the program that is shipped for Linux.
-pub fn release(is_untrained: bool) -> Result<PathBuf> {
-    if is_untrained { build(&LINUX, false) } else { trained::build() }
-}
-
-fn build_for_tests() -> Result<PathBuf> {
-    done(&mut rustc(Command::new(crate::cargo_program()), "dev"), "cargo rustc")?;
-    Ok(target_dir().join("debug").join(LINUX.program))
+pub fn release(with_pgo: bool) -> Result<PathBuf> {
+    if with_pgo { pgo::build() } else { build(&LINUX, false) }
 }
 
 fn build(system: &System, is_dev: bool) -> Result<PathBuf> {
-    let (profile, folder) = if is_dev { ("dev", "debug") } else { ("release", "release") };
+    let (profile, folder) = if is_dev { ("dev", "debug") } else { (PROFILE, PROFILE) };
     let target = system.target.map_or_else(cross::host_target, str::to_owned);
     if system.is_windows() {
         done(cargo_rustc(profile, &target).arg("--").args(STATIC), "cargo rustc")?;
@@ -226,7 +223,7 @@ fn assemble(root: &Path, binary: &Path, folder: &Path, system: &System) -> Resul
     }
     let notices = notices::text(root, system.target)?;
     fs::write(folder.join("THIRD-PARTY.txt"), notices).context("cannot write THIRD-PARTY.txt")?;
-    // Line tables are most of the release build and help only who debugs it.
+    // Line tables are most of the dist build and help only who debugs it.
     let mut strip = Command::new(system.strip);
     strip.arg("-o").arg(folder.join("lib").join(system.program)).arg(binary);
     done(&mut strip, &format!("{} (of binutils)", system.strip))

@@ -1,19 +1,17 @@
-//! Runs programs several at a time: the long ones mostly wait for servers and timeouts.
+//! Runs jobs in parallel, and reruns failed ones to tell flaky tests from broken ones.
 
-use std::ffi::OsStr;
 use std::fmt;
 use std::io::Write;
 use std::path::PathBuf;
 use std::process::Command;
-use std::sync::atomic::{AtomicUsize, Ordering::Relaxed};
-use std::sync::mpsc;
+use std::sync::Mutex;
 use std::thread;
 use std::time::{Duration, Instant};
 
-use testkit::java::workspace_root;
+use super::priority;
 
 /// More than any job needs on a slow machine, seconds.
-const JOB_MAX: &str = "2400";
+const JOB_TIMEOUT: &str = "2400";
 /// The exit code of `timeout` when a job took longer.
 const HUNG: i32 = 124;
 
@@ -21,161 +19,203 @@ const HUNG: i32 = 124;
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub(super) struct Job {
     pub(super) name: String,
-    /// See [`command`].
     pub(super) program: PathBuf,
-    pub(super) args: &'static [&'static str],
-    /// Where it finds its files.
+    pub(super) args: Vec<String>,
+    pub(super) env: Vec<(&'static str, String)>,
+    /// Its working directory.
     pub(super) folder: PathBuf,
-    /// The exit code with which it says that a peer is missing.
-    pub(super) no_peer: Option<i32>,
+    /// The exit code that means a missing peer, if that may skip the job.
+    pub(super) skip_code: Option<i32>,
+    pub(super) queue: Queue,
+    pub(super) rerun: Rerun,
+}
+
+/// The queues run at the same time, so that computing fills the gaps in which servers wait.
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+pub(super) enum Queue {
+    /// Tests with sockets and timeouts: several at a time.
+    Servers,
+    /// Deterministic tests that only compute: one at a time, at idle priority.
+    Compute,
+    /// Jobs that hold Cargo's build lock: one at a time, at idle priority.
+    Build,
+    /// A build that then starts a server. It follows [`Queue::Build`] and lowers its own priority
+    /// while it compiles.
+    Install,
+}
+
+/// What runs again, alone, after a failure.
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+pub(super) enum Rerun {
+    /// Nothing: the job is deterministic, or reruns its failed tests itself.
+    Nothing,
+    /// The tests that the Rust test harness reported as failed.
+    FailedTests,
+    /// The whole job.
+    All,
 }
 
 /// How a job ended.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub(super) enum Outcome {
     Passed,
-    /// What failed passed when it ran again: a test that depends on luck, to be mended.
-    Unsteady,
+    /// It failed and then passed. A rare lost write looks like this, so it is a failure.
+    Flaky,
     Failed,
-    /// It had to be ended.
+    /// It had to be killed.
     Hung,
     Skipped,
 }
 
+impl Outcome {
+    pub(super) fn is_failure(self) -> bool {
+        !matches!(self, Outcome::Passed | Outcome::Skipped)
+    }
+}
+
 /// A line of the summary.
 #[derive(Debug)]
-pub(super) struct Ended {
+pub(super) struct Finished {
     pub(super) job: Job,
     pub(super) outcome: Outcome,
+    failed_tests: Vec<String>,
     took: Duration,
 }
 
-/// Begins the jobs in their order, `at_once` at a time. What failed runs once more, alone: that tells
-/// a test that is broken from one that a busy machine upsets.
-pub(super) fn run(jobs: &[Job], at_once: usize, require_peers: bool) -> Vec<Ended> {
-    let next = AtomicUsize::new(0);
-    let (tell, told) = mpsc::channel();
-    thread::scope(|scope| {
-        for _ in 0..at_once {
-            scope.spawn(|| {
-                while let Some(job) = jobs.get(next.fetch_add(1, Relaxed)) {
-                    tell.send(run_one(job, require_peers)).expect("the receiver is still there");
-                }
-            });
+/// Starts the jobs of each queue in their order, those of [`Queue::Servers`] `parallel` at a time.
+pub(super) fn run(jobs: &[Job], parallel: usize) -> Vec<Finished> {
+    let queue = |queue: Queue| jobs.iter().filter(move |job| job.queue == queue);
+    let servers = Mutex::new(queue(Queue::Servers));
+    let next_server_job = || servers.lock().expect("no worker panics").next();
+    let mut all: Vec<Finished> = thread::scope(|scope| {
+        let mut workers = vec![
+            scope.spawn(|| queue(Queue::Compute).map(run_one).collect::<Vec<_>>()),
+            scope.spawn(|| queue(Queue::Build).chain(queue(Queue::Install)).map(run_one).collect()),
+        ];
+        for _ in 0..parallel {
+            workers
+                .push(scope.spawn(|| std::iter::from_fn(next_server_job).map(run_one).collect()));
         }
+        workers.into_iter().flat_map(|worker| worker.join().expect("no worker panics")).collect()
     });
-    let mut all: Vec<Ended> = told.try_iter().collect();
-    for ended in all.iter_mut().filter(|ended| ended.outcome == Outcome::Failed) {
-        println!("\n== {}: it failed and runs again", ended.job.name);
-        if run_one(&ended.job, require_peers).outcome == Outcome::Passed {
-            ended.outcome = Outcome::Unsteady;
-        }
-    }
+    all.iter_mut().filter(|finished| finished.outcome == Outcome::Failed).for_each(diagnose);
     all
 }
 
-/// Runs one, and shows in one piece what it says.
-fn run_one(job: &Job, require_peers: bool) -> Ended {
+fn diagnose(failed: &mut Finished) {
+    let mut job = failed.job.clone();
+    match job.rerun {
+        Rerun::Nothing => return,
+        Rerun::FailedTests => {
+            job.args.push("--exact".to_owned());
+            job.args.extend(failed.failed_tests.iter().cloned());
+        }
+        Rerun::All => {}
+    }
+    job.name += " (rerun for diagnosis)";
+    if run_one(&job).outcome == Outcome::Passed {
+        failed.outcome = Outcome::Flaky;
+    }
+}
+
+/// Runs a job and prints its output in one piece.
+fn run_one(job: &Job) -> Finished {
     println!("     Running {}", job.name);
     let start = Instant::now();
-    let output = command(&job.program, job.args, require_peers)
-        .current_dir(&job.folder)
-        .env("CARGO_MANIFEST_DIR", &job.folder)
-        .output();
-    let (said, code) = match output {
+    let (text, code) = match command(job).output() {
         Ok(output) => ([output.stdout, output.stderr].concat(), output.status.code()),
         Err(error) => (format!("cannot run it: {error}\n").into_bytes(), None),
     };
     let outcome = match code {
         Some(0) => Outcome::Passed,
         Some(HUNG) => Outcome::Hung,
-        Some(_) if code == job.no_peer && !require_peers => Outcome::Skipped,
+        Some(_) if code == job.skip_code => Outcome::Skipped,
         _ => Outcome::Failed,
     };
     let took = start.elapsed();
     let mut out = std::io::stdout().lock();
-    // Nobody reads what cannot be written.
+    // A closed pipe must not end the run before its servers are stopped.
     let _ = writeln!(out, "\n== {}, {:.1} s", job.name, took.as_secs_f64());
-    let _ = out.write_all(&said);
-    Ended { job: job.clone(), outcome, took }
+    let _ = out.write_all(&text);
+    let failed_tests = failed_tests(&String::from_utf8_lossy(&text));
+    Finished { job: job.clone(), outcome, failed_tests, took }
 }
 
-/// Cargo, a script of the checkout, or a program with its whole path.
-pub(super) fn command(
-    program: impl AsRef<OsStr>,
-    args: impl IntoIterator<Item = impl AsRef<OsStr>>,
-    require_peers: bool,
-) -> Command {
-    let root = workspace_root();
-    let program = match program.as_ref() {
-        name if name == "cargo" => crate::cargo_program(),
-        path => root.join(path).into_os_string(),
+fn command(job: &Job) -> Command {
+    // `timeout` also kills the servers that a hung job has started.
+    let mut command = match job.queue {
+        Queue::Servers | Queue::Install => Command::new("timeout"),
+        Queue::Compute | Queue::Build => priority::idle("timeout"),
     };
-    // A test that hangs is told from a slow one, and leaves no process behind.
-    let mut command = Command::new("timeout");
-    command.args(["--kill-after=10", JOB_MAX]).arg(program);
-    if require_peers {
-        command.env("OXKEEPER_REQUIRE_PEERS", "1");
-    }
-    command.args(args).current_dir(root);
+    command.args(["--kill-after=10", JOB_TIMEOUT]).arg(&job.program).args(&job.args);
+    command.envs(job.env.iter().cloned()).current_dir(&job.folder);
     command
 }
 
-impl fmt::Display for Ended {
+/// The names in the last `failures:` list of Rust's test harness.
+fn failed_tests(output: &str) -> Vec<String> {
+    let list = output.rsplit_once("\nfailures:\n").map_or("", |(_, list)| list);
+    list.lines().map_while(|line| line.strip_prefix("    ")).map(str::to_owned).collect()
+}
+
+impl fmt::Display for Finished {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         let word = match self.outcome {
             Outcome::Passed => "Passed",
-            Outcome::Unsteady => "UNSTEADY, passed at the second try",
+            Outcome::Flaky => "FAILED (flaky: the rerun passed)",
             Outcome::Failed => "FAILED",
-            Outcome::Hung => "HUNG and was ended",
+            Outcome::Hung => "FAILED (hung and was killed)",
             Outcome::Skipped => "Skipped",
         };
-        write!(f, "{word}: {}, {:.0} s", self.job.name, self.took.as_secs_f64())
+        write!(f, "{word}: {}, {:.0} s", self.job.name, self.took.as_secs_f64())?;
+        self.failed_tests.iter().try_for_each(|test| write!(f, "\n    {test}"))
     }
 }
 
 #[cfg(test)]
 mod tests {
-    use super::Outcome::{Failed, Hung, Passed, Skipped, Unsteady};
+    use super::Outcome::{Failed, Flaky, Hung, Passed, Skipped};
     use super::*;
 
-    fn outcomes(
-        scripts: &'static [[&str; 2]],
-        at_once: usize,
-        require_peers: bool,
-    ) -> Vec<Outcome> {
+    fn outcomes(scripts: &[&str], parallel: usize, change: impl Fn(&mut Job)) -> Vec<Outcome> {
         let folder = tempfile::tempdir().unwrap();
-        let job = |args: &'static [&str; 2]| Job {
-            name: args[1].to_owned(),
+        let job = |script: &&str| Job {
+            name: (*script).to_owned(),
             program: "/bin/sh".into(),
-            args,
+            args: ["-c", script, "sh"].map(str::to_owned).to_vec(),
+            env: Vec::new(),
             folder: folder.path().into(),
-            no_peer: Some(2),
+            skip_code: Some(2),
+            queue: Queue::Servers,
+            rerun: Rerun::All,
         };
-        let jobs: Vec<Job> = scripts.iter().map(job).collect();
-        run(&jobs, at_once, require_peers).iter().map(|ended| ended.outcome).collect()
+        let mut jobs: Vec<Job> = scripts.iter().map(job).collect();
+        jobs.iter_mut().for_each(change);
+        run(&jobs, parallel).iter().map(|finished| finished.outcome).collect()
     }
 
     #[test]
-    fn every_end_is_told_from_the_others() {
-        let scripts = &[
-            ["-c", "exit 0"],
-            ["-c", "exit 101"],
-            ["-c", "exit 124"],
-            ["-c", "test -e tried || ! touch tried"],
-            ["-c", "exit 2"],
-        ];
-        assert_eq!(outcomes(scripts, 1, false), [Passed, Failed, Hung, Unsteady, Skipped]);
-        assert_eq!(outcomes(scripts, 1, true), [Passed, Failed, Hung, Unsteady, Failed]);
+    fn outcomes_are_told_apart_and_a_flaky_job_fails() {
+        let scripts =
+            ["exit 0", "exit 101", "exit 124", "test -e tried || ! touch tried", "exit 2"];
+        let found = outcomes(&scripts, 1, |_| {});
+        assert_eq!(found, [Passed, Failed, Hung, Flaky, Skipped]);
+        let failures: Vec<bool> = found.into_iter().map(Outcome::is_failure).collect();
+        assert_eq!(failures, [false, true, true, true, false]);
+        assert_eq!(outcomes(&["exit 2"], 1, |job| job.skip_code = None), [Failed]);
+    }
+
+    #[test]
+    fn only_failed_tests_run_again() {
+        let script =
+            r#"test "$*" = "--exact a::b c" || ! printf '\nfailures:\n    a::b\n    c\n\n    d'"#;
+        assert_eq!(outcomes(&[script], 1, |job| job.rerun = Rerun::FailedTests), [Flaky]);
     }
 
     #[test]
     fn a_job_that_waits_holds_up_no_other() {
-        let scripts = &[
-            ["-c", "timeout 60 sh -c 'until test -e last; do sleep 0.01; done'"],
-            ["-c", "true"],
-            ["-c", "touch last"],
-        ];
-        assert_eq!(outcomes(scripts, 2, false), [Passed; 3]);
+        let scripts =
+            ["timeout 60 sh -c 'until test -e last; do sleep 0.01; done'", "true", "touch last"];
+        assert_eq!(outcomes(&scripts, 2, |_| {}), [Passed; 3]);
     }
 }

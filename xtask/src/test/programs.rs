@@ -1,22 +1,32 @@
-//! The test programs of the workspace.
+//! Builds the whole workspace once, and finds its programs in Cargo's messages.
 
-use std::io::{BufRead, BufReader};
 use std::path::PathBuf;
-use std::process::Stdio;
+use std::process::{Command, Stdio};
 
 use anyhow::{Context, Result, ensure};
 use serde::Deserialize;
+use testkit::java::workspace_root;
 
-use super::jobs::{Job, command};
+use super::jobs::{Job, Queue, Rerun};
+use crate::tidy::layers::SANS_IO;
 
-/// What Cargo says of something that it has built.
+/// Besides the sans-IO crates, these have no test that depends on time.
+const DETERMINISTIC: [&str; 3] = ["sim", "storage", "persistence"];
+
+/// What was built.
+pub(super) struct Programs {
+    pub(super) oxkeeper: PathBuf,
+    pub(super) xtask: PathBuf,
+    pub(super) tests: Vec<Job>,
+}
+
+/// A `compiler-artifact` message about an executable.
 #[derive(Deserialize)]
-struct Built {
-    reason: String,
-    manifest_path: Option<PathBuf>,
-    target: Option<Target>,
-    profile: Option<Profile>,
-    executable: Option<PathBuf>,
+struct Artifact {
+    manifest_path: PathBuf,
+    target: Target,
+    profile: Profile,
+    executable: PathBuf,
 }
 
 #[derive(Deserialize)]
@@ -29,36 +39,47 @@ struct Profile {
     test: bool,
 }
 
-/// Builds them, and with them the server.
-pub(super) fn build() -> Result<Vec<Job>> {
-    let args = ["test", "--locked", "--workspace", "--no-run", "--message-format"];
-    let mut cargo = command("cargo", args, false)
-        .arg("json-render-diagnostics")
-        .stdout(Stdio::piped())
-        .spawn()
+/// `.ci/run` builds with the same options, so that nothing is left to do here.
+pub(super) fn build() -> Result<Programs> {
+    let output = Command::new(crate::cargo_program())
+        .args(["build", "--locked", "--workspace", "--all-targets"])
+        .args(["--message-format", "json-render-diagnostics"])
+        .current_dir(workspace_root())
+        .stderr(Stdio::inherit())
+        .output()
         .context("cannot run cargo")?;
-    let mut programs = Vec::new();
-    for line in cargo.stdout.take().into_iter().flat_map(|lines| BufReader::new(lines).lines()) {
-        programs.extend(program_of(&line?));
-    }
-    ensure!(cargo.wait()?.success(), "the tests cannot be built");
-    ensure!(!programs.is_empty(), "cargo names no test program");
-    Ok(programs)
+    ensure!(output.status.success(), "the tests cannot be built");
+    parse(&String::from_utf8_lossy(&output.stdout))
 }
 
-fn program_of(line: &str) -> Option<Job> {
-    let built: Built = serde_json::from_str(line).ok()?;
-    if built.reason != "compiler-artifact" || !built.profile?.test {
-        return None;
-    }
-    let folder = built.manifest_path?.parent()?.to_path_buf();
-    Some(Job {
-        name: format!("{}: {}", folder.file_name()?.display(), built.target?.name),
-        program: built.executable?,
-        args: &[],
+fn parse(messages: &str) -> Result<Programs> {
+    let artifacts = messages.lines().filter_map(|line| serde_json::from_str::<Artifact>(line).ok());
+    let (tests, programs): (Vec<_>, Vec<_>) = artifacts.partition(|artifact| artifact.profile.test);
+    ensure!(!tests.is_empty(), "cargo built no test program");
+    let program = |name: &str| {
+        let found = programs.iter().find(|artifact| artifact.target.name == name);
+        found
+            .map(|artifact| artifact.executable.clone())
+            .with_context(|| format!("cargo did not build {name}"))
+    };
+    let tests = tests.into_iter().map(job).collect();
+    Ok(Programs { oxkeeper: program("oxkeeper")?, xtask: program("xtask")?, tests })
+}
+
+fn job(test: Artifact) -> Job {
+    let folder = test.manifest_path.parent().map(PathBuf::from).unwrap_or_default();
+    let package = folder.file_name().unwrap_or_default().to_string_lossy();
+    let is_deterministic = SANS_IO.contains(&&*package) || DETERMINISTIC.contains(&&*package);
+    Job {
+        name: format!("{package}: {}", test.target.name),
+        program: test.executable,
+        args: Vec::new(),
+        env: vec![("CARGO_MANIFEST_DIR", folder.display().to_string())],
         folder,
-        no_peer: None,
-    })
+        skip_code: None,
+        queue: if is_deterministic { Queue::Compute } else { Queue::Servers },
+        rerun: Rerun::FailedTests,
+    }
 }
 
 #[cfg(test)]
@@ -66,19 +87,26 @@ mod tests {
     use super::*;
 
     #[test]
-    fn cargo_names_test_programs() {
-        let line = r#"{"reason":"compiler-artifact","manifest_path":"/x/crates/zab/Cargo.toml",
-            "target":{"kind":["test"],"name":"roles"},"profile":{"test":true},
-            "executable":"/x/target/debug/deps/roles-1"}"#;
-        let expected = Job {
-            name: "zab: roles".to_owned(),
-            program: "/x/target/debug/deps/roles-1".into(),
-            args: &[],
-            folder: "/x/crates/zab".into(),
-            no_peer: None,
+    fn programs_are_found_in_cargos_messages() {
+        let artifact = |package: &str, name: &str, is_test: bool| {
+            serde_json::json!({
+                "manifest_path": format!("/x/{package}/Cargo.toml"),
+                "target": { "name": name },
+                "profile": { "test": is_test },
+                "executable": format!("/x/target/{name}-{is_test}"),
+            })
+            .to_string()
         };
-        assert_eq!(program_of(line), Some(expected));
-        assert_eq!(program_of(&line.replace("\"test\":true", "\"test\":false")), None);
-        assert_eq!(program_of(r#"{"reason":"build-finished","success":true}"#), None);
+        let messages = [
+            artifact("zab", "roles", true),
+            artifact("oxkeeper", "oxkeeper", true),
+            artifact("oxkeeper", "oxkeeper", false),
+            artifact("xtask", "xtask", false),
+            r#"{"reason":"build-finished","success":true}"#.to_owned(),
+        ];
+        let programs = parse(&messages.join("\n")).unwrap();
+        assert_eq!(programs.oxkeeper, PathBuf::from("/x/target/oxkeeper-false"));
+        let tests: Vec<_> = programs.tests.iter().map(|job| (&*job.name, job.queue)).collect();
+        assert_eq!(tests, [("zab: roles", Queue::Compute), ("oxkeeper: oxkeeper", Queue::Servers)]);
     }
 }

@@ -1,78 +1,51 @@
+//! The layering of the workspace: imports go down only.
+
 use super::metadata::{Package, short_name};
 
-/// Which crates of ours a crate may import: only those in lower layers.
-///
-/// Tests may import anything; Cargo refuses circles.
-const MAY_IMPORT: &[(&str, &[&str])] = &[
-    ("jute", &[]),
-    ("proto", &["jute"]),
-    ("tree", &["proto", "jute"]),
-    ("membership", &["proto", "jute"]),
-    ("zab", &["membership", "proto", "jute"]),
-    ("kerberos", &[]),
-    ("sasl", &["kerberos"]),
-    ("peer", &["zab", "membership", "tree", "proto", "jute"]),
-    ("storage", &["tree", "proto", "jute"]),
-    ("persistence", &["peer", "zab", "membership", "tree", "storage", "proto", "jute"]),
-    ("config", &["membership", "sasl", "proto", "jute"]),
-    ("net", &["proto", "jute"]),
-    ("credentials", &["net", "sasl", "kerberos"]),
-    ("quorum-net", &["zab", "membership", "credentials", "net", "sasl", "proto", "jute"]),
-    ("tls", &[]),
-    ("client", &["credentials", "net", "sasl", "proto", "jute"]),
+/// Each crate by its folder name, lowest first, with the crates that it may import besides
+/// [`WIRE`]. Dev-dependencies are not restricted.
+const MAY_IMPORT: &[(&str, &str)] = &[
+    // Below the sans-IO line.
+    ("jute", ""),
+    ("proto", ""),
+    ("kerberos", ""),
+    ("sasl", "kerberos"),
+    ("tree", ""),
+    ("membership", ""),
+    ("zab", "membership"),
+    ("peer", "zab membership tree"),
+    // Files.
+    ("storage", "tree"),
+    ("persistence", "storage peer zab membership tree"),
+    // Settings and network.
+    ("config", "membership sasl"),
+    ("tls", ""),
+    ("net", ""),
+    ("credentials", "net sasl kerberos"),
+    ("quorum-net", "credentials net zab membership sasl"),
     (
         "server",
-        &[
-            "persistence",
-            "peer",
-            "zab",
-            "membership",
-            "tree",
-            "storage",
-            "config",
-            "tls",
-            "quorum-net",
-            "credentials",
-            "net",
-            "sasl",
-            "kerberos",
-            "proto",
-            "jute",
-        ],
+        "quorum-net credentials net tls config persistence storage peer zab membership tree sasl kerberos",
     ),
-    ("bench", &["client", "net", "proto", "jute"]),
-    ("toolkit", &["storage", "config", "tree", "proto", "jute"]),
-    ("cli", &["client", "storage", "config", "tls", "credentials", "net", "tree", "proto", "jute"]),
-    ("doctor", &["storage", "config", "tls", "net", "tree", "proto", "jute"]),
-    (
-        "oxkeeper",
-        &[
-            "server", "bench", "cli", "doctor", "toolkit", "client", "storage", "config", "net",
-            "tree", "proto", "jute",
-        ],
-    ),
-    ("sim", &["persistence", "peer", "zab", "membership", "tree", "storage", "proto", "jute"]),
-    (
-        "testkit",
-        &[
-            "peer",
-            "zab",
-            "membership",
-            "tree",
-            "storage",
-            "config",
-            "net",
-            "credentials",
-            "client",
-            "tls",
-            "sasl",
-            "kerberos",
-            "proto",
-            "jute",
-        ],
-    ),
-    ("xtask", &["testkit", "bench", "sim", "storage", "config", "proto", "jute"]),
+    // Client libraries.
+    ("client", "credentials net tls sasl kerberos"),
+    ("client-compat", "client"),
+    ("recipes", "client"),
+    // Programs.
+    ("bench", "client net"),
+    ("toolkit", "config storage tree"),
+    ("cli", "recipes client credentials net tls config storage tree"),
+    ("doctor", "net tls config storage tree"),
+    ("oxkeeper", "doctor cli toolkit bench recipes client server net config storage tree"),
+    // Tests and development.
+    ("sim", "persistence storage peer zab membership tree"),
+    ("testkit", "zab membership sasl"),
+    ("conformance", "testkit net tls config storage peer zab membership tree sasl kerberos"),
+    ("xtask", "conformance testkit sim bench config"),
 ];
+
+/// The wire format, which every crate above it may import.
+const WIRE: [&str; 2] = ["jute", "proto"];
 
 /// The crates below the sans-IO line.
 pub const SANS_IO: &[&str] =
@@ -102,10 +75,9 @@ pub fn check(packages: &[Package]) -> Vec<String> {
     let ours: Vec<&Package> = packages.iter().filter(|package| package.is_ours()).collect();
     let mut breaches = Vec::new();
     for package in &ours {
-        let Some((_, allowed)) = MAY_IMPORT.iter().find(|(name, _)| *name == package.short_name())
-        else {
+        let Some(allowed) = allowed_imports(package.short_name()) else {
             breaches
-                .push(format!("{}: has no place in the layering of xtask", package.short_name()));
+                .push(format!("{}: has no row in xtask/src/tidy/layers.rs", package.short_name()));
             continue;
         };
         let imports = package.dependencies.iter().filter(|import| import.is_normal());
@@ -121,6 +93,12 @@ pub fn check(packages: &[Package]) -> Vec<String> {
         }
     }
     breaches
+}
+
+fn allowed_imports(name: &str) -> Option<Vec<&'static str>> {
+    let (_, listed) = MAY_IMPORT.iter().find(|(known, _)| *known == name)?;
+    let wire = WIRE.into_iter().take_while(|lower| *lower != name);
+    Some(wire.chain(listed.split_whitespace()).collect())
 }
 
 #[cfg(test)]
@@ -158,10 +136,9 @@ mod tests {
     #[test]
     fn the_table_has_no_upward_line() {
         for (at, (name, allowed)) in MAY_IMPORT.iter().enumerate() {
-            for import in *allowed {
-                let place = MAY_IMPORT.iter().position(|(known, _)| known == import);
-                let program = matches!(*name, "oxkeeper" | "xtask" | "testkit");
-                assert!(program || place.is_some_and(|place| place < at), "{name} -> {import}");
+            for import in allowed.split_whitespace() {
+                let row = MAY_IMPORT.iter().position(|(known, _)| *known == import);
+                assert!(row.is_some_and(|row| row < at), "{name} -> {import}");
             }
         }
     }

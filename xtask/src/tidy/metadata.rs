@@ -23,7 +23,11 @@ pub struct Package {
 
 /// The folder name of one of our packages; other names are unchanged.
 pub fn short_name(package: &str) -> &str {
-    package.strip_prefix("oxkeeper-").unwrap_or(package)
+    match package {
+        // It re-exports oxkeeper-client under that package's former name.
+        "client" => "client-compat",
+        _ => package.strip_prefix("oxkeeper-").unwrap_or(package),
+    }
 }
 
 impl Package {

@@ -1,6 +1,6 @@
 //! `cargo xtask tidy`: rules that the compiler does not check.
 
-mod layers;
+pub mod layers;
 mod licences;
 pub mod metadata;
 mod sources;

@@ -1,13 +1,13 @@
-//! `cargo xtask proof`: ensembles under load and faults for as long as somebody has time.
+//! `cargo xtask faults`: ensembles under load and faults for a given time.
 
 use std::process::ExitCode;
 use std::time::{Duration, Instant};
 
 use anyhow::Result;
+use conformance::faults::{Fault, Options, run as run_faults};
 use testkit::java::ServerKind;
-use testkit::proof::faults::{Fault, Options, run as run_faults};
 
-/// Options of `cargo xtask proof`.
+/// Options of `cargo xtask faults`.
 #[derive(Debug, clap::Args)]
 pub struct Args {
     /// How long; the last ensemble may take a little more.
@@ -50,8 +50,8 @@ pub fn run(args: &Args) -> Result<ExitCode> {
         let report = run_faults(&options, |line| println!("  {line}"))?;
         println!("{report:#?}");
         faults += report.faults.values().sum::<usize>();
-        answered += report.testimony.answered;
-        if !report.testimony.findings.is_empty() {
+        answered += report.workload.answered;
+        if !report.workload.findings.is_empty() {
             return Ok(ExitCode::FAILURE);
         }
     }

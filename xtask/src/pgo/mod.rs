@@ -1,9 +1,8 @@
-//! The program that is shipped and measured: optimized for what a server really does.
+//! Profile-guided optimization (PGO) of the program that is shipped and benchmarked.
 //!
-//! It is built twice. The first one counts which way each branch goes while it is put through
-//! [`lessons`]; the compiler lays out the second by these counts (profile-guided optimization).
+//! An instrumented build runs the [`workload`]; the final build is compiled with its profile.
 
-pub mod lessons;
+pub mod workload;
 
 use std::ffi::OsStr;
 use std::fs;
@@ -12,30 +11,34 @@ use std::process::Command;
 use std::time::SystemTime;
 
 use anyhow::{Context, Result, ensure};
+use testkit::io_threads;
 use testkit::java::target_dir;
 
-use crate::dist::{cargo_rustc, cross, done};
+use crate::dist::{PROFILE, cargo_rustc, cross, done};
 
 /// Builds what has changed since the last time, and gives the program.
 pub fn build() -> Result<PathBuf> {
-    let (host, folder) = (rustc_says("host-tuple")?, target_dir().join("trained"));
+    let (host, folder) = (rustc_print("host-tuple")?, target_dir().join("pgo"));
     let merger = merger(&host)?;
     let (counts, profile) = (folder.join("counts"), folder.join("oxkeeper.profdata"));
-    eprintln!("trained 1/3: a program that counts");
+    eprintln!("PGO 1/3: building the instrumented program");
     // It runs on this machine only, so this machine's linker will do.
-    let command = cargo_rustc("release", &host);
-    let counting = compile(command, &host, &folder.join("counting"), ("generate", &counts))?;
-    if modified(&profile) < modified(&counting).max(modified(&std::env::current_exe()?)) {
-        eprintln!("trained 2/3: it serves for a minute");
+    let command = cargo_rustc(PROFILE, &host);
+    let instrumented =
+        compile(command, &host, &folder.join("instrumented"), ("generate", &counts))?;
+    if modified(&profile) < modified(&instrumented).max(modified(&std::env::current_exe()?)) {
+        eprintln!("PGO 2/3: running the training workload");
         if counts.exists() {
             fs::remove_dir_all(&counts).context("cannot remove the last counts")?;
         }
-        done(xtask_with(&counting, ["lessons"])?.env_remove("LLVM_PROFILE_FILE"), "the lessons")?;
+        let mut training = xtask_with(&instrumented, ["pgo-workload"])?;
+        training.env_remove("LLVM_PROFILE_FILE").env_remove(io_threads::VARIABLE);
+        done(&mut training, "the training workload")?;
         let mut merge = Command::new(merger);
         done(merge.args(["merge", "-o"]).arg(&profile).arg(&counts), "llvm-profdata")?;
     }
-    eprintln!("trained 3/3: the program itself");
-    let command = cross::rustc_for_old_glibc("release", &host)?;
+    eprintln!("PGO 3/3: building the optimized program");
+    let command = cross::rustc_for_old_glibc(PROFILE, &host)?;
     let program = compile(command, &host, &folder.join("final"), ("use", &profile))?;
     cross::check_glibc(&program)?;
     Ok(program)
@@ -60,12 +63,12 @@ fn compile(
     let flags: Vec<&str> = given.split_whitespace().chain([&*ours]).collect();
     command.env("CARGO_TARGET_DIR", folder).env("CARGO_ENCODED_RUSTFLAGS", flags.join("\x1f"));
     done(&mut command, "cargo rustc")?;
-    Ok(folder.join(host).join("release/oxkeeper"))
+    Ok(folder.join(host).join(PROFILE).join("oxkeeper"))
 }
 
 /// `llvm-profdata` has to be of the compiler's own LLVM.
 fn merger(host: &str) -> Result<PathBuf> {
-    let tools = Path::new(&rustc_says("sysroot")?).join("lib/rustlib").join(host).join("bin");
+    let tools = Path::new(&rustc_print("sysroot")?).join("lib/rustlib").join(host).join("bin");
     let merger = tools.join("llvm-profdata");
     if !merger.exists() {
         // If it fails, the next sentence says what to do.
@@ -73,13 +76,13 @@ fn merger(host: &str) -> Result<PathBuf> {
     }
     ensure!(
         merger.exists(),
-        "{} is not there: install Rust's llvm-tools, or go without by --untrained",
+        "{} is not there: install Rust's llvm-tools, or pass --no-pgo",
         merger.display()
     );
     Ok(merger)
 }
 
-fn rustc_says(what: &str) -> Result<String> {
+fn rustc_print(what: &str) -> Result<String> {
     let output = Command::new("rustc").args(["--print", what]).output();
     let output = output.context("cannot run rustc")?;
     ensure!(output.status.success(), "rustc does not tell its {what}");

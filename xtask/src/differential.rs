@@ -1,13 +1,15 @@
+//! `cargo xtask differential`: the same random requests to Java and Oxkeeper, every reply compared.
+
 use std::path::PathBuf;
 use std::process::ExitCode;
 
 use anyhow::Result;
+use conformance::differential::{self, Options, ROLES, Report, Role};
 use testkit::java::ServerKind;
-use testkit::oracle::{self, Options, PLACES, Place, Report};
 
 use crate::bench::machine::Machine;
 
-/// Options of `cargo xtask oracle`.
+/// Options of `cargo xtask differential`.
 #[derive(Debug, clap::Args)]
 pub struct Args {
     /// Everything random follows from it.
@@ -19,7 +21,7 @@ pub struct Args {
     /// How many operations with one pair of fresh servers.
     #[arg(long, default_value_t = 10_000)]
     ops_per_round: usize,
-    /// The server that is right.
+    /// The reference server.
     #[arg(long, default_value = "java")]
     reference: ServerKind,
     /// The server to test.
@@ -37,10 +39,10 @@ pub struct Args {
     /// Only rounds with these settings: extended, plain, soft-quota, skip-acl or local-sessions.
     #[arg(long)]
     profile: Option<String>,
-    /// Ask a follower, a leader and an observer of ensembles instead of servers alone.
+    /// Ask a follower, a leader and an observer of ensembles instead of standalone servers.
     #[arg(long)]
     ensembles: bool,
-    /// Who leads the tested server's ensemble, if not one of its kind.
+    /// The kind of the tested ensemble's leader, if it differs from the tested server's.
     #[arg(long, requires = "ensembles")]
     leader: Option<ServerKind>,
     /// Steps between two sessions that are left to expire; 0 for none.
@@ -49,7 +51,7 @@ pub struct Args {
     /// Change a request on its way to the tested server, to prove that it is noticed.
     #[arg(long)]
     inject: bool,
-    /// Only print the list of differences that are meant, the text of docs/differences.md.
+    /// Only print the list of intended differences, the text of docs/differences.md.
     #[arg(long)]
     explain: bool,
     /// Write what was compared, and with which result, to this file.
@@ -57,10 +59,10 @@ pub struct Args {
     record: Option<PathBuf>,
 }
 
-/// Runs the oracle; exit code 1 means unexplained differences.
+/// Runs the comparison; exit code 1 means unexplained differences.
 pub fn run(args: &Args) -> Result<ExitCode> {
     if args.explain {
-        print!("{}", oracle::explained::markdown());
+        print!("{}", differential::explained::markdown());
         return Ok(ExitCode::SUCCESS);
     }
     let options = Options {
@@ -75,10 +77,10 @@ pub fn run(args: &Args) -> Result<ExitCode> {
         profile: args.profile.clone(),
         inject: args.inject,
         leader: args.leader,
-        places: if args.ensembles { PLACES.to_vec() } else { vec![Place::Alone] },
+        roles: if args.ensembles { ROLES.to_vec() } else { vec![Role::Standalone] },
         ..Options::default()
     };
-    let report = oracle::run(&options, |line| eprintln!("{line}"))?;
+    let report = differential::run(&options, |line| eprintln!("{line}"))?;
     println!("{report}");
     if let Some(path) = &args.record {
         std::fs::write(path, record(&report))?;
@@ -91,7 +93,7 @@ fn record(report: &Report) -> String {
     let machine = Machine::here();
     let words = std::env::args().skip(1).collect::<Vec<_>>().join(" ");
     format!(
-        "# A run of the oracle\n\n`cargo xtask {words}`\n\n{}, commit {}, {}.\n\n```text\n{report}\n```\n",
+        "# A differential test run\n\n`cargo xtask {words}`\n\n{}, commit {}, {}.\n\n```text\n{report}\n```\n",
         machine.date, machine.commit, machine.java
     )
 }

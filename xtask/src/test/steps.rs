@@ -1,0 +1,154 @@
+//! The jobs besides the Rust test programs.
+
+use std::path::Path;
+
+use testkit::java::workspace_root;
+
+use super::jobs::{Job, Queue, Rerun};
+
+/// The exit code of an interop script that did not run because a peer is missing.
+const PEER_MISSING: i32 = 2;
+
+/// How much a run covers; each level includes those before it.
+#[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
+pub(super) enum Level {
+    Quick,
+    Default,
+    Long,
+}
+
+/// A command in the checkout: `cargo`, `xtask` or a script, and its arguments.
+struct Step {
+    name: &'static str,
+    command: &'static str,
+    /// The lowest level that has it.
+    level: Level,
+    /// Its command in a long run, if that differs.
+    long_command: Option<&'static str>,
+    queue: Queue,
+    rerun: Rerun,
+}
+
+const fn servers(name: &'static str, command: &'static str) -> Step {
+    Step {
+        name,
+        command,
+        level: Level::Default,
+        long_command: None,
+        queue: Queue::Servers,
+        rerun: Rerun::All,
+    }
+}
+
+const fn build(name: &'static str, command: &'static str) -> Step {
+    Step { queue: Queue::Build, rerun: Rerun::Nothing, ..servers(name, command) }
+}
+
+/// An upstream suite, whose runner reruns failed tests for diagnosis itself.
+const fn upstream(name: &'static str, command: &'static str) -> Step {
+    Step { rerun: Rerun::Nothing, ..servers(name, command) }
+}
+
+impl Step {
+    const fn quick(self) -> Step {
+        Step { level: Level::Quick, ..self }
+    }
+
+    const fn long(self, command: &'static str) -> Step {
+        Step { long_command: Some(command), ..self }
+    }
+}
+
+const TESTS: &[Step] = &[
+    // `--workspace` keeps the features of all dependencies, which then do not compile again.
+    build(
+        "planted bugs",
+        "cargo test --locked --workspace --features oxkeeper-sim/planted --test planted*",
+    ),
+    build("doc tests", "cargo test --locked --workspace --doc").quick(),
+    // One round for each of the five profiles.
+    servers("differential", "xtask differential --ops 10000 --ops-per-round 2000 --seed 100000")
+        .long("xtask differential --ops 25000 --ops-per-round 5000 --seed 100000")
+        .quick(),
+    servers(
+        "differential, ensembles",
+        "xtask differential --ensembles --ops 4000 --ops-per-round 2000",
+    )
+    .long("xtask differential --ensembles --ops 20000 --ops-per-round 5000"),
+    servers("PGO workload", "xtask pgo-workload --smoke").long("xtask pgo-workload"),
+    servers("distribution", "xtask dist --check --dev --out target/dist-check").quick(),
+    servers("zkCli", "interop/zkcli/run.sh ox"),
+    servers("shell, zkCli session", "interop/zkcli/run.sh ox --shell ours").quick(),
+    servers("shell, terminal", "interop/zkcli/terminal.py").quick(),
+    servers("C client", "interop/ccli/run.sh ox"),
+    servers("Kerberos", "interop/kerberos/run.sh ox --quiet"),
+    upstream("kazoo suite", "interop/kazoo/run.sh ox"),
+    upstream("kazoo suite, three servers", "interop/kazoo/run.sh ox --servers 3"),
+    upstream("Apache suite", "interop/apache/run.sh ox --quick").long("interop/apache/run.sh ox"),
+];
+
+/// What CI checks besides the tests.
+const CHECKS: &[Step] = &[
+    build("clippy", "cargo clippy --locked --workspace --all-targets -- -D warnings"),
+    build("script linters", ".ci/lint"),
+    build("macOS build", "xtask check-macos"),
+    Step { queue: Queue::Install, ..build("cargo install", "xtask check-install") },
+];
+
+/// Installs the peers. Exit code 1 names those that are missing, whose tests then skip.
+pub(super) fn peers() -> Job {
+    let step = upstream("peers", "interop/setup.sh");
+    Job { skip_code: Some(1), ..step.job(Level::Default, Path::new("")) }
+}
+
+/// The tests of a level. `xtask` is run directly, because Cargo would wait for its build lock.
+pub(super) fn tests(level: Level, xtask: &Path) -> impl Iterator<Item = Job> {
+    TESTS.iter().filter(move |step| step.level <= level).map(move |step| step.job(level, xtask))
+}
+
+/// The linters and build checks.
+pub(super) fn checks(xtask: &Path) -> impl Iterator<Item = Job> {
+    CHECKS.iter().map(|step| step.job(Level::Default, xtask))
+}
+
+impl Step {
+    fn job(&self, level: Level, xtask: &Path) -> Job {
+        let command = self.long_command.filter(|_| level == Level::Long).unwrap_or(self.command);
+        let mut words = command.split(' ');
+        let program = match words.next().unwrap_or_default() {
+            "cargo" => crate::cargo_program().into(),
+            "xtask" => xtask.to_owned(),
+            script => workspace_root().join(script),
+        };
+        Job {
+            name: self.name.to_owned(),
+            program,
+            args: words.map(str::to_owned).collect(),
+            env: Vec::new(),
+            folder: workspace_root(),
+            skip_code: command.starts_with("interop/").then_some(PEER_MISSING),
+            queue: self.queue,
+            rerun: self.rerun,
+        }
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use clap::Parser as _;
+
+    use super::*;
+
+    #[test]
+    fn every_script_exists_and_every_xtask_command_parses() {
+        let steps = TESTS.iter().chain(CHECKS);
+        for command in steps.flat_map(|step| step.long_command.into_iter().chain([step.command])) {
+            let words: Vec<&str> = command.split(' ').collect();
+            match words[0] {
+                "cargo" => {}
+                "xtask" => assert!(crate::Args::try_parse_from(words).is_ok(), "{command}"),
+                script => assert!(workspace_root().join(script).is_file(), "{command}"),
+            }
+        }
+    }
+}
