@@ -1,6 +1,7 @@
 //! What developers run: `cargo xtask <command>`.
 
 mod bench;
+mod client_features;
 mod differential;
 mod dist;
 mod docs;
@@ -30,6 +31,8 @@ struct Args {
 enum Command {
     /// Benchmarks Oxkeeper against the Java server or against another Oxkeeper program.
     Bench(bench::Args),
+    /// Compiles the client library with each feature alone and checks its dependencies.
+    CheckClient,
     /// Installs the checkout with `cargo install --git` and uses the result elsewhere.
     CheckInstall,
     /// Compiles the program for macOS, without running it.
@@ -60,6 +63,7 @@ enum Command {
 fn main() -> Result<ExitCode> {
     match Args::parse().command {
         Command::Bench(args) => bench::run(&args),
+        Command::CheckClient => client_features::run(),
         Command::CheckInstall => install::run(),
         Command::CheckMacos => macos::run(),
         Command::Ci => test::run_ci(),

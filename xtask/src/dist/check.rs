@@ -89,7 +89,7 @@ impl Installed {
         self.expect("start", 1, &again)?;
         self.expect("status", 0, &format!("{status}Mode: standalone\n"))?;
         self.create_and_read_a_node()?;
-        self.expect("stop", 0, "StopOnDrop zookeeper ... STOPPED\n")?;
+        self.expect("stop", 0, "Stopping zookeeper ... STOPPED\n")?;
         self.expect("status", 1, &format!("{status}{GONE}"))?;
         ensure!(!self.out_file()?.is_empty(), "the .out file is empty");
         Ok(())

@@ -137,7 +137,10 @@ fn run_one(job: &Job) -> Finished {
     // A closed pipe must not end the run before its servers are stopped.
     let _ = writeln!(out, "\n== {}, {:.1} s", job.name, took.as_secs_f64());
     let _ = out.write_all(&text);
-    let failed_tests = failed_tests(&String::from_utf8_lossy(&text));
+    let failed_tests = match outcome {
+        Outcome::Failed => failed_tests(&String::from_utf8_lossy(&text)),
+        _ => Vec::new(),
+    };
     Finished { job: job.clone(), outcome, failed_tests, took }
 }
 

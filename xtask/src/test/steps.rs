@@ -91,6 +91,7 @@ const TESTS: &[Step] = &[
 const CHECKS: &[Step] = &[
     build("clippy", "cargo clippy --locked --workspace --all-targets -- -D warnings"),
     build("script linters", ".ci/lint"),
+    build("client features", "xtask check-client"),
     build("macOS build", "xtask check-macos"),
     Step { queue: Queue::Install, ..build("cargo install", "xtask check-install") },
 ];

@@ -32,9 +32,10 @@ const MAY_IMPORT: &[(&str, &str)] = &[
     ("client-compat", "client"),
     ("recipes", "client"),
     // Programs.
+    ("commons-cli", ""),
     ("bench", "client net"),
-    ("toolkit", "config storage tree"),
-    ("cli", "recipes client credentials net tls config storage tree"),
+    ("toolkit", "commons-cli config storage tree"),
+    ("cli", "commons-cli recipes client credentials net tls config storage tree"),
     ("doctor", "net tls config storage tree"),
     ("oxkeeper", "doctor cli toolkit bench recipes client server net config storage tree"),
     // Tests and development.

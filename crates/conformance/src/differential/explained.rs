@@ -44,7 +44,7 @@ pub const EXPLAINED: &[Explained] = &[
     Explained {
         name: "a changed server list, told twice",
         reason: "Java writes a new server list into /zookeeper/config when it takes it over, and again \
-                 when it applies the transaction. SessionChoice has a persistent watch there hears of both; \
+                 when it applies the transaction. Who has a persistent watch there hears of both; \
                  Oxkeeper writes it once.",
         // The differential test leaves out the second event.
         applies: |_| false,
