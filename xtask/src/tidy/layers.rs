@@ -36,8 +36,9 @@ const MAY_IMPORT: &[(&str, &str)] = &[
     ("bench", "client net"),
     ("toolkit", "commons-cli config storage tree"),
     ("cli", "commons-cli recipes client credentials net tls config storage tree"),
+    ("commands", "cli recipes client"),
     ("doctor", "net tls config storage tree"),
-    ("oxkeeper", "doctor cli toolkit bench recipes client server net config storage tree"),
+    ("oxkeeper", "doctor commands cli toolkit bench recipes client server net config storage tree"),
     // Tests and development.
     ("sim", "persistence storage peer zab membership tree"),
     ("testkit", "zab membership sasl"),

@@ -79,7 +79,7 @@ fn fill(data: &Path, distribution: &Path, sources: &Path) -> Result<()> {
 /// The sample, with the data where Debian keeps it.
 fn configure(distribution: &Path, to: &Path) -> Result<()> {
     let sample = fs::read_to_string(distribution.join("conf/zoo_sample.cfg"))?;
-    let lines = sample.lines().filter(|line| !line.starts_with("# A configuration to start from"));
+    let lines = sample.lines().filter(|line| !line.contains("copy it to zoo.cfg"));
     let mut text = String::new();
     // The remark about /tmp stands right before the folder, and goes with it.
     for block in lines.collect::<Vec<_>>().join("\n").trim_start().split("\n\n") {
