@@ -197,7 +197,9 @@ impl Disk {
                     incoming.install()?;
                 }
                 self.durable = upto;
-                (Durable::Snapshot { upto }, Some(self.files.load(Scope::UpTo(committed))?))
+                let loaded = self.files.load(Scope::UpTo(committed))?;
+                self.state.add_epoch_ends(&loaded);
+                (Durable::Snapshot { upto }, Some(loaded))
             }
         };
         Ok(Done { durable, loaded })

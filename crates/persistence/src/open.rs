@@ -84,6 +84,7 @@ impl Files {
         if store.valid().is_none() {
             store.written = None;
         }
+        store.add_epoch_ends(&loaded);
         store.checkpoint(last, last, false);
         let disk = Disk::new(self.clone(), store, last, None);
         Ok(Opened { loaded, disk, recovered: Recovered::default() })
@@ -120,7 +121,10 @@ impl Files {
                     "there is no history here that could be relied on: it has to come from a leader"
                 );
             }
-            None => record_start(&mut store, recovered)?,
+            None => {
+                store.add_epoch_ends(&loaded);
+                record_start(&mut store, recovered)?;
+            }
         }
         store.member = Some(recovered);
         Ok(Opened { loaded, disk: Disk::new(self.clone(), store, last, damage), recovered })

@@ -9,7 +9,7 @@ use zab::Epoch;
 use zab::disk::Durable;
 use zab::integrity::{Integrity, Recovered};
 
-use crate::Files;
+use crate::{Files, Loaded};
 
 /// What the disk remembers about its history.
 #[derive(Debug)]
@@ -68,6 +68,15 @@ impl StateStore {
 
     pub(crate) fn is_damaged(&self) -> bool {
         self.member.is_some_and(|member| !member.integrity.has_usable_history())
+    }
+
+    /// Adds the epoch ends of a history that was read. The file lacks those of the last moment
+    /// before a crash, and those that came with a leader's snapshot.
+    pub(crate) fn add_epoch_ends(&mut self, loaded: &Loaded) {
+        let Some(timeline) = &loaded.restored.timeline else { return };
+        let ((snapshot, _), last) = (timeline.snapshot(), timeline.last());
+        let known = timeline.epoch_ends(Zxid::ZERO, last).into_iter().chain([snapshot]);
+        self.epoch_ends.merge(known.filter(|zxid| zxid.epoch() < last.epoch()));
     }
 
     /// Makes a change of epochs, integrity or ensemble durable; the history reaches `durable`.

@@ -153,6 +153,33 @@ fn a_log_that_is_gone_is_noticed_right_after_its_first_write() {
     assert_eq!(start(&vfs).1.integrity, Integrity::Damaged { had: None });
 }
 
+/// A member that crashes before the state file knows where epoch 1 ends. The next epoch begins
+/// another log.
+fn crash_after_epoch_change() -> MemVfs {
+    let (vfs, mut disk) = ten_writes();
+    disk.duty(DiskDuty::CurrentEpoch(Epoch(2))).unwrap();
+    disk.roll().unwrap();
+    let state_path = format!("/data/version-2/{}", storage::STATE_FILE);
+    let state = vfs.read(&state_path).unwrap();
+    let zxid = Zxid::new(2, 1);
+    disk.append(zxid, &error_txn(zxid)).unwrap();
+    disk.commit().unwrap();
+    vfs.put(&state_path, &state);
+    vfs
+}
+
+#[test]
+fn a_deleted_end_of_an_epoch_is_noticed_although_a_crash_left_it_unrecorded() {
+    for has_restarted in [false, true] {
+        let vfs = crash_after_epoch_change();
+        if has_restarted {
+            assert_eq!(start(&vfs).1.integrity, Integrity::Sound);
+        }
+        vfs.remove(LOG.as_ref()).unwrap();
+        assert_eq!(start(&vfs).1.integrity, Integrity::Damaged { had: None }, "{has_restarted}");
+    }
+}
+
 #[test]
 fn a_log_that_java_has_cut_under_a_later_leader_is_no_damage() {
     let (vfs, disk) = ten_writes();

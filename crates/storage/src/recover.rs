@@ -491,7 +491,7 @@ impl Recovery<'_> {
             }
             let skips_end = record.zxid.epoch() != replayed.last.epoch()
                 && replayed.has_predecessor
-                && self.recorded.epoch_ends.has_between(replayed.last, record.zxid);
+                && self.recorded.has_txn_between(replayed.last, record.zxid);
             if skips_end || !replayed.continues(record.zxid, self.options.initial_counter) {
                 let (before, found) = (replayed.last, record.zxid);
                 let (path, offset) = (path.to_path_buf(), record.offset);

@@ -59,16 +59,21 @@ impl EpochEnds {
         }
     }
 
+    /// Adds transactions of the history whose epoch has ended. The latest of each epoch is kept.
+    pub fn merge(&mut self, ends: impl IntoIterator<Item = Zxid>) {
+        let mut all: Vec<Zxid> = self.0.into_iter().chain(ends).collect();
+        all.sort_unstable();
+        *self = EpochEnds::default();
+        for epoch in all.chunk_by(|one, other| one.epoch() == other.epoch()) {
+            self.push(epoch[epoch.len() - 1]);
+        }
+    }
+
     /// Those up to `last`.
     pub fn upto(self, last: Zxid) -> Self {
         let mut kept = EpochEnds::default();
         self.0.into_iter().rev().filter(|end| *end <= last).for_each(|end| kept.push(end));
         kept
-    }
-
-    /// Whether a transaction is missing between these two.
-    pub(crate) fn has_between(&self, before: Zxid, after: Zxid) -> bool {
-        self.0.iter().any(|end| before < *end && *end < after)
     }
 }
 
@@ -101,6 +106,12 @@ impl State {
     /// Whether a program that does not keep this file has completed a later epoch since.
     pub fn is_outdated_by(&self, files: &EpochFiles) -> bool {
         self.epochs.is_some_and(|copy| files.have_passed(copy))
+    }
+
+    /// Whether the history is known to have a transaction between these two.
+    pub(crate) fn has_txn_between(&self, before: Zxid, after: Zxid) -> bool {
+        let mut known = self.epoch_ends.0.into_iter().chain([self.durable]);
+        known.any(|zxid| zxid.counter() > 0 && before < zxid && zxid < after)
     }
 }
 
