@@ -169,7 +169,8 @@ impl Files {
         let committed = state.map_or(Zxid::ZERO, |state| state.committed);
         let (accepted, current) = (epoch(epochs.accepted), epoch(epochs.current));
         let position = Position { accepted, current, last, committed };
-        Ok(Recovered { position, integrity, ensemble: store.written.and_then(ensemble) })
+        let (ensemble, is_id_lost) = (store.written.and_then(ensemble), store.is_id_lost());
+        Ok(Recovered { position, integrity, ensemble, is_id_lost })
     }
 
     /// What is still known of a history that cannot be used.
@@ -191,6 +192,7 @@ impl Files {
             position,
             integrity: Integrity::Damaged { had },
             ensemble: store.written.and_then(ensemble),
+            is_id_lost: store.is_id_lost(),
         }
     }
 

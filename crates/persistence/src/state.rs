@@ -66,6 +66,11 @@ impl StateStore {
         self.written.unwrap_or_default()
     }
 
+    /// Whether an ensemble id may have been lost with an unreadable state file.
+    pub(crate) fn is_id_lost(&self) -> bool {
+        self.written.map_or_else(|| self.file.is_damaged(), |state| state.is_id_lost)
+    }
+
     pub(crate) fn is_damaged(&self) -> bool {
         self.member.is_some_and(|member| !member.integrity.has_usable_history())
     }
@@ -115,6 +120,7 @@ impl StateStore {
         state.epochs = Some(epochs);
         state.ensemble = member.ensemble.map_or(0, |id| id.value);
         state.is_confirmed = member.ensemble.is_some_and(|id| id.is_confirmed);
+        state.is_id_lost = member.is_id_lost;
         if self.epoch_files.current > Some(epochs.current) {
             self.write_current(epochs.current)?;
         }

@@ -31,6 +31,7 @@ const HAS_EPOCHS: i32 = 1;
 const IS_CONFIRMED: i32 = 2;
 const IS_CLOSED: i32 = 4;
 const HAS_LOST: i32 = 8;
+const IS_ID_LOST: i32 = 16;
 
 /// Whether the history of a member could be relied on.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Default)]
@@ -88,6 +89,8 @@ pub struct State {
     pub ensemble: u64,
     /// Whether a leader was established with that id.
     pub is_confirmed: bool,
+    /// Whether an earlier state file, which may have held an id, was unreadable.
+    pub is_id_lost: bool,
     /// The history reaches at least so far.
     pub durable: Zxid,
     /// So much of it was known as committed.
@@ -216,6 +219,7 @@ fn encode(sequence: i64, state: &State) -> Vec<u8> {
     out.put_i32(
         flag(state.epochs.is_some(), HAS_EPOCHS)
             | flag(state.is_confirmed, IS_CONFIRMED)
+            | flag(state.is_id_lost, IS_ID_LOST)
             | flag(state.is_closed, IS_CLOSED)
             | flag(state.lost.is_some(), HAS_LOST),
     );
@@ -257,6 +261,7 @@ fn decode(slot: &[u8]) -> Option<(i64, State)> {
         epochs: (flags & HAS_EPOCHS != 0).then_some(Epochs { accepted, current }),
         ensemble: ensemble as u64,
         is_confirmed: flags & IS_CONFIRMED != 0,
+        is_id_lost: flags & IS_ID_LOST != 0,
         durable: Zxid(durable),
         committed: Zxid(committed),
         is_closed: flags & IS_CLOSED != 0,
@@ -286,6 +291,7 @@ mod tests {
             epochs: Some(Epochs { accepted: 4, current: 3 }),
             ensemble: u64::MAX - 7,
             is_confirmed: true,
+            is_id_lost: true,
             durable: Zxid::new(3, counter),
             committed: Zxid::new(3, 1),
             is_closed: true,

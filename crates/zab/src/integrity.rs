@@ -122,6 +122,8 @@ pub struct Recovered {
     pub integrity: Integrity,
     /// The ensemble that they belong to.
     pub ensemble: Option<EnsembleId>,
+    /// Whether an ensemble id may have been lost with a damaged state file.
+    pub is_id_lost: bool,
 }
 
 impl Recovered {
@@ -139,7 +141,7 @@ impl Recovered {
                 self.position.current = epoch;
                 self.integrity = Integrity::Sound;
             }
-            Durable::EnsembleId(id) => self.ensemble = Some(id),
+            Durable::EnsembleId(id) => (self.ensemble, self.is_id_lost) = (Some(id), false),
             Durable::Distrusted(distrust) => self.distrust(distrust),
             Durable::Log { .. } | Durable::Truncated { .. } | Durable::Snapshot { .. } => {}
         }

@@ -22,7 +22,7 @@ use membership::{Configuration, View};
 #[derive(Debug)]
 pub struct Member {
     pub(super) me: ServerId,
-    settings: Settings,
+    pub(super) settings: Settings,
     pub(super) quorums: Quorums,
     pub(super) config: ConfigText,
     /// Where clients may change the configuration.
@@ -326,7 +326,7 @@ impl Member {
                 Leader::new(now_ms, self.me, limits, quorums, config, own)
             }
         };
-        leader.set_ensemble(self.recovered.ensemble, self.settings.new_ensemble_id);
+        leader.set_ensemble(self.recovered.ensemble, self.new_ensemble_id());
         leader.set_isolated(self.election.isolated().iter().copied());
         let (oracle, is_alone) = self.election.oracle();
         leader.listen_to(now_ms, oracle.clone(), is_alone);

@@ -316,6 +316,17 @@ impl Member {
         self.recovered.ensemble.filter(|_| self.recovered.integrity == Integrity::Sound)
     }
 
+    /// The id to assign as a leader if no learner has one; 0 for none. After the loss of its own id
+    /// it assigns another only if no voter has the old one, which would then count as foreign.
+    pub(super) fn new_ensemble_id(&self) -> u64 {
+        let has_none = |voter| {
+            voter == self.me || self.peers.last(voter).is_some_and(|r| r.ensemble().is_none())
+        };
+        let may_assign =
+            !self.recovered.is_id_lost || self.quorums.voters().into_iter().all(has_none);
+        if may_assign { self.settings.new_ensemble_id } else { 0 }
+    }
+
     /// Stores the id that the leader has announced: before the epoch, and confirmed after the
     /// establishment.
     pub(super) fn keep_ensemble_id(&mut self, is_established: bool) {
