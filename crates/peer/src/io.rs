@@ -299,6 +299,9 @@ pub struct Restored {
     pub undecided: Vec<TxnRecord>,
     /// What the log can replay. A standalone server needs none.
     pub timeline: Option<Timeline>,
+    /// Whether a digest mismatch began between two intact log records of one epoch. The snapshot
+    /// is right then, and the leader of that epoch has stated wrong digests.
+    pub is_mismatch_inherited: bool,
 }
 
 /// What operators may want to know.

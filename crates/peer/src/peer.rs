@@ -107,13 +107,15 @@ impl Peer {
         let last = restored.last_zxid;
         let timeline = restored.timeline.take();
         let timeline = timeline.unwrap_or_else(|| Timeline::new(last, 0, Replays::default()));
+        let is_mismatch_inherited = restored.is_mismatch_inherited;
         let mut peer = Peer::new(settings, rules, restored, first_session, now);
         if peer.settings.local_sessions != LocalSessions::Off {
             // No leader listens longer to a server that it does not hear of.
             let limits = ensemble.member.limits;
             peer.sessions.keep_ended(2 * (limits.init_ms() + limits.sync_ms()));
         }
-        peer.ensemble = Some(Box::new(Ensemble::new(ensemble, timeline, now.monotonic_ms)));
+        let ensemble = Ensemble::new(ensemble, timeline, is_mismatch_inherited, now.monotonic_ms);
+        peer.ensemble = Some(Box::new(ensemble));
         peer
     }
 

@@ -22,6 +22,10 @@ pub(crate) struct Rebuild {
     undecided: Vec<TxnRecord>,
     /// The last record of the logs that the snapshot holds, until the first one behind it.
     last_skipped: Option<Zxid>,
+    /// The last record whose digest was that of the tree.
+    last_matched: Option<Zxid>,
+    /// See [`Restored::is_mismatch_inherited`].
+    is_mismatch_inherited: bool,
     /// What the logs can replay for others.
     pub(crate) timeline: Timeline,
 }
@@ -37,6 +41,8 @@ impl Rebuild {
             scope,
             undecided: Vec::new(),
             last_skipped: None,
+            last_matched: None,
+            is_mismatch_inherited: false,
             timeline,
         }
     }
@@ -56,8 +62,17 @@ impl Rebuild {
         }
         self.close_dead_sessions(&mut tree);
         let sessions = self.sessions.into_iter().collect();
-        let Rebuild { undecided, timeline, .. } = self;
-        (tree, Restored { sessions, last_zxid, undecided, timeline: Some(timeline) })
+        let Rebuild { undecided, timeline, is_mismatch_inherited, .. } = self;
+        (
+            tree,
+            Restored {
+                sessions,
+                last_zxid,
+                undecided,
+                timeline: Some(timeline),
+                is_mismatch_inherited,
+            },
+        )
     }
 
     /// Records that do not reach the snapshot are of no use to others: a log was deleted behind them.
@@ -146,6 +161,15 @@ impl RecoverySink for Rebuild {
         }
         let mut events = Vec::new();
         tree.apply(&record.header, &record.txn, record.digest, &mut self.watches, &mut events);
+        let zxid = record.header.zxid;
+        if !tree.digest_differs() {
+            let is_compared = record.digest.is_some() && tree.current_digest().is_some();
+            self.last_matched = is_compared.then_some(zxid).or(self.last_matched);
+            self.is_mismatch_inherited = false;
+        } else if let Some(matched) = self.last_matched.take() {
+            // Within an epoch no record can be missing in between.
+            self.is_mismatch_inherited = matched.epoch() == zxid.epoch();
+        }
     }
 
     fn progress(&mut self, progress: Progress<'_>) {

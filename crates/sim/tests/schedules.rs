@@ -83,6 +83,7 @@ schedules! {
     damage_state_files
     diverged_follower
     diverged_leader
+    diverged_leader_restart
     diverged_tie
     empty_first_start
     empty_majority

@@ -20,7 +20,9 @@ impl Peer {
             recent.sort_unstable_by(|a, b| b.cmp(a));
             recent.dedup();
         }
-        self.feed(member::Input::Digests(Digests { recent, differs: tree.digest_differs() }));
+        let differs = tree.digest_differs();
+        let is_inherited = self.ensemble.as_ref().is_some_and(|it| it.is_mismatch_inherited);
+        self.feed(member::Input::Digests(Digests { recent, differs, is_inherited }));
     }
 
     /// After a mismatch the member asks the others which tree is right.

@@ -93,6 +93,7 @@ impl Peer {
         }
         let Some(ensemble) = &mut self.ensemble else { return };
         ensemble.is_reloading = false;
+        ensemble.is_mismatch_inherited = restored.is_mismatch_inherited;
         if let Some(timeline) = restored.timeline {
             let (zxid, bytes) = timeline.snapshot();
             ensemble.timeline.snapshot_found(zxid, bytes);

@@ -66,6 +66,8 @@ pub(crate) struct Ensemble {
     recovered: Recovered,
     /// The tree is being read anew, and may be empty meanwhile.
     is_reloading: bool,
+    /// See [`crate::Restored::is_mismatch_inherited`].
+    is_mismatch_inherited: bool,
     read_only: ReadOnly,
 }
 
@@ -88,7 +90,12 @@ pub(crate) enum Role {
 }
 
 impl Ensemble {
-    pub(crate) fn new(settings: EnsembleSettings, timeline: Timeline, now_ms: i64) -> Self {
+    pub(crate) fn new(
+        settings: EnsembleSettings,
+        timeline: Timeline,
+        is_mismatch_inherited: bool,
+        now_ms: i64,
+    ) -> Self {
         let EnsembleSettings { me, member, quorums, config, recovered, .. } = settings;
         let member = match settings.view {
             Some(view) => Member::dynamic(me, member, view),
@@ -106,6 +113,7 @@ impl Ensemble {
             me,
             recovered,
             is_reloading: false,
+            is_mismatch_inherited,
             read_only: ReadOnly { after_ms, due_ms, is_on: false },
         }
     }

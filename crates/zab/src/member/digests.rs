@@ -26,6 +26,8 @@ pub struct Digests {
     pub recent: Vec<(Zxid, i64)>,
     /// Whether the latest digest that came with a transaction or snapshot was another one.
     pub differs: bool,
+    /// Whether its log shows that the mismatch came from a leader's digests, not from its snapshot.
+    pub is_inherited: bool,
 }
 
 /// What a member is doing about its digests.
@@ -182,6 +184,15 @@ impl Member {
             _ => {}
         }
         None
+    }
+
+    /// All voters are present, none can confirm this server's tree, and there is no leader without
+    /// its history. It goes on with that tree if its log shows that a leader caused the mismatch.
+    pub(super) fn accept_inherited_mismatch(&mut self, now_ms: i64, comparison: Comparison) {
+        if self.verification.digests.is_inherited && !comparison.is_contradicted {
+            self.verification.is_unverified = false;
+            self.end_inquiry(now_ms, Notice::DigestUnresolved);
+        }
     }
 
     /// Voters that cannot be asked for their digest are taken to agree with the leader.

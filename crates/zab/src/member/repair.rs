@@ -50,6 +50,7 @@ struct Assessment {
     cause: Option<Cause>,
     comparison: Comparison,
     has_sound_quorum: bool,
+    are_all_present: bool,
     best: Option<(ServerId, Standing)>,
     waiting: Option<Notice>,
 }
@@ -112,8 +113,13 @@ impl Member {
         }
         let best = assessment.best.filter(|_| !assessment.has_sound_quorum);
         // Nobody can confirm its tree, and the others need its vote.
-        if self.verification.is_unverified && best.is_some() && matches!(self.role, Role::Looking) {
-            cause = cause.or(Some(Cause::InconsistentFiles));
+        if self.verification.is_unverified && cause.is_none() && matches!(self.role, Role::Looking)
+        {
+            if best.is_some() {
+                cause = Some(Cause::InconsistentFiles);
+            } else if assessment.are_all_present && !assessment.has_sound_quorum {
+                self.accept_inherited_mismatch(now_ms, assessment.comparison);
+            }
         }
         if let Some(cause) = cause {
             return self.distrust(now_ms, cause, history);
@@ -134,6 +140,7 @@ impl Member {
             cause: self.find_cause(&present, self.standing(history)),
             comparison: Comparison::of(&self.verification.digests, self.own_ensemble(), &present),
             has_sound_quorum,
+            are_all_present: present.absent().is_empty(),
             best,
             waiting: (!has_sound_quorum && best.is_none()).then(|| waiting(&present)).flatten(),
         }
