@@ -44,17 +44,19 @@ pub(crate) fn foresee_applying<'a>(next: impl Iterator<Item = &'a Pending>, tree
 /// The operations and bodies of the requests in an input.
 fn requests(input: &Input) -> impl Iterator<Item = (i32, &[u8])> {
     let (own, forwarded) = match input {
-        Input::Requests(batch) => (Some(batch), None),
-        Input::Member(member::Input::Leader(leader::Input::Packet(
-            _,
-            FromLearner::Request(request),
-        ))) => (None, Some((request.op(), request.body()))),
-        _ => (None, None),
+        Input::Requests(batch) => (Some(batch), &[][..]),
+        Input::Member(member::Input::Leader(leader::Input::Packets(_, packets))) => {
+            (None, &packets[..])
+        }
+        _ => (None, &[][..]),
     };
     let own = own.into_iter().flat_map(|batch| {
         batch.items.iter().map(|request| (request.op.code(), &batch.bytes[request.body.clone()]))
     });
-    own.chain(forwarded)
+    own.chain(forwarded.iter().filter_map(|packet| match packet {
+        FromLearner::Request(request) => Some((request.op(), request.body())),
+        _ => None,
+    }))
 }
 
 fn written_path(op: i32, body: &[u8]) -> Option<&[u8]> {

@@ -136,8 +136,11 @@ impl ObserverMaster {
             Input::Disconnected(observer) => {
                 self.observers.remove(&observer);
             }
-            Input::Packet(observer, packet) => {
-                if let Err(misbehaved) = self.receive(observer, packet, history) {
+            Input::Packets(observer, packets) => {
+                let mut packets = packets.into_iter();
+                if let Err(misbehaved) =
+                    packets.try_for_each(|it| self.receive(observer, it, history))
+                {
                     self.close(observer, Closed::Misbehaved(misbehaved));
                 }
             }

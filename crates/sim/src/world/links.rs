@@ -204,9 +204,30 @@ impl World {
             return;
         };
         match (lane, freight) {
-            (0, Freight::Packet(packet)) => self.at_leader(to, id, packet),
+            (0, Freight::Packet(packet)) => {
+                let packets = std::iter::once(packet)
+                    .chain(std::iter::from_fn(|| self.next_in_read(id)))
+                    .collect();
+                self.at_leader(to, id, packets);
+            }
             (_, Freight::Packet(packet)) => self.at_learner(to, id, packet),
             (_, Freight::Snapshot(parcel)) => self.snapshot_arrives(to, id, &parcel),
+        }
+    }
+
+    /// Takes the next packet for a leader if it arrives in the same millisecond: one read has both.
+    fn next_in_read(&mut self, id: u64) -> Option<QuorumPacket> {
+        let mut due = self.queue.range(..=(self.now_ms, u64::MAX));
+        let is_of_link =
+            |event: &Event| matches!(event, Event::Deliver { link, lane: 0 } if *link == id);
+        let (&key, event) = due.find(|(_, event)| is_of_link(event))?;
+        if self.held_at(event).is_some() {
+            return None;
+        }
+        self.queue.remove(&key);
+        match self.network.links.get_mut(&id)?.lanes[0].cargo.pop_front()? {
+            Freight::Packet(packet) => Some(packet),
+            Freight::Snapshot(_) => unreachable!("only leaders send snapshots"),
         }
     }
 
@@ -232,18 +253,20 @@ impl World {
         self.feed(id, Input::Member(member::Input::Learner(input)));
     }
 
-    fn at_leader(&mut self, to: ServerId, link: u64, packet: QuorumPacket) {
-        match over_the_wire(packet).and_then(FromLearner::from_packet) {
-            Ok(mut message) => {
-                if let FromLearner::FollowerInfo { info, .. }
-                | FromLearner::ObserverInfo { info, .. } = &mut message
-                {
-                    self.agree_on_words(link, &mut info.protocol_version, &mut info.extension);
-                }
-                self.lead(to, leader::Input::Packet(LearnerId(link), message));
+    fn at_leader(&mut self, to: ServerId, link: u64, packets: Vec<QuorumPacket>) {
+        let decode = |packet| over_the_wire(packet).and_then(FromLearner::from_packet);
+        let mut messages: Vec<FromLearner> = match packets.into_iter().map(decode).collect() {
+            Ok(messages) => messages,
+            Err(error) => return self.violated("Z19 message", format!("server {to} got: {error}")),
+        };
+        for message in &mut messages {
+            if let FromLearner::FollowerInfo { info, .. } | FromLearner::ObserverInfo { info, .. } =
+                message
+            {
+                self.agree_on_words(link, &mut info.protocol_version, &mut info.extension);
             }
-            Err(error) => self.violated("Z19 message", format!("server {to} got: {error}")),
         }
+        self.lead(to, leader::Input::Packets(LearnerId(link), messages));
     }
 
     /// Server 1 may be like Java: one ACK and COMMIT for each transaction, and no extension.

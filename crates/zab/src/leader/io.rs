@@ -17,8 +17,8 @@ pub enum Input {
     Connected(LearnerId),
     /// A learner's connection is gone.
     Disconnected(LearnerId),
-    /// A learner said something.
-    Packet(LearnerId, FromLearner),
+    /// The packets of one read from a learner, in order.
+    Packets(LearnerId, Vec<FromLearner>),
     /// Part of a snapshot or of old transactions left for a learner.
     TransferProgress(LearnerId),
     /// All of an [`Item::Entries`] has left for a learner.

@@ -4,6 +4,7 @@ use proto::{ServerId, Zxid};
 use smallvec::SmallVec;
 
 use super::Closed;
+use super::coalesce::coalesce_acks;
 use super::peer::{Peer, Stage};
 use super::{Ended, Input, Item, LearnerId, Output};
 use crate::disk::{Durable, Duty};
@@ -186,7 +187,14 @@ impl Leader {
                 self.leave_if_followers_have(now_ms);
                 self.end_if_too_few_follow(now_ms);
             }
-            Input::Packet(learner, packet) => self.receive(now_ms, learner, packet, history),
+            Input::Packets(learner, packets) => {
+                for packet in coalesce_acks(packets) {
+                    if self.phase == Phase::Ended {
+                        break;
+                    }
+                    self.receive(now_ms, learner, packet, history);
+                }
+            }
             Input::TransferProgress(learner) => self.transferred(now_ms, learner),
             Input::EntriesSent(learner) => self.catch_up(now_ms, learner),
             Input::Durable(durable) => self.durable(now_ms, durable, history),

@@ -13,6 +13,7 @@
 
 mod broadcast;
 mod catch_up;
+mod coalesce;
 mod configuration;
 mod ensemble_id;
 mod handshake;

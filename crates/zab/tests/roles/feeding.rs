@@ -48,7 +48,7 @@ impl Script {
     }
 
     fn hear(&mut self, observer: LearnerId, message: FromLearner) -> Vec<Output> {
-        self.feed(Input::Packet(observer, message))
+        self.feed(Input::Packets(observer, vec![message]))
     }
 
     fn feed(&mut self, input: Input) -> Vec<Output> {

@@ -56,7 +56,7 @@ impl Script {
     }
 
     pub fn hear(&mut self, learner: LearnerId, message: FromLearner) -> Vec<Output> {
-        self.feed(Input::Packet(learner, message))
+        self.feed(Input::Packets(learner, vec![message]))
     }
 
     pub fn feed(&mut self, input: Input) -> Vec<Output> {
@@ -420,4 +420,15 @@ fn observers_wait_while_others_are_synchronized() {
     script.hear(voter, ack(Zxid::new(2, 0)));
     script.hear(B, ack(Zxid::new(2, 0)));
     assert!(observe(&mut script, again, 5).contains(&diff(again)));
+}
+
+#[test]
+fn the_acks_of_one_read_commit_in_one_step() {
+    let mut script = Script::broadcasting();
+    (1..=3).for_each(|counter| _ = script.propose(counter));
+    script.log_durable(3);
+    let acks = (1..=3).map(|counter| ack(Zxid::new(2, counter))).collect();
+    let mut got = script.feed(Input::Packets(A, acks));
+    got.retain(|output| matches!(output, Output::Commit { .. }));
+    assert_eq!(got, [Output::Commit { upto: Zxid::new(2, 3) }]);
 }

@@ -70,7 +70,7 @@ impl Script {
     }
 
     fn hear(&mut self, server: i64, message: FromLearner) -> Vec<leader::Output> {
-        self.feed(leader::Input::Packet(LearnerId(server as u64), message))
+        self.feed(leader::Input::Packets(LearnerId(server as u64), vec![message]))
     }
 
     fn ack(&mut self, server: i64, zxid: Zxid) -> Vec<leader::Output> {
