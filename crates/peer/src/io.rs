@@ -210,6 +210,8 @@ pub enum Output {
     Follow {
         /// The leader.
         leader: ServerId,
+        /// How long to wait before connecting, because earlier attempts have failed.
+        backoff_ms: i64,
     },
     /// This follower serves: listen for observers, which it is a leader to. Until [`Output::Drain`].
     FeedObservers,

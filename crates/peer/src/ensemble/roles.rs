@@ -97,10 +97,10 @@ impl Peer {
                 self.begin_role(Role::Leading(Leading::default()));
                 self.want(Output::Lead);
             }
-            Want::Follow { leader } => {
+            Want::Follow { leader, backoff_ms } => {
                 let report_ms = self.now.monotonic_ms;
                 self.begin_role(Role::Learning(Learning::new(report_ms)));
-                self.want(Output::Follow { leader });
+                self.want(Output::Follow { leader, backoff_ms });
             }
             Want::FeedObservers => self.want(Output::FeedObservers),
             Want::Disk(duty) => self.disk(duty, tree),

@@ -27,10 +27,10 @@ impl World {
                     server.is_listening = true;
                 }
             }
-            Output::Follow { leader } => {
-                self.note(format_args!("{id} is to follow {leader}"));
+            Output::Follow { leader, backoff_ms } => {
+                self.note(format_args!("{id} is to follow {leader} in {backoff_ms} ms"));
                 let role = self.machines[&id].role;
-                let delay_ms = self.delay();
+                let delay_ms = backoff_ms + self.delay();
                 let connect = Event::Connect { from: id, role, leader, attempt: 0 };
                 self.schedule(delay_ms, connect);
             }

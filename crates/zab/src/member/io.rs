@@ -74,6 +74,8 @@ pub enum Output {
     Follow {
         /// The leader.
         leader: ServerId,
+        /// How long to wait before connecting, because earlier attempts have failed.
+        backoff_ms: i64,
     },
     /// A duty of the disk.
     Disk(Duty),

@@ -2,6 +2,7 @@ use std::collections::VecDeque;
 
 use proto::{ServerId, Zxid};
 
+use super::backoff::Backoff;
 use super::digests::Verification;
 use super::peers::{Peers, Report};
 use super::repair::{Participation, Probe};
@@ -44,6 +45,7 @@ pub struct Member {
     /// How it takes part in the present search.
     pub(super) participation: Option<Participation>,
     pub(super) probe: Probe,
+    backoff: Backoff,
     pub(super) verification: Verification,
     /// Why there is no election, as it was last logged, and when.
     pub(super) explained: Option<(Notice, i64)>,
@@ -87,6 +89,7 @@ impl Member {
             peers: Peers::default(),
             participation: None,
             probe: Probe::default(),
+            backoff: Backoff::default(),
             verification: Verification::default(),
             explained: None,
             remembered: None,
@@ -359,7 +362,8 @@ impl Member {
         let feeds = self.settings.feeds_observers && learner.kind() == Kind::Follower;
         let observers =
             feeds.then(|| Box::new(ObserverMaster::new(self.me, limits, self.config.clone())));
-        self.outputs.push_back(Output::Follow { leader });
+        let backoff_ms = self.backoff.next_ms(leader, limits.init_ms());
+        self.outputs.push_back(Output::Follow { leader, backoff_ms });
         self.role = Role::Learning { leader, learner: Box::new(learner), observers };
         self.tell_if_leader_is_down(now_ms);
     }
@@ -401,6 +405,7 @@ impl Member {
                 self.keep_ensemble_id(true);
                 self.peers.expire_votes();
                 self.explained = None;
+                self.backoff = Backoff::default();
                 self.election.handle(now_ms, election::Input::Established { epoch });
                 self.outputs.push_back(output);
             }

@@ -16,6 +16,7 @@
 //!
 //! Source: `QuorumPeer.run`.
 
+mod backoff;
 mod configuration;
 mod digests;
 mod feeding;

@@ -1,7 +1,7 @@
 //! A leader that is elected, and that its followers do not reach.
 
 use proto::ServerId;
-use zab::member::{Input, Member, Recovered, Settings};
+use zab::member::{Input, Member, Output, Recovered, Settings};
 use zab::wire::{ConfigText, Notification};
 use zab::{Limits, ServerState, learner};
 
@@ -83,4 +83,28 @@ fn one_attempt_that_takes_all_its_time_is_enough() {
     };
     assert!(!is_left_out_after(1000));
     assert!(is_left_out_after(Limits::default().init_ms()));
+}
+
+#[test]
+fn failed_attempts_to_follow_are_repeated_with_backoff() {
+    let mut member = follower([vote_of(2)]);
+    for round in 2..=4 {
+        let settled =
+            [(3, ServerState::Leading), (2, ServerState::Following)].map(|(from, state)| {
+                let Input::Notification { from, notification } = vote_in_round(from, round) else {
+                    unreachable!()
+                };
+                Input::Notification { from, notification: Notification { state, ..notification } }
+            });
+        for input in
+            [Input::Learner(learner::Input::Disconnected), drained()].into_iter().chain(settled)
+        {
+            member.handle(0, input, &Upto(LAST));
+        }
+    }
+    let delays = std::iter::from_fn(|| member.poll_output()).filter_map(|output| match output {
+        Output::Follow { backoff_ms, .. } => Some(backoff_ms),
+        _ => None,
+    });
+    assert_eq!(delays.collect::<Vec<_>>(), [0, 0, 50, 100]);
 }

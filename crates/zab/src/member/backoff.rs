@@ -1,0 +1,52 @@
+//! Exponential backoff between attempts to follow the same leader.
+//!
+//! The other servers keep naming that leader, so the next attempt would follow at once. A wrong
+//! password, a duplicate server id or a full disk would then keep both sides busy.
+
+use proto::ServerId;
+
+/// The first attempts have no backoff: the leader may have just started, or be about to stop.
+const IMMEDIATE_ATTEMPTS: u32 = 2;
+const BACKOFF_MIN_MS: i64 = 50;
+const BACKOFF_MAX_MS: i64 = 2000;
+
+/// Counts consecutive attempts to follow one leader.
+#[derive(Debug, Default)]
+pub(super) struct Backoff {
+    leader: Option<ServerId>,
+    attempts: u32,
+}
+
+impl Backoff {
+    /// Counts an attempt and returns the delay before it. The delay is part of `init_limit_ms`,
+    /// and leaves half of that to connect.
+    pub(super) fn next_ms(&mut self, leader: ServerId, init_limit_ms: i64) -> i64 {
+        if self.leader.replace(leader) != Some(leader) {
+            self.attempts = 0;
+        }
+        let doublings = self.attempts.checked_sub(IMMEDIATE_ATTEMPTS);
+        self.attempts = self.attempts.saturating_add(1);
+        let max_ms = (init_limit_ms / 2).clamp(0, BACKOFF_MAX_MS);
+        doublings.map_or(0, |doublings| max_ms.min(BACKOFF_MIN_MS << doublings.min(10)))
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn the_delay_doubles_for_each_leader_separately() {
+        let mut backoff = Backoff::default();
+        for leader in [1, 2] {
+            let delays = [(); 10].map(|()| backoff.next_ms(ServerId(leader), 20_000));
+            assert_eq!(delays, [0, 0, 50, 100, 200, 400, 800, 1600, 2000, 2000]);
+        }
+    }
+
+    #[test]
+    fn the_delay_leaves_time_to_connect() {
+        let mut backoff = Backoff::default();
+        assert_eq!((0..20).map(|_| backoff.next_ms(ServerId(1), 1000)).max(), Some(500));
+    }
+}
