@@ -49,6 +49,7 @@ impl Peer {
         watches: &mut Watches,
     ) {
         let header = &record.header;
+        assert!(tree.last_processed() < header.zxid, "transactions apply in zxid order");
         let mut events = std::mem::take(&mut self.events);
         let mismatches = tree.digest_mismatches();
         let applied = tree.apply(header, &record.txn, record.digest, watches, &mut events);

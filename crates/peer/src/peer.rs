@@ -1,10 +1,10 @@
 use std::collections::VecDeque;
 use std::sync::Arc;
 
-use proto::{SessionId, Zxid};
+use proto::{SessionId, Zxid, planted};
 use tree::{DataTree, EndedSnapshot, Event, Watches};
 use zab::member::Member;
-use zab::{Defect, Proposals, Replays, ServerState, Timeline};
+use zab::{Proposals, Replays, ServerState, Timeline};
 
 use crate::auth::Rules;
 use crate::checkpoint::Checkpoints;
@@ -307,8 +307,7 @@ impl Peer {
 
     /// Whether everything in the tree is committed. Of a member that is known while it serves.
     pub(crate) fn is_tree_decided(&self) -> bool {
-        self.ensemble
-            .as_ref()
-            .is_none_or(|ensemble| ensemble.is_serving() || Defect::SnapshotOfUncommitted.is_in())
+        planted!(SnapshotOfUncommitted => return true);
+        self.ensemble.as_ref().is_none_or(|ensemble| ensemble.is_serving())
     }
 }

@@ -64,8 +64,12 @@ impl Files {
             let current = Epoch::of(last);
             let accepted = epoch(store.epoch_files.promise(state.epochs)).max(current);
             let position = Position { accepted, current, last, committed: Zxid::ZERO };
-            let member =
-                Recovered { position, integrity: Integrity::Sound, ensemble: ensemble(state) };
+            let member = Recovered {
+                position,
+                integrity: Integrity::Sound,
+                ensemble: ensemble(state),
+                is_id_lost: store.is_id_lost(),
+            };
             store.write_member(member, state)?;
         } else {
             store.write(state)?;

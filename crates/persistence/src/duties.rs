@@ -99,6 +99,7 @@ impl Disk {
             return incoming.append(zxid, txn);
         }
         let last = self.log.last_appended().unwrap_or(self.durable);
+        assert!(last < zxid, "a transaction is appended behind the whole history");
         if last.epoch() != zxid.epoch() {
             self.state.epoch_ends.push(last);
         }

@@ -88,7 +88,10 @@ impl StateStore {
     pub(crate) fn persist(&mut self, change: Durable, durable: Zxid) -> Result<()> {
         let Some(mut member) = self.member else { return Ok(()) };
         let mut state = self.state();
-        if let Durable::CurrentEpoch(_) = change {
+        if let Durable::CurrentEpoch(epoch) = change {
+            if member.integrity.has_usable_history() {
+                assert!(member.position.current <= epoch, "the current epoch never falls");
+            }
             // From here on it votes with what it has received.
             state.durable = state.durable.max(durable);
             state.epoch_ends = self.epoch_ends.upto(state.durable);

@@ -43,6 +43,9 @@ pub(crate) struct Server {
     pub(crate) upstream: Option<u64>,
     /// What the leader had committed when it said UPTODATE.
     pub(crate) serve_from: Zxid,
+    /// What it had committed for learners when the output at hand was made. One input may commit
+    /// more behind that output.
+    pub(crate) announced_commit: Zxid,
     pub(crate) doors: BTreeMap<ConnId, Door>,
     /// Connections that are gone, with the number of their requests in the pipeline.
     pub(crate) leaving: BTreeMap<ConnId, u32>,

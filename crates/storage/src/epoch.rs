@@ -13,7 +13,7 @@ use std::io;
 use std::path::{Path, PathBuf};
 use std::sync::Arc;
 
-use proto::{Defect, Zxid};
+use proto::{Zxid, planted};
 use thiserror::Error;
 
 use crate::Error;
@@ -214,9 +214,7 @@ impl EpochStore {
         file.sync_data().map_err(Error::io("sync", &tmp))?;
         drop(file);
         self.vfs.rename(&tmp, &path).map_err(Error::io("rename", &tmp))?;
-        if Defect::RenameNotSynced.is_in() {
-            return Ok(());
-        }
+        planted!(RenameNotSynced => return Ok(()));
         self.vfs.sync_dir(&self.dir).map_err(Error::io("sync", &self.dir))
     }
 }

@@ -4,7 +4,8 @@
 use std::path::{Path, PathBuf};
 
 use jute::Limits;
-use proto::Defect;
+
+use proto::planted;
 
 use crate::history_files::{both_dirs, files, is_history, move_files, remove_files};
 use crate::names::{NamedFile, zxid_of};
@@ -68,9 +69,7 @@ pub(crate) fn replace_history(vfs: &dyn Vfs, dirs: &DataDirs, name: &str) -> Res
     }
     let installed = dir.join(name);
     vfs.metadata(&installed).map_err(Error::io("install", &installed))?;
-    if Defect::OlderSnapshot.is_in() {
-        return Ok(());
-    }
+    planted!(OlderSnapshot => return Ok(()));
     for dir in both_dirs(dirs) {
         remove_files(vfs, &dir, |file| is_history(file) && file != name)?;
     }

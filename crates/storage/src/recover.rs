@@ -17,7 +17,7 @@ use std::path::{Path, PathBuf};
 use std::sync::Arc;
 
 use jute::{Limits, Reader};
-use proto::{AclList, Defect, SessionId, StatPersisted, TxnError, TxnRecord, Zxid};
+use proto::{AclList, SessionId, StatPersisted, TxnError, TxnRecord, Zxid, planted};
 use thiserror::Error;
 
 use crate::history_files::both_dirs;
@@ -686,9 +686,8 @@ struct Replayed {
 
 impl Replayed {
     fn continues(&self, zxid: Zxid, initial_counter: u32) -> bool {
-        !self.has_predecessor
-            || zxid.follows(self.last, initial_counter)
-            || Defect::OlderSnapshot.is_in()
+        planted!(OlderSnapshot => return true);
+        !self.has_predecessor || zxid.follows(self.last, initial_counter)
     }
 
     fn advance(&mut self, zxid: Zxid) {
@@ -709,7 +708,8 @@ fn check_reach(loaded: Zxid, reached: Zxid, skipped: Vec<Skipped>) -> Result<(),
     // A new leader names a snapshot after the start of its epoch, which is no transaction.
     let named_after_txn = |skipped: &Skipped| skipped.file.zxid.counter() != 0;
     let Some(newest) = skipped.into_iter().find(named_after_txn) else { return Ok(()) };
-    if reached >= newest.file.zxid || Defect::OlderSnapshot.is_in() {
+    planted!(OlderSnapshot => return Ok(()));
+    if reached >= newest.file.zxid {
         return Ok(());
     }
     Err(RecoveryError::LogsDoNotReach {

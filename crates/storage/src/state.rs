@@ -14,7 +14,7 @@ use std::path::{Path, PathBuf};
 use std::sync::Arc;
 
 use jute::{Put, Reader};
-use proto::{Defect, Zxid};
+use proto::{Zxid, planted};
 
 use crate::epoch::{EpochFiles, Epochs};
 use crate::vfs::{OpenMode, Vfs, read_full};
@@ -163,9 +163,11 @@ impl StateFile {
         };
         let offset = (sequence as u64 % 2) * SLOT_BYTES as u64;
         file.write_all_at(&encode(sequence, state), offset).map_err(Error::io("write", &path))?;
-        if !Defect::RenameNotSynced.is_in() {
-            file.sync_data().map_err(Error::io("sync", &path))?;
-        }
+        planted!(RenameNotSynced => {
+            self.sequence = Some(sequence);
+            return Ok(());
+        });
+        file.sync_data().map_err(Error::io("sync", &path))?;
         self.sequence = Some(sequence);
         Ok(())
     }

@@ -2,7 +2,7 @@ use std::path::Path;
 use std::sync::Arc;
 
 use jute::Limits;
-use proto::{Defect, Zxid};
+use proto::{Zxid, planted};
 
 use crate::history_files::remove_files;
 use crate::log::{self, LogChain};
@@ -39,16 +39,18 @@ pub fn truncate(
 /// Removes everything behind `to`.
 pub(crate) fn cut_behind(vfs: &dyn Vfs, dirs: &DataDirs, to: Zxid, limits: Limits) -> Result<()> {
     let (snap_dir, log_dir) = (dirs.snap_dir(), dirs.log_dir());
-    // Also those that only Java would read (`.tmp`).
-    if !Defect::SnapshotOfUncommitted.is_in() {
-        remove_files(vfs, &snap_dir, |name| {
-            zxid_of(name, "snapshot").is_some_and(|zxid| zxid > to)
-        })?;
-    }
+    remove_snapshots_behind(vfs, &snap_dir, to)?;
     if names::logs(vfs, &log_dir)?.is_empty() {
         return Ok(());
     }
     log::truncate(vfs, &log_dir, &snap_dir, to, limits).map(|_| ())
+}
+
+/// Also removes those that only Java would read (`.tmp`).
+fn remove_snapshots_behind(vfs: &dyn Vfs, dir: &Path, to: Zxid) -> Result<()> {
+    planted!(SnapshotOfUncommitted => return Ok(()));
+    remove_files(vfs, dir, |name| zxid_of(name, "snapshot").is_some_and(|zxid| zxid > to))?;
+    Ok(())
 }
 
 /// Replaces whatever is there by `snapshot.0`.

@@ -34,6 +34,14 @@ pub enum PeerMisbehaved {
         /// What came.
         got: Zxid,
     },
+    /// A TRUNC that would leave a hole in the log.
+    #[error("TRUNC to {got}, but the log here ends at {last}")]
+    TruncBeyondLog {
+        /// The end of the learner's history.
+        last: Zxid,
+        /// The zxid in the packet.
+        got: Zxid,
+    },
     /// An ack for something that was not proposed.
     #[error("ack of {got}, the last proposal is {proposed}")]
     AckOfNothing {

@@ -1,10 +1,9 @@
 use std::collections::{BTreeMap, BTreeSet};
 
-use proto::{ServerId, Zxid};
+use proto::{ServerId, Zxid, planted};
 use smallvec::SmallVec;
 
 use super::Verifier;
-use proto::Defect;
 
 /// What must agree: the committed configuration and, while one is pending, the proposed one.
 ///
@@ -83,10 +82,10 @@ impl Quorums {
         steps.dedup();
         let enough = |step: &Zxid| {
             let has = |s: &ServerId| positions.get(s).is_some_and(|p| p >= step);
-            if Defect::OneAckLess.is_in() {
+            planted!(OneAckLess => {
                 let missing = self.voters().into_iter().find(|s| !has(s));
                 return self.is_quorum(|s| has(&s) || missing == Some(s));
-            }
+            });
             self.is_quorum(|s| has(&s))
         };
         // What is enough for a step is enough for every lower one.

@@ -108,7 +108,10 @@ impl Peer {
         self.checkpoints.durable = upto;
         match self.ensemble {
             None => self.proposals.log_durable(upto),
-            Some(_) => self.feed(member::Input::Durable(Durable::Log { upto })),
+            Some(_) => {
+                self.note_durable(Durable::Log { upto });
+                self.feed(member::Input::Durable(Durable::Log { upto }));
+            }
         }
     }
 
@@ -146,6 +149,12 @@ impl Peer {
     pub(super) fn note_durable(&mut self, durable: Durable) {
         if let Some(ensemble) = &mut self.ensemble {
             ensemble.recovered.note(durable);
+            if let Durable::Log { upto }
+            | Durable::Snapshot { upto }
+            | Durable::Truncated { to: upto } = durable
+            {
+                ensemble.durable = upto;
+            }
         }
     }
 }

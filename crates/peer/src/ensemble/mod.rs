@@ -56,6 +56,8 @@ pub(crate) struct Ensemble {
     pub(crate) role: Role,
     /// Everything up to here may be applied.
     pub(crate) committed: Zxid,
+    /// The end of the history that the disk has last reported as durable.
+    durable: Zxid,
     /// What is wanted besides the pipeline's outputs, in order.
     pub(crate) wants: VecDeque<Output>,
     timeline: Timeline,
@@ -107,6 +109,7 @@ impl Ensemble {
             member,
             role: Role::Idle,
             committed: timeline.snapshot().0.max(recovered.position.committed),
+            durable: timeline.last(),
             wants: VecDeque::new(),
             timeline,
             staged: None,

@@ -1,11 +1,11 @@
 //! From what happened to the member to what it wants, role by role.
 
 use jute::Reader;
-use proto::{TxnRecord, Zxid};
+use proto::{TxnRecord, Zxid, planted};
 use tree::{DataTree, Watches};
 use zab::leader::Item;
 use zab::member::Member;
-use zab::wire::{ConfigText, FromLeader};
+use zab::wire::{ConfigText, FromLeader, FromLearner};
 use zab::{Epoch, ServerState, leader, learner, member};
 
 use super::leading::Leading;
@@ -224,7 +224,10 @@ impl Peer {
     fn learner_wants(&mut self, output: learner::Output, tree: &DataTree) {
         use learner::Output as Want;
         match output {
-            Want::ToLeader(message) => self.want(Output::ToLeader(message)),
+            Want::ToLeader(message) => {
+                self.assert_ack_is_durable(&message);
+                self.want(Output::ToLeader(message));
+            }
             Want::Disk(duty) => self.disk(duty, tree),
             // The driver puts it aside as it comes.
             Want::ReceiveSnapshot { zxid } => {
@@ -246,6 +249,17 @@ impl Peer {
             Want::Revalidated { session, valid } => self.revalidated(session, valid),
             Want::Synced => self.sync_answered(),
             Want::Ended(why) => self.notices.push(Notice::FollowingEnded(why)),
+        }
+    }
+
+    /// Checks the learner against what the disk itself has reported.
+    fn assert_ack_is_durable(&self, message: &FromLearner) {
+        planted!(ProposalAckedEarly | NewLeaderBeforeSnapshot => return);
+        // The ACKs of NEWLEADER and UPTODATE have the counter 0 and name no transaction.
+        if let (FromLearner::Ack { zxid }, Some(ensemble)) = (message, &self.ensemble)
+            && zxid.counter() > 0
+        {
+            assert!(*zxid <= ensemble.durable, "only what is durable is acknowledged");
         }
     }
 

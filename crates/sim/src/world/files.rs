@@ -2,11 +2,11 @@
 
 use peer::{DiskDuty, Input, LogBatch};
 use persistence::Loaded;
-use proto::{ServerId, Zxid};
+use proto::{ServerId, Zxid, planted};
 use storage::NamedFile;
 use tree::Watches;
 use zab::disk::Durable;
-use zab::{Defect, member};
+use zab::member;
 
 use super::World;
 use super::event::Event;
@@ -154,7 +154,8 @@ impl World {
 
     pub(super) fn drained(&mut self, id: ServerId, incarnation: u32) {
         let machine = self.machine(id);
-        let waits = !machine.disk.is_idle() && !Defect::WriterNotFenced.is_in();
+        let mut waits = !machine.disk.is_idle();
+        planted!(WriterNotFenced => waits = false);
         let Some(server) = &mut machine.server else { return };
         if machine.incarnation != incarnation || !server.is_draining || waits {
             return;

@@ -157,10 +157,7 @@ impl World {
             FromLeader::CommitAndActivate { zxid, .. } => self.leader_commits(id, *zxid),
             FromLeader::InformAndActivate { txn, .. } => self.leader_commits(id, txn.zxid),
             FromLeader::UpToDate => {
-                let machine = &self.machines[&id];
-                let of_leader = machine.leader().map(|leader| leader.committed());
-                let of_follower = || Some(machine.member()?.observer_master()?.committed());
-                let committed = of_leader.or_else(of_follower);
+                let committed = self.machines[&id].server.as_ref().map(|it| it.announced_commit);
                 self.uptodate.insert(link, committed.unwrap_or(Zxid::ZERO));
             }
             _ => {}

@@ -67,6 +67,7 @@ impl World {
             feeds_observers: false,
             upstream: None,
             serve_from: proto::Zxid::ZERO,
+            announced_commit: proto::Zxid::ZERO,
             doors: Default::default(),
             leaving: Default::default(),
             reported_ms: 0,

@@ -1,5 +1,7 @@
 //! One event after the other.
 
+use std::panic::{AssertUnwindSafe, catch_unwind};
+
 use peer::{Input, Output};
 use proto::ServerId;
 
@@ -28,11 +30,20 @@ impl World {
             }
             self.now_ms = self.now_ms.max(at_ms);
             if let Some(event) = self.queue.remove(&(at_ms, number)) {
-                self.happen(event);
+                self.happen_or_report_panic(event);
             }
         }
         self.now_ms = self.now_ms.max(until_ms);
         false
+    }
+
+    /// A failed assertion of the product is a violation like any other, with seed and trace.
+    fn happen_or_report_panic(&mut self, event: Event) {
+        if let Err(panic) = catch_unwind(AssertUnwindSafe(|| self.happen(event))) {
+            let text = panic.downcast_ref::<String>().map(String::as_str);
+            let text = text.or(panic.downcast_ref::<&str>().copied()).unwrap_or("a panic");
+            self.violated("A assertion", text.to_owned());
+        }
     }
 
     fn happen(&mut self, event: Event) {
@@ -109,6 +120,11 @@ impl World {
     pub(super) fn feed(&mut self, id: ServerId, input: Input) {
         let now = self.machines[&id].now(self.now_ms);
         let Some(mut server) = self.machine(id).server.take() else { return };
+        let committed = server.peer.member_of().and_then(|member| {
+            let of_follower = || Some(member.observer_master()?.committed());
+            member.leader().map(|leader| leader.committed()).or_else(of_follower)
+        });
+        server.announced_commit = committed.unwrap_or_default();
         server.peer.foresee([&input].into_iter(), &server.tree);
         server.peer.handle(now, input, &server.tree);
         let mut applies = 0;

@@ -58,6 +58,9 @@ impl World {
 
     /// A leader says that this is committed.
     pub(super) fn leader_commits(&mut self, id: ServerId, zxid: Zxid) {
+        if let Some(server) = &mut self.machine(id).server {
+            server.announced_commit = server.announced_commit.max(zxid);
+        }
         let history = self.machines[&id].disk.record.known_upto(zxid);
         self.ghost.commit(self.now_ms, id, history);
     }

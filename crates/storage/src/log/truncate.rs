@@ -1,7 +1,7 @@
 use std::path::{Path, PathBuf};
 
 use jute::Limits;
-use proto::{Defect, Zxid};
+use proto::{Zxid, planted};
 
 use super::chain::LogChain;
 use crate::names::{self, NamedFile};
@@ -40,9 +40,10 @@ pub fn truncate(
     }
     let cut_at = find_cut(vfs, log_dir, zxid, limits)?;
     let mut done = Truncated::default();
-    let is_newer = |s: &NamedFile| s.zxid > zxid && !Defect::SnapshotOfUncommitted.is_in();
-    let newer = names::snapshots(vfs, snap_dir)?.into_iter().rev().filter(is_newer);
-    remove_all(vfs, snap_dir, newer, &mut done)?;
+    let mut newer = names::snapshots(vfs, snap_dir)?;
+    newer.retain(|snapshot| snapshot.zxid > zxid);
+    planted!(SnapshotOfUncommitted => newer.clear());
+    remove_all(vfs, snap_dir, newer.into_iter().rev(), &mut done)?;
     // A log named after a zxid beyond the cut holds nothing before it.
     let beyond = logs.into_iter().rev().filter(|log| log.zxid > zxid);
     remove_all(vfs, log_dir, beyond, &mut done)?;
@@ -103,8 +104,6 @@ fn open(vfs: &dyn Vfs, path: &Path) -> Result<Box<dyn VfsFile>> {
 }
 
 fn sync_open(file: &mut dyn VfsFile, path: &Path) -> Result<()> {
-    if Defect::CutNotSynced.is_in() {
-        return Ok(());
-    }
+    planted!(CutNotSynced => return Ok(()));
     file.sync_data().map_err(Error::io("sync", path))
 }

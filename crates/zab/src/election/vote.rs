@@ -1,6 +1,6 @@
-use proto::{ServerId, Zxid};
+use proto::{ServerId, Zxid, planted};
 
-use crate::{Defect, ServerState};
+use crate::ServerState;
 use membership::quorum::Quorums;
 
 /// Where a server's durable history ends; what candidates are compared by.
@@ -29,9 +29,7 @@ impl Vote {
     /// no others.
     pub(super) fn rank(&self, quorums: &Quorums) -> (Standing, bool, ServerId) {
         let mut standing = self.standing;
-        if Defect::VoteWithoutEpoch.is_in() {
-            standing.peer_epoch = 0;
-        }
+        planted!(VoteWithoutEpoch => standing.peer_epoch = 0);
         (standing, quorums.committed().weight(self.leader) > 0, self.leader)
     }
 }

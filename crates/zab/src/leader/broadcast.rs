@@ -1,13 +1,13 @@
 //! Broadcast: proposals, acks, commits, and syncs that a quorum confirms.
 
-use proto::{ServerId, Zxid};
+use proto::{ServerId, Zxid, planted};
 
 use super::machine::{Barrier, Leader, Phase};
 use super::peer::{Peer, Stage};
 use super::{Ended, LearnerId, Output};
+use crate::PeerMisbehaved;
 use crate::disk::Duty;
 use crate::wire::{FromLeader, Payload, ProposedTxn};
-use crate::{Defect, PeerMisbehaved};
 
 impl Leader {
     /// Logs and proposes at once, in parallel.
@@ -76,6 +76,7 @@ impl Leader {
     }
 
     fn disk_has(&mut self, server: ServerId, upto: Zxid) {
+        assert!(upto <= self.proposed, "an ACK names a proposal that was made");
         let acked = self.acked.entry(server).or_insert(upto);
         *acked = (*acked).max(upto);
     }
@@ -92,6 +93,7 @@ impl Leader {
         let brief = self.learners(|peer| hears(peer) && peer.is_follower() && peer.is_brief());
         let observers = self.learners(|peer| hears(peer) && !peer.is_follower());
         while let Some(txn) = self.outstanding.pop_front_if(|txn| txn.zxid <= reached) {
+            assert!(self.committed < txn.zxid, "proposals commit in zxid order");
             self.committed = txn.zxid;
             if self.proposes_config_at(txn.zxid) {
                 self.commit_config(now_ms, txn);
@@ -155,8 +157,9 @@ impl Leader {
             let answered = |learner: &LearnerId, pongs: u64| {
                 barrier.pongs.get(learner).is_some_and(|wanted| pongs >= *wanted)
             };
-            let confirmed = self.is_quorum_with_me(|learner, peer| answered(learner, peer.pongs));
-            let confirmed = confirmed || Defect::SyncUnconfirmed.is_in();
+            let mut confirmed =
+                self.is_quorum_with_me(|learner, peer| answered(learner, peer.pongs));
+            planted!(SyncUnconfirmed => confirmed = true);
             if barrier.upto > self.committed || !confirmed {
                 return;
             }

@@ -85,9 +85,11 @@ impl Leader {
         }
         let promises = self.peers.values().filter_map(|peer| peer.identity);
         // An observer's promise binds nobody, but following is easier for it if it is respected.
-        let highest = promises.map(|identity| identity.accepted).chain([self.own.accepted]).max();
+        let own = self.own.accepted.max(Epoch::of(self.own.last));
+        let highest = promises.map(|identity| identity.accepted).chain([own]).max();
         match highest.unwrap_or_default().next().and_then(|next| self.own_epoch(next)) {
             Some(epoch) => {
+                assert!(epoch > own, "a new epoch is above every earlier one");
                 self.epoch = epoch;
                 self.date_first_config();
                 self.enter(now_ms, Phase::Promising);

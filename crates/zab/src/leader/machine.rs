@@ -210,6 +210,8 @@ impl Leader {
             Input::Oracle { until_ms } => self.oracle_says(now_ms, until_ms, history),
             Input::Timeout => self.timeout(now_ms, history),
         }
+        assert!(self.applied <= self.committed, "only what is committed is applied");
+        assert!(self.committed <= self.proposed, "only what was proposed is committed");
     }
 
     /// The next thing wanted.

@@ -1,14 +1,14 @@
 //! Synchronization: learners get the leader's history, and a quorum of them establishes it.
 
-use proto::Zxid;
+use proto::{Zxid, planted};
 
 use super::machine::{Leader, Phase};
 use super::peer::{Peer, Stage};
 use super::{Closed, LearnerId, Output};
+use crate::PeerMisbehaved;
 use crate::history::History;
 use crate::sync_plan::SyncPlan;
 use crate::wire::FromLeader;
-use crate::{Defect, PeerMisbehaved};
 
 impl Leader {
     /// Sends a learner what it misses, and from then on everything new
@@ -23,11 +23,9 @@ impl Leader {
         let Some(peer) = self.peers.get(&learner) else { return };
         let end = self.committed;
         let mut plan = SyncPlan::choose(last, end, history, self.limits.force_snapshot);
-        if Defect::NoContiguityCheck.is_in()
-            && let SyncPlan::Diff { after } = &mut plan
-        {
+        planted!(NoContiguityCheck => if let SyncPlan::Diff { after } = &mut plan {
             *after = (*after).max(self.own.last.min(end));
-        }
+        });
         let by_snapshot = matches!(plan, SyncPlan::Snap { .. });
         // Followers never wait for it: the quorum may need them (`LearnerSyncThrottler`).
         if !peer.is_follower() && self.is_busy_with_syncs(by_snapshot) {

@@ -1,6 +1,6 @@
 use std::collections::VecDeque;
 
-use proto::{ServerId, Zxid};
+use proto::{ServerId, Zxid, planted};
 
 use super::{Ended, Input, Kind, Output};
 use crate::disk::{Durable, Duty};
@@ -11,7 +11,7 @@ use crate::unacked::Unacked;
 use crate::wire::{
     BRIEF_VERSION, Extension, ForwardedRequest, FromLeader, FromLearner, LearnerInfo,
 };
-use crate::{Defect, Epoch, Limits, PeerMisbehaved, ZabState};
+use crate::{Epoch, Limits, PeerMisbehaved, ZabState};
 use membership::Configuration;
 
 /// A leader that is down and not reached for so long is gone. Less may be a connection that is being
@@ -33,7 +33,7 @@ pub struct Learner {
     /// Where the history ended when this role began; `None` if there is none to speak of.
     pub(super) own: Option<Position>,
     accepted: Epoch,
-    current: Epoch,
+    pub(super) current: Epoch,
     /// Set while this server may have forgotten a promise: the highest one that it can have given.
     promise_floor: Option<Epoch>,
     /// What it adds to its introduction.
@@ -221,6 +221,16 @@ impl Learner {
                     });
                 }
             }
+        }
+        self.assert_invariants();
+    }
+
+    fn assert_invariants(&self) {
+        assert!(self.applied <= self.leader_committed, "only what is committed is applied");
+        assert!(self.leader_committed <= self.received, "only what was received is committed");
+        // Until a snapshot is installed, `durable` is the end of the old history.
+        if self.is_installed() {
+            assert!(self.durable <= self.received, "only what was received is durable");
         }
     }
 
@@ -426,22 +436,15 @@ impl Learner {
     /// NEWLEADER came: make the history durable, then the epoch.
     pub(super) fn newleader(&mut self) {
         self.phase = Phase::CompletingHistory;
-        if Defect::NewLeaderBeforeSnapshot.is_in() {
-            self.staged_snapshot = None;
-        }
+        planted!(NewLeaderAckedEarly | EpochBeforeHistory | NewLeaderBeforeSnapshot => return self.planted_newleader());
+        self.install_staged_snapshot();
+        self.persist_epoch_if_history_is_complete();
+    }
+
+    pub(super) fn install_staged_snapshot(&mut self) {
         if let Some(zxid) = self.staged_snapshot {
             self.duty(Duty::InstallSnapshot { zxid, upto: self.received });
         }
-        if Defect::NewLeaderAckedEarly.is_in() {
-            self.duty(Duty::PersistCurrentEpoch(self.epoch));
-            self.current = self.epoch;
-            return self.complete();
-        }
-        if Defect::EpochBeforeHistory.is_in() {
-            self.phase = Phase::CompletingEpoch;
-            return self.duty(Duty::PersistCurrentEpoch(self.epoch));
-        }
-        self.persist_epoch_if_history_is_complete();
     }
 
     /// Whether tree and files are a beginning of the leader's history.
@@ -450,16 +453,19 @@ impl Learner {
     }
 
     fn persist_epoch_if_history_is_complete(&mut self) {
-        let complete = self.durable == self.received || Defect::NewLeaderBeforeSnapshot.is_in();
-        if self.is_installed() && complete {
+        if self.is_installed() && self.durable == self.received {
             self.phase = Phase::CompletingEpoch;
             self.duty(Duty::PersistCurrentEpoch(self.epoch));
         }
     }
 
     /// History and epoch are durable: acknowledge NEWLEADER, then what waits behind it.
-    fn complete(&mut self) {
+    pub(super) fn complete(&mut self) {
         self.phase = Phase::Complete;
+        assert_eq!(
+            self.current, self.epoch,
+            "the epoch is durable before NEWLEADER is acknowledged"
+        );
         self.say(FromLearner::Ack { zxid: self.epoch.start() });
         self.acknowledge();
     }
@@ -469,7 +475,11 @@ impl Learner {
         if self.phase < Phase::Complete {
             return;
         }
-        let upto = if Defect::ProposalAckedEarly.is_in() { self.received } else { self.durable };
+        planted!(ProposalAckedEarly => return self.acknowledge_upto(self.received));
+        self.acknowledge_upto(self.durable);
+    }
+
+    fn acknowledge_upto(&mut self, upto: Zxid) {
         while let Some(zxid) = self.to_ack.pop_front_if(|zxid| *zxid <= upto) {
             let has_more = self.to_ack.front().is_some_and(|next| *next <= upto);
             if !self.leader_is_brief || !has_more {

@@ -14,6 +14,7 @@
 mod configuration;
 mod io;
 mod machine;
+mod planted;
 mod stream;
 
 pub use io::{Ended, Input, Kind, Output};

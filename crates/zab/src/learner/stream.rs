@@ -1,12 +1,12 @@
 //! What the leader says, in which phase it may say it, and what follows.
 
-use proto::Zxid;
+use proto::{Zxid, planted};
 
 use super::machine::{Learner, Phase};
 use super::{Ended, Kind, Output};
+use crate::PeerMisbehaved;
 use crate::disk::Duty;
 use crate::wire::{FromLeader, FromLearner, ProposedTxn};
-use crate::{Defect, PeerMisbehaved};
 
 impl Learner {
     pub(super) fn receive(&mut self, packet: FromLeader) -> Result<(), PeerMisbehaved> {
@@ -21,6 +21,9 @@ impl Learner {
             // What is on a disk that cannot be relied on has no place before what comes now.
             (Phase::Waiting, Say::Diff { .. }) if self.own.is_none() => self.truncate(Zxid::ZERO),
             (Phase::Waiting, Say::Diff { .. }) => self.synchronize_from(self.received),
+            (Phase::Waiting, Say::Trunc { zxid }) if zxid > self.received => {
+                return Err(PeerMisbehaved::TruncBeyondLog { last: self.received, got: zxid });
+            }
             (Phase::Waiting, Say::Trunc { zxid }) => match self.committed_behind(zxid) {
                 Some(committed) => self.end(Ended::LeaderLacks(committed)),
                 None => self.truncate(zxid),
@@ -85,9 +88,7 @@ impl Learner {
 
     pub(super) fn snapshot_received(&mut self) {
         let (Phase::Receiving, Some(zxid)) = (self.phase, self.staged_snapshot) else { return };
-        if Defect::SnapshotInPlace.is_in() {
-            self.duty(Duty::InstallSnapshot { zxid, upto: zxid });
-        }
+        planted!(SnapshotInPlace => self.duty(Duty::InstallSnapshot { zxid, upto: zxid }));
         self.in_snapshot = zxid;
         self.synchronize_from(zxid);
     }
@@ -126,8 +127,9 @@ impl Learner {
         if self.is_repeated(txn.zxid) {
             return Ok(());
         }
-        let is_next = txn.zxid.follows(self.received, self.limits.initial_counter);
-        if !is_next && !Defect::NoContiguityCheck.is_in() {
+        let mut is_next = txn.zxid.follows(self.received, self.limits.initial_counter);
+        planted!(NoContiguityCheck => is_next = true);
+        if !is_next {
             let (last, got) = (self.received, txn.zxid);
             return Err(PeerMisbehaved::ProposalOutOfOrder { last, got });
         }
@@ -141,9 +143,7 @@ impl Learner {
         }
         self.remember_proposed_config(&txn);
         self.duty(Duty::Append(txn));
-        if Defect::ProposalAckedEarly.is_in() {
-            self.acknowledge();
-        }
+        planted!(ProposalAckedEarly => self.acknowledge());
         Ok(())
     }
 

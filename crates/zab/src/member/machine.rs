@@ -1,6 +1,6 @@
 use std::collections::VecDeque;
 
-use proto::{ServerId, Zxid};
+use proto::{ServerId, Zxid, planted};
 
 use super::backoff::Backoff;
 use super::digests::Verification;
@@ -15,7 +15,7 @@ use crate::leader::{self, Leader};
 use crate::learner::{self, Kind, Learner};
 use crate::observer_master::ObserverMaster;
 use crate::wire::ConfigText;
-use crate::{Defect, ServerState, ZabState};
+use crate::{ServerState, ZabState};
 use membership::quorum::Quorums;
 use membership::{Configuration, View};
 
@@ -50,7 +50,7 @@ pub struct Member {
     /// Why there is no election, as it was last logged, and when.
     pub(super) explained: Option<(Notice, i64)>,
     /// Only for a planted defect: the end of the history in memory.
-    remembered: Option<Zxid>,
+    planted_last: Option<Zxid>,
     pub(super) outputs: VecDeque<Output>,
 }
 
@@ -92,7 +92,7 @@ impl Member {
             backoff: Backoff::default(),
             verification: Verification::default(),
             explained: None,
-            remembered: None,
+            planted_last: None,
             outputs: VecDeque::new(),
         }
     }
@@ -206,9 +206,9 @@ impl Member {
             return;
         }
         self.recovered = recovered;
-        if let Some(last) = self.remembered.take() {
+        planted!(PositionFromMemory => if let Some(last) = self.planted_last.take() {
             self.recovered.position.last = last;
-        }
+        });
         if !std::mem::replace(&mut self.has_started, true) {
             self.verification.is_unverified =
                 self.verification.digests.differs && recovered.integrity == Integrity::Sound;
@@ -493,10 +493,8 @@ impl Member {
         }
         self.verification.abandon_inquiry();
         self.drain(now_ms);
-        if Defect::PositionFromMemory.is_in()
-            && let Role::Learning { learner, .. } = &role
-        {
-            self.remembered = Some(learner.received());
-        }
+        planted!(PositionFromMemory => if let Role::Learning { learner, .. } = &role {
+            self.planted_last = Some(learner.received());
+        });
     }
 }

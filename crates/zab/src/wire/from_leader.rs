@@ -176,8 +176,8 @@ impl FromLeader {
                 FromLeader::LeaderInfo { epoch: epoch(kind, zxid)?, protocol_version, extension }
             }
             PacketKind::Diff => FromLeader::Diff { zxid },
-            PacketKind::Trunc => FromLeader::Trunc { zxid },
-            PacketKind::Snap => FromLeader::Snap { zxid },
+            PacketKind::Trunc => FromLeader::Trunc { zxid: position(kind, zxid)? },
+            PacketKind::Snap => FromLeader::Snap { zxid: position(kind, zxid)? },
             PacketKind::NewLeader => FromLeader::NewLeader {
                 epoch: epoch(kind, zxid)?,
                 // A single byte is no configuration either (Learner.syncWithLeader).
@@ -225,6 +225,11 @@ pub(super) fn epoch(kind: PacketKind, zxid: Zxid) -> Result<Epoch, Error> {
     Ok(epoch)
 }
 
+/// A position in a history is never negative.
+fn position(kind: PacketKind, zxid: Zxid) -> Result<Zxid, Error> {
+    epoch(kind, zxid).map(|_| zxid)
+}
+
 pub(super) fn needed(kind: PacketKind, data: Option<Payload>) -> Result<Payload, Error> {
     data.ok_or(Error::MissingData(kind))
 }
@@ -242,5 +247,5 @@ fn txn(kind: PacketKind, zxid: Zxid, data: Option<Payload>) -> Result<ProposedTx
     if header.zxid != zxid {
         return Err(Error::ZxidMismatch { kind, packet: zxid, txn: header.zxid });
     }
-    Ok(ProposedTxn { zxid, record })
+    Ok(ProposedTxn { zxid: position(kind, zxid)?, record })
 }

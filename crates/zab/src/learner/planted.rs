@@ -1,0 +1,21 @@
+//! Test only: wrong answers to NEWLEADER, which the simulator has to find. See [`planted!`].
+
+use proto::planted;
+
+use super::machine::{Learner, Phase};
+use crate::disk::Duty;
+
+impl Learner {
+    /// Persists the epoch without waiting for the history.
+    pub(super) fn planted_newleader(&mut self) {
+        planted!(NewLeaderBeforeSnapshot => self.staged_snapshot = None);
+        planted!(NewLeaderBeforeSnapshot => self.durable = self.durable.min(self.received));
+        self.install_staged_snapshot();
+        self.phase = Phase::CompletingEpoch;
+        self.duty(Duty::PersistCurrentEpoch(self.epoch));
+        planted!(NewLeaderAckedEarly => {
+            self.current = self.epoch;
+            self.complete();
+        });
+    }
+}
