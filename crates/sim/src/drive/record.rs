@@ -47,6 +47,11 @@ impl Record {
         self.known_as.ensemble.is_some_and(|id| id.is_confirmed)
     }
 
+    /// Whether it has lost the ensemble id with its state file, and no leader has restored it yet.
+    pub(crate) fn is_id_lost(&self) -> bool {
+        self.known_as.is_id_lost
+    }
+
     /// The end of what survives a power loss.
     pub(crate) fn end(&self) -> Zxid {
         last_zxid(&self.durable)

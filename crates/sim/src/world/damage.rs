@@ -19,7 +19,9 @@ impl World {
 
     /// Whether the sound servers are a quorum without this one. They may be down, or lag behind.
     pub(super) fn can_lose_disk(&self, id: ServerId) -> bool {
-        let unsound = self.unsound();
+        let mut unsound = self.unsound();
+        // Without its ensemble id a server still votes, but cannot tell a foreign disk from its own.
+        unsound.extend(self.machines.values().filter(|m| m.disk.record.is_id_lost()).map(|m| m.id));
         let is_spare = match self.knobs.reconfig {
             // The next list may need any of them.
             true => unsound.is_empty() && self.machines.values().all(Machine::is_serving),
