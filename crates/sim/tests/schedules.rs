@@ -80,6 +80,7 @@ schedules! {
     damage_log_volume
     damage_majority
     damage_other_ensemble
+    damage_other_ensemble_leader
     damage_state_files
     diverged_follower
     diverged_leader

@@ -199,7 +199,10 @@ impl<'a> Present<'a> {
     pub(super) fn quorums_ensemble(&self) -> Option<u64> {
         let id_of = |report: &Report| {
             let leader = report.vote.filter(|_| report.state == ServerState::Following);
-            let of_leader = || EnsembleId::confirmed(self.get(leader?.0)?.ensemble());
+            // A server that no longer leads may have come back with another disk.
+            let leader = leader.and_then(|(leader, _)| self.get(leader));
+            let leader = leader.filter(|leader| leader.state == ServerState::Leading);
+            let of_leader = || EnsembleId::confirmed(leader?.ensemble());
             EnsembleId::confirmed(report.ensemble()).or_else(of_leader)
         };
         let mut ids = self.iter().filter_map(|(_, report)| id_of(report));
