@@ -1,4 +1,4 @@
-//! From a client's wish to the next server list (`PrepRequestProcessor`, `OpCode.reconfig`).
+//! Computes the next membership from a reconfig request (`PrepRequestProcessor`, `OpCode.reconfig`).
 
 use std::collections::BTreeMap;
 use std::net::IpAddr;
@@ -6,8 +6,8 @@ use std::net::IpAddr;
 use proto::{ErrorCode, Reconfig, ServerId, Zxid};
 
 use super::{
-    Configuration, Flaw, Member, Membership, Properties, Quorum, ReadOptions, View, server_line,
-    trim,
+    Configuration, Member, Membership, MembershipError, Properties, Quorum, ReadOptions, View,
+    server_line, trim,
 };
 
 /// What holds for all lists of an ensemble.
@@ -62,7 +62,7 @@ fn replaced(members: &str, rules: ChangeRules) -> Result<Membership, ErrorCode> 
     }
     let options = ReadOptions { several_addresses: rules.several_addresses, oracle: None };
     let list = Membership::read(&entries, &options).map_err(|flaw| match flaw {
-        Flaw::Entry { is_number: true, .. } => ErrorCode::MarshallingError,
+        MembershipError::Entry { is_number: true, .. } => ErrorCode::MarshallingError,
         _ => ErrorCode::BadArguments,
     })?;
     // These stop a server at its start, and Java finds no better name for them here.

@@ -4,7 +4,9 @@ use std::sync::Arc;
 use proto::ServerId;
 use thiserror::Error;
 
-use super::{Flaw, MalformedEscape, Member, Membership, Properties, Quorum, ReadOptions, Role};
+use super::{
+    MalformedEscape, Member, Membership, MembershipError, Properties, Quorum, ReadOptions, Role,
+};
 use crate::ConfigText;
 use crate::quorum::{self, Group, Verifier};
 
@@ -27,7 +29,7 @@ pub enum Unreadable {
     Syntax(#[from] MalformedEscape),
     /// Its list has a flaw.
     #[error(transparent)]
-    List(#[from] Flaw),
+    List(#[from] MembershipError),
     /// It has no quorums.
     #[error(transparent)]
     Quorum(#[from] quorum::Error),

@@ -10,19 +10,19 @@
 mod change;
 mod config_text;
 mod configuration;
+mod java_string;
 mod member;
 mod membership;
 mod properties;
 pub mod quorum;
 mod server_line;
 mod view;
-mod words;
 
 pub use change::{ChangeRules, change};
 pub use config_text::ConfigText;
 pub use configuration::{Configuration, Unreadable};
+pub use java_string::trim;
 pub use member::{ListenAddress, Member, PeerAddress, Role};
-pub use membership::{Flaw, Membership, Quorum, ReadOptions};
+pub use membership::{Membership, MembershipError, Quorum, ReadOptions};
 pub use properties::{Entry, MalformedEscape, Properties};
 pub use view::View;
-pub use words::trim;

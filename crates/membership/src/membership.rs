@@ -6,7 +6,7 @@ use std::path::PathBuf;
 use proto::ServerId;
 use thiserror::Error;
 
-use super::words::{split, trim};
+use super::java_string::{split, trim};
 use super::{Entry, Member, Properties, Role, server_line};
 
 /// Which sets of servers may decide.
@@ -73,7 +73,7 @@ impl Membership {
 
 /// What is wrong with a server list.
 #[derive(Debug, Clone, PartialEq, Eq, Error)]
-pub enum Flaw {
+pub enum MembershipError {
     /// An entry is.
     #[error("{}={}: {reason}", .entry.key, .entry.value)]
     Entry {
@@ -102,8 +102,8 @@ impl Membership {
     /// The list among these entries; others are passed over.
     ///
     /// # Errors
-    /// [`Flaw`], the first that Java would find.
-    pub fn read(entries: &Properties, options: &ReadOptions) -> Result<Self, Flaw> {
+    /// [`MembershipError`], the first that Java would find.
+    pub fn read(entries: &Properties, options: &ReadOptions) -> Result<Self, MembershipError> {
         let mut members = BTreeMap::new();
         let mut version = 0;
         for entry in entries.iter() {
@@ -132,7 +132,10 @@ fn is_hierarchical(entries: &Properties) -> bool {
     })
 }
 
-fn read_groups(entries: &Properties, members: &BTreeMap<ServerId, Member>) -> Result<Quorum, Flaw> {
+fn read_groups(
+    entries: &Properties,
+    members: &BTreeMap<ServerId, Member>,
+) -> Result<Quorum, MembershipError> {
     let mut groups = BTreeMap::new();
     let mut weights = BTreeMap::new();
     for entry in entries.iter() {
@@ -158,10 +161,10 @@ fn check_groups(
     members: &BTreeMap<ServerId, Member>,
     groups: &BTreeMap<ServerId, i64>,
     weights: &mut BTreeMap<ServerId, i64>,
-) -> Result<(), Flaw> {
+) -> Result<(), MembershipError> {
     for member in members.values().filter(|member| member.role == Role::Participant) {
         if !groups.contains_key(&member.id) {
-            return Err(Flaw::Whole(format!(
+            return Err(MembershipError::Whole(format!(
                 "Server {}is not in a group. Every voter must be in a line group.N",
                 member.id
             )));
@@ -169,7 +172,7 @@ fn check_groups(
         weights.entry(member.id).or_insert(1);
     }
     match groups.keys().find(|id| !weights.contains_key(id)) {
-        Some(id) => Err(Flaw::Whole(format!(
+        Some(id) => Err(MembershipError::Whole(format!(
             "Server {id} is in a group, but it is no voter and has no line weight.{id}"
         ))),
         None => Ok(()),
@@ -181,15 +184,15 @@ fn after_dot(key: &str) -> &str {
     key.split_once('.').map_or(key, |(_, after)| after)
 }
 
-fn number(entry: &Entry, text: &str, what: &str) -> Result<i64, Flaw> {
+fn number(entry: &Entry, text: &str, what: &str) -> Result<i64, MembershipError> {
     text.parse()
         .map_err(|_| no_number(entry, format!("\"{text}\" must be the decimal number of a {what}")))
 }
 
-fn no_number(entry: &Entry, reason: String) -> Flaw {
-    Flaw::Entry { entry: entry.clone(), reason, is_number: true }
+fn no_number(entry: &Entry, reason: String) -> MembershipError {
+    MembershipError::Entry { entry: entry.clone(), reason, is_number: true }
 }
 
-fn refuse(entry: &Entry, reason: String) -> Flaw {
-    Flaw::Entry { entry: entry.clone(), reason, is_number: false }
+fn refuse(entry: &Entry, reason: String) -> MembershipError {
+    MembershipError::Entry { entry: entry.clone(), reason, is_number: false }
 }

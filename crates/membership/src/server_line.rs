@@ -2,7 +2,7 @@
 
 use proto::ServerId;
 
-use super::words::{split, trim};
+use super::java_string::{split, trim};
 use super::{ListenAddress, Member, PeerAddress, Role};
 
 /// Java's sentence for a line of the wrong shape, without the line itself.

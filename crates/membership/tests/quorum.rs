@@ -41,7 +41,7 @@ fn a_majority_is_more_than_half() {
 }
 
 #[test]
-fn strangers_and_observers_never_count() {
+fn unknown_servers_and_observers_never_count() {
     let three = majority(&[1, 2, 3]);
     check(&three, &[1, 4, 5, 6], false);
     assert_eq!(three.weight(ServerId(4)), 0);

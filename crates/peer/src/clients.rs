@@ -1,4 +1,4 @@
-//! What clients of this server want: sessions, requests, and to be missed when they are silent.
+//! Client connections: session handshake, request dispatch and session expiry.
 
 use std::sync::Arc;
 
@@ -10,13 +10,13 @@ use crate::ensemble::Role;
 use crate::fence::is_read;
 use crate::io::IoItem;
 use crate::pending::{Origin, Pending};
-use crate::propose::{Ask, Prepared};
+use crate::propose::{Prepared, Submission};
 use crate::sessions::{Due, Owner};
 use crate::{CloseReason, ConnId, Connect, Forwarded, LocalSessions, Notice, Peer};
 
-/// Who decides about what clients want.
+/// Who orders the requests of clients.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
-pub(crate) enum Decides {
+pub(crate) enum Authority {
     /// This server, alone.
     Alone,
     /// This server, with its followers.
@@ -29,22 +29,22 @@ pub(crate) enum Decides {
 }
 
 impl Peer {
-    fn decides(&self) -> Decides {
-        let Some(ensemble) = &self.ensemble else { return Decides::Alone };
+    fn authority(&self) -> Authority {
+        let Some(ensemble) = &self.ensemble else { return Authority::Alone };
         match &ensemble.role {
-            Role::Idle if ensemble.is_read_only() => Decides::ReadOnly,
-            _ if !ensemble.is_serving() => Decides::Nobody,
-            Role::Idle => Decides::Nobody,
-            Role::Leading(_) => Decides::Leader,
-            Role::Learning(_) => Decides::Another,
+            Role::Idle if ensemble.is_read_only() => Authority::ReadOnly,
+            _ if !ensemble.is_serving() => Authority::Nobody,
+            Role::Idle => Authority::Nobody,
+            Role::Leading(_) => Authority::Leader,
+            Role::Learning(_) => Authority::Another,
         }
     }
 
     pub(crate) fn connect(&mut self, connect: &Connect, tree: &DataTree) {
-        let decides = self.decides();
-        let is_served = match decides {
-            Decides::Nobody => false,
-            Decides::ReadOnly => connect.accepts_read_only,
+        let authority = self.authority();
+        let is_served = match authority {
+            Authority::Nobody => false,
+            Authority::ReadOnly => connect.accepts_read_only,
             _ => true,
         };
         if !is_served {
@@ -59,10 +59,10 @@ impl Peer {
             .max(self.settings.session_timeout_min_ms)
             .min(self.settings.session_timeout_max_ms);
         let is_new = connect.session == SessionId(0);
-        if is_new && self.opens_local_sessions(decides) {
+        if is_new && self.opens_local_sessions(authority) {
             return self.open_local(connect, timeout_ms);
         }
-        if decides == Decides::Another && !self.sessions.is_local(connect.session) {
+        if authority == Authority::Another && !self.sessions.is_local(connect.session) {
             return self.learn_connect(connect, timeout_ms);
         }
         let now_ms = self.now.monotonic_ms;
@@ -70,7 +70,7 @@ impl Peer {
         if is_new {
             origin.session = self.sessions.open(timeout_ms, connect.conn, now_ms);
             let what = Prepared::Txn(Txn::CreateSession { timeout_ms });
-            return self.propose(tree, Ask::of(&origin, &[], what));
+            return self.propose(tree, Submission::of(&origin, &[], what));
         }
         let password = connect.password.as_deref();
         if !proto::session::password_matches(connect.session, password) {
@@ -81,7 +81,7 @@ impl Peer {
             Some(None) => {}
             // Without a leader nobody knows whether it is gone, and its client may read. What may
             // have been a local session is lost, though: a new one is all that helps its client.
-            None if decides == Decides::ReadOnly
+            None if authority == Authority::ReadOnly
                 && self.settings.local_sessions == LocalSessions::Off =>
             {
                 self.sessions.adopt(connect.session, timeout_ms, connect.conn, now_ms);
@@ -95,19 +95,19 @@ impl Peer {
     /// server without a leader may have shown more, and nothing but a new transaction would let its client
     /// in again.
     fn is_past(&self, zxid: Zxid) -> bool {
-        let Some(member) = self.member_of() else { return false };
+        let Some(member) = self.member() else { return false };
         let led = member.leader().and_then(|leader| leader.established());
         let epoch = led.or(member.learner().map(|(learner, _)| learner.epoch()));
         epoch.is_some_and(|epoch| zxid < epoch.start())
     }
 
-    fn opens_local_sessions(&self, decides: Decides) -> bool {
-        match decides {
-            Decides::ReadOnly => true,
-            Decides::Leader | Decides::Another => {
+    fn opens_local_sessions(&self, authority: Authority) -> bool {
+        match authority {
+            Authority::ReadOnly => true,
+            Authority::Leader | Authority::Another => {
                 self.settings.local_sessions != LocalSessions::Off
             }
-            Decides::Alone | Decides::Nobody => false,
+            Authority::Alone | Authority::Nobody => false,
         }
     }
 
@@ -125,15 +125,15 @@ impl Peer {
     }
 
     pub(crate) fn client_request(&mut self, request: Forwarded, body: &[u8], tree: &DataTree) {
-        let decides = self.decides();
-        match decides {
-            Decides::Leader => self.lead_client(request, body, tree),
-            _ if !self.goes_on(decides, &request, body, tree) => {}
-            Decides::Alone => self.request(request, body, tree),
-            Decides::Another => self.learn_request(request, body, tree),
-            Decides::ReadOnly => self.read_only_request(request, body),
+        let authority = self.authority();
+        match authority {
+            Authority::Leader => self.lead_client(request, body, tree),
+            _ if !self.passes_local_session_check(authority, &request, body, tree) => {}
+            Authority::Alone => self.request(request, body, tree),
+            Authority::Another => self.learn_request(request, body, tree),
+            Authority::ReadOnly => self.read_only_request(request, body),
             // The connection is being closed with all others.
-            Decides::Nobody => {}
+            Authority::Nobody => {}
         }
     }
 
@@ -178,7 +178,7 @@ impl Peer {
             Err(_) => Prepared::Refused(ErrorCode::MarshallingError),
         };
         let ids: Arc<[_]> = request.ids;
-        self.propose(tree, Ask::of(&origin, &ids, what));
+        self.propose(tree, Submission::of(&origin, &ids, what));
         if request.op == OpCode::CloseSession {
             self.sessions.set_closing(request.session);
         }
@@ -199,24 +199,27 @@ impl Peer {
 
     /// Only who decides closes sessions and sweeps nodes.
     pub(crate) fn run_timers(&mut self, tree: &DataTree) {
-        match self.decides() {
-            Decides::Leader if self.now.monotonic_ms < self.respite.until_ms() => {}
-            Decides::Alone | Decides::Leader => self.expire_silent(false, tree),
-            Decides::Another => {
+        match self.authority() {
+            Authority::Leader if self.now.monotonic_ms < self.expiry_grace.until_ms() => {}
+            Authority::Alone | Authority::Leader => self.expire_sessions(false, tree),
+            Authority::Another => {
                 if self.settings.local_sessions != LocalSessions::Off {
-                    self.expire_silent(true, tree);
+                    self.expire_sessions(true, tree);
                 }
-                return self.ask_who_is_active();
+                return self.poll_active_conns();
             }
-            Decides::ReadOnly | Decides::Nobody => return self.try_read_only(),
+            Authority::ReadOnly | Authority::Nobody => return self.try_read_only(),
         }
-        while let Some(path) = self.sweep.poll(&self.settings, self.now, tree) {
+        while let Some(path) = self.containers.poll(&self.settings, self.now, tree) {
             self.notices.push(Notice::ContainerSwept { path: path.clone() });
-            self.propose(tree, Ask::by_server(SessionId(0), Prepared::DeleteContainer(path)));
+            self.propose(
+                tree,
+                Submission::by_server(SessionId(0), Prepared::DeleteContainer(path)),
+            );
         }
     }
 
-    fn expire_silent(&mut self, only_local: bool, tree: &DataTree) {
+    fn expire_sessions(&mut self, only_local: bool, tree: &DataTree) {
         while let Some(due) = self.sessions.poll_due(self.now.monotonic_ms, only_local) {
             match due {
                 Due::Ask(conn) => self.item(conn, IoItem::ReportActivity { conn }),
@@ -227,19 +230,19 @@ impl Peer {
 
     /// When [`Peer::run_timers`] has something to do.
     pub(crate) fn next_timer_ms(&self) -> Option<i64> {
-        match self.decides() {
-            Decides::Alone | Decides::Leader => {
-                let sweep = self.sweep.next_ms();
+        match self.authority() {
+            Authority::Alone | Authority::Leader => {
+                let containers = self.containers.next_ms();
                 let expiry =
-                    self.sessions.next_expiry_ms().map(|ms| ms.max(self.respite.until_ms()));
-                Some(expiry.map_or(sweep, |expiry| expiry.min(sweep)))
+                    self.sessions.next_expiry_ms().map(|ms| ms.max(self.expiry_grace.until_ms()));
+                Some(expiry.map_or(containers, |expiry| expiry.min(containers)))
             }
-            Decides::Another => {
+            Authority::Another => {
                 let has_local = self.settings.local_sessions != LocalSessions::Off;
                 let expiry = self.sessions.next_expiry_ms().filter(|_| has_local);
                 [self.next_report_ms(), expiry].into_iter().flatten().min()
             }
-            Decides::ReadOnly | Decides::Nobody => self.next_read_only_ms(),
+            Authority::ReadOnly | Authority::Nobody => self.next_read_only_ms(),
         }
     }
 
@@ -252,7 +255,10 @@ impl Peer {
                 }
                 return;
             }
-            self.propose(tree, Ask::by_server(session, Prepared::Request(Request::CloseSession)));
+            self.propose(
+                tree,
+                Submission::by_server(session, Prepared::Request(Request::CloseSession)),
+            );
             self.sessions.set_closing(session);
         }
     }

@@ -1,4 +1,4 @@
-//! Everything that can happen to a peer, and everything it can want.
+//! The inputs and outputs of a peer.
 
 use std::sync::Arc;
 
@@ -10,7 +10,7 @@ use zab::leader::{self, Item, LearnerId};
 use zab::wire::{FromLearner, Notification};
 use zab::{Epoch, ServerState, Timeline, learner, member};
 
-use crate::{LogBatch, take_leaving_room};
+use crate::{LogBatch, take_with_capacity};
 
 /// The two clocks, read once by the driver for each batch of inputs.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
@@ -42,7 +42,7 @@ impl ConnId {
     }
 }
 
-/// What can happen to a peer.
+/// The inputs of a peer.
 #[derive(Debug)]
 pub enum Input {
     /// A client wants a session.
@@ -84,12 +84,12 @@ pub enum Input {
         /// The connections that have sent something since the last time.
         conns: Vec<ConnId>,
     },
-    /// Votes, links, packets, and duties of the disk that are done. Not
+    /// Votes, links, packets, and completed disk commands. Not
     /// [`member::Input::Drained`], which the peer makes of [`Input::Drained`].
     Member(member::Input),
     /// [`Output::Drain`] is done. A member of an ensemble starts with this input.
     Drained,
-    /// The tree was replaced by what is on the disk, see [`DiskDuty`].
+    /// The tree was replaced by what is on the disk, see [`StorageCommand`].
     Reloaded(Box<Restored>),
     /// Logs were purged.
     Purged {
@@ -170,13 +170,13 @@ impl RequestBatch {
     /// Leaves an empty one that has room for the next.
     pub fn take(&mut self) -> Self {
         RequestBatch {
-            bytes: take_leaving_room(&mut self.bytes),
-            items: take_leaving_room(&mut self.items),
+            bytes: take_with_capacity(&mut self.bytes),
+            items: take_with_capacity(&mut self.items),
         }
     }
 }
 
-/// What a peer can want.
+/// The outputs of a peer.
 #[derive(Debug)]
 pub enum Output {
     /// Write these records to the log, in order after all earlier ones, sync, and report
@@ -214,18 +214,18 @@ pub enum Output {
         backoff_ms: i64,
     },
     /// This follower serves: listen for observers, which it is a leader to. Until [`Output::Drain`].
-    FeedObservers,
+    ListenForObservers,
     /// Send something to a learner.
     ToLearner(LearnerId, Item),
     /// Close a learner's connection.
     CloseLearner(LearnerId, leader::Closed),
     /// Send something to the leader.
     ToLeader(FromLearner),
-    /// A duty of the disk, in order with [`Output::Append`].
-    Disk(DiskDuty),
+    /// A disk command, in order with [`Output::Append`].
+    Disk(StorageCommand),
     /// Make the files that say who belongs to the ensemble say this, in order with
     /// [`Output::Append`].
-    KeepView(View),
+    PersistView(View),
     /// The server list changed, or a change of it is on its way: connect to whoever is in it, and
     /// listen where it says.
     Reconfigured(View),
@@ -236,8 +236,8 @@ pub enum Output {
     },
     /// Clients may connect now. While it is looking for a leader, a server answers reads only.
     Serve(ServerState),
-    /// Close all client connections without waiting for answers, and let nobody in.
-    HangUp,
+    /// Close all client connections without waiting for answers, and accept no new ones.
+    CloseClients,
     /// The role is over: close its links, finish what was handed to the disk, drop a snapshot that
     /// was not installed, and answer with [`Input::Drained`].
     Drain,
@@ -248,7 +248,7 @@ pub enum Output {
 /// What a member's disk has to do besides appending. Each is answered with its
 /// [`zab::disk::Durable`] in [`Input::Member`].
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
-pub enum DiskDuty {
+pub enum StorageCommand {
     /// Write the `acceptedEpoch` file.
     AcceptedEpoch(Epoch),
     /// Write the `currentEpoch` file.
@@ -261,7 +261,7 @@ pub enum DiskDuty {
     Truncate {
         /// The last one to keep.
         to: Zxid,
-        /// The tree has more than that: read it anew and say [`Input::Reloaded`] first.
+        /// The tree has more than that: reload it and say [`Input::Reloaded`] first.
         reload: bool,
     },
     /// Make the snapshot that came, and what was appended since, the truth. Then read the tree
@@ -276,16 +276,16 @@ pub enum DiskDuty {
     },
 }
 
-impl DiskDuty {
+impl StorageCommand {
     /// Whether it ends with [`Input::Reloaded`]. The peer has no use for the old tree until then.
     pub fn replaces_tree(self) -> bool {
         match self {
-            DiskDuty::Truncate { reload, .. } => reload,
-            DiskDuty::Install { .. } => true,
-            DiskDuty::AcceptedEpoch(_)
-            | DiskDuty::CurrentEpoch(_)
-            | DiskDuty::EnsembleId(_)
-            | DiskDuty::Distrust(_) => false,
+            StorageCommand::Truncate { reload, .. } => reload,
+            StorageCommand::Install { .. } => true,
+            StorageCommand::AcceptedEpoch(_)
+            | StorageCommand::CurrentEpoch(_)
+            | StorageCommand::EnsembleId(_)
+            | StorageCommand::Distrust(_) => false,
         }
     }
 }
@@ -316,7 +316,7 @@ pub enum Notice {
         /// How often that was so in this tree.
         count: u64,
     },
-    /// A session gave no sign of life for its timeout and is being closed.
+    /// A session was inactive for its timeout and is being closed.
     SessionExpired {
         /// Which.
         session: SessionId,
@@ -402,8 +402,8 @@ impl IoBatch {
     /// Leaves an empty one that has room for the next.
     pub(crate) fn take(&mut self) -> Self {
         IoBatch {
-            bytes: take_leaving_room(&mut self.bytes),
-            items: take_leaving_room(&mut self.items),
+            bytes: take_with_capacity(&mut self.bytes),
+            items: take_with_capacity(&mut self.items),
         }
     }
 }

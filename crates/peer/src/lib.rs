@@ -1,5 +1,5 @@
-//! The QuorumPeer as a state machine: sessions, the request pipeline, and (for now) the
-//! standalone role. It knows no clock, socket, file, thread or random source.
+//! The QuorumPeer as a state machine: sessions, the request pipeline, and the standalone
+//! and ensemble roles. It knows no clock, socket, file, thread or random source.
 //!
 //! Two halves share one tree:
 //!
@@ -17,14 +17,16 @@
 //!          Output::ToIo ◄── apply ◄── zab::Proposals ◄── Input::LogDurable
 //! ```
 
-mod answer;
+mod apply;
 pub mod auth;
+mod batch_capacity;
 mod checkpoint;
 mod clients;
-mod eager;
+mod container_manager;
+mod eager_acl;
 mod ensemble;
+mod expiry_grace;
 mod fence;
-mod foresight;
 mod frame;
 mod io;
 mod local_sessions;
@@ -32,27 +34,25 @@ mod log_batch;
 mod outstanding;
 mod peer;
 mod pending;
+mod prefetch;
 mod prep;
 mod propose;
 mod quota;
 pub mod read;
-mod repairs;
-mod respite;
-mod room;
+mod repair_backoff;
 mod sessions;
 mod settings;
 mod snapshot_policy;
-mod sweep;
 
+pub use batch_capacity::take_with_capacity;
 pub use ensemble::EnsembleSettings;
 pub use fence::{Fence, Route};
 pub use frame::Frame;
 pub use io::{
-    CloseReason, ConnId, Connect, DiskDuty, Forwarded, Input, IoBatch, IoItem, Notice, Now, Output,
-    RequestBatch, Restored, Snapshot,
+    CloseReason, ConnId, Connect, Forwarded, Input, IoBatch, IoItem, Notice, Now, Output,
+    RequestBatch, Restored, Snapshot, StorageCommand,
 };
 pub use log_batch::LogBatch;
 pub use peer::Peer;
-pub use room::take_leaving_room;
 pub use sessions::{ExpiryBucket, SessionInfo};
 pub use settings::{LocalSessions, Settings};

@@ -5,28 +5,33 @@ use jute::Reader;
 use proto::{CreateMode, ErrorCode, OpCode, Request, SessionId, SubRequest, Txn};
 use tree::DataTree;
 
-use crate::clients::Decides;
+use crate::clients::Authority;
 use crate::pending::{Origin, Pending};
-use crate::propose::{Ask, Prepared};
+use crate::propose::{Prepared, Submission};
 use crate::{Forwarded, LocalSessions, Peer};
 
 impl Peer {
     /// Whether a request whose turn has come is still to be done: for a local session some end here.
-    pub(crate) fn goes_on(
+    pub(crate) fn passes_local_session_check(
         &mut self,
-        decides: Decides,
+        authority: Authority,
         request: &Forwarded,
         body: &[u8],
         tree: &DataTree,
     ) -> bool {
         !self.sessions.is_local(request.session)
-            || !self.is_about_locality(decides, request, body)
-            || self.settle_locality(decides, request, tree)
+            || !self.affects_local_session(authority, request, body)
+            || self.close_or_upgrade_local(authority, request, tree)
     }
 
-    fn is_about_locality(&self, decides: Decides, request: &Forwarded, body: &[u8]) -> bool {
+    fn affects_local_session(
+        &self,
+        authority: Authority,
+        request: &Forwarded,
+        body: &[u8],
+    ) -> bool {
         request.op == OpCode::CloseSession
-            || (decides != Decides::ReadOnly && self.wants_ephemeral(request.op, body))
+            || (authority != Authority::ReadOnly && self.wants_ephemeral(request.op, body))
     }
 
     fn wants_ephemeral(&self, op: OpCode, body: &[u8]) -> bool {
@@ -51,12 +56,17 @@ impl Peer {
 
     /// Ends the session here, or makes it global, or says why it cannot have an ephemeral node.
     /// Gives whether the request itself is still to be done.
-    fn settle_locality(&mut self, decides: Decides, request: &Forwarded, tree: &DataTree) -> bool {
+    fn close_or_upgrade_local(
+        &mut self,
+        authority: Authority,
+        request: &Forwarded,
+        tree: &DataTree,
+    ) -> bool {
         let origin = Origin::of(request);
         let Some(timeout_ms) = self.sessions.open_timeout_ms(origin.session) else {
             // Its end is on the way: the leader must not hear of it any more.
             let err = ErrorCode::SessionExpired;
-            self.answer_locally(decides, origin.session, Pending::Refusal { origin, err });
+            self.answer_locally(authority, origin.session, Pending::Refusal { origin, err });
             return false;
         };
         let answer = match (request.op, self.settings.local_sessions) {
@@ -65,36 +75,36 @@ impl Peer {
                 Pending::CloseLocal { origin }
             }
             (_, LocalSessions::Upgrading) => {
-                self.make_global(decides, origin.session, timeout_ms, tree);
+                self.make_global(authority, origin.session, timeout_ms, tree);
                 return true;
             }
             _ => Pending::Refusal { origin, err: ErrorCode::EphemeralOnLocalSession },
         };
-        self.answer_locally(decides, origin.session, answer);
+        self.answer_locally(authority, origin.session, answer);
         false
     }
 
-    fn answer_locally(&mut self, decides: Decides, session: SessionId, answer: Pending) {
-        match decides {
-            Decides::Another => self.answer_after_waiting(session, answer),
-            Decides::ReadOnly => self.answer_undecided(answer),
+    fn answer_locally(&mut self, authority: Authority, session: SessionId, answer: Pending) {
+        match authority {
+            Authority::Another => self.answer_after_waiting(session, answer),
+            Authority::ReadOnly => self.answer_undecided(answer),
             _ => self.pending.push_back(answer),
         }
     }
 
     fn make_global(
         &mut self,
-        decides: Decides,
+        authority: Authority,
         session: SessionId,
         timeout_ms: i32,
         tree: &DataTree,
     ) {
         self.sessions.set_local(session, false);
-        match decides {
-            Decides::Another => self.ask_for_global(session, timeout_ms),
+        match authority {
+            Authority::Another => self.request_upgrade(session, timeout_ms),
             _ => {
                 let what = Prepared::Txn(Txn::CreateSession { timeout_ms });
-                self.propose(tree, Ask::by_server(session, what));
+                self.propose(tree, Submission::by_server(session, what));
             }
         }
     }

@@ -4,20 +4,20 @@ use std::sync::Arc;
 use proto::{SessionId, Zxid, planted};
 use tree::{DataTree, EndedSnapshot, Event, Watches};
 use zab::member::Member;
-use zab::{Proposals, Replays, ServerState, Timeline};
+use zab::{Proposals, ReplayLimits, ServerState, Timeline};
 
 use crate::auth::Rules;
 use crate::checkpoint::Checkpoints;
+use crate::container_manager::ContainerManager;
 use crate::ensemble::{Ensemble, EnsembleSettings};
-use crate::foresight::foresee_applying;
+use crate::expiry_grace::ExpiryGrace;
 use crate::io::{Input, IoBatch, Notice, Now, Output, Restored, Snapshot};
 use crate::log_batch::LogBatch;
 use crate::outstanding::Outstanding;
 use crate::pending::Pending;
-use crate::respite::Respite;
+use crate::prefetch::prefetch_for_apply;
 use crate::sessions::{ExpiryBucket, SessionInfo, Sessions};
 use crate::snapshot_policy::SnapshotPolicy;
-use crate::sweep::Sweep;
 use crate::{LocalSessions, Settings};
 
 /// Requests that are answered before their answers go out.
@@ -32,8 +32,8 @@ pub struct Peer {
     pub(crate) settings: Settings,
     pub(crate) rules: Arc<Rules>,
     pub(crate) sessions: Sessions,
-    pub(crate) respite: Respite,
-    pub(crate) sweep: Sweep,
+    pub(crate) expiry_grace: ExpiryGrace,
+    pub(crate) containers: ContainerManager,
     /// The order of a server that is alone.
     pub(crate) proposals: Proposals,
     /// What a server has that is not.
@@ -72,8 +72,8 @@ impl Peer {
         let mut to_io = Vec::new();
         to_io.resize_with(usize::from(settings.io_threads), IoBatch::default);
         Peer {
-            respite: Respite::default(),
-            sweep: Sweep::new(&settings, now.monotonic_ms),
+            expiry_grace: ExpiryGrace::default(),
+            containers: ContainerManager::new(&settings, now.monotonic_ms),
             proposals: Proposals::standalone(settings.server, restored.last_zxid),
             ensemble: None,
             outstanding: Outstanding::new(settings.digest),
@@ -106,7 +106,7 @@ impl Peer {
     ) -> Self {
         let last = restored.last_zxid;
         let timeline = restored.timeline.take();
-        let timeline = timeline.unwrap_or_else(|| Timeline::new(last, 0, Replays::default()));
+        let timeline = timeline.unwrap_or_else(|| Timeline::new(last, 0, ReplayLimits::default()));
         let is_mismatch_inherited = restored.is_mismatch_inherited;
         let mut peer = Peer::new(settings, rules, restored, first_session, now);
         if peer.settings.local_sessions != LocalSessions::Off {
@@ -121,8 +121,12 @@ impl Peer {
 
     /// Takes one input. `tree` is the tree as it was left by the last [`Peer::apply`].
     pub fn handle(&mut self, now: Now, input: Input, tree: &DataTree) {
-        if self.member_of().and_then(Member::leader).is_some() {
-            self.respite.awake(self.now.monotonic_ms, now.monotonic_ms, self.settings.tick_ms);
+        if self.member().and_then(Member::leader).is_some() {
+            self.expiry_grace.on_input(
+                self.now.monotonic_ms,
+                now.monotonic_ms,
+                self.settings.tick_ms,
+            );
         }
         self.now = now;
         self.applied = tree.last_processed();
@@ -142,7 +146,7 @@ impl Peer {
             Input::SnapshotEnded => self.snapshots.ended = true,
             Input::SnapshotWritten { zxid, bytes } => self.snapshot_written(zxid, bytes),
             Input::SnapshotWanted => self.snapshots.wanted = true,
-            Input::Member(input) => self.member(input, tree),
+            Input::Member(input) => self.handle_member_input(input, tree),
             Input::Drained => self.drained(tree),
             Input::Reloaded(restored) => self.reloaded(*restored),
             Input::Purged { first } => self.purged(first),
@@ -151,7 +155,7 @@ impl Peer {
             Input::Timeout => self.member_timeout(tree),
         }
         self.run_timers(tree);
-        self.settle(tree);
+        self.drain_member_outputs(tree);
         // A mismatch is asked about again after the backoff, even if no more writes come.
         self.verify_tree(tree);
         self.is_checkpoint_due |= self.checkpoints.poll(now.monotonic_ms, self.committed_upto());
@@ -174,7 +178,7 @@ impl Peer {
         // A sync that is done comes before the transactions that follow it.
         self.answer_due(tree, watches);
         let ready = self.pending.iter().take(APPLY_SLICE).take_while(|next| self.is_ready(next));
-        foresee_applying(ready, tree);
+        prefetch_for_apply(ready, tree);
         let mut left = APPLY_SLICE;
         while let Some(next) = self.pending.pop_front() {
             if !self.is_ready(&next) {
@@ -189,7 +193,7 @@ impl Peer {
                 Pending::Txn { record, origin } => {
                     let origin = origin.or_else(|| self.answered_here(&record));
                     self.apply_txn(&record, origin, tree, watches);
-                    self.answer_behind(record.header.client_id, tree, watches);
+                    self.answer_queued(record.header.client_id, tree, watches);
                 }
                 other => self.answer_in_turn(other, tree, watches),
             }
@@ -232,7 +236,7 @@ impl Peer {
 
     /// When [`Input::Timeout`] is due, on the monotonic clock.
     pub fn poll_timeout(&self) -> Option<i64> {
-        let member = self.member_of().and_then(Member::poll_timeout);
+        let member = self.member().and_then(Member::poll_timeout);
         [member, self.next_timer_ms(), self.checkpoints.due_ms()].into_iter().flatten().min()
     }
 
@@ -254,7 +258,7 @@ impl Peer {
         }
     }
 
-    /// When local or global sessions expire unless they give a sign of life, earliest first. Of
+    /// When local or global sessions expire unless they are touched, earliest first. Of
     /// global ones only a leader can say it.
     pub fn expiry(&self, of_local: bool) -> Vec<ExpiryBucket> {
         match of_local || self.state() == ServerState::Leading {
@@ -277,7 +281,7 @@ impl Peer {
     }
 
     /// The part that elects and follows; none in a standalone server.
-    pub fn member_of(&self) -> Option<&Member> {
+    pub fn member(&self) -> Option<&Member> {
         self.ensemble.as_ref().map(|ensemble| &ensemble.member)
     }
 

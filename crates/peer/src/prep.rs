@@ -33,7 +33,7 @@ pub(crate) struct Prep<'a> {
     pub(crate) owner: Owner,
     pub(crate) ids: &'a [Id],
     /// See [`Rules::fix_up`]; the parts of a multi share it.
-    pub(crate) acl_room_bytes: usize,
+    pub(crate) acl_budget_bytes: usize,
     pub(crate) zxid: Zxid,
     pub(crate) wall_ms: i64,
     pub(crate) notices: &'a mut Vec<Notice>,
@@ -61,7 +61,7 @@ impl Prep<'_> {
         self.check_session(mode.is_ephemeral())?;
         let path = some(&create.path)?;
         let parent_path = cut_parent(path)?;
-        let acl = self.rules.fix_up(create.acl.as_ref(), self.ids, &mut self.acl_room_bytes)?;
+        let acl = self.rules.fix_up(create.acl.as_ref(), self.ids, &mut self.acl_budget_bytes)?;
         let parent = self.state(parent_path)?;
         self.rules.check(&parent.acl, perms::CREATE, self.ids)?;
         let path = full_name(path, mode, parent.stat.cversion);
@@ -203,7 +203,7 @@ impl Prep<'_> {
     ) -> Result<Txn, ErrorCode> {
         self.check_session(false)?;
         let path = valid(path)?;
-        let acl = self.rules.fix_up(acl, self.ids, &mut self.acl_room_bytes)?;
+        let acl = self.rules.fix_up(acl, self.ids, &mut self.acl_budget_bytes)?;
         let mut node = self.state(path)?;
         self.rules.check(&node.acl, perms::ADMIN, self.ids)?;
         let version = next_version(node.stat.aversion, expected)?;

@@ -1,4 +1,4 @@
-//! From a request to a place in the order and a record in the log.
+//! Gives a request a zxid and a log record.
 
 use proto::{
     ErrorCode, Id, OpCode, Request, SessionId, Txn, TxnDigest, TxnHeader, TxnRecord, Zxid,
@@ -12,8 +12,8 @@ use crate::pending::{Origin, Pending};
 use crate::prep::Prep;
 use crate::sessions::Owner;
 
-/// Something that wants a place in the order.
-pub(crate) struct Ask<'a> {
+/// A request that is to be given a zxid.
+pub(crate) struct Submission<'a> {
     pub(crate) session: SessionId,
     /// The client's number for it.
     pub(crate) cxid: i32,
@@ -38,25 +38,25 @@ pub(crate) enum Prepared<'a> {
     Refused(ErrorCode),
 }
 
-impl<'a> Ask<'a> {
+impl<'a> Submission<'a> {
     /// A client of this server asks.
     pub(crate) fn of(origin: &Origin, ids: &'a [Id], what: Prepared<'a>) -> Self {
         let Origin { session, xid: cxid, .. } = *origin;
-        Ask { session, cxid, owner: Owner::Here, origin: Some(*origin), ids, what }
+        Submission { session, cxid, owner: Owner::Here, origin: Some(*origin), ids, what }
     }
 
     /// The server itself asks.
     pub(crate) fn by_server(session: SessionId, what: Prepared<'a>) -> Self {
-        Ask { session, cxid: 0, owner: Owner::Here, origin: None, ids: &[], what }
+        Submission { session, cxid: 0, owner: Owner::Here, origin: None, ids: &[], what }
     }
 }
 
 impl Peer {
     /// Gives the request the next place in the order, as what it asks for or as an error.
-    pub(crate) fn propose(&mut self, tree: &DataTree, ask: Ask<'_>) {
+    pub(crate) fn propose(&mut self, tree: &DataTree, submission: Submission<'_>) {
         // A leader that has just ended has no next place; whoever waits loses the connection.
         let Some(zxid) = self.next_zxid() else { return };
-        let Ask { session, cxid, owner, origin, ids, what } = ask;
+        let Submission { session, cxid, owner, origin, ids, what } = submission;
         self.outstanding.begin(tree);
         let txn = self.prepare(tree, (session, owner), zxid, ids, what);
         let time_ms = self.now.wall_ms;
@@ -99,7 +99,7 @@ impl Peer {
             session,
             owner,
             ids,
-            acl_room_bytes: self.settings.limits.record_max_bytes(),
+            acl_budget_bytes: self.settings.limits.record_max_bytes(),
             zxid,
             wall_ms: self.now.wall_ms,
             notices: &mut self.notices,
@@ -136,7 +136,7 @@ impl Peer {
             // The member gives it to the disk, too.
             let record = self.log.take_draft();
             self.feed(member::Input::Leader(leader::Input::Propose { zxid, record }));
-            let leader = self.member_of().and_then(Member::leader);
+            let leader = self.member().and_then(Member::leader);
             return leader.is_some_and(|leader| leader.proposed() == zxid);
         }
         self.log.keep_draft(zxid);

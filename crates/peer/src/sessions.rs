@@ -80,7 +80,7 @@ pub(crate) enum Owner {
 /// What to do about a session whose time is up.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub(crate) enum Due {
-    /// Ask the owner of its connection for its last sign of life.
+    /// Ask the owner of its connection for its last activity.
     Ask(ConnId),
     /// Close it.
     Expire(SessionId),
@@ -296,7 +296,7 @@ impl Sessions {
         }
     }
 
-    /// A sign of life at `seen_ms`, which may be earlier than what is known already.
+    /// Activity at `seen_ms`, which may be earlier than what is known already.
     pub(crate) fn touch(&mut self, id: SessionId, seen_ms: i64) {
         let Some(session) = self.by_id.get(&id) else { return };
         let expires_ms = self.round_up(seen_ms + i64::from(session.timeout_ms));
@@ -305,7 +305,7 @@ impl Sessions {
         }
     }
 
-    /// The session's connection ended, after a last sign of life at `seen_ms`.
+    /// The session's connection ended, after its last activity at `seen_ms`.
     pub(crate) fn disconnect(&mut self, id: SessionId, conn: ConnId, seen_ms: i64) {
         self.touch(id, seen_ms);
         if let Some(session) = self.by_id.get_mut(&id)

@@ -1,8 +1,8 @@
 use crate::Settings;
-use crate::repairs::Repairs;
+use crate::repair_backoff::RepairBackoff;
 
-/// A rest between snapshots ends after so many times `snapCount` transactions.
-const RESTING_MAX: u64 = 10;
+/// The cooldown between snapshots ends after so many times `snapCount` transactions.
+const COOLDOWN_FACTOR_MAX: u64 = 10;
 
 /// When to take a snapshot, and whether one is being taken.
 ///
@@ -13,11 +13,11 @@ pub(crate) struct SnapshotPolicy {
     random: u64,
     pub(crate) now_ms: i64,
     started_ms: i64,
-    rests_until_ms: i64,
+    cooldown_until_ms: i64,
     running: bool,
     pub(crate) ended: bool,
     pub(crate) wanted: bool,
-    repairs: Repairs,
+    repair_backoff: RepairBackoff,
     txns: u64,
     bytes: u64,
     txns_max: u64,
@@ -32,11 +32,11 @@ impl SnapshotPolicy {
             random: settings.seed | 1,
             now_ms: 0,
             started_ms: 0,
-            rests_until_ms: i64::MIN,
+            cooldown_until_ms: i64::MIN,
             running: false,
             ended: false,
             wanted: false,
-            repairs: Repairs::new(),
+            repair_backoff: RepairBackoff::new(),
             txns: 0,
             bytes: 0,
             txns_max: 0,
@@ -56,7 +56,7 @@ impl SnapshotPolicy {
     /// One is needed in place of files that cannot be read.
     pub(crate) fn want_repair(&mut self) {
         if !self.running && !self.wanted {
-            self.wanted = self.repairs.admit(self.now_ms);
+            self.wanted = self.repair_backoff.admit(self.now_ms);
         }
     }
 
@@ -68,18 +68,19 @@ impl SnapshotPolicy {
     fn wants_start(&self) -> bool {
         let is_full = self.txns > self.txns_max
             || self.bytes_max.is_some_and(|bytes_max| self.bytes > bytes_max);
-        self.wanted || (is_full && !self.is_resting())
+        self.wanted || (is_full && !self.is_cooling_down())
     }
 
-    fn is_resting(&self) -> bool {
-        self.now_ms < self.rests_until_ms && self.txns < self.snap_count.saturating_mul(RESTING_MAX)
+    fn is_cooling_down(&self) -> bool {
+        self.now_ms < self.cooldown_until_ms
+            && self.txns < self.snap_count.saturating_mul(COOLDOWN_FACTOR_MAX)
     }
 
     /// The snapshot that was being taken is finished or given up.
     pub(crate) fn finish(&mut self) {
         self.running = false;
         let took_ms = self.now_ms - self.started_ms;
-        self.rests_until_ms = self.now_ms + 9 * took_ms;
+        self.cooldown_until_ms = self.now_ms + 9 * took_ms;
     }
 
     /// Whether to start one now; then the counts begin anew.

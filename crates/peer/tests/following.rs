@@ -7,8 +7,8 @@ use jute::{Limits, Put, Reader};
 use membership::quorum::{Quorums, Verifier};
 use peer::auth::Rules;
 use peer::{
-    ConnId, Connect, DiskDuty, EnsembleSettings, Forwarded, Input, IoItem, LocalSessions, Now,
-    Output, Peer, RequestBatch, Restored, Settings,
+    ConnId, Connect, EnsembleSettings, Forwarded, Input, IoItem, LocalSessions, Now, Output, Peer,
+    RequestBatch, Restored, Settings, StorageCommand,
 };
 use proto::{
     Acl, AclList, CreateKind, CreateMode, CreateTxn, Data, ErrorCode, Id, MultiHeader, OpCode,
@@ -130,13 +130,13 @@ impl Follower {
                     let upto = batch.last().unwrap();
                     written.push(Input::LogDurable { upto });
                 }
-                Output::Disk(duty) => {
-                    let durable = match duty {
-                        DiskDuty::AcceptedEpoch(epoch) => Durable::AcceptedEpoch(epoch),
-                        DiskDuty::CurrentEpoch(epoch) => Durable::CurrentEpoch(epoch),
-                        DiskDuty::EnsembleId(id) => Durable::EnsembleId(id),
-                        DiskDuty::Distrust(why) => Durable::Distrusted(why),
-                        DiskDuty::Install { zxid, upto, .. } => {
+                Output::Disk(command) => {
+                    let durable = match command {
+                        StorageCommand::AcceptedEpoch(epoch) => Durable::AcceptedEpoch(epoch),
+                        StorageCommand::CurrentEpoch(epoch) => Durable::CurrentEpoch(epoch),
+                        StorageCommand::EnsembleId(id) => Durable::EnsembleId(id),
+                        StorageCommand::Distrust(why) => Durable::Distrusted(why),
+                        StorageCommand::Install { zxid, upto, .. } => {
                             assert_eq!(zxid, upto, "nothing follows the snapshots of these tests");
                             self.tree = DataTree::new(self.tree.options());
                             self.tree.set_last_processed(zxid);
@@ -144,7 +144,7 @@ impl Follower {
                             written.push(Input::Reloaded(Box::new(restored)));
                             Durable::Snapshot { upto }
                         }
-                        DiskDuty::Truncate { .. } => unreachable!("nothing is cut off here"),
+                        StorageCommand::Truncate { .. } => unreachable!("nothing is cut off here"),
                     };
                     written.push(Input::Member(member::Input::Durable(durable)));
                 }
@@ -255,7 +255,7 @@ fn a_sync_is_answered_before_the_write_behind_it() {
 
 /// With `enableEagerACLCheck` the leader hears only of what its follower's tree does not forbid.
 #[test]
-fn what_is_forbidden_here_need_not_go_to_the_leader() {
+fn the_eager_acl_check_refuses_without_the_leader() {
     for eager_acl_check in [true, false] {
         let settings = Settings { eager_acl_check, ..Settings::default() };
         let mut follower = Follower::serving(settings);
@@ -323,7 +323,7 @@ fn zk3471_a_session_that_ends_does_not_become_global() {
     assert_eq!(follower.replies, [(1, ErrorCode::Ok), (2, ErrorCode::SessionExpired)]);
 }
 
-/// A leader hangs up on a packet above the limit: one follower with very many clients lost them all.
+/// A leader disconnects on a packet above the limit: one follower with very many clients lost them all.
 #[test]
 fn a_follower_of_many_sessions_reports_them_in_turn() {
     let limits = Limits { max_buffer_bytes: 100, extra_bytes: 0 };

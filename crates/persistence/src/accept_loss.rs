@@ -1,4 +1,4 @@
-//! An operator's word that a server is to go on with what is left of its history.
+//! `oxkeeper accept-data-loss`: continue with the readable part of a damaged history.
 
 use std::path::PathBuf;
 

@@ -7,7 +7,7 @@ use storage::snapshot::{TransferError, send_snapshot};
 use storage::vfs::Vfs;
 use storage::{DataDirs, EntriesError, Incoming, RecoveryOptions, RecoverySink, entries};
 use tree::Options;
-use zab::Replays;
+use zab::ReplayLimits;
 
 /// Where a server's files are, and how it reads and writes them.
 #[derive(Debug, Clone)]
@@ -23,7 +23,7 @@ pub struct Files {
     /// How a tree is built from them.
     pub tree: Options,
     /// What is replayed for others.
-    pub replays: Replays,
+    pub replay_limits: ReplayLimits,
     /// How what is read gets into the tree.
     pub feed: Feed,
 }

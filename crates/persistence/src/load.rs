@@ -33,7 +33,7 @@ impl Files {
     /// # Errors
     /// When the files do not give a whole history.
     pub fn load(&self, scope: Scope) -> Result<Loaded, RecoveryError> {
-        let timeline = Timeline::new(Zxid::ZERO, 0, self.replays);
+        let timeline = Timeline::new(Zxid::ZERO, 0, self.replay_limits);
         let mut rebuild = Rebuild::new(self.tree, scope, timeline);
         let mut recovered = Err(RecoveryError::Stopped);
         (self.feed)(&mut rebuild, &mut |sink| {
@@ -61,7 +61,7 @@ impl Files {
 
     /// What a member works with whose files give no tree.
     pub(crate) fn load_nothing(&self) -> Loaded {
-        let timeline = Timeline::new(Zxid::ZERO, 0, self.replays);
+        let timeline = Timeline::new(Zxid::ZERO, 0, self.replay_limits);
         let (tree, restored) =
             Rebuild::new(self.tree, Scope::Everything, timeline).finish(Zxid::ZERO);
         let recovered = Recovered {

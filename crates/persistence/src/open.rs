@@ -1,4 +1,4 @@
-//! What a server makes of its files when it starts.
+//! Opens the data directories at startup and determines their integrity.
 //!
 //! Damage ends a standalone server. A member starts without a vote instead, and leaves the files
 //! as they are until a leader's history replaces them: a volume that was only not mounted may

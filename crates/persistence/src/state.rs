@@ -2,7 +2,8 @@
 
 use proto::Zxid;
 use storage::{
-    Condition, Doubt, EpochEnds, EpochFiles, EpochStore, Epochs, Result, State, StateFile,
+    Condition, EpochEnds, EpochFiles, EpochStore, Epochs, IncompleteMarker, Result, State,
+    StateFile,
 };
 use tracing::warn;
 use zab::Epoch;
@@ -20,7 +21,7 @@ pub(crate) struct StateStore {
     pub(crate) epochs: EpochStore,
     /// What the epoch files say.
     pub(crate) epoch_files: EpochFiles,
-    pub(crate) incomplete: Doubt,
+    pub(crate) incomplete: IncompleteMarker,
     /// Epochs, integrity and ensemble; `None` for a standalone server.
     pub(crate) member: Option<Recovered>,
     /// Where epochs end, in what was appended, durable or not.
@@ -37,12 +38,12 @@ impl StateStore {
         if file.is_damaged() {
             let path = dir.join(storage::STATE_FILE);
             warn!(
-                "{} is damaged and is made anew: a lost end of the log is not noticed at this start",
+                "{} is damaged and will be recreated: a lost end of the log is not noticed at this start",
                 path.display()
             );
         }
         let epochs = EpochStore::new(vfs.clone(), &dir);
-        let (epoch_files, incomplete) = (epochs.files()?, Doubt::new(vfs.clone(), &dir));
+        let (epoch_files, incomplete) = (epochs.files()?, IncompleteMarker::new(vfs.clone(), &dir));
         let valid = written.filter(|state| !state.is_outdated_by(&epoch_files));
         let epoch_ends = valid.map(|state| state.epoch_ends).unwrap_or_default();
         Ok(StateStore {
@@ -103,7 +104,7 @@ impl StateStore {
         self.write_member(member, state)
     }
 
-    /// The state file is the truth. It rises before the epoch files and falls behind them, so that
+    /// The state file is authoritative. It rises before the epoch files and falls behind them, so that
     /// they are ahead of it only after a run of Java.
     pub(crate) fn write_member(&mut self, member: Recovered, mut state: State) -> Result<()> {
         let number = |epoch: Epoch| i64::from(epoch.0);

@@ -9,7 +9,7 @@ use storage::snapshot::{SnapshotOptions, SnapshotTail, SnapshotWriter};
 use storage::vfs::{MemVfs, Vfs};
 use storage::{DataDirs, RecoveryOptions};
 use tree::Options;
-use zab::Replays;
+use zab::ReplayLimits;
 
 const SESSION: SessionId = SessionId(7);
 
@@ -32,7 +32,7 @@ fn files() -> Files {
         recovery: RecoveryOptions::default(),
         log: LogOptions { prealloc_bytes: 0, ..LogOptions::default() },
         tree: Options { hash_seed: 1, digest: true, ephemeral: EphemeralRules::default() },
-        replays: Replays::default(),
+        replay_limits: ReplayLimits::default(),
         feed: persistence::feed_directly,
     }
 }

@@ -2,8 +2,8 @@
 
 use std::sync::Arc;
 
-use peer::DiskDuty;
-use persistence::{Disk, DutyError, Files, MemberOptions, Scope};
+use peer::StorageCommand;
+use persistence::{Disk, ExecuteError, Files, MemberOptions, Scope};
 use proto::{Data, EphemeralRules, OpCode, SessionId, Txn, TxnDigest, TxnHeader, TxnRecord, Zxid};
 use storage::log::LogOptions;
 use storage::vfs::{Crash, MemVfs, Vfs};
@@ -11,7 +11,7 @@ use storage::{DataDirs, RecoveryOptions};
 use tree::{NodeId, Options};
 use zab::election::Standing;
 use zab::integrity::{Integrity, Recovered};
-use zab::{Epoch, Replays};
+use zab::{Epoch, ReplayLimits};
 
 fn files(vfs: &MemVfs) -> Files {
     let dirs = DataDirs::new("/data");
@@ -22,7 +22,7 @@ fn files(vfs: &MemVfs) -> Files {
         recovery: RecoveryOptions { db_autocreate: false, ..RecoveryOptions::default() },
         log: LogOptions { prealloc_bytes: 0, ..LogOptions::default() },
         tree: Options { hash_seed: 1, digest: true, ephemeral: EphemeralRules::default() },
-        replays: Replays::default(),
+        replay_limits: ReplayLimits::default(),
         feed: persistence::feed_directly,
     }
 }
@@ -55,12 +55,12 @@ fn a_lost_disk_is_not_relied_on_before_it_is_whole_again() {
     let (mut disk, recovered, found) = start(&vfs);
     assert_eq!((recovered.integrity, found), (Integrity::Uninitialized, Zxid(-1)));
     // Whatever comes before the history is complete does not count, also after a crash.
-    disk.duty(DiskDuty::AcceptedEpoch(Epoch(1))).unwrap();
-    disk.duty(DiskDuty::Truncate { to: Zxid::ZERO, reload: false }).unwrap();
+    disk.execute(StorageCommand::AcceptedEpoch(Epoch(1))).unwrap();
+    disk.execute(StorageCommand::Truncate { to: Zxid::ZERO, reload: false }).unwrap();
     let vfs = vfs.crash(Crash::LoseUnsynced);
     let (mut disk, recovered, found) = start(&vfs);
     assert_eq!((recovered.integrity.may_vote(), found), (false, Zxid::ZERO));
-    disk.duty(DiskDuty::CurrentEpoch(Epoch(1))).unwrap();
+    disk.execute(StorageCommand::CurrentEpoch(Epoch(1))).unwrap();
     assert_eq!(start(&vfs.crash(Crash::LoseUnsynced)).1.integrity, Integrity::Sound);
 }
 
@@ -70,7 +70,7 @@ const LOG: &str = "/data/version-2/log.100000001";
 fn ten_writes() -> (MemVfs, Disk) {
     let vfs = new_disk();
     let (mut disk, ..) = start(&vfs);
-    disk.duty(DiskDuty::CurrentEpoch(Epoch(1))).unwrap();
+    disk.execute(StorageCommand::CurrentEpoch(Epoch(1))).unwrap();
     for zxid in (1..=10).map(|counter| Zxid::new(1, counter)) {
         disk.append(zxid, &error_txn(zxid)).unwrap();
         disk.commit().unwrap();
@@ -107,13 +107,13 @@ fn damaged_files_stay_as_they_are_until_a_leader_replaces_them() {
 
     let damaged = zero_log_from(&vfs, 300);
     let (mut disk, ..) = start(&vfs);
-    disk.duty(DiskDuty::Truncate { to: Zxid::ZERO, reload: false }).unwrap();
+    disk.execute(StorageCommand::Truncate { to: Zxid::ZERO, reload: false }).unwrap();
     // An interrupted repair does not push the copy out.
     for _ in 0..2 {
         (disk, ..) = start(&vfs);
-        disk.duty(DiskDuty::Truncate { to: Zxid::ZERO, reload: false }).unwrap();
+        disk.execute(StorageCommand::Truncate { to: Zxid::ZERO, reload: false }).unwrap();
     }
-    disk.duty(DiskDuty::CurrentEpoch(Epoch(1))).unwrap();
+    disk.execute(StorageCommand::CurrentEpoch(Epoch(1))).unwrap();
     assert_eq!(vfs.read("/data/version-2/set-aside/log.100000001").unwrap(), damaged);
     let (disk, recovered, _) = start(&vfs);
     assert_eq!((recovered.integrity, disk.repairs()), (Integrity::Sound, 1));
@@ -157,7 +157,7 @@ fn a_log_that_is_gone_is_noticed_right_after_its_first_write() {
 /// another log.
 fn crash_after_epoch_change() -> MemVfs {
     let (vfs, mut disk) = ten_writes();
-    disk.duty(DiskDuty::CurrentEpoch(Epoch(2))).unwrap();
+    disk.execute(StorageCommand::CurrentEpoch(Epoch(2))).unwrap();
     disk.roll().unwrap();
     let state_path = format!("/data/version-2/{}", storage::STATE_FILE);
     let state = vfs.read(&state_path).unwrap();
@@ -234,30 +234,30 @@ fn a_full_disk_takes_everything_once_there_is_room() {
     let (mut disk, ..) = start(&vfs);
     let zxid = Zxid::new(1, 1);
     vfs.set_capacity(Some(0));
-    let promise = DiskDuty::AcceptedEpoch(Epoch(1));
-    assert!(matches!(disk.duty(promise), Err(DutyError::NoRoom(_))));
+    let promise = StorageCommand::AcceptedEpoch(Epoch(1));
+    assert!(matches!(disk.execute(promise), Err(ExecuteError::DiskFull(_))));
     disk.append(zxid, &error_txn(zxid)).unwrap();
     assert!(disk.commit().unwrap_err().is_disk_full());
-    assert!(disk.commit_again().unwrap_err().is_disk_full());
+    assert!(disk.retry_commit().unwrap_err().is_disk_full());
     vfs.set_capacity(None);
-    disk.duty(promise).unwrap();
-    assert_eq!(disk.commit_again().unwrap().upto, Some(zxid));
+    disk.execute(promise).unwrap();
+    assert_eq!(disk.retry_commit().unwrap().upto, Some(zxid));
     let (_, recovered, found) = start(&vfs.crash(Crash::LoseUnsynced));
     assert_eq!((recovered.position.accepted, found), (Epoch(1), zxid));
 }
 
 #[test]
-fn a_cut_gives_the_tree_before_it() {
+fn a_truncation_reloads_the_earlier_tree() {
     let vfs = new_disk();
     let (mut disk, ..) = start(&vfs);
-    disk.duty(DiskDuty::AcceptedEpoch(Epoch(1))).unwrap();
+    disk.execute(StorageCommand::AcceptedEpoch(Epoch(1))).unwrap();
     for counter in 1..=3 {
         let zxid = Zxid::new(1, counter);
         disk.append(zxid, &error_txn(zxid)).unwrap();
     }
     disk.commit().unwrap();
     let to = Zxid::new(1, 2);
-    let done = disk.duty(DiskDuty::Truncate { to, reload: true }).unwrap();
+    let done = disk.execute(StorageCommand::Truncate { to, reload: true }).unwrap();
     assert_eq!(done.loaded.unwrap().tree.last_processed(), to);
     assert_eq!(start(&vfs.crash(Crash::LoseUnsynced)).2, to);
 }

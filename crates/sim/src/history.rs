@@ -9,7 +9,7 @@ use proto::{Id, OpCode, SessionId, Zxid};
 pub(crate) struct History {
     pub(crate) calls: Vec<Call>,
     /// What came over each connection, in order.
-    pub(crate) heard: BTreeMap<u64, Vec<Heard>>,
+    pub(crate) heard: BTreeMap<u64, Vec<Received>>,
     /// The highest write that somebody knows to be done.
     pub(crate) acknowledged: Zxid,
     /// Sessions of which a client was told that they are gone.
@@ -46,7 +46,7 @@ pub(crate) struct Answer {
 
 /// Something that a client was told.
 #[derive(Debug, Clone)]
-pub(crate) enum Heard {
+pub(crate) enum Received {
     /// An event, as a frame without its length.
     Event(Vec<u8>),
     /// The answer to a call.
@@ -97,7 +97,7 @@ impl History {
         if asked.is_write() && !self.undecided.contains(&asked.conn) {
             self.acknowledged = self.acknowledged.max(answer.zxid);
         }
-        self.heard.entry(asked.conn).or_default().push(Heard::Answer(call));
+        self.heard.entry(asked.conn).or_default().push(Received::Answer(call));
         asked.answer = Some(answer);
     }
 }

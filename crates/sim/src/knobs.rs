@@ -11,14 +11,14 @@ pub struct Knobs {
     pub hierarchical: bool,
     /// Whether clients change the server list.
     pub reconfig: bool,
-    /// Whether server 1 says and wants a word for each transaction, as Java's do.
-    pub wordy: bool,
+    /// Whether server 1 uses one ACK and COMMIT for each transaction, as Java's do.
+    pub java_like: bool,
     /// Whether observers learn from followers.
     pub observer_masters: bool,
     /// Whether sessions are known to one server only until they have an ephemeral node.
     pub local_sessions: bool,
     /// Whether clients have names and rights, and use every request.
-    pub rights: bool,
+    pub acls: bool,
     /// Whether there are two voters, and an oracle that may let one of them decide alone.
     pub oracle: bool,
     /// Clients.
@@ -100,10 +100,10 @@ impl Knobs {
             observers: rng.one_of(&[0, 0, 1, 2]),
             hierarchical: rng.chance(100),
             reconfig: false,
-            wordy: false,
+            java_like: false,
             observer_masters: false,
             local_sessions: false,
-            rights: false,
+            acls: false,
             oracle: false,
             clients: rng.one_of(&[1, 2, 4]),
             tick_ms: rng.one_of(&[100, 200, 400]),
@@ -144,16 +144,16 @@ impl Knobs {
     }
 
     /// What a schedule begins with: nothing happens that it does not say.
-    pub(crate) fn calm() -> Self {
+    pub(crate) fn faultless() -> Self {
         Knobs {
             voters: 3,
             observers: 0,
             hierarchical: false,
             reconfig: false,
-            wordy: false,
+            java_like: false,
             observer_masters: false,
             local_sessions: false,
-            rights: false,
+            acls: false,
             oracle: false,
             clients: 1,
             tick_ms: 200,

@@ -3,21 +3,21 @@
 //! The servers are the product's own core: [`peer::Peer`] over [`tree::DataTree`] and [`zab`].
 //! Network, disks, clocks, crashes and clients are made here from one random stream. Same seed,
 //! same trace. Checkers look at states, disks and what clients were told from outside, and know
-//! nothing of how it came about; their rules have the names of the list of invariants.
+//! nothing of how it came about; `docs/simulator.md` lists their rules.
 //!
-//! Start at [`run()`]; `cargo xtask sim --help` runs many seeds or shows one. [`play()`] does what
+//! Start at [`run()`]; `in_flight xtask sim --help` runs many seeds or shows one. [`play()`] does what
 //! a text says instead, step by step: how a bug of the past came about.
 
-mod checks;
 mod client;
-mod decide;
 mod drive;
 mod entry;
 mod history;
-mod judge;
+mod history_checker;
+mod invariants;
 mod knobs;
 mod machine;
 mod network;
+mod reference_model;
 mod report;
 mod rng;
 mod schedule;

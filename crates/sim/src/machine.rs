@@ -31,14 +31,14 @@ pub(crate) struct Server {
     pub(crate) peer: Peer,
     pub(crate) tree: DataTree,
     pub(crate) watches: Watches,
-    /// Whether clients are let in.
+    /// Whether clients are accepted.
     pub(crate) is_serving: bool,
     /// Whether it waits for its disk between two roles.
     pub(crate) is_draining: bool,
-    /// Whether learners are let in.
+    /// Whether learners are accepted.
     pub(crate) is_listening: bool,
-    /// Whether observers are let in while it follows.
-    pub(crate) feeds_observers: bool,
+    /// Whether observers are accepted while it follows.
+    pub(crate) is_observer_master: bool,
     /// The connection to the leader.
     pub(crate) upstream: Option<u64>,
     /// What the leader had committed when it said UPTODATE.
@@ -46,7 +46,7 @@ pub(crate) struct Server {
     /// What it had committed for learners when the output at hand was made. One input may commit
     /// more behind that output.
     pub(crate) announced_commit: Zxid,
-    pub(crate) doors: BTreeMap<ConnId, Door>,
+    pub(crate) client_conns: BTreeMap<ConnId, ServerConn>,
     /// Connections that are gone, with the number of their requests in the pipeline.
     pub(crate) leaving: BTreeMap<ConnId, u32>,
     /// When it was last reported who is active.
@@ -57,8 +57,8 @@ pub(crate) struct Server {
 
 /// A client's connection, from the server's side.
 #[derive(Debug, Default)]
-pub(crate) struct Door {
-    pub(crate) is_greeted: bool,
+pub(crate) struct ServerConn {
+    pub(crate) has_handshake: bool,
     pub(crate) session: Option<SessionId>,
     pub(crate) fence: Fence,
     /// When something last came, on the machine's monotonic clock.
@@ -88,7 +88,7 @@ impl Machine {
     }
 
     pub(crate) fn member(&self) -> Option<&Member> {
-        self.server.as_ref()?.peer.member_of()
+        self.server.as_ref()?.peer.member()
     }
 
     pub(crate) fn leader(&self) -> Option<&Leader> {

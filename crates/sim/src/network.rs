@@ -4,14 +4,14 @@ use proto::ServerId;
 use zab::leader::Item;
 use zab::wire::QuorumPacket;
 
-use crate::drive::Parcel;
+use crate::drive::SnapshotTransfer;
 
 /// What travels between a leader and a learner.
 #[derive(Debug, Clone)]
-pub(crate) enum Freight {
+pub(crate) enum Message {
     Packet(QuorumPacket),
     /// The stream of a snapshot, behind its SNAP packet.
-    Snapshot(Parcel),
+    Snapshot(SnapshotTransfer),
 }
 
 /// A quorum connection; each direction is in order.
@@ -20,14 +20,14 @@ pub(crate) struct Link {
     pub(crate) learner: ServerId,
     pub(crate) leader: ServerId,
     /// Learner to leader, leader to learner.
-    pub(crate) lanes: [Lane<Freight>; 2],
+    pub(crate) lanes: [Lane<Message>; 2],
     /// What the leader has to say, from the first thing on that is not on its disk yet.
     pub(crate) held: VecDeque<Item>,
 }
 
 /// A client's connection. `None` on a lane is its end.
 #[derive(Debug)]
-pub(crate) struct Wire {
+pub(crate) struct ClientLink {
     pub(crate) client: usize,
     pub(crate) server: ServerId,
     /// Client to server, server to client.
@@ -41,22 +41,22 @@ pub(crate) struct Wire {
 /// One direction of a connection.
 #[derive(Debug)]
 pub(crate) struct Lane<T> {
-    pub(crate) cargo: VecDeque<T>,
+    pub(crate) in_flight: VecDeque<T>,
     /// When the last one that is under way arrives.
     busy_until_ms: i64,
 }
 
 impl<T> Default for Lane<T> {
     fn default() -> Self {
-        Lane { cargo: VecDeque::new(), busy_until_ms: 0 }
+        Lane { in_flight: VecDeque::new(), busy_until_ms: 0 }
     }
 }
 
 impl<T> Lane<T> {
     /// Sends something that is `delay_ms` under way. Gives when it arrives: never before what was
     /// sent earlier.
-    pub(crate) fn send(&mut self, freight: T, now_ms: i64, delay_ms: i64) -> i64 {
-        self.cargo.push_back(freight);
+    pub(crate) fn send(&mut self, message: T, now_ms: i64, delay_ms: i64) -> i64 {
+        self.in_flight.push_back(message);
         self.busy_until_ms = self.busy_until_ms.max(now_ms + delay_ms);
         self.busy_until_ms
     }
@@ -73,7 +73,7 @@ pub(crate) struct Network {
     /// Between servers.
     pub(crate) links: BTreeMap<u64, Link>,
     /// Between clients and servers.
-    pub(crate) wires: BTreeMap<u64, Wire>,
+    pub(crate) wires: BTreeMap<u64, ClientLink>,
     last_conn: u64,
     pub(crate) blocked: BTreeSet<(ServerId, ServerId)>,
     /// The newest notification between two servers.

@@ -31,7 +31,7 @@ pub struct Report {
     pub trace: Vec<String>,
 }
 
-/// A rule that was broken; the names are those of the list of invariants.
+/// A rule that was broken; `docs/simulator.md` lists the rules.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct Violation {
     /// The rule.

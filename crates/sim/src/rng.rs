@@ -2,22 +2,22 @@
 #[derive(Debug, Clone)]
 pub(crate) struct Rng {
     state: u64,
-    is_still: bool,
+    is_fixed: bool,
 }
 
 impl Rng {
     pub(crate) fn new(seed: u64) -> Self {
         let state = seed.wrapping_mul(0x9e37_79b9_7f4a_7c15) ^ 0x5851_f42d_4c95_7f2d;
-        Rng { state, is_still: false }
+        Rng { state, is_fixed: false }
     }
 
     /// No chance at all: everything takes its mean time, and nothing unlikely or likely happens.
-    pub(crate) fn still() -> Self {
-        Rng { state: 0, is_still: true }
+    pub(crate) fn fixed() -> Self {
+        Rng { state: 0, is_fixed: true }
     }
 
     pub(crate) fn next(&mut self) -> u64 {
-        if self.is_still {
+        if self.is_fixed {
             return 0;
         }
         self.state = self.state.wrapping_add(0x9e37_79b9_7f4a_7c15);
@@ -29,7 +29,7 @@ impl Rng {
 
     /// A number from `low` to `high`, both included.
     pub(crate) fn between(&mut self, low: i64, high: i64) -> i64 {
-        if self.is_still {
+        if self.is_fixed {
             return low + (high - low) / 2;
         }
         let span = (high - low + 1) as u64;
@@ -43,7 +43,7 @@ impl Rng {
 
     /// True in `per_mille` of 1000 cases.
     pub(crate) fn chance(&mut self, per_mille: i64) -> bool {
-        !self.is_still && self.between(0, 999) < per_mille
+        !self.is_fixed && self.between(0, 999) < per_mille
     }
 
     pub(crate) fn one_of<T: Copy>(&mut self, choices: &[T]) -> T {

@@ -17,7 +17,7 @@ pub enum EntriesError {
     Storage(#[from] Error),
     /// The logs begin later; what is older was purged or came as a snapshot. Another server gets
     /// it as a snapshot only.
-    #[error("the logs in {} do not begin right behind {after}", dir.display())]
+    #[error("the logs in {} do not begin right after {after}", dir.display())]
     BeginningMissing {
         /// The log directory.
         dir: PathBuf,
@@ -25,7 +25,7 @@ pub enum EntriesError {
         after: Zxid,
     },
     /// A transaction is missing within the logs, or at their end.
-    #[error("the logs in {} do not go on behind {last}, but to {upto}", dir.display())]
+    #[error("the logs in {} end at {last}, but are needed up to {upto}", dir.display())]
     Incomplete {
         /// The log directory.
         dir: PathBuf,
@@ -35,8 +35,8 @@ pub enum EntriesError {
         upto: Zxid,
     },
     /// The receiver of the entries failed.
-    #[error("the entries were not taken: {0}")]
-    NotTaken(#[source] io::Error),
+    #[error("cannot send the transactions: {0}")]
+    Sink(#[source] io::Error),
 }
 
 /// Gives `each` every transaction behind `after` up to the last of `ends`, in order and as it was logged.
@@ -81,7 +81,7 @@ pub fn entries(
             if !record.zxid.follows(last, options.initial_counter) || record.zxid > upto {
                 return Err(EntriesError::Incomplete { dir, last, upto });
             }
-            each(record.zxid, record.txn).map_err(EntriesError::NotTaken)?;
+            each(record.zxid, record.txn).map_err(EntriesError::Sink)?;
             (last, has_beginning) = (record.zxid, true);
         }
     }

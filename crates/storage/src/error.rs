@@ -25,7 +25,7 @@ pub enum Error {
         /// Why.
         source: io::Error,
     },
-    /// A write or sync at an offset failed. The file is not written again (invariant D1).
+    /// A write or sync at an offset failed. The file is not written again.
     #[error("cannot {action} {} at offset {offset}: {source}", path.display())]
     Write {
         /// What was tried.
@@ -48,7 +48,7 @@ pub enum Error {
         source: io::Error,
     },
     /// The writer failed before and takes nothing more.
-    #[error("the transaction log is not written any more after: {cause}")]
+    #[error("the transaction log accepts no more writes after this error: {cause}")]
     Poisoned {
         /// The first failure.
         cause: String,

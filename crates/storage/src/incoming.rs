@@ -11,7 +11,7 @@ use crate::{DataDirs, RecoveryOptions, Result, install};
 
 /// A history that comes from a leader: its snapshot, and what is logged behind it.
 ///
-/// It waits beside the old one, which stays the truth, for Java as well, until
+/// It waits beside the old one, which stays in effect, for Java as well, until
 /// [`Incoming::install`]. What is neither installed nor discarded goes with the next start or the
 /// next snapshot that comes.
 #[derive(Debug)]

@@ -83,12 +83,12 @@
 //! of these is whole or did not happen, wherever it is stopped; [`recover`] says which.
 
 mod dirs;
-mod doubt;
 mod entries;
 mod epoch;
 mod error;
 mod history_files;
 mod incoming;
+mod incomplete_marker;
 mod install;
 pub mod log;
 mod names;
@@ -103,11 +103,11 @@ mod truncate;
 pub mod vfs;
 
 pub use dirs::{DataDirs, DirsError, DirsLock, directory_size};
-pub use doubt::Doubt;
 pub use entries::{EntriesError, entries};
 pub use epoch::{EpochError, EpochFiles, EpochStore, Epochs};
 pub use error::{Error, Result};
 pub use incoming::Incoming;
+pub use incomplete_marker::IncompleteMarker;
 pub use names::{NamedFile, compression_of, log_name, logs, snapshot_name, snapshots, zxid_of};
 pub use purge::{Removed, purge};
 pub use recover::{

@@ -64,7 +64,7 @@ pub fn logs(vfs: &dyn Vfs, dir: &Path) -> Result<Vec<NamedFile>> {
 /// The snapshots in `dir`, oldest first, valid or not.
 ///
 /// `snapshot.<hex>.tmp` is not one of them, unlike in Java: it is a state that was being
-/// received and never became the truth (invariant D9). Nor is a copy beside its original.
+/// received and never became the current history. Nor is a copy beside its original.
 pub fn snapshots(vfs: &dyn Vfs, dir: &Path) -> Result<Vec<NamedFile>> {
     let mut files = named(vfs, dir, "snapshot", |name| !name.ends_with(".tmp"))?;
     let is_copy = |file: &NamedFile| has_foreign_suffix(&file.name());

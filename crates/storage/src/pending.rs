@@ -1,4 +1,4 @@
-//! Changes of a whole history: many files, one step (invariants D8 and D9).
+//! Changes of a whole history: many files, one step.
 //!
 //! What is needed for a change is made durable beside the history. Then a file in the snapshot
 //! directory, whose name says what is to be done, is the commit point: before it the old history is
@@ -108,7 +108,7 @@ pub(crate) fn finish(vfs: &dyn Vfs, dirs: &DataDirs, limits: Limits) -> Result<V
                 continue;
             }
             Change::InstallLogs => install::move_logs(vfs, dirs)?,
-            Change::Truncate(to) => truncate::cut_behind(vfs, dirs, *to, limits)?,
+            Change::Truncate(to) => truncate::truncate_after(vfs, dirs, *to, limits)?,
         }
         // Durable before anything is written behind the new history.
         remove_files(vfs, &dir, |name| Change::parse(name).as_ref() == Some(&change))?;

@@ -37,8 +37,8 @@ impl Removed {
 /// Keeps the newest `retain` valid snapshots and every log that they need; removes what is older.
 ///
 /// The oldest snapshot kept is read to its end first: everything older hangs on it. If it is
-/// damaged the next older one takes its place, and if none can be read nothing is removed
-/// (invariant D7). A file that cannot be removed does not end the purge.
+/// damaged the next older one takes its place, and if none can be read nothing is removed.
+/// A file that cannot be removed does not end the purge.
 pub fn purge(
     vfs: &dyn Vfs,
     dirs: &DataDirs,

@@ -1,4 +1,4 @@
-//! Histories that were replaced are kept for whoever wants to study them or save something.
+//! Keeps a replaced history for inspection and manual recovery.
 
 use std::path::{Path, PathBuf};
 

@@ -13,7 +13,7 @@ use crate::snapshot::{SnapshotReader, valid_snapshots};
 use crate::vfs::Vfs;
 use crate::{DataDirs, Error, RecoveryOptions, Result, install};
 
-/// Ends a member's history with `to`, as its leader told it, durably (invariant D8). Zero leaves
+/// Ends a member's history with `to`, as its leader told it, durably. Zero leaves
 /// the empty tree of a new server.
 ///
 /// Nobody else may write a log or a snapshot meanwhile. [`Error::NoSnapshotBelow`] when the files
@@ -37,9 +37,14 @@ pub fn truncate(
 }
 
 /// Removes everything behind `to`.
-pub(crate) fn cut_behind(vfs: &dyn Vfs, dirs: &DataDirs, to: Zxid, limits: Limits) -> Result<()> {
+pub(crate) fn truncate_after(
+    vfs: &dyn Vfs,
+    dirs: &DataDirs,
+    to: Zxid,
+    limits: Limits,
+) -> Result<()> {
     let (snap_dir, log_dir) = (dirs.snap_dir(), dirs.log_dir());
-    remove_snapshots_behind(vfs, &snap_dir, to)?;
+    remove_snapshots_after(vfs, &snap_dir, to)?;
     if names::logs(vfs, &log_dir)?.is_empty() {
         return Ok(());
     }
@@ -47,7 +52,7 @@ pub(crate) fn cut_behind(vfs: &dyn Vfs, dirs: &DataDirs, to: Zxid, limits: Limit
 }
 
 /// Also removes those that only Java would read (`.tmp`).
-fn remove_snapshots_behind(vfs: &dyn Vfs, dir: &Path, to: Zxid) -> Result<()> {
+fn remove_snapshots_after(vfs: &dyn Vfs, dir: &Path, to: Zxid) -> Result<()> {
     planted!(SnapshotOfUncommitted => return Ok(()));
     remove_files(vfs, dir, |name| zxid_of(name, "snapshot").is_some_and(|zxid| zxid > to))?;
     Ok(())

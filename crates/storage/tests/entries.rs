@@ -49,7 +49,7 @@ fn everything_between_two_places_comes_in_order() {
         entries(&*vfs, &dirs(), Zxid(3), &[Zxid(9)], &RecoveryOptions::default(), &mut |_, _| {
             Err(io::ErrorKind::BrokenPipe.into())
         });
-    assert!(matches!(not_taken, Err(EntriesError::NotTaken(_))));
+    assert!(matches!(not_taken, Err(EntriesError::Sink(_))));
     let too_far = replay(&*vfs, &dirs(), 30, 41);
     assert!(matches!(too_far, Err(EntriesError::Incomplete { last: Zxid(40), .. })));
 }

@@ -1,4 +1,4 @@
-//! What is written while a learner joins.
+//! The backlog of transactions for a learner that is being synchronized.
 //!
 //! A learner takes nothing else while it receives and loads a snapshot. A little may wait for it in
 //! memory. When it becomes more, the learner is left out of the broadcast, and gets the rest from the
@@ -20,7 +20,7 @@ use crate::wire::FromLeader;
 
 /// Even a short round takes the time to find its place in the log. So that they come to an end, each
 /// may leave more behind than the one before, up to so many times the limit.
-const LENIENCE_MAX: usize = 8;
+const LIMIT_FACTOR_MAX: usize = 8;
 
 /// How far a learner that joins is behind. See the [module](self).
 #[derive(Debug, Default)]
@@ -69,7 +69,7 @@ impl Backlog {
     pub(crate) fn round(&mut self, max_bytes: usize, committed: Zxid) -> Option<Vec<Item>> {
         let held = self.held.as_mut().filter(|held| held.sent < committed)?;
         held.rounds += 1;
-        let little_bytes = max_bytes.saturating_mul(held.rounds.min(LENIENCE_MAX));
+        let little_bytes = max_bytes.saturating_mul(held.rounds.min(LIMIT_FACTOR_MAX));
         (std::mem::take(&mut self.bytes) > little_bytes).then(|| held.replay(committed))
     }
 
@@ -86,7 +86,7 @@ impl Held {
     fn replay(&mut self, committed: Zxid) -> Vec<Item> {
         let mut items = Vec::new();
         while let Some(zxid) = self.undecided.pop_front_if(|zxid| *zxid <= committed) {
-            items.push(Item::Say(FromLeader::Commit { zxid }));
+            items.push(Item::Packet(FromLeader::Commit { zxid }));
         }
         if self.sent < committed {
             items.push(Item::Entries { after: self.sent, ends: vec![committed] });

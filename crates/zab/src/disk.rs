@@ -5,9 +5,9 @@ use crate::integrity::{Distrust, EnsembleId};
 use crate::wire::ProposedTxn;
 use membership::View;
 
-/// What a disk has to do. Duties of the log are done in order; epochs may overtake them.
+/// A command for the disk. Log commands are executed in order; epochs may overtake them.
 #[derive(Debug, Clone, PartialEq, Eq)]
-pub enum Duty {
+pub enum DiskCommand {
     /// Write the `acceptedEpoch` file: the promise not to follow an older leader.
     PersistAcceptedEpoch(Epoch),
     /// Write the `currentEpoch` file: the history of this epoch is complete here, and so the
@@ -18,7 +18,7 @@ pub enum Duty {
     /// Remember that the history is not to be relied on. In order with the epochs.
     Distrust(Distrust),
     /// Append to the log. Between the arrival of a snapshot and its installation: to the log
-    /// that will belong to it, while the old history stays the truth.
+    /// that will belong to it, while the old history stays in effect.
     Append(ProposedTxn),
     /// Cut the log behind this zxid, and remove every snapshot that holds more. Zero empties
     /// the disk.
@@ -28,7 +28,7 @@ pub enum Duty {
     },
     /// Make the files that a start reads say this, before anything that is appended later. There is no
     /// answer: what follows in the log is durable only behind it.
-    KeepView(View),
+    PersistView(View),
     /// Make the snapshot that arrived and what was appended to it the truth, in one step.
     InstallSnapshot {
         /// What the snapshot holds.
@@ -41,25 +41,25 @@ pub enum Duty {
 /// What survives a power loss from now on: file, size, name and directory are synced.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub enum Durable {
-    /// [`Duty::PersistAcceptedEpoch`].
+    /// [`DiskCommand::PersistAcceptedEpoch`].
     AcceptedEpoch(Epoch),
-    /// [`Duty::PersistCurrentEpoch`].
+    /// [`DiskCommand::PersistCurrentEpoch`].
     CurrentEpoch(Epoch),
-    /// [`Duty::PersistEnsembleId`].
+    /// [`DiskCommand::PersistEnsembleId`].
     EnsembleId(EnsembleId),
-    /// [`Duty::Distrust`].
+    /// [`DiskCommand::Distrust`].
     Distrusted(Distrust),
     /// The log up to here.
     Log {
         /// The last durable zxid.
         upto: Zxid,
     },
-    /// [`Duty::Truncate`].
+    /// [`DiskCommand::Truncate`].
     Truncated {
         /// The last one kept.
         to: Zxid,
     },
-    /// [`Duty::InstallSnapshot`].
+    /// [`DiskCommand::InstallSnapshot`].
     Snapshot {
         /// What is durable now.
         upto: Zxid,

@@ -1,4 +1,4 @@
-//! Whether a member can vouch for its history, and what changes that.
+//! Whether a member can trust its history, and what changes that.
 //!
 //! ```text
 //!  New ──first promise──────────────────────────────► Sound ──digest outvoted, other ensemble──┐

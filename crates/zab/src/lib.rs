@@ -1,12 +1,12 @@
 //! Zab as state machines: who leads, in which order, and what is committed.
 //!
 //! Nothing here knows a clock, a socket, a file or a thread: time and everything that happened
-//! come in as values, everything wanted goes out as values. A duty of the disk is an output, and
+//! come in as values, everything wanted goes out as values. A disk command is an output, and
 //! what may only follow it is made from the disk's answer.
 //!
 //! A [`member::Member`] is a server's whole life: [`election`] says who should lead, [`leader`] and
 //! [`learner`] agree on an epoch and a history and then broadcast, [`observer_master`] is a follower
-//! that observers learn from. [`quorum`] says which servers are enough, [`wire`] what is on the
+//! that observers learn from. [`membership::quorum`] says which servers are enough, [`wire`] what is on the
 //! sockets, [`integrity`] whether a server may vote with its history. [`Proposals`] is
 //! broadcast as far as one server needs it.
 //!
@@ -42,5 +42,5 @@ pub use proposals::Proposals;
 pub use proto::Defect;
 pub use server_state::ServerState;
 pub use sync_plan::SyncPlan;
-pub use timeline::{Replays, Timeline};
+pub use timeline::{ReplayLimits, Timeline};
 pub use zab_state::ZabState;

@@ -12,10 +12,10 @@ pub enum PeerMisbehaved {
     Malformed(#[from] wire::Error),
     /// A message that has no place in the present phase.
     #[error("a {kind} packet {during}")]
-    OutOfPlace {
+    UnexpectedPacket {
         /// What came.
         kind: PacketKind,
-        /// When, in words.
+        /// When, as text.
         during: &'static str,
     },
     /// A proposal that leaves a hole, or comes twice.
@@ -44,7 +44,7 @@ pub enum PeerMisbehaved {
     },
     /// An ack for something that was not proposed.
     #[error("ack of {got}, the last proposal is {proposed}")]
-    AckOfNothing {
+    AckOfUnknownZxid {
         /// The last proposal.
         proposed: Zxid,
         /// What came.
@@ -60,7 +60,7 @@ pub enum PeerMisbehaved {
     },
     /// A leader wants an epoch below the one promised.
     #[error(
-        "the leader proposes epoch {proposed}, epoch {accepted} is promised already; if that \
+        "the leader proposes epoch {proposed}, but acceptedEpoch here is {accepted}; if that \
          lasts, the data here is from another ensemble, or the others have lost theirs"
     )]
     EpochTooLow {
@@ -92,12 +92,12 @@ pub enum PeerMisbehaved {
         ours: i64,
     },
     /// A learner with the leader's own id.
-    #[error("it says it is server {0}, as this one: give every server its own myid")]
+    #[error("it has the same server id {0} as this server: give every server its own myid")]
     SameId(ServerId),
     /// A learner that wants to follow a follower.
     #[error("it wants to follow, and only observers may connect to observerMasterPort")]
     NoObserver,
     /// A learner with the id of one that is there and alive.
     #[error("another server with myid {0} is already connected; give one of them another myid")]
-    Double(ServerId),
+    DuplicateId(ServerId),
 }

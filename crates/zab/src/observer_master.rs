@@ -1,4 +1,4 @@
-//! A follower that feeds observers, so that they cost the leader nothing.
+//! The observer master: a follower that serves observers, to take load off the leader.
 //!
 //! Observers are synchronized as by a leader, and then hear what is committed. What they ask for goes
 //! to the leader in the follower's name, and comes back with what everybody hears.
@@ -50,7 +50,7 @@ enum Stage {
     /// Connected, it has to introduce itself.
     New,
     /// It was told the epoch.
-    Told,
+    SentLeaderInfo,
     /// It has heard more of this epoch elsewhere than this server has yet.
     Ahead { last: Zxid },
     /// Everything up to NEWLEADER was sent.
@@ -145,9 +145,9 @@ impl ObserverMaster {
                 }
             }
             Input::Revalidated { learner, session, valid } => {
-                self.say(learner, FromLeader::Revalidate { session, valid });
+                self.send_packet(learner, FromLeader::Revalidate { session, valid });
             }
-            Input::SyncDone(observer) => self.say(observer, FromLeader::Sync),
+            Input::SyncDone(observer) => self.send_packet(observer, FromLeader::Sync),
             Input::EntriesSent(observer) => self.catch_up(observer),
             // Only a leader has an interest in the rest.
             Input::TransferProgress(_)
@@ -160,7 +160,7 @@ impl ObserverMaster {
         }
     }
 
-    /// The next thing wanted.
+    /// The next output.
     pub fn poll_output(&mut self) -> Option<Output> {
         self.outputs.pop_front()
     }
@@ -178,7 +178,7 @@ impl ObserverMaster {
         self.next_ping_ms = Some(now_ms + (self.limits.tick_ms / 2).max(1));
         let zxid = self.committed;
         for observer in self.those(|known| known.is_joining() || known.stage == Stage::Serving) {
-            self.say(observer, FromLeader::Ping { zxid });
+            self.send_packet(observer, FromLeader::Ping { zxid });
         }
     }
 
@@ -210,9 +210,11 @@ impl ObserverMaster {
             return Ok(());
         };
         match (stage, packet) {
-            (Stage::New, Says::ObserverInfo { info, .. }) => self.introduced(observer, &info)?,
+            (Stage::New, Says::ObserverInfo { info, .. }) => {
+                self.on_learner_info(observer, &info)?
+            }
             (Stage::New, Says::FollowerInfo { .. }) => return Err(PeerMisbehaved::NoObserver),
-            (Stage::Told, Says::AckEpoch { last_zxid, .. }) => {
+            (Stage::SentLeaderInfo, Says::AckEpoch { last_zxid, .. }) => {
                 // -1 stands for nothing at all.
                 self.synchronize(observer, last_zxid.max(Zxid::ZERO), history);
             }
@@ -223,23 +225,23 @@ impl ObserverMaster {
             // The answer to UPTODATE.
             (Stage::Serving, Says::Ack { zxid }) if zxid == self.epoch.start() => {}
             (Stage::Serving, Says::Ping { touched, .. }) => {
-                self.want(Output::Touched(observer, touched));
+                self.emit(Output::Touched(observer, touched));
             }
             (Stage::Serving, Says::Revalidate { session, timeout_ms }) => {
-                self.want(Output::Revalidate { learner: observer, session, timeout_ms });
+                self.emit(Output::Revalidate { learner: observer, session, timeout_ms });
             }
             (Stage::Serving, Says::Request(request)) => {
-                self.want(Output::Request(observer, request));
+                self.emit(Output::Request(observer, request));
             }
             (stage, packet) => {
                 let kind = packet.to_packet().kind;
-                return Err(PeerMisbehaved::OutOfPlace { kind, during: during(stage) });
+                return Err(PeerMisbehaved::UnexpectedPacket { kind, during: during(stage) });
             }
         }
         Ok(())
     }
 
-    fn introduced(
+    fn on_learner_info(
         &mut self,
         observer: LearnerId,
         info: &LearnerInfo,
@@ -254,9 +256,12 @@ impl ObserverMaster {
         if let Some(known) = self.observers.get_mut(&observer) {
             known.server = Some(server);
         }
-        self.enter(observer, Stage::Told);
+        self.enter(observer, Stage::SentLeaderInfo);
         let (epoch, protocol_version) = (self.epoch, PROTOCOL_VERSION);
-        self.say(observer, FromLeader::LeaderInfo { epoch, protocol_version, extension: None });
+        self.send_packet(
+            observer,
+            FromLeader::LeaderInfo { epoch, protocol_version, extension: None },
+        );
         Ok(())
     }
 
@@ -276,7 +281,7 @@ impl ObserverMaster {
         self.enter(observer, Stage::Synchronizing { by_snapshot });
         self.send(observer, plan.items(end));
         let config = Some(self.config.clone());
-        self.say(observer, FromLeader::NewLeader { epoch: self.epoch, config });
+        self.send_packet(observer, FromLeader::NewLeader { epoch: self.epoch, config });
     }
 
     fn is_busy_with_syncs(&self, by_snapshot: bool) -> bool {
@@ -300,7 +305,7 @@ impl ObserverMaster {
             None => {
                 self.release(observer);
                 self.enter(observer, Stage::Serving);
-                self.say(observer, FromLeader::UpToDate);
+                self.send_packet(observer, FromLeader::UpToDate);
             }
         }
     }
@@ -315,7 +320,7 @@ impl ObserverMaster {
     fn inform(&mut self, txn: &ProposedTxn, designated_leader: Option<ServerId>) {
         for observer in self.those(Observer::is_in_broadcast) {
             let txn = txn.clone();
-            self.say(
+            self.send_packet(
                 observer,
                 match designated_leader {
                     Some(designated_leader) => {
@@ -338,9 +343,9 @@ impl ObserverMaster {
         }
     }
 
-    fn say(&mut self, observer: LearnerId, message: FromLeader) {
+    fn send_packet(&mut self, observer: LearnerId, message: FromLeader) {
         if self.observers.contains_key(&observer) {
-            self.want(Output::ToLearner(observer, Item::Say(message)));
+            self.emit(Output::ToLearner(observer, Item::Packet(message)));
         }
     }
 
@@ -350,10 +355,10 @@ impl ObserverMaster {
 
     fn close(&mut self, observer: LearnerId, why: Closed) {
         self.observers.remove(&observer);
-        self.want(Output::Close(observer, why));
+        self.emit(Output::Close(observer, why));
     }
 
-    fn want(&mut self, output: Output) {
+    fn emit(&mut self, output: Output) {
         self.outputs.push_back(output);
     }
 }
@@ -371,7 +376,7 @@ impl Observer {
 fn during(stage: Stage) -> &'static str {
     match stage {
         Stage::New => "before OBSERVERINFO",
-        Stage::Told => "instead of ACKEPOCH",
+        Stage::SentLeaderInfo => "instead of ACKEPOCH",
         Stage::Ahead { .. } => "before synchronization",
         Stage::Synchronizing { .. } => "instead of the ACK of NEWLEADER",
         Stage::Synchronized => "before UPTODATE",

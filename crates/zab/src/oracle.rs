@@ -1,4 +1,4 @@
-//! A third voice where two vote: it may let one of them decide while the other is away.
+//! The oracle of a two-voter ensemble: it may let one voter decide while the other is down.
 //!
 //! What it says comes from outside and is trusted: it must never let both, nor the one that misses what the
 //! other decided alone. Two precautions are taken here. A voter that is there is always asked, and what the
@@ -7,10 +7,10 @@
 //! Source: `QuorumOracleMaj`.
 
 /// How long the other voter is waited for before the oracle counts, ms.
-const PATIENCE_MS: i64 = 1000;
+const FAILOVER_DELAY_MS: i64 = 1000;
 
 /// How long the oracle may take to notice that the other voter has gone, ms.
-const NOTICE_MS: i64 = 3000;
+const DETECTION_TIMEOUT_MS: i64 = 3000;
 
 /// What this server knows of the oracle and of the other voter.
 #[derive(Debug, Clone, Default)]
@@ -18,22 +18,22 @@ pub(crate) struct Oracle {
     /// Until when this server may decide alone; `None` while no oracle has spoken at all.
     until_ms: Option<i64>,
     /// The last sign of the other voter, or when this server began to listen for one.
-    company_ms: i64,
+    other_voter_seen_ms: i64,
 }
 
 impl Oracle {
-    /// The oracle speaks.
-    pub(crate) fn says(&mut self, until_ms: i64) {
+    /// Records a grant of the oracle.
+    pub(crate) fn set_grant(&mut self, until_ms: i64) {
         self.until_ms = Some(until_ms);
     }
 
     /// There is another voter, or this server begins to listen for one.
-    pub(crate) fn has_company(&mut self, now_ms: i64) {
-        self.company_ms = now_ms;
+    pub(crate) fn saw_other_voter(&mut self, now_ms: i64) {
+        self.other_voter_seen_ms = now_ms;
     }
 
     /// Whether there is an oracle.
-    pub(crate) fn is_there(&self) -> bool {
+    pub(crate) fn is_configured(&self) -> bool {
         self.until_ms.is_some()
     }
 
@@ -43,12 +43,12 @@ impl Oracle {
     }
 
     /// Whether this server may begin to decide alone.
-    pub(crate) fn grants_anew(&self, now_ms: i64) -> bool {
-        self.grants(now_ms) && now_ms - self.company_ms >= PATIENCE_MS
+    pub(crate) fn grants_failover(&self, now_ms: i64) -> bool {
+        self.grants(now_ms) && now_ms - self.other_voter_seen_ms >= FAILOVER_DELAY_MS
     }
 
     /// Whether the other voter went so short a time ago that the oracle may not have noticed.
-    pub(crate) fn may_yet_notice(&self, now_ms: i64) -> bool {
-        self.is_there() && now_ms - self.company_ms <= NOTICE_MS
+    pub(crate) fn is_within_detection_time(&self, now_ms: i64) -> bool {
+        self.is_configured() && now_ms - self.other_voter_seen_ms <= DETECTION_TIMEOUT_MS
     }
 }

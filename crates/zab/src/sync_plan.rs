@@ -53,8 +53,8 @@ impl SyncPlan {
     /// What a learner is sent for it, up to `end`.
     pub fn items(&self, end: Zxid) -> impl Iterator<Item = Item> + use<> {
         let begin = match *self {
-            SyncPlan::Diff { .. } => Item::Say(FromLeader::Diff { zxid: end }),
-            SyncPlan::Trunc { to } => Item::Say(FromLeader::Trunc { zxid: to }),
+            SyncPlan::Diff { .. } => Item::Packet(FromLeader::Diff { zxid: end }),
+            SyncPlan::Trunc { to } => Item::Packet(FromLeader::Trunc { zxid: to }),
             SyncPlan::Snap { zxid } => Item::Snapshot { zxid },
         };
         let after = self.after();
@@ -95,9 +95,9 @@ mod tests {
     }
 
     #[track_caller]
-    fn check(last: (u32, u32), end: (u32, u32), want: SyncPlan) {
+    fn check(last: (u32, u32), end: (u32, u32), emit: SyncPlan) {
         let end = Zxid::new(end.0, end.1);
-        assert_eq!(SyncPlan::choose(Zxid::new(last.0, last.1), end, &Leader, false), want);
+        assert_eq!(SyncPlan::choose(Zxid::new(last.0, last.1), end, &Leader, false), emit);
     }
 
     #[test]

@@ -6,7 +6,7 @@ use crate::history::{History, extends};
 
 /// How much of an old log is replayed for others rather than a snapshot sent to them.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
-pub struct Replays {
+pub struct ReplayLimits {
     /// So many entries in any case, as Java keeps them in memory (`commitLogCount`).
     pub always: u64,
     /// More, as long as they take less than so many thousandths of the snapshot's size
@@ -14,9 +14,9 @@ pub struct Replays {
     pub permille: Option<u64>,
 }
 
-impl Default for Replays {
+impl Default for ReplayLimits {
     fn default() -> Self {
-        Replays { always: 500, permille: Some(330) }
+        ReplayLimits { always: 500, permille: Some(330) }
     }
 }
 
@@ -36,8 +36,8 @@ pub struct Timeline {
     snapshot: Zxid,
     snapshot_bytes: u64,
     /// The latest position behind which the log could not be read.
-    unreadable_behind: Option<Zxid>,
-    replays: Replays,
+    unreadable_after: Option<Zxid>,
+    replay_limits: ReplayLimits,
 }
 
 /// Entries of one epoch.
@@ -63,20 +63,20 @@ impl Run {
 
 impl Timeline {
     /// A history that begins with a snapshot of `bytes`.
-    pub fn new(snapshot: Zxid, bytes: u64, replays: Replays) -> Self {
+    pub fn new(snapshot: Zxid, bytes: u64, replay_limits: ReplayLimits) -> Self {
         Timeline {
             base: Some(snapshot),
             runs: VecDeque::new(),
             snapshot,
             snapshot_bytes: bytes,
-            unreadable_behind: None,
-            replays,
+            unreadable_after: None,
+            replay_limits,
         }
     }
 
     /// The same settings for a history that begins anew with a snapshot.
     pub fn restarted(&self, snapshot: Zxid, bytes: u64) -> Self {
-        Timeline::new(snapshot, bytes, self.replays)
+        Timeline::new(snapshot, bytes, self.replay_limits)
     }
 
     /// An entry of the log, in its order. Behind a hole the timeline begins anew.
@@ -170,7 +170,7 @@ impl Timeline {
     /// The log could not be read somewhere behind `after`. Who is there or further back gets a
     /// snapshot, as soon as there is a later one.
     pub fn found_unreadable(&mut self, after: Zxid) {
-        self.unreadable_behind = self.unreadable_behind.max(Some(after));
+        self.unreadable_after = self.unreadable_after.max(Some(after));
     }
 
     /// Of the entries behind `after` and up to `upto`, the last one of each epoch. Both may be
@@ -211,16 +211,16 @@ impl History for Timeline {
     }
 
     fn is_worth_replaying(&self, after: Zxid, upto: Zxid) -> bool {
-        if after < self.snapshot && Some(after) <= self.unreadable_behind {
+        if after < self.snapshot && Some(after) <= self.unreadable_after {
             return false;
         }
         // What lies behind the snapshot follows it in any case.
         let extra = upto.min(self.snapshot);
         let count: u64 = self.runs.iter().map(|run| run.count_between(after, extra)).sum();
-        if count <= self.replays.always {
+        if count <= self.replay_limits.always {
             return true;
         }
-        self.replays.permille.is_some_and(|permille| {
+        self.replay_limits.permille.is_some_and(|permille| {
             let budget = u128::from(self.snapshot_bytes) * u128::from(permille);
             u128::from(self.bytes_between(after, extra)) * 1000 <= budget
         })
@@ -237,7 +237,7 @@ mod tests {
 
     /// Snapshot at (1,4), entries (1,3)..(1,9), (3,1)..(3,5).
     fn timeline() -> Timeline {
-        let mut timeline = Timeline::new(at(1, 4), 1000, Replays::default());
+        let mut timeline = Timeline::new(at(1, 4), 1000, ReplayLimits::default());
         (3..10).for_each(|c| timeline.append(at(1, c), 10));
         (1..6).for_each(|c| timeline.append(at(3, c), 10));
         timeline
@@ -278,7 +278,7 @@ mod tests {
 
     #[test]
     fn a_snapshot_alone_is_a_position() {
-        let timeline = Timeline::new(at(5, 0), 10, Replays::default());
+        let timeline = Timeline::new(at(5, 0), 10, ReplayLimits::default());
         assert_eq!(timeline.floor(at(5, 0)), Some(at(5, 0)));
         assert_eq!(timeline.floor(at(6, 1)), Some(at(5, 0)));
         assert_eq!(timeline.floor(at(4, 9)), None);
@@ -334,14 +334,14 @@ mod tests {
 
     #[test]
     fn old_entries_are_replayed_while_they_are_cheaper_than_the_snapshot() {
-        let mut timeline = Timeline::new(at(1, 0), 10_000, Replays::default());
+        let mut timeline = Timeline::new(at(1, 0), 10_000, ReplayLimits::default());
         (1..=2000).for_each(|c| timeline.append(at(1, c), 10));
         assert!(timeline.is_worth_replaying(at(1, 0), at(1, 2000)), "all behind the snapshot");
         timeline.snapshot_written(at(1, 2000), 10_000);
         assert!(timeline.is_worth_replaying(at(1, 1500), at(1, 2000)));
         assert!(!timeline.is_worth_replaying(at(1, 1000), at(1, 2000)), "10,000 bytes for 3,300");
         assert!(!timeline.is_worth_replaying(at(1, 1), at(1, 2000)));
-        timeline.replays = Replays { always: 1000, permille: None };
+        timeline.replay_limits = ReplayLimits { always: 1000, permille: None };
         assert!(timeline.is_worth_replaying(at(1, 1000), at(1, 2000)));
         assert!(!timeline.is_worth_replaying(at(1, 999), at(1, 2000)));
     }

@@ -30,9 +30,9 @@ impl Unacked {
         self.oldest.iter_mut().chain(&mut self.newest).for_each(|(_, sent_ms)| *sent_ms = now_ms);
     }
 
-    /// The proposal that has waited for more than `patience_ms`.
-    pub(crate) fn overdue(&self, now_ms: i64, patience_ms: i64) -> Option<Zxid> {
+    /// The proposal that has waited for more than `timeout_ms`.
+    pub(crate) fn overdue(&self, now_ms: i64, timeout_ms: i64) -> Option<Zxid> {
         let (zxid, sent_ms) = self.oldest?;
-        (now_ms - sent_ms > patience_ms).then_some(zxid)
+        (now_ms - sent_ms > timeout_ms).then_some(zxid)
     }
 }

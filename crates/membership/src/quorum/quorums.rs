@@ -12,7 +12,7 @@ use super::Verifier;
 pub struct Quorums {
     committed: Verifier,
     proposed: Option<Verifier>,
-    rumored: Option<Verifier>,
+    advertised: Option<Verifier>,
     /// Who is enough alone where two vote, because an oracle says so.
     alone: Option<ServerId>,
 }
@@ -20,21 +20,21 @@ pub struct Quorums {
 impl Quorums {
     /// The committed configuration alone.
     pub fn new(committed: Verifier) -> Self {
-        Quorums { committed, proposed: None, rumored: None, alone: None }
+        Quorums { committed, proposed: None, advertised: None, alone: None }
     }
 
     /// Both the committed configuration and the one that is to replace it.
     pub fn with_proposed(committed: Verifier, proposed: Verifier) -> Self {
-        Quorums { committed, proposed: Some(proposed), rumored: None, alone: None }
+        Quorums { committed, proposed: Some(proposed), advertised: None, alone: None }
     }
 
     /// The same, and the voters of a configuration of which only others know that it is on its way.
-    pub fn with_rumored(self, rumored: Verifier) -> Self {
-        Quorums { rumored: Some(rumored), ..self }
+    pub fn with_advertised(self, advertised: Verifier) -> Self {
+        Quorums { advertised: Some(advertised), ..self }
     }
 
     /// From now on `alone` is enough wherever it is one of two voters.
-    pub fn let_alone(&mut self, alone: Option<ServerId>) {
+    pub fn set_alone(&mut self, alone: Option<ServerId>) {
         self.alone = alone;
     }
 
@@ -98,6 +98,6 @@ impl Quorums {
     }
 
     fn known(&self) -> impl Iterator<Item = &Verifier> {
-        self.needed().chain(&self.rumored)
+        self.needed().chain(&self.advertised)
     }
 }

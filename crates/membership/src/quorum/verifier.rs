@@ -94,7 +94,7 @@ impl Verifier {
 
     /// Whether the servers for which `has` holds are enough.
     ///
-    /// Only voters are asked, so an observer or a stranger can never be counted.
+    /// Only voters are asked, so an observer or an unknown server can never be counted.
     pub fn is_quorum(&self, has: impl Fn(ServerId) -> bool) -> bool {
         let present = self.voters.iter().copied().filter(|voter| has(*voter));
         match &self.rule {

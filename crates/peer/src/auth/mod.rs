@@ -1,4 +1,4 @@
-//! Who may do what: authentication schemes, ACL evaluation, and the repair of ACLs on the way in.
+//! Authentication schemes, ACL evaluation, and the validation of incoming ACLs.
 
 mod digest;
 mod ip;
@@ -105,13 +105,13 @@ impl Rules {
     /// (`PrepRequestProcessor.fixupACL`): no duplicates, `auth` replaced by the caller's
     /// identities, every other scheme known and its id valid.
     ///
-    /// What `auth` stands for is taken from `room_bytes`, the room left in the transaction: a small
+    /// What `auth` stands for is taken from `budget_bytes`, the room left in the transaction: a small
     /// request can name large identities very often.
     pub fn fix_up(
         &self,
         acl: Option<&AclList>,
         ids: &[Id],
-        room_bytes: &mut usize,
+        budget_bytes: &mut usize,
     ) -> Result<AclList, ErrorCode> {
         let Some(acl) = acl else { return Err(ErrorCode::InvalidAcl) };
         if acl.is_open() {
@@ -122,7 +122,7 @@ impl Rules {
         }
         let mut fixed = Vec::with_capacity(acl.entries().len());
         for entry in distinct(acl.entries())? {
-            self.fix_up_entry(entry, ids, room_bytes, &mut fixed)?;
+            self.fix_up_entry(entry, ids, budget_bytes, &mut fixed)?;
         }
         Ok(AclList::from(fixed))
     }
@@ -142,7 +142,7 @@ impl Rules {
         &self,
         entry: &Acl,
         ids: &[Id],
-        room_bytes: &mut usize,
+        budget_bytes: &mut usize,
         out: &mut Vec<Acl>,
     ) -> Result<(), ErrorCode> {
         // A null scheme is an invalid ACL; a null id stops Java with an internal error.
@@ -151,8 +151,8 @@ impl Rules {
             "auth" => {
                 let before = out.len();
                 for id in ids.iter().filter(|id| self.is_user(id.scheme())) {
-                    let left = room_bytes.checked_sub(id.scheme().len() + id.text().len());
-                    *room_bytes = left.ok_or(ErrorCode::MarshallingError)?;
+                    let left = budget_bytes.checked_sub(id.scheme().len() + id.text().len());
+                    *budget_bytes = left.ok_or(ErrorCode::MarshallingError)?;
                     out.push(Acl { perms: entry.perms, id: id.clone() });
                 }
                 if out.len() == before { Err(ErrorCode::InvalidAcl) } else { Ok(()) }
@@ -295,8 +295,8 @@ mod tests {
 
     #[test]
     fn auth_does_not_grow_beyond_its_transaction() {
-        let (ids, mut room_bytes) = ([Id::new("digest", &"u".repeat(400))], 1000);
-        let mut fix = || rules().fix_up(Some(&acl(31, "auth", "")), &ids, &mut room_bytes).err();
+        let (ids, mut budget_bytes) = ([Id::new("digest", &"u".repeat(400))], 1000);
+        let mut fix = || rules().fix_up(Some(&acl(31, "auth", "")), &ids, &mut budget_bytes).err();
         assert_eq!([fix(), fix(), fix()], [None, None, Some(ErrorCode::MarshallingError)]);
     }
 
@@ -355,8 +355,8 @@ mod tests {
             ..Rules::default()
         };
         let got = rules.authenticate("digest", Some(b"super:admin"), [127, 0, 0, 1].into());
-        let want = vec![Id::new("super", ""), Id::new("digest", &digest)];
-        assert_eq!(got, Outcome::Accepted(want));
+        let emit = vec![Id::new("super", ""), Id::new("digest", &digest)];
+        assert_eq!(got, Outcome::Accepted(emit));
     }
 
     #[test]

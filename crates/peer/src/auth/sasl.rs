@@ -1,4 +1,4 @@
-//! Who logged in with SASL: names as Kerberos writes them, with or without host and realm.
+//! SASL principals: Kerberos names with or without host and realm.
 
 /// The sasl scheme's settings.
 #[derive(Debug, Clone, Default)]

@@ -1,4 +1,4 @@
-//! The owners of client certificates: distinguished names as text.
+//! The x509 scheme: distinguished names as text.
 
 use proto::Id;
 

@@ -1,4 +1,4 @@
-//! What the member is told of the tree's digests.
+//! Reports the tree's digests to the member.
 
 use tree::DataTree;
 use zab::member::{self, Digests};
@@ -10,7 +10,7 @@ use crate::Peer;
 const SAMPLE_STEPS: [i64; 3] = [128, 1024, 8192];
 
 impl Peer {
-    pub(crate) fn tell_digests(&mut self, tree: &DataTree) {
+    pub(crate) fn report_digests(&mut self, tree: &DataTree) {
         let mut recent = Vec::new();
         if let Some(current) = tree.current_digest() {
             let sample =
@@ -28,9 +28,9 @@ impl Peer {
     /// After a mismatch the member asks the others which tree is right.
     pub(crate) fn verify_tree(&mut self, tree: &DataTree) {
         let now_ms = self.now.monotonic_ms;
-        if tree.digest_differs() && self.member_of().is_some_and(|it| it.would_verify(now_ms)) {
-            self.tell_digests(tree);
-            self.settle(tree);
+        if tree.digest_differs() && self.member().is_some_and(|it| it.would_verify(now_ms)) {
+            self.report_digests(tree);
+            self.drain_member_outputs(tree);
         }
     }
 }

@@ -1,36 +1,38 @@
-//! Duties of the disk, and what the peer remembers of them.
+//! Disk commands of the member, and their effect on the state of the peer.
 
 use proto::Zxid;
 use tree::DataTree;
-use zab::disk::{Durable, Duty};
+use zab::disk::{DiskCommand, Durable};
 use zab::member;
 use zab::wire::ProposedTxn;
 
 use super::Role;
 use crate::pending::Pending;
-use crate::{DiskDuty, Output, Peer, Restored};
+use crate::{Output, Peer, Restored, StorageCommand};
 
 impl Peer {
-    /// Passes a duty on. Appends gather in the batch that the log gets anyway.
-    pub(super) fn disk(&mut self, duty: Duty, tree: &DataTree) {
-        let duty = match duty {
-            Duty::Append(txn) => return self.append(txn),
-            Duty::PersistAcceptedEpoch(epoch) => DiskDuty::AcceptedEpoch(epoch),
-            Duty::PersistCurrentEpoch(epoch) => DiskDuty::CurrentEpoch(epoch),
-            Duty::PersistEnsembleId(id) => DiskDuty::EnsembleId(id),
-            Duty::Distrust(distrust) => DiskDuty::Distrust(distrust),
-            Duty::Truncate { to } => self.truncate(to, tree),
-            Duty::InstallSnapshot { zxid, upto } => self.install(zxid, upto),
-            Duty::KeepView(view) => return self.want_in_order(Output::KeepView(view)),
+    /// Forwards a command. Appends gather in the batch that the log gets anyway.
+    pub(super) fn disk(&mut self, command: DiskCommand, tree: &DataTree) {
+        let command = match command {
+            DiskCommand::Append(txn) => return self.append(txn),
+            DiskCommand::PersistAcceptedEpoch(epoch) => StorageCommand::AcceptedEpoch(epoch),
+            DiskCommand::PersistCurrentEpoch(epoch) => StorageCommand::CurrentEpoch(epoch),
+            DiskCommand::PersistEnsembleId(id) => StorageCommand::EnsembleId(id),
+            DiskCommand::Distrust(distrust) => StorageCommand::Distrust(distrust),
+            DiskCommand::Truncate { to } => self.truncate(to, tree),
+            DiskCommand::InstallSnapshot { zxid, upto } => self.install(zxid, upto),
+            DiskCommand::PersistView(view) => {
+                return self.emit_after_log(Output::PersistView(view));
+            }
         };
         if let Some(ensemble) = &mut self.ensemble {
-            ensemble.is_reloading |= duty.replaces_tree();
+            ensemble.is_reloading |= command.replaces_tree();
         }
-        self.want_in_order(Output::Disk(duty));
+        self.emit_after_log(Output::Disk(command));
     }
 
-    /// Wants something behind what the log has to write.
-    pub(super) fn want_in_order(&mut self, output: Output) {
+    /// Emits an output after the pending log batch.
+    pub(super) fn emit_after_log(&mut self, output: Output) {
         let Some(ensemble) = &mut self.ensemble else { return };
         if !self.log.is_empty() {
             ensemble.wants.push_back(Output::Append(self.log.take()));
@@ -60,7 +62,7 @@ impl Peer {
         }
     }
 
-    fn truncate(&mut self, to: Zxid, tree: &DataTree) -> DiskDuty {
+    fn truncate(&mut self, to: Zxid, tree: &DataTree) -> StorageCommand {
         if let Some(ensemble) = &mut self.ensemble {
             ensemble.timeline.truncate(to);
             ensemble.committed = ensemble.committed.min(to);
@@ -69,10 +71,10 @@ impl Peer {
             Pending::Txn { record, .. } => record.header.zxid <= to,
             _ => true,
         });
-        DiskDuty::Truncate { to, reload: tree.last_processed() > to }
+        StorageCommand::Truncate { to, reload: tree.last_processed() > to }
     }
 
-    fn install(&mut self, zxid: Zxid, upto: Zxid) -> DiskDuty {
+    fn install(&mut self, zxid: Zxid, upto: Zxid) -> StorageCommand {
         self.pending.clear();
         let mut committed = upto;
         if let Some(ensemble) = &mut self.ensemble {
@@ -82,7 +84,7 @@ impl Peer {
             ensemble.committed = zxid;
             committed = ensemble.member.learner().map_or(upto, |(l, _)| l.leader_committed());
         }
-        DiskDuty::Install { zxid, upto, committed }
+        StorageCommand::Install { zxid, upto, committed }
     }
 
     /// The tree is another one now.

@@ -1,4 +1,4 @@
-//! A leader's duties to learners and their clients.
+//! Request handling on a leader, for its own clients and those of learners.
 
 use std::collections::{BTreeMap, VecDeque};
 
@@ -10,9 +10,9 @@ use zab::member;
 use zab::wire::{ForwardedRequest, decode_touched};
 
 use super::{Ensemble, Role};
-use crate::clients::Decides;
+use crate::clients::Authority;
 use crate::pending::{Origin, Pending};
-use crate::propose::{Ask, Prepared};
+use crate::propose::{Prepared, Submission};
 use crate::sessions::Owner;
 use crate::{CloseReason, ConnId, Forwarded, Peer};
 
@@ -107,7 +107,7 @@ impl Peer {
             let client = Some((Origin::of(&request), body.into()));
             let token = leading.begin_sync(Sync { source, client });
             self.feed(member::Input::Leader(leader::Input::Sync { token }));
-        } else if self.goes_on(Decides::Leader, &request, body, tree) {
+        } else if self.passes_local_session_check(Authority::Leader, &request, body, tree) {
             self.request(request, body, tree);
         }
     }
@@ -155,7 +155,10 @@ impl Peer {
             None => Prepared::Refused(ErrorCode::Unimplemented),
         };
         let ids = request.ids();
-        self.propose(tree, Ask { session, cxid: request.cxid(), owner, origin: None, ids, what });
+        self.propose(
+            tree,
+            Submission { session, cxid: request.cxid(), owner, origin: None, ids, what },
+        );
         if op == Some(OpCode::CloseSession) {
             self.sessions.set_closing(session);
         }
@@ -198,7 +201,7 @@ impl Peer {
         self.feed(member::Input::Leader(leader::Input::Revalidated { learner, session, valid }));
     }
 
-    /// Sessions gave signs of life to a learner.
+    /// Touches the sessions that were active at a learner.
     pub(super) fn touched(&mut self, sessions: &[u8]) {
         for touched in decode_touched(sessions).unwrap_or_default() {
             self.sessions.touch(touched.session, self.now.monotonic_ms);

@@ -1,4 +1,4 @@
-//! What clients of a follower or an observer get: reads at once, writes by way of the leader.
+//! Request handling on a follower or observer: reads are local, writes are forwarded.
 
 use std::collections::VecDeque;
 use std::sync::Arc;
@@ -12,9 +12,9 @@ use zab::leader::{self, LearnerId};
 use zab::wire::{ForwardedRequest, Payload, Touched, encode_touched};
 use zab::{learner, member};
 
-use super::signs::Signs;
+use super::touched_sessions::TouchedSessions;
 use super::{Ensemble, Role};
-use crate::eager;
+use crate::eager_acl;
 use crate::fence::is_read;
 use crate::io::IoItem;
 use crate::pending::{Origin, Pending};
@@ -33,27 +33,27 @@ pub(crate) struct Learning {
     /// What can be answered as soon as somebody has the tree.
     due: VecDeque<Pending>,
     /// Syncs that the leader has not answered, in their order.
-    pub(super) syncs: VecDeque<Syncer>,
+    pub(super) syncs: VecDeque<SyncOrigin>,
     /// Answered syncs of clients, and what has to be applied before they hear of it.
     synced: VecDeque<(Zxid, SessionId)>,
     /// Sessions that want to go on here or at an observer, with their timeouts in ms.
-    revalidating: HashMap<SessionId, VecDeque<(Mover, i32)>, FixedState>,
+    revalidating: HashMap<SessionId, VecDeque<(RevalidateOrigin, i32)>, FixedState>,
     /// Sessions heard of since the last PING.
-    touched: Signs,
+    touched: TouchedSessions,
     /// When to ask the I/O threads who is alive.
     next_report_ms: i64,
 }
 
 /// Who waits for a sync.
 #[derive(Debug, Clone, Copy)]
-pub(super) enum Syncer {
+pub(super) enum SyncOrigin {
     Client(SessionId),
     Observer(LearnerId),
 }
 
-/// Where a session wants to go on.
+/// Where a session reconnects.
 #[derive(Debug)]
-pub(super) enum Mover {
+pub(super) enum RevalidateOrigin {
     Client(Origin),
     Observer(LearnerId),
 }
@@ -91,7 +91,7 @@ impl Learning {
             syncs: VecDeque::new(),
             synced: VecDeque::new(),
             revalidating: HashMap::default(),
-            touched: Signs::new(),
+            touched: TouchedSessions::new(),
             next_report_ms: now_ms,
         }
     }
@@ -177,36 +177,45 @@ impl Peer {
             origin.session = self.sessions.open(timeout_ms, connect.conn, now_ms);
             self.touch_here(origin.session);
             let body = timeout_ms.to_be_bytes();
-            return self.ask_leader(origin, &body, None);
+            return self.forward_to_leader(origin, &body, None);
         }
         if !proto::session::password_matches(connect.session, connect.password.as_deref()) {
             return self.refuse_session(&origin);
         }
-        self.ask_to_move(connect.session, timeout_ms, Mover::Client(origin));
+        self.request_revalidation(connect.session, timeout_ms, RevalidateOrigin::Client(origin));
     }
 
-    pub(super) fn ask_to_move(&mut self, session: SessionId, timeout_ms: i32, mover: Mover) {
+    pub(super) fn request_revalidation(
+        &mut self,
+        session: SessionId,
+        timeout_ms: i32,
+        origin: RevalidateOrigin,
+    ) {
         let Some(learning) = self.learning() else { return };
-        learning.revalidating.entry(session).or_default().push_back((mover, timeout_ms));
+        learning.revalidating.entry(session).or_default().push_back((origin, timeout_ms));
         self.feed(member::Input::Learner(learner::Input::Revalidate { session, timeout_ms }));
     }
 
-    /// The leader's word on a session that wants to go on here or at an observer.
+    /// The leader's answer about a session that reconnects here or at an observer.
     pub(super) fn revalidated(&mut self, session: SessionId, valid: bool) {
         let Some(learning) = self.learning() else { return };
         let Some(asked) = learning.revalidating.get_mut(&session) else { return };
-        let Some((mover, timeout_ms)) = asked.pop_front() else { return };
+        let Some((origin, timeout_ms)) = asked.pop_front() else { return };
         if asked.is_empty() {
             learning.revalidating.remove(&session);
         }
-        match mover {
-            Mover::Client(origin) if valid => self.moved_here(&origin, session, timeout_ms),
-            Mover::Client(origin) => self.refuse_session(&origin),
-            Mover::Observer(observer) => self.moved_on(observer, session, timeout_ms, valid),
+        match origin {
+            RevalidateOrigin::Client(origin) if valid => {
+                self.revalidated_here(&origin, session, timeout_ms)
+            }
+            RevalidateOrigin::Client(origin) => self.refuse_session(&origin),
+            RevalidateOrigin::Observer(observer) => {
+                self.revalidated_for_observer(observer, session, timeout_ms, valid)
+            }
         }
     }
 
-    fn moved_here(&mut self, origin: &Origin, session: SessionId, timeout_ms: i32) {
+    fn revalidated_here(&mut self, origin: &Origin, session: SessionId, timeout_ms: i32) {
         let now_ms = self.now.monotonic_ms;
         // It may be new to this server: its transaction is still on the way.
         if self.sessions.open_timeout_ms(session).is_none() {
@@ -230,7 +239,7 @@ impl Peer {
         };
         match here {
             Some(pending) => self.answer_after_waiting(origin.session, pending),
-            None => self.ask_leader(origin, body, Some(&request.ids)),
+            None => self.forward_to_leader(origin, body, Some(&request.ids)),
         }
     }
 
@@ -248,13 +257,13 @@ impl Peer {
         // What the session has on the way may change what it is allowed to do.
         let waits = |learning: &mut Learning| learning.waiting.contains_key(&request.session);
         if self.settings.eager_acl_check && !self.learning().is_some_and(waits) {
-            let room_bytes = self.settings.limits.record_max_bytes();
-            return eager::check(&decoded, tree, &self.rules, &request.ids, room_bytes);
+            let budget_bytes = self.settings.limits.record_max_bytes();
+            return eager_acl::check(&decoded, tree, &self.rules, &request.ids, budget_bytes);
         }
         Ok(())
     }
 
-    fn ask_leader(&mut self, origin: Origin, body: &[u8], ids: Option<&Arc<[Id]>>) {
+    fn forward_to_leader(&mut self, origin: Origin, body: &[u8], ids: Option<&Arc<[Id]>>) {
         let Some(behind) = self.ensemble.as_ref().map(|ensemble| ensemble.last()) else { return };
         let Some(learning) = self.learning() else { return };
         let queue = learning.waiting.entry(origin.session).or_default();
@@ -262,7 +271,7 @@ impl Peer {
         let kept = if is_sync { body.into() } else { [].into() };
         queue.push_back(Waiting::Leader(Asked { origin, body: kept, behind }));
         if is_sync {
-            learning.syncs.push_back(Syncer::Client(origin.session));
+            learning.syncs.push_back(SyncOrigin::Client(origin.session));
         }
         let Origin { session, xid, op, .. } = origin;
         let request = ForwardedRequest::new(session, xid, op.code(), body, ids.cloned());
@@ -277,7 +286,7 @@ impl Peer {
     }
 
     /// Tells the leader of a session that was local so far.
-    pub(crate) fn ask_for_global(&mut self, session: SessionId, timeout_ms: i32) {
+    pub(crate) fn request_upgrade(&mut self, session: SessionId, timeout_ms: i32) {
         let Some(learning) = self.learning() else { return };
         learning.waiting.entry(session).or_default().push_back(Waiting::Upgrade);
         learning.touched.insert(session);
@@ -306,12 +315,12 @@ impl Peer {
             return;
         };
         match learning.syncs.pop_front() {
-            Some(Syncer::Client(session)) => {
+            Some(SyncOrigin::Client(session)) => {
                 let upto = member.learner().map(|(learner, _)| learner.leader_committed());
                 learning.synced.push_back((upto.unwrap_or(Zxid::ZERO), session));
             }
             // It has been sent everything that is committed.
-            Some(Syncer::Observer(observer)) => {
+            Some(SyncOrigin::Observer(observer)) => {
                 self.feed(member::Input::Leader(leader::Input::SyncDone(observer)));
             }
             None => {}
@@ -338,7 +347,7 @@ impl Peer {
     }
 
     /// What follows an answered request of a session sees exactly what that one left behind.
-    pub(crate) fn answer_behind(
+    pub(crate) fn answer_queued(
         &mut self,
         session: SessionId,
         tree: &DataTree,
@@ -370,7 +379,7 @@ impl Peer {
 
     /// The leader wants to know who is alive.
     pub(super) fn pinged(&mut self, zxid: Zxid) {
-        // The leader reads no more, and would hang up.
+        // The leader reads no more, and would disconnect.
         let count_max = self.settings.limits.record_max_bytes() / Touched::LEN;
         let Some(learning) = self.learning() else { return };
         let sessions = learning.touched.take(count_max);
@@ -400,7 +409,7 @@ impl Peer {
         }
     }
 
-    /// When [`Peer::ask_who_is_active`] is due.
+    /// When [`Peer::poll_active_conns`] is due.
     pub(crate) fn next_report_ms(&self) -> Option<i64> {
         match self.ensemble.as_deref() {
             Some(Ensemble { role: Role::Learning(learning), .. }) if learning.is_serving => {
@@ -411,7 +420,7 @@ impl Peer {
     }
 
     /// Twice in each interval of PINGs, so that the leader's knowledge is fresh.
-    pub(crate) fn ask_who_is_active(&mut self) {
+    pub(crate) fn poll_active_conns(&mut self) {
         let now_ms = self.now.monotonic_ms;
         if self.next_report_ms().is_none_or(|due_ms| now_ms < due_ms) {
             return;

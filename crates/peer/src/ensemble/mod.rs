@@ -10,11 +10,11 @@
 
 mod digests;
 mod disk;
-mod feeding;
 mod leading;
 mod learning;
+mod observer_master;
 mod roles;
-mod signs;
+mod touched_sessions;
 
 use std::collections::VecDeque;
 
@@ -58,7 +58,7 @@ pub(crate) struct Ensemble {
     pub(crate) committed: Zxid,
     /// The end of the history that the disk has last reported as durable.
     durable: Zxid,
-    /// What is wanted besides the pipeline's outputs, in order.
+    /// Outputs besides the pipeline's outputs, in order.
     pub(crate) wants: VecDeque<Output>,
     timeline: Timeline,
     /// The history that is to replace the present one, while a snapshot of it comes in.
@@ -66,7 +66,7 @@ pub(crate) struct Ensemble {
     me: ServerId,
     /// Epochs and integrity as the disk has them.
     recovered: Recovered,
-    /// The tree is being read anew, and may be empty meanwhile.
+    /// The tree is being reloaded, and may be empty meanwhile.
     is_reloading: bool,
     /// See [`crate::Restored::is_mismatch_inherited`].
     is_mismatch_inherited: bool,

@@ -1,4 +1,4 @@
-//! From what happened to the member to what it wants, role by role.
+//! Passes inputs to the member and dispatches its outputs, by role.
 
 use jute::Reader;
 use proto::{TxnRecord, Zxid, planted};
@@ -17,9 +17,9 @@ use crate::{Notice, Output, Peer};
 
 impl Peer {
     /// Takes something that happened to the member.
-    pub(crate) fn member(&mut self, input: member::Input, tree: &DataTree) {
+    pub(crate) fn handle_member_input(&mut self, input: member::Input, tree: &DataTree) {
         match &input {
-            member::Input::Notification { .. } => self.tell_digests(tree),
+            member::Input::Notification { .. } => self.report_digests(tree),
             member::Input::Durable(durable) => self.note_durable(*durable),
             member::Input::Leader(leader::Input::Disconnected(learner)) => {
                 self.forget_learner(*learner);
@@ -37,7 +37,7 @@ impl Peer {
 
     /// Nothing is on its way to the disk.
     pub(crate) fn drained(&mut self, tree: &DataTree) {
-        self.tell_digests(tree);
+        self.report_digests(tree);
         if let Some(ensemble) = &self.ensemble {
             let recovered = ensemble.recovered();
             self.feed(member::Input::Drained(recovered));
@@ -46,10 +46,10 @@ impl Peer {
 
     /// Time has passed, perhaps for the member.
     pub(crate) fn member_timeout(&mut self, tree: &DataTree) {
-        let due_ms = self.member_of().and_then(Member::poll_timeout);
+        let due_ms = self.member().and_then(Member::poll_timeout);
         if due_ms.is_some_and(|due_ms| due_ms <= self.now.monotonic_ms) {
-            if self.member_of().is_some_and(Member::is_verifying) {
-                self.tell_digests(tree);
+            if self.member().is_some_and(Member::is_verifying) {
+                self.report_digests(tree);
             }
             self.feed(member::Input::Timeout);
         }
@@ -79,41 +79,43 @@ impl Peer {
         Ok(())
     }
 
-    /// Does what the member wants, until it wants nothing more.
-    pub(crate) fn settle(&mut self, tree: &DataTree) {
+    /// Handles the member's outputs until there are none.
+    pub(crate) fn drain_member_outputs(&mut self, tree: &DataTree) {
         while let Some(output) =
             self.ensemble.as_mut().and_then(|ensemble| ensemble.member.poll_output())
         {
-            self.member_wants(output, tree);
+            self.on_member_output(output, tree);
         }
     }
 
-    fn member_wants(&mut self, output: member::Output, tree: &DataTree) {
-        use member::Output as Want;
+    fn on_member_output(&mut self, output: member::Output, tree: &DataTree) {
+        use member::Output as Out;
         match output {
-            Want::Notify { to, notification } => self.want(Output::Notify { to, notification }),
-            Want::Reconnect => self.want(Output::Reconnect),
-            Want::Lead => {
+            Out::Notify { to, notification } => self.emit(Output::Notify { to, notification }),
+            Out::Reconnect => self.emit(Output::Reconnect),
+            Out::Lead => {
                 self.begin_role(Role::Leading(Leading::default()));
-                self.want(Output::Lead);
+                self.emit(Output::Lead);
             }
-            Want::Follow { leader, backoff_ms } => {
+            Out::Follow { leader, backoff_ms } => {
                 let report_ms = self.now.monotonic_ms;
                 self.begin_role(Role::Learning(Learning::new(report_ms)));
-                self.want(Output::Follow { leader, backoff_ms });
+                self.emit(Output::Follow { leader, backoff_ms });
             }
-            Want::FeedObservers => self.want(Output::FeedObservers),
-            Want::Disk(duty) => self.disk(duty, tree),
-            Want::Reconfigured(view) => self.want(Output::Reconfigured(view)),
-            Want::Leader(output) if self.learning().is_some() => self.observers_want(output, tree),
-            Want::Leader(output) => self.leader_wants(output, tree),
-            Want::Learner(output) => self.learner_wants(output, tree),
-            Want::Drain => self.end_role(),
-            Want::Notice(notice) => self.want(Output::Notice(Notice::Repair(notice))),
+            Out::ListenForObservers => self.emit(Output::ListenForObservers),
+            Out::Disk(command) => self.disk(command, tree),
+            Out::Reconfigured(view) => self.emit(Output::Reconfigured(view)),
+            Out::Leader(output) if self.learning().is_some() => {
+                self.on_observer_master_output(output, tree)
+            }
+            Out::Leader(output) => self.on_leader_output(output, tree),
+            Out::Learner(output) => self.on_learner_output(output, tree),
+            Out::Drain => self.end_role(),
+            Out::Notice(notice) => self.emit(Output::Notice(Notice::Repair(notice))),
         }
     }
 
-    pub(super) fn want(&mut self, output: Output) {
+    pub(super) fn emit(&mut self, output: Output) {
         if let Some(ensemble) = &mut self.ensemble {
             ensemble.wants.push_back(output);
         }
@@ -125,7 +127,7 @@ impl Peer {
             ensemble.role = role;
             ensemble.read_only.due_ms = None;
             if std::mem::take(&mut ensemble.read_only.is_on) {
-                ensemble.wants.push_back(Output::HangUp);
+                ensemble.wants.push_back(Output::CloseClients);
             }
         }
     }
@@ -137,7 +139,8 @@ impl Peer {
 
     /// When [`Peer::try_read_only`] is due.
     pub(crate) fn next_read_only_ms(&self) -> Option<i64> {
-        let has_tree = |ensemble: &&Ensemble| !ensemble.is_reloading && ensemble.member.vouches();
+        let has_tree =
+            |ensemble: &&Ensemble| !ensemble.is_reloading && ensemble.member.is_trusted();
         self.ensemble.as_deref().filter(has_tree)?.read_only.due_ms
     }
 
@@ -171,40 +174,40 @@ impl Peer {
             *is_on = false;
             *due_ms = after_ms.map(|after_ms| self.now.monotonic_ms + after_ms);
         }
-        self.want_in_order(Output::HangUp);
-        self.want(Output::Drain);
+        self.emit_after_log(Output::CloseClients);
+        self.emit(Output::Drain);
     }
 
-    pub(super) fn leader_wants(&mut self, output: leader::Output, tree: &DataTree) {
-        use leader::Output as Want;
+    pub(super) fn on_leader_output(&mut self, output: leader::Output, tree: &DataTree) {
+        use leader::Output as Out;
         match output {
-            Want::ToLearner(learner, item) => {
+            Out::ToLearner(learner, item) => {
                 if let Some(item) = self.with_real_entries(item) {
-                    self.want(Output::ToLearner(learner, item));
+                    self.emit(Output::ToLearner(learner, item));
                 }
             }
-            Want::Close(learner, why) => {
+            Out::Close(learner, why) => {
                 self.forget_learner(learner);
-                self.want(Output::CloseLearner(learner, why));
+                self.emit(Output::CloseLearner(learner, why));
             }
-            Want::Disk(duty) => self.disk(duty, tree),
-            Want::Established { epoch } => {
+            Out::Disk(command) => self.disk(command, tree),
+            Out::Established { epoch } => {
                 if let Some(leading) = self.leading() {
                     leading.is_established = true;
                 }
                 self.established(epoch);
             }
-            Want::Commit { upto } => self.committed(upto),
+            Out::Commit { upto } => self.committed(upto),
             // The member has done what they ask for.
-            Want::Proposed(_) | Want::Activate(_) => {}
-            Want::Synced { token } => self.synced(token, tree),
-            Want::Request(learner, request) => self.forwarded(learner, request, tree),
-            Want::Revalidate { learner, session, timeout_ms } => {
+            Out::Proposed(_) | Out::Activate(_) => {}
+            Out::Synced { token } => self.synced(token, tree),
+            Out::Request(learner, request) => self.forwarded(learner, request, tree),
+            Out::Revalidate { learner, session, timeout_ms } => {
                 self.revalidate(learner, session, timeout_ms);
             }
-            Want::Alone(is_alone) => self.notices.push(Notice::DecidesAlone(is_alone)),
-            Want::Touched(_, sessions) => self.touched(&sessions),
-            Want::Ended(why) => self.notices.push(Notice::LeadingEnded(why)),
+            Out::Alone(is_alone) => self.notices.push(Notice::DecidesAlone(is_alone)),
+            Out::Touched(_, sessions) => self.touched(&sessions),
+            Out::Ended(why) => self.notices.push(Notice::LeadingEnded(why)),
         }
     }
 
@@ -221,34 +224,34 @@ impl Peer {
         (!ends.is_empty()).then_some(Item::Entries { after, ends })
     }
 
-    fn learner_wants(&mut self, output: learner::Output, tree: &DataTree) {
-        use learner::Output as Want;
+    fn on_learner_output(&mut self, output: learner::Output, tree: &DataTree) {
+        use learner::Output as Out;
         match output {
-            Want::ToLeader(message) => {
+            Out::ToLeader(message) => {
                 self.assert_ack_is_durable(&message);
-                self.want(Output::ToLeader(message));
+                self.emit(Output::ToLeader(message));
             }
-            Want::Disk(duty) => self.disk(duty, tree),
+            Out::Disk(command) => self.disk(command, tree),
             // The driver puts it aside as it comes.
-            Want::ReceiveSnapshot { zxid } => {
+            Out::ReceiveSnapshot { zxid } => {
                 if let Some(ensemble) = &mut self.ensemble {
                     ensemble.staged = Some(ensemble.timeline.restarted(zxid, 0));
                 }
             }
-            Want::Commit { upto } => self.committed(upto),
-            Want::Ignored { zxid } => self.notices.push(Notice::ConfigurationIgnored { zxid }),
+            Out::Commit { upto } => self.committed(upto),
+            Out::Ignored { zxid } => self.notices.push(Notice::ConfigurationIgnored { zxid }),
             // The member has done what they ask for.
-            Want::Proposed(_) | Want::Activate { .. } => {}
-            Want::Established { epoch } => self.established(epoch),
-            Want::Serve => {
+            Out::Proposed(_) | Out::Activate { .. } => {}
+            Out::Established { epoch } => self.established(epoch),
+            Out::Serve => {
                 if let Some(learning) = self.learning() {
                     learning.may_serve = true;
                 }
             }
-            Want::Pinged { zxid } => self.pinged(zxid),
-            Want::Revalidated { session, valid } => self.revalidated(session, valid),
-            Want::Synced => self.sync_answered(),
-            Want::Ended(why) => self.notices.push(Notice::FollowingEnded(why)),
+            Out::Pinged { zxid } => self.pinged(zxid),
+            Out::Revalidated { session, valid } => self.revalidated(session, valid),
+            Out::Synced => self.sync_answered(),
+            Out::Ended(why) => self.notices.push(Notice::FollowingEnded(why)),
         }
     }
 
@@ -290,7 +293,7 @@ impl Peer {
         })
     }
 
-    /// Lets clients in. Everything committed so far is applied.
+    /// Starts to serve clients. Everything committed so far is applied.
     pub(crate) fn begin_serving(&mut self, tree: &mut DataTree, watches: &mut Watches) {
         let state = self.state();
         let Some(ensemble) = &mut self.ensemble else { return };
@@ -304,7 +307,7 @@ impl Peer {
                 for (learner, request) in std::mem::take(&mut leading.early) {
                     self.forwarded(learner, request, tree);
                 }
-                self.settle(tree);
+                self.drain_member_outputs(tree);
             }
         }
     }

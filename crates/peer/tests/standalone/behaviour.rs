@@ -168,7 +168,7 @@ fn a_silent_session_expires_only_after_its_connection_was_asked() {
     assert_eq!(world.tree.find("/e"), None);
 }
 
-/// ZOOKEEPER-1049, 1669, 3169: thousands of sessions ended or came back at once. Signs of life of all
+/// ZOOKEEPER-1049, 1669, 3169: thousands of sessions ended or came back at once. The pings of all
 /// others waited behind that, and theirs ended as well.
 #[test]
 fn zk1669_thousands_of_sessions_end_and_come_back_and_no_other_is_lost() {
@@ -246,7 +246,7 @@ fn a_wrong_password_gets_what_an_expired_session_gets() {
 }
 
 #[test]
-fn a_client_from_the_future_is_sent_away() {
+fn a_client_with_a_later_zxid_is_refused() {
     let mut world = World::new();
     world.input(Input::Connect(Connect {
         conn: ConnId(1),
@@ -344,7 +344,7 @@ fn a_snapshot_is_asked_for_after_so_many_transactions() {
 }
 
 #[test]
-fn a_long_snapshot_is_followed_by_a_rest() {
+fn a_long_snapshot_is_followed_by_a_cooldown() {
     let mut world = World::with(Settings { snap_count: 10, ..Settings::default() });
     world.open(1);
     let burst = |world: &mut World, from: usize, count: usize| {

@@ -1,8 +1,8 @@
 //! A client: it keeps a session alive, asks for things, and remembers what it was told.
 
-mod draw;
-mod rights;
-mod watching;
+mod acl_requests;
+mod requests;
+mod watches;
 
 use std::collections::VecDeque;
 use std::sync::Arc;
@@ -10,9 +10,9 @@ use std::sync::Arc;
 use jute::Put;
 use proto::{ConnectRequest, Id, OpCode, RequestHeader, ServerId, SessionId, Zxid};
 
-pub(crate) use draw::Wish;
-pub(crate) use rights::{rules, user};
-pub(crate) use watching::{Armed, Watching};
+pub(crate) use acl_requests::{rules, user};
+pub(crate) use requests::ClientRequest;
+pub(crate) use watches::{ClientWatches, WatchKind};
 
 /// What a client knows.
 #[derive(Debug)]
@@ -38,11 +38,11 @@ pub(crate) struct Client {
     /// It has asked to close the session, whatever comes of it.
     pub(crate) is_leaving: bool,
     /// Requests of this connection without an answer, in order.
-    pub(crate) waiting: VecDeque<Asked>,
-    pub(crate) watching: Watching,
+    pub(crate) waiting: VecDeque<PendingRequest>,
+    pub(crate) watching: ClientWatches,
     /// When it last heard something, and said something.
-    pub(crate) heard_ms: i64,
-    pub(crate) said_ms: i64,
+    pub(crate) last_received_ms: i64,
+    pub(crate) last_sent_ms: i64,
     /// It does nothing before.
     pub(crate) paused_until_ms: i64,
     /// The only server it connects to; `None` is any.
@@ -51,12 +51,12 @@ pub(crate) struct Client {
 
 /// A request that waits for its answer.
 #[derive(Debug, Clone)]
-pub(crate) struct Asked {
+pub(crate) struct PendingRequest {
     pub(crate) xid: i32,
     /// Its number in the history; pings have none.
     pub(crate) call: Option<usize>,
     /// The watch that it sets.
-    pub(crate) watch: Option<Armed>,
+    pub(crate) watch: Option<WatchKind>,
     /// The path whose watches it takes back.
     pub(crate) unwatch: Option<String>,
 }
@@ -77,16 +77,16 @@ impl Client {
             is_up: false,
             is_leaving: false,
             waiting: VecDeque::new(),
-            watching: Watching::default(),
-            heard_ms: 0,
-            said_ms: 0,
+            watching: ClientWatches::default(),
+            last_received_ms: 0,
+            last_sent_ms: 0,
             paused_until_ms: 0,
             home: None,
         }
     }
 
     /// The handshake of a new connection.
-    pub(crate) fn greeting(&self, accepts_read_only: bool) -> Vec<u8> {
+    pub(crate) fn connect_request(&self, accepts_read_only: bool) -> Vec<u8> {
         let request = ConnectRequest {
             protocol_version: 0,
             last_zxid_seen: self.seen,
@@ -101,7 +101,12 @@ impl Client {
     }
 
     /// The session is open on this connection.
-    pub(crate) fn welcome(&mut self, session: SessionId, password: [u8; 16], timeout_ms: i32) {
+    pub(crate) fn session_opened(
+        &mut self,
+        session: SessionId,
+        password: [u8; 16],
+        timeout_ms: i32,
+    ) {
         self.session = session;
         self.password = Some(password.into());
         self.timeout_ms = timeout_ms.into();
@@ -113,7 +118,7 @@ impl Client {
         self.session = SessionId(0);
         self.is_leaving = false;
         self.password = None;
-        self.watching = Watching::default();
+        self.watching = ClientWatches::default();
     }
 
     pub(crate) fn disconnect(&mut self) {

@@ -2,7 +2,7 @@
 
 use std::collections::VecDeque;
 
-use peer::DiskDuty;
+use peer::StorageCommand;
 use storage::vfs::{Crash, Fault};
 
 use super::work::{Lane, What, Work, next_step};
@@ -16,13 +16,13 @@ const CALLS: [u64; 9] = [0, 1, 2, 3, 5, 8, 13, 21, 34];
 impl Drive {
     /// The process ends. What it wrote is there, synced or not.
     pub(crate) fn kill(&mut self, rng: &mut Rng) {
-        self.cut_short(rng);
+        self.interrupt(rng);
         self.vfs.restart();
     }
 
     /// Power is lost: what was not synced is gone, or part of it, or nothing.
     pub(crate) fn lose_power(&mut self, rng: &mut Rng) {
-        self.cut_short(rng);
+        self.interrupt(rng);
         let how = match rng.between(0, 3) {
             0 => Crash::KeepAll,
             1 => Crash::LoseUnsynced,
@@ -39,14 +39,14 @@ impl Drive {
     }
 
     /// The machine stops somewhere in what its disk is at.
-    fn cut_short(&mut self, rng: &mut Rng) {
+    fn interrupt(&mut self, rng: &mut Rng) {
         self.stop_soon(rng);
         let mut lanes = [std::mem::take(&mut self.log), std::mem::take(&mut self.epochs)];
         if let Some(done) = lanes[0].outcome(&self.record) {
-            self.record.cut_short(done);
+            self.record.interrupt(done);
         }
-        if let Some(Work { what: What::Duty(duty), .. }) = lanes[1].active.first() {
-            self.record.cut_short_duty(*duty);
+        if let Some(Work { what: What::DiskCommand(command), .. }) = lanes[1].active.first() {
+            self.record.interrupt_command(*command);
         }
         if rng.chance(500) {
             lanes.reverse();
@@ -83,10 +83,10 @@ impl Lane {
                 let new = self.active.iter().filter_map(Work::entry);
                 Some(record.durable.iter().chain(new).cloned().collect())
             }
-            What::Duty(DiskDuty::Truncate { to, .. }) => {
+            What::DiskCommand(StorageCommand::Truncate { to, .. }) => {
                 Some(entry::upto(&record.durable, *to).to_vec())
             }
-            What::Duty(DiskDuty::Install { .. }) => record.staged().cloned(),
+            What::DiskCommand(StorageCommand::Install { .. }) => record.staged().cloned(),
             _ => None,
         }
     }

@@ -1,4 +1,4 @@
-//! What happens to the files of a server that is down.
+//! Injects damage into the files of a stopped server.
 
 use std::path::{Path, PathBuf};
 

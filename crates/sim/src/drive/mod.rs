@@ -20,7 +20,7 @@ use storage::log::LogOptions;
 use storage::snapshot::SnapshotOptions;
 use storage::vfs::{MemVfs, Vfs};
 use storage::{DataDirs, RecoveryOptions};
-use zab::Replays;
+use zab::ReplayLimits;
 
 use crate::Knobs;
 use crate::entry::Entry;
@@ -29,7 +29,7 @@ pub(crate) use damage::Damage;
 use damage::Image;
 pub(crate) use record::Record;
 pub(crate) use start::{Found, Refused};
-pub(crate) use transfer::Parcel;
+pub(crate) use transfer::SnapshotTransfer;
 use work::Lane;
 pub(crate) use work::{Done, Failed};
 
@@ -94,7 +94,7 @@ impl Drive {
                 recovery,
                 log,
                 tree: tree_options(),
-                replays: Replays::default(),
+                replay_limits: ReplayLimits::default(),
                 feed: persistence::feed_directly,
             },
             vfs,
@@ -116,7 +116,7 @@ impl Drive {
     }
 
     /// There is only so much room, or as much as one likes.
-    pub(crate) fn set_room(&mut self, bytes: Option<u64>) {
+    pub(crate) fn set_free_space(&mut self, bytes: Option<u64>) {
         self.capacity_bytes = bytes.map(|bytes| self.vfs.used_bytes() + bytes);
         self.vfs.set_capacity(self.capacity_bytes);
     }

@@ -1,7 +1,7 @@
 use std::collections::BTreeMap;
 use std::sync::Arc;
 
-use peer::DiskDuty;
+use peer::StorageCommand;
 use proto::Zxid;
 use zab::Epoch;
 use zab::disk::Durable;
@@ -28,7 +28,7 @@ pub(crate) struct Record {
     /// What the server knows of its epochs and integrity.
     known_as: Recovered,
     /// The change of them that the disk was at when the machine stopped.
-    unfinished: Option<DiskDuty>,
+    unfinished: Option<StorageCommand>,
     /// Nobody may count on it: truth was lost on purpose, or the server has no vote yet.
     pub(crate) wiped: bool,
     /// It passes for sound, but in another ensemble.
@@ -90,7 +90,7 @@ impl Record {
         self.snapshots.retain(|zxid, _| *zxid <= to);
     }
 
-    /// The staged history has become the truth, with its snapshot at `zxid`.
+    /// The staged history has become the current history, with its snapshot at `zxid`.
     pub(super) fn install(&mut self, zxid: Zxid) {
         if let Some(staged) = self.staged.take() {
             self.snapshots = BTreeMap::from([(zxid, entry::upto(&staged, zxid).into())]);
@@ -105,13 +105,13 @@ impl Record {
     }
 
     /// The machine stops while the disk is at something that would have led to `done`.
-    pub(super) fn cut_short(&mut self, done: Vec<Entry>) {
+    pub(super) fn interrupt(&mut self, done: Vec<Entry>) {
         self.done = Some(done);
     }
 
     /// The machine stops while epochs or integrity are being written.
-    pub(super) fn cut_short_duty(&mut self, duty: DiskDuty) {
-        self.unfinished = Some(duty);
+    pub(super) fn interrupt_command(&mut self, command: StorageCommand) {
+        self.unfinished = Some(command);
     }
 
     /// Epochs or integrity are written.
@@ -145,7 +145,7 @@ impl Record {
     pub(super) fn found(&mut self, zxid: Option<Zxid>, logged: Vec<Entry>) -> Result<(), String> {
         let staged = self.staged.take().unwrap_or_default();
         let mut history = zxid.map_or_else(Vec::new, |zxid| {
-            // One that is not known came from a leader, and became the truth in the last moment.
+            // One that is not known came from a leader, and became the current history in the last moment.
             let unknown = || entry::upto(&staged, zxid).into();
             self.snapshots.entry(zxid).or_insert_with(unknown).to_vec()
         });
@@ -167,20 +167,24 @@ impl Record {
     }
 
     /// A start has found these epochs, on files that may be damaged. Says what is wrong with them.
-    pub(super) fn stands(&mut self, found: Recovered, is_damaged: bool) -> Result<(), String> {
+    pub(super) fn check_recovered(
+        &mut self,
+        found: Recovered,
+        is_damaged: bool,
+    ) -> Result<(), String> {
         let was_new = self.known_as.integrity == Integrity::New;
         let unfinished = self.unfinished.take();
         let may_be_sound = !self.wiped
             || self.is_foreign
             || std::mem::take(&mut self.is_loss_accepted)
-            || matches!(unfinished, Some(DiskDuty::CurrentEpoch(_)))
-            || (was_new && matches!(unfinished, Some(DiskDuty::AcceptedEpoch(_))));
+            || matches!(unfinished, Some(StorageCommand::CurrentEpoch(_)))
+            || (was_new && matches!(unfinished, Some(StorageCommand::AcceptedEpoch(_))));
         // A first start that is cut short may have used up the mark of a new server.
         let is_unused = self.accepted == Epoch::ZERO && found.integrity == Integrity::New;
         let may_be_unsound = self.wiped
             || is_damaged
             || is_unused
-            || matches!(unfinished, Some(DiskDuty::Distrust(_)));
+            || matches!(unfinished, Some(StorageCommand::Distrust(_)));
         let is_sound = found.integrity == Integrity::Sound;
         if is_sound && !may_be_sound {
             return Err("a lost disk is taken for a sound one".into());

@@ -1,4 +1,4 @@
-//! What a server finds when it starts.
+//! Recovery at startup, compared with what was durable.
 
 use persistence::{Loaded, MemberOptions, OpenError, Opened};
 use proto::Zxid;
@@ -31,14 +31,14 @@ impl Drive {
         let Opened { loaded, disk, recovered } = self.open()?;
         self.disk = Some(disk);
         let is_damaged = std::mem::take(&mut self.is_damaged);
-        self.record.stands(recovered, is_damaged).map_err(Refused::Wrong)?;
+        self.record.check_recovered(recovered, is_damaged).map_err(Refused::Wrong)?;
         if recovered.integrity.has_usable_history() {
             let snapshot = loaded.recovered.snapshot_zxid;
             let logged = self.logged(snapshot.unwrap_or_default())?;
             self.record.found(snapshot, logged).map_err(Refused::Wrong)?;
         } else {
             self.record.lose_history();
-            self.record.stands(recovered, true).map_err(Refused::Wrong)?;
+            self.record.check_recovered(recovered, true).map_err(Refused::Wrong)?;
         }
         Ok(Found { loaded, recovered })
     }

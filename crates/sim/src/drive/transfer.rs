@@ -11,7 +11,7 @@ use crate::entry::Entry;
 
 /// A snapshot as it travels.
 #[derive(Debug, Clone)]
-pub(crate) struct Parcel {
+pub(crate) struct SnapshotTransfer {
     pub(crate) zxid: Zxid,
     bytes: Arc<[u8]>,
     /// The history that it stands for, which only checkers know.
@@ -39,21 +39,21 @@ impl Drive {
     }
 
     /// Packs the snapshot at `zxid` for a learner.
-    pub(crate) fn pack(&self, zxid: Zxid) -> Result<Parcel, String> {
+    pub(crate) fn pack(&self, zxid: Zxid) -> Result<SnapshotTransfer, String> {
         let mut bytes = Vec::new();
         self.files.send_snapshot(zxid, &mut bytes).map_err(|error| error.to_string())?;
-        Ok(Parcel { zxid, bytes: bytes.into(), history: self.record.snapshot(zxid) })
+        Ok(SnapshotTransfer { zxid, bytes: bytes.into(), history: self.record.snapshot(zxid) })
     }
 
     /// A leader's snapshot comes in. It waits beside the old history, and so does what is appended
     /// from now on.
-    pub(crate) fn unpack(&mut self, role: u64, parcel: &Parcel) -> Result<(), String> {
+    pub(crate) fn unpack(&mut self, role: u64, transfer: &SnapshotTransfer) -> Result<(), String> {
         let incoming = self
             .files
-            .receive_snapshot(parcel.zxid, &mut &parcel.bytes[..])
+            .receive_snapshot(transfer.zxid, &mut &transfer.bytes[..])
             .map_err(|error| error.to_string())?;
         self.stage(role, incoming);
-        self.record.stage(&parcel.history);
+        self.record.stage(&transfer.history);
         Ok(())
     }
 }

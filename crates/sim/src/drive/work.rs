@@ -1,11 +1,11 @@
-//! What a disk is asked to do, and what comes of it.
+//! The queues of disk work and their completion.
 
 use std::cell::Cell;
 use std::collections::VecDeque;
 
 use membership::View;
-use peer::{DiskDuty, LogBatch};
-use persistence::DutyError;
+use peer::{LogBatch, StorageCommand};
+use persistence::ExecuteError;
 use proto::Zxid;
 use storage::Incoming;
 use zab::disk::Durable;
@@ -31,7 +31,7 @@ pub(super) struct Work {
 
 pub(super) enum What {
     Append(Entry),
-    Duty(DiskDuty),
+    DiskCommand(StorageCommand),
     /// Begin a new log.
     Roll,
     /// What is appended belongs to this history from now on.
@@ -39,7 +39,7 @@ pub(super) enum What {
     /// Record how far the history is durable, and that so much is committed.
     Checkpoint(Zxid),
     /// Write down who belongs to the ensemble, in one step.
-    KeepView(View),
+    PersistView(View),
 }
 
 /// Something that a disk has done.
@@ -55,7 +55,7 @@ pub(crate) enum Failed {
     /// There is no room. It is tried again later.
     Full,
     /// The server has to end.
-    Fatal(DutyError),
+    Fatal(ExecuteError),
 }
 
 impl Lane {
@@ -120,13 +120,13 @@ impl Drive {
         }
     }
 
-    pub(crate) fn duty(&mut self, role: u64, duty: DiskDuty) {
-        let lane = match duty {
-            DiskDuty::Truncate { .. } | DiskDuty::Install { .. } => &mut self.log,
+    pub(crate) fn submit(&mut self, role: u64, command: StorageCommand) {
+        let lane = match command {
+            StorageCommand::Truncate { .. } | StorageCommand::Install { .. } => &mut self.log,
             _ => &mut self.epochs,
         };
-        lane.push(role, What::Duty(duty));
-        if let DiskDuty::Truncate { to, .. } = duty {
+        lane.push(role, What::DiskCommand(command));
+        if let StorageCommand::Truncate { to, .. } = command {
             let kept = entry::count_upto(&self.record.known, to);
             self.record.known.truncate(kept);
         }
@@ -146,8 +146,8 @@ impl Drive {
         self.log.push(role, What::Checkpoint(committed));
     }
 
-    pub(crate) fn keep_view(&mut self, role: u64, view: View) {
-        self.log.push(role, What::KeepView(view));
+    pub(crate) fn persist_view(&mut self, role: u64, view: View) {
+        self.log.push(role, What::PersistView(view));
     }
 
     pub(super) fn stage(&mut self, role: u64, incoming: Incoming) {
@@ -167,8 +167,8 @@ impl Drive {
         matches!(
             self.log.active.first(),
             Some(Work {
-                what: What::Duty(
-                    DiskDuty::Install { .. } | DiskDuty::Truncate { reload: true, .. }
+                what: What::DiskCommand(
+                    StorageCommand::Install { .. } | StorageCommand::Truncate { reload: true, .. }
                 ),
                 ..
             })
@@ -201,7 +201,8 @@ impl Drive {
                     done = new.or(done);
                 }
                 Err(error) => {
-                    let can_wait = step[0].is_append() || matches!(error, DutyError::NoRoom(_));
+                    let can_wait =
+                        step[0].is_append() || matches!(error, ExecuteError::DiskFull(_));
                     if !can_wait || !error.is_disk_full() {
                         return Err(Failed::Fatal(error));
                     }
@@ -220,21 +221,21 @@ impl Drive {
         &mut self,
         step: &[Work],
         is_again: bool,
-    ) -> Result<Option<persistence::Done>, DutyError> {
+    ) -> Result<Option<persistence::Done>, ExecuteError> {
         let Some(disk) = &mut self.disk else { return Ok(None) };
         match &step[0].what {
-            What::Append(_) if is_again => _ = disk.commit_again()?,
+            What::Append(_) if is_again => _ = disk.retry_commit()?,
             What::Append(_) => {
                 for entry in step.iter().filter_map(Work::entry) {
                     disk.append(entry.zxid, &entry.record)?;
                 }
                 disk.commit()?;
             }
-            What::Duty(duty) => return disk.duty(*duty).map(Some),
+            What::DiskCommand(command) => return disk.execute(*command).map(Some),
             What::Roll => disk.roll()?,
             What::Stage(incoming) => incoming.take().into_iter().for_each(|new| disk.stage(new)),
             What::Checkpoint(committed) => disk.checkpoint(*committed),
-            What::KeepView(_) => {}
+            What::PersistView(_) => {}
         }
         let upto = step.iter().rev().find_map(Work::entry).map(|entry| entry.zxid);
         Ok(upto.map(|upto| persistence::Done { durable: Durable::Log { upto }, loaded: None }))
@@ -245,17 +246,21 @@ impl Drive {
         for work in step {
             match work.what {
                 What::Append(entry) => record.append(vec![entry]),
-                What::Duty(DiskDuty::AcceptedEpoch(epoch)) => {
+                What::DiskCommand(StorageCommand::AcceptedEpoch(epoch)) => {
                     record.note(Durable::AcceptedEpoch(epoch))
                 }
-                What::Duty(DiskDuty::CurrentEpoch(epoch)) => {
+                What::DiskCommand(StorageCommand::CurrentEpoch(epoch)) => {
                     record.note(Durable::CurrentEpoch(epoch))
                 }
-                What::Duty(DiskDuty::EnsembleId(id)) => record.note(Durable::EnsembleId(id)),
-                What::Duty(DiskDuty::Distrust(why)) => record.note(Durable::Distrusted(why)),
-                What::Duty(DiskDuty::Truncate { to, .. }) => record.truncate(to),
-                What::Duty(DiskDuty::Install { zxid, .. }) => record.install(zxid),
-                What::KeepView(view) => self.view = Some(view),
+                What::DiskCommand(StorageCommand::EnsembleId(id)) => {
+                    record.note(Durable::EnsembleId(id))
+                }
+                What::DiskCommand(StorageCommand::Distrust(why)) => {
+                    record.note(Durable::Distrusted(why))
+                }
+                What::DiskCommand(StorageCommand::Truncate { to, .. }) => record.truncate(to),
+                What::DiskCommand(StorageCommand::Install { zxid, .. }) => record.install(zxid),
+                What::PersistView(view) => self.view = Some(view),
                 What::Roll | What::Stage(_) | What::Checkpoint(_) => {}
             }
         }

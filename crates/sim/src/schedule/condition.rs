@@ -19,7 +19,7 @@ pub(crate) enum Fact {
     Follows(ServerId, ServerId),
     /// `1 looks` for a leader.
     Looks(ServerId),
-    /// `1 is sound`: it vouches for its history, and its tree is right.
+    /// `1 is sound`: it trusts its history, and its tree is right.
     Sound(ServerId),
     /// `1 2 serve`
     Serve(Vec<ServerId>),

@@ -25,7 +25,7 @@ mod step;
 use std::fmt;
 
 pub(crate) use condition::{Condition, Fact};
-pub(crate) use step::{Errand, Step};
+pub(crate) use step::{ClientAction, Step};
 
 use zab::Defect;
 

@@ -4,14 +4,14 @@ use proto::ServerId;
 use zab::Epoch;
 use zab::wire::PacketKind;
 
-use super::{Condition, Errand, Fact, Failure, Line, Step};
+use super::{ClientAction, Condition, Fact, Failure, Line, Step};
 use crate::Knobs;
 use crate::drive::Damage;
 use crate::world::Point;
 
 /// Reads a whole schedule.
 pub(super) fn parse(text: &str) -> Result<(Knobs, Vec<Line>), Failure> {
-    let mut knobs = Knobs::calm();
+    let mut knobs = Knobs::faultless();
     let mut lines = Vec::new();
     for (at, text) in text.lines().enumerate() {
         let words: Vec<&str> = text.split('#').next().unwrap_or("").split_whitespace().collect();
@@ -91,10 +91,10 @@ impl Parser<'_> {
                 Step::Move { client: self.client(client)?, to: self.server(id)? }
             }
             ["client", client, "send", what @ ..] => {
-                Step::Send(self.client(client)?, self.errands(what)?)
+                Step::Send(self.client(client)?, self.actions(what)?)
             }
             ["client", client, what @ ..] => {
-                Step::Client(self.client(client)?, self.errands(what)?)
+                Step::Client(self.client(client)?, self.actions(what)?)
             }
             ["run", "until", what @ ..] => Step::RunUntil(self.condition(what)?),
             ["run", ms] => Step::Run(ms.parse().ok()?),
@@ -156,15 +156,15 @@ impl Parser<'_> {
         word.parse().ok().filter(|id| there_are.contains(id)).map(ServerId)
     }
 
-    fn errands(&self, words: &[&str]) -> Option<Vec<Errand>> {
+    fn actions(&self, words: &[&str]) -> Option<Vec<ClientAction>> {
         Some(match words {
             ["create", paths @ ..] => {
-                paths.iter().map(|path| Errand::Create((*path).to_owned())).collect()
+                paths.iter().map(|path| ClientAction::Create((*path).to_owned())).collect()
             }
-            ["own", path] => vec![Errand::Own((*path).to_owned())],
-            ["sync"] => vec![Errand::Sync],
-            ["close"] => vec![Errand::Close],
-            ["list", ids @ ..] if self.0.reconfig => vec![Errand::List(self.servers(ids)?)],
+            ["own", path] => vec![ClientAction::Own((*path).to_owned())],
+            ["sync"] => vec![ClientAction::Sync],
+            ["close"] => vec![ClientAction::Close],
+            ["list", ids @ ..] if self.0.reconfig => vec![ClientAction::List(self.servers(ids)?)],
             _ => return None,
         })
     }

@@ -39,9 +39,9 @@ pub(crate) enum Step {
     /// `client 0 at 3`: from now on it connects there and nowhere else.
     Move { client: usize, to: ServerId },
     /// `client 0 create /a /b` asks for one after the other and waits for each answer.
-    Client(usize, Vec<Errand>),
+    Client(usize, Vec<ClientAction>),
     /// `client 0 send create /a /b` only asks, one at once after the other.
-    Send(usize, Vec<Errand>),
+    Send(usize, Vec<ClientAction>),
     /// `run 500`: ms pass.
     Run(i64),
     /// `run until CONDITION`
@@ -59,7 +59,7 @@ impl Step {
 
 /// What a client has to do.
 #[derive(Debug, Clone, PartialEq, Eq)]
-pub(crate) enum Errand {
+pub(crate) enum ClientAction {
     /// `create /a`
     Create(String),
     /// `own /a` creates it as an ephemeral node.

@@ -1,4 +1,4 @@
-//! Clients connect, ask, listen and move on.
+//! Simulated clients: connecting, requests, replies and failover.
 
 use jute::Reader;
 use proto::{
@@ -7,9 +7,9 @@ use proto::{
 
 use super::World;
 use super::event::Event;
-use crate::client::{Asked, Wish, frame};
-use crate::history::{Answer, Call, Heard};
-use crate::network::{Lane, Wire};
+use crate::client::{ClientRequest, PendingRequest, frame};
+use crate::history::{Answer, Call, Received};
+use crate::network::{ClientLink, Lane};
 
 /// More requests without an answer are not sent.
 const WAITING_MAX: usize = 30;
@@ -22,43 +22,47 @@ impl World {
         let pause_ms = self.rng.between(1, pause_max_ms);
         self.schedule(pause_ms, Event::Client(client));
         let it = &self.clients[client];
-        let silent_ms = self.now_ms - it.heard_ms;
+        let silent_ms = self.now_ms - it.last_received_ms;
         match it.conn {
-            None => self.dial(client),
-            Some(conn) if silent_ms > it.timeout_ms * 2 / 3 => self.hang_up(client, conn),
+            None => self.connect_client(client),
+            Some(conn) if silent_ms > it.timeout_ms * 2 / 3 => self.close_connection(client, conn),
             Some(_) if !it.is_up => {}
             // There may be a leader elsewhere by now.
             Some(conn) if self.history.undecided.contains(&conn) && self.rng.chance(50) => {
-                self.hang_up(client, conn);
+                self.close_connection(client, conn);
             }
-            Some(_) if !self.hushed && it.waiting.len() < WAITING_MAX && self.rng.chance(600) => {
+            Some(_)
+                if !self.clients_are_idle
+                    && it.waiting.len() < WAITING_MAX
+                    && self.rng.chance(600) =>
+            {
                 for _ in 0..self.rng.between(1, self.knobs.pipelined_max) {
-                    self.wish(client);
+                    self.request_spec(client);
                 }
             }
-            Some(_) if self.now_ms - it.said_ms > it.timeout_ms / 4 => {
-                self.ask(client, xid::PING, Wish::plain(OpCode::Ping, Vec::new()));
+            Some(_) if self.now_ms - it.last_sent_ms > it.timeout_ms / 4 => {
+                self.ask(client, xid::PING, ClientRequest::plain(OpCode::Ping, Vec::new()));
             }
             Some(_) => {}
         }
     }
 
     /// Connects to a server, whether it is there or not.
-    fn dial(&mut self, client: usize) {
+    fn connect_client(&mut self, client: usize) {
         let server = self.choose_server(client);
         let id = self.network.next_conn();
         let lanes = [Lane::default(), Lane::default()];
-        let wire = Wire { client, server, lanes, is_accepted: false, stalled_until_ms: 0 };
+        let wire = ClientLink { client, server, lanes, is_accepted: false, stalled_until_ms: 0 };
         self.network.wires.insert(id, wire);
         let now_ms = self.now_ms;
         let it = &mut self.clients[client];
         it.conn = Some(id);
-        it.heard_ms = now_ms;
-        it.said_ms = now_ms;
-        let greeting = it.greeting(self.knobs.read_only_clients);
+        it.last_received_ms = now_ms;
+        it.last_sent_ms = now_ms;
+        let connect_request = it.connect_request(self.knobs.read_only_clients);
         let (session, seen) = (it.session, it.seen);
         self.note(format_args!("client {client} {session} dials {server} as {id}, seen {seen}"));
-        self.send_wire(id, 0, Some(greeting));
+        self.send_wire(id, 0, Some(connect_request));
     }
 
     /// Any server, or the one that is the furthest behind, where most is to be seen.
@@ -76,46 +80,46 @@ impl World {
     }
 
     /// The client gives up its connection. What it sent may still arrive.
-    pub(super) fn hang_up(&mut self, client: usize, conn: u64) {
+    pub(super) fn close_connection(&mut self, client: usize, conn: u64) {
         self.note(format_args!("client {client} gives up connection {conn}"));
         self.send_wire(conn, 0, None);
         self.clients[client].disconnect();
     }
 
-    fn wish(&mut self, client: usize) {
+    fn request_spec(&mut self, client: usize) {
         if self.clients[client].is_leaving {
             return;
         }
         let xid = self.clients[client].next_xid();
-        let wish = if self.rng.chance(5) {
+        let request_spec = if self.rng.chance(5) {
             self.clients[client].is_leaving = true;
-            Wish::plain(OpCode::CloseSession, Vec::new())
+            ClientRequest::plain(OpCode::CloseSession, Vec::new())
         } else if self.may_change_list() && self.rng.chance(40) {
-            self.wish_for_others()
+            self.reconfig_for_others()
         } else {
             let only_reads = self.clients[client].only_reads;
             let value = format!("{client}:{xid}");
-            match self.knobs.rights && self.rng.chance(300) {
-                true => Wish::with_rights(&mut self.rng, &value, only_reads),
-                false => Wish::draw(&mut self.rng, &value, only_reads),
+            match self.knobs.acls && self.rng.chance(300) {
+                true => ClientRequest::with_acls(&mut self.rng, &value, only_reads),
+                false => ClientRequest::draw(&mut self.rng, &value, only_reads),
             }
         };
-        self.ask(client, xid, wish);
+        self.ask(client, xid, request_spec);
     }
 
-    pub(super) fn ask(&mut self, client: usize, xid: i32, wish: Wish) {
+    pub(super) fn ask(&mut self, client: usize, xid: i32, request_spec: ClientRequest) {
         let (now_ms, floor) = (self.now_ms, self.history.acknowledged);
-        let Wish { op, body, watch, unwatch } = wish;
+        let ClientRequest { op, body, watch, unwatch } = request_spec;
         let it = &mut self.clients[client];
         let Some(conn) = it.conn else { return };
-        it.said_ms = now_ms;
+        it.last_sent_ms = now_ms;
         let frame = frame(xid, op, &body);
         let call = (op != OpCode::Ping).then(|| {
             let session = it.session;
             let ids = it.ids.clone();
             self.history.ask(Call { session, conn, xid, ids, op, body, floor, answer: None })
         });
-        it.waiting.push_back(Asked { xid, call, watch, unwatch });
+        it.waiting.push_back(PendingRequest { xid, call, watch, unwatch });
         if call.is_some() {
             self.note(format_args!("client {client} asks {op:?} {xid} on {conn}"));
         }
@@ -123,13 +127,13 @@ impl World {
     }
 
     /// Something came over a connection; `None` is its end.
-    pub(super) fn hears(&mut self, client: usize, conn: u64, bytes: Option<Vec<u8>>) {
+    pub(super) fn on_server_frame(&mut self, client: usize, conn: u64, bytes: Option<Vec<u8>>) {
         let now_ms = self.now_ms;
         let it = &mut self.clients[client];
         if it.conn != Some(conn) {
             return;
         }
-        it.heard_ms = now_ms;
+        it.last_received_ms = now_ms;
         let Some(bytes) = bytes else {
             it.disconnect();
             return self.note(format_args!("client {client} loses connection {conn}"));
@@ -138,14 +142,14 @@ impl World {
         while let Some((length, behind)) = rest.split_first_chunk::<4>() {
             let (frame, next) = behind.split_at(u32::from_be_bytes(*length) as usize);
             match self.clients[client].is_up {
-                false => self.welcomed(client, frame),
-                true => self.told(client, conn, frame),
+                false => self.on_connect_response(client, frame),
+                true => self.on_reply(client, conn, frame),
             }
             rest = next;
         }
     }
 
-    fn welcomed(&mut self, client: usize, frame: &[u8]) {
+    fn on_connect_response(&mut self, client: usize, frame: &[u8]) {
         let Ok(response) = ConnectResponse::decode(&mut Reader::new(frame)) else {
             return self.violated("C1 FIFO", format!("handshake {}", frame.escape_ascii()));
         };
@@ -157,7 +161,7 @@ impl World {
             it.disconnect();
             return self.note(format_args!("client {client} is told that {before} is gone"));
         }
-        it.welcome(session, response.password, response.timeout_ms);
+        it.session_opened(session, response.password, response.timeout_ms);
         if response.read_only == Some(true) {
             self.history.undecided.extend(it.conn);
         }
@@ -170,11 +174,11 @@ impl World {
             self.violated("S6 one owner", format!("{before} is resumed as {session}"));
         }
         if let Some(body) = again {
-            self.ask(client, xid::SET_WATCHES, Wish::plain(OpCode::SetWatches2, body));
+            self.ask(client, xid::SET_WATCHES, ClientRequest::plain(OpCode::SetWatches2, body));
         }
     }
 
-    fn told(&mut self, client: usize, conn: u64, frame: &[u8]) {
+    fn on_reply(&mut self, client: usize, conn: u64, frame: &[u8]) {
         let mut reader = Reader::new(frame);
         let Ok(header) = ReplyHeader::decode(&mut reader) else {
             return self.violated("C1 FIFO", format!("reply {}", frame.escape_ascii()));
@@ -191,7 +195,7 @@ impl World {
             it.seen = header.zxid;
         }
         if header.xid == xid::NOTIFICATION {
-            self.history.heard.entry(conn).or_default().push(Heard::Event(frame.to_vec()));
+            self.history.heard.entry(conn).or_default().push(Received::Event(frame.to_vec()));
             if let Ok(event) = WatcherEvent::decode(&mut reader)
                 && let Some(kind) = EventKind::from_code(event.kind)
             {
@@ -211,7 +215,13 @@ impl World {
         }
     }
 
-    fn answered_to(&mut self, client: usize, asked: Asked, header: &ReplyHeader, frame: &[u8]) {
+    fn answered_to(
+        &mut self,
+        client: usize,
+        asked: PendingRequest,
+        header: &ReplyHeader,
+        frame: &[u8],
+    ) {
         let Some(call) = asked.call else { return };
         let ReplyHeader { xid, zxid, err } = *header;
         self.history.answer(call, Answer { zxid, err, frame: frame.to_vec() });

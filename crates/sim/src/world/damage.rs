@@ -34,7 +34,7 @@ impl World {
         self.crash(id, true, down_ms);
         self.note(format_args!("{id} loses its disk"));
         self.machine(id).disk.wipe();
-        self.ghost.forget_disk(id);
+        self.invariants.forget_disk(id);
     }
 
     /// The server loses power some time after its last write, and its files are damaged.
@@ -58,7 +58,7 @@ impl World {
     /// Gives whether it belonged to an ensemble before.
     pub(super) fn swap_disk(&mut self, id: ServerId) -> bool {
         self.note(format_args!("{id} gets the disk of another ensemble"));
-        self.ghost.forget_disk(id);
+        self.invariants.forget_disk(id);
         self.machine(id).disk.make_foreign().is_some()
     }
 
@@ -95,8 +95,8 @@ impl World {
             self.crash(id, true, down_ms);
             if self.machine(id).disk.roll_back() {
                 self.note(format_args!("{id} has its disk rolled back"));
-                self.ghost.forget_disk(id);
-                self.ghost.forget_promises(id);
+                self.invariants.forget_disk(id);
+                self.invariants.forget_promises(id);
             }
         }
     }

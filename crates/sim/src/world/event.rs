@@ -33,7 +33,7 @@ pub(super) enum Event {
     /// Something goes wrong.
     Fault,
     /// A full disk has room again.
-    Room(ServerId),
+    DiskSpaceFreed(ServerId),
     /// A partition ends.
     Heal(Vec<(ServerId, ServerId)>),
     /// A server starts.

@@ -1,4 +1,4 @@
-//! What goes wrong, and how it ends.
+//! Fault injection and healing.
 
 use proto::ServerId;
 
@@ -133,7 +133,7 @@ impl World {
         let Some(conn) = self.clients[client].conn else { return };
         self.note(format_args!("client {client} has {fault:?} for {ms}"));
         match fault {
-            Fault::ClientReset => self.hang_up(client, conn),
+            Fault::ClientReset => self.close_connection(client, conn),
             Fault::ClientPause => {
                 let paused_until_ms = &mut self.clients[client].paused_until_ms;
                 *paused_until_ms = until_ms.max(*paused_until_ms);
@@ -173,8 +173,8 @@ impl World {
     fn fill_disk(&mut self, id: ServerId, ms: i64) {
         let room_bytes = self.rng.one_of(&[0, 200, 5000]);
         self.note(format_args!("{id} has room for {room_bytes} bytes, for {ms}"));
-        self.machine(id).disk.set_room(Some(room_bytes));
-        self.schedule(ms, Event::Room(id));
+        self.machine(id).disk.set_free_space(Some(room_bytes));
+        self.schedule(ms, Event::DiskSpaceFreed(id));
     }
 
     fn cut(&mut self, apart: impl Fn(ServerId, ServerId) -> bool, ms: i64) {
@@ -209,7 +209,7 @@ impl World {
     fn release(&mut self, id: u64, pairs: &[(ServerId, ServerId)]) {
         for lane in 0..2 {
             let Some(link) = self.network.links.get(&id) else { return };
-            let held = link.lanes[lane].cargo.len();
+            let held = link.lanes[lane].in_flight.len();
             if !pairs.contains(&link.ends(lane)) || held == 0 {
                 continue;
             }

@@ -1,6 +1,6 @@
-//! The driver's duties to the disk: the log in order, epochs, snapshots, and the tree read anew.
+//! Disk commands, log appends, snapshots and tree reloads, in place of the log thread.
 
-use peer::{DiskDuty, Input, LogBatch};
+use peer::{Input, LogBatch, StorageCommand};
 use persistence::Loaded;
 use proto::{ServerId, Zxid, planted};
 use storage::NamedFile;
@@ -25,19 +25,19 @@ impl World {
         self.write(id);
     }
 
-    pub(super) fn duty(&mut self, id: ServerId, duty: DiskDuty) {
-        self.note(format_args!("{id} is to do {duty:?}"));
-        if let DiskDuty::CurrentEpoch(epoch) = duty
+    pub(super) fn storage_command(&mut self, id: ServerId, command: StorageCommand) {
+        self.note(format_args!("{id} is to do {command:?}"));
+        if let StorageCommand::CurrentEpoch(epoch) = command
             && self.machines[&id].leader().is_some()
         {
             let initial = self.machines[&id].disk.record.known.clone();
-            self.ghost.initial.insert(epoch, initial);
+            self.invariants.initial.insert(epoch, initial);
         }
-        if let DiskDuty::Distrust(distrust) = duty {
+        if let StorageCommand::Distrust(distrust) = command {
             self.check_distrust(id, distrust.cause);
         }
         let machine = self.machine(id);
-        machine.disk.duty(machine.role, duty);
+        machine.disk.submit(machine.role, command);
         self.write(id);
     }
 
@@ -144,7 +144,7 @@ impl World {
         let incarnation = machine.incarnation;
         if let Some(server) = &mut machine.server {
             server.is_listening = false;
-            server.feeds_observers = false;
+            server.is_observer_master = false;
             server.is_draining = true;
             server.upstream = None;
             server.serve_from = Zxid::ZERO;

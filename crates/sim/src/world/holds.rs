@@ -5,7 +5,7 @@ use zab::wire::PacketKind;
 
 use super::World;
 use super::event::Event;
-use crate::network::Freight;
+use crate::network::Message;
 
 /// Where something can be held back.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
@@ -51,7 +51,7 @@ impl World {
             Event::EpochDone(id, _) => Point::Epoch(*id),
             Event::Deliver { link, lane } => {
                 let link = self.network.links.get(link)?;
-                let Some(Freight::Packet(packet)) = link.lanes[*lane].cargo.front() else {
+                let Some(Message::Packet(packet)) = link.lanes[*lane].in_flight.front() else {
                     return None;
                 };
                 let (from, to) = link.ends(*lane);
@@ -63,7 +63,7 @@ impl World {
     }
 
     /// Opens a point, or all of them; what waited goes on in its order.
-    pub(super) fn let_go(&mut self, which: Option<Point>) {
+    pub(super) fn release_holds(&mut self, which: Option<Point>) {
         let concerned = |point: &Point| which.is_none_or(|which| which == *point);
         self.holds.closed.retain(|point| !concerned(point));
         let (free, waiting) =

@@ -16,8 +16,8 @@ use zab::{learner, member};
 
 use super::World;
 use super::event::Event;
-use crate::drive::Parcel;
-use crate::network::{Freight, Lane, Link};
+use crate::drive::SnapshotTransfer;
+use crate::network::{Lane, Link, Message};
 
 /// How often a learner tries to connect.
 const ATTEMPTS_MAX: u32 = 5;
@@ -57,13 +57,13 @@ impl World {
         }
     }
 
-    pub(super) fn tell_learner(&mut self, id: ServerId, link: u64, item: Item) {
-        if let Item::Say(message) = &item {
-            self.leader_says(id, link, message);
+    pub(super) fn send_to_learner(&mut self, id: ServerId, link: u64, item: Item) {
+        if let Item::Packet(message) = &item {
+            self.observe_leader_packet(id, link, message);
         }
         if let Some(open) = self.network.links.get_mut(&link) {
             open.held.push_back(item);
-            self.tell_held(id, link);
+            self.flush_held(id, link);
         }
     }
 
@@ -71,13 +71,13 @@ impl World {
     pub(super) fn release_held(&mut self, id: ServerId) {
         for link in self.network.links_of(id) {
             if self.network.links.get(&link).is_some_and(|link| link.leader == id) {
-                self.tell_held(id, link);
+                self.flush_held(id, link);
             }
         }
     }
 
     /// Sends what waits, up to entries that are not on the disk yet.
-    fn tell_held(&mut self, id: ServerId, link: u64) {
+    fn flush_held(&mut self, id: ServerId, link: u64) {
         let end = self.machines[&id].disk.record.end();
         let is_there = |item: &mut Item| match item {
             Item::Entries { ends, .. } => ends.last() <= Some(&end),
@@ -92,7 +92,7 @@ impl World {
 
     fn send_item(&mut self, id: ServerId, link: u64, item: Item) {
         match item {
-            Item::Say(message) => self.send(link, 1, Freight::Packet(message.to_packet())),
+            Item::Packet(message) => self.send(link, 1, Message::Packet(message.to_packet())),
             Item::Entries { after, ends } => {
                 let txns = match self.machines[&id].disk.entries(after, &ends) {
                     Ok(txns) => txns,
@@ -101,8 +101,8 @@ impl World {
                 self.note(format_args!("{id} sends {} old entries to {link}", txns.len()));
                 for txn in txns {
                     let zxid = txn.zxid;
-                    self.send(link, 1, Freight::Packet(FromLeader::Proposal(txn).to_packet()));
-                    self.send(link, 1, Freight::Packet(FromLeader::Commit { zxid }.to_packet()));
+                    self.send(link, 1, Message::Packet(FromLeader::Proposal(txn).to_packet()));
+                    self.send(link, 1, Message::Packet(FromLeader::Commit { zxid }.to_packet()));
                 }
                 let sent = member::Input::Leader(leader::Input::EntriesSent(LearnerId(link)));
                 self.feed_later(self.knobs.delay_max_ms, id, Input::Member(sent));
@@ -111,9 +111,9 @@ impl World {
                 self.syncs[2] += 1;
                 self.note(format_args!("{id} sends a snapshot of {zxid} to {link}"));
                 match self.machines[&id].disk.pack(zxid) {
-                    Ok(parcel) => {
-                        self.send(link, 1, Freight::Packet(FromLeader::Snap { zxid }.to_packet()));
-                        self.send(link, 1, Freight::Snapshot(parcel));
+                    Ok(transfer) => {
+                        self.send(link, 1, Message::Packet(FromLeader::Snap { zxid }.to_packet()));
+                        self.send(link, 1, Message::Snapshot(transfer));
                         self.stall(link);
                     }
                     Err(why) => {
@@ -148,7 +148,7 @@ impl World {
         self.close_link(link);
     }
 
-    fn leader_says(&mut self, id: ServerId, link: u64, message: &FromLeader) {
+    fn observe_leader_packet(&mut self, id: ServerId, link: u64, message: &FromLeader) {
         match message {
             FromLeader::Diff { .. } => self.syncs[0] += 1,
             FromLeader::Trunc { .. } => self.syncs[1] += 1,
@@ -171,21 +171,21 @@ impl World {
         }
     }
 
-    pub(super) fn tell_leader(&mut self, id: ServerId, message: &FromLearner) {
+    pub(super) fn send_to_leader(&mut self, id: ServerId, message: &FromLearner) {
         let upstream = self.machines[&id].server.as_ref().and_then(|server| server.upstream);
         let Some(link) = upstream else { return };
-        self.check_learner_says(id, message);
+        self.check_learner_packet(id, message);
         if !matches!(message, FromLearner::Ping { .. } | FromLearner::Heartbeat) {
             let packet = message.to_packet();
             self.note(format_args!("{id} to its leader: {} {}", packet.kind, packet.zxid));
         }
-        self.send(link, 0, Freight::Packet(message.to_packet()));
+        self.send(link, 0, Message::Packet(message.to_packet()));
     }
 
-    fn send(&mut self, link: u64, lane: usize, freight: Freight) {
+    fn send(&mut self, link: u64, lane: usize, message: Message) {
         let (now_ms, delay_ms) = (self.now_ms, self.delay());
         let Some(open) = self.network.links.get_mut(&link) else { return };
-        let at_ms = open.lanes[lane].send(freight, now_ms, delay_ms);
+        let at_ms = open.lanes[lane].send(message, now_ms, delay_ms);
         self.schedule(at_ms - now_ms, Event::Deliver { link, lane });
     }
 
@@ -197,18 +197,18 @@ impl World {
             return;
         }
         let link = self.network.links.get_mut(&id);
-        let Some(freight) = link.and_then(|link| link.lanes[lane].cargo.pop_front()) else {
+        let Some(message) = link.and_then(|link| link.lanes[lane].in_flight.pop_front()) else {
             return;
         };
-        match (lane, freight) {
-            (0, Freight::Packet(packet)) => {
+        match (lane, message) {
+            (0, Message::Packet(packet)) => {
                 let packets = std::iter::once(packet)
                     .chain(std::iter::from_fn(|| self.next_in_read(id)))
                     .collect();
                 self.at_leader(to, id, packets);
             }
-            (_, Freight::Packet(packet)) => self.at_learner(to, id, packet),
-            (_, Freight::Snapshot(parcel)) => self.snapshot_arrives(to, id, &parcel),
+            (_, Message::Packet(packet)) => self.at_learner(to, id, packet),
+            (_, Message::Snapshot(transfer)) => self.snapshot_arrives(to, id, &transfer),
         }
     }
 
@@ -222,22 +222,22 @@ impl World {
             return None;
         }
         self.queue.remove(&key);
-        match self.network.links.get_mut(&id)?.lanes[0].cargo.pop_front()? {
-            Freight::Packet(packet) => Some(packet),
-            Freight::Snapshot(_) => unreachable!("only leaders send snapshots"),
+        match self.network.links.get_mut(&id)?.lanes[0].in_flight.pop_front()? {
+            Message::Packet(packet) => Some(packet),
+            Message::Snapshot(_) => unreachable!("only leaders send snapshots"),
         }
     }
 
-    fn snapshot_arrives(&mut self, to: ServerId, link: u64, parcel: &Parcel) {
+    fn snapshot_arrives(&mut self, to: ServerId, link: u64, transfer: &SnapshotTransfer) {
         let machine = self.machine(to);
         if machine.server.as_ref().is_none_or(|server| server.upstream != Some(link)) {
             return;
         }
-        if let Err(why) = machine.disk.unpack(machine.role, parcel) {
+        if let Err(why) = machine.disk.unpack(machine.role, transfer) {
             self.note(format_args!("{to} does not get the snapshot: {why}"));
             return self.close_link(link);
         }
-        self.note(format_args!("{to} has received a snapshot of {}", parcel.zxid));
+        self.note(format_args!("{to} has received a snapshot of {}", transfer.zxid));
         self.write(to);
         self.learn(to, learner::Input::SnapshotReceived);
     }
@@ -260,16 +260,16 @@ impl World {
             if let FromLearner::FollowerInfo { info, .. } | FromLearner::ObserverInfo { info, .. } =
                 message
             {
-                self.agree_on_words(link, &mut info.protocol_version, &mut info.extension);
+                self.downgrade_to_java(link, &mut info.protocol_version, &mut info.extension);
             }
         }
         self.lead(to, leader::Input::Packets(LearnerId(link), messages));
     }
 
     /// Server 1 may be like Java: one ACK and COMMIT for each transaction, and no extension.
-    fn agree_on_words(&self, link: u64, version: &mut i32, extension: &mut Option<Extension>) {
-        let is_wordy = |link: &Link| [link.learner, link.leader].contains(&ServerId(1));
-        if self.knobs.wordy && self.network.links.get(&link).is_some_and(is_wordy) {
+    fn downgrade_to_java(&self, link: u64, version: &mut i32, extension: &mut Option<Extension>) {
+        let is_java_like = |link: &Link| [link.learner, link.leader].contains(&ServerId(1));
+        if self.knobs.java_like && self.network.links.get(&link).is_some_and(is_java_like) {
             (*version, *extension) = (PROTOCOL_VERSION, None);
         }
     }
@@ -287,7 +287,7 @@ impl World {
         match over_the_wire(packet).and_then(FromLeader::from_packet) {
             Ok(mut message) => {
                 if let FromLeader::LeaderInfo { protocol_version, extension, .. } = &mut message {
-                    self.agree_on_words(link, protocol_version, extension);
+                    self.downgrade_to_java(link, protocol_version, extension);
                 }
                 self.learn(to, learner::Input::Packet(message));
             }
@@ -329,13 +329,13 @@ impl World {
         let observes = observes && member.is_some_and(Member::is_configured_observer);
         let asks_followers = self.knobs.observer_masters && observes && attempt < ATTEMPTS_MAX;
         let server = |id: &ServerId| self.machines[id].server.as_ref();
-        let lets_in = |id: &ServerId| match asks_followers {
-            true => server(id).is_some_and(|server| server.feeds_observers),
+        let accepts = |id: &ServerId| match asks_followers {
+            true => server(id).is_some_and(|server| server.is_observer_master),
             false => *id == leader && server(id).is_some_and(|server| server.is_listening),
         };
         let can_reach = |id: &ServerId| self.network.linked(from, *id);
         let those: Vec<ServerId> =
-            self.machines.keys().copied().filter(|id| lets_in(id) && can_reach(id)).collect();
+            self.machines.keys().copied().filter(|id| accepts(id) && can_reach(id)).collect();
         match those[..] {
             [] => None,
             [only] => Some(only),

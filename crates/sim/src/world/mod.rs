@@ -1,22 +1,22 @@
-//! The world that the servers live in: what happens next, and what comes of it.
+//! The simulated world: machines, network, clients and the event queue.
 
-mod act;
+mod client_conns;
 mod clients;
+mod conditions;
 mod damage;
-mod doors;
 mod event;
-mod facts;
 mod faults;
 mod files;
 mod holds;
+mod lifecycle;
 mod links;
 mod oracle;
+mod outputs;
 mod phases;
 mod play;
 mod reconfig;
-mod starts;
+mod state_checks;
 mod step;
-mod watchdog;
 
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -24,9 +24,9 @@ use membership::Configuration;
 use membership::quorum::{Group, Quorums, Verifier};
 use proto::{ServerId, Zxid};
 
-use crate::checks::Ghost;
 use crate::client::{Client, user};
 use crate::history::History;
+use crate::invariants::Invariants;
 use crate::machine::Machine;
 use crate::network::Network;
 use crate::rng::Rng;
@@ -54,7 +54,7 @@ pub(crate) struct World {
     quorums: Quorums,
     /// Every server list that was in force, by its version.
     lists: BTreeMap<i64, Configuration>,
-    ghost: Ghost,
+    invariants: Invariants,
     history: History,
     trace: Trace,
     /// Whether faults go on.
@@ -63,7 +63,7 @@ pub(crate) struct World {
     faults: u32,
     without: BTreeSet<u32>,
     /// Whether clients only keep their sessions alive.
-    hushed: bool,
+    clients_are_idle: bool,
     crashes: u64,
     syncs: [u64; 3],
     /// What was committed when a leader sent UPTODATE on a link.
@@ -108,7 +108,7 @@ impl World {
         // Not drawn with the others, which would then be others.
         let mut more = Rng::new(!seed);
         knobs.reconfig = !knobs.hierarchical && more.chance(150);
-        knobs.wordy = more.chance(300);
+        knobs.java_like = more.chance(300);
         knobs.observer_masters = more.chance(500);
         knobs.local_sessions = more.chance(100);
         if more.chance(150) {
@@ -120,7 +120,7 @@ impl World {
             // One who is alone takes a second to elect itself: there would be no leader most of the time.
             knobs.counter_max = u32::MAX - 1;
         }
-        knobs.rights = !knobs.reconfig && more.chance(300);
+        knobs.acls = !knobs.reconfig && more.chance(300);
         knobs.backlog_max_bytes = more.one_of(&[usize::MAX, usize::MAX, 50, 300]);
         knobs.autocreate = more.chance(500);
         knobs.damage = more.chance(300);
@@ -138,7 +138,7 @@ impl World {
         let client = |number| {
             // Somebody has to write.
             let only_reads = number > 0 && rng.chance(300);
-            let ids = if knobs.rights { user(number) } else { [].into() };
+            let ids = if knobs.acls { user(number) } else { [].into() };
             Client::new(ticks * rng.between(4, 16) as i32, only_reads, ids)
         };
         let clients = (0..knobs.clients).map(client).collect();
@@ -154,13 +154,13 @@ impl World {
             network: Network::default(),
             quorums: quorums(&knobs),
             lists: BTreeMap::new(),
-            ghost: Ghost::default(),
+            invariants: Invariants::default(),
             history: History::default(),
             trace: Trace::new(keep_trace),
             faulty: true,
             faults: 0,
             without: BTreeSet::new(),
-            hushed: false,
+            clients_are_idle: false,
             crashes: 0,
             syncs: [0; 3],
             uptodate: BTreeMap::new(),
@@ -189,7 +189,7 @@ impl World {
 
     fn violated(&mut self, rule: &'static str, what: String) {
         self.note(format_args!("BROKEN {rule}: {what}"));
-        self.ghost.violated(self.now_ms, rule, what);
+        self.invariants.violated(self.now_ms, rule, what);
     }
 
     fn ids(&self) -> Vec<ServerId> {
@@ -214,13 +214,13 @@ impl World {
             seed: self.seed,
             trace_hash: self.trace.hash(),
             events: self.events,
-            committed: self.ghost.committed.len(),
+            committed: self.invariants.committed.len(),
             answers: self.history.calls.iter().filter(|call| call.answer.is_some()).count(),
-            epochs: self.ghost.established.len(),
+            epochs: self.invariants.established.len(),
             faults: self.faults,
             crashes: self.crashes,
             syncs: self.syncs,
-            violation: self.ghost.violation,
+            violation: self.invariants.violation,
             knobs: self.knobs,
             trace: self.trace.into_lines(),
         }

@@ -9,8 +9,8 @@ use super::World;
 use super::event::Event;
 use crate::entry::holds;
 
-/// How long its word holds, ms.
-const WORD_MS: i64 = 1000;
+/// How long a grant is valid, ms.
+const GRANT_MS: i64 = 1000;
 
 /// Who may decide alone, and how long.
 #[derive(Debug)]
@@ -27,7 +27,7 @@ impl World {
         self.schedule(pause_ms, Event::Oracle);
         for id in self.ids() {
             let may = self.quorums.is_voter(id) && self.may_decide_alone(id);
-            let granted_ms = if may { WORD_MS } else { 0 };
+            let granted_ms = if may { GRANT_MS } else { 0 };
             if granted_ms > 0 {
                 let incarnation = self.machines[&id].incarnation;
                 let until_ms = self.now_ms + granted_ms;
@@ -72,6 +72,8 @@ impl World {
         let disk = &self.machines[&id].disk.record;
         let voters = self.quorums.committed().voters().iter();
         let latest = voters.map(|voter| self.machines[voter].disk.record.accepted).max();
-        !disk.wiped && holds(&disk.durable, &self.ghost.committed) && Some(disk.accepted) >= latest
+        !disk.wiped
+            && holds(&disk.durable, &self.invariants.committed)
+            && Some(disk.accepted) >= latest
     }
 }

@@ -12,7 +12,7 @@ use super::World;
 use super::event::Event;
 use super::files::RETRY_MS;
 use crate::Report;
-use crate::judge::{End, judge};
+use crate::history_checker::{End, check_history};
 use crate::machine::Machine;
 
 impl World {
@@ -22,15 +22,15 @@ impl World {
         self.note(format_args!("seed {seed} {knobs:?}"));
         self.begin();
         self.run_until(knobs.faults_ms, |_| false);
-        self.survive()
+        self.verify_after_faults()
     }
 
     /// What comes after all faults.
-    pub(super) fn survive(mut self) -> Report {
-        if self.ghost.violation.is_none() {
+    pub(super) fn verify_after_faults(mut self) -> Report {
+        if self.invariants.violation.is_none() {
             self.liveness("L1 progress after faults");
         }
-        if self.ghost.violation.is_none() {
+        if self.invariants.violation.is_none() {
             self.nothing_forgotten();
         }
         self.report()
@@ -56,7 +56,7 @@ impl World {
         let blocked: Vec<_> = self.network.blocked.iter().copied().collect();
         self.heal(&blocked);
         for id in self.ids() {
-            self.machine(id).disk.set_room(None);
+            self.machine(id).disk.set_free_space(None);
             self.start(id);
         }
         let wiped = !self.unsound().is_empty() || self.has_wrong_digests;
@@ -74,7 +74,7 @@ impl World {
             self.run_until(self.now_ms + RETRY_MS, |_| false);
         }
         self.must_progress(rule);
-        if self.ghost.violation.is_none() {
+        if self.invariants.violation.is_none() {
             self.must_be_stable();
         }
     }
@@ -86,7 +86,7 @@ impl World {
         self.run_until(awake_ms.unwrap_or(0).max(self.now_ms), |_| false);
     }
 
-    /// One voter keeps its link to only one other: a candidate that few can follow (E7).
+    /// One voter keeps its link to only one other: a candidate that few can follow.
     fn cut_most_of_one(&mut self) {
         let star = ServerId(self.rng.between(1, self.knobs.voters));
         if !self.can_do_without(star) {
@@ -124,13 +124,13 @@ impl World {
     fn must_progress(&mut self, rule: &'static str) {
         // An attempt of full length that fails, and some elections. Busy clients that use up short counters
         // go on causing others.
-        let patience_ms = match self.uses_up_counters() {
+        let timeout_ms = match self.uses_up_counters() {
             true => 25_000 + 60 * self.knobs.tick_ms,
             false => 5_000 + 15 * self.knobs.tick_ms,
         };
-        let before = self.ghost.committed.len();
-        let until_ms = self.now_ms + patience_ms;
-        self.hushed = false;
+        let before = self.invariants.committed.len();
+        let until_ms = self.now_ms + timeout_ms;
+        self.clients_are_idle = false;
         // Busy clients use up a short counter, and elect anew, before the last observer serves: then it
         // is enough that each does so once.
         let at_once = !self.uses_up_counters();
@@ -140,10 +140,10 @@ impl World {
             if at_once {
                 served.clear();
             }
-            world.ghost.committed.len() > before && world.everybody_serves(before, &mut served)
+            world.invariants.committed.len() > before && world.all_serve(before, &mut served)
         });
-        if !done && self.ghost.violation.is_none() {
-            let what = format!("nothing new for {patience_ms} ms: {}", self.roles());
+        if !done && self.invariants.violation.is_none() {
+            let what = format!("nothing new for {timeout_ms} ms: {}", self.roles());
             self.violated(rule, what);
         }
     }
@@ -154,8 +154,8 @@ impl World {
 
     /// Whether there is a leader, and all that can reach everybody serve or are in `served`, to which
     /// those that do are added.
-    fn everybody_serves(&self, before: usize, served: &mut BTreeSet<ServerId>) -> bool {
-        let wanted = self.ghost.committed.get(before).map_or(Zxid::ZERO, |entry| entry.zxid);
+    fn all_serve(&self, before: usize, served: &mut BTreeSet<ServerId>) -> bool {
+        let wanted = self.invariants.committed.get(before).map_or(Zxid::ZERO, |entry| entry.zxid);
         let wanted_of = |id: &ServerId| {
             let machine = &self.machines[id];
             let has_leader =
@@ -177,22 +177,22 @@ impl World {
         running.iter().any(leads) && running.iter().all(|id| !linked(id) || served.contains(id))
     }
 
-    /// A healthy ensemble holds no elections (E5, L3), answers everybody, and ends up equal.
+    /// A healthy ensemble holds no elections, answers everybody, and ends up equal.
     fn must_be_stable(&mut self) {
-        let patience_ms = 30 * self.knobs.tick_ms;
+        let timeout_ms = 30 * self.knobs.tick_ms;
         if self.knobs.reconfig {
             // What a client asked for during the faults may still change the leader.
-            self.run_until(self.now_ms + patience_ms, |world| {
-                world.other_list().is_none() && world.everybody_serves(0, &mut BTreeSet::new())
+            self.run_until(self.now_ms + timeout_ms, |world| {
+                world.other_list().is_none() && world.all_serve(0, &mut BTreeSet::new())
             });
         }
-        let epochs = self.ghost.established.len();
+        let epochs = self.invariants.established.len();
         let lists = self.lists.len();
         let leads = |id: &ServerId| self.machines[id].leader().is_some();
         let diverged_leader = self.diverged.iter().copied().find(leads);
-        self.run_until(self.now_ms + patience_ms, |_| false);
-        self.hushed = true;
-        self.run_until(self.now_ms + patience_ms, |_| false);
+        self.run_until(self.now_ms + timeout_ms, |_| false);
+        self.clients_are_idle = true;
+        self.run_until(self.now_ms + timeout_ms, |_| false);
         // A short counter is used up on purpose.
         let used_up = self.uses_up_counters();
         // A client may have asked for another leader before it became quiet.
@@ -200,19 +200,19 @@ impl World {
         // A leader's divergence shows only when a write touches the node.
         let repaired = usize::from(diverged_leader.is_some_and(|id| !self.diverged.contains(&id)));
         let expected = asked_for + repaired;
-        let elections = (self.ghost.established.len() - epochs).saturating_sub(expected);
+        let elections = (self.invariants.established.len() - epochs).saturating_sub(expected);
         let roles = self.roles();
-        self.ghost.check(self.now_ms, used_up || elections == 0, "E5 stable leader", &|| {
+        self.invariants.check(self.now_ms, used_up || elections == 0, "E5 stable leader", &|| {
             format!("{elections} elections without a fault: {roles}")
         });
-        if self.ghost.violation.is_none() && !used_up && !self.knobs.partial_links {
-            self.everybody_is_content();
+        if self.invariants.violation.is_none() && !used_up && !self.knobs.partial_links {
+            self.has_converged();
         }
-        self.hushed = false;
+        self.clients_are_idle = false;
     }
 
     /// Every client has its answers, every server the same tree.
-    fn everybody_is_content(&mut self) {
+    fn has_converged(&mut self) {
         let waits = self.clients.iter().position(|client| {
             !client.is_up || client.waiting.iter().any(|asked| asked.call.is_some())
         });
@@ -220,7 +220,7 @@ impl World {
             let what = format!("client {client} has no answer: {:?}", self.clients[client]);
             return self.violated("L4 every client is answered", what);
         }
-        let Some(End { tree, sessions }) = self.judge() else { return };
+        let Some(End { tree, sessions }) = self.check_history() else { return };
         let alive: BTreeSet<_> = self.clients.iter().map(|client| client.session).collect();
         if let Some(session) = sessions.difference(&alive).next() {
             let what = format!("nobody has {session} any more, and it is still open");
@@ -257,7 +257,7 @@ impl World {
             let what = format!("server {id} ends with {have:?} instead of {wanted:?}");
             return Err(("T1 determinism", what));
         }
-        let is_nobody = |watcher: &WatcherId| !server.doors.contains_key(&ConnId(watcher.0));
+        let is_nobody = |watcher: &WatcherId| !server.client_conns.contains_key(&ConnId(watcher.0));
         match server.watches.by_watcher().iter().find(|(watcher, _)| is_nobody(watcher)) {
             Some((watcher, paths)) => {
                 let what = format!("server {id} keeps watches of {watcher:?}: {paths:?}");
@@ -268,9 +268,9 @@ impl World {
     }
 
     /// Holds what clients saw against what was decided.
-    fn judge(&mut self) -> Option<End> {
-        let verdict = judge(
-            &self.ghost.committed,
+    fn check_history(&mut self) -> Option<End> {
+        let verdict = check_history(
+            &self.invariants.committed,
             &self.history,
             self.knobs.local_sessions,
             !self.has_wrong_digests,
@@ -278,7 +278,7 @@ impl World {
         verdict.map_err(|(rule, what)| self.violated(rule, what)).ok()
     }
 
-    /// Power is lost everywhere; what was committed is there afterwards (Z15).
+    /// Power is lost everywhere; what was committed is there afterwards.
     fn nothing_forgotten(&mut self) {
         self.note(format_args!("the lights go out"));
         self.left_down.clear();
@@ -289,8 +289,8 @@ impl World {
             self.schedule(1, Event::Start(id));
         }
         self.must_progress("Z15 nothing forgotten");
-        if self.ghost.violation.is_none() {
-            self.judge();
+        if self.invariants.violation.is_none() {
+            self.check_history();
         }
     }
 

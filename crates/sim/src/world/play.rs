@@ -7,20 +7,20 @@ use zab::Defect;
 use super::World;
 use super::event::Event;
 use super::reconfig;
-use crate::client::Wish;
+use crate::client::ClientRequest;
 use crate::rng::Rng;
-use crate::schedule::{Errand, Fact, Failure, Line, Step};
+use crate::schedule::{ClientAction, Fact, Failure, Line, Step};
 use crate::{Knobs, Report};
 
 /// How long a condition is waited for, ticks.
-const PATIENCE_TICKS: i64 = 150;
+const WAIT_TIMEOUT_TICKS: i64 = 150;
 
 /// Why a step cannot be done, or what is not as expected.
 type Done = Result<(), String>;
 
 impl World {
     pub(crate) fn scripted(knobs: Knobs) -> Self {
-        let mut world = World::with(0, Rng::still(), knobs, true);
+        let mut world = World::with(0, Rng::fixed(), knobs, true);
         // Servers start when it is said.
         world.left_down = world.ids();
         world
@@ -37,12 +37,12 @@ impl World {
                 defect.plant();
             }
             let done = self.take(&line.step);
-            let broken = self.ghost.violation.as_ref().map(ToString::to_string);
+            let broken = self.invariants.violation.as_ref().map(ToString::to_string);
             if let Some(why) = broken.or(done.err()) {
                 return Err(line.failed(why, self.trace.into_lines()));
             }
         }
-        let report = self.end_well();
+        let report = self.finish_schedule();
         match (report.violation, lines.last()) {
             (Some(violation), Some(last)) => {
                 let why = format!("afterwards, {violation}");
@@ -53,16 +53,16 @@ impl World {
     }
 
     /// Everything is let go and repaired, and chance comes back: nothing may be wrong or missing.
-    fn end_well(mut self) -> Report {
+    fn finish_schedule(mut self) -> Report {
         self.note(format_args!("──── the end"));
-        self.let_go(None);
+        self.release_holds(None);
         self.rng = Rng::new(0);
         self.left_down.clear();
         for client in 0..self.clients.len() {
             self.clients[client].home = None;
             self.schedule(0, Event::Client(client));
         }
-        self.survive()
+        self.verify_after_faults()
     }
 
     fn take(&mut self, step: &Step) -> Done {
@@ -103,7 +103,7 @@ impl World {
             }
             Step::AcceptLoss(id) => {
                 self.must_be_down(*id)?;
-                self.ghost.forget_disk(*id);
+                self.invariants.forget_disk(*id);
                 self.machine(*id).disk.accept_data_loss()?;
             }
             Step::Cut(pairs) => self.network.blocked.extend(pairs.iter().copied()),
@@ -112,15 +112,15 @@ impl World {
                 self.heal(&blocked);
             }
             Step::Hold(point) => self.holds.close(*point),
-            Step::Release(point) => self.let_go(*point),
+            Step::Release(point) => self.release_holds(*point),
             Step::Snapshot(id) => self.feed(*id, Input::SnapshotWanted),
             Step::Move { client, to } => self.move_client(*client, *to),
-            Step::Send(client, errands) => {
-                errands.iter().try_for_each(|errand| self.send_on(*client, errand))?;
+            Step::Send(client, actions) => {
+                actions.iter().try_for_each(|action| self.send_on(*client, action))?;
             }
-            Step::Client(client, errands) => {
-                for errand in errands {
-                    self.send_on(*client, errand)?;
+            Step::Client(client, actions) => {
+                for action in actions {
+                    self.send_on(*client, action)?;
                     self.wait(|world| world.is_fact(&Fact::Answered(*client)))?;
                 }
             }
@@ -149,7 +149,7 @@ impl World {
     }
 
     fn wait(&mut self, done: impl Fn(&World) -> bool) -> Done {
-        let until_ms = self.now_ms + PATIENCE_TICKS * self.knobs.tick_ms;
+        let until_ms = self.now_ms + WAIT_TIMEOUT_TICKS * self.knobs.tick_ms;
         let is_done = self.run_until(until_ms, done);
         is_done.then_some(()).ok_or_else(|| format!("never happens: {}", self.roles()))
     }
@@ -159,24 +159,26 @@ impl World {
         if it.home.replace(to).is_none() {
             self.schedule(0, Event::Client(client));
         } else if let Some(conn) = it.conn {
-            self.hang_up(client, conn);
+            self.close_connection(client, conn);
         }
     }
 
-    fn send_on(&mut self, client: usize, errand: &Errand) -> Done {
+    fn send_on(&mut self, client: usize, action: &ClientAction) -> Done {
         self.wait(|world| world.is_fact(&Fact::Connected(client)))?;
-        let wish = match errand {
-            Errand::Create(path) => Wish::create(path, CreateMode::Persistent),
-            Errand::Own(path) => Wish::create(path, CreateMode::Ephemeral),
-            Errand::Sync => Wish::sync(),
-            Errand::Close => {
+        let request_spec = match action {
+            ClientAction::Create(path) => ClientRequest::create(path, CreateMode::Persistent),
+            ClientAction::Own(path) => ClientRequest::create(path, CreateMode::Ephemeral),
+            ClientAction::Sync => ClientRequest::sync(),
+            ClientAction::Close => {
                 self.clients[client].is_leaving = true;
-                Wish::plain(OpCode::CloseSession, Vec::new())
+                ClientRequest::plain(OpCode::CloseSession, Vec::new())
             }
-            Errand::List(voters) => reconfig::wish(voters.iter().map(|id| (*id, true))),
+            ClientAction::List(voters) => {
+                reconfig::request_spec(voters.iter().map(|id| (*id, true)))
+            }
         };
         let xid = self.clients[client].next_xid();
-        self.ask(client, xid, wish);
+        self.ask(client, xid, request_spec);
         Ok(())
     }
 }

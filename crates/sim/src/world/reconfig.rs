@@ -8,7 +8,7 @@ use zab::member::Member;
 use zab::wire::ConfigText;
 
 use super::World;
-use crate::client::Wish;
+use crate::client::ClientRequest;
 
 pub(super) const RULES: ChangeRules =
     ChangeRules { several_addresses: false, standalone_enabled: false };
@@ -25,9 +25,9 @@ impl World {
         self.machines[&id].disk.view.clone().unwrap_or_else(founding)
     }
 
-    pub(super) fn keep_view(&mut self, id: ServerId, view: View) {
+    pub(super) fn persist_view(&mut self, id: ServerId, view: View) {
         let machine = self.machine(id);
-        machine.disk.keep_view(machine.role, view);
+        machine.disk.persist_view(machine.role, view);
         self.write(id);
     }
 
@@ -44,7 +44,7 @@ impl World {
     }
 
     /// A client wants other servers to vote; the rest observe, or are not in the list at all.
-    pub(super) fn wish_for_others(&mut self) -> Wish {
+    pub(super) fn reconfig_for_others(&mut self) -> ClientRequest {
         let mut members = Vec::new();
         for id in self.ids() {
             match self.rng.between(0, 9) {
@@ -54,10 +54,10 @@ impl World {
             }
         }
         self.note(format_args!("a client wants {members:?}"));
-        wish(members)
+        request_spec(members)
     }
 
-    /// A server follows another list. One version means one list (R1), and none comes back.
+    /// A server follows another list. One version means one list, and none comes back.
     pub(super) fn reconfigured(&mut self, id: ServerId, view: &View) {
         let committed = view.committed();
         let pending = view.pending().map_or(0, Configuration::version);
@@ -132,14 +132,14 @@ impl World {
 }
 
 /// Asks for a list of these servers, each with whether it votes.
-pub(super) fn wish(members: impl IntoIterator<Item = (ServerId, bool)>) -> Wish {
+pub(super) fn request_spec(members: impl IntoIterator<Item = (ServerId, bool)>) -> ClientRequest {
     let members: String = members.into_iter().map(|(id, votes)| line(id, votes)).collect();
     let mut body = Vec::new();
     body.put_string(None);
     body.put_string(None);
     body.put_string(Some(&members));
     body.put_i64(-1);
-    Wish::plain(OpCode::Reconfig, body)
+    ClientRequest::plain(OpCode::Reconfig, body)
 }
 
 fn line(id: ServerId, votes: bool) -> String {

@@ -1,4 +1,4 @@
-//! One event after the other.
+//! The event loop.
 
 use std::panic::{AssertUnwindSafe, catch_unwind};
 
@@ -16,7 +16,7 @@ const APPLIES_MAX: usize = 100;
 impl World {
     /// Runs until `until_ms`, `done`, or a violation.
     pub(super) fn run_until(&mut self, until_ms: i64, done: impl Fn(&World) -> bool) -> bool {
-        while self.ghost.violation.is_none() {
+        while self.invariants.violation.is_none() {
             if self.events > EVENTS_MAX {
                 self.violated("L5 no endless work", format!("more than {EVENTS_MAX} events"));
                 break;
@@ -30,7 +30,7 @@ impl World {
             }
             self.now_ms = self.now_ms.max(at_ms);
             if let Some(event) = self.queue.remove(&(at_ms, number)) {
-                self.happen_or_report_panic(event);
+                self.dispatch_or_report_panic(event);
             }
         }
         self.now_ms = self.now_ms.max(until_ms);
@@ -38,15 +38,15 @@ impl World {
     }
 
     /// A failed assertion of the product is a violation like any other, with seed and trace.
-    fn happen_or_report_panic(&mut self, event: Event) {
-        if let Err(panic) = catch_unwind(AssertUnwindSafe(|| self.happen(event))) {
+    fn dispatch_or_report_panic(&mut self, event: Event) {
+        if let Err(panic) = catch_unwind(AssertUnwindSafe(|| self.dispatch(event))) {
             let text = panic.downcast_ref::<String>().map(String::as_str);
             let text = text.or(panic.downcast_ref::<&str>().copied()).unwrap_or("a panic");
             self.violated("A assertion", text.to_owned());
         }
     }
 
-    fn happen(&mut self, event: Event) {
+    fn dispatch(&mut self, event: Event) {
         self.events += 1;
         if let Some(point) = self.held_at(&event) {
             return self.holds.keep(point, event);
@@ -78,7 +78,7 @@ impl World {
             Event::Frame { wire, lane } => self.frame_arrives(wire, lane),
             Event::Oracle => self.oracle(),
             Event::Fault => self.fault(),
-            Event::Room(id) => self.machine(id).disk.set_room(None),
+            Event::DiskSpaceFreed(id) => self.machine(id).disk.set_free_space(None),
             Event::Heal(pairs) => self.heal(&pairs),
             Event::Start(id) => self.start(id),
         }
@@ -120,12 +120,12 @@ impl World {
     pub(super) fn feed(&mut self, id: ServerId, input: Input) {
         let now = self.machines[&id].now(self.now_ms);
         let Some(mut server) = self.machine(id).server.take() else { return };
-        let committed = server.peer.member_of().and_then(|member| {
+        let committed = server.peer.member().and_then(|member| {
             let of_follower = || Some(member.observer_master()?.committed());
             member.leader().map(|leader| leader.committed()).or_else(of_follower)
         });
         server.announced_commit = committed.unwrap_or_default();
-        server.peer.foresee([&input].into_iter(), &server.tree);
+        server.peer.prefetch([&input].into_iter(), &server.tree);
         server.peer.handle(now, input, &server.tree);
         let mut applies = 0;
         while server.peer.wants_apply() && applies < APPLIES_MAX {
@@ -138,7 +138,7 @@ impl World {
             self.violated("L5 no endless work", format!("server {id} wants to apply for ever"));
         }
         for output in outputs {
-            self.act(id, output);
+            self.on_output(id, output);
         }
         self.arm(id);
         self.check(id);

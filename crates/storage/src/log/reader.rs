@@ -125,7 +125,7 @@ impl LogReader {
         if self.frame_len == 0 && self.tail.is_none() {
             match self.intact_frame()? {
                 Some(frame_len) => self.frame_len = frame_len,
-                None => self.tail = Some(self.judge_tail()?),
+                None => self.tail = Some(self.classify_tail()?),
             }
         }
         Ok(self.frame_len > 0)
@@ -175,7 +175,7 @@ impl LogReader {
         Ok(self.unread.len() >= n)
     }
 
-    fn judge_tail(&self) -> Result<Tail> {
+    fn classify_tail(&self) -> Result<Tail> {
         let tail = tail::Unreadable {
             file: &*self.file,
             at: self.offset,
@@ -183,7 +183,7 @@ impl LogReader {
             payload_max: self.payload_max,
             last_zxid: self.last_zxid,
         };
-        let verdict = tail.judge().map_err(Error::io("read", &self.path))?;
+        let verdict = tail.classify().map_err(Error::io("read", &self.path))?;
         verdict.map_err(|reason| Error::DamagedLog {
             path: self.path.clone(),
             offset: self.offset,

@@ -1,4 +1,4 @@
-//! What the bytes behind the last good record mean.
+//! Classifies the bytes after the last valid record: padding, a torn write or damage.
 //!
 //! A crash leaves zeros, a record cut short, or a batch in which some sectors are still as they
 //! were before: zeros, because a log is only ever written behind its end. Anything else is
@@ -47,10 +47,10 @@ struct Found {
 
 impl Unreadable<'_> {
     /// The verdict; the inner error says what is damaged.
-    pub(super) fn judge(&self) -> io::Result<Result<Tail, String>> {
+    pub(super) fn classify(&self) -> io::Result<Result<Tail, String>> {
         let offset = self.at;
         let first = self.frame(self.at)?;
-        let found = self.search(self.at + self.resume_behind(&first) as u64)?;
+        let found = self.search(self.at + self.resume_after(&first) as u64)?;
         let data_end = found.data_end.max(data_end_of(&first, self.at));
         if data_end <= self.at {
             return Ok(Ok(Tail::Clean { offset }));
@@ -84,7 +84,7 @@ impl Unreadable<'_> {
 
     /// Where to look for later records: not inside a record whose frame is all right, its
     /// payload is what a client sent.
-    fn resume_behind(&self, frame: &[u8]) -> usize {
+    fn resume_after(&self, frame: &[u8]) -> usize {
         let claimed = frame.first_chunk().and_then(|h| Head::parse(h).frame_len(self.payload_max));
         match claimed {
             Some(len) if len == frame.len() && format::has_end(frame) => len,

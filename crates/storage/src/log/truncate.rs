@@ -18,7 +18,7 @@ pub struct Truncated {
     pub removed: Vec<PathBuf>,
 }
 
-/// Ends the history in `log_dir` and `snap_dir` with `zxid`, durably (invariant D8).
+/// Ends the history in `log_dir` and `snap_dir` with `zxid`, durably.
 ///
 /// No writer may have a log open. Snapshots newer than the cut go first, then logs from the
 /// newest, then the log that holds the cut: a crash in between leaves a longer history without

@@ -58,8 +58,7 @@ pub struct CommitStats {
 /// `header <= durable <= written <= allocated`.
 ///
 /// After a failed write or sync the writer is poisoned. If the disk was full,
-/// [`LogWriter::reopen_after_failure`] revives it; otherwise the server must stop being one
-/// (invariant D1).
+/// [`LogWriter::reopen_after_failure`] revives it; otherwise the server must stop being one.
 #[derive(Debug)]
 pub struct LogWriter {
     vfs: Arc<dyn Vfs>,
@@ -76,7 +75,7 @@ pub struct LogWriter {
     failure: Option<Failure>,
 }
 
-/// The file that is written, in whole blocks and past the system's cache. A sync then has nothing
+/// The file that is written, in whole blocks and with direct I/O. A sync then has nothing
 /// to gather, and does not wait for the threads that finish cached writes.
 #[derive(Debug)]
 struct Current {
@@ -302,7 +301,7 @@ impl Current {
         let (at, len) = (self.durable_bytes, (blocks.bytes().len() - self.kept_bytes()) as u64);
         self.preallocate(len, options);
         let end = at + len;
-        let zeros = self.zeros_behind(end, len);
+        let zeros = self.zeros_after(end, len);
         let start = Instant::now();
         let written = self.put(blocks).and_then(|()| self.put_zeros(zeros));
         written.map_err(Error::write("write", &self.path, at))?;
@@ -339,7 +338,7 @@ impl Current {
     }
 
     /// How many zeros to write behind a batch of `len` bytes that ends at `end`.
-    fn zeros_behind(&self, end: u64, len: u64) -> u64 {
+    fn zeros_after(&self, end: u64, len: u64) -> u64 {
         if end <= self.written_bytes || len > SMALL_BATCH_BYTES {
             return 0;
         }

@@ -224,7 +224,8 @@ impl SnapshotReader {
         if tail.is_empty() {
             return Ok(sections);
         }
-        let reason = "what follows the nodes is no known section with a right seal".to_owned();
+        let reason =
+            "what follows the nodes is not a known section with a valid checksum".to_owned();
         Err(self.input.damaged_at(start, reason))
     }
 }

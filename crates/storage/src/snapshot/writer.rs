@@ -11,7 +11,7 @@ use crate::vfs::{Blocks, OpenMode, Vfs, VfsFile};
 use crate::{Error, Result};
 
 /// Written at once, unless less than that is synced at once: a [large page](Blocks::LARGE_PAGE_BYTES).
-const WRITE_BYTES: u64 = Blocks::LARGE_PAGE_BYTES as u64;
+const WRITE_BYTES: u64 = Blocks::HUGE_PAGE_BYTES as u64;
 /// Room for the last sections, and for the small files that make a snapshot the server's history.
 const RESERVE_BYTES: u64 = 16 << 10;
 
@@ -39,8 +39,8 @@ impl Default for SnapshotOptions {
 
 /// Writes one snapshot file.
 ///
-/// It grows under a name that Java ignores and gets its own only when it is complete and synced
-/// (invariant D9). Dropped before [`SnapshotWriter::finish`], it is removed.
+/// It grows under a name that Java ignores and gets its own only when it is complete and synced.
+/// Dropped before [`SnapshotWriter::finish`], it is removed.
 #[derive(Debug)]
 pub struct SnapshotWriter {
     encoder: Option<SnapshotEncoder<Output>>,
@@ -140,7 +140,7 @@ impl Drop for SnapshotWriter {
     }
 }
 
-/// The file while it grows. It goes past the system's cache: the tree needs that memory more.
+/// The file while it grows. It goes with direct I/O: the tree needs that memory more.
 #[derive(Debug)]
 struct StagedFile {
     file: Box<dyn VfsFile>,

@@ -3,7 +3,7 @@ use std::sync::LazyLock;
 
 use memmap2::MmapMut;
 
-/// What a disk takes at once past the system's cache: any file system's block is a part of it.
+/// What a disk takes at once with direct I/O: any file system's block is a part of it.
 pub(crate) const BLOCK_BYTES: usize = 4096;
 
 /// Gathers bytes to writes that [`super::OpenMode::CreateUncached`] is made for.
@@ -18,18 +18,18 @@ pub(crate) struct Blocks {
 }
 
 impl Blocks {
-    /// A large page of memory. The disk gets what is in one as a single piece, and not as one for
+    /// A huge page. The disk gets what is in one as a single piece, and not as one for
     /// every 4 KiB: a virtual disk took 56 KiB and their sync in two thirds of the time, and megabytes
     /// in a quarter.
-    pub(crate) const LARGE_PAGE_BYTES: usize = 2 << 20;
+    pub(crate) const HUGE_PAGE_BYTES: usize = 2 << 20;
 
     /// Writes will have `bytes` bytes, rounded up to whole blocks.
     pub(crate) fn new(bytes: usize) -> Self {
         let len = bytes.next_multiple_of(BLOCK_BYTES);
-        let align = if len < Self::LARGE_PAGE_BYTES { BLOCK_BYTES } else { Self::LARGE_PAGE_BYTES };
+        let align = if len < Self::HUGE_PAGE_BYTES { BLOCK_BYTES } else { Self::HUGE_PAGE_BYTES };
         let memory = MmapMut::map_anon(len + align).expect("there is memory for a write");
         #[cfg(target_os = "linux")]
-        if align == Self::LARGE_PAGE_BYTES {
+        if align == Self::HUGE_PAGE_BYTES {
             // Only a wish: small pages do as well.
             let _ = memory.advise(memmap2::Advice::HugePage);
         }
@@ -38,11 +38,10 @@ impl Blocks {
         Blocks { memory, front, len, start: front, filled: 0 }
     }
 
-    /// Whole blocks of zeros: up to `count` bytes, and a large page at most. Their memory is never
+    /// Whole blocks of zeros: up to `count` bytes, and a huge page at most. Their memory is never
     /// written, so it takes no room, not even in the processor's cache.
     pub(crate) fn zeros(count: usize) -> &'static [u8] {
-        static UNTOUCHED: LazyLock<Blocks> =
-            LazyLock::new(|| Blocks::new(Blocks::LARGE_PAGE_BYTES));
+        static UNTOUCHED: LazyLock<Blocks> = LazyLock::new(|| Blocks::new(Blocks::HUGE_PAGE_BYTES));
         let count = count.min(UNTOUCHED.len);
         &UNTOUCHED.memory[UNTOUCHED.front..][..count - count % BLOCK_BYTES]
     }
@@ -75,7 +74,7 @@ impl Blocks {
     pub(crate) fn more(&mut self, count: usize) -> &mut [u8] {
         let end = self.filled + count;
         if end > self.len {
-            let mut larger = Blocks::new(end.next_power_of_two().max(Self::LARGE_PAGE_BYTES));
+            let mut larger = Blocks::new(end.next_power_of_two().max(Self::HUGE_PAGE_BYTES));
             larger.fill(self.bytes());
             *self = larger;
         } else if count > self.room() {
@@ -103,7 +102,7 @@ impl Blocks {
     pub(crate) fn keep_rest(&mut self) {
         let (written, rest) = (self.filled, self.filled % BLOCK_BYTES);
         (self.start, self.filled) = (self.start + written - rest, rest);
-        if self.start - self.front + written > Self::LARGE_PAGE_BYTES {
+        if self.start - self.front + written > Self::HUGE_PAGE_BYTES {
             self.move_to_front();
         }
     }
@@ -136,7 +135,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn writes_of_all_sizes_keep_their_bytes_on_the_way_round() {
+    fn writes_of_all_sizes_survive_the_wrap_around() {
         let mut blocks = Blocks::new(BLOCK_BYTES);
         let mut expected = Vec::new();
         let sizes = [1, 5000, 300_000, 4095, 1_900_000, 45_000, 3_000_000, 700_000, 4096];

@@ -23,7 +23,7 @@ pub enum OpenMode {
     /// A new, empty file; one that exists loses its content.
     Create,
     /// As [`OpenMode::Create`], for a large file. Writes of whole blocks from aligned memory
-    /// go past the system's cache, if the file system can do it.
+    /// go with direct I/O, if the file system can do it.
     CreateUncached,
     /// As [`OpenMode::CreateUncached`], but a write may return before the disk has taken it. If it
     /// fails, later calls say so: the next sync at the latest.

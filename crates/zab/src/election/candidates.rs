@@ -3,7 +3,7 @@ use std::collections::{BTreeMap, BTreeSet};
 use proto::ServerId;
 
 /// The number of attempts is doubled at most so often.
-const DOUBLED_MAX: u32 = 5;
+const DOUBLINGS_MAX: u32 = 5;
 
 /// Which candidates repeatedly could not be followed.
 ///
@@ -27,11 +27,11 @@ struct Failures {
 
 impl Failures {
     fn are_too_many(&self, max: u32) -> bool {
-        self.count >= max << self.returns.min(DOUBLED_MAX)
+        self.count >= max << self.returns.min(DOUBLINGS_MAX)
     }
 
     /// The candidate is tried again, and for longer.
-    fn give_another_chance(&mut self) {
+    fn retry(&mut self) {
         self.returns = self.returns.saturating_add(1);
         self.count = 0;
     }
@@ -45,30 +45,30 @@ impl Candidates {
     }
 
     /// A leader is established: what was tried before tells nothing any more.
-    pub(super) fn forgive(&mut self) {
+    pub(super) fn reset(&mut self) {
         self.failures.clear();
     }
 
     /// Nobody is elected while this server leaves the candidate out.
-    pub(super) fn recall(&mut self, candidate: ServerId) {
+    pub(super) fn readmit(&mut self, candidate: ServerId) {
         if let Some(failures) = self.failures.get_mut(&candidate) {
-            failures.give_another_chance();
+            failures.retry();
         }
     }
 
-    /// Who failed `max` times or, later, more often, the last time less than `left_out_ms` ago.
-    pub(super) fn left_out(
+    /// Who failed `max` times or, later, more often, the last time less than `excluded_ms` ago.
+    pub(super) fn excluded(
         &mut self,
         now_ms: i64,
         max: u32,
-        left_out_ms: i64,
+        excluded_ms: i64,
     ) -> BTreeSet<ServerId> {
         for failures in self.failures.values_mut() {
-            if now_ms - failures.last_ms < left_out_ms {
+            if now_ms - failures.last_ms < excluded_ms {
                 continue;
             }
             match failures.are_too_many(max) {
-                true => failures.give_another_chance(),
+                true => failures.retry(),
                 false => failures.count = 0,
             }
         }
@@ -87,15 +87,15 @@ mod tests {
         let mut now_ms = 0;
         for attempts in [3, 6, 12] {
             for _ in 0..attempts {
-                assert!(candidates.left_out(now_ms, 3, 10_000).is_empty());
+                assert!(candidates.excluded(now_ms, 3, 10_000).is_empty());
                 now_ms += 700;
                 candidates.failed(now_ms, candidate, 1);
             }
-            assert_eq!(candidates.left_out(now_ms + 9999, 3, 10_000), [candidate].into());
+            assert_eq!(candidates.excluded(now_ms + 9999, 3, 10_000), [candidate].into());
             now_ms += 10_000;
         }
-        candidates.forgive();
+        candidates.reset();
         candidates.failed(now_ms, candidate, 3);
-        assert_eq!(candidates.left_out(now_ms, 3, 10_000), [candidate].into());
+        assert_eq!(candidates.excluded(now_ms, 3, 10_000), [candidate].into());
     }
 }

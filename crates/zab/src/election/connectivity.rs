@@ -36,7 +36,7 @@ impl Connectivity {
         }
     }
 
-    pub(super) fn hears_quorum(&self, me: ServerId, quorums: &Quorums) -> bool {
+    pub(super) fn reaches_quorum(&self, me: ServerId, quorums: &Quorums) -> bool {
         quorums.is_quorum(|server| server == me || self.heard.contains(&server))
     }
 

@@ -19,7 +19,7 @@ pub struct Settings {
     /// limit and elects an unreachable server for ever.
     pub failed_attempts_max: u32,
     /// How long it stays left out, ms, unless nobody is elected because of that.
-    pub left_out_ms: i64,
+    pub excluded_ms: i64,
     /// Whether a newer configuration comes before the vote that brings it (`reconfigEnabled`).
     pub takes_configs: bool,
 }
@@ -31,13 +31,13 @@ impl Default for Settings {
             notification_interval_min_ms: 200,
             notification_interval_max_ms: 60_000,
             failed_attempts_max: 3,
-            left_out_ms: 10_000,
+            excluded_ms: 10_000,
             takes_configs: false,
         }
     }
 }
 
-/// What can happen to an election.
+/// The inputs of an election.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub enum Input {
     /// Look for a leader. Nothing may be on its way to the log any more.
@@ -100,7 +100,7 @@ pub enum Input {
     Configured {
         /// Who decides now.
         quorums: Box<Quorums>,
-        /// The committed configuration in words.
+        /// The committed configuration as text.
         config: ConfigText,
         /// The one that is on its way, if one is.
         proposed: Option<ConfigText>,
@@ -111,7 +111,7 @@ pub enum Input {
     Timeout,
 }
 
-/// What an election can want.
+/// The outputs of an election.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub enum Output {
     /// Send this; only the newest for each server matters.

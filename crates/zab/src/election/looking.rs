@@ -19,9 +19,9 @@ pub(super) struct Looking {
     /// What it votes for now.
     pub(super) proposal: Vote,
     /// Candidates that could not be followed lately, fixed for this search.
-    left_out: BTreeSet<ServerId>,
-    /// Who has been told of the present round, see [`Looking::may_tell_round_to`].
-    told_round: BTreeSet<ServerId>,
+    excluded: BTreeSet<ServerId>,
+    /// Who has been told of the present round, see [`Looking::may_send_round_to`].
+    sent_round: BTreeSet<ServerId>,
     /// Votes of this round.
     received: BTreeMap<ServerId, Ballot>,
     /// Votes of those that have a leader, of any round.
@@ -53,7 +53,7 @@ impl Looking {
         standing: Option<Standing>,
         quorums: &Quorums,
         round: i64,
-        left_out: BTreeSet<ServerId>,
+        excluded: BTreeSet<ServerId>,
     ) -> Self {
         let voter = quorums.is_voter(me);
         let own = own_vote(me, standing, voter, round);
@@ -64,8 +64,8 @@ impl Looking {
             may_vote,
             floor: None,
             proposal: own,
-            left_out,
-            told_round: BTreeSet::new(),
+            excluded,
+            sent_round: BTreeSet::new(),
             received: BTreeMap::new(),
             settled: BTreeMap::new(),
             interval_ms: 0,
@@ -88,8 +88,8 @@ impl Looking {
 
     /// Whether somebody in an older round, or an observer, is to be told of the present one. A server
     /// that is no candidate says it once: it may be talking to one that answers everything it says.
-    pub(super) fn may_tell_round_to(&mut self, server: ServerId) -> bool {
-        self.own.leader == self.me || self.told_round.insert(server)
+    pub(super) fn may_send_round_to(&mut self, server: ServerId) -> bool {
+        self.own.leader == self.me || self.sent_round.insert(server)
     }
 
     /// A voter looks in a later round and knows of no candidate. It votes only in a configuration that
@@ -204,7 +204,7 @@ impl Looking {
         if !quorums.may_lead(vote.leader) || Some(vote.standing) < self.floor {
             return false;
         }
-        let rank = |vote: &Vote| (!self.left_out.contains(&vote.leader), vote.rank(quorums));
+        let rank = |vote: &Vote| (!self.excluded.contains(&vote.leader), vote.rank(quorums));
         rank(vote) > rank(&self.proposal)
     }
 
@@ -226,8 +226,8 @@ impl Looking {
     /// Candidates that are left out here while others vote for them, so that nobody gets enough votes.
     /// This server may be one of them.
     pub(super) fn disputed(&self, quorums: &Quorums) -> Vec<ServerId> {
-        let looks = |ballot: &Ballot| ballot.state == ServerState::Looking;
-        let is_here = |s| self.received.get(&s).is_some_and(looks);
+        let is_looking = |ballot: &Ballot| ballot.state == ServerState::Looking;
+        let is_here = |s| self.received.get(&s).is_some_and(is_looking);
         if !self.may_vote || self.has_quorum(quorums) || !quorums.is_quorum(is_here) {
             return Vec::new();
         }
@@ -235,10 +235,10 @@ impl Looking {
         let is_first_vote = |from: ServerId, s: ServerId| from == self.me && s == self.me;
         let voted_for = |s: &ServerId| {
             self.received.iter().any(|(from, ballot)| {
-                looks(ballot) && ballot.vote.leader == *s && !is_first_vote(*from, *s)
+                is_looking(ballot) && ballot.vote.leader == *s && !is_first_vote(*from, *s)
             })
         };
-        self.left_out.iter().copied().filter(voted_for).collect()
+        self.excluded.iter().copied().filter(voted_for).collect()
     }
 
     /// What this server says of itself.
@@ -258,8 +258,8 @@ impl Looking {
         self.own.round
     }
 
-    pub(super) fn left_out(&self) -> &BTreeSet<ServerId> {
-        &self.left_out
+    pub(super) fn excluded(&self) -> &BTreeSet<ServerId> {
+        &self.excluded
     }
 }
 

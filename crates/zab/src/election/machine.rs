@@ -33,7 +33,7 @@ pub struct Election {
     /// See [`Input::Support`].
     supported: Option<ServerId>,
     /// Who has been heard or reached at least once.
-    met: BTreeSet<ServerId>,
+    seen: BTreeSet<ServerId>,
     /// Those of them at whose address nothing answers any more. One that was never met may be about
     /// to start, as in an ensemble whose servers start together, and is worth the usual wait.
     down: BTreeSet<ServerId>,
@@ -43,22 +43,22 @@ pub struct Election {
 
 #[derive(Debug)]
 enum Phase {
-    /// Between roles. The newest word of each server is kept for the next search.
-    Resting(Kept),
+    /// Between roles. The latest notification of each server is kept for the next search.
+    Idle(Buffered),
     Looking(Box<Looking>, Option<Standing>),
     Settled {
         state: ServerState,
         vote: Vote,
         /// When a leader goes, some notice it first. What they say is not repeated soon, so it is
         /// kept for the moment in which this server notices, too.
-        looking: BTreeMap<ServerId, Heard>,
+        looking: BTreeMap<ServerId, Received>,
     },
 }
 
-type Kept = BTreeMap<ServerId, Notification>;
+type Buffered = BTreeMap<ServerId, Notification>;
 
 #[derive(Debug)]
-struct Heard {
+struct Received {
     at_ms: i64,
     notification: Notification,
 }
@@ -73,13 +73,13 @@ impl Election {
             quorums,
             config,
             proposed: None,
-            phase: Phase::Resting(BTreeMap::new()),
+            phase: Phase::Idle(BTreeMap::new()),
             round: 0,
             candidates: Candidates::default(),
             connectivity: Connectivity::default(),
             isolated_at_ms: None,
             supported: None,
-            met: BTreeSet::new(),
+            seen: BTreeSet::new(),
             down: BTreeSet::new(),
             oracle: Oracle::default(),
             outputs: VecDeque::new(),
@@ -100,7 +100,7 @@ impl Election {
             }
             Input::Stop => {
                 self.connectivity.role_ended();
-                self.phase = Phase::Resting(self.kept(now_ms));
+                self.phase = Phase::Idle(self.buffered(now_ms));
             }
             Input::LostContact => _ = self.connectivity.set_isolated(self.me, true),
             Input::AttemptFailed { leader } => self.candidates.failed(now_ms, leader, 1),
@@ -114,13 +114,13 @@ impl Election {
             Input::Established { epoch } => self.established(epoch),
             Input::Notification { from, notification } => self.receive(now_ms, from, notification),
             Input::Oracle { until_ms } => {
-                self.oracle.says(until_ms);
+                self.oracle.set_grant(until_ms);
                 self.decide_if_final(now_ms);
             }
             Input::LinkUp(server) => self.link_up(server),
             Input::LinkDown(server) => {
                 self.connectivity.lost(server);
-                if self.met.contains(&server) {
+                if self.seen.contains(&server) {
                     self.down.insert(server);
                     self.decide_if_final(now_ms);
                 }
@@ -136,7 +136,7 @@ impl Election {
         }
     }
 
-    /// The next thing wanted.
+    /// The next output.
     pub fn poll_output(&mut self) -> Option<Output> {
         self.outputs.pop_front()
     }
@@ -166,8 +166,8 @@ impl Election {
     }
 
     /// Whether `candidate` could not be followed too often to be voted for in this search.
-    pub fn leaves_out(&self, candidate: ServerId) -> bool {
-        matches!(&self.phase, Phase::Looking(looking, _) if looking.left_out().contains(&candidate))
+    pub fn is_excluded(&self, candidate: ServerId) -> bool {
+        matches!(&self.phase, Phase::Looking(looking, _) if looking.excluded().contains(&candidate))
     }
 
     /// The voters that reach no quorum, as far as they have said so; this server among them.
@@ -184,7 +184,7 @@ impl Election {
     /// another search.
     pub(crate) fn is_leader_gone(&self) -> bool {
         let Phase::Settled { vote, looking, .. } = &self.phase else { return false };
-        let looks_again = |heard: &Heard| heard.notification.round > vote.round;
+        let looks_again = |heard: &Received| heard.notification.round > vote.round;
         self.down.contains(&vote.leader) || looking.get(&vote.leader).is_some_and(looks_again)
     }
 
@@ -194,10 +194,10 @@ impl Election {
     }
 
     /// What was heard since the last search and is still true, as far as anybody knows.
-    fn kept(&mut self, now_ms: i64) -> Kept {
+    fn buffered(&mut self, now_ms: i64) -> Buffered {
         match &mut self.phase {
-            Phase::Resting(kept) => std::mem::take(kept),
-            Phase::Looking(..) => Kept::new(),
+            Phase::Idle(buffered) => std::mem::take(buffered),
+            Phase::Looking(..) => Buffered::new(),
             Phase::Settled { looking, .. } => {
                 let since_ms = now_ms.saturating_sub(self.settings.finalize_wait_ms);
                 let looking = std::mem::take(looking).into_iter();
@@ -208,13 +208,13 @@ impl Election {
     }
 
     fn start(&mut self, now_ms: i64, standing: Option<Standing>) {
-        let kept = self.kept(now_ms);
-        let left_out = self.left_out(now_ms);
+        let buffered = self.buffered(now_ms);
+        let excluded = self.excluded(now_ms);
         // Another server may have named the last one there is. Java's wraps, too.
         self.round = self.round.wrapping_add(1);
-        self.oracle.has_company(now_ms);
+        self.oracle.saw_other_voter(now_ms);
         self.ask_oracle(now_ms);
-        let mut looking = Looking::new(self.me, standing, &self.quorums, self.round, left_out);
+        let mut looking = Looking::new(self.me, standing, &self.quorums, self.round, excluded);
         if let Some(candidate) = self.supported {
             looking.support(candidate);
         }
@@ -222,8 +222,8 @@ impl Election {
         looking.notify_at_ms = now_ms + looking.interval_ms;
         self.phase = Phase::Looking(Box::new(looking), standing);
         self.broadcast();
-        for (from, notification) in kept {
-            self.hear(now_ms, from, notification);
+        for (from, notification) in buffered {
+            self.process(now_ms, from, notification);
         }
         // A voter alone has its quorum already.
         self.decide_if_final(now_ms);
@@ -232,7 +232,7 @@ impl Election {
     /// After an establishment all members tell the same peer epoch to those that look
     /// (`QuorumPeer.updateElectionVote`).
     fn established(&mut self, epoch: crate::Epoch) {
-        self.candidates.forgive();
+        self.candidates.reset();
         self.connectivity.established();
         if let Phase::Settled { vote, .. } = &mut self.phase {
             vote.standing.peer_epoch = epoch.0.into();
@@ -247,36 +247,36 @@ impl Election {
         }
     }
 
-    fn left_out(&mut self, now_ms: i64) -> BTreeSet<ServerId> {
-        let Settings { failed_attempts_max, left_out_ms, .. } = self.settings;
-        let mut left_out = self.candidates.left_out(now_ms, failed_attempts_max, left_out_ms);
-        left_out.extend(self.connectivity.isolated());
-        left_out
+    fn excluded(&mut self, now_ms: i64) -> BTreeSet<ServerId> {
+        let Settings { failed_attempts_max, excluded_ms, .. } = self.settings;
+        let mut excluded = self.candidates.excluded(now_ms, failed_attempts_max, excluded_ms);
+        excluded.extend(self.connectivity.isolated());
+        excluded
     }
 
     /// Leaving a candidate out helps only if enough others do, too. They have had the time to say so
     /// when votes are repeated for the second time.
-    fn recall_disputed(&mut self) {
+    fn readmit_disputed(&mut self) {
         let Phase::Looking(looking, _) = &self.phase else { return };
         if looking.interval_ms > self.settings.notification_interval_min_ms {
             for candidate in looking.disputed(&self.quorums) {
-                self.candidates.recall(candidate);
+                self.candidates.readmit(candidate);
                 self.connectivity.set_isolated(candidate, false);
             }
         }
     }
 
-    fn left_out_has_changed(&mut self, now_ms: i64) -> bool {
-        let now = self.left_out(now_ms);
-        matches!(&self.phase, Phase::Looking(looking, _) if *looking.left_out() != now)
+    fn exclusions_changed(&mut self, now_ms: i64) -> bool {
+        let now = self.excluded(now_ms);
+        matches!(&self.phase, Phase::Looking(looking, _) if *looking.excluded() != now)
     }
 
     fn receive(&mut self, now_ms: i64, from: ServerId, notification: Notification) {
-        self.meet(from);
+        self.mark_seen(from);
         if from != self.me && self.quorums.is_voter(from) {
             self.update_connectivity(now_ms, from, &notification);
         }
-        self.hear(now_ms, from, notification);
+        self.process(now_ms, from, notification);
     }
 
     /// Votes may change their order only between rounds, so news of that kind begin another.
@@ -284,7 +284,7 @@ impl Election {
         let is_isolated = notification.status.as_ref().is_some_and(|status| status.is_isolated);
         self.connectivity.heard(from);
         let mut has_changed = self.connectivity.set_isolated(from, is_isolated);
-        if self.connectivity.hears_quorum(self.me, &self.quorums) {
+        if self.connectivity.reaches_quorum(self.me, &self.quorums) {
             has_changed |= self.connectivity.set_isolated(self.me, false);
         }
         if has_changed {
@@ -297,25 +297,25 @@ impl Election {
         matches!(&self.phase, Phase::Looking(..))
             && self.isolated_at_ms.take_if(|at_ms| *at_ms <= now_ms).is_some()
             && matches!(&self.phase, Phase::Looking(looking, _) if looking.may_vote())
-            && !self.connectivity.hears_quorum(self.me, &self.quorums)
+            && !self.connectivity.reaches_quorum(self.me, &self.quorums)
             // There the oracle decides who goes on alone.
-            && !self.oracle.is_there()
+            && !self.oracle.is_configured()
             && self.connectivity.set_isolated(self.me, true)
     }
 
-    fn hear(&mut self, now_ms: i64, from: ServerId, notification: Notification) {
+    fn process(&mut self, now_ms: i64, from: ServerId, notification: Notification) {
         if self.settings.takes_configs && self.brings_newer_config(&notification) {
             return self.outputs.push_back(Output::NewerConfig { from, notification });
         }
         let voter = self.quorums.is_voter(from);
         match &mut self.phase {
-            Phase::Resting(kept) => {
-                kept.insert(from, notification);
+            Phase::Idle(buffered) => {
+                buffered.insert(from, notification);
             }
             // Observers and servers that want to join are told at once and never counted. What they
             // say behind that is an answer, and wants none: two of them would never end.
             Phase::Looking(looking, _) if !voter => {
-                if notification.state == ServerState::Looking && looking.may_tell_round_to(from) {
+                if notification.state == ServerState::Looking && looking.may_send_round_to(from) {
                     self.answer(from);
                 }
             }
@@ -330,13 +330,13 @@ impl Election {
                         let peer_epoch = notification.peer_epoch;
                         self.outputs.push_back(Output::VoterLooking { voter: from, peer_epoch });
                     }
-                    looking.insert(from, Heard { at_ms: now_ms, notification });
+                    looking.insert(from, Received { at_ms: now_ms, notification });
                     self.answer(from);
                 }
             }
             Phase::Looking(looking, _) => {
                 let lags = notification.round < looking.round();
-                let is_told = lags && !looking.may_tell_round_to(from);
+                let is_told = lags && !looking.may_send_round_to(from);
                 if notification.state == ServerState::Looking && lags && !is_told {
                     self.answer(from);
                 }
@@ -357,8 +357,9 @@ impl Election {
     fn count(&mut self, now_ms: i64, from: ServerId, notification: &Notification) {
         let takes_configs = self.settings.takes_configs;
         let leads = notification.state == ServerState::Leading && notification.leader == from;
-        // It has the vote that this server gave it before it went away, or the oracle's word.
-        let is_one_of_two = self.oracle.is_there() && self.quorums.committed().is_one_of_two(from);
+        // It has the vote that this server gave it before it went away, or the oracle's grant.
+        let is_one_of_two =
+            self.oracle.is_configured() && self.quorums.committed().is_one_of_two(from);
         // An isolated server would wait in vain until a quorum tells it whom to follow.
         let takes_its_word = leads && (is_one_of_two || self.isolated().contains(&self.me));
         let Phase::Looking(looking, _) = &mut self.phase else { return };
@@ -366,7 +367,7 @@ impl Election {
             return;
         }
         if notification.zxid != NOTHING_LOADED {
-            self.oracle.has_company(now_ms);
+            self.oracle.saw_other_voter(now_ms);
         }
         let step = match self.quorums.is_voter(notification.leader) {
             true if takes_its_word => Step::Join(ballot(notification).vote),
@@ -396,8 +397,8 @@ impl Election {
     /// Whether this server is enough alone.
     fn ask_oracle(&mut self, now_ms: i64) {
         let is_one_of_two = self.quorums.committed().is_one_of_two(self.me);
-        let is_alone = is_one_of_two && self.oracle.grants_anew(now_ms);
-        self.quorums.let_alone(is_alone.then_some(self.me));
+        let is_alone = is_one_of_two && self.oracle.grants_failover(now_ms);
+        self.quorums.set_alone(is_alone.then_some(self.me));
     }
 
     /// Decides if the present proposal has a quorum and nothing better is to be expected.
@@ -454,8 +455,8 @@ impl Election {
         if now_ms < looking.notify_at_ms {
             return;
         }
-        self.recall_disputed();
-        if self.left_out_has_changed(now_ms) {
+        self.readmit_disputed();
+        if self.exclusions_changed(now_ms) {
             // Candidates are tried again; votes may only change their order between rounds.
             return self.restart(now_ms);
         }
@@ -472,13 +473,13 @@ impl Election {
         self.broadcast();
     }
 
-    fn meet(&mut self, server: ServerId) {
-        self.met.insert(server);
+    fn mark_seen(&mut self, server: ServerId) {
+        self.seen.insert(server);
         self.down.remove(&server);
     }
 
     fn link_up(&mut self, server: ServerId) {
-        self.meet(server);
+        self.mark_seen(server);
         if matches!(self.phase, Phase::Looking(..)) && self.quorums.is_voter(server) {
             self.answer(server);
         }
@@ -503,7 +504,7 @@ impl Election {
     /// What this server wants, or has; `None` between two roles.
     pub(crate) fn notification(&self) -> Option<Notification> {
         let (state, vote) = match &self.phase {
-            Phase::Resting(_) => return None,
+            Phase::Idle(_) => return None,
             Phase::Looking(looking, _) => (ServerState::Looking, looking.proposal),
             Phase::Settled { state, vote, .. } => (*state, *vote),
         };

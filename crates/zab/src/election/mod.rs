@@ -6,7 +6,7 @@
 //!
 //! ```text
 //!           Start                    a quorum agrees
-//!  Resting ───────► Looking(round) ──────────────────► Settled(vote)
+//!  Idle ──────────► Looking(round) ──────────────────► Settled(vote)
 //!     ▲                                                     │ Stop
 //!     └─────────────────────────────────────────────────────┘
 //! ```

@@ -6,7 +6,7 @@ use super::machine::{Barrier, Leader, Phase};
 use super::peer::{Peer, Stage};
 use super::{Ended, LearnerId, Output};
 use crate::PeerMisbehaved;
-use crate::disk::Duty;
+use crate::disk::DiskCommand;
 use crate::wire::{FromLeader, Payload, ProposedTxn};
 
 impl Leader {
@@ -15,13 +15,13 @@ impl Leader {
         let next = self.next_zxid();
         assert_eq!(Some(txn.zxid), next, "a transaction is made for the next place in the order");
         if txn.zxid.counter() > self.limits.counter_max {
-            return self.end(Ended::CounterUsedUp);
+            return self.end(Ended::ZxidRollover);
         }
         self.propose_config(now_ms, &txn);
         self.proposed = txn.zxid;
         self.own_unacked.sent(txn.zxid, now_ms);
         self.outstanding.push_back(txn.clone());
-        self.duty(Duty::Append(txn.clone()));
+        self.to_disk(DiskCommand::Append(txn.clone()));
         for learner in self.learners(|peer| peer.is_in_broadcast() && peer.is_follower()) {
             self.propose_to(now_ms, learner, txn.clone());
         }
@@ -40,7 +40,7 @@ impl Leader {
     fn propose_to(&mut self, now_ms: i64, learner: LearnerId, txn: ProposedTxn) {
         if let Some(peer) = self.peers.get_mut(&learner) {
             peer.unacked.sent(txn.zxid, now_ms);
-            self.say(learner, FromLeader::Proposal(txn));
+            self.send_packet(learner, FromLeader::Proposal(txn));
         }
     }
 
@@ -56,12 +56,12 @@ impl Leader {
             return Ok(());
         }
         if zxid > self.proposed || zxid.counter() == 0 {
-            return Err(PeerMisbehaved::AckOfNothing { proposed: self.proposed, got: zxid });
+            return Err(PeerMisbehaved::AckOfUnknownZxid { proposed: self.proposed, got: zxid });
         }
         let Some(peer) = self.peers.get_mut(&learner) else { return Ok(()) };
         peer.unacked.acked(zxid);
         if let Some(server) = peer.counted_as() {
-            self.disk_has(server, zxid);
+            self.record_ack(server, zxid);
         }
         self.try_commit(now_ms);
         Ok(())
@@ -70,12 +70,12 @@ impl Leader {
     pub(super) fn own_log_durable(&mut self, now_ms: i64, upto: Zxid) {
         self.own_unacked.acked(upto);
         if self.phase == Phase::Broadcasting {
-            self.disk_has(self.me, upto);
+            self.record_ack(self.me, upto);
             self.try_commit(now_ms);
         }
     }
 
-    fn disk_has(&mut self, server: ServerId, upto: Zxid) {
+    fn record_ack(&mut self, server: ServerId, upto: Zxid) {
         assert!(upto <= self.proposed, "an ACK names a proposal that was made");
         let acked = self.acked.entry(server).or_insert(upto);
         *acked = (*acked).max(upto);
@@ -83,15 +83,17 @@ impl Leader {
 
     /// Commits what a quorum has, in order (`Leader.tryToCommit`).
     pub(super) fn try_commit(&mut self, now_ms: i64) {
-        if self.phase != Phase::Broadcasting || self.is_leaving() {
+        if self.phase != Phase::Broadcasting || self.is_handing_over() {
             return;
         }
         let reached = self.quorums.reached(&self.acked).unwrap_or(Zxid::ZERO);
         let is_new = self.outstanding.front().is_some_and(|txn| txn.zxid <= reached);
-        let hears = |peer: &Peer| is_new && peer.is_in_broadcast();
-        let followers = self.learners(|peer| hears(peer) && peer.is_follower() && !peer.is_brief());
-        let brief = self.learners(|peer| hears(peer) && peer.is_follower() && peer.is_brief());
-        let observers = self.learners(|peer| hears(peer) && !peer.is_follower());
+        let is_alive = |peer: &Peer| is_new && peer.is_in_broadcast();
+        let followers =
+            self.learners(|peer| is_alive(peer) && peer.is_follower() && !peer.cumulative_acks());
+        let cumulative =
+            self.learners(|peer| is_alive(peer) && peer.is_follower() && peer.cumulative_acks());
+        let observers = self.learners(|peer| is_alive(peer) && !peer.is_follower());
         while let Some(txn) = self.outstanding.pop_front_if(|txn| txn.zxid <= reached) {
             assert!(self.committed < txn.zxid, "proposals commit in zxid order");
             self.committed = txn.zxid;
@@ -101,11 +103,11 @@ impl Leader {
                 return self.try_commit(now_ms);
             }
             let is_last = self.outstanding.front().is_none_or(|next| next.zxid > reached);
-            for follower in followers.iter().chain(brief.iter().filter(|_| is_last)) {
-                self.say(*follower, FromLeader::Commit { zxid: txn.zxid });
+            for follower in followers.iter().chain(cumulative.iter().filter(|_| is_last)) {
+                self.send_packet(*follower, FromLeader::Commit { zxid: txn.zxid });
             }
             for observer in &observers {
-                self.say(*observer, FromLeader::Inform(txn.clone()));
+                self.send_packet(*observer, FromLeader::Inform(txn.clone()));
             }
         }
         self.apply();
@@ -116,7 +118,7 @@ impl Leader {
     pub(super) fn apply(&mut self) {
         if self.committed > self.applied {
             self.applied = self.committed;
-            self.want(Output::Commit { upto: self.applied });
+            self.emit(Output::Commit { upto: self.applied });
         }
     }
 
@@ -140,7 +142,7 @@ impl Leader {
 
     /// A learner that serves from now on can confirm the syncs that wait. Those that were asked
     /// first may be gone.
-    pub(super) fn ask_for_syncs(&mut self, learner: LearnerId) {
+    pub(super) fn ping_for_syncs(&mut self, learner: LearnerId) {
         if self.barriers.is_empty() {
             return;
         }
@@ -165,7 +167,7 @@ impl Leader {
             }
             let token = barrier.token;
             self.barriers.pop_front();
-            self.want(Output::Synced { token });
+            self.emit(Output::Synced { token });
         }
     }
 
@@ -173,7 +175,7 @@ impl Leader {
         if let Some(peer) = self.peers.get_mut(&learner) {
             peer.pongs += 1;
         }
-        self.want(Output::Touched(learner, touched));
+        self.emit(Output::Touched(learner, touched));
         self.try_finish_syncs();
     }
 
@@ -181,6 +183,6 @@ impl Leader {
         let Some(peer) = self.peers.get_mut(&learner) else { return };
         // A learner answers PINGs only after it has read UPTODATE.
         peer.pings += u64::from(peer.stage == Stage::Serving);
-        self.say(learner, FromLeader::Ping { zxid: self.proposed });
+        self.send_packet(learner, FromLeader::Ping { zxid: self.proposed });
     }
 }

@@ -45,7 +45,7 @@ impl Leader {
             self.propose_outstanding(now_ms, learner, sent);
         }
         if stage == Stage::Synchronized {
-            self.tell_to_serve(learner);
+            self.send_uptodate(learner);
         }
     }
 }

@@ -34,7 +34,7 @@ mod tests {
         let ping = || FromLearner::Ping { zxid: Zxid::ZERO, touched: Default::default() };
         let packets =
             vec![ack(7, 0), ack(7, 1), ack(7, 2), ping(), ack(7, 3), ack(8, 0), ack(8, 5)];
-        let kept: Vec<_> = coalesce_acks(packets).collect();
-        assert_eq!(kept, [ack(7, 0), ack(7, 2), ping(), ack(7, 3), ack(8, 0), ack(8, 5)]);
+        let buffered: Vec<_> = coalesce_acks(packets).collect();
+        assert_eq!(buffered, [ack(7, 0), ack(7, 2), ping(), ack(7, 3), ack(8, 0), ack(8, 5)]);
     }
 }

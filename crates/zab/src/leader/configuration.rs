@@ -3,7 +3,7 @@
 
 use proto::{ServerId, Zxid};
 
-use super::machine::{Dynamic, Leader, Leaving, Phase};
+use super::machine::{Dynamic, Handover, Leader, Phase};
 use super::peer::{Peer, Stage};
 use super::{Ended, Output};
 use crate::wire::{FromLeader, ProposedTxn};
@@ -35,13 +35,13 @@ impl Leader {
     }
 
     /// Whether it commits nothing more, because somebody else has to lead.
-    pub fn is_leaving(&self) -> bool {
-        self.dynamic.as_ref().is_some_and(|dynamic| dynamic.leaving.is_some())
+    pub fn is_handing_over(&self) -> bool {
+        self.dynamic.as_ref().is_some_and(|dynamic| dynamic.handover.is_some())
     }
 
     /// The first configuration of an ensemble comes from files and has no version. It gets that of the
     /// epoch, so that it counts more than what a newcomer has in its own file (ZOOKEEPER-1783).
-    pub(super) fn date_first_config(&mut self) {
+    pub(super) fn version_first_config(&mut self) {
         let version = self.epoch.start().0;
         let first = self.view().filter(|view| view.last_seen().version() == 0);
         if let Some(dated) = first.map(|view| view.committed().with_version(version)) {
@@ -64,14 +64,14 @@ impl Leader {
         let Some(dynamic) = &mut self.dynamic else { return };
         dynamic.view.see(next.clone());
         self.follow_view();
-        self.want(Output::Proposed(next));
+        self.emit(Output::Proposed(next));
     }
 
     fn follow_view(&mut self) {
         let Some(Dynamic { view, .. }) = &self.dynamic else { return };
         let alone = self.quorums.alone();
         self.quorums = view.quorums();
-        self.quorums.let_alone(alone);
+        self.quorums.set_alone(alone);
         self.config = view.last_seen().text().clone();
     }
 
@@ -97,7 +97,7 @@ impl Leader {
         for learner in self.learners(|peer| peer.is_in_broadcast()) {
             let follower = self.peers.get(&learner).is_some_and(|peer| peer.is_follower());
             let txn = txn.clone();
-            self.say(
+            self.send_packet(
                 learner,
                 match follower {
                     true => FromLeader::CommitAndActivate { zxid, designated_leader },
@@ -134,7 +134,7 @@ impl Leader {
         let Some(dynamic) = &mut self.dynamic else { return };
         dynamic.view.activate(next.clone());
         self.follow_view();
-        self.want(Output::Activate(next));
+        self.emit(Output::Activate(next));
     }
 
     /// The voter that has most of what is proposed: the least is lost with it
@@ -150,19 +150,19 @@ impl Leader {
     fn leave(&mut self, now_ms: i64, successor: Option<ServerId>) {
         let deadline_ms = now_ms + self.limits.tick_ms;
         if let Some(dynamic) = &mut self.dynamic {
-            dynamic.leaving = Some(Leaving { successor, deadline_ms });
+            dynamic.handover = Some(Handover { successor, deadline_ms });
         }
     }
 
-    /// The followers hang up when they have heard who leads now. This server waits for them a little:
+    /// The followers disconnect when they have heard who leads now. This server waits for them a little:
     /// otherwise some might never hear it.
-    pub(super) fn leave_if_followers_have(&mut self, now_ms: i64) {
-        let leaving = self.dynamic.as_ref().and_then(|dynamic| dynamic.leaving);
-        let Some(leaving) = leaving.filter(|_| self.phase == Phase::Broadcasting) else { return };
+    pub(super) fn finish_handover(&mut self, now_ms: i64) {
+        let handover = self.dynamic.as_ref().and_then(|dynamic| dynamic.handover);
+        let Some(handover) = handover.filter(|_| self.phase == Phase::Broadcasting) else { return };
         let votes = |peer: &Peer| peer.counted_as().is_some_and(|id| self.quorums.is_voter(id));
         let follows = |peer: &Peer| peer.stage == Stage::Serving && votes(peer);
-        if now_ms >= leaving.deadline_ms || !self.peers.values().any(follows) {
-            self.end(Ended::HandedOver(leaving.successor));
+        if now_ms >= handover.deadline_ms || !self.peers.values().any(follows) {
+            self.end(Ended::HandedOver(handover.successor));
         }
     }
 }

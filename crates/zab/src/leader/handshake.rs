@@ -6,15 +6,15 @@ use super::Closed;
 use super::machine::{Leader, Phase};
 use super::peer::{Identity, Peer, Stage};
 use super::{Ended, LearnerId};
-use crate::disk::Duty;
+use crate::disk::DiskCommand;
 use crate::election::Standing;
 use crate::heartbeat::FailureDetector;
 use crate::history::History;
-use crate::wire::{BRIEF_VERSION, Extension, FromLeader, LearnerInfo};
+use crate::wire::{CUMULATIVE_ACKS_VERSION, Extension, FromLeader, LearnerInfo};
 use crate::{Epoch, PeerMisbehaved};
 
 impl Leader {
-    pub(super) fn introduced(
+    pub(super) fn on_learner_info(
         &mut self,
         now_ms: i64,
         learner: LearnerId,
@@ -31,27 +31,33 @@ impl Leader {
             |other: &Peer| other.identity.is_some_and(|identity| identity.server == server);
         // A server that comes back was silent before. Two that take turns would let nobody rest.
         let alive = |other: &Peer| {
-            other.stage == Stage::Serving && now_ms - other.heard_ms <= self.limits.tick_ms
+            other.stage == Stage::Serving && now_ms - other.last_heard_ms <= self.limits.tick_ms
         };
         if self.peers.values().any(|other| same_server(other) && alive(other)) {
-            return Err(PeerMisbehaved::Double(server));
+            return Err(PeerMisbehaved::DuplicateId(server));
         }
         for old in self.learners(same_server) {
             self.close(old, Closed::Replaced);
         }
         let listed_observer = self.view().is_some_and(|view| view.committed().is_observer(server));
         let Some(peer) = self.peers.get_mut(&learner) else { return Ok(()) };
-        let is_brief = info.protocol_version == BRIEF_VERSION;
+        let cumulative_acks = info.protocol_version == CUMULATIVE_ACKS_VERSION;
         let extension = info.extension;
-        peer.identity =
-            Some(Identity { server, accepted, follower, is_brief, listed_observer, extension });
+        peer.identity = Some(Identity {
+            server,
+            accepted,
+            follower,
+            cumulative_acks,
+            listed_observer,
+            extension,
+        });
         peer.stage = Stage::Introduced;
         match self.phase {
             Phase::Discovery => self.try_new_epoch(now_ms),
             Phase::Promising => self.check_promise(server, accepted),
             _ => {
                 self.check_promise(server, accepted);
-                self.tell_epoch(learner);
+                self.send_leader_info(learner);
             }
         }
         Ok(())
@@ -69,18 +75,18 @@ impl Leader {
         // One that is being repaired comes as an observer, and is bound by its promise all the same.
         let counted = self.quorums.is_voter(server);
         let has_later_history =
-            self.seekers.get(&server).is_some_and(|epoch| *epoch > self.epoch.0.into());
+            self.looking_voters.get(&server).is_some_and(|epoch| *epoch > self.epoch.0.into());
         let is_to_stay_away = has_later_history && !self.has_oracle();
         if counted && accepted > self.epoch && !is_to_stay_away {
-            self.duty(Duty::PersistAcceptedEpoch(accepted));
+            self.to_disk(DiskCommand::PersistAcceptedEpoch(accepted));
             self.end(Ended::HigherPromise(server, accepted));
         }
     }
 
     /// Finds the epoch when a quorum has said what it promised (`getEpochToPropose`).
     pub(super) fn try_new_epoch(&mut self, now_ms: i64) {
-        let introduced = |_: &LearnerId, peer: &Peer| peer.stage == Stage::Introduced;
-        if self.phase != Phase::Discovery || !self.is_quorum_with_me(introduced) {
+        let on_learner_info = |_: &LearnerId, peer: &Peer| peer.stage == Stage::Introduced;
+        if self.phase != Phase::Discovery || !self.is_quorum_with_me(on_learner_info) {
             return;
         }
         let promises = self.peers.values().filter_map(|peer| peer.identity);
@@ -91,11 +97,11 @@ impl Leader {
             Some(epoch) => {
                 assert!(epoch > own, "a new epoch is above every earlier one");
                 self.epoch = epoch;
-                self.date_first_config();
+                self.version_first_config();
                 self.enter(now_ms, Phase::Promising);
-                self.duty(Duty::PersistAcceptedEpoch(epoch));
+                self.to_disk(DiskCommand::PersistAcceptedEpoch(epoch));
             }
-            None => self.end(Ended::EpochsUsedUp),
+            None => self.end(Ended::EpochOverflow),
         }
     }
 
@@ -108,22 +114,22 @@ impl Leader {
         self.choose_ensemble_id();
         self.enter(now_ms, Phase::Agreeing);
         for learner in self.learners(|peer| peer.stage == Stage::Introduced) {
-            self.tell_epoch(learner);
+            self.send_leader_info(learner);
         }
         self.try_agree(now_ms, history);
     }
 
-    fn tell_epoch(&mut self, learner: LearnerId) {
+    fn send_leader_info(&mut self, learner: LearnerId) {
         let Some(peer) = self.peers.get_mut(&learner) else { return };
-        peer.stage = Stage::Told;
+        peer.stage = Stage::SentLeaderInfo;
         let heartbeat_timeout_ms = self.limits.heartbeat_timeout_ms;
         let theirs = peer.identity.and_then(|identity| identity.extension);
         peer.detector = theirs.and_then(|theirs| {
             FailureDetector::negotiate(heartbeat_timeout_ms, theirs.heartbeat_timeout_ms)
         });
         let extension = theirs.map(|_| Extension { heartbeat_timeout_ms, ensemble: self.ensemble });
-        let (epoch, protocol_version) = (self.epoch, BRIEF_VERSION);
-        self.say(learner, FromLeader::LeaderInfo { epoch, protocol_version, extension });
+        let (epoch, protocol_version) = (self.epoch, CUMULATIVE_ACKS_VERSION);
+        self.send_packet(learner, FromLeader::LeaderInfo { epoch, protocol_version, extension });
     }
 
     /// A learner promised the epoch (`waitForEpochAck`).
@@ -175,7 +181,7 @@ impl Leader {
             return;
         }
         self.enter(now_ms, Phase::Synchronizing);
-        self.duty(Duty::PersistCurrentEpoch(self.epoch));
+        self.to_disk(DiskCommand::PersistCurrentEpoch(self.epoch));
         for learner in self.learners(|peer| matches!(peer.stage, Stage::Promised { .. })) {
             let Some(peer) = self.peers.get(&learner) else { continue };
             if let Stage::Promised { last, .. } = peer.stage {

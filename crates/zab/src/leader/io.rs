@@ -1,7 +1,7 @@
 use proto::{ServerId, SessionId, Zxid};
 use thiserror::Error;
 
-use crate::disk::{Durable, Duty};
+use crate::disk::{DiskCommand, Durable};
 use crate::wire::{ForwardedRequest, FromLeader, FromLearner, Payload};
 use crate::{Epoch, PeerMisbehaved};
 use membership::Configuration;
@@ -10,7 +10,7 @@ use membership::Configuration;
 #[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Hash)]
 pub struct LearnerId(pub u64);
 
-/// What can happen to a leader.
+/// The inputs of a leader.
 #[derive(Debug, Clone, PartialEq)]
 pub enum Input {
     /// A learner connected.
@@ -23,7 +23,7 @@ pub enum Input {
     TransferProgress(LearnerId),
     /// All of an [`Item::Entries`] has left for a learner.
     EntriesSent(LearnerId),
-    /// The disk did its duty.
+    /// A disk command has completed.
     Durable(Durable),
     /// A transaction that was made for [`super::Leader::next_zxid`].
     Propose {
@@ -69,7 +69,7 @@ pub enum Input {
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub enum Item {
     /// A packet.
-    Say(FromLeader),
+    Packet(FromLeader),
     /// Every entry of the log behind `after` up to the last of `ends`, each as PROPOSAL and COMMIT.
     Entries {
         /// The position before the first.
@@ -89,24 +89,24 @@ impl Item {
     pub fn size_bytes(&self) -> usize {
         const PACKET_BYTES: usize = 64;
         match self {
-            Item::Say(FromLeader::Proposal(txn) | FromLeader::Inform(txn))
-            | Item::Say(FromLeader::InformAndActivate { txn, .. }) => {
+            Item::Packet(FromLeader::Proposal(txn) | FromLeader::Inform(txn))
+            | Item::Packet(FromLeader::InformAndActivate { txn, .. }) => {
                 txn.record.len() + PACKET_BYTES
             }
-            Item::Say(_) | Item::Entries { .. } | Item::Snapshot { .. } => PACKET_BYTES,
+            Item::Packet(_) | Item::Entries { .. } | Item::Snapshot { .. } => PACKET_BYTES,
         }
     }
 }
 
-/// What a leader can want.
+/// The outputs of a leader.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub enum Output {
     /// Send to a learner.
     ToLearner(LearnerId, Item),
     /// Close a learner's connection.
     Close(LearnerId, Closed),
-    /// A duty of the disk.
-    Disk(Duty),
+    /// A disk command.
+    Disk(DiskCommand),
     /// A quorum has the whole history: this server leads the epoch and may propose.
     Established {
         /// The epoch.
@@ -158,8 +158,8 @@ pub enum Closed {
         proposal: Zxid,
     },
     /// It is silent, and the oracle lets this server go on without it.
-    #[error("nothing was heard of it within syncLimit")]
-    Silent,
+    #[error("no packet from it within syncLimit")]
+    Timeout,
     /// Its heartbeats stopped before the epoch was agreed on.
     #[error("no heartbeat within oxkeeper.heartbeatTimeoutMs")]
     HeartbeatTimeout,
@@ -193,20 +193,20 @@ pub enum Ended {
     #[error("server {0} has a later history")]
     FollowerIsAhead(ServerId),
     /// A voter has promised a higher epoch; the next epoch will be above it.
-    #[error("server {0} has promised the later epoch {1}")]
+    #[error("server {0} has the higher acceptedEpoch {1}")]
     HigherPromise(ServerId, Epoch),
     /// A voter that was counted on looks for another leader.
-    #[error("server {0} looks for another leader")]
+    #[error("server {0} has started a new election")]
     DisloyalVoter(ServerId),
     /// This server does not rely on its history any more.
-    #[error("it has to take its data from another server")]
+    #[error("its data has to be resynchronized from another server")]
     Distrusted,
     /// The counter of the epoch is used up.
     #[error("zxid lower 32 bits have rolled over, forcing re-election")]
-    CounterUsedUp,
+    ZxidRollover,
     /// There is no epoch left.
-    #[error("there is no epoch left")]
-    EpochsUsedUp,
+    #[error("the highest possible epoch has been reached")]
+    EpochOverflow,
     /// Another server leads in the new configuration: this one, or whoever the voters elect.
     #[error("the new server list needs another leader")]
     HandedOver(Option<ServerId>),

@@ -7,7 +7,7 @@ use super::Closed;
 use super::coalesce::coalesce_acks;
 use super::peer::{Peer, Stage};
 use super::{Ended, Input, Item, LearnerId, Output};
-use crate::disk::{Durable, Duty};
+use crate::disk::{DiskCommand, Durable};
 use crate::heartbeat::HeartbeatTimer;
 use crate::history::{History, Position};
 use crate::integrity::EnsembleId;
@@ -39,7 +39,7 @@ pub struct Leader {
     pub(super) epoch: Epoch,
     pub(super) peers: BTreeMap<LearnerId, Peer>,
     /// Voters that looked for a leader since there is this one, and the epoch of their history.
-    pub(super) seekers: BTreeMap<ServerId, i64>,
+    pub(super) looking_voters: BTreeMap<ServerId, i64>,
     /// Voters that cannot lead because they reach no quorum. A later history of theirs is cut.
     pub(super) isolated: BTreeSet<ServerId>,
     /// This server's ensemble; once the epoch is promised, what learners are told.
@@ -74,12 +74,12 @@ pub(super) struct Dynamic {
     /// The change that is proposed and not committed.
     pub(super) proposed: Option<Zxid>,
     /// Set when another server leads in the present configuration.
-    pub(super) leaving: Option<Leaving>,
+    pub(super) handover: Option<Handover>,
 }
 
 /// A leader that commits nothing more, and waits until its followers have heard why.
 #[derive(Debug, Clone, Copy)]
-pub(super) struct Leaving {
+pub(super) struct Handover {
     pub(super) successor: Option<ServerId>,
     pub(super) deadline_ms: i64,
 }
@@ -125,7 +125,7 @@ impl Leader {
     /// The same, for an ensemble whose configuration clients may change.
     pub fn dynamic(now_ms: i64, me: ServerId, limits: Limits, view: View, own: Position) -> Self {
         let known = (view.quorums(), view.last_seen().text().clone());
-        let dynamic = Dynamic { view, proposed: None, leaving: None };
+        let dynamic = Dynamic { view, proposed: None, handover: None };
         Leader::begin(now_ms, me, limits, known, Some(dynamic), own)
     }
 
@@ -148,7 +148,7 @@ impl Leader {
             phase: Phase::Discovery,
             epoch: Epoch::ZERO,
             peers: BTreeMap::new(),
-            seekers: BTreeMap::new(),
+            looking_voters: BTreeMap::new(),
             isolated: BTreeSet::new(),
             ensemble: None,
             new_ensemble_id: 0,
@@ -177,15 +177,15 @@ impl Leader {
         if self.phase == Phase::Ended {
             return;
         }
-        self.obey_oracle(now_ms);
+        self.check_oracle_grant(now_ms);
         match input {
             Input::Connected(learner) => {
                 self.peers.insert(learner, Peer::new(now_ms));
             }
             Input::Disconnected(learner) => {
                 self.forget(learner);
-                self.leave_if_followers_have(now_ms);
-                self.end_if_too_few_follow(now_ms);
+                self.finish_handover(now_ms);
+                self.end_if_quorum_lost(now_ms);
             }
             Input::Packets(learner, packets) => {
                 for packet in coalesce_acks(packets) {
@@ -201,20 +201,20 @@ impl Leader {
             Input::Propose { zxid, record } => self.propose(now_ms, ProposedTxn { zxid, record }),
             Input::Sync { token } => self.sync(token),
             Input::Revalidated { learner, session, valid } => {
-                self.say(learner, FromLeader::Revalidate { session, valid });
+                self.send_packet(learner, FromLeader::Revalidate { session, valid });
             }
-            Input::SyncDone(learner) => self.say(learner, FromLeader::Sync),
+            Input::SyncDone(learner) => self.send_packet(learner, FromLeader::Sync),
             Input::VoterLooking { voter, peer_epoch } => {
                 self.voter_looking(now_ms, voter, peer_epoch);
             }
-            Input::Oracle { until_ms } => self.oracle_says(now_ms, until_ms, history),
+            Input::Oracle { until_ms } => self.update_oracle(now_ms, until_ms, history),
             Input::Timeout => self.timeout(now_ms, history),
         }
         assert!(self.applied <= self.committed, "only what is committed is applied");
         assert!(self.committed <= self.proposed, "only what was proposed is committed");
     }
 
-    /// The next thing wanted.
+    /// The next output.
     pub fn poll_output(&mut self) -> Option<Output> {
         self.outputs.pop_front()
     }
@@ -275,16 +275,16 @@ impl Leader {
                 return;
             }
         }
-        (peer.heard_ms, peer.looks) = (now_ms, false);
+        (peer.last_heard_ms, peer.is_looking) = (now_ms, false);
         let stage = peer.stage;
         let result = match (stage, packet) {
             (Stage::New, FromLearner::FollowerInfo { accepted_epoch, info }) => {
-                self.introduced(now_ms, learner, accepted_epoch, info, true)
+                self.on_learner_info(now_ms, learner, accepted_epoch, info, true)
             }
             (Stage::New, FromLearner::ObserverInfo { accepted_epoch, info }) => {
-                self.introduced(now_ms, learner, accepted_epoch, info, false)
+                self.on_learner_info(now_ms, learner, accepted_epoch, info, false)
             }
-            (Stage::Told, FromLearner::AckEpoch { current_epoch, last_zxid }) => {
+            (Stage::SentLeaderInfo, FromLearner::AckEpoch { current_epoch, last_zxid }) => {
                 self.promised(now_ms, learner, current_epoch, last_zxid, history);
                 Ok(())
             }
@@ -299,16 +299,16 @@ impl Leader {
                 Ok(())
             }
             (Stage::Serving, FromLearner::Revalidate { session, timeout_ms }) => {
-                self.want(Output::Revalidate { learner, session, timeout_ms });
+                self.emit(Output::Revalidate { learner, session, timeout_ms });
                 Ok(())
             }
             (Stage::Serving, FromLearner::Request(request)) => {
-                self.want(Output::Request(learner, request));
+                self.emit(Output::Request(learner, request));
                 Ok(())
             }
             (stage, packet) => {
                 let kind = packet.to_packet().kind;
-                Err(PeerMisbehaved::OutOfPlace { kind, during: during(stage) })
+                Err(PeerMisbehaved::UnexpectedPacket { kind, during: during(stage) })
             }
         };
         if let Err(misbehaved) = result {
@@ -330,22 +330,22 @@ impl Leader {
         }
     }
 
-    pub(super) fn say(&mut self, learner: LearnerId, message: FromLeader) {
+    pub(super) fn send_packet(&mut self, learner: LearnerId, message: FromLeader) {
         if self.peers.contains_key(&learner) {
-            self.send(learner, Item::Say(message));
+            self.send(learner, Item::Packet(message));
         }
     }
 
     pub(super) fn send(&mut self, learner: LearnerId, item: Item) {
-        self.want(Output::ToLearner(learner, item));
+        self.emit(Output::ToLearner(learner, item));
     }
 
-    pub(super) fn duty(&mut self, duty: Duty) {
-        self.want(Output::Disk(duty));
+    pub(super) fn to_disk(&mut self, command: DiskCommand) {
+        self.emit(Output::Disk(command));
     }
 
-    /// Wants something, unless the role ended in the middle of an input.
-    pub(super) fn want(&mut self, output: Output) {
+    /// Emits an output, unless the role ended in the middle of an input.
+    pub(super) fn emit(&mut self, output: Output) {
         if self.phase != Phase::Ended {
             self.outputs.push_back(output);
         }
@@ -353,7 +353,7 @@ impl Leader {
 
     pub(super) fn close(&mut self, learner: LearnerId, why: Closed) {
         self.forget(learner);
-        self.want(Output::Close(learner, why));
+        self.emit(Output::Close(learner, why));
     }
 
     pub(super) fn forget(&mut self, learner: LearnerId) {
@@ -398,7 +398,7 @@ fn during(stage: Stage) -> &'static str {
     match stage {
         Stage::New => "before FOLLOWERINFO or OBSERVERINFO",
         Stage::Introduced => "before LEADERINFO",
-        Stage::Told => "instead of ACKEPOCH",
+        Stage::SentLeaderInfo => "instead of ACKEPOCH",
         Stage::Promised { .. } => "before synchronization",
         Stage::Synchronizing { .. } => "instead of the ACK of NEWLEADER",
         Stage::Synchronized => "before UPTODATE",

@@ -22,8 +22,8 @@ mod machine;
 mod oracle;
 mod peer;
 mod synchronize;
+mod timers;
 mod view;
-mod watch;
 
 pub use io::{Closed, Ended, Input, Item, LearnerId, Output};
 pub use machine::Leader;

@@ -1,4 +1,4 @@
-//! One of two voters that leads without the other, as long as the oracle says so.
+//! Leading as one of two voters while the oracle grants it.
 
 use proto::ServerId;
 
@@ -10,35 +10,35 @@ use crate::history::History;
 use crate::oracle::Oracle;
 
 impl Leader {
-    /// Takes over what the election knew: it may have elected this server with the oracle's word only.
-    pub(crate) fn listen_to(&mut self, now_ms: i64, oracle: Oracle, is_alone: bool) {
+    /// Takes over what the election knew: it may have elected this server with the oracle's grant only.
+    pub(crate) fn set_oracle(&mut self, now_ms: i64, oracle: Oracle, is_alone: bool) {
         self.oracle = oracle;
-        self.oracle.has_company(now_ms);
+        self.oracle.saw_other_voter(now_ms);
         if is_alone {
             self.decide_alone(true);
             self.try_new_epoch(now_ms);
         }
     }
 
-    pub(super) fn oracle_says(&mut self, now_ms: i64, until_ms: i64, history: &dyn History) {
-        self.oracle.says(until_ms);
-        self.obey_oracle(now_ms);
+    pub(super) fn update_oracle(&mut self, now_ms: i64, until_ms: i64, history: &dyn History) {
+        self.oracle.set_grant(until_ms);
+        self.check_oracle_grant(now_ms);
         self.ask_oracle(now_ms, history);
-        self.end_if_too_few_follow(now_ms);
+        self.end_if_quorum_lost(now_ms);
     }
 
     /// Whether an oracle may let this server decide alone.
     pub(super) fn has_oracle(&self) -> bool {
-        self.oracle.is_there() && self.quorums.committed().is_one_of_two(self.me)
+        self.oracle.is_configured() && self.quorums.committed().is_one_of_two(self.me)
     }
 
     /// The other voter has just gone, and the oracle may not have noticed.
     pub(super) fn waits_for_oracle(&self, now_ms: i64) -> bool {
-        self.has_oracle() && self.oracle.may_yet_notice(now_ms)
+        self.has_oracle() && self.oracle.is_within_detection_time(now_ms)
     }
 
     /// Nothing more is decided alone when the oracle says so, or nothing.
-    pub(super) fn obey_oracle(&mut self, now_ms: i64) {
+    pub(super) fn check_oracle_grant(&mut self, now_ms: i64) {
         if self.quorums.alone().is_some() && !self.oracle.grants(now_ms) {
             self.decide_alone(false);
         }
@@ -51,11 +51,11 @@ impl Leader {
             return;
         }
         let votes = |peer: &Peer| peer.counted_as().is_some_and(|id| self.quorums.is_voter(id));
-        if self.peers.values().any(|peer| votes(peer) && self.hears(now_ms, peer)) {
-            self.oracle.has_company(now_ms);
-        } else if self.oracle.grants_anew(now_ms) {
+        if self.peers.values().any(|peer| votes(peer) && self.is_alive(now_ms, peer)) {
+            self.oracle.saw_other_voter(now_ms);
+        } else if self.oracle.grants_failover(now_ms) {
             for silent in self.learners(votes) {
-                self.close(silent, Closed::Silent);
+                self.close(silent, Closed::Timeout);
             }
             self.decide_alone(true);
             if self.is_between_epochs() && self.own_epoch(self.epoch) != Some(self.epoch) {
@@ -72,7 +72,7 @@ impl Leader {
     /// A follower has the whole history. If it votes, it is needed from now on.
     pub(super) fn decide_with(&mut self, now_ms: i64, server: ServerId) {
         if self.quorums.alone().is_some() && self.quorums.is_voter(server) {
-            self.oracle.has_company(now_ms);
+            self.oracle.saw_other_voter(now_ms);
             self.decide_alone(false);
         }
     }
@@ -92,7 +92,7 @@ impl Leader {
     }
 
     fn decide_alone(&mut self, is_alone: bool) {
-        self.quorums.let_alone(is_alone.then_some(self.me));
-        self.want(Output::Alone(is_alone));
+        self.quorums.set_alone(is_alone.then_some(self.me));
+        self.emit(Output::Alone(is_alone));
     }
 }

@@ -13,11 +13,11 @@ pub(super) struct Peer {
     /// Who it is; `None` until it has introduced itself.
     pub(super) identity: Option<Identity>,
     /// When something last came from it.
-    pub(super) heard_ms: i64,
+    pub(super) last_heard_ms: i64,
     /// Set if it sends heartbeats, and wants them.
     pub(super) detector: Option<FailureDetector>,
     /// Whether it has been looking for a leader since.
-    pub(super) looks: bool,
+    pub(super) is_looking: bool,
     /// How far its history reached when it got NEWLEADER.
     pub(super) synced_to: Zxid,
     pub(super) unacked: Unacked,
@@ -33,8 +33,8 @@ pub(super) struct Identity {
     pub(super) accepted: Epoch,
     /// Whether it came as a follower. A voter that comes as an observer is not counted.
     pub(super) follower: bool,
-    /// Whether one COMMIT for many will do, see [`crate::wire::BRIEF_VERSION`].
-    pub(super) is_brief: bool,
+    /// Whether it accepts cumulative COMMITs, see [`crate::wire::CUMULATIVE_ACKS_VERSION`].
+    pub(super) cumulative_acks: bool,
     /// Whether it observes because the list in force says so, and not because its history is lost.
     /// By a list that is on its way it may vote.
     pub(super) listed_observer: bool,
@@ -50,7 +50,7 @@ pub(super) enum Stage {
     /// Introduced, there is no epoch yet.
     Introduced,
     /// It was told the epoch and has to promise it.
-    Told,
+    SentLeaderInfo,
     /// It promised, but a quorum has not. `last` is where its history ends.
     Promised { last: Zxid, counts: bool },
     /// Everything up to NEWLEADER was sent. An early ack is remembered.
@@ -66,9 +66,9 @@ impl Peer {
         Peer {
             stage: Stage::New,
             identity: None,
-            heard_ms: now_ms,
+            last_heard_ms: now_ms,
             detector: None,
-            looks: false,
+            is_looking: false,
             synced_to: Zxid::ZERO,
             unacked: Unacked::default(),
             backlog: Backlog::default(),
@@ -96,17 +96,17 @@ impl Peer {
         self.identity.is_some_and(|identity| identity.follower)
     }
 
-    /// Whether one COMMIT for many will do.
-    pub(super) fn is_brief(&self) -> bool {
-        self.identity.is_some_and(|identity| identity.is_brief)
+    /// Whether it accepts cumulative COMMITs.
+    pub(super) fn cumulative_acks(&self) -> bool {
+        self.identity.is_some_and(|identity| identity.cumulative_acks)
     }
 
-    /// The server, if its word counts in a quorum.
+    /// The server, if it counts in a quorum.
     pub(super) fn counted_as(&self) -> Option<ServerId> {
         self.identity.filter(|identity| identity.follower).map(|identity| identity.server)
     }
 
-    /// The server, if its word counts while an epoch begins. Without observers that are to vote, a list
+    /// The server, if it counts while an epoch begins. Without observers that are to vote, a list
     /// on its way may have no quorum, and nobody could complete it.
     pub(super) fn supports_as(&self) -> Option<ServerId> {
         let counted =

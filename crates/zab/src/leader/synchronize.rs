@@ -46,7 +46,7 @@ impl Leader {
         self.propose_outstanding(now_ms, learner, end);
         // Behind everything it stands for (ZOOKEEPER-3104).
         let config = Some(self.config.clone());
-        self.say(learner, FromLeader::NewLeader { epoch: self.epoch, config });
+        self.send_packet(learner, FromLeader::NewLeader { epoch: self.epoch, config });
     }
 
     fn is_busy_with_syncs(&self, by_snapshot: bool) -> bool {
@@ -72,7 +72,7 @@ impl Leader {
             // A proposal whose ack overtook that of NEWLEADER, no reason to give up
             // (ZOOKEEPER-4685). It counts when the history before it does.
             if zxid > proposed || zxid.counter() == 0 {
-                return Err(PeerMisbehaved::AckOfNothing { proposed, got: zxid });
+                return Err(PeerMisbehaved::AckOfUnknownZxid { proposed, got: zxid });
             }
             *early_ack = (*early_ack).max(Some(zxid));
             return Ok(());
@@ -108,19 +108,19 @@ impl Leader {
         self.proposed = Zxid::new(self.epoch.0, self.limits.initial_counter);
         self.acked.insert(self.me, self.own.last);
         self.complete_config(now_ms);
-        self.want(Output::Established { epoch: self.epoch });
+        self.emit(Output::Established { epoch: self.epoch });
         // The whole history is committed by this.
         self.apply();
         for learner in self.learners(|peer| peer.stage == Stage::Synchronized) {
-            self.tell_to_serve(learner);
+            self.send_uptodate(learner);
         }
     }
 
-    pub(super) fn tell_to_serve(&mut self, learner: LearnerId) {
+    pub(super) fn send_uptodate(&mut self, learner: LearnerId) {
         if let Some(peer) = self.peers.get_mut(&learner) {
             peer.stage = Stage::Serving;
         }
-        self.say(learner, FromLeader::UpToDate);
-        self.ask_for_syncs(learner);
+        self.send_packet(learner, FromLeader::UpToDate);
+        self.ping_for_syncs(learner);
     }
 }

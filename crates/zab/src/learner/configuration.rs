@@ -1,4 +1,4 @@
-//! What a learner makes of configurations that its leader proposes and commits.
+//! Dynamic reconfiguration in a learner.
 
 use proto::{ServerId, Zxid};
 

@@ -1,7 +1,7 @@
 use proto::{ServerId, SessionId, Zxid};
 use thiserror::Error;
 
-use crate::disk::{Durable, Duty};
+use crate::disk::{DiskCommand, Durable};
 use crate::wire::{ForwardedRequest, FromLeader, FromLearner, Payload};
 use crate::{Epoch, PeerMisbehaved};
 use membership::Configuration;
@@ -15,7 +15,7 @@ pub enum Kind {
     Observer,
 }
 
-/// What can happen to a learner.
+/// The inputs of a learner.
 #[derive(Debug, Clone, PartialEq)]
 pub enum Input {
     /// There is a connection to the leader.
@@ -24,13 +24,13 @@ pub enum Input {
     Disconnected,
     /// Whether nothing answers at the election port of the leader, or it looks for a leader again.
     LeaderIsDown(bool),
-    /// The leader said something.
+    /// A packet from the leader.
     Packet(FromLeader),
     /// Part of a snapshot came, or reading waits for the disk here: the leader is not silent.
     TransferProgress,
-    /// The whole snapshot came and its signature was right; the old history is still the truth.
+    /// The whole snapshot came and its signature was right; the old history is still in effect.
     SnapshotReceived,
-    /// The disk did its duty.
+    /// A disk command has completed.
     Durable(Durable),
     /// The answer to [`Output::Pinged`].
     Pong {
@@ -52,14 +52,14 @@ pub enum Input {
     Timeout,
 }
 
-/// What a learner can want.
+/// The outputs of a learner.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub enum Output {
     /// Send to the leader.
     ToLeader(FromLearner),
-    /// A duty of the disk.
-    Disk(Duty),
-    /// A snapshot follows on the stream: keep it aside until [`Duty::InstallSnapshot`].
+    /// A disk command.
+    Disk(DiskCommand),
+    /// A snapshot follows on the stream: keep it aside until [`DiskCommand::InstallSnapshot`].
     ReceiveSnapshot {
         /// What it holds.
         zxid: Zxid,
@@ -119,10 +119,10 @@ pub enum Ended {
     #[error(
         "the leader was not reached; check that it runs, and that its quorum port is open from here"
     )]
-    Unreached,
+    Unreachable,
     /// The leader was silent for too long.
     #[error("the leader was silent for too long; check the network, syncLimit and initLimit")]
-    Silence,
+    Timeout,
     /// The leader's heartbeats have stopped.
     #[error(
         "no heartbeat from the leader within oxkeeper.heartbeatTimeoutMs; check its host and the \
@@ -136,7 +136,7 @@ pub enum Ended {
     #[error("the leader's history lacks the committed transaction {0}")]
     LeaderLacks(Zxid),
     /// This server does not rely on its history any more.
-    #[error("this server has to take its data from a leader again")]
+    #[error("the data of this server has to be resynchronized from a leader")]
     Distrusted,
     /// The disk of an observer has not written a transaction within syncLimit. All that follow would
     /// have to wait in memory.

@@ -3,13 +3,13 @@ use std::collections::VecDeque;
 use proto::{ServerId, Zxid, planted};
 
 use super::{Ended, Input, Kind, Output};
-use crate::disk::{Durable, Duty};
+use crate::disk::{DiskCommand, Durable};
 use crate::heartbeat::{FailureDetector, HeartbeatTimer};
 use crate::history::Position;
 use crate::integrity::EnsembleId;
 use crate::unacked::Unacked;
 use crate::wire::{
-    BRIEF_VERSION, Extension, ForwardedRequest, FromLeader, FromLearner, LearnerInfo,
+    CUMULATIVE_ACKS_VERSION, Extension, ForwardedRequest, FromLeader, FromLearner, LearnerInfo,
 };
 use crate::{Epoch, Limits, PeerMisbehaved, ZabState};
 use membership::Configuration;
@@ -46,9 +46,9 @@ pub struct Learner {
     pub(super) unmatched: Option<Zxid>,
     pub(super) phase: Phase,
     pub(super) epoch: Epoch,
-    /// Whether the leader needs only one ACK for many, see [`BRIEF_VERSION`].
-    pub(super) leader_is_brief: bool,
-    /// A snapshot that came and is not the truth yet.
+    /// Whether ACKs and COMMITs are cumulative, see [`CUMULATIVE_ACKS_VERSION`].
+    pub(super) cumulative_acks: bool,
+    /// A snapshot that came and is not installed yet.
     pub(super) staged_snapshot: Option<Zxid>,
     /// What a snapshot of this leader holds. A busy Java server repeats the last of it.
     pub(super) in_snapshot: Zxid,
@@ -66,7 +66,7 @@ pub struct Learner {
     /// What the leader has committed, or commits by its establishment.
     pub(super) leader_committed: Zxid,
     pub(super) applied: Zxid,
-    pub(super) heard_ms: i64,
+    pub(super) last_heard_ms: i64,
     /// Since when a leader that was not reached yet is [down](Input::LeaderIsDown).
     down_since_ms: Option<i64>,
     pub(super) was_established: bool,
@@ -132,7 +132,7 @@ impl Learner {
             unmatched: None,
             phase: Phase::Connecting,
             epoch: Epoch::ZERO,
-            leader_is_brief: false,
+            cumulative_acks: false,
             staged_snapshot: None,
             in_snapshot: Zxid::ZERO,
             truncating: false,
@@ -143,7 +143,7 @@ impl Learner {
             unwritten: Unacked::default(),
             leader_committed: Zxid::ZERO,
             applied: Zxid::ZERO,
-            heard_ms: now_ms,
+            last_heard_ms: now_ms,
             down_since_ms: None,
             was_established: false,
             is_dynamic: false,
@@ -181,9 +181,9 @@ impl Learner {
         }
         match input {
             Input::Connected => {
-                self.heard_ms = now_ms;
+                self.last_heard_ms = now_ms;
                 self.down_since_ms = None;
-                self.introduce();
+                self.send_learner_info();
             }
             Input::Disconnected => self.end(Ended::Disconnected),
             Input::LeaderIsDown(true) if self.phase == Phase::Connecting => {
@@ -193,7 +193,7 @@ impl Learner {
             // It shows that the leader's process runs, not that it works: syncLimit goes on.
             Input::Packet(FromLeader::Heartbeat) => self.reset_failure_detector(),
             Input::Packet(packet) => {
-                self.heard_ms = now_ms;
+                self.last_heard_ms = now_ms;
                 self.reset_failure_detector();
                 if let Err(misbehaved) = self.receive(packet) {
                     self.end(Ended::Misbehaved(misbehaved));
@@ -201,23 +201,25 @@ impl Learner {
                     self.end(Ended::SlowDisk { zxid });
                 }
             }
-            Input::TransferProgress => self.heard_ms = now_ms,
+            Input::TransferProgress => self.last_heard_ms = now_ms,
             Input::SnapshotReceived => {
-                self.heard_ms = now_ms;
+                self.last_heard_ms = now_ms;
                 self.snapshot_received();
             }
             Input::Durable(durable) => self.durable(durable),
-            Input::Pong { zxid, touched } => self.say_if_up(FromLearner::Ping { zxid, touched }),
+            Input::Pong { zxid, touched } => {
+                self.send_if_serving(FromLearner::Ping { zxid, touched })
+            }
             Input::Forward(request) => self.forward(request),
             Input::Revalidate { session, timeout_ms } => {
-                self.say_if_up(FromLearner::Revalidate { session, timeout_ms });
+                self.send_if_serving(FromLearner::Revalidate { session, timeout_ms });
             }
             Input::Timeout => {
                 self.heartbeat(now_ms);
                 if self.deadline_ms().is_some_and(|at_ms| now_ms >= at_ms) {
                     self.end(match self.phase {
-                        Phase::Connecting => Ended::Unreached,
-                        _ => Ended::Silence,
+                        Phase::Connecting => Ended::Unreachable,
+                        _ => Ended::Timeout,
                     });
                 }
             }
@@ -234,7 +236,7 @@ impl Learner {
         }
     }
 
-    /// The next thing wanted.
+    /// The next output.
     pub fn poll_output(&mut self) -> Option<Output> {
         self.outputs.pop_front()
     }
@@ -266,19 +268,19 @@ impl Learner {
         }
         match leader.is_silent() {
             true => self.end(Ended::HeartbeatTimeout),
-            false => self.say(FromLearner::Heartbeat),
+            false => self.send_packet(FromLearner::Heartbeat),
         }
     }
 
     /// When the leader is given up, by initLimit or syncLimit.
     fn deadline_ms(&self) -> Option<i64> {
-        let patience_ms = match self.phase {
+        let timeout_ms = match self.phase {
             Phase::Ended => return None,
             Phase::Complete | Phase::Serving => self.limits.sync_ms(),
             _ => self.limits.init_ms(),
         };
         let gone_ms = self.down_since_ms.map_or(i64::MAX, |since_ms| since_ms + DOWN_MAX_MS);
-        Some(gone_ms.min(self.heard_ms + patience_ms))
+        Some(gone_ms.min(self.last_heard_ms + timeout_ms))
     }
 
     /// The epoch that is followed, once its leader is established.
@@ -326,16 +328,16 @@ impl Learner {
         self.kind
     }
 
-    fn introduce(&mut self) {
+    fn send_learner_info(&mut self) {
         self.phase = Phase::Introducing;
         let info = LearnerInfo {
             server: Some(self.me),
-            protocol_version: BRIEF_VERSION,
+            protocol_version: CUMULATIVE_ACKS_VERSION,
             config_version: self.config_version,
             extension: self.extension,
         };
         let accepted_epoch = self.promised();
-        self.say(match self.kind {
+        self.send_packet(match self.kind {
             Kind::Follower => FromLearner::FollowerInfo { accepted_epoch, info },
             Kind::Observer => FromLearner::ObserverInfo { accepted_epoch, info },
         });
@@ -355,7 +357,7 @@ impl Learner {
         }
         self.leaders_ensemble = leader.ensemble;
         let timeout_ms = own.heartbeat_timeout_ms;
-        self.heartbeats = HeartbeatTimer::start(self.heard_ms, timeout_ms)
+        self.heartbeats = HeartbeatTimer::start(self.last_heard_ms, timeout_ms)
             .zip(FailureDetector::negotiate(timeout_ms, leader.heartbeat_timeout_ms));
         Ok(())
     }
@@ -363,7 +365,7 @@ impl Learner {
     /// The leader proposes an epoch (`Learner.registerWithLeader`).
     pub(super) fn promise(&mut self, epoch: Epoch, version: i32) -> Result<(), PeerMisbehaved> {
         self.epoch = epoch;
-        self.leader_is_brief = version == BRIEF_VERSION;
+        self.cumulative_acks = version == CUMULATIVE_ACKS_VERSION;
         // An observer's promise is never counted, so it binds it only to what it has.
         let is_bound = self.kind == Kind::Follower || self.promise_floor.is_some();
         let accepted = self.promised();
@@ -372,7 +374,7 @@ impl Learner {
         }
         if epoch > self.accepted {
             self.phase = Phase::Promising;
-            self.duty(Duty::PersistAcceptedEpoch(epoch));
+            self.to_disk(DiskCommand::PersistAcceptedEpoch(epoch));
             return Ok(());
         }
         // Promised before, perhaps to another server: it must not count again.
@@ -385,7 +387,7 @@ impl Learner {
         // A leader does not count a server that says -1.
         let nothing = if self.kind == Kind::Follower { Zxid::ZERO } else { Zxid(-1) };
         let last_zxid = self.own.map_or(nothing, |own| own.last);
-        self.say(FromLearner::AckEpoch { current_epoch, last_zxid });
+        self.send_packet(FromLearner::AckEpoch { current_epoch, last_zxid });
     }
 
     fn durable(&mut self, durable: Durable) {
@@ -443,7 +445,7 @@ impl Learner {
 
     pub(super) fn install_staged_snapshot(&mut self) {
         if let Some(zxid) = self.staged_snapshot {
-            self.duty(Duty::InstallSnapshot { zxid, upto: self.received });
+            self.to_disk(DiskCommand::InstallSnapshot { zxid, upto: self.received });
         }
     }
 
@@ -455,7 +457,7 @@ impl Learner {
     fn persist_epoch_if_history_is_complete(&mut self) {
         if self.is_installed() && self.durable == self.received {
             self.phase = Phase::CompletingEpoch;
-            self.duty(Duty::PersistCurrentEpoch(self.epoch));
+            self.to_disk(DiskCommand::PersistCurrentEpoch(self.epoch));
         }
     }
 
@@ -466,7 +468,7 @@ impl Learner {
             self.current, self.epoch,
             "the epoch is durable before NEWLEADER is acknowledged"
         );
-        self.say(FromLearner::Ack { zxid: self.epoch.start() });
+        self.send_packet(FromLearner::Ack { zxid: self.epoch.start() });
         self.acknowledge();
     }
 
@@ -482,8 +484,8 @@ impl Learner {
     fn acknowledge_upto(&mut self, upto: Zxid) {
         while let Some(zxid) = self.to_ack.pop_front_if(|zxid| *zxid <= upto) {
             let has_more = self.to_ack.front().is_some_and(|next| *next <= upto);
-            if !self.leader_is_brief || !has_more {
-                self.say(FromLearner::Ack { zxid });
+            if !self.cumulative_acks || !has_more {
+                self.send_packet(FromLearner::Ack { zxid });
             }
         }
     }
@@ -501,22 +503,22 @@ impl Learner {
     }
 
     fn forward(&mut self, request: ForwardedRequest) {
-        self.say_if_up(FromLearner::Request(request));
+        self.send_if_serving(FromLearner::Request(request));
     }
 
-    /// Says something that has no place before UPTODATE.
-    fn say_if_up(&mut self, message: FromLearner) {
+    /// Sends a packet that is not allowed before UPTODATE.
+    fn send_if_serving(&mut self, message: FromLearner) {
         if self.serves() {
-            self.say(message);
+            self.send_packet(message);
         }
     }
 
-    pub(super) fn say(&mut self, message: FromLearner) {
+    pub(super) fn send_packet(&mut self, message: FromLearner) {
         self.outputs.push_back(Output::ToLeader(message));
     }
 
-    pub(super) fn duty(&mut self, duty: Duty) {
-        self.outputs.push_back(Output::Disk(duty));
+    pub(super) fn to_disk(&mut self, command: DiskCommand) {
+        self.outputs.push_back(Output::Disk(command));
     }
 
     pub(super) fn end(&mut self, why: Ended) {

@@ -14,8 +14,8 @@
 mod configuration;
 mod io;
 mod machine;
+mod packets;
 mod planted;
-mod stream;
 
 pub use io::{Ended, Input, Kind, Output};
 pub use machine::Learner;

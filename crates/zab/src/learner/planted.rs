@@ -3,7 +3,7 @@
 use proto::planted;
 
 use super::machine::{Learner, Phase};
-use crate::disk::Duty;
+use crate::disk::DiskCommand;
 
 impl Learner {
     /// Persists the epoch without waiting for the history.
@@ -12,7 +12,7 @@ impl Learner {
         planted!(NewLeaderBeforeSnapshot => self.durable = self.durable.min(self.received));
         self.install_staged_snapshot();
         self.phase = Phase::CompletingEpoch;
-        self.duty(Duty::PersistCurrentEpoch(self.epoch));
+        self.to_disk(DiskCommand::PersistCurrentEpoch(self.epoch));
         planted!(NewLeaderAckedEarly => {
             self.current = self.epoch;
             self.complete();

@@ -1,10 +1,10 @@
-//! The one owner of the configuration: what roles and votes say of it comes together here.
+//! Dynamic reconfiguration in a member, which alone owns the configuration.
 
 use proto::ServerId;
 
 use super::Output;
 use super::machine::{Member, Role};
-use crate::disk::Duty;
+use crate::disk::DiskCommand;
 use crate::wire::{ConfigText, Notification};
 use crate::{election, learner};
 use membership::{Configuration, View};
@@ -31,12 +31,12 @@ impl Member {
         let Some(view) = self.view.clone() else { return };
         self.quorums = view.quorums();
         self.config = view.committed().text().clone();
-        self.rumored = None;
+        self.advertised = None;
         self.configure_election(now_ms);
         if let Some(observers) = self.observers() {
             observers.configure(view.last_seen().text().clone());
         }
-        self.outputs.push_back(Output::Disk(Duty::KeepView(view.clone())));
+        self.outputs.push_back(Output::Disk(DiskCommand::PersistView(view.clone())));
         self.outputs.push_back(Output::Reconfigured(view));
     }
 
@@ -44,10 +44,10 @@ impl Member {
         let Some(view) = &self.view else { return };
         let observes = view.committed().is_observer(self.me);
         let (mut quorums, config) = (self.quorums.clone(), self.config.clone());
-        if let Some(rumored) = &self.rumored {
-            quorums = quorums.with_rumored(rumored.verifier().clone());
+        if let Some(advertised) = &self.advertised {
+            quorums = quorums.with_advertised(advertised.verifier().clone());
         }
-        let proposed = self.rumored.as_ref().or(view.pending()).map(|next| next.text().clone());
+        let proposed = self.advertised.as_ref().or(view.pending()).map(|next| next.text().clone());
         let quorums = Box::new(quorums);
         let input = election::Input::Configured { quorums, config, proposed, observes };
         self.election.handle(now_ms, input);
@@ -80,7 +80,7 @@ impl Member {
         let read = |text: &Option<ConfigText>| Configuration::read(text.as_ref()?).ok();
         let (committed, proposed) = (read(&notification.config), read(&notification.proposed));
         let is_activated = committed.is_some_and(|next| self.activate(now_ms, next).is_some());
-        let is_heard = proposed.is_some_and(|next| self.hear_of(now_ms, next));
+        let is_heard = proposed.is_some_and(|next| self.note_advertised_config(now_ms, next));
         if !is_activated && !is_heard {
             let notification = Notification { config: None, proposed: None, ..notification };
             self.election.handle(now_ms, election::Input::Notification { from, notification });
@@ -90,22 +90,22 @@ impl Member {
     /// Others say that a configuration is on its way. Its voters may know more than all that vote in
     /// the one in force, and then one of them has to lead: they become candidates, and this server has
     /// to find them. They are not needed for a quorum, since nothing of it is in the log here.
-    fn hear_of(&mut self, now_ms: i64, next: Configuration) -> bool {
+    fn note_advertised_config(&mut self, now_ms: i64, next: Configuration) -> bool {
         let Some(view) = &self.view else { return false };
-        let newest = self.rumored.as_ref().unwrap_or(view.last_seen()).version();
+        let newest = self.advertised.as_ref().unwrap_or(view.last_seen()).version();
         if next.version() <= newest {
             return false;
         }
         let view = View::new(view.committed().clone(), Some(next.clone()));
         self.outputs.push_back(Output::Reconfigured(view));
-        self.rumored = Some(next);
+        self.advertised = Some(next);
         self.configure_election(now_ms);
         true
     }
 
     /// A leader has said what is on its way.
-    pub(super) fn forget_rumor(&mut self, now_ms: i64) {
-        if self.rumored.take().is_some() {
+    pub(super) fn forget_advertised_config(&mut self, now_ms: i64) {
+        if self.advertised.take().is_some() {
             self.outputs.extend(self.view.clone().map(Output::Reconfigured));
             self.configure_election(now_ms);
         }

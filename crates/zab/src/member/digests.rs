@@ -7,12 +7,12 @@
 use proto::Zxid;
 
 use super::machine::{Member, Role};
-use super::peers::{Present, Report};
+use super::voter_status::{Present, Report};
 use super::{Notice, Output};
 use crate::integrity::{Cause, EnsembleId, Integrity};
 use crate::learner;
 
-/// How long a server waits for the digests of the others. It lets no clients in meanwhile.
+/// How long a server waits for the digests of the others. It accepts no clients meanwhile.
 const INQUIRY_MS: i64 = 1000;
 /// The time between two inquiries: after a mismatch, every transaction is likely to have one.
 const INQUIRY_BACKOFF_MS: i64 = 5000;
@@ -113,7 +113,7 @@ impl Comparison {
 }
 
 impl Member {
-    /// Whether it waits for the digests of the others, and must let no clients in.
+    /// Whether it waits for the digests of the others, and must accept no clients.
     pub fn is_verifying(&self) -> bool {
         self.verification.inquiry.is_some()
     }
@@ -175,7 +175,7 @@ impl Member {
                 self.end_inquiry(now_ms, Notice::DigestConfirmed);
             }
             Some(inquiry) if now_ms >= inquiry.until_ms => {
-                if self.gives_in_to_leader(now_ms) {
+                if self.defers_to_leader(now_ms) {
                     return Some(Cause::Diverged(inquiry.zxid));
                 }
                 self.end_inquiry(now_ms, Notice::DigestUnresolved);
@@ -196,7 +196,7 @@ impl Member {
     }
 
     /// Voters that cannot be asked for their digest are taken to agree with the leader.
-    fn gives_in_to_leader(&mut self, now_ms: i64) -> bool {
+    fn defers_to_leader(&mut self, now_ms: i64) -> bool {
         let Role::Learning { leader, .. } = self.role else { return false };
         let sides_with_leader = |voter| {
             let has_no_status =
@@ -204,13 +204,13 @@ impl Member {
             voter == leader || (has_no_status && !self.election.is_down(voter))
         };
         let verification = &self.verification;
-        let gives_in = verification.digests.differs
+        let defers = verification.digests.differs
             && verification.next_unproven_repair_ms.is_none_or(|at_ms| now_ms >= at_ms)
             && self.quorums.committed().is_quorum(sides_with_leader);
-        if gives_in {
+        if defers {
             self.verification.next_unproven_repair_ms = Some(now_ms + UNPROVEN_REPAIR_BACKOFF_MS);
         }
-        gives_in
+        defers
     }
 
     fn end_inquiry(&mut self, now_ms: i64, outcome: Notice) {

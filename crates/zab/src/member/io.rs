@@ -1,7 +1,7 @@
 use proto::{ServerId, Zxid};
 
 use super::{Digests, Recovered};
-use crate::disk::{Durable, Duty};
+use crate::disk::{DiskCommand, Durable};
 use crate::integrity::Integrity;
 use crate::wire::Notification;
 use crate::{Limits, election, leader, learner};
@@ -15,13 +15,13 @@ pub struct Settings {
     /// In the roles.
     pub limits: Limits,
     /// Whether observers learn from this server while it follows (`observerMasterPort`).
-    pub feeds_observers: bool,
+    pub is_observer_master: bool,
     /// A random number: the id of the ensemble, should this server be the one to assign it. With 0
     /// it assigns none.
     pub new_ensemble_id: u64,
 }
 
-/// What can happen to a member.
+/// The inputs of a member.
 #[derive(Debug, Clone, PartialEq)]
 pub enum Input {
     /// Nothing is on its way to the disk, and this is what it has. The first input of all.
@@ -45,9 +45,9 @@ pub enum Input {
     },
     /// What the tree's digests are now. Comes before the inputs that make the member tell them.
     Digests(Digests),
-    /// The disk did its duty.
+    /// A disk command has completed.
     Durable(Durable),
-    /// For the leader, or a follower that feeds observers; ignored in other roles.
+    /// For the leader, or a follower that is an observer master; ignored in other roles.
     Leader(leader::Input),
     /// For the learner; ignored in other roles.
     Learner(learner::Input),
@@ -55,7 +55,7 @@ pub enum Input {
     Timeout,
 }
 
-/// What a member can want.
+/// The outputs of a member.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub enum Output {
     /// Send a notification; only the newest for each server matters.
@@ -77,12 +77,12 @@ pub enum Output {
         /// How long to wait before connecting, because earlier attempts have failed.
         backoff_ms: i64,
     },
-    /// A duty of the disk.
-    Disk(Duty),
+    /// A disk command.
+    Disk(DiskCommand),
     /// The configuration changed, or one is on its way: this is where everybody is now.
     Reconfigured(View),
     /// The follower serves, and observers may learn from it: listen for them.
-    FeedObservers,
+    ListenForObservers,
     /// What the leader wants, or a follower for its observers.
     Leader(leader::Output),
     /// What the learner wants.
@@ -97,7 +97,7 @@ pub enum Output {
 /// What operators have to know about damaged, empty or diverged servers.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub enum Notice {
-    /// There is no election because too few servers can vouch for their history.
+    /// There is no election because too few servers can trust their history.
     Waiting {
         /// The voters that do not answer. Any of them may have what the others lack.
         absent: Vec<ServerId>,

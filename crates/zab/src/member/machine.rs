@@ -4,10 +4,10 @@ use proto::{ServerId, Zxid, planted};
 
 use super::backoff::Backoff;
 use super::digests::Verification;
-use super::peers::{Peers, Report};
 use super::repair::{Participation, Probe};
+use super::voter_status::{Report, VoterReports};
 use super::{Input, Notice, Output, Recovered, Settings};
-use crate::disk::{Durable, Duty};
+use crate::disk::{DiskCommand, Durable};
 use crate::election::{self, Election, Vote};
 use crate::history::History;
 use crate::integrity::{Cause, Integrity};
@@ -29,7 +29,7 @@ pub struct Member {
     /// Where clients may change the configuration.
     pub(super) view: Option<View>,
     /// A configuration on its way of which this server has only heard while it looked for a leader.
-    pub(super) rumored: Option<Configuration>,
+    pub(super) advertised: Option<Configuration>,
     /// Who leads after the present role, if that was decided with a configuration.
     pub(super) successor: Option<ServerId>,
     pub(super) election: Election,
@@ -41,14 +41,14 @@ pub struct Member {
     has_started: bool,
     /// Whether it began the present role as an observer because it was not sound.
     is_repairing: bool,
-    pub(super) peers: Peers,
+    pub(super) peers: VoterReports,
     /// How it takes part in the present search.
     pub(super) participation: Option<Participation>,
     pub(super) probe: Probe,
     backoff: Backoff,
     pub(super) verification: Verification,
     /// Why there is no election, as it was last logged, and when.
-    pub(super) explained: Option<(Notice, i64)>,
+    pub(super) logged_wait: Option<(Notice, i64)>,
     /// Only for a planted defect: the end of the history in memory.
     planted_last: Option<Zxid>,
     pub(super) outputs: VecDeque<Output>,
@@ -78,7 +78,7 @@ impl Member {
             quorums,
             config,
             view: None,
-            rumored: None,
+            advertised: None,
             successor: None,
             election,
             role: Role::Draining,
@@ -86,12 +86,12 @@ impl Member {
             recovered: Recovered { integrity: Integrity::Uninitialized, ..Recovered::default() },
             has_started: false,
             is_repairing: false,
-            peers: Peers::default(),
+            peers: VoterReports::default(),
             participation: None,
             probe: Probe::default(),
             backoff: Backoff::default(),
             verification: Verification::default(),
-            explained: None,
+            logged_wait: None,
             planted_last: None,
             outputs: VecDeque::new(),
         }
@@ -137,7 +137,7 @@ impl Member {
         self.probe_if_due(now_ms, history);
     }
 
-    /// The next thing wanted.
+    /// The next output.
     pub fn poll_output(&mut self) -> Option<Output> {
         self.outputs.pop_front()
     }
@@ -186,7 +186,7 @@ impl Member {
         }
     }
 
-    /// The configuration in force, in words.
+    /// The configuration in force, as text.
     pub fn config(&self) -> &ConfigText {
         &self.config
     }
@@ -220,10 +220,10 @@ impl Member {
     pub(super) fn elect(&mut self, now_ms: i64, input: election::Input, history: &dyn History) {
         self.election.handle(now_ms, input);
         self.collect(now_ms, history);
-        self.tell_if_leader_is_down(now_ms);
+        self.update_leader_liveness(now_ms);
     }
 
-    fn tell_if_leader_is_down(&mut self, now_ms: i64) {
+    fn update_leader_liveness(&mut self, now_ms: i64) {
         if let Role::Learning { learner, .. } = &mut self.role {
             learner.handle(now_ms, learner::Input::LeaderIsDown(self.election.is_leader_gone()));
         }
@@ -271,9 +271,9 @@ impl Member {
     fn collect(&mut self, now_ms: i64, history: &dyn History) {
         loop {
             if let Some(output) = self.election.poll_output() {
-                self.election_wants(now_ms, output, history);
+                self.on_election_output(now_ms, output, history);
             } else if let Some(output) = self.role_output() {
-                self.role_wants(now_ms, output, history);
+                self.on_role_output(now_ms, output, history);
             } else {
                 break;
             }
@@ -293,7 +293,7 @@ impl Member {
         }
     }
 
-    fn election_wants(&mut self, now_ms: i64, output: election::Output, history: &dyn History) {
+    fn on_election_output(&mut self, now_ms: i64, output: election::Output, history: &dyn History) {
         match output {
             election::Output::Send { to, notification } => {
                 self.notify(to, notification, false, history);
@@ -319,7 +319,7 @@ impl Member {
 
     fn begin_leading(&mut self, now_ms: i64) {
         let (limits, mut own) = (self.settings.limits, self.recovered.position);
-        if !self.vouches() {
+        if !self.is_trusted() {
             own.accepted = own.accepted.max(self.peers.promise_floor(None));
         }
         let mut leader = match self.view.clone() {
@@ -332,7 +332,7 @@ impl Member {
         leader.set_ensemble(self.recovered.ensemble, self.new_ensemble_id());
         leader.set_isolated(self.election.isolated().iter().copied());
         let (oracle, is_alone) = self.election.oracle();
-        leader.listen_to(now_ms, oracle.clone(), is_alone);
+        leader.set_oracle(now_ms, oracle.clone(), is_alone);
         self.outputs.push_back(Output::Lead);
         self.role = Role::Leading(Box::new(leader));
     }
@@ -345,7 +345,7 @@ impl Member {
             true => Kind::Observer,
             false => Kind::Follower,
         };
-        self.is_repairing = kind == Kind::Observer && !self.vouches();
+        self.is_repairing = kind == Kind::Observer && !self.is_trusted();
         let version = self.config.version().unwrap_or(0);
         let own = integrity.has_usable_history().then_some(position);
         let mut learner =
@@ -359,32 +359,34 @@ impl Member {
         if self.view.is_some() {
             learner = learner.dynamic();
         }
-        let feeds = self.settings.feeds_observers && learner.kind() == Kind::Follower;
+        let feeds = self.settings.is_observer_master && learner.kind() == Kind::Follower;
         let observers =
             feeds.then(|| Box::new(ObserverMaster::new(self.me, limits, self.config.clone())));
         let backoff_ms = self.backoff.next_ms(leader, limits.init_ms());
         self.outputs.push_back(Output::Follow { leader, backoff_ms });
         self.role = Role::Learning { leader, learner: Box::new(learner), observers };
-        self.tell_if_leader_is_down(now_ms);
+        self.update_leader_liveness(now_ms);
     }
 
-    fn role_wants(&mut self, now_ms: i64, output: Output, history: &dyn History) {
+    fn on_role_output(&mut self, now_ms: i64, output: Output, history: &dyn History) {
         match output {
-            Output::Leader(leader::Output::Disk(duty @ Duty::PersistCurrentEpoch(_)))
-            | Output::Learner(learner::Output::Disk(duty @ Duty::PersistCurrentEpoch(_))) => {
-                self.keep_ensemble_id(false);
-                self.outputs.push_back(Output::Disk(duty));
+            Output::Leader(leader::Output::Disk(command @ DiskCommand::PersistCurrentEpoch(_)))
+            | Output::Learner(learner::Output::Disk(
+                command @ DiskCommand::PersistCurrentEpoch(_),
+            )) => {
+                self.persist_ensemble_id(false);
+                self.outputs.push_back(Output::Disk(command));
             }
-            Output::Leader(leader::Output::Disk(duty)) => {
-                self.outputs.push_back(Output::Disk(duty));
+            Output::Leader(leader::Output::Disk(command)) => {
+                self.outputs.push_back(Output::Disk(command));
             }
-            Output::Learner(learner::Output::Disk(duty)) => {
-                if let Duty::Append(txn) = &duty
+            Output::Learner(learner::Output::Disk(command)) => {
+                if let DiskCommand::Append(txn) = &command
                     && let Some(observers) = self.observers()
                 {
                     observers.propose(txn.clone());
                 }
-                self.outputs.push_back(Output::Disk(duty));
+                self.outputs.push_back(Output::Disk(command));
             }
             Output::Leader(leader::Output::Proposed(next))
             | Output::Learner(learner::Output::Proposed(next)) => self.see(now_ms, next),
@@ -401,10 +403,10 @@ impl Member {
             }
             Output::Leader(leader::Output::Established { epoch })
             | Output::Learner(learner::Output::Established { epoch }) => {
-                self.forget_rumor(now_ms);
-                self.keep_ensemble_id(true);
+                self.forget_advertised_config(now_ms);
+                self.persist_ensemble_id(true);
                 self.peers.expire_votes();
-                self.explained = None;
+                self.logged_wait = None;
                 self.backoff = Backoff::default();
                 self.election.handle(now_ms, election::Input::Established { epoch });
                 self.outputs.push_back(output);
@@ -446,7 +448,7 @@ impl Member {
             }
             Output::Learner(learner::Output::Serve) => {
                 self.outputs.push_back(output);
-                self.feed_observers(now_ms);
+                self.open_observer_master(now_ms);
             }
             output => self.outputs.push_back(output),
         }

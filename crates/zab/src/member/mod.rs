@@ -12,18 +12,18 @@
 //! the next vote is made from the position that the disk then has. A role that has ended can
 //! neither write nor speak any more.
 //!
-//! A member that cannot vouch for its history abstains, and is repaired from a leader (`repair`).
+//! A member that cannot trust its history abstains, and is repaired from a leader (`repair`).
 //!
 //! Source: `QuorumPeer.run`.
 
 mod backoff;
 mod configuration;
 mod digests;
-mod feeding;
 mod io;
 mod machine;
-mod peers;
+mod observer_master;
 mod repair;
+mod voter_status;
 
 pub use crate::integrity::Recovered;
 pub use digests::Digests;

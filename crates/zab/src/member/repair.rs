@@ -1,4 +1,4 @@
-//! One rule for all damage: a member that cannot vouch for its history abstains, and takes the
+//! One rule for all damage: a member that cannot trust its history abstains, and takes the
 //! history of a leader that a quorum of sound servers has elected.
 //!
 //! If the sound ones are too few, the others may vote only when every voter is present, and only
@@ -8,9 +8,9 @@ use proto::{ServerId, Zxid};
 
 use super::digests::Comparison;
 use super::machine::{Member, Role};
-use super::peers::{Present, Report};
+use super::voter_status::{Present, Report};
 use super::{Notice, Output};
-use crate::disk::Duty;
+use crate::disk::DiskCommand;
 use crate::election::{self, Standing};
 use crate::history::History;
 use crate::integrity::{Cause, Distrust, EnsembleId, Integrity};
@@ -20,8 +20,8 @@ use crate::{ServerState, ZabState, leader, learner};
 const PROBE_INTERVAL_MIN_MS: i64 = 50;
 const PROBE_INTERVAL_MAX_MS: i64 = 1000;
 /// A search that takes longer is explained to the operator, and again after each of the others.
-const EXPLAIN_AFTER_MS: i64 = 1000;
-const EXPLAIN_AGAIN_MS: i64 = 60_000;
+const LOG_WAIT_AFTER_MS: i64 = 1000;
+const LOG_WAIT_INTERVAL_MS: i64 = 60_000;
 
 /// How a member takes part in a search for a leader.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
@@ -62,7 +62,7 @@ impl Member {
     }
 
     /// Whether it may vote with its tree, or show it to clients without a leader.
-    pub fn vouches(&self) -> bool {
+    pub fn is_trusted(&self) -> bool {
         self.recovered.integrity.may_vote() && !self.verification.is_unverified
     }
 
@@ -126,7 +126,7 @@ impl Member {
         }
         if matches!(self.role, Role::Looking) {
             self.participate(now_ms, best);
-            self.explain_wait(now_ms, assessment.waiting);
+            self.log_wait_reason(now_ms, assessment.waiting);
         }
     }
 
@@ -135,7 +135,7 @@ impl Member {
         let own = Report { state: self.state(), vote: None, status: Some(status) };
         let present = self.peers.present(now_ms, &self.quorums, (self.me, &own));
         let has_sound_quorum = present.has_sound_quorum();
-        let best = present.best_history(self.election.oracle().0.is_there());
+        let best = present.best_history(self.election.oracle().0.is_configured());
         Assessment {
             cause: self.find_cause(&present, self.standing(history)),
             comparison: Comparison::of(&self.verification.digests, self.own_ensemble(), &present),
@@ -150,8 +150,8 @@ impl Member {
         let mut others = present.iter().filter(|(server, _)| *server != self.me);
         // Once it has chosen a leader, that leader's first promise is no sign of an older ensemble.
         if self.recovered.integrity == Integrity::New && matches!(self.role, Role::Looking) {
-            let met = others.find(|(_, report)| report.shows_history_to(own));
-            return met.map(|(server, _)| Cause::MetHistory(server));
+            let seen = others.find(|(_, report)| report.shows_history_to(own));
+            return seen.map(|(server, _)| Cause::MetHistory(server));
         }
         let own_id = EnsembleId::confirmed(self.own_ensemble())?;
         if let Some(others) = present.quorums_ensemble().filter(|id| *id != own_id) {
@@ -189,7 +189,7 @@ impl Member {
             matches!(self.recovered.integrity, Integrity::Joining | Integrity::Damaged { .. })
                 && self.quorums.committed().is_voter(self.me);
         let next = match best.filter(|_| may_support) {
-            _ if self.vouches() => Participation::Votes,
+            _ if self.is_trusted() => Participation::Votes,
             Some((candidate, standing)) => Participation::Supports(candidate, standing),
             None => Participation::Abstains,
         };
@@ -222,15 +222,16 @@ impl Member {
         }
     }
 
-    fn explain_wait(&mut self, now_ms: i64, waiting: Option<Notice>) {
-        let Some(notice) = waiting.filter(|_| now_ms - self.role_began_ms >= EXPLAIN_AFTER_MS)
+    fn log_wait_reason(&mut self, now_ms: i64, waiting: Option<Notice>) {
+        let Some(notice) = waiting.filter(|_| now_ms - self.role_began_ms >= LOG_WAIT_AFTER_MS)
         else {
             return;
         };
-        let is_recent =
-            |(said, at_ms): &(Notice, i64)| *said == notice && now_ms - at_ms < EXPLAIN_AGAIN_MS;
-        if !self.explained.as_ref().is_some_and(is_recent) {
-            self.explained = Some((notice.clone(), now_ms));
+        let is_recent = |(said, at_ms): &(Notice, i64)| {
+            *said == notice && now_ms - at_ms < LOG_WAIT_INTERVAL_MS
+        };
+        if !self.logged_wait.as_ref().is_some_and(is_recent) {
+            self.logged_wait = Some((notice.clone(), now_ms));
             self.outputs.push_back(Output::Notice(notice));
         }
     }
@@ -238,7 +239,7 @@ impl Member {
     /// Gives up role and vote, durably. The files stay until a leader's history replaces them.
     pub(super) fn distrust(&mut self, now_ms: i64, cause: Cause, history: &dyn History) {
         let had = self.standing(history);
-        self.outputs.push_back(Output::Disk(Duty::Distrust(Distrust { cause, had })));
+        self.outputs.push_back(Output::Disk(DiskCommand::Distrust(Distrust { cause, had })));
         self.verification.reset();
         match self.role {
             Role::Leading(_) => {
@@ -258,7 +259,9 @@ impl Member {
             |voter| self.peers.last(voter).is_some_and(|r| EnsembleId::conflict(r.ensemble(), own));
         let depends_on_others = match self.role {
             Role::Draining => false,
-            Role::Looking => !self.vouches() || self.quorums.voters().into_iter().any(is_foreign),
+            Role::Looking => {
+                !self.is_trusted() || self.quorums.voters().into_iter().any(is_foreign)
+            }
             Role::Leading(_) | Role::Learning { .. } => self.is_verifying(),
         };
         depends_on_others.then_some(self.probe.due_ms)
@@ -336,7 +339,7 @@ impl Member {
 
     /// Stores the id that the leader has announced: before the epoch, and confirmed after the
     /// establishment.
-    pub(super) fn keep_ensemble_id(&mut self, is_established: bool) {
+    pub(super) fn persist_ensemble_id(&mut self, is_established: bool) {
         let announced = match &self.role {
             Role::Leading(leader) => leader.ensemble(),
             Role::Learning { learner, .. } => learner.leaders_ensemble(),
@@ -346,7 +349,7 @@ impl Member {
         let known = self.recovered.ensemble;
         id.is_confirmed |= is_established || EnsembleId::confirmed(known) == Some(id.value);
         if known != Some(id) {
-            self.outputs.push_back(Output::Disk(Duty::PersistEnsembleId(id)));
+            self.outputs.push_back(Output::Disk(DiskCommand::PersistEnsembleId(id)));
         }
     }
 }

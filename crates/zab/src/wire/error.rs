@@ -44,14 +44,14 @@ pub enum Error {
     /// An address in a handshake without host or port.
     #[error("the address {0:?} in a handshake is not host:port")]
     HandshakeAddress(String),
-    /// A login is due and something else came.
-    #[error("a login should go on and {0:#x} came")]
-    NoLogin(i64),
+    /// Another packet came where a SASL packet was expected.
+    #[error("expected a quorum SASL packet, but got the magic number {0:#x}")]
+    NotQuorumAuth(i64),
     /// A packet type that no release sends.
     #[error("quorum packet of the unknown type {0}")]
     UnknownPacketType(i32),
     /// A packet whose type exists but is never sent in this direction.
-    #[error("a {0} packet came from the wrong side")]
+    #[error("a {0} packet is not valid in this direction")]
     WrongDirection(PacketKind),
     /// A packet without the data that its type needs.
     #[error("a {0} packet without data")]
@@ -63,7 +63,7 @@ pub enum Error {
         kind: PacketKind,
         /// The length of its data, bytes.
         length: usize,
-        /// What is needed, in words.
+        /// What is needed, as text.
         wanted: &'static str,
     },
     /// An epoch that no leader proposes.

@@ -86,7 +86,7 @@ pub enum FromLeader {
         /// Who leads from now on.
         designated_leader: ServerId,
     },
-    /// A sign of life that wants an answer.
+    /// A keepalive that the learner answers.
     Ping {
         /// The leader's last proposal.
         zxid: Zxid,

@@ -7,18 +7,18 @@ use crate::PeerMisbehaved;
 /// The protocol of 3.4 and later: epochs are agreed on before anything is synchronized.
 pub const PROTOCOL_VERSION: i32 = 0x10000;
 
-/// The same in fewer words: an ACK or a COMMIT stands for all before it, too.
+/// The same protocol with cumulative ACKs and COMMITs.
 ///
 /// A Java server only asks whether a version is below [`PROTOCOL_VERSION`]. It is spoken to in its
 /// own way, with one ACK and one COMMIT for each proposal.
-pub const BRIEF_VERSION: i32 = 0x1_6f78;
+pub const CUMULATIVE_ACKS_VERSION: i32 = 0x1_6f78;
 
 /// Who a learner is.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub struct LearnerInfo {
     /// Its id; `None` if it does not say, which only releases before 3.4 do.
     pub server: Option<ServerId>,
-    /// What it speaks, see [`PROTOCOL_VERSION`] and [`BRIEF_VERSION`]; 1 if it does not say.
+    /// What it speaks, see [`PROTOCOL_VERSION`] and [`CUMULATIVE_ACKS_VERSION`]; 1 if it does not say.
     pub protocol_version: i32,
     /// The version of its committed configuration; 0 if it does not say.
     pub config_version: i64,

@@ -2,26 +2,27 @@
 //!
 //! The election port carries an [`InitialMessage`] and then [framed](ElectionFrames)
 //! [`Notification`]s. The quorum port carries [`QuorumPacket`]s, one after the other without
-//! lengths; [`FromLeader`] and [`FromLearner`] say what they mean. With SASL a few [`LoginPacket`]s
+//! lengths; [`FromLeader`] and [`FromLearner`] say what they mean. With SASL a few [`QuorumAuthPacket`]s
 //! come before either.
 //!
 //! Decoding never panics. What a peer may send wrong is one [`Error`].
 //!
 //! Source: `QuorumCnxManager`, `FastLeaderElection`, `Leader`, `LearnerHandler`, `Learner`.
 
+mod auth_id_cache;
 mod error;
 mod extension;
 mod frame;
 mod from_leader;
 mod from_learner;
 mod initial_message;
-mod known_ids;
 mod learner_info;
-mod login;
 mod notification;
 mod packet;
+mod quorum_auth;
 mod sessions;
 
+pub use auth_id_cache::AuthIdCache;
 pub use error::Error;
 pub use extension::{Extension, Status};
 pub use frame::{ELECTION_MESSAGE_MAX_BYTES, ElectionFrames, put_election_frame};
@@ -30,12 +31,11 @@ pub use from_learner::{ForwardedRequest, FromLearner};
 pub use initial_message::{
     ANONYMOUS_OBSERVER, HANDSHAKE_ADDRESSES_MAX_BYTES, HostPort, InitialMessage,
 };
-pub use known_ids::KnownIds;
-pub use learner_info::{BRIEF_VERSION, LearnerInfo, PROTOCOL_VERSION};
-pub use login::{LoginPacket, LoginStatus};
+pub use learner_info::{CUMULATIVE_ACKS_VERSION, LearnerInfo, PROTOCOL_VERSION};
 pub use membership::ConfigText;
 pub use notification::Notification;
 pub use packet::{Decoded, PacketKind, QuorumPacket, put_packet};
+pub use quorum_auth::{QuorumAuthPacket, QuorumAuthStatus};
 pub use sessions::{Touched, decode_touched, encode_touched};
 
 /// Bytes that are passed on without being looked at; cheap to clone. They may be a part of a larger

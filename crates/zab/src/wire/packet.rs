@@ -4,7 +4,7 @@ use std::sync::Arc;
 use jute::{Limits, Put, Reader};
 use proto::{Id, Zxid};
 
-use super::{Error, KnownIds, Payload};
+use super::{AuthIdCache, Error, Payload};
 
 /// What a prefix of a stream holds.
 #[derive(Debug, Clone, PartialEq, Eq)]
@@ -58,7 +58,7 @@ packet_kinds! {
     Ack "ACK" = 3,
     /// A transaction is decided.
     Commit "COMMIT" = 4,
-    /// Signs of life, and the sessions that were heard of.
+    /// A keepalive; the answer lists the touched sessions.
     Ping "PING" = 5,
     /// A session changes its server.
     Revalidate "REVALIDATE" = 6,
@@ -126,14 +126,14 @@ impl QuorumPacket {
 
     /// Reads the record at the start of what was received so far.
     pub fn decode(received: &[u8], limits: Limits) -> Result<Decoded<Self>, Error> {
-        Self::decode_next(received, limits, &mut KnownIds::default(), Payload::copy_from_slice)
+        Self::decode_next(received, limits, &mut AuthIdCache::default(), Payload::copy_from_slice)
     }
 
     /// The same for the next record of a connection. `keep` makes a payload of a part of `received`.
     pub fn decode_next(
         received: &[u8],
         limits: Limits,
-        known: &mut KnownIds,
+        known: &mut AuthIdCache,
         keep: impl FnOnce(&[u8]) -> Payload,
     ) -> Result<Decoded<Self>, Error> {
         let mut r = Reader::with_limits(received, limits);
@@ -159,7 +159,7 @@ fn put_front(out: &mut Vec<u8>, kind: PacketKind, zxid: Zxid, data: Option<&[u8]
 
 fn read(
     r: &mut Reader<'_>,
-    known: &mut KnownIds,
+    known: &mut AuthIdCache,
     keep: impl FnOnce(&[u8]) -> Payload,
 ) -> Result<QuorumPacket, Error> {
     let code = r.i32()?;

@@ -107,7 +107,7 @@ fn the_followers_of_a_dead_leader_elect_without_waiting() {
 }
 
 #[test]
-fn observers_look_on_and_are_never_counted() {
+fn observers_are_never_counted() {
     let mut cluster = Cluster::new(voters(3));
     cluster.start(1, standing(0, 0));
     cluster.start(7, None);

@@ -88,7 +88,7 @@ fn a_vote_of_an_older_round_is_answered_and_not_counted() {
 }
 
 #[test]
-fn strangers_are_answered_and_not_counted() {
+fn unknown_servers_are_answered_and_not_counted() {
     let mut election = server_1();
     let got = tell(&mut election, 9, vote(ServerState::Looking, 9, 7));
     assert!(matches!(&got[..], [Output::Send { to: ServerId(9), .. }]), "{got:?}");
@@ -99,7 +99,7 @@ fn strangers_are_answered_and_not_counted() {
 
 /// A Java server that has voted for this one leads as soon as somebody says to follow it, and tells nobody.
 #[test]
-fn who_is_to_lead_asks_again_before_it_does() {
+fn a_candidate_confirms_its_votes_before_it_leads() {
     let mut election = server_1();
     let got = tell(&mut election, 2, vote(ServerState::Looking, 1, 1));
     assert_eq!(decided(&got), None);
@@ -133,7 +133,7 @@ fn two_observers_do_not_answer_each_other_for_ever() {
 
 /// Server 3 is to vote by a configuration that is on its way.
 #[test]
-fn who_is_to_vote_leads_only_if_it_has_more() {
+fn a_future_voter_leads_only_with_a_later_history() {
     let mut election = server_1();
     let majority = |ids: &[i64]| Verifier::majority(ids.iter().copied().map(ServerId)).unwrap();
     let quorums = Quorums::with_proposed(majority(&[1, 2]), majority(&[1, 2, 3])).into();
@@ -153,7 +153,7 @@ fn who_is_to_vote_leads_only_if_it_has_more() {
 }
 
 #[test]
-fn votes_are_sent_again_after_growing_pauses() {
+fn votes_are_resent_with_backoff() {
     let mut election = server_1();
     // At the second timeout it finds itself isolated, and begins another round.
     for _ in 0..2 {

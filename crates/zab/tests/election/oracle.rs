@@ -4,7 +4,7 @@ use zab::election::Input;
 
 use crate::cluster::{Cluster, standing, voters};
 
-/// The oracle repeats what it says five times a second, and each word holds for two.
+/// The oracle repeats what it says five times a second, and each grant holds for two.
 fn pass_with_oracle(cluster: &mut Cluster, server: i64, grants: bool, ms: i64) {
     for _ in 0..ms / 200 {
         let until_ms = cluster.now_ms + if grants { 2000 } else { 0 };
@@ -33,7 +33,7 @@ fn of_three_none_leads_alone_whatever_the_oracle_says() {
 
 /// Java's server elects itself after 200 ms, and what only the other one had is lost.
 #[test]
-fn who_is_there_is_asked_first() {
+fn a_reachable_voter_counts_before_the_oracle() {
     let mut cluster = Cluster::new(voters(2));
     cluster.start(1, standing(1, 7));
     pass_with_oracle(&mut cluster, 1, true, 800);
@@ -44,7 +44,7 @@ fn who_is_there_is_asked_first() {
 }
 
 #[test]
-fn an_oracle_that_has_stopped_speaking_lets_nobody_lead() {
+fn an_expired_oracle_grant_elects_nobody() {
     let mut cluster = Cluster::new(voters(2));
     cluster.start(1, standing(1, 7));
     cluster.feed(1, Input::Oracle { until_ms: 900 });

@@ -79,7 +79,7 @@ fn one_attempt_that_takes_all_its_time_is_enough() {
         let mut member = follower([vote_of(2)]);
         member.handle(ms, Input::Learner(learner::Input::Disconnected), &Upto(LAST));
         member.handle(ms, drained(), &Upto(LAST));
-        member.election().leaves_out(LEADER)
+        member.election().is_excluded(LEADER)
     };
     assert!(!is_left_out_after(1000));
     assert!(is_left_out_after(Limits::default().init_ms()));

@@ -10,7 +10,7 @@ use zab::{Epoch, Limits};
 use crate::leading::{A, B, LAST, Script, ack, ack_epoch};
 use crate::txn;
 
-const UP_TO_DATE: Item = Item::Say(FromLeader::UpToDate);
+const UP_TO_DATE: Item = Item::Packet(FromLeader::UpToDate);
 
 /// A follows. B has been sent NEWLEADER and two proposals, which is too much.
 fn held() -> Script {
@@ -43,11 +43,11 @@ fn for_b(outputs: impl IntoIterator<Item = Output>) -> Vec<Item> {
 }
 
 fn proposal(counter: u32) -> Item {
-    Item::Say(FromLeader::Proposal(txn(2, counter)))
+    Item::Packet(FromLeader::Proposal(txn(2, counter)))
 }
 
 fn commit(counter: u32) -> Item {
-    Item::Say(FromLeader::Commit { zxid: Zxid::new(2, counter) })
+    Item::Packet(FromLeader::Commit { zxid: Zxid::new(2, counter) })
 }
 
 pub fn entries(after: u32, upto: u32) -> Item {
@@ -100,6 +100,6 @@ fn it_is_pinged_and_the_time_of_its_snapshot_does_not_make_it_slow() {
     script.now_ms = 2 * Limits::default().sync_ms();
     write(&mut script, 3..=50);
     ack_newleader(&mut script);
-    let ping = Item::Say(FromLeader::Ping { zxid: Zxid::new(2, 50) });
+    let ping = Item::Packet(FromLeader::Ping { zxid: Zxid::new(2, 50) });
     assert_eq!(for_b(script.feed(Input::Timeout)), [ping]);
 }

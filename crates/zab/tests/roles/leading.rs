@@ -1,8 +1,10 @@
 use membership::quorum::Quorums;
 use proto::{ServerId, Zxid};
-use zab::disk::{Durable, Duty};
+use zab::disk::{DiskCommand, Durable};
 use zab::leader::{Closed, Ended, Input, Item, Leader, LearnerId, Output};
-use zab::wire::{BRIEF_VERSION, ConfigText, FromLeader, FromLearner, LearnerInfo, Payload};
+use zab::wire::{
+    CUMULATIVE_ACKS_VERSION, ConfigText, FromLeader, FromLearner, LearnerInfo, Payload,
+};
 use zab::{Epoch, Limits, PeerMisbehaved};
 
 use crate::{Upto, info, position, three_voters, txn};
@@ -83,7 +85,7 @@ pub fn ack_epoch(current: u32, last_zxid: Zxid) -> FromLearner {
 }
 
 fn to(learner: LearnerId, message: FromLeader) -> Output {
-    Output::ToLearner(learner, Item::Say(message))
+    Output::ToLearner(learner, Item::Packet(message))
 }
 
 fn has_ended(outputs: &[Output]) -> bool {
@@ -91,14 +93,18 @@ fn has_ended(outputs: &[Output]) -> bool {
 }
 
 fn leader_info(epoch: u32) -> FromLeader {
-    FromLeader::LeaderInfo { epoch: Epoch(epoch), protocol_version: BRIEF_VERSION, extension: None }
+    FromLeader::LeaderInfo {
+        epoch: Epoch(epoch),
+        protocol_version: CUMULATIVE_ACKS_VERSION,
+        extension: None,
+    }
 }
 
 #[test]
 fn the_epoch_is_above_every_promise_and_promised_here_first() {
     let mut script = Script::new();
     let got = script.introduce(A, 1, Epoch(4));
-    assert_eq!(got, [Output::Disk(Duty::PersistAcceptedEpoch(Epoch(5)))]);
+    assert_eq!(got, [Output::Disk(DiskCommand::PersistAcceptedEpoch(Epoch(5)))]);
     let got = script.feed(Input::Durable(Durable::AcceptedEpoch(Epoch(5))));
     assert_eq!(got, [to(A, leader_info(5))]);
 }
@@ -111,7 +117,7 @@ fn followers_are_not_blamed_for_the_own_disk() {
     assert_eq!(script.feed(Input::Timeout), [Output::Ended(Ended::EpochUnwritten)]);
 }
 
-/// ZOOKEEPER-2959: observers and strangers make no quorum.
+/// ZOOKEEPER-2959: observers and unknown servers make no quorum.
 #[test]
 fn only_followers_that_vote_count() {
     let mut script = Script::new();
@@ -140,18 +146,18 @@ fn a_promise_that_was_given_before_does_not_count() {
     assert_eq!(script.hear(A, again), []);
     script.introduce(B, 2, Epoch(1));
     let got = script.hear(B, ack_epoch(1, LAST));
-    assert_eq!(got[0], Output::Disk(Duty::PersistCurrentEpoch(Epoch(2))));
+    assert_eq!(got[0], Output::Disk(DiskCommand::PersistCurrentEpoch(Epoch(2))));
 }
 
 #[test]
-fn newleader_stands_behind_what_it_stands_for() {
+fn newleader_follows_the_whole_history() {
     let mut script = Script::new();
     script.introduce(A, 1, Epoch(1));
     script.feed(Input::Durable(Durable::AcceptedEpoch(Epoch(2))));
     let got = script.hear(A, ack_epoch(1, Zxid::new(1, 1)));
     let config = Some(ConfigText::new("version=0"));
     let want = [
-        Output::Disk(Duty::PersistCurrentEpoch(Epoch(2))),
+        Output::Disk(DiskCommand::PersistCurrentEpoch(Epoch(2))),
         to(A, FromLeader::Diff { zxid: LAST }),
         Output::ToLearner(A, Item::Entries { after: Zxid::new(1, 1), ends: vec![LAST] }),
         to(A, FromLeader::NewLeader { epoch: Epoch(2), config }),
@@ -175,7 +181,7 @@ fn a_quorum_commits() {
     let got = script.propose(1);
     assert_eq!(
         got,
-        [Output::Disk(Duty::Append(txn(2, 1))), to(A, FromLeader::Proposal(txn(2, 1)))]
+        [Output::Disk(DiskCommand::Append(txn(2, 1))), to(A, FromLeader::Proposal(txn(2, 1)))]
     );
     assert_eq!(script.hear(A, ack(Zxid::new(2, 1))), []);
     let zxid = Zxid::new(2, 1);
@@ -185,9 +191,9 @@ fn a_quorum_commits() {
 
 /// A follower that says so hears of the last decision only. Java's hear of each.
 #[test]
-fn one_commit_stands_for_many_where_it_is_understood() {
+fn commits_are_cumulative_for_oxkeeper_followers() {
     let mut script = Script::broadcasting();
-    let info = LearnerInfo { protocol_version: BRIEF_VERSION, ..info(2) };
+    let info = LearnerInfo { protocol_version: CUMULATIVE_ACKS_VERSION, ..info(2) };
     script.feed(Input::Connected(B));
     script.hear(B, FromLearner::FollowerInfo { accepted_epoch: Epoch(1), info });
     script.hear(B, ack_epoch(1, LAST));
@@ -242,7 +248,10 @@ fn a_learner_that_comes_back_acknowledges_again() {
     script.introduce(B, 1, Epoch(2));
     let again = FromLearner::AckEpoch { current_epoch: None, last_zxid: Zxid::new(2, 1) };
     let got = script.hear(B, again);
-    assert!(matches!(&got[1], Output::ToLearner(B, Item::Say(FromLeader::Proposal(_)))), "{got:?}");
+    assert!(
+        matches!(&got[1], Output::ToLearner(B, Item::Packet(FromLeader::Proposal(_)))),
+        "{got:?}"
+    );
     assert_eq!(script.log_durable(1), []);
     script.hear(B, ack(Zxid::new(2, 0)));
     let got = script.hear(B, ack(Zxid::new(2, 1)));
@@ -253,7 +262,7 @@ fn a_learner_that_comes_back_acknowledges_again() {
 #[test]
 fn a_follower_that_is_alive_keeps_its_place() {
     let mut script = Script::broadcasting();
-    let double = Closed::Misbehaved(PeerMisbehaved::Double(ServerId(1)));
+    let double = Closed::Misbehaved(PeerMisbehaved::DuplicateId(ServerId(1)));
     assert_eq!(script.introduce(B, 1, Epoch(2)), [Output::Close(B, double)]);
     script.now_ms += Limits::default().tick_ms + 1;
     let got = script.introduce(LearnerId(3), 1, Epoch(2));
@@ -274,7 +283,7 @@ fn an_ack_that_overtakes_newleaders_counts_later() {
 }
 
 #[test]
-fn an_ack_of_nothing_closes_the_connection() {
+fn an_ack_of_an_unknown_zxid_closes_the_connection() {
     let mut script = Script::broadcasting();
     let got = script.hear(A, ack(Zxid::new(2, 7)));
     assert!(matches!(got[..], [Output::Close(A, Closed::Misbehaved(_))]), "{got:?}");
@@ -285,7 +294,7 @@ fn a_voter_that_promised_more_gets_an_epoch_above_it() {
     let mut script = Script::broadcasting();
     let got = script.introduce(B, 2, Epoch(8));
     let want = [
-        Output::Disk(Duty::PersistAcceptedEpoch(Epoch(8))),
+        Output::Disk(DiskCommand::PersistAcceptedEpoch(Epoch(8))),
         Output::Ended(Ended::HigherPromise(ServerId(2), Epoch(8))),
     ];
     assert_eq!(got, want);
@@ -294,7 +303,7 @@ fn a_voter_that_promised_more_gets_an_epoch_above_it() {
 /// Four of five servers began anew, and the fifth comes back with what was there before. If it won
 /// an election now, everything written since would be gone.
 #[test]
-fn a_voter_from_before_a_new_beginning_stays_away() {
+fn a_voter_with_a_history_of_a_later_epoch_stays_away() {
     let mut script = Script::broadcasting();
     script.feed(Input::VoterLooking { voter: ServerId(2), peer_epoch: 8 });
     assert_eq!(script.introduce(B, 2, Epoch(8)), [to(B, leader_info(2))]);
@@ -361,7 +370,7 @@ fn a_follower_that_looks_and_is_silent_is_not_waited_for() {
 /// ZOOKEEPER-2678, 4766: with a large tree an election went on for ever, because the whole of
 /// synchronization had to fit into initLimit. Only a standstill of that length is too long.
 #[test]
-fn zk2678_a_snapshot_that_is_on_its_way_gives_nobody_up() {
+fn zk2678_a_snapshot_transfer_does_not_time_out() {
     let mut script = Script::new();
     script.introduce(A, 1, Epoch(1));
     script.feed(Input::Durable(Durable::AcceptedEpoch(Epoch(2))));
@@ -391,11 +400,11 @@ fn a_sync_waits_for_a_quorum_that_still_follows() {
 
 /// ZOOKEEPER-1277: the counter ends before it could run over.
 #[test]
-fn a_used_up_counter_makes_room_for_a_new_epoch() {
+fn a_zxid_rollover_forces_a_new_epoch() {
     let limits = Limits { counter_max: 1, ..Limits::default() };
     let mut script = Script::with(limits).established();
     script.propose(1);
-    assert_eq!(script.propose(2), [Output::Ended(Ended::CounterUsedUp)]);
+    assert_eq!(script.propose(2), [Output::Ended(Ended::ZxidRollover)]);
     assert_eq!(script.leader.next_zxid(), None);
 }
 

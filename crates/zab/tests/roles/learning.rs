@@ -1,7 +1,7 @@
 use proto::{ServerId, Zxid};
-use zab::disk::{Durable, Duty};
+use zab::disk::{DiskCommand, Durable};
 use zab::learner::{Ended, Input, Kind, Learner, Output};
-use zab::wire::{BRIEF_VERSION, FromLeader, FromLearner, LearnerInfo};
+use zab::wire::{CUMULATIVE_ACKS_VERSION, FromLeader, FromLearner, LearnerInfo};
 use zab::{Epoch, Limits, PeerMisbehaved};
 
 use crate::{info, position, txn};
@@ -70,14 +70,14 @@ fn a_promise_is_durable_before_it_is_given() {
     let mut script = Script::new(Kind::Follower);
     let got = script.feed(Input::Connected);
     let accepted_epoch = Epoch(1);
-    let info = LearnerInfo { protocol_version: BRIEF_VERSION, ..info(2) };
+    let info = LearnerInfo { protocol_version: CUMULATIVE_ACKS_VERSION, ..info(2) };
     assert_eq!(got, [say(FromLearner::FollowerInfo { accepted_epoch, info })]);
     let got = script.hear(FromLeader::LeaderInfo {
         epoch: Epoch(2),
         protocol_version: 0x10000,
         extension: None,
     });
-    assert_eq!(got, [Output::Disk(Duty::PersistAcceptedEpoch(Epoch(2)))]);
+    assert_eq!(got, [Output::Disk(DiskCommand::PersistAcceptedEpoch(Epoch(2)))]);
     let got = script.durable(Durable::AcceptedEpoch(Epoch(2)));
     let current_epoch = Some(Epoch(1));
     assert_eq!(got, [say(FromLearner::AckEpoch { current_epoch, last_zxid: LAST })]);
@@ -114,11 +114,11 @@ fn history_then_epoch_then_ack() {
     let mut script = Script::waiting();
     assert_eq!(script.hear(FromLeader::Diff { zxid: Zxid::new(1, 4) }), []);
     let got = script.hear(FromLeader::Proposal(txn(1, 4)));
-    assert_eq!(got, [Output::Disk(Duty::Append(txn(1, 4)))]);
+    assert_eq!(got, [Output::Disk(DiskCommand::Append(txn(1, 4)))]);
     assert_eq!(script.hear(FromLeader::Commit { zxid: Zxid::new(1, 4) }), []);
     assert_eq!(script.hear(newleader()), []);
     let got = script.durable(Durable::Log { upto: Zxid::new(1, 4) });
-    assert_eq!(got, [Output::Disk(Duty::PersistCurrentEpoch(Epoch(2)))]);
+    assert_eq!(got, [Output::Disk(DiskCommand::PersistCurrentEpoch(Epoch(2)))]);
     let got = script.durable(Durable::CurrentEpoch(Epoch(2)));
     assert_eq!(got, [ack(Zxid::new(2, 0))]);
     // Nothing was applied so far.
@@ -155,18 +155,21 @@ fn proposals_during_synchronization_are_acknowledged_behind_newleader() {
 }
 
 #[test]
-fn a_cut_is_durable_before_the_epoch() {
+fn a_truncation_is_durable_before_the_epoch() {
     let mut script = Script::waiting();
     let to = Zxid::new(1, 2);
-    assert_eq!(script.hear(FromLeader::Trunc { zxid: to }), [Output::Disk(Duty::Truncate { to })]);
+    assert_eq!(
+        script.hear(FromLeader::Trunc { zxid: to }),
+        [Output::Disk(DiskCommand::Truncate { to })]
+    );
     assert_eq!(script.hear(newleader()), []);
     let got = script.durable(Durable::Truncated { to });
-    assert_eq!(got, [Output::Disk(Duty::PersistCurrentEpoch(Epoch(2)))]);
+    assert_eq!(got, [Output::Disk(DiskCommand::PersistCurrentEpoch(Epoch(2)))]);
 }
 
 /// ZOOKEEPER-3642, 5094: the old history is the truth until snapshot and tail replace it at once.
 #[test]
-fn a_snapshot_becomes_the_truth_with_what_follows_it() {
+fn a_snapshot_is_installed_together_with_the_log_after_it() {
     let mut script = Script::waiting();
     let zxid = Zxid::new(1, 9);
     assert_eq!(script.hear(FromLeader::Snap { zxid }), [Output::ReceiveSnapshot { zxid }]);
@@ -175,9 +178,12 @@ fn a_snapshot_becomes_the_truth_with_what_follows_it() {
     script.hear(FromLeader::Proposal(txn(1, 10)));
     let upto = Zxid::new(1, 10);
     assert_eq!(script.durable(Durable::Log { upto }), []);
-    assert_eq!(script.hear(newleader()), [Output::Disk(Duty::InstallSnapshot { zxid, upto })]);
+    assert_eq!(
+        script.hear(newleader()),
+        [Output::Disk(DiskCommand::InstallSnapshot { zxid, upto })]
+    );
     let got = script.durable(Durable::Snapshot { upto });
-    assert_eq!(got, [Output::Disk(Duty::PersistCurrentEpoch(Epoch(2)))]);
+    assert_eq!(got, [Output::Disk(DiskCommand::PersistCurrentEpoch(Epoch(2)))]);
 }
 
 /// A busy Java leader begins to queue before it decides where its snapshot ends.
@@ -191,11 +197,14 @@ fn what_a_snapshot_holds_may_come_again() {
     assert_eq!(script.hear(FromLeader::Commit { zxid: Zxid::new(1, 8) }), []);
     assert_eq!(script.hear(FromLeader::Proposal(txn(1, 9))), []);
     let got = script.hear(FromLeader::Proposal(txn(1, 10)));
-    assert_eq!(got, [Output::Disk(Duty::Append(txn(1, 10)))]);
+    assert_eq!(got, [Output::Disk(DiskCommand::Append(txn(1, 10)))]);
     assert_eq!(script.hear(FromLeader::Commit { zxid }), []);
     assert_eq!(script.hear(FromLeader::Commit { zxid: Zxid::new(1, 10) }), []);
     let upto = Zxid::new(1, 10);
-    assert_eq!(script.hear(newleader()), [Output::Disk(Duty::InstallSnapshot { zxid, upto })]);
+    assert_eq!(
+        script.hear(newleader()),
+        [Output::Disk(DiskCommand::InstallSnapshot { zxid, upto })]
+    );
     // Behind NEWLEADER nothing can be old.
     let got = script.hear(FromLeader::Proposal(txn(1, 9)));
     assert!(misbehaved(&got).is_some(), "{got:?}");
@@ -206,7 +215,7 @@ fn newleader_inside_of_a_snapshot_is_refused() {
     let mut script = Script::waiting();
     script.hear(FromLeader::Snap { zxid: Zxid::new(1, 9) });
     let got = script.hear(newleader());
-    assert!(matches!(misbehaved(&got), Some(PeerMisbehaved::OutOfPlace { .. })), "{got:?}");
+    assert!(matches!(misbehaved(&got), Some(PeerMisbehaved::UnexpectedPacket { .. })), "{got:?}");
 }
 
 /// ZOOKEEPER-4925: a hole is never logged.
@@ -246,18 +255,18 @@ fn an_observer_logs_what_it_is_informed_of_and_acknowledges_nothing() {
     script.hear(FromLeader::UpToDate);
     let got = script.hear(FromLeader::Inform(txn(2, 1)));
     let upto = Zxid::new(2, 1);
-    assert_eq!(got, [Output::Disk(Duty::Append(txn(2, 1))), Output::Commit { upto }]);
+    assert_eq!(got, [Output::Disk(DiskCommand::Append(txn(2, 1))), Output::Commit { upto }]);
     assert_eq!(script.durable(Durable::Log { upto }), []);
     let got = script.hear(FromLeader::Proposal(txn(2, 2)));
-    assert!(matches!(misbehaved(&got), Some(PeerMisbehaved::OutOfPlace { .. })), "{got:?}");
+    assert!(matches!(misbehaved(&got), Some(PeerMisbehaved::UnexpectedPacket { .. })), "{got:?}");
 }
 
-/// A leader that says so needs no word for each transaction, and says none. For Java's a skipped
+/// A leader that says so uses cumulative ACKs and COMMITs. For Java's a skipped
 /// COMMIT is a loss.
 #[test]
-fn one_word_stands_for_many_where_it_is_understood() {
+fn acks_and_commits_are_cumulative_with_an_oxkeeper_leader() {
     let zxid = |counter| Zxid::new(2, counter);
-    for version in [0x10000, BRIEF_VERSION] {
+    for version in [0x10000, CUMULATIVE_ACKS_VERSION] {
         let mut script = Script::waiting_for(version);
         script.hear(FromLeader::Diff { zxid: LAST });
         script.hear(newleader());
@@ -266,7 +275,7 @@ fn one_word_stands_for_many_where_it_is_understood() {
         (1..=4).for_each(|counter| drop(script.hear(FromLeader::Proposal(txn(2, counter)))));
         let acks = script.durable(Durable::Log { upto: zxid(3) });
         let got = script.hear(FromLeader::Commit { zxid: zxid(2) });
-        if version == BRIEF_VERSION {
+        if version == CUMULATIVE_ACKS_VERSION {
             assert_eq!(acks, [ack(zxid(3))]);
             assert_eq!(got, [Output::Commit { upto: zxid(2) }]);
         } else {
@@ -297,12 +306,12 @@ fn a_server_without_history_observes() {
     );
     // Part of an earlier repair may be there.
     let got = script.hear(FromLeader::Diff { zxid: LAST });
-    assert_eq!(got, [Output::Disk(Duty::Truncate { to: Zxid::ZERO })]);
+    assert_eq!(got, [Output::Disk(DiskCommand::Truncate { to: Zxid::ZERO })]);
 }
 
 /// ZOOKEEPER-2678, 4766: see the leader's side.
 #[test]
-fn zk2678_a_snapshot_that_comes_in_is_no_silence() {
+fn zk2678_receiving_a_snapshot_does_not_time_out() {
     let mut script = Script::waiting();
     script.hear(FromLeader::Snap { zxid: LAST });
     for now_ms in [19_999, 39_998, 59_997] {
@@ -320,7 +329,7 @@ fn silence_ends_it() {
     script.0.handle(19_999, Input::Timeout);
     assert_eq!(script.0.poll_output(), None);
     script.0.handle(20_000, Input::Timeout);
-    assert_eq!(script.0.poll_output(), Some(Output::Ended(Ended::Silence)));
+    assert_eq!(script.0.poll_output(), Some(Output::Ended(Ended::Timeout)));
     assert_eq!(script.0.poll_timeout(), None);
 }
 
@@ -354,7 +363,7 @@ fn an_observer_leaves_when_its_disk_is_behind_for_longer_than_sync_limit() {
         script.feed(Input::Connected);
         script.hear(FromLeader::LeaderInfo {
             epoch: Epoch(2),
-            protocol_version: BRIEF_VERSION,
+            protocol_version: CUMULATIVE_ACKS_VERSION,
             extension: None,
         });
         script.durable(Durable::AcceptedEpoch(Epoch(2)));

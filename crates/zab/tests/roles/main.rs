@@ -1,10 +1,10 @@
 //! Leader and learner, one message at a time: what may leave only after what.
 
 mod connecting;
-mod feeding;
 mod joining;
 mod leading;
 mod learning;
+mod observer_master;
 mod oracle;
 mod reconfiguring;
 

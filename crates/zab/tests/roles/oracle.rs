@@ -2,7 +2,7 @@
 
 use membership::quorum::{Quorums, Verifier};
 use proto::{ServerId, Zxid};
-use zab::disk::{Durable, Duty};
+use zab::disk::{DiskCommand, Durable};
 use zab::leader::{Ended, Input, LearnerId, Output};
 use zab::member::{self, Member, Recovered};
 use zab::wire::ConfigText;
@@ -85,7 +85,7 @@ fn whoever_comes_back_counts_when_it_has_the_history() {
 }
 
 #[test]
-fn nothing_is_decided_alone_after_the_oracle_has_changed_its_mind() {
+fn nothing_is_decided_alone_after_the_grant_is_revoked() {
     let mut script = followed();
     script.feed(Input::Disconnected(FOLLOWER));
     pass(&mut script, 4000, true);
@@ -95,7 +95,7 @@ fn nothing_is_decided_alone_after_the_oracle_has_changed_its_mind() {
 
 /// As after a pause of the whole machine: what was said before holds no longer.
 #[test]
-fn nothing_is_decided_alone_after_the_oracle_has_fallen_silent() {
+fn nothing_is_decided_alone_after_the_grant_expires() {
     let mut script = followed();
     script.feed(Input::Disconnected(FOLLOWER));
     pass(&mut script, 4000, true);
@@ -127,7 +127,7 @@ fn begins_alone(me: i64) -> Epoch {
         member.handle(now_ms, member::Input::Timeout, &Upto(LAST));
     }
     let begun = std::iter::from_fn(|| member.poll_output()).find_map(|output| match output {
-        member::Output::Disk(Duty::PersistAcceptedEpoch(epoch)) => Some(epoch),
+        member::Output::Disk(DiskCommand::PersistAcceptedEpoch(epoch)) => Some(epoch),
         _ => None,
     });
     begun.expect("it leads")

@@ -4,7 +4,7 @@ use std::ops::RangeInclusive;
 
 use membership::{Configuration, View};
 use proto::{Data, OpCode, ServerId, SessionId, Txn, TxnHeader, TxnRecord, Zxid};
-use zab::disk::{Durable, Duty};
+use zab::disk::{DiskCommand, Durable};
 use zab::leader::{self, Ended, Item, Leader, LearnerId};
 use zab::member::{Input, Member, Output, Recovered, Settings};
 use zab::wire::{ConfigText, FromLeader, FromLearner, Notification, ProposedTxn};
@@ -89,7 +89,7 @@ fn says_activate(outputs: &[leader::Output]) -> Option<i64> {
     outputs.iter().find_map(|output| match output {
         leader::Output::ToLearner(
             _,
-            Item::Say(FromLeader::CommitAndActivate { designated_leader, .. }),
+            Item::Packet(FromLeader::CommitAndActivate { designated_leader, .. }),
         ) => Some(designated_leader.0),
         _ => None,
     })
@@ -102,7 +102,7 @@ fn a_change_needs_the_old_quorum_and_the_new_one() {
     let got = script.propose(reconfig(&next));
     // What follows in the log rests on it.
     assert_eq!(got[0], leader::Output::Proposed(next.clone()));
-    assert!(matches!(got[1], leader::Output::Disk(Duty::Append(_))));
+    assert!(matches!(got[1], leader::Output::Disk(DiskCommand::Append(_))));
     script.propose(txn(2, 2));
     assert_eq!(says_activate(&script.ack(2, txn(2, 2).zxid)), None);
     assert_eq!(says_activate(&script.ack(3, txn(2, 2).zxid)), None);
@@ -141,7 +141,7 @@ fn a_leader_that_no_list_lets_vote_hands_over_at_once() {
     let own = position(1, 1, LAST);
     let leader = Leader::dynamic(0, ServerId(4), Limits::default(), view, own);
     let mut script = Script(leader).followed_by(1..=2);
-    assert!(script.0.is_leaving());
+    assert!(script.0.is_handing_over());
     script.feed(leader::Input::Disconnected(LearnerId(1)));
     let got = script.feed(leader::Input::Disconnected(LearnerId(2)));
     assert_eq!(got.last(), Some(&leader::Output::Ended(Ended::HandedOver(None))));
@@ -258,11 +258,11 @@ fn zk1783_a_newcomer_takes_the_list_of_the_ensemble_and_joins() {
     let next = list(&[1, 2, 3, 4], R.0);
     let got = hear(&mut member, FromLeader::Proposal(reconfig(&next)));
     let pending = View::new(known, Some(next.clone()));
-    assert_eq!(got[0], Output::Disk(Duty::KeepView(pending)));
-    assert!(matches!(got.last(), Some(Output::Disk(Duty::Append(_)))));
+    assert_eq!(got[0], Output::Disk(DiskCommand::PersistView(pending)));
+    assert!(matches!(got.last(), Some(Output::Disk(DiskCommand::Append(_)))));
     let designated_leader = ServerId(3);
     let got = hear(&mut member, FromLeader::CommitAndActivate { zxid: R, designated_leader });
-    assert!(got.contains(&Output::Disk(Duty::KeepView(View::new(next, None)))));
+    assert!(got.contains(&Output::Disk(DiskCommand::PersistView(View::new(next, None)))));
     assert!(!got.contains(&Output::Drain), "nothing ends: {got:?}");
 }
 
@@ -325,7 +325,7 @@ fn a_learner_with_a_backlog_hears_of_a_change_like_all_others() {
     script.feed(leader::Input::Connected(LearnerId(3)));
     script.hear(3, FromLearner::FollowerInfo { accepted_epoch: Epoch(1), info: info(3) });
     script.hear(3, FromLearner::AckEpoch { current_epoch: Some(Epoch(1)), last_zxid: LAST });
-    let told = |packet| leader::Output::ToLearner(LearnerId(3), Item::Say(packet));
+    let told = |packet| leader::Output::ToLearner(LearnerId(3), Item::Packet(packet));
     script.propose(txn(2, 1));
     let second = told(FromLeader::Proposal(txn(2, 2)));
     assert!(!script.propose(txn(2, 2)).contains(&second));

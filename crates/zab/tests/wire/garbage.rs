@@ -40,7 +40,7 @@ fn packets_name_what_is_wrong() {
 }
 
 #[test]
-fn an_unknown_type_is_said_before_the_rest_arrives() {
+fn an_unknown_type_is_refused_before_the_rest_arrives() {
     for code in [0, 20, -1, i32::MAX] {
         let got = QuorumPacket::decode(&code.to_be_bytes(), Limits::default());
         assert_eq!(got, Err(Error::UnknownPacketType(code)));
@@ -129,7 +129,7 @@ proptest! {
 
     /// What is understood is written again as it was, garbage at the end of records apart.
     #[test]
-    fn what_is_understood_survives(
+    fn decoded_messages_round_trip(
         kind in prop::sample::select(PacketKind::ALL),
         zxid in 0i64..0x7fff_ffff_ffff_ffff,
         data in prop::collection::vec(any::<u8>(), 0..60),

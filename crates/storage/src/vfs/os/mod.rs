@@ -120,7 +120,7 @@ fn describe(name: String, meta: &fs::Metadata) -> Entry {
 #[derive(Debug)]
 struct OsFile {
     file: File,
-    /// Writes go past the system's cache, as long as they are whole blocks.
+    /// Writes go with direct I/O, as long as they are whole blocks.
     is_uncached: bool,
 }
 
@@ -174,7 +174,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn who_comes_second_reads_who_has_the_lock() {
+    fn a_second_process_learns_the_lock_holder() {
         let folder = tempfile::tempdir().unwrap();
         let path = folder.path().join("lock");
         fs::write(&path, "somebody of the past").unwrap();

@@ -1,4 +1,4 @@
-//! What only Windows does this way.
+//! File operations on Windows.
 
 use std::fs::{self, File, OpenOptions};
 use std::io::{self, ErrorKind, Write as _};

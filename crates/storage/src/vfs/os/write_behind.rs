@@ -7,7 +7,7 @@ use std::thread;
 use crate::vfs::{Blocks, VfsFile};
 
 /// One that the disk works on, and one that it finds when it is done.
-const WRITES_ON_THEIR_WAY: usize = 2;
+const WRITES_IN_FLIGHT_MAX: usize = 2;
 
 /// A file that a thread of its own writes to, so that the disk works while the next bytes are gathered.
 ///
@@ -30,7 +30,7 @@ struct Target {
 #[derive(Debug)]
 enum Job {
     Write { blocks: Blocks, offset: u64 },
-    SayWhenDone(Sender<()>),
+    Barrier(Sender<()>),
 }
 
 impl WriteBehind {
@@ -38,7 +38,7 @@ impl WriteBehind {
     pub(super) fn new(file: Box<dyn VfsFile>) -> io::Result<Self> {
         let target = Arc::new(Target { file: Mutex::new(file), failure: OnceLock::new() });
         let ((jobs, waiting), (done, spare)) = (channel(), channel());
-        for _ in 0..WRITES_ON_THEIR_WAY {
+        for _ in 0..WRITES_IN_FLIGHT_MAX {
             done.send(Blocks::new(0)).map_err(ended)?;
         }
         let written = Arc::clone(&target);
@@ -50,7 +50,7 @@ impl WriteBehind {
     /// The file, when it has everything that was written.
     fn settled(&self) -> io::Result<MutexGuard<'_, Box<dyn VfsFile>>> {
         let (say, is_done) = channel();
-        self.jobs.send(Job::SayWhenDone(say)).map_err(ended)?;
+        self.jobs.send(Job::Barrier(say)).map_err(ended)?;
         is_done.recv().map_err(ended)?;
         self.target.check()?;
         Ok(self.target.file())
@@ -107,7 +107,7 @@ impl Target {
                     self.write(blocks.bytes(), offset);
                     let _ = done.send(blocks);
                 }
-                Job::SayWhenDone(say) => {
+                Job::Barrier(say) => {
                     let _ = say.send(());
                 }
             }

@@ -1,4 +1,4 @@
-//! What only Unix does this way.
+//! File operations on Unix.
 
 #[cfg_attr(target_vendor = "apple", path = "macos.rs")]
 #[cfg_attr(not(target_vendor = "apple"), path = "linux.rs")]

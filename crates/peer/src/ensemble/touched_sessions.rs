@@ -1,0 +1,36 @@
+use std::collections::BTreeSet;
+
+use proto::SessionId;
+
+/// Sessions that were touched since the last report to the leader.
+#[derive(Debug)]
+pub(super) struct TouchedSessions {
+    sessions: BTreeSet<SessionId>,
+    /// Where the next report begins when one cannot hold them all.
+    next: SessionId,
+}
+
+impl TouchedSessions {
+    pub(super) fn new() -> Self {
+        TouchedSessions { sessions: BTreeSet::new(), next: SessionId(i64::MIN) }
+    }
+
+    pub(super) fn insert(&mut self, session: SessionId) {
+        self.sessions.insert(session);
+    }
+
+    /// At most so many of them, and the others next time: each has its turn, however often the
+    /// first ones are heard of.
+    pub(super) fn take(&mut self, count_max: usize) -> Vec<SessionId> {
+        if self.sessions.len() <= count_max {
+            return std::mem::take(&mut self.sessions).into_iter().collect();
+        }
+        let (before, from) = (self.sessions.range(..self.next), self.sessions.range(self.next..));
+        let taken: Vec<_> = from.chain(before).take(count_max).copied().collect();
+        for session in &taken {
+            self.sessions.remove(session);
+            self.next = SessionId(session.0.wrapping_add(1));
+        }
+        taken
+    }
+}

@@ -1,0 +1,69 @@
+//! Tells the tree which nodes a batch is about, before the first of it is worked on; see
+//! [`DataTree::warm`].
+
+use std::hint::black_box;
+
+use jute::Reader;
+use proto::{OpCode, Txn};
+use tree::DataTree;
+use zab::wire::FromLearner;
+use zab::{ServerState, leader, member};
+
+use crate::pending::Pending;
+use crate::{Input, Peer};
+
+/// More would push the first out of the cache before their turn.
+const NODES_MAX: usize = 512;
+
+impl Peer {
+    /// These inputs come next. A driver may say so for speed; nothing else depends on it.
+    pub fn prefetch<'a>(&self, inputs: impl Iterator<Item = &'a Input>, tree: &DataTree) {
+        if self.state() == ServerState::Leading {
+            let paths = inputs.flat_map(requests).filter_map(|(op, body)| written_path(op, body));
+            tree.warm(paths.take(NODES_MAX));
+        }
+    }
+}
+
+/// These are applied next.
+pub(crate) fn prefetch_for_apply<'a>(next: impl Iterator<Item = &'a Pending>, tree: &DataTree) {
+    tree.warm(next.filter_map(|pending| {
+        let Pending::Txn { record, .. } = pending else { return None };
+        let (path, data) = match &record.txn {
+            Txn::Create(create) => (&create.path, Some(&create.data)),
+            Txn::SetData { path, data, .. } => (path, Some(data)),
+            Txn::Delete { path } => (path, None),
+            _ => return None,
+        };
+        // The tree is going to count itself among its owners.
+        black_box(data.map(proto::Data::len));
+        Some(path.as_bytes())
+    }));
+}
+
+/// The operations and bodies of the requests in an input.
+fn requests(input: &Input) -> impl Iterator<Item = (i32, &[u8])> {
+    let (own, forwarded) = match input {
+        Input::Requests(batch) => (Some(batch), &[][..]),
+        Input::Member(member::Input::Leader(leader::Input::Packets(_, packets))) => {
+            (None, &packets[..])
+        }
+        _ => (None, &[][..]),
+    };
+    let own = own.into_iter().flat_map(|batch| {
+        batch.items.iter().map(|request| (request.op.code(), &batch.bytes[request.body.clone()]))
+    });
+    own.chain(forwarded.iter().filter_map(|packet| match packet {
+        FromLearner::Request(request) => Some((request.op(), request.body())),
+        _ => None,
+    }))
+}
+
+fn written_path(op: i32, body: &[u8]) -> Option<&[u8]> {
+    match OpCode::from_code(op)? {
+        OpCode::Create | OpCode::Create2 | OpCode::SetData | OpCode::Delete => {
+            Reader::new(body).buffer().ok()?
+        }
+        _ => None,
+    }
+}

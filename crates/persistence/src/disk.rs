@@ -1,0 +1,321 @@
+use std::path::PathBuf;
+
+use peer::StorageCommand;
+use proto::Zxid;
+use storage::log::{CommitStats, LogWriter};
+use storage::{Error, Incoming, RecoveryError, Result, set_aside, truncate};
+use thiserror::Error;
+use tracing::{error, info, warn};
+use zab::disk::Durable;
+use zab::integrity::{Cause, Distrust, Integrity};
+
+use crate::state::StateStore;
+use crate::{Files, Loaded, Scope};
+
+/// The log of a running server and, in an ensemble, everything else that its protocol wants on the
+/// disk. One thing is done after the other.
+#[derive(Debug)]
+pub struct Disk {
+    files: Files,
+    log: LogWriter,
+    state: StateStore,
+    /// Where the history on the disk ends.
+    durable: Zxid,
+    /// Why the history has to be replaced.
+    damage: Option<String>,
+    /// A history from the leader that is not installed. What is appended belongs to it.
+    incoming: Option<Box<Incoming>>,
+}
+
+/// A command that has completed.
+pub struct Done {
+    /// What to tell the peer.
+    pub durable: Durable,
+    /// The tree that stands for the changed history. The peer hears of it first.
+    pub loaded: Option<Loaded>,
+}
+
+/// Why a command failed.
+#[derive(Debug, Error)]
+pub enum ExecuteError {
+    /// The disk is full. Nothing has changed: retry the command later.
+    #[error("{0}")]
+    DiskFull(#[source] Error),
+    /// A file cannot be written. The server has to end, as after all that follow.
+    #[error("{0}")]
+    Storage(#[from] Error),
+    /// What was written cannot be read back.
+    #[error("{0}")]
+    Recovery(#[from] RecoveryError),
+    /// The leader cut more than this server can go back.
+    #[error(
+        "the leader truncated the history to {to}, and no snapshot here is that old. The files were \
+         set aside in {folders}; start this server again and it gets a snapshot from the leader"
+    )]
+    NoSnapshotToTruncateTo {
+        /// The last entry to keep.
+        to: Zxid,
+        /// Where the files are now.
+        folders: String,
+    },
+}
+
+impl ExecuteError {
+    /// Whether there is only no space left.
+    pub fn is_disk_full(&self) -> bool {
+        match self {
+            ExecuteError::DiskFull(_) => true,
+            ExecuteError::Storage(error)
+            | ExecuteError::Recovery(RecoveryError::Storage(error)) => error.is_disk_full(),
+            _ => false,
+        }
+    }
+}
+
+impl Disk {
+    /// Goes on behind a history that ends at `durable`.
+    pub(crate) fn new(
+        files: Files,
+        state: StateStore,
+        durable: Zxid,
+        damage: Option<String>,
+    ) -> Self {
+        let log = LogWriter::open(files.vfs.clone(), &files.dirs.log_dir(), files.log);
+        Disk { log, state, durable, damage, incoming: None, files }
+    }
+
+    /// How often a damaged history was replaced by a leader's, in the life of this directory.
+    pub fn repairs(&self) -> u64 {
+        self.state.state().repairs
+    }
+
+    /// Adds a transaction to the next batch.
+    ///
+    /// # Errors
+    /// After a failure; see [`Disk::commit`].
+    pub fn append(&mut self, zxid: Zxid, txn: &[u8]) -> Result<()> {
+        if let Some(incoming) = &mut self.incoming {
+            return incoming.append(zxid, txn);
+        }
+        let last = self.log.last_appended().unwrap_or(self.durable);
+        assert!(last < zxid, "a transaction is appended behind the whole history");
+        if last.epoch() != zxid.epoch() {
+            self.state.epoch_ends.push(last);
+        }
+        self.log.append(zxid, txn)
+    }
+
+    /// Whether there is something to commit.
+    pub fn has_batch(&mut self) -> bool {
+        self.present_log().pending_records() > 0
+    }
+
+    /// How large the batch is.
+    pub fn batch_bytes(&mut self) -> usize {
+        self.present_log().pending_bytes()
+    }
+
+    /// Makes the batch durable.
+    ///
+    /// # Errors
+    /// When the disk is full, [`Disk::retry_commit`] can be tried until it is not. After any other
+    /// error nobody knows what the disk holds: the server has to end.
+    pub fn commit(&mut self) -> Result<CommitStats> {
+        let begins_file = self.log.current_file().is_none();
+        let stats = self.present_log().commit()?;
+        if let (Some(upto), None) = (stats.upto, &self.incoming) {
+            self.durable = upto;
+            // One sync for each file: its loss is noticed even right after its first write.
+            if begins_file && stats.records > 0 {
+                self.checkpoint(Zxid::ZERO);
+            }
+        }
+        Ok(stats)
+    }
+
+    /// Records how far the history is durable, and what of it is `committed`.
+    pub fn checkpoint(&mut self, committed: Zxid) {
+        // Without syncs a power loss may take any part of the log, and that is no damage.
+        if self.files.log.force_sync && self.incoming.is_none() {
+            self.state.checkpoint(self.durable, committed, false);
+        }
+    }
+
+    /// Tries again to commit what found no room.
+    ///
+    /// # Errors
+    /// As [`Disk::commit`].
+    pub fn retry_commit(&mut self) -> Result<CommitStats> {
+        self.present_log().reopen_after_failure()?;
+        self.commit()
+    }
+
+    /// Begins a new log with the next transaction.
+    ///
+    /// # Errors
+    /// As [`Disk::commit`].
+    pub fn roll(&mut self) -> Result<()> {
+        if let Some(upto) = self.log.roll()?.upto {
+            self.durable = upto;
+        }
+        Ok(())
+    }
+
+    /// A leader's snapshot came: from now on appends go to the log behind it.
+    pub fn stage(&mut self, incoming: Box<Incoming>) {
+        info!("received the leader's snapshot at {}", incoming.snapshot_zxid());
+        self.incoming = Some(incoming);
+    }
+
+    /// Whether appends belong to a history that is not installed yet.
+    pub fn is_staging(&self) -> bool {
+        self.incoming.is_some()
+    }
+
+    /// Does what the protocol asks for. Everything appended before has to be committed, and nobody
+    /// may write a snapshot of a tree that is going to be replaced.
+    ///
+    /// # Errors
+    /// Only after [`ExecuteError::DiskFull`] the server can go on.
+    pub fn execute(&mut self, command: StorageCommand) -> Result<Done, ExecuteError> {
+        let (durable, loaded) = match command {
+            StorageCommand::AcceptedEpoch(epoch) => {
+                (self.persist(Durable::AcceptedEpoch(epoch))?, None)
+            }
+            StorageCommand::CurrentEpoch(epoch) => {
+                (self.persist(Durable::CurrentEpoch(epoch))?, None)
+            }
+            StorageCommand::EnsembleId(id) => (self.persist(Durable::EnsembleId(id))?, None),
+            StorageCommand::Distrust(distrust) => {
+                (self.persist(Durable::Distrusted(distrust))?, None)
+            }
+            StorageCommand::Truncate { to, reload } => {
+                self.begin_replacement(to)?;
+                self.truncate(to)?;
+                self.durable = to;
+                let loaded = reload.then(|| self.files.load(Scope::Everything)).transpose()?;
+                (Durable::Truncated { to }, loaded)
+            }
+            StorageCommand::Install { upto, committed, .. } => {
+                // The leader's history may part from this one at any point that is not committed.
+                self.begin_replacement(self.state.state().committed.min(upto))?;
+                if let Some(incoming) = self.incoming.take() {
+                    incoming.install()?;
+                }
+                self.durable = upto;
+                let loaded = self.files.load(Scope::UpTo(committed))?;
+                self.state.add_epoch_ends(&loaded);
+                (Durable::Snapshot { upto }, Some(loaded))
+            }
+        };
+        Ok(Done { durable, loaded })
+    }
+
+    fn persist(&mut self, change: Durable) -> Result<Durable, ExecuteError> {
+        let repairs = self.repairs();
+        let durable = if self.files.log.force_sync { self.durable } else { Zxid::ZERO };
+        self.state.persist(change, durable).map_err(classify_error)?;
+        match change {
+            Durable::Distrusted(distrust) => self.distrusted(distrust),
+            Durable::CurrentEpoch(epoch) if self.repairs() > repairs => {
+                self.damage = None;
+                warn!(
+                    "Repaired: this server has the history of the leader of epoch {epoch}, up to {}",
+                    self.durable
+                );
+            }
+            _ => {}
+        }
+        Ok(change)
+    }
+
+    fn distrusted(&mut self, Distrust { cause, .. }: Distrust) {
+        if let Cause::MetHistory(_) | Cause::Superseded(_) = cause {
+            return info!(
+                "This server abstains from elections until it has the ensemble's data: {cause}"
+            );
+        }
+        error!(
+            "Damaged data: {cause}. This server neither serves nor votes until it has repaired \
+             itself from the leader; its files will be kept in {}",
+            self.files.dirs.snap_dir().join(storage::SET_ASIDE_FOLDERS[0]).display()
+        );
+        self.damage = Some(cause.to_string());
+    }
+
+    /// The history is about to be changed so that it ends at `end`. A damaged one is kept.
+    fn begin_replacement(&mut self, end: Zxid) -> Result<(), ExecuteError> {
+        self.begin_log();
+        if !self.state.is_damaged() {
+            return self.state.lower(end).map_err(classify_error);
+        }
+        self.state.lower(Zxid::ZERO).map_err(classify_error)?;
+        // With the mark, the files are the rest of a repair that was interrupted.
+        let is_empty = self.state.member.is_some_and(|it| it.integrity == Integrity::Uninitialized);
+        if !self.state.incomplete.is_set() && !is_empty {
+            let reason = self.damage.as_deref().unwrap_or_default();
+            let folders = set_aside(&*self.files.vfs, &self.files.dirs, reason)?;
+            self.state.epoch_files.current = None;
+            error!(
+                "The history of this server is replaced by the leader's; the old files are kept in {}",
+                names(&folders)
+            );
+        }
+        self.state.incomplete.set().map_err(classify_error)
+    }
+
+    /// The role is over: what came in and was not installed is of no use.
+    pub fn end_role(&mut self) {
+        if let Some(incoming) = self.incoming.take()
+            && let Err(error) = incoming.discard()
+        {
+            warn!("cannot remove a partly received snapshot: {error}");
+        }
+    }
+
+    /// Ends the log behind its last transaction, of which so much is `committed`.
+    pub fn close(mut self, committed: Zxid) {
+        self.log.close();
+        // Of a staged history it says nothing about the one on the disk.
+        let committed = if self.incoming.is_some() { Zxid::ZERO } else { committed };
+        self.state.checkpoint(self.durable, committed, true);
+    }
+
+    /// Where transactions go now.
+    fn present_log(&mut self) -> &mut LogWriter {
+        match &mut self.incoming {
+            Some(incoming) => incoming.log(),
+            None => &mut self.log,
+        }
+    }
+
+    fn truncate(&mut self, to: Zxid) -> Result<(), ExecuteError> {
+        let Files { vfs, dirs, recovery, .. } = &self.files;
+        match truncate(vfs, dirs, to, recovery) {
+            Err(Error::NoSnapshotBelow { .. }) => {
+                self.state.lower(Zxid::ZERO)?;
+                let folders = set_aside(&**vfs, dirs, &format!("no snapshot is as old as {to}"))?;
+                Err(ExecuteError::NoSnapshotToTruncateTo { to, folders: names(&folders) })
+            }
+            result => Ok(result?),
+        }
+    }
+
+    /// Another history begins another file. The old one must not be open while it is changed.
+    fn begin_log(&mut self) {
+        let Files { vfs, dirs, log, .. } = &self.files;
+        let next = LogWriter::open(vfs.clone(), &dirs.log_dir(), *log);
+        std::mem::replace(&mut self.log, next).close();
+    }
+}
+
+fn names(folders: &[PathBuf]) -> String {
+    folders.iter().map(|folder| folder.display().to_string()).collect::<Vec<_>>().join(" and ")
+}
+
+fn classify_error(error: Error) -> ExecuteError {
+    match error.is_disk_full() {
+        true => ExecuteError::DiskFull(error),
+        false => ExecuteError::Storage(error),
+    }
+}

@@ -1,0 +1,361 @@
+//! Checks what clients saw against the committed history.
+//!
+//! The order needs no search: every write has a zxid, and every answer the zxid of the state it
+//! saw. One walk over the committed transactions with a tree of its own gives the bytes that each
+//! client must have received: the answers to its reads and its events, in order.
+
+use std::borrow::Cow;
+use std::collections::{BTreeMap, BTreeSet};
+
+use jute::Put;
+use peer::auth::Rules;
+use peer::{ConnId, Frame, read};
+use proto::{
+    CreateKind, ErrorCode, MultiHeader, OpCode, ReplyHeader, Request, SessionId, Txn, TxnRecord,
+    Zxid,
+};
+use tree::{Applied, DataTree, Watches};
+
+use crate::client::rules;
+use crate::drive::tree_options;
+use crate::entry::Entry;
+use crate::history::{Answer, Call, History, Received};
+use crate::reference_model::decide;
+
+/// A rule and how it was broken.
+type Verdict = Result<(), (&'static str, String)>;
+
+/// Walks over everything committed.
+pub(crate) struct HistoryChecker<'a> {
+    history: &'a History,
+    tree: DataTree,
+    watches: Watches,
+    rules: Rules,
+    /// Writes by session and number.
+    writes: BTreeMap<(SessionId, i32), usize>,
+    /// Answered reads by the state they saw.
+    reads: BTreeMap<Zxid, Vec<usize>>,
+    /// The frames that a connection must have received, without answers to writes.
+    expected: BTreeMap<u64, Vec<Vec<u8>>>,
+    sessions: BTreeSet<SessionId>,
+    closed: BTreeSet<SessionId>,
+    /// Whether there are sessions without a transaction.
+    has_local_sessions: bool,
+}
+
+/// What everybody should have at the end.
+pub(crate) struct End {
+    pub(crate) tree: DataTree,
+    /// The sessions that are open.
+    pub(crate) sessions: BTreeSet<SessionId>,
+}
+
+/// Checks the whole history.
+pub(crate) fn check_history(
+    committed: &[Entry],
+    history: &History,
+    has_local_sessions: bool,
+    checks_digests: bool,
+) -> Result<End, (&'static str, String)> {
+    let mut check_history = HistoryChecker::new(history, has_local_sessions);
+    check_history.answer_reads(Zxid::ZERO);
+    for entry in committed {
+        let mut record = entry.decode().map_err(|why| ("M5 readable", why))?;
+        record.digest = record.digest.filter(|_| checks_digests);
+        check_history.apply(&record)?;
+        check_history.answer_reads(entry.zxid);
+    }
+    check_history.all_writes_found()?;
+    check_history.streams()?;
+    Ok(End { tree: check_history.tree, sessions: check_history.sessions })
+}
+
+impl<'a> HistoryChecker<'a> {
+    fn new(history: &'a History, has_local_sessions: bool) -> Self {
+        let mut writes = BTreeMap::new();
+        let mut reads: BTreeMap<Zxid, Vec<usize>> = BTreeMap::new();
+        let decided = |call: &Call| !history.undecided.contains(&call.conn);
+        for (number, call) in history.calls.iter().enumerate() {
+            if call.is_write() && decided(call) {
+                writes.insert((call.session, call.xid), number);
+            }
+        }
+        for heard in history.heard.values().flatten() {
+            if let Received::Answer(number) = heard
+                && let call = &history.calls[*number]
+                && !call.is_write()
+                && decided(call)
+                && call.op != OpCode::Sync
+                && let Some(answer) = &call.answer
+            {
+                reads.entry(answer.zxid).or_default().push(*number);
+            }
+        }
+        HistoryChecker {
+            history,
+            tree: DataTree::new(tree_options()),
+            watches: Watches::with_seed(1),
+            rules: rules(),
+            writes,
+            reads,
+            expected: BTreeMap::new(),
+            sessions: BTreeSet::new(),
+            closed: BTreeSet::new(),
+            has_local_sessions,
+        }
+    }
+
+    fn apply(&mut self, record: &TxnRecord) -> Verdict {
+        let (zxid, session) = (record.header.zxid, record.header.client_id);
+        self.decision(record)?;
+        let before = self.tree.digest_mismatches();
+        let mut events = Vec::new();
+        let digest = record.digest;
+        let applied =
+            self.tree.apply(&record.header, &record.txn, digest, &mut self.watches, &mut events);
+        if self.tree.digest_mismatches() != before {
+            return Err(("T2 digest", format!("{zxid} {:?} carries a wrong digest", record.txn)));
+        }
+        for event in events {
+            let mut frame = Vec::new();
+            Frame::event(&mut frame, event.zxid, event.kind, &event.path);
+            self.expected.entry(event.watcher.0).or_default().push(frame[4..].to_vec());
+        }
+        self.session(record)?;
+        if record.header.cxid == 0 {
+            return Ok(());
+        }
+        match self.writes.remove(&(session, record.header.cxid)) {
+            Some(number) => check_write(&self.history.calls[number], record, &applied),
+            None => {
+                let what = format!("{zxid} of {session} is nobody's, or done twice: {record:?}");
+                Err(("C7 at most once", what))
+            }
+        }
+    }
+
+    /// The leader has made of a request what the tree before it demands.
+    fn decision(&self, record: &TxnRecord) -> Verdict {
+        let key = (record.header.client_id, record.header.cxid);
+        let Some(call) = self.writes.get(&key).map(|number| &self.history.calls[*number]) else {
+            return Ok(());
+        };
+        if is_about_session(&record.txn) || call.op == OpCode::Reconfig {
+            return Ok(());
+        }
+        let request = Request::decode(call.op, &mut jute::Reader::new(&call.body))
+            .map_err(|why| ("M5 readable", format!("{why}: {call}")))?;
+        let wanted = decide(&self.tree, (call.session, &call.ids), &request);
+        let is_right = match &record.txn {
+            // Not every server writes down the ephemerals.
+            Txn::CloseSession { paths: None } => true,
+            txn => *txn == wanted,
+        };
+        let zxid = record.header.zxid;
+        let wrong = || format!("{zxid} {:?} is not {wanted:?}: {call}", record.txn);
+        is_right.then_some(()).ok_or_else(|| ("C2 decisions", wrong()))
+    }
+
+    fn session(&mut self, record: &TxnRecord) -> Verdict {
+        let (zxid, session) = (record.header.zxid, record.header.client_id);
+        match &record.txn {
+            Txn::CreateSession { .. } => {
+                let is_new = !self.closed.contains(&session) && self.sessions.insert(session);
+                let twice = || ("S7 unique ids", format!("session {session} twice, at {zxid}"));
+                return is_new.then_some(()).ok_or_else(twice);
+            }
+            Txn::CloseSession { .. } => {
+                self.sessions.remove(&session);
+                self.closed.insert(session);
+                if let Some(path) = self.tree.ephemerals(session).next() {
+                    let what = format!("{path} outlives its session {session}, closed at {zxid}");
+                    return Err(("S2 ephemeral lifetime", what));
+                }
+            }
+            txn if has_failed(txn) => {}
+            txn if session != SessionId(0) && !self.may_write(session) => {
+                let what = format!("{zxid} {txn:?} of session {session}, which is not open");
+                return Err(("S3 no late write", what));
+            }
+            _ => {}
+        }
+        Ok(())
+    }
+
+    /// A session that no transaction began is known to one server only, and owns nothing.
+    fn may_write(&self, session: SessionId) -> bool {
+        let is_local = self.has_local_sessions
+            && !self.closed.contains(&session)
+            && self.tree.ephemerals(session).next().is_none();
+        self.sessions.contains(&session) || is_local
+    }
+
+    /// Answers the reads that saw the present state, as the servers had to.
+    fn answer_reads(&mut self, zxid: Zxid) {
+        for number in self.reads.remove(&zxid).unwrap_or_default() {
+            let call = &self.history.calls[number];
+            let client = read::Client {
+                conn: ConnId(call.conn),
+                session: call.session,
+                ids: &call.ids,
+                rules: &self.rules,
+                limits: jute::Limits::default(),
+            };
+            let (mut watches, mut out) = (&mut self.watches, Vec::new());
+            read::serve(&self.tree, &mut watches, &client, call.xid, call.op, &call.body, &mut out);
+            let expected = self.expected.entry(call.conn).or_default();
+            let mut rest = &out[..];
+            while let Some((length, behind)) = rest.split_first_chunk::<4>() {
+                let (frame, next) = behind.split_at(u32::from_be_bytes(*length) as usize);
+                expected.push(frame.to_vec());
+                rest = next;
+            }
+        }
+    }
+
+    fn all_writes_found(&self) -> Verdict {
+        for number in self.writes.values() {
+            let call = &self.history.calls[*number];
+            if call.op == OpCode::CloseSession && self.may_write(call.session) {
+                // A session that only one server knew ends without a transaction.
+                continue;
+            }
+            let lost = ErrorCode::ConnectionLoss.code();
+            if let Some(answer) = call.answer.as_ref().filter(|answer| answer.err != lost) {
+                return Err(("C8 never lost", format!("{} is nowhere: {call}", answer.zxid)));
+            }
+        }
+        if let Some((zxid, calls)) = self.reads.first_key_value() {
+            let call = &self.history.calls[calls[0]];
+            return Err(("C6 no future", format!("a read saw {zxid}, which never was: {call}")));
+        }
+        Ok(())
+    }
+
+    /// What each connection received is a beginning of what it had to receive.
+    fn streams(&self) -> Verdict {
+        let is_decided = |(conn, _): &(&u64, _)| !self.history.undecided.contains(conn);
+        for (conn, heard) in self.history.heard.iter().filter(is_decided) {
+            let nothing = Vec::new();
+            let mut expected = self.expected.get(conn).unwrap_or(&nothing).iter();
+            for heard in heard {
+                let (frame, call) = match heard {
+                    Received::Event(frame) => (frame, None),
+                    Received::Answer(number) => {
+                        let call = &self.history.calls[*number];
+                        let Some(Answer { frame, .. }) = &call.answer else { continue };
+                        if call.is_write() || call.op == OpCode::Sync {
+                            continue;
+                        }
+                        (frame, Some(call))
+                    }
+                };
+                let wanted = expected.next();
+                if !wanted.is_some_and(|wanted| is_same(call, wanted, frame)) {
+                    let call = call.map_or("an event".to_owned(), |call| call.to_string());
+                    let wanted = wanted.map_or("nothing".to_owned(), |frame| show(frame));
+                    let what = format!("got {} for {call}, expected {wanted}", show(frame));
+                    return Err(("C5 W1-W4 reads and events", what));
+                }
+            }
+        }
+        Ok(())
+    }
+}
+
+/// A write was answered with its own place in the order and with what came of it.
+fn check_write(call: &Call, record: &TxnRecord, applied: &Applied) -> Verdict {
+    let zxid = record.header.zxid;
+    if zxid <= call.floor {
+        let what = format!("{zxid} was asked for after {} was answered: {call}", call.floor);
+        return Err(("C2 real time order", what));
+    }
+    let Some(answer) = &call.answer else { return Ok(()) };
+    let err = match &record.txn {
+        Txn::Error { code } => *code,
+        _ => 0,
+    };
+    let mut body = Vec::new();
+    if err == 0 {
+        put_result(&record.txn, applied, &mut body);
+    }
+    let is_right = answer.zxid == zxid && answer.err == err && answer.frame[16..] == body;
+    if !is_right && answer.err != ErrorCode::ConnectionLoss.code() {
+        let what = format!("{call} became {zxid} {:?} with {}", record.txn, body.escape_ascii());
+        return Err(("C2 linearizable writes", what));
+    }
+    Ok(())
+}
+
+fn put_result(txn: &Txn, applied: &Applied, out: &mut Vec<u8>) {
+    let stat = applied.stat.unwrap_or_default();
+    match txn {
+        Txn::Create(create) => {
+            out.put_string(applied.path.as_deref());
+            if !matches!(create.kind, CreateKind::Create { .. }) {
+                stat.encode(out);
+            }
+        }
+        Txn::SetData { .. } | Txn::SetAcl { .. } => stat.encode(out),
+        Txn::Reconfig { data, .. } => {
+            out.put_buffer(data.bytes());
+            stat.encode(out);
+        }
+        Txn::Multi(parts) => {
+            // One part that failed makes all of them errors, with 0 where nothing was wrong.
+            let has_failed = has_failed(txn);
+            for (txn, applied) in parts.iter().zip(&applied.parts) {
+                let op = match txn.op() {
+                    _ if has_failed => OpCode::Error,
+                    // Every create that answers with a stat calls itself create2.
+                    OpCode::CreateTtl | OpCode::CreateContainer => OpCode::Create2,
+                    op => op,
+                };
+                MultiHeader { op: op.code(), done: false, err: applied.err }.encode(out);
+                match has_failed {
+                    true => out.put_i32(applied.err),
+                    false => put_result(txn, applied, out),
+                }
+            }
+            MultiHeader::END.encode(out);
+        }
+        _ => {}
+    }
+}
+
+/// Whether the leader refused whatever the session would ask for.
+fn is_about_session(txn: &Txn) -> bool {
+    let codes = [ErrorCode::SessionExpired, ErrorCode::SessionMoved, ErrorCode::UnknownSession];
+    match txn {
+        Txn::Error { code } => codes.iter().any(|known| known.code() == *code),
+        Txn::Multi(parts) => parts.iter().any(is_about_session),
+        _ => false,
+    }
+}
+
+/// Whether nothing changed.
+fn has_failed(txn: &Txn) -> bool {
+    match txn {
+        Txn::Error { .. } => true,
+        Txn::Multi(parts) => parts.iter().any(|part| matches!(part, Txn::Error { .. })),
+        _ => false,
+    }
+}
+
+/// Children may come in any order: that of a tree which was read from a snapshot is another one.
+fn is_same(call: Option<&Call>, wanted: &[u8], frame: &[u8]) -> bool {
+    let has_children =
+        call.is_some_and(|call| matches!(call.op, OpCode::GetChildren | OpCode::GetChildren2));
+    let sorted = |frame: &[u8]| {
+        let mut reader = jute::Reader::new(&frame[ReplyHeader::LEN..]);
+        let mut names = reader.vector(|r| r.string().map(|name| name.map(Cow::into_owned))).ok()?;
+        names.iter_mut().for_each(|names| names.sort_unstable());
+        Some((names, reader.remaining().to_vec()))
+    };
+    wanted == frame
+        || (has_children && wanted[..16] == frame[..16] && sorted(wanted) == sorted(frame))
+}
+
+fn show(frame: &[u8]) -> String {
+    frame.escape_ascii().to_string()
+}

@@ -1,0 +1,238 @@
+//! The server's side of client connections, in place of the I/O threads.
+
+use peer::{ConnId, Connect, Forwarded, Frame, Input, IoItem, RequestBatch, Route, read};
+use proto::{ConnectRequest, OpCode, RequestHeader, ServerId};
+use tree::Watches;
+
+use super::World;
+use super::event::Event;
+use crate::client::rules;
+use crate::machine::ServerConn;
+
+impl World {
+    /// Sends something over a client's connection; `None` is its end.
+    pub(super) fn send_wire(&mut self, id: u64, lane: usize, frame: Option<Vec<u8>>) {
+        let (now_ms, delay_ms) = (self.now_ms, self.delay());
+        let Some(wire) = self.network.wires.get_mut(&id) else { return };
+        let at_ms = wire.lanes[lane].send(frame, now_ms, delay_ms);
+        self.schedule(at_ms - now_ms, Event::Frame { wire: id, lane });
+    }
+
+    pub(super) fn frame_arrives(&mut self, id: u64, lane: usize) {
+        // Now and then several frames are read at once.
+        let several = self.rng.chance(300);
+        let Some(wire) = self.network.wires.get_mut(&id) else { return };
+        let (client, server) = (wire.client, wire.server);
+        let in_flight = &mut wire.lanes[lane].in_flight;
+        let count = if several { in_flight.len() } else { in_flight.len().min(1) };
+        let frames: Vec<_> = in_flight.drain(..count).collect();
+        match lane {
+            0 => self.on_client_frame(server, id, frames),
+            _ => frames.into_iter().for_each(|frame| self.on_server_frame(client, id, frame)),
+        }
+    }
+
+    fn on_client_frame(&mut self, id: ServerId, wire: u64, frames: Vec<Option<Vec<u8>>>) {
+        let conn = ConnId(wire);
+        let now_ms = self.machines[&id].now(self.now_ms).monotonic_ms;
+        let is_new = self.network.wires.get_mut(&wire).is_some_and(|wire| {
+            let is_accepted = std::mem::replace(&mut wire.is_accepted, true);
+            !is_accepted
+        });
+        if let Some(server) = &mut self.machine(id).server
+            && is_new
+        {
+            server.client_conns.insert(conn, ServerConn::default());
+        }
+        let mut batch = RequestBatch::default();
+        for frame in frames {
+            let server_conn =
+                self.machine(id).server.as_mut().and_then(|s| s.client_conns.get_mut(&conn));
+            let Some(server_conn) = server_conn else {
+                // Nobody is there, or not any more.
+                self.send_wire(wire, 1, None);
+                break;
+            };
+            server_conn.last_seen_ms = now_ms;
+            match frame {
+                None => {
+                    self.forward(id, &mut batch);
+                    self.close_client_conn(id, conn);
+                }
+                Some(frame) if !server_conn.has_handshake => self.handshake(id, conn, &frame),
+                Some(frame) => self.request(id, conn, &frame, &mut batch),
+            }
+        }
+        self.forward(id, &mut batch);
+    }
+
+    fn forward(&mut self, id: ServerId, batch: &mut RequestBatch) {
+        if !batch.items.is_empty() {
+            self.feed(id, Input::Requests(std::mem::take(batch)));
+        }
+    }
+
+    fn handshake(&mut self, id: ServerId, conn: ConnId, frame: &[u8]) {
+        let Ok(request) = ConnectRequest::decode(&mut jute::Reader::new(frame)) else {
+            return self.violated("Z19 message", format!("handshake {}", frame.escape_ascii()));
+        };
+        let Some(server) = &mut self.machine(id).server else { return };
+        if !server.is_serving {
+            return self.close_client_conn(id, conn);
+        }
+        if let Some(server_conn) = server.client_conns.get_mut(&conn) {
+            server_conn.has_handshake = true;
+        }
+        let connect = Connect {
+            conn,
+            session: request.session_id,
+            password: request.password,
+            timeout_ms: request.timeout_ms,
+            last_zxid_seen: request.last_zxid_seen,
+            with_read_only: request.read_only.is_some(),
+            accepts_read_only: request.read_only == Some(true),
+            received_us: 0,
+        };
+        self.feed(id, Input::Connect(connect));
+    }
+
+    fn request(&mut self, id: ServerId, conn: ConnId, frame: &[u8], batch: &mut RequestBatch) {
+        let Some(wire) = self.network.wires.get(&conn.0) else { return };
+        let ids = self.clients[wire.client].ids.clone();
+        let Some(server) = &mut self.machine(id).server else { return };
+        let Some(server_conn) = server.client_conns.get_mut(&conn) else { return };
+        let mut reader = jute::Reader::new(frame);
+        let header = RequestHeader::decode(&mut reader).ok();
+        let known = header.and_then(|h| Some((h.xid, OpCode::from_code(h.op)?)));
+        let (Some((xid, op)), Some(session)) = (known, server_conn.session) else {
+            return self.violated("Z19 message", format!("request {}", frame.escape_ascii()));
+        };
+        let body = reader.remaining();
+        if server_conn.fence.route(op) == Route::Core {
+            let received_us = 0;
+            let request = Forwarded { conn, session, xid, op, ids, received_us, body: 0..0 };
+            return batch.push(request, body);
+        }
+        let rules = rules();
+        let limits = jute::Limits::default();
+        let client = read::Client { conn, session, ids: &ids, rules: &rules, limits };
+        let (mut watches, mut out) = (&mut server.watches, Vec::new());
+        read::serve(&server.tree, &mut watches, &client, xid, op, body, &mut out);
+        self.send_wire(conn.0, 1, Some(out));
+    }
+
+    /// Does one thing that the core wants; gives the bytes behind its frame.
+    pub(super) fn io_item<'a>(&mut self, id: ServerId, item: IoItem, bytes: &'a [u8]) -> &'a [u8] {
+        match item {
+            IoItem::Reply { conn, len, close, .. } => {
+                let (frame, rest) = bytes.split_at(len);
+                if self.answered(id, conn) && !frame.is_empty() {
+                    self.send_wire(conn.0, 1, Some(frame.to_vec()));
+                }
+                if close {
+                    self.close_client_conn(id, conn);
+                }
+                return rest;
+            }
+            IoItem::Session { conn, len, session, .. } => {
+                let (frame, rest) = bytes.split_at(len);
+                let server = self.machine(id).server.as_mut();
+                if let Some(server_conn) =
+                    server.and_then(|server| server.client_conns.get_mut(&conn))
+                {
+                    server_conn.session = session;
+                    self.send_wire(conn.0, 1, Some(frame.to_vec()));
+                    if session.is_none() {
+                        self.close_client_conn(id, conn);
+                    }
+                }
+                return rest;
+            }
+            IoItem::Event { conn, kind, path, zxid, .. } => {
+                let mut frame = Vec::new();
+                Frame::event(&mut frame, zxid, kind, &path);
+                if self.has_client_conn(id, conn) {
+                    self.send_wire(conn.0, 1, Some(frame));
+                }
+            }
+            IoItem::Close { conn, reason } => {
+                self.note(format_args!("{id} closes connection {}: {reason:?}", conn.0));
+                self.close_client_conn(id, conn);
+            }
+            IoItem::ReportActivity { conn } => {
+                let server = self.machine(id).server.as_ref();
+                if let Some(server_conn) = server.and_then(|server| server.client_conns.get(&conn))
+                {
+                    let last_seen_ms = server_conn.last_seen_ms;
+                    self.feed_later(0, id, Input::Activity { conn, last_seen_ms });
+                }
+            }
+            IoItem::ReportActive => self.report_active(id),
+        }
+        bytes
+    }
+
+    fn has_client_conn(&self, id: ServerId, conn: ConnId) -> bool {
+        self.machines[&id]
+            .server
+            .as_ref()
+            .is_some_and(|server| server.client_conns.contains_key(&conn))
+    }
+
+    /// The core has answered a request; whether there is still somebody to tell.
+    fn answered(&mut self, id: ServerId, conn: ConnId) -> bool {
+        let Some(server) = &mut self.machine(id).server else { return false };
+        if let Some(server_conn) = server.client_conns.get_mut(&conn) {
+            server_conn.fence.answered();
+            return true;
+        }
+        // The last one may have set a watch for a connection that is gone.
+        if let Some(count) = server.leaving.get_mut(&conn) {
+            *count -= 1;
+            if *count == 0 {
+                server.leaving.remove(&conn);
+                server.watches.remove_watcher(conn.watcher());
+            }
+        }
+        false
+    }
+
+    fn report_active(&mut self, id: ServerId) {
+        let now_ms = self.machines[&id].now(self.now_ms).monotonic_ms;
+        let Some(server) = &mut self.machine(id).server else { return };
+        let since_ms = std::mem::replace(&mut server.reported_ms, now_ms);
+        let active = server
+            .client_conns
+            .iter()
+            .filter(|(_, server_conn)| server_conn.last_seen_ms >= since_ms);
+        let conns: Vec<ConnId> = active.map(|(conn, _)| *conn).collect();
+        if !conns.is_empty() {
+            self.feed_later(0, id, Input::Active { conns });
+        }
+    }
+
+    fn close_client_conn(&mut self, id: ServerId, conn: ConnId) {
+        let Some(server) = &mut self.machine(id).server else { return };
+        let Some(server_conn) = server.client_conns.remove(&conn) else { return };
+        server.watches.remove_watcher(conn.watcher());
+        if server_conn.fence.with_core() > 0 {
+            server.leaving.insert(conn, server_conn.fence.with_core());
+        }
+        let last_seen_ms = server_conn.last_seen_ms;
+        self.feed_later(0, id, Input::Closed { conn, last_seen_ms });
+        self.send_wire(conn.0, 1, None);
+    }
+
+    /// All clients lose their connection, nobody will be answered any more and nobody let in.
+    pub(super) fn close_client_conns(&mut self, id: ServerId) {
+        let Some(server) = &mut self.machine(id).server else { return };
+        server.is_serving = false;
+        for conn in server.client_conns.keys().copied().collect::<Vec<_>>() {
+            self.close_client_conn(id, conn);
+        }
+        if let Some(server) = &mut self.machine(id).server {
+            server.leaving.clear();
+            server.watches = Watches::with_seed(1);
+        }
+    }
+}

@@ -1,0 +1,108 @@
+//! Carries out the outputs of servers.
+
+use peer::{IoBatch, Notice, Output};
+use proto::{ServerId, SessionId};
+use zab::ServerState;
+use zab::learner;
+
+use super::World;
+use super::event::Event;
+use crate::client::Client;
+
+impl World {
+    pub(super) fn on_output(&mut self, id: ServerId, output: Output) {
+        match output {
+            Output::Append(batch) => self.append(id, &batch),
+            Output::Disk(command) => self.storage_command(id, command),
+            Output::Checkpoint { committed } => self.checkpoint(id, committed),
+            Output::PersistView(view) => self.persist_view(id, view),
+            Output::Reconfigured(view) => self.reconfigured(id, &view),
+            Output::ToIo { batch, .. } => self.hand_out(id, batch),
+            Output::Snapshot(snapshot) => self.begin_snapshot(id, &snapshot),
+            Output::SnapshotEnded(_) | Output::Reconnect => {}
+            Output::Notify { to, notification } => self.notify(id, to, &notification),
+            Output::Lead => {
+                self.note(format_args!("{id} is to lead"));
+                if let Some(server) = &mut self.machine(id).server {
+                    server.is_listening = true;
+                }
+            }
+            Output::Follow { leader, backoff_ms } => {
+                self.note(format_args!("{id} is to follow {leader} in {backoff_ms} ms"));
+                let role = self.machines[&id].role;
+                let delay_ms = backoff_ms + self.delay();
+                let connect = Event::Connect { from: id, role, leader, attempt: 0 };
+                self.schedule(delay_ms, connect);
+            }
+            Output::ListenForObservers => {
+                if let Some(server) = &mut self.machine(id).server {
+                    server.is_observer_master = true;
+                }
+            }
+            Output::ToLearner(learner, item) => self.send_to_learner(id, learner.0, item),
+            Output::CloseLearner(learner, why) => {
+                self.note(format_args!("{id} closes link {}: {why:?}", learner.0));
+                if let zab::leader::Closed::Misbehaved(misbehaved) = &why {
+                    self.misbehaved(id, misbehaved);
+                }
+                self.close_link(learner.0);
+            }
+            Output::ToLeader(message) => self.send_to_leader(id, &message),
+            Output::Serve(state) => self.serve(id, state),
+            Output::CloseClients => self.close_client_conns(id),
+            Output::Drain => self.drain(id),
+            Output::Notice(notice) => self.notice(id, &notice),
+        }
+    }
+
+    fn hand_out(&mut self, id: ServerId, batch: IoBatch) {
+        let mut rest = &batch.bytes[..];
+        for item in batch.items {
+            rest = self.io_item(id, item, rest);
+        }
+    }
+
+    fn serve(&mut self, id: ServerId, state: ServerState) {
+        let applied = self.machines[&id].applied();
+        self.note(format_args!("{id} serves as {state:?} from {applied}"));
+        let Some(server) = &mut self.machine(id).server else { return };
+        server.is_serving = true;
+        let from = server.serve_from;
+        if applied < from {
+            let what = format!("server {id} serves at {applied}, {from} was committed at UPTODATE");
+            self.violated("Z23 stale server", what);
+        }
+    }
+
+    fn is_alive(&self, session: SessionId) -> bool {
+        // Nobody hears of those at a server without a leader.
+        let is_heard_of = |conn: &u64| !self.history.undecided.contains(conn);
+        // A client may be silent for three eighths of its timeout, and then the leader hears of it over an
+        // observer and a follower. With the shortest timeouts and the slowest network that is too late.
+        let way_ms = 3 * self.knobs.delay_max_ms + self.knobs.tick_ms;
+        let is_in_time = |client: &&Client| client.is_up && client.timeout_ms * 5 / 8 > way_ms;
+        let mut clients = self.clients.iter().filter(is_in_time);
+        clients.any(|client| client.session == session && client.conn.iter().any(is_heard_of))
+    }
+
+    fn notice(&mut self, id: ServerId, notice: &Notice) {
+        self.note(format_args!("{id}: {notice:?}"));
+        match notice {
+            Notice::Established { epoch, state: ServerState::Leading, .. } => {
+                self.established(id, *epoch);
+            }
+            Notice::FollowingEnded(learner::Ended::Misbehaved(misbehaved)) => {
+                self.misbehaved(id, misbehaved);
+            }
+            Notice::UnreadableTxn { zxid, reason } => {
+                self.violated("Z19 message", format!("server {id} cannot read {zxid}: {reason}"));
+            }
+            Notice::SessionExpired { session, .. }
+                if self.clients_are_idle && self.is_alive(*session) =>
+            {
+                self.violated("S4 not too early", format!("{session} is alive and expires"));
+            }
+            _ => {}
+        }
+    }
+}

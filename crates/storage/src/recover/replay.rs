@@ -1,0 +1,77 @@
+//! Replays the transaction logs after the snapshot, and detects holes.
+
+use std::path::{Path, PathBuf};
+
+use jute::{Limits, Reader};
+use proto::{TxnRecord, Zxid, planted};
+
+use super::{Note, PROGRESS_EVERY, Progress, Recovery, RecoveryError};
+use crate::log::{self, LogChain, LogRecord};
+
+impl Recovery<'_> {
+    pub(super) fn replay(&mut self, snapshot: Option<Zxid>) -> Result<Replayed, RecoveryError> {
+        let after = snapshot.unwrap_or(Zxid::ZERO);
+        let has_predecessor = snapshot.is_some();
+        let mut replayed = Replayed { last: after, has_predecessor, ..Replayed::default() };
+        let mut chain =
+            LogChain::open(&**self.vfs, &self.dirs.log_dir(), after, self.options.limits)?;
+        while let Some((path, record)) = chain.next()? {
+            if record.zxid <= after {
+                self.sink.skipped_txn(record.zxid, record.txn.len());
+                continue;
+            }
+            let skips_end = record.zxid.epoch() != replayed.last.epoch()
+                && replayed.has_predecessor
+                && self.recorded.has_txn_between(replayed.last, record.zxid);
+            if skips_end || !replayed.continues(record.zxid, self.options.initial_counter) {
+                let (before, found) = (replayed.last, record.zxid);
+                let (path, offset) = (path.to_path_buf(), record.offset);
+                if !self.options.tolerate_gaps {
+                    return Err(RecoveryError::Gap { path, offset, before, found });
+                }
+                self.notes.push(Note::ToleratedGap { path, offset, before, found });
+            }
+            let txn = decode(self.options.limits, path, record)?;
+            self.sink.txn(txn, record.txn.len());
+            if self.sink.is_cancelled() {
+                return Err(RecoveryError::Stopped);
+            }
+            replayed.advance(record.zxid);
+            if replayed.txns.is_multiple_of(PROGRESS_EVERY) {
+                self.sink.progress(Progress::Replay { path, txns: replayed.txns });
+            }
+        }
+        (replayed.torn, replayed.unfinished) = (chain.torn().cloned(), chain.unfinished().to_vec());
+        Ok(replayed)
+    }
+}
+
+#[derive(Default)]
+pub(super) struct Replayed {
+    pub(super) last: Zxid,
+    /// Whether `last` is known to be the transaction before the next one.
+    has_predecessor: bool,
+    pub(super) txns: u64,
+    /// What a crash has left at the end.
+    pub(super) torn: Option<log::TornTail>,
+    pub(super) unfinished: Vec<PathBuf>,
+}
+
+impl Replayed {
+    fn continues(&self, zxid: Zxid, initial_counter: u32) -> bool {
+        planted!(OlderSnapshot => return true);
+        !self.has_predecessor || zxid.follows(self.last, initial_counter)
+    }
+
+    fn advance(&mut self, zxid: Zxid) {
+        self.last = self.last.max(zxid);
+        self.has_predecessor = true;
+        self.txns += 1;
+    }
+}
+
+fn decode(limits: Limits, path: &Path, record: LogRecord<'_>) -> Result<TxnRecord, RecoveryError> {
+    let LogRecord { offset, zxid, txn } = record;
+    TxnRecord::decode(&mut Reader::with_limits(txn, limits))
+        .map_err(|source| RecoveryError::BadTxn { path: path.to_path_buf(), offset, zxid, source })
+}

@@ -1,0 +1,140 @@
+//! The timers of a leader: heartbeats, pings, quorum loss and slow learners.
+
+use proto::{ServerId, Zxid};
+
+use super::Closed;
+use super::machine::{Leader, Phase};
+use super::peer::{Peer, Stage};
+use super::{Ended, LearnerId};
+use crate::history::History;
+use crate::wire::FromLeader;
+
+impl Leader {
+    pub(super) fn timeout(&mut self, now_ms: i64, history: &dyn History) {
+        if self.phase != Phase::Broadcasting && now_ms >= self.deadline_ms {
+            return self.end(match self.phase {
+                Phase::Promising => Ended::EpochUnwritten,
+                _ => Ended::NotEnoughFollowers,
+            });
+        }
+        self.heartbeat(now_ms);
+        if now_ms < self.next_ping_ms {
+            return;
+        }
+        self.next_ping_ms = now_ms + (self.limits.tick_ms / 2).max(1);
+        self.check_disloyal_voters(now_ms);
+        self.finish_handover(now_ms);
+        self.ask_oracle(now_ms, history);
+        self.end_if_quorum_lost(now_ms);
+        if let Some(proposal) = self.overdue_on_own_disk(now_ms) {
+            return self.end(Ended::SlowDisk { proposal });
+        }
+        self.close_slow_learners(now_ms);
+        for learner in self.learners(|peer| peer.is_joining() || peer.stage == Stage::Serving) {
+            self.ping(learner);
+        }
+    }
+
+    fn heartbeat(&mut self, now_ms: i64) {
+        let ended = self.heartbeat.as_mut().and_then(|timer| timer.expire(now_ms));
+        let Some(interval_ms) = ended else { return };
+        for detector in self.peers.values_mut().filter_map(|peer| peer.detector.as_mut()) {
+            detector.interval_ended(interval_ms);
+        }
+        // A promise counts only while its giver runs: it may come back without its disk.
+        let has_promised = |peer: &Peer| matches!(peer.stage, Stage::Promised { .. });
+        for learner in self.learners(|peer| has_promised(peer) && peer.is_silent()) {
+            self.close(learner, Closed::HeartbeatTimeout);
+        }
+        if self.has_silent_learner() {
+            self.end_if_quorum_lost(now_ms);
+        }
+        let listens = |peer: &Peer| peer.stage == Stage::Serving && peer.detector.is_some();
+        for learner in self.learners(listens) {
+            self.send_packet(learner, FromLeader::Heartbeat);
+        }
+    }
+
+    /// Whether the heartbeats of a learner have stopped.
+    pub(crate) fn has_silent_learner(&self) -> bool {
+        self.peers.values().any(Peer::is_silent)
+    }
+
+    /// Data left for a learner: neither of both is to be given up now.
+    pub(super) fn transferred(&mut self, now_ms: i64, learner: LearnerId) {
+        if let Some(peer) = self.peers.get_mut(&learner) {
+            peer.last_heard_ms = now_ms;
+            self.deadline_ms = self.deadline_ms.max(now_ms + self.limits.init_ms());
+        }
+    }
+
+    /// Nobody is elected while this server says that it leads, so it does not wait for others to come back.
+    pub(super) fn end_if_quorum_lost(&mut self, now_ms: i64) {
+        if self.phase == Phase::Broadcasting
+            && !self.is_handing_over()
+            && !self.is_quorum_with_me(|_, peer| self.is_alive(now_ms, peer))
+            && !self.waits_for_oracle(now_ms)
+        {
+            self.end(Ended::LostQuorum);
+        }
+    }
+
+    /// Whether something was heard of a learner lately; those that synchronize may take longer.
+    pub(super) fn is_alive(&self, now_ms: i64, peer: &Peer) -> bool {
+        let timeout_ms = match peer.stage {
+            // Its connection may have ended without a TCP reset, which a PING would have shown by now.
+            Stage::Serving if peer.is_looking => self.limits.tick_ms,
+            Stage::Serving => self.limits.sync_ms(),
+            _ => self.limits.init_ms() + self.limits.sync_ms(),
+        };
+        now_ms - peer.last_heard_ms <= timeout_ms && !peer.is_silent()
+    }
+
+    /// What the others have and this server's own disk does not write, as long as a follower would be
+    /// given for it. They do better with another leader.
+    fn overdue_on_own_disk(&self, now_ms: i64) -> Option<Zxid> {
+        let overdue = self.own_unacked.overdue(now_ms, self.limits.sync_ms());
+        overdue.filter(|proposal| *proposal <= self.committed)
+    }
+
+    fn close_slow_learners(&mut self, now_ms: i64) {
+        let timeout_ms = self.limits.sync_ms();
+        let slow: Vec<_> = self
+            .peers
+            .iter()
+            .filter(|(_, peer)| matches!(peer.stage, Stage::Synchronized | Stage::Serving))
+            .filter_map(|(learner, peer)| {
+                Some((*learner, peer.unacked.overdue(now_ms, timeout_ms)?))
+            })
+            .collect();
+        for (learner, proposal) in slow {
+            self.close(learner, Closed::TooSlow { proposal });
+        }
+    }
+
+    pub(super) fn voter_looking(&mut self, now_ms: i64, voter: ServerId, peer_epoch: i64) {
+        self.looking_voters.insert(voter, peer_epoch);
+        for peer in self.peers.values_mut().filter(|peer| peer.counted_as() == Some(voter)) {
+            peer.is_looking = true;
+        }
+        self.check_disloyal_voters(now_ms);
+    }
+
+    /// A voter that supported this leader has looked on since, before there is an epoch: better give
+    /// up early than wait for it in vain (ZOOKEEPER-3109). It may have found another leader, and
+    /// then nothing more is heard of it.
+    fn check_disloyal_voters(&mut self, now_ms: i64) {
+        let Some(wait_ms) = self.limits.epoch_wait_max_ms else { return };
+        let waiting =
+            matches!(self.phase, Phase::Discovery | Phase::Agreeing | Phase::Synchronizing);
+        let supporters = |_: &LearnerId, peer: &Peer| peer.identity.is_some();
+        if !waiting || now_ms - self.started_ms <= wait_ms || self.is_quorum_with_me(supporters) {
+            return;
+        }
+        let connected = |voter| self.peers.values().any(|peer| peer.counted_as() == Some(voter));
+        let disloyal = self.looking_voters.keys().copied().find(|voter| !connected(*voter));
+        if let Some(voter) = disloyal {
+            self.end(Ended::DisloyalVoter(voter));
+        }
+    }
+}

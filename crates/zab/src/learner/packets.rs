@@ -1,0 +1,202 @@
+//! Handling of the packets from the leader, by phase.
+
+use proto::{Zxid, planted};
+
+use super::machine::{Learner, Phase};
+use super::{Ended, Kind, Output};
+use crate::PeerMisbehaved;
+use crate::disk::DiskCommand;
+use crate::wire::{FromLeader, FromLearner, ProposedTxn};
+
+impl Learner {
+    pub(super) fn receive(&mut self, packet: FromLeader) -> Result<(), PeerMisbehaved> {
+        let streaming = self.phase >= Phase::Synchronizing;
+        let up = self.serves();
+        match (self.phase, packet) {
+            (Phase::Introducing, FromLeader::LeaderInfo { epoch, protocol_version, extension }) => {
+                extension.map(|extension| self.negotiate(extension)).transpose()?;
+                return self.promise(epoch, protocol_version);
+            }
+            // What is on a disk that cannot be relied on has no place before what comes now.
+            (Phase::Waiting, FromLeader::Diff { .. }) if self.own.is_none() => {
+                self.truncate(Zxid::ZERO)
+            }
+            (Phase::Waiting, FromLeader::Diff { .. }) => self.synchronize_from(self.received),
+            (Phase::Waiting, FromLeader::Trunc { zxid }) if zxid > self.received => {
+                return Err(PeerMisbehaved::TruncBeyondLog { last: self.received, got: zxid });
+            }
+            (Phase::Waiting, FromLeader::Trunc { zxid }) => match self.committed_after(zxid) {
+                Some(committed) => self.end(Ended::LeaderLacks(committed)),
+                None => self.truncate(zxid),
+            },
+            (Phase::Waiting, FromLeader::Snap { zxid }) => {
+                self.phase = Phase::Receiving;
+                self.staged_snapshot = Some(zxid);
+                self.unmatched = self.committed_after(zxid);
+                self.outputs.push_back(Output::ReceiveSnapshot { zxid });
+            }
+            (Phase::Synchronizing, FromLeader::NewLeader { epoch, config }) => {
+                if epoch != self.epoch {
+                    let (expected, got) = (self.epoch, epoch);
+                    return Err(PeerMisbehaved::WrongEpoch { expected, got });
+                }
+                if let Some(committed) = self.unmatched {
+                    self.end(Ended::LeaderLacks(committed));
+                    return Ok(());
+                }
+                self.remember_leaders_config(config);
+                self.newleader();
+            }
+            (Phase::Complete, FromLeader::UpToDate) => self.up_to_date(),
+            (_, FromLeader::Proposal(txn)) if streaming && self.takes_proposals() => {
+                return self.propose(txn);
+            }
+            (_, FromLeader::Commit { zxid }) if streaming && self.takes_proposals() => {
+                return self.commit(zxid);
+            }
+            (_, FromLeader::CommitAndActivate { zxid, designated_leader }) if streaming => {
+                self.commit(zxid)?;
+                self.activate(zxid, designated_leader);
+            }
+            (_, FromLeader::Inform(txn)) if streaming && self.kind == Kind::Observer => {
+                return self.inform(txn);
+            }
+            (_, FromLeader::InformAndActivate { txn, designated_leader })
+                if streaming && self.kind == Kind::Observer =>
+            {
+                let zxid = txn.zxid;
+                self.inform(txn)?;
+                self.activate(zxid, designated_leader);
+            }
+            (_, FromLeader::Ping { zxid }) if streaming => {
+                // Before UPTODATE it is only a keepalive: Java's leader takes the first
+                // answer for the ACK of NEWLEADER.
+                if up {
+                    self.outputs.push_back(Output::Pinged { zxid });
+                }
+            }
+            (_, FromLeader::Revalidate { session, valid }) if up => {
+                self.outputs.push_back(Output::Revalidated { session, valid });
+            }
+            (_, FromLeader::Sync) if up => self.outputs.push_back(Output::Synced),
+            (phase, packet) => {
+                let kind = packet.to_packet().kind;
+                return Err(PeerMisbehaved::UnexpectedPacket { kind, during: during(phase) });
+            }
+        }
+        Ok(())
+    }
+
+    pub(super) fn snapshot_received(&mut self) {
+        let (Phase::Receiving, Some(zxid)) = (self.phase, self.staged_snapshot) else { return };
+        planted!(SnapshotInPlace => self.to_disk(DiskCommand::InstallSnapshot { zxid, upto: zxid }));
+        self.in_snapshot = zxid;
+        self.synchronize_from(zxid);
+    }
+
+    /// The last transaction that was known here as committed, if it lies behind `zxid`.
+    fn committed_after(&self, zxid: Zxid) -> Option<Zxid> {
+        // A snapshot of Java's may be named after the start of an epoch, which is no transaction.
+        self.own.map(|own| own.committed).filter(|known| *known > zxid && known.counter() > 0)
+    }
+
+    /// A Java leader begins to queue proposals before it decides where its snapshot ends.
+    fn is_repeated(&self, zxid: Zxid) -> bool {
+        self.phase == Phase::Synchronizing && zxid <= self.in_snapshot
+    }
+
+    fn truncate(&mut self, to: Zxid) {
+        self.truncating = true;
+        self.durable = to;
+        self.to_disk(DiskCommand::Truncate { to });
+        self.synchronize_from(to);
+    }
+
+    /// The history up to `base` is the leader's.
+    fn synchronize_from(&mut self, base: Zxid) {
+        self.phase = Phase::Synchronizing;
+        self.received = base;
+        self.leader_committed = base;
+    }
+
+    /// An observer is synchronized by proposals and commits, and informed afterwards.
+    fn takes_proposals(&self) -> bool {
+        self.kind == Kind::Follower || !self.serves()
+    }
+
+    fn propose(&mut self, txn: ProposedTxn) -> Result<(), PeerMisbehaved> {
+        if self.is_repeated(txn.zxid) {
+            return Ok(());
+        }
+        let mut is_next = txn.zxid.follows(self.received, self.limits.initial_counter);
+        planted!(NoContiguityCheck => is_next = true);
+        if !is_next {
+            let (last, got) = (self.received, txn.zxid);
+            return Err(PeerMisbehaved::ProposalOutOfOrder { last, got });
+        }
+        self.received = txn.zxid;
+        self.unmatched.take_if(|committed| *committed == txn.zxid);
+        self.uncommitted.push_back(txn.zxid);
+        if self.kind == Kind::Follower {
+            self.to_ack.push_back(txn.zxid);
+        } else if self.serves() {
+            self.unwritten.sent(txn.zxid, self.last_heard_ms);
+        }
+        self.remember_proposed_config(&txn);
+        self.to_disk(DiskCommand::Append(txn));
+        planted!(ProposalAckedEarly => self.acknowledge());
+        Ok(())
+    }
+
+    /// A commit names the oldest proposal that is not committed, in every phase. With cumulative
+    /// ACKs it also commits those before it.
+    fn commit(&mut self, zxid: Zxid) -> Result<(), PeerMisbehaved> {
+        if self.is_repeated(zxid) {
+            return Ok(());
+        }
+        while self.cumulative_acks
+            && self.uncommitted.pop_front_if(|before| *before < zxid).is_some()
+        {}
+        let expected = self.uncommitted.front().copied();
+        if expected != Some(zxid) {
+            return Err(PeerMisbehaved::CommitOutOfOrder { expected, got: zxid });
+        }
+        self.uncommitted.pop_front();
+        self.leader_committed = zxid;
+        // What came as decided needs no ack of its own, NEWLEADER's covers it.
+        if self.phase == Phase::Synchronizing {
+            while self.to_ack.pop_front_if(|waiting| *waiting <= zxid).is_some() {}
+        }
+        self.apply();
+        Ok(())
+    }
+
+    fn inform(&mut self, txn: ProposedTxn) -> Result<(), PeerMisbehaved> {
+        let zxid = txn.zxid;
+        self.propose(txn)?;
+        self.commit(zxid)
+    }
+
+    fn up_to_date(&mut self) {
+        self.phase = Phase::Serving;
+        self.was_established = true;
+        self.activate_leaders_config();
+        self.outputs.push_back(Output::Established { epoch: self.epoch });
+        self.send_packet(FromLearner::Ack { zxid: self.epoch.start() });
+        self.apply();
+        self.outputs.push_back(Output::Serve);
+    }
+}
+
+fn during(phase: Phase) -> &'static str {
+    match phase {
+        Phase::Connecting | Phase::Introducing => "instead of LEADERINFO",
+        Phase::Promising => "before ACKEPOCH",
+        Phase::Waiting => "instead of DIFF, TRUNC or SNAP",
+        Phase::Receiving => "inside of a snapshot",
+        Phase::Synchronizing => "during synchronization",
+        Phase::CompletingHistory | Phase::CompletingEpoch => "before the ACK of NEWLEADER",
+        Phase::Complete => "instead of UPTODATE",
+        Phase::Serving | Phase::Ended => "during broadcast",
+    }
+}

@@ -1,0 +1,49 @@
+//! Connects the learner of a follower to its [`ObserverMaster`].
+
+use super::Output;
+use super::machine::{Member, Role};
+use crate::history::History;
+use crate::learner;
+use crate::observer_master::ObserverMaster;
+use crate::wire::FromLeader;
+
+impl Member {
+    /// What this server is to observers, while they may learn from it as a follower.
+    pub fn observer_master(&self) -> Option<&ObserverMaster> {
+        match &self.role {
+            Role::Learning { observers, .. } => observers.as_deref(),
+            _ => None,
+        }
+    }
+
+    /// The same, to tell it something.
+    pub(super) fn observers(&mut self) -> Option<&mut ObserverMaster> {
+        match &mut self.role {
+            Role::Learning { observers, .. } => observers.as_deref_mut(),
+            _ => None,
+        }
+    }
+
+    /// Something happened to the learner; its observers hear of what is committed by it.
+    pub(super) fn learn(&mut self, now_ms: i64, input: learner::Input, history: &dyn History) {
+        let Role::Learning { learner, observers, .. } = &mut self.role else { return };
+        let designated_leader = match &input {
+            learner::Input::Packet(FromLeader::CommitAndActivate { designated_leader, .. }) => {
+                Some(*designated_leader)
+            }
+            _ => None,
+        };
+        learner.handle(now_ms, input);
+        if let Some(observers) = observers {
+            observers.commit(learner.leader_committed(), designated_leader, history);
+        }
+    }
+
+    /// Clients are served from now on, and observers, too.
+    pub(super) fn open_observer_master(&mut self, now_ms: i64) {
+        if let Role::Learning { learner, observers: Some(observers), .. } = &mut self.role {
+            observers.open(now_ms, learner.epoch());
+            self.outputs.push_back(Output::ListenForObservers);
+        }
+    }
+}

@@ -1,0 +1,236 @@
+//! The last reported status of each voter, and the conclusions drawn from all of them.
+
+use std::collections::BTreeMap;
+
+use proto::{ServerId, Zxid};
+
+use crate::election::Standing;
+use crate::integrity::{EnsembleId, Integrity};
+use crate::wire::{Notification, Status};
+use crate::{Epoch, ServerState};
+use membership::quorum::Quorums;
+
+/// A status counts for so long. Whoever depends on it asks more often.
+const STATUS_MAX_AGE_MS: i64 = 3000;
+
+/// The last notification of a voter.
+#[derive(Debug, Clone)]
+pub(super) struct Report {
+    pub(super) state: ServerState,
+    /// Whom it votes for or follows, and that server's history; `None` if it abstains.
+    pub(super) vote: Option<(ServerId, Standing)>,
+    /// `None` from Java, and from releases that do not say it.
+    pub(super) status: Option<Status>,
+}
+
+impl Report {
+    pub(super) fn of(notification: &Notification) -> Self {
+        let Notification { state, leader, zxid, peer_epoch, .. } = *notification;
+        let vote = (zxid >= Zxid::ZERO).then_some((leader, Standing { peer_epoch, zxid }));
+        Report { state, vote, status: notification.status.as_deref().cloned() }
+    }
+
+    /// A server without a status is taken at its vote.
+    pub(super) fn integrity(&self) -> Integrity {
+        match (&self.status, self.vote) {
+            (Some(status), _) if status.is_unverified => {
+                Integrity::Damaged { had: Some(status.standing) }
+            }
+            (Some(status), _) => status.integrity,
+            (None, Some(_)) => Integrity::Sound,
+            (None, None) => Integrity::Uninitialized,
+        }
+    }
+
+    pub(super) fn is_sound(&self) -> bool {
+        self.integrity() == Integrity::Sound
+    }
+
+    /// Whether it has a transaction, or may have.
+    pub(super) fn has_data(&self) -> bool {
+        self.status.as_ref().is_none_or(|status| status.standing.zxid > Zxid::ZERO)
+    }
+
+    /// A damaged server has no say in which ensemble this is.
+    pub(super) fn ensemble(&self) -> Option<EnsembleId> {
+        let status = self.status.as_ref().filter(|status| status.integrity == Integrity::Sound);
+        status?.ensemble
+    }
+
+    /// The highest epoch that it is known to have promised.
+    fn accepted(&self) -> Epoch {
+        match (&self.status, self.vote) {
+            (Some(status), _) => status.accepted,
+            (None, Some((_, standing))) => Epoch(standing.peer_epoch.try_into().unwrap_or(0)),
+            (None, None) => Epoch::ZERO,
+        }
+    }
+
+    /// The usable history that it stands for, and who has it.
+    fn history(&self, server: ServerId) -> Option<(ServerId, Standing)> {
+        match &self.status {
+            Some(status) => {
+                self.integrity().has_usable_history().then_some((server, status.standing))
+            }
+            None => self.vote,
+        }
+    }
+
+    /// Whether it shows a new server, whose history ends at `own`, that an ensemble has run.
+    pub(super) fn shows_history_to(&self, own: Standing) -> bool {
+        let is_empty = own == Standing::default();
+        match (&self.status, self.vote) {
+            // Copies of one backup are new to each other.
+            (Some(status), _) => match status.integrity {
+                Integrity::Sound => {
+                    status.accepted > Epoch::ZERO || (is_empty && status.standing > own)
+                }
+                Integrity::New => is_empty && status.standing > own,
+                Integrity::Joining => is_empty,
+                Integrity::Uninitialized => false,
+                Integrity::Damaged { .. } => true,
+            },
+            (None, Some((_, theirs))) => {
+                theirs.peer_epoch > own.peer_epoch || (is_empty && theirs > own)
+            }
+            (None, None) => false,
+        }
+    }
+}
+
+/// The reports of the other voters.
+#[derive(Debug, Default)]
+pub(super) struct VoterReports {
+    /// With the time until which each counts.
+    reports: BTreeMap<ServerId, (Report, i64)>,
+}
+
+impl VoterReports {
+    pub(super) fn record(&mut self, now_ms: i64, from: ServerId, report: Report) {
+        // Java does not answer a request for its status, and repeats its vote once a minute.
+        let until_ms = if report.status.is_some() { now_ms + STATUS_MAX_AGE_MS } else { i64::MAX };
+        self.reports.insert(from, (report, until_ms));
+    }
+
+    pub(super) fn expire(&mut self, server: ServerId) {
+        if let Some((_, until_ms)) = self.reports.get_mut(&server) {
+            *until_ms = i64::MIN;
+        }
+    }
+
+    /// A leader is established: votes of the time before say nothing any more.
+    pub(super) fn expire_votes(&mut self) {
+        let votes = self.reports.values_mut().filter(|(report, _)| report.status.is_none());
+        votes.for_each(|(_, until_ms)| *until_ms = i64::MIN);
+    }
+
+    /// Its last report, however old.
+    pub(super) fn last(&self, server: ServerId) -> Option<&Report> {
+        self.reports.get(&server).map(|(report, _)| report)
+    }
+
+    /// The highest epoch that a server without a disk can have promised to a voter of `ensemble`:
+    /// a candidate promises an epoch itself before it asks anybody else.
+    pub(super) fn promise_floor(&self, ensemble: Option<EnsembleId>) -> Epoch {
+        let reports = self.reports.values().map(|(report, _)| report);
+        let members = reports.filter(|report| !EnsembleId::conflict(report.ensemble(), ensemble));
+        members.map(Report::accepted).max().unwrap_or_default().min(Epoch::MAX)
+    }
+
+    /// The voters that are present, and this server.
+    pub(super) fn present<'a>(
+        &'a self,
+        now_ms: i64,
+        quorums: &'a Quorums,
+        own: (ServerId, &'a Report),
+    ) -> Present<'a> {
+        let counts = |(server, (report, until_ms)): (&ServerId, &'a (Report, i64))| {
+            (now_ms <= *until_ms && quorums.is_voter(*server)).then_some((*server, report))
+        };
+        Present { quorums, reports: self.reports.iter().filter_map(counts).chain([own]).collect() }
+    }
+}
+
+/// The servers that answer.
+#[derive(Debug)]
+pub(super) struct Present<'a> {
+    quorums: &'a Quorums,
+    reports: BTreeMap<ServerId, &'a Report>,
+}
+
+impl<'a> Present<'a> {
+    pub(super) fn iter(&self) -> impl Iterator<Item = (ServerId, &'a Report)> {
+        self.reports.iter().map(|(server, report)| (*server, *report))
+    }
+
+    pub(super) fn get(&self, server: ServerId) -> Option<&'a Report> {
+        self.reports.get(&server).copied()
+    }
+
+    /// Whether those for which `has` holds are a quorum of the server list in force.
+    pub(super) fn is_quorum(&self, has: impl Fn(&Report) -> bool) -> bool {
+        self.quorums.committed().is_quorum(|server| self.get(server).is_some_and(&has))
+    }
+
+    /// Whether the sound ones can elect a leader without help.
+    pub(super) fn has_sound_quorum(&self) -> bool {
+        let sound_in =
+            |id, report: &Report| report.is_sound() && !EnsembleId::conflict(report.ensemble(), id);
+        self.iter().any(|(_, one)| {
+            let is_sound = |server| self.get(server).is_some_and(|r| sound_in(one.ensemble(), r));
+            (one.ensemble().is_some() || self.foreign().is_empty())
+                && self.quorums.is_quorum(is_sound)
+        })
+    }
+
+    pub(super) fn absent(&self) -> Vec<ServerId> {
+        self.quorums.voters().into_iter().filter(|voter| self.get(*voter).is_none()).collect()
+    }
+
+    /// Those whose ensemble id conflicts with that of another one.
+    pub(super) fn foreign(&self) -> Vec<ServerId> {
+        let conflicts = |one: &Report| {
+            self.iter().any(|(_, other)| EnsembleId::conflict(one.ensemble(), other.ensemble()))
+        };
+        self.iter().filter(|(_, report)| conflicts(report)).map(|(server, _)| server).collect()
+    }
+
+    /// The ensemble of a quorum. Followers that name none belong to that of their leader.
+    pub(super) fn quorums_ensemble(&self) -> Option<u64> {
+        let id_of = |report: &Report| {
+            let leader = report.vote.filter(|_| report.state == ServerState::Following);
+            // A server that no longer leads may have come back with another disk.
+            let leader = leader.and_then(|(leader, _)| self.get(leader));
+            let leader = leader.filter(|leader| leader.state == ServerState::Leading);
+            let of_leader = || EnsembleId::confirmed(leader?.ensemble());
+            EnsembleId::confirmed(report.ensemble()).or_else(of_leader)
+        };
+        let mut ids = self.iter().filter_map(|(_, report)| id_of(report));
+        ids.find(|id| self.is_quorum(|report| id_of(report) == Some(*id)))
+    }
+
+    /// The best history, if every voter is present and nothing committed is known to be missing in
+    /// it. A commit is on a quorum of disks, or on one where an oracle may let it decide alone.
+    pub(super) fn best_history(&self, has_oracle: bool) -> Option<(ServerId, Standing)> {
+        if !self.absent().is_empty() || !self.foreign().is_empty() {
+            return None;
+        }
+        let histories = self.iter().filter_map(|(server, report)| {
+            let (candidate, standing) = report.history(server)?;
+            self.quorums.may_lead(candidate).then_some((standing, report.is_sound(), candidate))
+        });
+        let (best, _, candidate) = histories.max()?;
+        let had_more = |report: &Report| match report.integrity() {
+            Integrity::Damaged { had } => had.is_none_or(|had| had > best),
+            _ => false,
+        };
+        let may_have_had_more = |report: &Report| match report.integrity() {
+            Integrity::Sound => false,
+            Integrity::Damaged { .. } => had_more(report),
+            Integrity::New | Integrity::Joining | Integrity::Uninitialized => true,
+        };
+        let is_at_risk = self.iter().any(|(_, report)| had_more(report))
+            && (has_oracle || self.is_quorum(may_have_had_more));
+        (!is_at_risk).then_some((candidate, best))
+    }
+}
