@@ -1,5 +1,6 @@
 //! Leader and learner, one message at a time: what may leave only after what.
 
+mod any_packets;
 mod connecting;
 mod joining;
 mod leading;

@@ -27,6 +27,9 @@ fn packets_name_what_is_wrong() {
     assert_eq!(leader(packet(kind, 1, None)), Error::WrongDirection(kind));
     let kind = PacketKind::NewLeader;
     assert_eq!(leader(packet(kind, -1, None)), Error::Epoch { kind, epoch: -1 });
+    for kind in [PacketKind::Trunc, PacketKind::Snap] {
+        assert_eq!(leader(packet(kind, -1, None)), Error::Epoch { kind, epoch: -1 });
+    }
     let kind = PacketKind::AckEpoch;
     assert_eq!(
         learner(packet(kind, 1, Some(&(-2i32).to_be_bytes()))),
