@@ -2,7 +2,7 @@
 
 use proto::Zxid;
 
-/// So long after a write at most; at most so often.
+/// The delay between a write and its checkpoint, and the shortest interval between two.
 const CHECKPOINT_DELAY_MS: i64 = 500;
 
 #[derive(Debug, Default)]

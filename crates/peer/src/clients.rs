@@ -23,7 +23,7 @@ pub(crate) enum Authority {
     Leader,
     /// The leader that this server follows.
     Another,
-    /// Nobody, but reads are answered.
+    /// None: the server is read-only.
     ReadOnly,
     Nobody,
 }
@@ -197,7 +197,7 @@ impl Peer {
         }
     }
 
-    /// Only who decides closes sessions and sweeps nodes.
+    /// Only a leader or a standalone server expires sessions and deletes containers.
     pub(crate) fn run_timers(&mut self, tree: &DataTree) {
         match self.authority() {
             Authority::Leader if self.now.monotonic_ms < self.expiry_grace.until_ms() => {}

@@ -64,7 +64,7 @@ impl Peer {
     ) -> bool {
         let origin = Origin::of(request);
         let Some(timeout_ms) = self.sessions.open_timeout_ms(origin.session) else {
-            // Its end is on the way: the leader must not hear of it any more.
+            // The session is closing, so it must not be upgraded any more.
             let err = ErrorCode::SessionExpired;
             self.answer_locally(authority, origin.session, Pending::Refusal { origin, err });
             return false;

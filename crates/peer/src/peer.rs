@@ -110,7 +110,7 @@ impl Peer {
         let is_mismatch_inherited = restored.is_mismatch_inherited;
         let mut peer = Peer::new(settings, rules, restored, first_session, now);
         if peer.settings.local_sessions != LocalSessions::Off {
-            // No leader listens longer to a server that it does not hear of.
+            // A leader drops a silent learner within this time.
             let limits = ensemble.member.limits;
             peer.sessions.keep_ended(2 * (limits.init_ms() + limits.sync_ms()));
         }

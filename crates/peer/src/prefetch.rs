@@ -12,11 +12,11 @@ use zab::{ServerState, leader, member};
 use crate::pending::Pending;
 use crate::{Input, Peer};
 
-/// More would push the first out of the cache before their turn.
+/// More nodes would evict the first ones from the CPU cache before they are used.
 const NODES_MAX: usize = 512;
 
 impl Peer {
-    /// These inputs come next. A driver may say so for speed; nothing else depends on it.
+    /// Prefetches the nodes that the next inputs write. It only affects speed.
     pub fn prefetch<'a>(&self, inputs: impl Iterator<Item = &'a Input>, tree: &DataTree) {
         if self.state() == ServerState::Leading {
             let paths = inputs.flat_map(requests).filter_map(|(op, body)| written_path(op, body));
@@ -25,7 +25,7 @@ impl Peer {
     }
 }
 
-/// These are applied next.
+/// Prefetches the nodes of the transactions that are applied next.
 pub(crate) fn prefetch_for_apply<'a>(next: impl Iterator<Item = &'a Pending>, tree: &DataTree) {
     tree.warm(next.filter_map(|pending| {
         let Pending::Txn { record, .. } = pending else { return None };
@@ -35,7 +35,7 @@ pub(crate) fn prefetch_for_apply<'a>(next: impl Iterator<Item = &'a Pending>, tr
             Txn::Delete { path } => (path, None),
             _ => return None,
         };
-        // The tree is going to count itself among its owners.
+        // Applying it will update the reference count of the data.
         black_box(data.map(proto::Data::len));
         Some(path.as_bytes())
     }));

@@ -54,7 +54,7 @@ impl<'a> Submission<'a> {
 impl Peer {
     /// Gives the request the next place in the order, as what it asks for or as an error.
     pub(crate) fn propose(&mut self, tree: &DataTree, submission: Submission<'_>) {
-        // A leader that has just ended has no next place; whoever waits loses the connection.
+        // A leader that has just stepped down has no next zxid; its clients are disconnected.
         let Some(zxid) = self.next_zxid() else { return };
         let Submission { session, cxid, owner, origin, ids, what } = submission;
         self.outstanding.begin(tree);

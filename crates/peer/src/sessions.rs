@@ -31,9 +31,9 @@ pub struct ExpiryBucket {
 
 /// Who is alive (`SessionTrackerImpl`).
 ///
-/// A session expires at the first multiple of the tick after its timeout. A session that has a
-/// connection is not closed on suspicion: whoever owns the connection is asked first
-/// ([`Due::Ask`]), so that requests need not be reported one by one.
+/// A session expires at the first multiple of the tick after its timeout. Before a connected
+/// session expires, the I/O thread of its connection is asked for its last activity ([`Due::Ask`]),
+/// so that requests need not be reported one by one.
 #[derive(Debug)]
 pub(crate) struct Sessions {
     by_id: HashMap<SessionId, Session, FixedState>,
@@ -59,7 +59,7 @@ struct Session {
     timeout_ms: i32,
     expires_ms: i64,
     conn: Option<ConnId>,
-    /// Where requests of this session may come from; nobody has asked yet if there is none.
+    /// The server through which its requests may come; `None` before the first request.
     owner: Option<Owner>,
     closing: bool,
     /// Only this server knows it, and no transaction tells of it.
@@ -272,16 +272,16 @@ impl Sessions {
         Some(old)
     }
 
-    /// A request of the session came by way of `owner`. Whoever is first has it
-    /// (`SessionTrackerImpl.checkSession`).
+    /// A request of the session came by way of `owner`. The first server to send one becomes the
+    /// owner (`SessionTrackerImpl.checkSession`).
     pub(crate) fn claim(&mut self, id: SessionId, owner: Owner) {
         if let Some(session) = self.by_id.get_mut(&id) {
             session.owner.get_or_insert(owner);
         }
     }
 
-    /// A role begins: nobody is connected, and everybody's time starts now. What was begun and
-    /// not committed is forgotten; if it is committed after all, the log says so.
+    /// A role begins: no session is connected, and all timeouts restart. What was begun and not
+    /// committed is forgotten; if it is committed after all, the log says so.
     pub(crate) fn begin_role(&mut self, now_ms: i64) {
         self.by_conn.clear();
         self.by_expiry.clear();

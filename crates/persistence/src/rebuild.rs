@@ -16,7 +16,7 @@ pub(crate) struct Rebuild {
     loader: Option<(Zxid, Loader)>,
     tree: Option<DataTree>,
     sessions: BTreeMap<SessionId, i32>,
-    /// Nobody watches yet.
+    /// Empty: no client is connected during recovery.
     watches: Watches,
     scope: Scope,
     undecided: Vec<TxnRecord>,

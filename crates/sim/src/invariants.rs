@@ -13,7 +13,7 @@ use crate::entry::{Entry, agree, holds, last_zxid};
 /// What votes are compared by: peer epoch, zxid, whether the candidate votes in the list in force, and id.
 type Rank = (i64, Zxid, bool, ServerId);
 
-/// What nobody inside can see: the truth about what happened so far.
+/// The global state that no server can see, and the invariants over it.
 #[derive(Debug, Default)]
 pub(crate) struct Invariants {
     /// Everything committed, in order.

@@ -17,7 +17,7 @@ pub struct Knobs {
     pub observer_masters: bool,
     /// Whether sessions are known to one server only until they have an ephemeral node.
     pub local_sessions: bool,
-    /// Whether clients have names and rights, and use every request.
+    /// Whether clients authenticate, set ACLs and use every request.
     pub acls: bool,
     /// Whether there are two voters, and an oracle that may let one of them decide alone.
     pub oracle: bool,

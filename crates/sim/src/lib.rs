@@ -5,7 +5,7 @@
 //! same trace. Checkers look at states, disks and what clients were told from outside, and know
 //! nothing of how it came about; `docs/simulator.md` lists their rules.
 //!
-//! Start at [`run()`]; `in_flight xtask sim --help` runs many seeds or shows one. [`play()`] does what
+//! Start at [`run()`]; `cargo xtask sim --help` runs many seeds or shows one. [`play()`] does what
 //! a text says instead, step by step: how a bug of the past came about.
 
 mod client;

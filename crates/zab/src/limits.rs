@@ -1,4 +1,4 @@
-/// How long replication waits for what, and how much it does at once.
+/// The timeouts and concurrency limits of replication.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub struct Limits {
     /// The unit of the others (`tickTime`), ms.
@@ -18,9 +18,9 @@ pub struct Limits {
     pub initial_counter: u32,
     /// The last counter given out; a new epoch is needed behind it.
     pub counter_max: u32,
-    /// So many observers may receive a snapshot at once (`leader.maxConcurrentSnapSyncs`).
+    /// The most observers that receive a snapshot at once (`leader.maxConcurrentSnapSyncs`).
     pub snap_syncs_max: usize,
-    /// So many may receive old transactions at once (`leader.maxConcurrentDiffSyncs`).
+    /// The most observers that receive a DIFF at once (`leader.maxConcurrentDiffSyncs`).
     pub diff_syncs_max: usize,
     /// How much of what is written may wait in memory for a learner that joins, bytes. It gets the
     /// rest from the log.

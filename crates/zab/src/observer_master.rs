@@ -205,32 +205,35 @@ impl ObserverMaster {
         packet: FromLearner,
         history: &dyn History,
     ) -> Result<(), PeerMisbehaved> {
-        use FromLearner as Says;
         let Some(stage) = self.observers.get(&observer).map(|known| known.stage) else {
             return Ok(());
         };
         match (stage, packet) {
-            (Stage::New, Says::ObserverInfo { info, .. }) => {
+            (Stage::New, FromLearner::ObserverInfo { info, .. }) => {
                 self.on_learner_info(observer, &info)?
             }
-            (Stage::New, Says::FollowerInfo { .. }) => return Err(PeerMisbehaved::NoObserver),
-            (Stage::SentLeaderInfo, Says::AckEpoch { last_zxid, .. }) => {
+            (Stage::New, FromLearner::FollowerInfo { .. }) => {
+                return Err(PeerMisbehaved::NoObserver);
+            }
+            (Stage::SentLeaderInfo, FromLearner::AckEpoch { last_zxid, .. }) => {
                 // -1 stands for nothing at all.
                 self.synchronize(observer, last_zxid.max(Zxid::ZERO), history);
             }
-            (Stage::Synchronizing { .. }, Says::Ack { zxid }) if zxid == self.epoch.start() => {
+            (Stage::Synchronizing { .. }, FromLearner::Ack { zxid })
+                if zxid == self.epoch.start() =>
+            {
                 self.enter(observer, Stage::Synchronized);
                 self.catch_up(observer);
             }
             // The answer to UPTODATE.
-            (Stage::Serving, Says::Ack { zxid }) if zxid == self.epoch.start() => {}
-            (Stage::Serving, Says::Ping { touched, .. }) => {
+            (Stage::Serving, FromLearner::Ack { zxid }) if zxid == self.epoch.start() => {}
+            (Stage::Serving, FromLearner::Ping { touched, .. }) => {
                 self.emit(Output::Touched(observer, touched));
             }
-            (Stage::Serving, Says::Revalidate { session, timeout_ms }) => {
+            (Stage::Serving, FromLearner::Revalidate { session, timeout_ms }) => {
                 self.emit(Output::Revalidate { learner: observer, session, timeout_ms });
             }
-            (Stage::Serving, Says::Request(request)) => {
+            (Stage::Serving, FromLearner::Request(request)) => {
                 self.emit(Output::Request(observer, request));
             }
             (stage, packet) => {

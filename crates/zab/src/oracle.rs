@@ -17,7 +17,7 @@ const DETECTION_TIMEOUT_MS: i64 = 3000;
 pub(crate) struct Oracle {
     /// Until when this server may decide alone; `None` while no oracle has spoken at all.
     until_ms: Option<i64>,
-    /// The last sign of the other voter, or when this server began to listen for one.
+    /// When the other voter was last seen, or when this server began to wait for it.
     other_voter_seen_ms: i64,
 }
 
@@ -27,7 +27,7 @@ impl Oracle {
         self.until_ms = Some(until_ms);
     }
 
-    /// There is another voter, or this server begins to listen for one.
+    /// The other voter was seen, or the wait for it begins.
     pub(crate) fn saw_other_voter(&mut self, now_ms: i64) {
         self.other_voter_seen_ms = now_ms;
     }

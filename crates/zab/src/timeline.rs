@@ -7,7 +7,7 @@ use crate::history::{History, extends};
 /// How much of an old log is replayed for others rather than a snapshot sent to them.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub struct ReplayLimits {
-    /// So many entries in any case, as Java keeps them in memory (`commitLogCount`).
+    /// This many entries are always replayed, as Java keeps them in memory (`commitLogCount`).
     pub always: u64,
     /// More, as long as they take less than so many thousandths of the snapshot's size
     /// (`zookeeper.snapshotSizeFactor`); `None` for no more.

@@ -208,7 +208,7 @@ impl Peer {
         }
     }
 
-    /// Its connection is gone, and with it everybody who could be answered.
+    /// Drops the held requests of a learner that has disconnected.
     pub(super) fn forget_learner(&mut self, learner: LearnerId) {
         if let Some(leading) = self.leading() {
             leading.gates.remove(&Source::Learner(learner));

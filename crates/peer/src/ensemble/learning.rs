@@ -300,7 +300,7 @@ impl Peer {
         let mut lost = Vec::new();
         let origin = self.learning()?.answered(record, &mut lost);
         for origin in lost {
-            // Whether it was done is not known.
+            // The outcome of the request is unknown.
             let pending = Pending::Refusal { origin, err: ErrorCode::ConnectionLoss };
             self.learning()?.due.push_back(pending);
         }

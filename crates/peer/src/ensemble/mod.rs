@@ -34,7 +34,7 @@ use learning::Learning;
 pub struct EnsembleSettings {
     /// This server.
     pub me: ServerId,
-    /// How it waits.
+    /// Its timeouts and limits.
     pub member: member::Settings,
     /// Who decides.
     pub quorums: Quorums,
@@ -58,7 +58,7 @@ pub(crate) struct Ensemble {
     pub(crate) committed: Zxid,
     /// The end of the history that the disk has last reported as durable.
     durable: Zxid,
-    /// Outputs besides the pipeline's outputs, in order.
+    /// The outputs of the ensemble role, in order.
     pub(crate) wants: VecDeque<Output>,
     timeline: Timeline,
     /// The history that is to replace the present one, while a snapshot of it comes in.

@@ -156,7 +156,7 @@ impl Peer {
         }
     }
 
-    /// Only transactions stay; whoever waits for an answer loses the connection.
+    /// Only transactions outlive a role; clients with pending requests are disconnected.
     fn end_role(&mut self) {
         self.pending.retain_mut(|pending| match pending {
             Pending::Txn { origin, .. } => {
@@ -266,7 +266,7 @@ impl Peer {
         }
     }
 
-    /// Tells operators, unless the role has ended already.
+    /// Logs the establishment, unless the role has ended already.
     fn established(&mut self, epoch: Epoch) {
         let Some(ensemble) = &self.ensemble else { return };
         let (state, leader) = match (&ensemble.role, ensemble.member.learner()) {
@@ -317,6 +317,6 @@ impl Peer {
 fn set_config(config: &ConfigText, wall_ms: i64, tree: &mut DataTree, watches: &mut Watches) {
     let version = Zxid(config.version().unwrap_or(0));
     let data = Some(config.as_str().as_bytes()).into();
-    // Nobody is connected who could watch.
+    // No client is connected yet, so no watch can fire.
     tree.set_config(data, version, wall_ms, watches, &mut Vec::new());
 }

@@ -6,7 +6,7 @@ use proto::{AclList, CreateMode, MultiHeader, OpCode};
 use super::WatchKind;
 use crate::rng::Rng;
 
-/// A request that a client came up with.
+/// A request of a simulated client.
 #[derive(Debug, Clone)]
 pub(crate) struct ClientRequest {
     pub(crate) op: OpCode,

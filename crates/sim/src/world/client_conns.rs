@@ -49,7 +49,7 @@ impl World {
             let server_conn =
                 self.machine(id).server.as_mut().and_then(|s| s.client_conns.get_mut(&conn));
             let Some(server_conn) = server_conn else {
-                // Nobody is there, or not any more.
+                // No server accepts the connection.
                 self.send_wire(wire, 1, None);
                 break;
             };

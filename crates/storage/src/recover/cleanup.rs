@@ -25,8 +25,8 @@ impl Recovery<'_> {
         Ok(self.sync_records()?)
     }
 
-    /// A process that was killed may have left names and records that only memory has. What is
-    /// relied on from now on must not go with the power.
+    /// A process that was killed may have left names and records that only memory has. They are
+    /// synced before anything relies on them.
     pub(super) fn sync_names(&self) -> Result<(), Error> {
         state::sync(&**self.vfs, &self.dirs.snap_dir())?;
         // In the last one is the mark for a new server. If it came back, a server that lost its data

@@ -12,7 +12,7 @@ pub enum RecoveryError {
     /// A file cannot be used.
     #[error(transparent)]
     Storage(#[from] Error),
-    /// As Java says it.
+    /// There are logs but no snapshot. The text is Java's.
     #[error(
         "No snapshot found, but there are log entries. Something is broken! (in {}; set \
          zookeeper.snapshot.trust.empty=true only for an upgrade from 3.4)",
@@ -94,7 +94,7 @@ pub enum RecoveryError {
         /// Why.
         source: TxnError,
     },
-    /// Whoever takes the state wanted no more of it.
+    /// The sink has cancelled recovery.
     #[error("reading the history was stopped before its end")]
     Stopped,
 }

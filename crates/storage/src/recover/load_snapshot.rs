@@ -7,7 +7,7 @@ use crate::Error;
 use crate::names::{self, NamedFile};
 use crate::snapshot::{self, SnapshotReader};
 
-/// Java tries this many.
+/// Java tries at most this many snapshots.
 const CANDIDATES_MAX: usize = 100;
 
 /// A snapshot that was passed over.

@@ -28,7 +28,7 @@ pub trait RecoverySink {
     fn skipped_txn(&mut self, _zxid: Zxid, _len_bytes: usize) {}
     /// Called now and then during long loads.
     fn progress(&mut self, _progress: Progress<'_>) {}
-    /// Whether the rest is not wanted any more. Recovery ends with [`super::RecoveryError::Stopped`].
+    /// Whether recovery is cancelled. Recovery ends with [`super::RecoveryError::Stopped`].
     fn is_cancelled(&mut self) -> bool {
         false
     }

@@ -3,7 +3,7 @@ use std::sync::LazyLock;
 
 use memmap2::MmapMut;
 
-/// What a disk takes at once with direct I/O: any file system's block is a part of it.
+/// The alignment for direct I/O: a multiple of every file system's block size.
 pub(crate) const BLOCK_BYTES: usize = 4096;
 
 /// Gathers bytes to writes that [`super::OpenMode::CreateUncached`] is made for.
@@ -30,7 +30,7 @@ impl Blocks {
         let memory = MmapMut::map_anon(len + align).expect("there is memory for a write");
         #[cfg(target_os = "linux")]
         if align == Self::HUGE_PAGE_BYTES {
-            // Only a wish: small pages do as well.
+            // This is only a hint: normal pages work too.
             let _ = memory.advise(memmap2::Advice::HugePage);
         }
         // A start that cannot be aligned is only slow.

@@ -44,7 +44,7 @@ impl Candidates {
         failures.last_ms = now_ms;
     }
 
-    /// A leader is established: what was tried before tells nothing any more.
+    /// A leader is established, so earlier failures no longer count.
     pub(super) fn reset(&mut self) {
         self.failures.clear();
     }

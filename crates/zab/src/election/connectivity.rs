@@ -28,7 +28,7 @@ impl Connectivity {
         self.heard.remove(&server);
     }
 
-    /// Gives whether that is news.
+    /// Returns whether that is a change.
     pub(super) fn set_isolated(&mut self, server: ServerId, is_isolated: bool) -> bool {
         match is_isolated {
             true => self.isolated.insert(server),
@@ -44,7 +44,7 @@ impl Connectivity {
         self.heard.clear();
     }
 
-    /// Servers that have found a leader do not say that they are isolated no more.
+    /// A server that has found a leader does not report the end of its isolation.
     pub(super) fn established(&mut self) {
         self.isolated.clear();
     }

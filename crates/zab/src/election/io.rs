@@ -5,15 +5,15 @@ use crate::ServerState;
 use crate::wire::{ConfigText, Notification};
 use membership::quorum::Quorums;
 
-/// How long an election waits for what.
+/// The timeouts of an election.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub struct Settings {
     /// How long a quorum waits for a better vote (`finalizeWait`), ms.
     pub finalize_wait_ms: i64,
-    /// The first pause before votes are sent again
-    /// (`zookeeper.fastleader.minNotificationInterval`), ms.
+    /// The first backoff before votes are resent (`zookeeper.fastleader.minNotificationInterval`),
+    /// ms.
     pub notification_interval_min_ms: i64,
-    /// The longest such pause (`zookeeper.fastleader.maxNotificationInterval`), ms.
+    /// The longest such backoff (`zookeeper.fastleader.maxNotificationInterval`), ms.
     pub notification_interval_max_ms: i64,
     /// After how many failed attempts to follow it a candidate is left out. Java has no such
     /// limit and elects an unreachable server for ever.

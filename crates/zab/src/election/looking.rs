@@ -26,9 +26,9 @@ pub(super) struct Looking {
     received: BTreeMap<ServerId, Ballot>,
     /// Votes of those that have a leader, of any round.
     settled: BTreeMap<ServerId, Ballot>,
-    /// The pause before votes are sent again, ms.
+    /// The backoff before votes are resent, ms.
     pub(super) interval_ms: i64,
-    /// When they are.
+    /// When votes are resent.
     pub(super) notify_at_ms: i64,
     /// When those that agree are asked once more.
     pub(super) ask_at_ms: Option<i64>,
@@ -39,9 +39,9 @@ pub(super) struct Looking {
 /// What a notification led to.
 #[derive(Debug, PartialEq, Eq)]
 pub(super) enum Step {
-    /// Nothing to tell.
+    /// Nothing has to be sent.
     Quiet,
-    /// The proposal changed: tell everybody.
+    /// The vote has changed and has to be broadcast.
     Broadcast,
     /// Others have a leader already.
     Join(Vote),
@@ -199,7 +199,7 @@ impl Looking {
         ballots.get(&vote.leader).is_some_and(|b| b.state == ServerState::Leading)
     }
 
-    /// Candidates that could not be followed come behind all others, but before nobody.
+    /// Excluded candidates rank below all others, but above an abstention.
     fn is_better(&self, quorums: &Quorums, vote: &Vote) -> bool {
         if !quorums.may_lead(vote.leader) || Some(vote.standing) < self.floor {
             return false;
@@ -231,7 +231,7 @@ impl Looking {
         if !self.may_vote || self.has_quorum(quorums) || !quorums.is_quorum(is_here) {
             return Vec::new();
         }
-        // Every server begins with a vote for itself, whatever it has been through.
+        // Every server begins with a vote for itself, even if it has excluded itself.
         let is_first_vote = |from: ServerId, s: ServerId| from == self.me && s == self.me;
         let voted_for = |s: &ServerId| {
             self.received.iter().any(|(from, ballot)| {

@@ -32,10 +32,10 @@ pub struct Election {
     isolated_at_ms: Option<i64>,
     /// See [`Input::Support`].
     supported: Option<ServerId>,
-    /// Who has been heard or reached at least once.
+    /// The servers that were reached, or sent a vote, at least once.
     seen: BTreeSet<ServerId>,
-    /// Those of them at whose address nothing answers any more. One that was never met may be about
-    /// to start, as in an ensemble whose servers start together, and is worth the usual wait.
+    /// Those of them that are unreachable now. One that was never seen may be about to start, as in
+    /// an ensemble whose servers start together, and is worth the usual wait.
     down: BTreeSet<ServerId>,
     oracle: Oracle,
     outputs: VecDeque<Output>,
@@ -49,8 +49,8 @@ enum Phase {
     Settled {
         state: ServerState,
         vote: Vote,
-        /// When a leader goes, some notice it first. What they say is not repeated soon, so it is
-        /// kept for the moment in which this server notices, too.
+        /// Other servers may detect the loss of the leader first. Their votes are not resent soon,
+        /// so they are buffered until this server detects it too.
         looking: BTreeMap<ServerId, Received>,
     },
 }
@@ -193,7 +193,7 @@ impl Election {
         (&self.oracle, self.quorums.alone().is_some())
     }
 
-    /// What was heard since the last search and is still true, as far as anybody knows.
+    /// The notifications since the last election that are still recent.
     fn buffered(&mut self, now_ms: i64) -> Buffered {
         match &mut self.phase {
             Phase::Idle(buffered) => std::mem::take(buffered),
@@ -210,7 +210,7 @@ impl Election {
     fn start(&mut self, now_ms: i64, standing: Option<Standing>) {
         let buffered = self.buffered(now_ms);
         let excluded = self.excluded(now_ms);
-        // Another server may have named the last one there is. Java's wraps, too.
+        // A peer may have sent the highest possible round. Java's counter wraps, too.
         self.round = self.round.wrapping_add(1);
         self.oracle.saw_other_voter(now_ms);
         self.ask_oracle(now_ms);
@@ -254,8 +254,8 @@ impl Election {
         excluded
     }
 
-    /// Leaving a candidate out helps only if enough others do, too. They have had the time to say so
-    /// when votes are repeated for the second time.
+    /// Excluding a candidate helps only if enough voters do the same. By the second resend of votes
+    /// they have had time to show it.
     fn readmit_disputed(&mut self) {
         let Phase::Looking(looking, _) = &self.phase else { return };
         if looking.interval_ms > self.settings.notification_interval_min_ms {
@@ -279,7 +279,7 @@ impl Election {
         self.process(now_ms, from, notification);
     }
 
-    /// Votes may change their order only between rounds, so news of that kind begin another.
+    /// The ranking of votes may change only between rounds, so such a change begins a new round.
     fn update_connectivity(&mut self, now_ms: i64, from: ServerId, notification: &Notification) {
         let is_isolated = notification.status.as_ref().is_some_and(|status| status.is_isolated);
         self.connectivity.heard(from);
@@ -312,8 +312,8 @@ impl Election {
             Phase::Idle(buffered) => {
                 buffered.insert(from, notification);
             }
-            // Observers and servers that want to join are told at once and never counted. What they
-            // say behind that is an answer, and wants none: two of them would never end.
+            // Observers and servers that want to join are told at once and never counted. Their
+            // later notifications are replies and get none: two such servers would reply for ever.
             Phase::Looking(looking, _) if !voter => {
                 if notification.state == ServerState::Looking && looking.may_send_round_to(from) {
                     self.answer(from);
@@ -411,7 +411,7 @@ impl Election {
         }
         let wait_ms = self.settings.finalize_wait_ms;
         let final_at_ms = *looking.final_at_ms.get_or_insert_with(|| {
-            // Whoever has voted may find another leader meanwhile, and tells only those that ask.
+            // A voter may have found another leader meanwhile, and reports that only when asked.
             looking.ask_at_ms = Some(now_ms + wait_ms / 2);
             now_ms + wait_ms
         });
@@ -464,7 +464,7 @@ impl Election {
         let Settings { notification_interval_min_ms: shortest, .. } = self.settings;
         let longest = match looking.may_vote() {
             true => self.settings.notification_interval_max_ms,
-            // Nobody tells it when there is a leader, it has to ask.
+            // No voter announces a leader to it, so it has to poll.
             false => self.settings.notification_interval_max_ms.min(shortest.saturating_mul(10)),
         };
         looking.interval_ms = looking.interval_ms.saturating_mul(2).min(longest);
@@ -485,7 +485,7 @@ impl Election {
         }
     }
 
-    /// Tells every other voter this server's proposal.
+    /// Sends this server's vote to every other voter.
     fn broadcast(&mut self) {
         for voter in self.quorums.voters() {
             if voter != self.me {
@@ -494,14 +494,14 @@ impl Election {
         }
     }
 
-    /// Tells `to` what this server wants, or has.
+    /// Sends this server's vote to `to`.
     fn answer(&mut self, to: ServerId) {
         if let Some(notification) = self.notification() {
             self.outputs.push_back(Output::Send { to, notification });
         }
     }
 
-    /// What this server wants, or has; `None` between two roles.
+    /// This server's present vote; `None` between two roles.
     pub(crate) fn notification(&self) -> Option<Notification> {
         let (state, vote) = match &self.phase {
             Phase::Idle(_) => return None,

@@ -99,7 +99,7 @@ impl Leader {
             self.committed = txn.zxid;
             if self.proposes_config_at(txn.zxid) {
                 self.commit_config(now_ms, txn);
-                // Others decide from here on.
+                // The new quorum decides from here on.
                 return self.try_commit(now_ms);
             }
             let is_last = self.outstanding.front().is_none_or(|next| next.zxid > reached);

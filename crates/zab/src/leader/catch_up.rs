@@ -30,7 +30,7 @@ impl Leader {
         }
     }
 
-    /// Nobody is left out while the configuration changes: the log does not say who leads afterwards.
+    /// No backlog is held during a reconfiguration: the log does not name the next leader.
     pub(super) fn release_all(&mut self, now_ms: i64) {
         for learner in self.learners(Peer::is_joining) {
             self.release(now_ms, learner);

@@ -29,7 +29,8 @@ impl Leader {
         self.check_ensemble(info.extension)?;
         let same_server =
             |other: &Peer| other.identity.is_some_and(|identity| identity.server == server);
-        // A server that comes back was silent before. Two that take turns would let nobody rest.
+        // A server that reconnects was silent before. Two servers with one id would otherwise
+        // replace each other's connection for ever.
         let alive = |other: &Peer| {
             other.stage == Stage::Serving && now_ms - other.last_heard_ms <= self.limits.tick_ms
         };
@@ -63,9 +64,9 @@ impl Leader {
         Ok(())
     }
 
-    /// A voter that has promised more can never follow this epoch. In Java it stays away until
-    /// somebody else causes an election; here the leader promises as much and makes room for an
-    /// epoch above it.
+    /// A voter with a higher acceptedEpoch can never follow this epoch. In Java it stays away until
+    /// the next election; here the leader accepts that epoch too and steps down, so that the next
+    /// one is higher.
     ///
     /// A history from a later epoch is another matter. It can only be there when a majority lost
     /// theirs and began anew. It would win the election, and what was written since would be gone:

@@ -270,7 +270,8 @@ impl Leader {
         let Some(peer) = self.peers.get_mut(&learner) else { return };
         if let Some(detector) = &mut peer.detector {
             detector.heard();
-            // It shows that the learner's process runs, not that it works: syncLimit goes on.
+            // A heartbeat shows that the learner runs, not that it makes progress: it does not
+            // reset syncLimit.
             if packet == FromLearner::Heartbeat {
                 return;
             }

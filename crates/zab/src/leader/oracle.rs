@@ -10,7 +10,8 @@ use crate::history::History;
 use crate::oracle::Oracle;
 
 impl Leader {
-    /// Takes over what the election knew: it may have elected this server with the oracle's grant only.
+    /// Takes over the oracle from the election, which may have elected this server by its grant
+    /// alone.
     pub(crate) fn set_oracle(&mut self, now_ms: i64, oracle: Oracle, is_alone: bool) {
         self.oracle = oracle;
         self.oracle.saw_other_voter(now_ms);
@@ -37,7 +38,7 @@ impl Leader {
         self.has_oracle() && self.oracle.is_within_detection_time(now_ms)
     }
 
-    /// Nothing more is decided alone when the oracle says so, or nothing.
+    /// Stops deciding alone when the grant is revoked or has expired.
     pub(super) fn check_oracle_grant(&mut self, now_ms: i64) {
         if self.quorums.alone().is_some() && !self.oracle.grants(now_ms) {
             self.decide_alone(false);
@@ -59,7 +60,7 @@ impl Leader {
             }
             self.decide_alone(true);
             if self.is_between_epochs() && self.own_epoch(self.epoch) != Some(self.epoch) {
-                // It was chosen for both, and the other voter may not have heard of it.
+                // The epoch was chosen for both voters, and the other one may not have accepted it.
                 return self.end(Ended::NotEnoughFollowers);
             }
             self.try_new_epoch(now_ms);

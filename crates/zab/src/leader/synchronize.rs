@@ -44,7 +44,7 @@ impl Leader {
             self.send(learner, item);
         }
         self.propose_outstanding(now_ms, learner, end);
-        // Behind everything it stands for (ZOOKEEPER-3104).
+        // NEWLEADER follows the whole history (ZOOKEEPER-3104).
         let config = Some(self.config.clone());
         self.send_packet(learner, FromLeader::NewLeader { epoch: self.epoch, config });
     }

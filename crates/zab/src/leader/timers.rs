@@ -41,7 +41,7 @@ impl Leader {
         for detector in self.peers.values_mut().filter_map(|peer| peer.detector.as_mut()) {
             detector.interval_ended(interval_ms);
         }
-        // A promise counts only while its giver runs: it may come back without its disk.
+        // An ACKEPOCH counts only while its sender runs: it may restart without its disk.
         let has_promised = |peer: &Peer| matches!(peer.stage, Stage::Promised { .. });
         for learner in self.learners(|peer| has_promised(peer) && peer.is_silent()) {
             self.close(learner, Closed::HeartbeatTimeout);
@@ -60,7 +60,7 @@ impl Leader {
         self.peers.values().any(Peer::is_silent)
     }
 
-    /// Data left for a learner: neither of both is to be given up now.
+    /// A transfer to a learner made progress, which extends its timeout and that of the phase.
     pub(super) fn transferred(&mut self, now_ms: i64, learner: LearnerId) {
         if let Some(peer) = self.peers.get_mut(&learner) {
             peer.last_heard_ms = now_ms;
@@ -68,7 +68,7 @@ impl Leader {
         }
     }
 
-    /// Nobody is elected while this server says that it leads, so it does not wait for others to come back.
+    /// Steps down without a quorum: no election can succeed while this server claims to lead.
     pub(super) fn end_if_quorum_lost(&mut self, now_ms: i64) {
         if self.phase == Phase::Broadcasting
             && !self.is_handing_over()
@@ -79,7 +79,8 @@ impl Leader {
         }
     }
 
-    /// Whether something was heard of a learner lately; those that synchronize may take longer.
+    /// Whether a learner has sent something within its timeout, which is longer during
+    /// synchronization.
     pub(super) fn is_alive(&self, now_ms: i64, peer: &Peer) -> bool {
         let timeout_ms = match peer.stage {
             // Its connection may have ended without a TCP reset, which a PING would have shown by now.
@@ -90,8 +91,8 @@ impl Leader {
         now_ms - peer.last_heard_ms <= timeout_ms && !peer.is_silent()
     }
 
-    /// What the others have and this server's own disk does not write, as long as a follower would be
-    /// given for it. They do better with another leader.
+    /// A committed proposal that the local disk has not written within syncLimit. The ensemble is
+    /// better off with another leader then.
     fn overdue_on_own_disk(&self, now_ms: i64) -> Option<Zxid> {
         let overdue = self.own_unacked.overdue(now_ms, self.limits.sync_ms());
         overdue.filter(|proposal| *proposal <= self.committed)
@@ -120,9 +121,8 @@ impl Leader {
         self.check_disloyal_voters(now_ms);
     }
 
-    /// A voter that supported this leader has looked on since, before there is an epoch: better give
-    /// up early than wait for it in vain (ZOOKEEPER-3109). It may have found another leader, and
-    /// then nothing more is heard of it.
+    /// Gives up early if a voter has begun a new election before the epoch is established
+    /// (ZOOKEEPER-3109). That voter may follow another leader and never connect.
     fn check_disloyal_voters(&mut self, now_ms: i64) {
         let Some(wait_ms) = self.limits.epoch_wait_max_ms else { return };
         let waiting =

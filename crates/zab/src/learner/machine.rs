@@ -14,8 +14,8 @@ use crate::wire::{
 use crate::{Epoch, Limits, PeerMisbehaved, ZabState};
 use membership::Configuration;
 
-/// A leader that is down and not reached for so long is gone. Less may be a connection that is being
-/// replaced, and who gives up on a living leader leaves it to wait for initLimit.
+/// The timeout for a leader that is unreachable at both ports. A shorter outage may be a reconnect,
+/// and a live leader that is abandoned waits for all of initLimit.
 const DOWN_MAX_MS: i64 = 500;
 
 /// A server that follows or observes one leader, until it stops. See the [module](super).
@@ -61,7 +61,8 @@ pub struct Learner {
     pub(super) uncommitted: VecDeque<Zxid>,
     /// Proposals that have to be acknowledged, in order.
     pub(super) to_ack: VecDeque<Zxid>,
-    /// What the disk of an observer that serves has to write. A follower's leader minds that.
+    /// What the disk of an observer that serves has to write. For a follower the leader tracks
+    /// that.
     pub(super) unwritten: Unacked,
     /// What the leader has committed, or commits by its establishment.
     pub(super) leader_committed: Zxid,
@@ -190,7 +191,8 @@ impl Learner {
                 self.down_since_ms.get_or_insert(now_ms);
             }
             Input::LeaderIsDown(_) => self.down_since_ms = None,
-            // It shows that the leader's process runs, not that it works: syncLimit goes on.
+            // A heartbeat shows that the leader runs, not that it makes progress: it does not reset
+            // syncLimit.
             Input::Packet(FromLeader::Heartbeat) => self.reset_failure_detector(),
             Input::Packet(packet) => {
                 self.last_heard_ms = now_ms;
@@ -377,7 +379,7 @@ impl Learner {
             self.to_disk(DiskCommand::PersistAcceptedEpoch(epoch));
             return Ok(());
         }
-        // Promised before, perhaps to another server: it must not count again.
+        // The epoch was accepted before, perhaps for another leader: it must not count again.
         self.answer_epoch(None);
         Ok(())
     }

@@ -17,7 +17,7 @@ impl Learner {
                 extension.map(|extension| self.negotiate(extension)).transpose()?;
                 return self.promise(epoch, protocol_version);
             }
-            // What is on a disk that cannot be relied on has no place before what comes now.
+            // An untrusted history is discarded before the leader's is appended.
             (Phase::Waiting, FromLeader::Diff { .. }) if self.own.is_none() => {
                 self.truncate(Zxid::ZERO)
             }
@@ -163,7 +163,7 @@ impl Learner {
         }
         self.uncommitted.pop_front();
         self.leader_committed = zxid;
-        // What came as decided needs no ack of its own, NEWLEADER's covers it.
+        // The ACK of NEWLEADER covers transactions that arrive committed.
         if self.phase == Phase::Synchronizing {
             while self.to_ack.pop_front_if(|waiting| *waiting <= zxid).is_some() {}
         }

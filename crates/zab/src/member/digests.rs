@@ -19,7 +19,7 @@ const INQUIRY_BACKOFF_MS: i64 = 5000;
 /// Java servers cannot be asked, and raise false alarms. A server gives in to them at most so often.
 const UNPROVEN_REPAIR_BACKOFF_MS: i64 = 24 * 3_600_000;
 
-/// What the tree of a member is like.
+/// The digests of a member's tree.
 #[derive(Debug, Clone, PartialEq, Eq, Default)]
 pub struct Digests {
     /// Its digest now and at some zxids before, the newest first. Every server picks the same ones.

@@ -7,12 +7,12 @@ use crate::wire::Notification;
 use crate::{Limits, election, leader, learner};
 use membership::View;
 
-/// How a member waits.
+/// The settings of a member.
 #[derive(Debug, Clone, Copy, Default)]
 pub struct Settings {
-    /// In elections.
+    /// For elections.
     pub election: election::Settings,
-    /// In the roles.
+    /// For leading and following.
     pub limits: Limits,
     /// Whether observers learn from this server while it follows (`observerMasterPort`).
     pub is_observer_master: bool,

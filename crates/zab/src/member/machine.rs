@@ -284,7 +284,7 @@ impl Member {
         match &mut self.role {
             Role::Draining | Role::Looking => None,
             Role::Leading(leader) => leader.poll_output().map(Output::Leader),
-            // Observers hear of a new leader before this server leaves the old one.
+            // Observers are informed of a new leader before this server leaves the old one.
             Role::Learning { learner, observers, .. } => observers
                 .as_mut()
                 .and_then(|observers| observers.poll_output())

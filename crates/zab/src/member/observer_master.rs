@@ -8,7 +8,7 @@ use crate::observer_master::ObserverMaster;
 use crate::wire::FromLeader;
 
 impl Member {
-    /// What this server is to observers, while they may learn from it as a follower.
+    /// The observer master, while this server is a follower that has one.
     pub fn observer_master(&self) -> Option<&ObserverMaster> {
         match &self.role {
             Role::Learning { observers, .. } => observers.as_deref(),
@@ -16,7 +16,7 @@ impl Member {
         }
     }
 
-    /// The same, to tell it something.
+    /// The same, mutable.
     pub(super) fn observers(&mut self) -> Option<&mut ObserverMaster> {
         match &mut self.role {
             Role::Learning { observers, .. } => observers.as_deref_mut(),
@@ -24,7 +24,7 @@ impl Member {
         }
     }
 
-    /// Something happened to the learner; its observers hear of what is committed by it.
+    /// Passes an input to the learner, and the resulting commits to its observers.
     pub(super) fn learn(&mut self, now_ms: i64, input: learner::Input, history: &dyn History) {
         let Role::Learning { learner, observers, .. } = &mut self.role else { return };
         let designated_leader = match &input {

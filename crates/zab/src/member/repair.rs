@@ -101,7 +101,7 @@ impl Member {
         }
     }
 
-    /// Draws the consequences from what this server and the others are like.
+    /// Acts on the present status of this server and of the other voters.
     pub(super) fn review(&mut self, now_ms: i64, history: &dyn History) {
         if matches!(self.role, Role::Draining) {
             return;
@@ -155,7 +155,7 @@ impl Member {
         }
         let own_id = EnsembleId::confirmed(self.own_ensemble())?;
         if let Some(others) = present.quorums_ensemble().filter(|id| *id != own_id) {
-            // Unless they have nothing, and are about to give way.
+            // An ensemble without data does not outweigh this server: it is about to be superseded.
             let is_theirs =
                 |report: &Report| EnsembleId::confirmed(report.ensemble()) == Some(others);
             let outweighs =
@@ -354,7 +354,7 @@ impl Member {
     }
 }
 
-/// Why there is no election, if integrity is the reason.
+/// Why no election succeeds, if integrity is the reason.
 fn waiting(present: &Present<'_>) -> Option<Notice> {
     let integrities = present.iter().map(|(server, report)| (server, report.integrity()));
     let abstaining: Vec<_> = integrities.filter(|(_, integrity)| !integrity.may_vote()).collect();

@@ -10,7 +10,7 @@ use crate::wire::{Notification, Status};
 use crate::{Epoch, ServerState};
 use membership::quorum::Quorums;
 
-/// A status counts for so long. Whoever depends on it asks more often.
+/// A status expires after this time. A server that depends on it polls more often.
 const STATUS_MAX_AGE_MS: i64 = 3000;
 
 /// The last notification of a voter.

@@ -38,7 +38,7 @@ impl<'a> Iterator for ElectionFrames<'a> {
         let length = i32::from_be_bytes(*head);
         let max = ELECTION_MESSAGE_MAX_BYTES;
         if length <= 0 || length as usize > max {
-            // Nothing behind it can be made sense of.
+            // The rest of the stream cannot be framed.
             self.rest = &[];
             return Some(Err(Error::ElectionFrameLength { length, max }));
         }

@@ -74,7 +74,7 @@ impl Notification {
         let version = if has_version { r.i32()? } else { 0 };
         let has_config = version > 1;
         let config = if has_config { Some(text(&mut r, size)?) } else { None };
-        // Whatever else a later version may say there does not matter.
+        // Further fields of a later version are ignored.
         let proposed = if has_config { text(&mut r, size).ok() } else { None };
         let status = if has_config { Status::decode(&mut r).map(Box::new) } else { None };
         let state = ServerState::from_code(state).ok_or(Error::UnknownServerState(state))?;

@@ -163,7 +163,7 @@ fn read(
     keep: impl FnOnce(&[u8]) -> Payload,
 ) -> Result<QuorumPacket, Error> {
     let code = r.i32()?;
-    // Said at once: waiting for the rest of garbage could take for ever.
+    // The type is refused at once: the rest of a garbage packet may never arrive.
     let kind = PacketKind::from_code(code).ok_or(Error::UnknownPacketType(code))?;
     let zxid = Zxid(r.i64()?);
     let data = r.buffer()?;

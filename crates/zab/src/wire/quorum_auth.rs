@@ -65,7 +65,7 @@ fn read(r: &mut Reader<'_>) -> Result<QuorumAuthPacket, Error> {
     if magic != MAGIC {
         return Err(Error::NotQuorumAuth(magic));
     }
-    // Java takes what it does not know for a refusal.
+    // Java treats an unknown status as a failure.
     let status = match r.i32()? {
         0 => QuorumAuthStatus::InProgress,
         1 => QuorumAuthStatus::Success,

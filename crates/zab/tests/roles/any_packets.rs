@@ -20,7 +20,11 @@ fn zxid() -> impl Strategy<Value = Zxid> {
 
 fn start_of_sync() -> impl Strategy<Value = FromLeader> {
     zxid().prop_flat_map(|zxid| {
-        select(vec![FromLeader::Diff { zxid }, FromLeader::Trunc { zxid }, FromLeader::Snap { zxid }])
+        select(vec![
+            FromLeader::Diff { zxid },
+            FromLeader::Trunc { zxid },
+            FromLeader::Snap { zxid },
+        ])
     })
 }
 

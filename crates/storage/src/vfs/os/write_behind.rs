@@ -6,7 +6,7 @@ use std::thread;
 
 use crate::vfs::{Blocks, VfsFile};
 
-/// One that the disk works on, and one that it finds when it is done.
+/// One write is in progress and one is queued.
 const WRITES_IN_FLIGHT_MAX: usize = 2;
 
 /// A file that a thread of its own writes to, so that the disk works while the next bytes are gathered.
@@ -17,7 +17,7 @@ const WRITES_IN_FLIGHT_MAX: usize = 2;
 pub(super) struct WriteBehind {
     target: Arc<Target>,
     jobs: Sender<Job>,
-    /// Memory that no write needs. Waiting for it keeps the caller to the disk's pace.
+    /// Free buffers. Waiting for one applies backpressure to the caller.
     spare: Receiver<Blocks>,
 }
 
