@@ -82,6 +82,7 @@ schedules! {
     damage_other_ensemble
     damage_other_ensemble_leader
     damage_state_files
+    diverged_during_backoff
     diverged_follower
     diverged_leader
     diverged_leader_restart

@@ -35,9 +35,3 @@ fn the_same_seed_gives_the_same_trace() {
     }
     assert_ne!(sim::run(3).trace_hash, sim::run(4).trace_hash);
 }
-
-/// The last mismatches with a diverged leader come during the backoff of inquiries.
-#[test]
-fn a_digest_mismatch_is_resolved_after_the_writes_have_stopped() {
-    assert!(sim::run(1455).violation.is_none());
-}
