@@ -6,9 +6,9 @@
 //!
 //! A [`member::Member`] is a server's whole life: [`election`] says who should lead, [`leader`] and
 //! [`learner`] agree on an epoch and a history and then broadcast, [`observer_master`] is a follower
-//! that observers learn from. [`membership::quorum`] says which servers are enough, [`wire`] what is on the
-//! sockets, [`integrity`] whether a server may vote with its history. [`Proposals`] is
-//! broadcast as far as one server needs it.
+//! that observers learn from. [`membership::quorum`] defines quorums, [`wire`] the packets, and
+//! [`integrity`] whether a server may vote with its history. [`Proposals`] is the broadcast of a
+//! standalone server.
 //!
 //! Invariant: an ACK, a promise or a vote is made only from the disk's answer that it rests on.
 //! Invariant: no hash-map order can be seen.

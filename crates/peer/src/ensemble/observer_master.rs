@@ -52,7 +52,8 @@ impl Peer {
         self.feed(member::Input::Leader(input));
     }
 
-    /// Touches the sessions that were active at an observer. The leader hears of them with this server's own.
+    /// Touches the sessions that were active at an observer.
+    /// They are reported to the leader together with this server's own.
     fn touched_at_observer(&mut self, sessions: &[u8]) {
         for touched in decode_touched(sessions).unwrap_or_default() {
             self.touch_here(touched.session);

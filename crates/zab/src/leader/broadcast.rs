@@ -21,7 +21,7 @@ impl Leader {
         self.proposed = txn.zxid;
         self.own_unacked.sent(txn.zxid, now_ms);
         self.outstanding.push_back(txn.clone());
-        self.to_disk(DiskCommand::Append(txn.clone()));
+        self.submit_to_disk(DiskCommand::Append(txn.clone()));
         for learner in self.learners(|peer| peer.is_in_broadcast() && peer.is_follower()) {
             self.propose_to(now_ms, learner, txn.clone());
         }

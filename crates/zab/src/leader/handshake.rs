@@ -79,7 +79,7 @@ impl Leader {
             self.looking_voters.get(&server).is_some_and(|epoch| *epoch > self.epoch.0.into());
         let is_to_stay_away = has_later_history && !self.has_oracle();
         if counted && accepted > self.epoch && !is_to_stay_away {
-            self.to_disk(DiskCommand::PersistAcceptedEpoch(accepted));
+            self.submit_to_disk(DiskCommand::PersistAcceptedEpoch(accepted));
             self.end(Ended::HigherPromise(server, accepted));
         }
     }
@@ -100,7 +100,7 @@ impl Leader {
                 self.epoch = epoch;
                 self.version_first_config();
                 self.enter(now_ms, Phase::Promising);
-                self.to_disk(DiskCommand::PersistAcceptedEpoch(epoch));
+                self.submit_to_disk(DiskCommand::PersistAcceptedEpoch(epoch));
             }
             None => self.end(Ended::EpochOverflow),
         }
@@ -182,7 +182,7 @@ impl Leader {
             return;
         }
         self.enter(now_ms, Phase::Synchronizing);
-        self.to_disk(DiskCommand::PersistCurrentEpoch(self.epoch));
+        self.submit_to_disk(DiskCommand::PersistCurrentEpoch(self.epoch));
         for learner in self.learners(|peer| matches!(peer.stage, Stage::Promised { .. })) {
             let Some(peer) = self.peers.get(&learner) else { continue };
             if let Stage::Promised { last, .. } = peer.stage {

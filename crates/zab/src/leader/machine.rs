@@ -341,7 +341,7 @@ impl Leader {
         self.emit(Output::ToLearner(learner, item));
     }
 
-    pub(super) fn to_disk(&mut self, command: DiskCommand) {
+    pub(super) fn submit_to_disk(&mut self, command: DiskCommand) {
         self.emit(Output::Disk(command));
     }
 

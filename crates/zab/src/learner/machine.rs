@@ -376,7 +376,7 @@ impl Learner {
         }
         if epoch > self.accepted {
             self.phase = Phase::Promising;
-            self.to_disk(DiskCommand::PersistAcceptedEpoch(epoch));
+            self.submit_to_disk(DiskCommand::PersistAcceptedEpoch(epoch));
             return Ok(());
         }
         // The epoch was accepted before, perhaps for another leader: it must not count again.
@@ -440,14 +440,16 @@ impl Learner {
     /// NEWLEADER came: make the history durable, then the epoch.
     pub(super) fn newleader(&mut self) {
         self.phase = Phase::CompletingHistory;
-        planted!(NewLeaderAckedEarly | EpochBeforeHistory | NewLeaderBeforeSnapshot => return self.planted_newleader());
+        planted!(NewLeaderAckedEarly | EpochBeforeHistory | NewLeaderBeforeSnapshot => {
+            return self.planted_newleader();
+        });
         self.install_staged_snapshot();
         self.persist_epoch_if_history_is_complete();
     }
 
     pub(super) fn install_staged_snapshot(&mut self) {
         if let Some(zxid) = self.staged_snapshot {
-            self.to_disk(DiskCommand::InstallSnapshot { zxid, upto: self.received });
+            self.submit_to_disk(DiskCommand::InstallSnapshot { zxid, upto: self.received });
         }
     }
 
@@ -459,7 +461,7 @@ impl Learner {
     fn persist_epoch_if_history_is_complete(&mut self) {
         if self.is_installed() && self.durable == self.received {
             self.phase = Phase::CompletingEpoch;
-            self.to_disk(DiskCommand::PersistCurrentEpoch(self.epoch));
+            self.submit_to_disk(DiskCommand::PersistCurrentEpoch(self.epoch));
         }
     }
 
@@ -519,7 +521,7 @@ impl Learner {
         self.outputs.push_back(Output::ToLeader(message));
     }
 
-    pub(super) fn to_disk(&mut self, command: DiskCommand) {
+    pub(super) fn submit_to_disk(&mut self, command: DiskCommand) {
         self.outputs.push_back(Output::Disk(command));
     }
 

@@ -89,7 +89,7 @@ impl Learner {
 
     pub(super) fn snapshot_received(&mut self) {
         let (Phase::Receiving, Some(zxid)) = (self.phase, self.staged_snapshot) else { return };
-        planted!(SnapshotInPlace => self.to_disk(DiskCommand::InstallSnapshot { zxid, upto: zxid }));
+        planted!(SnapshotInPlace => self.submit_to_disk(DiskCommand::InstallSnapshot { zxid, upto: zxid }));
         self.in_snapshot = zxid;
         self.synchronize_from(zxid);
     }
@@ -108,7 +108,7 @@ impl Learner {
     fn truncate(&mut self, to: Zxid) {
         self.truncating = true;
         self.durable = to;
-        self.to_disk(DiskCommand::Truncate { to });
+        self.submit_to_disk(DiskCommand::Truncate { to });
         self.synchronize_from(to);
     }
 
@@ -143,7 +143,7 @@ impl Learner {
             self.unwritten.sent(txn.zxid, self.last_heard_ms);
         }
         self.remember_proposed_config(&txn);
-        self.to_disk(DiskCommand::Append(txn));
+        self.submit_to_disk(DiskCommand::Append(txn));
         planted!(ProposalAckedEarly => self.acknowledge());
         Ok(())
     }

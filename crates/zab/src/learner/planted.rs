@@ -12,7 +12,7 @@ impl Learner {
         planted!(NewLeaderBeforeSnapshot => self.durable = self.durable.min(self.received));
         self.install_staged_snapshot();
         self.phase = Phase::CompletingEpoch;
-        self.to_disk(DiskCommand::PersistCurrentEpoch(self.epoch));
+        self.submit_to_disk(DiskCommand::PersistCurrentEpoch(self.epoch));
         planted!(NewLeaderAckedEarly => {
             self.current = self.epoch;
             self.complete();

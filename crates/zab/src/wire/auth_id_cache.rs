@@ -8,8 +8,8 @@ use super::Error;
 /// Longer lists of identities are not cached.
 const CACHED_MAX_BYTES: usize = 256;
 
-/// Caches the identities of the last request on a connection. Most requests of a learner come from clients with the same
-/// identities, which are then decoded once.
+/// Caches the identities of the last request on a connection. Most requests of a learner
+/// come from clients with the same identities, which are then decoded once.
 #[derive(Debug, Default)]
 pub struct AuthIdCache {
     bytes: Vec<u8>,

@@ -105,7 +105,13 @@ impl LearnerWithDisk {
 }
 
 fn from_learner() -> impl Strategy<Value = FromLearner> {
-    prop_oneof![3 => zxid().prop_map(ack), 1 => (0..4_u32, zxid()).prop_map(|(epoch, last)| ack_epoch(epoch, last))]
+    let epoch_ack = (0..4_u32, zxid()).prop_map(|(epoch, last)| ack_epoch(epoch, last));
+    prop_oneof![3 => zxid().prop_map(ack), 1 => epoch_ack]
+}
+
+/// The packets of one read from a learner.
+fn read() -> impl Strategy<Value = (leader::LearnerId, Vec<FromLearner>)> {
+    (select(&[A, B][..]), prop::collection::vec(from_learner(), 1..4))
 }
 
 proptest! {
@@ -129,7 +135,7 @@ proptest! {
 
     #[test]
     fn a_leader_commits_only_its_proposals_whatever_is_acknowledged(
-        reads in prop::collection::vec((select(&[A, B][..]), prop::collection::vec(from_learner(), 1..4)), 0..8),
+        reads in prop::collection::vec(read(), 0..8),
     ) {
         let mut script = Script::with(Limits::default()).established();
         (1..=3).for_each(|counter| _ = script.propose(counter));
