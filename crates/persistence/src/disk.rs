@@ -204,7 +204,7 @@ impl Disk {
                 }
                 self.durable = upto;
                 let loaded = self.files.load(Scope::UpTo(committed))?;
-                self.state.add_epoch_ends(&loaded);
+                self.state.add_epoch_ends(&self.files, &loaded);
                 (Durable::Snapshot { upto }, Some(loaded))
             }
         };

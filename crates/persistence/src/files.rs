@@ -2,7 +2,7 @@ use std::io::{self, Read, Write};
 use std::sync::Arc;
 
 use proto::Zxid;
-use storage::log::LogOptions;
+use storage::log::{LogOptions, LogReader};
 use storage::snapshot::{TransferError, send_snapshot};
 use storage::vfs::Vfs;
 use storage::{DataDirs, EntriesError, Incoming, RecoveryOptions, RecoverySink, entries};
@@ -59,6 +59,19 @@ impl Files {
     pub fn first_logged(&self) -> Option<Zxid> {
         let logs = storage::logs(&*self.vfs, &self.dirs.log_dir()).unwrap_or_default();
         logs.first().map(|log| log.zxid)
+    }
+
+    /// The first transaction of each readable log that is followed by a log of a later epoch.
+    pub(crate) fn logs_ending_epochs(&self) -> Vec<Zxid> {
+        let logs = storage::logs(&*self.vfs, &self.dirs.log_dir()).unwrap_or_default();
+        let ending = logs.windows(2).filter(|pair| pair[0].zxid.epoch() < pair[1].zxid.epoch());
+        // The name proves nothing: a crash may have left the log without records.
+        let first = |pair: &[storage::NamedFile]| {
+            let mut reader =
+                LogReader::open(&*self.vfs, &pair[0].path, self.recovery.limits).ok()?;
+            Some(reader.next().ok()??.zxid)
+        };
+        ending.filter_map(first).collect()
     }
 
     /// Sends the snapshot at `zxid` to a learner.

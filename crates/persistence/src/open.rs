@@ -84,7 +84,7 @@ impl Files {
         if store.valid().is_none() {
             store.written = None;
         }
-        store.add_epoch_ends(&loaded);
+        store.add_epoch_ends(self, &loaded);
         store.checkpoint(last, last, false);
         let disk = Disk::new(self.clone(), store, last, None);
         Ok(Opened { loaded, disk, recovered: Recovered::default() })
@@ -122,7 +122,7 @@ impl Files {
                 );
             }
             None => {
-                store.add_epoch_ends(&loaded);
+                store.add_epoch_ends(self, &loaded);
                 record_start(&mut store, recovered)?;
             }
         }

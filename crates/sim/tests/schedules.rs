@@ -82,6 +82,7 @@ schedules! {
     damage_other_ensemble
     damage_other_ensemble_leader
     damage_state_files
+    damage_state_then_log
     diverged_during_backoff
     diverged_follower
     diverged_leader
