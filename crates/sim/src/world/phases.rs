@@ -253,7 +253,13 @@ impl World {
         // A wrong tree that a leader has copied to a majority cannot be told from the right one.
         let is_majority =
             self.has_spread && self.running().iter().all(|id| self.diverged.contains(id));
-        if have != wanted && !is_majority {
+        // With groups, the copies may also leave both trees without a quorum to outvote the other.
+        let is_quorum = |is_diverged| {
+            self.quorums.is_quorum(|server| self.diverged.contains(&server) == is_diverged)
+        };
+        let is_tie =
+            self.has_spread && self.diverged.contains(&id) && !is_quorum(true) && !is_quorum(false);
+        if have != wanted && !is_majority && !is_tie {
             let what = format!("server {id} ends with {have:?} instead of {wanted:?}");
             return Err(("T1 determinism", what));
         }
