@@ -2,12 +2,12 @@ use std::io::{self, Read, Write};
 use std::sync::Arc;
 
 use proto::Zxid;
-use storage::log::LogOptions;
+use storage::log::{LogOptions, LogReader};
 use storage::snapshot::{TransferError, send_snapshot};
 use storage::vfs::Vfs;
 use storage::{DataDirs, EntriesError, Incoming, RecoveryOptions, RecoverySink, entries};
 use tree::Options;
-use zab::Replays;
+use zab::ReplayLimits;
 
 /// Where a server's files are, and how it reads and writes them.
 #[derive(Debug, Clone)]
@@ -23,7 +23,7 @@ pub struct Files {
     /// How a tree is built from them.
     pub tree: Options,
     /// What is replayed for others.
-    pub replays: Replays,
+    pub replay_limits: ReplayLimits,
     /// How what is read gets into the tree.
     pub feed: Feed,
 }
@@ -59,6 +59,19 @@ impl Files {
     pub fn first_logged(&self) -> Option<Zxid> {
         let logs = storage::logs(&*self.vfs, &self.dirs.log_dir()).unwrap_or_default();
         logs.first().map(|log| log.zxid)
+    }
+
+    /// The first transaction of each readable log that is followed by a log of a later epoch.
+    pub(crate) fn logs_ending_epochs(&self) -> Vec<Zxid> {
+        let logs = storage::logs(&*self.vfs, &self.dirs.log_dir()).unwrap_or_default();
+        let ending = logs.windows(2).filter(|pair| pair[0].zxid.epoch() < pair[1].zxid.epoch());
+        // The name proves nothing: a crash may have left the log without records.
+        let first = |pair: &[storage::NamedFile]| {
+            let mut reader =
+                LogReader::open(&*self.vfs, &pair[0].path, self.recovery.limits).ok()?;
+            Some(reader.next().ok()??.zxid)
+        };
+        ending.filter_map(first).collect()
     }
 
     /// Sends the snapshot at `zxid` to a learner.

@@ -1,4 +1,4 @@
-//! What a server makes of its files when it starts.
+//! Opens the data directories at startup and determines their integrity.
 //!
 //! Damage ends a standalone server. A member starts without a vote instead, and leaves the files
 //! as they are until a leader's history replaces them: a volume that was only not mounted may
@@ -84,6 +84,7 @@ impl Files {
         if store.valid().is_none() {
             store.written = None;
         }
+        store.add_epoch_ends(self, &loaded);
         store.checkpoint(last, last, false);
         let disk = Disk::new(self.clone(), store, last, None);
         Ok(Opened { loaded, disk, recovered: Recovered::default() })
@@ -120,7 +121,10 @@ impl Files {
                     "there is no history here that could be relied on: it has to come from a leader"
                 );
             }
-            None => record_start(&mut store, recovered)?,
+            None => {
+                store.add_epoch_ends(self, &loaded);
+                record_start(&mut store, recovered)?;
+            }
         }
         store.member = Some(recovered);
         Ok(Opened { loaded, disk: Disk::new(self.clone(), store, last, damage), recovered })
@@ -165,7 +169,8 @@ impl Files {
         let committed = state.map_or(Zxid::ZERO, |state| state.committed);
         let (accepted, current) = (epoch(epochs.accepted), epoch(epochs.current));
         let position = Position { accepted, current, last, committed };
-        Ok(Recovered { position, integrity, ensemble: store.written.and_then(ensemble) })
+        let (ensemble, is_id_lost) = (store.written.and_then(ensemble), store.is_id_lost());
+        Ok(Recovered { position, integrity, ensemble, is_id_lost })
     }
 
     /// What is still known of a history that cannot be used.
@@ -187,6 +192,7 @@ impl Files {
             position,
             integrity: Integrity::Damaged { had },
             ensemble: store.written.and_then(ensemble),
+            is_id_lost: store.is_id_lost(),
         }
     }
 

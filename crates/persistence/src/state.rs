@@ -2,14 +2,15 @@
 
 use proto::Zxid;
 use storage::{
-    Condition, Doubt, EpochEnds, EpochFiles, EpochStore, Epochs, Result, State, StateFile,
+    Condition, EpochEnds, EpochFiles, EpochStore, Epochs, IncompleteMarker, Result, State,
+    StateFile,
 };
 use tracing::warn;
 use zab::Epoch;
 use zab::disk::Durable;
 use zab::integrity::{Integrity, Recovered};
 
-use crate::Files;
+use crate::{Files, Loaded};
 
 /// What the disk remembers about its history.
 #[derive(Debug)]
@@ -20,7 +21,7 @@ pub(crate) struct StateStore {
     pub(crate) epochs: EpochStore,
     /// What the epoch files say.
     pub(crate) epoch_files: EpochFiles,
-    pub(crate) incomplete: Doubt,
+    pub(crate) incomplete: IncompleteMarker,
     /// Epochs, integrity and ensemble; `None` for a standalone server.
     pub(crate) member: Option<Recovered>,
     /// Where epochs end, in what was appended, durable or not.
@@ -37,12 +38,12 @@ impl StateStore {
         if file.is_damaged() {
             let path = dir.join(storage::STATE_FILE);
             warn!(
-                "{} is damaged and is made anew: a lost end of the log is not noticed at this start",
+                "{} is damaged and will be recreated: a lost end of the log is not noticed at this start",
                 path.display()
             );
         }
         let epochs = EpochStore::new(vfs.clone(), &dir);
-        let (epoch_files, incomplete) = (epochs.files()?, Doubt::new(vfs.clone(), &dir));
+        let (epoch_files, incomplete) = (epochs.files()?, IncompleteMarker::new(vfs.clone(), &dir));
         let valid = written.filter(|state| !state.is_outdated_by(&epoch_files));
         let epoch_ends = valid.map(|state| state.epoch_ends).unwrap_or_default();
         Ok(StateStore {
@@ -66,15 +67,37 @@ impl StateStore {
         self.written.unwrap_or_default()
     }
 
+    /// Whether an ensemble id may have been lost with an unreadable state file.
+    pub(crate) fn is_id_lost(&self) -> bool {
+        self.written.map_or_else(|| self.file.is_damaged(), |state| state.is_id_lost)
+    }
+
     pub(crate) fn is_damaged(&self) -> bool {
         self.member.is_some_and(|member| !member.integrity.has_usable_history())
+    }
+
+    /// Adds the epoch ends of a history that was read. The file lacks those of the last moment
+    /// before a crash, and those that came with a leader's snapshot.
+    pub(crate) fn add_epoch_ends(&mut self, files: &Files, loaded: &Loaded) {
+        if self.valid().is_none() {
+            // Recovery has not read the logs before the snapshot. One transaction of each is
+            // enough to notice its deletion.
+            self.epoch_ends.merge(files.logs_ending_epochs());
+        }
+        let Some(timeline) = &loaded.restored.timeline else { return };
+        let ((snapshot, _), last) = (timeline.snapshot(), timeline.last());
+        let known = timeline.epoch_ends(Zxid::ZERO, last).into_iter().chain([snapshot]);
+        self.epoch_ends.merge(known.filter(|zxid| zxid.epoch() < last.epoch()));
     }
 
     /// Makes a change of epochs, integrity or ensemble durable; the history reaches `durable`.
     pub(crate) fn persist(&mut self, change: Durable, durable: Zxid) -> Result<()> {
         let Some(mut member) = self.member else { return Ok(()) };
         let mut state = self.state();
-        if let Durable::CurrentEpoch(_) = change {
+        if let Durable::CurrentEpoch(epoch) = change {
+            if member.integrity.has_usable_history() {
+                assert!(member.position.current <= epoch, "the current epoch never falls");
+            }
             // From here on it votes with what it has received.
             state.durable = state.durable.max(durable);
             state.epoch_ends = self.epoch_ends.upto(state.durable);
@@ -86,7 +109,7 @@ impl StateStore {
         self.write_member(member, state)
     }
 
-    /// The state file is the truth. It rises before the epoch files and falls behind them, so that
+    /// The state file is authoritative. It rises before the epoch files and falls behind them, so that
     /// they are ahead of it only after a run of Java.
     pub(crate) fn write_member(&mut self, member: Recovered, mut state: State) -> Result<()> {
         let number = |epoch: Epoch| i64::from(epoch.0);
@@ -106,6 +129,7 @@ impl StateStore {
         state.epochs = Some(epochs);
         state.ensemble = member.ensemble.map_or(0, |id| id.value);
         state.is_confirmed = member.ensemble.is_some_and(|id| id.is_confirmed);
+        state.is_id_lost = member.is_id_lost;
         if self.epoch_files.current > Some(epochs.current) {
             self.write_current(epochs.current)?;
         }

@@ -80,8 +80,13 @@ schedules! {
     damage_log_volume
     damage_majority
     damage_other_ensemble
+    damage_other_ensemble_leader
+    damage_state_files
+    damage_state_then_log
+    diverged_during_backoff
     diverged_follower
     diverged_leader
+    diverged_leader_restart
     diverged_tie
     empty_first_start
     empty_majority

@@ -14,7 +14,7 @@ use std::path::{Path, PathBuf};
 use std::sync::Arc;
 
 use jute::{Put, Reader};
-use proto::{Defect, Zxid};
+use proto::{Zxid, planted};
 
 use crate::epoch::{EpochFiles, Epochs};
 use crate::vfs::{OpenMode, Vfs, read_full};
@@ -31,6 +31,7 @@ const HAS_EPOCHS: i32 = 1;
 const IS_CONFIRMED: i32 = 2;
 const IS_CLOSED: i32 = 4;
 const HAS_LOST: i32 = 8;
+const IS_ID_LOST: i32 = 16;
 
 /// Whether the history of a member could be relied on.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Default)]
@@ -59,16 +60,21 @@ impl EpochEnds {
         }
     }
 
+    /// Adds transactions of the history whose epoch has ended. The latest of each epoch is kept.
+    pub fn merge(&mut self, ends: impl IntoIterator<Item = Zxid>) {
+        let mut all: Vec<Zxid> = self.0.into_iter().chain(ends).collect();
+        all.sort_unstable();
+        *self = EpochEnds::default();
+        for epoch in all.chunk_by(|one, other| one.epoch() == other.epoch()) {
+            self.push(epoch[epoch.len() - 1]);
+        }
+    }
+
     /// Those up to `last`.
     pub fn upto(self, last: Zxid) -> Self {
         let mut kept = EpochEnds::default();
         self.0.into_iter().rev().filter(|end| *end <= last).for_each(|end| kept.push(end));
         kept
-    }
-
-    /// Whether a transaction is missing between these two.
-    pub(crate) fn has_between(&self, before: Zxid, after: Zxid) -> bool {
-        self.0.iter().any(|end| before < *end && *end < after)
     }
 }
 
@@ -83,6 +89,8 @@ pub struct State {
     pub ensemble: u64,
     /// Whether a leader was established with that id.
     pub is_confirmed: bool,
+    /// Whether an earlier state file, which may have held an id, was unreadable.
+    pub is_id_lost: bool,
     /// The history reaches at least so far.
     pub durable: Zxid,
     /// So much of it was known as committed.
@@ -101,6 +109,12 @@ impl State {
     /// Whether a program that does not keep this file has completed a later epoch since.
     pub fn is_outdated_by(&self, files: &EpochFiles) -> bool {
         self.epochs.is_some_and(|copy| files.have_passed(copy))
+    }
+
+    /// Whether the history is known to have a transaction between these two.
+    pub(crate) fn has_txn_between(&self, before: Zxid, after: Zxid) -> bool {
+        let mut known = self.epoch_ends.0.into_iter().chain([self.durable]);
+        known.any(|zxid| zxid.counter() > 0 && before < zxid && zxid < after)
     }
 }
 
@@ -149,9 +163,11 @@ impl StateFile {
         };
         let offset = (sequence as u64 % 2) * SLOT_BYTES as u64;
         file.write_all_at(&encode(sequence, state), offset).map_err(Error::io("write", &path))?;
-        if !Defect::RenameNotSynced.is_in() {
-            file.sync_data().map_err(Error::io("sync", &path))?;
-        }
+        planted!(RenameNotSynced => {
+            self.sequence = Some(sequence);
+            return Ok(());
+        });
+        file.sync_data().map_err(Error::io("sync", &path))?;
         self.sequence = Some(sequence);
         Ok(())
     }
@@ -205,6 +221,7 @@ fn encode(sequence: i64, state: &State) -> Vec<u8> {
     out.put_i32(
         flag(state.epochs.is_some(), HAS_EPOCHS)
             | flag(state.is_confirmed, IS_CONFIRMED)
+            | flag(state.is_id_lost, IS_ID_LOST)
             | flag(state.is_closed, IS_CLOSED)
             | flag(state.lost.is_some(), HAS_LOST),
     );
@@ -246,6 +263,7 @@ fn decode(slot: &[u8]) -> Option<(i64, State)> {
         epochs: (flags & HAS_EPOCHS != 0).then_some(Epochs { accepted, current }),
         ensemble: ensemble as u64,
         is_confirmed: flags & IS_CONFIRMED != 0,
+        is_id_lost: flags & IS_ID_LOST != 0,
         durable: Zxid(durable),
         committed: Zxid(committed),
         is_closed: flags & IS_CLOSED != 0,
@@ -275,6 +293,7 @@ mod tests {
             epochs: Some(Epochs { accepted: 4, current: 3 }),
             ensemble: u64::MAX - 7,
             is_confirmed: true,
+            is_id_lost: true,
             durable: Zxid::new(3, counter),
             committed: Zxid::new(3, 1),
             is_closed: true,

@@ -10,11 +10,11 @@
 
 mod digests;
 mod disk;
-mod feeding;
 mod leading;
 mod learning;
+mod observer_master;
 mod roles;
-mod signs;
+mod touched_sessions;
 
 use std::collections::VecDeque;
 
@@ -34,7 +34,7 @@ use learning::Learning;
 pub struct EnsembleSettings {
     /// This server.
     pub me: ServerId,
-    /// How it waits.
+    /// Its timeouts and limits.
     pub member: member::Settings,
     /// Who decides.
     pub quorums: Quorums,
@@ -56,7 +56,9 @@ pub(crate) struct Ensemble {
     pub(crate) role: Role,
     /// Everything up to here may be applied.
     pub(crate) committed: Zxid,
-    /// What is wanted besides the pipeline's outputs, in order.
+    /// The end of the history that the disk has last reported as durable.
+    durable: Zxid,
+    /// The outputs of the ensemble role, in order.
     pub(crate) wants: VecDeque<Output>,
     timeline: Timeline,
     /// The history that is to replace the present one, while a snapshot of it comes in.
@@ -64,8 +66,10 @@ pub(crate) struct Ensemble {
     me: ServerId,
     /// Epochs and integrity as the disk has them.
     recovered: Recovered,
-    /// The tree is being read anew, and may be empty meanwhile.
+    /// The tree is being reloaded, and may be empty meanwhile.
     is_reloading: bool,
+    /// See [`crate::Restored::is_mismatch_inherited`].
+    is_mismatch_inherited: bool,
     read_only: ReadOnly,
 }
 
@@ -88,7 +92,12 @@ pub(crate) enum Role {
 }
 
 impl Ensemble {
-    pub(crate) fn new(settings: EnsembleSettings, timeline: Timeline, now_ms: i64) -> Self {
+    pub(crate) fn new(
+        settings: EnsembleSettings,
+        timeline: Timeline,
+        is_mismatch_inherited: bool,
+        now_ms: i64,
+    ) -> Self {
         let EnsembleSettings { me, member, quorums, config, recovered, .. } = settings;
         let member = match settings.view {
             Some(view) => Member::dynamic(me, member, view),
@@ -100,12 +109,14 @@ impl Ensemble {
             member,
             role: Role::Idle,
             committed: timeline.snapshot().0.max(recovered.position.committed),
+            durable: timeline.last(),
             wants: VecDeque::new(),
             timeline,
             staged: None,
             me,
             recovered,
             is_reloading: false,
+            is_mismatch_inherited,
             read_only: ReadOnly { after_ms, due_ms, is_on: false },
         }
     }

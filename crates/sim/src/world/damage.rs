@@ -19,7 +19,9 @@ impl World {
 
     /// Whether the sound servers are a quorum without this one. They may be down, or lag behind.
     pub(super) fn can_lose_disk(&self, id: ServerId) -> bool {
-        let unsound = self.unsound();
+        let mut unsound = self.unsound();
+        // Without its ensemble id a server still votes, but cannot tell a foreign disk from its own.
+        unsound.extend(self.machines.values().filter(|m| m.disk.record.is_id_lost()).map(|m| m.id));
         let is_spare = match self.knobs.reconfig {
             // The next list may need any of them.
             true => unsound.is_empty() && self.machines.values().all(Machine::is_serving),
@@ -32,7 +34,7 @@ impl World {
         self.crash(id, true, down_ms);
         self.note(format_args!("{id} loses its disk"));
         self.machine(id).disk.wipe();
-        self.ghost.forget_disk(id);
+        self.invariants.forget_disk(id);
     }
 
     /// The server loses power some time after its last write, and its files are damaged.
@@ -56,7 +58,7 @@ impl World {
     /// Gives whether it belonged to an ensemble before.
     pub(super) fn swap_disk(&mut self, id: ServerId) -> bool {
         self.note(format_args!("{id} gets the disk of another ensemble"));
-        self.ghost.forget_disk(id);
+        self.invariants.forget_disk(id);
         self.machine(id).disk.make_foreign().is_some()
     }
 
@@ -93,8 +95,8 @@ impl World {
             self.crash(id, true, down_ms);
             if self.machine(id).disk.roll_back() {
                 self.note(format_args!("{id} has its disk rolled back"));
-                self.ghost.forget_disk(id);
-                self.ghost.forget_promises(id);
+                self.invariants.forget_disk(id);
+                self.invariants.forget_promises(id);
             }
         }
     }

@@ -5,21 +5,21 @@ use crate::ServerState;
 use crate::wire::{ConfigText, Notification};
 use membership::quorum::Quorums;
 
-/// How long an election waits for what.
+/// The timeouts of an election.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub struct Settings {
     /// How long a quorum waits for a better vote (`finalizeWait`), ms.
     pub finalize_wait_ms: i64,
-    /// The first pause before votes are sent again
-    /// (`zookeeper.fastleader.minNotificationInterval`), ms.
+    /// The first backoff before votes are resent (`zookeeper.fastleader.minNotificationInterval`),
+    /// ms.
     pub notification_interval_min_ms: i64,
-    /// The longest such pause (`zookeeper.fastleader.maxNotificationInterval`), ms.
+    /// The longest such backoff (`zookeeper.fastleader.maxNotificationInterval`), ms.
     pub notification_interval_max_ms: i64,
     /// After how many failed attempts to follow it a candidate is left out. Java has no such
     /// limit and elects an unreachable server for ever.
     pub failed_attempts_max: u32,
     /// How long it stays left out, ms, unless nobody is elected because of that.
-    pub left_out_ms: i64,
+    pub excluded_ms: i64,
     /// Whether a newer configuration comes before the vote that brings it (`reconfigEnabled`).
     pub takes_configs: bool,
 }
@@ -31,13 +31,13 @@ impl Default for Settings {
             notification_interval_min_ms: 200,
             notification_interval_max_ms: 60_000,
             failed_attempts_max: 3,
-            left_out_ms: 10_000,
+            excluded_ms: 10_000,
             takes_configs: false,
         }
     }
 }
 
-/// What can happen to an election.
+/// The inputs of an election.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub enum Input {
     /// Look for a leader. Nothing may be on its way to the log any more.
@@ -100,7 +100,7 @@ pub enum Input {
     Configured {
         /// Who decides now.
         quorums: Box<Quorums>,
-        /// The committed configuration in words.
+        /// The committed configuration as text.
         config: ConfigText,
         /// The one that is on its way, if one is.
         proposed: Option<ConfigText>,
@@ -111,7 +111,7 @@ pub enum Input {
     Timeout,
 }
 
-/// What an election can want.
+/// The outputs of an election.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub enum Output {
     /// Send this; only the newest for each server matters.

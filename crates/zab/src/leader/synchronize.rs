@@ -1,14 +1,14 @@
 //! Synchronization: learners get the leader's history, and a quorum of them establishes it.
 
-use proto::Zxid;
+use proto::{Zxid, planted};
 
 use super::machine::{Leader, Phase};
 use super::peer::{Peer, Stage};
 use super::{Closed, LearnerId, Output};
+use crate::PeerMisbehaved;
 use crate::history::History;
 use crate::sync_plan::SyncPlan;
 use crate::wire::FromLeader;
-use crate::{Defect, PeerMisbehaved};
 
 impl Leader {
     /// Sends a learner what it misses, and from then on everything new
@@ -23,11 +23,9 @@ impl Leader {
         let Some(peer) = self.peers.get(&learner) else { return };
         let end = self.committed;
         let mut plan = SyncPlan::choose(last, end, history, self.limits.force_snapshot);
-        if Defect::NoContiguityCheck.is_in()
-            && let SyncPlan::Diff { after } = &mut plan
-        {
+        planted!(NoContiguityCheck => if let SyncPlan::Diff { after } = &mut plan {
             *after = (*after).max(self.own.last.min(end));
-        }
+        });
         let by_snapshot = matches!(plan, SyncPlan::Snap { .. });
         // Followers never wait for it: the quorum may need them (`LearnerSyncThrottler`).
         if !peer.is_follower() && self.is_busy_with_syncs(by_snapshot) {
@@ -46,9 +44,9 @@ impl Leader {
             self.send(learner, item);
         }
         self.propose_outstanding(now_ms, learner, end);
-        // Behind everything it stands for (ZOOKEEPER-3104).
+        // NEWLEADER follows the whole history (ZOOKEEPER-3104).
         let config = Some(self.config.clone());
-        self.say(learner, FromLeader::NewLeader { epoch: self.epoch, config });
+        self.send_packet(learner, FromLeader::NewLeader { epoch: self.epoch, config });
     }
 
     fn is_busy_with_syncs(&self, by_snapshot: bool) -> bool {
@@ -74,7 +72,7 @@ impl Leader {
             // A proposal whose ack overtook that of NEWLEADER, no reason to give up
             // (ZOOKEEPER-4685). It counts when the history before it does.
             if zxid > proposed || zxid.counter() == 0 {
-                return Err(PeerMisbehaved::AckOfNothing { proposed, got: zxid });
+                return Err(PeerMisbehaved::AckOfUnknownZxid { proposed, got: zxid });
             }
             *early_ack = (*early_ack).max(Some(zxid));
             return Ok(());
@@ -110,19 +108,19 @@ impl Leader {
         self.proposed = Zxid::new(self.epoch.0, self.limits.initial_counter);
         self.acked.insert(self.me, self.own.last);
         self.complete_config(now_ms);
-        self.want(Output::Established { epoch: self.epoch });
+        self.emit(Output::Established { epoch: self.epoch });
         // The whole history is committed by this.
         self.apply();
         for learner in self.learners(|peer| peer.stage == Stage::Synchronized) {
-            self.tell_to_serve(learner);
+            self.send_uptodate(learner);
         }
     }
 
-    pub(super) fn tell_to_serve(&mut self, learner: LearnerId) {
+    pub(super) fn send_uptodate(&mut self, learner: LearnerId) {
         if let Some(peer) = self.peers.get_mut(&learner) {
             peer.stage = Stage::Serving;
         }
-        self.say(learner, FromLeader::UpToDate);
-        self.ask_for_syncs(learner);
+        self.send_packet(learner, FromLeader::UpToDate);
+        self.ping_for_syncs(learner);
     }
 }

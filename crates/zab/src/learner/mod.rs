@@ -14,7 +14,8 @@
 mod configuration;
 mod io;
 mod machine;
-mod stream;
+mod packets;
+mod planted;
 
 pub use io::{Ended, Input, Kind, Output};
 pub use machine::Learner;

@@ -1,10 +1,11 @@
 //! Leader and learner, one message at a time: what may leave only after what.
 
+mod any_packets;
 mod connecting;
-mod feeding;
 mod joining;
 mod leading;
 mod learning;
+mod observer_master;
 mod oracle;
 mod reconfiguring;
 
