@@ -1,6 +1,7 @@
 //! Every command: its syntax as it is shown, and what its words may be.
 
-use crate::arguments::{Arguments, Grammar, Opt, flag, parse, value};
+use commons_cli::{Arguments, Grammar, Opt, flag, value};
+
 use crate::console::Console;
 use crate::examples::example;
 use crate::failure::Failure;
@@ -36,7 +37,7 @@ const fn command(name: &'static str, syntax: &'static str, words_min: usize) -> 
     Command {
         name,
         syntax,
-        grammar: Grammar { options: &[], is_exclusive: false, is_required: false },
+        grammar: Grammar::new(&[]),
         words: words_min..=ANY,
         lists_options: false,
         old_form: None,
@@ -273,7 +274,8 @@ impl Command {
     /// Sorts the words of a command line that begins with this command.
     pub fn parse(&self, words: &[String], console: Console) -> Result<Arguments, Failure> {
         let read = |words: &[String]| {
-            parse(&self.grammar, words).map_err(|problem| Failure::new(problem.to_string()))
+            let parsed = self.grammar.parse(words);
+            parsed.map_err(|error| Failure::new(format!("{}: {error}", error.java_class())))
         };
         let mut arguments = read(words)?;
         if !self.words.contains(&arguments.words.len()) {

@@ -6,7 +6,6 @@
 //!
 //! [`main`] reads the options, `shell` runs lines, `commands` does what they say.
 
-mod arguments;
 mod backup;
 mod catalog;
 mod commands;

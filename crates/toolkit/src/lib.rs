@@ -11,7 +11,6 @@
 mod console;
 mod java_date;
 mod java_order;
-mod options;
 mod settings;
 mod snapshot;
 mod trace;

@@ -1,8 +1,8 @@
 use client::{Acl, AclList, Id};
+use commons_cli::Arguments;
 use serde_json::json;
 
 use super::{Context, version};
-use crate::arguments::Arguments;
 use crate::failure::{Outcome, exception_text};
 use crate::text;
 use crate::walk::{Walk, join};

@@ -3,10 +3,10 @@ use std::time::Duration;
 
 use base64::prelude::{BASE64_STANDARD, Engine};
 use client::{CreateMode, ErrorCode, NewNode, Op};
+use commons_cli::Arguments;
 use serde_json::json;
 
 use super::{Context, access, number, version};
-use crate::arguments::Arguments;
 use crate::failure::{Failure, Outcome, exception_text};
 use crate::text;
 use crate::walk::Walk;

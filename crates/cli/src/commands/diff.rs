@@ -5,10 +5,10 @@ use std::fs::File;
 use std::path::Path;
 
 use client::{Client, Options};
+use commons_cli::Arguments;
 use serde_json::json;
 
 use super::Context;
-use crate::arguments::Arguments;
 use crate::backup::in_walk;
 use crate::failure::{Failure, Outcome};
 use crate::record::{Record, Records};

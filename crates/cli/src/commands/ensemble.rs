@@ -1,9 +1,9 @@
 use client::{Data, Reconfig};
+use commons_cli::Arguments;
 use config::Properties;
 use serde_json::json;
 
 use super::Context;
-use crate::arguments::Arguments;
 use crate::catalog;
 use crate::failure::{Failure, Outcome};
 use crate::text;

@@ -1,10 +1,10 @@
 //! Ways to look at a subtree that the Java shell does not have.
 
 use client::Stat;
+use commons_cli::Arguments;
 use serde_json::json;
 
 use super::{Context, number};
-use crate::arguments::Arguments;
 use crate::failure::Outcome;
 use crate::text;
 use crate::walk::{Visited, Walk};

@@ -14,9 +14,9 @@ mod watches;
 use std::sync::Arc;
 
 use client::{Client, Identity, Watching};
+use commons_cli::Arguments;
 use tls::rustls::ClientConfig;
 
-use crate::arguments::Arguments;
 use crate::catalog;
 use crate::console::Console;
 use crate::failure::{Failure, Outcome};

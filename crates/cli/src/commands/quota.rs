@@ -3,10 +3,10 @@
 use std::collections::BTreeMap;
 
 use client::{Client, CreateMode, Error, ErrorCode};
+use commons_cli::Arguments;
 use serde_json::json;
 
 use super::Context;
-use crate::arguments::Arguments;
 use crate::failure::{Failure, Outcome};
 use crate::walk::{Walk, join};
 

@@ -2,10 +2,10 @@ use std::time::Duration;
 
 use base64::prelude::{BASE64_STANDARD, Engine};
 use client::{Error, ErrorCode};
+use commons_cli::Arguments;
 use serde_json::json;
 
 use super::Context;
-use crate::arguments::Arguments;
 use crate::catalog::{self, Command};
 use crate::failure::{Failure, Outcome};
 use crate::text;

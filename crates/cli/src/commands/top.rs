@@ -5,11 +5,11 @@ use std::sync::Arc;
 use std::time::{Duration, Instant};
 
 use client::Server;
+use commons_cli::Arguments;
 use serde_json::json;
 use tls::rustls::ClientConfig;
 
 use super::{Context, number};
-use crate::arguments::Arguments;
 use crate::failure::Outcome;
 
 const INTERVAL_S: f64 = 2.0;

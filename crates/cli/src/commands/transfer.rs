@@ -7,11 +7,11 @@ use std::path::PathBuf;
 use std::time::Duration;
 
 use client::{CreateMode, Error, ErrorCode, NewNode, Pending};
+use commons_cli::Arguments;
 use serde_json::json;
 use tokio::task::spawn_blocking;
 
 use super::Context;
-use crate::arguments::Arguments;
 use crate::backup;
 use crate::failure::{Failure, Outcome};
 use crate::progress::Progress;

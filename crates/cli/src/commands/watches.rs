@@ -1,8 +1,8 @@
 use client::{AddWatchMode, Error, ErrorCode, Event, WatcherKind};
+use commons_cli::Arguments;
 use serde_json::json;
 
 use super::Context;
-use crate::arguments::Arguments;
 use crate::catalog;
 use crate::failure::Outcome;
 use crate::text;

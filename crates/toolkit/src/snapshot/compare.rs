@@ -5,18 +5,19 @@ use std::fmt::Arguments;
 use std::path::Path;
 use std::time::Instant;
 
+use commons_cli::{Arguments, Grammar, flag, value};
+
 use super::znodes::{NodeIndex, ROOT, Step, Usage, Znodes};
-use crate::options::{Given, Known};
 use crate::{Console, Failure, Settings, finish, java_order};
 
-const OPTIONS: &[Known] = &[
-    Known::value('l', "left", true),
-    Known::value('r', "right", true),
-    Known::value('b', "bytes", true),
-    Known::value('n', "nodes", true),
-    Known::flag('d', "debug"),
-    Known::flag('i', "interactive"),
-];
+const GRAMMAR: Grammar = Grammar::new(&[
+    value("l", "").long("left").required(),
+    value("r", "").long("right").required(),
+    value("b", "").long("bytes").required(),
+    value("n", "").long("nodes").required(),
+    flag("d", "").long("debug"),
+    flag("i", "").long("interactive"),
+]);
 
 const USAGE: &str = "\
 usage: java -cp <classPath> org.apache.zookeeper.server.SnapshotComparer
@@ -34,33 +35,29 @@ const QUESTION: &str = "\
 
 /// Runs the tool with its words and returns its exit code.
 pub fn run(words: &[String], settings: Settings, console: &mut Console<'_>) -> u8 {
-    let given = match Given::parse(OPTIONS, words) {
-        Ok(given) => given,
-        Err(mistake) => {
-            console.complain(mistake);
+    let args = match GRAMMAR.parse(words) {
+        Ok(args) => args,
+        Err(error) => {
+            console.complain(error);
             console.line(USAGE);
             console.flush();
             return 2;
         }
     };
-    let result = compare(&given, settings, console);
+    let result = compare(&args, settings, console);
     finish(result, console)
 }
 
-fn compare(
-    given: &Given<'_>,
-    settings: Settings,
-    console: &mut Console<'_>,
-) -> Result<(), Failure> {
+fn compare(args: &Arguments, settings: Settings, console: &mut Console<'_>) -> Result<(), Failure> {
     let number = |option| {
-        let text = given.value(option).unwrap_or_default();
+        let text = args.value(option).unwrap_or_default();
         text.parse::<i32>().map_err(|_| Failure::work(format!("-{option}: {text:?} is no number")))
     };
-    let (bytes_max, nodes_max) = (number('b')?, number('n')?);
+    let (bytes_max, nodes_max) = (number("b")?, number("n")?);
     console.line("Successfully parsed options!");
     let mut load =
-        |option| Side::load(Path::new(given.value(option).unwrap_or_default()), settings, console);
-    let (left, right) = (load('l')?, load('r')?);
+        |option| Side::load(Path::new(args.value(option).unwrap_or_default()), settings, console);
+    let (left, right) = (load("l")?, load("r")?);
     left.print(console);
     right.print(console);
     let mut comparison = Comparison {
@@ -68,11 +65,11 @@ fn compare(
         right,
         bytes_max,
         nodes_max,
-        is_debug: given.has('d'),
-        tells_filtered: given.has('d') || given.has('i'),
+        is_debug: args.has("d"),
+        tells_filtered: args.has("d") || args.has("i"),
         console,
     };
-    if given.has('i') {
+    if args.has("i") {
         comparison.ask()?
     } else {
         comparison.all_layers()

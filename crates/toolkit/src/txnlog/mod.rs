@@ -11,18 +11,19 @@ pub use chop::run as chopper;
 use std::fs::File;
 use std::path::Path;
 
-use crate::options::{Given, Known};
+use commons_cli::{Grammar, flag, value};
+
 use crate::{Console, Failure, Settings, finish};
 
-const OPTIONS: &[Known] = &[
-    Known::flag('h', "help"),
-    Known::flag('r', "recover"),
-    Known::flag('v', "verbose"),
-    Known::flag('d', "dump"),
-    Known::flag('y', "yes"),
-    Known::flag('c', "chop"),
-    Known::value('z', "zxid", false),
-];
+const GRAMMAR: Grammar = Grammar::new(&[
+    flag("h", "").long("help"),
+    flag("r", "").long("recover"),
+    flag("v", "").long("verbose"),
+    flag("d", "").long("dump"),
+    flag("y", "").long("yes"),
+    flag("c", "").long("chop"),
+    value("z", "").long("zxid"),
+]);
 
 const USAGE: &str = "\
 usage: TxnLogToolkit [-dhrvc] <txn_log_file_name> (-z <zxid>)
@@ -36,24 +37,24 @@ usage: TxnLogToolkit [-dhrvc] <txn_log_file_name> (-z <zxid>)
 
 /// Runs the tool with its words and returns its exit code.
 pub fn run(words: &[String], settings: Settings, console: &mut Console<'_>) -> u8 {
-    let given = match Given::parse(OPTIONS, words) {
-        Ok(given) => given,
-        Err(mistake) => {
-            console.complain(format_args!("{mistake}\n"));
+    let args = match GRAMMAR.parse(words) {
+        Ok(args) => args,
+        Err(error) => {
+            console.complain(format_args!("{error}\n"));
             return usage(1, console);
         }
     };
-    let Some(file) = given.words.first().filter(|_| !given.has('h')) else {
-        return usage(u8::from(!given.has('h')), console);
+    let Some(file) = args.words.first().filter(|_| !args.has("h")) else {
+        return usage(u8::from(!args.has("h")), console);
     };
     let path = Path::new(file);
-    let result = check_readable(path).and_then(|()| match given.value('z') {
-        Some(zxid) if given.has('c') => chop::chop(path, zxid, settings, console),
+    let result = check_readable(path).and_then(|()| match args.value("z") {
+        Some(zxid) if args.has("c") => chop::chop(path, zxid, settings, console),
         _ => {
             let mode = dump::Mode {
-                recovers: given.has('r'),
-                asks: !given.has('y'),
-                is_verbose: given.has('v'),
+                recovers: args.has("r"),
+                asks: !args.has("y"),
+                is_verbose: args.has("v"),
             };
             dump::dump(path, mode, settings, console)
         }
