@@ -1,4 +1,4 @@
-//! Every command: its syntax as it is shown, and what its words may be.
+//! Every command: its usage text and its grammar.
 
 use commons_cli::{Arguments, Grammar, Opt, flag, value};
 
@@ -17,14 +17,14 @@ pub(crate) struct Command {
     words: std::ops::RangeInclusive<usize>,
     /// Whether the options are listed below the syntax.
     lists_options: bool,
-    old_form: Option<OldForm>,
+    deprecated_form: Option<DeprecatedForm>,
     /// For commands that the Java shell does not have.
     pub help: Option<&'static str>,
 }
 
 /// A third word that meant something before 3.5.
 #[derive(Debug)]
-struct OldForm {
+struct DeprecatedForm {
     old: &'static str,
     new: &'static str,
     /// The word stands for `-w`; else it is ignored.
@@ -40,7 +40,7 @@ const fn command(name: &'static str, syntax: &'static str, words_min: usize) -> 
         grammar: Grammar::new(&[]),
         words: words_min..=ANY,
         lists_options: false,
-        old_form: None,
+        deprecated_form: None,
         help: None,
     }
 }
@@ -50,12 +50,12 @@ const fn with(mut command: Command, options: &'static [Opt]) -> Command {
     command
 }
 
-const fn old_watch(mut command: Command, old: &'static str, new: &'static str) -> Command {
-    command.old_form = Some(OldForm { old, new, means_watch: true });
+const fn deprecated_watch(mut command: Command, old: &'static str, new: &'static str) -> Command {
+    command.deprecated_form = Some(DeprecatedForm { old, new, means_watch: true });
     command
 }
 
-const fn ours(mut command: Command, help: &'static str) -> Command {
+const fn extension(mut command: Command, help: &'static str) -> Command {
     command.help = Some(help);
     command
 }
@@ -86,7 +86,7 @@ pub(crate) static COMMANDS: &[Command] = &[
         ],
     ),
     Command {
-        old_form: Some(OldForm {
+        deprecated_form: Some(DeprecatedForm {
             old: "delete path [version]",
             new: "delete [-v version] path",
             means_watch: false,
@@ -107,23 +107,23 @@ pub(crate) static COMMANDS: &[Command] = &[
         },
         ..command("delquota", "[-n|-b|-N|-B] path", 2)
     },
-    ours(
+    extension(
         command("diff", "path other", 3),
         "compare a subtree with a file of export, or with another server's (host:port/path)",
     ),
-    ours(
+    extension(
         with(
             command("export", "[-s snapshot] path [file]", 2),
             &[value("s", "read it from this snapshot file, not from the server")],
         ),
         "write a subtree as JSON, one node a line",
     ),
-    ours(
+    extension(
         with(
             command("find", "path [-name pattern] [-data text] [-e]", 2),
             &[
-                value("name", "names like this; * is any text, ? any letter"),
-                value("data", "data that contains this"),
+                value("name", "match names; * is any text, ? any character"),
+                value("data", "match data that contains this text"),
                 flag("e", "ephemerals only"),
             ],
         ),
@@ -131,7 +131,7 @@ pub(crate) static COMMANDS: &[Command] = &[
     ),
     Command {
         lists_options: true,
-        ..old_watch(
+        ..deprecated_watch(
             with(
                 command("get", "[-s] [-w] [-b] [-x] path", 2),
                 &[
@@ -148,20 +148,20 @@ pub(crate) static COMMANDS: &[Command] = &[
     with(command("getAcl", "[-s] path", 2), &[flag("s", "stats")]),
     command("getAllChildrenNumber", "path", 2),
     command("getEphemerals", "path", 1),
-    ours(command("help", "", 1), "this list"),
+    extension(command("help", "", 1), "this list"),
     command("history", "", 1),
-    ours(
+    extension(
         with(
             command("import", "[-f] [-n limit] path [file]", 2),
             &[
-                flag("f", "overwrite nodes that are there"),
+                flag("f", "overwrite existing nodes"),
                 value("n", "advance the sequence counter of a node by at most this (1000000)"),
             ],
         ),
-        "create the nodes of an export below a path; -f overwrites those that are there",
+        "create the nodes of an export below a path; -f overwrites existing ones",
     ),
     command("listquota", "path", 2),
-    old_watch(
+    deprecated_watch(
         with(
             command("ls", "[-s] [-w] [-R] path", 1),
             &[flag("?", "help"), flag("s", "stat"), flag("w", "watch"), flag("R", "recurse")],
@@ -222,32 +222,35 @@ pub(crate) static COMMANDS: &[Command] = &[
         },
         ..command("setquota", "-n|-b|-N|-B val path", 2)
     },
-    old_watch(
+    deprecated_watch(
         with(command("stat", "[-w] path", 2), &[flag("w", "watch")]),
         "stat path [watch]",
         "stat [-w] path",
     ),
     command("sync", "path", 2),
-    ours(
+    extension(
         with(
             command("top", "[-d seconds] [-n times]", 1),
-            &[value("d", "seconds between two looks"), value("n", "end after so many looks")],
+            &[
+                value("d", "refresh interval in seconds"),
+                value("n", "exit after this many refreshes"),
+            ],
         ),
-        "how the servers are, again and again until Ctrl-C",
+        "show the status of all servers, refreshed until Ctrl-C",
     ),
-    ours(
+    extension(
         with(command("tree", "[-L depth] path", 2), &[value("L", "levels to show")]),
         "draw a subtree",
     ),
     Command { words: 1..=1, ..command("version", "", 1) },
-    ours(
+    extension(
         with(command("watch", "[-R] path", 2), &[flag("R", "the whole subtree")]),
-        "print what happens to a node and its children until Ctrl-C",
+        "print the events of a node and its children until Ctrl-C",
     ),
     command("whoami", "", 1),
 ];
 
-/// Asks a command how it is used. No path looks like it.
+/// The option that prints the usage of a command.
 pub(crate) const HELP: &str = "--help";
 
 /// The command with this name.
@@ -256,11 +259,11 @@ pub(crate) fn find(name: &str) -> Option<&'static Command> {
 }
 
 /// The failure that shows how a command is used.
-pub(crate) fn misused(name: &str) -> Failure {
-    find(name).map_or_else(|| Failure::unknown_command(name), Command::misused)
+pub(crate) fn usage_error(name: &str) -> Failure {
+    find(name).map_or_else(|| Failure::unknown_command(name), Command::usage_error)
 }
 
-/// What the Java shell shows when it does not know a command: its own ones.
+/// The list of its commands that the Java shell prints after an unknown one.
 pub(crate) fn usage() -> String {
     let mut out =
         "ZooKeeper -server host:port -client-configuration properties-file cmd args".to_owned();
@@ -271,7 +274,7 @@ pub(crate) fn usage() -> String {
 }
 
 impl Command {
-    /// Sorts the words of a command line that begins with this command.
+    /// Parses a command line that begins with this command.
     pub fn parse(&self, words: &[String], console: Console) -> Result<Arguments, Failure> {
         let read = |words: &[String]| {
             let parsed = self.grammar.parse(words);
@@ -279,10 +282,10 @@ impl Command {
         };
         let mut arguments = read(words)?;
         if !self.words.contains(&arguments.words.len()) {
-            return Err(self.misused());
+            return Err(self.usage_error());
         }
-        if let Some(form) = self.old_form.as_ref().filter(|_| arguments.words.len() > 2) {
-            let OldForm { old, new, .. } = form;
+        if let Some(form) = self.deprecated_form.as_ref().filter(|_| arguments.words.len() > 2) {
+            let DeprecatedForm { old, new, .. } = form;
             console.note(format!("'{old}' has been deprecated. Please use '{new}' instead."));
             if form.means_watch {
                 let mut words = words.to_vec();
@@ -293,12 +296,12 @@ impl Command {
         if self.words.contains(&arguments.words.len()) {
             Ok(arguments)
         } else {
-            Err(self.misused())
+            Err(self.usage_error())
         }
     }
 
     /// The failure that shows the syntax.
-    fn misused(&self) -> Failure {
+    fn usage_error(&self) -> Failure {
         let syntax = format!("{} {}", self.name, self.syntax);
         Failure::new(match self.lists_options {
             true => format!("{syntax}\n{}", self.options()),
@@ -340,7 +343,7 @@ mod tests {
     #[test]
     fn the_syntax_of_set_lists_its_options() {
         assert_eq!(
-            find("set").unwrap().misused().text,
+            find("set").unwrap().usage_error().text,
             "set path data [-s] [-v version] [-b]\n\
              \x20-b         Supply data in base64 format\n\
              \x20-s         Print znode stats additionally\n\

@@ -1,4 +1,4 @@
-//! Tells the user early that no server answers. The client itself goes on trying.
+//! Warns early that no server responds. The client keeps retrying.
 
 use std::future::pending;
 use std::time::Duration;

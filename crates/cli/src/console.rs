@@ -5,11 +5,11 @@ use client::Event;
 use serde_json::{Value, json};
 
 use crate::failure::Failure;
-use crate::text;
+use crate::format;
 
-/// Where answers go: as the Java shell's text, or as one JSON value a line.
+/// The output of the shell: the Java shell's text, or one JSON value per line.
 ///
-/// Commands say everything twice; the console lets one of them through.
+/// Commands report each result in both formats; the console prints the selected one.
 #[derive(Debug, Clone, Copy)]
 pub(crate) struct Console {
     is_json: bool,
@@ -38,54 +38,54 @@ impl Console {
         }
     }
 
-    /// A line of the text that the Java shell prints on standard error, good news included.
+    /// A line of the text that the Java shell prints on standard error, which includes some successes.
     pub fn note(self, text: impl Display) {
         if !self.is_json {
             write(io::stderr().lock(), format_args!("{text}\n"));
         }
     }
 
-    /// The same answer for programs.
+    /// The result as JSON.
     pub fn json(self, value: impl FnOnce() -> Value) {
         if self.is_json {
             write(io::stdout().lock(), format_args!("{}\n", value()));
         }
     }
 
-    /// For the person, whatever the form of the answers.
-    pub fn remark(self, text: impl Display) {
+    /// Prints to standard error in either format.
+    pub fn stderr(self, text: impl Display) {
         write(io::stderr().lock(), format_args!("{text}\n"));
     }
 
-    /// On standard error, in the form of the answers.
+    /// Prints a warning to standard error in the selected format.
     pub fn warning(self, text: &str) {
         match self.is_json {
-            true => self.remark(json!({ "warning": text })),
-            false => self.remark(text),
+            true => self.stderr(json!({ "warning": text })),
+            false => self.stderr(text),
         }
     }
 
     pub fn failure(self, failure: &Failure) {
         if !self.is_json {
-            return self.remark(&failure.text);
+            return self.stderr(&failure.text);
         }
         let code = failure.code.map(client::ErrorCode::name);
         let error = json!({ "code": code, "path": failure.path, "message": failure.text });
-        self.remark(json!({ "error": error }));
+        self.stderr(json!({ "error": error }));
     }
 
     pub fn event(self, event: &Event) {
         self.line(event_text(event));
-        self.json(|| json!({ "event": text::event_json(event) }));
+        self.json(|| json!({ "event": format::event_json(event) }));
     }
 }
 
 /// An event as the Java shell prints it, each line with an empty one before.
 pub(crate) fn event_text(event: &Event) -> String {
-    format!("\nWATCHER::\n\n{}", text::event(event))
+    format!("\nWATCHER::\n\n{}", format::event(event))
 }
 
-/// Whoever reads us may have enough (`| head`): then we are done, too.
+/// Exits when the reader has closed the pipe (`| head`).
 fn write(mut stream: impl Write, text: std::fmt::Arguments<'_>) {
     let written = stream.write_fmt(text).and_then(|()| stream.flush());
     if written.is_err_and(|error| error.kind() == ErrorKind::BrokenPipe) {

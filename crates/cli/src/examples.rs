@@ -50,7 +50,7 @@ mod tests {
     #[test]
     fn every_command_has_an_example_that_it_accepts() {
         for command in COMMANDS {
-            let words = crate::words::split(example(command.name));
+            let words = crate::tokenize::split(example(command.name));
             assert_eq!(words.first().map(String::as_str), Some(command.name));
             assert!(command.parse(&words, Console::new(false)).is_ok(), "{words:?}");
         }

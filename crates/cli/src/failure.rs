@@ -9,16 +9,16 @@ pub(crate) struct Failure {
     /// The server's code and the node, for JSON.
     pub code: Option<ErrorCode>,
     pub path: Option<String>,
-    /// The Java shell ends here, and so does ours unless somebody sits before it.
-    pub ends_program: bool,
+    /// The Java shell exits on this failure, and so does ours unless it is interactive.
+    pub is_fatal: bool,
 }
 
 pub(crate) type Outcome = Result<(), Failure>;
 
 impl Failure {
-    /// With exit code 1, as nearly all.
+    /// A failure with exit code 1.
     pub fn new(text: impl Into<String>) -> Self {
-        Failure { text: text.into(), exit_code: 1, code: None, path: None, ends_program: false }
+        Failure { text: text.into(), exit_code: 1, code: None, path: None, is_fatal: false }
     }
 
     pub fn unknown_command(name: &str) -> Self {
@@ -26,11 +26,11 @@ impl Failure {
         Failure { exit_code: 127, ..Failure::new(text) }
     }
 
-    /// A word that should have been a number. The Java shell does not survive it.
-    pub fn no_number(word: &str) -> Self {
+    /// A word that should have been a number. The Java shell exits on it.
+    pub fn not_a_number(word: &str) -> Self {
         let exception = "Exception in thread \"main\" java.lang.NumberFormatException";
         let text = format!("{exception}: For input string: \"{word}\"");
-        Failure { ends_program: true, ..Failure::new(text) }
+        Failure { is_fatal: true, ..Failure::new(text) }
     }
 }
 
@@ -92,7 +92,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn errors_have_the_words_of_the_java_shell() {
+    fn errors_have_the_messages_of_the_java_shell() {
         let text = |code, path: &str| Failure::from(Error::new(code).at(path)).text;
         assert_eq!(text(ErrorCode::NoNode, "/a"), "Node does not exist: /a");
         assert_eq!(text(ErrorCode::NoWatcher, "/a"), "KeeperErrorCode = No such watcher for /a");

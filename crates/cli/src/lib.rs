@@ -1,48 +1,48 @@
 //! The shell for ZooKeeper-compatible servers: what `zkCli.sh` starts.
 //!
 //! Its commands, their output and their exit codes are those of the Java shell of release 3.9.5;
-//! `interop/zkcli` holds one against the other. Beyond that it speaks JSON (`--json`) and has some
+//! `interop/zkcli` compares the two. It also prints JSON (`--json`) and has some
 //! commands of its own, listed by `help`.
 //!
-//! [`main`] reads the options, `shell` runs lines, `commands` does what they say.
+//! [`main`] reads the options, `shell` runs lines, `commands` implements them.
 
-mod backup;
 mod catalog;
 mod commands;
 mod connect_notice;
 mod console;
 mod examples;
 mod failure;
-mod lines;
+mod format;
+mod input;
 mod progress;
 mod record;
-mod secure;
+mod security;
 mod sequence;
 mod shell;
+mod snapshot_export;
 mod startup;
-mod text;
+mod tokenize;
 mod walk;
-mod words;
 
 use std::process::ExitCode;
 
 use console::Console;
-pub use secure::tls_for_words;
+pub use security::tls_for_words;
 use shell::Shell;
 use startup::Startup;
 
-/// Runs the shell with the words behind the program's name. `version` is what its command of that
-/// name says.
+/// Runs the shell with its command-line arguments. `version` is the output of the `version`
+/// command.
 pub fn main(words: impl IntoIterator<Item = String>, version: &str) -> ExitCode {
     let startup = Startup::parse(words);
     let console = Console::new(startup.is_json);
-    if !startup.is_answer_all() {
+    if !startup.prints_result_only() {
         console.line(format!("Connecting to {}", startup.servers));
     }
     let runtime = match tokio::runtime::Builder::new_current_thread().enable_all().build() {
         Ok(runtime) => runtime,
         Err(error) => {
-            console.remark(format!("the system refuses what a network client needs: {error}"));
+            console.stderr(format!("Cannot start the I/O runtime: {error}"));
             return ExitCode::FAILURE;
         }
     };
@@ -55,7 +55,7 @@ pub fn main(words: impl IntoIterator<Item = String>, version: &str) -> ExitCode 
             }
         }
     });
-    // A reader of lines may still sit in its thread, and needs not be waited for.
+    // The input thread may still be blocked in a read.
     runtime.shutdown_background();
     ExitCode::from(code)
 }

@@ -3,7 +3,7 @@ use std::time::{Duration, Instant};
 
 const INTERVAL: Duration = Duration::from_millis(200);
 
-/// A count that a person at a terminal can watch; silent for everybody else.
+/// A progress counter, shown only when standard error is a terminal.
 pub(crate) struct Progress {
     what: &'static str,
     count: u64,
@@ -19,7 +19,7 @@ impl Progress {
 
     pub fn step(&mut self) {
         self.count += 1;
-        // The clock is asked once in a while only.
+        // Reading the clock on every step would be wasteful.
         if self.is_shown && self.count.is_multiple_of(64) && Instant::now() >= self.next {
             self.next = Instant::now() + INTERVAL;
             eprint!("\r{} {}", self.count, self.what);

@@ -9,10 +9,10 @@ use tokio::sync::mpsc::{Receiver, channel};
 
 use crate::failure::Failure;
 use crate::walk::Visited;
-use crate::{sequence, text};
+use crate::{format, sequence};
 
-/// So many records are read ahead.
-const AHEAD: usize = 256;
+/// How many records are read ahead.
+const PREFETCH: usize = 256;
 
 /// A node in an export: one JSON object a line, parents first, siblings sorted.
 #[derive(Debug, Clone, PartialEq, Eq)]
@@ -27,7 +27,7 @@ pub(crate) struct Record {
     pub sequence: Option<i32>,
 }
 
-/// When a node goes away by itself.
+/// When the server deletes a node by itself.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub(crate) enum Kind {
     /// Never, as far as is known.
@@ -62,7 +62,7 @@ impl Record {
         Record {
             path: path.to_owned(),
             data: content.data.bytes().map(<[u8]>::to_vec),
-            acl: content.acl.entries().iter().map(text::acl_word).collect(),
+            acl: content.acl.entries().iter().map(format::acl_word).collect(),
             kind: Kind::of(node.stat.ephemeral_owner),
             sequence: Some(sequence::counter(&node.stat))
                 .filter(|counter| *counter != node.stat.num_children),
@@ -72,7 +72,7 @@ impl Record {
     pub fn to_json(&self) -> Value {
         let mut value = json!({
             "path": self.path,
-            "data": text::data_json(self.data.as_deref()),
+            "data": format::data_json(self.data.as_deref()),
             "acl": self.acl,
         });
         match self.kind {
@@ -115,12 +115,12 @@ impl Record {
         })
     }
 
-    /// The ACL for a server; `None` when an entry is none.
+    /// The ACL for a server; `None` when an entry is invalid.
     pub fn acl_list(&self) -> Option<AclList> {
         let entry = |word: &String| {
             let (scheme, rest) = word.split_once(':')?;
             let (id, letters) = rest.rsplit_once(':')?;
-            let bits: Option<Vec<i32>> = letters.chars().map(text::permission).collect();
+            let bits: Option<Vec<i32>> = letters.chars().map(format::permission).collect();
             let perms = bits?.into_iter().fold(0, |perms, bit| perms | bit);
             Some(Acl { perms, id: Id::new(scheme, id) })
         };
@@ -129,14 +129,14 @@ impl Record {
     }
 }
 
-/// The records of an export, read in a thread of their own: whoever writes them may be slow, and
-/// the session must not wait.
+/// The records of an export, read on a separate thread: a slow producer must not stall the
+/// session.
 pub(crate) struct Records(Receiver<Result<Record, Failure>>);
 
 impl Records {
     /// `name` is for error messages.
     pub fn read(input: impl Read + Send + 'static, name: String) -> Self {
-        let (sender, records) = channel(AHEAD);
+        let (sender, records) = channel(PREFETCH);
         std::thread::spawn(move || {
             for (number, line) in LineReader::new(BufReader::new(input)).enumerate() {
                 if line.as_ref().is_ok_and(|line| line.trim_ascii().is_empty()) {
@@ -147,7 +147,7 @@ impl Records {
                     let value = serde_json::from_slice(&line).ok();
                     value.as_ref().and_then(Record::from_json).ok_or_else(|| {
                         let at = number + 1;
-                        Failure::new(format!("{name}, line {at}: this is no node of an export"))
+                        Failure::new(format!("{name}, line {at}: not a valid export record"))
                     })
                 });
                 let is_bad = record.is_err();
@@ -169,7 +169,7 @@ mod tests {
     use super::*;
 
     #[tokio::test]
-    async fn what_is_written_is_read() {
+    async fn records_round_trip() {
         let records = [
             Record {
                 path: String::new(),
@@ -193,7 +193,7 @@ mod tests {
             assert_eq!(read.next().await.unwrap().as_ref(), Some(record));
         }
         let error = read.next().await.unwrap_err();
-        assert_eq!(error.text, "x, line 3: this is no node of an export");
+        assert_eq!(error.text, "x, line 3: not a valid export record");
         let acl = records[1].acl_list().unwrap();
         assert_eq!((acl.entries()[0].id.text(), acl.entries()[1].id.text()), ("a:b=", "::1"));
     }

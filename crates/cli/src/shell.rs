@@ -12,14 +12,14 @@ use crate::commands::{self, Context};
 use crate::connect_notice::ConnectNotice;
 use crate::console::{Console, event_text};
 use crate::failure::{Failure, Outcome};
-use crate::lines::{Line, Lines};
+use crate::input::{Input, ReadResult};
 use crate::startup::Startup;
-use crate::words;
+use crate::tokenize;
 
-/// The first prompt waits so long for the connection, to show it.
-const FIRST_PROMPT: Duration = Duration::from_millis(200);
-/// history shows so many lines before the present one.
-const HISTORY: usize = 10;
+/// How long the first prompt waits, so that it can show CONNECTED.
+const FIRST_PROMPT_DELAY: Duration = Duration::from_millis(200);
+/// How many earlier lines `history` prints.
+const HISTORY_LINES_SHOWN: usize = 10;
 
 /// A session, and what was typed so far.
 pub(crate) struct Shell<'a> {
@@ -33,21 +33,21 @@ pub(crate) struct Shell<'a> {
     login: Option<Identity>,
     history: Vec<String>,
     prints_watches: bool,
-    /// Of the last command.
+    /// The exit code of the last command.
     exit_code: u8,
-    /// Whether somebody sits before it.
+    /// Whether the shell is interactive.
     is_terminal: bool,
 }
 
-/// Whether to read on.
+/// Whether to read another line.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 enum Flow {
-    Goes,
-    Ends,
+    Continue,
+    Exit,
 }
 
 impl<'a> Shell<'a> {
-    /// Begins to connect, and waits for it if told so.
+    /// Begins to connect, and waits for the session with `-waitforconnection`.
     pub async fn start(
         startup: Startup,
         version: &'a str,
@@ -60,7 +60,7 @@ impl<'a> Shell<'a> {
             && std::io::stdin().is_terminal()
             && std::io::stdout().is_terminal();
         let mut shell = Shell {
-            prints_watches: !startup.is_answer_all(),
+            prints_watches: !startup.prints_result_only(),
             notice: ConnectNotice::new(&client, &startup.servers),
             startup,
             version,
@@ -73,7 +73,7 @@ impl<'a> Shell<'a> {
             exit_code: 0,
             is_terminal,
         };
-        shell.wait_if_told().await?;
+        shell.wait_for_connection().await?;
         Ok(shell)
     }
 
@@ -90,18 +90,18 @@ impl<'a> Shell<'a> {
         self.console.line("Welcome to ZooKeeper!");
         let support = if self.is_terminal { "enabled" } else { "disabled" };
         self.console.line(format!("JLine support is {support}"));
-        let mut lines = Lines::start(self.is_terminal);
+        let mut input = Input::start(self.is_terminal);
         if self.is_terminal {
-            let connected = tokio::time::timeout(FIRST_PROMPT, self.client.connected());
-            let _ = attend(&mut self.watcher, Some(self.console), connected).await;
+            let connected = tokio::time::timeout(FIRST_PROMPT_DELAY, self.client.connected());
+            let _ = with_events(&mut self.watcher, Some(self.console), connected).await;
         }
-        while let Some(line) = self.next_line(&mut lines).await {
+        while let Some(line) = self.next_line(&mut input).await {
             if line.is_empty() {
                 continue;
             }
-            let words = words::split(&line);
+            let words = tokenize::split(&line);
             self.history.push(line);
-            if !words.is_empty() && self.process(words).await == Flow::Ends {
+            if !words.is_empty() && self.process(words).await == Flow::Exit {
                 break;
             }
         }
@@ -109,9 +109,9 @@ impl<'a> Shell<'a> {
     }
 
     /// Waits for a line and shows events meanwhile.
-    async fn next_line(&mut self, lines: &mut Lines) -> Option<String> {
+    async fn next_line(&mut self, input: &mut Input) -> Option<String> {
         loop {
-            lines.ask(self.prompt(), &self.client);
+            input.request(self.prompt(), &self.client);
             loop {
                 tokio::select! {
                     biased;
@@ -119,19 +119,19 @@ impl<'a> Shell<'a> {
                         if !self.prints_watches {
                             continue;
                         }
-                        if self.console.is_json() || !lines.print(event_text(&event) + "\n") {
+                        if self.console.is_json() || !input.print(event_text(&event) + "\n") {
                             self.console.event(&event);
                         }
                     }
                     notice = self.notice.wait() => {
-                        if self.console.is_json() || !lines.print(format!("{notice}\n")) {
+                        if self.console.is_json() || !input.print(format!("{notice}\n")) {
                             self.console.warning(&notice);
                         }
                     }
-                    line = lines.next() => match line {
-                        Line::Text(line) => return Some(line),
-                        Line::Abandoned => break,
-                        Line::End => return None,
+                    line = input.next() => match line {
+                        ReadResult::Text(line) => return Some(line),
+                        ReadResult::Interrupted => break,
+                        ReadResult::End => return None,
                     },
                 }
             }
@@ -151,21 +151,20 @@ impl<'a> Shell<'a> {
 
     async fn process(&mut self, words: Vec<String>) -> Flow {
         match self.command(&words).await {
-            Ok(Flow::Ends) => Flow::Ends,
-            Ok(Flow::Goes) => {
+            Ok(Flow::Exit) => Flow::Exit,
+            Ok(Flow::Continue) => {
                 self.exit_code = 0;
-                Flow::Goes
+                Flow::Continue
             }
             Err(failure) => {
                 self.exit_code = failure.exit_code;
                 self.console.failure(&failure);
-                if failure.ends_program && !self.is_terminal { Flow::Ends } else { Flow::Goes }
+                if failure.is_fatal && !self.is_terminal { Flow::Exit } else { Flow::Continue }
             }
         }
     }
 
-    /// Runs a command. Those of the shell itself are followed by the question whether there is a
-    /// session, as in the Java shell.
+    /// Runs a command. As in the Java shell, the session is checked after built-in commands too.
     async fn command(&mut self, words: &[String]) -> Result<Flow, Failure> {
         let name = words[0].as_str();
         if let ([_, option], Some(command)) = (words, catalog::find(name))
@@ -173,30 +172,30 @@ impl<'a> Shell<'a> {
         {
             self.console.line(command.usage());
             self.console.json(|| json!({ "name": name, "usage": command.usage() }));
-            return Ok(Flow::Goes);
+            return Ok(Flow::Continue);
         }
-        if self.own_command(name, words.get(1).map(String::as_str)).await? == Flow::Ends {
-            return Ok(Flow::Ends);
+        if self.builtin(name, words.get(1).map(String::as_str)).await? == Flow::Exit {
+            return Ok(Flow::Exit);
         }
         if !self.client.state().is_alive() {
             self.console.line("Not connected");
             self.console.json(|| json!({ "connected": false }));
-            return Ok(Flow::Goes);
+            return Ok(Flow::Continue);
         }
         if name == "close" {
             self.close().await;
             self.console.json(|| json!({ "connected": false }));
-            return Ok(Flow::Goes);
+            return Ok(Flow::Continue);
         }
-        self.run_command(words).await.map(|()| Flow::Goes)
+        self.run_command(words).await.map(|()| Flow::Continue)
     }
 
-    /// Does what needs no session, if the command is one of these.
-    async fn own_command(&mut self, name: &str, word: Option<&str>) -> Result<Flow, Failure> {
+    /// Runs the command if it is a built-in, which needs no session.
+    async fn builtin(&mut self, name: &str, word: Option<&str>) -> Result<Flow, Failure> {
         match (name, word) {
             ("quit" | "exit", _) => {
                 self.close().await;
-                return Ok(Flow::Ends);
+                return Ok(Flow::Exit);
             }
             ("redo", Some(number)) => return self.redo(number).await,
             ("connect", servers) => self.connect(servers).await?,
@@ -214,7 +213,7 @@ impl<'a> Shell<'a> {
             }
             _ => {}
         }
-        Ok(Flow::Goes)
+        Ok(Flow::Continue)
     }
 
     /// Runs a command that needs the session, and shows events meanwhile.
@@ -225,8 +224,8 @@ impl<'a> Shell<'a> {
             client: &self.client,
             watching: self.client.watching(&self.watcher),
             console: self.console,
-            // The command of a command line leaves no history.
-            is_typed_into: !self.history.is_empty(),
+            // The command of a command line is not in the history.
+            stdin_is_script: !self.history.is_empty(),
             version: self.version,
         };
         let is_terminal = self.is_terminal;
@@ -239,7 +238,7 @@ impl<'a> Shell<'a> {
         };
         let console = self.prints_watches.then_some(self.console);
         let command = with_notice(&mut self.notice, self.console, command);
-        attend(&mut self.watcher, console, command).await.inspect_err(|failure| {
+        with_events(&mut self.watcher, console, command).await.inspect_err(|failure| {
             match (failure.code, self.client.trouble()) {
                 (Some(ErrorCode::ConnectionLoss), Some(_)) => self.console.note(self.notice.text()),
                 (Some(ErrorCode::AuthFailed), Some(trouble)) => self.console.note(trouble),
@@ -249,22 +248,22 @@ impl<'a> Shell<'a> {
     }
 
     async fn redo(&mut self, number: &str) -> Result<Flow, Failure> {
-        let number = decode(number).ok_or_else(|| Failure::no_number(number))?;
+        let number = decode(number).ok_or_else(|| Failure::not_a_number(number))?;
         // The last line is this very redo.
         let earlier = self.history.len().saturating_sub(1);
         let at = usize::try_from(number).ok().filter(|at| *at < earlier);
         let line = at.map(|at| self.history[at].clone());
         let line = line.ok_or_else(|| Failure::new("Command index out of range"))?;
-        let words = words::split(&line);
+        let words = tokenize::split(&line);
         if words.first().is_some_and(|name| name == "redo") {
             return Err(Failure::new("No redoing redos"));
         }
         self.history[earlier] = line;
-        if words.is_empty() { Ok(Flow::Goes) } else { Ok(Box::pin(self.process(words)).await) }
+        if words.is_empty() { Ok(Flow::Continue) } else { Ok(Box::pin(self.process(words)).await) }
     }
 
     fn show_history(&self) {
-        let first = self.history.len().saturating_sub(HISTORY + 1);
+        let first = self.history.len().saturating_sub(HISTORY_LINES_SHOWN + 1);
         for (number, line) in self.history.iter().enumerate().skip(first) {
             self.console.line(format!("{number} - {line}"));
             self.console.json(|| json!({ "number": number, "line": line }));
@@ -286,18 +285,18 @@ impl<'a> Shell<'a> {
         }
         (self.client, self.watcher) = open(&self.startup, self.tls.clone(), self.login.clone())?;
         self.notice = ConnectNotice::new(&self.client, &self.startup.servers);
-        self.wait_if_told().await
+        self.wait_for_connection().await
     }
 
     async fn close(&mut self) {
         if self.client.state().is_alive() {
             let console = self.prints_watches.then_some(self.console);
-            // A session that no server can be told of ends by itself.
-            let _ = attend(&mut self.watcher, console, self.client.close()).await;
+            // Without a connection the session expires by itself.
+            let _ = with_events(&mut self.watcher, console, self.client.close()).await;
         }
     }
 
-    async fn wait_if_told(&mut self) -> Outcome {
+    async fn wait_for_connection(&mut self) -> Outcome {
         if !self.startup.waits_for_connection {
             return Ok(());
         }
@@ -313,7 +312,7 @@ impl<'a> Shell<'a> {
         let waiting = tokio::time::timeout(self.startup.timeout()?, connected);
         let waiting = with_notice(&mut self.notice, self.console, waiting);
         let console = self.prints_watches.then_some(self.console);
-        match attend(&mut self.watcher, console, waiting).await {
+        match with_events(&mut self.watcher, console, waiting).await {
             Ok(Ok(())) => Ok(()),
             _ => Err(Failure::new(format!(
                 "Exception in thread \"main\" java.io.IOException: org.apache.zookeeper.\
@@ -335,7 +334,7 @@ fn open(
     Ok(options.open(&startup.servers)?)
 }
 
-/// Does some work, and says so meanwhile if there is no connection.
+/// Awaits `work`, and warns meanwhile if there is no connection.
 async fn with_notice<T>(
     notice: &mut ConnectNotice,
     console: Console,
@@ -351,9 +350,9 @@ async fn with_notice<T>(
     }
 }
 
-/// Does some work and shows the events that come meanwhile: an event that is there before an
-/// answer is shown before it.
-async fn attend<T>(
+/// Awaits `work` and prints events meanwhile. An event that arrives before a reply is printed
+/// before it.
+async fn with_events<T>(
     watcher: &mut Watcher,
     console: Option<Console>,
     work: impl Future<Output = T>,

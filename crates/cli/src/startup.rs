@@ -6,7 +6,7 @@ use config::SystemProperties;
 use tls::rustls::ClientConfig;
 
 use crate::failure::Failure;
-use crate::{catalog, secure};
+use crate::{catalog, security};
 
 /// The words of the program's command line.
 #[derive(Debug, PartialEq, Eq)]
@@ -25,8 +25,8 @@ pub(crate) struct Startup {
 }
 
 impl Startup {
-    /// Reads options up to the first word that is none. Unknown ones are ignored, and a missing
-    /// value is said and ends the reading, both as in the Java shell.
+    /// Reads options up to the first operand. Unknown ones are ignored, and a missing
+    /// value is reported and ends parsing, both as in the Java shell.
     pub fn parse(words: impl IntoIterator<Item = String>) -> Self {
         let mut startup = Startup {
             servers: "localhost:2181".to_owned(),
@@ -73,33 +73,33 @@ impl Startup {
     }
 
     /// Whether the output is to hold nothing but the answer of one command. The Java shell also
-    /// tells whom it connects to and that it is connected, and who reads it expects that.
-    pub fn is_answer_all(&self) -> bool {
+    /// prints connection messages, which scripts written for it expect.
+    pub fn prints_result_only(&self) -> bool {
         let command = self.command.first().and_then(|name| catalog::find(name));
-        let asks = self.command.get(1).is_some_and(|word| word == catalog::HELP);
-        let is_ours = command.is_some_and(|command| asks || command.help.is_some());
+        let wants_help = self.command.get(1).is_some_and(|word| word == catalog::HELP);
+        let is_ours = command.is_some_and(|command| wants_help || command.help.is_some());
         is_ours || (self.is_json && !self.command.is_empty())
     }
 
     /// The session timeout.
     pub fn timeout(&self) -> Result<Duration, Failure> {
         let timeout_ms: i32 =
-            self.timeout.parse().map_err(|_| Failure::no_number(&self.timeout))?;
+            self.timeout.parse().map_err(|_| Failure::not_a_number(&self.timeout))?;
         Ok(Duration::from_millis(u64::try_from(timeout_ms).unwrap_or(0)))
     }
 
-    /// The keys for TLS, if it is asked for.
+    /// The TLS configuration, if TLS is enabled.
     pub fn tls(&self) -> Result<Option<Arc<ClientConfig>>, Failure> {
-        secure::tls(&self.settings()?)
+        security::tls(&self.settings()?)
     }
 
-    /// Who logs in, if somebody does.
+    /// The SASL identity, if one is configured.
     pub fn login(&self) -> Result<Option<Identity>, Failure> {
-        secure::login(&self.settings()?)
+        security::login(&self.settings()?)
     }
 
     fn settings(&self) -> Result<SystemProperties, Failure> {
-        secure::settings(&self.properties, self.client_configuration.as_deref())
+        security::settings(&self.properties, self.client_configuration.as_deref())
     }
 }
 
@@ -118,8 +118,10 @@ mod tests {
         assert_eq!(startup.timeout().unwrap(), Duration::from_millis(500));
         assert_eq!(startup.command, ["get", "-s", "/a"]);
         assert!(parse("--json").is_json);
-        assert!(parse("--json get /a").is_answer_all() && parse("export /a").is_answer_all());
-        assert!(!parse("--json").is_answer_all() && !parse("get /a").is_answer_all());
+        assert!(
+            parse("--json get /a").prints_result_only() && parse("export /a").prints_result_only()
+        );
+        assert!(!parse("--json").prints_result_only() && !parse("get /a").prints_result_only());
     }
 
     #[test]

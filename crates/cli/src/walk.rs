@@ -2,10 +2,10 @@ use std::collections::VecDeque;
 
 use client::{AclList, Client, Data, Error, ErrorCode, Pending, Stat, Watching};
 
-/// So many siblings are asked for ahead of the answers.
-const AHEAD: usize = 64;
+/// How many siblings are requested ahead of their replies.
+const PREFETCH: usize = 64;
 
-/// A subtree, parents first, siblings sorted, with many questions on their way at once.
+/// A subtree, parents first, siblings sorted, with pipelined requests.
 ///
 /// Memory is that of the lists of children between the root and the present node.
 pub(crate) struct Walk<'a> {
@@ -19,16 +19,16 @@ pub(crate) struct Walk<'a> {
 struct Level {
     parent: String,
     names: std::vec::IntoIter<String>,
-    asked: VecDeque<Asked>,
+    pending: VecDeque<PendingNode>,
 }
 
-struct Asked {
+struct PendingNode {
     path: String,
     children: Pending<(Vec<String>, Stat)>,
-    content: Option<AskedContent>,
+    content: Option<PendingContent>,
 }
 
-struct AskedContent {
+struct PendingContent {
     data: Pending<(Data, Stat)>,
     acl: Pending<(AclList, Stat)>,
 }
@@ -63,30 +63,30 @@ impl<'a> Walk<'a> {
 
     fn new(client: &'a Client, reads: Watching<'a>, with_content: bool, root: &str) -> Self {
         let mut walk = Walk { client, reads, with_content, levels: Vec::new() };
-        let root = walk.ask(root.to_owned());
-        let asked = VecDeque::from([root]);
-        walk.levels.push(Level { parent: String::new(), names: Vec::new().into_iter(), asked });
+        let root = walk.request(root.to_owned());
+        let pending = VecDeque::from([root]);
+        walk.levels.push(Level { parent: String::new(), names: Vec::new().into_iter(), pending });
         walk
     }
 
     /// The next node; `None` after the last. Nodes that go away meanwhile are left out.
     pub async fn next(&mut self) -> Result<Option<Visited>, Error> {
         while let Some(mut level) = self.levels.pop() {
-            while level.asked.len() < AHEAD
+            while level.pending.len() < PREFETCH
                 && let Some(name) = level.names.next()
             {
-                level.asked.push_back(self.ask(join(&level.parent, &name)));
+                level.pending.push_back(self.request(join(&level.parent, &name)));
             }
-            let Some(asked) = level.asked.pop_front() else { continue };
+            let Some(pending) = level.pending.pop_front() else { continue };
             self.levels.push(level);
             let depth = self.levels.len() - 1;
-            match visit(asked, depth).await {
+            match visit(pending, depth).await {
                 Err(error) if error.code() == ErrorCode::NoNode && depth > 0 => {}
                 Err(error) => return Err(error),
                 Ok(visited) => {
                     let names = visited.children.clone().into_iter();
                     let parent = visited.path.clone();
-                    self.levels.push(Level { parent, names, asked: VecDeque::new() });
+                    self.levels.push(Level { parent, names, pending: VecDeque::new() });
                     return Ok(Some(visited));
                 }
             }
@@ -99,25 +99,25 @@ impl<'a> Walk<'a> {
         self.levels.pop();
     }
 
-    fn ask(&self, path: String) -> Asked {
+    fn request(&self, path: String) -> PendingNode {
         let content = self
             .with_content
-            .then(|| AskedContent { data: self.client.get(&path), acl: self.client.acl(&path) });
-        Asked { children: self.reads.children2(&path), path, content }
+            .then(|| PendingContent { data: self.client.get(&path), acl: self.client.acl(&path) });
+        PendingNode { children: self.reads.children2(&path), path, content }
     }
 }
 
-async fn visit(asked: Asked, depth: usize) -> Result<Visited, Error> {
-    let content = match asked.content {
-        Some(asked) => {
-            let ((data, _), (acl, _)) = (asked.data.await?, asked.acl.await?);
+async fn visit(pending: PendingNode, depth: usize) -> Result<Visited, Error> {
+    let content = match pending.content {
+        Some(pending) => {
+            let ((data, _), (acl, _)) = (pending.data.await?, pending.acl.await?);
             Some(Content { data, acl })
         }
         None => None,
     };
-    let (mut children, stat) = asked.children.await?;
+    let (mut children, stat) = pending.children.await?;
     children.sort_unstable();
-    Ok(Visited { path: asked.path, depth, stat, children, content })
+    Ok(Visited { path: pending.path, depth, stat, children, content })
 }
 
 /// The path of a child.

@@ -10,14 +10,14 @@ use testkit::java::{ServerKind, ServerOptions, ox_binary, skip};
 use testkit::process::{Error, ServerProcess};
 
 /// A server and our shell on it.
-struct World(ServerProcess);
+struct Fixture(ServerProcess);
 
-impl World {
+impl Fixture {
     /// `None` after saying why the test is skipped.
     fn new(test: &str) -> Option<Self> {
         let options = ServerOptions::new().property("zookeeper.extendedTypesEnabled", true);
         match options.start(ServerKind::Ox) {
-            Ok(server) => Some(World(server)),
+            Ok(server) => Some(Fixture(server)),
             Err(why @ Error::PeerMissing { .. }) => {
                 skip(test, &why);
                 None
@@ -50,15 +50,15 @@ impl World {
     }
 
     fn populate(&self) {
-        let lines = "create /a one\ncreate /a/b\ncreate /a/b/c \"x y\" world:anyone:cdrwa,ip:::1:r\n\
+        let lines = "create /a one\ncreate /a/b\ncreate /a/b/c \"x y\" fixture:anyone:cdrwa,ip:::1:r\n\
                      create -e /a/e eph\ncreate /a/z\nset -b /a/z /wD+\nquit\n";
         assert!(self.feed(&[], lines).status.success());
     }
 }
 
 /// The newest whole snapshot.
-fn snapshot(world: &World) -> Option<(u64, String)> {
-    let files = world.0.folder().join("data").join("version-2").read_dir().unwrap();
+fn snapshot(fixture: &Fixture) -> Option<(u64, String)> {
+    let files = fixture.0.folder().join("data").join("version-2").read_dir().unwrap();
     let number = |path: String| {
         let zxid = path.rsplit_once("/snapshot.")?.1;
         Some((u64::from_str_radix(zxid, 16).ok()?, path))
@@ -67,13 +67,13 @@ fn snapshot(world: &World) -> Option<(u64, String)> {
 }
 
 /// Starts the server again; the snapshot that it writes then.
-fn new_snapshot(world: &mut World) -> String {
-    let before = snapshot(world);
-    world.0.terminate(PATIENCE).unwrap();
-    world.0.start_again().unwrap();
+fn new_snapshot(fixture: &mut Fixture) -> String {
+    let before = snapshot(fixture);
+    fixture.0.terminate(PATIENCE).unwrap();
+    fixture.0.start_again().unwrap();
     let end = Instant::now() + PATIENCE;
     loop {
-        match snapshot(world) {
+        match snapshot(fixture) {
             Some((zxid, path)) if before.as_ref().is_none_or(|(before, _)| zxid > *before) => {
                 return path;
             }
@@ -87,109 +87,111 @@ fn new_snapshot(world: &mut World) -> String {
 #[test]
 fn containers_and_ttls_come_from_a_snapshot_and_go_back() {
     let test = "containers_and_ttls_come_from_a_snapshot_and_go_back";
-    let Some(mut world) = World::new(test) else { return };
+    let Some(mut fixture) = Fixture::new(test) else { return };
     let lines = "create /a\ncreate -c /a/box\ncreate -t 300000 /a/box/short x\nquit\n";
-    assert!(world.feed(&[], lines).status.success());
-    let snapshot = new_snapshot(&mut world);
-    let export = world.run(&["export", "-s", &snapshot, "/a"]);
-    let node = |kind: &str| format!(r#"{{"acl":["world:anyone:cdrwa"],{kind}}}"#);
+    assert!(fixture.feed(&[], lines).status.success());
+    let snapshot = new_snapshot(&mut fixture);
+    let export = fixture.run(&["export", "-s", &snapshot, "/a"]);
+    let node = |kind: &str| format!(r#"{{"acl":["fixture:anyone:cdrwa"],{kind}}}"#);
     let lines = [
         node(r#""data":null,"path":"""#),
         node(r#""container":true,"data":null,"path":"/box""#),
         node(r#""data":"x","path":"/box/short","ttl":300000"#),
     ];
     assert_eq!(export, lines.join("\n") + "\n");
-    assert!(world.feed(&["import", "/copy"], &export).status.success());
-    let snapshot = new_snapshot(&mut world);
-    assert_eq!(world.run(&["export", "-s", &snapshot, "/copy"]), export);
+    assert!(fixture.feed(&["import", "/copy"], &export).status.success());
+    let snapshot = new_snapshot(&mut fixture);
+    assert_eq!(fixture.run(&["export", "-s", &snapshot, "/copy"]), export);
 }
 
-const EXPORT: &str = r#"{"acl":["world:anyone:cdrwa"],"data":"one","path":""}
-{"acl":["world:anyone:cdrwa"],"data":null,"path":"/b"}
-{"acl":["world:anyone:cdrwa","ip:::1:r"],"data":"x y","path":"/b/c"}
-{"acl":["world:anyone:cdrwa"],"data":{"base64":"/wD+"},"path":"/z"}
+const EXPORT: &str = r#"{"acl":["fixture:anyone:cdrwa"],"data":"one","path":""}
+{"acl":["fixture:anyone:cdrwa"],"data":null,"path":"/b"}
+{"acl":["fixture:anyone:cdrwa","ip:::1:r"],"data":"x y","path":"/b/c"}
+{"acl":["fixture:anyone:cdrwa"],"data":{"base64":"/wD+"},"path":"/z"}
 "#;
 
 #[test]
 fn a_subtree_goes_to_a_file_and_back() {
-    let Some(world) = World::new("a_subtree_goes_to_a_file_and_back") else { return };
-    world.populate();
+    let Some(fixture) = Fixture::new("a_subtree_goes_to_a_file_and_back") else { return };
+    fixture.populate();
     // The ephemeral child has gone, and has used up a number.
     let with_counter = EXPORT.replacen(r#""path":"""#, r#""path":"","sequence":3"#, 1);
-    assert_eq!(world.run(&["export", "/a"]), with_counter);
+    assert_eq!(fixture.run(&["export", "/a"]), with_counter);
     let folder = tempfile::tempdir().unwrap();
     let file = folder.path().join("a.jsonl");
     let file = file.to_str().unwrap();
-    world.run(&["export", "/a", file]);
-    world.run(&["import", "/copy", file]);
-    assert_eq!(world.run(&["diff", "/copy", file]), "");
-    let there = format!("{}/copy", world.0.connect_string());
-    assert_eq!(world.run(&["diff", "/a", &there]), "");
+    fixture.run(&["export", "/a", file]);
+    fixture.run(&["import", "/copy", file]);
+    assert_eq!(fixture.run(&["diff", "/copy", file]), "");
+    let there = format!("{}/copy", fixture.0.connect_string());
+    assert_eq!(fixture.run(&["diff", "/a", &there]), "");
 
-    world.run(&["set", "/copy", "two"]);
-    world.run(&["set", "/copy/b", "not null"]);
-    world.run(&["setAcl", "/copy/b/c", "world:anyone:cdrwa"]);
-    world.run(&["delete", "/copy/z"]);
-    world.run(&["create", "/copy/new"]);
-    let output = world.command(&["diff", "/a", &there]).output().unwrap();
+    fixture.run(&["set", "/copy", "two"]);
+    fixture.run(&["set", "/copy/b", "not null"]);
+    fixture.run(&["setAcl", "/copy/b/c", "fixture:anyone:cdrwa"]);
+    fixture.run(&["delete", "/copy/z"]);
+    fixture.run(&["create", "/copy/new"]);
+    let output = fixture.command(&["diff", "/a", &there]).output().unwrap();
     let text = "~ /  data\n~ /b  data\n~ /b/c  acl\n+ /new\n- /z\n";
     assert_eq!(String::from_utf8_lossy(&output.stdout), text);
     assert_eq!(String::from_utf8_lossy(&output.stderr), "5 nodes differ\n");
     assert_eq!(output.status.code(), Some(1));
 
-    let output = world.feed(&["--json", "import", "/copy"], EXPORT);
+    let output = fixture.feed(&["--json", "import", "/copy"], EXPORT);
     let text = r#"{"created":1,"ephemerals":0,"kept":3,"overwritten":0}"#;
     assert_eq!(String::from_utf8_lossy(&output.stdout).trim_end(), text);
-    world.run(&["import", "-f", "/copy", file]);
-    world.run(&["delete", "/copy/new"]);
-    assert_eq!(world.run(&["diff", "/copy", file]), "");
+    fixture.run(&["import", "-f", "/copy", file]);
+    fixture.run(&["delete", "/copy/new"]);
+    assert_eq!(fixture.run(&["diff", "/copy", file]), "");
 }
 
 /// The number that the next sequential child of a node gets.
-fn next_number(world: &World, parent: &str) -> u32 {
-    let answer = world.run(&["--json", "create", "-s", &format!("{parent}/n-")]);
+fn next_number(fixture: &Fixture, parent: &str) -> u32 {
+    let answer = fixture.run(&["--json", "create", "-s", &format!("{parent}/n-")]);
     answer.rsplit('-').next().unwrap().trim_end_matches(['"', '}', '\n']).parse().unwrap()
 }
 
 #[test]
 fn sequence_counters_are_exported_and_imported() {
-    let Some(mut world) = World::new("sequence_counters_are_exported_and_imported") else { return };
+    let Some(mut fixture) = Fixture::new("sequence_counters_are_exported_and_imported") else {
+        return;
+    };
     let lines = "create /a\ncreate /a/q\ncreate -s /a/q/n-\ncreate -s /a/q/n-\ncreate -s /a/q/n-\n\
                  delete /a/q/n-0000000000\ndelete /a/q/n-0000000002\n\
                  create /a/empty\ncreate -s /a/empty/n-\ndelete /a/empty/n-0000000000\n";
-    assert!(world.feed(&[], lines).status.success());
-    let export = world.run(&["export", "/a"]);
-    let snapshot = new_snapshot(&mut world);
-    assert_eq!(world.run(&["export", "-s", &snapshot, "/a"]), export);
+    assert!(fixture.feed(&[], lines).status.success());
+    let export = fixture.run(&["export", "/a"]);
+    let snapshot = new_snapshot(&mut fixture);
+    assert_eq!(fixture.run(&["export", "-s", &snapshot, "/a"]), export);
     // The second import changes nothing.
     for _ in 0..2 {
-        assert!(world.feed(&["import", "/copy"], &export).status.success());
-        assert_eq!(world.run(&["export", "/copy"]), export);
+        assert!(fixture.feed(&["import", "/copy"], &export).status.success());
+        assert_eq!(fixture.run(&["export", "/copy"]), export);
     }
-    assert_eq!(next_number(&world, "/copy/q"), 3);
-    assert_eq!(next_number(&world, "/copy/empty"), 1);
+    assert_eq!(next_number(&fixture, "/copy/q"), 3);
+    assert_eq!(next_number(&fixture, "/copy/empty"), 1);
 }
 
 #[test]
 fn a_counter_that_cannot_be_restored_is_named() {
-    let Some(world) = World::new("a_counter_that_cannot_be_restored_is_named") else { return };
+    let Some(fixture) = Fixture::new("a_counter_that_cannot_be_restored_is_named") else { return };
     let node = |path: &str, perms: &str, counter: i32| {
         format!(
-            r#"{{"acl":["world:anyone:{perms}"],"data":null,"path":"{path}","sequence":{counter}}}"#
+            r#"{{"acl":["fixture:anyone:{perms}"],"data":null,"path":"{path}","sequence":{counter}}}"#
         )
     };
     let mut lines =
         vec![node("", "cdrwa", 5000), node("/closed", "r", 9), node("/huge", "cdrwa", i32::MAX)];
     lines.extend((0..300).map(|number| node(&format!("/p{number}"), "cdrwa", 2)));
-    let output = world.feed(&["import", "-n", "10", "/a"], lines.join("\n"));
+    let output = fixture.feed(&["import", "-n", "10", "/a"], lines.join("\n"));
     let said = String::from_utf8_lossy(&output.stderr);
     let warnings: Vec<_> = said.lines().filter(|line| line.contains("sequence counter")).collect();
     assert!(output.status.success() && warnings.len() == 3, "{said}");
     for (path, cure) in [("/a ", "-n 4698"), ("/a/closed ", "ACL"), ("/a/huge ", "-n 2147483647")] {
         assert!(warnings.iter().any(|line| line.contains(path) && line.contains(cure)), "{said}");
     }
-    assert!(world.feed(&["import", "-n", "4698", "/a"], lines.join("\n")).status.success());
-    assert_eq!(["/a", "/a/p0", "/a/p299"].map(|path| next_number(&world, path)), [5000, 2, 2]);
+    assert!(fixture.feed(&["import", "-n", "4698", "/a"], lines.join("\n")).status.success());
+    assert_eq!(["/a", "/a/p0", "/a/p299"].map(|path| next_number(&fixture, path)), [5000, 2, 2]);
 }
 
 /// A text as Unix, Windows editors and PowerShell save it.
@@ -202,37 +204,39 @@ fn as_saved(text: &str) -> [Vec<u8>; 3] {
 #[test]
 fn an_export_without_counters_goes_on_after_its_highest_names() {
     let test = "an_export_without_counters_goes_on_after_its_highest_names";
-    let Some(world) = World::new(test) else { return };
+    let Some(fixture) = Fixture::new(test) else { return };
     for (copy, bytes) in as_saved(include_str!("fixtures/export-format-1.jsonl")).iter().enumerate()
     {
-        let output = world.feed(&["import", &format!("/{copy}")], bytes);
+        let output = fixture.feed(&["import", &format!("/{copy}")], bytes);
         assert!(output.status.success(), "{output:?}");
-        assert!(world.run(&["get", &format!("/{copy}/queue")]).ends_with("队列\n"));
-        assert_eq!(next_number(&world, &format!("/{copy}/queue")), 3);
-        assert_eq!(next_number(&world, &format!("/{copy}/locks")), 5);
+        assert!(fixture.run(&["get", &format!("/{copy}/queue")]).ends_with("队列\n"));
+        assert_eq!(next_number(&fixture, &format!("/{copy}/queue")), 3);
+        assert_eq!(next_number(&fixture, &format!("/{copy}/locks")), 5);
     }
 }
 
 #[test]
 fn piped_commands_are_read_however_they_were_saved() {
-    let Some(world) = World::new("piped_commands_are_read_however_they_were_saved") else { return };
+    let Some(fixture) = Fixture::new("piped_commands_are_read_however_they_were_saved") else {
+        return;
+    };
     for bytes in as_saved("create /a 数据\nget /a\ndelete /a\n") {
-        let output = world.feed(&[], bytes);
+        let output = fixture.feed(&[], bytes);
         assert_eq!(String::from_utf8_lossy(&output.stderr), "Created /a\n");
         assert!(String::from_utf8_lossy(&output.stdout).contains("\n数据\n"), "{output:?}");
     }
 }
 
 #[test]
-fn an_import_names_the_line_that_is_none() {
-    let Some(world) = World::new("an_import_names_the_line_that_is_none") else { return };
-    let output = world.feed(&["import", "/a"], EXPORT.to_owned() + "nonsense\n");
+fn an_import_names_the_invalid_line() {
+    let Some(fixture) = Fixture::new("an_import_names_the_invalid_line") else { return };
+    let output = fixture.feed(&["import", "/a"], EXPORT.to_owned() + "nonsense\n");
     let text = "4 nodes created, 0 overwritten, 0 kept as they were, 0 ephemerals left out\n\
-                standard input, line 5: this is no node of an export\n";
+                standard input, line 5: not a valid export record\n";
     assert_eq!(String::from_utf8_lossy(&output.stderr), text);
     assert_eq!(output.status.code(), Some(1));
     // The lines of a shell are not the import's.
-    let output = world.feed(&[], "import /b\nget /a\nquit\n");
+    let output = fixture.feed(&[], "import /b\nget /a\nquit\n");
     let text = "import needs a file, or an export on standard input\n";
     assert_eq!(String::from_utf8_lossy(&output.stderr), text);
     assert!(String::from_utf8_lossy(&output.stdout).contains("one"), "{output:?}");
@@ -240,23 +244,23 @@ fn an_import_names_the_line_that_is_none() {
 
 #[test]
 fn a_subtree_is_drawn_and_searched() {
-    let Some(world) = World::new("a_subtree_is_drawn_and_searched") else { return };
-    world.feed(&["import", "/a"], EXPORT);
+    let Some(fixture) = Fixture::new("a_subtree_is_drawn_and_searched") else { return };
+    fixture.feed(&["import", "/a"], EXPORT);
     let drawn = "/a  3 B\n├── b\n│   └── c  3 B\n└── z  3 B\n";
-    assert_eq!(world.run(&["tree", "/a"]), drawn);
-    assert_eq!(world.run(&["tree", "-L", "1", "/a"]), "/a  3 B\n├── b\n└── z  3 B\n");
-    assert_eq!(world.run(&["find", "/", "-name", "?", "-data", "x"]), "/a/b/c\n");
-    assert_eq!(world.run(&["find", "/", "-e"]), "");
+    assert_eq!(fixture.run(&["tree", "/a"]), drawn);
+    assert_eq!(fixture.run(&["tree", "-L", "1", "/a"]), "/a  3 B\n├── b\n└── z  3 B\n");
+    assert_eq!(fixture.run(&["find", "/", "-name", "?", "-data", "x"]), "/a/b/c\n");
+    assert_eq!(fixture.run(&["find", "/", "-e"]), "");
 }
 
 #[test]
 fn json_answers_stand_alone() {
-    let Some(world) = World::new("json_answers_stand_alone") else { return };
-    assert_eq!(world.run(&["--json", "create", "/a", "x"]), "{\"created\":\"/a\"}\n");
+    let Some(fixture) = Fixture::new("json_answers_stand_alone") else { return };
+    assert_eq!(fixture.run(&["--json", "create", "/a", "x"]), "{\"created\":\"/a\"}\n");
     let answer: serde_json::Value =
-        serde_json::from_str(&world.run(&["--json", "get", "/a"])).unwrap();
+        serde_json::from_str(&fixture.run(&["--json", "get", "/a"])).unwrap();
     assert_eq!((&answer["data"], &answer["stat"]["dataLength"]), (&"x".into(), &1.into()));
-    let output = world.command(&["--json", "get", "/none"]).output().unwrap();
+    let output = fixture.command(&["--json", "get", "/none"]).output().unwrap();
     let error =
         r#"{"error":{"code":"NONODE","message":"Node does not exist: /none","path":"/none"}}"#;
     assert_eq!(String::from_utf8_lossy(&output.stderr).trim_end(), error);
@@ -265,8 +269,8 @@ fn json_answers_stand_alone() {
 
 #[test]
 fn top_shows_every_server_that_was_named() {
-    let Some(world) = World::new("top_shows_every_server_that_was_named") else { return };
-    let servers = format!("{},127.0.0.1:1", world.0.connect_string());
+    let Some(fixture) = Fixture::new("top_shows_every_server_that_was_named") else { return };
+    let servers = format!("{},127.0.0.1:1", fixture.0.connect_string());
     let mut command = Command::new(ox_binary().unwrap());
     let output = command.args(["cli", "-server", &servers, "top", "-n", "1"]).output().unwrap();
     let text = String::from_utf8(output.stdout).unwrap();

@@ -36,13 +36,13 @@ impl<'a> Console<'a> {
     }
 
     /// Prints a line to standard error.
-    pub(crate) fn complain(&mut self, text: impl Display) {
+    pub(crate) fn error(&mut self, text: impl Display) {
         self.flush();
-        // Nobody is left to tell.
+        // A failure to write to standard error cannot be reported.
         let _ = writeln!(self.errors, "{text}");
     }
 
-    /// Nobody reads the output any more.
+    /// Whether standard output has been closed.
     pub(crate) fn is_closed(&self) -> bool {
         self.is_closed
     }

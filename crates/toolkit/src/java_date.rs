@@ -14,14 +14,14 @@ const GREGORIAN_FROM_DAY: i64 = -141_427;
 
 /// Turns times into texts, in one time zone.
 #[derive(Debug, Clone)]
-pub(crate) struct Clock {
+pub(crate) struct DateFormatter {
     zone: TimeZone,
 }
 
-impl Clock {
+impl DateFormatter {
     /// In the time zone of the system or of the variable `TZ`.
     pub(crate) fn system() -> Self {
-        Clock { zone: TimeZone::system() }
+        DateFormatter { zone: TimeZone::system() }
     }
 
     /// `DateFormat.getDateTimeInstance(SHORT, LONG)`: `12/17/26, 5:55:58 AM UTC`.
@@ -117,7 +117,7 @@ mod tests {
     /// What OpenJDK 17 prints.
     #[test]
     fn any_number_is_the_date_that_java_sees_in_it() {
-        let clock = Clock { zone: TimeZone::UTC };
+        let dates = DateFormatter { zone: TimeZone::UTC };
         for (wall_ms, short, long) in [
             (0, "1/1/70, 12:00:00 AM UTC", "Thu Jan 01 00:00:00 UTC 1970"),
             (1_797_486_984_531, "12/17/26, 5:56:24 AM UTC", "Thu Dec 17 05:56:24 UTC 2026"),
@@ -129,8 +129,8 @@ mod tests {
             (i64::MIN, "12/2/55, 4:47:04 PM UTC", "Sun Dec 02 16:47:04 UTC 292269055"),
             (-(1 << 60), "2/1/09, 2:05:53 AM UTC", "Sun Feb 01 02:05:53 UTC 36531909"),
         ] {
-            assert_eq!(clock.short(wall_ms).to_string(), short);
-            assert_eq!(clock.long(wall_ms).to_string(), long);
+            assert_eq!(dates.short(wall_ms).to_string(), short);
+            assert_eq!(dates.long(wall_ms).to_string(), long);
         }
     }
 }

@@ -1,4 +1,4 @@
-//! The orders in which Java hands out what it keeps.
+//! The sort and iteration orders of Java's strings and collections.
 
 use std::cmp::Ordering;
 

@@ -22,7 +22,7 @@ pub use snapshot::{compare as snapshot_compare, format as snapshot, summary as s
 pub use trace::run as trace;
 pub use txnlog::{chopper as chop, run as txnlog};
 
-/// Why a tool ends early: what it says on standard error, and its exit code.
+/// Why a tool exits early: its error message, and its exit code.
 #[derive(Debug, PartialEq, Eq)]
 struct Failure {
     code: u8,
@@ -30,8 +30,8 @@ struct Failure {
 }
 
 impl Failure {
-    /// Code 1: the work went wrong.
-    fn work(message: impl Into<String>) -> Self {
+    /// Code 1: the operation failed.
+    fn runtime(message: impl Into<String>) -> Self {
         Failure { code: 1, message: message.into() }
     }
 
@@ -41,12 +41,12 @@ impl Failure {
     }
 }
 
-/// Tells of a failure, and gives the exit code.
+/// Reports a failure and returns the exit code.
 fn finish(result: Result<(), Failure>, console: &mut Console<'_>) -> u8 {
     let code = match result {
         Ok(()) => 0,
         Err(failure) => {
-            console.complain(&failure.message);
+            console.error(&failure.message);
             failure.code
         }
     };

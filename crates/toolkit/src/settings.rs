@@ -20,7 +20,7 @@ impl Settings {
     /// Reads `JVMFLAGS`, as Apache's scripts hand it to the tools, and `-D` words.
     pub fn from_process(words: &[String]) -> Self {
         let properties = SystemProperties::from_tool_process(words.iter().map(String::as_str));
-        // A property that would stop a server is none of an offline tool's business.
+        // A property that would stop a server is irrelevant to an offline tool.
         let Ok(config) = Config::default_embedded("", &properties) else {
             return Settings::default();
         };

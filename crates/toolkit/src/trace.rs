@@ -6,13 +6,13 @@ use std::io::{BufReader, Read};
 use jute::Reader;
 use proto::OpCode;
 
-use crate::java_date::Clock;
+use crate::java_date::DateFormatter;
 use crate::txnlog::record::op_name;
 use crate::{Console, Failure, Settings, finish};
 
 const HEAD_LEN: usize = 41;
 
-/// Runs the tool with its words and returns its exit code. The end of the file is an error, as in
+/// Runs the tool with its arguments and returns its exit code. The end of the file is an error, as in
 /// Java: traces end with the server that wrote them.
 pub fn run(words: &[String], settings: Settings, console: &mut Console<'_>) -> u8 {
     let result = match words {
@@ -23,24 +23,26 @@ pub fn run(words: &[String], settings: Settings, console: &mut Console<'_>) -> u
 }
 
 fn print(file: &str, settings: Settings, console: &mut Console<'_>) -> Result<(), Failure> {
-    let refuse = |error| Failure::work(format!("{file} cannot be read: {error}"));
-    let end = |_| Failure::work(format!("{file} ends here"));
+    let refuse = |error| Failure::runtime(format!("{file} cannot be read: {error}"));
+    let end = |_| Failure::runtime(format!("{file}: unexpected end of file"));
     let mut input = BufReader::new(File::open(file).map_err(refuse)?);
-    let clock = Clock::system();
+    let dates = DateFormatter::system();
     while !console.is_closed() {
         let mut head = [0; HEAD_LEN];
         input.read_exact(&mut head).map_err(end)?;
-        let head = Head::decode(&head).map_err(|error| Failure::work(error.to_string()))?;
+        let head = Head::decode(&head).map_err(|error| Failure::runtime(error.to_string()))?;
         let length = usize::try_from(head.len)
             .ok()
             .filter(|length| *length <= settings.limits.record_max_bytes())
-            .ok_or_else(|| Failure::work(format!("{file} has a record of {} bytes", head.len)))?;
+            .ok_or_else(|| {
+                Failure::runtime(format!("{file} has a record of {} bytes", head.len))
+            })?;
         let mut body = vec![0; length];
         input.read_exact(&mut body).map_err(end)?;
-        let path = head.path(&body).map_err(|error| Failure::work(error.to_string()))?;
+        let path = head.path(&body).map_err(|error| Failure::runtime(error.to_string()))?;
         console.line(format_args!(
             "{}: {} id=0x{:x} cxid={} op={} zxid=0x{:x} txnType={} len={} path={path}",
-            clock.short(head.time_ms),
+            dates.short(head.time_ms),
             char::from(head.what),
             head.session,
             head.cxid,

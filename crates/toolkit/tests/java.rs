@@ -172,7 +172,7 @@ fn transactions() -> Vec<Txn> {
     ]
 }
 
-fn right_sum(payload: &[u8]) -> u64 {
+fn checksum(payload: &[u8]) -> u64 {
     let (low, high) = payload.iter().fold((1_u64, 0_u64), |(low, high), byte| {
         let low = (low + u64::from(*byte)) % 65_521;
         (low, (high + low) % 65_521)
@@ -192,7 +192,7 @@ fn write_log(path: &Path, frames: &[Vec<u8>], end: &[u8]) {
 
 fn good_frames() -> Vec<Vec<u8>> {
     let records = transactions().into_iter().zip(1..).map(|(txn, zxid)| record(zxid, txn));
-    records.map(|payload| frame(right_sum(&payload), &payload)).collect()
+    records.map(|payload| frame(checksum(&payload), &payload)).collect()
 }
 
 /// The good records with one bit changed at many places, as far as they can still be read.
@@ -211,7 +211,7 @@ fn damaged_frames(folder: &Path) -> Vec<Vec<u8>> {
             let bit = (random >> 33) as usize % (payload.len() * 8);
             let mut damaged = payload.clone();
             damaged[bit / 8] ^= 1 << (bit % 8);
-            let damaged = frame(right_sum(&payload), &damaged);
+            let damaged = frame(checksum(&payload), &damaged);
             write_log(&probe, std::slice::from_ref(&damaged), b"");
             if TXNLOG.run_ours(&[path_text(&probe)], "").code == 0 {
                 frames.push(damaged);
@@ -273,7 +273,7 @@ fn logs_are_cut_at_the_same_place() {
     let zxids = [1, 2, 5, 0x1_0000_0003, 0x2_0000_0001, 0x2_0000_0002];
     let record = |zxid| record(zxid, Txn::Error { code: -4 });
     let frames: Vec<Vec<u8>> =
-        zxids.iter().map(|zxid| frame(right_sum(&record(*zxid)), &record(*zxid))).collect();
+        zxids.iter().map(|zxid| frame(checksum(&record(*zxid)), &record(*zxid))).collect();
     write_log(&log, &frames, b"");
     for (zxid, decimal) in
         [("0x200000001", "8589934593"), ("3", "3"), ("0x200000002", "8589934594")]
@@ -421,8 +421,8 @@ fn snapshots_are_summed_up_and_compared() {
 }
 
 #[test]
-fn mistakes_are_answered_with_the_same_texts() {
-    let Some(java) = java("mistakes_are_answered_with_the_same_texts") else { return };
+fn usage_errors_have_the_same_messages() {
+    let Some(java) = java("usage_errors_have_the_same_messages") else { return };
     for (tool, words) in [
         (TXNLOG, &["-h"][..]),
         (TXNLOG, &["-x", "f"]),

@@ -9,9 +9,9 @@ use commons_cli::Arguments;
 use serde_json::json;
 
 use super::Context;
-use crate::backup::in_walk;
 use crate::failure::{Failure, Outcome};
 use crate::record::{Record, Records};
+use crate::snapshot_export::walk_order;
 use crate::walk::Walk;
 
 /// Compares a subtree with an export or with a subtree elsewhere. Fails when they differ.
@@ -24,7 +24,8 @@ pub(super) async fn diff(cx: &Context<'_>, args: &Arguments) -> Outcome {
     }
     let (servers, path) = other.split_at(other.find('/').unwrap_or(other.len()));
     if !servers.contains(':') {
-        let text = format!("there is no file {other}; another server is named host:port[/path]");
+        let text =
+            format!("no such file: {other}; to compare with a server, write host:port[/path]");
         return Err(Failure::new(text));
     }
     let path = if path.is_empty() { root } else { path };
@@ -34,14 +35,14 @@ pub(super) async fn diff(cx: &Context<'_>, args: &Arguments) -> Outcome {
     let client: Client = connected.map_err(|error| Failure::new(error.to_string()))?;
     let there = Side::Server(Walk::contents(&client, client.reading(), path), path);
     let outcome = compare(cx, here, there).await;
-    // Whatever came out, this session was only for it.
+    // The second session served only this comparison.
     let _ = client.close().await;
     outcome
 }
 
 async fn compare(cx: &Context<'_>, mut here: Side<'_>, mut there: Side<'_>) -> Outcome {
     let mut differences = 0_u64;
-    let mut tell = |sign: &str, path: &str, what: &str| {
+    let mut report = |sign: &str, path: &str, what: &str| {
         differences += 1;
         let path = if path.is_empty() { "/" } else { path };
         cx.console.line(format!("{sign} {path}{what}"));
@@ -58,17 +59,17 @@ async fn compare(cx: &Context<'_>, mut here: Side<'_>, mut there: Side<'_>) -> O
             (None, None) => break,
             (Some(_), None) => Ordering::Less,
             (None, Some(_)) => Ordering::Greater,
-            (Some(left), Some(right)) => in_walk(&left.path, &right.path),
+            (Some(left), Some(right)) => walk_order(&left.path, &right.path),
         };
         match (order, &left, &right) {
-            (Ordering::Less, Some(left), _) => tell("-", &left.path, ""),
-            (Ordering::Greater, _, Some(right)) => tell("+", &right.path, ""),
+            (Ordering::Less, Some(left), _) => report("-", &left.path, ""),
+            (Ordering::Greater, _, Some(right)) => report("+", &right.path, ""),
             (_, Some(left), Some(right)) => {
                 match (left.data == right.data, left.acl == right.acl) {
                     (true, true) => {}
-                    (false, true) => tell("~", &left.path, "  data"),
-                    (true, false) => tell("~", &left.path, "  acl"),
-                    (false, false) => tell("~", &left.path, "  data, acl"),
+                    (false, true) => report("~", &left.path, "  data"),
+                    (true, false) => report("~", &left.path, "  acl"),
+                    (false, false) => report("~", &left.path, "  data, acl"),
                 }
             }
             _ => {}
@@ -108,7 +109,7 @@ impl Side<'_> {
             },
             Side::File(records, last) => {
                 let Some(record) = records.next().await? else { return Ok(None) };
-                if last.as_ref().is_some_and(|last| in_walk(last, &record.path).is_ge()) {
+                if last.as_ref().is_some_and(|last| walk_order(last, &record.path).is_ge()) {
                     let text =
                         format!("{} is out of order in the file; export it again", record.path);
                     return Err(Failure::new(text));

@@ -6,7 +6,7 @@ use serde_json::json;
 use super::Context;
 use crate::catalog;
 use crate::failure::{Failure, Outcome};
-use crate::text;
+use crate::format;
 
 pub(super) fn version(cx: &Context<'_>) -> Outcome {
     cx.console.line(format!("ZooKeeper CLI version: {}", cx.version));
@@ -20,9 +20,9 @@ pub(super) async fn config(cx: &Context<'_>, args: &Arguments) -> Outcome {
     let config = config_text(&data);
     cx.console.line(if args.has("c") { client_addresses(&config) } else { config.clone() });
     if args.has("s") {
-        cx.console.line(text::stat(&stat));
+        cx.console.line(format::stat(&stat));
     }
-    cx.console.json(|| json!({ "config": config, "stat": text::stat_json(&stat) }));
+    cx.console.json(|| json!({ "config": config, "stat": format::stat_json(&stat) }));
     Ok(())
 }
 
@@ -54,9 +54,9 @@ pub(super) async fn reconfig(cx: &Context<'_>, args: &Arguments) -> Outcome {
     let config = config_text(&data);
     cx.console.line(format!("Committed new configuration:\n{config}"));
     if args.has("s") {
-        cx.console.line(text::stat(&stat));
+        cx.console.line(format::stat(&stat));
     }
-    cx.console.json(|| json!({ "config": config, "stat": text::stat_json(&stat) }));
+    cx.console.json(|| json!({ "config": config, "stat": format::stat_json(&stat) }));
     Ok(())
 }
 
@@ -64,7 +64,7 @@ fn change(args: &Arguments) -> Result<Reconfig<'static>, Failure> {
     let (is_whole, is_step) =
         (args.has("file") || args.has("members"), args.has("add") || args.has("remove"));
     if !is_whole && !is_step {
-        return Err(catalog::misused("reconfig"));
+        return Err(catalog::usage_error("reconfig"));
     }
     let current_config = match args.value("v").map(|word| i64::from_str_radix(word, 16)) {
         None => -1,

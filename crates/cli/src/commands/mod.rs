@@ -1,15 +1,15 @@
-//! What the commands do. Each is a function of the words and the session.
+//! The implementations of the commands.
 
-mod access;
-mod changes;
+mod acl;
 mod diff;
 mod ensemble;
-mod look;
+mod export_import;
 mod quota;
 mod reads;
+mod search;
 mod top;
-mod transfer;
 mod watches;
+mod writes;
 
 use std::sync::Arc;
 
@@ -24,16 +24,16 @@ use crate::failure::{Failure, Outcome};
 /// What a command works with.
 pub(crate) struct Context<'a> {
     pub client: &'a Client,
-    /// For connections beside the client's.
+    /// The TLS configuration for additional connections.
     pub tls: Option<&'a Arc<ClientConfig>>,
-    /// For the same.
+    /// The SASL identity for additional connections.
     pub login: Option<&'a Identity>,
     /// Reads whose watches are the shell's.
     pub watching: Watching<'a>,
     pub console: Console,
     /// Whether standard input holds the lines of the shell, so that no command may read it.
-    pub is_typed_into: bool,
-    /// What `version` says.
+    pub stdin_is_script: bool,
+    /// The output of `version`.
     pub version: &'a str,
 }
 
@@ -45,42 +45,42 @@ pub(crate) async fn run(context: &Context<'_>, words: &[String]) -> Outcome {
     let (cx, args) = (context, &arguments);
     match name {
         "addWatch" => watches::add_watch(cx, args).await,
-        "addauth" => access::add_auth(cx, args),
+        "addauth" => acl::add_auth(cx, args),
         "config" => ensemble::config(cx, args).await,
-        "create" => changes::create(cx, args).await,
-        "delete" => changes::delete(cx, args).await,
-        "deleteall" => changes::delete_all(cx, args).await,
+        "create" => writes::create(cx, args).await,
+        "delete" => writes::delete(cx, args).await,
+        "deleteall" => writes::delete_all(cx, args).await,
         "delquota" => quota::delete(cx, args).await,
         "diff" => diff::diff(cx, args).await,
-        "export" => transfer::export(cx, args).await,
-        "find" => look::find(cx, args).await,
+        "export" => export_import::export(cx, args).await,
+        "find" => search::find(cx, args).await,
         "get" => reads::get(cx, args).await,
-        "getAcl" => access::get_acl(cx, args).await,
+        "getAcl" => acl::get_acl(cx, args).await,
         "getAllChildrenNumber" => reads::all_children_number(cx, args).await,
         "getEphemerals" => reads::ephemerals(cx, args).await,
-        "import" => transfer::import(cx, args).await,
+        "import" => export_import::import(cx, args).await,
         "listquota" => quota::list(cx, args).await,
         "ls" => reads::ls(cx, args).await,
         "reconfig" => ensemble::reconfig(cx, args).await,
         "removewatches" => watches::remove(cx, args).await,
-        "set" => changes::set(cx, args).await,
-        "setAcl" => access::set_acl(cx, args).await,
+        "set" => writes::set(cx, args).await,
+        "setAcl" => acl::set_acl(cx, args).await,
         "setquota" => quota::set(cx, args).await,
         "stat" => reads::stat(cx, args).await,
         "sync" => reads::sync(cx, args).await,
         "top" => top::top(cx, args).await,
-        "tree" => look::tree(cx, args).await,
+        "tree" => search::tree(cx, args).await,
         "version" => ensemble::version(cx),
         "watch" => watches::watch(cx, args).await,
-        "whoami" => access::who_am_i(cx).await,
-        // The shell's own commands are done when they come here.
+        "whoami" => acl::who_am_i(cx).await,
+        // Built-in commands have already run.
         _ => Ok(()),
     }
 }
 
 /// The value of an option that is a number.
 fn number<T: std::str::FromStr>(arguments: &Arguments, name: &str) -> Result<Option<T>, Failure> {
-    let parse = |word: &str| word.parse().map_err(|_| Failure::no_number(word));
+    let parse = |word: &str| word.parse().map_err(|_| Failure::not_a_number(word));
     arguments.value(name).map(parse).transpose()
 }
 

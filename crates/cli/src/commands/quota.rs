@@ -25,9 +25,9 @@ const LIMIT_OPTIONS: [(&str, &str); 4] =
 
 /// The text of a quota node (`StatsTrack`). What is missing is -1, no limit.
 #[derive(Debug, Clone, Default, PartialEq, Eq)]
-struct Track(BTreeMap<String, i64>);
+struct StatsTrack(BTreeMap<String, i64>);
 
-impl Track {
+impl StatsTrack {
     fn parse(data: &[u8]) -> Self {
         let text = String::from_utf8_lossy(data);
         let pairs = text.split([',', ';']).filter_map(|pair| {
@@ -35,11 +35,11 @@ impl Track {
             let (key, value) = (parts.next()?, parts.next()?);
             Some((key.to_owned(), value.parse().unwrap_or(-1)))
         });
-        Track(pairs.collect())
+        StatsTrack(pairs.collect())
     }
 
     fn of(pairs: &[(&str, i64)]) -> Self {
-        Track(pairs.iter().map(|(key, value)| ((*key).to_owned(), *value)).collect())
+        StatsTrack(pairs.iter().map(|(key, value)| ((*key).to_owned(), *value)).collect())
     }
 
     fn get(&self, key: &str) -> i64 {
@@ -51,7 +51,7 @@ impl Track {
     }
 }
 
-impl std::fmt::Display for Track {
+impl std::fmt::Display for StatsTrack {
     fn fmt(&self, f: &mut std::fmt::Formatter<'_>) -> std::fmt::Result {
         write!(f, "count={},bytes={}", self.get(COUNT), self.get(BYTES))?;
         let mut others = self.0.iter().filter(|(key, _)| *key != COUNT && *key != BYTES).peekable();
@@ -86,22 +86,22 @@ pub(super) async fn list(cx: &Context<'_>, args: &Arguments) -> Outcome {
     Ok(())
 }
 
-async fn track(client: &Client, path: &str) -> Result<Track, Error> {
+async fn track(client: &Client, path: &str) -> Result<StatsTrack, Error> {
     let (data, _) = client.get(path).await?;
-    Ok(Track::parse(data.bytes().unwrap_or_default()))
+    Ok(StatsTrack::parse(data.bytes().unwrap_or_default()))
 }
 
 pub(super) async fn set(cx: &Context<'_>, args: &Arguments) -> Outcome {
     let path = &args.words[1];
-    // What follows is told, but counts as done.
+    // Later errors are printed, but the command succeeds.
     let refuse = |text: &str| {
-        cx.console.remark(text);
+        cx.console.stderr(text);
         Ok(())
     };
     if path.starts_with(ROOT) {
         return refuse("cannot set a quota under the path: /zookeeper/quota");
     }
-    let mut quota = Track::of(&LIMIT_OPTIONS.map(|(_, limit)| (limit, -1)));
+    let mut quota = StatsTrack::of(&LIMIT_OPTIONS.map(|(_, limit)| (limit, -1)));
     for (option, limit) in LIMIT_OPTIONS {
         let Some(word) = args.value(option) else { continue };
         let is_count = limit == COUNT || limit == COUNT_HARD;
@@ -120,11 +120,11 @@ pub(super) async fn set(cx: &Context<'_>, args: &Arguments) -> Outcome {
     Ok(())
 }
 
-async fn set_checked(cx: &Context<'_>, path: &str, quota: &Track) -> Outcome {
+async fn set_checked(cx: &Context<'_>, path: &str, quota: &StatsTrack) -> Outcome {
     if cx.client.exists(path).await?.is_none() {
         return Err(Failure::new(format!("{path} does not exist.")));
     }
-    refuse_below_or_above(cx, path).await?;
+    check_not_nested(cx, path).await?;
     let folder = format!("{ROOT}{path}");
     for (at, _) in folder.match_indices('/').skip(1).chain([(folder.len(), "")]) {
         create_missing(cx.client, &folder[..at]).await?;
@@ -132,7 +132,7 @@ async fn set_checked(cx: &Context<'_>, path: &str, quota: &Track) -> Outcome {
     let (limits_path, stats_path) = (join(&folder, LIMITS), join(&folder, STATS));
     if cx.client.exists(&limits_path).await?.is_none() {
         cx.client.create(&limits_path, quota.to_string().as_str()).await?;
-        let stats = Track::of(&[(COUNT, 0), (BYTES, 0)]).to_string();
+        let stats = StatsTrack::of(&[(COUNT, 0), (BYTES, 0)]).to_string();
         cx.client.create(&stats_path, stats.as_str()).await?;
         warn(cx, quota, &track(cx.client, &stats_path).await?);
         return Ok(());
@@ -159,7 +159,7 @@ async fn create_missing(client: &Client, path: &str) -> Result<(), Error> {
 }
 
 /// Quotas do not nest.
-async fn refuse_below_or_above(cx: &Context<'_>, path: &str) -> Outcome {
+async fn check_not_nested(cx: &Context<'_>, path: &str) -> Outcome {
     let folder = format!("{ROOT}{path}");
     let mut walk = Walk::names(cx.client, cx.client.reading(), &folder);
     loop {
@@ -194,7 +194,7 @@ fn has_limits(children: &[String]) -> bool {
     children.iter().any(|name| name == LIMITS)
 }
 
-fn warn(cx: &Context<'_>, limits: &Track, stats: &Track) {
+fn warn(cx: &Context<'_>, limits: &StatsTrack, stats: &StatsTrack) {
     for (what, soft, hard) in [(COUNT, COUNT, COUNT_HARD), (BYTES, BYTES, BYTES_HARD)] {
         let used = stats.get(what);
         let is_less = |limit: &str| limits.get(limit) > -1 && limits.get(limit) < used;
@@ -250,10 +250,10 @@ mod tests {
     #[test]
     fn quota_nodes_are_read_and_written_as_java_does() {
         let text = "count=5,bytes=-1=;byteHardLimit=30;countHardLimit=4";
-        let track = Track::parse(text.as_bytes());
+        let track = StatsTrack::parse(text.as_bytes());
         assert_eq!((track.get(COUNT), track.get(BYTES), track.get(BYTES_HARD)), (5, -1, 30));
         assert_eq!(track.to_string(), text);
-        assert_eq!(Track::parse(b"count=2,bytes=5").to_string(), "count=2,bytes=5");
-        assert_eq!(Track::parse(b"").to_string(), "count=-1,bytes=-1");
+        assert_eq!(StatsTrack::parse(b"count=2,bytes=5").to_string(), "count=2,bytes=5");
+        assert_eq!(StatsTrack::parse(b"").to_string(), "count=-1,bytes=-1");
     }
 }

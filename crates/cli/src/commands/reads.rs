@@ -8,10 +8,10 @@ use serde_json::json;
 use super::Context;
 use crate::catalog::{self, Command};
 use crate::failure::{Failure, Outcome};
-use crate::text;
+use crate::format;
 use crate::walk::{Walk, join};
 
-const SYNC_PATIENCE: Duration = Duration::from_secs(30);
+const SYNC_TIMEOUT: Duration = Duration::from_secs(30);
 
 pub(super) async fn get(cx: &Context<'_>, args: &Arguments) -> Outcome {
     let path = &args.words[1];
@@ -19,20 +19,20 @@ pub(super) async fn get(cx: &Context<'_>, args: &Arguments) -> Outcome {
     let (data, stat) = answer.await?;
     let bytes = data.bytes().unwrap_or(b"null");
     if args.has("x") {
-        cx.console.line(text::hex_dump(bytes));
+        cx.console.line(format::hex_dump(bytes));
     } else if args.has("b") {
         cx.console.line(BASE64_STANDARD.encode(bytes));
     } else {
         cx.console.line(String::from_utf8_lossy(bytes));
     }
     if args.has("s") {
-        cx.console.line(text::stat(&stat));
+        cx.console.line(format::stat(&stat));
     }
     cx.console.json(|| {
         json!({
             "path": path,
-            "data": text::data_json(data.bytes()),
-            "stat": text::stat_json(&stat),
+            "data": format::data_json(data.bytes()),
+            "stat": format::stat_json(&stat),
         })
     });
     Ok(())
@@ -42,8 +42,8 @@ pub(super) async fn stat(cx: &Context<'_>, args: &Arguments) -> Outcome {
     let path = &args.words[1];
     let answer = if args.has("w") { cx.watching.exists(path) } else { cx.client.exists(path) };
     let stat = answer.await?.ok_or_else(|| Error::new(ErrorCode::NoNode).at(path))?;
-    cx.console.line(text::stat(&stat));
-    cx.console.json(|| json!({ "path": path, "stat": text::stat_json(&stat) }));
+    cx.console.line(format::stat(&stat));
+    cx.console.json(|| json!({ "path": path, "stat": format::stat_json(&stat) }));
     Ok(())
 }
 
@@ -52,7 +52,7 @@ pub(super) async fn ls(cx: &Context<'_>, args: &Arguments) -> Outcome {
         let options = catalog::find("ls").map(Command::options).unwrap_or_default();
         cx.console.part(format!("usage: ls [options] path\n{options}"));
     }
-    let path = args.words.get(1).ok_or_else(|| catalog::misused("ls"))?;
+    let path = args.words.get(1).ok_or_else(|| catalog::usage_error("ls"))?;
     if args.has("R") {
         return ls_recursively(cx, path, args.has("w")).await;
     }
@@ -62,10 +62,10 @@ pub(super) async fn ls(cx: &Context<'_>, args: &Arguments) -> Outcome {
     children.sort_unstable();
     cx.console.line(format!("[{}]", children.join(", ")));
     if args.has("s") {
-        cx.console.line(text::stat(&stat));
+        cx.console.line(format::stat(&stat));
     }
     cx.console
-        .json(|| json!({ "path": path, "children": children, "stat": text::stat_json(&stat) }));
+        .json(|| json!({ "path": path, "children": children, "stat": format::stat_json(&stat) }));
     Ok(())
 }
 
@@ -104,10 +104,10 @@ pub(super) async fn ephemerals(cx: &Context<'_>, args: &Arguments) -> Outcome {
 
 pub(super) async fn sync(cx: &Context<'_>, args: &Arguments) -> Outcome {
     let path = &args.words[1];
-    let answer = tokio::time::timeout(SYNC_PATIENCE, cx.client.sync(path)).await;
+    let answer = tokio::time::timeout(SYNC_TIMEOUT, cx.client.sync(path)).await;
     match answer.map_err(|_| Failure::new("java.util.concurrent.TimeoutException"))? {
         Ok(()) => cx.console.line("Sync is OK"),
-        // A path that is none is not the server's answer.
+        // An invalid path is rejected before it is sent.
         Err(error) if error.path().is_none() => return Err(error.into()),
         Err(error) => {
             cx.console.line(format!("Sync has failed. rc={}", error.code().code()));

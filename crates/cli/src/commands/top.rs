@@ -13,11 +13,11 @@ use super::{Context, number};
 use crate::failure::Outcome;
 
 const INTERVAL_S: f64 = 2.0;
-const PATIENCE: Duration = Duration::from_secs(2);
-/// To the upper left corner, and away with the rest.
+const TIMEOUT: Duration = Duration::from_secs(2);
+/// Moves the cursor home and clears the screen.
 const CLEAR: &str = "\x1b[H\x1b[J";
 
-/// Looks again and again, until Ctrl-C or as often as told.
+/// Polls the servers until Ctrl-C, or `-n` times.
 pub(super) async fn top(cx: &Context<'_>, args: &Arguments) -> Outcome {
     let interval = Duration::from_secs_f64(
         number(args, "d")?.filter(|seconds| *seconds > 0.0 && *seconds < 1e6).unwrap_or(INTERVAL_S),
@@ -30,12 +30,12 @@ pub(super) async fn top(cx: &Context<'_>, args: &Arguments) -> Outcome {
         .iter()
         .map(|server| Row { server: server.clone(), last: None })
         .collect();
-    for look in 0..times {
-        if look > 0 {
+    for round in 0..times {
+        if round > 0 {
             tokio::time::sleep(interval).await;
         }
         let asked: Vec<_> =
-            rows.iter().map(|row| ask(row.server.clone(), cx.tls.cloned())).collect();
+            rows.iter().map(|row| query(row.server.clone(), cx.tls.cloned())).collect();
         let mut answers = Vec::new();
         for answer in asked {
             answers.push(answer.await.ok().flatten());
@@ -43,7 +43,7 @@ pub(super) async fn top(cx: &Context<'_>, args: &Arguments) -> Outcome {
         if clears {
             cx.console.part(CLEAR);
         }
-        cx.console.line(HEAD);
+        cx.console.line(HEADER);
         for (row, answer) in rows.iter_mut().zip(answers) {
             row.show(cx, answer);
         }
@@ -51,7 +51,7 @@ pub(super) async fn top(cx: &Context<'_>, args: &Arguments) -> Outcome {
     Ok(())
 }
 
-const HEAD: &str = "SERVER                    MODE         CONNS    NODES    REQ/S  WAITING  \
+const HEADER: &str = "SERVER                    MODE         CONNS    NODES    REQ/S  WAITING  \
                     LATENCY ms avg/max  ZXID";
 
 /// A server and its last numbers.
@@ -108,13 +108,16 @@ impl Row {
     }
 }
 
-/// Asks in a thread of its own.
-fn ask(server: Server, tls: Option<Arc<ClientConfig>>) -> tokio::task::JoinHandle<Option<String>> {
+/// Sends `srvr` on a blocking thread.
+fn query(
+    server: Server,
+    tls: Option<Arc<ClientConfig>>,
+) -> tokio::task::JoinHandle<Option<String>> {
     tokio::task::spawn_blocking(move || {
         let Server { host, port } = server;
         let answer = match tls {
-            None => net::ask_word(&host, port, "srvr", PATIENCE),
-            Some(tls) => net::ask_word_tls(&host, port, "srvr", PATIENCE, tls),
+            None => net::ask_word(&host, port, "srvr", TIMEOUT),
+            Some(tls) => net::ask_word_tls(&host, port, "srvr", TIMEOUT, tls),
         };
         answer.ok()
     })

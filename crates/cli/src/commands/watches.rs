@@ -5,13 +5,13 @@ use serde_json::json;
 use super::Context;
 use crate::catalog;
 use crate::failure::Outcome;
-use crate::text;
+use crate::format;
 
 pub(super) async fn add_watch(cx: &Context<'_>, args: &Arguments) -> Outcome {
     let mode = match args.value("m").map(str::to_uppercase).as_deref() {
         None | Some("PERSISTENT_RECURSIVE") => AddWatchMode::PersistentRecursive,
         Some("PERSISTENT") => AddWatchMode::Persistent,
-        Some(_) => return Err(catalog::misused("addWatch")),
+        Some(_) => return Err(catalog::usage_error("addWatch")),
     };
     cx.watching.add_watch(&args.words[1], mode).await?;
     cx.console.json(|| json!({ "watched": args.words[1] }));
@@ -32,7 +32,7 @@ pub(super) async fn remove(cx: &Context<'_>, args: &Arguments) -> Outcome {
     Ok(())
 }
 
-/// Prints what happens to a node until somebody has seen enough.
+/// Prints the events of a node until interrupted.
 pub(super) async fn watch(cx: &Context<'_>, args: &Arguments) -> Outcome {
     let path = &args.words[1];
     let mode =
@@ -40,10 +40,10 @@ pub(super) async fn watch(cx: &Context<'_>, args: &Arguments) -> Outcome {
     let mut watcher = cx.client.watcher();
     cx.client.watching(&watcher).add_watch(path, mode).await?;
     while let Some(event) = watcher.next().await {
-        // Of the session the shell tells itself.
+        // The shell prints session events itself.
         if let Event::Node { kind, path, .. } = &event {
             cx.console.line(format!("{kind:?} {path}"));
-            cx.console.json(|| json!({ "event": text::event_json(&event) }));
+            cx.console.json(|| json!({ "event": format::event_json(&event) }));
         }
     }
     Err(Error::new(ErrorCode::SessionExpired).into())

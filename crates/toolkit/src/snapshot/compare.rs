@@ -28,17 +28,17 @@ usage: java -cp <classPath> org.apache.zookeeper.server.SnapshotComparer
  -n,--nodes <NODETHRESHOLD>   (Required) The descendant node delta size threshold, in nodes, for printing the node.
  -r,--right <RIGHT>           (Required) The right snapshot file.";
 
-const QUESTION: &str = "\
+const PROMPT: &str = "\
 - Press enter to move to print current depth layer;
 - Type a number to jump to and print all nodes at a given depth;
 - Enter an ABSOLUTE path to print the immediate subtree of a node. Path must start with '/'.";
 
-/// Runs the tool with its words and returns its exit code.
+/// Runs the tool with its arguments and returns its exit code.
 pub fn run(words: &[String], settings: Settings, console: &mut Console<'_>) -> u8 {
     let args = match GRAMMAR.parse(words) {
         Ok(args) => args,
         Err(error) => {
-            console.complain(error);
+            console.error(error);
             console.line(USAGE);
             console.flush();
             return 2;
@@ -51,7 +51,8 @@ pub fn run(words: &[String], settings: Settings, console: &mut Console<'_>) -> u
 fn compare(args: &Arguments, settings: Settings, console: &mut Console<'_>) -> Result<(), Failure> {
     let number = |option| {
         let text = args.value(option).unwrap_or_default();
-        text.parse::<i32>().map_err(|_| Failure::work(format!("-{option}: {text:?} is no number")))
+        text.parse::<i32>()
+            .map_err(|_| Failure::runtime(format!("-{option}: {text:?} is not a number")))
     };
     let (bytes_max, nodes_max) = (number("b")?, number("n")?);
     console.line("Successfully parsed options!");
@@ -66,7 +67,7 @@ fn compare(args: &Arguments, settings: Settings, console: &mut Console<'_>) -> R
         bytes_max,
         nodes_max,
         is_debug: args.has("d"),
-        tells_filtered: args.has("d") || args.has("i"),
+        prints_filtered: args.has("d") || args.has("i"),
         console,
     };
     if args.has("i") {
@@ -155,7 +156,7 @@ struct Comparison<'a, 'c> {
     nodes_max: i32,
     is_debug: bool,
     /// Also names the nodes that differ too little.
-    tells_filtered: bool,
+    prints_filtered: bool,
     console: &'a mut Console<'c>,
 }
 
@@ -167,14 +168,14 @@ impl Comparison<'_, '_> {
         }
     }
 
-    /// Goes where the words on standard input lead.
+    /// Navigates by the commands on standard input.
     fn ask(&mut self) -> Result<(), Failure> {
         let mut depth = 0;
         while depth < self.depth() {
             self.console.line(format_args!("Current depth is {depth}"));
-            self.console.line(QUESTION);
+            self.console.line(PROMPT);
             let answer = self.console.next_line().ok_or_else(|| {
-                Failure::work("Standard input ended before all layers were compared.")
+                Failure::runtime("Standard input ended before all layers were compared.")
             })?;
             self.print_thresholds();
             let last = self.depth() - 1;
@@ -282,7 +283,7 @@ impl Comparison<'_, '_> {
                  count: {}",
                 nodes - 1
             ));
-        } else if self.tells_filtered {
+        } else if self.prints_filtered {
             self.console.line(format_args!("Filtered {side} node {path} of size {bytes}"));
         }
     }
@@ -295,7 +296,7 @@ impl Comparison<'_, '_> {
             self.console.line(format_args!(
                 "Node {path} found in both trees. Delta: {bytes} bytes, {nodes} descendants"
             ));
-        } else if self.tells_filtered {
+        } else if self.prints_filtered {
             self.console.line(format_args!(
                 "Filtered node {path} of left size {}, right size {}",
                 left.usage.bytes, right.usage.bytes

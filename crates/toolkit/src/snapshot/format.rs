@@ -7,16 +7,17 @@ use proto::Zxid;
 
 use super::json;
 use super::znodes::{ROOT, Step, Znode, Znodes};
-use crate::java_date::Clock;
+use crate::java_date::DateFormatter;
 use crate::{Console, Failure, Settings, finish};
 
 const USAGE: &str = "\
 USAGE: SnapshotFormatter [-d|-json] snapshot_file
        -d dump the data for each znode
        -json dump znode info in json format";
-const CONTRADICTION: &str = "Cannot specify both data dump (-d) and json mode (-json) in same call";
+const CONFLICTING_OPTIONS: &str =
+    "Cannot specify both data dump (-d) and json mode (-json) in same call";
 
-/// Runs the tool with its words and returns its exit code.
+/// Runs the tool with its arguments and returns its exit code.
 pub fn run(words: &[String], settings: Settings, console: &mut Console<'_>) -> u8 {
     let result = show(words, settings, console);
     finish(result, console)
@@ -31,7 +32,7 @@ fn show(words: &[String], settings: Settings, console: &mut Console<'_>) -> Resu
     let path = Path::new(file);
     check_file(path)?;
     match (has("-d"), has("-json")) {
-        (true, true) => return Err(Failure::invocation(CONTRADICTION)),
+        (true, true) => return Err(Failure::invocation(CONFLICTING_OPTIONS)),
         (_, true) => json::print(&Znodes::load(path, settings.limits, false)?, console),
         (shows_data, false) => {
             let znodes = Znodes::load(path, settings.limits, shows_data)?;
@@ -56,14 +57,14 @@ fn check_file(path: &Path) -> Result<(), Failure> {
 }
 
 fn print(znodes: &Znodes, shows_data: bool, path: &Path, console: &mut Console<'_>) {
-    let clock = Clock::system();
+    let dates = DateFormatter::system();
     let mut last_zxid = zxid_in_name(path);
     console.line(format_args!("ZNode Details (count={}):", znodes.count()));
     znodes.walk(ROOT, "/", |step| {
         if let Step::Enter { at, path, .. } = step {
             let node = znodes.node(at);
             last_zxid = last_zxid.max(node.stat.mzxid).max(node.stat.pzxid);
-            print_node(node, path, shows_data, &clock, console);
+            print_node(node, path, shows_data, &dates, console);
         }
     });
     console.line("----");
@@ -83,7 +84,7 @@ fn print_node(
     node: &Znode,
     path: &str,
     shows_data: bool,
-    clock: &Clock,
+    dates: &DateFormatter,
     console: &mut Console<'_>,
 ) {
     let stat = &node.stat;
@@ -92,9 +93,9 @@ fn print_node(
          pZxid = {:#016x}\n  cversion = {}\n  dataVersion = {}\n  aclVersion = {}\n  \
          ephemeralOwner = {:#016x}\n",
         stat.czxid.0,
-        clock.long(stat.ctime_ms),
+        dates.long(stat.ctime_ms),
         stat.mzxid.0,
-        clock.long(stat.mtime_ms),
+        dates.long(stat.mtime_ms),
         stat.pzxid.0,
         stat.cversion,
         stat.version,

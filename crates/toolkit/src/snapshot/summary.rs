@@ -19,20 +19,24 @@ depth limit, every non-leaf node's stats will be displayed, 1 means it will only
 starting node's and it's children's stats, 2 ads another level and so on. This ONLY affects the \
 level of details displayed, NOT the calculation.";
 
-/// Runs the tool with its words and returns its exit code.
+/// Runs the tool with its arguments and returns its exit code.
 pub fn run(words: &[String], settings: Settings, console: &mut Console<'_>) -> u8 {
-    let result = sum_up(words, settings, console);
+    let result = summarize(words, settings, console);
     finish(result, console)
 }
 
-fn sum_up(words: &[String], settings: Settings, console: &mut Console<'_>) -> Result<(), Failure> {
+fn summarize(
+    words: &[String],
+    settings: Settings,
+    console: &mut Console<'_>,
+) -> Result<(), Failure> {
     let usage = || Failure::invocation(USAGE);
     let [file, start, depth_max] = words else { return Err(usage()) };
     let depth_max: i32 = depth_max.parse().map_err(|_| usage())?;
     let znodes = Znodes::load(Path::new(file), settings.limits, false)?;
     let first = znodes
         .find(start)
-        .ok_or_else(|| Failure::work(format!("there is no node {start} in snapshot {file}")))?;
+        .ok_or_else(|| Failure::runtime(format!("there is no node {start} in snapshot {file}")))?;
     let usages = znodes.usages();
     znodes.walk(first, start, |step| {
         let Step::Enter { at, path, level } = step else { return };

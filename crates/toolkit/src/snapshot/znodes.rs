@@ -12,14 +12,14 @@ use tree::quota::{LIMITS_NAME, StatsTrack, stats_path};
 
 use crate::{Failure, java_order};
 
-/// The place of a node in its snapshot. Parents come before their children.
+/// The index of a node in its snapshot. Parents come before their children.
 pub(super) type NodeIndex = u32;
 pub(super) const ROOT: NodeIndex = 0;
 
 /// The nodes of a snapshot, as Java holds them after loading it.
 ///
-/// Like Apache's tools this does not check the seal: what can be read of a damaged snapshot is to
-/// be seen.
+/// Like Apache's tools this does not verify the checksum, so that the readable part of a damaged
+/// snapshot is shown.
 #[derive(Debug, Default)]
 pub(super) struct Znodes {
     nodes: Vec<Znode>,
@@ -64,12 +64,12 @@ impl Znode {
 impl Znodes {
     /// Reads a snapshot; the suffix of its name says how it is compressed.
     pub(super) fn load(path: &Path, limits: Limits, keeps_data: bool) -> Result<Self, Failure> {
-        let unreadable = |error: storage::Error| Failure::work(error.to_string());
+        let unreadable = |error: storage::Error| Failure::runtime(error.to_string());
         let mut reader = SnapshotReader::open(&OsVfs, path, limits).map_err(unreadable)?;
         let mut znodes = Znodes { sessions: reader.sessions().to_vec(), ..Znodes::default() };
         while let Some(node) = reader.next_node().map_err(unreadable)? {
             if !znodes.add(&node, keeps_data) {
-                return Err(Failure::work(format!(
+                return Err(Failure::runtime(format!(
                     "snapshot {} is damaged: it has no parent for {}",
                     path.display(),
                     node.path
@@ -77,7 +77,7 @@ impl Znodes {
             }
         }
         if znodes.nodes.is_empty() {
-            return Err(Failure::work(format!("snapshot {} has no nodes", path.display())));
+            return Err(Failure::runtime(format!("snapshot {} has no nodes", path.display())));
         }
         znodes.refresh_quotas(keeps_data);
         Ok(znodes)

@@ -7,7 +7,7 @@ use proto::Zxid;
 use super::frames::{Damage, Frames, frame};
 use super::name;
 use super::record::describe;
-use crate::java_date::Clock;
+use crate::java_date::DateFormatter;
 use crate::{Console, Failure, Settings};
 
 const USAGE: &str = "\
@@ -55,7 +55,7 @@ fn chop_to(
 
 /// Copies a log up to and including a zxid (`LogChopper`) into a file beside it.
 ///
-/// As in Java a failure is told on standard output and the exit code is 0 all the same, and a log
+/// As in Java a failure is reported on standard output and the exit code is 0 all the same, and a log
 /// that ends with the zxid has nothing to chop.
 pub(super) fn chop(
     path: &Path,
@@ -64,7 +64,9 @@ pub(super) fn chop(
     console: &mut Console<'_>,
 ) -> Result<(), Failure> {
     let zxid = config::decode_long(zxid).filter(|zxid| *zxid >= 0).map(Zxid).ok_or_else(|| {
-        Failure::work(format!("{zxid:?} is no zxid; write it as 0x1f or as the decimal 31"))
+        Failure::runtime(format!(
+            "{zxid:?} is not a valid zxid; write it as 0x1f or as the decimal 31"
+        ))
     })?;
     let target = path.with_file_name(format!("{}.chopped{}", name(path), zxid.0));
     match copy(path, &target, zxid, settings, console) {
@@ -85,12 +87,12 @@ fn copy(
     settings: Settings,
     console: &mut Console<'_>,
 ) -> Result<bool, Damage> {
-    let clock = Clock::system();
+    let dates = DateFormatter::system();
     let mut frames = Frames::open(path, settings.limits)?;
     let mut out = BufWriter::with_capacity(256 << 10, File::create(target)?);
     let header = frames.header()?;
     if !header.is_log() {
-        console.complain("Invalid magic number in txn log file");
+        console.error("Invalid magic number in txn log file");
         return Ok(false);
     }
     console.line(header.line());
@@ -99,12 +101,12 @@ fn copy(
     let mut last: Option<Zxid> = None;
     let mut is_there = false;
     while frames.advance()? {
-        let (stored, right) = (frames.checksum(), frames.right_checksum());
+        let (stored, right) = (frames.checksum(), frames.computed_checksum());
         if stored != right {
             return Err(Damage::Checksum(stored, right));
         }
-        let found = describe(frames.payload(), settings.limits, &clock)?.zxid;
-        if !frames.ends_well()? {
+        let found = describe(frames.payload(), settings.limits, &dates)?.zxid;
+        if !frames.has_end_mark()? {
             console.line("Last transaction was partial.");
             return Err(Damage::Partial);
         }

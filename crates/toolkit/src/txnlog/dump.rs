@@ -4,7 +4,7 @@ use super::frames::{Damage, Frames};
 use super::name;
 use super::record::describe;
 use super::repair::Repair;
-use crate::java_date::Clock;
+use crate::java_date::DateFormatter;
 use crate::{Console, Failure, Settings};
 
 /// What is done with the records.
@@ -12,7 +12,7 @@ use crate::{Console, Failure, Settings};
 pub(super) struct Mode {
     /// Copy them to a new file, with right checksums.
     pub(super) recovers: bool,
-    /// Ask before a checksum is put right.
+    /// Ask before a checksum is fixed.
     pub(super) asks: bool,
     /// Print the good ones too when recovering.
     pub(super) is_verbose: bool,
@@ -27,7 +27,7 @@ pub(super) fn dump(
 ) -> Result<(), Failure> {
     let target = mode.recovers.then(|| Repair::target_of(path)).transpose()?;
     let unreadable = |damage: Damage| {
-        Failure::work(format!("{} cannot be read further: {}", path.display(), damage.reason()))
+        Failure::runtime(format!("{} cannot be read further: {}", path.display(), damage.reason()))
     };
     let mut frames =
         Frames::open(path, settings.limits).map_err(|error| unreadable(error.into()))?;
@@ -39,25 +39,25 @@ pub(super) fn dump(
     let mut repair = target
         .map(|target| Repair::begin(target, header, settings.preallocate_bytes))
         .transpose()?;
-    let printer = Printer { settings, clock: Clock::system() };
+    let printer = Printer { settings, dates: DateFormatter::system() };
     let mut count = 0;
     while frames.advance().map_err(unreadable)? {
         let mut checksum = frames.checksum();
-        if checksum != frames.right_checksum() {
+        if checksum != frames.computed_checksum() {
             let note = if mode.recovers && !mode.asks { "CRC FIXED - " } else { "CRC ERROR - " };
             printer.print(note, &frames, console).map_err(unreadable)?;
             if let Some(repair) = &mut repair
                 && (!mode.asks || is_fix_wanted(console)?)
             {
-                checksum = frames.right_checksum();
+                checksum = frames.computed_checksum();
                 repair.fixed += 1;
             }
         }
         if !mode.recovers || mode.is_verbose {
             printer.print("", &frames, console).map_err(unreadable)?;
         }
-        if !frames.ends_well().map_err(unreadable)? {
-            return Err(Failure::work("Last transaction was partial."));
+        if !frames.has_end_mark().map_err(unreadable)? {
+            return Err(Failure::runtime("Last transaction was partial."));
         }
         match &mut repair {
             Some(repair) => repair.add(checksum, frames.payload())?,
@@ -72,12 +72,12 @@ pub(super) fn dump(
 
 struct Printer {
     settings: Settings,
-    clock: Clock,
+    dates: DateFormatter,
 }
 
 impl Printer {
     fn print(&self, note: &str, frames: &Frames, console: &mut Console<'_>) -> Result<(), Damage> {
-        let line = describe(frames.payload(), self.settings.limits, &self.clock)?;
+        let line = describe(frames.payload(), self.settings.limits, &self.dates)?;
         let end = if line.text.ends_with('\n') { "" } else { "\n" };
         console.print(format_args!("{note}{}{end}", line.text));
         Ok(())
@@ -97,7 +97,7 @@ fn is_fix_wanted(console: &mut Console<'_>) -> Result<bool, Failure> {
             }
             Some(_) => {}
             None => {
-                return Err(Failure::work(
+                return Err(Failure::runtime(
                     "There is no answer on standard input; -y repairs without asking.",
                 ));
             }

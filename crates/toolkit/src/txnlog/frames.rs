@@ -12,16 +12,16 @@ const MAGIC: [u8; 4] = *b"ZKLG";
 #[derive(Debug)]
 pub(super) enum Damage {
     /// The file or a record ends inside a field.
-    EndsEarly,
+    Truncated,
     /// A length that no record has.
     Length(i32),
     /// A transaction that no release writes.
     Type(i32),
     /// A record without its end mark.
     Partial,
-    /// The record was changed; both sums.
+    /// A checksum mismatch, with both values.
     Checksum(i64, i64),
-    /// The system refused.
+    /// An I/O error.
     Io(io::Error),
 }
 
@@ -29,7 +29,7 @@ impl std::fmt::Display for Damage {
     fn fmt(&self, f: &mut std::fmt::Formatter<'_>) -> std::fmt::Result {
         match self {
             // An EOFException without a message.
-            Damage::EndsEarly => f.write_str("null"),
+            Damage::Truncated => f.write_str("null"),
             Damage::Length(length) => write!(f, "Unreasonable length = {length}"),
             Damage::Type(op) => write!(f, "Unsupported Txn with type={op}"),
             Damage::Partial => f.write_str("Last transaction was partial."),
@@ -45,7 +45,7 @@ impl Damage {
     /// The reason as a part of a sentence.
     pub(super) fn reason(&self) -> String {
         match self {
-            Damage::EndsEarly => "it ends inside a record".to_owned(),
+            Damage::Truncated => "it ends inside a record".to_owned(),
             other => other.to_string(),
         }
     }
@@ -54,7 +54,7 @@ impl Damage {
 impl From<io::Error> for Damage {
     fn from(error: io::Error) -> Self {
         match error.kind() {
-            io::ErrorKind::UnexpectedEof => Damage::EndsEarly,
+            io::ErrorKind::UnexpectedEof => Damage::Truncated,
             _ => Damage::Io(error),
         }
     }
@@ -63,7 +63,7 @@ impl From<io::Error> for Damage {
 impl From<jute::Error> for Damage {
     fn from(error: jute::Error) -> Self {
         match error {
-            jute::Error::UnexpectedEnd { .. } => Damage::EndsEarly,
+            jute::Error::UnexpectedEnd { .. } => Damage::Truncated,
             jute::Error::UnreasonableLength { length, .. } => Damage::Length(length),
         }
     }
@@ -78,7 +78,7 @@ impl Header {
         self.0.starts_with(&MAGIC)
     }
 
-    /// What both programs say first.
+    /// The first line that both programs print.
     pub(super) fn line(&self) -> String {
         let [.., v0, v1, v2, v3, d0, d1, d2, d3, d4, d5, d6, d7] = self.0;
         let version = i32::from_be_bytes([v0, v1, v2, v3]);
@@ -87,7 +87,7 @@ impl Header {
     }
 }
 
-/// Reads a log record by record and judges nothing: what is damaged is to be shown.
+/// Reads a log record by record without validation, so that damaged records can be shown.
 #[derive(Debug)]
 pub(super) struct Frames {
     input: BufReader<File>,
@@ -116,7 +116,7 @@ impl Frames {
     /// Goes to the next record; false at the end: of the file, or where only zeros follow.
     pub(super) fn advance(&mut self) -> Result<bool, Damage> {
         match self.read_frame() {
-            Err(Damage::EndsEarly) => Ok(false),
+            Err(Damage::Truncated) => Ok(false),
             Err(damage) => Err(damage),
             Ok(()) => Ok(!self.payload.is_empty()),
         }
@@ -139,18 +139,18 @@ impl Frames {
         &self.payload
     }
 
-    /// The sum that stands before the record.
+    /// The stored checksum.
     pub(super) fn checksum(&self) -> i64 {
         self.checksum
     }
 
-    /// The sum that the record has.
-    pub(super) fn right_checksum(&self) -> i64 {
+    /// The checksum computed from the payload.
+    pub(super) fn computed_checksum(&self) -> i64 {
         i64::from(adler32(&self.payload.as_slice()))
     }
 
     /// Whether the byte behind the record is its end mark.
-    pub(super) fn ends_well(&mut self) -> Result<bool, Damage> {
+    pub(super) fn has_end_mark(&mut self) -> Result<bool, Damage> {
         let mut end = [0];
         self.input.read_exact(&mut end)?;
         Ok(end == *b"B")

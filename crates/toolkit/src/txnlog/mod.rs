@@ -35,12 +35,12 @@ usage: TxnLogToolkit [-dhrvc] <txn_log_file_name> (-z <zxid>)
  -y,--yes          Non-interactive mode: repair all CRC errors without asking
  -z,--zxid <arg>   Used with chop. Zxid to which to chop.";
 
-/// Runs the tool with its words and returns its exit code.
+/// Runs the tool with its arguments and returns its exit code.
 pub fn run(words: &[String], settings: Settings, console: &mut Console<'_>) -> u8 {
     let args = match GRAMMAR.parse(words) {
         Ok(args) => args,
         Err(error) => {
-            console.complain(format_args!("{error}\n"));
+            console.error(format_args!("{error}\n"));
             return usage(1, console);
         }
     };
@@ -70,7 +70,7 @@ fn usage(code: u8, console: &mut Console<'_>) -> u8 {
 
 fn check_readable(path: &Path) -> Result<(), Failure> {
     let refuse =
-        |_| Failure::work(format!("File doesn't exist or not readable: {}", path.display()));
+        |_| Failure::runtime(format!("File doesn't exist or not readable: {}", path.display()));
     File::open(path).map(drop).map_err(refuse)
 }
 

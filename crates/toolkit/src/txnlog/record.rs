@@ -6,30 +6,34 @@ use jute::{Limits, Reader};
 use proto::{Acl, OpCode, TxnHeader, Zxid};
 
 use super::frames::Damage;
-use crate::java_date::Clock;
+use crate::java_date::DateFormatter;
 
 /// A transaction that could be read.
 #[derive(Debug)]
-pub(super) struct Line {
+pub(super) struct TxnText {
     pub(super) zxid: Zxid,
     /// May hold line ends of its own: they are in what clients sent, or Java puts them there.
     pub(super) text: String,
 }
 
-/// Reads a record and puts it into words.
-pub(super) fn describe(payload: &[u8], limits: Limits, clock: &Clock) -> Result<Line, Damage> {
+/// Decodes and formats a record.
+pub(super) fn describe(
+    payload: &[u8],
+    limits: Limits,
+    dates: &DateFormatter,
+) -> Result<TxnText, Damage> {
     let mut r = Reader::with_limits(payload, limits);
     let header = TxnHeader::decode(&mut r)?;
     let details = details(header.op, &mut r)?;
     let text = format!(
         "{} session 0x{:x} cxid 0x{:x} zxid 0x{:x} {} {details}",
-        clock.short(header.time_ms),
+        dates.short(header.time_ms),
         header.client_id.0,
         i64::from(header.cxid),
         header.zxid.0,
         op_name(header.op)
     );
-    Ok(Line { zxid: header.zxid, text })
+    Ok(TxnText { zxid: header.zxid, text })
 }
 
 fn details(op: i32, r: &mut Reader<'_>) -> Result<String, Damage> {

@@ -28,7 +28,7 @@ impl Repair {
         let path = PathBuf::from(name);
         match path.exists() {
             false => Ok(path),
-            true => Err(already_there(&path)),
+            true => Err(target_exists(&path)),
         }
     }
 
@@ -37,7 +37,7 @@ impl Repair {
         header: Header,
         preallocate_bytes: u64,
     ) -> Result<Self, Failure> {
-        let file = File::create_new(&path).map_err(|_| already_there(&path))?;
+        let file = File::create_new(&path).map_err(|_| target_exists(&path))?;
         let len = HEADER_LEN as u64;
         let file = BufWriter::with_capacity(256 << 10, file);
         let mut repair = Repair { path, file, position: len, len, preallocate_bytes, fixed: 0 };
@@ -81,10 +81,10 @@ impl Repair {
 
     fn check(&self, written: io::Result<()>) -> Result<(), Failure> {
         let failure = |error| format!("cannot write {}: {error}", self.path.display());
-        written.map_err(|error| Failure::work(failure(error)))
+        written.map_err(|error| Failure::runtime(failure(error)))
     }
 }
 
-fn already_there(path: &Path) -> Failure {
-    Failure::work(format!("Recovery file {} already exists or not writable", path.display()))
+fn target_exists(path: &Path) -> Failure {
+    Failure::runtime(format!("Recovery file {} already exists or not writable", path.display()))
 }

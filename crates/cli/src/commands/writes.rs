@@ -6,13 +6,13 @@ use client::{CreateMode, ErrorCode, NewNode, Op};
 use commons_cli::Arguments;
 use serde_json::json;
 
-use super::{Context, access, number, version};
+use super::{Context, acl, number, version};
 use crate::failure::{Failure, Outcome, exception_text};
-use crate::text;
+use crate::format;
 use crate::walk::Walk;
 
 const BATCH: i32 = 1000;
-/// So many transactions of deleteall are on their way at once.
+/// The most transactions that deleteall has in flight.
 const BATCHES_MAX: usize = 10;
 const TTL_MAX_MS: i64 = 0xff_ffff_ffff;
 
@@ -25,10 +25,10 @@ pub(super) async fn create(cx: &Context<'_>, args: &Arguments) -> Outcome {
         node = node.data(data.as_bytes());
     }
     if let Some(acl) = args.words.get(3) {
-        node = node.acl(access::parse_acl(cx, acl));
+        node = node.acl(acl::parse_acl(cx, acl));
     }
     let path = cx.client.create(&args.words[1], node).await.inspect_err(|error| {
-        // These two are told twice.
+        // The Java shell reports these two errors twice.
         match error.code() {
             ErrorCode::EphemeralOnLocalSession => {
                 cx.console.note("Unable to create ephemeral node on a local session");
@@ -78,14 +78,14 @@ pub(super) async fn set(cx: &Context<'_>, args: &Arguments) -> Outcome {
         true => BASE64_STANDARD
             .decode(word)
             .or_else(|_| base64::prelude::BASE64_STANDARD_NO_PAD.decode(word))
-            .map_err(|why| Failure::new(format!("'{word}' is no base64: {why}")))?,
+            .map_err(|why| Failure::new(format!("'{word}' is not valid Base64: {why}")))?,
         false => word.as_bytes().to_vec(),
     };
     let stat = cx.client.set(path, &data, version(args)?).await?;
     if args.has("s") {
-        cx.console.line(text::stat(&stat));
+        cx.console.line(format::stat(&stat));
     }
-    cx.console.json(|| json!({ "path": path, "stat": text::stat_json(&stat) }));
+    cx.console.json(|| json!({ "path": path, "stat": format::stat_json(&stat) }));
     Ok(())
 }
 

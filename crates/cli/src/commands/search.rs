@@ -1,4 +1,4 @@
-//! Ways to look at a subtree that the Java shell does not have.
+//! `tree` and `find`.
 
 use client::Stat;
 use commons_cli::Arguments;
@@ -6,7 +6,7 @@ use serde_json::json;
 
 use super::{Context, number};
 use crate::failure::Outcome;
-use crate::text;
+use crate::format;
 use crate::walk::{Visited, Walk};
 
 /// Draws a subtree with the sizes of its data.
@@ -32,8 +32,8 @@ pub(super) async fn tree(cx: &Context<'_>, args: &Arguments) -> Outcome {
 fn show_branch(cx: &Context<'_>, node: &Visited, open: &[usize]) {
     let mut branch = String::new();
     for (level, left) in open.iter().enumerate() {
-        let is_own = level + 1 == open.len();
-        branch += match (is_own, *left > 0) {
+        let is_last_level = level + 1 == open.len();
+        branch += match (is_last_level, *left > 0) {
             (true, true) => "├── ",
             (true, false) => "└── ",
             (false, true) => "│   ",
@@ -52,7 +52,7 @@ fn last_name(path: &str) -> &str {
     path.rsplit_once('/').map_or(path, |(_, name)| name)
 }
 
-/// What is worth knowing at a glance.
+/// The size and kind that follow a name.
 fn mark(stat: &Stat) -> String {
     let bytes = stat.data_length;
     let size = if bytes > 0 { format!("  {bytes} B") } else { String::new() };
@@ -68,7 +68,7 @@ pub(super) async fn find(cx: &Context<'_>, args: &Arguments) -> Outcome {
         false => Walk::names(cx.client, reads, &args.words[1]),
     };
     while let Some(node) = walk.next().await? {
-        if is_wanted(&node, args) {
+        if matches_filters(&node, args) {
             cx.console.line(&node.path);
             cx.console.json(|| found_json(&node));
         }
@@ -76,9 +76,9 @@ pub(super) async fn find(cx: &Context<'_>, args: &Arguments) -> Outcome {
     Ok(())
 }
 
-fn is_wanted(node: &Visited, args: &Arguments) -> bool {
+fn matches_filters(node: &Visited, args: &Arguments) -> bool {
     let data = node.content.as_ref().and_then(|content| content.data.bytes()).unwrap_or_default();
-    args.value("name").is_none_or(|pattern| is_like(pattern, last_name(&node.path)))
+    args.value("name").is_none_or(|pattern| matches_glob(pattern, last_name(&node.path)))
         && args.value("data").is_none_or(|part| contains(data, part.as_bytes()))
         && (!args.has("e") || node.stat.ephemeral_owner != 0)
 }
@@ -88,7 +88,7 @@ fn contains(data: &[u8], part: &[u8]) -> bool {
 }
 
 /// `*` is any text, `?` any letter.
-fn is_like(pattern: &str, name: &str) -> bool {
+fn matches_glob(pattern: &str, name: &str) -> bool {
     let (pattern, name): (Vec<char>, Vec<char>) =
         (pattern.chars().collect(), name.chars().collect());
     let (mut at, mut in_name) = (0, 0);
@@ -115,7 +115,7 @@ fn is_like(pattern: &str, name: &str) -> bool {
 }
 
 fn found_json(node: &Visited) -> serde_json::Value {
-    json!({ "path": node.path, "stat": text::stat_json(&node.stat) })
+    json!({ "path": node.path, "stat": format::stat_json(&node.stat) })
 }
 
 #[cfg(test)]
@@ -135,7 +135,7 @@ mod tests {
             ("*a*b", "xaxbxb", true),
             ("*a*b", "xaxbxc", false),
         ] {
-            assert_eq!(is_like(pattern, name), expected, "{pattern} {name}");
+            assert_eq!(matches_glob(pattern, name), expected, "{pattern} {name}");
         }
     }
 }

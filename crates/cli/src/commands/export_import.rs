@@ -12,14 +12,14 @@ use serde_json::json;
 use tokio::task::spawn_blocking;
 
 use super::Context;
-use crate::backup;
 use crate::failure::{Failure, Outcome};
 use crate::progress::Progress;
 use crate::record::{Kind, Record, Records};
 use crate::sequence::{self, Counters};
+use crate::snapshot_export;
 use crate::walk::Walk;
 
-/// What import has on its way: so many nodes, and so many bytes or one node more.
+/// Limits on what an import has in flight. One node may exceed the byte limit.
 const NODES_MAX: usize = 256;
 const BYTES_MAX: usize = 4 << 20;
 
@@ -42,7 +42,7 @@ pub(super) async fn export(cx: &Context<'_>, args: &Arguments) -> Outcome {
     if let Some(snapshot) = args.value("s") {
         let (snapshot, root) = (PathBuf::from(snapshot), root.clone());
         // The session lives on meanwhile.
-        let records = spawn_blocking(move || backup::records(&snapshot, &root)).await;
+        let records = spawn_blocking(move || snapshot_export::records(&snapshot, &root)).await;
         let records = records.map_err(|error| Failure::new(error.to_string()))??;
         records.into_iter().try_for_each(put)?;
     } else {
@@ -73,36 +73,36 @@ pub(super) async fn import(cx: &Context<'_>, args: &Arguments) -> Outcome {
             let input = input.map_err(|error| Failure::new(format!("{file}: {error}")))?;
             Records::read(input, file.clone())
         }
-        None if cx.is_typed_into || std::io::stdin().is_terminal() => {
+        None if cx.stdin_is_script || std::io::stdin().is_terminal() => {
             return Err(Failure::new("import needs a file, or an export on standard input"));
         }
         None => Records::read(std::io::stdin(), "standard input".to_owned()),
     };
     let root = args.words[1].trim_end_matches('/').to_owned();
     let limit = match args.value("n") {
-        Some(text) => text.parse().map_err(|_| Failure::no_number(text))?,
+        Some(text) => text.parse().map_err(|_| Failure::not_a_number(text))?,
         None => sequence::DEFAULT_LIMIT,
     };
     let mut import = Import {
         cx,
         overwrites: args.has("f"),
-        on_way: VecDeque::new(),
+        in_flight: VecDeque::new(),
         bytes: 0,
         progress: Progress::new("nodes imported"),
-        tally: Tally::default(),
+        counts: Counts::default(),
         counters: Counters::new(limit),
     };
-    let mut outcome = import.begin_all(&mut records, &root).await;
+    let mut outcome = import.send_all(&mut records, &root).await;
     // What was begun before an error is waited for all the same.
-    while let Some(sent) = import.on_way.pop_front() {
-        outcome = outcome.and(import.settle(sent).await);
+    while let Some(sent) = import.in_flight.pop_front() {
+        outcome = outcome.and(import.complete(sent).await);
     }
     // After an error the import is repeated anyway.
     if outcome.is_ok() {
         import.counters.finish();
         outcome = import.counters.restore(cx.client).await;
     }
-    let Tally { created, overwritten, kept, ephemeral } = import.tally;
+    let Counts { created, overwritten, kept, ephemeral } = import.counts;
     drop(import.progress);
     let not_restored = &import.counters.not_restored;
     not_restored.iter().for_each(|counter| cx.console.note(format!("Warning: {counter}")));
@@ -123,7 +123,7 @@ pub(super) async fn import(cx: &Context<'_>, args: &Arguments) -> Outcome {
 }
 
 #[derive(Default)]
-struct Tally {
+struct Counts {
     created: u64,
     overwritten: u64,
     kept: u64,
@@ -133,11 +133,11 @@ struct Tally {
 struct Import<'a> {
     cx: &'a Context<'a>,
     overwrites: bool,
-    on_way: VecDeque<Sent>,
-    /// Of the data on its way.
+    in_flight: VecDeque<Sent>,
+    /// The size of the data in flight.
     bytes: usize,
     progress: Progress,
-    tally: Tally,
+    counts: Counts,
     counters: Counters,
 }
 
@@ -148,15 +148,15 @@ struct Sent {
 }
 
 impl Import<'_> {
-    async fn begin_all(&mut self, records: &mut Records, root: &str) -> Outcome {
+    async fn send_all(&mut self, records: &mut Records, root: &str) -> Outcome {
         while let Some(record) = records.next().await? {
             let path = format!("{root}{}", record.path);
             let path = if path.is_empty() { "/".to_owned() } else { path };
             self.counters.observe(&path, &record);
-            self.begin(path, record).await?;
+            self.send(path, record).await?;
             if self.counters.due() >= NODES_MAX {
-                while let Some(sent) = self.on_way.pop_front() {
-                    self.settle(sent).await?;
+                while let Some(sent) = self.in_flight.pop_front() {
+                    self.complete(sent).await?;
                 }
                 self.counters.restore(self.cx.client).await?;
             }
@@ -164,8 +164,8 @@ impl Import<'_> {
         Ok(())
     }
 
-    /// Sends a create behind that of its parent, so nobody has to wait for answers.
-    async fn begin(&mut self, path: String, record: Record) -> Outcome {
+    /// Sends a create behind that of its parent, without waiting for its reply.
+    async fn send(&mut self, path: String, record: Record) -> Outcome {
         let kind = match record.kind {
             Kind::Plain => NewNode::from(CreateMode::Persistent),
             Kind::Container => NewNode::from(CreateMode::Container),
@@ -173,38 +173,40 @@ impl Import<'_> {
                 NewNode::from(CreateMode::Persistent).ttl(Duration::from_millis(ttl_ms))
             }
             Kind::Ephemeral => {
-                self.tally.ephemeral += 1;
+                self.counts.ephemeral += 1;
                 return Ok(());
             }
         };
-        while self.on_way.len() >= NODES_MAX || self.bytes >= BYTES_MAX {
-            let Some(oldest) = self.on_way.pop_front() else { break };
-            self.settle(oldest).await?;
+        while self.in_flight.len() >= NODES_MAX || self.bytes >= BYTES_MAX {
+            let Some(oldest) = self.in_flight.pop_front() else { break };
+            self.complete(oldest).await?;
         }
         let acl = record.acl_list();
-        let acl = acl.ok_or_else(|| Failure::new(format!("{path}: its ACL makes no sense")))?;
+        let acl = acl.ok_or_else(|| {
+            Failure::new(format!("{path}: invalid ACL; expected scheme:id:perms"))
+        })?;
         let mut node = kind.acl(acl);
         if let Some(data) = &record.data {
             self.bytes += data.len();
             node = node.data(data);
         }
         let answer = self.cx.client.create(&path, node);
-        self.on_way.push_back(Sent { path, record, answer });
+        self.in_flight.push_back(Sent { path, record, answer });
         Ok(())
     }
 
-    async fn settle(&mut self, sent: Sent) -> Outcome {
+    async fn complete(&mut self, sent: Sent) -> Outcome {
         let Sent { path, record, answer } = sent;
         self.bytes -= record.data.as_ref().map_or(0, Vec::len);
         self.progress.step();
         match answer.await {
-            Ok(_) => self.tally.created += 1,
+            Ok(_) => self.counts.created += 1,
             Err(error) if error.code() != ErrorCode::NodeExists => return Err(error.into()),
             Err(_) if self.overwrites => {
                 self.overwrite(&path, &record).await?;
-                self.tally.overwritten += 1;
+                self.counts.overwritten += 1;
             }
-            Err(_) => self.tally.kept += 1,
+            Err(_) => self.counts.kept += 1,
         }
         Ok(())
     }

@@ -1,4 +1,4 @@
-//! TLS and logins as the settings of a client ask for them: `zookeeper.client.secure`,
+//! TLS and SASL from the client settings: `zookeeper.client.secure`,
 //! `zookeeper.ssl.*` and `zookeeper.sasl.*`.
 
 use std::fmt::Display;
@@ -39,17 +39,19 @@ pub(crate) fn tls(settings: &SystemProperties) -> Result<Option<Arc<ClientConfig
     }
     let config = Settings::read(Family::Clients, |name| settings.value(name))
         .and_then(|settings| tls::client_config(&settings));
-    config.map(Some).map_err(|error| Failure::new(format!("no TLS: {error}")))
+    config.map(Some).map_err(|error| Failure::new(format!("Cannot set up TLS: {error}")))
 }
 
-/// Who logs in with SASL: section `Client` of the login configuration, if there is one.
+/// The SASL identity: section `Client` of the login configuration, if there is one.
 pub(crate) fn login(settings: &SystemProperties) -> Result<Option<Identity>, Failure> {
     const WANTED: &str = "zookeeper.sasl.client";
     if settings.value(WANTED).is_some() && !settings.is_true(WANTED) {
         return Ok(None);
     }
     let refused = |why: &dyn Display| {
-        Failure::new(format!("no SASL: {why}; -Dzookeeper.sasl.client=false connects without it"))
+        Failure::new(format!(
+            "Cannot set up SASL: {why}; -Dzookeeper.sasl.client=false connects without it"
+        ))
     };
     let Some((path, logins)) = login_config(settings).map_err(|error| refused(&error))? else {
         return Ok(None);
@@ -57,7 +59,7 @@ pub(crate) fn login(settings: &SystemProperties) -> Result<Option<Identity>, Fai
     let section = settings.value("zookeeper.sasl.clientconfig").unwrap_or("Client");
     if logins.section(section).is_none() {
         // The file may be a server's, which the environment names for every program.
-        eprintln!("no SASL: {} has no section {section}", path.display());
+        eprintln!("Connecting without SASL: {} has no section {section}", path.display());
         return Ok(None);
     }
     if let Some(login) = KerberosLogin::of_section(&logins, section) {
@@ -80,7 +82,7 @@ pub(crate) fn login(settings: &SystemProperties) -> Result<Option<Identity>, Fai
     credentials.map(|credentials| Some(credentials.into()))
 }
 
-/// Whom Kerberos knows servers as.
+/// The Kerberos principal of the servers.
 fn service(settings: &SystemProperties) -> String {
     let name = settings.value("zookeeper.sasl.client.username").unwrap_or("zookeeper");
     let whole = settings.value("zookeeper.server.principal");
@@ -91,8 +93,8 @@ fn service(settings: &SystemProperties) -> String {
     }
 }
 
-/// For four-letter words: the keys of the environment's settings and of `-D` words. As in Java, it
-/// does not matter under which name the server was asked.
+/// For four-letter words: the keys of the environment's settings and of `-D` words. As in Java, the
+/// host name is not verified.
 ///
 /// # Errors
 /// When a store is not there or cannot be used.

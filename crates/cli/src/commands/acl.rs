@@ -4,7 +4,7 @@ use serde_json::json;
 
 use super::{Context, version};
 use crate::failure::{Outcome, exception_text};
-use crate::text;
+use crate::format;
 use crate::walk::{Walk, join};
 
 /// Does not wait: a refusal shows as an event and ends the session.
@@ -18,15 +18,15 @@ pub(super) fn add_auth(cx: &Context<'_>, args: &Arguments) -> Outcome {
 pub(super) async fn get_acl(cx: &Context<'_>, args: &Arguments) -> Outcome {
     let path = &args.words[1];
     let (acl, stat) = cx.client.acl(path).await?;
-    acl.entries().iter().for_each(|entry| cx.console.line(text::acl_entry(entry)));
+    acl.entries().iter().for_each(|entry| cx.console.line(format::acl_entry(entry)));
     if args.has("s") {
-        cx.console.line(text::stat(&stat));
+        cx.console.line(format::stat(&stat));
     }
     cx.console.json(|| {
         json!({
             "path": path,
-            "acl": text::acl_json(acl.entries()),
-            "stat": text::stat_json(&stat),
+            "acl": format::acl_json(acl.entries()),
+            "stat": format::stat_json(&stat),
         })
     });
     Ok(())
@@ -41,9 +41,9 @@ pub(super) async fn set_acl(cx: &Context<'_>, args: &Arguments) -> Outcome {
     }
     let stat = cx.client.set_acl(path, &acl, version).await?;
     if args.has("s") {
-        cx.console.line(text::stat(&stat));
+        cx.console.line(format::stat(&stat));
     }
-    cx.console.json(|| json!({ "path": path, "stat": text::stat_json(&stat) }));
+    cx.console.json(|| json!({ "path": path, "stat": format::stat_json(&stat) }));
     Ok(())
 }
 
@@ -83,7 +83,7 @@ pub(super) async fn who_am_i(cx: &Context<'_>) -> Outcome {
     Ok(())
 }
 
-/// `scheme:id:perms,...`. What makes no sense is named and left out, as in the Java shell.
+/// `scheme:id:perms,...`. Invalid entries are reported and skipped, as in the Java shell.
 pub(super) fn parse_acl(cx: &Context<'_>, text: &str) -> AclList {
     let entries = text.trim_end_matches(',').split(',').filter_map(|entry| {
         let parts = entry.split_once(':').and_then(|(scheme, rest)| {
@@ -91,12 +91,12 @@ pub(super) fn parse_acl(cx: &Context<'_>, text: &str) -> AclList {
             Some((scheme, id, letters))
         });
         let Some((scheme, id, letters)) = parts else {
-            cx.console.remark(format!("{entry} does not have the form scheme:id:perm"));
+            cx.console.stderr(format!("{entry} does not have the form scheme:id:perm"));
             return None;
         };
         let bit = |letter| {
-            text::permission(letter).unwrap_or_else(|| {
-                cx.console.remark(format!("Unknown perm type: {letter}"));
+            format::permission(letter).unwrap_or_else(|| {
+                cx.console.stderr(format!("Unknown perm type: {letter}"));
                 0
             })
         };

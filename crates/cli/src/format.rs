@@ -51,7 +51,7 @@ fn date(wall_ms: i64) -> String {
     time.to_zoned(TimeZone::system()).strftime("%a %b %d %H:%M:%S %Z %Y").to_string()
 }
 
-/// Data as text, or as base64 where it is none.
+/// Data as text, or as Base64 if it is not UTF-8.
 pub(crate) fn data_json(data: Option<&[u8]>) -> Value {
     match data.map(|bytes| (bytes, std::str::from_utf8(bytes))) {
         None => Value::Null,
@@ -190,7 +190,7 @@ mod tests {
     }
 
     #[test]
-    fn data_that_is_no_text_becomes_base64() {
+    fn binary_data_becomes_base64() {
         assert_eq!(data_json(None), Value::Null);
         assert_eq!(data_json(Some("é".as_bytes())), json!("é"));
         assert_eq!(data_json(Some(&[0xff])), json!({ "base64": "/w==" }));

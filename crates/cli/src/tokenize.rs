@@ -43,7 +43,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn words_are_javas() {
+    fn lines_are_split_as_in_java() {
         for (line, words) in [
             ("get /a", &["get", "/a"][..]),
             ("  create  /a \"two words\" ", &["create", "/a", "two words"]),

@@ -1,7 +1,6 @@
-//! Lines from whoever types them, read in a thread of their own: reading blocks, and the session
-//! must not.
+//! Reads input lines on a separate thread, so that a blocked read does not stall the session.
 
-mod complete;
+mod completion;
 
 use std::io::stdin;
 use std::sync::mpsc::{Receiver, Sender, channel};
@@ -14,37 +13,37 @@ use rustyline::{CompletionType, Config, Editor, ExternalPrinter};
 use tokio::runtime::Handle;
 use tokio::sync::mpsc as answers;
 
-use complete::Completion;
+use completion::Completion;
 
-/// What came instead of a line, or one.
+/// The outcome of reading a line.
 #[derive(Debug, PartialEq, Eq)]
-pub(crate) enum Line {
+pub(crate) enum ReadResult {
     Text(String),
-    /// Ctrl-C: somebody wants a fresh prompt.
-    Abandoned,
+    /// Ctrl-C: discard the line and prompt again.
+    Interrupted,
     End,
 }
 
 type Printer = Box<dyn ExternalPrinter + Send>;
 
-/// The reader's side that the shell sees.
-pub(crate) struct Lines {
-    asks: Sender<Ask>,
-    answers: answers::UnboundedReceiver<Line>,
+/// The shell's handle to the input thread.
+pub(crate) struct Input {
+    requests: Sender<ReadRequest>,
+    answers: answers::UnboundedReceiver<ReadResult>,
     printer: Option<Printer>,
 }
 
-/// A line is wanted.
-struct Ask {
+/// A request for the next line.
+struct ReadRequest {
     prompt: String,
     /// For the completion of paths.
     client: Client,
 }
 
-impl Lines {
+impl Input {
     /// Reads with a line editor from a terminal, and plainly from everything else.
     pub fn start(is_terminal: bool) -> Self {
-        let (asks, asked) = channel();
+        let (requests, pending) = channel();
         let (sender, answers) = answers::unbounded_channel();
         let editor = is_terminal.then(editor).flatten();
         let (editor, printer) = match editor {
@@ -52,22 +51,24 @@ impl Lines {
             None => (None, None),
         };
         std::thread::spawn(move || match editor {
-            Some(editor) => edit_lines(editor, &asked, &sender),
-            None => read_lines(&asked, &sender),
+            Some(editor) => edit_lines(editor, &pending, &sender),
+            None => read_lines(&pending, &sender),
         });
-        Lines { asks, answers, printer }
+        Input { requests, answers, printer }
     }
 
-    /// Wants a line.
-    pub fn ask(&self, prompt: String, client: &Client) {
-        // A reader that has ended has said so, and `next` tells it.
-        let _ = self.asks.send(Ask { prompt, client: client.clone() });
+    /// Requests the next line.
+    pub fn request(&self, prompt: String, client: &Client) {
+        // If the thread has exited, `next` reports the end of input.
+        let _ = self.requests.send(ReadRequest { prompt, client: client.clone() });
     }
 
-    /// The line asked for. Cancel safe.
-    pub async fn next(&mut self) -> Line {
-        match self.answers.recv().await.unwrap_or(Line::End) {
-            Line::Text(text) if config::text::trim(&text).is_empty() => Line::Text(String::new()),
+    /// The requested line. Cancel safe.
+    pub async fn next(&mut self) -> ReadResult {
+        match self.answers.recv().await.unwrap_or(ReadResult::End) {
+            ReadResult::Text(text) if config::text::trim(&text).is_empty() => {
+                ReadResult::Text(String::new())
+            }
             line => line,
         }
     }
@@ -78,12 +79,12 @@ impl Lines {
     }
 }
 
-fn read_lines(asks: &Receiver<Ask>, answers: &answers::UnboundedSender<Line>) {
+fn read_lines(requests: &Receiver<ReadRequest>, answers: &answers::UnboundedSender<ReadResult>) {
     let mut input = LineReader::new(stdin().lock());
-    while asks.recv().is_ok() {
+    while requests.recv().is_ok() {
         let line = match input.next() {
-            None | Some(Err(_)) => Line::End,
-            Some(Ok(bytes)) => Line::Text(String::from_utf8_lossy(&bytes).into_owned()),
+            None | Some(Err(_)) => ReadResult::End,
+            Some(Ok(bytes)) => ReadResult::Text(String::from_utf8_lossy(&bytes).into_owned()),
         };
         if answers.send(line).is_err() {
             return;
@@ -93,7 +94,7 @@ fn read_lines(asks: &Receiver<Ask>, answers: &answers::UnboundedSender<Line>) {
 
 type LineEditor = Editor<Completion, DefaultHistory>;
 
-/// `None` on a terminal that cannot be edited on.
+/// `None` if the terminal does not support line editing.
 fn editor() -> Option<(LineEditor, Printer)> {
     // Lines are kept for this session only: some of them hold passwords.
     let config =
@@ -106,17 +107,17 @@ fn editor() -> Option<(LineEditor, Printer)> {
 
 fn edit_lines(
     mut editor: LineEditor,
-    asks: &Receiver<Ask>,
-    answers: &answers::UnboundedSender<Line>,
+    requests: &Receiver<ReadRequest>,
+    answers: &answers::UnboundedSender<ReadResult>,
 ) {
-    while let Ok(Ask { prompt, client }) = asks.recv() {
+    while let Ok(ReadRequest { prompt, client }) = requests.recv() {
         if let Some(completion) = editor.helper_mut() {
             completion.client = Some(client);
         }
         let line = match editor.readline(&prompt) {
-            Ok(line) => Line::Text(line),
-            Err(ReadlineError::Interrupted) => Line::Abandoned,
-            Err(_) => Line::End,
+            Ok(line) => ReadResult::Text(line),
+            Err(ReadlineError::Interrupted) => ReadResult::Interrupted,
+            Err(_) => ReadResult::End,
         };
         if answers.send(line).is_err() {
             return;

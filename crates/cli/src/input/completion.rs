@@ -11,8 +11,8 @@ use tokio::runtime::Handle;
 use crate::catalog::COMMANDS;
 use crate::walk::join;
 
-/// Nobody waits longer for a list of nodes.
-const PATIENCE: Duration = Duration::from_secs(2);
+/// The longest wait for a list of children.
+const TIMEOUT: Duration = Duration::from_secs(2);
 
 /// Completes the word before the cursor: a path when it begins with a slash, else a command.
 pub(super) struct Completion {
@@ -30,8 +30,7 @@ impl Completion {
         let (parent, name) = word.rsplit_once('/').unwrap_or_default();
         let parent = if parent.is_empty() { "/" } else { parent };
         let children = client.children(parent);
-        let answer =
-            self.runtime.block_on(async { tokio::time::timeout(PATIENCE, children).await });
+        let answer = self.runtime.block_on(async { tokio::time::timeout(TIMEOUT, children).await });
         let Ok(Ok(mut children)) = answer else { return Vec::new() };
         children.retain(|child| child.starts_with(name));
         children.sort_unstable();

@@ -10,8 +10,8 @@ use storage::snapshot::{SnapshotNode, SnapshotReader};
 use storage::vfs::OsVfs;
 
 use crate::failure::Failure;
+use crate::format;
 use crate::record::{Kind, Record};
-use crate::text;
 
 /// The nodes of a snapshot from `root` on, in the order of a walk. ZooKeeper's own nodes stay out
 /// of the root's.
@@ -41,7 +41,7 @@ pub(crate) fn records(file: &Path, root: &str) -> Result<Vec<Record>, Failure> {
         let count = children.get(&record.path).copied().unwrap_or(0);
         record.sequence.take_if(|counter| *counter == count);
     }
-    records.sort_unstable_by(|left, right| in_walk(&left.path, &right.path));
+    records.sort_unstable_by(|left, right| walk_order(&left.path, &right.path));
     Ok(records)
 }
 
@@ -49,7 +49,7 @@ fn record(path: String, node: &SnapshotNode<'_>, acl: &proto::AclList) -> Record
     Record {
         path,
         data: node.data.bytes().map(<[u8]>::to_vec),
-        acl: acl.entries().iter().map(text::acl_word).collect(),
+        acl: acl.entries().iter().map(format::acl_word).collect(),
         kind: Kind::of(node.stat.ephemeral_owner),
         sequence: Some(node.stat.cversion),
     }
@@ -59,15 +59,15 @@ fn record(path: String, node: &SnapshotNode<'_>, acl: &proto::AclList) -> Record
 fn below<'a>(root: &str, path: &'a str) -> Option<&'a str> {
     let path = path.trim_end_matches('/');
     if root == "/" {
-        let is_own = path == "/zookeeper" || path.starts_with("/zookeeper/");
-        return (!is_own).then_some(path);
+        let is_system_node = path == "/zookeeper" || path.starts_with("/zookeeper/");
+        return (!is_system_node).then_some(path);
     }
     let rest = path.strip_prefix(root)?;
     (rest.is_empty() || rest.starts_with('/')).then_some(rest)
 }
 
 /// The order of a walk: parents first, siblings by name.
-pub(crate) fn in_walk(left: &str, right: &str) -> Ordering {
+pub(crate) fn walk_order(left: &str, right: &str) -> Ordering {
     left.split('/').cmp(right.split('/'))
 }
 
