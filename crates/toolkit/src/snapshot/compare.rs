@@ -1,7 +1,7 @@
 //! What two snapshots have in common, and what not (`SnapshotComparer`).
 
 use std::cmp::Ordering;
-use std::fmt::Arguments;
+use std::fmt;
 use std::path::Path;
 use std::time::Instant;
 
@@ -269,7 +269,7 @@ impl Comparison<'_, '_> {
         }
     }
 
-    fn debug(&mut self, text: Arguments<'_>) {
+    fn debug(&mut self, text: fmt::Arguments<'_>) {
         if self.is_debug {
             self.console.line(text);
         }
