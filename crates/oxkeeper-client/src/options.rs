@@ -1,0 +1,130 @@
+use std::time::Duration;
+
+use proto::ErrorCode;
+
+use crate::client::{Client, Session};
+use crate::connect_string::ConnectString;
+use crate::driver::{self, ConnectOptions};
+use crate::machine::Settings;
+use crate::{Error, Watcher};
+
+/// Connection options of a client.
+///
+/// ```no_run
+/// # async fn example() -> Result<(), oxkeeper_client::Error> {
+/// use std::time::Duration;
+///
+/// use oxkeeper_client::Options;
+///
+/// let options = Options::new().session_timeout(Duration::from_secs(10)).read_only(true);
+/// let client = options.connect("localhost:2181").await?;
+/// # Ok(())
+/// # }
+/// ```
+#[derive(Debug, Clone)]
+pub struct Options {
+    timeout: Duration,
+    allows_read_only: bool,
+    session: Option<Session>,
+    connect: ConnectOptions,
+}
+
+impl Default for Options {
+    fn default() -> Self {
+        Self::new()
+    }
+}
+
+impl Options {
+    /// The defaults: a session timeout of 30 seconds, no read-only servers, no TLS and no SASL.
+    pub fn new() -> Self {
+        Options {
+            timeout: Duration::from_secs(30),
+            allows_read_only: false,
+            session: None,
+            connect: ConnectOptions::default(),
+        }
+    }
+
+    /// Sets the session timeout to request. The server may negotiate another one; see
+    /// [`Client::session`].
+    #[must_use]
+    pub fn session_timeout(mut self, timeout: Duration) -> Self {
+        // The wire format has 32 bits for it.
+        let longest = Duration::from_millis(i32::MAX as u64);
+        self.timeout = timeout.clamp(Duration::from_millis(1), longest);
+        self
+    }
+
+    /// Sets whether to accept a read-only server until a read-write one is found.
+    #[must_use]
+    pub fn read_only(mut self, allowed: bool) -> Self {
+        self.allows_read_only = allowed;
+        self
+    }
+
+    /// Resumes the session of an earlier client.
+    #[must_use]
+    pub fn resume(mut self, session: Session) -> Self {
+        self.session = Some(session);
+        self
+    }
+
+    /// Connects with TLS. `config` holds the trusted certificates and the client certificate.
+    #[must_use]
+    #[cfg(feature = "tls")]
+    pub fn tls(mut self, config: std::sync::Arc<rustls::ClientConfig>) -> Self {
+        self.connect.tls = Some(crate::security::TlsConfig(config));
+        self
+    }
+
+    /// Authenticates every connection with SASL, by password (DIGEST-MD5) or Kerberos (GSSAPI),
+    /// before any request is sent. If a server rejects it, the client ends in
+    /// [`State::AuthFailed`](crate::State::AuthFailed).
+    #[must_use]
+    #[cfg(feature = "sasl")]
+    pub fn login(mut self, identity: impl Into<crate::Identity>) -> Self {
+        self.connect.identity = Some(identity.into());
+        self
+    }
+
+    /// Connects to `host:port[,host:port...][/chroot]` and waits up to the session timeout for a
+    /// session.
+    ///
+    /// # Errors
+    /// BADARGUMENTS for an invalid connect string, CONNECTIONLOSS if no server responded in time,
+    /// SESSIONEXPIRED if the session to resume has expired.
+    pub async fn connect(self, servers: &str) -> Result<Client, Error> {
+        let timeout = self.timeout;
+        let (client, _) = self.open(servers)?;
+        match tokio::time::timeout(timeout, client.connected()).await {
+            Ok(connected) => connected.map(|()| client),
+            Err(_) => {
+                let trouble = client.trouble().unwrap_or_else(|| "connection timed out".to_owned());
+                Err(Error::new(ErrorCode::ConnectionLoss).because(format!("{servers}: {trouble}")))
+            }
+        }
+    }
+
+    /// Starts connecting and returns at once. Requests are queued until there is a connection. The
+    /// watcher receives every state change, including the first.
+    ///
+    /// Must be called inside a tokio runtime with I/O and time enabled.
+    ///
+    /// # Errors
+    /// BADARGUMENTS for an invalid connect string.
+    pub fn open(self, servers: &str) -> Result<(Client, Watcher), Error> {
+        let parsed = ConnectString::parse(servers)?;
+        let settings = Settings {
+            servers: parsed.servers.clone(),
+            chroot: parsed.chroot.clone(),
+            timeout: self.timeout,
+            allows_read_only: self.allows_read_only,
+            session: self.session,
+        };
+        let (commands, status) = driver::spawn(settings, self.connect);
+        let client = Client::new(commands, status, parsed);
+        let watcher = client.watcher();
+        Ok((client, watcher))
+    }
+}
