@@ -1,6 +1,6 @@
 use std::sync::Arc;
 use std::sync::atomic::{AtomicU64, Ordering};
-use std::time::Duration;
+use std::time::{Duration, Instant};
 
 use jute::Reader;
 use proto::{ErrorCode, Request, SessionId};
@@ -69,6 +69,16 @@ impl Client {
     /// The current session.
     pub fn session(&self) -> Session {
         self.status.borrow().session.clone()
+    }
+
+    /// The earliest time at which the ensemble can expire the session, and so delete its ephemeral
+    /// nodes. `None` before the first successful write.
+    ///
+    /// Only successful writes advance it, because a server that is cut off from the leader still
+    /// answers pings and reads. It assumes a session timeout of at least two ticks, which is the
+    /// servers' default minimum.
+    pub fn session_valid_until(&self) -> Option<Instant> {
+        self.status.borrow().valid_until
     }
 
     /// Why the last connection or connection attempt failed; `None` while connected.

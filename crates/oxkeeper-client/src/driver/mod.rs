@@ -32,6 +32,7 @@ pub(crate) struct Status {
     pub session: Session,
     /// Why the last connection or connection attempt failed.
     pub last_error: Option<String>,
+    pub valid_until: Option<Instant>,
 }
 
 /// The most commands handled before the socket is polled again.
@@ -44,8 +45,12 @@ pub(crate) fn spawn(
 ) -> (UnboundedSender<Command>, watch::Receiver<Status>) {
     let (commands, receiver) = unbounded_channel();
     let machine = Machine::new(Instant::now(), settings, seed());
-    let status =
-        Status { state: State::Connecting, session: machine.session().clone(), last_error: None };
+    let status = Status {
+        state: State::Connecting,
+        session: machine.session().clone(),
+        last_error: None,
+        valid_until: None,
+    };
     let (sender, status) = watch::channel(status);
     let driver = Driver {
         machine,
@@ -138,6 +143,11 @@ impl Driver {
 
     /// Executes the state machine's outputs.
     fn execute_outputs(&mut self) {
+        // Published before the reply that it follows from. No task waits for it, so none is woken.
+        self.status.send_if_modified(|status| {
+            status.valid_until = self.machine.valid_until();
+            false
+        });
         while let Some(output) = self.machine.poll_output() {
             match output {
                 Output::Connect { server, attempt } => self.link.connect(server, attempt),

@@ -103,6 +103,7 @@ impl<T> Machine<T> {
         request.encode(&mut body);
         put_length(&mut self.bytes, body.len());
         self.bytes.append(&mut body);
+        self.renewal.on_handshake_sent(now);
         self.last_sent = now;
     }
 

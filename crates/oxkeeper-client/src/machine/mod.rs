@@ -14,6 +14,7 @@
 mod connection;
 mod hosts;
 mod io;
+mod renewal;
 mod sasl;
 mod session;
 mod timeouts;

@@ -5,6 +5,7 @@ use proto::{ErrorCode, OpCode, ReplyHeader, WatcherEvent, Zxid, xid};
 use proto::{EventKind, RequestHeader};
 
 use super::hosts::Hosts;
+use super::renewal::{Proof, Renewal};
 use super::sasl::SaslExchange;
 use super::timeouts::Timeouts;
 use super::watches::Watches;
@@ -53,6 +54,7 @@ pub(crate) struct Machine<T> {
     pub(super) closing: Option<T>,
     pub(super) last_received: Instant,
     pub(super) last_sent: Instant,
+    pub(super) renewal: Renewal,
     pub(super) outputs: VecDeque<Output<T>>,
     pub(super) bytes: Vec<u8>,
 }
@@ -91,6 +93,7 @@ pub(super) struct Sent<T> {
     xid: i32,
     on_reply: OnReply,
     token: T,
+    proof: Option<Proof>,
 }
 
 #[derive(Debug)]
@@ -123,6 +126,7 @@ impl<T> Machine<T> {
             closing: None,
             last_received: now,
             last_sent: now,
+            renewal: Renewal::default(),
             outputs: VecDeque::new(),
             bytes: Vec::new(),
         }
@@ -161,6 +165,11 @@ impl<T> Machine<T> {
         &self.session
     }
 
+    /// The earliest time at which the session can expire, if a write has confirmed one.
+    pub fn valid_until(&self) -> Option<Instant> {
+        self.renewal.confirmed().map(|renewed_at| renewed_at + self.session.timeout)
+    }
+
     /// Whether the client has reached a final state.
     pub fn has_ended(&self) -> bool {
         matches!(self.phase, Phase::Ended(_))
@@ -185,7 +194,8 @@ impl<T> Machine<T> {
     pub(super) fn send_call(&mut self, now: Instant, call: Call<T>) {
         let xid = self.take_xid();
         self.send(now, xid, call.op, &call.body);
-        self.sent.push_back(Sent { xid, on_reply: call.on_reply, token: call.token });
+        let proof = self.renewal.proof(call.op);
+        self.sent.push_back(Sent { xid, on_reply: call.on_reply, token: call.token, proof });
     }
 
     pub(super) fn take_xid(&mut self) -> i32 {
@@ -197,6 +207,7 @@ impl<T> Machine<T> {
 
     pub(super) fn send(&mut self, now: Instant, xid: i32, op: OpCode, body: &[u8]) {
         self.last_sent = now;
+        self.renewal.on_sent(now, self.session.timeout);
         put_length(&mut self.bytes, RequestHeader::LEN + body.len());
         RequestHeader { xid, op: op.code() }.encode(&mut self.bytes);
         self.bytes.extend_from_slice(body);
@@ -280,6 +291,9 @@ impl<T> Machine<T> {
         if sent.xid != header.xid {
             self.sent.push_front(sent);
             return Err(ProtocolError);
+        }
+        if let Some(proof) = sent.proof.filter(|_| header.err == 0) {
+            self.renewal.on_success(proof, body);
         }
         let reply = if header.err == 0 { Ok(body.to_vec()) } else { Err(header.err) };
         self.finish(sent.on_reply, sent.token, reply);
