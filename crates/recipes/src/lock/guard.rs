@@ -1,0 +1,230 @@
+//! A held lock: its fencing token, its lease and the heartbeat that extends the lease.
+//!
+//! With `T` the session timeout:
+//!
+//! ```text
+//! renewed          last heartbeat            in_doubt_at      expires_at
+//!    |------ T/4 ------|---------- T/2 ----------|------ T/4 ------|
+//! ```
+//!
+//! The heartbeat is a transaction. Pings and reads would not do: a server that is cut off from the
+//! leader keeps answering them while the leader expires the session.
+
+use std::time::{Duration, Instant};
+
+use oxkeeper_client::{Client, ErrorCode, Op, OpResult};
+use tokio::sync::watch;
+use tokio::task::AbortHandle;
+use tokio::time::{sleep, sleep_until};
+
+use crate::Error;
+use crate::error::Tolerate;
+use crate::protected_node::ProtectedNode;
+use crate::retry::{is_transient, retry};
+
+/// Proof that a lock, permit or leadership is held. Dropping it releases the lock.
+#[derive(Debug)]
+#[must_use = "dropping the guard releases the lock"]
+pub struct Guard {
+    node: ProtectedNode,
+    state: watch::Receiver<LeaseState>,
+    _heartbeat: AbortOnDrop,
+}
+
+/// For how long a lock is safe, by the holder's monotonic clock.
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+pub struct Lease {
+    /// The holder must begin to stop at this time, unless the lease has been extended.
+    pub in_doubt_at: Instant,
+    /// The session cannot expire before this time, a quarter of the session timeout later.
+    pub expires_at: Instant,
+}
+
+/// Why a lock is no longer held.
+#[derive(Debug, Clone, Copy, PartialEq, Eq, thiserror::Error)]
+pub enum Loss {
+    /// The lease was not extended in time. The session may expire soon.
+    #[error("the ensemble did not confirm the session in time")]
+    InDoubt,
+    /// The session has expired or was closed.
+    #[error("the session has ended")]
+    SessionEnded,
+    /// Another client deleted the lock's node.
+    #[error("its node was deleted")]
+    NodeDeleted,
+}
+
+#[derive(Debug, Clone, Copy)]
+struct LeaseState {
+    lease: Lease,
+    loss: Option<Loss>,
+}
+
+#[derive(Debug)]
+pub(crate) struct AbortOnDrop(pub AbortHandle);
+
+impl Drop for AbortOnDrop {
+    fn drop(&mut self) {
+        self.0.abort();
+    }
+}
+
+impl Guard {
+    /// Obtains a lease for a node whose turn has come. `None` if the node has been deleted.
+    pub(super) async fn confirm(node: ProtectedNode) -> Result<Option<Self>, Error> {
+        let client = &node.client;
+        let interval = heartbeat_interval(client);
+        let mut lease = Lease::of(client);
+        // After a short wait, the transaction that created the node is recent enough.
+        if lease.remaining() < interval * 3 {
+            loop {
+                let checked = retry(client, || client.multi(&[check(&node.path)])).await;
+                if checked.tolerate(ErrorCode::NoNode)?.is_none() {
+                    return Ok(None);
+                }
+                lease = Lease::of(client);
+                if lease.remaining() >= interval {
+                    break;
+                }
+                sleep(interval / 2).await;
+            }
+        }
+        let (sender, state) = watch::channel(LeaseState { lease, loss: None });
+        let task = tokio::spawn(run_heartbeat(client.clone(), node.path.clone(), sender));
+        Ok(Some(Guard { node, state, _heartbeat: AbortOnDrop(task.abort_handle()) }))
+    }
+
+    /// The fencing token: the zxid that created the lock's node.
+    ///
+    /// It is higher than the token of every earlier conflicting holder, even if the lock's path was
+    /// deleted in between. A resource that rejects tokens below the highest it has seen is safe
+    /// from holders that were paused.
+    pub fn token(&self) -> i64 {
+        self.node.czxid.0
+    }
+
+    /// The path of the lock's node.
+    pub fn path(&self) -> &str {
+        &self.node.path
+    }
+
+    /// The current lease.
+    pub fn lease(&self) -> Lease {
+        self.state.borrow().lease
+    }
+
+    /// Whether the lock is held. This reads the clock, so it is right directly after a pause.
+    pub fn is_held(&self) -> bool {
+        self.loss().is_none()
+    }
+
+    /// Resolves when the holder must stop. A loss is final. Cancel safe.
+    ///
+    /// Unless the process is paused or another client deletes the node, this happens a quarter of
+    /// the session timeout before anybody else can get the lock.
+    pub async fn lost(&self) -> Loss {
+        let mut state = self.state.clone();
+        let lost = state.wait_for(|state| state.loss.is_some()).await;
+        lost.ok().and_then(|state| state.loss).unwrap_or(Loss::SessionEnded)
+    }
+
+    /// Waits until the lease differs from `known`, to pass it on to a watchdog. Cancel safe.
+    ///
+    /// # Errors
+    /// When the lock is lost.
+    pub async fn extended(&self, known: Lease) -> Result<Lease, Loss> {
+        let mut state = self.state.clone();
+        let changed = state.wait_for(|state| state.loss.is_some() || state.lease != known).await;
+        let state = *changed.map_err(|_| Loss::SessionEnded)?;
+        state.loss.map_or(Ok(state.lease), Err)
+    }
+
+    /// Like [`Client::multi`], but the server applies the operations only while the lock is held.
+    ///
+    /// # Errors
+    /// [`Error::Lost`] if the lock is not held; otherwise as [`Client::multi`]. The transaction is
+    /// not repeated after a connection loss.
+    pub async fn multi(&self, ops: &[Op<'_>]) -> Result<Vec<OpResult>, Error> {
+        if let Some(loss) = self.loss() {
+            return Err(loss.into());
+        }
+        let guarded: Vec<_> = std::iter::once(check(self.path())).chain(ops.to_vec()).collect();
+        match self.node.client.multi(&guarded).await {
+            Ok(results) => Ok(results.into_iter().skip(1).collect()),
+            Err(error) => Err(match error.code() {
+                ErrorCode::NoNode if error.path() == Some(self.path()) => Loss::NodeDeleted.into(),
+                ErrorCode::SessionExpired => Loss::SessionEnded.into(),
+                _ => error.into(),
+            }),
+        }
+    }
+
+    /// Releases the lock and waits until its node is gone or the session has ended.
+    ///
+    /// # Errors
+    /// When the server refuses the deletion.
+    pub async fn release(self) -> Result<(), Error> {
+        Ok(self.node.delete().await?)
+    }
+
+    fn loss(&self) -> Option<Loss> {
+        let LeaseState { lease, loss } = *self.state.borrow();
+        let ended = (!self.node.client.state().is_alive()).then_some(Loss::SessionEnded);
+        loss.or(ended).or(lease.remaining().is_zero().then_some(Loss::InDoubt))
+    }
+}
+
+impl Lease {
+    fn of(client: &Client) -> Self {
+        let expires_at = client.session_valid_until().unwrap_or_else(Instant::now);
+        let in_doubt_at = expires_at.checked_sub(client.session().timeout / 4);
+        Lease { in_doubt_at: in_doubt_at.unwrap_or_else(Instant::now), expires_at }
+    }
+
+    fn remaining(self) -> Duration {
+        self.in_doubt_at.saturating_duration_since(Instant::now())
+    }
+}
+
+pub(super) fn heartbeat_interval(client: &Client) -> Duration {
+    client.session().timeout / 8
+}
+
+fn check(path: &str) -> Op<'_> {
+    Op::Check { path, version: None }
+}
+
+/// Extends the lease until the lock is lost.
+async fn run_heartbeat(client: Client, path: String, state: watch::Sender<LeaseState>) {
+    let mut watcher = client.watcher();
+    let loss = loop {
+        let lease = state.borrow().lease;
+        tokio::select! {
+            // After a pause the deadline wins over a reply that was waiting.
+            biased;
+            () = sleep_until(lease.in_doubt_at.into()) => break Loss::InDoubt,
+            () = async { while watcher.next().await.is_some() {} } => break Loss::SessionEnded,
+            result = heartbeat(&client, &path, lease) => match result {
+                Ok(_) if lease.remaining().is_zero() => break Loss::InDoubt,
+                Ok(lease) => state.send_modify(|state| state.lease = lease),
+                Err(loss) => break loss,
+            },
+        }
+    };
+    state.send_modify(|state| state.loss = Some(loss));
+}
+
+async fn heartbeat(client: &Client, path: &str, lease: Lease) -> Result<Lease, Loss> {
+    let interval = heartbeat_interval(client);
+    // A short lease is extended sooner.
+    sleep((lease.remaining() / 3).clamp(interval / 8, interval)).await;
+    loop {
+        match client.multi(&[check(path)]).await {
+            Ok(_) => return Ok(Lease::of(client)),
+            Err(error) if error.code() == ErrorCode::NoNode => return Err(Loss::NodeDeleted),
+            Err(error) if is_transient(&error) => sleep(interval / 32).await,
+            // Throttling, for example. The lease runs out if it persists.
+            Err(_) => sleep(interval / 4).await,
+        }
+    }
+}

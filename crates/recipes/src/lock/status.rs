@@ -1,0 +1,104 @@
+//! Lists the holders and waiters of a lock.
+
+use oxkeeper_client::{Client, ErrorCode, SessionId};
+
+use super::layout::{Entry, LockKind, SEMAPHORE_PERMITS, SEMAPHORE_QUEUE};
+use super::waiting::in_order;
+use crate::Error;
+use crate::error::Tolerate;
+use crate::node::{self, join};
+use crate::retry::retry;
+
+/// A holder of a lock, or a waiter.
+#[derive(Debug, Clone, PartialEq, Eq)]
+#[non_exhaustive]
+pub struct Contender {
+    /// The path of its node.
+    pub path: String,
+    /// What it asks for.
+    pub kind: LockKind,
+    /// Whether it holds the lock.
+    pub is_holder: bool,
+    /// Its fencing token.
+    pub token: i64,
+    /// The session that owns its node.
+    pub session: SessionId,
+    /// When it joined the queue, in milliseconds since 1970.
+    pub created_ms: i64,
+    /// The data of its node: a candidate's id, a host name, or Curator's default, an IP address.
+    pub identity: String,
+}
+
+/// The contenders for the lock, semaphore or election at `path`, in queue order. They may use
+/// these recipes, Curator or kazoo.
+///
+/// # Errors
+/// When the path is invalid, an ACL forbids reading, or the session ends.
+pub async fn contenders(client: &Client, path: &str) -> Result<Vec<Contender>, Error> {
+    node::sync(client, path).await?;
+    let names = node::children(client, path).await?;
+    let mut all = read_queue(client, path, &names).await?;
+    let readers = all.iter().take_while(|contender| contender.kind == LockKind::Read).count();
+    all.iter_mut().take(readers.max(1)).for_each(|contender| contender.is_holder = true);
+    if names.iter().any(|name| name == SEMAPHORE_PERMITS) {
+        all.extend(semaphore_contenders(client, path).await?);
+    }
+    Ok(all)
+}
+
+async fn semaphore_contenders(client: &Client, path: &str) -> Result<Vec<Contender>, Error> {
+    let (permits, queue) = (join(path, SEMAPHORE_PERMITS), join(path, SEMAPHORE_QUEUE));
+    let mut all = read_queue(client, &permits, &node::children(client, &permits).await?).await?;
+    all.retain(|permit| permit.kind == LockKind::Permit);
+    if all.is_empty() {
+        return Ok(all);
+    }
+    all.iter_mut().for_each(|permit| permit.is_holder = true);
+    let mut waiters = read_queue(client, &queue, &node::children(client, &queue).await?).await?;
+    // The head of the queue has created its permit node and stays queued until that is valid.
+    if let (Some(last), Some(head)) = (all.last_mut(), waiters.first())
+        && last.session == head.session
+        && last.token > head.token
+    {
+        last.is_holder = false;
+        waiters.remove(0);
+    }
+    all.extend(waiters.into_iter().map(|waiter| Contender { kind: LockKind::Permit, ..waiter }));
+    Ok(all)
+}
+
+async fn read_queue(client: &Client, dir: &str, names: &[String]) -> Result<Vec<Contender>, Error> {
+    let mut all = Vec::new();
+    for entry in in_order(client, dir, names).await? {
+        all.extend(read(client, dir, entry).await?);
+    }
+    Ok(all)
+}
+
+/// The head of the queue among `names`.
+pub(crate) async fn first_contender(
+    client: &Client,
+    dir: &str,
+    names: &[String],
+) -> Result<Option<Contender>, Error> {
+    for entry in in_order(client, dir, names).await? {
+        if let Some(first) = read(client, dir, entry).await? {
+            return Ok(Some(Contender { is_holder: true, ..first }));
+        }
+    }
+    Ok(None)
+}
+
+async fn read(client: &Client, dir: &str, entry: Entry<'_>) -> Result<Option<Contender>, Error> {
+    let path = join(dir, entry.name);
+    let node = retry(client, || client.get(&path)).await.tolerate(ErrorCode::NoNode)?;
+    Ok(node.map(|(data, stat)| Contender {
+        path,
+        kind: entry.kind,
+        is_holder: false,
+        token: stat.czxid.0,
+        session: SessionId(stat.ephemeral_owner),
+        created_ms: stat.ctime_ms,
+        identity: String::from_utf8_lossy(data.bytes().unwrap_or_default()).into_owned(),
+    }))
+}

@@ -1,0 +1,86 @@
+//! Paths, parents and child lists.
+
+use oxkeeper_client::{Client, CreateMode, Error, ErrorCode, Watcher};
+
+use crate::error::Tolerate;
+use crate::retry::retry;
+
+pub(crate) fn join(parent: &str, name: &str) -> String {
+    format!("{}/{name}", parent.trim_end_matches('/'))
+}
+
+/// Joins a name from the caller, which must be a single valid path component.
+pub(crate) fn checked_join(parent: &str, name: &str, what: &str) -> Result<String, crate::Error> {
+    oxkeeper_client::path::check(parent)?;
+    let path = join(parent, name);
+    if name.is_empty() || name.contains('/') || oxkeeper_client::path::check(&path).is_err() {
+        return Err(crate::Error::InvalidArgument(format!(
+            "invalid {what} {name:?}: it must be a node name, without slashes or control characters"
+        )));
+    }
+    Ok(path)
+}
+
+pub(crate) fn name(path: &str) -> &str {
+    path.rsplit_once('/').map_or(path, |(_, name)| name)
+}
+
+/// `None` for the root.
+pub(crate) fn parent(path: &str) -> Option<&str> {
+    match path.rsplit_once('/')? {
+        ("", "") => None,
+        ("", _) => Some("/"),
+        (parent, _) => Some(parent),
+    }
+}
+
+/// Creates the missing ancestors of `path` with this mode and an open ACL, and the client's chroot
+/// node if its parent exists.
+///
+/// # Errors
+/// When the server refuses a node, or the session ends.
+pub async fn create_parents(client: &Client, path: &str, mode: CreateMode) -> Result<(), Error> {
+    // Going upwards first never touches an existing ancestor, whose ACL may forbid the attempt.
+    let mut missing: Vec<&str> = parent(path).into_iter().collect();
+    while let Some(&path) = missing.last() {
+        let mode = if path == "/" { CreateMode::Persistent } else { mode };
+        match retry(client, || client.create(path, mode)).await.tolerate(ErrorCode::NodeExists) {
+            Ok(_) => drop(missing.pop()),
+            Err(error) if error.code() == ErrorCode::NoNode => {
+                let error = error.because("the chroot of the connect string is missing; create it");
+                missing.push(parent(path).ok_or(error)?);
+            }
+            Err(error) => return Err(error),
+        }
+    }
+    Ok(())
+}
+
+/// The children of a node; none if the node is missing.
+pub(crate) async fn children(client: &Client, path: &str) -> Result<Vec<String>, Error> {
+    let names = retry(client, || client.children(path)).await;
+    Ok(names.tolerate(ErrorCode::NoNode)?.unwrap_or_default())
+}
+
+/// Like [`children`], with a watch that also fires when a missing node is created.
+pub(crate) async fn watch_children(
+    client: &Client,
+    watcher: &Watcher,
+    path: &str,
+) -> Result<Vec<String>, Error> {
+    let watching = client.watching(watcher);
+    loop {
+        let names = retry(client, || watching.children(path)).await;
+        if let Some(names) = names.tolerate(ErrorCode::NoNode)? {
+            return Ok(names);
+        }
+        if retry(client, || watching.exists(path)).await?.is_none() {
+            return Ok(Vec::new());
+        }
+    }
+}
+
+/// Makes later reads see every write that has completed anywhere in the ensemble.
+pub(crate) async fn sync(client: &Client, path: &str) -> Result<(), Error> {
+    retry(client, || client.sync(path)).await
+}

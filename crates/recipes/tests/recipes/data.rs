@@ -1,0 +1,81 @@
+use std::collections::BTreeSet;
+use std::num::NonZeroU32;
+use std::time::Duration;
+
+use oxkeeper_client::Client;
+use oxkeeper_recipes::{Barrier, Counter, Error, IdGenerator, Queue};
+use tokio::task::JoinSet;
+use tokio::time::timeout;
+
+use crate::proxy::{Fault, MULTI, Proxy};
+use crate::{await_children, connect, server, soon};
+
+#[tokio::test]
+async fn a_connection_loss_neither_repeats_nor_drops_an_operation() {
+    let server = server();
+    let proxy = Proxy::start(server.client_addr()).await;
+    let client = Client::connect(&proxy.address).await.unwrap();
+    let (queue, counter) = (Queue::new(&client, "/q/jobs"), Counter::new(&client, "/n/sum"));
+    queue.push(b"0").await.unwrap();
+    for (fault, item, sum) in
+        [(Fault::LoseReply(MULTI), b"1", 5), (Fault::LoseRequest(MULTI), b"2", 10)]
+    {
+        proxy.inject(fault);
+        queue.push(item).await.unwrap();
+        assert!(proxy.has_fired());
+        proxy.inject(fault);
+        assert_eq!(soon(queue.pop()).await.unwrap(), [item[0] - 1]);
+        proxy.inject(fault);
+        assert_eq!(counter.add(5).await.unwrap(), sum);
+    }
+    assert_eq!(queue.try_pop().await.unwrap(), Some(b"2".to_vec()));
+    assert_eq!((queue.try_pop().await.unwrap(), counter.get().await.unwrap()), (None, 10));
+    await_children(&client, "/q/jobs", 0).await;
+    await_children(&client, "/n/sum", 0).await;
+}
+
+#[tokio::test]
+async fn concurrent_ids_are_unique_and_each_item_has_one_consumer() {
+    let server = server();
+    let client = connect(&server).await;
+    let mut tasks = JoinSet::new();
+    for _ in 0..12 {
+        let client = connect(&server).await;
+        tasks.spawn(async move {
+            let item = Queue::new(&client, "/q").pop().await.unwrap();
+            (IdGenerator::new(&client, "/ids/a").next().await.unwrap(), i64::from(item[0]))
+        });
+    }
+    for item in 1..=12 {
+        Queue::new(&client, "/q").push(&[item]).await.unwrap();
+    }
+    let (ids, items): (BTreeSet<_>, BTreeSet<_>) = soon(tasks.join_all()).await.into_iter().unzip();
+    assert_eq!((ids, items), ((1..=12).collect(), (1..=12).collect()));
+    let reserved = IdGenerator::new(&client, "/ids/a").reserve(NonZeroU32::new(3).unwrap()).await;
+    assert_eq!(reserved, Ok(13..=15));
+}
+
+#[tokio::test]
+async fn a_counter_keeps_foreign_data_and_does_not_wrap() {
+    let server = server();
+    let client = connect(&server).await;
+    client.create("/text", "hello").await.unwrap();
+    client.create("/full", &i64::MAX.to_be_bytes()).await.unwrap();
+    for path in ["/text", "/full"] {
+        let added = Counter::new(&client, path).add(1).await;
+        assert!(matches!(added, Err(Error::InvalidData { .. })), "{added:?}");
+        assert_eq!(client.get(path).await.unwrap().1.version, 0);
+    }
+}
+
+#[tokio::test]
+async fn a_barrier_blocks_until_it_is_removed() {
+    let server = server();
+    let barrier = Barrier::new(&connect(&server).await, "/deploy/gate");
+    soon(barrier.wait()).await.unwrap();
+    barrier.set().await.unwrap();
+    let mut wait = Box::pin(barrier.wait());
+    assert!(timeout(Duration::from_millis(200), &mut wait).await.is_err());
+    barrier.remove().await.unwrap();
+    soon(wait).await.unwrap();
+}
