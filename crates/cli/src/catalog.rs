@@ -5,6 +5,7 @@ use commons_cli::{Arguments, Grammar, Opt, flag, value};
 use crate::console::Console;
 use crate::examples::example;
 use crate::failure::Failure;
+use crate::typo::closest_name;
 
 /// A command of the shell.
 #[derive(Debug)]
@@ -60,6 +61,10 @@ const fn extension(mut command: Command, help: &'static str) -> Command {
     command
 }
 
+/// Options that the Java shell lacks have long names, and stay out of the messages that copy its.
+const FILE: Opt = value("file", "read the data from this file; - is standard input").long("file");
+const RAW: Opt = flag("raw", "print the data exactly, and nothing else").long("raw");
+
 const ADD_WATCH: &str = "[-m mode] path # optional mode is one of [PERSISTENT, \
                          PERSISTENT_RECURSIVE] - default is PERSISTENT_RECURSIVE";
 const RECONFIG: &str = "[-s] [-v version] [[-file path] | [-members serverID=host:port1:port2;\
@@ -83,6 +88,8 @@ pub(crate) static COMMANDS: &[Command] = &[
             flag("s", "sequential"),
             flag("c", "container"),
             value("t", "ttl"),
+            flag("p", "create missing parents"),
+            FILE,
         ],
     ),
     Command {
@@ -139,6 +146,7 @@ pub(crate) static COMMANDS: &[Command] = &[
                     flag("w", "Watch for changes on the znode"),
                     flag("b", "Output data in base64 format"),
                     flag("x", "Output data in hexdump format"),
+                    RAW,
                 ],
             ),
             "get path [watch]",
@@ -168,6 +176,10 @@ pub(crate) static COMMANDS: &[Command] = &[
         ),
         "ls path [watch]",
         "ls [-w] path",
+    ),
+    extension(
+        Command { words: 1..=2, ..command("multi", "[file]", 1) },
+        "apply the create, set, delete and check lines of a file as one transaction",
     ),
     command("printwatches", "on|off", 1),
     command("quit", "", 1),
@@ -202,6 +214,7 @@ pub(crate) static COMMANDS: &[Command] = &[
                 flag("s", "Print znode stats additionally"),
                 value("v", "Set with an expected version"),
                 flag("b", "Supply data in base64 format"),
+                FILE,
             ],
         )
     },
@@ -263,8 +276,21 @@ pub(crate) fn usage_error(name: &str) -> Failure {
     find(name).map_or_else(|| Failure::unknown_command(name), Command::usage_error)
 }
 
+/// What precedes the error for an unknown command: a suggestion, or the Java shell's usage text.
+pub(crate) fn unknown_command_hint(name: &str, is_terminal: bool) -> String {
+    let names = || COMMANDS.iter().map(|command| command.name);
+    // `ls2` is a command that Apache removed, not a typo.
+    let closest = closest_name(name, names()).filter(|_| name != "ls2");
+    let at_terminal = || closest_name(&name.to_lowercase(), names()).filter(|_| is_terminal);
+    match closest.or_else(at_terminal) {
+        Some(closest) => format!("Did you mean '{closest}'? 'help' lists all commands."),
+        None if is_terminal => "'help' lists all commands.".to_owned(),
+        None => usage(),
+    }
+}
+
 /// The list of its commands that the Java shell prints after an unknown one.
-pub(crate) fn usage() -> String {
+fn usage() -> String {
     let mut out =
         "ZooKeeper -server host:port -client-configuration properties-file cmd args".to_owned();
     for command in COMMANDS.iter().filter(|command| command.help.is_none()) {
@@ -281,7 +307,7 @@ impl Command {
             parsed.map_err(|error| Failure::new(format!("{}: {error}", error.java_class())))
         };
         let mut arguments = read(words)?;
-        if !self.words.contains(&arguments.words.len()) {
+        if !self.has_enough_words(&arguments) {
             return Err(self.usage_error());
         }
         if let Some(form) = self.deprecated_form.as_ref().filter(|_| arguments.words.len() > 2) {
@@ -293,11 +319,18 @@ impl Command {
                 arguments = read(&words)?;
             }
         }
-        if self.words.contains(&arguments.words.len()) {
-            Ok(arguments)
-        } else {
-            Err(self.usage_error())
-        }
+        if self.has_enough_words(&arguments) { Ok(arguments) } else { Err(self.usage_error()) }
+    }
+
+    /// Whether a command line that begins with this command is valid and has this option.
+    pub fn has_option(&self, words: &[String], name: &str) -> bool {
+        self.grammar.parse(words).is_ok_and(|arguments| arguments.has(name))
+    }
+
+    /// `--file` takes the place of the data, which follows the path.
+    fn has_enough_words(&self, arguments: &Arguments) -> bool {
+        let count = arguments.words.len();
+        self.words.contains(&(count + usize::from(arguments.has(FILE.name) && count > 1)))
     }
 
     /// The failure that shows the syntax.
@@ -312,16 +345,21 @@ impl Command {
     /// What `--help` behind the name shows.
     pub fn usage(&self) -> String {
         let purpose = self.help.map(|help| format!("{help}\n")).unwrap_or_default();
-        let (name, syntax, options) = (self.name, self.syntax, self.options());
+        let (name, syntax, options) = (self.name, self.syntax, self.option_table(|_| true));
         format!("{name} {syntax}\n{purpose}{options}Example: {}", example(name))
     }
 
-    /// The table of options, one a line.
+    /// The table of options as the Java shell prints it.
     pub fn options(&self) -> String {
-        let mut options: Vec<&Opt> = self.grammar.options.iter().collect();
+        self.option_table(|option| option.long.is_none())
+    }
+
+    fn option_table(&self, is_listed: fn(&&Opt) -> bool) -> String {
+        let mut options: Vec<&Opt> = self.grammar.options.iter().filter(is_listed).collect();
         options.sort_by_key(|option| option.name.to_lowercase());
         let left = |option: &Opt| {
-            format!("-{}{}", option.name, if option.takes_value { " <arg>" } else { "" })
+            let hyphens = if option.long.is_some() { "--" } else { "-" };
+            format!("{hyphens}{}{}", option.name, if option.takes_value { " <arg>" } else { "" })
         };
         let width = options.iter().map(|option| left(option).len()).max().unwrap_or(0);
         options

@@ -4,7 +4,7 @@ use std::io::{self, ErrorKind, Write};
 use client::Event;
 use serde_json::{Value, json};
 
-use crate::failure::Failure;
+use crate::failure::{Failure, Outcome};
 use crate::format;
 
 /// The output of the shell: the Java shell's text, or one JSON value per line.
@@ -28,6 +28,17 @@ impl Console {
     pub fn line(self, text: impl Display) {
         if !self.is_json {
             write(io::stdout().lock(), format_args!("{text}\n"));
+        }
+    }
+
+    /// Bytes as they are, on standard output.
+    pub fn raw(self, bytes: &[u8]) -> Outcome {
+        let mut stdout = io::stdout().lock();
+        match stdout.write_all(bytes).and_then(|()| stdout.flush()) {
+            Err(error) if error.kind() != ErrorKind::BrokenPipe => {
+                Err(Failure::new(format!("Cannot write to standard output: {error}")))
+            }
+            _ => Ok(()),
         }
     }
 

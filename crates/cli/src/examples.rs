@@ -22,6 +22,7 @@ pub(crate) fn example(name: &str) -> &'static str {
         "import" => "import /copy app.json",
         "listquota" => "listquota /app",
         "ls" => "ls -R /app",
+        "multi" => "multi changes.txt",
         "printwatches" => "printwatches off",
         "quit" => "quit",
         "reconfig" => "reconfig -add server.4=zk4:2888:3888;2181",

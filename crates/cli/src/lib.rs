@@ -13,6 +13,7 @@ mod console;
 mod examples;
 mod failure;
 mod format;
+mod history;
 mod input;
 mod progress;
 mod record;
@@ -22,14 +23,17 @@ mod shell;
 mod snapshot_export;
 mod startup;
 mod tokenize;
+mod typo;
 mod walk;
 
 use std::process::ExitCode;
 
 use console::Console;
-pub use security::tls_for_words;
+pub use history::state_dir;
+pub use security::{ClientSettings, tls_for_words};
 use shell::Shell;
 use startup::Startup;
+pub use typo::closest_name;
 
 /// Runs the shell with its command-line arguments. `version` is the output of the `version`
 /// command.

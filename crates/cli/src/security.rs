@@ -4,12 +4,42 @@
 use std::fmt::Display;
 use std::sync::Arc;
 
-use client::{Credentials, Identity, KerberosLogin, Tickets};
+use client::{Credentials, Identity, KerberosLogin, Options, Tickets};
 use config::{Krb5Conf, Origin, SystemProperties, login_config};
 use tls::rustls::ClientConfig;
 use tls::{Family, Settings};
 
 use crate::failure::Failure;
+
+/// The shell's client settings, for other commands.
+#[derive(Debug)]
+pub struct ClientSettings(SystemProperties);
+
+impl ClientSettings {
+    /// Reads `CLIENT_JVMFLAGS` and `JVMFLAGS`, then `-Dname=value` words, then a properties file.
+    ///
+    /// # Errors
+    /// When the file or a variable cannot be read.
+    pub fn load(properties: &[String], file: Option<&str>) -> Result<Self, String> {
+        settings(properties, file).map(ClientSettings).map_err(|failure| failure.text)
+    }
+
+    /// Client options with TLS and SASL as configured.
+    ///
+    /// # Errors
+    /// When a key store or the JAAS configuration cannot be used.
+    pub fn options(&self) -> Result<Options, String> {
+        let tls = tls(&self.0).map_err(|failure| failure.text)?;
+        let login = login(&self.0).map_err(|failure| failure.text)?;
+        let options = tls.into_iter().fold(Options::new(), Options::tls);
+        Ok(login.into_iter().fold(options, Options::login))
+    }
+
+    /// `jute.maxbuffer`, if it is set to a number.
+    pub fn max_buffer(&self) -> Option<usize> {
+        config::decode_long(self.0.value("jute.maxbuffer")?)?.try_into().ok()
+    }
+}
 
 /// The settings of the environment (`CLIENT_JVMFLAGS`, `JVMFLAGS`), those of `-D` words above them,
 /// and those of a client configuration above all.

@@ -159,7 +159,8 @@ impl<'a> Shell<'a> {
             Err(failure) => {
                 self.exit_code = failure.exit_code;
                 self.console.failure(&failure);
-                if failure.is_fatal && !self.is_terminal { Flow::Exit } else { Flow::Continue }
+                let is_fatal = failure.is_fatal || self.startup.fails_fast;
+                if is_fatal && !self.is_terminal { Flow::Exit } else { Flow::Continue }
             }
         }
     }
@@ -178,6 +179,9 @@ impl<'a> Shell<'a> {
             return Ok(Flow::Exit);
         }
         if !self.client.state().is_alive() {
+            if self.startup.fails_fast {
+                return Err(Failure::new("Not connected"));
+            }
             self.console.line("Not connected");
             self.console.json(|| json!({ "connected": false }));
             return Ok(Flow::Continue);
@@ -208,7 +212,8 @@ impl<'a> Shell<'a> {
             }
             ("printwatches", Some(word)) => self.prints_watches = word == "on",
             (name, _) if catalog::find(name).is_none() => {
-                self.console.note(catalog::usage());
+                let is_terminal = self.is_terminal || std::io::stderr().is_terminal();
+                self.console.note(catalog::unknown_command_hint(name, is_terminal));
                 return Err(Failure::unknown_command(name));
             }
             _ => {}
@@ -227,6 +232,7 @@ impl<'a> Shell<'a> {
             // The command of a command line is not in the history.
             stdin_is_script: !self.history.is_empty(),
             version: self.version,
+            fails_fast: self.startup.fails_fast,
         };
         let is_terminal = self.is_terminal;
         let command = async {

@@ -16,6 +16,8 @@ pub(crate) struct Startup {
     pub read_only: bool,
     pub waits_for_connection: bool,
     pub is_json: bool,
+    /// Whether a script ends at its first failure.
+    pub fails_fast: bool,
     /// A command to run instead of reading some.
     pub command: Vec<String>,
     timeout: String,
@@ -33,6 +35,7 @@ impl Startup {
             read_only: false,
             waits_for_connection: false,
             is_json: false,
+            fails_fast: false,
             command: Vec::new(),
             timeout: "30000".to_owned(),
             client_configuration: None,
@@ -67,6 +70,7 @@ impl Startup {
             "-r" => self.read_only = true,
             "-waitforconnection" => self.waits_for_connection = true,
             "--json" => self.is_json = true,
+            "--fail-fast" => self.fails_fast = true,
             option if option.starts_with("-D") => self.properties.push(option.to_owned()),
             _ => {}
         }
@@ -78,7 +82,8 @@ impl Startup {
         let command = self.command.first().and_then(|name| catalog::find(name));
         let wants_help = self.command.get(1).is_some_and(|word| word == catalog::HELP);
         let is_ours = command.is_some_and(|command| wants_help || command.help.is_some());
-        is_ours || (self.is_json && !self.command.is_empty())
+        let is_raw = command.is_some_and(|command| command.has_option(&self.command, "raw"));
+        is_ours || is_raw || (self.is_json && !self.command.is_empty())
     }
 
     /// The session timeout.

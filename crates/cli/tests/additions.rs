@@ -50,7 +50,7 @@ impl Fixture {
     }
 
     fn populate(&self) {
-        let lines = "create /a one\ncreate /a/b\ncreate /a/b/c \"x y\" fixture:anyone:cdrwa,ip:::1:r\n\
+        let lines = "create /a one\ncreate /a/b\ncreate /a/b/c \"x y\" world:anyone:cdrwa,ip:::1:r\n\
                      create -e /a/e eph\ncreate /a/z\nset -b /a/z /wD+\nquit\n";
         assert!(self.feed(&[], lines).status.success());
     }
@@ -92,7 +92,7 @@ fn containers_and_ttls_come_from_a_snapshot_and_go_back() {
     assert!(fixture.feed(&[], lines).status.success());
     let snapshot = new_snapshot(&mut fixture);
     let export = fixture.run(&["export", "-s", &snapshot, "/a"]);
-    let node = |kind: &str| format!(r#"{{"acl":["fixture:anyone:cdrwa"],{kind}}}"#);
+    let node = |kind: &str| format!(r#"{{"acl":["world:anyone:cdrwa"],{kind}}}"#);
     let lines = [
         node(r#""data":null,"path":"""#),
         node(r#""container":true,"data":null,"path":"/box""#),
@@ -104,10 +104,10 @@ fn containers_and_ttls_come_from_a_snapshot_and_go_back() {
     assert_eq!(fixture.run(&["export", "-s", &snapshot, "/copy"]), export);
 }
 
-const EXPORT: &str = r#"{"acl":["fixture:anyone:cdrwa"],"data":"one","path":""}
-{"acl":["fixture:anyone:cdrwa"],"data":null,"path":"/b"}
-{"acl":["fixture:anyone:cdrwa","ip:::1:r"],"data":"x y","path":"/b/c"}
-{"acl":["fixture:anyone:cdrwa"],"data":{"base64":"/wD+"},"path":"/z"}
+const EXPORT: &str = r#"{"acl":["world:anyone:cdrwa"],"data":"one","path":""}
+{"acl":["world:anyone:cdrwa"],"data":null,"path":"/b"}
+{"acl":["world:anyone:cdrwa","ip:::1:r"],"data":"x y","path":"/b/c"}
+{"acl":["world:anyone:cdrwa"],"data":{"base64":"/wD+"},"path":"/z"}
 "#;
 
 #[test]
@@ -128,7 +128,7 @@ fn a_subtree_goes_to_a_file_and_back() {
 
     fixture.run(&["set", "/copy", "two"]);
     fixture.run(&["set", "/copy/b", "not null"]);
-    fixture.run(&["setAcl", "/copy/b/c", "fixture:anyone:cdrwa"]);
+    fixture.run(&["setAcl", "/copy/b/c", "world:anyone:cdrwa"]);
     fixture.run(&["delete", "/copy/z"]);
     fixture.run(&["create", "/copy/new"]);
     let output = fixture.command(&["diff", "/a", &there]).output().unwrap();
@@ -177,7 +177,7 @@ fn a_counter_that_cannot_be_restored_is_named() {
     let Some(fixture) = Fixture::new("a_counter_that_cannot_be_restored_is_named") else { return };
     let node = |path: &str, perms: &str, counter: i32| {
         format!(
-            r#"{{"acl":["fixture:anyone:{perms}"],"data":null,"path":"{path}","sequence":{counter}}}"#
+            r#"{{"acl":["world:anyone:{perms}"],"data":null,"path":"{path}","sequence":{counter}}}"#
         )
     };
     let mut lines =
@@ -278,4 +278,54 @@ fn top_shows_every_server_that_was_named() {
     assert!(lines[0].starts_with("SERVER "), "{text}");
     assert!(lines[1].contains("standalone"), "{text}");
     assert!(lines[2].contains("no answer"), "{text}");
+}
+
+#[test]
+fn data_comes_from_files_and_goes_out_raw() {
+    let Some(fixture) = Fixture::new("data_comes_from_files_and_goes_out_raw") else { return };
+    let binary = b"\xff\0line\r\n\n";
+    assert!(fixture.feed(&["create", "-p", "--file", "-", "/a/b/c"], binary).status.success());
+    assert_eq!(fixture.command(&["get", "--raw", "/a/b/c"]).output().unwrap().stdout, binary);
+    assert_eq!(fixture.run(&["get", "/a/b", "--raw"]), "");
+    let file = tempfile::NamedTempFile::new().unwrap();
+    std::fs::write(&file, "aGVs\nbG8=\n").unwrap();
+    fixture.run(&["set", "-b", "/a", "--file", file.path().to_str().unwrap()]);
+    assert_eq!(fixture.run(&["get", "--raw", "/a"]), "hello");
+    for words in [&["set", "/a", "x", "--file", "-"][..], &["get", "--raw", "/none"]] {
+        assert_eq!(fixture.feed(words, "").status.code(), Some(1), "{words:?}");
+    }
+}
+
+#[test]
+fn a_multi_applies_all_lines_or_none() {
+    let Some(fixture) = Fixture::new("a_multi_applies_all_lines_or_none") else { return };
+    let lines = "# setup\ncreate /a 'x y'\n\ncreate /b\nset -v 0 /b z\ncheck -v 1 /b\n";
+    for saved in as_saved(lines) {
+        assert!(fixture.feed(&["multi"], saved).status.success());
+        assert_eq!(fixture.run(&["get", "--raw", "/a"]), "x y");
+        assert!(fixture.feed(&["multi", "-"], "delete /a\ndelete -v 1 /b\n").status.success());
+    }
+    for (last, message) in [
+        ("delete /none", "line 2: Node does not exist: /none"),
+        ("ls /", "line 2: 'ls' is not create"),
+        ("set /a two words", "line 2: wrong number of arguments"),
+    ] {
+        let output = fixture.feed(&["multi"], format!("create /a\n{last}\n"));
+        assert!(String::from_utf8_lossy(&output.stderr).contains(message), "{output:?}");
+        assert_eq!(output.status.code(), Some(1));
+        assert!(fixture.run(&["ls", "/"]).ends_with("[zookeeper]\n"));
+    }
+}
+
+#[test]
+fn a_script_stops_at_a_typo_with_fail_fast() {
+    let Some(fixture) = Fixture::new("a_script_stops_at_a_typo_with_fail_fast") else { return };
+    let output = fixture.feed(&["--fail-fast"], "create /a\ncraete /b\ncreate /c\n");
+    let expected = "Created /a\nDid you mean 'create'? 'help' lists all commands.\n\
+                    Command not found: Command not found craete\n";
+    assert_eq!(String::from_utf8_lossy(&output.stderr), expected);
+    assert_eq!(output.status.code(), Some(127));
+    let output = fixture.feed(&["--fail-fast"], "setquota -n 0 /a\ncreate /c\n");
+    assert_eq!(output.status.code(), Some(1));
+    assert!(fixture.run(&["ls", "/"]).ends_with("[a, zookeeper]\n"));
 }

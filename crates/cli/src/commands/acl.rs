@@ -1,3 +1,5 @@
+use std::cell::Cell;
+
 use client::{Acl, AclList, Id};
 use commons_cli::Arguments;
 use serde_json::json;
@@ -54,9 +56,11 @@ async fn set_recursively(
     acl: &AclList,
     version: Option<i32>,
 ) -> Outcome {
+    let has_failed = Cell::new(false);
     let set = async |path: &str| match cx.client.set_acl(path, acl, version).await {
         Ok(_) => cx.console.json(|| json!({ "path": path })),
         Err(error) => {
+            has_failed.set(true);
             cx.console.part(exception_text(&error));
             cx.console.json(|| json!({ "path": path, "error": error.code().name() }));
         }
@@ -69,7 +73,7 @@ async fn set_recursively(
             set(&join(&node.path, name)).await;
         }
     }
-    Ok(())
+    if has_failed.get() { cx.after_printed_error("setAcl") } else { Ok(()) }
 }
 
 pub(super) async fn who_am_i(cx: &Context<'_>) -> Outcome {

@@ -4,6 +4,7 @@ mod acl;
 mod diff;
 mod ensemble;
 mod export_import;
+mod multi;
 mod quota;
 mod reads;
 mod search;
@@ -11,15 +12,20 @@ mod top;
 mod watches;
 mod writes;
 
+use std::fs::File;
+use std::io::{self, Read};
 use std::sync::Arc;
 
-use client::{Client, Identity, Watching};
+use client::{Client, ErrorCode, Identity, Watching};
 use commons_cli::Arguments;
 use tls::rustls::ClientConfig;
 
 use crate::catalog;
 use crate::console::Console;
 use crate::failure::{Failure, Outcome};
+
+/// Far above any sensible `jute.maxbuffer`; it stops an endless input.
+const INPUT_BYTES_MAX: u64 = 256 << 20;
 
 /// What a command works with.
 pub(crate) struct Context<'a> {
@@ -35,6 +41,44 @@ pub(crate) struct Context<'a> {
     pub stdin_is_script: bool,
     /// The output of `version`.
     pub version: &'a str,
+    /// Whether errors that the Java shell only prints are failures.
+    pub fails_fast: bool,
+}
+
+impl Context<'_> {
+    /// The outcome of a command that has printed an error but succeeds in the Java shell.
+    fn after_printed_error(&self, command: &str) -> Outcome {
+        if self.fails_fast { Err(Failure::new(format!("{command} failed"))) } else { Ok(()) }
+    }
+
+    /// Reads a file, or standard input for `-`, without stalling the session.
+    async fn read_input(&self, file: &str) -> Result<Vec<u8>, Failure> {
+        if file == "-" && self.stdin_is_script {
+            return Err(Failure::new("Standard input holds the shell's commands; name a file"));
+        }
+        let path = file.to_owned();
+        let read = tokio::task::spawn_blocking(move || {
+            let input: Box<dyn Read> =
+                if path == "-" { Box::new(io::stdin()) } else { Box::new(File::open(path)?) };
+            let mut bytes = Vec::new();
+            match input.take(INPUT_BYTES_MAX).read_to_end(&mut bytes)? as u64 {
+                INPUT_BYTES_MAX => Err(io::Error::other("too large for a request")),
+                _ => Ok(bytes),
+            }
+        });
+        let bytes = read.await.map_err(io::Error::other).and_then(|bytes| bytes);
+        bytes.map_err(|error| Failure::new(format!("Cannot read {file}: {error}")))
+    }
+}
+
+/// Explains a connection loss that the size of the request has probably caused.
+fn write_failure(error: client::Error, bytes: usize) -> Failure {
+    let is_oversized = error.code() == ErrorCode::ConnectionLoss && bytes > 1_000_000;
+    let mut failure = Failure::from(error);
+    if is_oversized {
+        failure.text += &format!(": {bytes} bytes may exceed the server's jute.maxbuffer");
+    }
+    failure
 }
 
 /// Runs a command that needs a session.
@@ -61,6 +105,7 @@ pub(crate) async fn run(context: &Context<'_>, words: &[String]) -> Outcome {
         "import" => export_import::import(cx, args).await,
         "listquota" => quota::list(cx, args).await,
         "ls" => reads::ls(cx, args).await,
+        "multi" => multi::multi(cx, args).await,
         "reconfig" => ensemble::reconfig(cx, args).await,
         "removewatches" => watches::remove(cx, args).await,
         "set" => writes::set(cx, args).await,

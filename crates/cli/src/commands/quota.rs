@@ -96,7 +96,7 @@ pub(super) async fn set(cx: &Context<'_>, args: &Arguments) -> Outcome {
     // Later errors are printed, but the command succeeds.
     let refuse = |text: &str| {
         cx.console.stderr(text);
-        Ok(())
+        cx.after_printed_error("setquota")
     };
     if path.starts_with(ROOT) {
         return refuse("cannot set a quota under the path: /zookeeper/quota");

@@ -15,8 +15,14 @@ const SYNC_TIMEOUT: Duration = Duration::from_secs(30);
 
 pub(super) async fn get(cx: &Context<'_>, args: &Arguments) -> Outcome {
     let path = &args.words[1];
+    if args.has("raw") && ["s", "b", "x"].iter().any(|option| args.has(option)) {
+        return Err(Failure::new("--raw cannot be combined with -s, -b or -x"));
+    }
     let answer = if args.has("w") { cx.watching.get(path) } else { cx.client.get(path) };
     let (data, stat) = answer.await?;
+    if args.has("raw") && !cx.console.is_json() {
+        return cx.console.raw(data.bytes().unwrap_or_default());
+    }
     let bytes = data.bytes().unwrap_or(b"null");
     if args.has("x") {
         cx.console.line(format::hex_dump(bytes));
@@ -111,7 +117,7 @@ pub(super) async fn sync(cx: &Context<'_>, args: &Arguments) -> Outcome {
         Err(error) if error.path().is_none() => return Err(error.into()),
         Err(error) => {
             cx.console.line(format!("Sync has failed. rc={}", error.code().code()));
-            if cx.console.is_json() {
+            if cx.console.is_json() || cx.fails_fast {
                 return Err(error.into());
             }
         }

@@ -1,12 +1,12 @@
 use std::collections::VecDeque;
 use std::time::Duration;
 
-use base64::prelude::{BASE64_STANDARD, Engine};
+use base64::prelude::{BASE64_STANDARD, BASE64_STANDARD_NO_PAD, Engine};
 use client::{CreateMode, ErrorCode, NewNode, Op};
 use commons_cli::Arguments;
 use serde_json::json;
 
-use super::{Context, acl, number, version};
+use super::{Context, acl, number, version, write_failure};
 use crate::failure::{Failure, Outcome, exception_text};
 use crate::format;
 use crate::walk::Walk;
@@ -16,26 +16,52 @@ const BATCH: i32 = 1000;
 const BATCHES_MAX: usize = 10;
 const TTL_MAX_MS: i64 = 0xff_ffff_ffff;
 
+/// The arguments of `create`.
+pub(super) struct Create {
+    /// Without its data.
+    node: NewNode<'static>,
+    pub data: Option<Vec<u8>>,
+}
+
+impl Create {
+    pub async fn parse(cx: &Context<'_>, args: &Arguments) -> Result<Self, Failure> {
+        let mut node = NewNode::from(mode(args)?);
+        if let Some(ttl_ms) = ttl_ms(args)? {
+            node = node.ttl(Duration::from_millis(ttl_ms));
+        }
+        let mut operands = args.words.iter().skip(2);
+        let data = match args.value("file") {
+            Some(file) => Some(cx.read_input(file).await?),
+            None => operands.next().map(|word| word.as_bytes().to_vec()),
+        };
+        if let Some(acl) = operands.next() {
+            node = node.acl(acl::parse_acl(cx, acl));
+        }
+        Ok(Create { node, data })
+    }
+
+    pub fn node(&self) -> NewNode<'_> {
+        self.data.iter().fold(self.node.clone(), |node, data| node.data(data))
+    }
+}
+
 pub(super) async fn create(cx: &Context<'_>, args: &Arguments) -> Outcome {
-    let mut node = NewNode::from(mode(args)?);
-    if let Some(ttl_ms) = ttl_ms(args)? {
-        node = node.ttl(Duration::from_millis(ttl_ms));
+    let (path, create) = (&args.words[1], Create::parse(cx, args).await?);
+    let mut created = cx.client.create(path, create.node()).await;
+    if args.has("p") && created.as_ref().is_err_and(|error| error.code() == ErrorCode::NoNode) {
+        recipes::create_parents(cx.client, path, CreateMode::Persistent).await?;
+        created = cx.client.create(path, create.node()).await;
     }
-    if let Some(data) = args.words.get(2) {
-        node = node.data(data.as_bytes());
-    }
-    if let Some(acl) = args.words.get(3) {
-        node = node.acl(acl::parse_acl(cx, acl));
-    }
-    let path = cx.client.create(&args.words[1], node).await.inspect_err(|error| {
+    let path = created.map_err(|error| {
         // The Java shell reports these two errors twice.
         match error.code() {
             ErrorCode::EphemeralOnLocalSession => {
                 cx.console.note("Unable to create ephemeral node on a local session");
             }
-            ErrorCode::InvalidAcl => cx.console.note(exception_text(error)),
+            ErrorCode::InvalidAcl => cx.console.note(exception_text(&error)),
             _ => {}
         }
+        write_failure(error, create.data.as_ref().map_or(0, Vec::len))
     })?;
     cx.console.note(format!("Created {path}"));
     cx.console.json(|| json!({ "created": path }));
@@ -72,16 +98,27 @@ fn ttl_ms(args: &Arguments) -> Result<Option<u64>, Failure> {
     known.ok_or_else(refused).map(Some)
 }
 
-pub(super) async fn set(cx: &Context<'_>, args: &Arguments) -> Outcome {
-    let (path, word) = (&args.words[1], &args.words[2]);
-    let data = match args.has("b") {
-        true => BASE64_STANDARD
-            .decode(word)
-            .or_else(|_| base64::prelude::BASE64_STANDARD_NO_PAD.decode(word))
-            .map_err(|why| Failure::new(format!("'{word}' is not valid Base64: {why}")))?,
-        false => word.as_bytes().to_vec(),
+/// The data that the arguments of `set` describe.
+pub(super) async fn set_data(cx: &Context<'_>, args: &Arguments) -> Result<Vec<u8>, Failure> {
+    let (data, name) = match (args.value("file"), args.words.get(2)) {
+        (Some(file), None) => (cx.read_input(file).await?, file),
+        (None, Some(word)) => (word.as_bytes().to_vec(), word.as_str()),
+        _ => return Err(Failure::new("Pass either the data or --file")),
     };
-    let stat = cx.client.set(path, &data, version(args)?).await?;
+    if !args.has("b") {
+        return Ok(data);
+    }
+    let is_wrapped = args.has("file");
+    let text: Vec<u8> =
+        data.into_iter().filter(|it| !(is_wrapped && it.is_ascii_whitespace())).collect();
+    let decoded = BASE64_STANDARD.decode(&text).or_else(|_| BASE64_STANDARD_NO_PAD.decode(&text));
+    decoded.map_err(|why| Failure::new(format!("'{name}' is not valid Base64: {why}")))
+}
+
+pub(super) async fn set(cx: &Context<'_>, args: &Arguments) -> Outcome {
+    let (path, data) = (&args.words[1], set_data(cx, args).await?);
+    let stat = cx.client.set(path, &data, version(args)?).await;
+    let stat = stat.map_err(|error| write_failure(error, data.len()))?;
     if args.has("s") {
         cx.console.line(format::stat(&stat));
     }
@@ -120,7 +157,7 @@ pub(super) async fn delete_all(cx: &Context<'_>, args: &Arguments) -> Outcome {
         cx.console.note("Failed to delete some node(s) in the subtree!");
     }
     cx.console.json(|| json!({ "deleted": args.words[1], "complete": is_done }));
-    Ok(())
+    if is_done { Ok(()) } else { cx.after_printed_error("deleteall") }
 }
 
 /// Returns whether everything is gone.

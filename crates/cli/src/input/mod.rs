@@ -13,6 +13,7 @@ use rustyline::{CompletionType, Config, Editor, ExternalPrinter};
 use tokio::runtime::Handle;
 use tokio::sync::mpsc as answers;
 
+use crate::history::{self, HistoryFile};
 use completion::Completion;
 
 /// The outcome of reading a line.
@@ -96,9 +97,8 @@ type LineEditor = Editor<Completion, DefaultHistory>;
 
 /// `None` if the terminal does not support line editing.
 fn editor() -> Option<(LineEditor, Printer)> {
-    // Lines are kept for this session only: some of them hold passwords.
-    let config =
-        Config::builder().auto_add_history(true).completion_type(CompletionType::List).build();
+    let config = Config::builder().auto_add_history(true).completion_type(CompletionType::List);
+    let config = config.max_history_size(history::LINES_MAX).ok()?.build();
     let mut editor = LineEditor::with_config(config).ok()?;
     editor.set_helper(Some(Completion::new(Handle::current())));
     let printer = editor.create_external_printer().ok()?;
@@ -110,12 +110,20 @@ fn edit_lines(
     requests: &Receiver<ReadRequest>,
     answers: &answers::UnboundedSender<ReadResult>,
 ) {
+    let history = HistoryFile::locate();
+    for line in history.iter().flat_map(HistoryFile::load) {
+        // The in-memory history cannot fail.
+        let _ = editor.add_history_entry(line);
+    }
     while let Ok(ReadRequest { prompt, client }) = requests.recv() {
         if let Some(completion) = editor.helper_mut() {
             completion.client = Some(client);
         }
         let line = match editor.readline(&prompt) {
-            Ok(line) => ReadResult::Text(line),
+            Ok(line) => {
+                history.iter().for_each(|file| file.append(&line));
+                ReadResult::Text(line)
+            }
             Err(ReadlineError::Interrupted) => ReadResult::Interrupted,
             Err(_) => ReadResult::End,
         };
