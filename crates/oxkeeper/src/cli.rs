@@ -1,6 +1,10 @@
-use clap::{Args, Parser, Subcommand};
+use std::path::Path;
+
+use clap::error::ErrorKind;
+use clap::{Args, CommandFactory, Parser, Subcommand};
 
 use crate::accept_loss::AcceptDataLoss;
+use crate::completions::Completions;
 use crate::ensemble::Ensemble;
 use crate::examples;
 use crate::purge::Purge;
@@ -11,7 +15,7 @@ use crate::tool::Tool;
 use crate::version::Show;
 use crate::word::Word;
 
-/// Apache ZooKeeper's job, done by one small native program.
+/// A ZooKeeper-compatible coordination server and its tools, in one native program.
 #[derive(Debug, Parser)]
 #[command(
     name = "oxkeeper",
@@ -29,10 +33,12 @@ Examples:
   oxkeeper server conf/zoo.cfg         a server with an existing ZooKeeper configuration
   oxkeeper conf/zoo.cfg                the same
   oxkeeper server 2181 /var/lib/zk     a server with this port and data directory
-  oxkeeper ensemble                    three servers on this machine, to look at
-  oxkeeper cli get /a                  ask localhost:2181 for a node; without a command, a shell
-  oxkeeper 4lw localhost 2181 srvr     ask a server how it is
-  oxkeeper doctor conf/zoo.cfg         find out what is wrong, and what to do next
+  oxkeeper ensemble                    a demo ensemble of three servers on this machine
+  oxkeeper cli get /a                  read a node from localhost:2181; without a command, a shell
+  oxkeeper lock /a -- ./job.sh         run a command while holding a lock
+  oxkeeper discover web                print the addresses of a service
+  oxkeeper 4lw localhost 2181 srvr     print a server's status
+  oxkeeper doctor conf/zoo.cfg         diagnose a server and suggest fixes
   oxkeeper txnlog version-2/log.1      print a transaction log
   oxkeeper snapshot -d snapshot.1f     print a snapshot with its data
   oxkeeper bench --workload set        measure any ZooKeeper-compatible server
@@ -46,9 +52,11 @@ pub(crate) enum Command {
     #[command(after_help = examples::SERVER)]
     Server(Server),
     Ensemble(Ensemble),
-    /// Look into a server and change what it keeps: the shell that zkCli.sh starts
+    /// Read and write znodes: the shell that zkCli.sh starts
     Cli(Shell),
-    /// Ask a server with a four-letter word and print its answer
+    #[command(flatten)]
+    Coordination(commands::Command),
+    /// Send a four-letter word to a server and print the response
     #[command(name = "4lw", after_help = examples::WORD)]
     Word(Word),
     /// Print the version
@@ -66,17 +74,18 @@ pub(crate) enum Command {
     /// Show how two snapshots differ
     #[command(after_help = examples::SNAPSHOT_COMPARE)]
     SnapshotCompare(Tool),
-    /// Sum up nodes and bytes below each node of a snapshot
+    /// Count the nodes and bytes below each node of a snapshot
     #[command(after_help = examples::SNAPSHOT_SUMMARY)]
     SnapshotSummary(Tool),
     Doctor(doctor::Args),
     AcceptDataLoss(AcceptDataLoss),
-    /// Put load on a server and measure it
+    /// Benchmark a server
     #[command(after_help = examples::BENCH)]
     Bench(system::load::Args),
+    Completions(Completions),
     #[command(hide = true)]
     AwaitStart(AwaitStart),
-    /// Words that are no subcommand are those of `server`
+    /// Without a subcommand, the arguments are those of `server`
     #[command(external_subcommand)]
     Start(Vec<String>),
 }
@@ -85,9 +94,21 @@ pub(crate) enum Command {
 pub(crate) struct Server {
     /// A configuration file, or: port dataDir [tickTime] [maxClientCnxns]
     ///
-    /// Before them may stand -Dname=value properties; flags that only a JVM understands, and
-    /// --main-class X, are taken and ignored. Without any word the server runs on
+    /// They may be preceded by -Dname=value properties. JVM flags and --main-class X are
+    /// accepted and ignored. Without arguments the server runs on
     /// 127.0.0.1:2181 with its data in ./oxkeeper-data.
     #[arg(allow_hyphen_values = true, trailing_var_arg = true, value_name = "WORD")]
     pub(crate) words: Vec<String>,
+}
+
+/// Exits with a usage error if the first argument is not a file but resembles a subcommand.
+pub(crate) fn exit_if_mistyped(words: &[String]) {
+    let is_name = |word: &&String| !word.contains(['.', '/']) && !Path::new(word).exists();
+    let Some(word) = words.first().filter(is_name) else { return };
+    let mut command = Cli::command();
+    let names = command.get_subcommands().filter(|it| !it.is_hide_set()).map(|it| it.get_name());
+    if let Some(name) = ::cli::closest_name(word, names) {
+        let message = format!("'{word}' is neither a command nor a file. Did you mean '{name}'?");
+        command.error(ErrorKind::InvalidSubcommand, message).exit();
+    }
 }

@@ -2,6 +2,7 @@
 
 mod accept_loss;
 mod cli;
+mod completions;
 mod controller;
 mod ensemble;
 mod examples;
@@ -29,13 +30,18 @@ use crate::cli::{Cli, Command};
 static ALLOCATOR: mimalloc::MiMalloc = mimalloc::MiMalloc;
 
 fn main() -> ExitCode {
-    if let Some(code) = java::run() {
+    if let Some(code) = commands::run_supervisor_if_requested().or_else(java::run) {
         return code;
     }
     match Cli::parse().command {
         None => serve::run(&[]),
         Some(Command::Server(server)) => serve::run(&server.words),
-        Some(Command::Start(words)) => serve::run(&words),
+        Some(Command::Start(words)) => {
+            cli::exit_if_mistyped(&words);
+            serve::run(&words)
+        }
+        Some(Command::Coordination(command)) => command.run(),
+        Some(Command::Completions(completions)) => completions.run(),
         Some(Command::Ensemble(ensemble)) => ensemble.run(),
         Some(Command::Cli(shell)) => shell.run(),
         Some(Command::Word(word)) => word.run(&[]),

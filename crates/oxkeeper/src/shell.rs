@@ -6,19 +6,21 @@ use crate::version::version;
 
 const EXAMPLES: &str = "\
 Examples:
-  oxkeeper cli                                  a shell on localhost:2181; begin with help
+  oxkeeper cli                                  a shell on localhost:2181; start with help
   oxkeeper cli -server zk1:2181,zk2:2181 ls /   one command
-  oxkeeper cli --json get -s /a                 the answer for programs
+  oxkeeper cli --json get -s /a                 JSON output
+  oxkeeper cli get --raw /a                     only the data, for $(...)
+  oxkeeper cli --fail-fast < script.txt         stop at the first command that fails
 
 Options and commands are those of Apache's zkCli.sh:
-  -server host:port[,host:port...][/chroot]   -timeout ms   -r (read-only servers will do)
+  -server host:port[,host:port...][/chroot]   -timeout ms   -r (allow read-only servers)
   -waitforconnection   -client-configuration file";
 
 /// The shell for any ZooKeeper-compatible server.
 #[derive(Debug, Args)]
 #[command(after_help = EXAMPLES)]
 pub(crate) struct Shell {
-    /// Options, then a command to run instead of reading some
+    /// Options, then a command to run instead of reading standard input
     #[arg(allow_hyphen_values = true, trailing_var_arg = true, value_name = "WORD")]
     words: Vec<String>,
 }

@@ -1,0 +1,212 @@
+//! The options that all commands share, and the session that they describe.
+
+use std::convert::Infallible;
+use std::fmt;
+use std::pin::pin;
+use std::time::Duration;
+
+use cli::ClientSettings;
+use client::{Client, ErrorCode, State};
+use recipes::{ClientSource, Compat};
+use tokio::time::{sleep, timeout};
+
+use crate::failure::Failure;
+use crate::output::Output;
+
+const DEFAULT_SERVERS: &str = "localhost:2181";
+/// How long an exiting command waits for a server. After that, its session expires by itself.
+pub(crate) const CLEANUP_TIMEOUT: Duration = Duration::from_secs(3);
+/// A missing connection is reported after this time.
+const OUTAGE_NOTICE: Duration = Duration::from_secs(3);
+
+#[derive(Debug, clap::Args)]
+#[command(next_help_heading = "Connection")]
+pub(crate) struct ConnectionArgs {
+    /// host:port[,host:port...][/chroot]
+    #[arg(long, global = true, env = "OXKEEPER_SERVERS", default_value = DEFAULT_SERVERS)]
+    servers: String,
+    /// Credentials, such as digest:user:password; may be repeated
+    #[arg(
+        long,
+        global = true,
+        env = "OXKEEPER_AUTH",
+        hide_env_values = true,
+        value_name = "SCHEME:CREDENTIALS",
+        value_parser = |text: &str| Ok::<_, Infallible>(Auth(text.to_owned()))
+    )]
+    auth: Vec<Auth>,
+    /// How long the session survives without a connection; the server may adjust it
+    #[arg(long, global = true, default_value = "10s", value_name = "DURATION", value_parser = positive_duration)]
+    session_timeout: Duration,
+    /// A properties file with TLS and SASL settings, as for the shell
+    #[arg(long, global = true, value_name = "FILE")]
+    client_configuration: Option<String>,
+    /// A TLS or SASL setting, such as -Dzookeeper.client.secure=true
+    #[arg(short = 'D', global = true, value_name = "NAME=VALUE")]
+    properties: Vec<String>,
+    /// Print one JSON value per line
+    #[arg(long, global = true)]
+    pub json: bool,
+}
+
+/// Validated after parsing, because the parser would print a rejected password.
+#[derive(Clone)]
+struct Auth(String);
+
+impl fmt::Debug for Auth {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        f.write_str("Auth(..)")
+    }
+}
+
+/// The value of `--compat`.
+#[derive(Debug, Clone, Copy, PartialEq, Eq, clap::ValueEnum)]
+pub(crate) enum CompatArg {
+    Curator,
+    Kazoo,
+}
+
+impl From<CompatArg> for Compat {
+    fn from(compat: CompatArg) -> Self {
+        match compat {
+            CompatArg::Curator => Compat::Curator,
+            CompatArg::Kazoo => Compat::Kazoo,
+        }
+    }
+}
+
+/// The sessions of one command.
+pub(crate) struct Connection {
+    pub source: ClientSource,
+    pub settings: ClientSettings,
+    servers: String,
+    session_timeout: Duration,
+    output: Output,
+}
+
+impl ConnectionArgs {
+    /// Starts connecting.
+    pub fn open(&self, output: Output) -> Result<Connection, Failure> {
+        let properties: Vec<_> = self.properties.iter().map(|it| format!("-D{it}")).collect();
+        let settings = ClientSettings::load(&properties, self.client_configuration.as_deref())
+            .map_err(Failure::new)?;
+        let options = settings.options().map_err(Failure::new)?;
+        // An empty variable counts as unset.
+        let servers = if self.servers.is_empty() { DEFAULT_SERVERS } else { &self.servers };
+        let source =
+            ClientSource::reconnecting(options.session_timeout(self.session_timeout), servers)
+                .map_err(|error| Failure::new(format!("invalid --servers: {error}")))?;
+        for Auth(auth) in self.auth.iter().filter(|auth| !auth.0.is_empty()) {
+            let (scheme, credentials) = auth.split_once(':').ok_or_else(|| {
+                Failure::new("--auth must be SCHEME:CREDENTIALS, such as digest:user:password")
+            })?;
+            source.add_auth(scheme, credentials.as_bytes());
+        }
+        let (servers, session_timeout) = (servers.to_owned(), self.session_timeout);
+        Ok(Connection { source, settings, servers, session_timeout, output })
+    }
+}
+
+impl Connection {
+    /// Waits for the first session, for at most the session timeout.
+    pub async fn connect(&self) -> Result<Client, Failure> {
+        let client = self.source.client();
+        let connected = self.reporting_outages(timeout(self.session_timeout, client.connected()));
+        connected.await.map_err(|_| self.unreachable())??;
+        Ok(client)
+    }
+
+    pub fn unreachable(&self) -> Failure {
+        let message = format!(
+            "cannot connect to {} ({}); check --servers or OXKEEPER_SERVERS, and that the \
+             ensemble has a quorum",
+            self.servers,
+            self.cause()
+        );
+        Failure { code: Some(ErrorCode::ConnectionLoss), ..Failure::new(message) }
+    }
+
+    /// The length of the chroot, which requests carry in front of every path.
+    pub fn chroot_len(&self) -> usize {
+        self.servers.find('/').map_or(0, |at| self.servers[at..].trim_end_matches('/').len())
+    }
+
+    /// Awaits `work`, and reports meanwhile when the connection is lost for long, and restored.
+    pub async fn reporting_outages<T>(&self, work: impl Future<Output = T>) -> T {
+        let mut work = pin!(work);
+        let (mut was_down, mut is_reported) = (false, false);
+        loop {
+            tokio::select! {
+                result = &mut work => return result,
+                () = sleep(OUTAGE_NOTICE / 2) => {}
+            }
+            let is_down = self.source.client().state() == State::Connecting;
+            if is_down && was_down && !is_reported {
+                let (servers, cause) = (&self.servers, self.cause());
+                self.output.note(&format!("no connection to {servers} ({cause}); still trying"));
+                is_reported = true;
+            } else if !is_down && is_reported {
+                self.output.note("connected");
+                is_reported = false;
+            }
+            was_down = is_down;
+        }
+    }
+
+    /// Closes the session, which deletes its ephemeral nodes.
+    pub async fn close(&self) {
+        let client = self.source.client();
+        let close = async {
+            if client.session().id.0 != 0 {
+                client.connected().await?;
+            }
+            self.source.close().await
+        };
+        // A session that cannot be closed expires.
+        let _ = timeout(CLEANUP_TIMEOUT, close).await;
+    }
+
+    fn cause(&self) -> String {
+        self.source.client().trouble().unwrap_or_else(|| "no response".to_owned())
+    }
+}
+
+/// Parses `500ms`, `10s`, `1m30s`, or a number of seconds.
+pub(crate) fn duration(text: &str) -> Result<Duration, String> {
+    let parsed = match text.parse::<f64>() {
+        Ok(seconds) => Duration::try_from_secs_f64(seconds).ok(),
+        Err(_) => humantime::parse_duration(text).ok(),
+    };
+    let parsed = parsed.filter(|duration| duration.as_secs() <= u64::from(u32::MAX));
+    parsed.ok_or_else(|| "expected a duration such as 500ms, 10s or 2m".to_owned())
+}
+
+pub(crate) fn positive_duration(text: &str) -> Result<Duration, String> {
+    let positive = Some(duration(text)?).filter(|duration| !duration.is_zero());
+    positive.ok_or_else(|| "the duration must be greater than zero".to_owned())
+}
+
+/// Validates the path of a znode.
+pub(crate) fn znode_path(text: &str) -> Result<String, String> {
+    match client::path::check(text) {
+        Ok(()) => Ok(text.to_owned()),
+        Err(error) => Err(error.detail().unwrap_or("invalid path").to_owned()),
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn durations_have_a_unit_or_are_seconds() {
+        for (text, ms) in [("500ms", 500), ("1m30s", 90_000), ("2", 2000), ("1.5s", 1500), ("0", 0)]
+        {
+            assert_eq!(duration(text), Ok(Duration::from_millis(ms)), "{text}");
+        }
+        for text in ["", "-1", "soon", "NaN", "inf", "1e30", "10 parsecs"] {
+            assert!(duration(text).is_err(), "{text}");
+        }
+        assert!(positive_duration("0s").is_err());
+    }
+}

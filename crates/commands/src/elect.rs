@@ -1,0 +1,86 @@
+//! `oxkeeper elect`
+
+use std::convert::Infallible;
+use std::ffi::OsString;
+
+use clap::builder::NonEmptyStringValueParser;
+use recipes::Election;
+use serde_json::json;
+
+use crate::connection::{CompatArg, Connection, ConnectionArgs, znode_path};
+use crate::failure::{Failure, Outcome};
+use crate::guarded;
+use crate::lock::contender_json;
+use crate::output::{Output, escape_controls};
+use crate::process::until_terminated;
+
+const EXAMPLES: &str = "\
+The command is supervised as by `oxkeeper lock` and gets OXKEEPER_FENCING_TOKEN. When it exits, the
+next candidate leads.
+
+Exit code: the command's; 123 if the leadership was lost, 125 on other failures.
+
+Examples:
+  oxkeeper elect --id node-1 /scheduler -- ./scheduler
+  oxkeeper elect --observe /scheduler";
+
+#[derive(Debug, clap::Args)]
+#[command(after_help = EXAMPLES)]
+pub struct Args {
+    /// The name of this candidate, which observers see
+    #[arg(long, value_name = "NAME", required_unless_present = "observe")]
+    #[arg(value_parser = NonEmptyStringValueParser::new())]
+    id: Option<String>,
+    /// Print the id of the leader, and of each new one
+    #[arg(long, conflicts_with_all = ["id", "command"])]
+    pub(crate) observe: bool,
+    /// Whose node names to use
+    #[arg(long, value_enum, default_value = "curator")]
+    compat: CompatArg,
+    /// The znode of the election; missing parents are created
+    #[arg(value_parser = znode_path)]
+    path: String,
+    /// The command and its arguments
+    #[arg(last = true, required_unless_present = "observe")]
+    command: Vec<OsString>,
+    #[command(flatten)]
+    pub(crate) connection: ConnectionArgs,
+}
+
+impl Args {
+    pub(crate) async fn run(&self, output: Output) -> Outcome {
+        let connection = self.connection.open(output)?;
+        let election = Election::new(&connection.source, &self.path).compat(self.compat.into());
+        let Some(id) = &self.id else {
+            let observed = until_terminated(observe(&connection, &election, output)).await;
+            connection.close().await;
+            return observed;
+        };
+        let campaign = async {
+            connection.connect().await?;
+            Ok(connection.reporting_outages(election.campaign(id)).await?)
+        };
+        let subject = format!("the leadership of {}", self.path);
+        guarded::run(&connection, &self.command, &subject, campaign).await
+    }
+}
+
+async fn observe(
+    connection: &Connection,
+    election: &Election,
+    output: Output,
+) -> Result<Infallible, Failure> {
+    connection.connect().await?;
+    let mut leaders = election.observe();
+    loop {
+        match connection.reporting_outages(leaders.next()).await? {
+            Some(leader) => {
+                let mut json = contender_json(&leader);
+                json["leader"] = json!(leader.identity);
+                output.result(escape_controls(&leader.identity), &json)?;
+            }
+            None if output.is_json => output.result("", &json!({ "leader": null }))?,
+            None => output.note("no leader"),
+        }
+    }
+}

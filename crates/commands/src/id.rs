@@ -1,0 +1,48 @@
+//! `oxkeeper id`
+
+use recipes::IdGenerator;
+use serde_json::json;
+
+use crate::connection::{Connection, ConnectionArgs, znode_path};
+use crate::failure::Outcome;
+use crate::output::Output;
+
+const EXAMPLES: &str = "\
+Example:
+  build=$(oxkeeper id next /ids/build)";
+
+#[derive(Debug, clap::Args)]
+#[command(after_help = EXAMPLES)]
+pub struct Args {
+    #[command(subcommand)]
+    action: Action,
+    #[command(flatten)]
+    pub(crate) connection: ConnectionArgs,
+}
+
+#[derive(Debug, clap::Subcommand)]
+enum Action {
+    /// Print a number that is higher than all earlier ones of this path, starting at 1
+    #[command(after_help = EXAMPLES)]
+    Next {
+        /// The znode of the counter; it is created if it is missing
+        #[arg(value_parser = znode_path)]
+        path: String,
+    },
+}
+
+impl Args {
+    pub(crate) async fn run(&self, output: Output) -> Outcome {
+        let Action::Next { path } = &self.action;
+        let connection = self.connection.open(output)?;
+        let outcome = next(&connection, path, output).await;
+        connection.close().await;
+        outcome
+    }
+}
+
+async fn next(connection: &Connection, path: &str, output: Output) -> Outcome {
+    let id = IdGenerator::new(&connection.connect().await?, path).next().await?;
+    output.result(id, &json!({ "id": id }))?;
+    Ok(0)
+}

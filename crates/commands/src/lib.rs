@@ -1,0 +1,93 @@
+//! The coordination commands of the `oxkeeper` program: `lock`, `elect`, `register`, `discover`,
+//! `config` and `id`. Each is one module on top of `oxkeeper-recipes`, and works with any
+//! ZooKeeper-compatible server.
+
+mod config;
+mod connection;
+mod discover;
+mod elect;
+mod failure;
+mod guarded;
+mod id;
+mod lock;
+mod output;
+mod process;
+mod register;
+
+use std::process::ExitCode;
+
+use clap::Subcommand;
+
+use failure::{Failure, Outcome, exit_code};
+use output::Output;
+pub use process::run_supervisor_if_requested;
+
+/// A coordination command with its arguments.
+#[derive(Debug, Subcommand)]
+pub enum Command {
+    /// Run a command while holding a lock, or show who holds it
+    Lock(lock::Args),
+    /// Run a command while being the leader, or follow an election
+    Elect(elect::Args),
+    /// Keep an instance of a service registered while it is healthy
+    Register(register::Args),
+    /// Print the addresses of a service's instances
+    Discover(discover::Args),
+    /// Copy a directory to a subtree, or a subtree to a directory
+    Config(config::Args),
+    /// Generate unique, increasing numbers
+    Id(id::Args),
+}
+
+impl Command {
+    /// Runs the command to its end.
+    pub fn run(self) -> ExitCode {
+        use exit_code::{FAILURE, WRAPPER_FAILURE};
+        match self {
+            Command::Lock(args) => {
+                let code = if args.status { FAILURE } else { WRAPPER_FAILURE };
+                execute("lock", args.connection.json, code, async |out| args.run(out).await)
+            }
+            Command::Elect(args) => {
+                let code = if args.observe { FAILURE } else { WRAPPER_FAILURE };
+                execute("elect", args.connection.json, code, async |out| args.run(out).await)
+            }
+            Command::Register(args) => {
+                let code = if args.command.is_empty() { FAILURE } else { WRAPPER_FAILURE };
+                execute("register", args.connection.json, code, async |out| args.run(out).await)
+            }
+            Command::Discover(args) => {
+                execute("discover", args.connection.json, FAILURE, async |out| args.run(out).await)
+            }
+            Command::Config(args) => {
+                execute("config", args.connection.json, FAILURE, async |out| args.run(out).await)
+            }
+            Command::Id(args) => {
+                execute("id", args.connection.json, FAILURE, async |out| args.run(out).await)
+            }
+        }
+    }
+}
+
+/// Runs a command and reports its failure. `default_code` is for failures without an exit code.
+fn execute(
+    name: &'static str,
+    is_json: bool,
+    default_code: u8,
+    command: impl AsyncFnOnce(Output) -> Outcome,
+) -> ExitCode {
+    let output = Output { name, is_json };
+    let outcome = match tokio::runtime::Builder::new_current_thread().enable_all().build() {
+        Ok(runtime) => {
+            let outcome = runtime.block_on(command(output));
+            // A name lookup may still block one of its threads.
+            runtime.shutdown_background();
+            outcome
+        }
+        Err(error) => Err(Failure::new(format!("cannot start the I/O runtime: {error}"))),
+    };
+    ExitCode::from(outcome.unwrap_or_else(|failure| {
+        output.failure(&failure);
+        failure.exit_code.unwrap_or(default_code)
+    }))
+}

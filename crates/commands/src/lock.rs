@@ -1,0 +1,194 @@
+//! `oxkeeper lock`
+
+use std::ffi::OsString;
+use std::num::NonZeroUsize;
+use std::time::{Duration, Instant, SystemTime};
+
+use client::Client;
+use recipes::{Contender, Guard, LockKind, Mutex, RwLock, Semaphore};
+use serde_json::{Value, json};
+
+use crate::connection::{CompatArg, Connection, ConnectionArgs, duration, znode_path};
+use crate::failure::{Failure, Outcome, exit_code};
+use crate::guarded;
+use crate::output::{Output, escape_controls};
+
+const EXAMPLES: &str = "\
+The command gets the lock's fencing token in OXKEEPER_FENCING_TOKEN. If the lock is in doubt, the
+command's process group is terminated, then killed, before the session can expire.
+
+Exit code: the command's; 123 if the lock was lost, 124 on --timeout, 125 on other failures.
+
+Examples:
+  oxkeeper lock /locks/backup -- ./backup.sh
+  oxkeeper lock --timeout 0 /locks/cron -- ./job.sh      skip the job if it runs elsewhere
+  oxkeeper lock --permits 2 /locks/restart -- ./restart.sh
+  oxkeeper lock --status /locks/backup";
+
+/// The time that requests get beyond `--timeout`, so that `--timeout 0` can make one attempt.
+const REQUEST_GRACE: Duration = Duration::from_secs(2);
+
+#[derive(Debug, clap::Args)]
+#[command(after_help = EXAMPLES)]
+pub struct Args {
+    /// Share the lock with other --shared holders (a read lock)
+    #[arg(long, group = "mode")]
+    shared: bool,
+    /// Take the lock exclusively, as the write lock of Curator's InterProcessReadWriteLock
+    #[arg(long, group = "mode")]
+    write: bool,
+    /// Allow N holders at a time (a semaphore); all must pass the same N
+    #[arg(long, group = "mode", value_name = "N")]
+    permits: Option<NonZeroUsize>,
+    /// Give up if the lock is not acquired within this time; 0 tries once
+    #[arg(long, value_name = "DURATION", value_parser = duration)]
+    timeout: Option<Duration>,
+    /// Whose node names to use
+    #[arg(long, value_enum, default_value = "curator")]
+    compat: CompatArg,
+    /// Print the holders and waiters
+    #[arg(long, conflicts_with_all = ["mode", "timeout", "command"])]
+    pub(crate) status: bool,
+    /// The znode of the lock; missing parents are created
+    #[arg(value_parser = znode_path)]
+    path: String,
+    /// The command and its arguments
+    #[arg(last = true, required_unless_present = "status")]
+    command: Vec<OsString>,
+    #[command(flatten)]
+    pub(crate) connection: ConnectionArgs,
+}
+
+impl Args {
+    pub(crate) async fn run(&self, output: Output) -> Outcome {
+        if self.permits.is_some() && self.compat == CompatArg::Kazoo {
+            return Err(Failure::new(
+                "--permits cannot be shared with kazoo's Semaphore; omit --compat kazoo",
+            ));
+        }
+        let connection = self.connection.open(output)?;
+        if self.status {
+            let outcome = self.print_status(&connection, output).await;
+            connection.close().await;
+            return outcome;
+        }
+        let subject = format!("the lock {}", self.path);
+        guarded::run(&connection, &self.command, &subject, self.acquire_in_time(&connection)).await
+    }
+
+    async fn acquire_in_time(&self, connection: &Connection) -> Result<Guard, Failure> {
+        let limit = self.timeout.unwrap_or(Duration::MAX);
+        let acquire = self.acquire(connection, limit);
+        match tokio::time::timeout(limit.saturating_add(REQUEST_GRACE), acquire).await {
+            Ok(Ok(Some(guard))) => Ok(guard),
+            Ok(Err(failure)) => Err(failure),
+            Err(_) if !connection.source.client().state().is_connected() => {
+                Err(connection.unreachable())
+            }
+            Ok(Ok(None)) | Err(_) => {
+                let (path, limit) = (&self.path, humantime::format_duration(limit));
+                let message = format!(
+                    "timed out after {limit} waiting for {path}; `oxkeeper lock --status` shows \
+                     the holder"
+                );
+                Err(Failure::new(message).with_exit_code(exit_code::TIMED_OUT))
+            }
+        }
+    }
+
+    /// A waiter whose session expires queues again.
+    async fn acquire(
+        &self,
+        connection: &Connection,
+        limit: Duration,
+    ) -> Result<Option<Guard>, Failure> {
+        let started = Instant::now();
+        connection.connect().await?;
+        loop {
+            let client = connection.source.client();
+            let attempt = self.attempt(&client, limit.saturating_sub(started.elapsed()));
+            match connection.reporting_outages(attempt).await {
+                Ok(guard) => return Ok(guard),
+                Err(error) => connection.source.recover(&client, error).await?,
+            }
+        }
+    }
+
+    async fn attempt(
+        &self,
+        client: &Client,
+        limit: Duration,
+    ) -> Result<Option<Guard>, recipes::Error> {
+        let (path, compat) = (self.path.as_str(), self.compat.into());
+        if let Some(permits) = self.permits {
+            Semaphore::new(client, path, permits).try_acquire(limit).await
+        } else if self.shared {
+            RwLock::new(client, path).compat(compat).try_read(limit).await
+        } else if self.write {
+            RwLock::new(client, path).compat(compat).try_write(limit).await
+        } else {
+            Mutex::new(client, path).compat(compat).try_acquire(limit).await
+        }
+    }
+
+    async fn print_status(&self, connection: &Connection, output: Output) -> Outcome {
+        let client = connection.connect().await?;
+        let contenders = recipes::contenders(&client, &self.path).await?;
+        if contenders.is_empty() && !output.is_json {
+            output.note(&format!("{} is free", self.path));
+        }
+        for contender in &contenders {
+            output.result(contender_text(contender), &contender_json(contender))?;
+        }
+        Ok(0)
+    }
+}
+
+fn contender_text(contender: &Contender) -> String {
+    let Contender { token, identity, .. } = contender;
+    let (role, kind, since) = (role(contender), kind(contender), since(contender));
+    let session = contender.session.0;
+    let line = format!("{role} {kind} since={since} session=0x{session:x} token={token}");
+    match identity.is_empty() {
+        true => line,
+        false => format!("{line} {}={}", identity_key(contender), escape_controls(identity)),
+    }
+}
+
+/// The token is a string, because JSON parsers round 64-bit numbers.
+pub(crate) fn contender_json(contender: &Contender) -> Value {
+    json!({
+        "role": role(contender),
+        "kind": kind(contender),
+        "since": since(contender),
+        "session": format!("0x{:x}", contender.session.0),
+        "token": contender.token.to_string(),
+        identity_key(contender): Some(&contender.identity).filter(|it| !it.is_empty()),
+        "node": contender.path,
+    })
+}
+
+fn role(contender: &Contender) -> &'static str {
+    if contender.is_holder { "holder" } else { "waiter" }
+}
+
+fn kind(contender: &Contender) -> &'static str {
+    match contender.kind {
+        LockKind::Exclusive => "exclusive",
+        LockKind::Read => "shared",
+        LockKind::Write => "write",
+        LockKind::Leader => "leader",
+        LockKind::Permit => "permit",
+    }
+}
+
+fn identity_key(contender: &Contender) -> &'static str {
+    if contender.kind == LockKind::Leader { "id" } else { "host" }
+}
+
+fn since(contender: &Contender) -> String {
+    // RFC 3339 ends with the year 9999.
+    let ms = contender.created_ms.clamp(0, 253_402_300_799_000).unsigned_abs();
+    humantime::format_rfc3339_seconds(SystemTime::UNIX_EPOCH + Duration::from_millis(ms))
+        .to_string()
+}
