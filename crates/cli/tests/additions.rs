@@ -50,7 +50,7 @@ impl Fixture {
     }
 
     fn populate(&self) {
-        let lines = "create /a one\ncreate /a/b\ncreate /a/b/c \"x y\" fixture:anyone:cdrwa,ip:::1:r\n\
+        let lines = "create /a one\ncreate /a/b\ncreate /a/b/c \"x y\" world:anyone:cdrwa,ip:::1:r\n\
                      create -e /a/e eph\ncreate /a/z\nset -b /a/z /wD+\nquit\n";
         assert!(self.feed(&[], lines).status.success());
     }
@@ -92,7 +92,7 @@ fn containers_and_ttls_come_from_a_snapshot_and_go_back() {
     assert!(fixture.feed(&[], lines).status.success());
     let snapshot = new_snapshot(&mut fixture);
     let export = fixture.run(&["export", "-s", &snapshot, "/a"]);
-    let node = |kind: &str| format!(r#"{{"acl":["fixture:anyone:cdrwa"],{kind}}}"#);
+    let node = |kind: &str| format!(r#"{{"acl":["world:anyone:cdrwa"],{kind}}}"#);
     let lines = [
         node(r#""data":null,"path":"""#),
         node(r#""container":true,"data":null,"path":"/box""#),
@@ -104,10 +104,10 @@ fn containers_and_ttls_come_from_a_snapshot_and_go_back() {
     assert_eq!(fixture.run(&["export", "-s", &snapshot, "/copy"]), export);
 }
 
-const EXPORT: &str = r#"{"acl":["fixture:anyone:cdrwa"],"data":"one","path":""}
-{"acl":["fixture:anyone:cdrwa"],"data":null,"path":"/b"}
-{"acl":["fixture:anyone:cdrwa","ip:::1:r"],"data":"x y","path":"/b/c"}
-{"acl":["fixture:anyone:cdrwa"],"data":{"base64":"/wD+"},"path":"/z"}
+const EXPORT: &str = r#"{"acl":["world:anyone:cdrwa"],"data":"one","path":""}
+{"acl":["world:anyone:cdrwa"],"data":null,"path":"/b"}
+{"acl":["world:anyone:cdrwa","ip:::1:r"],"data":"x y","path":"/b/c"}
+{"acl":["world:anyone:cdrwa"],"data":{"base64":"/wD+"},"path":"/z"}
 "#;
 
 #[test]
@@ -128,7 +128,7 @@ fn a_subtree_goes_to_a_file_and_back() {
 
     fixture.run(&["set", "/copy", "two"]);
     fixture.run(&["set", "/copy/b", "not null"]);
-    fixture.run(&["setAcl", "/copy/b/c", "fixture:anyone:cdrwa"]);
+    fixture.run(&["setAcl", "/copy/b/c", "world:anyone:cdrwa"]);
     fixture.run(&["delete", "/copy/z"]);
     fixture.run(&["create", "/copy/new"]);
     let output = fixture.command(&["diff", "/a", &there]).output().unwrap();
@@ -177,7 +177,7 @@ fn a_counter_that_cannot_be_restored_is_named() {
     let Some(fixture) = Fixture::new("a_counter_that_cannot_be_restored_is_named") else { return };
     let node = |path: &str, perms: &str, counter: i32| {
         format!(
-            r#"{{"acl":["fixture:anyone:{perms}"],"data":null,"path":"{path}","sequence":{counter}}}"#
+            r#"{{"acl":["world:anyone:{perms}"],"data":null,"path":"{path}","sequence":{counter}}}"#
         )
     };
     let mut lines =
