@@ -15,12 +15,16 @@ mod process;
 mod register;
 
 use std::process::ExitCode;
+use std::time::Duration;
 
 use clap::Subcommand;
 
 use failure::{Failure, Outcome, exit_code};
 use output::Output;
 pub use process::run_supervisor_if_requested;
+
+/// Lets files that are being written be completed, without waiting long for a stuck name lookup.
+const SHUTDOWN_TIMEOUT: Duration = Duration::from_secs(2);
 
 /// A coordination command with its arguments.
 #[derive(Debug, Subcommand)]
@@ -80,8 +84,7 @@ fn execute(
     let outcome = match tokio::runtime::Builder::new_current_thread().enable_all().build() {
         Ok(runtime) => {
             let outcome = runtime.block_on(command(output));
-            // A name lookup may still block one of its threads.
-            runtime.shutdown_background();
+            runtime.shutdown_timeout(SHUTDOWN_TIMEOUT);
             outcome
         }
         Err(error) => Err(Failure::new(format!("cannot start the I/O runtime: {error}"))),

@@ -1,6 +1,9 @@
 //! Prints how often per second a lock passes between contenders that have a session each.
 //!
-//! `handover_benchmark SERVERS CONTENDERS WARM_UP_SECONDS SECONDS`
+//! With `release` a contender waits for the deletion of its node before it queues again, as Curator
+//! does. With `drop` the two requests are pipelined.
+//!
+//! `handover_benchmark release|drop SERVERS CONTENDERS WARM_UP_SECONDS SECONDS`
 
 use std::error::Error;
 use std::sync::Arc;
@@ -15,13 +18,13 @@ use tokio::time::sleep;
 #[tokio::main(flavor = "current_thread")]
 async fn main() -> Result<(), Box<dyn Error>> {
     let args: Vec<String> = std::env::args().skip(1).collect();
-    let [servers, contenders, warm_up, seconds] = &args[..] else {
-        return Err("usage: handover_benchmark SERVERS CONTENDERS WARM_UP_SECONDS SECONDS".into());
+    let [mode, servers, contenders, warm_up, seconds] = &args[..] else {
+        return Err("expected five arguments; see the top of this example".into());
     };
     let (handovers, mut tasks) = (Arc::new(AtomicU32::new(0)), JoinSet::new());
     for _ in 0..contenders.parse()? {
         let mutex = Mutex::new(&Client::connect(servers).await?, "/benchmark/rust");
-        tasks.spawn(contend(mutex, handovers.clone()));
+        tasks.spawn(contend(mutex, mode == "release", handovers.clone()));
     }
     sleep(Duration::from_secs(warm_up.parse()?)).await;
     let (before, started) = (handovers.load(Relaxed), Instant::now());
@@ -34,9 +37,16 @@ async fn main() -> Result<(), Box<dyn Error>> {
     Ok(())
 }
 
-async fn contend(mutex: Mutex, handovers: Arc<AtomicU32>) -> Result<(), oxkeeper_recipes::Error> {
+async fn contend(
+    mutex: Mutex,
+    awaits_release: bool,
+    handovers: Arc<AtomicU32>,
+) -> Result<(), oxkeeper_recipes::Error> {
     loop {
-        mutex.acquire().await?.release().await?;
+        let guard = mutex.acquire().await?;
+        if awaits_release {
+            guard.release().await?;
+        }
         handovers.fetch_add(1, Relaxed);
     }
 }

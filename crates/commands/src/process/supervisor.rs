@@ -134,14 +134,15 @@ impl Group {
                 Err(_) => {}
             }
             let now = Instant::now();
+            // This comes first: a command that exits after its lease has not succeeded under it.
+            if self.stop_at.is_some_and(|at| now >= at) {
+                self.stop();
+            }
             if let Some(code) = code {
                 let is_done = |at| killpg(self.id, None).is_err() || now >= at + KILL_WAIT;
                 if self.kill_at.is_none_or(is_done) {
                     return Exit { code, was_stopped: self.was_stopped };
                 }
-            }
-            if self.stop_at.is_some_and(|at| now >= at) {
-                self.stop();
             }
             if self.kill_at.is_some_and(|at| now >= at) {
                 self.signal(Signal::SIGKILL);
