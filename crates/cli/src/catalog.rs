@@ -1,9 +1,11 @@
-//! Every command: its syntax as it is shown, and what its words may be.
+//! Every command: its usage text and its grammar.
 
-use crate::arguments::{Arguments, Grammar, Opt, flag, parse, value};
+use commons_cli::{Arguments, Grammar, Opt, flag, value};
+
 use crate::console::Console;
 use crate::examples::example;
 use crate::failure::Failure;
+use crate::typo::closest_name;
 
 /// A command of the shell.
 #[derive(Debug)]
@@ -16,14 +18,14 @@ pub(crate) struct Command {
     words: std::ops::RangeInclusive<usize>,
     /// Whether the options are listed below the syntax.
     lists_options: bool,
-    old_form: Option<OldForm>,
+    deprecated_form: Option<DeprecatedForm>,
     /// For commands that the Java shell does not have.
     pub help: Option<&'static str>,
 }
 
 /// A third word that meant something before 3.5.
 #[derive(Debug)]
-struct OldForm {
+struct DeprecatedForm {
     old: &'static str,
     new: &'static str,
     /// The word stands for `-w`; else it is ignored.
@@ -36,10 +38,10 @@ const fn command(name: &'static str, syntax: &'static str, words_min: usize) -> 
     Command {
         name,
         syntax,
-        grammar: Grammar { options: &[], is_exclusive: false, is_required: false },
+        grammar: Grammar::new(&[]),
         words: words_min..=ANY,
         lists_options: false,
-        old_form: None,
+        deprecated_form: None,
         help: None,
     }
 }
@@ -49,15 +51,19 @@ const fn with(mut command: Command, options: &'static [Opt]) -> Command {
     command
 }
 
-const fn old_watch(mut command: Command, old: &'static str, new: &'static str) -> Command {
-    command.old_form = Some(OldForm { old, new, means_watch: true });
+const fn deprecated_watch(mut command: Command, old: &'static str, new: &'static str) -> Command {
+    command.deprecated_form = Some(DeprecatedForm { old, new, means_watch: true });
     command
 }
 
-const fn ours(mut command: Command, help: &'static str) -> Command {
+const fn extension(mut command: Command, help: &'static str) -> Command {
     command.help = Some(help);
     command
 }
+
+/// Options that the Java shell lacks have long names, and stay out of the messages that copy its.
+const FILE: Opt = value("file", "read the data from this file; - is standard input").long("file");
+const RAW: Opt = flag("raw", "print the data exactly, and nothing else").long("raw");
 
 const ADD_WATCH: &str = "[-m mode] path # optional mode is one of [PERSISTENT, \
                          PERSISTENT_RECURSIVE] - default is PERSISTENT_RECURSIVE";
@@ -82,10 +88,12 @@ pub(crate) static COMMANDS: &[Command] = &[
             flag("s", "sequential"),
             flag("c", "container"),
             value("t", "ttl"),
+            flag("p", "create missing parents"),
+            FILE,
         ],
     ),
     Command {
-        old_form: Some(OldForm {
+        deprecated_form: Some(DeprecatedForm {
             old: "delete path [version]",
             new: "delete [-v version] path",
             means_watch: false,
@@ -106,23 +114,23 @@ pub(crate) static COMMANDS: &[Command] = &[
         },
         ..command("delquota", "[-n|-b|-N|-B] path", 2)
     },
-    ours(
+    extension(
         command("diff", "path other", 3),
         "compare a subtree with a file of export, or with another server's (host:port/path)",
     ),
-    ours(
+    extension(
         with(
             command("export", "[-s snapshot] path [file]", 2),
             &[value("s", "read it from this snapshot file, not from the server")],
         ),
         "write a subtree as JSON, one node a line",
     ),
-    ours(
+    extension(
         with(
             command("find", "path [-name pattern] [-data text] [-e]", 2),
             &[
-                value("name", "names like this; * is any text, ? any letter"),
-                value("data", "data that contains this"),
+                value("name", "match names; * is any text, ? any character"),
+                value("data", "match data that contains this text"),
                 flag("e", "ephemerals only"),
             ],
         ),
@@ -130,7 +138,7 @@ pub(crate) static COMMANDS: &[Command] = &[
     ),
     Command {
         lists_options: true,
-        ..old_watch(
+        ..deprecated_watch(
             with(
                 command("get", "[-s] [-w] [-b] [-x] path", 2),
                 &[
@@ -138,6 +146,7 @@ pub(crate) static COMMANDS: &[Command] = &[
                     flag("w", "Watch for changes on the znode"),
                     flag("b", "Output data in base64 format"),
                     flag("x", "Output data in hexdump format"),
+                    RAW,
                 ],
             ),
             "get path [watch]",
@@ -147,26 +156,30 @@ pub(crate) static COMMANDS: &[Command] = &[
     with(command("getAcl", "[-s] path", 2), &[flag("s", "stats")]),
     command("getAllChildrenNumber", "path", 2),
     command("getEphemerals", "path", 1),
-    ours(command("help", "", 1), "this list"),
+    extension(command("help", "", 1), "this list"),
     command("history", "", 1),
-    ours(
+    extension(
         with(
             command("import", "[-f] [-n limit] path [file]", 2),
             &[
-                flag("f", "overwrite nodes that are there"),
+                flag("f", "overwrite existing nodes"),
                 value("n", "advance the sequence counter of a node by at most this (1000000)"),
             ],
         ),
-        "create the nodes of an export below a path; -f overwrites those that are there",
+        "create the nodes of an export below a path; -f overwrites existing ones",
     ),
     command("listquota", "path", 2),
-    old_watch(
+    deprecated_watch(
         with(
             command("ls", "[-s] [-w] [-R] path", 1),
             &[flag("?", "help"), flag("s", "stat"), flag("w", "watch"), flag("R", "recurse")],
         ),
         "ls path [watch]",
         "ls [-w] path",
+    ),
+    extension(
+        Command { words: 1..=2, ..command("multi", "[file]", 1) },
+        "apply the create, set, delete and check lines of a file as one transaction",
     ),
     command("printwatches", "on|off", 1),
     command("quit", "", 1),
@@ -201,6 +214,7 @@ pub(crate) static COMMANDS: &[Command] = &[
                 flag("s", "Print znode stats additionally"),
                 value("v", "Set with an expected version"),
                 flag("b", "Supply data in base64 format"),
+                FILE,
             ],
         )
     },
@@ -221,32 +235,35 @@ pub(crate) static COMMANDS: &[Command] = &[
         },
         ..command("setquota", "-n|-b|-N|-B val path", 2)
     },
-    old_watch(
+    deprecated_watch(
         with(command("stat", "[-w] path", 2), &[flag("w", "watch")]),
         "stat path [watch]",
         "stat [-w] path",
     ),
     command("sync", "path", 2),
-    ours(
+    extension(
         with(
             command("top", "[-d seconds] [-n times]", 1),
-            &[value("d", "seconds between two looks"), value("n", "end after so many looks")],
+            &[
+                value("d", "refresh interval in seconds"),
+                value("n", "exit after this many refreshes"),
+            ],
         ),
-        "how the servers are, again and again until Ctrl-C",
+        "show the status of all servers, refreshed until Ctrl-C",
     ),
-    ours(
+    extension(
         with(command("tree", "[-L depth] path", 2), &[value("L", "levels to show")]),
         "draw a subtree",
     ),
     Command { words: 1..=1, ..command("version", "", 1) },
-    ours(
+    extension(
         with(command("watch", "[-R] path", 2), &[flag("R", "the whole subtree")]),
-        "print what happens to a node and its children until Ctrl-C",
+        "print the events of a node and its children until Ctrl-C",
     ),
     command("whoami", "", 1),
 ];
 
-/// Asks a command how it is used. No path looks like it.
+/// The option that prints the usage of a command.
 pub(crate) const HELP: &str = "--help";
 
 /// The command with this name.
@@ -255,12 +272,25 @@ pub(crate) fn find(name: &str) -> Option<&'static Command> {
 }
 
 /// The failure that shows how a command is used.
-pub(crate) fn misused(name: &str) -> Failure {
-    find(name).map_or_else(|| Failure::unknown_command(name), Command::misused)
+pub(crate) fn usage_error(name: &str) -> Failure {
+    find(name).map_or_else(|| Failure::unknown_command(name), Command::usage_error)
 }
 
-/// What the Java shell shows when it does not know a command: its own ones.
-pub(crate) fn usage() -> String {
+/// What precedes the error for an unknown command: a suggestion, or the Java shell's usage text.
+pub(crate) fn unknown_command_hint(name: &str, is_terminal: bool) -> String {
+    let names = || COMMANDS.iter().map(|command| command.name);
+    // `ls2` is a command that Apache removed, not a typo.
+    let closest = closest_name(name, names()).filter(|_| name != "ls2");
+    let at_terminal = || closest_name(&name.to_lowercase(), names()).filter(|_| is_terminal);
+    match closest.or_else(at_terminal) {
+        Some(closest) => format!("Did you mean '{closest}'? 'help' lists all commands."),
+        None if is_terminal => "'help' lists all commands.".to_owned(),
+        None => usage(),
+    }
+}
+
+/// The list of its commands that the Java shell prints after an unknown one.
+fn usage() -> String {
     let mut out =
         "ZooKeeper -server host:port -client-configuration properties-file cmd args".to_owned();
     for command in COMMANDS.iter().filter(|command| command.help.is_none()) {
@@ -270,17 +300,18 @@ pub(crate) fn usage() -> String {
 }
 
 impl Command {
-    /// Sorts the words of a command line that begins with this command.
+    /// Parses a command line that begins with this command.
     pub fn parse(&self, words: &[String], console: Console) -> Result<Arguments, Failure> {
         let read = |words: &[String]| {
-            parse(&self.grammar, words).map_err(|problem| Failure::new(problem.to_string()))
+            let parsed = self.grammar.parse(words);
+            parsed.map_err(|error| Failure::new(format!("{}: {error}", error.java_class())))
         };
         let mut arguments = read(words)?;
-        if !self.words.contains(&arguments.words.len()) {
-            return Err(self.misused());
+        if !self.has_enough_words(&arguments) {
+            return Err(self.usage_error());
         }
-        if let Some(form) = self.old_form.as_ref().filter(|_| arguments.words.len() > 2) {
-            let OldForm { old, new, .. } = form;
+        if let Some(form) = self.deprecated_form.as_ref().filter(|_| arguments.words.len() > 2) {
+            let DeprecatedForm { old, new, .. } = form;
             console.note(format!("'{old}' has been deprecated. Please use '{new}' instead."));
             if form.means_watch {
                 let mut words = words.to_vec();
@@ -288,15 +319,22 @@ impl Command {
                 arguments = read(&words)?;
             }
         }
-        if self.words.contains(&arguments.words.len()) {
-            Ok(arguments)
-        } else {
-            Err(self.misused())
-        }
+        if self.has_enough_words(&arguments) { Ok(arguments) } else { Err(self.usage_error()) }
+    }
+
+    /// Whether a command line that begins with this command is valid and has this option.
+    pub fn has_option(&self, words: &[String], name: &str) -> bool {
+        self.grammar.parse(words).is_ok_and(|arguments| arguments.has(name))
+    }
+
+    /// `--file` takes the place of the data, which follows the path.
+    fn has_enough_words(&self, arguments: &Arguments) -> bool {
+        let count = arguments.words.len();
+        self.words.contains(&(count + usize::from(arguments.has(FILE.name) && count > 1)))
     }
 
     /// The failure that shows the syntax.
-    fn misused(&self) -> Failure {
+    fn usage_error(&self) -> Failure {
         let syntax = format!("{} {}", self.name, self.syntax);
         Failure::new(match self.lists_options {
             true => format!("{syntax}\n{}", self.options()),
@@ -307,16 +345,21 @@ impl Command {
     /// What `--help` behind the name shows.
     pub fn usage(&self) -> String {
         let purpose = self.help.map(|help| format!("{help}\n")).unwrap_or_default();
-        let (name, syntax, options) = (self.name, self.syntax, self.options());
+        let (name, syntax, options) = (self.name, self.syntax, self.option_table(|_| true));
         format!("{name} {syntax}\n{purpose}{options}Example: {}", example(name))
     }
 
-    /// The table of options, one a line.
+    /// The table of options as the Java shell prints it.
     pub fn options(&self) -> String {
-        let mut options: Vec<&Opt> = self.grammar.options.iter().collect();
+        self.option_table(|option| option.long.is_none())
+    }
+
+    fn option_table(&self, is_listed: fn(&&Opt) -> bool) -> String {
+        let mut options: Vec<&Opt> = self.grammar.options.iter().filter(is_listed).collect();
         options.sort_by_key(|option| option.name.to_lowercase());
         let left = |option: &Opt| {
-            format!("-{}{}", option.name, if option.takes_value { " <arg>" } else { "" })
+            let hyphens = if option.long.is_some() { "--" } else { "-" };
+            format!("{hyphens}{}{}", option.name, if option.takes_value { " <arg>" } else { "" })
         };
         let width = options.iter().map(|option| left(option).len()).max().unwrap_or(0);
         options
@@ -338,7 +381,7 @@ mod tests {
     #[test]
     fn the_syntax_of_set_lists_its_options() {
         assert_eq!(
-            find("set").unwrap().misused().text,
+            find("set").unwrap().usage_error().text,
             "set path data [-s] [-v version] [-b]\n\
              \x20-b         Supply data in base64 format\n\
              \x20-s         Print znode stats additionally\n\

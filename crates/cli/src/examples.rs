@@ -22,6 +22,7 @@ pub(crate) fn example(name: &str) -> &'static str {
         "import" => "import /copy app.json",
         "listquota" => "listquota /app",
         "ls" => "ls -R /app",
+        "multi" => "multi changes.txt",
         "printwatches" => "printwatches off",
         "quit" => "quit",
         "reconfig" => "reconfig -add server.4=zk4:2888:3888;2181",
@@ -50,7 +51,7 @@ mod tests {
     #[test]
     fn every_command_has_an_example_that_it_accepts() {
         for command in COMMANDS {
-            let words = crate::words::split(example(command.name));
+            let words = crate::tokenize::split(example(command.name));
             assert_eq!(words.first().map(String::as_str), Some(command.name));
             assert!(command.parse(&words, Console::new(false)).is_ok(), "{words:?}");
         }

@@ -1,22 +1,23 @@
 //! What two snapshots have in common, and what not (`SnapshotComparer`).
 
 use std::cmp::Ordering;
-use std::fmt::Arguments;
+use std::fmt;
 use std::path::Path;
 use std::time::Instant;
 
+use commons_cli::{Arguments, Grammar, flag, value};
+
 use super::znodes::{NodeIndex, ROOT, Step, Usage, Znodes};
-use crate::options::{Given, Known};
 use crate::{Console, Failure, Settings, finish, java_order};
 
-const OPTIONS: &[Known] = &[
-    Known::value('l', "left", true),
-    Known::value('r', "right", true),
-    Known::value('b', "bytes", true),
-    Known::value('n', "nodes", true),
-    Known::flag('d', "debug"),
-    Known::flag('i', "interactive"),
-];
+const GRAMMAR: Grammar = Grammar::new(&[
+    value("l", "").long("left").required(),
+    value("r", "").long("right").required(),
+    value("b", "").long("bytes").required(),
+    value("n", "").long("nodes").required(),
+    flag("d", "").long("debug"),
+    flag("i", "").long("interactive"),
+]);
 
 const USAGE: &str = "\
 usage: java -cp <classPath> org.apache.zookeeper.server.SnapshotComparer
@@ -27,40 +28,37 @@ usage: java -cp <classPath> org.apache.zookeeper.server.SnapshotComparer
  -n,--nodes <NODETHRESHOLD>   (Required) The descendant node delta size threshold, in nodes, for printing the node.
  -r,--right <RIGHT>           (Required) The right snapshot file.";
 
-const QUESTION: &str = "\
+const PROMPT: &str = "\
 - Press enter to move to print current depth layer;
 - Type a number to jump to and print all nodes at a given depth;
 - Enter an ABSOLUTE path to print the immediate subtree of a node. Path must start with '/'.";
 
-/// Runs the tool with its words and returns its exit code.
+/// Runs the tool with its arguments and returns its exit code.
 pub fn run(words: &[String], settings: Settings, console: &mut Console<'_>) -> u8 {
-    let given = match Given::parse(OPTIONS, words) {
-        Ok(given) => given,
-        Err(mistake) => {
-            console.complain(mistake);
+    let args = match GRAMMAR.parse(words) {
+        Ok(args) => args,
+        Err(error) => {
+            console.error(error);
             console.line(USAGE);
             console.flush();
             return 2;
         }
     };
-    let result = compare(&given, settings, console);
+    let result = compare(&args, settings, console);
     finish(result, console)
 }
 
-fn compare(
-    given: &Given<'_>,
-    settings: Settings,
-    console: &mut Console<'_>,
-) -> Result<(), Failure> {
+fn compare(args: &Arguments, settings: Settings, console: &mut Console<'_>) -> Result<(), Failure> {
     let number = |option| {
-        let text = given.value(option).unwrap_or_default();
-        text.parse::<i32>().map_err(|_| Failure::work(format!("-{option}: {text:?} is no number")))
+        let text = args.value(option).unwrap_or_default();
+        text.parse::<i32>()
+            .map_err(|_| Failure::runtime(format!("-{option}: {text:?} is not a number")))
     };
-    let (bytes_max, nodes_max) = (number('b')?, number('n')?);
+    let (bytes_max, nodes_max) = (number("b")?, number("n")?);
     console.line("Successfully parsed options!");
     let mut load =
-        |option| Side::load(Path::new(given.value(option).unwrap_or_default()), settings, console);
-    let (left, right) = (load('l')?, load('r')?);
+        |option| Side::load(Path::new(args.value(option).unwrap_or_default()), settings, console);
+    let (left, right) = (load("l")?, load("r")?);
     left.print(console);
     right.print(console);
     let mut comparison = Comparison {
@@ -68,11 +66,11 @@ fn compare(
         right,
         bytes_max,
         nodes_max,
-        is_debug: given.has('d'),
-        tells_filtered: given.has('d') || given.has('i'),
+        is_debug: args.has("d"),
+        prints_filtered: args.has("d") || args.has("i"),
         console,
     };
-    if given.has('i') {
+    if args.has("i") {
         comparison.ask()?
     } else {
         comparison.all_layers()
@@ -158,7 +156,7 @@ struct Comparison<'a, 'c> {
     nodes_max: i32,
     is_debug: bool,
     /// Also names the nodes that differ too little.
-    tells_filtered: bool,
+    prints_filtered: bool,
     console: &'a mut Console<'c>,
 }
 
@@ -170,14 +168,14 @@ impl Comparison<'_, '_> {
         }
     }
 
-    /// Goes where the words on standard input lead.
+    /// Navigates by the commands on standard input.
     fn ask(&mut self) -> Result<(), Failure> {
         let mut depth = 0;
         while depth < self.depth() {
             self.console.line(format_args!("Current depth is {depth}"));
-            self.console.line(QUESTION);
+            self.console.line(PROMPT);
             let answer = self.console.next_line().ok_or_else(|| {
-                Failure::work("Standard input ended before all layers were compared.")
+                Failure::runtime("Standard input ended before all layers were compared.")
             })?;
             self.print_thresholds();
             let last = self.depth() - 1;
@@ -271,7 +269,7 @@ impl Comparison<'_, '_> {
         }
     }
 
-    fn debug(&mut self, text: Arguments<'_>) {
+    fn debug(&mut self, text: fmt::Arguments<'_>) {
         if self.is_debug {
             self.console.line(text);
         }
@@ -285,7 +283,7 @@ impl Comparison<'_, '_> {
                  count: {}",
                 nodes - 1
             ));
-        } else if self.tells_filtered {
+        } else if self.prints_filtered {
             self.console.line(format_args!("Filtered {side} node {path} of size {bytes}"));
         }
     }
@@ -298,7 +296,7 @@ impl Comparison<'_, '_> {
             self.console.line(format_args!(
                 "Node {path} found in both trees. Delta: {bytes} bytes, {nodes} descendants"
             ));
-        } else if self.tells_filtered {
+        } else if self.prints_filtered {
             self.console.line(format_args!(
                 "Filtered node {path} of left size {}, right size {}",
                 left.usage.bytes, right.usage.bytes
