@@ -94,7 +94,7 @@ pub(crate) fn login(settings: &SystemProperties) -> Result<Option<Identity>, Fai
     }
     if let Some(login) = KerberosLogin::of_section(&logins, section) {
         let krb5 = Krb5Conf::read(settings);
-        let tickets = Tickets::new(&login, krb5.realm(), krb5.centres.clone())
+        let tickets = Tickets::new(&login, krb5.realm(), krb5.kdcs.clone())
             .map(|tickets| tickets.allow_weak_crypto(krb5.allows_weak_crypto))
             .map_err(|error| refused(&format!("{}, section {section}: {error}", path.display())))?;
         const CANONICAL: &str = "zookeeper.sasl.client.canonicalize.hostname";

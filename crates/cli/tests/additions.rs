@@ -5,7 +5,7 @@ use std::io::Write;
 use std::process::{Command, Output, Stdio};
 use std::time::{Duration, Instant};
 
-use testkit::client::PATIENCE;
+use testkit::client::TIMEOUT;
 use testkit::java::{ServerKind, ServerOptions, ox_binary, skip};
 use testkit::process::{Error, ServerProcess};
 
@@ -69,9 +69,9 @@ fn snapshot(fixture: &Fixture) -> Option<(u64, String)> {
 /// Starts the server again; the snapshot that it writes then.
 fn new_snapshot(fixture: &mut Fixture) -> String {
     let before = snapshot(fixture);
-    fixture.0.terminate(PATIENCE).unwrap();
+    fixture.0.terminate(TIMEOUT).unwrap();
     fixture.0.start_again().unwrap();
-    let end = Instant::now() + PATIENCE;
+    let end = Instant::now() + TIMEOUT;
     loop {
         match snapshot(fixture) {
             Some((zxid, path)) if before.as_ref().is_none_or(|(before, _)| zxid > *before) => {

@@ -2,7 +2,7 @@
 
 use std::path::{Path, PathBuf};
 
-use membership::{Entry, Flaw, Membership, Properties, ReadOptions};
+use membership::{Entry, Membership, MembershipError, Properties, ReadOptions};
 
 use crate::static_file::is_member_key;
 use crate::{Error, Note, Origin, values};
@@ -69,8 +69,8 @@ impl ListReader<'_> {
         let options =
             ReadOptions { several_addresses: self.several_addresses, oracle: self.oracle.clone() };
         Membership::read(file, &options).map_err(|flaw| match flaw {
-            Flaw::Entry { entry, reason, .. } => self.refuse(&entry, reason),
-            Flaw::Whole(reason) => self.whole(reason),
+            MembershipError::Entry { entry, reason, .. } => self.refuse(&entry, reason),
+            MembershipError::Whole(reason) => self.whole(reason),
         })
     }
 

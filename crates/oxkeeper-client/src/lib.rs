@@ -84,3 +84,8 @@ pub use sasl::Credentials;
 #[cfg(feature = "kerberos")]
 pub use sasl::KerberosLogin;
 pub use watcher::Watcher;
+
+/// Compiles the examples in the manual.
+#[cfg(all(doctest, feature = "sasl"))]
+#[doc = include_str!("../../../docs/rust-client.md")]
+struct ManualExamples;

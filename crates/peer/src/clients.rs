@@ -7,7 +7,6 @@ use proto::{ErrorCode, OpCode, Request, RequestError, SessionId, Txn, Zxid};
 use tree::DataTree;
 
 use crate::ensemble::Role;
-use crate::fence::is_read;
 use crate::io::IoItem;
 use crate::pending::{Origin, Pending};
 use crate::propose::{Prepared, Submission};
@@ -140,7 +139,7 @@ impl Peer {
     /// Reads are answered from the last state that is known to be committed.
     fn read_only_request(&mut self, request: Forwarded, body: &[u8]) {
         let origin = Origin::of(&request);
-        self.answer_undecided(if is_read(request.op) {
+        self.answer_undecided(if request.op.is_read() {
             Pending::Read { origin, ids: request.ids, body: body.into() }
         } else {
             Pending::Refusal { origin, err: ErrorCode::NotReadOnly }
@@ -158,7 +157,7 @@ impl Peer {
     /// A request that this server decides about.
     pub(crate) fn request(&mut self, request: Forwarded, body: &[u8], tree: &DataTree) {
         let origin = Origin::of(&request);
-        if is_read(request.op) || request.op == OpCode::Sync {
+        if request.op.is_read() || request.op == OpCode::Sync {
             self.pending.push_back(match self.sessions.check(request.session, Owner::Here) {
                 Ok(()) => Pending::Read { origin, ids: request.ids, body: body.into() },
                 Err(err) => Pending::Refusal { origin, err },

@@ -21,7 +21,7 @@ pub struct Fence {
 impl Fence {
     /// Where the next request goes. [`Route::Core`] is to be followed by one [`Fence::answered`].
     pub fn route(&mut self, op: OpCode) -> Route {
-        if self.with_core == 0 && is_read(op) {
+        if self.with_core == 0 && op.is_read() {
             return Route::Here;
         }
         self.with_core += 1;
@@ -37,28 +37,6 @@ impl Fence {
     pub fn with_core(&self) -> u32 {
         self.with_core
     }
-}
-
-/// Whether any server may answer `op` from its own tree.
-pub(crate) fn is_read(op: OpCode) -> bool {
-    matches!(
-        op,
-        OpCode::Exists
-            | OpCode::GetData
-            | OpCode::GetAcl
-            | OpCode::GetChildren
-            | OpCode::GetChildren2
-            | OpCode::GetAllChildrenNumber
-            | OpCode::GetEphemerals
-            | OpCode::MultiRead
-            | OpCode::Ping
-            | OpCode::SetWatches
-            | OpCode::SetWatches2
-            | OpCode::CheckWatches
-            | OpCode::RemoveWatches
-            | OpCode::AddWatch
-            | OpCode::WhoAmI
-    )
 }
 
 #[cfg(test)]

@@ -1,5 +1,5 @@
 //! Tells the tree which nodes a batch is about, before the first of it is worked on; see
-//! [`DataTree::warm`].
+//! [`DataTree::prefetch`].
 
 use std::hint::black_box;
 
@@ -20,14 +20,14 @@ impl Peer {
     pub fn prefetch<'a>(&self, inputs: impl Iterator<Item = &'a Input>, tree: &DataTree) {
         if self.state() == ServerState::Leading {
             let paths = inputs.flat_map(requests).filter_map(|(op, body)| written_path(op, body));
-            tree.warm(paths.take(NODES_MAX));
+            tree.prefetch(paths.take(NODES_MAX));
         }
     }
 }
 
 /// Prefetches the nodes of the transactions that are applied next.
 pub(crate) fn prefetch_for_apply<'a>(next: impl Iterator<Item = &'a Pending>, tree: &DataTree) {
-    tree.warm(next.filter_map(|pending| {
+    tree.prefetch(next.filter_map(|pending| {
         let Pending::Txn { record, .. } = pending else { return None };
         let (path, data) = match &record.txn {
             Txn::Create(create) => (&create.path, Some(&create.data)),

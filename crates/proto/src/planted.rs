@@ -3,6 +3,19 @@
 
 use std::sync::atomic::{AtomicU32, Ordering};
 
+/// Test only: runs `$bug` while one of the named [`Defect`]s is planted.
+///
+/// Without the feature `planted` the condition is the constant `false`, so no code is generated.
+/// Skip these lines when reading the protocol.
+#[macro_export]
+macro_rules! planted {
+    ($($defect:ident)|+ => $bug:expr) => {
+        if $crate::Defect::ENABLED && ($($crate::Defect::$defect.is_in())||+) {
+            $bug
+        }
+    };
+}
+
 /// The one that is in, by its number; 0 for none.
 static PLANTED: AtomicU32 = AtomicU32::new(0);
 
@@ -43,6 +56,9 @@ pub enum Defect {
 }
 
 impl Defect {
+    /// Whether this build can have defects.
+    pub const ENABLED: bool = cfg!(feature = "planted");
+
     /// All of them.
     pub const ALL: [Defect; 15] = [
         Defect::NewLeaderAckedEarly,
@@ -74,6 +90,6 @@ impl Defect {
 
     /// Whether it is in.
     pub fn is_in(self) -> bool {
-        cfg!(feature = "planted") && PLANTED.load(Ordering::Relaxed) == self as u32
+        Self::ENABLED && PLANTED.load(Ordering::Relaxed) == self as u32
     }
 }

@@ -3,7 +3,7 @@
 use std::io::{self, ErrorKind, Read};
 
 use jute::Limits;
-use zab::wire::{Decoded, Error, KnownIds, QuorumPacket};
+use zab::wire::{AuthIdCache, Decoded, Error, QuorumPacket};
 
 use super::read_buffer::{BUFFER_BYTES, ReadBuffer};
 
@@ -24,12 +24,12 @@ pub(super) struct Inbound<R> {
     end: usize,
     /// The size limit of a message; the buffer never exceeds twice that.
     max_bytes: usize,
-    known: KnownIds,
+    known: AuthIdCache,
 }
 
 impl<R: Read> Inbound<R> {
     pub(super) fn new(stream: R, max_bytes: usize) -> Self {
-        let known = KnownIds::default();
+        let known = AuthIdCache::default();
         Inbound { stream, bytes: ReadBuffer::default(), start: 0, end: 0, max_bytes, known }
     }
 

@@ -7,19 +7,19 @@ use std::time::Instant;
 use sasl::Service;
 use thiserror::Error;
 use tracing::{info, warn};
-use zab::wire::{Decoded, LoginPacket, LoginStatus};
+use zab::wire::{Decoded, QuorumAuthPacket, QuorumAuthStatus};
 
 use super::inbound::Inbound;
 use super::member_hosts::MemberHosts;
 use super::stream::{HandshakeLimit, Reader, Writer};
 use super::tls::{CANCEL_CHECK_INTERVAL, is_timeout};
-use credentials::{Gate, Identity, IdentityError, Said, Who};
+use credentials::{Authenticator, Identity, IdentityError, ServerStep, Subject};
 
 /// The SASL configuration for incoming and outgoing quorum connections.
 #[derive(Debug, Clone)]
 pub struct QuorumSasl {
     /// Authenticates incoming connections.
-    pub gate: Gate,
+    pub authenticator: Authenticator,
     /// The hosts whose Kerberos principals are accepted.
     pub hosts: Arc<MemberHosts>,
     /// Whether incoming connections must authenticate (`quorum.auth.serverRequireSasl`).
@@ -72,16 +72,16 @@ impl QuorumSasl {
         let mut client = identity.begin(Service::ENSEMBLE, host)?;
         let mut message = client.first();
         loop {
-            handshake.send(LoginStatus::InProgress, Some(message))?;
-            let LoginPacket { status, token } = handshake.receive()?;
-            if status == LoginStatus::Refused {
+            handshake.send(QuorumAuthStatus::InProgress, Some(message))?;
+            let QuorumAuthPacket { status, token } = handshake.receive()?;
+            if status == QuorumAuthStatus::Refused {
                 identity.was_refused();
                 return Err(AuthError::Refused);
             }
             let answer = client.answer(&token.unwrap_or_default())?;
             match (status, answer) {
-                (LoginStatus::Success, None) => return Ok(()),
-                (LoginStatus::InProgress, Some(answer)) => message = answer,
+                (QuorumAuthStatus::Success, None) => return Ok(()),
+                (QuorumAuthStatus::InProgress, Some(answer)) => message = answer,
                 _ => return Err(AuthError::TooEarly),
             }
         }
@@ -110,20 +110,22 @@ impl QuorumSasl {
         let user = self.exchange(handshake);
         if user.is_err() {
             // The other side may have disconnected already.
-            let _ = handshake.send(LoginStatus::Refused, Some(Vec::new()));
+            let _ = handshake.send(QuorumAuthStatus::Refused, Some(Vec::new()));
         }
         user
     }
 
     fn exchange(&self, handshake: &mut SaslHandshake<'_>) -> Result<String, AuthError> {
-        let mut visit = self.gate.begin(Service::ENSEMBLE)?;
+        let mut exchange = self.authenticator.begin(Service::ENSEMBLE)?;
         loop {
             let message = handshake.receive()?.token.unwrap_or_default();
-            match visit.answer(&message)? {
-                Said::Challenge(token) => handshake.send(LoginStatus::InProgress, Some(token))?,
-                Said::Accepted { who, acting_as, token } => {
-                    let user = self.member(who, acting_as)?;
-                    handshake.send(LoginStatus::Success, token)?;
+            match exchange.answer(&message)? {
+                ServerStep::Challenge(token) => {
+                    handshake.send(QuorumAuthStatus::InProgress, Some(token))?
+                }
+                ServerStep::Accepted { subject, acting_as, token } => {
+                    let user = self.member(subject, acting_as)?;
+                    handshake.send(QuorumAuthStatus::Success, token)?;
                     return Ok(user);
                 }
             }
@@ -131,10 +133,10 @@ impl QuorumSasl {
     }
 
     /// Checks that an authenticated subject is an ensemble member; returns its name.
-    fn member(&self, who: Who, acting_as: String) -> Result<String, AuthError> {
-        let (name, is_member) = match who {
-            Who::User(user) => (user, true),
-            Who::Principal(principal) => {
+    fn member(&self, subject: Subject, acting_as: String) -> Result<String, AuthError> {
+        let (name, is_member) = match subject {
+            Subject::User(user) => (user, true),
+            Subject::Principal(principal) => {
                 let is_member = matches!(principal.parts(), [_, host] if self.hosts.contains(host));
                 (principal.to_string(), is_member)
             }
@@ -148,16 +150,18 @@ impl QuorumSasl {
 }
 
 impl SaslHandshake<'_> {
-    fn send(&mut self, status: LoginStatus, token: Option<Vec<u8>>) -> io::Result<()> {
+    fn send(&mut self, status: QuorumAuthStatus, token: Option<Vec<u8>>) -> io::Result<()> {
         let mut packet = Vec::new();
-        LoginPacket { status, token }.encode(&mut packet);
+        QuorumAuthPacket { status, token }.encode(&mut packet);
         self.writing.write_all(&packet)
     }
 
-    fn receive(&mut self) -> Result<LoginPacket, AuthError> {
+    fn receive(&mut self) -> Result<QuorumAuthPacket, AuthError> {
         let deadline = Instant::now() + self.limit.timeout;
         loop {
-            if let Decoded::Whole { value, bytes } = LoginPacket::decode(self.inbound.received())? {
+            if let Decoded::Whole { value, bytes } =
+                QuorumAuthPacket::decode(self.inbound.received())?
+            {
                 self.inbound.consume(bytes);
                 return Ok(value);
             }
@@ -168,7 +172,7 @@ impl SaslHandshake<'_> {
     /// Peeks for a SASL packet. A timeout or end of stream means that there is none.
     fn begins_with_sasl(&mut self) -> io::Result<bool> {
         let deadline = Instant::now() + self.limit.timeout;
-        while LoginPacket::may_begin(self.inbound.received()) {
+        while QuorumAuthPacket::may_begin(self.inbound.received()) {
             if self.inbound.received().len() >= size_of::<i64>() {
                 return Ok(true);
             }

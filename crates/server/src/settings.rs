@@ -15,7 +15,7 @@ use storage::snapshot::SnapshotOptions;
 use storage::vfs::Vfs;
 use storage::{DataDirs, RecoveryOptions};
 use tree::Options;
-use zab::Replays;
+use zab::ReplayLimits;
 
 /// The upper limit of `nio.numSelectorThreads` and of its default.
 const IO_THREADS_MAX: usize = 64;
@@ -110,7 +110,7 @@ pub(crate) fn files(
         recovery: recovery(config, limits),
         log: log(config),
         tree: tree(config, seed),
-        replays: replays(config),
+        replay_limits: replays(config),
         feed,
     }
 }
@@ -164,13 +164,13 @@ fn recovery(config: &Config, limits: Limits) -> RecoveryOptions {
     }
 }
 
-fn replays(config: &Config) -> Replays {
-    let defaults = Replays::default();
+fn replays(config: &Config) -> ReplayLimits {
+    let defaults = ReplayLimits::default();
     let value = |name| config.properties.value(name).map(str::trim);
     let always = value("zookeeper.commitLogCount").and_then(|count| count.parse().ok());
     let factor: f64 =
         value("zookeeper.snapshotSizeFactor").and_then(|text| text.parse().ok()).unwrap_or(0.33);
-    Replays {
+    ReplayLimits {
         always: always.unwrap_or(0).max(defaults.always),
         permille: (factor >= 0.0).then_some((factor * 1000.0) as u64),
     }

@@ -12,7 +12,7 @@ use proto::OpCode;
 use serde_json::{Value, json};
 use server::{Server, Version};
 use tempfile::TempDir;
-use testkit::client::{Client, Hello, PATIENCE, request};
+use testkit::client::{Client, Hello, TIMEOUT, request};
 use testkit::process::{four_letter_word, free_port};
 
 /// The root of a new tree has an open ACL, but the command still requires credentials.
@@ -253,7 +253,7 @@ fn a_follower_tells_its_local_sessions_from_others() {
     let dump = ensemble.ask(3 - leader, "dump")["expiry_time_to_session_ids"].clone();
     let buckets = dump.as_object().unwrap();
     assert!(buckets.values().eq([&json!([client.session_id().0])]), "{buckets:?}");
-    let words = four_letter_word(follower.address().unwrap(), "dump", PATIENCE).unwrap();
+    let words = four_letter_word(follower.address().unwrap(), "dump", TIMEOUT).unwrap();
     assert!(words.contains("\nLocal Session Sets (1)/(1):\n"), "{words}");
     assert!(words.contains("\nGlobal Sessions(0):\n"), "{words}");
     ensemble.servers.into_iter().for_each(Server::stop);
@@ -302,7 +302,7 @@ fn a_member_that_answers_reads_only_works_alone() {
     let mut ensemble = Ensemble::start("");
     ensemble.servers.remove(0).stop();
     let address = ensemble.servers[0].address().unwrap();
-    let word = |word| four_letter_word(address, word, PATIENCE).unwrap();
+    let word = |word| four_letter_word(address, word, TIMEOUT).unwrap();
     eventually("there are reads without a leader", || word("srvr").contains("\nMode: read-only\n"));
     assert!(word("srvr").contains("\nREAD-ONLY mode; serving only read-only clients\nLatency"));
     assert!(word("conf").ends_with("\npeerType=0\n"), "there is no membership");

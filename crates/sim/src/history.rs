@@ -70,19 +70,7 @@ impl fmt::Display for Call {
 impl Call {
     /// Whether it takes a place in the order.
     pub(crate) fn is_write(&self) -> bool {
-        matches!(
-            self.op,
-            OpCode::Create
-                | OpCode::Create2
-                | OpCode::CreateContainer
-                | OpCode::CreateTtl
-                | OpCode::Delete
-                | OpCode::SetData
-                | OpCode::SetAcl
-                | OpCode::Multi
-                | OpCode::Reconfig
-                | OpCode::CloseSession
-        )
+        self.op.is_write()
     }
 }
 

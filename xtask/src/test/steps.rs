@@ -80,6 +80,8 @@ const TESTS: &[Step] = &[
     servers("zkCli", "interop/zkcli/run.sh ox"),
     servers("shell, zkCli session", "interop/zkcli/run.sh ox --shell ours").quick(),
     servers("shell, terminal", "interop/zkcli/terminal.py").quick(),
+    servers("recipes with Curator and kazoo", "interop/recipes/run.sh")
+        .long("interop/recipes/run.sh --full"),
     servers("C client", "interop/ccli/run.sh ox"),
     servers("Kerberos", "interop/kerberos/run.sh ox --quiet"),
     upstream("kazoo suite", "interop/kazoo/run.sh ox"),

@@ -20,33 +20,43 @@ pub struct Explained {
 pub const EXPLAINED: &[Explained] = &[
     Explained {
         name: "deleteContainer from a client",
-        reason: "deleteContainer is made by the server's own sweeper. Java also accepts it from any \
-                 client, without a look at session or ACL, and deletes any empty node that is not \
-                 ephemeral. Oxkeeper answers like any unknown operation: UNIMPLEMENTED, and the \
-                 connection is closed.",
+        reason: "Only the server's own container cleanup should issue it. Java accepts \
+                 it from any client, without checking the session or the ACL, and \
+                 deletes any empty znode that is not ephemeral. Oxkeeper treats it as an \
+                 unknown operation: it answers UNIMPLEMENTED and closes the connection.",
         applies: |step| has_op(step, OpCode::DeleteContainer),
     },
     Explained {
         name: "createSession from a client",
-        reason: "createSession is made by the server from a handshake. Java accepts the number from \
-                 a connected client, tracks the session a second time and answers with a second \
-                 handshake. Oxkeeper answers like any unknown operation.",
+        reason: "Only the server should issue it, during a handshake. Java accepts the \
+                 opcode from a connected client, tracks the session twice and sends a \
+                 second handshake. Oxkeeper treats it as an unknown operation.",
         applies: |step| has_op(step, OpCode::CreateSession),
     },
     Explained {
-        name: "a handshake for a session with a wrong password",
-        reason: "Java closes the session's connection before it looks at the password, so that \
-                 whoever knows a session id can cut its connection. Oxkeeper looks at the password \
-                 first. The answer to the handshake is the same.",
+        name: "A handshake with a wrong session password",
+        reason: "Java closes the session's connection before it checks the password, so \
+                 anyone who knows a session id can disconnect it. Oxkeeper checks the \
+                 password first. The reply is the same.",
         // The differential test cuts the connection itself before such a handshake.
         applies: |_| false,
     },
     Explained {
-        name: "a changed server list, told twice",
-        reason: "Java writes a new server list into /zookeeper/config when it takes it over, and again \
-                 when it applies the transaction. Who has a persistent watch there hears of both; \
-                 Oxkeeper writes it once.",
+        name: "Events for a changed server list",
+        reason: "Java writes a new list to `/zookeeper/config` when it adopts it and \
+                 again when it applies the transaction, so a persistent watch fires \
+                 twice. Oxkeeper writes it once.",
         // The differential test leaves out the second event.
+        applies: |_| false,
+    },
+    Explained {
+        name: "Order of children and identities",
+        reason: "Children, the paths from getEphemerals, the identities in whoAmI and \
+                 in an expanded `auth` ACL, and the events for a closed session's \
+                 ephemerals come in another order than Java's. Java's order is that of a \
+                 hash set and is not specified. Sort them if the order matters; the \
+                 differential test does.",
+        // The comparison sorts these lists.
         applies: |_| false,
     },
 ];
@@ -63,223 +73,235 @@ pub struct Avoided {
 /// All of them.
 pub const AVOIDED: &[Avoided] = &[
     Avoided {
-        name: "createTTL with the flags of a plain node and a negative TTL",
-        reason: "Java accepts and logs the transaction, then cannot apply it: the server stops, and \
-                 stops again at every start. With a TTL that is not negative both answer \
-                 BADARGUMENTS.",
+        name: "createTTL with the flags of a plain znode and a negative TTL",
+        reason: "Java logs the transaction and then cannot apply it, so it stops, and \
+                 stops again at every start. With a TTL that is not negative, both \
+                 answer BADARGUMENTS.",
     },
     Avoided {
-        name: "createContainer with the flags of an ephemeral node",
-        reason: "Java makes a container, but until that is applied it takes the node for an \
-                 ephemeral and refuses children. Oxkeeper takes it for a container at once.",
+        name: "createContainer with the flags of an ephemeral znode",
+        reason: "Java creates a container, but treats it as ephemeral and refuses \
+                 children until the transaction is applied. Oxkeeper treats it as a \
+                 container immediately.",
     },
     Avoided {
-        name: "quota nodes whose data is not a quota",
-        reason: "Java parses zookeeper_limits and zookeeper_stats while it applies a transaction \
-                 below the quota; text that is no number stops the server.",
+        name: "Quota znodes with invalid data",
+        reason: "Java parses `zookeeper_limits` and `zookeeper_stats` while it applies \
+                 a transaction under the quota, and stops if they are not numeric.",
     },
     Avoided {
         name: "setACL among pipelined requests",
-        reason: "Java tests the requests behind it against the new ACL or against the old one, \
-                 depending on whether the setACL was applied already.",
+        reason: "Java checks the following requests against the old or the new ACL, \
+                 depending on whether the setACL has been applied.",
     },
     Avoided {
-        name: "hard quotas among pipelined requests",
-        reason: "Java tests a hard quota against the tree as it is applied, without the requests \
-                 still in its pipeline.",
+        name: "Hard quotas among pipelined requests",
+        reason: "Java checks a hard quota against the applied tree, and ignores the \
+                 requests in its pipeline.",
     },
     Avoided {
         name: "auth and sasl among pipelined requests",
-        reason: "Java answers them when they are read, before what is still in its pipeline.",
+        reason: "Java answers them as soon as it reads them, ahead of the requests in \
+                 its pipeline.",
     },
     Avoided {
-        name: "frames above jute.maxbuffer among pipelined requests",
-        reason: "The connection is closed at once; how many answers to earlier requests still get \
-                 through is a race.",
+        name: "Frames above jute.maxbuffer among pipelined requests",
+        reason: "The connection is closed immediately, and it is a race how many \
+                 earlier replies still arrive.",
     },
     Avoided {
-        name: "writes that cannot be read, in an ensemble",
-        reason: "A Java leader gives them no place in the order, and nobody is answered. Oxkeeper \
-                 answers MARSHALLINGERROR.",
+        name: "Malformed writes in an ensemble",
+        reason: "A Java leader does not order them, and the client gets no reply. \
+                 Oxkeeper answers MARSHALLINGERROR.",
     },
-    Avoided { name: "xid -1", reason: "The reply cannot be told from a notification." },
+    Avoided { name: "xid -1", reason: "The reply cannot be distinguished from a watch event." },
 ];
 
 /// What operators may notice. The differential test looks at clients only.
 pub const FOR_OPERATORS: &[(&str, &str)] = &[
     (
-        "the admin server listens on 127.0.0.1",
-        "Java listens on every address, and whoever reaches it can read settings and paths. \
-                 admin.serverAddress=0.0.0.0 does the same here; probes from other machines need it.",
+        "The admin server listens on 127.0.0.1",
+        "Java listens on all addresses, where anyone can read settings and paths. \
+         Probes from other hosts need `admin.serverAddress=0.0.0.0`.",
     ),
     (
-        "a taken admin or metrics port does not stop the server",
-        "A standalone Java server ends with exit code 4 or 1. Here the log says so, and \
-                 clients are served.",
+        "A busy admin or metrics port does not stop the server",
+        "A standalone Java server exits with code 4 or 1. Oxkeeper logs the problem and \
+         serves clients.",
     ),
     (
-        "a server whose new client port is taken keeps the old one",
-        "Where a reconfiguration moves the port for clients and the new one cannot be opened, a \
-                 Java server closes the old one all the same and is out of reach.",
+        "The admin server hides passwords",
+        "Java shows those in the configuration and in `-D` properties. Of the JVM's own \
+         properties, Oxkeeper lists only those that apply to it.",
     ),
     (
-        "the admin server hides passwords",
-        "Java shows those in the configuration and in -D properties to everybody. Of the \
-                 JVM's own properties only those that mean something here are listed.",
+        "An admin command with the wrong HTTP method",
+        "Java answers 500 with a NullPointerException. Oxkeeper answers 405 and names \
+         the right method.",
     ),
     (
-        "an admin command with the wrong method",
-        "Java answers with status 500 and the trace of a NullPointerException, Oxkeeper with \
-                 405 and the method it wants.",
+        "The admin command restore is durable",
+        "Java changes only the tree in memory, so a restart brings the old one back. \
+         Oxkeeper writes the restored tree to disk first, gives it the next zxid, and \
+         disconnects clients so that none relies on replaced data.",
     ),
     (
-        "the admin command restore is kept",
-        "Java changes the tree in memory only: after a restart the old one is back. Here the \
-                 restored tree is on the disk first and takes the next zxid, and clients are \
-                 disconnected, so that nobody goes on with what is not there any more.",
-    ),
-    (
-        "the admin command restore is refused in an ensemble",
-        "Java replaces the tree of the one member that is asked. The next transactions then mean \
-                 something else there than on the others, and a new leader spreads one of both trees.",
+        "The admin command restore is refused in an ensemble",
+        "Java replaces the tree of one member only. That member then diverges, and a \
+         new leader spreads either tree.",
     ),
     (
         "initial_configuration in an ensemble",
-        "Java answers null, Oxkeeper with the file as for a single server.",
+        "Java answers null. Oxkeeper returns the file, as for a standalone server.",
     ),
     (
-        "metrics without a counterpart",
-        "All keys of Java are there. Those of parts that Oxkeeper does not have stay at \
-                 zero: the queues of sessions and the pool of Java's commit stage, its caches of \
-                 replies and of dead watchers, Netty's buffers, the pauses of a JVM, observer \
-                 masters.",
+        "Metrics without a counterpart",
+        "All of Java's keys exist. Those for components that Oxkeeper lacks stay at \
+         zero: the session queues and thread pool of the commit processor, the response \
+         and dead-watcher caches, Netty's buffers, JVM pauses and observer masters.",
     ),
     (
-        "timing metrics of stages that work on batches",
-        "Preparing, logging and applying are timed once for a batch, and each request counts \
-         with its share. startup_snap_load_time and startup_txns_load_time both show the whole \
-         load. A follower counts all commits in server_write_committed_time_ms, also those of its \
-         own clients. A leader always reports ack_latency for each follower.",
+        "Timing metrics of batched stages",
+        "Preparing, logging and applying are timed per batch, and each request is \
+         charged its share. `startup_snap_load_time` and `startup_txns_load_time` both \
+         show the whole load. A follower counts all commits in \
+         `server_write_committed_time_ms`, including those of its own clients. A leader \
+         always reports `ack_latency` for each follower.",
     ),
     (
-        "sequence numbers after 2147483647",
-        "They go on from -2147483648, as Apache's manual says. A Java server stays at 2147483647 \
-         and reports a digest mismatch, also as a member of a mixed ensemble.",
+        "Ephemerals in an ensemble's audit log",
+        "Their deletion is logged when it is on this server's disk; Java logs it when \
+         it is applied.",
     ),
     (
-        "configuration files that Java refuses or misreads",
-        "Byte order marks, blanks around numbers and UTF-8 are accepted. Clean such files before \
-         going back to Java; for a data directory outside ASCII the log gives the line to write.",
+        "Sequence numbers after 2147483647",
+        "They wrap to -2147483648, as Apache's manual says. A Java server stays at \
+         2147483647 and reports a digest mismatch, also in a mixed ensemble.",
     ),
     (
-        "the identities of a connection are limited",
-        "Together they may take jute.maxbuffer, then addauth fails: a follower sends them to its \
-                 leader with every request. Java has no limit.",
+        "A connection's identities are limited",
+        "They may total `jute.maxbuffer`, and then addauth fails, because a follower \
+         forwards them with every request. Java has no limit.",
     ),
     (
-        "the reply to a multi read is limited",
-        "Above 256 times jute.maxbuffer, or 1 GiB, it is a marshalling error. Java's server builds it \
-                 as long as its heap lasts.",
+        "The reply to a multi read is limited",
+        "Above 256 times `jute.maxbuffer`, or 1 GiB, it is a marshalling error. Java is \
+         limited only by its heap.",
     ),
     (
-        "zkServer.sh checks what it reports",
-        "start waits until the server has loaded its data and bound its ports; stop signals only \
-         this server's process, waits for it, and may print FAILED TO STOP with exit code 1. \
-         Apache's script waits one second and trusts the pid file.",
+        "Configuration files that Java rejects or misreads",
+        "Oxkeeper accepts byte order marks, spaces around numbers, and UTF-8. Clean \
+         such files before you go back to Java. For a non-ASCII data directory, the log \
+         gives the line to write.",
     ),
     (
-        "a full disk does not end the server",
-        "It confirms no write until there is space and then goes on; Java's server ends. A \
-                 follower leaves its leader meanwhile, a leader stays one as long as its followers \
-                 have space.",
+        "zkServer.sh verifies what it reports",
+        "`start` waits until the server has loaded its data and bound its ports. `stop` \
+         signals only this server's process, waits for it, and can print FAILED TO STOP \
+         with exit code 1. Apache's script waits one second and trusts the pid file.",
     ),
     (
-        "a damaged member repairs itself",
-        "Java refuses to start, or does not notice and votes with what is left. Here the member \
-         abstains and takes the leader's history. A single server also refuses a log whose end is \
-         gone, and ignores copies such as log.1.bak.",
+        "A full disk does not stop the server",
+        "Java exits. Oxkeeper blocks writes until there is space, and then continues. \
+         In an ensemble, after `syncLimit` ticks a follower or observer with a full disk \
+         is disconnected, and a leader with a full disk steps down.",
     ),
     (
-        "an empty server does not vote for one that lags behind",
+        "A damaged member repairs itself",
+        "Java refuses to start, or misses the damage and votes with what is left. An \
+         Oxkeeper member abstains and takes the leader's history. A standalone server \
+         also refuses a log whose end is lost, and ignores copies such as `log.1.bak`.",
+    ),
+    (
+        "An empty server does not vote for a lagging one",
         "Once it has met a server with data, it abstains unless all voters are present. \
-         oxkeeper.emptyServerVotes=true lets it vote as in Java.",
+         `oxkeeper.emptyServerVotes=true` restores Java's behaviour.",
     ),
     (
-        "a silent Oxkeeper peer counts as failed after 1.4 seconds",
-        "Java waits for syncLimit. oxkeeper.heartbeatTimeoutMs=0 does the same here.",
+        "A silent Oxkeeper peer counts as failed after 1.4 seconds",
+        "Java waits for `syncLimit`. `oxkeeper.heartbeatTimeoutMs=0` restores that.",
     ),
     (
-        "a new leader whom nobody follows gives up after two seconds",
-        "Java waits for initLimit, and nobody can write meanwhile. \
-                 leader.maxTimeToWaitForEpoch=-1 does the same here.",
+        "A new leader without followers gives up after two seconds",
+        "Java waits for `initLimit`, and no client can write meanwhile. \
+         `leader.maxTimeToWaitForEpoch=-1` restores that.",
     ),
     (
-        "a key store that cannot be used stops the start",
-        "Java opens secureClientPort all the same and turns every client away.",
+        "A follower retries a new leader's closed port",
+        "It keeps trying for three seconds, because the leader's machine may be busy. \
+         Java gives up after half a second, and the leader then waits for it until \
+         `initLimit`.",
     ),
     (
-        "revocation lists are in the trust store",
-        "With ssl.crl=true Java fetches them from the addresses in the certificates. Oxkeeper asks \
-                 nobody: the lists stand in the PEM file behind the authorities, and without any it \
-                 does not start. ssl.ocsp=true is refused.",
+        "Two servers with the same myid",
+        "The one that is connected and alive keeps its place at the leader. The other \
+         is rejected and named in the log. With Java, an operator must intervene.",
     ),
-    ("name constraints of a trusted root", "Oxkeeper enforces them; Java does not look at them."),
+    (
+        "A new client port that is in use",
+        "If a reconfiguration moves the client port and the new one cannot be bound, \
+         Oxkeeper keeps the old one. Java closes it anyway and becomes unreachable.",
+    ),
+    (
+        "Read-only mode without local sessions",
+        "A Java server without a leader creates no sessions unless \
+         `localSessionsEnabled` is true, and rejects clients that return with a session \
+         that it knows. Oxkeeper serves reads to every client that allows read-only \
+         mode.",
+    ),
+    (
+        "The zxid of a leader that has not written anything",
+        "Java's leader reports the start of its epoch while its followers report the \
+         previous transaction, so a client that moves from the leader to a follower is \
+         rejected. All Oxkeeper servers report the last transaction.",
+    ),
+    (
+        "Observers ignore syncEnabled=false",
+        "They always log what they receive, and so have less to fetch after a restart.",
+    ),
+    (
+        "An unusable key store prevents startup",
+        "Java opens `secureClientPort` anyway and rejects every client.",
+    ),
+    (
+        "Revocation lists come from the trust store",
+        "With `ssl.crl=true`, Java downloads them from the addresses in the \
+         certificates. Oxkeeper reads them from the PEM trust store, after the \
+         certificates, and does not start if there are none. `ssl.ocsp=true` is \
+         refused.",
+    ),
+    ("Name constraints of a trusted root", "Oxkeeper enforces them; Java ignores them."),
     (
         "DIGEST-MD5 in FIPS mode",
-        "Java's clients, and its servers when they log in at each other, refuse it unless \
-                 zookeeper.fips-mode=false is set. Ours refuse it where that is set to true, and a server \
-                 at which clients or servers could log in with it does not start.",
+        "Java's clients, and its servers between each other, refuse it unless \
+         `zookeeper.fips-mode=false` is set. Oxkeeper's refuse it only if that is set to \
+         true, and a server that offers it then does not start.",
     ),
     (
-        "a SASL user is who logged in",
-        "Java may take a name with a realm (bob@EXAMPLE.COM) as whom the client says it acts. Oxkeeper \
-                 takes the name whose password was known.",
-    ),
-    (
-        "read-only mode without local sessions",
-        "A Java server without a leader gives nobody a session unless localSessionsEnabled is true, \
-                 and sends away clients that come back with a session it knows. Here clients that \
-                 allow it can read in any case.",
-    ),
-    (
-        "the zxid of a leader that has written nothing yet",
-        "Java's leader names the beginning of its epoch, and its followers the last transaction \
-                 before: a client that goes from one to the other is turned away. Here all of them \
-                 name the last transaction.",
-    ),
-    (
-        "observers leave the disk alone with syncEnabled=false",
-        "Not here: they keep what they are sent, and need less of it after a restart.",
-    ),
-    (
-        "ephemerals in the audit log of an ensemble",
-        "Their deletion is written down when it is on this server's disk, in Java when it is \
-                 applied.",
+        "The SASL identity is the authenticated user",
+        "For a name with a realm, such as `bob@EXAMPLE.COM`, Java may adopt the \
+         authorization id that the client claims. Oxkeeper uses the name whose password \
+         was verified.",
     ),
 ];
 
 /// All lists as the document `docs/differences.md`.
 pub fn markdown() -> String {
+    let entry = |name: &str, reason: &str| format!("\n**{name}.** {reason}\n");
     let mut out = String::from(
-        "# Differences from the Java server that are meant\n\n\
-         The differential test (`cargo xtask differential`) sends the same random requests to Apache ZooKeeper 3.9.5 \
-         and to Oxkeeper and compares every answer. Any difference that is not in this list is a \
-         bug. This file is generated by `cargo xtask docs`.\n\n## Explained\n",
+        "# Differences from Java\n\nThis page lists every intended difference from \
+         Apache ZooKeeper 3.9.5. Any other difference is a bug. `cargo xtask docs` \
+         generates the page.\n\n## Client protocol\n\nThe [differential \
+         test](testing.md#differential-test) allows these.\n",
     );
-    for Explained { name, reason, .. } in EXPLAINED {
-        out.push_str(&format!("\n**{name}.** {reason}\n"));
-    }
+    out.extend(EXPLAINED.iter().map(|one| entry(one.name, one.reason)));
     out.push_str(
-        "\n## Left out\n\nThe generator does not send what the Java server answers by chance or \
-         does not survive.\n",
+        "\n## Not compared\n\nThe differential test does not send these requests, \
+         because Java's reply is nondeterministic or Java does not survive them.\n",
     );
-    for Avoided { name, reason } in AVOIDED {
-        out.push_str(&format!("\n**{name}.** {reason}\n"));
-    }
-    out.push_str("\n## For operators\n\nThe differential test does not look at these.\n");
-    for (name, reason) in FOR_OPERATORS {
-        out.push_str(&format!("\n**{name}.** {reason}\n"));
-    }
+    out.extend(AVOIDED.iter().map(|one| entry(one.name, one.reason)));
+    out.push_str("\n## For operators\n\nThese are outside the scope of the differential test.\n");
+    out.extend(FOR_OPERATORS.iter().map(|(name, reason)| entry(name, reason)));
     out
 }
 

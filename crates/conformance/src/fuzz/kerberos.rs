@@ -3,11 +3,11 @@
 use std::time::Duration;
 
 use kerberos::{
-    Acceptor, Initiator, Key, Keytab, Moment, Principal, RANDOM_BYTES, Random, TicketOptions,
-    ask_with_key, ask_with_ticket, first_ticket, next_ticket, ticket_of_cache,
+    Acceptor, Initiator, Key, Keytab, Principal, RANDOM_BYTES, Random, TicketOptions, Timestamp,
+    as_request, parse_as_reply, parse_tgs_reply, tgs_request, tgt_from_cache,
 };
 
-const NOW: Moment = Moment(Duration::from_secs(1_767_225_600));
+const NOW: Timestamp = Timestamp(Duration::from_secs(1_767_225_600));
 const NOW_TEXT: &[u8] = b"20260101000000Z";
 const RANDOM: Random = [0; RANDOM_BYTES];
 /// aes128-cts-hmac-sha1-96 and rc4-hmac. Every key here is [`KEY`].
@@ -26,7 +26,7 @@ pub fn message(input: &[u8]) {
     accept(cipher, &request(cipher, input, &proof));
     accept(cipher, &request(cipher, &ticket, input));
 
-    let own = ticket_of_cache(&cache(cipher)).expect("a ticket");
+    let own = tgt_from_cache(&cache(cipher)).expect("a ticket");
     let (initiator, token) = Initiator::begin(&own, NOW, &RANDOM).expect("a token");
     assert!(initiator.finish(input).is_err());
     let keytab = Keytab::parse(&keytab_with(cipher)).expect("a keytab");
@@ -35,11 +35,11 @@ pub fn message(input: &[u8]) {
         assert_eq!(said, b"hello");
     }
     let keys = [&key(cipher)];
-    let question = ask_with_key(&bob(), &keys, None, NOW, &RANDOM).expect("a question");
-    let _ = first_ticket(&question, input, &keys);
-    let _ = first_ticket(&question, &reply(cipher, input), &keys);
-    let question = ask_with_ticket(&own, &bob(), TicketOptions::default(), NOW, &RANDOM);
-    let _ = next_ticket(&question.expect("a question"), input, &own);
+    let kdc_request = as_request(&bob(), &keys, None, NOW, &RANDOM).expect("a question");
+    let _ = parse_as_reply(&kdc_request, input, &keys);
+    let _ = parse_as_reply(&kdc_request, &reply(cipher, input), &keys);
+    let kdc_request = tgs_request(&own, &bob(), TicketOptions::default(), NOW, &RANDOM);
+    let _ = parse_tgs_reply(&kdc_request.expect("a question"), input, &own);
 }
 
 /// A keytab or a ticket cache. Everybody whom a keytab names has a key.
@@ -47,7 +47,7 @@ pub fn keytab(input: &[u8]) {
     if let Ok(keytab) = Keytab::parse(input) {
         assert!(keytab.principals().iter().all(|principal| !keytab.keys(principal).is_empty()));
     }
-    if let Ok(ticket) = ticket_of_cache(input) {
+    if let Ok(ticket) = tgt_from_cache(input) {
         assert!(Initiator::begin(&ticket, NOW, &RANDOM).is_ok());
     }
 }
@@ -56,7 +56,7 @@ pub fn keytab(input: &[u8]) {
 pub fn messages() -> Vec<Vec<u8>> {
     let of_cipher = |(index, cipher)| {
         let (ticket, proof) = (ticket_secret(cipher), authenticator());
-        let own = ticket_of_cache(&cache(cipher)).expect("a ticket");
+        let own = tgt_from_cache(&cache(cipher)).expect("a ticket");
         let (initiator, token) = Initiator::begin(&own, NOW, &RANDOM).expect("a token");
         let keytab = Keytab::parse(&keytab_with(cipher)).expect("a keytab");
         let answer = acceptor().accept(&token, &keytab, NOW, &RANDOM).expect("bob").reply;
@@ -220,9 +220,9 @@ mod tests {
             let token = request(cipher, &ticket_secret(cipher), &authenticator());
             assert_eq!(accept(cipher, &token), Some(bob()));
             let keys = [&key(cipher)];
-            let question = ask_with_key(&bob(), &keys, None, NOW, &RANDOM).unwrap();
-            first_ticket(&question, &reply(cipher, &reply_secret(cipher)), &keys).unwrap();
-            let refusal = first_ticket(&question, &preauth_required(), &keys).unwrap_err();
+            let kdc_request = as_request(&bob(), &keys, None, NOW, &RANDOM).unwrap();
+            parse_as_reply(&kdc_request, &reply(cipher, &reply_secret(cipher)), &keys).unwrap();
+            let refusal = parse_as_reply(&kdc_request, &preauth_required(), &keys).unwrap_err();
             assert_eq!(refusal, kerberos::Error::PreauthRequired(vec![17]));
         }
     }

@@ -1,7 +1,7 @@
 //! SASL messages and JAAS files.
 
 use sasl::{Answer, Credentials, DigestClient, DigestServer, LoginConfig, Service, Users};
-use zab::wire::{Decoded, LoginPacket, LoginStatus};
+use zab::wire::{Decoded, QuorumAuthPacket, QuorumAuthStatus};
 
 const LOGINS: &str = "// Who may log in.\n\
     Server { org.apache.zookeeper.server.auth.DigestLoginModule required\n\
@@ -17,11 +17,11 @@ pub fn sasl(input: &[u8]) {
     if let Ok(answer) = client.answer(input) {
         assert!(answer.is_some(), "the server has proved nothing");
     }
-    if let Ok(Decoded::Whole { value, bytes }) = LoginPacket::decode(input) {
+    if let Ok(Decoded::Whole { value, bytes }) = QuorumAuthPacket::decode(input) {
         let mut out = Vec::new();
         value.encode(&mut out);
         // Any unknown status is a refusal.
-        assert!(out == input[..bytes] || value.status == LoginStatus::Refused);
+        assert!(out == input[..bytes] || value.status == QuorumAuthStatus::Refused);
     }
 }
 
@@ -39,7 +39,8 @@ pub fn tokens() -> Vec<Vec<u8>> {
     let Ok(Answer::Challenge(challenge)) = server.answer(b"", &users) else { return Vec::new() };
     let proof = client().answer(&challenge).ok().flatten();
     let mut packet = Vec::new();
-    LoginPacket { status: LoginStatus::InProgress, token: proof.clone() }.encode(&mut packet);
+    QuorumAuthPacket { status: QuorumAuthStatus::InProgress, token: proof.clone() }
+        .encode(&mut packet);
     [Some(challenge), proof, Some(packet)].into_iter().flatten().collect()
 }
 

@@ -58,15 +58,12 @@ impl Connection {
         requests: &[(OpCode, Vec<u8>)],
         mut answered: impl FnMut(usize, &Reply),
     ) -> Result<(), client::Error> {
-        let is_write = |op: OpCode| {
-            !matches!(op, OpCode::GetData | OpCode::GetChildren | OpCode::Exists | OpCode::Ping)
-        };
         self.unanswered += requests.len();
         self.client.send_all(requests.iter().map(|(op, body)| (*op, body.as_slice())))?;
         for (number, (op, _)) in requests.iter().enumerate() {
             let reply = self.client.receive_reply()?;
             self.unanswered -= 1;
-            if is_write(*op) && reply.header.err == 0 {
+            if op.is_write() && reply.header.err == 0 {
                 self.written.push(reply.header.zxid);
             }
             answered(number, &reply);

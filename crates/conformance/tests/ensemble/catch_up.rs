@@ -67,7 +67,7 @@ impl Away {
         self.ensemble.start(LATE).unwrap();
         self.check_tree();
         let said = self.ensemble.output(self.leader());
-        assert!(said.contains("cannot be sent to another server"), "{said}");
+        assert!(said.contains("history to synchronize a learner"), "{said}");
     }
 
     fn check_tree(&mut self) {
@@ -150,7 +150,7 @@ fn there_is_no_room_for_the_snapshot() {
     ensemble.start(LATE).unwrap();
     ensemble.limit_files(LATE, Some(50_000)).unwrap();
     ensemble.links().heal();
-    let rests = |ensemble: &Ensemble| ensemble.output(LATE).contains("the next begins in 200 ms");
+    let rests = |ensemble: &Ensemble| ensemble.output(LATE).contains("retrying in 200 ms");
     ensemble.wait_until("it rests between its attempts", rests).unwrap();
     assert!(ensemble.output(LATE).contains("free space on that file system"));
     ensemble.limit_files(LATE, None).unwrap();

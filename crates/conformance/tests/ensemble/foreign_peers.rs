@@ -99,7 +99,8 @@ fn idle_connections_keep_no_member_out() {
     let _crowd =
         [quorum, election].map(|addr| [(); 150].map(|()| TcpStream::connect(addr).unwrap()));
     for port in ["Closing election connection from", "Connection from"] {
-        let names_it = |line: &str| line.contains(port) && line.contains("it is one of too many");
+        let names_it =
+            |line: &str| line.contains(port) && line.contains("evicted: too many connections");
         ensemble.wait_until(port, |all| all.output(leader).lines().any(names_it)).unwrap();
     }
     ensemble.start(follower).unwrap();
@@ -118,5 +119,5 @@ fn a_client_with_endless_identities_cuts_no_follower_off() {
     greedy.create("/largest", &vec![0; 1_000_000], 0).unwrap();
     assert!(greedy.auth("digest", &user("b")).is_err());
     other.create("/undisturbed", b"", 0).unwrap();
-    assert!(ensemble.output(follower).contains("all identities of a connection"));
+    assert!(ensemble.output(follower).contains("identities would exceed jute.maxbuffer"));
 }

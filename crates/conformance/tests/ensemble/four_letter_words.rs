@@ -139,10 +139,10 @@ fn a_lost_leader_logs_its_last_packets_and_observers_back_off() {
     ensemble.start(1).unwrap();
     ensemble.wait_until_all_serve().unwrap();
     let leader = ensemble.output(2);
-    assert!(leader.contains("last packets to learner 1: "), "{leader}");
-    assert!(leader.contains("last packets from learner 1: "), "{leader}");
+    assert!(leader.contains("Last packets to learner 1: "), "{leader}");
+    assert!(leader.contains("Last packets from learner 1: "), "{leader}");
     let observer = ensemble.output(3);
-    assert!(observer.contains("last packets from the leader: "), "{observer}");
+    assert!(observer.contains("Last packets from the leader: "), "{observer}");
     assert!(observer.contains(" ms before looking for a leader"), "{observer}");
     assert!(!leader.contains(" ms before looking for a leader"), "only observers rest: {leader}");
 }

@@ -85,7 +85,7 @@ fn nobody_goes_on_alone_without_the_oracles_word() {
     fs::remove_file(oracles.path(leader)).unwrap();
     ensemble
         .wait_until("the server says that it cannot ask", |ensemble| {
-            ensemble.output(leader).contains("cannot be read, which counts as a no")
+            ensemble.output(leader).contains("Cannot read oracle")
         })
         .unwrap();
     assert!(ensemble.leader().is_none());

@@ -104,7 +104,7 @@ fn a_server_with_another_password_is_left_out() {
     let (ensemble, leader) = with_stranger(required(options), 3);
     assert_ne!(leader, 3);
     let is_named = |ensemble: &Ensemble| {
-        (1..3).any(|id| ensemble.output(id).contains("the password of user \"zk\" is another one"))
+        (1..3).any(|id| ensemble.output(id).contains("wrong password for user \"zk\""))
     };
     ensemble.wait_until("somebody says what is wrong", is_named).unwrap();
     assert_eq!(ensemble.mode(3), None);
@@ -153,7 +153,7 @@ fn quorum_sasl_works_with_kerberos() {
 
     let (ensemble, leader) = with_stranger(options([Ox; 3]), 3);
     assert_ne!(leader, 3);
-    let why = "bob/host.example.org@OXKEEPER.TEST is no server of this ensemble";
+    let why = "bob/host.example.org@OXKEEPER.TEST is not a member of this ensemble";
     let is_named = |ensemble: &Ensemble| (1..3).any(|id| ensemble.output(id).contains(why));
     ensemble.wait_until("somebody says what is wrong", is_named).unwrap();
     assert_eq!(ensemble.mode(3), None);

@@ -51,7 +51,7 @@ fn a_certificate_for_another_host_is_refused() {
     ensemble.start_all().unwrap();
     assert_ne!(ensemble.wait_for_leader().unwrap(), 3);
     let is_named =
-        |ensemble: &Ensemble| ensemble.output(1).contains("its certificate is for another host");
+        |ensemble: &Ensemble| ensemble.output(1).contains("its certificate does not name its host");
     ensemble.wait_until("the first server says what is wrong", is_named).unwrap();
     assert_eq!(ensemble.mode(3), None);
 }
@@ -89,7 +89,8 @@ fn a_server_without_tls_is_left_out() {
     ensemble.start_all().unwrap();
     assert_ne!(ensemble.wait_for_leader().unwrap(), 3);
     let is_named = |ensemble: &Ensemble| {
-        (1..3).any(|id| ensemble.output(id).contains("it speaks plain text; set sslQuorum=true"))
+        (1..3)
+            .any(|id| ensemble.output(id).contains("it connected without TLS; set sslQuorum=true"))
     };
     ensemble.wait_until("somebody says what is wrong", is_named).unwrap();
     assert_eq!(ensemble.mode(3), None);

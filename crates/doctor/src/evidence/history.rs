@@ -176,7 +176,7 @@ impl RecoverySink for Replay {
         self.tree.apply(&record.header, &record.txn, record.digest, watches, &mut events);
     }
 
-    fn has_enough(&mut self) -> bool {
+    fn is_cancelled(&mut self) -> bool {
         self.steps += 1;
         self.is_late |= self.steps.is_multiple_of(CLOCK_EVERY) && Instant::now() > self.until;
         self.is_late

@@ -15,7 +15,6 @@ use zab::{learner, member};
 use super::touched_sessions::TouchedSessions;
 use super::{Ensemble, Role};
 use crate::eager_acl;
-use crate::fence::is_read;
 use crate::io::IoItem;
 use crate::pending::{Origin, Pending};
 use crate::{CloseReason, Connect, Forwarded, Peer};
@@ -231,7 +230,7 @@ impl Peer {
     /// A client's request: the leader gets writes and syncs, everything else waits for them.
     pub(crate) fn learn_request(&mut self, request: Forwarded, body: &[u8], tree: &DataTree) {
         let origin = Origin::of(&request);
-        let here = if is_read(request.op) {
+        let here = if request.op.is_read() {
             Some(Pending::Read { origin, ids: request.ids.clone(), body: body.into() })
         } else {
             let refusal = self.refuse_here(&request, body, tree).err();

@@ -79,7 +79,8 @@ pub(super) fn receive(context: &Arc<ElectionContext>, socket: TcpStream, from: S
 }
 
 fn log_refusal(context: &ElectionContext, from: SocketAddr, refusal: &Refusal) {
-    if context.log_limiter.is_news(refusal.kind(), from.ip()) && !context.shutdown.is_triggered() {
+    if context.log_limiter.should_log(refusal.kind(), from.ip()) && !context.shutdown.is_triggered()
+    {
         warn!("Closing election connection from {from}: {refusal}");
     }
 }
@@ -197,7 +198,7 @@ fn receive_non_member(context: &Arc<ElectionContext>, id: ServerId) -> Result<Ar
     if !context.settings.accepts_non_members {
         return Err(Refusal::Unknown(id.0));
     }
-    if context.log_limiter.is_news("non-member", id.0) {
+    if context.log_limiter.should_log("non-member", id.0) {
         info!(
             "Server {} is not in the server list, so its vote does not count. Unless it is joining, put the same server.N lines on every host",
             id.0

@@ -64,7 +64,7 @@ fn read_notifications(
                 }
                 // Java also skips an undecodable notification.
                 Ok(Err(error)) => {
-                    if context.log_limiter.is_news("vote", peer.id.0) {
+                    if context.log_limiter.should_log("vote", peer.id.0) {
                         let (server, from) = (peer.id.0, inbound.stream().remote_address());
                         warn!(
                             "Ignoring a notification from server {server} at {from}: {error}; \
@@ -73,7 +73,7 @@ fn read_notifications(
                     }
                 }
                 Err(error) => {
-                    if context.log_limiter.is_news("frame", peer.id.0) {
+                    if context.log_limiter.should_log("frame", peer.id.0) {
                         let (server, from) = (peer.id.0, inbound.stream().remote_address());
                         warn!(
                             "Closing election connection to server {server} at {from}: {error}; \

@@ -60,7 +60,7 @@ fn connect_to(context: &Arc<ElectionContext>, peer: &Arc<Peer>, addresses: &[Hos
         }
         Err(Unreachable::Cancelled) => {}
         Err(error) => {
-            if context.log_limiter.is_news("unreachable", peer.id.0) {
+            if context.log_limiter.should_log("unreachable", peer.id.0) {
                 let names: Vec<String> = addresses.iter().map(ToString::to_string).collect();
                 warn!(
                     "Cannot open channel to {} at election address {} ({error}); retrying. {}",
@@ -122,7 +122,7 @@ fn authenticate(
     let result = sasl.authenticate(SaslHandshake { inbound, writing, limit: &limit }, host);
     if let Err(error) = &result
         && is_wanted()
-        && context.log_limiter.is_news("sasl", peer.id.0)
+        && context.log_limiter.should_log("sasl", peer.id.0)
     {
         warn!("Quorum SASL authentication with server {} failed: {error}", peer.id.0);
     }

@@ -78,7 +78,7 @@ fn handshake(
 }
 
 fn log_refusal(context: &PortContext, from: SocketAddr, error: &io::Error) {
-    if !context.shutdown.is_triggered() && context.log_limiter.is_news("no learner", from.ip()) {
+    if !context.shutdown.is_triggered() && context.log_limiter.should_log("no learner", from.ip()) {
         warn!("Rejected quorum connection from {from}: {error}");
     }
 }

@@ -49,7 +49,7 @@ impl Encoder<Item> for ToLearner<'_> {
     }
 
     fn encode(&self, item: Item, out: &mut Vec<u8>) -> Result<(), Item> {
-        let Item::Say(packet) = item else { return Err(item) };
+        let Item::Packet(packet) = item else { return Err(item) };
         let packet = packet.into_packet();
         self.learner.tracker.sent(packet.kind);
         packet.encode(out);
@@ -60,7 +60,7 @@ impl Encoder<Item> for ToLearner<'_> {
         let ToLearner { context, learner } = self;
         match item {
             // `encode` handles packets.
-            Item::Say(_) => Ok(()),
+            Item::Packet(_) => Ok(()),
             Item::Entries { after, ends } => {
                 transfer(context, learner, out, |out| {
                     let mut put = |zxid, record: &[u8]| put_entry(out, zxid, record);

@@ -93,7 +93,7 @@ fn java_votes_with_us_and_follows_us() {
         })
     };
     let say = |packets: &[FromLeader]| {
-        leader.send(learner, packets.iter().cloned().map(Item::Say).collect());
+        leader.send(learner, packets.iter().cloned().map(Item::Packet).collect());
     };
     let hello = hear();
     assert!(

@@ -136,7 +136,7 @@ fn thousands_of_packets_arrive_in_order_both_ways() {
     let learner = connected(&from_learners);
     let proposal = |counter| FromLeader::Proposal(txn(counter, b"data"));
     for counter in 0..COUNT {
-        leader.send(learner, vec![Item::Say(proposal(counter)), Item::Say(commit(counter))]);
+        leader.send(learner, vec![Item::Packet(proposal(counter)), Item::Packet(commit(counter))]);
         follower.send(vec![FromLearner::Ack { zxid: Zxid::new(1, counter) }]);
     }
     let mut expected =
@@ -167,10 +167,10 @@ fn a_snapshot_and_old_entries_come_between_packets() {
     let learner = connected(&from_learners);
     let (after, upto) = (Zxid::new(1, 5), Zxid::new(1, 8));
     let items = vec![
-        Item::Say(commit(100)),
+        Item::Packet(commit(100)),
         Item::Snapshot { zxid: after },
         Item::Entries { after, ends: vec![upto] },
-        Item::Say(FromLeader::UpToDate),
+        Item::Packet(FromLeader::UpToDate),
     ];
     leader.send(learner, items);
 
@@ -215,7 +215,7 @@ fn a_stalled_learner_is_disconnected_without_affecting_others() {
     let good = connected(&from_learners);
     let proposal = FromLeader::Proposal(txn(1, &vec![0; 1 << 20]));
     let why = loop {
-        leader.send(learner, vec![Item::Say(proposal.clone())]);
+        leader.send(learner, vec![Item::Packet(proposal.clone())]);
         match from_learners.try_recv() {
             Ok(LearnerEvent::Disconnected(learner_gone, why)) => {
                 assert_eq!(learner_gone, learner);
@@ -225,7 +225,7 @@ fn a_stalled_learner_is_disconnected_without_affecting_others() {
         }
     };
     assert!(why.starts_with("the learner reads too slowly"), "{why}");
-    leader.send(good, vec![Item::Say(FromLeader::UpToDate)]);
+    leader.send(good, vec![Item::Packet(FromLeader::UpToDate)]);
     wait_for(&from_leader, |event| {
         matches!(event, LeaderEvent::Packets(p) if p == [FromLeader::UpToDate]).then_some(())
     });

@@ -245,7 +245,7 @@ fn tls_connections_are_read_by_the_reactor_and_survive_a_full_socket() {
     link.send(vec![ack(1)]);
     let learner = connected(&leader_events);
     assert_eq!(from_learner(&leader_events), [ack(1)]);
-    port.send(learner, vec![Item::Say(FromLeader::UpToDate)]);
+    port.send(learner, vec![Item::Packet(FromLeader::UpToDate)]);
     assert_eq!(from_leader(&learner_events), [FromLeader::UpToDate]);
     let mut leader_half = leader_reactor.1.recv_timeout(TIMEOUT).unwrap();
     let mut learner_half = learner_reactor.1.recv_timeout(TIMEOUT).unwrap();
@@ -254,7 +254,7 @@ fn tls_connections_are_read_by_the_reactor_and_survive_a_full_socket() {
     // Nobody reads yet, so the socket fills and the writer thread takes over within a record.
     let sent: Vec<_> =
         (1..400).map(|at| FromLeader::Proposal(txn(at, &[at as u8; 50_001]))).collect();
-    sent.iter().for_each(|packet| port.send(learner, vec![Item::Say(packet.clone())]));
+    sent.iter().for_each(|packet| port.send(learner, vec![Item::Packet(packet.clone())]));
     let mut received = Vec::new();
     read_until(&mut learner_half, || {
         for event in learner_events.try_iter() {

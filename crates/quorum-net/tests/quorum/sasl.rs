@@ -3,7 +3,7 @@
 use std::collections::BTreeMap;
 use std::sync::Arc;
 
-use credentials::Gate;
+use credentials::Authenticator;
 use proto::{ServerId, Zxid};
 use quorum_net::{LeaderEvent, LearnerEvent, QuorumSasl};
 use sasl::{Credentials, LoginConfig, Users};
@@ -18,10 +18,10 @@ fn sasl(is_required: bool, password: Option<&str>) -> QuorumSasl {
     let logins =
         "S { org.apache.zookeeper.server.auth.DigestLoginModule required user_zk=secret; };";
     let users = Users::of_section(&LoginConfig::parse(logins, |_| None).unwrap(), "S").unwrap();
-    let gate = Gate::Passwords(Arc::new(users));
+    let authenticator = Authenticator::Passwords(Arc::new(users));
     let identity = password
         .map(|password| Credentials { user: "zk".into(), password: password.into() }.into());
-    QuorumSasl { gate, hosts: Arc::default(), is_required, identity }
+    QuorumSasl { authenticator, hosts: Arc::default(), is_required, identity }
 }
 
 /// Votes go both ways between two servers.
@@ -80,7 +80,7 @@ fn packets_flow_with_and_without_authentication() {
         let (link, from_leader) = follow_with(&endpoint, Some(sasl(is_required, password)));
         link.send(vec![FromLearner::Ack { zxid: Zxid::new(1, 1) }]);
         let learner = connected(&from_learners);
-        leader.send(learner, vec![Item::Say(commit(1))]);
+        leader.send(learner, vec![Item::Packet(commit(1))]);
         wait_for(&from_learners, |event| match event {
             LearnerEvent::Packets(_, packets) => {
                 assert_eq!(packets, [FromLearner::Ack { zxid: Zxid::new(1, 1) }]);

@@ -36,7 +36,7 @@ impl ServerHandle {
         }
         let me = config.ensemble.my_id.map(|id| ServerId(id.0));
         self.query_core(move |peer| {
-            let member = peer.member_of()?;
+            let member = peer.member()?;
             let leading = member.leader().map(|leader| LeadingView {
                 pending_syncs: leader.pending_syncs(),
                 started_ms: leader.started_ms(),
@@ -47,7 +47,7 @@ impl ServerHandle {
                 learners: of_leader.or_else(of_follower),
                 state: member.state(),
                 zab_state: member.zab_state(),
-                is_trusted: member.vouches(),
+                is_trusted: member.is_trusted(),
                 leader: match &leading {
                     Some(_) => me,
                     None => member.learner().map(|(_, leader)| leader),

@@ -1,3 +1,4 @@
+use proto::Access;
 use std::sync::Arc;
 
 use axum::extract::State;
@@ -7,7 +8,6 @@ use axum::response::{IntoResponse, Response};
 
 use super::context::Admin;
 use super::json::{Json, fields};
-use crate::observe::path_stats::Access;
 
 /// The paths that are read and written most.
 pub(super) async fn top(State(admin): State<Arc<Admin>>) -> Response {

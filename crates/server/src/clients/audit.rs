@@ -12,7 +12,6 @@ use proto::{SubRequest, perms};
 
 use super::conn::Conn;
 use crate::observe::audit::{Entry, Outcome};
-use crate::observe::metrics::is_update;
 use crate::shared::Shared;
 
 /// The outstanding writes of this thread's clients, for the audit log.
@@ -98,7 +97,7 @@ impl Audit {
 
 /// Session creation and closing are not audited here.
 fn is_audited(op: OpCode) -> bool {
-    is_update(op) && !matches!(op, OpCode::CreateSession | OpCode::CloseSession)
+    op.is_tree_write()
 }
 
 fn describe(request: &Request<'_>) -> (Vec<Change>, Option<String>) {

@@ -1,7 +1,7 @@
 use std::net::{IpAddr, SocketAddr};
 use std::sync::Arc;
 
-use credentials::Visit;
+use credentials::ServerExchange;
 use mio::net::TcpStream;
 use net::Outbound;
 use peer::auth::Rules;
@@ -45,7 +45,7 @@ pub(super) struct Conn {
     pub(super) last_seen_ms: i64,
     pub(super) ids: Arc<[Id]>,
     /// The SASL exchange, once one has started.
-    pub(super) sasl: Option<Box<Visit>>,
+    pub(super) sasl: Option<Box<ServerExchange>>,
     pub(super) fence: Fence,
     /// Bytes received and not yet processed.
     pub(super) inbound: Vec<u8>,

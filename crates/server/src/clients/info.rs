@@ -6,7 +6,6 @@ use peer::ConnId;
 use proto::{OpCode, SessionId, Zxid};
 
 use crate::clock::wall_ms;
-use crate::observe::metrics::is_update;
 
 /// What Java prints for the last operation before there was one.
 pub(crate) const NO_OPERATION: &str = "null";
@@ -102,7 +101,7 @@ impl ConnStats {
             self.last_cxid = Some(request.xid);
         }
         // Java does not record the name of a failed write.
-        let has_name = !(request.is_error && is_update(request.op));
+        let has_name = !(request.is_error && request.op.is_write());
         self.last_op = has_name.then(|| request.op.last_operation()).flatten();
         self.last_zxid = request.zxid;
         self.last_response_ms = request.now_ms;

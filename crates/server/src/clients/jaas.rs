@@ -5,7 +5,7 @@ use std::path::PathBuf;
 use std::sync::Arc;
 
 use config::{Config, Krb5Conf, LoginFileError, login_config};
-use credentials::{Gate, Identity, Tickets};
+use credentials::{Authenticator, Identity, Tickets};
 use sasl::{Credentials, KerberosLogin, LoginConfig, LoginError, RuleError, Users};
 use thiserror::Error;
 
@@ -79,16 +79,17 @@ impl<'a> Jaas<'a> {
     }
 
     /// The authenticator for incoming connections.
-    pub(crate) fn gate(&self, section: &str) -> Result<Gate, SaslError> {
+    pub(crate) fn authenticator(&self, section: &str) -> Result<Authenticator, SaslError> {
         if let Some(service) = KerberosLogin::of_section(&self.sections, section) {
             let (skew, allows_weak) = (self.krb5.clock_skew_seconds, self.krb5.allows_weak_crypto);
-            let gate = Gate::for_tickets(&service, self.krb5.realm(), skew, allows_weak);
-            return gate.map_err(|error| self.no_kerberos(section, error));
+            let authenticator =
+                Authenticator::for_tickets(&service, self.krb5.realm(), skew, allows_weak);
+            return authenticator.map_err(|error| self.no_kerberos(section, error));
         }
         let users = Users::of_section(&self.sections, section);
         let users = users.map_err(|source| self.unusable(source))?;
         self.forbid_passwords_in_fips_mode()?;
-        Ok(Gate::Passwords(Arc::new(users)))
+        Ok(Authenticator::Passwords(Arc::new(users)))
     }
 
     /// This server's identity on outgoing connections. `service` is the other side's service name.
@@ -99,7 +100,7 @@ impl<'a> Jaas<'a> {
         is_canonical: bool,
     ) -> Result<Identity, SaslError> {
         if let Some(login) = KerberosLogin::of_section(&self.sections, section) {
-            let tickets = Tickets::new(&login, self.krb5.realm(), self.krb5.centres.clone())
+            let tickets = Tickets::new(&login, self.krb5.realm(), self.krb5.kdcs.clone())
                 .map(|tickets| tickets.allow_weak_crypto(self.krb5.allows_weak_crypto));
             let tickets = Arc::new(tickets.map_err(|error| self.no_kerberos(section, error))?);
             return Ok(Identity::Kerberos { tickets, service: service.to_owned(), is_canonical });

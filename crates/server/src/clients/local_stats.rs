@@ -3,7 +3,7 @@ use std::sync::atomic::Ordering::Relaxed;
 use super::info::Answered;
 use super::namespaces::Namespaces;
 use crate::clock::Clock;
-use crate::observe::metrics::{Advanced, Counter, Metrics, is_update};
+use crate::observe::metrics::{Advanced, Counter, Metrics};
 use crate::observe::stats::ServerStats;
 
 /// The statistics of one round of an I/O thread, accumulated locally to avoid contention on the
@@ -43,7 +43,7 @@ impl LocalStats {
 
     pub(super) fn answered(&mut self, request: &Answered) {
         self.all_ms.push(request.latency_ms);
-        if is_update(request.op) {
+        if request.op.is_write() {
             self.updates_ms.push(request.latency_ms);
         } else {
             self.reads_ms.push(request.latency_ms);

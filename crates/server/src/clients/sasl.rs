@@ -1,4 +1,4 @@
-use credentials::Said;
+use credentials::ServerStep;
 use jute::{Put, Reader};
 use peer::Frame;
 use peer::auth::is_sasl_name;
@@ -60,16 +60,16 @@ fn exchange(
     client_token: &[u8],
     login: &ClientSasl,
 ) -> Result<Option<Vec<u8>>, Error> {
-    let visit = match &mut conn.sasl {
-        Some(visit) => visit,
-        none => none.insert(Box::new(login.gate.begin(Service::CLIENTS)?)),
+    let exchange = match &mut conn.sasl {
+        Some(exchange) => exchange,
+        none => none.insert(Box::new(login.authenticator.begin(Service::CLIENTS)?)),
     };
-    let (who, token) = match visit.answer(client_token)? {
-        Said::Challenge(token) => return Ok(Some(token)),
+    let (subject, token) = match exchange.answer(client_token)? {
+        ServerStep::Challenge(token) => return Ok(Some(token)),
         // The requested authorization id is ignored: only the authenticated identity counts.
-        Said::Accepted { who, token, .. } => (who, token),
+        ServerStep::Accepted { subject, token, .. } => (subject, token),
     };
-    let name = login.name(who)?;
+    let name = login.name(subject)?;
     if !is_sasl_name(&name) {
         return Err(Error::UnknownUser(name));
     }

@@ -3,10 +3,10 @@
 use std::sync::Arc;
 
 use config::{Config, Krb5Conf};
-use credentials::{Gate, Who};
+use credentials::{Authenticator, Subject};
 use peer::auth::Rules;
 use proto::{ErrorCode, Id};
-use sasl::Names;
+use sasl::AuthToLocal;
 use tracing::{info, warn};
 
 use super::jaas::{FILE, Jaas, RULES, SaslError};
@@ -17,9 +17,9 @@ const SUPER_PASSWORD: &str = "zookeeper.SASLAuthenticationProvider.superPassword
 /// How clients authenticate with SASL, and what happens when they fail.
 #[derive(Debug)]
 pub(crate) struct ClientSasl {
-    pub(crate) gate: Gate,
+    pub(crate) authenticator: Authenticator,
     /// Maps Kerberos principals to ACL ids.
-    names: Names,
+    names: AuthToLocal,
     /// Ids that pass every check.
     super_users: Vec<String>,
     /// The error for a client that fails to authenticate; `None` keeps it connected.
@@ -30,7 +30,7 @@ impl ClientSasl {
     /// `None` when there is no section for this server, as in Java.
     pub(crate) fn new(config: &Config, rules: &Rules) -> Result<Option<Self>, SaslError> {
         let is_enforced = rules.enforced_schemes.iter().any(|scheme| scheme == "sasl");
-        let Some((gate, names)) = gate_and_names(config)? else {
+        let Some((authenticator, names)) = authenticator_and_names(config)? else {
             if is_enforced {
                 warn!(
                     "Client SASL is required but not configured, so every client is rejected: \
@@ -45,14 +45,14 @@ impl ClientSasl {
             (false, false) => Some(ErrorCode::AuthFailed),
         };
         let super_users = config.auth.sasl_super_users.clone();
-        Ok(Some(ClientSasl { gate, names, super_users, refusal }))
+        Ok(Some(ClientSasl { authenticator, names, super_users, refusal }))
     }
 
     /// The ACL id of an authenticated subject.
-    pub(crate) fn name(&self, who: Who) -> Result<String, sasl::Error> {
-        match who {
-            Who::User(user) => Ok(user),
-            Who::Principal(principal) => self.names.id(&principal),
+    pub(crate) fn name(&self, subject: Subject) -> Result<String, sasl::Error> {
+        match subject {
+            Subject::User(user) => Ok(user),
+            Subject::Principal(principal) => self.names.id(&principal),
         }
     }
 
@@ -66,19 +66,21 @@ impl ClientSasl {
     }
 }
 
-fn names(config: &Config, krb5: &Krb5Conf) -> Result<Names, SaslError> {
+fn names(config: &Config, krb5: &Krb5Conf) -> Result<AuthToLocal, SaslError> {
     let value = |name| config.properties.value(name);
     let is_true = |name| value(name) == Some("true");
     if krb5.default_realm.is_none() && is_true("zookeeper.requireKerberosConfig") {
         return Err(SaslError::NoRealm);
     }
-    let mut names = Names::new(value(RULES).unwrap_or("DEFAULT"), krb5.realm())?;
+    let mut names = AuthToLocal::new(value(RULES).unwrap_or("DEFAULT"), krb5.realm())?;
     names.without_host = is_true("zookeeper.kerberos.removeHostFromPrincipal");
     names.without_realm = is_true("zookeeper.kerberos.removeRealmFromPrincipal");
     Ok(names)
 }
 
-fn gate_and_names(config: &Config) -> Result<Option<(Gate, Names)>, SaslError> {
+fn authenticator_and_names(
+    config: &Config,
+) -> Result<Option<(Authenticator, AuthToLocal)>, SaslError> {
     let properties = &config.properties;
     let asked = properties.value(SECTION);
     let section = asked.unwrap_or("Server");
@@ -91,15 +93,15 @@ fn gate_and_names(config: &Config) -> Result<Option<(Gate, Names)>, SaslError> {
         warn!("Client SASL is disabled: {path} has no section {section}");
         return Ok(None);
     }
-    let mut gate = jaas.gate(section)?;
-    match &mut gate {
-        Gate::Tickets(_) => info!("Client SASL enabled: Kerberos, JAAS section {section}"),
-        Gate::Passwords(users) => {
+    let mut authenticator = jaas.authenticator(section)?;
+    match &mut authenticator {
+        Authenticator::Tickets(_) => info!("Client SASL enabled: Kerberos, JAAS section {section}"),
+        Authenticator::Passwords(users) => {
             if let Some(password) = properties.value(SUPER_PASSWORD) {
                 Arc::make_mut(users).change_password("super", password);
             }
             info!("Client SASL enabled: DIGEST-MD5, {} users in {path}", users.count());
         }
     }
-    Ok(Some((gate, names(config, &jaas.krb5)?)))
+    Ok(Some((authenticator, names(config, &jaas.krb5)?)))
 }

@@ -77,7 +77,7 @@ impl IoThread<'_> {
         let Some(conn) = self.conns.get_mut(&id) else { return false };
         let address = conn.address;
         let own = conn.tls.as_mut().and_then(|tls| tls.certificate());
-        let names = self.clients.tls.as_ref().map(|tls| tls.settings.caller_names);
+        let names = self.clients.tls.as_ref().map(|tls| tls.settings.client_hostname_check);
         // A DNS lookup would block this thread, so only IP addresses are matched.
         let is_mismatch = own
             .zip(names)

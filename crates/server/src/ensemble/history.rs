@@ -36,7 +36,7 @@ impl HistorySource for History {
             if let EntriesError::BeginningMissing { .. } = error {
                 self.forget_purged();
             }
-            if !matches!(error, EntriesError::NotTaken(_)) {
+            if !matches!(error, EntriesError::Sink(_)) {
                 self.unreadable(Input::LogUnreadable { after }, &error);
             }
             error.to_string()

@@ -5,7 +5,7 @@ use std::thread;
 use std::time::{Duration, Instant};
 
 use membership::View;
-use peer::{Input, Notice, Output};
+use peer::{Input, Output};
 use proto::ServerId;
 use queues::Mailbox;
 use quorum_net::{
@@ -22,10 +22,9 @@ use super::history::History;
 use super::inputs::{leader_inputs, learner_inputs};
 use super::learner_names::LearnerNames;
 use super::oracle::spawn_oracle_poller;
-use super::rebuffs::Rebuffs;
 use super::tls::watch_keys;
 use super::topology::Topology;
-use super::topology::{init_limit, member_settings};
+use super::topology::member_settings;
 use crate::clients::{self, Clients};
 use crate::failure::{Failure, FailureSink};
 use crate::observe::metrics::Basic;
@@ -48,7 +47,6 @@ pub(crate) struct Links {
     /// Replaced when this server's election address changes.
     election: RwLock<Arc<ElectionPort>>,
     failures: FailureSink,
-    rebuffs: Rebuffs,
     heartbeats: HeartbeatRepeater,
     names: Arc<LearnerNames>,
     role: Mutex<Role>,
@@ -80,8 +78,8 @@ impl Role {
 /// A message to the links thread.
 enum Command {
     Lead,
-    Follow(ServerId),
-    FeedObservers,
+    Follow { leader: ServerId, backoff: Duration },
+    ListenForObservers,
     Drain,
     Reconfigure(Box<View>),
     Stop,
@@ -105,7 +103,6 @@ impl Links {
         spawn_oracle_poller(&shared, &core)?;
         let (role, commands) = (Mutex::new(Role::None), Mailbox::default());
         let (topology, election) = (Mutex::new(topology), RwLock::new(Arc::new(election)));
-        let rebuffs = Rebuffs::new(init_limit(&shared.config));
         let heartbeats = HeartbeatRepeater::new(&member_settings(&shared.config).limits);
         let names = Arc::default();
         Ok(Links {
@@ -116,7 +113,6 @@ impl Links {
             history,
             election,
             failures,
-            rebuffs,
             heartbeats,
             names,
             role,
@@ -140,8 +136,8 @@ impl Links {
             for command in commands.drain(..) {
                 match command {
                     Command::Lead => self.begin_leading(),
-                    Command::Follow(leader) => self.begin_following(leader),
-                    Command::FeedObservers => self.begin_serving_observers(),
+                    Command::Follow { leader, backoff } => self.begin_following(leader, backoff),
+                    Command::ListenForObservers => self.begin_serving_observers(),
                     Command::Drain => {
                         self.end_role();
                         self.observer_backoff();
@@ -168,7 +164,7 @@ impl Links {
                     link.send(vec![FromLearner::Heartbeat])
                 }
                 (Receiver::Learner(learner), Role::Leading(port)) => {
-                    port.send(learner, vec![Item::Say(FromLeader::Heartbeat)]);
+                    port.send(learner, vec![Item::Packet(FromLeader::Heartbeat)]);
                 }
                 _ => {}
             }
@@ -256,7 +252,7 @@ impl Links {
         LearnerPort::start(settings, self.history.clone(), Arc::new(events))
     }
 
-    fn begin_following(&self, leader: ServerId) {
+    fn begin_following(&self, leader: ServerId, backoff: Duration) {
         let config = &self.shared.config;
         let mut role = self.role();
         let masters = self.topology().masters(config, leader);
@@ -265,7 +261,7 @@ impl Links {
             Some(mut settings) => {
                 settings.masters = masters.iter().flat_map(|(_, at)| at.clone()).collect();
                 settings.reactor = Some(self.clients.clone());
-                settings.backoff = self.rebuffs.rest_before(leader);
+                settings.backoff = backoff;
                 if !settings.backoff.is_zero() {
                     let ms = settings.backoff.as_millis();
                     info!("Repeatedly failed to follow server {leader}; retrying in {ms} ms");
@@ -329,7 +325,7 @@ impl Links {
 
 impl QuorumSink for Links {
     fn send_to_learner(&self, to: LearnerId, items: Vec<Item>) {
-        if items.iter().any(|item| matches!(item, Item::Say(FromLeader::Heartbeat))) {
+        if items.iter().any(|item| matches!(item, Item::Packet(FromLeader::Heartbeat))) {
             self.heartbeats.sent(Receiver::Learner(to));
         }
         if let Some(port) = self.role().learners() {
@@ -352,11 +348,13 @@ impl QuorumSink for Links {
             Output::Notify { to, notification } => self.election().notify(to, notification),
             Output::Reconnect => self.election().reconnect(),
             Output::Lead => self.commands.push(Command::Lead),
-            Output::Follow { leader } => self.commands.push(Command::Follow(leader)),
-            Output::FeedObservers => self.commands.push(Command::FeedObservers),
+            Output::Follow { leader, backoff_ms } => {
+                let backoff = Duration::from_millis(backoff_ms.unsigned_abs());
+                self.commands.push(Command::Follow { leader, backoff });
+            }
+            Output::ListenForObservers => self.commands.push(Command::ListenForObservers),
             Output::Drain => self.commands.push(Command::Drain),
             Output::Reconfigured(view) => self.commands.push(Command::Reconfigure(Box::new(view))),
-            Output::Notice(Notice::Established { .. }) => self.rebuffs.end(),
             Output::CloseLearner(learner, why) => {
                 warn!("Closing the connection from {}: {why}", self.names.of(learner));
                 if let Some(port) = self.role().learners() {

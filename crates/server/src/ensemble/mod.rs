@@ -16,7 +16,6 @@ mod inputs;
 mod learner_names;
 mod links;
 mod oracle;
-mod rebuffs;
 mod sasl;
 mod tls;
 mod topology;

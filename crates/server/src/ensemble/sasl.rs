@@ -20,7 +20,7 @@ pub(super) fn quorum_sasl(config: &Config) -> Result<Option<Arc<QuorumSasl>>, Sa
     let section = &wanted.learner_login_context;
     let identity = || jaas.identity(section, &wanted.service_principal, is_canonical);
     Ok(Some(Arc::new(QuorumSasl {
-        gate: jaas.gate(&wanted.server_login_context)?,
+        authenticator: jaas.authenticator(&wanted.server_login_context)?,
         hosts: Arc::new(MemberHosts::new(is_canonical)),
         is_required: wanted.server_required,
         identity: wanted.learner_required.then(identity).transpose()?,

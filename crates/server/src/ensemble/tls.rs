@@ -6,7 +6,7 @@ use std::{io, thread};
 
 use config::Config;
 use quorum_net::{QuorumKeys, QuorumTls};
-use tls::{CallerNames, Error, Family, Settings, client_config, server_config};
+use tls::{ClientHostnameCheck, Error, Family, Settings, client_config, server_config};
 
 use crate::clients::tls_reload;
 use crate::shared::Shared;
@@ -22,8 +22,8 @@ pub(super) fn quorum_tls(config: &Config) -> Result<Option<Arc<QuorumTls>>, Erro
     tls.connects_with_tls = wanted.enabled;
     tls.accepts_plaintext = wanted.port_unification;
     tls.detection_timeout = settings.detection_timeout;
-    let names = settings.caller_names;
-    if names != CallerNames::Any {
+    let names = settings.client_hostname_check;
+    if names != ClientHostnameCheck::Any {
         tls.caller_check = Some(Box::new(move |own, address| names.allow(own, address, look_up)));
     }
     Ok(Some(Arc::new(tls)))

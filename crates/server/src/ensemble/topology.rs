@@ -287,7 +287,7 @@ pub(super) fn member_settings(config: &Config) -> member::Settings {
         max.filter(|max| *max > 0).unwrap_or(default)
     };
     member::Settings {
-        feeds_observers: ensemble.observer_master_port.is_some(),
+        is_observer_master: ensemble.observer_master_port.is_some(),
         election: election::Settings {
             notification_interval_min_ms: interval(
                 "zookeeper.fastleader.minNotificationInterval",
@@ -353,11 +353,6 @@ fn number(config: &Config, name: &str) -> Option<i64> {
 fn millis(config: &Config, name: &str, default: u64) -> Duration {
     let ms = number(config, name).and_then(|ms| u64::try_from(ms).ok()).unwrap_or(default);
     Duration::from_millis(ms)
-}
-
-/// `initLimit` as a duration.
-pub(super) fn init_limit(config: &Config) -> Duration {
-    Duration::from_millis(ticks_ms(config, config.ensemble.init_limit_ticks).max(0) as u64)
 }
 
 fn ticks_ms(config: &Config, ticks: i32) -> i64 {

@@ -8,7 +8,6 @@ use peer::ConnId;
 use proto::{OpCode, Request};
 
 use super::large_write_queue::LargeWriteQueue;
-use crate::observe::metrics::is_update;
 use crate::shared::Shared;
 
 /// The memory of requests from this size on is tracked.
@@ -90,7 +89,7 @@ impl<'a> RequestLimits<'a> {
         bytes: usize,
     ) -> bool {
         bytes >= TRACKED_MIN_BYTES
-            && is_update(op)
+            && op.is_write()
             && !in_flight.is_write_admitted
             && !self.large_writes.try_admit(conn, bytes)
     }
@@ -172,5 +171,5 @@ impl<'a> RequestLimits<'a> {
 
 /// Whether the core answers the request from the tree.
 pub(crate) fn is_read(op: OpCode) -> bool {
-    !is_update(op) && op != OpCode::Sync
+    !op.is_write() && op != OpCode::Sync
 }

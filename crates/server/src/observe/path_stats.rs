@@ -7,7 +7,7 @@ use std::sync::{Mutex, MutexGuard, PoisonError};
 use foldhash::fast::RandomState;
 use hashbrown::HashMap;
 use jute::Reader;
-use proto::OpCode;
+use proto::{Access, OpCode};
 use tracing::info;
 
 use crate::clock::Clock;
@@ -31,13 +31,6 @@ struct Slot {
 
 type Counts = HashMap<Box<str>, u64, RandomState>;
 
-/// What a request does to its path.
-#[derive(Debug, Clone, Copy, PartialEq, Eq)]
-pub(crate) enum Access {
-    Read,
-    Write,
-}
-
 impl PathStats {
     pub(crate) fn new(settings: config::PathStats) -> Self {
         PathStats { settings, drawn: AtomicU64::new(0), slots: Mutex::default() }
@@ -45,7 +38,7 @@ impl PathStats {
 
     /// Counts a request if it is sampled.
     pub(crate) fn asked(&self, op: OpCode, body: &[u8], now_us: i64) {
-        let Some(access) = access(op).filter(|_| self.is_sampled()) else { return };
+        let Some(access) = op.path_access().filter(|_| self.is_sampled()) else { return };
         // A malformed path is reported when the request is processed.
         let Ok(Some(path)) = Reader::new(body).string() else { return };
         let path = cut(&path, self.settings.depth_max as usize);
@@ -113,28 +106,6 @@ impl Slot {
             Access::Read => &mut self.reads,
             Access::Write => &mut self.writes,
         }
-    }
-}
-
-/// `None` for what does not begin with a path.
-fn access(op: OpCode) -> Option<Access> {
-    match op {
-        OpCode::GetData
-        | OpCode::Exists
-        | OpCode::GetChildren
-        | OpCode::GetChildren2
-        | OpCode::GetAcl
-        | OpCode::GetAllChildrenNumber
-        | OpCode::GetEphemerals
-        | OpCode::Sync => Some(Access::Read),
-        OpCode::Create
-        | OpCode::Create2
-        | OpCode::CreateContainer
-        | OpCode::CreateTtl
-        | OpCode::Delete
-        | OpCode::SetData
-        | OpCode::SetAcl => Some(Access::Write),
-        _ => None,
     }
 }
 

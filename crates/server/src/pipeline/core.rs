@@ -138,7 +138,7 @@ impl Core {
         shared.metrics.round_started(&shared.clock);
         let now = shared.clock.now();
         let tree = shared.tree();
-        self.peer.foresee(self.messages.iter().flat_map(CoreMessage::inputs), &tree);
+        self.peer.prefetch(self.messages.iter().flat_map(CoreMessage::inputs), &tree);
         for message in self.messages.drain(..) {
             match message {
                 CoreMessage::Input(input) => {

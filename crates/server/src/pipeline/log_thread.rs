@@ -4,8 +4,8 @@ use std::thread::JoinHandle;
 use std::time::{Duration, Instant};
 
 use membership::View;
-use peer::{DiskDuty, Input, LogBatch};
-use persistence::{Disk, Done, DutyError};
+use peer::{Input, LogBatch, StorageCommand};
+use persistence::{Disk, Done, ExecuteError};
 use proto::Zxid;
 use queues::Mailbox;
 use storage::log::CommitStats;
@@ -113,7 +113,7 @@ impl LogThread {
         }
     }
 
-    fn write(&mut self, messages: &mut Vec<LogMessage>) -> Result<(), DutyError> {
+    fn write(&mut self, messages: &mut Vec<LogMessage>) -> Result<(), ExecuteError> {
         let started = Instant::now();
         let mut queued = 0;
         for message in messages.drain(..) {
@@ -129,16 +129,16 @@ impl LogThread {
                     let _ = done.send(());
                 }
                 LogMessage::Mark(reached) => drop(reached),
-                LogMessage::Duty(duty, snapshot) => {
+                LogMessage::Execute(command, snapshot) => {
                     self.commit()?;
-                    self.duty(duty, snapshot)?;
+                    self.command(command, snapshot)?;
                 }
                 LogMessage::Incoming(incoming) => {
                     self.commit()?;
                     self.disk.stage(incoming);
                 }
                 LogMessage::Checkpoint { committed } => self.disk.checkpoint(committed),
-                LogMessage::KeepView(view) => {
+                LogMessage::PersistView(view) => {
                     if let Some(member) = &mut self.member {
                         (member.write_view)(&view);
                     }
@@ -211,15 +211,19 @@ impl LogThread {
 
     /// Executes a storage command. `snapshot` is the thread of a snapshot that was cancelled
     /// because the tree will be replaced.
-    fn duty(&mut self, duty: DiskDuty, snapshot: Option<JoinHandle<()>>) -> Result<(), DutyError> {
+    fn command(
+        &mut self,
+        command: StorageCommand,
+        snapshot: Option<JoinHandle<()>>,
+    ) -> Result<(), ExecuteError> {
         if snapshot.is_some_and(|running| running.join().is_err()) {
             error!("The snapshot thread panicked");
         }
-        if duty.replaces_tree() {
+        if command.replaces_tree() {
             recovery::free_tree(&self.shared);
         }
         let started = Instant::now();
-        let Done { durable, loaded } = self.run_retrying_disk_full(duty)?;
+        let Done { durable, loaded } = self.run_retrying_disk_full(command)?;
         self.shared.stats.data_repairs.store(self.disk.repairs(), Relaxed);
         if let Some(loaded) = loaded {
             let restored = recovery::share(&self.shared, loaded, started.elapsed());
@@ -238,11 +242,11 @@ impl LogThread {
     }
 
     /// Retries a command until the disk has space. The protocol waits for its result meanwhile.
-    fn run_retrying_disk_full(&mut self, duty: DiskDuty) -> Result<Done, DutyError> {
+    fn run_retrying_disk_full(&mut self, command: StorageCommand) -> Result<Done, ExecuteError> {
         let mut is_first = true;
         loop {
-            match self.disk.duty(duty) {
-                Err(DutyError::NoRoom(error)) if !self.shared.status.is_stopping() => {
+            match self.disk.execute(command) {
+                Err(ExecuteError::DiskFull(error)) if !self.shared.status.is_stopping() => {
                     if std::mem::take(&mut is_first) {
                         error!(
                             "Disk full: this server cannot join the ensemble until space is \
@@ -278,7 +282,7 @@ impl LogThread {
         let mut reminded = Instant::now();
         loop {
             std::thread::sleep(RETRY);
-            match self.disk.commit_again() {
+            match self.disk.retry_commit() {
                 Ok(stats) => {
                     self.shared.status.is_log_disk_full.store(false, Relaxed);
                     let upto = stats.upto.unwrap_or_default();

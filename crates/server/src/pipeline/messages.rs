@@ -4,7 +4,7 @@ use std::sync::mpsc::Sender;
 use std::thread::JoinHandle;
 
 use membership::View;
-use peer::{DiskDuty, Input, LogBatch, Peer};
+use peer::{Input, LogBatch, Peer, StorageCommand};
 use proto::Zxid;
 use storage::Incoming;
 
@@ -36,13 +36,13 @@ pub(crate) enum LogMessage {
     Mark(Sender<()>),
     /// Execute a storage command after all earlier appends, once the given snapshot thread has
     /// exited.
-    Duty(DiskDuty, Option<JoinHandle<()>>),
+    Execute(StorageCommand, Option<JoinHandle<()>>),
     /// The leader's snapshot: what is appended from now on belongs to it.
     Incoming(Box<Incoming>),
     /// Record how far the log is durable and committed.
     Checkpoint { committed: Zxid },
     /// Write the dynamic configuration, before any later append.
-    KeepView(Box<View>),
+    PersistView(Box<View>),
     /// Send [`peer::Input::Drained`] when all earlier messages are done.
     Drain,
     /// Write what is queued and exit.

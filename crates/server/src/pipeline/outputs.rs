@@ -1,6 +1,6 @@
 use std::sync::{Arc, mpsc};
 
-use peer::{Output, Peer, take_leaving_room};
+use peer::{Output, Peer, take_with_capacity};
 use proto::Zxid;
 use queues::Mailbox;
 use tracing::info;
@@ -66,20 +66,20 @@ impl Outputs {
                 Output::SnapshotEnded(ended) => self.snapshots.discard(ended),
                 Output::Notice(notice) => {
                     notices::report(&notice, &shared.metrics, &shared.status.members());
-                    self.control(Output::Notice(notice));
                 }
                 Output::ToLearner(learner, item) => self.queue_for_learner(learner, item),
                 Output::ToLeader(packet) => self.to_leader.push(packet),
-                Output::Disk(duty) => {
-                    let snapshot = duty.replaces_tree().then(|| self.snapshots.cancel()).flatten();
-                    self.log.push(LogMessage::Duty(duty, snapshot));
+                Output::Disk(command) => {
+                    let snapshot =
+                        command.replaces_tree().then(|| self.snapshots.cancel()).flatten();
+                    self.log.push(LogMessage::Execute(command, snapshot));
                 }
-                Output::KeepView(view) => self.log.push(LogMessage::KeepView(Box::new(view))),
+                Output::PersistView(view) => self.log.push(LogMessage::PersistView(Box::new(view))),
                 Output::Checkpoint { committed } => {
                     self.log.push(LogMessage::Checkpoint { committed });
                 }
                 Output::Serve(state) => self.serve(state, peer, shared),
-                Output::HangUp => {
+                Output::CloseClients => {
                     shared.status.set_state(State::Electing);
                     self.clients.disconnect_all();
                 }
@@ -105,7 +105,7 @@ impl Outputs {
             // Tools wait for the start of this message.
             info!("Read-only server started: there is no leader, serving reads only");
         } else if self.quorum.is_some() {
-            let config = peer.member_of().map(|member| member.config().as_str());
+            let config = peer.member().map(|member| member.config().as_str());
             shared.metrics.config_written(config.map_or(0, str::len));
         }
         shared.status.serve(state);
@@ -128,7 +128,7 @@ impl Outputs {
             quorum.send_to_learner(learner, items);
         }
         if !self.to_leader.is_empty() {
-            quorum.send_to_leader(take_leaving_room(&mut self.to_leader));
+            quorum.send_to_leader(take_with_capacity(&mut self.to_leader));
         }
     }
 

@@ -287,20 +287,6 @@ impl Generator {
 }
 
 fn is_unreadable_write(request: &Request) -> bool {
-    let is_write = |op: &OpCode| {
-        matches!(
-            op,
-            OpCode::Create
-                | OpCode::Create2
-                | OpCode::CreateContainer
-                | OpCode::CreateTtl
-                | OpCode::Delete
-                | OpCode::SetData
-                | OpCode::SetAcl
-                | OpCode::Multi
-                | OpCode::Reconfig
-        )
-    };
-    let op = request.op_code().filter(is_write);
+    let op = request.op_code().filter(|op| op.is_tree_write());
     op.is_some_and(|op| proto::Request::decode(op, &mut Reader::new(&request.body)).is_err())
 }

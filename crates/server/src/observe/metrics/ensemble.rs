@@ -200,7 +200,7 @@ mod tests {
     fn a_leader_that_a_voter_leaves_is_counted() {
         let (metrics, clock) = (Metrics::new(MetricsProvider::Default), Clock::start());
         let ended = |why| Output::Notice(Notice::LeadingEnded(why));
-        metrics.member_output(&ended(Ended::CounterUsedUp), &clock);
+        metrics.member_output(&ended(Ended::ZxidRollover), &clock);
         metrics.member_output(&ended(Ended::DisloyalVoter(ServerId(1))), &clock);
         let count = &metrics.counters[Counter::QuitLeadingDueToDisloyalVoter as usize];
         assert_eq!(count.load(Relaxed), 1);

@@ -121,10 +121,10 @@ impl Metrics {
         let mut syncs = None;
         for item in items {
             match item {
-                Item::Say(FromLeader::Proposal(txn)) if stats.timed.is_none() => {
+                Item::Packet(FromLeader::Proposal(txn)) if stats.timed.is_none() => {
                     stats.timed = Some((txn.zxid, clock.monotonic_ms()));
                 }
-                Item::Say(FromLeader::Diff { .. } | FromLeader::Trunc { .. }) => {
+                Item::Packet(FromLeader::Diff { .. } | FromLeader::Trunc { .. }) => {
                     syncs = Some((Counter::DiffCount, Basic::InflightDiffCount));
                 }
                 Item::Snapshot { .. } => {
@@ -163,7 +163,7 @@ impl LearnerStats {
 /// The zxid that an item's last packet names.
 fn zxid_of(item: &Item) -> Option<Zxid> {
     let zxid = match item {
-        Item::Say(packet) => packet.to_packet().zxid,
+        Item::Packet(packet) => packet.to_packet().zxid,
         Item::Entries { ends, .. } => *ends.last()?,
         Item::Snapshot { zxid } => *zxid,
     };

@@ -27,7 +27,6 @@ pub(crate) use keyed::{Keyed, namespace};
 pub(crate) use names::{Advanced, Basic, Counter, KeyedCounter, KeyedSummary};
 pub(crate) use readings::{Number, Reading, Readings};
 pub(crate) use summary::{Percentiles, Samples, Summary, share};
-pub(crate) use txns::is_update;
 
 /// Every counter and summary of a server.
 #[derive(Debug)]

@@ -6,24 +6,6 @@ use proto::{OpCode, TxnHeader, path};
 
 use super::{Advanced, Basic, Counter, KeyedSummary, Metrics, namespace};
 
-/// Whether the request changes something, for statistics.
-pub(crate) fn is_update(op: OpCode) -> bool {
-    matches!(
-        op,
-        OpCode::Create
-            | OpCode::Create2
-            | OpCode::CreateContainer
-            | OpCode::CreateTtl
-            | OpCode::Delete
-            | OpCode::SetData
-            | OpCode::SetAcl
-            | OpCode::Multi
-            | OpCode::Reconfig
-            | OpCode::CreateSession
-            | OpCode::CloseSession
-    )
-}
-
 /// The totals of one batch.
 #[derive(Default)]
 struct Sums {
@@ -93,7 +75,8 @@ impl Metrics {
                     self.txn(op, &mut Reader::new(part), sums)?;
                 }
             }
-            _ => {}
+            Some(other) => debug_assert!(!other.is_tree_write(), "{other:?} is not counted"),
+            None => {}
         }
         Ok(())
     }
