@@ -21,11 +21,12 @@ const MAY_IMPORT: &[(&str, &str)] = &[
     ("config", "membership sasl"),
     ("tls", ""),
     ("net", ""),
+    ("queues", ""),
     ("credentials", "net sasl kerberos"),
-    ("quorum-net", "credentials net zab membership sasl"),
+    ("quorum-net", "credentials net queues zab membership sasl"),
     (
         "server",
-        "quorum-net credentials net tls config persistence storage peer zab membership tree sasl kerberos",
+        "quorum-net credentials net queues tls config persistence storage peer zab membership tree sasl kerberos",
     ),
     // Client libraries.
     ("client", "credentials net tls sasl kerberos"),

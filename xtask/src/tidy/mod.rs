@@ -3,6 +3,7 @@
 pub mod layers;
 mod licences;
 pub mod metadata;
+mod server_layers;
 mod sources;
 
 use std::process::ExitCode;

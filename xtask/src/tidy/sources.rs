@@ -5,6 +5,7 @@ use std::process::Command;
 use anyhow::{Context, Result, ensure};
 
 use super::layers::SANS_IO;
+use super::server_layers;
 
 /// What no source may hold, with the reason. Split so that this file passes its own check.
 const NOWHERE: &[(&str, &str)] = &[
@@ -61,6 +62,7 @@ fn is_manifest(file: &str) -> bool {
 fn check_source(file: &str, text: &str) -> Vec<String> {
     let code = without_comments(text);
     let mut breaches = find(file, &code, NOWHERE.iter().copied());
+    breaches.extend(server_layers::check(file, &code));
     let sans_io = SANS_IO.iter().any(|name| file.starts_with(&format!("crates/{name}/src/")));
     if sans_io && !is_test_file(file) {
         let product = code.split("#[cfg(test)]").next().unwrap_or_default();

@@ -46,7 +46,7 @@ pub(super) static KEYS: &[KeySpec] = &[
         ("by cores", "threads"),
         Int,
         STANDALONE,
-        "Number of I/O threads for client connections"
+        "Number of I/O threads, which serve clients and quorum connections"
     ),
     prop!(
         "nio.numWorkerThreads",
