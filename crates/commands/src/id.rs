@@ -9,7 +9,7 @@ use crate::output::Output;
 
 const EXAMPLES: &str = "\
 Example:
-  build=$(oxkeeper id next /ids/build)";
+  oxkeeper id next /ids/build";
 
 #[derive(Debug, clap::Args)]
 #[command(after_help = EXAMPLES)]

@@ -10,7 +10,7 @@ use crate::cli::Cli;
 
 const EXAMPLES: &str = "\
 Examples:
-  source <(oxkeeper completions bash)
+  oxkeeper completions bash > ~/.local/share/bash-completion/completions/oxkeeper
   oxkeeper completions fish > ~/.config/fish/completions/oxkeeper.fish";
 
 /// Print the completion script for a shell

@@ -97,13 +97,8 @@ impl Args {
                 Some(data) if node.data.bytes() != Some(data) => {
                     ops.push(Op::Set { path, data, version: Some(node.stat.version) });
                 }
-                // A file has become an empty directory, and only `create` can set null data.
-                None if node.data.bytes().is_some()
-                    && *path != self.path
-                    && !(self.keep && has_children)
-                    && !has_ephemerals(tree, path)
-                    && (!has_children || !has_files_below(files, path)) =>
-                {
+                // Only `create` can set the null data that marks a directory without children.
+                None if node.data.bytes().is_some() && self.may_recreate(files, tree, path) => {
                     let below: Vec<_> = descendants(tree, path).map(|(path, _)| path).collect();
                     ops.extend(below.iter().rev().map(|path| delete(path)));
                     deleted.extend(below);
@@ -122,6 +117,13 @@ impl Args {
             ops.insert(0, Op::Set { path, data, version });
         }
         Ok(ops)
+    }
+
+    /// Whether a znode that becomes a directory has no descendants that stay.
+    fn may_recreate(&self, files: &Files, tree: &Tree, path: &str) -> bool {
+        let has_children = descendants(tree, path).next().is_some();
+        let keeps_children = has_children && (self.keep || has_files_below(files, path));
+        path != self.path && !keeps_children && !has_ephemerals(tree, path)
     }
 
     fn create<'a>(&self, path: &'a str, data: Option<&'a [u8]>) -> Op<'a> {
