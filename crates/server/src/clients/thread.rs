@@ -271,7 +271,7 @@ impl<'a> IoThread<'a> {
         if self.handler.to_core.items.is_empty() && !self.quorum.are_readable() {
             return;
         }
-        self.core.run_after(|| {
+        self.core.run_after(self.handler.to_core.items.len(), || {
             self.post_requests();
             self.quorum.read(self.poll.registry());
         });

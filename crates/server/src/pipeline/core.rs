@@ -1,8 +1,8 @@
 //! The core: the peer, and the code that feeds it and dispatches its output.
 //!
-//! One rule says who runs it. An I/O thread or the log thread that has a batch for the core runs it
-//! if it is idle ([`CoreHandle::run`]). The core thread runs it for everything else: timers, the
-//! messages of all other threads ([`CoreHandle::post`]), and what those two leave in the inbox.
+//! One rule says who runs it. An I/O thread or the log thread that has a small batch for the core
+//! runs it if it is idle ([`CoreHandle::run`]). The core thread runs it for everything else: large
+//! batches, timers, and the messages of all other threads ([`CoreHandle::post`]).
 
 use std::sync::Arc;
 
@@ -12,6 +12,10 @@ use queues::{Combiner, Turn};
 use super::messages::CoreMessage;
 use super::outputs::Outputs;
 use crate::shared::Shared;
+
+/// A batch of more requests or transactions goes to the core thread: working in parallel with it
+/// then gains more than the two context switches cost.
+const INLINE_BATCH_MAX: usize = 64;
 
 type CoreTurn<'a> = Turn<'a, CoreMessage, Core>;
 
@@ -41,19 +45,19 @@ impl CoreHandle {
         self.0.post(CoreMessage::Inspect(Box::new(query)));
     }
 
-    /// Queues an input, and runs the core if it is idle. The caller holds no lock.
-    pub(crate) fn run(&self, input: Input) {
-        if let Some(turn) = self.0.submit(CoreMessage::Input(input)) {
-            run_briefly(turn);
-        }
+    /// Queues an input for `batch_size` requests or transactions. If they are few and the core is
+    /// idle, runs it. The caller holds no lock.
+    pub(crate) fn run(&self, batch_size: usize, input: Input) {
+        self.run_after(batch_size, || self.post(input));
     }
 
     /// As [`CoreHandle::run`], for all that `gather` posts. Reserving the core first keeps those
     /// posts from waking the core thread.
-    pub(crate) fn run_after(&self, gather: impl FnOnce()) {
-        let turn = self.0.try_turn();
+    pub(crate) fn run_after(&self, batch_size: usize, gather: impl FnOnce()) {
+        let try_turn = || (batch_size <= INLINE_BATCH_MAX).then(|| self.0.try_turn()).flatten();
+        let turn = try_turn();
         gather();
-        if let Some(turn) = turn.or_else(|| self.0.try_turn()) {
+        if let Some(turn) = turn.or_else(try_turn) {
             run_briefly(turn);
         }
     }

@@ -146,7 +146,7 @@ impl LogThread {
                 LogMessage::Drain => {
                     self.commit()?;
                     self.disk.end_role();
-                    self.core.run(Input::Drained);
+                    self.core.run(0, Input::Drained);
                 }
                 LogMessage::Stop { committed } => self.stopped_at = Some(committed),
             }
@@ -195,7 +195,7 @@ impl LogThread {
                 member.durable.set(upto);
             }
             self.shared.metrics.logged(upto, &self.shared.clock);
-            self.core.run(Input::LogDurable { upto });
+            self.core.run(stats.records, Input::LogDurable { upto });
         }
         let sync_ms = stats.sync_time.as_millis() as i64;
         self.shared.metrics.basic(Basic::Fsynctime).add(sync_ms);
@@ -227,7 +227,7 @@ impl LogThread {
         self.shared.stats.data_repairs.store(self.disk.repairs(), Relaxed);
         if let Some(loaded) = loaded {
             let restored = recovery::share(&self.shared, loaded, started.elapsed());
-            self.core.run(Input::Reloaded(Box::new(restored)));
+            self.core.run(0, Input::Reloaded(Box::new(restored)));
         }
         let changed_upto = match durable {
             zab::disk::Durable::Truncated { to } => Some(to),
@@ -237,7 +237,7 @@ impl LogThread {
         if let (Some(member), Some(upto)) = (&self.member, changed_upto) {
             member.durable.set(upto);
         }
-        self.core.run(Input::Member(member::Input::Durable(durable)));
+        self.core.run(0, Input::Member(member::Input::Durable(durable)));
         Ok(())
     }
 
