@@ -1,9 +1,8 @@
 //! The backlog of transactions for a learner that is being synchronized.
 //!
-//! A learner takes nothing else while it receives and loads a snapshot. A little may wait for it in
-//! memory. When it becomes more, the learner is left out of the broadcast, and gets the rest from the
-//! log once it has acknowledged NEWLEADER: in rounds, each with what was committed during the one
-//! before.
+//! A learner reads nothing else while it receives and loads a snapshot. A small backlog is queued
+//! in memory. Above the limit, the learner is left out of the broadcast and catches up from the log
+//! once it has acknowledged NEWLEADER: in rounds, each with the commits of the previous round.
 //!
 //! ```text
 //!  SNAP … NEWLEADER  broadcast │ held │ ACK │ round │ round │ the rest, UPTODATE, broadcast
@@ -18,14 +17,14 @@ use proto::Zxid;
 use crate::leader::Item;
 use crate::wire::FromLeader;
 
-/// Even a short round takes the time to find its place in the log. So that they come to an end, each
-/// may leave more behind than the one before, up to so many times the limit.
+/// Even a short round has to seek in the log. To make the rounds terminate, each may leave a larger
+/// backlog than the previous one, up to this multiple of the limit.
 const LIMIT_FACTOR_MAX: usize = 8;
 
 /// How far a learner that joins is behind. See the [module](self).
 #[derive(Debug, Default)]
 pub(crate) struct Backlog {
-    /// What was written since the learner came, was left out, or its last round began.
+    /// Bytes written since the learner connected, was left out, or began its last round.
     bytes: usize,
     held: Option<Held>,
 }
@@ -34,7 +33,7 @@ pub(crate) struct Backlog {
 struct Held {
     /// The last transaction that the learner was sent.
     sent: Zxid,
-    /// Proposals that it was sent, and no commit for them.
+    /// Proposals sent to the learner without a COMMIT so far.
     undecided: VecDeque<Zxid>,
     rounds: usize,
 }
@@ -73,8 +72,8 @@ impl Backlog {
         (std::mem::take(&mut self.bytes) > little_bytes).then(|| held.replay(committed))
     }
 
-    /// Takes the learner back into the broadcast, if it was left out. Gives what it has missed up to
-    /// `committed`, and the last transaction that it has with that.
+    /// Takes the learner back into the broadcast, if it was left out. Returns what it has missed up
+    /// to `committed`, and the last transaction that it has with that.
     pub(crate) fn release(&mut self, committed: Zxid) -> Option<(Vec<Item>, Zxid)> {
         let mut held = self.held.take()?;
         self.bytes = 0;

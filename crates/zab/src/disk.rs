@@ -10,26 +10,24 @@ use membership::View;
 pub enum DiskCommand {
     /// Write the `acceptedEpoch` file: the promise not to follow an older leader.
     PersistAcceptedEpoch(Epoch),
-    /// Write the `currentEpoch` file: the history of this epoch is complete here, and so the
-    /// server is sound.
+    /// Write the `currentEpoch` file: this server has the epoch's full history, so it is sound.
     PersistCurrentEpoch(Epoch),
-    /// Remember which ensemble the history belongs to. In order with the epochs.
+    /// Persist the ensemble id of the history. Ordered with the epoch writes.
     PersistEnsembleId(EnsembleId),
-    /// Remember that the history is not to be relied on. In order with the epochs.
+    /// Persist that the history is untrusted. Ordered with the epoch writes.
     Distrust(Distrust),
     /// Append to the log. Between the arrival of a snapshot and its installation: to the log
     /// that will belong to it, while the old history stays in effect.
     Append(ProposedTxn),
-    /// Cut the log behind this zxid, and remove every snapshot that holds more. Zero empties
-    /// the disk.
+    /// Truncate the log after this zxid and remove every later snapshot. Zero empties the disk.
     Truncate {
         /// The last one to keep.
         to: Zxid,
     },
-    /// Make the files that a start reads say this, before anything that is appended later. There is no
-    /// answer: what follows in the log is durable only behind it.
+    /// Write this view to the configuration files before any later append. There is no completion
+    /// event: later log entries become durable only after it.
     PersistView(View),
-    /// Make the snapshot that arrived and what was appended to it the truth, in one step.
+    /// Atomically replace the history with the received snapshot and the entries appended to it.
     InstallSnapshot {
         /// What the snapshot holds.
         zxid: Zxid,

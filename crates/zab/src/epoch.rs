@@ -2,7 +2,7 @@ use std::fmt;
 
 use proto::Zxid;
 
-/// The reign of one leader: the upper half of the zxids it gives out.
+/// The term of one leader: the upper half of the zxids it assigns.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Hash, Default)]
 pub struct Epoch(pub u32);
 

@@ -3,7 +3,7 @@ use proto::Zxid;
 use crate::Epoch;
 use crate::election::Standing;
 
-/// What a server finds on its disk when nothing is on its way there any more.
+/// The durable state of a server when no disk write is in flight.
 ///
 /// ```text
 /// current <= accepted      committed <= last
@@ -29,22 +29,22 @@ impl Position {
 
 /// What a leader can replay for others. Positions are ends of entries, or of a snapshot.
 ///
-/// What was handed to the disk belongs to it, durable or not: a quorum of others may have
-/// committed it already.
+/// Entries handed to the disk are included, durable or not: a quorum of other servers may already
+/// have committed them.
 pub trait History {
     /// The newest position at or below `zxid` from which every later entry can be replayed;
     /// `None` if that would be before the oldest one.
     fn floor(&self, zxid: Zxid) -> Option<Zxid>;
 
-    /// What a snapshot sent now holds. Never more than is known to be committed, so that nobody
-    /// ends up with a snapshot that would have to be cut.
+    /// The zxid of a snapshot sent now. Never beyond the committed zxid, so that no learner gets a
+    /// snapshot that would have to be truncated.
     fn snapshot_zxid(&self) -> Zxid;
 
     /// Whether replaying is cheaper than a snapshot (`zookeeper.snapshotSizeFactor`).
     fn is_worth_replaying(&self, after: Zxid, upto: Zxid) -> bool;
 }
 
-/// Whether `next` may stand right behind `last` in a log.
+/// Whether `next` may directly follow `last` in a log.
 pub fn extends(last: Zxid, next: Zxid) -> bool {
     next.follows(last, 0)
 }

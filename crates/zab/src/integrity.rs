@@ -22,7 +22,8 @@ pub enum Integrity {
     /// It has every promise that it gave and every transaction that it acknowledged.
     #[default]
     Sound,
-    /// It has no record of any promise: it is new, wiped, restored from a backup, or was standalone.
+    /// It has no record of any promise: it is new, wiped, restored from a backup, or was
+    /// standalone.
     New,
     /// It was [new](Integrity::New) and met an ensemble, of which it may have been a member.
     Joining,
@@ -71,7 +72,7 @@ impl EnsembleId {
     }
 }
 
-/// Why a running member stops relying on its history.
+/// Why a running member stops trusting its history.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Error)]
 pub enum Cause {
     /// A new server met one with history.
@@ -103,10 +104,10 @@ pub enum Cause {
     LeaderLacks(Zxid),
 }
 
-/// A member gives up its vote until it has a leader's history.
+/// A member abstains until it has synchronized with a leader.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub struct Distrust {
-    /// Why.
+    /// The reason.
     pub cause: Cause,
     /// How far its history reaches.
     pub had: Standing,
@@ -127,7 +128,8 @@ pub struct Recovered {
 }
 
 impl Recovered {
-    /// Follows what the disk has done. Disk and protocol share this, so that they cannot disagree.
+    /// Applies a completed disk command. Disk and protocol share this code, so that they cannot
+    /// disagree.
     pub fn note(&mut self, durable: Durable) {
         match durable {
             Durable::AcceptedEpoch(epoch) => {

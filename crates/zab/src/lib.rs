@@ -1,14 +1,14 @@
-//! Zab as state machines: who leads, in which order, and what is committed.
+//! ZAB as state machines: leader election, transaction order and commit.
 //!
 //! Nothing here knows a clock, a socket, a file or a thread: time and everything that happened
 //! come in as values, everything wanted goes out as values. A disk command is an output, and
 //! what may only follow it is made from the disk's answer.
 //!
-//! A [`member::Member`] is a server's whole life: [`election`] says who should lead, [`leader`] and
-//! [`learner`] agree on an epoch and a history and then broadcast, [`observer_master`] is a follower
-//! that observers learn from. [`membership::quorum`] defines quorums, [`wire`] the packets, and
-//! [`integrity`] whether a server may vote with its history. [`Proposals`] is the broadcast of a
-//! standalone server.
+//! A [`member::Member`] combines all roles of a server: [`election`] chooses the leader, [`leader`]
+//! and [`learner`] agree on an epoch and a history and then broadcast, [`observer_master`] is a
+//! follower that observers learn from. [`membership::quorum`] defines quorums, [`wire`] the
+//! packets, and [`integrity`] whether a server may vote with its history. [`Proposals`] is the
+//! broadcast of a standalone server.
 //!
 //! Invariant: an ACK, a promise or a vote is made only from the disk's answer that it rests on.
 //! Invariant: no hash-map order can be seen.

@@ -14,9 +14,9 @@ pub struct Limits {
     /// How long a peer that sends heartbeats may be silent (`oxkeeper.heartbeatTimeoutMs`), ms;
     /// 0 turns them off.
     pub heartbeat_timeout_ms: i64,
-    /// The counter of an epoch starts behind this (`zookeeper.testingonly.initialZxid`).
+    /// The counter of an epoch starts after this (`zookeeper.testingonly.initialZxid`).
     pub initial_counter: u32,
-    /// The last counter given out; a new epoch is needed behind it.
+    /// The last counter assigned; after it a new epoch is needed.
     pub counter_max: u32,
     /// The most observers that receive a snapshot at once (`leader.maxConcurrentSnapSyncs`).
     pub snap_syncs_max: usize,
@@ -55,7 +55,7 @@ impl Default for Limits {
             epoch_wait_max_ms: None,
             heartbeat_timeout_ms: 0,
             initial_counter: 0,
-            // 0xffffffff forces an election in Java; it is never given out here either.
+            // 0xffffffff forces an election in Java; it is never assigned here either.
             counter_max: u32::MAX - 1,
             snap_syncs_max: 10,
             diff_syncs_max: 100,

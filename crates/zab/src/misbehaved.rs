@@ -4,18 +4,18 @@ use thiserror::Error;
 use crate::Epoch;
 use crate::wire::{self, PacketKind};
 
-/// What a peer did that the protocol does not allow. Its connection is closed.
+/// A protocol violation by a peer. Its connection is closed.
 #[derive(Debug, Clone, PartialEq, Eq, Error)]
 pub enum PeerMisbehaved {
-    /// Bytes that are no message.
+    /// Bytes that cannot be decoded.
     #[error(transparent)]
     Malformed(#[from] wire::Error),
-    /// A message that has no place in the present phase.
+    /// A packet that is not allowed in the current phase.
     #[error("a {kind} packet {during}")]
     UnexpectedPacket {
-        /// What came.
+        /// The packet type received.
         kind: PacketKind,
-        /// When, as text.
+        /// The phase, as text.
         during: &'static str,
     },
     /// A proposal that leaves a hole, or comes twice.
@@ -23,7 +23,7 @@ pub enum PeerMisbehaved {
     ProposalOutOfOrder {
         /// The last one before.
         last: Zxid,
-        /// What came.
+        /// The zxid received.
         got: Zxid,
     },
     /// A commit of something else than the oldest proposal that is not committed.
@@ -31,7 +31,7 @@ pub enum PeerMisbehaved {
     CommitOutOfOrder {
         /// What could be committed, if anything.
         expected: Option<Zxid>,
-        /// What came.
+        /// The zxid received.
         got: Zxid,
     },
     /// A TRUNC that would leave a hole in the log.
@@ -47,7 +47,7 @@ pub enum PeerMisbehaved {
     AckOfUnknownZxid {
         /// The last proposal.
         proposed: Zxid,
-        /// What came.
+        /// The zxid received.
         got: Zxid,
     },
     /// NEWLEADER of another epoch than the one agreed on.
@@ -55,7 +55,7 @@ pub enum PeerMisbehaved {
     WrongEpoch {
         /// The epoch agreed on.
         expected: Epoch,
-        /// What came.
+        /// The epoch received.
         got: Epoch,
     },
     /// A leader wants an epoch below the one promised.

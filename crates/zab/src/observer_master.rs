@@ -1,7 +1,7 @@
 //! The observer master: a follower that serves observers, to take load off the leader.
 //!
-//! Observers are synchronized as by a leader, and then hear what is committed. What they ask for goes
-//! to the leader in the follower's name, and comes back with what everybody hears.
+//! Observers are synchronized as by a leader, and then receive the commits. Their requests are
+//! forwarded to the leader as the follower's own, and the results come back in the broadcast.
 //!
 //! Invariant: an observer is sent only what this server's leader has committed.
 //!
@@ -40,29 +40,29 @@ pub struct ObserverMaster {
 #[derive(Debug)]
 struct Observer {
     stage: Stage,
-    /// Who it is; `None` until it has introduced itself.
+    /// `None` until the observer has identified itself.
     server: Option<ServerId>,
     backlog: Backlog,
 }
 
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 enum Stage {
-    /// Connected, it has to introduce itself.
+    /// Connected; waiting for OBSERVERINFO.
     New,
-    /// It was told the epoch.
+    /// LEADERINFO was sent.
     SentLeaderInfo,
-    /// It has heard more of this epoch elsewhere than this server has yet.
+    /// It has received more of this epoch elsewhere than this server has so far.
     Ahead { last: Zxid },
     /// Everything up to NEWLEADER was sent.
     Synchronizing { by_snapshot: bool },
     /// It has acknowledged NEWLEADER, and gets its backlog.
     Synchronized,
-    /// It was told to serve.
+    /// UPTODATE was sent.
     Serving,
 }
 
 impl ObserverMaster {
-    /// For a server that begins to follow; nobody connects before [`ObserverMaster::open`].
+    /// For a server that begins to follow; no observer connects before [`ObserverMaster::open`].
     pub fn new(me: ServerId, limits: Limits, config: ConfigText) -> Self {
         ObserverMaster {
             me,
@@ -88,8 +88,8 @@ impl ObserverMaster {
         self.proposed.push_back(txn);
     }
 
-    /// The leader has committed everything up to `upto`. If that puts a configuration in force, with
-    /// the leader in it.
+    /// The leader has committed everything up to `upto`. `designated_leader` is set if that
+    /// activates a configuration.
     pub fn commit(
         &mut self,
         upto: Zxid,
@@ -101,7 +101,7 @@ impl ObserverMaster {
         }
         while let Some(txn) = self.proposed.pop_front_if(|txn| txn.zxid <= upto) {
             let activates = designated_leader.filter(|_| txn.zxid == upto);
-            // The log does not say who leads afterwards.
+            // The log does not record the designated leader.
             let joining = activates.map_or(Vec::new(), |_| self.those(Observer::is_joining));
             joining.iter().for_each(|observer| self.release(*observer));
             self.inform(&txn, activates);
@@ -121,7 +121,7 @@ impl ObserverMaster {
         }
     }
 
-    /// What learners are told of the server list from now on.
+    /// Sets the configuration that is sent to observers from now on.
     pub fn configure(&mut self, config: ConfigText) {
         self.config = config;
     }
@@ -149,7 +149,7 @@ impl ObserverMaster {
             }
             Input::SyncDone(observer) => self.send_packet(observer, FromLeader::Sync),
             Input::EntriesSent(observer) => self.catch_up(observer),
-            // Only a leader has an interest in the rest.
+            // The other inputs only concern a leader.
             Input::TransferProgress(_)
             | Input::Durable(_)
             | Input::Propose { .. }
@@ -268,11 +268,11 @@ impl ObserverMaster {
         Ok(())
     }
 
-    /// Sends what is missing behind `last`, and from then on everything new.
+    /// Sends what is missing after `last`, and from then on everything new.
     fn synchronize(&mut self, observer: LearnerId, last: Zxid, history: &dyn History) {
         let end = self.committed;
-        // What an observer knows of an epoch that goes on is committed. Java cuts it off here, and
-        // clients see the past again.
+        // An observer's entries of the current epoch are committed. Java truncates them here, and
+        // clients then read older state.
         if last > end && last.epoch() == self.epoch.0 {
             return self.enter(observer, Stage::Ahead { last });
         }
@@ -299,7 +299,7 @@ impl ObserverMaster {
         }
     }
 
-    /// An observer has taken what it was sent. It gets another round, or the rest and UPTODATE.
+    /// An observer has received what it was sent. It gets another round, or the rest and UPTODATE.
     fn catch_up(&mut self, observer: LearnerId) {
         let known = self.observers.get_mut(&observer);
         let Some(known) = known.filter(|known| known.stage == Stage::Synchronized) else { return };

@@ -1,8 +1,8 @@
 //! The oracle of a two-voter ensemble: it may let one voter decide while the other is down.
 //!
-//! What it says comes from outside and is trusted: it must never let both, nor the one that misses what the
-//! other decided alone. Two precautions are taken here. A voter that is there is always asked, and what the
-//! oracle says holds only for a while.
+//! The oracle is external and trusted: it must never grant both voters, nor one that lacks what the
+//! other committed alone. There are two precautions here: a reachable voter is always asked, and a
+//! grant expires.
 //!
 //! Source: `QuorumOracleMaj`.
 
@@ -15,7 +15,7 @@ const DETECTION_TIMEOUT_MS: i64 = 3000;
 /// What this server knows of the oracle and of the other voter.
 #[derive(Debug, Clone, Default)]
 pub(crate) struct Oracle {
-    /// Until when this server may decide alone; `None` while no oracle has spoken at all.
+    /// Until when this server may decide alone; `None` until an oracle has answered.
     until_ms: Option<i64>,
     /// When the other voter was last seen, or when this server began to wait for it.
     other_voter_seen_ms: i64,

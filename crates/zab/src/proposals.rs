@@ -1,6 +1,6 @@
 use proto::{ServerId, Zxid};
 
-/// The leader's side of broadcast: gives zxids and says what is committed.
+/// The leader's side of broadcast: assigns zxids and tracks the commit point.
 ///
 /// ```text
 /// committed <= durable on the slowest server of a quorum <= proposed
@@ -30,7 +30,7 @@ impl Proposals {
         }
     }
 
-    /// The next place in the order.
+    /// Assigns the next zxid.
     pub fn propose(&mut self) -> Zxid {
         self.proposed = self.proposed.next();
         self.proposed

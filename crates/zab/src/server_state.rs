@@ -1,4 +1,4 @@
-/// What a server is doing, as it tells others (`QuorumPeer.ServerState`).
+/// The state that a server reports to others (`QuorumPeer.ServerState`).
 #[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Hash)]
 pub enum ServerState {
     /// Looking for a leader.

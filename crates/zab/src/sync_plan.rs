@@ -7,7 +7,7 @@ use crate::wire::FromLeader;
 /// How a learner gets the leader's history.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub enum SyncPlan {
-    /// Its history is a beginning of the leader's: what is behind it follows.
+    /// Its history is a prefix of the leader's: the missing entries follow.
     Diff {
         /// Where it ends.
         after: Zxid,
@@ -28,8 +28,8 @@ impl SyncPlan {
     /// The cheapest plan that is certain for a learner whose history ends at `last`.
     ///
     /// `end` is the last entry that is committed, or will be by this leader's establishment.
-    /// Positions are compared with what the leader really has: a learner is cut only to an entry
-    /// of its own last epoch, which it must share because an epoch has one leader
+    /// Positions are compared with what the leader really has: a learner is truncated only to an
+    /// entry of its own last epoch, which it must share because an epoch has one leader
     /// (`LearnerHandler.syncFollower`, where the last rule is missing).
     pub fn choose(last: Zxid, end: Zxid, history: &dyn History, force_snapshot: bool) -> Self {
         let snap = SyncPlan::Snap { zxid: history.snapshot_zxid() };
@@ -114,12 +114,12 @@ mod tests {
         // More than the leader has, in an epoch it knows.
         check((3, 9), (3, 4), trunc(3, 4));
         check((1, 7), (3, 4), trunc(1, 5));
-        // More than is committed: cut, it comes again as a proposal.
+        // More than is committed: truncated, and resent as a proposal.
         check((3, 4), (3, 2), trunc(3, 2));
         // An epoch that the leader knows nothing of, before, between and after its own.
         check((2, 3), (3, 4), snap);
         check((4, 1), (3, 4), snap);
-        // Only a new epoch and no entry: nothing says that what is below it is shared.
+        // Only a new epoch and no entry: the earlier history may differ.
         check((3, 0), (3, 4), snap);
         // Cheaper from a snapshot.
         check((1, 3), (3, 4), snap);

@@ -9,7 +9,7 @@ use crate::history::{History, extends};
 pub struct ReplayLimits {
     /// This many entries are always replayed, as Java keeps them in memory (`commitLogCount`).
     pub always: u64,
-    /// More, as long as they take less than so many thousandths of the snapshot's size
+    /// More, as long as they take less than this many thousandths of the snapshot's size
     /// (`zookeeper.snapshotSizeFactor`); `None` for no more.
     pub permille: Option<u64>,
 }
@@ -22,7 +22,7 @@ impl Default for ReplayLimits {
 
 /// Which entries a disk can replay, remembered in a few numbers for each epoch.
 ///
-/// An epoch's entries have no holes, so its first and its last one say everything.
+/// An epoch's entries have no holes, so its first and its last one describe them all.
 ///
 /// ```text
 ///  base ─ (3,5)…(3,90) ─ (4,1)…(4,7) ─ (7,1)…          snapshot: anywhere at or behind the base
@@ -35,7 +35,7 @@ pub struct Timeline {
     /// What the newest snapshot on the disk holds, and its size.
     snapshot: Zxid,
     snapshot_bytes: u64,
-    /// The latest position behind which the log could not be read.
+    /// The latest position after which the log could not be read.
     unreadable_after: Option<Zxid>,
     replay_limits: ReplayLimits,
 }
@@ -53,7 +53,7 @@ impl Run {
         self.last.0.abs_diff(self.first.0) + 1
     }
 
-    /// How many entries lie behind `after` and up to `upto`.
+    /// How many entries lie after `after` and up to `upto`.
     fn count_between(&self, after: Zxid, upto: Zxid) -> u64 {
         let first = self.first.max(after.next());
         let last = self.last.min(upto);
@@ -79,7 +79,7 @@ impl Timeline {
         Timeline::new(snapshot, bytes, self.replay_limits)
     }
 
-    /// An entry of the log, in its order. Behind a hole the timeline begins anew.
+    /// Appends a log entry, in order. The timeline restarts after a gap.
     pub fn append(&mut self, zxid: Zxid, bytes: u64) {
         match self.runs.back_mut() {
             Some(run) if run.last.epoch() == zxid.epoch() && run.last.next() == zxid => {
@@ -91,7 +91,7 @@ impl Timeline {
             None if self.base.is_some_and(|base| extends(base, zxid)) => {}
             _ => {
                 self.runs.clear();
-                // The first entry of an epoch does not say what stands before it.
+                // The first entry of an epoch does not identify its predecessor.
                 self.base = (zxid.counter() > 1).then(|| Zxid(zxid.0 - 1));
             }
         }
@@ -117,8 +117,8 @@ impl Timeline {
         (self.snapshot, self.snapshot_bytes)
     }
 
-    /// The history was cut behind `to`. If snapshots went with it, [`Timeline::snapshot_found`]
-    /// has to say which one is left.
+    /// The history was truncated after `to`. If snapshots went with it,
+    /// [`Timeline::snapshot_found`] has to report which one is left.
     pub fn truncate(&mut self, to: Zxid) {
         self.snapshot = self.snapshot.min(to);
         while let Some(run) = self.runs.back_mut() {
@@ -139,8 +139,8 @@ impl Timeline {
 
     /// Logs were purged: `first` is the oldest entry that is left.
     ///
-    /// What lies behind the snapshot is never forgotten. If somebody has removed it, a learner must
-    /// not be sent the rest as if it were all.
+    /// Entries after the snapshot are never forgotten. If their log was removed, a learner must not
+    /// be sent the rest as if it were complete.
     pub fn forget_before(&mut self, first: Zxid) {
         let needed = self.runs.iter().find(|run| run.last > self.snapshot);
         let first = needed.map_or(first, |run| first.min(run.first.max(self.snapshot.next())));
@@ -159,21 +159,21 @@ impl Timeline {
             run.bytes = run.bytes * run.count_between(behind, run.last) / run.count();
             run.first = first;
         }
-        // Nobody can tell from the logs what stands before the first entry of an epoch. Only a
-        // snapshot of it says that nothing is missing.
+        // The logs do not show what precedes the first entry of an epoch. Only a snapshot at that
+        // position proves that nothing is missing.
         self.base = match first.counter() {
             1 => self.base.filter(|base| *base == self.snapshot),
             _ => Some(behind),
         };
     }
 
-    /// The log could not be read somewhere behind `after`. Who is there or further back gets a
-    /// snapshot, as soon as there is a later one.
+    /// The log could not be read somewhere after `after`. Learners at or before it get a snapshot,
+    /// as soon as there is a later one.
     pub fn found_unreadable(&mut self, after: Zxid) {
         self.unreadable_after = self.unreadable_after.max(Some(after));
     }
 
-    /// Of the entries behind `after` and up to `upto`, the last one of each epoch. Both may be
+    /// Of the entries after `after` and up to `upto`, the last one of each epoch. Both may be
     /// positions of snapshots, and name no entry.
     pub fn epoch_ends(&self, after: Zxid, upto: Zxid) -> Vec<Zxid> {
         let runs = self.runs.iter().filter(|run| run.count_between(after, upto) > 0);
@@ -185,7 +185,7 @@ impl Timeline {
         self.runs.back().map_or(self.snapshot, |run| run.last.max(self.snapshot))
     }
 
-    /// The bytes of the entries behind `after` and up to `upto`, about.
+    /// The approximate size of the entries after `after` and up to `upto`.
     fn bytes_between(&self, after: Zxid, upto: Zxid) -> u64 {
         let part = |run: &Run| run.bytes * run.count_between(after, upto) / run.count();
         self.runs.iter().map(part).sum()
@@ -214,7 +214,7 @@ impl History for Timeline {
         if after < self.snapshot && Some(after) <= self.unreadable_after {
             return false;
         }
-        // What lies behind the snapshot follows it in any case.
+        // Entries after the snapshot are sent in any case.
         let extra = upto.min(self.snapshot);
         let count: u64 = self.runs.iter().map(|run| run.count_between(after, extra)).sum();
         if count <= self.replay_limits.always {

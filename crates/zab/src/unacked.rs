@@ -10,7 +10,7 @@ pub(crate) struct Unacked {
 }
 
 impl Unacked {
-    /// A proposal leaves for the disk.
+    /// Records a proposal handed to the disk.
     pub(crate) fn sent(&mut self, zxid: Zxid, now_ms: i64) {
         match self.oldest {
             None => self.oldest = Some((zxid, now_ms)),

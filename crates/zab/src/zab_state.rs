@@ -14,7 +14,7 @@ pub enum ZabState {
 }
 
 impl fmt::Display for ZabState {
-    /// As operators are told it.
+    /// The name shown to operators.
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         f.write_str(match self {
             ZabState::Election => "election",

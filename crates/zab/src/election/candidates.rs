@@ -2,7 +2,7 @@ use std::collections::{BTreeMap, BTreeSet};
 
 use proto::ServerId;
 
-/// The number of attempts is doubled at most so often.
+/// The number of attempts is doubled at most this many times.
 const DOUBLINGS_MAX: u32 = 5;
 
 /// Which candidates repeatedly could not be followed.
@@ -10,8 +10,8 @@ const DOUBLINGS_MAX: u32 = 5;
 /// The best server by history may be unreachable for most. Leaving it out of the local tally is
 /// safe: a quorum without it holds everything that was committed.
 ///
-/// A candidate may also need several servers that try it at different times, and each gives up before the
-/// next one tries. So each time it is tried for longer, until they meet.
+/// A candidate may also need several servers whose attempts do not overlap: each gives up before
+/// the next one tries. So every retry lasts longer, until the attempts overlap.
 #[derive(Debug, Default)]
 pub(super) struct Candidates {
     failures: BTreeMap<ServerId, Failures>,
@@ -49,14 +49,15 @@ impl Candidates {
         self.failures.clear();
     }
 
-    /// Nobody is elected while this server leaves the candidate out.
+    /// Ends the exclusion of a candidate because it blocks the election.
     pub(super) fn readmit(&mut self, candidate: ServerId) {
         if let Some(failures) = self.failures.get_mut(&candidate) {
             failures.retry();
         }
     }
 
-    /// Who failed `max` times or, later, more often, the last time less than `excluded_ms` ago.
+    /// The candidates that failed `max` times (more after a retry), most recently less than
+    /// `excluded_ms` ago.
     pub(super) fn excluded(
         &mut self,
         now_ms: i64,

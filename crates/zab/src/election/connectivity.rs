@@ -1,5 +1,6 @@
-//! Who reaches a quorum. A server that does not cannot lead, however good its history is: if it
-//! were elected through others that pass its vote on, every attempt would run into a timeout.
+//! Tracks which voters reach a quorum. A server that does not cannot lead, however good its history
+//! is: if it were elected through others that pass its vote on, every attempt would run into a
+//! timeout.
 
 use std::collections::BTreeSet;
 
@@ -9,9 +10,9 @@ use membership::quorum::Quorums;
 
 #[derive(Debug, Default)]
 pub(super) struct Connectivity {
-    /// Who has been heard since the last role ended.
+    /// The servers heard from since the last role ended.
     heard: BTreeSet<ServerId>,
-    /// Voters that say that they hear no quorum, this server among them.
+    /// Voters that report that they reach no quorum, including this server.
     isolated: BTreeSet<ServerId>,
 }
 

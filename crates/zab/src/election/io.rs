@@ -15,12 +15,13 @@ pub struct Settings {
     pub notification_interval_min_ms: i64,
     /// The longest such backoff (`zookeeper.fastleader.maxNotificationInterval`), ms.
     pub notification_interval_max_ms: i64,
-    /// After how many failed attempts to follow it a candidate is left out. Java has no such
-    /// limit and elects an unreachable server for ever.
+    /// After how many failed attempts to follow it a candidate is left out. Java has no such limit
+    /// and elects an unreachable server indefinitely.
     pub failed_attempts_max: u32,
-    /// How long it stays left out, ms, unless nobody is elected because of that.
+    /// How long a candidate stays excluded, ms, unless the exclusion blocks the election.
     pub excluded_ms: i64,
-    /// Whether a newer configuration comes before the vote that brings it (`reconfigEnabled`).
+    /// Whether a newer configuration is adopted before the vote that carries it
+    /// (`reconfigEnabled`).
     pub takes_configs: bool,
 }
 
@@ -40,39 +41,40 @@ impl Default for Settings {
 /// The inputs of an election.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub enum Input {
-    /// Look for a leader. Nothing may be on its way to the log any more.
+    /// Look for a leader. No log write may be in flight.
     Start {
-        /// Where the durable history ends. `None` if this server must not vote: it is an
-        /// observer, or its disk is empty or damaged and nobody said that this is right.
+        /// Where the durable history ends. `None` if this server must not vote: it is an observer,
+        /// or its disk is empty or damaged and that was not confirmed as intended.
         standing: Option<Standing>,
     },
     /// As [`Input::Start`], for a server that is not sound: it votes for nothing worse than the
     /// best history there is.
     Support {
-        /// Who has that history; it may be this server.
+        /// The server with that history, possibly this one.
         candidate: ServerId,
         /// Where it ends.
         standing: Standing,
     },
-    /// This server has led, and stopped hearing from its followers: the next search begins isolated.
+    /// This server has led, and stopped hearing from its followers: the next search begins
+    /// isolated.
     LostContact,
     /// The role that was decided on has ended. Votes are kept until the next start.
     Stop,
-    /// Who leads was decided with a configuration: nobody is asked.
+    /// A reconfiguration designated the leader, so no election is held.
     Appointed {
-        /// Who.
+        /// The designated leader.
         leader: ServerId,
         /// Where this server's history ends.
         standing: Standing,
     },
     /// The leader decided on could not be followed, or could not get followers.
     AttemptFailed {
-        /// Who it was, this server itself included.
+        /// The elected server, possibly this one.
         leader: ServerId,
     },
-    /// The same, and it took all of initLimit: too long to try it several times.
+    /// The attempt failed after all of initLimit, which is too long to repeat several times.
     AttemptTimedOut {
-        /// Who it was, this server itself included.
+        /// The elected server, possibly this one.
         leader: ServerId,
     },
     /// The leader decided on is established.
@@ -82,9 +84,9 @@ pub enum Input {
     },
     /// A notification came.
     Notification {
-        /// Who sent it.
+        /// The sender.
         from: ServerId,
-        /// What it says.
+        /// The notification.
         notification: Notification,
     },
     /// See [`crate::member::Input::Oracle`].
@@ -98,13 +100,13 @@ pub enum Input {
     LinkDown(ServerId),
     /// The configuration changed.
     Configured {
-        /// Who decides now.
+        /// The quorums now in force.
         quorums: Box<Quorums>,
         /// The committed configuration as text.
         config: ConfigText,
-        /// The one that is on its way, if one is.
+        /// The proposed configuration, if any.
         proposed: Option<ConfigText>,
-        /// Whether this server observes by it.
+        /// Whether this server is an observer in it.
         observes: bool,
     },
     /// [`super::Election::poll_timeout`] has passed.
@@ -116,9 +118,9 @@ pub enum Input {
 pub enum Output {
     /// Send this; only the newest for each server matters.
     Send {
-        /// To whom.
+        /// The recipient.
         to: ServerId,
-        /// What.
+        /// The notification.
         notification: Notification,
     },
     /// Connect to those voters that there is no connection to.
@@ -132,17 +134,17 @@ pub enum Output {
     },
     /// A voter looks for a leader while this server leads.
     VoterLooking {
-        /// Who.
+        /// The voter.
         voter: ServerId,
         /// The epoch of the history that it votes for.
         peer_epoch: i64,
     },
-    /// Somebody has a newer configuration while this server looks, or knows of one on its way. The
-    /// vote that came with it was not looked at.
+    /// While this server is looking, a peer reported a newer configuration, committed or proposed.
+    /// The vote that came with it was ignored.
     NewerConfig {
-        /// Who.
+        /// The sender.
         from: ServerId,
-        /// What it said.
+        /// Its notification.
         notification: Notification,
     },
 }

@@ -20,17 +20,17 @@ pub(super) struct Looking {
     pub(super) proposal: Vote,
     /// Candidates that could not be followed lately, fixed for this search.
     excluded: BTreeSet<ServerId>,
-    /// Who has been told of the present round, see [`Looking::may_send_round_to`].
+    /// The servers notified of the current round, see [`Looking::may_send_round_to`].
     sent_round: BTreeSet<ServerId>,
     /// Votes of this round.
     received: BTreeMap<ServerId, Ballot>,
-    /// Votes of those that have a leader, of any round.
+    /// Votes of servers that have a leader, from any round.
     settled: BTreeMap<ServerId, Ballot>,
     /// The backoff before votes are resent, ms.
     pub(super) interval_ms: i64,
     /// When votes are resent.
     pub(super) notify_at_ms: i64,
-    /// When those that agree are asked once more.
+    /// When the agreeing voters are polled again.
     pub(super) ask_at_ms: Option<i64>,
     /// When the present proposal is final, unless a better one comes.
     pub(super) final_at_ms: Option<i64>,
@@ -86,15 +86,15 @@ impl Looking {
         }
     }
 
-    /// Whether somebody in an older round, or an observer, is to be told of the present one. A server
-    /// that is no candidate says it once: it may be talking to one that answers everything it says.
+    /// Whether to send the current round to an observer or a server in an older round. A server
+    /// that is no candidate sends it only once, because the peer may reply to every notification.
     pub(super) fn may_send_round_to(&mut self, server: ServerId) -> bool {
         self.own.leader == self.me || self.sent_round.insert(server)
     }
 
-    /// A voter looks in a later round and knows of no candidate. It votes only in a configuration that
-    /// is on its way, of which it has not heard or, if it is Java's, by which it is no candidate. It
-    /// listens to nobody in an older round.
+    /// Handles a voter that is in a later round and knows no candidate. It votes only in a proposed
+    /// configuration, which it has not received or, for a Java server, in which it is no candidate.
+    /// It ignores older rounds.
     pub(super) fn catch_up(&mut self, round: i64) -> Step {
         if round <= self.own.round || self.own.leader != self.me {
             return Step::Quiet;
@@ -148,8 +148,8 @@ impl Looking {
         let same_round = ballot.vote.round == self.own.round;
         if same_round {
             self.received.insert(from, ballot);
-            // Within a round the peer epoch tells only whether the sender has heard of the
-            // establishment already.
+            // Within a round, the peer epoch only shows whether the sender already knows of the
+            // establishment.
             let supports = |b: &Ballot| match b.state {
                 ServerState::Looking => b.supports_same(&ballot),
                 _ => b.vote.leader == ballot.vote.leader,
@@ -161,8 +161,8 @@ impl Looking {
             }
         }
         self.settled.insert(from, ballot);
-        // Who follows another server may not know its epoch yet: a snapshot takes long. Before this server
-        // leads it wants followers that agree in that, too.
+        // A follower of another server may not know its epoch yet, because a snapshot takes long.
+        // To lead itself, this server requires followers that agree on the epoch too.
         let supports = |b: &Ballot| match ballot.vote.leader == self.me {
             true => b.supports_same(&ballot),
             false => b.vote.leader == ballot.vote.leader,
@@ -175,9 +175,9 @@ impl Looking {
         Step::Quiet
     }
 
-    /// Whether enough servers have `leader`. To join another one the configuration in force is enough:
-    /// one that is on its way here may never have reached the others, and its voters may observe. Java
-    /// waits for them.
+    /// Whether enough servers follow `leader`. To join another server, a quorum of the committed
+    /// configuration suffices: the proposed one may never have reached the others, and its voters
+    /// may be observing. Java waits for them.
     fn is_followed(
         &self,
         quorums: &Quorums,
@@ -190,8 +190,8 @@ impl Looking {
         }
     }
 
-    /// Whether the leader of `vote` says itself that it leads; this server can only be the one
-    /// if the others elected it in the present round (`checkLeader`).
+    /// Whether the leader of `vote` itself reports LEADING; this server can only be the one if the
+    /// others elected it in the present round (`checkLeader`).
     fn leads(&self, ballots: &BTreeMap<ServerId, Ballot>, vote: &Vote) -> bool {
         if vote.leader == self.me {
             return self.may_vote && self.own.leader == self.me && vote.round == self.own.round;
@@ -208,9 +208,9 @@ impl Looking {
         rank(vote) > rank(&self.proposal)
     }
 
-    /// Whether enough voters want what this server wants.
+    /// Whether a quorum votes for this server's proposal.
     pub(super) fn has_quorum(&self, quorums: &Quorums) -> bool {
-        // Nobody who has weight zero leads, even if it is all that is left.
+        // A server with weight zero never leads, even as the last candidate.
         quorums.may_lead(self.proposal.leader) && quorums.is_quorum(|s| self.agrees(s))
     }
 
@@ -223,8 +223,8 @@ impl Looking {
         self.received.get(&server).is_some_and(|ballot| ballot.vote == self.proposal)
     }
 
-    /// Candidates that are left out here while others vote for them, so that nobody gets enough votes.
-    /// This server may be one of them.
+    /// Candidates excluded here but voted for by others, so that no candidate gets a quorum. This
+    /// server may be one of them.
     pub(super) fn disputed(&self, quorums: &Quorums) -> Vec<ServerId> {
         let is_looking = |ballot: &Ballot| ballot.state == ServerState::Looking;
         let is_here = |s| self.received.get(&s).is_some_and(is_looking);
@@ -241,7 +241,7 @@ impl Looking {
         self.excluded.iter().copied().filter(voted_for).collect()
     }
 
-    /// What this server says of itself.
+    /// Records this server's own ballot.
     fn record_own(&mut self) {
         if self.may_vote {
             let state = ServerState::Looking;
@@ -263,7 +263,7 @@ impl Looking {
     }
 }
 
-/// The zxid of a server with nothing loaded: neither voted for nor listened to.
+/// The zxid of a server with nothing loaded: it gets no votes, and its votes are ignored.
 pub(super) const NOTHING_LOADED: Zxid = Zxid(-1);
 
 fn own_vote(me: ServerId, standing: Option<Standing>, voter: bool, round: i64) -> Vote {

@@ -12,14 +12,14 @@ use crate::oracle::Oracle;
 use crate::wire::{ConfigText, Notification};
 use membership::quorum::Quorums;
 
-/// One server's part in all elections of its life. See the [module](super).
+/// One server's election state, kept across all rounds. See the [module](super).
 #[derive(Debug)]
 pub struct Election {
     me: ServerId,
     settings: Settings,
     quorums: Quorums,
     config: ConfigText,
-    /// The configuration on its way.
+    /// The proposed configuration.
     proposed: Option<ConfigText>,
     /// Whether this server follows as an observer.
     observes: bool,
@@ -152,7 +152,7 @@ impl Election {
         }
     }
 
-    /// What this server is doing, as it tells others.
+    /// The state that this server reports to others.
     pub fn state(&self) -> ServerState {
         match &self.phase {
             Phase::Settled { state, .. } => *state,
@@ -170,7 +170,7 @@ impl Election {
         matches!(&self.phase, Phase::Looking(looking, _) if looking.excluded().contains(&candidate))
     }
 
-    /// The voters that reach no quorum, as far as they have said so; this server among them.
+    /// The voters that have reported reaching no quorum, including this server.
     pub(crate) fn isolated(&self) -> &BTreeSet<ServerId> {
         self.connectivity.isolated()
     }
@@ -229,7 +229,7 @@ impl Election {
         self.decide_if_final(now_ms);
     }
 
-    /// After an establishment all members tell the same peer epoch to those that look
+    /// After an establishment all members report the same peer epoch to looking servers
     /// (`QuorumPeer.updateElectionVote`).
     fn established(&mut self, epoch: crate::Epoch) {
         self.candidates.reset();
@@ -292,13 +292,13 @@ impl Election {
         }
     }
 
-    /// Gives whether this server has just found itself isolated.
+    /// Returns whether this server has just found itself isolated.
     fn becomes_isolated(&mut self, now_ms: i64) -> bool {
         matches!(&self.phase, Phase::Looking(..))
             && self.isolated_at_ms.take_if(|at_ms| *at_ms <= now_ms).is_some()
             && matches!(&self.phase, Phase::Looking(looking, _) if looking.may_vote())
             && !self.connectivity.reaches_quorum(self.me, &self.quorums)
-            // There the oracle decides who goes on alone.
+            // With an oracle, the oracle decides which voter continues alone.
             && !self.oracle.is_configured()
             && self.connectivity.set_isolated(self.me, true)
     }
@@ -312,8 +312,9 @@ impl Election {
             Phase::Idle(buffered) => {
                 buffered.insert(from, notification);
             }
-            // Observers and servers that want to join are told at once and never counted. Their
-            // later notifications are replies and get none: two such servers would reply for ever.
+            // Observers and servers that want to join get an immediate reply and never counted.
+            // Their later notifications are replies and get none: two such servers would reply to
+            // each other endlessly.
             Phase::Looking(looking, _) if !voter => {
                 if notification.state == ServerState::Looking && looking.may_send_round_to(from) {
                     self.answer(from);
@@ -357,10 +358,10 @@ impl Election {
     fn count(&mut self, now_ms: i64, from: ServerId, notification: &Notification) {
         let takes_configs = self.settings.takes_configs;
         let leads = notification.state == ServerState::Leading && notification.leader == from;
-        // It has the vote that this server gave it before it went away, or the oracle's grant.
+        // That leader has this server's earlier vote, or the oracle's grant.
         let is_one_of_two =
             self.oracle.is_configured() && self.quorums.committed().is_one_of_two(from);
-        // An isolated server would wait in vain until a quorum tells it whom to follow.
+        // An isolated server would never hear from a quorum which server to follow.
         let takes_its_word = leads && (is_one_of_two || self.isolated().contains(&self.me));
         let Phase::Looking(looking, _) = &mut self.phase else { return };
         if from == self.me {
@@ -385,8 +386,8 @@ impl Election {
                 self.broadcast();
             }
             Step::Join(vote) => {
-                // Java falls back to an older round of those it joins, and then uses the rounds
-                // behind that one twice.
+                // Java falls back to an older round of those it joins, and then uses the later
+                // rounds twice.
                 self.round = self.round.max(vote.round);
                 return self.settle(vote);
             }
@@ -423,7 +424,7 @@ impl Election {
     }
 
     fn settle(&mut self, vote: Vote) {
-        // Nobody may count a server without a vote among the followers of a leader.
+        // A server that may not vote must not be counted as a follower of any leader.
         let abstains = matches!(self.phase, Phase::Looking(_, None));
         let state = if vote.leader == self.me {
             ServerState::Leading
@@ -436,7 +437,7 @@ impl Election {
         self.outputs.push_back(Output::Decided { state, vote });
         self.connectivity.set_isolated(self.me, false);
         if state == ServerState::Leading {
-            // They do not hear the votes that made this server the leader.
+            // Isolated voters do not receive the votes that elected this server.
             for voter in self.isolated().clone() {
                 self.answer(voter);
             }

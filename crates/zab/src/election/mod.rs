@@ -1,8 +1,8 @@
-//! Who should lead: Fast Leader Election.
+//! Fast Leader Election.
 //!
-//! Every server looking for a leader tells every voter whom it would follow; better votes are
-//! adopted and passed on, and a quorum of equal votes decides. A server that has a leader answers
-//! those that look with the vote it settled on, so that a newcomer joins what exists.
+//! Every looking server sends its vote to every voter; better votes are adopted and rebroadcast,
+//! and a quorum of equal votes decides. A server that has a leader replies to looking servers with
+//! its final vote, so that a new server joins the existing leader.
 //!
 //! ```text
 //!           Start                    a quorum agrees

@@ -12,21 +12,21 @@ pub struct Standing {
     pub zxid: Zxid,
 }
 
-/// Whom a server wants to lead.
+/// A server's vote for a leader.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub struct Vote {
     /// The candidate.
     pub leader: ServerId,
-    /// What the candidate has.
+    /// The end of the candidate's history.
     pub standing: Standing,
     /// The round of elections.
     pub round: i64,
 }
 
 impl Vote {
-    /// The total order of candidates: epoch, zxid, id (`totalOrderPredicate`). Among equals those come
-    /// first who vote by the configuration in force: servers that have not heard of the next one know
-    /// no others.
+    /// The total order of candidates: epoch, zxid, id (`totalOrderPredicate`). On a tie, voters of
+    /// the committed configuration rank first: servers that have not heard of the next one know no
+    /// others.
     pub(super) fn rank(&self, quorums: &Quorums) -> (Standing, bool, ServerId) {
         let mut standing = self.standing;
         planted!(VoteWithoutEpoch => standing.peer_epoch = 0);
@@ -34,7 +34,7 @@ impl Vote {
     }
 }
 
-/// A vote as it came: with what its sender was doing and the form of the message.
+/// A received vote, with its sender's state and the message version.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub(super) struct Ballot {
     pub(super) vote: Vote,
@@ -45,9 +45,9 @@ pub(super) struct Ballot {
 impl Ballot {
     /// Whether both support the same leader (`Vote.equals`).
     ///
-    /// Those that are looking must agree in everything. The others settled at different times and
-    /// may tell other zxids and rounds, but an epoch has one leader. Releases before 3.4.6 tell
-    /// another peer epoch, too.
+    /// Looking servers must agree in every field. The others settled at different times and may
+    /// report different zxids and rounds, but an epoch has one leader. Releases before 3.4.6 also
+    /// report a different peer epoch.
     pub(super) fn supports_same(&self, other: &Ballot) -> bool {
         let looking = |ballot: &Ballot| ballot.state == ServerState::Looking;
         if looking(self) || looking(other) {

@@ -28,7 +28,8 @@ impl Leader {
         self.grow_backlogs(txn.record.len());
     }
 
-    /// Sends a follower the proposals behind `after`. Observers hear of them when they are decided.
+    /// Sends a follower the proposals after `after`. Observers receive them once they are
+    /// committed.
     pub(super) fn propose_outstanding(&mut self, now_ms: i64, learner: LearnerId, after: Zxid) {
         if self.peers.get(&learner).is_some_and(Peer::is_follower) {
             for txn in self.outstanding.clone().into_iter().filter(|txn| txn.zxid > after) {
@@ -51,7 +52,7 @@ impl Leader {
         learner: LearnerId,
         zxid: Zxid,
     ) -> Result<(), PeerMisbehaved> {
-        // The answer to UPTODATE has the zxid of NEWLEADER and says nothing new.
+        // The ACK of UPTODATE repeats the zxid of NEWLEADER and carries no information.
         if zxid == self.epoch.start() {
             return Ok(());
         }
@@ -114,7 +115,7 @@ impl Leader {
         self.try_finish_syncs();
     }
 
-    /// A quorum of disks has what is committed. The one here may be slower than they are.
+    /// Committed transactions are on a quorum of disks, but the local disk may lag behind.
     pub(super) fn apply(&mut self) {
         if self.committed > self.applied {
             self.applied = self.committed;
@@ -140,8 +141,8 @@ impl Leader {
         self.try_finish_syncs();
     }
 
-    /// A learner that serves from now on can confirm the syncs that wait. Those that were asked
-    /// first may be gone.
+    /// A learner that starts serving can confirm pending syncs. The learners pinged first may be
+    /// gone.
     pub(super) fn ping_for_syncs(&mut self, learner: LearnerId) {
         if self.barriers.is_empty() {
             return;

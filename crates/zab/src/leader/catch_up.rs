@@ -5,7 +5,7 @@ use super::machine::{Leader, Phase};
 use super::peer::{Peer, Stage};
 
 impl Leader {
-    /// A proposal of so many bytes has been sent.
+    /// Adds a sent proposal of `bytes` to the backlogs.
     pub(super) fn grow_backlogs(&mut self, bytes: usize) {
         let may_hold = !self.proposes_config();
         for peer in self.peers.values_mut().filter(|peer| peer.is_joining()) {
@@ -18,7 +18,7 @@ impl Leader {
         }
     }
 
-    /// A learner has taken what it was sent. It gets another round, or the rest and UPTODATE.
+    /// A learner has received what it was sent. It gets another round, or the rest and UPTODATE.
     pub(super) fn catch_up(&mut self, now_ms: i64, learner: LearnerId) {
         let Some(peer) = self.peers.get_mut(&learner) else { return };
         if self.phase != Phase::Broadcasting || peer.stage != Stage::Synchronized {

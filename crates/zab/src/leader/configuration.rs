@@ -1,5 +1,4 @@
-//! Changes of the configuration: proposed under the old and the new quorums, put in force, and led by
-//! whoever leads then.
+//! Reconfiguration on the leader: proposal under the old and new quorums, activation and handover.
 
 use proto::{ServerId, Zxid};
 
@@ -10,13 +9,13 @@ use crate::wire::{FromLeader, ProposedTxn};
 use membership::{Configuration, View};
 
 impl Leader {
-    /// What it knows of the configuration, where clients may change it.
+    /// The configuration view, if dynamic reconfiguration is enabled.
     pub fn view(&self) -> Option<&View> {
         self.dynamic.as_ref().map(|dynamic| &dynamic.view)
     }
 
-    /// Whether enough voters of `next` follow already (`isQuorumSynced`). One that observes by the
-    /// present configuration has not heard of that yet, and leaves in a moment.
+    /// Whether enough voters of `next` follow already (`isQuorumSynced`). A follower that is an
+    /// observer in the current configuration does not know that yet, and will disconnect shortly.
     pub fn has_synced_quorum(&self, next: &Configuration) -> bool {
         let stays = |server: &ServerId| {
             !self.view().is_some_and(|view| view.committed().is_observer(*server))
@@ -34,13 +33,13 @@ impl Leader {
         }
     }
 
-    /// Whether it commits nothing more, because somebody else has to lead.
+    /// Whether this leader has stopped committing because another server has to lead.
     pub fn is_handing_over(&self) -> bool {
         self.dynamic.as_ref().is_some_and(|dynamic| dynamic.handover.is_some())
     }
 
-    /// The first configuration of an ensemble comes from files and has no version. It gets that of the
-    /// epoch, so that it counts more than what a newcomer has in its own file (ZOOKEEPER-1783).
+    /// The first configuration of an ensemble comes from files and has no version. It gets that of
+    /// the epoch, so that it takes precedence over the file of a joining server (ZOOKEEPER-1783).
     pub(super) fn version_first_config(&mut self) {
         let version = self.epoch.start().0;
         let first = self.view().filter(|view| view.last_seen().version() == 0);
@@ -83,7 +82,7 @@ impl Leader {
         self.dynamic.as_ref().is_some_and(|dynamic| dynamic.proposed == Some(zxid))
     }
 
-    /// A quorum of the old configuration and one of the new have it.
+    /// Commits a configuration that both the old and the new quorum have acknowledged.
     pub(super) fn commit_config(&mut self, now_ms: i64, txn: ProposedTxn) {
         let Some(dynamic) = &mut self.dynamic else { return };
         dynamic.proposed = None;
@@ -112,7 +111,7 @@ impl Leader {
         self.apply();
     }
 
-    /// With the establishment the configuration that was seen last is in force, too.
+    /// Establishing the epoch also commits the last seen configuration.
     pub(super) fn complete_config(&mut self, now_ms: i64) {
         let Some(view) = self.view() else { return };
         let stays = match view.pending().cloned() {
@@ -125,7 +124,7 @@ impl Leader {
             None => view.committed().verifier().is_voter(self.me),
         };
         if !stays {
-            // Learners are not told who leads then: they elect.
+            // No successor is designated, so the learners hold an election.
             self.leave(now_ms, None);
         }
     }
@@ -137,7 +136,7 @@ impl Leader {
         self.emit(Output::Activate(next));
     }
 
-    /// The voter that has most of what is proposed: the least is lost with it
+    /// The voter that has acknowledged the most proposals, so that the fewest are lost
     /// (`getDesignatedLeader`).
     fn best_successor(&self, next: &Configuration, zxid: Zxid) -> ServerId {
         let verifier = next.verifier();
@@ -154,8 +153,8 @@ impl Leader {
         }
     }
 
-    /// The followers disconnect when they have heard who leads now. This server waits for them a little:
-    /// otherwise some might never hear it.
+    /// Followers disconnect once they have learned the new leader. This server waits briefly for
+    /// that, or some might never learn it.
     pub(super) fn finish_handover(&mut self, now_ms: i64) {
         let handover = self.dynamic.as_ref().and_then(|dynamic| dynamic.handover);
         let Some(handover) = handover.filter(|_| self.phase == Phase::Broadcasting) else { return };

@@ -7,7 +7,7 @@ use crate::integrity::EnsembleId;
 use crate::wire::Extension;
 
 impl Leader {
-    /// This server's ensemble, and the id to assign if nobody has one; 0 assigns none.
+    /// This server's ensemble, and the id to assign if no server has one; 0 assigns none.
     pub(crate) fn set_ensemble(&mut self, own: Option<EnsembleId>, new_id: u64) {
         (self.ensemble, self.new_ensemble_id) = (own, new_id);
     }
@@ -27,8 +27,8 @@ impl Leader {
         }
     }
 
-    /// A quorum has introduced itself. An id that is not confirmed is announced only if a quorum
-    /// can store it: Java servers cannot, and would let a later leader assign another one.
+    /// Chooses the id once a quorum has connected. An id that is not confirmed is announced only if
+    /// a quorum can store it: Java servers cannot, and would let a later leader assign another one.
     pub(super) fn choose_ensemble_id(&mut self) {
         let extension = |peer: &Peer| peer.identity.and_then(|identity| identity.extension);
         let of_learners = self.peers.values().filter_map(|peer| extension(peer)?.ensemble);

@@ -1,4 +1,4 @@
-//! Discovery: learners introduce themselves, a new epoch is found and promised.
+//! Discovery: learners identify themselves, and a new epoch is chosen and accepted.
 
 use proto::{ServerId, Zxid};
 
@@ -30,7 +30,7 @@ impl Leader {
         let same_server =
             |other: &Peer| other.identity.is_some_and(|identity| identity.server == server);
         // A server that reconnects was silent before. Two servers with one id would otherwise
-        // replace each other's connection for ever.
+        // replace each other's connection endlessly.
         let alive = |other: &Peer| {
             other.stage == Stage::Serving && now_ms - other.last_heard_ms <= self.limits.tick_ms
         };
@@ -70,10 +70,10 @@ impl Leader {
     ///
     /// A history from a later epoch is another matter. It can only be there when a majority lost
     /// theirs and began anew. It would win the election, and what was written since would be gone:
-    /// such a server stays away, as in Java. Where an oracle lets one of two decide alone, a later epoch is
-    /// simply what this server missed.
+    /// such a server stays away, as in Java. Where an oracle lets one of two decide alone, a later
+    /// epoch is simply what this server missed.
     fn check_promise(&mut self, server: ServerId, accepted: Epoch) {
-        // One that is being repaired comes as an observer, and is bound by its promise all the same.
+        // A voter under repair connects as an observer, but its accepted epoch still binds it.
         let counted = self.quorums.is_voter(server);
         let has_later_history =
             self.looking_voters.get(&server).is_some_and(|epoch| *epoch > self.epoch.0.into());
@@ -84,14 +84,14 @@ impl Leader {
         }
     }
 
-    /// Finds the epoch when a quorum has said what it promised (`getEpochToPropose`).
+    /// Chooses the epoch once a quorum has reported its accepted epochs (`getEpochToPropose`).
     pub(super) fn try_new_epoch(&mut self, now_ms: i64) {
         let on_learner_info = |_: &LearnerId, peer: &Peer| peer.stage == Stage::Introduced;
         if self.phase != Phase::Discovery || !self.is_quorum_with_me(on_learner_info) {
             return;
         }
         let promises = self.peers.values().filter_map(|peer| peer.identity);
-        // An observer's promise binds nobody, but following is easier for it if it is respected.
+        // An observer's accepted epoch is not binding, but respecting it makes following easier.
         let own = self.own.accepted.max(Epoch::of(self.own.last));
         let highest = promises.map(|identity| identity.accepted).chain([own]).max();
         match highest.unwrap_or_default().next().and_then(|next| self.own_epoch(next)) {
@@ -106,7 +106,7 @@ impl Leader {
         }
     }
 
-    /// The own promise is the first: the same epoch can never be proposed twice.
+    /// The leader persists its own promise first, so the same epoch is never proposed twice.
     pub(super) fn own_promise_durable(&mut self, now_ms: i64, epoch: Epoch, history: &dyn History) {
         if self.phase != Phase::Promising || epoch != self.epoch {
             return;
@@ -145,7 +145,7 @@ impl Leader {
         let Some(peer) = self.peers.get_mut(&learner) else { return };
         // -1 stands for nothing at all: everything is missing.
         let known = last.max(Zxid::ZERO);
-        // A promise made before to somebody else, or a server without history, does not count.
+        // A promise made before to another leader, or a server without history, does not count.
         let counts = current.is_some() && last.0 >= 0;
         if last.0 < 0
             && let Some(identity) = &mut peer.identity
@@ -163,7 +163,8 @@ impl Leader {
                 if !self.isolated.contains(&server) {
                     return self.end(Ended::FollowerIsAhead(server));
                 }
-                // A quorum without it proves that nothing committed is cut there.
+                // A quorum without this learner proves that truncating its log loses nothing
+                // committed.
                 peer.stage = Stage::Promised { last: known, counts: false };
             }
         }

@@ -19,15 +19,15 @@ pub enum Input {
     Disconnected(LearnerId),
     /// The packets of one read from a learner, in order.
     Packets(LearnerId, Vec<FromLearner>),
-    /// Part of a snapshot or of old transactions left for a learner.
+    /// Part of a snapshot or of old transactions was sent to a learner.
     TransferProgress(LearnerId),
-    /// All of an [`Item::Entries`] has left for a learner.
+    /// All of an [`Item::Entries`] was sent to a learner.
     EntriesSent(LearnerId),
     /// A disk command has completed.
     Durable(Durable),
     /// A transaction that was made for [`super::Leader::next_zxid`].
     Propose {
-        /// Its place.
+        /// Its zxid.
         zxid: Zxid,
         /// Header, body and digest.
         record: Payload,
@@ -40,11 +40,11 @@ pub enum Input {
     },
     /// The answer to [`Output::Revalidate`].
     Revalidated {
-        /// Who asked.
+        /// The learner that asked.
         learner: LearnerId,
         /// The session.
         session: SessionId,
-        /// Whether it lives.
+        /// Whether the session is valid.
         valid: bool,
     },
     /// A forwarded sync of this learner is done.
@@ -56,7 +56,7 @@ pub enum Input {
     },
     /// A voter looks for a leader again.
     VoterLooking {
-        /// Who.
+        /// The voter.
         voter: ServerId,
         /// The epoch of the history that it votes for.
         peer_epoch: i64,
@@ -65,12 +65,12 @@ pub enum Input {
     Timeout,
 }
 
-/// Something on its way to a learner. Items of one learner leave in order.
+/// An item queued for a learner. The items of one learner are sent in order.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub enum Item {
     /// A packet.
     Packet(FromLeader),
-    /// Every entry of the log behind `after` up to the last of `ends`, each as PROPOSAL and COMMIT.
+    /// Every entry of the log after `after` up to the last of `ends`, each as PROPOSAL and COMMIT.
     Entries {
         /// The position before the first.
         after: Zxid,
@@ -85,7 +85,7 @@ pub enum Item {
 }
 
 impl Item {
-    /// What it takes while it waits, bytes: records are large, the rest is not.
+    /// Its size in the queue, bytes: records are large, the rest is not.
     pub fn size_bytes(&self) -> usize {
         const PACKET_BYTES: usize = 64;
         match self {
@@ -117,38 +117,38 @@ pub enum Output {
         /// The last one.
         upto: Zxid,
     },
-    /// A configuration is being proposed. What follows rests on its being remembered.
+    /// A configuration is being proposed. It must be persisted before later outputs take effect.
     Proposed(Configuration),
     /// A configuration is committed.
     Activate(Configuration),
     /// See [`Input::Sync`].
     Synced {
-        /// The number that came with it.
+        /// The token of the sync.
         token: u64,
     },
-    /// A learner's client asks for something.
+    /// A request forwarded by a learner.
     Request(LearnerId, ForwardedRequest),
     /// A learner wants to take over a session. Answer with [`Input::Revalidated`].
     Revalidate {
-        /// Who asks.
+        /// The learner that asks.
         learner: LearnerId,
         /// The session.
         session: SessionId,
         /// Its timeout, ms.
         timeout_ms: i32,
     },
-    /// From now on this server decides without the other voter, or with it again: the oracle says so.
+    /// Whether this server now commits without the other voter, as granted by the oracle.
     Alone(bool),
-    /// Sessions that a learner heard of, see [`crate::wire::decode_touched`].
+    /// Sessions that were active at a learner, see [`crate::wire::decode_touched`].
     Touched(LearnerId, Payload),
-    /// This server leads no more. Nothing follows.
+    /// The leader has shut down. This is the last output.
     Ended(Ended),
 }
 
 /// Why a learner's connection is closed.
 #[derive(Debug, Clone, PartialEq, Eq, Error)]
 pub enum Closed {
-    /// It did what the protocol does not allow.
+    /// The learner violated the protocol.
     #[error(transparent)]
     Misbehaved(PeerMisbehaved),
     /// It did not acknowledge a proposal within syncLimit.
@@ -163,7 +163,7 @@ pub enum Closed {
     /// Its heartbeats stopped before the epoch was agreed on.
     #[error("no heartbeat within oxkeeper.heartbeatTimeoutMs")]
     HeartbeatTimeout,
-    /// As many observers as may be are synchronized already; it comes again.
+    /// The limit of concurrent observer syncs is reached; the observer will retry.
     #[error("too many observers are being synchronized")]
     TooManySyncs,
     /// The same server connected again.
@@ -180,7 +180,7 @@ pub enum Ended {
     /// The disk here has not written the new epoch within initLimit.
     #[error("its disk is full or slow, and has not written the new epoch within initLimit")]
     EpochUnwritten,
-    /// Too few follow: they left, or are silent.
+    /// The quorum is lost: followers disconnected or timed out.
     #[error("Not sufficient followers synced: too many have disconnected or timed out")]
     LostQuorum,
     /// The disk here has not written a proposal within syncLimit that others have.
@@ -198,7 +198,7 @@ pub enum Ended {
     /// A voter that was counted on looks for another leader.
     #[error("server {0} has started a new election")]
     DisloyalVoter(ServerId),
-    /// This server does not rely on its history any more.
+    /// This server no longer trusts its history.
     #[error("its data has to be resynchronized from another server")]
     Distrusted,
     /// The counter of the epoch is used up.
@@ -207,7 +207,8 @@ pub enum Ended {
     /// There is no epoch left.
     #[error("the highest possible epoch has been reached")]
     EpochOverflow,
-    /// Another server leads in the new configuration: this one, or whoever the voters elect.
+    /// Another server leads in the new configuration: the given one, or else the winner of an
+    /// election.
     #[error("the new server list needs another leader")]
     HandedOver(Option<ServerId>),
 }

@@ -29,38 +29,39 @@ pub struct Leader {
     pub(super) limits: Limits,
     pub(super) quorums: Quorums,
     pub(super) oracle: Oracle,
-    /// What NEWLEADER says.
+    /// The configuration sent with NEWLEADER.
     pub(super) config: ConfigText,
-    /// Where clients may change the configuration.
+    /// Set if dynamic reconfiguration is enabled.
     pub(super) dynamic: Option<Dynamic>,
     pub(super) own: Position,
     pub(super) phase: Phase,
-    /// The epoch to lead, once a quorum has told what it promised before.
+    /// The epoch to lead, once a quorum has reported its accepted epochs.
     pub(super) epoch: Epoch,
     pub(super) peers: BTreeMap<LearnerId, Peer>,
-    /// Voters that looked for a leader since there is this one, and the epoch of their history.
+    /// Voters that began looking during this leadership, with the epoch of their history.
     pub(super) looking_voters: BTreeMap<ServerId, i64>,
-    /// Voters that cannot lead because they reach no quorum. A later history of theirs is cut.
+    /// Voters that cannot lead because they reach no quorum. A later history of theirs is
+    /// truncated.
     pub(super) isolated: BTreeSet<ServerId>,
-    /// This server's ensemble; once the epoch is promised, what learners are told.
+    /// This server's ensemble id; once the epoch is promised, the id announced to learners.
     pub(super) ensemble: Option<EnsembleId>,
     /// The id for an ensemble that has none yet.
     pub(super) new_ensemble_id: u64,
     pub(super) heartbeat: Option<HeartbeatTimer>,
     /// Whether the own current epoch is durable.
     pub(super) own_epoch_durable: bool,
-    /// What this server's own disk has to write.
+    /// Proposals that the local disk has not yet written.
     pub(super) own_unacked: Unacked,
     pub(super) proposed: Zxid,
     pub(super) committed: Zxid,
     pub(super) applied: Zxid,
     /// Proposals that are not committed, in order.
     pub(super) outstanding: VecDeque<ProposedTxn>,
-    /// How far each server's disk is.
+    /// The last zxid that each server has acknowledged.
     pub(super) acked: BTreeMap<ServerId, Zxid>,
     pub(super) barriers: VecDeque<Barrier>,
     pub(super) started_ms: i64,
-    /// When the present phase is given up.
+    /// When the current phase times out.
     pub(super) deadline_ms: i64,
     pub(super) next_ping_ms: i64,
     pub(super) was_established: bool,
@@ -77,7 +78,7 @@ pub(super) struct Dynamic {
     pub(super) handover: Option<Handover>,
 }
 
-/// A leader that commits nothing more, and waits until its followers have heard why.
+/// A leader that has stopped committing and waits for its followers to learn of the handover.
 #[derive(Debug, Clone, Copy)]
 pub(super) struct Handover {
     pub(super) successor: Option<ServerId>,
@@ -88,7 +89,7 @@ pub(super) struct Handover {
 pub(super) enum Phase {
     /// Waiting for a quorum to connect.
     Discovery,
-    /// The own promise is on its way to the disk.
+    /// The leader's own accepted epoch is being written.
     Promising,
     /// Waiting for a quorum to promise the epoch.
     Agreeing,
@@ -99,7 +100,7 @@ pub(super) enum Phase {
     Ended,
 }
 
-/// A sync that waits.
+/// A pending sync.
 #[derive(Debug)]
 pub(super) struct Barrier {
     pub(super) token: u64,
@@ -110,7 +111,7 @@ pub(super) struct Barrier {
 }
 
 impl Leader {
-    /// A server that was elected with what `own` says on its disk.
+    /// A newly elected leader whose durable state is `own`.
     pub fn new(
         now_ms: i64,
         me: ServerId,
@@ -122,7 +123,7 @@ impl Leader {
         Leader::begin(now_ms, me, limits, (quorums, config), None, own)
     }
 
-    /// The same, for an ensemble whose configuration clients may change.
+    /// The same, with dynamic reconfiguration enabled.
     pub fn dynamic(now_ms: i64, me: ServerId, limits: Limits, view: View, own: Position) -> Self {
         let known = (view.quorums(), view.last_seen().text().clone());
         let dynamic = Dynamic { view, proposed: None, handover: None };
@@ -230,7 +231,7 @@ impl Leader {
         }
     }
 
-    /// The place of the next transaction; `None` before the epoch is established.
+    /// The zxid of the next transaction; `None` before the epoch is established.
     pub fn next_zxid(&self) -> Option<Zxid> {
         (self.phase == Phase::Broadcasting).then(|| self.proposed.next())
     }
@@ -255,7 +256,7 @@ impl Leader {
         self.committed
     }
 
-    /// Who a learner is, once it has said so.
+    /// The server id of a learner, once it has identified itself.
     pub fn server_of(&self, learner: LearnerId) -> Option<ServerId> {
         self.peers.get(&learner)?.identity.map(|identity| identity.server)
     }
@@ -325,7 +326,7 @@ impl Leader {
                 self.try_establish(now_ms);
             }
             Durable::Log { upto } => self.own_log_durable(now_ms, upto),
-            // A leader neither cuts its log nor gets a snapshot.
+            // A leader neither truncates its log nor gets a snapshot.
             Durable::Truncated { .. } | Durable::Snapshot { .. } => {}
             Durable::EnsembleId(_) | Durable::Distrusted(_) => {}
         }
@@ -358,7 +359,7 @@ impl Leader {
     }
 
     pub(super) fn forget(&mut self, learner: LearnerId) {
-        // What it acknowledged stays true as long as nobody cuts its log; see `synchronize`.
+        // Its ACKs stay valid until its log is truncated; see `synchronize`.
         self.peers.remove(&learner);
     }
 

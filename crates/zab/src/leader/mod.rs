@@ -6,8 +6,8 @@
 //!  Broadcasting ◄──quorum of ACKs of NEWLEADER, own epoch durable── Synchronizing
 //! ```
 //!
-//! Each learner goes through its own [stages](peer::Stage) behind that. A learner that arrives
-//! late catches up on the same way.
+//! Each learner goes through its own [stages](peer::Stage) meanwhile. A learner that arrives late
+//! catches up the same way.
 //!
 //! Source: `Leader`, `LearnerHandler`.
 

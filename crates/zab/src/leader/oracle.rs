@@ -45,8 +45,8 @@ impl Leader {
         }
     }
 
-    /// Begins to decide alone if the other voter is away and the oracle says so. It ends when that one has
-    /// the whole history ([`Leader::decide_with`]).
+    /// Begins to decide alone if the other voter is away and the oracle grants it. It ends when
+    /// that one has the whole history ([`Leader::decide_with`]).
     pub(super) fn ask_oracle(&mut self, now_ms: i64, history: &dyn History) {
         if !self.has_oracle() || self.quorums.alone().is_some() {
             return;
@@ -82,8 +82,9 @@ impl Leader {
         matches!(self.phase, Phase::Promising | Phase::Agreeing | Phase::Synchronizing)
     }
 
-    /// The first epoch from `next` on that is this server's to lead. Nobody else has promised one that is
-    /// begun alone, so the other voter could lead the same one: it takes those between.
+    /// The first epoch from `next` on that this server may lead. No other server has promised an
+    /// epoch begun alone, so both voters could pick the same one; they use alternate epochs
+    /// instead.
     pub(super) fn own_epoch(&self, next: Epoch) -> Option<Epoch> {
         let is_first = self.quorums.committed().voters().first() == Some(&self.me);
         match self.quorums.alone() {

@@ -10,9 +10,9 @@ use crate::wire::Extension;
 #[derive(Debug)]
 pub(super) struct Peer {
     pub(super) stage: Stage,
-    /// Who it is; `None` until it has introduced itself.
+    /// `None` until the learner has identified itself.
     pub(super) identity: Option<Identity>,
-    /// When something last came from it.
+    /// When its last packet arrived.
     pub(super) last_heard_ms: i64,
     /// Set if it sends heartbeats, and wants them.
     pub(super) detector: Option<FailureDetector>,
@@ -22,7 +22,7 @@ pub(super) struct Peer {
     pub(super) synced_to: Zxid,
     pub(super) unacked: Unacked,
     pub(super) backlog: Backlog,
-    /// PINGs that it has to answer, and has.
+    /// The PINGs it has to answer, and those it has answered.
     pub(super) pings: u64,
     pub(super) pongs: u64,
 }
@@ -35,21 +35,21 @@ pub(super) struct Identity {
     pub(super) follower: bool,
     /// Whether it accepts cumulative COMMITs, see [`crate::wire::CUMULATIVE_ACKS_VERSION`].
     pub(super) cumulative_acks: bool,
-    /// Whether it observes because the list in force says so, and not because its history is lost.
-    /// By a list that is on its way it may vote.
+    /// Whether it observes because of the committed configuration, not because its history is lost.
+    /// It may be a voter in the proposed configuration.
     pub(super) listed_observer: bool,
-    /// What an Oxkeeper server has added.
+    /// The extension sent by an Oxkeeper server.
     pub(super) extension: Option<Extension>,
 }
 
 /// How far a learner has come.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub(super) enum Stage {
-    /// Connected, it has to introduce itself.
+    /// Connected; waiting for FOLLOWERINFO or OBSERVERINFO.
     New,
-    /// Introduced, there is no epoch yet.
+    /// Identified; the epoch is not chosen yet.
     Introduced,
-    /// It was told the epoch and has to promise it.
+    /// LEADERINFO was sent; waiting for ACKEPOCH.
     SentLeaderInfo,
     /// It promised, but a quorum has not. `last` is where its history ends.
     Promised { last: Zxid, counts: bool },
@@ -57,7 +57,7 @@ pub(super) enum Stage {
     Synchronizing { by_snapshot: bool, early_ack: Option<Zxid> },
     /// It has acknowledged NEWLEADER. The epoch is not established, or it has a backlog.
     Synchronized,
-    /// It was told to serve.
+    /// UPTODATE was sent.
     Serving,
 }
 
@@ -106,8 +106,8 @@ impl Peer {
         self.identity.filter(|identity| identity.follower).map(|identity| identity.server)
     }
 
-    /// The server, if it counts while an epoch begins. Without observers that are to vote, a list
-    /// on its way may have no quorum, and nobody could complete it.
+    /// The server, if it counts while an epoch begins. Without observers that are to vote, a
+    /// proposed configuration may have no quorum, and could never be committed.
     pub(super) fn supports_as(&self) -> Option<ServerId> {
         let counted =
             self.identity.filter(|identity| identity.follower || identity.listed_observer);

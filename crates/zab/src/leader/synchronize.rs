@@ -27,16 +27,16 @@ impl Leader {
             *after = (*after).max(self.own.last.min(end));
         });
         let by_snapshot = matches!(plan, SyncPlan::Snap { .. });
-        // Followers never wait for it: the quorum may need them (`LearnerSyncThrottler`).
+        // Followers are never throttled: the quorum may need them (`LearnerSyncThrottler`).
         if !peer.is_follower() && self.is_busy_with_syncs(by_snapshot) {
             return self.close(learner, Closed::TooManySyncs);
         }
         let Some(peer) = self.peers.get_mut(&learner) else { return };
         peer.stage = Stage::Synchronizing { by_snapshot, early_ack: None };
         peer.synced_to = end;
-        // It may be told to cut what it acknowledged on an earlier connection: those acks are
-        // worth nothing now, and what it keeps it acknowledges again. The same goes for a voter that
-        // has lost its disk since, and comes as an observer.
+        // The learner may have to truncate what it acknowledged on an earlier connection, so those
+        // ACKs are void; it acknowledges again what it keeps. The same applies to a voter that has
+        // since lost its disk and connects as an observer.
         if let Some(identity) = peer.identity {
             self.acked.remove(&identity.server);
         }
@@ -69,8 +69,8 @@ impl Leader {
         let Some(peer) = self.peers.get_mut(&learner) else { return Ok(()) };
         let Stage::Synchronizing { early_ack, .. } = &mut peer.stage else { return Ok(()) };
         if zxid != newleader {
-            // A proposal whose ack overtook that of NEWLEADER, no reason to give up
-            // (ZOOKEEPER-4685). It counts when the history before it does.
+            // The ACK of a proposal may overtake that of NEWLEADER, which is no error
+            // (ZOOKEEPER-4685). It counts once the history before it does.
             if zxid > proposed || zxid.counter() == 0 {
                 return Err(PeerMisbehaved::AckOfUnknownZxid { proposed, got: zxid });
             }
@@ -109,7 +109,7 @@ impl Leader {
         self.acked.insert(self.me, self.own.last);
         self.complete_config(now_ms);
         self.emit(Output::Established { epoch: self.epoch });
-        // The whole history is committed by this.
+        // Establishing the epoch commits the whole history.
         self.apply();
         for learner in self.learners(|peer| peer.stage == Stage::Synchronized) {
             self.send_uptodate(learner);

@@ -83,7 +83,8 @@ impl Leader {
     /// synchronization.
     pub(super) fn is_alive(&self, now_ms: i64, peer: &Peer) -> bool {
         let timeout_ms = match peer.stage {
-            // Its connection may have ended without a TCP reset, which a PING would have shown by now.
+            // Its connection may have ended without a TCP reset, which a PING would have shown by
+            // now.
             Stage::Serving if peer.is_looking => self.limits.tick_ms,
             Stage::Serving => self.limits.sync_ms(),
             _ => self.limits.init_ms() + self.limits.sync_ms(),

@@ -5,12 +5,12 @@ use super::machine::{Leader, Phase};
 use super::peer::Stage;
 use crate::ZabState;
 
-/// A learner, as operators are told of it.
+/// A learner, as reported to operators.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub struct LearnerView {
     /// Its connection.
     pub learner: LearnerId,
-    /// Who it is.
+    /// Its server id.
     pub server: ServerId,
     /// Whether it came as a follower.
     pub is_follower: bool,

@@ -8,7 +8,8 @@ use crate::wire::{ConfigText, ProposedTxn};
 use membership::Configuration;
 
 impl Learner {
-    /// Before the transaction is logged: whoever acknowledges it elects by it from then on.
+    /// Runs before the transaction is logged: a server that acknowledges it uses the configuration
+    /// in elections from then on.
     pub(super) fn remember_proposed_config(&mut self, txn: &ProposedTxn) {
         if !self.is_dynamic {
             return;
@@ -19,7 +20,7 @@ impl Learner {
         }
     }
 
-    /// With NEWLEADER comes what the leader has seen last and completes with its establishment.
+    /// NEWLEADER carries the leader's last seen configuration, which its establishment commits.
     pub(super) fn remember_leaders_config(&mut self, config: Option<ConfigText>) {
         if !self.is_dynamic {
             return;
@@ -30,8 +31,9 @@ impl Learner {
         }
     }
 
-    /// The leader is established, and with it the configuration that it found. One that it has proposed
-    /// since may come to nothing. Java takes that one, too, and tells everybody who looks for a leader.
+    /// The leader is established, and with it the configuration that it found. One that it has
+    /// proposed since may never commit. Java activates that one too, and sends it to every looking
+    /// server.
     pub(super) fn activate_leaders_config(&mut self) {
         let Some(configuration) = self.leaders_config.take() else { return };
         let version = Zxid(configuration.version());
@@ -54,7 +56,7 @@ impl Learner {
     }
 }
 
-/// A text that is no configuration here is none for Java either, which goes on without it.
+/// Java cannot parse such a text either, and continues without it.
 fn read(text: Option<ConfigText>) -> Option<Configuration> {
     Configuration::read(&text?).ok()
 }

@@ -6,12 +6,12 @@ use crate::wire::{ForwardedRequest, FromLeader, FromLearner, Payload};
 use crate::{Epoch, PeerMisbehaved};
 use membership::Configuration;
 
-/// What a learner is to the leader.
+/// The role of a learner.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub enum Kind {
     /// It acknowledges what it logs.
     Follower,
-    /// It only hears what is decided.
+    /// It only receives committed transactions.
     Observer,
 }
 
@@ -26,7 +26,8 @@ pub enum Input {
     LeaderIsDown(bool),
     /// A packet from the leader.
     Packet(FromLeader),
-    /// Part of a snapshot came, or reading waits for the disk here: the leader is not silent.
+    /// Part of a snapshot arrived, or reading is blocked on the local disk: the leader has not
+    /// timed out.
     TransferProgress,
     /// The whole snapshot came and its signature was right; the old history is still in effect.
     SnapshotReceived,
@@ -36,7 +37,7 @@ pub enum Input {
     Pong {
         /// The zxid of the PING.
         zxid: Zxid,
-        /// The sessions heard of, see [`crate::wire::encode_touched`].
+        /// The touched sessions, see [`crate::wire::encode_touched`].
         touched: Payload,
     },
     /// A client's request for the leader.
@@ -69,17 +70,16 @@ pub enum Output {
         /// The last one.
         upto: Zxid,
     },
-    /// A configuration was proposed. What follows rests on its being remembered.
+    /// A configuration was proposed. It must be persisted before later outputs take effect.
     Proposed(Configuration),
     /// A configuration is committed.
     Activate {
         /// The configuration.
         configuration: Configuration,
-        /// Who leads from now on, if that was said.
+        /// The designated leader, if any.
         designated_leader: Option<ServerId>,
     },
-    /// A configuration is committed that this server does not follow, because clients may not change
-    /// the one that it has.
+    /// A committed configuration is ignored because dynamic reconfiguration is disabled here.
     Ignored {
         /// Its transaction.
         zxid: Zxid,
@@ -89,7 +89,7 @@ pub enum Output {
         /// Its epoch.
         epoch: Epoch,
     },
-    /// Everything is applied that was committed when the leader said so: serve clients.
+    /// Everything committed before UPTODATE is applied: serve clients.
     Serve,
     /// The leader wants to know which sessions are alive. Answer with [`Input::Pong`].
     Pinged {
@@ -100,12 +100,12 @@ pub enum Output {
     Revalidated {
         /// The session.
         session: SessionId,
-        /// Whether it lives and belongs here now.
+        /// Whether the session is valid and now owned by this server.
         valid: bool,
     },
     /// The oldest forwarded sync is done.
     Synced,
-    /// This server follows no more; close the connection. Nothing follows.
+    /// The learner has shut down; close the connection. This is the last output.
     Ended(Ended),
 }
 
@@ -115,7 +115,7 @@ pub enum Ended {
     /// There is no connection to the leader.
     #[error("the connection to the leader is closed")]
     Disconnected,
-    /// There never was one.
+    /// No connection to the leader was ever established.
     #[error(
         "the leader was not reached; check that it runs, and that its quorum port is open from here"
     )]
@@ -129,29 +129,29 @@ pub enum Ended {
          network, or raise that setting for slow links"
     )]
     HeartbeatTimeout,
-    /// The leader says that it has no quorum in reach.
+    /// The leader reports that it reaches no quorum.
     #[error("the leader does not reach a quorum")]
     LeaderIsolated,
     /// Going on would discard this transaction, which is known as committed.
     #[error("the leader's history lacks the committed transaction {0}")]
     LeaderLacks(Zxid),
-    /// This server does not rely on its history any more.
+    /// This server no longer trusts its history.
     #[error("the data of this server has to be resynchronized from a leader")]
     Distrusted,
-    /// The disk of an observer has not written a transaction within syncLimit. All that follow would
-    /// have to wait in memory.
+    /// The disk of an observer has not written a transaction within syncLimit. All that follow
+    /// would have to wait in memory.
     #[error("its disk is full or slow, and has not written {zxid} within syncLimit")]
     SlowDisk {
         /// The oldest one.
         zxid: Zxid,
     },
-    /// The leader did what the protocol does not allow.
+    /// The leader violated the protocol.
     #[error("{0}")]
     Misbehaved(PeerMisbehaved),
-    /// Its history can be relied on again.
+    /// The history is repaired and trusted again.
     #[error("its data is repaired or verified, and it reconnects in its configured role")]
     Repaired,
-    /// By a new configuration it has another role, or another leader.
+    /// A new configuration changed this server's role or its leader.
     #[error("the new server list gives it another role or another leader")]
     Reconfigured,
 }

@@ -30,13 +30,13 @@ pub struct Learner {
     pub(super) kind: Kind,
     pub(super) limits: Limits,
     config_version: i64,
-    /// Where the history ended when this role began; `None` if there is none to speak of.
+    /// Where the history ended when this role began; `None` if there is no usable history.
     pub(super) own: Option<Position>,
     accepted: Epoch,
     pub(super) current: Epoch,
     /// Set while this server may have forgotten a promise: the highest one that it can have given.
     promise_floor: Option<Epoch>,
-    /// What it adds to its introduction.
+    /// The extension sent with FOLLOWERINFO or OBSERVERINFO.
     extension: Option<Extension>,
     /// The ensemble that the leader has named.
     leaders_ensemble: Option<EnsembleId>,
@@ -52,9 +52,9 @@ pub struct Learner {
     pub(super) staged_snapshot: Option<Zxid>,
     /// What a snapshot of this leader holds. A busy Java server repeats the last of it.
     pub(super) in_snapshot: Zxid,
-    /// A cut that is not durable yet.
+    /// Whether a truncation is not durable yet.
     pub(super) truncating: bool,
-    /// The end of the history with everything that is on its way to the disk.
+    /// The end of the history, including writes in flight.
     pub(super) received: Zxid,
     pub(super) durable: Zxid,
     /// Proposals of this connection that are not committed, in order.
@@ -71,11 +71,11 @@ pub struct Learner {
     /// Since when a leader that was not reached yet is [down](Input::LeaderIsDown).
     down_since_ms: Option<i64>,
     pub(super) was_established: bool,
-    /// Whether clients may change the configuration.
+    /// Whether dynamic reconfiguration is enabled.
     pub(super) is_dynamic: bool,
-    /// The configuration that was proposed last, and its place.
+    /// The configuration that was proposed last, and its zxid.
     pub(super) proposed_config: Option<(Zxid, Configuration)>,
-    /// What NEWLEADER said, until the leader is established.
+    /// The configuration from NEWLEADER, until the leader is established.
     pub(super) leaders_config: Option<Configuration>,
     pub(super) outputs: VecDeque<Output>,
 }
@@ -86,7 +86,7 @@ pub(super) enum Phase {
     Connecting,
     /// Waiting for LEADERINFO.
     Introducing,
-    /// The promise is on its way to the disk.
+    /// The accepted epoch is being written.
     Promising,
     /// Waiting for DIFF, TRUNC or SNAP.
     Waiting,
@@ -94,9 +94,9 @@ pub(super) enum Phase {
     Receiving,
     /// Transactions are coming in.
     Synchronizing,
-    /// NEWLEADER came; the history is on its way to the disk.
+    /// NEWLEADER arrived; the history is being written.
     CompletingHistory,
-    /// The current epoch is on its way to the disk.
+    /// The current epoch is being written.
     CompletingEpoch,
     /// NEWLEADER is acknowledged; waiting for UPTODATE.
     Complete,
@@ -154,7 +154,7 @@ impl Learner {
         }
     }
 
-    /// The same, for an ensemble whose configuration clients may change.
+    /// The same, with dynamic reconfiguration enabled.
     pub fn dynamic(mut self) -> Self {
         self.is_dynamic = true;
         self
@@ -300,7 +300,7 @@ impl Learner {
         self.phase == Phase::Serving
     }
 
-    /// How far it has come.
+    /// The ZAB phase.
     pub fn zab_state(&self) -> ZabState {
         match self.phase {
             Phase::Connecting | Phase::Introducing | Phase::Promising => ZabState::Discovery,
@@ -320,12 +320,12 @@ impl Learner {
         self.received
     }
 
-    /// What the leader has committed, as far as it has said so.
+    /// The last commit that the leader has announced.
     pub fn leader_committed(&self) -> Zxid {
         self.leader_committed
     }
 
-    /// What it is to the leader.
+    /// Its role.
     pub fn kind(&self) -> Kind {
         self.kind
     }
@@ -368,7 +368,7 @@ impl Learner {
     pub(super) fn promise(&mut self, epoch: Epoch, version: i32) -> Result<(), PeerMisbehaved> {
         self.epoch = epoch;
         self.cumulative_acks = version == CUMULATIVE_ACKS_VERSION;
-        // An observer's promise is never counted, so it binds it only to what it has.
+        // An observer's promise is never counted, so only its history binds it.
         let is_bound = self.kind == Kind::Follower || self.promise_floor.is_some();
         let accepted = self.promised();
         if (is_bound && epoch < accepted) || epoch < self.current {
@@ -386,7 +386,7 @@ impl Learner {
 
     fn answer_epoch(&mut self, current_epoch: Option<Epoch>) {
         self.phase = Phase::Waiting;
-        // A leader does not count a server that says -1.
+        // A leader does not count a server that reports -1.
         let nothing = if self.kind == Kind::Follower { Zxid::ZERO } else { Zxid(-1) };
         let last_zxid = self.own.map_or(nothing, |own| own.last);
         self.send_packet(FromLearner::AckEpoch { current_epoch, last_zxid });
@@ -453,7 +453,7 @@ impl Learner {
         }
     }
 
-    /// Whether tree and files are a beginning of the leader's history.
+    /// Whether tree and files are a prefix of the leader's history.
     fn is_installed(&self) -> bool {
         self.staged_snapshot.is_none() && !self.truncating
     }
@@ -494,8 +494,8 @@ impl Learner {
         }
     }
 
-    /// Applies what an established leader has committed. A quorum of disks has it; the one here
-    /// may be slower than they are, and its clients do not wait for it.
+    /// Applies what an established leader has committed. A quorum of disks has it, so clients do
+    /// not wait for the local disk, which may lag behind.
     pub(super) fn apply(&mut self) {
         // Only an established leader commits in its own epoch, so a backlog need not wait in memory
         // for UPTODATE.

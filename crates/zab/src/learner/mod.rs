@@ -6,8 +6,8 @@
 //!                                Serving ◄─UPTODATE─ Complete ◄─ACK─ Completing(epoch)
 //! ```
 //!
-//! The order at NEWLEADER is the whole point: the history is durable, then the current epoch, then
-//! the ACK leaves. Nothing that came is applied before the leader is established.
+//! The order at NEWLEADER is essential: the history is made durable, then the current epoch, then
+//! the ACK is sent. Nothing received is applied before the leader is established.
 //!
 //! Source: `Learner`, `Follower`, `Observer`.
 

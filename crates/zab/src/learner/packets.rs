@@ -94,7 +94,7 @@ impl Learner {
         self.synchronize_from(zxid);
     }
 
-    /// The last transaction that was known here as committed, if it lies behind `zxid`.
+    /// The last transaction that was known here as committed, if it is after `zxid`.
     fn committed_after(&self, zxid: Zxid) -> Option<Zxid> {
         // A snapshot of Java's may be named after the start of an epoch, which is no transaction.
         self.own.map(|own| own.committed).filter(|known| *known > zxid && known.counter() > 0)

@@ -10,7 +10,7 @@ use crate::{election, learner};
 use membership::{Configuration, View};
 
 impl Member {
-    /// A configuration was proposed. Its voters are asked, too, from now on.
+    /// A configuration was proposed. Its voters also take part in elections from now on.
     pub(super) fn see(&mut self, now_ms: i64, proposed: Configuration) {
         let Some(view) = &mut self.view else { return };
         let before = view.last_seen().version();
@@ -20,7 +20,7 @@ impl Member {
         }
     }
 
-    /// Puts a configuration in force; gives the one before if this one is new.
+    /// Activates a configuration; returns the previous one if this one is new.
     pub(super) fn activate(&mut self, now_ms: i64, next: Configuration) -> Option<Configuration> {
         let before = self.view.as_mut()?.activate(next)?;
         self.view_changed(now_ms);
@@ -53,8 +53,8 @@ impl Member {
         self.election.handle(now_ms, input);
     }
 
-    /// Follows a new configuration, which may end the present role: this server is something else in
-    /// it, or another one leads (`QuorumPeer.processReconfig`).
+    /// Follows a new configuration, which may end the present role: this server's role or the
+    /// leader changes (`QuorumPeer.processReconfig`).
     pub(super) fn follow_config(
         &mut self,
         now_ms: i64,
@@ -74,8 +74,8 @@ impl Member {
         }
     }
 
-    /// Somebody knows a newer configuration than this server, which looks for a leader: it has been
-    /// away, or wants to join, or the leader died before it could tell everybody.
+    /// A peer has a newer configuration than this looking server, which was down or is joining, or
+    /// the leader failed before it could notify all servers.
     pub(super) fn newer_config(&mut self, now_ms: i64, from: ServerId, notification: Notification) {
         let read = |text: &Option<ConfigText>| Configuration::read(text.as_ref()?).ok();
         let (committed, proposed) = (read(&notification.config), read(&notification.proposed));
@@ -87,9 +87,10 @@ impl Member {
         }
     }
 
-    /// Others say that a configuration is on its way. Its voters may know more than all that vote in
-    /// the one in force, and then one of them has to lead: they become candidates, and this server has
-    /// to find them. They are not needed for a quorum, since nothing of it is in the log here.
+    /// Peers report a proposed configuration. Its voters may have a longer history than all current
+    /// voters, and then one of them has to lead: they become candidates, and this server has to
+    /// connect to them. They are not needed for a quorum, since the proposal is not in the local
+    /// log.
     fn note_advertised_config(&mut self, now_ms: i64, next: Configuration) -> bool {
         let Some(view) = &self.view else { return false };
         let newest = self.advertised.as_ref().unwrap_or(view.last_seen()).version();
@@ -103,7 +104,7 @@ impl Member {
         true
     }
 
-    /// A leader has said what is on its way.
+    /// Forgets the advertised configuration once a leader has sent the proposed one.
     pub(super) fn forget_advertised_config(&mut self, now_ms: i64) {
         if self.advertised.take().is_some() {
             self.outputs.extend(self.view.clone().map(Output::Reconfigured));

@@ -1,8 +1,8 @@
 //! Digest mismatches, resolved by majority.
 //!
-//! A mismatch says that two trees differ, not which one is wrong. So the voters exchange their
+//! A mismatch shows that two trees differ, not which one is wrong. So the voters exchange their
 //! digests at the same zxid. A server that a quorum contradicts is repaired, also if it leads.
-//! Without such a quorum everybody goes on.
+//! Without such a quorum all servers continue.
 
 use proto::Zxid;
 
@@ -16,7 +16,8 @@ use crate::learner;
 const INQUIRY_MS: i64 = 1000;
 /// The time between two inquiries: after a mismatch, every transaction is likely to have one.
 const INQUIRY_BACKOFF_MS: i64 = 5000;
-/// Java servers cannot be asked, and raise false alarms. A server gives in to them at most so often.
+/// Java servers cannot be asked, and raise false alarms. This is the minimum interval between
+/// repairs on their evidence alone.
 const UNPROVEN_REPAIR_BACKOFF_MS: i64 = 24 * 3_600_000;
 
 /// The digests of a member's tree.
@@ -34,7 +35,7 @@ pub struct Digests {
 #[derive(Debug, Default)]
 pub(super) struct Verification {
     pub(super) digests: Digests,
-    /// The server started with a mismatch, and nobody has confirmed its tree yet.
+    /// The server started with a mismatch, and no server has confirmed its tree yet.
     pub(super) is_unverified: bool,
     inquiry: Option<Inquiry>,
     next_inquiry_ms: Option<i64>,
@@ -71,7 +72,7 @@ impl Verification {
     }
 }
 
-/// What the digests of the servers that are present say about this server's tree.
+/// The result of comparing this server's digests with those of the reachable servers.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub(super) struct Comparison {
     /// The newest zxid at which a quorum has one digest, and whether this server has it too.
@@ -146,7 +147,7 @@ impl Member {
         self.probe.restart(now_ms);
     }
 
-    /// Gives the cause if this server has to be repaired.
+    /// Returns the cause if this server has to be repaired.
     pub(super) fn verify(&mut self, now_ms: i64, comparison: Comparison) -> Option<Cause> {
         let verification = &self.verification;
         let agreed = match comparison.majority {

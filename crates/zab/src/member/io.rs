@@ -24,26 +24,27 @@ pub struct Settings {
 /// The inputs of a member.
 #[derive(Debug, Clone, PartialEq)]
 pub enum Input {
-    /// Nothing is on its way to the disk, and this is what it has. The first input of all.
+    /// No disk write is in flight, and this is the durable state. Always the first input.
     Drained(Recovered),
     /// A notification came.
     Notification {
-        /// Who sent it.
+        /// The sender.
         from: ServerId,
-        /// What it says.
+        /// The notification.
         notification: Notification,
     },
     /// There is an election connection to this server again.
     LinkUp(ServerId),
     /// Nothing answers at this server's election address.
     LinkDown(ServerId),
-    /// The oracle of two voters speaks (`oraclePath`): this server may decide without the other, or not
-    /// any more. To be repeated before the time is over.
+    /// The oracle of two voters (`oraclePath`) grants or revokes the right to decide alone. A grant
+    /// must be renewed before it expires.
     Oracle {
-        /// Until when it may, counted from before the oracle was asked; a time in the past says no.
+        /// When the grant expires, counted from before the oracle was queried; a past time is a
+        /// refusal.
         until_ms: i64,
     },
-    /// What the tree's digests are now. Comes before the inputs that make the member tell them.
+    /// The tree's current digests. Must precede the inputs that make the member send them.
     Digests(Digests),
     /// A disk command has completed.
     Durable(Durable),
@@ -60,9 +61,9 @@ pub enum Input {
 pub enum Output {
     /// Send a notification; only the newest for each server matters.
     Notify {
-        /// To whom.
+        /// The recipient.
         to: ServerId,
-        /// What.
+        /// The notification.
         notification: Notification,
     },
     /// Connect to those voters that there is no election connection to.
@@ -79,18 +80,18 @@ pub enum Output {
     },
     /// A disk command.
     Disk(DiskCommand),
-    /// The configuration changed, or one is on its way: this is where everybody is now.
+    /// A configuration was committed or proposed; the view has the current addresses.
     Reconfigured(View),
     /// The follower serves, and observers may learn from it: listen for them.
     ListenForObservers,
-    /// What the leader wants, or a follower for its observers.
+    /// An output of the leader, or of a follower's observer master.
     Leader(leader::Output),
-    /// What the learner wants.
+    /// An output of the learner.
     Learner(learner::Output),
     /// The role is over: close its connections, stop serving, finish or drop what waits for the
     /// disk, forget what is not on it, and answer with [`Input::Drained`].
     Drain,
-    /// Something for the log.
+    /// An event to log.
     Notice(Notice),
 }
 
@@ -115,6 +116,6 @@ pub enum Notice {
     },
     /// A digest mismatch is not this server's fault: enough others have the same.
     DigestConfirmed,
-    /// No majority says which tree is right, so this server goes on with its own.
+    /// No majority agrees on a digest, so this server keeps its own tree.
     DigestUnresolved,
 }

@@ -19,18 +19,18 @@ use crate::{ServerState, ZabState};
 use membership::quorum::Quorums;
 use membership::{Configuration, View};
 
-/// One server's life in an ensemble. See the [module](super).
+/// The state machine of one ensemble member. See the [module](super).
 #[derive(Debug)]
 pub struct Member {
     pub(super) me: ServerId,
     pub(super) settings: Settings,
     pub(super) quorums: Quorums,
     pub(super) config: ConfigText,
-    /// Where clients may change the configuration.
+    /// Set if dynamic reconfiguration is enabled.
     pub(super) view: Option<View>,
-    /// A configuration on its way of which this server has only heard while it looked for a leader.
+    /// A proposed configuration that this server has only learned of during an election.
     pub(super) advertised: Option<Configuration>,
-    /// Who leads after the present role, if that was decided with a configuration.
+    /// The next leader, if a reconfiguration designated one.
     pub(super) successor: Option<ServerId>,
     pub(super) election: Election,
     pub(super) role: Role,
@@ -63,7 +63,7 @@ pub(super) enum Role {
     Learning {
         leader: ServerId,
         learner: Box<Learner>,
-        /// Where observers may learn from this server.
+        /// Set if this server is an observer master.
         observers: Option<Box<ObserverMaster>>,
     },
 }
@@ -97,7 +97,7 @@ impl Member {
         }
     }
 
-    /// The same, for an ensemble whose configuration clients may change.
+    /// The same, with dynamic reconfiguration enabled.
     pub fn dynamic(me: ServerId, mut settings: Settings, view: View) -> Self {
         settings.election.takes_configs = true;
         let config = view.committed().text().clone();
@@ -156,7 +156,7 @@ impl Member {
         [of_role, self.next_probe_ms(), self.verification.deadline_ms()].into_iter().flatten().min()
     }
 
-    /// What it is doing.
+    /// The server's state.
     pub fn state(&self) -> ServerState {
         self.election.state()
     }
@@ -177,7 +177,7 @@ impl Member {
         }
     }
 
-    /// How far it is on the way to serving clients.
+    /// The ZAB phase.
     pub fn zab_state(&self) -> ZabState {
         match &self.role {
             Role::Leading(leader) => leader.zab_state(),
@@ -191,7 +191,7 @@ impl Member {
         &self.config
     }
 
-    /// What it knows of the configuration, where clients may change it.
+    /// The configuration view, if dynamic reconfiguration is enabled.
     pub fn view(&self) -> Option<&View> {
         self.view.as_ref()
     }
@@ -459,7 +459,7 @@ impl Member {
         self.is_repairing && !self.is_configured_observer()
     }
 
-    /// Whether the server list in force says that it observes.
+    /// Whether the committed configuration lists this server as an observer.
     pub fn is_configured_observer(&self) -> bool {
         match &self.view {
             Some(view) => view.committed().is_observer(self.me),
@@ -472,7 +472,7 @@ impl Member {
         self.end_role(now_ms);
     }
 
-    /// The next search begins when nothing is on its way to the disk.
+    /// The next election begins once no disk write is in flight.
     pub(super) fn drain(&mut self, now_ms: i64) {
         self.role = Role::Draining;
         self.election.handle(now_ms, election::Input::Stop);

@@ -8,9 +8,9 @@
 //!                 Decided(other)
 //! ```
 //!
-//! Between two roles nothing may be on its way to the disk: [`Output::Drain`] asks for that, and
-//! the next vote is made from the position that the disk then has. A role that has ended can
-//! neither write nor speak any more.
+//! Between two roles no disk write may be in flight: [`Output::Drain`] asks for that, and the next
+//! vote is made from the position that the disk then has. A role that has ended can neither write
+//! nor send any more.
 //!
 //! A member that cannot trust its history abstains, and is repaired from a leader (`repair`).
 //!

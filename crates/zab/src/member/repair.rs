@@ -19,7 +19,7 @@ use crate::{ServerState, ZabState, leader, learner};
 
 const PROBE_INTERVAL_MIN_MS: i64 = 50;
 const PROBE_INTERVAL_MAX_MS: i64 = 1000;
-/// A search that takes longer is explained to the operator, and again after each of the others.
+/// A longer election is explained in the log: first after this delay, then at the interval below.
 const LOG_WAIT_AFTER_MS: i64 = 1000;
 const LOG_WAIT_INTERVAL_MS: i64 = 60_000;
 
@@ -91,7 +91,8 @@ impl Member {
             if notification.state != ServerState::Looking {
                 return;
             }
-            // It is answered, so that it learns where it is, but its vote is an abstention.
+            // The sender gets a reply, so that it learns the state here, but its vote counts as an
+            // abstention.
             notification =
                 Notification { zxid: Zxid(-1), proposed: None, config: None, ..notification };
         }
@@ -112,7 +113,7 @@ impl Member {
             cause = self.verify(now_ms, assessment.comparison);
         }
         let best = assessment.best.filter(|_| !assessment.has_sound_quorum);
-        // Nobody can confirm its tree, and the others need its vote.
+        // No server can confirm its tree, and the others need its vote.
         if self.verification.is_unverified && cause.is_none() && matches!(self.role, Role::Looking)
         {
             if best.is_some() {
@@ -312,7 +313,7 @@ impl Member {
         }
     }
 
-    /// Where its history ends now, with what is on its way to the disk.
+    /// Where its history ends now, including writes in flight.
     fn standing(&self, history: &dyn History) -> Standing {
         let known = self.recovered.position.standing();
         match self.role {
@@ -321,7 +322,7 @@ impl Member {
         }
     }
 
-    /// The ensemble that it insists on. A server that is not sound takes any.
+    /// The ensemble id that it requires. A server that is not sound accepts any.
     pub(super) fn own_ensemble(&self) -> Option<EnsembleId> {
         self.recovered.ensemble.filter(|_| self.recovered.integrity == Integrity::Sound)
     }

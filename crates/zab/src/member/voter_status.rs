@@ -19,7 +19,7 @@ pub(super) struct Report {
     pub(super) state: ServerState,
     /// Whom it votes for or follows, and that server's history; `None` if it abstains.
     pub(super) vote: Option<(ServerId, Standing)>,
-    /// `None` from Java, and from releases that do not say it.
+    /// `None` from Java, and from releases that do not send it.
     pub(super) status: Option<Status>,
 }
 
@@ -30,7 +30,7 @@ impl Report {
         Report { state, vote, status: notification.status.as_deref().cloned() }
     }
 
-    /// A server without a status is taken at its vote.
+    /// Without a status, a server's integrity is inferred from its vote.
     pub(super) fn integrity(&self) -> Integrity {
         match (&self.status, self.vote) {
             (Some(status), _) if status.is_unverified => {
@@ -51,7 +51,7 @@ impl Report {
         self.status.as_ref().is_none_or(|status| status.standing.zxid > Zxid::ZERO)
     }
 
-    /// A damaged server has no say in which ensemble this is.
+    /// The ensemble id of a damaged server is ignored.
     pub(super) fn ensemble(&self) -> Option<EnsembleId> {
         let status = self.status.as_ref().filter(|status| status.integrity == Integrity::Sound);
         status?.ensemble
@@ -118,7 +118,7 @@ impl VoterReports {
         }
     }
 
-    /// A leader is established: votes of the time before say nothing any more.
+    /// Discards earlier votes, which are stale once a leader is established.
     pub(super) fn expire_votes(&mut self) {
         let votes = self.reports.values_mut().filter(|(report, _)| report.status.is_none());
         votes.for_each(|(_, until_ms)| *until_ms = i64::MIN);
@@ -129,8 +129,8 @@ impl VoterReports {
         self.reports.get(&server).map(|(report, _)| report)
     }
 
-    /// The highest epoch that a server without a disk can have promised to a voter of `ensemble`:
-    /// a candidate promises an epoch itself before it asks anybody else.
+    /// The highest epoch that a server without a disk can have promised to a voter of `ensemble`: a
+    /// candidate promises an epoch itself before it asks other servers.
     pub(super) fn promise_floor(&self, ensemble: Option<EnsembleId>) -> Epoch {
         let reports = self.reports.values().map(|(report, _)| report);
         let members = reports.filter(|report| !EnsembleId::conflict(report.ensemble(), ensemble));

@@ -1,5 +1,5 @@
-//! What only Oxkeeper servers say to each other. It stands behind the fields that Java reads, and
-//! begins with a tag, so that bytes of another origin are ignored.
+//! Fields that only Oxkeeper servers exchange. They follow the fields that Java reads and begin
+//! with a tag, so that foreign bytes are ignored.
 
 use jute::{Put, Reader};
 use proto::Zxid;
@@ -15,7 +15,7 @@ const DIGESTS_MAX: usize = 64;
 /// What leader and learner add to FOLLOWERINFO, OBSERVERINFO and LEADERINFO.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub struct Extension {
-    /// How long the sender lets its peer be silent, ms; 0 if it wants no heartbeats.
+    /// The sender's heartbeat timeout, ms; 0 if it wants no heartbeats.
     pub heartbeat_timeout_ms: i64,
     /// The sender's ensemble.
     pub ensemble: Option<EnsembleId>,
@@ -34,22 +34,23 @@ impl Extension {
     }
 }
 
-/// What a server says about itself with each vote.
+/// The status that a server sends with each vote.
 #[derive(Debug, Clone, PartialEq, Eq, Default)]
 pub struct Status {
     /// Whether its files can be relied on.
     pub integrity: Integrity,
     /// Whether the latest digest in its history was not that of its tree.
     pub digest_differs: bool,
-    /// Whether it started that way, and nobody has confirmed its tree yet. It abstains meanwhile.
+    /// Whether it started that way, and no server has confirmed its tree yet. It abstains
+    /// meanwhile.
     pub is_unverified: bool,
     /// Whether it looks for a leader and does not hear from a quorum.
     pub is_isolated: bool,
     /// Whether it wants the receiver's status in return.
     pub wants_reply: bool,
-    /// Its promise.
+    /// Its accepted epoch.
     pub accepted: Epoch,
-    /// Where its own history ends, whoever it votes for.
+    /// Where its own history ends, regardless of its vote.
     pub standing: Standing,
     /// Its ensemble.
     pub ensemble: Option<EnsembleId>,

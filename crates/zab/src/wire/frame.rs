@@ -10,7 +10,7 @@ pub fn put_election_frame(out: &mut Vec<u8>, message: &[u8]) {
     out.extend_from_slice(message);
 }
 
-/// Cuts the bytes of an election connection into messages.
+/// Splits the bytes of an election connection into messages.
 #[derive(Debug)]
 pub struct ElectionFrames<'a> {
     rest: &'a [u8],

@@ -4,10 +4,10 @@ use proto::{OpCode, ServerId, SessionId, Txn, TxnHeader, TxnRecord, Zxid};
 use super::{ConfigText, Error, Extension, PROTOCOL_VERSION, PacketKind, Payload, QuorumPacket};
 use crate::Epoch;
 
-/// A transaction with its place: header, body and digest as in the log.
+/// A transaction with its zxid: header, body and digest as in the log.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct ProposedTxn {
-    /// Its place in the order.
+    /// Its zxid.
     pub zxid: Zxid,
     /// The record.
     pub record: Payload,
@@ -27,14 +27,14 @@ impl ProposedTxn {
     }
 }
 
-/// What a leader tells a learner.
+/// A packet from the leader to a learner.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub enum FromLeader {
     /// The epoch it wants to lead.
     LeaderInfo {
         /// The epoch.
         epoch: Epoch,
-        /// What it speaks.
+        /// The leader's protocol version.
         protocol_version: i32,
         /// What an Oxkeeper leader adds for a learner that has sent its own.
         extension: Option<Extension>,
@@ -44,7 +44,7 @@ pub enum FromLeader {
         /// The last one committed.
         zxid: Zxid,
     },
-    /// Everything after this goes, then transactions follow.
+    /// Truncate the log after this zxid; transactions follow.
     Trunc {
         /// The last one to keep.
         zxid: Zxid,
@@ -65,25 +65,25 @@ pub enum FromLeader {
     UpToDate,
     /// Log this.
     Proposal(ProposedTxn),
-    /// It is decided.
+    /// A proposal is committed.
     Commit {
-        /// Which.
+        /// Its zxid.
         zxid: Zxid,
     },
-    /// A configuration is decided.
+    /// A configuration is committed.
     CommitAndActivate {
         /// The transaction with the configuration.
         zxid: Zxid,
-        /// Who leads from now on.
+        /// The designated leader.
         designated_leader: ServerId,
     },
-    /// Log this, it is decided.
+    /// Log this committed transaction.
     Inform(ProposedTxn),
     /// [`FromLeader::CommitAndActivate`] with the transaction.
     InformAndActivate {
         /// The transaction with the configuration.
         txn: ProposedTxn,
-        /// Who leads from now on.
+        /// The designated leader.
         designated_leader: ServerId,
     },
     /// A keepalive that the learner answers.
@@ -93,11 +93,11 @@ pub enum FromLeader {
     },
     /// A PING without a zxid, which wants no answer. Only for a learner that has asked for it.
     Heartbeat,
-    /// Whether a session lives.
+    /// Whether a session is valid.
     Revalidate {
         /// The session.
         session: SessionId,
-        /// Whether it does, and belongs to this learner now.
+        /// Whether it is valid and now owned by this learner.
         valid: bool,
     },
     /// The oldest forwarded sync of this learner is done.
@@ -105,7 +105,7 @@ pub enum FromLeader {
 }
 
 impl FromLeader {
-    /// The packet that says it.
+    /// Converts the message to a packet.
     pub fn to_packet(&self) -> QuorumPacket {
         use PacketKind as Kind;
         let none = Zxid(-1);
@@ -154,7 +154,8 @@ impl FromLeader {
         QuorumPacket::new(kind, zxid, data)
     }
 
-    /// As [`FromLeader::to_packet`]. A transaction moves: to share it would cost two atomic steps.
+    /// As [`FromLeader::to_packet`]. Moves the transaction: sharing it would cost two atomic
+    /// operations.
     pub fn into_packet(self) -> QuorumPacket {
         match self {
             FromLeader::Proposal(txn) => {
@@ -164,7 +165,7 @@ impl FromLeader {
         }
     }
 
-    /// What the packet says.
+    /// Decodes the message in a packet.
     pub fn from_packet(packet: QuorumPacket) -> Result<Self, Error> {
         let QuorumPacket { kind, zxid, data, .. } = packet;
         Ok(match kind {

@@ -7,32 +7,32 @@ use super::from_leader::{bytes, epoch, needed};
 use super::{Error, LearnerInfo, PacketKind, Payload, QuorumPacket};
 use crate::Epoch;
 
-/// What a client asked a learner, on its way to the leader (`Learner.request`).
+/// A client request that a learner forwards to the leader (`Learner.request`).
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct ForwardedRequest {
     session: SessionId,
     cxid: i32,
     op: i32,
-    /// All this and the request's record, as they travel.
+    /// The header and the request's record, in wire format.
     data: Payload,
     authinfo: Option<Arc<[Id]>>,
 }
 
-/// What a learner tells its leader.
+/// A packet from a learner to its leader.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub enum FromLearner {
-    /// A follower is here.
+    /// A follower identifies itself.
     FollowerInfo {
         /// The last epoch it promised.
         accepted_epoch: Epoch,
-        /// Who it is.
+        /// Its id and versions.
         info: LearnerInfo,
     },
-    /// An observer is here.
+    /// An observer identifies itself.
     ObserverInfo {
         /// The last epoch it promised.
         accepted_epoch: Epoch,
-        /// Who it is.
+        /// Its id and versions.
         info: LearnerInfo,
     },
     /// The proposed epoch is promised, durably.
@@ -52,10 +52,11 @@ pub enum FromLearner {
     Ping {
         /// The zxid of the PING.
         zxid: Zxid,
-        /// The sessions heard of, see [`super::decode_touched`].
+        /// The touched sessions, see [`super::decode_touched`].
         touched: Payload,
     },
-    /// A PING without zxid and data, which answers nothing. Only for a leader that has asked for it.
+    /// A PING without zxid and data, which answers nothing. Only for a leader that has asked for
+    /// it.
     Heartbeat,
     /// A session wants to move here.
     Revalidate {
@@ -69,7 +70,7 @@ pub enum FromLearner {
 }
 
 impl FromLearner {
-    /// The packet that says it.
+    /// Converts the message to a packet.
     pub fn to_packet(&self) -> QuorumPacket {
         use PacketKind as Kind;
         let none = Zxid(-1);
@@ -99,7 +100,7 @@ impl FromLearner {
         QuorumPacket::new(kind, zxid, Some(data))
     }
 
-    /// As [`FromLearner::to_packet`]. A request moves: to share it would cost an allocation.
+    /// As [`FromLearner::to_packet`]. Moves the request: sharing it would cost an allocation.
     pub fn into_packet(self) -> QuorumPacket {
         match self {
             FromLearner::Request(request) => request.into_packet(),
@@ -107,7 +108,7 @@ impl FromLearner {
         }
     }
 
-    /// What the packet says.
+    /// Decodes the message in a packet.
     pub fn from_packet(packet: QuorumPacket) -> Result<Self, Error> {
         let QuorumPacket { kind, zxid, data, authinfo } = packet;
         Ok(match kind {
@@ -160,7 +161,7 @@ impl ForwardedRequest {
     const HEAD_LEN: usize = 16;
 
     /// The request `op` of `session`, which is `cxid` to its client and whose record is `body`;
-    /// `authinfo` is who the client has proved to be.
+    /// `authinfo` has the client's authenticated identities.
     pub fn new(
         session: SessionId,
         cxid: i32,
@@ -176,22 +177,22 @@ impl ForwardedRequest {
         ForwardedRequest { session, cxid, op, data: data.into(), authinfo }
     }
 
-    /// Who asks.
+    /// The client's session.
     pub fn session(&self) -> SessionId {
         self.session
     }
 
-    /// The client's number for it.
+    /// The client's xid.
     pub fn cxid(&self) -> i32 {
         self.cxid
     }
 
-    /// What it is, see [`proto::OpCode`].
+    /// The operation, see [`proto::OpCode`].
     pub fn op(&self) -> i32 {
         self.op
     }
 
-    /// Who the client has proved to be.
+    /// The client's authenticated identities.
     pub fn ids(&self) -> &[Id] {
         self.authinfo.as_deref().unwrap_or_default()
     }

@@ -30,7 +30,7 @@ pub struct HostPort {
 /// Source: `QuorumCnxManager.startConnection`, `InitialMessage.parse`.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct InitialMessage {
-    /// Who connects.
+    /// The connecting server.
     pub server: ServerId,
     /// Its election addresses; none in the form of releases before 3.5.
     pub addresses: Vec<HostPort>,

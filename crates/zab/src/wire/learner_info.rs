@@ -9,18 +9,19 @@ pub const PROTOCOL_VERSION: i32 = 0x10000;
 
 /// The same protocol with cumulative ACKs and COMMITs.
 ///
-/// A Java server only asks whether a version is below [`PROTOCOL_VERSION`]. It is spoken to in its
-/// own way, with one ACK and one COMMIT for each proposal.
+/// A Java server only checks whether a version is below [`PROTOCOL_VERSION`]. It gets the plain
+/// protocol, with one ACK and one COMMIT for each proposal.
 pub const CUMULATIVE_ACKS_VERSION: i32 = 0x1_6f78;
 
-/// Who a learner is.
+/// The identity of a learner.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub struct LearnerInfo {
-    /// Its id; `None` if it does not say, which only releases before 3.4 do.
+    /// Its id; `None` if omitted, which only releases before 3.4 do.
     pub server: Option<ServerId>,
-    /// What it speaks, see [`PROTOCOL_VERSION`] and [`CUMULATIVE_ACKS_VERSION`]; 1 if it does not say.
+    /// Its protocol version, see [`PROTOCOL_VERSION`] and [`CUMULATIVE_ACKS_VERSION`]; 1 if
+    /// omitted.
     pub protocol_version: i32,
-    /// The version of its committed configuration; 0 if it does not say.
+    /// The version of its committed configuration; 0 if omitted.
     pub config_version: i64,
     /// What an Oxkeeper server adds.
     pub extension: Option<Extension>,

@@ -2,8 +2,8 @@
 //!
 //! The election port carries an [`InitialMessage`] and then [framed](ElectionFrames)
 //! [`Notification`]s. The quorum port carries [`QuorumPacket`]s, one after the other without
-//! lengths; [`FromLeader`] and [`FromLearner`] say what they mean. With SASL a few [`QuorumAuthPacket`]s
-//! come before either.
+//! lengths; [`FromLeader`] and [`FromLearner`] are their decoded forms. With SASL a few
+//! [`QuorumAuthPacket`]s come before either.
 //!
 //! Decoding never panics. What a peer may send wrong is one [`Error`].
 //!

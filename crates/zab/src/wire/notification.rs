@@ -9,14 +9,14 @@ const WITHOUT_PEER_EPOCH: usize = 28;
 /// The size of a notification of 3.4, whose version number means nothing.
 const WITHOUT_VERSION: usize = 40;
 
-/// A vote on its way: who should lead, seen from one server.
+/// A vote as sent between servers.
 ///
 /// Source: `FastLeaderElection.buildMsg`, `WorkerReceiver.run`.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct Notification {
-    /// What the sender is doing.
+    /// The sender's state.
     pub state: ServerState,
-    /// Who it wants to lead, or follows.
+    /// The server it votes for or follows.
     pub leader: ServerId,
     /// The last zxid in that server's log.
     pub zxid: Zxid,
@@ -28,10 +28,10 @@ pub struct Notification {
     pub version: i32,
     /// The sender's committed configuration, since 3.5.
     pub config: Option<ConfigText>,
-    /// The configuration that the sender knows to be on its way. Only servers of this program say it;
-    /// Java does not read that far.
+    /// The proposed configuration known to the sender. Only Oxkeeper servers send it; Java does not
+    /// read that far.
     pub proposed: Option<ConfigText>,
-    /// What an Oxkeeper server says about itself, behind all that.
+    /// The status of an Oxkeeper server, after all other fields.
     pub status: Option<Box<Status>>,
 }
 
@@ -58,7 +58,7 @@ impl Notification {
         }
     }
 
-    /// Reads a message in any form since 3.3. Which one it is, is told by its size.
+    /// Reads a message in any form since 3.3. The size identifies the form.
     pub fn decode(message: &[u8]) -> Result<Self, Error> {
         let size = message.len();
         if size < WITHOUT_PEER_EPOCH {

@@ -50,13 +50,13 @@ macro_rules! packet_kinds {
 }
 
 packet_kinds! {
-    /// A learner passes on what a client asked.
+    /// A learner forwards a client request.
     Request "REQUEST" = 1,
     /// The leader wants a transaction logged.
     Proposal "PROPOSAL" = 2,
     /// A learner has logged what it was told to.
     Ack "ACK" = 3,
-    /// A transaction is decided.
+    /// A transaction is committed.
     Commit "COMMIT" = 4,
     /// A keepalive; the answer lists the touched sessions.
     Ping "PING" = 5,
@@ -66,7 +66,7 @@ packet_kinds! {
     Sync "SYNC" = 7,
     /// Proposal and commit in one, for observers.
     Inform "INFORM" = 8,
-    /// A configuration is decided.
+    /// A configuration is committed.
     CommitAndActivate "COMMITANDACTIVATE" = 9,
     /// Everything before was synchronization.
     NewLeader "NEWLEADER" = 10,
@@ -76,7 +76,7 @@ packet_kinds! {
     UpToDate "UPTODATE" = 12,
     /// Synchronization by what is missing.
     Diff "DIFF" = 13,
-    /// Synchronization that begins with a cut.
+    /// Synchronization that begins with a truncation.
     Trunc "TRUNC" = 14,
     /// Synchronization by a whole snapshot.
     Snap "SNAP" = 15,
@@ -103,11 +103,11 @@ impl PacketKind {
 pub struct QuorumPacket {
     /// The type.
     pub kind: PacketKind,
-    /// The place in the order that it is about; -1 where there is none.
+    /// The zxid it refers to; -1 if there is none.
     pub zxid: Zxid,
-    /// What the type needs.
+    /// The payload, which depends on the type.
     pub data: Option<Payload>,
-    /// Who asks, in requests.
+    /// The client's identities, in requests.
     pub authinfo: Option<Arc<[Id]>>,
 }
 
@@ -129,7 +129,8 @@ impl QuorumPacket {
         Self::decode_next(received, limits, &mut AuthIdCache::default(), Payload::copy_from_slice)
     }
 
-    /// The same for the next record of a connection. `keep` makes a payload of a part of `received`.
+    /// The same for the next record of a connection. `keep` makes a payload of a part of
+    /// `received`.
     pub fn decode_next(
         received: &[u8],
         limits: Limits,
@@ -145,7 +146,7 @@ impl QuorumPacket {
     }
 }
 
-/// Appends a packet without authentication whose data is somebody else's.
+/// Appends a packet without authentication from borrowed data.
 pub fn put_packet(out: &mut Vec<u8>, kind: PacketKind, zxid: Zxid, data: Option<&[u8]>) {
     put_front(out, kind, zxid, data);
     out.put_count(None);

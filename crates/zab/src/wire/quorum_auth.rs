@@ -2,11 +2,11 @@ use jute::{Limits, Put, Reader};
 
 use super::{Decoded, Error};
 
-/// The magic number of a quorum SASL packet. A server that reads the first bytes of a connection knows
-/// by it whether the other one wants to log in.
+/// The magic number of a quorum SASL packet. A server that reads the first bytes of a connection
+/// uses it to detect that the peer wants to authenticate.
 const MAGIC: i64 = 0xa0db_cafe_cafe_1234_u64.wrapping_neg() as i64;
 
-/// More than any message of a login has: tickets of Windows take up to 48,000 bytes.
+/// Larger than any SASL token: Windows Kerberos tickets take up to 48,000 bytes.
 const TOKEN_MAX_BYTES: usize = 64 << 10;
 
 /// The status of a SASL exchange.
@@ -25,14 +25,14 @@ pub enum QuorumAuthStatus {
 /// Source: `QuorumAuth`, `SaslQuorumAuthServer`, `SaslQuorumAuthLearner`.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct QuorumAuthPacket {
-    /// How the login goes on.
+    /// The status of the exchange.
     pub status: QuorumAuthStatus,
-    /// What the mechanism says.
+    /// The token of the SASL mechanism.
     pub token: Option<Vec<u8>>,
 }
 
 impl QuorumAuthPacket {
-    /// Whether a login may begin with these bytes, as far as they go.
+    /// Whether these bytes can be the start of a SASL exchange.
     pub fn may_begin(received: &[u8]) -> bool {
         received.iter().zip(MAGIC.to_be_bytes()).all(|(got, wanted)| *got == wanted)
     }

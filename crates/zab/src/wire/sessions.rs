@@ -3,7 +3,7 @@ use proto::SessionId;
 
 use super::{Error, PacketKind};
 
-/// A session that a learner has heard of since the last ping.
+/// A session that was active at a learner since the last ping.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub struct Touched {
     /// The session.

@@ -42,7 +42,7 @@ impl Cluster {
         let election = Election::new(ServerId(server), Settings::default(), quorums, config);
         self.running.insert(server, election);
         self.feed(server, Input::Start { standing });
-        // The others notice the new connection and tell their votes on it.
+        // The others notice the new connection and send their votes on it.
         for other in self.running.keys().copied().collect::<Vec<_>>() {
             if other != server && self.connected(server, other) {
                 self.feed(other, Input::LinkUp(ServerId(server)));

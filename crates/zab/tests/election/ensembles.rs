@@ -76,8 +76,8 @@ fn a_voter_that_went_is_not_waited_for() {
     assert_eq!(cluster.roles(), "1 follows 2, 2 leads");
 }
 
-/// Servers that start together are not all there at once. Who decided without the last of them would
-/// follow a server that changes its mind.
+/// Servers that start together are not all there at once. A server that decided without the last of
+/// them would follow a server that changes its mind.
 #[test]
 fn a_voter_that_was_never_there_may_be_about_to_start() {
     let mut cluster = Cluster::new(voters(3));
@@ -90,7 +90,7 @@ fn a_voter_that_was_never_there_may_be_about_to_start() {
     assert_eq!(cluster.roles(), "1 follows 3, 2 follows 3, 3 leads");
 }
 
-/// Who notices first has said its vote before the other one listens.
+/// The first to notice has sent its vote before the other one listens.
 #[test]
 fn the_followers_of_a_dead_leader_elect_without_waiting() {
     for order in [[1, 2], [2, 1]] {
@@ -135,7 +135,7 @@ fn a_server_without_weight_is_never_elected() {
     assert_eq!(cluster.roles(), "1 follows 2, 2 leads, 3 follows 2");
 }
 
-/// ZOOKEEPER-261: an empty disk may not elect, but follows who is elected.
+/// ZOOKEEPER-261: an empty disk may not elect, but follows the elected leader.
 #[test]
 fn a_server_with_nothing_loaded_waits_for_others() {
     let mut cluster = Cluster::new(voters(3));
@@ -145,7 +145,7 @@ fn a_server_with_nothing_loaded_waits_for_others() {
     assert_eq!(cluster.roles(), "1 looks, 2 looks");
     cluster.start(3, standing(1, 5));
     cluster.pass(70_000);
-    // Until it has the history, nobody may count it among the followers.
+    // Until it has the history, it must not be counted among the followers.
     assert_eq!(cluster.roles(), "1 follows 3, 2 observes 3, 3 leads");
 }
 
@@ -163,7 +163,7 @@ fn a_newcomer_with_more_history_joins_and_does_not_depose() {
     assert_eq!(cluster.roles(), "1 follows 2, 2 leads, 3 follows 2");
 }
 
-/// ZOOKEEPER-1732, 1818: members that settled in different rounds tell one leader and one epoch,
+/// ZOOKEEPER-1732, 1818: members that settled in different rounds report one leader and one epoch,
 /// so that a newcomer in any round finds a quorum.
 #[test]
 fn a_newcomer_finds_members_that_settled_in_different_rounds() {
@@ -188,8 +188,8 @@ fn a_newcomer_finds_members_that_settled_in_different_rounds() {
     assert_eq!(cluster.roles(), "1 follows 4, 2 follows 4, 3 follows 4, 4 leads, 5 follows 4");
 }
 
-/// Server 1 still gets the snapshot and does not know the new epoch. Its long transfer keeps nobody out:
-/// without server 2 nobody could write until it ends.
+/// Server 1 still gets the snapshot and does not know the new epoch. Its long transfer must not
+/// block others from joining: without server 2 no write could commit until it ends.
 #[test]
 fn a_newcomer_joins_while_another_member_is_synchronized() {
     let mut cluster = Cluster::new(voters(3));
@@ -210,7 +210,7 @@ fn a_newcomer_joins_while_another_member_is_synchronized() {
     assert_eq!(cluster.roles(), "1 follows 3, 2 follows 3, 3 leads");
 }
 
-/// Reconnecting tells the proposal again, without waiting for the next interval.
+/// Reconnecting resends the vote, without waiting for the next interval.
 #[test]
 fn a_link_that_comes_back_carries_the_vote() {
     let mut cluster = Cluster::new(voters(3));
@@ -259,7 +259,7 @@ fn an_unreachable_candidate_is_left_out() {
     panic!("nobody leads: {}", cluster.roles());
 }
 
-/// Server 1 has had bad luck with server 2. Then server 3 goes, and only 2 can lead.
+/// Server 1 has failed to follow server 2. Then server 3 goes, and only 2 can lead.
 #[test]
 fn a_candidate_is_not_left_out_if_there_are_too_few_without_it() {
     let mut cluster = Cluster::new(voters(3));
@@ -275,8 +275,8 @@ fn a_candidate_is_not_left_out_if_there_are_too_few_without_it() {
     assert_eq!(cluster.roles(), "1 follows 2, 2 leads");
 }
 
-/// Server 2 has waited in vain for followers, and would rather have server 1 lead. That one knows of
-/// no failure, and server 3 is away.
+/// Server 2 has waited in vain for followers, and would rather have server 1 lead. That one knows
+/// of no failure, and server 3 is away.
 #[test]
 fn a_candidate_does_not_leave_itself_out_if_nobody_else_is_elected() {
     let mut cluster = Cluster::new(voters(3));
@@ -293,7 +293,7 @@ fn a_candidate_does_not_leave_itself_out_if_nobody_else_is_elected() {
     assert_eq!(cluster.roles(), "1 follows 2, 2 leads");
 }
 
-/// Two of the four that are there have had bad luck with the best candidate.
+/// Two of the four running servers have failed to follow the best candidate.
 #[test]
 fn a_candidate_is_not_left_out_if_that_divides_the_voters() {
     let mut cluster = Cluster::new(voters(5));
@@ -316,8 +316,8 @@ fn a_candidate_is_not_left_out_if_that_divides_the_voters() {
 }
 
 proptest! {
-    /// Whatever the histories and whoever runs: a majority elects its best, and everybody that
-    /// runs agrees (ZOOKEEPER-1419).
+    /// For any histories and running servers, a majority elects its best, and all running servers
+    /// agree (ZOOKEEPER-1419).
     #[test]
     fn a_majority_elects_its_best(
         histories in prop::collection::vec((0i64..3, 0i64..3), 5),

@@ -1,4 +1,5 @@
-//! Elections of servers that talk to each other at once, and single elections fed by hand.
+//! Elections among servers with instant message delivery, and single elections with scripted
+//! inputs.
 
 mod cluster;
 mod ensembles;

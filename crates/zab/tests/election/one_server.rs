@@ -1,4 +1,4 @@
-//! One election of server 1 of 3, fed by hand.
+//! One election of server 1 of 3, with scripted inputs.
 
 use membership::quorum::{Quorums, Verifier};
 use proto::{ServerId, Zxid};
@@ -46,7 +46,7 @@ fn decided(outputs: &[Output]) -> Option<(ServerState, i64, i64)> {
     })
 }
 
-/// ZOOKEEPER-3537: a quorum that follows somebody who does not say that it leads is not enough.
+/// ZOOKEEPER-3537: a quorum that follows a server that does not report LEADING is not enough.
 #[test]
 fn a_dead_leader_is_not_elected_by_its_followers() {
     let mut election = server_1();
@@ -97,7 +97,8 @@ fn unknown_servers_are_answered_and_not_counted() {
     assert_eq!(election.round(), 1);
 }
 
-/// A Java server that has voted for this one leads as soon as somebody says to follow it, and tells nobody.
+/// A Java server that has voted for this one leads as soon as a peer reports following it, and does
+/// not announce that.
 #[test]
 fn a_candidate_confirms_its_votes_before_it_leads() {
     let mut election = server_1();
@@ -107,7 +108,7 @@ fn a_candidate_confirms_its_votes_before_it_leads() {
     election.handle(101, Input::Timeout);
     let asks = |output: &Output| matches!(output, Output::Send { to: ServerId(2), .. });
     assert!(drain(&mut election).iter().any(asks));
-    // The pauses between its own words are as before.
+    // The intervals between its own notifications are unchanged.
     assert_eq!(election.poll_timeout(), Some(200));
     tell(&mut election, 3, vote(ServerState::Following, 2, 1));
     let got = tell(&mut election, 2, vote(ServerState::Leading, 2, 1));
@@ -131,7 +132,7 @@ fn two_observers_do_not_answer_each_other_for_ever() {
     assert!(matches!(&got[..], [Output::Send { to: ServerId(9), .. }]), "{got:?}");
 }
 
-/// Server 3 is to vote by a configuration that is on its way.
+/// Server 3 is to vote by a proposed configuration.
 #[test]
 fn a_future_voter_leads_only_with_a_later_history() {
     let mut election = server_1();
@@ -207,7 +208,7 @@ fn what_comes_between_two_roles_is_kept() {
     assert_eq!(decided(&drain(&mut election)), Some((ServerState::Following, 3, 6)));
 }
 
-/// Long after it was said, a vote is about a search that is over.
+/// An old vote belongs to an election that is over.
 #[test]
 fn what_a_settled_server_heard_counts_only_for_a_moment() {
     let wait_ms = Settings::default().finalize_wait_ms;
@@ -239,7 +240,7 @@ fn a_newer_configuration_is_reported_while_looking() {
     assert_eq!(got.first(), Some(&want));
 }
 
-/// ZOOKEEPER-1807: observers told each other their votes, and each held a connection to all others.
+/// ZOOKEEPER-1807: observers sent each other their votes, and each held a connection to all others.
 #[test]
 fn zk1807_only_voters_are_told_without_asking() {
     let config = ConfigText::new("version=0");

@@ -4,7 +4,7 @@ use zab::election::Input;
 
 use crate::cluster::{Cluster, standing, voters};
 
-/// The oracle repeats what it says five times a second, and each grant holds for two.
+/// The oracle repeats its answer five times a second, and each grant holds for two.
 fn pass_with_oracle(cluster: &mut Cluster, server: i64, grants: bool, ms: i64) {
     for _ in 0..ms / 200 {
         let until_ms = cluster.now_ms + if grants { 2000 } else { 0 };

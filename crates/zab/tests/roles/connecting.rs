@@ -33,7 +33,7 @@ fn drained() -> Input {
     Input::Drained(Recovered { position: position(1, 1, LAST), ..Recovered::default() })
 }
 
-/// Server 1, which hears this behind the leader's own vote.
+/// Server 1, which receives this after the leader's own vote.
 fn follower(inputs: impl IntoIterator<Item = Input>) -> Member {
     let config = ConfigText::new("version=0");
     let mut member = Member::new(ServerId(1), Settings::default(), three_voters(), config);

@@ -23,7 +23,7 @@ fn held() -> Script {
     script
 }
 
-/// Commits with A's help, and gives what B is sent meanwhile.
+/// Commits with A's help, and returns what B is sent meanwhile.
 fn write(script: &mut Script, counters: RangeInclusive<u32>) -> Vec<Item> {
     let each = |n| [script.propose(n), script.log_durable(n), script.hear(A, ack(Zxid::new(2, n)))];
     for_b(counters.flat_map(each).flatten())

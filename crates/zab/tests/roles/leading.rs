@@ -189,7 +189,7 @@ fn a_quorum_commits() {
     assert_eq!(got, [to(A, FromLeader::Commit { zxid }), Output::Commit { upto: zxid }]);
 }
 
-/// A follower that says so hears of the last decision only. Java's hear of each.
+/// A follower with cumulative ACKs gets only the last COMMIT. Java followers get each one.
 #[test]
 fn commits_are_cumulative_for_oxkeeper_followers() {
     let mut script = Script::broadcasting();
@@ -211,8 +211,8 @@ fn commits_are_cumulative_for_oxkeeper_followers() {
     assert_eq!(script.log_durable(3), want);
 }
 
-/// Others need not wait for a slow disk that they can do without. If it stands still, one of them
-/// leads better.
+/// The others do not wait for a slow disk that the quorum does not need. If it stalls, one of them
+/// should lead.
 #[test]
 fn a_leader_with_a_slow_disk_applies_what_the_others_have_and_gives_way() {
     let mut script = Script::broadcasting();
@@ -238,7 +238,7 @@ fn a_leader_with_a_slow_disk_applies_what_the_others_have_and_gives_way() {
     assert!(got.contains(&Output::Ended(Ended::SlowDisk { proposal })), "{got:?}");
 }
 
-/// An ack from an earlier connection is worth nothing once the learner is told to cut.
+/// An ACK from an earlier connection is void once the learner is sent TRUNC.
 #[test]
 fn a_learner_that_comes_back_acknowledges_again() {
     let mut script = Script::broadcasting();
@@ -258,7 +258,7 @@ fn a_learner_that_comes_back_acknowledges_again() {
     assert!(got.contains(&to(B, FromLeader::Commit { zxid: Zxid::new(2, 1) })), "{got:?}");
 }
 
-/// Two servers with one id would take each other's place for ever.
+/// Two servers with one id would replace each other endlessly.
 #[test]
 fn a_follower_that_is_alive_keeps_its_place() {
     let mut script = Script::broadcasting();
@@ -269,7 +269,7 @@ fn a_follower_that_is_alive_keeps_its_place() {
     assert_eq!(got[0], Output::Close(A, Closed::Replaced));
 }
 
-/// ZOOKEEPER-4685: an early ack is kept and nobody gives up.
+/// ZOOKEEPER-4685: an early ack is kept and neither side gives up.
 #[test]
 fn an_ack_that_overtakes_newleaders_counts_later() {
     let mut script = Script::broadcasting();
@@ -309,8 +309,8 @@ fn a_voter_with_a_history_of_a_later_epoch_stays_away() {
     assert_eq!(script.introduce(B, 2, Epoch(8)), [to(B, leader_info(2))]);
 }
 
-/// Three servers start at once. The first two agree on the better of them, then the third comes up and
-/// one of them turns to it. Nobody tells the first, and it would wait for initLimit.
+/// Three servers start at once. The first two agree on the better of them, then the third comes up
+/// and one of them turns to it. The first is not notified, and it would wait for initLimit.
 #[test]
 fn a_leader_whose_only_supporter_found_a_better_one_gives_up() {
     let wait_ms = 2000;
@@ -339,15 +339,15 @@ fn a_leader_that_hears_nobody_stops() {
     assert_eq!(ended_ms, Some(11_000));
 }
 
-/// Who left looks for a leader, and finds none as long as this one says that it leads.
+/// A follower that left finds no leader as long as this one still reports LEADING.
 #[test]
 fn a_leader_that_too_few_follow_stops_at_once() {
     let mut script = Script::broadcasting();
     assert_eq!(script.feed(Input::Disconnected(A)), [Output::Ended(Ended::LostQuorum)]);
 }
 
-/// A connection can end for one side only. That the follower looks for a leader shows it long before
-/// syncLimit is over. Said too late, it does no harm: the follower answers the next PING.
+/// A connection can end for one side only. That the follower looks for a leader shows it long
+/// before syncLimit is over. A stale notification does no harm: the follower answers the next PING.
 #[test]
 fn a_follower_that_looks_and_is_silent_is_not_waited_for() {
     let looks = || Input::VoterLooking { voter: ServerId(1), peer_epoch: 2 };
@@ -367,8 +367,8 @@ fn a_follower_that_looks_and_is_silent_is_not_waited_for() {
     assert!(took_ms <= 2 * Limits::default().tick_ms, "only after {took_ms} ms");
 }
 
-/// ZOOKEEPER-2678, 4766: with a large tree an election went on for ever, because the whole of
-/// synchronization had to fit into initLimit. Only a standstill of that length is too long.
+/// ZOOKEEPER-2678, 4766: with a large tree an election went on forever, because the whole of
+/// synchronization had to fit into initLimit. Only a stall of that length is too long.
 #[test]
 fn zk2678_a_snapshot_transfer_does_not_time_out() {
     let mut script = Script::new();

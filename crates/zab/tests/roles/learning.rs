@@ -167,7 +167,8 @@ fn a_truncation_is_durable_before_the_epoch() {
     assert_eq!(got, [Output::Disk(DiskCommand::PersistCurrentEpoch(Epoch(2)))]);
 }
 
-/// ZOOKEEPER-3642, 5094: the old history is the truth until snapshot and tail replace it at once.
+/// ZOOKEEPER-3642, 5094: the old history stays in effect until snapshot and tail replace it at
+/// once.
 #[test]
 fn a_snapshot_is_installed_together_with_the_log_after_it() {
     let mut script = Script::waiting();
@@ -205,7 +206,7 @@ fn what_a_snapshot_holds_may_come_again() {
         script.hear(newleader()),
         [Output::Disk(DiskCommand::InstallSnapshot { zxid, upto })]
     );
-    // Behind NEWLEADER nothing can be old.
+    // After NEWLEADER nothing can be old.
     let got = script.hear(FromLeader::Proposal(txn(1, 9)));
     assert!(misbehaved(&got).is_some(), "{got:?}");
 }
@@ -261,7 +262,7 @@ fn an_observer_logs_what_it_is_informed_of_and_acknowledges_nothing() {
     assert!(matches!(misbehaved(&got), Some(PeerMisbehaved::UnexpectedPacket { .. })), "{got:?}");
 }
 
-/// A leader that says so uses cumulative ACKs and COMMITs. For Java's a skipped
+/// A leader that announces it uses cumulative ACKs and COMMITs. With a Java leader, a skipped
 /// COMMIT is a loss.
 #[test]
 fn acks_and_commits_are_cumulative_with_an_oxkeeper_leader() {
@@ -286,7 +287,7 @@ fn acks_and_commits_are_cumulative_with_an_oxkeeper_leader() {
     }
 }
 
-/// A history that cannot be relied on is neither told nor counted.
+/// An untrusted history is neither reported nor counted.
 #[test]
 fn a_server_without_history_observes() {
     let limits = Limits::default();

@@ -16,7 +16,7 @@ const B: LearnerId = LearnerId(2);
 struct Script(ObserverMaster);
 
 impl Script {
-    /// Server 1, which follows in epoch 2 and has heard that (2,3) is committed.
+    /// Server 1, which follows in epoch 2 and knows that (2,3) is committed.
     fn new() -> Self {
         Script::with(Limits::default())
     }
@@ -88,7 +88,7 @@ fn an_observer_gets_what_it_misses_and_then_what_is_committed() {
         to(A, FromLeader::NewLeader { epoch: Epoch(2), config }),
     ];
     assert_eq!(got, want);
-    // A proposal is nothing to it until it is committed.
+    // An observer receives a proposal only once it is committed.
     script.0.propose(txn(2, 4));
     script.0.propose(txn(2, 5));
     assert_eq!(script.outputs(), []);
@@ -98,7 +98,7 @@ fn an_observer_gets_what_it_misses_and_then_what_is_committed() {
     assert_eq!(script.commit(5, Some(leader)), [to(A, activated)]);
 }
 
-/// It may come from a server that has heard more. Java's follower cuts that off again.
+/// It may come from a server that is further ahead. A Java follower truncates that again.
 #[test]
 fn an_observer_that_is_ahead_is_not_sent_back() {
     let mut script = Script::new();

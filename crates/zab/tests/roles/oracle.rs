@@ -42,7 +42,7 @@ fn write(script: &mut Script, counter: u32) -> Vec<Output> {
     got
 }
 
-/// Time passes, and the oracle says the same all the while.
+/// Time passes, and the oracle keeps giving the same answer.
 fn pass(script: &mut Script, ms: i64, grants: bool) -> Vec<Output> {
     let mut got = Vec::new();
     for _ in 0..ms / 200 {
@@ -93,7 +93,7 @@ fn nothing_is_decided_alone_after_the_grant_is_revoked() {
     assert!(got.contains(&Output::Ended(Ended::LostQuorum)), "{got:?}");
 }
 
-/// As after a pause of the whole machine: what was said before holds no longer.
+/// As after a pause of the whole machine: the earlier grant has expired.
 #[test]
 fn nothing_is_decided_alone_after_the_grant_expires() {
     let mut script = followed();
@@ -133,8 +133,8 @@ fn begins_alone(me: i64) -> Epoch {
     begun.expect("it leads")
 }
 
-/// Java's voters both begin the same epoch when one leads after the other, and then take what each has
-/// written for what the other has.
+/// Java's voters both begin the same epoch when one leads after the other, and then take what each
+/// has written for what the other has.
 #[test]
 fn two_that_lead_alone_never_begin_the_same_epoch() {
     assert_eq!([begins_alone(1), begins_alone(2)], [Epoch(5), Epoch(6)]);

@@ -1,4 +1,4 @@
-//! Changes of the server list: who has to agree, what is remembered first, and who leads then.
+//! Reconfiguration: the required quorums, what is persisted first, and the next leader.
 
 use std::ops::RangeInclusive;
 
@@ -100,7 +100,7 @@ fn a_change_needs_the_old_quorum_and_the_new_one() {
     let mut script = Script::new();
     let next = list(&[1, 4, 5], R.0);
     let got = script.propose(reconfig(&next));
-    // What follows in the log rests on it.
+    // Later log entries depend on it.
     assert_eq!(got[0], leader::Output::Proposed(next.clone()));
     assert!(matches!(got[1], leader::Output::Disk(DiskCommand::Append(_))));
     script.propose(txn(2, 2));
@@ -134,7 +134,7 @@ fn a_leader_without_a_vote_commits_nothing_more_and_hands_over() {
     assert_eq!(got, [leader::Output::Ended(Ended::HandedOver(Some(ServerId(3))))]);
 }
 
-/// It was a candidate by a list that others had heard of, which is not in the history that won.
+/// It was a candidate by a list that others knew of, which is not in the history that won.
 #[test]
 fn a_leader_that_no_list_lets_vote_hands_over_at_once() {
     let view = View::new(list(&[1, 2, 3], 5), None);
@@ -147,8 +147,8 @@ fn a_leader_that_no_list_lets_vote_hands_over_at_once() {
     assert_eq!(got.last(), Some(&leader::Output::Ended(Ended::HandedOver(None))));
 }
 
-/// Servers 1 and 2 vote, 3 observes, and 3 and 4 are to vote instead. Gives the epoch that server 1 leads
-/// when all have followed it.
+/// Servers 1 and 2 vote, 3 observes, and 3 and 4 are to vote instead. Returns the epoch that server
+/// 1 leads when all have followed it.
 fn completes_a_change(observers_history: Zxid) -> Option<Epoch> {
     let old = "server.1=a:1:2\nserver.2=b:1:2\nserver.3=c:1:2:observer\nversion=5";
     let old = Configuration::read(&ConfigText::new(old)).expect("a list");
@@ -174,7 +174,8 @@ fn completes_a_change(observers_history: Zxid) -> Option<Epoch> {
     script.0.established()
 }
 
-/// A change that was under way when all servers stopped. Nobody else can complete it.
+/// A change that was under way when all servers stopped. It needs the observers that it makes
+/// voters.
 #[test]
 fn who_observes_until_the_change_counts_for_it_unless_its_history_is_lost() {
     assert_eq!(completes_a_change(LAST), Some(Epoch(2)));
@@ -205,8 +206,8 @@ fn hear(member: &mut Member, message: FromLeader) -> Vec<Output> {
     feed(member, Input::Learner(learner::Input::Packet(message)))
 }
 
-/// Server 4, which knows of servers 1 to 3 and itself, hears of the real list and follows `leader`. It
-/// has been sent what it misses.
+/// Server 4, which knows of servers 1 to 3 and itself, learns the real list and follows `leader`.
+/// It has been sent what it misses.
 fn synchronizing(known: &Configuration, leader: i64) -> Member {
     let mut member = member(4, View::new(list(&[1, 2, 3, 4], 0), None));
     let vote = |state| Notification {
@@ -266,7 +267,7 @@ fn zk1783_a_newcomer_takes_the_list_of_the_ensemble_and_joins() {
     assert!(!got.contains(&Output::Drain), "nothing ends: {got:?}");
 }
 
-/// A newcomer during a change was told of it by NEWLEADER, and took it for decided.
+/// A newcomer during a change received it with NEWLEADER, and treated it as committed.
 #[test]
 fn a_list_that_is_still_on_its_way_is_not_in_force_with_newleader() {
     let known = list(&[1, 2, 3], 5);

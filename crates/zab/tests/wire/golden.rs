@@ -158,7 +158,7 @@ fn notifications_of_every_age() {
     let mut out = Vec::new();
     vote.encode(&mut out);
     assert_eq!(out, bytes);
-    // Between servers of this program one more configuration may follow.
+    // Between Oxkeeper servers one more configuration may follow.
     let two = Notification { proposed: Some(ConfigText::new("version=100000001")), ..vote.clone() };
     two.encode(&mut out);
     assert_eq!(Notification::decode(&out[bytes.len()..]), Ok(two.clone()));
@@ -174,7 +174,7 @@ fn notifications_of_every_age() {
         Notification::decode(&bytes[..28]),
         Ok(Notification { peer_epoch: 1, ..old.clone() })
     );
-    // 3.4.6 in its full form: a version below 2 and something behind it.
+    // 3.4.6 in its full form: a version below 2 and something after it.
     let mut with_tail = bytes.clone();
     with_tail.extend([0; 3]);
     assert_eq!(Notification::decode(&with_tail), Ok(Notification { version: 1, ..old }));
@@ -205,7 +205,8 @@ fn handshakes_of_every_age() {
     assert_eq!(got, Ok(Decoded::Whole { value: message, bytes: 8 }));
 }
 
-/// ZOOKEEPER-3320, 4787, 2171, 1032: whoever could not read a host name let its owner not join.
+/// ZOOKEEPER-3320, 4787, 2171, 1032: a host name that could not be decoded kept its server from
+/// joining.
 #[test]
 fn dns_a_name_in_another_charset_keeps_nobody_out() {
     let mut bytes = golden("initial_one");
