@@ -9,11 +9,11 @@ use crate::pending::{Origin, Pending};
 use crate::read::{self, put_multi_error};
 use crate::{CloseReason, ConnId, Frame, Notice, Peer};
 
-/// Room for so many events is kept; one transaction may need it for millions.
+/// The event buffer keeps this capacity; one transaction may need millions of entries.
 const EVENTS_KEPT: usize = 1 << 16;
 
 impl Peer {
-    /// Does the next thing of the pipeline.
+    /// Processes the next item of the pipeline.
     pub(crate) fn answer_in_turn(
         &mut self,
         pending: Pending,
@@ -229,7 +229,7 @@ fn put_result(txn: &Txn, applied: &Applied, out: &mut Vec<u8>) {
 fn put_multi_results(applied: &Applied, out: &mut Vec<u8>) {
     for part in &applied.parts {
         let op = OpCode::from_code(part.op);
-        // Every create that answers with a stat calls itself create2.
+        // Every create that replies with a stat is reported as create2.
         let shown = match op {
             Some(OpCode::CreateTtl | OpCode::CreateContainer) => OpCode::Create2.code(),
             Some(OpCode::Error) => {

@@ -7,7 +7,7 @@ const CHECKPOINT_DELAY_MS: i64 = 500;
 
 #[derive(Debug, Default)]
 pub(crate) struct Checkpoints {
-    /// How far the log is durable, as far as the disk has said since the start.
+    /// The last zxid that the disk has reported durable since the start.
     pub(crate) durable: Zxid,
     /// What was durable and committed at the last one.
     recorded: (Zxid, Zxid),

@@ -13,7 +13,7 @@ use crate::propose::{Prepared, Submission};
 use crate::sessions::{Due, Owner};
 use crate::{CloseReason, ConnId, Connect, Forwarded, LocalSessions, Notice, Peer};
 
-/// Who orders the requests of clients.
+/// The server that orders client requests.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub(crate) enum Authority {
     /// This server, alone.
@@ -78,8 +78,8 @@ impl Peer {
         match self.sessions.reopen(connect.session, timeout_ms, connect.conn, now_ms) {
             Some(Some(old)) => self.close(old, CloseReason::Reconnected),
             Some(None) => {}
-            // Without a leader nobody knows whether it is gone, and its client may read. What may
-            // have been a local session is lost, though: a new one is all that helps its client.
+            // Without a leader it is unknown whether the session has expired, and its client may
+            // read. A possibly local session is lost, though: its client needs a new one.
             None if authority == Authority::ReadOnly
                 && self.settings.local_sessions == LocalSessions::Off =>
             {
@@ -90,9 +90,9 @@ impl Peer {
         self.session_reply(&origin, true, timeout_ms);
     }
 
-    /// Whether `zxid` belongs to an epoch before the present one: whatever of that was decided is here. A
-    /// server without a leader may have shown more, and nothing but a new transaction would let its client
-    /// in again.
+    /// Whether `zxid` is from an earlier epoch, whose commits are all here. A read-only server may
+    /// have shown the client a later zxid, and the client would be refused until the next
+    /// transaction.
     fn is_past(&self, zxid: Zxid) -> bool {
         let Some(member) = self.member() else { return false };
         let led = member.leader().and_then(|leader| leader.established());
@@ -146,8 +146,8 @@ impl Peer {
         });
     }
 
-    /// An answer that needs no decision. Transactions may wait here for a leader to decide them; it does
-    /// not wait with them.
+    /// Sends a reply that needs no commit. It does not queue behind transactions that wait for a
+    /// leader.
     pub(crate) fn answer_undecided(&mut self, answer: Pending) {
         let is_txn = |pending: &Pending| matches!(pending, Pending::Txn { .. });
         let at = self.pending.iter().position(is_txn).unwrap_or(self.pending.len());

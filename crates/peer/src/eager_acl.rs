@@ -1,15 +1,15 @@
 //! `enableEagerACLCheck`: a learner refuses a write without forwarding it.
 //!
-//! Its own tree may be older than the leader's, so this is for those who would rather have a
-//! refusal at once than the last word. Source: `ZooKeeperServer.authWriteRequest`.
+//! The learner's tree may be older than the leader's, so the option trades an authoritative answer
+//! for an immediate refusal. Source: `ZooKeeperServer.authWriteRequest`.
 
 use proto::{CreateRequest, ErrorCode, Id, OpCode, Request, path, perms};
 use tree::DataTree;
 
 use crate::auth::Rules;
 
-/// Whether `tree` already says that the owner of `ids` may not do this. What it does not know is
-/// left to the leader.
+/// Checks whether `tree` already denies the request to `ids`. Undecidable cases are left to the
+/// leader.
 ///
 /// # Errors
 /// What the client is told.

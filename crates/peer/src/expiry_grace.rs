@@ -7,9 +7,11 @@ pub(crate) struct ExpiryGrace {
 }
 
 impl ExpiryGrace {
-    /// A leader gets an input, and had the one before at `last_ms`. It has one every half tick at least.
+    /// A leader gets an input, and had the one before at `last_ms`. It has one every half tick at
+    /// least.
     pub(crate) fn on_input(&mut self, last_ms: i64, now_ms: i64, tick_ms: i64) {
-        // No grace period follows another at once: sessions end under a leader that is always late, too.
+        // No grace period follows another at once: sessions end under a leader that is always late,
+        // too.
         if self.until_ms.is_some() {
             self.until_ms.take_if(|until_ms| *until_ms <= now_ms);
         } else if now_ms - last_ms > tick_ms * 3 / 4 {

@@ -15,7 +15,7 @@ use crate::{LogBatch, take_with_capacity};
 /// The two clocks, read once by the driver for each batch of inputs.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub struct Now {
-    /// A clock that never jumps, ms. Sessions live by it.
+    /// A monotonic clock, ms. Session timeouts use it.
     pub monotonic_ms: i64,
     /// The wall clock, ms since 1970. It only stamps transactions.
     pub wall_ms: i64,
@@ -51,7 +51,7 @@ pub enum Input {
     Requests(RequestBatch),
     /// A connection is gone.
     Closed {
-        /// Which.
+        /// The connection.
         conn: ConnId,
         /// When it last sent something, on the monotonic clock.
         last_seen_ms: i64,
@@ -77,7 +77,7 @@ pub enum Input {
         /// Its size.
         bytes: u64,
     },
-    /// Somebody asks for a snapshot now.
+    /// A snapshot is requested now.
     SnapshotWanted,
     /// The answer to [`IoItem::ReportActive`].
     Active {
@@ -110,7 +110,7 @@ pub enum Input {
     Timeout,
 }
 
-/// A handshake whose frame was in order.
+/// A well-formed connect request.
 #[derive(Debug, Clone)]
 pub struct Connect {
     /// The connection.
@@ -125,7 +125,7 @@ pub struct Connect {
     pub last_zxid_seen: Zxid,
     /// Whether the answer carries the read-only octet.
     pub with_read_only: bool,
-    /// Whether a server without a leader will do.
+    /// Whether the client accepts a read-only server.
     pub accepts_read_only: bool,
     /// When the frame arrived, µs on the driver's monotonic clock.
     pub received_us: i64,
@@ -147,9 +147,9 @@ pub struct Forwarded {
     pub conn: ConnId,
     /// The connection's session.
     pub session: SessionId,
-    /// The client's number for it.
+    /// The client's xid.
     pub xid: i32,
-    /// What it is.
+    /// The operation.
     pub op: OpCode,
     /// The connection's identities when it arrived.
     pub ids: Arc<[Id]>,
@@ -167,7 +167,7 @@ impl RequestBatch {
         self.items.push(request);
     }
 
-    /// Leaves an empty one that has room for the next.
+    /// Takes the batch and leaves an empty one with preallocated capacity.
     pub fn take(&mut self) -> Self {
         RequestBatch {
             bytes: take_with_capacity(&mut self.bytes),
@@ -182,24 +182,24 @@ pub enum Output {
     /// Write these records to the log, in order after all earlier ones, sync, and report
     /// [`Input::LogDurable`].
     Append(LogBatch),
-    /// Replies, events and orders for an I/O thread, to be taken in order.
+    /// Replies, events and commands for an I/O thread, to be processed in order.
     ToIo {
         /// Which thread.
         io: u16,
-        /// What.
+        /// The batch.
         batch: IoBatch,
     },
     /// Write a snapshot from the tree's point-in-time view, then report
     /// [`Input::SnapshotEnded`]. The log starts a new file.
     Snapshot(Snapshot),
-    /// What the tree kept for a snapshot that has ended. Freeing it takes time, so it is for
-    /// the driver to drop where nobody waits.
+    /// What the tree kept for a snapshot that has ended. Freeing it takes time, so the driver drops
+    /// it off the critical path.
     SnapshotEnded(EndedSnapshot),
     /// Send a vote; only the newest for each server matters.
     Notify {
-        /// To whom.
+        /// The recipient.
         to: ServerId,
-        /// What.
+        /// The notification.
         notification: Notification,
     },
     /// Connect to those voters that there is no election connection to.
@@ -213,7 +213,8 @@ pub enum Output {
         /// How long to wait before connecting, because earlier attempts have failed.
         backoff_ms: i64,
     },
-    /// This follower serves: listen for observers, which it is a leader to. Until [`Output::Drain`].
+    /// This follower serves: listen for observers, which it is a leader to. Until
+    /// [`Output::Drain`].
     ListenForObservers,
     /// Send something to a learner.
     ToLearner(LearnerId, Item),
@@ -223,13 +224,13 @@ pub enum Output {
     ToLeader(FromLearner),
     /// A disk command, in order with [`Output::Append`].
     Disk(StorageCommand),
-    /// Make the files that say who belongs to the ensemble say this, in order with
-    /// [`Output::Append`].
+    /// Write this view to the configuration files, in order with [`Output::Append`].
     PersistView(View),
-    /// The server list changed, or a change of it is on its way: connect to whoever is in it, and
-    /// listen where it says.
+    /// A membership change was committed or proposed: connect to the members in the view, and
+    /// listen on its addresses.
     Reconfigured(View),
-    /// Record how far the log is durable, in order with [`Output::Append`]. Nobody waits for it.
+    /// Record how far the log is durable, in order with [`Output::Append`]. There is no completion
+    /// event.
     Checkpoint {
         /// What is known as committed.
         committed: Zxid,
@@ -241,7 +242,7 @@ pub enum Output {
     /// The role is over: close its links, finish what was handed to the disk, drop a snapshot that
     /// was not installed, and answer with [`Input::Drained`].
     Drain,
-    /// Something for the log and the counters.
+    /// An event for the log and the metrics.
     Notice(Notice),
 }
 
@@ -253,25 +254,25 @@ pub enum StorageCommand {
     AcceptedEpoch(Epoch),
     /// Write the `currentEpoch` file.
     CurrentEpoch(Epoch),
-    /// Remember the ensemble.
+    /// Persist the ensemble id.
     EnsembleId(EnsembleId),
-    /// Remember that the history is not to be relied on.
+    /// Persist that the history is untrusted.
     Distrust(Distrust),
-    /// Cut the log behind `to`; zero empties the disk.
+    /// Truncate the log after `to`; zero empties the disk.
     Truncate {
         /// The last one to keep.
         to: Zxid,
-        /// The tree has more than that: reload it and say [`Input::Reloaded`] first.
+        /// The tree has more than that: reload it and report [`Input::Reloaded`] first.
         reload: bool,
     },
-    /// Make the snapshot that came, and what was appended since, the truth. Then read the tree
-    /// anew, but only up to `committed`, and say [`Input::Reloaded`] first.
+    /// Install the received snapshot and the entries appended since. Then reload the tree up to
+    /// `committed`, and report [`Input::Reloaded`] first.
     Install {
         /// What the snapshot holds.
         zxid: Zxid,
-        /// The last entry behind it.
+        /// The last entry after it.
         upto: Zxid,
-        /// What of that is decided.
+        /// The last committed zxid among them.
         committed: Zxid,
     },
 }
@@ -297,7 +298,8 @@ pub struct Restored {
     pub sessions: Vec<(SessionId, i32)>,
     /// The last transaction in the tree.
     pub last_zxid: Zxid,
-    /// Transactions of the log that are not in the tree, because they are not decided.
+    /// Transactions of the log that are not in the tree, because they are not known to be
+    /// committed.
     pub undecided: Vec<TxnRecord>,
     /// What the log can replay. A standalone server needs none.
     pub timeline: Option<Timeline>,
@@ -309,7 +311,7 @@ pub struct Restored {
 /// What operators may want to know.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub enum Notice {
-    /// Behind a transaction the tree is not what its leader had (`DataTree.compareDigest`).
+    /// After a transaction, the tree's digest differs from the leader's (`DataTree.compareDigest`).
     DigestMismatch {
         /// The transaction.
         zxid: Zxid,
@@ -318,7 +320,7 @@ pub enum Notice {
     },
     /// A session was inactive for its timeout and is being closed.
     SessionExpired {
-        /// Which.
+        /// The session.
         session: SessionId,
         /// Its timeout.
         timeout_ms: i32,
@@ -329,7 +331,7 @@ pub enum Notice {
         prefix: String,
         /// `count` or `bytes`.
         what: &'static str,
-        /// What it comes to with the write.
+        /// The usage including the write.
         current: i64,
         /// The limit.
         limit: i64,
@@ -338,7 +340,7 @@ pub enum Notice {
     },
     /// A container or TTL node is to be deleted.
     ContainerSwept {
-        /// Which.
+        /// Its path.
         path: String,
     },
     /// The leader stopped leading.
@@ -351,22 +353,22 @@ pub enum Notice {
         epoch: Epoch,
         /// What this server does in it.
         state: ServerState,
-        /// Who leads.
+        /// The leader.
         leader: ServerId,
     },
-    /// Something about damaged, empty or diverged servers.
+    /// An event about damaged, empty or diverged servers.
     Repair(member::Notice),
     /// The oracle of two voters lets this leader decide without the other, or that is over.
     DecidesAlone(bool),
     /// The leader sent a transaction that cannot be read; the connection is given up.
     UnreadableTxn {
-        /// Its place.
+        /// Its zxid.
         zxid: Zxid,
         /// What is wrong with it.
         reason: String,
     },
-    /// The ensemble has a new server list, which this server does not take: clients may not change
-    /// the one that it has.
+    /// A new configuration of the ensemble is ignored because dynamic reconfiguration is disabled
+    /// here.
     ConfigurationIgnored {
         /// The change.
         zxid: Zxid,
@@ -399,7 +401,7 @@ pub struct IoBatch {
 }
 
 impl IoBatch {
-    /// Leaves an empty one that has room for the next.
+    /// Takes the batch and leaves an empty one with preallocated capacity.
     pub(crate) fn take(&mut self) -> Self {
         IoBatch {
             bytes: take_with_capacity(&mut self.bytes),
@@ -408,7 +410,7 @@ impl IoBatch {
     }
 }
 
-/// One thing for a connection.
+/// A reply, event or command for a connection.
 #[derive(Debug)]
 pub enum IoItem {
     /// A reply: the next `len` bytes of [`IoBatch::bytes`] are its frame.
@@ -450,7 +452,7 @@ pub enum IoItem {
         kind: EventKind,
         /// To which node.
         path: Arc<str>,
-        /// When.
+        /// The zxid of the change.
         zxid: Zxid,
         /// The node's ACL at that moment.
         acl: AclList,
@@ -462,12 +464,12 @@ pub enum IoItem {
         /// Why.
         reason: CloseReason,
     },
-    /// Say with [`Input::Activity`] when the connection last sent something.
+    /// Report with [`Input::Activity`] when the connection last sent something.
     ReportActivity {
         /// The connection.
         conn: ConnId,
     },
-    /// Say with [`Input::Active`] which connections have sent something since the last time.
+    /// Report with [`Input::Active`] which connections have sent something since the last time.
     ReportActive,
 }
 

@@ -11,7 +11,8 @@ use crate::propose::{Prepared, Submission};
 use crate::{Forwarded, LocalSessions, Peer};
 
 impl Peer {
-    /// Whether a request whose turn has come is still to be done: for a local session some end here.
+    /// Whether a request whose turn has come is still to be done: for a local session some end
+    /// here.
     pub(crate) fn passes_local_session_check(
         &mut self,
         authority: Authority,

@@ -4,13 +4,13 @@ use bytes::BytesMut;
 use proto::{TxnRecord, Zxid};
 use zab::wire::Payload;
 
-/// A leader's records stand side by side in pieces of this size: one allocation for many.
+/// A leader's records share buffers of this size, which saves allocations.
 const SHARED_BYTES: usize = 32 << 10;
 
 /// Encoded transactions for the log: header, body and digest of each.
 ///
-/// A server that is alone has them one behind the other, which saves an allocation each. A member
-/// of an ensemble has them as they go to the others, too.
+/// A standalone server stores them contiguously, which saves an allocation each. An ensemble member
+/// shares them with the packets that it sends.
 #[derive(Debug, Default)]
 pub struct LogBatch {
     bytes: Vec<u8>,
@@ -23,7 +23,7 @@ pub struct LogBatch {
 
 #[derive(Debug)]
 enum Record {
-    /// There in the batch's bytes.
+    /// A range of the batch's bytes.
     Encoded(Range<usize>),
     Shared(Payload),
 }
@@ -57,7 +57,7 @@ impl LogBatch {
         })
     }
 
-    /// Drafts a record in the place of the last draft; how many bytes it has.
+    /// Encodes a record as the draft, replacing the previous one. Returns its size in bytes.
     pub(crate) fn draft(&mut self, record: &TxnRecord) -> usize {
         self.bytes.truncate(self.kept);
         record.encode(&mut self.bytes);
@@ -71,7 +71,7 @@ impl LogBatch {
         self.kept = end;
     }
 
-    /// The draft, which is none any more.
+    /// Removes and returns the draft.
     pub(crate) fn take_draft(&mut self) -> Payload {
         let draft = &self.bytes[self.kept..];
         if self.shared.capacity() < draft.len() {
@@ -82,12 +82,12 @@ impl LogBatch {
         self.shared.split().freeze()
     }
 
-    /// Adds a record that others have, too.
+    /// Adds a record whose buffer is shared.
     pub(crate) fn share(&mut self, zxid: Zxid, record: Payload) {
         self.records.push((zxid, Record::Shared(record)));
     }
 
-    /// Leaves an empty one that has room for as much again.
+    /// Takes the batch and leaves an empty one with capacity for as much again.
     pub(crate) fn take(&mut self) -> Self {
         let bytes = match self.kept {
             0 => std::mem::take(&mut self.bytes),

@@ -33,7 +33,7 @@ pub(crate) struct Outstanding {
     /// `None` is a node that will be gone.
     by_path: HashMap<Arc<str>, Change, FixedState>,
     order: VecDeque<(Zxid, Arc<str>)>,
-    /// Those of `by_path` that will have an ephemeral owner, by that.
+    /// The ephemeral nodes of `by_path`, by owner.
     owned: BTreeSet<(i64, Arc<str>)>,
     /// The digest after everything proposed; meaningless while nothing is outstanding.
     digest: i64,
@@ -53,7 +53,7 @@ impl Change {
     }
 }
 
-/// What the transaction in the making changed so far, to be taken back when it fails.
+/// The undo log of the transaction being prepared, for rollback on failure.
 #[derive(Debug, Default)]
 struct Undo {
     is_active: bool,
@@ -137,10 +137,10 @@ impl Outstanding {
         if self.order.is_empty() { tree.digest() } else { self.digest }
     }
 
-    /// The nodes that `session` will own, sorted. It takes no longer when much else is proposed: the
+    /// The nodes that `session` will own, sorted. The cost is independent of other proposals: the
     /// sessions of a whole data centre may end in one tick.
     pub(crate) fn ephemerals(&self, tree: &DataTree, session: SessionId) -> Vec<Arc<str>> {
-        // What was deleted and created again by somebody else is theirs now.
+        // A node that another session deleted and recreated belongs to that session.
         let unchanged = tree.ephemerals(session).filter(|path| !self.by_path.contains_key(&**path));
         let mut paths: Vec<Arc<str>> = unchanged.map(|path| Arc::from(&*path)).collect();
         let proposed = self.owned.range((session.0, Arc::default())..);
@@ -150,7 +150,7 @@ impl Outstanding {
         paths
     }
 
-    /// From now on changes can be taken back.
+    /// Starts recording changes for rollback.
     pub(crate) fn begin(&mut self, tree: &DataTree) {
         self.undo.before.clear();
         self.undo.is_active = true;
@@ -164,7 +164,7 @@ impl Outstanding {
         self.undo.before.clear();
     }
 
-    /// Takes back everything since [`Outstanding::begin`].
+    /// Rolls back everything since [`Outstanding::begin`].
     pub(crate) fn roll_back(&mut self) {
         if !std::mem::take(&mut self.undo.is_active) {
             return;

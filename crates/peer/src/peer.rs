@@ -20,7 +20,7 @@ use crate::sessions::{ExpiryBucket, SessionInfo, Sessions};
 use crate::snapshot_policy::SnapshotPolicy;
 use crate::{LocalSessions, Settings};
 
-/// Requests that are answered before their answers go out.
+/// The number of requests processed before their replies are flushed.
 const APPLY_SLICE: usize = 128;
 
 /// A server: it orders or follows, logs, applies and answers.
@@ -34,9 +34,9 @@ pub struct Peer {
     pub(crate) sessions: Sessions,
     pub(crate) expiry_grace: ExpiryGrace,
     pub(crate) containers: ContainerManager,
-    /// The order of a server that is alone.
+    /// Assigns zxids in a standalone server.
     pub(crate) proposals: Proposals,
-    /// What a server has that is not.
+    /// `None` in a standalone server.
     pub(crate) ensemble: Option<Box<Ensemble>>,
     pub(crate) outstanding: Outstanding,
     /// Everything that waits for its turn, in the order in which it will be answered.
@@ -161,7 +161,7 @@ impl Peer {
         self.is_checkpoint_due |= self.checkpoints.poll(now.monotonic_ms, self.committed_upto());
     }
 
-    /// Whether [`Peer::apply`] has something to do.
+    /// Whether [`Peer::apply`] has work.
     pub fn wants_apply(&self) -> bool {
         self.pending.front().is_some_and(|first| self.is_ready(first))
             || self.may_begin_serving()
@@ -170,10 +170,10 @@ impl Peer {
     }
 
     /// Applies what is committed, and answers. Much of it is done in slices, so that the first
-    /// answers need not wait for the last: call it again while [`Peer::wants_apply`] says so.
+    /// answers need not wait for the last: call it again while [`Peer::wants_apply`] is true.
     ///
-    /// The caller alone has the tree, and hands the outputs for the I/O threads on before
-    /// anybody else reads it again: an event must not come behind the data it announces.
+    /// The caller has exclusive access to the tree, and must hand the outputs to the I/O threads
+    /// before any other read: a watch event must not arrive after the data it announces.
     pub fn apply(&mut self, tree: &mut DataTree, watches: &mut Watches) {
         // A sync that is done comes before the transactions that follow it.
         self.answer_due(tree, watches);
@@ -258,8 +258,8 @@ impl Peer {
         }
     }
 
-    /// When local or global sessions expire unless they are touched, earliest first. Of
-    /// global ones only a leader can say it.
+    /// When local or global sessions expire unless they are touched, earliest first. Only a leader
+    /// knows this for global sessions.
     pub fn expiry(&self, of_local: bool) -> Vec<ExpiryBucket> {
         match of_local || self.state() == ServerState::Leading {
             true => self.sessions.expiry(of_local),

@@ -4,12 +4,12 @@ use proto::{ErrorCode, Id, OpCode, SessionId, TxnRecord};
 
 use crate::{ConnId, Connect, Forwarded};
 
-/// One thing in the pipeline.
+/// An item of the request pipeline.
 #[derive(Debug)]
 pub(crate) enum Pending {
-    /// Waits until it is committed. `origin` is who gets the reply.
+    /// Waits until it is committed. `origin` gets the reply.
     Txn { record: TxnRecord, origin: Option<Origin> },
-    /// Waits for what stands before it.
+    /// A read that waits for the earlier items.
     Read { origin: Origin, ids: Arc<[Id]>, body: Box<[u8]> },
     /// An answer that needs no transaction but keeps its place.
     Refusal { origin: Origin, err: ErrorCode },
@@ -17,7 +17,7 @@ pub(crate) enum Pending {
     CloseLocal { origin: Origin },
 }
 
-/// Who asked.
+/// The origin of a request.
 #[derive(Debug, Clone, Copy)]
 pub(crate) struct Origin {
     pub(crate) conn: ConnId,

@@ -143,7 +143,7 @@ impl Prep<'_> {
         Ok(Txn::Delete { path })
     }
 
-    /// Deletes a container or TTL node that the sweep found; nobody's rights are asked.
+    /// Deletes a container or TTL node that the sweep found; no ACL is checked.
     pub(crate) fn delete_container(&mut self, path: &str) -> Result<Txn, ErrorCode> {
         let parent_path = cut_deletable_parent(path)?;
         let node = self.state(path)?;
@@ -229,7 +229,7 @@ impl Prep<'_> {
 
     /// All parts or none. Once a part has failed, the others are not looked at.
     ///
-    /// The caller keeps or takes back the parts' effects; `Ok` may be a failed multi.
+    /// The caller keeps or rolls back the parts' effects; `Ok` may be a failed multi.
     fn multi(&mut self, multi: &MultiRequest<'_>) -> Result<Txn, ErrorCode> {
         let null_path = multi.parts.iter().any(|part| part.path().is_none());
         if multi.is_read() || null_path {
@@ -267,7 +267,7 @@ impl Prep<'_> {
         }
     }
 
-    /// Only the leader of an ensemble has a configuration to change. Rights come last.
+    /// Only the leader of an ensemble has a configuration to change. The ACL is checked last.
     fn reconfig(&mut self, wish: &Reconfig<'_>) -> Result<Txn, ErrorCode> {
         let rules = self.settings.reconfig.ok_or(ErrorCode::ReconfigDisabled)?;
         self.check_session(false)?;
@@ -279,7 +279,7 @@ impl Prep<'_> {
         }
         let mut node = self.state(path::CONFIG)?;
         self.rules.check(&node.acl, perms::WRITE, self.ids)?;
-        // The version says nothing: that of the list is in its text.
+        // This version is unused: the configuration's version is in its text.
         let version = -1;
         let data = Data::from(Some(next.text().as_str().as_bytes()));
         node.stat.version = version;
@@ -291,7 +291,7 @@ impl Prep<'_> {
         Ok(Txn::Reconfig { path, data, version })
     }
 
-    /// Ends the session with all its ephemerals, those on their way included.
+    /// Ends the session with all its ephemerals, proposed ones included.
     pub(crate) fn close_session(&mut self) -> Txn {
         let paths = self.outstanding.ephemerals(self.tree, self.session);
         for path in &paths {

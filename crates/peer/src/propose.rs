@@ -15,44 +15,44 @@ use crate::sessions::Owner;
 /// A request that is to be given a zxid.
 pub(crate) struct Submission<'a> {
     pub(crate) session: SessionId,
-    /// The client's number for it.
+    /// The client's xid.
     pub(crate) cxid: i32,
     /// Where it came from.
     pub(crate) owner: Owner,
-    /// Who gets the reply, if that is a client of this server.
+    /// The recipient of the reply, if it is a client of this server.
     pub(crate) origin: Option<Origin>,
-    /// Who the client has proved to be.
+    /// The client's authenticated identities.
     pub(crate) ids: &'a [Id],
     pub(crate) what: Prepared<'a>,
 }
 
 /// What a transaction is made of.
 pub(crate) enum Prepared<'a> {
-    /// Itself.
+    /// A ready transaction.
     Txn(Txn),
     /// A client's request.
     Request(Request<'a>),
-    /// What the sweep found.
+    /// A node found by the container sweep.
     DeleteContainer(String),
-    /// Nothing: it is refused, but takes its place.
+    /// A refused request, which still takes a zxid.
     Refused(ErrorCode),
 }
 
 impl<'a> Submission<'a> {
-    /// A client of this server asks.
+    /// A submission by a client of this server.
     pub(crate) fn of(origin: &Origin, ids: &'a [Id], what: Prepared<'a>) -> Self {
         let Origin { session, xid: cxid, .. } = *origin;
         Submission { session, cxid, owner: Owner::Here, origin: Some(*origin), ids, what }
     }
 
-    /// The server itself asks.
+    /// A submission by the server itself.
     pub(crate) fn by_server(session: SessionId, what: Prepared<'a>) -> Self {
         Submission { session, cxid: 0, owner: Owner::Here, origin: None, ids: &[], what }
     }
 }
 
 impl Peer {
-    /// Gives the request the next place in the order, as what it asks for or as an error.
+    /// Assigns the next zxid to the request, as a transaction or as an error.
     pub(crate) fn propose(&mut self, tree: &DataTree, submission: Submission<'_>) {
         // A leader that has just stepped down has no next zxid; its clients are disconnected.
         let Some(zxid) = self.next_zxid() else { return };
@@ -66,7 +66,7 @@ impl Peer {
             record.digest = None;
         }
         if !self.log(tree, &mut record) {
-            // The leader ended instead: this transaction never was.
+            // The leader has stepped down, so the transaction is dropped.
             return self.outstanding.roll_back();
         }
         self.outstanding.keep();

@@ -16,24 +16,24 @@ use tree::{DataTree, NodeRef, Watches};
 use crate::auth::Rules;
 use crate::{ConnId, Frame};
 
-/// The reply to a multi read may be so many times `jute.maxbuffer`. A small request can ask for more
-/// than there is memory.
+/// The maximum reply to a multi read, as a multiple of `jute.maxbuffer`. A small request could
+/// otherwise exhaust memory.
 const MULTI_REPLY_BUFFERS: usize = 256;
-/// And never more: the length of a frame has 31 bits.
+/// The absolute limit: the length of a frame has 31 bits.
 const MULTI_REPLY_MAX_BYTES: usize = 1 << 30;
 
 /// How a read gets at the watch tables; they are asked for only when it sets or removes one.
 pub trait WatchAccess {
-    /// A hold on the tables.
+    /// A guard for the tables.
     type Guard<'a>: DerefMut<Target = Watches>
     where
         Self: 'a;
 
-    /// Takes hold of the tables.
+    /// Acquires the tables.
     fn watches(&mut self) -> Self::Guard<'_>;
 }
 
-/// Whoever has the tables for itself.
+/// For a caller with exclusive access to the tables.
 impl WatchAccess for &mut Watches {
     type Guard<'a>
         = &'a mut Watches
@@ -45,7 +45,7 @@ impl WatchAccess for &mut Watches {
     }
 }
 
-/// Who reads.
+/// The client that reads.
 #[derive(Debug, Clone, Copy)]
 pub struct Client<'a> {
     /// The connection, which also receives the events.
@@ -60,7 +60,7 @@ pub struct Client<'a> {
     pub limits: Limits,
 }
 
-/// What a read came to.
+/// The result of a read.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub struct Served {
     /// The zxid in the reply's header.

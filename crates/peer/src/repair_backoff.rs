@@ -5,7 +5,8 @@ const RESET_AFTER_MS: i64 = 60_000;
 
 /// How often a snapshot may be taken in place of files that cannot be read.
 ///
-/// A learner asks until it is served. A disk that spoils every file must not be filled with them.
+/// A learner retries until it is served. A disk that corrupts every file must not fill up with
+/// snapshots.
 #[derive(Debug)]
 pub(crate) struct RepairBackoff {
     next_ms: i64,

@@ -29,7 +29,7 @@ pub struct ExpiryBucket {
     pub sessions: Vec<SessionId>,
 }
 
-/// Who is alive (`SessionTrackerImpl`).
+/// The session tracker (`SessionTrackerImpl`).
 ///
 /// A session expires at the first multiple of the tick after its timeout. Before a connected
 /// session expires, the I/O thread of its connection is asked for its last activity ([`Due::Ask`]),
@@ -44,8 +44,8 @@ pub(crate) struct Sessions {
     ended: Ended,
 }
 
-/// Sessions that ended lately. Where other servers have sessions that this one does not know, a write that
-/// was long on its way would be taken for one of those.
+/// Sessions that ended lately. Where other servers have sessions that this one does not know, a
+/// write that was long delayed would be mistaken for one of those.
 #[derive(Debug, Default)]
 struct Ended {
     kept_ms: i64,
@@ -62,7 +62,7 @@ struct Session {
     /// The server through which its requests may come; `None` before the first request.
     owner: Option<Owner>,
     closing: bool,
-    /// Only this server knows it, and no transaction tells of it.
+    /// Whether the session is local: no transaction records it.
     is_local: bool,
     /// The timeout of its applied createSession, which is the one that snapshots hold.
     committed_timeout_ms: Option<i32>,
@@ -98,12 +98,12 @@ impl Sessions {
         }
     }
 
-    /// From now on [`Sessions::check`] knows sessions so long after their end.
+    /// Makes [`Sessions::check`] remember ended sessions for `kept_ms`.
     pub(crate) fn keep_ended(&mut self, kept_ms: i64) {
         self.ended.kept_ms = kept_ms;
     }
 
-    /// Gives out the next id and tracks it.
+    /// Allocates the next id and tracks it.
     pub(crate) fn open(&mut self, timeout_ms: i32, conn: ConnId, now_ms: i64) -> SessionId {
         while self.next_id.0 == 0 || self.by_id.contains_key(&self.next_id) {
             self.next_id.0 = self.next_id.0.wrapping_add(1);
@@ -127,7 +127,7 @@ impl Sessions {
         self.set_local(id, true);
     }
 
-    /// The session becomes known to all servers, or is one that will not.
+    /// Marks the session as local or global.
     pub(crate) fn set_local(&mut self, id: SessionId, is_local: bool) {
         if let Some(session) = self.by_id.get_mut(&id) {
             session.is_local = is_local;
@@ -150,7 +150,7 @@ impl Sessions {
         self.commit(id, timeout_ms, now_ms);
     }
 
-    /// Tracks a session whose createSession is still on its way to this server.
+    /// Tracks a session whose createSession is still in flight to this server.
     pub(crate) fn expect(&mut self, id: SessionId, timeout_ms: i32, now_ms: i64) {
         self.track(id, timeout_ms, None, None, now_ms);
     }
@@ -199,7 +199,7 @@ impl Sessions {
         }
     }
 
-    /// Its closeSession is applied; gives the connection it had.
+    /// Its closeSession is applied; returns the connection it had.
     pub(crate) fn end(&mut self, id: SessionId, now_ms: i64) -> Option<ConnId> {
         let Ended { kept_ms, ids, until_ms } = &mut self.ended;
         while let Some((_, old)) = until_ms.pop_front_if(|(at_ms, _)| *at_ms <= now_ms) {
@@ -211,7 +211,7 @@ impl Sessions {
         self.remove(id)
     }
 
-    /// Nobody knows the session any more; gives the connection it had.
+    /// Removes the session; returns the connection it had.
     pub(crate) fn remove(&mut self, id: SessionId) -> Option<ConnId> {
         let session = self.by_id.remove(&id)?;
         self.unschedule(id, session.expires_ms);
@@ -281,7 +281,7 @@ impl Sessions {
     }
 
     /// A role begins: no session is connected, and all timeouts restart. What was begun and not
-    /// committed is forgotten; if it is committed after all, the log says so.
+    /// committed is forgotten; if it is committed after all, the log restores it.
     pub(crate) fn begin_role(&mut self, now_ms: i64) {
         self.by_conn.clear();
         self.by_expiry.clear();

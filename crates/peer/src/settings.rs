@@ -2,15 +2,15 @@ use jute::Limits;
 use membership::ChangeRules;
 use proto::{EphemeralRules, ServerId};
 
-/// Whether new sessions of an ensemble stay on the server they began on.
+/// Whether new sessions of an ensemble are local to their server.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Default)]
 pub enum LocalSessions {
-    /// All servers know them.
+    /// All sessions are global.
     #[default]
     Off,
-    /// They do, and can have no ephemeral nodes.
+    /// Sessions are local and cannot have ephemeral nodes.
     Local,
-    /// They do until they want an ephemeral node.
+    /// Sessions are local until they create an ephemeral node.
     Upgrading,
 }
 
@@ -41,7 +41,7 @@ pub struct Settings {
     pub local_sessions: LocalSessions,
     /// `zookeeper.enableEagerACLCheck`: a learner refuses what its own tree forbids.
     pub eager_acl_check: bool,
-    /// What clients may make of the server list; `None` for nothing (`reconfigEnabled`).
+    /// The rules for reconfiguration; `None` if it is disabled (`reconfigEnabled`).
     pub reconfig: Option<ChangeRules>,
     /// Which owners mean TTL nodes.
     pub ephemeral: EphemeralRules,

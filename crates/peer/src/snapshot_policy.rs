@@ -1,13 +1,14 @@
 use crate::Settings;
 use crate::repair_backoff::RepairBackoff;
 
-/// The cooldown between snapshots ends after so many times `snapCount` transactions.
+/// The cooldown between snapshots ends after this many times `snapCount` transactions.
 const COOLDOWN_FACTOR_MAX: u64 = 10;
 
 /// When to take a snapshot, and whether one is being taken.
 ///
 /// A large snapshot competes with the log for the disk. It may take a tenth of the time: after one
-/// that took t, none is begun for 9t, unless so much was logged that a restart would become slow.
+/// that took t, none is begun for 9t, unless the log has grown enough that a restart would become
+/// slow.
 #[derive(Debug)]
 pub(crate) struct SnapshotPolicy {
     random: u64,

@@ -253,7 +253,7 @@ fn a_sync_is_answered_before_the_write_behind_it() {
     assert_eq!(follower.replies, [(1, ErrorCode::Ok), (2, ErrorCode::Ok)]);
 }
 
-/// With `enableEagerACLCheck` the leader hears only of what its follower's tree does not forbid.
+/// With `enableEagerACLCheck` the leader receives only what its follower's tree does not forbid.
 #[test]
 fn the_eager_acl_check_refuses_without_the_leader() {
     for eager_acl_check in [true, false] {
@@ -271,7 +271,8 @@ fn the_eager_acl_check_refuses_without_the_leader() {
         assert_eq!(follower.replies, &refused[..usize::from(eager_acl_check)]);
         assert_eq!(follower.to_leader.is_empty(), eager_acl_check);
 
-        // Of what it does not know it says nothing, nor while the session has a write on its way.
+        // The follower refuses nothing that it cannot decide, nor while the session has a write in
+        // flight.
         follower.to_leader.clear();
         let requests =
             [(2, OpCode::Create, create("/b")), (3, OpCode::Create, create("/locked/c"))];
@@ -280,7 +281,7 @@ fn the_eager_acl_check_refuses_without_the_leader() {
     }
 }
 
-/// A client of a follower whose session is local until it wants an ephemeral node; gives the
+/// A client of a follower whose session is local until it wants an ephemeral node; returns the
 /// operations that the leader is asked for.
 fn asked_of_the_leader(requests: &[(i32, OpCode, Vec<u8>)]) -> (Vec<i32>, Follower) {
     let local_sessions = LocalSessions::Upgrading;
@@ -323,7 +324,8 @@ fn zk3471_a_session_that_ends_does_not_become_global() {
     assert_eq!(follower.replies, [(1, ErrorCode::Ok), (2, ErrorCode::SessionExpired)]);
 }
 
-/// A leader disconnects on a packet above the limit: one follower with very many clients lost them all.
+/// A leader disconnects on a packet above the limit: one follower with very many clients lost them
+/// all.
 #[test]
 fn a_follower_of_many_sessions_reports_them_in_turn() {
     let limits = Limits { max_buffer_bytes: 100, extra_bytes: 0 };
@@ -345,7 +347,7 @@ fn a_follower_of_many_sessions_reports_them_in_turn() {
     assert_eq!(reported.len(), conns.len());
 }
 
-/// A busy Java leader sends transactions behind its snapshot that are in it already.
+/// A busy Java leader sends transactions after its snapshot that are in it already.
 #[test]
 fn what_the_snapshot_holds_is_not_applied_in_place_of_what_follows() {
     let mut follower = Follower::promising(Settings::default());

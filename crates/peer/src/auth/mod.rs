@@ -25,7 +25,8 @@ pub struct Rules {
     pub ensemble: Option<Ensemble>,
     /// The x509 scheme, if it is registered.
     pub x509: Option<X509>,
-    /// The sasl scheme, if it is registered. Clients can log in without it; no ACL knows them then.
+    /// The sasl scheme, if it is registered. Clients can authenticate without it, but then match no
+    /// ACL.
     pub sasl: Option<Sasl>,
     /// Schemes of which a connection needs one before any request (`enforce.auth.schemes`).
     pub enforced_schemes: Vec<String>,
@@ -105,8 +106,8 @@ impl Rules {
     /// (`PrepRequestProcessor.fixupACL`): no duplicates, `auth` replaced by the caller's
     /// identities, every other scheme known and its id valid.
     ///
-    /// What `auth` stands for is taken from `budget_bytes`, the room left in the transaction: a small
-    /// request can name large identities very often.
+    /// What `auth` stands for is taken from `budget_bytes`, the room left in the transaction: a
+    /// small request can name large identities very often.
     pub fn fix_up(
         &self,
         acl: Option<&AclList>,
@@ -127,7 +128,7 @@ impl Rules {
         Ok(AclList::from(fixed))
     }
 
-    /// The user behind an identity as whoAmI shows it; empty when nobody knows the scheme.
+    /// The user behind an identity as whoAmI shows it; empty when the scheme is unknown.
     pub fn user_name<'a>(&self, id: &'a Id) -> &'a str {
         match id.scheme() {
             "digest" if self.digest.is_some() => id.text().split(':').next().unwrap_or_default(),
@@ -183,7 +184,7 @@ impl Rules {
         }
     }
 
-    /// Whether identities of a scheme are users, who proved it and match themselves only.
+    /// Whether the identities of a scheme are authenticated users, which match only themselves.
     fn is_user(&self, scheme: &str) -> bool {
         match scheme {
             "digest" => self.digest.is_some(),

@@ -3,7 +3,7 @@
 /// The sasl scheme's settings.
 #[derive(Debug, Clone, Default)]
 pub struct Sasl {
-    /// `zookeeper.letAnySaslUserDoX`: an id in ACLs that stands for everybody who logged in.
+    /// `zookeeper.letAnySaslUserDoX`: an id in ACLs that matches every authenticated user.
     pub anybody: Option<String>,
 }
 

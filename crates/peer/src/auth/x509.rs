@@ -35,7 +35,7 @@ const KEYWORDS: &[&str] = &[
 ];
 
 impl X509 {
-    /// Who a client is whose certificate has been checked.
+    /// The identities of a client whose certificate has been verified.
     pub fn ids(&self, subject: &str) -> Vec<Id> {
         let mut ids = Vec::new();
         if self.super_user.as_deref() == Some(subject) {
@@ -51,7 +51,8 @@ pub fn is_valid(name: &str) -> bool {
     name.trim().is_empty() || parts(name).is_some_and(|parts| parts.into_iter().all(is_attribute))
 }
 
-/// The attributes, cut where `,`, `;` or `+` is neither quoted nor escaped; `None` for an open end.
+/// The attributes, split where `,`, `;` or `+` is neither quoted nor escaped; `None` for an open
+/// end.
 fn parts(name: &str) -> Option<Vec<&str>> {
     let mut parts = Vec::new();
     let (mut start, mut is_quoted, mut is_escaped) = (0, false, false);
@@ -87,7 +88,7 @@ fn is_number(key: &str) -> bool {
 fn is_value(value: &str) -> bool {
     if let Some(hex) = value.strip_prefix('#') {
         let hex = hex.trim_end();
-        // A kind, a length, and what they announce.
+        // A tag, a length and the value.
         return hex.len() >= 4 && hex.len() % 2 == 0 && hex.chars().all(|c| c.is_ascii_hexdigit());
     }
     match value.strip_prefix('"') {
@@ -122,7 +123,7 @@ fn is_unquoted(value: &str) -> bool {
 mod tests {
     use super::*;
 
-    /// What Java 17 said to each.
+    /// The expected results are those of Java 17.
     #[test]
     fn names_are_valid_as_in_java() {
         let good = [

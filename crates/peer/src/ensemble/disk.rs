@@ -131,7 +131,7 @@ impl Peer {
         }
     }
 
-    /// What lies behind `after` cannot be replayed for a learner.
+    /// The log after `after` cannot be replayed for a learner.
     pub(crate) fn log_unreadable(&mut self, after: Zxid) {
         if let Some(ensemble) = &mut self.ensemble {
             ensemble.timeline.found_unreadable(after);
@@ -140,7 +140,7 @@ impl Peer {
     }
 
     /// Learners are served from files, but the tree has everything: a snapshot is taken, unless
-    /// there is one from behind `zxid`.
+    /// there is one later than `zxid`.
     pub(crate) fn replace_files_upto(&mut self, zxid: Zxid) {
         if self.ensemble.as_ref().is_some_and(|ensemble| ensemble.timeline.snapshot().0 <= zxid) {
             self.snapshots.want_repair();

@@ -16,22 +16,22 @@ use crate::propose::{Prepared, Submission};
 use crate::sessions::Owner;
 use crate::{CloseReason, ConnId, Forwarded, Peer};
 
-/// What a leader remembers besides its proposals.
+/// A leader's state besides its proposals.
 #[derive(Debug, Default)]
 pub(crate) struct Leading {
     /// A quorum has the history.
     pub(super) is_established: bool,
     pub(super) is_serving: bool,
-    /// What learners passed on before this server had applied everything.
+    /// Requests that learners forwarded before this server had applied everything.
     pub(super) early: Vec<(LearnerId, ForwardedRequest)>,
-    /// Whose syncs are being confirmed. What comes behind a sync waits: answers keep the order of
-    /// requests, and a Java learner matches them by order alone.
+    /// The sources with a sync in progress. Requests after a sync wait: replies keep request order,
+    /// and a Java learner matches them by order alone.
     gates: BTreeMap<Source, Gate>,
     syncs: BTreeMap<u64, Sync>,
     last_token: u64,
 }
 
-/// Who sends requests that are answered in order.
+/// A source of requests that are answered in order.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
 enum Source {
     Client(ConnId),
@@ -40,7 +40,7 @@ enum Source {
 
 #[derive(Debug, Default)]
 struct Gate {
-    /// Syncs on their way.
+    /// Syncs in flight.
     syncs: usize,
     held: VecDeque<Held>,
 }
@@ -75,7 +75,8 @@ impl Leading {
         self.last_token
     }
 
-    /// A sync is confirmed; gives it, and what waited behind it if it was the last.
+    /// Completes a confirmed sync. Returns it and, if it was the last one, the requests queued
+    /// behind it.
     fn end_sync(&mut self, token: u64) -> Option<(Sync, VecDeque<Held>)> {
         let sync = self.syncs.remove(&token)?;
         let gate = self.gates.get_mut(&sync.source);
@@ -112,7 +113,7 @@ impl Peer {
         }
     }
 
-    /// A learner's client asks for something.
+    /// Handles a request forwarded by a learner.
     pub(super) fn forwarded(
         &mut self,
         learner: LearnerId,
@@ -170,7 +171,7 @@ impl Peer {
             return;
         };
         match (sync.client, sync.source) {
-            // Behind what is not applied yet.
+            // The reply queues behind unapplied transactions.
             (Some((origin, body)), _) => {
                 self.pending.push_back(Pending::Read { origin, ids: [].into(), body });
             }
@@ -187,10 +188,10 @@ impl Peer {
         }
     }
 
-    /// A session wants to go on at a learner.
+    /// Revalidates a session that reconnects at a learner.
     pub(super) fn revalidate(&mut self, learner: LearnerId, session: SessionId, timeout_ms: i32) {
         let now_ms = self.now.monotonic_ms;
-        // A session that only this server knows stays here.
+        // A local session cannot move.
         let moved = (!self.sessions.is_local(session))
             .then(|| self.sessions.reopen_at(session, timeout_ms, learner, now_ms))
             .flatten();

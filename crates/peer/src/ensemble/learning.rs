@@ -19,31 +19,31 @@ use crate::io::IoItem;
 use crate::pending::{Origin, Pending};
 use crate::{CloseReason, Connect, Forwarded, Peer};
 
-/// What a learner remembers of its clients.
+/// A learner's state for its clients.
 #[derive(Debug)]
 pub(crate) struct Learning {
-    /// Everything is committed here that was when the leader said so.
+    /// Everything that was committed before UPTODATE is committed here.
     pub(super) may_serve: bool,
     pub(super) is_serving: bool,
     /// Transactions that were read and are not yet given to the disk.
     pub(super) received: VecDeque<TxnRecord>,
     /// Requests in the order of their session, from the first that waits for the leader on.
     waiting: HashMap<SessionId, VecDeque<Waiting>, FixedState>,
-    /// What can be answered as soon as somebody has the tree.
+    /// Requests to answer as soon as the tree is available.
     due: VecDeque<Pending>,
     /// Syncs that the leader has not answered, in their order.
     pub(super) syncs: VecDeque<SyncOrigin>,
-    /// Answered syncs of clients, and what has to be applied before they hear of it.
+    /// Answered syncs of clients, and what has to be applied before the reply.
     synced: VecDeque<(Zxid, SessionId)>,
-    /// Sessions that want to go on here or at an observer, with their timeouts in ms.
+    /// Sessions that reconnect here or at an observer, with their timeouts in ms.
     revalidating: HashMap<SessionId, VecDeque<(RevalidateOrigin, i32)>, FixedState>,
-    /// Sessions heard of since the last PING.
+    /// Sessions touched since the last PING.
     touched: TouchedSessions,
-    /// When to ask the I/O threads who is alive.
+    /// When to ask the I/O threads for their active connections.
     next_report_ms: i64,
 }
 
-/// Who waits for a sync.
+/// The origin of a sync.
 #[derive(Debug, Clone, Copy)]
 pub(super) enum SyncOrigin {
     Client(SessionId),
@@ -57,25 +57,25 @@ pub(super) enum RevalidateOrigin {
     Observer(LearnerId),
 }
 
-/// A request whose turn has not come.
+/// A queued request.
 #[derive(Debug)]
 enum Waiting {
-    /// The leader has it.
+    /// Forwarded to the leader.
     Leader(Asked),
-    /// The leader is told of the session, which was local so far.
+    /// The leader is asked to upgrade the local session.
     Upgrade,
-    /// It follows one that the leader has.
+    /// Queued behind a forwarded request.
     Here(Pending),
 }
 
-/// A request that the leader has.
+/// A request that was forwarded to the leader.
 #[derive(Debug)]
 struct Asked {
     origin: Origin,
-    /// What a sync asked for; its answer repeats it.
+    /// The body of a sync, which its reply repeats.
     body: Box<[u8]>,
-    /// What was received before. The answer is newer: an older transaction with this number belongs
-    /// to an earlier connection of the session, perhaps to another server.
+    /// The last zxid received before forwarding. The result is newer: an older transaction with
+    /// this xid belongs to an earlier connection of the session, perhaps to another server.
     behind: Zxid,
 }
 
@@ -95,14 +95,14 @@ impl Learning {
         }
     }
 
-    /// The transaction at `zxid`. Those before it were passed over: a busy Java leader repeats what its
-    /// snapshot holds.
+    /// The transaction at `zxid`. Those before it were passed over: a busy Java leader repeats what
+    /// its snapshot holds.
     pub(super) fn take_received(&mut self, zxid: Zxid) -> Option<TxnRecord> {
         while self.received.pop_front_if(|record| record.header.zxid < zxid).is_some() {}
         self.received.pop_front_if(|record| record.header.zxid == zxid)
     }
 
-    /// Something that needs no leader, behind what does.
+    /// Queues a local request behind the session's forwarded ones.
     fn push(&mut self, session: SessionId, pending: Pending) {
         match self.waiting.get_mut(&session) {
             Some(queue) => queue.push_back(Waiting::Here(pending)),
@@ -148,11 +148,11 @@ impl Learning {
 }
 
 impl Asked {
-    /// Whether a transaction is what became of the request.
+    /// Whether a transaction is the result of the request.
     fn is_answered_by(&self, record: &TxnRecord) -> bool {
         let fits = match record.txn {
             Txn::CreateSession { .. } => self.origin.op == OpCode::CreateSession,
-            // One that expired has the number 0, too.
+            // The closeSession of an expired session has the xid 0, too.
             Txn::CloseSession { .. } => self.origin.op == OpCode::CloseSession,
             _ => self.origin.op != OpCode::Sync,
         };
@@ -216,7 +216,7 @@ impl Peer {
 
     fn revalidated_here(&mut self, origin: &Origin, session: SessionId, timeout_ms: i32) {
         let now_ms = self.now.monotonic_ms;
-        // It may be new to this server: its transaction is still on the way.
+        // It may be new to this server: its transaction is still in flight.
         if self.sessions.open_timeout_ms(session).is_none() {
             self.sessions.expect(session, timeout_ms, now_ms);
         }
@@ -242,7 +242,7 @@ impl Peer {
         }
     }
 
-    /// What the leader is not asked for.
+    /// Finds requests that are refused locally instead of being forwarded.
     fn refuse_here(
         &mut self,
         request: &Forwarded,
@@ -253,7 +253,7 @@ impl Peer {
         // A Java leader would not answer what it cannot read.
         let decoded = Request::decode(request.op, &mut reader);
         let decoded = decoded.map_err(|_| ErrorCode::MarshallingError)?;
-        // What the session has on the way may change what it is allowed to do.
+        // The session's requests in flight may change its permissions.
         let waits = |learning: &mut Learning| learning.waiting.contains_key(&request.session);
         if self.settings.eager_acl_check && !self.learning().is_some_and(waits) {
             let budget_bytes = self.settings.limits.record_max_bytes();
@@ -284,7 +284,7 @@ impl Peer {
         }
     }
 
-    /// Tells the leader of a session that was local so far.
+    /// Asks the leader to upgrade a local session.
     pub(crate) fn request_upgrade(&mut self, session: SessionId, timeout_ms: i32) {
         let Some(learning) = self.learning() else { return };
         learning.waiting.entry(session).or_default().push_back(Waiting::Upgrade);
@@ -345,7 +345,7 @@ impl Peer {
         }
     }
 
-    /// What follows an answered request of a session sees exactly what that one left behind.
+    /// Requests queued behind an answered request see exactly the state that it produced.
     pub(crate) fn answer_queued(
         &mut self,
         session: SessionId,
@@ -376,9 +376,9 @@ impl Peer {
         }
     }
 
-    /// The leader wants to know who is alive.
+    /// Answers the leader's PING with the touched sessions.
     pub(super) fn pinged(&mut self, zxid: Zxid) {
-        // The leader reads no more, and would disconnect.
+        // The leader would disconnect on a larger packet.
         let count_max = self.settings.limits.record_max_bytes() / Touched::LEN;
         let Some(learning) = self.learning() else { return };
         let sessions = learning.touched.take(count_max);

@@ -1,12 +1,12 @@
-//! A member of an ensemble: what its role makes of elections, packets and clients.
+//! An ensemble member: how each role handles elections, packets and clients.
 //!
 //! [`zab::member::Member`] decides who leads and what is committed. Here its outputs meet the
 //! pipeline: a leader proposes what clients and learners ask for, a learner passes requests on and
 //! answers when their transactions come back.
 //!
 //! Invariant: the tree holds only what is committed, apart from what was found on the disk at the
-//! start, which nobody sees before a leader has confirmed it.
-//! Invariant: nothing of a role outlives it but committed and undecided transactions.
+//! start, which no client sees before a leader has confirmed it. Invariant: nothing of a role
+//! outlives it but committed and undecided transactions.
 
 mod digests;
 mod disk;
@@ -29,18 +29,18 @@ use crate::Output;
 use leading::Leading;
 use learning::Learning;
 
-/// What a member must know of its ensemble.
+/// The ensemble settings of a member.
 #[derive(Debug, Clone)]
 pub struct EnsembleSettings {
     /// This server.
     pub me: ServerId,
     /// Its timeouts and limits.
     pub member: member::Settings,
-    /// Who decides.
+    /// The quorum rules.
     pub quorums: Quorums,
     /// The list of members, for `/zookeeper/config` and for the others.
     pub config: ConfigText,
-    /// Where clients may change the list: what the files say. It counts instead of both before.
+    /// The stored view, if dynamic reconfiguration is enabled. It overrides the two fields above.
     pub view: Option<View>,
     /// What the disk has.
     pub recovered: Recovered,
@@ -144,7 +144,7 @@ impl Ensemble {
         self.member.state()
     }
 
-    /// What the disk has while nothing is on its way there.
+    /// The durable state while no disk write is in flight.
     fn recovered(&self) -> Recovered {
         let mut recovered = self.recovered;
         recovered.position.last = self.timeline.last();

@@ -10,7 +10,7 @@ use super::learning::{RevalidateOrigin, SyncOrigin};
 use crate::{CloseReason, Peer};
 
 impl Peer {
-    /// What a leader would decide is asked of the leader.
+    /// Decisions that need a leader are forwarded to it.
     pub(super) fn on_observer_master_output(&mut self, output: leader::Output, tree: &DataTree) {
         use leader::Output as Out;
         match output {

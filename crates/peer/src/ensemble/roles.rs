@@ -16,7 +16,7 @@ use crate::pending::Pending;
 use crate::{Notice, Output, Peer};
 
 impl Peer {
-    /// Takes something that happened to the member.
+    /// Passes an input to the member.
     pub(crate) fn handle_member_input(&mut self, input: member::Input, tree: &DataTree) {
         match &input {
             member::Input::Notification { .. } => self.report_digests(tree),
@@ -35,7 +35,7 @@ impl Peer {
         self.feed(input);
     }
 
-    /// Nothing is on its way to the disk.
+    /// Reports to the member that no disk write is in flight.
     pub(crate) fn drained(&mut self, tree: &DataTree) {
         self.report_digests(tree);
         if let Some(ensemble) = &self.ensemble {
@@ -44,7 +44,7 @@ impl Peer {
         }
     }
 
-    /// Time has passed, perhaps for the member.
+    /// Runs the member's timeout if it is due.
     pub(crate) fn member_timeout(&mut self, tree: &DataTree) {
         let due_ms = self.member().and_then(Member::poll_timeout);
         if due_ms.is_some_and(|due_ms| due_ms <= self.now.monotonic_ms) {
@@ -61,8 +61,8 @@ impl Peer {
         }
     }
 
-    /// Decodes what the leader proposes. A transaction that nobody here could apply is found
-    /// before it is written down.
+    /// Decodes a proposal, so that a transaction that cannot be applied is detected before it is
+    /// logged.
     fn read_txn(&mut self, packet: &FromLeader) -> Result<(), (Zxid, String)> {
         let txn = match packet {
             FromLeader::Proposal(txn) | FromLeader::Inform(txn) => txn,
@@ -198,7 +198,7 @@ impl Peer {
                 self.established(epoch);
             }
             Out::Commit { upto } => self.committed(upto),
-            // The member has done what they ask for.
+            // The member has already handled these.
             Out::Proposed(_) | Out::Activate(_) => {}
             Out::Synced { token } => self.synced(token, tree),
             Out::Request(learner, request) => self.forwarded(learner, request, tree),
@@ -211,8 +211,8 @@ impl Peer {
         }
     }
 
-    /// Names the last entry of each epoch, so that a log that is missing there is noticed. A history
-    /// may also end with a snapshot at the start of an epoch, which is no entry to send.
+    /// Names the last entry of each epoch, so that a log that is missing there is noticed. A
+    /// history may also end with a snapshot at the start of an epoch, which is no entry to send.
     fn with_real_entries(&self, item: Item) -> Option<Item> {
         let Item::Entries { after, ends } = item else { return Some(item) };
         let upto = *ends.last()?;
@@ -232,7 +232,7 @@ impl Peer {
                 self.emit(Output::ToLeader(message));
             }
             Out::Disk(command) => self.disk(command, tree),
-            // The driver puts it aside as it comes.
+            // The driver stages the snapshot as it arrives.
             Out::ReceiveSnapshot { zxid } => {
                 if let Some(ensemble) = &mut self.ensemble {
                     ensemble.staged = Some(ensemble.timeline.restarted(zxid, 0));
@@ -240,7 +240,7 @@ impl Peer {
             }
             Out::Commit { upto } => self.committed(upto),
             Out::Ignored { zxid } => self.notices.push(Notice::ConfigurationIgnored { zxid }),
-            // The member has done what they ask for.
+            // The member has already handled these.
             Out::Proposed(_) | Out::Activate { .. } => {}
             Out::Established { epoch } => self.established(epoch),
             Out::Serve => {

@@ -19,8 +19,8 @@ impl TouchedSessions {
         self.sessions.insert(session);
     }
 
-    /// At most so many of them, and the others next time: each has its turn, however often the
-    /// first ones are heard of.
+    /// Takes at most `count_max` sessions and leaves the rest for the next report. Round robin
+    /// prevents frequently touched sessions from starving the others.
     pub(super) fn take(&mut self, count_max: usize) -> Vec<SessionId> {
         if self.sessions.len() <= count_max {
             return std::mem::take(&mut self.sessions).into_iter().collect();

@@ -189,7 +189,7 @@ fn zk1669_thousands_of_sessions_end_and_come_back_and_no_other_is_lost() {
     for (conn, session) in &moving {
         world.connect(ALL + conn, *session, proto::session::password(*session));
     }
-    // All are due. The silent end first, and for a minute nobody has time for the others.
+    // All are due. The silent sessions expire first, and the others wait a minute to be processed.
     world.advance(3_000);
     for (conn, _) in &silent {
         world.input(Input::Activity { conn: ConnId(*conn), last_seen_ms: 0 });

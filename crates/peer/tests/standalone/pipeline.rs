@@ -1,4 +1,4 @@
-//! Requests decided against what is on its way give what requests decided one by one give.
+//! Pipelined requests give the same results as requests processed one by one.
 //!
 //! The same random requests go to a server whose disk answers at once and to one whose disk
 //! answers whenever it likes. Every reply, every event, the tree and its digest must be equal.

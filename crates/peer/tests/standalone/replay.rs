@@ -1,4 +1,4 @@
-//! The log gives back what clients saw, whatever they asked for: no start stumbles over it.
+//! The log reproduces what clients saw, whatever they requested, and never fails a start.
 
 use crate::pipeline::{self, Step, dump_of, multi, part, steps};
 use crate::world::{World, close, create, put_create};
@@ -69,7 +69,7 @@ fn zk4306_a_session_ends_with_any_number_of_ephemeral_nodes() {
     assert_eq!(last.digest, None, "Java would take it for paths");
 }
 
-/// Any operation with a body that may be another's, or nobody's.
+/// Any operation with a body that may belong to another operation, or to none.
 fn anything() -> impl Strategy<Value = (OpCode, Vec<u8>)> {
     let all: Vec<OpCode> = (-12..110).filter_map(OpCode::from_code).collect();
     let long = (0..2000_usize).prop_map(|len| create(&format!("/{}", "x".repeat(len)), 1));
