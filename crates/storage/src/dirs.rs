@@ -68,7 +68,7 @@ pub enum DirsError {
     InUse {
         /// The directory.
         path: PathBuf,
-        /// Its process id as it wrote it down.
+        /// Its process id, from the lock file.
         holder: String,
     },
     /// The operating system refused something else.

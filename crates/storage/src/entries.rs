@@ -39,14 +39,15 @@ pub enum EntriesError {
     Sink(#[source] io::Error),
 }
 
-/// Gives `each` every transaction behind `after` up to the last of `ends`, in order and as it was logged.
+/// Passes `each` every transaction after `after` up to the last of `ends`, in order and as it was
+/// logged.
 ///
-/// Each of `ends` has to come. Logs do not say where an epoch ends, so a file that is missing there
-/// is noticed only if that end is named.
+/// Each of `ends` must be found. Logs do not record where an epoch ends, so a file missing there is
+/// detected only if that end is listed.
 ///
-/// They are transactions that are durable. Another thread may append behind them meanwhile: that is
-/// never looked at. A purge may run as well: [`EntriesError::BeginningMissing`] if it took what was
-/// needed.
+/// The transactions must be durable. Another thread may append after them meanwhile; those records
+/// are never read. A purge may run as well: [`EntriesError::BeginningMissing`] if it removed a
+/// needed log.
 pub fn entries(
     vfs: &dyn Vfs,
     dirs: &DataDirs,
@@ -63,7 +64,7 @@ pub fn entries(
         error => error.into(),
     };
     let mut chain = LogChain::open(vfs, &dir, after, options.limits).map_err(purged)?;
-    // Only now: the logs behind a snapshot are kept as long as it is.
+    // Only now: the logs after a snapshot are kept as long as the snapshot is.
     let mut last = after;
     let mut has_beginning = holds_snapshot(vfs, dirs, after)?;
     for &upto in ends {

@@ -30,9 +30,9 @@ const ELECTIONS_MAX: i64 = 1 << 24;
 /// Both epochs.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub struct Epochs {
-    /// The promise.
+    /// `acceptedEpoch`.
     pub accepted: i64,
-    /// The history.
+    /// `currentEpoch`.
     pub current: i64,
 }
 
@@ -48,17 +48,17 @@ pub enum EpochError {
          not belong to these logs and snapshots"
     )]
     CurrentBehindZxid {
-        /// What the file says.
+        /// The epoch in the file.
         current: i64,
         /// The end of the history.
         last_zxid: Zxid,
     },
-    /// The promise is older than what was followed.
+    /// The accepted epoch is older than the current epoch.
     #[error("The accepted epoch, {accepted:x} is less than the current epoch, {current:x}")]
     AcceptedBehindCurrent {
-        /// What `acceptedEpoch` says.
+        /// The value of `acceptedEpoch`.
         accepted: i64,
-        /// What `currentEpoch` says.
+        /// The value of `currentEpoch`.
         current: i64,
     },
     /// One file is missing or holds no number, or they contradict their copy in a way that neither
@@ -67,19 +67,19 @@ pub enum EpochError {
     Damaged {
         /// The snapshot directory.
         dir: PathBuf,
-        /// What they say.
+        /// The values in the files.
         found: EpochFiles,
     },
 }
 
-/// What the files say; `None` for one that is missing or holds no epoch.
+/// The values in the epoch files; `None` for one that is missing or holds no epoch.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Default)]
 pub struct EpochFiles {
     /// `acceptedEpoch`.
     pub accepted: Option<i64>,
     /// `currentEpoch`.
     pub current: Option<i64>,
-    /// Whether any of both exists.
+    /// Whether either file exists.
     pub exist: bool,
 }
 
@@ -146,7 +146,7 @@ impl EpochStore {
         EpochStore { vfs, dir: snap_dir.to_path_buf() }
     }
 
-    /// What the files say.
+    /// Reads the epoch files.
     pub fn files(&self) -> Result<EpochFiles, Error> {
         let (accepted, current) = (self.read(ACCEPTED)?, self.read(CURRENT)?);
         let exist = accepted.is_some() || current.is_some();
@@ -186,7 +186,7 @@ impl EpochStore {
         self.write(ACCEPTED, epoch)
     }
 
-    /// Says that the history is that of the leader of `epoch`. Durable on return.
+    /// Records that the history is that of the leader of `epoch`. Durable on return.
     pub fn set_current(&self, epoch: i64) -> Result<(), Error> {
         self.write(CURRENT, epoch)
     }

@@ -7,15 +7,15 @@ use thiserror::Error;
 /// Shorthand for results of this crate.
 pub type Result<T, E = Error> = std::result::Result<T, E>;
 
-/// What to do with a log that holds damage; acknowledged writes may stand behind it.
+/// The advice for a damaged log; acknowledged writes may follow the damage.
 const LOG_ADVICE: &str = "keep the file: acknowledged writes may be lost with it; restore this \
      directory from another server or a backup, or save what is readable with \
      zkTxnLogToolkit.sh --recover";
 
-/// Why storage could not do what it was asked to. Every text names the file.
+/// A storage failure. Every message names the file.
 #[derive(Debug, Error)]
 pub enum Error {
-    /// The operating system refused.
+    /// An I/O operation failed.
     #[error("cannot {action} {}: {source}", path.display())]
     Io {
         /// What was tried.
@@ -44,10 +44,10 @@ pub enum Error {
         action: &'static str,
         /// The file.
         path: PathBuf,
-        /// What the system said.
+        /// The system error.
         source: io::Error,
     },
-    /// The writer failed before and takes nothing more.
+    /// The writer failed earlier and accepts no more records.
     #[error("the transaction log accepts no more writes after this error: {cause}")]
     Poisoned {
         /// The first failure.
@@ -93,7 +93,7 @@ pub enum Error {
         /// What is wrong.
         reason: String,
     },
-    /// There is no log to cut.
+    /// There is no log to truncate.
     #[error(
         "cannot truncate to {zxid}: there are no transaction logs in {}; were files deleted or \
          dataLogDir changed?",
@@ -105,7 +105,7 @@ pub enum Error {
         /// Where the history should end.
         zxid: Zxid,
     },
-    /// After the cut no snapshot would be left to start from.
+    /// After the truncation no snapshot would be left to start from.
     #[error("cannot truncate to {zxid}: {} has no valid snapshot at or before it", dir.display())]
     NoSnapshotBelow {
         /// The snapshot directory.
@@ -147,7 +147,7 @@ impl Error {
         }
     }
 
-    /// Whether a file is damaged or unreadable by a fault of the disk, as opposed to out of reach.
+    /// Whether a file is damaged or unreadable by a fault of the disk, as opposed to inaccessible.
     pub fn is_damage(&self) -> bool {
         const EIO: i32 = 5;
         match self {
@@ -168,7 +168,7 @@ impl Error {
     }
 }
 
-/// Of the disk, of a quota, or of what the process may write (`ulimit -f`).
+/// Whether the disk, a quota or the process's file size limit (`ulimit -f`) is exhausted.
 fn is_full(error: &io::Error) -> bool {
     use io::ErrorKind::{FileTooLarge, QuotaExceeded, StorageFull};
     matches!(error.kind(), StorageFull | QuotaExceeded | FileTooLarge)

@@ -19,8 +19,9 @@ pub(crate) fn both_dirs(dirs: &DataDirs) -> Vec<PathBuf> {
     both
 }
 
-/// The names of the files in `dir`, in the order in which they may vanish: snapshots, then logs,
-/// the newest first. What is left at any time is an older history or one that no server takes.
+/// The names of the files in `dir`, in the order in which they may be removed: snapshots, then
+/// logs, the newest first. What is left at any time is an older history or one that no server
+/// accepts.
 pub(crate) fn files(vfs: &dyn Vfs, dir: &Path) -> Result<Vec<String>> {
     let place = |name: &String| match zxid_of(name, "log") {
         Some(zxid) => (true, Reverse(Some(zxid))),

@@ -9,11 +9,11 @@ use crate::snapshot::{SnapshotWriter, TransferError, receive_snapshot};
 use crate::vfs::Vfs;
 use crate::{DataDirs, RecoveryOptions, Result, install};
 
-/// A history that comes from a leader: its snapshot, and what is logged behind it.
+/// A history received from a leader: its snapshot, and the transactions logged after it.
 ///
-/// It waits beside the old one, which stays in effect, for Java as well, until
-/// [`Incoming::install`]. What is neither installed nor discarded goes with the next start or the
-/// next snapshot that comes.
+/// It is staged beside the old one, which stays in effect, also for Java, until
+/// [`Incoming::install`]. If it is neither installed nor discarded, the next start or the next
+/// incoming snapshot removes it.
 #[derive(Debug)]
 pub struct Incoming {
     vfs: Arc<dyn Vfs>,
@@ -27,10 +27,10 @@ pub struct Incoming {
 }
 
 impl Incoming {
-    /// Takes the snapshot that follows a SNAP packet with this `zxid` from a connection.
+    /// Receives the snapshot that follows a SNAP packet with this `zxid` from a connection.
     ///
-    /// Exactly the snapshot is read, in small steps: `input` should be the buffered reader that
-    /// the packets behind it are read from as well.
+    /// Exactly the snapshot is read, in small steps: `input` should be the buffered reader that the
+    /// packets after it are read from as well.
     pub fn receive(
         vfs: &Arc<dyn Vfs>,
         dirs: &DataDirs,
@@ -51,23 +51,24 @@ impl Incoming {
         self.snapshot.zxid()
     }
 
-    /// Adds a transaction to the log behind the snapshot, as [`LogWriter::append`].
+    /// Adds a transaction to the log after the snapshot, as [`LogWriter::append`].
     pub fn append(&mut self, zxid: Zxid, txn: &[u8]) -> Result<()> {
         self.log.append(zxid, txn)?;
         self.digest = digest_in(txn).or(self.digest);
         Ok(())
     }
 
-    /// The log behind the snapshot.
+    /// The log after the snapshot.
     pub fn log(&mut self) -> &mut LogWriter {
         &mut self.log
     }
 
-    /// Makes the snapshot and everything appended the truth, and removes the old history. Returns
-    /// where the new one ends; a new [`LogWriter`] on the server's directory goes on there.
+    /// Makes the snapshot and everything appended the current history, and removes the old one.
+    /// Returns where the new one ends; a new [`LogWriter`] on the server's directory continues
+    /// there.
     ///
-    /// Nobody else may write a log or a snapshot meanwhile. After an error it depends on what
-    /// reached the disk which history is true: [`recover`](crate::recover) finds out.
+    /// No other log or snapshot may be written meanwhile. After an error, either history may be in
+    /// effect, depending on what reached the disk: [`recover`](crate::recover) determines which.
     pub fn install(mut self) -> Result<Zxid> {
         let end = self.log.commit()?.upto.unwrap_or(self.snapshot.zxid());
         self.log.close();
@@ -77,7 +78,7 @@ impl Incoming {
         Ok(end)
     }
 
-    /// Throws it away; the old history was the truth all the time.
+    /// Discards the staged history; the old one stays in effect.
     pub fn discard(self) -> Result<()> {
         let Incoming { vfs, dirs, snapshot, log, .. } = self;
         drop((snapshot, log));
@@ -85,8 +86,8 @@ impl Incoming {
     }
 }
 
-/// A Java leader writes while it changes its tree, and does not say until when. All that could have
-/// changed meanwhile has come before NEWLEADER: behind the last of it, digests can be compared.
+/// A Java leader's snapshot is fuzzy, and its end is not announced. Every transaction that it may
+/// contain arrives before NEWLEADER, so digests can be compared after the last of those.
 fn digest_in(txn: &[u8]) -> Option<ZxidDigest> {
     let record = TxnRecord::decode(&mut Reader::new(txn)).ok()?;
     let TxnDigest { version, tree_digest } = record.digest?;

@@ -8,7 +8,7 @@ use crate::{Error, Result};
 /// Neither Java nor its scripts look at a file of this name.
 const FILE: &str = "incomplete";
 
-/// A mark on a member's disk: its history is not whole, whatever the files look like.
+/// A marker file: the member's history is incomplete, even if the files look intact.
 ///
 /// It is set before such a member takes the first piece from its leader, and removed when it has
 /// everything. A member that stops in between must not vote with what it has so far, even if its

@@ -21,7 +21,7 @@ pub(crate) fn prepare_staging(
     dirs: &DataDirs,
     limits: Limits,
 ) -> Result<(PathBuf, PathBuf)> {
-    // What an installation that failed halfway left here is needed to finish it.
+    // An installation that failed halfway needs its staged files to finish.
     pending::finish(vfs, dirs, limits)?;
     clear_staging(vfs, dirs)?;
     for dir in both_dirs(dirs) {
@@ -49,7 +49,7 @@ pub(crate) fn staged(vfs: &dyn Vfs, dir: &Path) -> Result<Vec<String>> {
     if vfs.metadata(&staging).is_ok() { files(vfs, &staging) } else { Ok(Vec::new()) }
 }
 
-/// Makes the staged snapshot and logs the truth. All of them must be durable.
+/// Makes the staged snapshot and logs the current history. All of them must be durable.
 pub(crate) fn install(
     vfs: &dyn Vfs,
     dirs: &DataDirs,

@@ -1,9 +1,9 @@
 //! Everything that is on disk: transaction logs, snapshots, epoch files, and the way back from
 //! them to a state. Byte for byte what Apache ZooKeeper 3.9 reads and writes.
 //!
-//! Nothing here knows the tree, a clock or a thread: files go through [`vfs::Vfs`], state goes to
-//! a [`RecoverySink`]. What was acknowledged is found again, or the start is refused with a named
-//! error; no file makes this crate guess or panic.
+//! Nothing here knows the tree, a clock or a thread: files go through [`vfs::Vfs`], and state goes
+//! to a [`RecoverySink`]. What was acknowledged is found again, or the start is refused with a
+//! named error; no file makes this crate guess or panic.
 //!
 //! Start at [`recover`], then [`log::LogWriter`]; the life of a server's files:
 //!
@@ -78,9 +78,9 @@
 //! ```
 //!
 //! A member of an ensemble also exchanges histories with others. A leader sends
-//! [`snapshot::send_snapshot`] and [`entries`]; a learner cuts its own with [`truncate`], or
-//! replaces it by what comes, an [`Incoming`]. A history that cannot be read is [`set_aside`]. Each
-//! of these is whole or did not happen, wherever it is stopped; [`recover`] says which.
+//! [`snapshot::send_snapshot`] and [`entries`]; a learner truncates its own with [`truncate`], or
+//! replaces it with an [`Incoming`]. A history that cannot be read is [`set_aside`]. Each of these
+//! is atomic across crashes; [`recover`] determines the outcome.
 
 mod dirs;
 mod entries;

@@ -46,7 +46,7 @@ pub fn snapshot_name(zxid: Zxid, compression: Compression) -> String {
 pub fn zxid_of(name: &str, prefix: &str) -> Option<Zxid> {
     let mut parts = name.split('.');
     let zxid = (parts.next()? == prefix).then(|| parts.next()).flatten()?;
-    // Java's -1 means no zxid; a negative one was never given out.
+    // Java's -1 means no zxid; a negative one was never assigned.
     i64::from_str_radix(zxid, 16).ok().filter(|zxid| *zxid >= 0).map(Zxid)
 }
 

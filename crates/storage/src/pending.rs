@@ -1,13 +1,13 @@
-//! Changes of a whole history: many files, one step.
+//! Atomic changes of a whole history, across many files.
 //!
-//! What is needed for a change is made durable beside the history. Then a file in the snapshot
-//! directory, whose name says what is to be done, is the commit point: before it the old history is
-//! the truth, behind it the new one. The change itself can be repeated from any place, and
-//! [`recover`](crate::recover) does so before it reads anything.
+//! The files for a change are first made durable beside the history. Then a marker file in the
+//! snapshot directory, whose name describes the change, is the commit point: before it the old
+//! history is in effect, after it the new one. The change is idempotent, and
+//! [`recover`](crate::recover) repeats it before it reads anything.
 //!
-//! Java knows nothing of that file. If it ran on the directory since, what it wrote must not fall
-//! to a change that was decided long ago: the file lists all logs and snapshots of that time, and
-//! with another one there the change is dropped.
+//! Java ignores the marker. If Java has run on the directory since, a stale change must not destroy
+//! what it wrote: the marker lists all logs and snapshots of its time, and the change is dropped if
+//! there is any other.
 
 use std::path::Path;
 
@@ -25,7 +25,7 @@ const INSTALL_LOGS: &str = "install-logs";
 const INSTALL: &str = "install-";
 const TRUNCATE: &str = "truncate-";
 
-/// A change that was decided.
+/// A change that was committed.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub(crate) enum Change {
     /// Move everything out of the way. Goes before any other change.
@@ -65,8 +65,8 @@ impl Change {
     }
 }
 
-/// Decides for `change` and makes it. After an error it depends on what reached the disk which
-/// history is true.
+/// Commits `change` and performs it. After an error, either history may be in effect, depending on
+/// what reached the disk.
 pub(crate) fn commit(
     vfs: &dyn Vfs,
     dirs: &DataDirs,
@@ -85,7 +85,7 @@ pub(crate) fn commit(
     finish(vfs, dirs, limits).map(|_| ())
 }
 
-/// Makes the changes that were decided and are not complete; returns them.
+/// Completes the committed changes that are unfinished; returns them.
 pub(crate) fn finish(vfs: &dyn Vfs, dirs: &DataDirs, limits: Limits) -> Result<Vec<Change>> {
     let dir = dirs.snap_dir();
     let mut made = Vec::new();
@@ -110,7 +110,7 @@ pub(crate) fn finish(vfs: &dyn Vfs, dirs: &DataDirs, limits: Limits) -> Result<V
             Change::InstallLogs => install::move_logs(vfs, dirs)?,
             Change::Truncate(to) => truncate::truncate_after(vfs, dirs, *to, limits)?,
         }
-        // Durable before anything is written behind the new history.
+        // Durable before anything is appended to the new history.
         remove_files(vfs, &dir, |name| Change::parse(name).as_ref() == Some(&change))?;
         made.push(change);
     }

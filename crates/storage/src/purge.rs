@@ -36,9 +36,9 @@ impl Removed {
 
 /// Keeps the newest `retain` valid snapshots and every log that they need; removes what is older.
 ///
-/// The oldest snapshot kept is read to its end first: everything older hangs on it. If it is
-/// damaged the next older one takes its place, and if none can be read nothing is removed.
-/// A file that cannot be removed does not end the purge.
+/// The oldest snapshot kept is read to its end first: removing older files depends on it. If it is
+/// damaged the next older one takes its place, and if none can be read nothing is removed. A file
+/// that cannot be removed does not end the purge.
 pub fn purge(
     vfs: &dyn Vfs,
     dirs: &DataDirs,
@@ -56,7 +56,7 @@ pub fn purge(
     // The log that starts at or before the limit may reach beyond it.
     let spanning = logs(vfs, &log_dir)?.into_iter().rfind(|log| log.zxid <= limit);
     let first_log = spanning.map_or(limit, |log| log.zxid);
-    // Snapshots first: as long as one is there, so are the logs behind it.
+    // Snapshots first: as long as one is there, so are the logs after it.
     let snapshots = remove_below(vfs, &snap_dir, "snapshot", limit)?;
     let mut removed = remove_below(vfs, &log_dir, "log", first_log)?;
     removed.extend(snapshots);

@@ -1,12 +1,12 @@
-//! Cutting a damaged history down to its readable beginning, when an operator accepts the loss.
+//! Truncates a damaged history to its readable prefix, when an operator accepts the loss.
 
 use std::path::{Path, PathBuf};
 
 use crate::vfs::Vfs;
 use crate::{DataDirs, Error, RecoveryError, Result, log, names, set_aside};
 
-/// Takes damage out of the way, one refusal after the other. Every file that it changes or takes
-/// away is kept in the `set-aside` folders.
+/// Removes damage, one recovery error at a time. Every file that it changes or removes is kept in
+/// the `set-aside` folders.
 #[derive(Debug)]
 pub struct Salvage<'a> {
     vfs: &'a dyn Vfs,
@@ -25,7 +25,7 @@ impl<'a> Salvage<'a> {
         self.kept
     }
 
-    /// Removes the cause of one refusal; gives it back if that cannot be done.
+    /// Removes the cause of one recovery error; returns the error if that is impossible.
     pub fn cut(&mut self, refusal: RecoveryError) -> Result<(), RecoveryError> {
         use RecoveryError::{
             BadTxn, Gap, LogsDoNotReach, LogsWithoutSnapshot, NoSnapshotLoads, Storage,

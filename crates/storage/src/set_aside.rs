@@ -12,7 +12,7 @@ use crate::{DataDirs, Error, Result};
 /// Where the last two of them are, below the directories of logs and snapshots; the newer first.
 pub const SET_ASIDE_FOLDERS: [&str; 2] = [FOLDER, "set-aside.old"];
 const FOLDER: &str = "set-aside";
-/// The file in each folder of the snapshot directory that says why.
+/// The file in each folder of the snapshot directory that records the reason.
 pub const REASON_FILE: &str = "reason.txt";
 /// The epoch of the history goes with it. `acceptedEpoch` stays: a promise does not end with a
 /// damaged disk.
@@ -20,17 +20,18 @@ const EPOCH_FILES: [&str; 2] = ["currentEpoch", "currentEpoch.tmp"];
 const COPY_STEP_BYTES: usize = 1 << 20;
 
 /// Moves a damaged history out of the way, durably and in one step, so that this member can take a
-/// whole one from its leader. Returns the folders it is in now. Nobody else may write meanwhile.
+/// whole one from its leader. Returns the folders it is in now. There must be no concurrent writer.
 ///
-/// As long as such a folder stands beside no history, [`recover`](crate::recover) gives zxid -1: a
-/// member that lost its data must not vote as if there had been none.
+/// As long as such a folder exists without a history, [`recover`](crate::recover) returns zxid -1:
+/// a member that lost its data must not vote as if there had been none.
 pub fn set_aside(vfs: &dyn Vfs, dirs: &DataDirs, reason: &str) -> Result<Vec<PathBuf>> {
     let folders = begin(vfs, dirs, reason)?;
     pending::commit(vfs, dirs, &Change::SetAside, Limits::default())?;
     Ok(folders)
 }
 
-/// Makes empty folders; what they held becomes the older generation, and that one goes.
+/// Creates empty folders; their content becomes the older generation, and the previous older one is
+/// removed.
 pub(crate) fn begin(vfs: &dyn Vfs, dirs: &DataDirs, reason: &str) -> Result<Vec<PathBuf>> {
     let folders: Vec<_> = both_dirs(dirs).iter().map(|dir| dir.join(FOLDER)).collect();
     let mut holds_history = false;

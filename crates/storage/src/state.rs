@@ -1,4 +1,4 @@
-//! `oxkeeper.state`: what a server has had on its disk, so that damage can be told from a crash.
+//! `oxkeeper.state`: a record of what a server has had on disk, to distinguish damage from a crash.
 //!
 //! The file lies beside the snapshots; Java ignores it. It has two slots that are overwritten in
 //! turn, each with a sequence number and a CRC-32: a write needs no free space, and a torn one
@@ -78,7 +78,7 @@ impl EpochEnds {
     }
 }
 
-/// What the file says.
+/// The content of the state file.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Default)]
 pub struct State {
     /// Whether the history could be relied on.
@@ -91,17 +91,17 @@ pub struct State {
     pub is_confirmed: bool,
     /// Whether an earlier state file, which may have held an id, was unreadable.
     pub is_id_lost: bool,
-    /// The history reaches at least so far.
+    /// The history reaches at least this zxid.
     pub durable: Zxid,
-    /// So much of it was known as committed.
+    /// The last zxid known to be committed.
     pub committed: Zxid,
-    /// Whether the server stopped in order, so that `durable` is the exact end.
+    /// Whether the server shut down cleanly, so that `durable` is the exact end.
     pub is_closed: bool,
     /// Of a damaged history: its current epoch and exact end, if they are known.
     pub lost: Option<(i64, Zxid)>,
     /// How often a damaged history was replaced by a leader's.
     pub repairs: u64,
-    /// Where the latest epochs of the history end. Logs do not say it.
+    /// Where the latest epochs of the history end. Logs do not record it.
     pub epoch_ends: EpochEnds,
 }
 
@@ -128,7 +128,7 @@ pub struct StateFile {
 }
 
 impl StateFile {
-    /// The file in `snap_dir`, and what it says; `None` if it is missing or both slots are damaged.
+    /// The file in `snap_dir`, and its content; `None` if it is missing or both slots are damaged.
     pub fn open(vfs: Arc<dyn Vfs>, snap_dir: &Path) -> Result<(Self, Option<State>)> {
         let newest = read(&*vfs, &snap_dir.join(STATE_FILE))?;
         let sequence = newest.map(|(sequence, _)| sequence);
@@ -141,7 +141,8 @@ impl StateFile {
         self.sequence.is_none() && self.vfs.metadata(&self.dir.join(STATE_FILE)).is_ok()
     }
 
-    /// Writes both slots, so that damage to one cannot bring an older state back. Durable on return.
+    /// Writes both slots, so that damage to one cannot bring an older state back. Durable on
+    /// return.
     pub fn write(&mut self, state: &State) -> Result<()> {
         if self.sequence.is_some() {
             self.write_once(state)?;
@@ -187,7 +188,7 @@ impl StateFile {
     }
 }
 
-/// Makes durable what a killed process has written to the file, before anything rests on it.
+/// Makes durable what a killed process has written to the file, before anything depends on it.
 pub(crate) fn sync(vfs: &dyn Vfs, snap_dir: &Path) -> Result<()> {
     let path = snap_dir.join(STATE_FILE);
     match vfs.open(&path, OpenMode::Write) {

@@ -13,13 +13,13 @@ use crate::snapshot::{SnapshotReader, valid_snapshots};
 use crate::vfs::Vfs;
 use crate::{DataDirs, Error, RecoveryOptions, Result, install};
 
-/// Ends a member's history with `to`, as its leader told it, durably. Zero leaves
-/// the empty tree of a new server.
+/// Durably truncates a member's history to `to`, as its leader requested. Zero leaves the empty
+/// tree of a new server.
 ///
-/// Nobody else may write a log or a snapshot meanwhile. [`Error::NoSnapshotBelow`] when the files
+/// No other log or snapshot may be written meanwhile. [`Error::NoSnapshotBelow`] when the files
 /// could not bring back the state at `to`: nothing was changed then, and only a snapshot from the
-/// leader helps. After any other error it depends on what reached the disk where the history
-/// ends: recover again.
+/// leader helps. After any other error it depends on what reached the disk where the history ends:
+/// recover again.
 pub fn truncate(
     vfs: &Arc<dyn Vfs>,
     dirs: &DataDirs,
@@ -36,7 +36,7 @@ pub fn truncate(
     pending::commit(&**vfs, dirs, &Change::Truncate(to), options.limits)
 }
 
-/// Removes everything behind `to`.
+/// Removes everything after `to`.
 pub(crate) fn truncate_after(
     vfs: &dyn Vfs,
     dirs: &DataDirs,

@@ -70,7 +70,7 @@ fn recovery_tells_which_entries_are_there_although_the_snapshot_holds_them() {
 fn what_was_purged_is_named_and_never_left_out() {
     let (_, vfs) = mem();
     load(&vfs).unwrap();
-    // A new epoch begins right where a log begins: its zxids do not tell that others are missing.
+    // A new epoch begins right where a log begins: its zxids do not show that others are missing.
     let epoch = Zxid::new(1, 0).0;
     let _log = history(&vfs, (1..=14).chain(epoch + 1..=epoch + 20));
     let dir = dirs().snap_dir();
@@ -80,7 +80,7 @@ fn what_was_purged_is_named_and_never_left_out() {
     assert_eq!(replay(&*vfs, &dirs(), 14, epoch + 2).unwrap(), [epoch + 1, epoch + 2]);
     vfs.remove(&dir.join("log.1")).unwrap();
     vfs.remove(&dir.join("log.8")).unwrap();
-    // The snapshot is there: nothing behind it was purged.
+    // The snapshot is there: nothing after it was purged.
     assert_eq!(replay(&*vfs, &dirs(), 14, epoch + 2).unwrap(), [epoch + 1, epoch + 2]);
     let missing = |after| {
         let got = replay(&*vfs, &dirs(), after, epoch + 20);

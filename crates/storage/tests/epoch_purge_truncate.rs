@@ -76,7 +76,7 @@ fn zk1387_each_epoch_has_its_own_file() {
 }
 
 /// History first, epoch second, acknowledgement last: a stop between the first two is no damage.
-/// Only the copy tells it from a `currentEpoch` that has changed.
+/// Only the copy distinguishes it from a `currentEpoch` that has changed.
 #[test]
 fn a_history_ahead_of_its_epoch_needs_the_copy() {
     let (mem, vfs) = mem();

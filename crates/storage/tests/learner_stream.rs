@@ -1,5 +1,5 @@
-//! The snapshot that a leader streams to a learner: the bytes that Java sends, and nothing taken
-//! over that is not whole.
+//! The snapshot that a leader streams to a learner: the bytes that Java sends, and no incomplete
+//! snapshot is accepted.
 
 mod common;
 
@@ -132,7 +132,7 @@ fn a_stream_that_is_not_whole_is_not_used() {
         assert!(matches!(error, TransferError::Connection { .. }), "{len}: {error}");
         assert!(mem.list(&dirs().snap_dir().join("incoming")).unwrap().is_empty(), "{len}");
     }
-    // Whatever stands there: an error or a tree, never a panic, and never much memory.
+    // For any bytes: an error or a tree, never a panic, and never much memory.
     for at in 0..500 {
         let mut damaged = stream.clone();
         damaged[at] = 0x7f;

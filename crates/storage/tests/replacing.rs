@@ -1,5 +1,5 @@
-//! A history is replaced, cut or set aside. Wherever the machine stops or a call fails, recovery
-//! finds the old one or the new one, whole.
+//! A history is replaced, truncated or set aside. Wherever the machine stops or a call fails,
+//! recovery finds the old one or the new one, whole.
 
 mod common;
 
@@ -74,7 +74,7 @@ fn snapshot_stream(zxid: Zxid) -> Vec<u8> {
     encoder.unwrap().sign().unwrap()
 }
 
-/// Takes a snapshot at counter 12 of an epoch, and three transactions behind it in two logs.
+/// Takes a snapshot at counter 12 of an epoch, and three transactions after it in two logs.
 fn install(vfs: &Arc<dyn Vfs>, dirs: &DataDirs, epoch: u32) -> Outcome {
     let zxid = Zxid::new(epoch, 12);
     let (options, log) = (RecoveryOptions::default(), LogOptions { ..SMALL_LOG });
@@ -181,7 +181,7 @@ fn a_damaged_history_is_set_aside_whole_or_not_at_all() {
     check_everywhere(change);
 }
 
-/// The same on a real file system, as far as it can be stopped: behind every decision.
+/// The same on a real file system, as far as it can be stopped: after every commit point.
 #[test]
 fn real_files_are_replaced_cut_and_set_aside() {
     let (home, logs) = (tempfile::tempdir().unwrap(), tempfile::tempdir().unwrap());
@@ -301,8 +301,8 @@ fn an_aborted_transfer_leaves_nothing_and_the_next_one_starts_clean() {
     assert_eq!(state(&vfs, &dirs()).0, Zxid(12));
 }
 
-/// A Java leader changes its tree while it sends it. Until the last change that came before NEWLEADER,
-/// digests prove nothing, after a restart no more than at once.
+/// A Java leader changes its tree while it sends it. Until the last change that came before
+/// NEWLEADER, digests prove nothing, after a restart no more than at once.
 #[test]
 fn digests_count_from_the_last_transaction_that_came_with_a_snapshot() {
     let (_, vfs) = member(&dirs());

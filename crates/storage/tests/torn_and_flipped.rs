@@ -268,7 +268,7 @@ fn a_record_inside_a_clients_data_is_not_taken_for_one() {
     while reader.next().unwrap().is_some() {}
     let end = reader.offset() as usize;
     assert!(matches!(reader.tail(), Some(Tail::Clean { .. })));
-    // A sector of it is lost with its batch: torn, whatever the data says.
+    // A sector of it is lost with its batch: torn, whatever the data holds.
     let mut torn = log.clone();
     torn[512..1024].fill(0);
     let Outcome::Restored(zxids, _) = recover_with(&mem, &torn) else { panic!() };

@@ -156,7 +156,7 @@ fn the_real_file_system_does_the_same() {
     dirs.lock(&vfs).unwrap();
 }
 
-/// The real one writes whole blocks with direct I/O, and the end through it.
+/// The real file system writes whole blocks with direct I/O, and the end through the page cache.
 #[test]
 fn a_large_snapshot_is_the_same_on_the_real_file_system() {
     const NODES: i64 = 12_000;

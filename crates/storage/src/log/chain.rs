@@ -20,7 +20,7 @@ pub struct TornTail {
 
 /// The records of all logs of a directory, in the order of the files.
 ///
-/// Only reads. What a crash left at the very end is reported ([`LogChain::torn`],
+/// The chain is read-only. What a crash left at the very end is reported ([`LogChain::torn`],
 /// [`LogChain::unfinished`]); the same anywhere else is [`Error::DamagedLog`].
 #[derive(Debug)]
 pub struct LogChain<'a> {
@@ -33,7 +33,7 @@ pub struct LogChain<'a> {
 }
 
 impl<'a> LogChain<'a> {
-    /// Starts with the log that may hold the record behind `after`: the greatest one named at or
+    /// Starts with the log that may hold the record after `after`: the greatest one named at or
     /// below it (`FileTxnLog.getLogFiles`). Records up to `after` come as well.
     pub fn open(vfs: &'a dyn Vfs, dir: &Path, after: Zxid, limits: Limits) -> Result<Self> {
         let mut files: VecDeque<_> = names::logs(vfs, dir)?.into();

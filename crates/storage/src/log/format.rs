@@ -7,10 +7,10 @@
 //!
 //! The last four bytes of a payload that Oxkeeper writes are a *batch mark*: how far before this
 //! record the batch starts that it was synced with. A batch is only begun after the one before it
-//! is durable, so a record that can be read proves that everything before its batch was. This
-//! tells a tail that a power loss tore apart, sectors in any order, from damage to acknowledged
-//! records. Java ignores bytes behind a transaction, and the dbid in the header, which it neither
-//! sets nor checks, says that marks are there.
+//! is durable, so a record that can be read proves that everything before its batch was. This tells
+//! a tail that a power loss tore apart, sectors in any order, from damage to acknowledged records.
+//! Java ignores bytes after a transaction, and the dbid in the header, which it neither sets nor
+//! checks, indicates that marks are present.
 
 use simd_adler32::adler32;
 
@@ -39,13 +39,13 @@ pub(super) fn header() -> [u8; HEADER_LEN] {
     header
 }
 
-/// What a header says about the records behind it.
+/// The record format that a header announces.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub(super) enum HeaderKind {
     Java,
     Marked,
     WrongMagic(u32),
-    /// Java writes 0 and nobody else writes logs: bits have changed.
+    /// Java writes 0 and no other program writes logs, so the header is corrupt.
     UnknownDbid,
 }
 
@@ -67,7 +67,7 @@ pub(super) fn record_len(txn: &[u8]) -> usize {
     txn.len() + MARK_LEN + FRAME_OVERHEAD
 }
 
-/// Fills `out`, which has the right length, with a record that starts `distance` bytes behind the
+/// Fills `out`, which has the right length, with a record that starts `distance` bytes after the
 /// start of its batch; `None` when no batch is ever synced.
 pub(super) fn put_record(out: &mut [u8], txn: &[u8], distance: Option<usize>) {
     let mark = distance.and_then(|d| u32::try_from(d).ok()).unwrap_or(MARK_UNKNOWN);

@@ -1,4 +1,4 @@
-//! Transaction logs (`FileTxnLog`): written in groups, read with a verdict on every byte.
+//! Transaction logs (`FileTxnLog`): written with group commit, and read with every byte validated.
 
 mod chain;
 mod format;

@@ -17,13 +17,13 @@ const CHUNK: usize = 256 << 10;
 pub struct LogRecord<'a> {
     /// Where it starts in its file.
     pub offset: u64,
-    /// Its place in the order.
+    /// Its zxid.
     pub zxid: Zxid,
     /// Header, body and digest: what [`proto::TxnRecord`] decodes.
     pub txn: &'a [u8],
 }
 
-/// What stands behind the last good record of a file.
+/// What follows the last valid record of a file.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub enum Tail {
     /// Nothing, or zeros only.
@@ -146,7 +146,7 @@ impl LogReader {
         &self.path
     }
 
-    /// The length of the record at the current place if it is whole and right.
+    /// The length of the record at the current offset if it is complete and valid.
     fn intact_frame(&mut self) -> Result<Option<usize>> {
         if !self.fill(FRAME_HEAD)? {
             return Ok(None);
@@ -203,13 +203,13 @@ fn short_header(path: PathBuf, bytes: &[u8]) -> Error {
     Error::NotALog { path, found: u32::from_be_bytes(found) }
 }
 
-/// Whether the file holds the start of a header and nothing but zeros behind it.
+/// Whether the file holds the start of a header and nothing but zeros after it.
 fn is_cut_short(file: &dyn VfsFile, header: &[u8; HEADER_LEN]) -> io::Result<bool> {
     let end = tail::data_end(file, 0)? as usize;
     Ok(end < HEADER_LEN && is_start(&header[..end]))
 }
 
-/// Whether a header can begin so.
+/// Whether these bytes can be the start of a header.
 fn is_start(bytes: &[u8]) -> bool {
     format::header().starts_with(bytes) || JAVA_HEADER.starts_with(bytes)
 }

@@ -1,8 +1,8 @@
 //! Classifies the bytes after the last valid record: padding, a torn write or damage.
 //!
 //! A crash leaves zeros, a record cut short, or a batch in which some sectors are still as they
-//! were before: zeros, because a log is only ever written behind its end. Anything else is
-//! damage. The rules, for the first unreadable record at `at`:
+//! were before: zeros, because a log is only ever appended to. Anything else is damage. The rules,
+//! for the first unreadable record at `at`:
 //!
 //! 1. only zeros follow: the end.
 //! 2. a later readable record of a *later* batch: `at` was durable once, damage. A log without
@@ -34,14 +34,14 @@ pub(super) struct Unreadable<'a> {
     pub(super) last_zxid: Zxid,
 }
 
-/// What a search behind `at` found.
+/// What a search after `at` found.
 #[derive(Debug, Default)]
 struct Found {
     /// Where the next readable record starts.
     next_record: Option<u64>,
     /// A record that proves that `at` was durable before it was written.
     proof: Option<u64>,
-    /// Behind the last byte that is not zero.
+    /// The offset after the last nonzero byte.
     data_end: u64,
 }
 
@@ -82,8 +82,8 @@ impl Unreadable<'_> {
         Ok(frame)
     }
 
-    /// Where to look for later records: not inside a record whose frame is all right, its
-    /// payload is what a client sent.
+    /// Where to search for later records: not inside a record with a valid frame, because its
+    /// payload is client data.
     fn resume_after(&self, frame: &[u8]) -> usize {
         let claimed = frame.first_chunk().and_then(|h| Head::parse(h).frame_len(self.payload_max));
         match claimed {
@@ -157,14 +157,14 @@ impl Unreadable<'_> {
         Some(Record { len, distance })
     }
 
-    /// Whether a payload's header may stand behind what was read.
+    /// Whether a payload's header may follow what was read.
     fn may_follow(&self, payload: &[u8]) -> bool {
         let op = payload.get(28..32).and_then(|bytes| bytes.try_into().ok());
         let op = op.map(i32::from_be_bytes).and_then(OpCode::from_code);
         op.is_some() && format::zxid_in(payload) > self.last_zxid
     }
 
-    /// Where the unreadable record says that it ends.
+    /// The end that the unreadable record claims.
     fn claimed_end(&self, frame: &[u8]) -> u64 {
         let head = frame.first_chunk().map(Head::parse);
         let len = head.and_then(|head| match head.length {
@@ -228,11 +228,11 @@ impl Unreadable<'_> {
 /// A readable record found by search.
 struct Record {
     len: usize,
-    /// How far before it its batch starts, if it says so.
+    /// How far before it its batch starts, if it has a batch mark.
     distance: Option<u64>,
 }
 
-/// Behind the last byte of `bytes` that is not zero; 0 when there is none.
+/// The offset after the last nonzero byte of `bytes`; 0 when there is none.
 fn data_end_of(bytes: &[u8], base: u64) -> u64 {
     let blocks = bytes.len().div_ceil(BLOCK);
     let last =
@@ -263,7 +263,7 @@ fn is_zero(block: &[u8]) -> bool {
     block.iter().fold(0, |seen, byte| seen | byte) == 0
 }
 
-/// Behind the last byte at or after `from` that is not zero; 0 when there is none.
+/// The offset after the last nonzero byte at or after `from`; 0 when there is none.
 pub(super) fn data_end(file: &dyn VfsFile, from: u64) -> io::Result<u64> {
     let mut window = vec![0; WINDOW];
     let mut end = 0;

@@ -12,7 +12,7 @@ use crate::{Error, Result};
 /// What [`truncate`] did.
 #[derive(Debug, Clone, PartialEq, Eq, Default)]
 pub struct Truncated {
-    /// The log that was cut and its new length in bytes.
+    /// The log that was truncated and its new length in bytes.
     pub cut: Option<(PathBuf, u64)>,
     /// Logs and snapshots that were removed.
     pub removed: Vec<PathBuf>,

@@ -13,11 +13,10 @@ use crate::{Error, Result};
 
 /// Java extends a log when less than this is left in it.
 const PREALLOC_SLACK_BYTES: u64 = 4096;
-/// Zeros written behind a small batch. The batches that take their place find space that was
-/// written before: their sync has only their own bytes to bring to the disk, no change of the
-/// file's extents.
+/// Zeros written after a small batch. Later batches overwrite blocks that are already written, so
+/// their sync flushes only data and no change of the file's extents.
 const ZEROS_MIN_BYTES: u64 = 256 << 10;
-/// The zeros are for so many batches like the one before them.
+/// The zeros cover this many batches of the size of the last one.
 const ZEROS_BATCHES: u64 = 32;
 /// For a larger batch the zeros would cost more than they save.
 const SMALL_BATCH_BYTES: u64 = 64 << 10;
@@ -58,7 +57,7 @@ pub struct CommitStats {
 /// `header <= durable <= written <= allocated`.
 ///
 /// After a failed write or sync the writer is poisoned. If the disk was full,
-/// [`LogWriter::reopen_after_failure`] revives it; otherwise the server must stop being one.
+/// [`LogWriter::reopen_after_failure`] revives it; otherwise the server must shut down.
 #[derive(Debug)]
 pub struct LogWriter {
     vfs: Arc<dyn Vfs>,
@@ -81,9 +80,9 @@ pub struct LogWriter {
 struct Current {
     file: Box<dyn VfsFile>,
     path: PathBuf,
-    /// Behind the last durable record.
+    /// The offset after the last durable record.
     durable_bytes: u64,
-    /// Behind the zeros that were written after it.
+    /// The offset after the zeros that follow it.
     written_bytes: u64,
     /// The length of the file with its padding.
     allocated_bytes: u64,
@@ -153,15 +152,15 @@ impl LogWriter {
         Ok(stats)
     }
 
-    /// Ends the current file behind its last durable record. What was not committed is dropped.
+    /// Ends the current file after its last durable record. What was not committed is dropped.
     pub fn close(mut self) {
         if self.failure.is_none() {
             self.finish_file();
         }
     }
 
-    /// Goes on after [`Error::DiskFull`]: cuts the file behind the last durable record and starts
-    /// a new one with the records that were not committed, which are still here.
+    /// Resumes after [`Error::DiskFull`]: truncates the file after the last durable record and
+    /// starts a new one with the records that were not committed, which are still buffered.
     ///
     /// Fails, and may be called again, while there is no space even for that.
     pub fn reopen_after_failure(&mut self) -> Result<()> {
@@ -238,7 +237,7 @@ impl LogWriter {
         let staged = self.dir.join(format!("{STAGED_PREFIX}{}", log_name(first)));
         let created = self.create_staged(&staged, &path);
         if created.is_err() {
-            // What is left of it has no reader; the first error is the one to report.
+            // A leftover staged file is never read; the first error is the one to report.
             let _ = self.vfs.remove(&staged);
         }
         created
@@ -272,7 +271,7 @@ impl LogWriter {
         }
     }
 
-    /// Gives the padding back, which takes real space. There is no batch.
+    /// Releases the padding, which takes real space. No batch is pending.
     fn finish_file(&mut self) {
         let Some(current) = self.current.take() else { return };
         self.blocks = first_block();
@@ -312,7 +311,7 @@ impl Current {
         Ok(if options.force_sync { start.elapsed() } else { Duration::ZERO })
     }
 
-    /// Writes `blocks`, the last one filled with zeros. They are as before then.
+    /// Writes `blocks` with the last one padded with zeros, then removes the padding again.
     fn put(&mut self, blocks: &mut Blocks) -> io::Result<()> {
         let start = self.durable_bytes - self.kept_bytes() as u64;
         let len = blocks.bytes().len();
@@ -326,7 +325,7 @@ impl Current {
         Ok(())
     }
 
-    /// Writes up to `count` zeros behind all that is written, in whole blocks of the space that is there.
+    /// Writes up to `count` zeros after the written data, in whole blocks of the allocated space.
     fn put_zeros(&mut self, count: u64) -> io::Result<()> {
         let count = count.min(self.allocated_bytes - self.written_bytes);
         let zeros = Blocks::zeros(count as usize);
@@ -337,7 +336,7 @@ impl Current {
         Ok(())
     }
 
-    /// How many zeros to write behind a batch of `len` bytes that ends at `end`.
+    /// How many zeros to write after a batch of `len` bytes that ends at `end`.
     fn zeros_after(&self, end: u64, len: u64) -> u64 {
         if end <= self.written_bytes || len > SMALL_BATCH_BYTES {
             return 0;
@@ -347,7 +346,7 @@ impl Current {
 
     /// Makes room for `more` bytes, so that a sync has no new file length to write.
     ///
-    /// Space is a help, not a need: without it the batch may still fit.
+    /// Preallocation is optional: the batch may still fit if it fails.
     fn preallocate(&mut self, more: u64, options: &LogOptions) {
         let step = match options.size_limit_bytes {
             // Java counts padding as size; here a small limit keeps the padding small instead.

@@ -25,12 +25,12 @@ impl Recovery<'_> {
         Ok(self.sync_records()?)
     }
 
-    /// A process that was killed may have left names and records that only memory has. They are
+    /// A process that was killed may have left names and records only in the page cache. They are
     /// synced before anything relies on them.
     pub(super) fn sync_names(&self) -> Result<(), Error> {
         state::sync(&**self.vfs, &self.dirs.snap_dir())?;
-        // In the last one is the mark for a new server. If it came back, a server that lost its data
-        // would be taken for one.
+        // The last directory holds the marker of a new server. If it reappeared, a server that lost
+        // its data would be taken for a new one.
         both_dirs(self.dirs)
             .iter()
             .chain([&self.dirs.data_log_dir])

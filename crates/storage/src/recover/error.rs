@@ -30,7 +30,7 @@ pub enum RecoveryError {
         /// What was wrong with the newest.
         reason: String,
     },
-    /// An older snapshot can be read, but the logs behind it end before the newer one.
+    /// An older snapshot can be read, but the logs after it end before the newer one.
     #[error(
         "snapshot {} cannot be used ({reason}), and the logs behind the older snapshot at \
          {loaded} end at {reached}, before {needed}: acknowledged writes would be lost; restore \

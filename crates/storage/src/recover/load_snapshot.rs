@@ -34,7 +34,7 @@ impl Recovery<'_> {
             self.notes.push(note);
             skipped.push(Skipped { file, reason });
         }
-        // A snapshot.0 that was cut short is a first start that was: it stands for nothing.
+        // A truncated snapshot.0 is from an interrupted first start and holds no data.
         match skipped.into_iter().find(|skipped| candidates > 0 || skipped.file.zxid.0 > 0) {
             Some(Skipped { reason, .. }) => Err(RecoveryError::NoSnapshotLoads { dir, reason }),
             None => Ok((None, Vec::new())),

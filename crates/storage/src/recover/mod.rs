@@ -10,7 +10,7 @@
 //! | there is none | have records | refused unless `snapshot.trust.empty` |
 //! | there is none | none | empty: zxid 0 with `initialize` or `db.autocreate`, else -1 |
 //!
-//! Whatever they give must reach as far as the [state file](crate::State) says, or it is refused:
+//! The result must reach as far as the [state file](crate::State) records, or it is refused:
 //! [`RecoveryError::EndIsMissing`].
 
 mod cleanup;
@@ -40,14 +40,14 @@ pub use sink::{Progress, RecoverySink};
 const PROGRESS_EVERY: u64 = 100_000;
 const INITIALIZE: &str = "initialize";
 
-/// Whether an operator has said that this server is new (`zkServer-initialize.sh`). The next
+/// Whether an operator has marked this server as new (`zkServer-initialize.sh`). The next
 /// [`recover`] removes the mark.
 pub fn is_marked_new(vfs: &dyn Vfs, dirs: &DataDirs) -> bool {
     vfs.metadata(&dirs.data_log_dir.join(INITIALIZE)).is_ok()
 }
 
-/// Reads the directories into `sink` and repairs what a crash left: a torn tail is cut, staged
-/// and unfinished files are removed, an empty directory gets its `snapshot.0`.
+/// Reads the directories into `sink` and repairs what a crash left: a torn tail is truncated,
+/// staged and unfinished files are removed, an empty directory gets its `snapshot.0`.
 ///
 /// The directories must be locked ([`DataDirs::lock`]).
 pub fn recover(
@@ -64,7 +64,7 @@ struct Recovery<'a> {
     dirs: &'a DataDirs,
     options: &'a RecoveryOptions,
     sink: &'a mut dyn RecoverySink,
-    /// What the state file says of the history.
+    /// The history as recorded in the state file.
     recorded: State,
     notes: Vec<Note>,
 }
@@ -103,7 +103,7 @@ impl Recovery<'_> {
         })
     }
 
-    /// `None` also if Java has gone on to a later epoch: its leader may have cut the history.
+    /// `None` also if Java has gone on to a later epoch: its leader may have truncated the history.
     fn read_state(&self) -> Result<Option<State>, Error> {
         let dir = self.dirs.snap_dir();
         let (_, state) = StateFile::open(Arc::clone(self.vfs), &dir)?;
@@ -111,7 +111,7 @@ impl Recovery<'_> {
         Ok(state.filter(|state| !state.is_outdated_by(&files)))
     }
 
-    /// Before anything is cut: what looks like the trace of a crash may be damage.
+    /// Runs before any truncation: what looks like a torn write may be damage.
     fn check_end(&self, reached: Zxid) -> Result<(), RecoveryError> {
         let (dir, recorded) = (self.dirs.log_dir(), self.recorded.durable);
         if reached >= recorded {

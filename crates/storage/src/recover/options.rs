@@ -14,7 +14,7 @@ pub struct RecoveryOptions {
     pub db_autocreate: bool,
     /// Take logs with missing or misplaced transactions as Java does, with a note.
     pub tolerate_gaps: bool,
-    /// `zookeeper.testingonly.initialZxid`: an epoch may begin behind this counter.
+    /// `zookeeper.testingonly.initialZxid`: an epoch may begin after this counter.
     pub initial_counter: u32,
     /// How snapshots are written: `snapshot.0` for an empty tree, and one from a leader.
     pub snapshot: SnapshotOptions,

@@ -19,7 +19,7 @@ pub enum Note {
         /// Why.
         reason: String,
     },
-    /// The end of the last log was cut: records that were being written when the machine
+    /// The end of the last log was truncated: records that were being written when the machine
     /// stopped and were never acknowledged.
     CutTornTail {
         /// The log.
@@ -78,7 +78,7 @@ pub struct Recovered {
     pub last_zxid: Zxid,
     /// The zxid of the snapshot that was used.
     pub snapshot_zxid: Option<Zxid>,
-    /// How many transactions were replayed behind it.
+    /// How many transactions were replayed after it.
     pub txns_replayed: u64,
     /// For the server's log, in order.
     pub notes: Vec<Note>,

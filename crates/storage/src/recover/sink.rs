@@ -9,7 +9,7 @@ use crate::snapshot::{SnapshotNode, SnapshotTail};
 /// An error text ends the use of the snapshot. It may come later than its cause, at the latest from
 /// [`RecoverySink::end_snapshot`].
 pub trait RecoverySink {
-    /// A snapshot begins. What an earlier one brought is to be forgotten: it was damaged.
+    /// A snapshot begins. Discard what an earlier one delivered: it was damaged.
     fn begin_snapshot(
         &mut self,
         zxid: Zxid,
@@ -20,8 +20,8 @@ pub trait RecoverySink {
     fn node(&mut self, node: SnapshotNode<'_>) -> Result<(), String>;
     /// The snapshot is complete and its checksums are right.
     fn end_snapshot(&mut self, tail: &SnapshotTail) -> Result<(), String>;
-    /// A transaction behind the snapshot, and its length in the log. That applying it fails (no
-    /// such node) is no error.
+    /// A transaction after the snapshot, and its length in the log. That applying it fails (no such
+    /// node) is no error.
     fn txn(&mut self, record: TxnRecord, len_bytes: usize);
     /// A log record that the snapshot holds and that recovery passes over. It is there to be
     /// replayed for others ([`crate::entries`]).
@@ -43,7 +43,7 @@ pub enum Progress<'a> {
         path: &'a Path,
         /// Nodes read so far.
         nodes: u64,
-        /// How many there are in all, if the rest is as what was read.
+        /// The estimated total, extrapolated from what was read.
         expected: u64,
     },
     /// Logs are being replayed.

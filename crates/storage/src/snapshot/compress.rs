@@ -36,7 +36,7 @@ impl<W: Write> Compressor<W> {
         })
     }
 
-    /// What it writes to, when that has got everything so far.
+    /// Flushes, and returns the underlying writer.
     pub(super) fn flushed(&mut self) -> io::Result<&mut W> {
         match self {
             Compressor::None(out) => Ok(out),

@@ -30,8 +30,8 @@ impl<W: Write> SnapshotEncoder<W> {
         Ok(encoder)
     }
 
-    /// Starts what a leader sends behind a SNAP packet: the same without the file's header. It
-    /// is ended by [`SnapshotEncoder::sign`].
+    /// Starts what a leader sends after a SNAP packet: the same without the file's header. It is
+    /// ended by [`SnapshotEncoder::sign`].
     pub fn for_learner(
         out: W,
         sessions: &[(SessionId, i32)],
@@ -116,7 +116,7 @@ impl<W: Write> SnapshotEncoder<W> {
         Ok(self.out)
     }
 
-    /// What the stream is written to, when it has got everything so far.
+    /// Flushes, and returns the underlying writer.
     pub(super) fn flushed(&mut self) -> io::Result<&mut W> {
         self.flush()?;
         Ok(&mut self.out)

@@ -2,10 +2,10 @@ use std::io::{self, Read};
 
 use crate::vfs::VfsFile;
 
-/// A larger file leaves the system's cache as it is read. Otherwise a tree would take its size in
-/// memory a second time whenever it is loaded or sent.
+/// A larger file is evicted from the page cache as it is read. Otherwise a tree would take its size
+/// in memory a second time whenever it is loaded or sent.
 const CACHED_MAX_BYTES: u64 = 256 << 20;
-/// So much leaves at once. The system drops only whole pages, and they can be large.
+/// The bytes evicted at once. The system drops only whole pages, which can be large.
 const STEP_BYTES: u64 = 4 << 20;
 
 /// A file from its first byte to its last.

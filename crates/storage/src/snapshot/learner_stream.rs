@@ -1,5 +1,5 @@
-//! The snapshot that a leader streams behind a SNAP packet (`LearnerHandler`, `Learner`): what is
-//! in a file between its header and its first seal, then a signature.
+//! The snapshot that a leader streams after a SNAP packet (`LearnerHandler`, `Learner`): what is in
+//! a file between its header and its first seal, then a signature.
 
 use std::io::{self, Read, Write};
 use std::path::Path;
@@ -26,12 +26,12 @@ pub enum TransferError {
     /// A file on this side cannot be used.
     #[error(transparent)]
     Storage(#[from] Error),
-    /// The other side went away or was silent for too long.
+    /// The peer disconnected or timed out.
     #[error("the connection broke while a snapshot was {action}: {source}")]
     Connection {
         /// `sent` or `received`.
         action: &'static str,
-        /// What the connection said.
+        /// The I/O error.
         source: io::Error,
     },
     /// What came is not a snapshot. The history on disk is as it was.
@@ -70,10 +70,10 @@ pub fn send_snapshot(
     Ok(nodes)
 }
 
-/// Writes the snapshot that comes from a leader as a file at `zxid` into `dir`. What stands behind the
-/// nodes is left to the caller.
+/// Writes the snapshot that comes from a leader as a file at `zxid` into `dir`. The sections after
+/// the nodes are left to the caller.
 ///
-/// Nothing behind the signature is read from `input`.
+/// Nothing after the signature is read from `input`.
 pub(crate) fn receive_snapshot(
     vfs: &Arc<dyn Vfs>,
     dir: &Path,
@@ -102,7 +102,7 @@ pub(crate) fn receive_snapshot(
     Ok(writer)
 }
 
-/// Takes one record after the other from a connection and never a byte more.
+/// Reads records from a connection one by one, without reading ahead.
 struct LearnerStream<'a> {
     input: &'a mut dyn Read,
     /// What was read of the current record.

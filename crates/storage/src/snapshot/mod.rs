@@ -41,7 +41,7 @@ pub enum Compression {
 }
 
 impl Compression {
-    /// The value of `zookeeper.snapshot.compression.method`; an unknown word means none.
+    /// The value of `zookeeper.snapshot.compression.method`; an unknown value means none.
     pub fn from_property(word: &str) -> Self {
         match word {
             _ if word.eq_ignore_ascii_case("gz") => Compression::Gzip,
@@ -60,7 +60,7 @@ impl Compression {
     }
 }
 
-/// The optional sections behind the first seal.
+/// The optional sections after the first seal.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Default)]
 pub struct SnapshotTail {
     /// With `digest.enabled`.

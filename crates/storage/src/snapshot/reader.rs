@@ -50,7 +50,7 @@ pub struct SnapshotReader {
 }
 
 impl SnapshotReader {
-    /// Opens a file and reads its sessions and ACLs. Its suffix says how it is compressed.
+    /// Opens a file and reads its sessions and ACLs. Its suffix selects the compression.
     pub fn open(vfs: &dyn Vfs, path: &Path, limits: Limits) -> Result<Self> {
         let file = vfs.open(path, OpenMode::Read).and_then(FileRead::new);
         let file = file.map_err(Error::io("open", path))?;

@@ -10,7 +10,7 @@ use crate::names::{NamedFile, STAGED_PREFIX, snapshot_name};
 use crate::vfs::{Blocks, OpenMode, Vfs, VfsFile};
 use crate::{Error, Result};
 
-/// Written at once, unless less than that is synced at once: a [large page](Blocks::LARGE_PAGE_BYTES).
+/// The size of a write, unless the sync step is smaller: a [huge page](Blocks::HUGE_PAGE_BYTES).
 const WRITE_BYTES: u64 = Blocks::HUGE_PAGE_BYTES as u64;
 /// Room for the last sections, and for the small files that make a snapshot the server's history.
 const RESERVE_BYTES: u64 = 16 << 10;
@@ -23,7 +23,8 @@ pub struct SnapshotOptions {
     /// A large snapshot is synced in steps of this many bytes, so that the one sync at the end
     /// does not stand in the way of the log's.
     pub sync_step_bytes: u64,
-    /// No log waits for the disk meanwhile: the file is written without a pause, and synced once.
+    /// Whether no log competes for the disk: the file is then written without pauses and synced
+    /// once.
     pub has_disk_alone: bool,
 }
 
@@ -105,8 +106,7 @@ impl SnapshotWriter {
         encoder.record(record).map_err(Error::io("write", &self.staged))
     }
 
-    /// Behind the last node: finds out now, and not in [`SnapshotWriter::finish`], that the disk
-    /// has no room.
+    /// Call after the last node: detects a full disk now instead of in [`SnapshotWriter::finish`].
     pub(super) fn reserve_rest(&mut self) -> Result<()> {
         let Some(encoder) = &mut self.encoder else { return Ok(()) };
         let file = encoder.flushed().and_then(Compressor::flushed);
@@ -140,7 +140,7 @@ impl Drop for SnapshotWriter {
     }
 }
 
-/// The file while it grows. It goes with direct I/O: the tree needs that memory more.
+/// The file being written. It uses direct I/O, which leaves the memory to the tree.
 #[derive(Debug)]
 struct StagedFile {
     file: Box<dyn VfsFile>,
@@ -156,7 +156,7 @@ impl StagedFile {
         self.file.allocate(self.offset, self.blocks.bytes().len() as u64 + RESERVE_BYTES)
     }
 
-    /// Gives back what was reserved and is not needed.
+    /// Writes the remainder and releases the unused reserved space.
     fn write_rest(&mut self) -> io::Result<()> {
         self.write_blocks()?;
         if self.file.len()? > self.offset { self.file.set_len(self.offset) } else { Ok(()) }

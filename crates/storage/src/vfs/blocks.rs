@@ -6,21 +6,21 @@ use memmap2::MmapMut;
 /// The alignment for direct I/O: a multiple of every file system's block size.
 pub(crate) const BLOCK_BYTES: usize = 4096;
 
-/// Gathers bytes to writes that [`super::OpenMode::CreateUncached`] is made for.
+/// Buffers bytes into aligned writes for [`super::OpenMode::CreateUncached`].
 pub(crate) struct Blocks {
     memory: MmapMut,
-    /// The first aligned byte of `memory`, and how many are behind it.
+    /// The first aligned byte of `memory`, and how many follow it.
     front: usize,
     len: usize,
-    /// Where the gathered bytes begin: whole blocks behind `front`.
+    /// Where the gathered bytes begin: whole blocks after `front`.
     start: usize,
     filled: usize,
 }
 
 impl Blocks {
-    /// A huge page. The disk gets what is in one as a single piece, and not as one for
-    /// every 4 KiB: a virtual disk took 56 KiB and their sync in two thirds of the time, and megabytes
-    /// in a quarter.
+    /// The size of a huge page. Its content reaches the disk as one segment instead of one per 4
+    /// KiB: a virtual disk wrote and synced 56 KiB in two thirds of the time, and megabytes in a
+    /// quarter.
     pub(crate) const HUGE_PAGE_BYTES: usize = 2 << 20;
 
     /// Writes will have `bytes` bytes, rounded up to whole blocks.
@@ -46,7 +46,7 @@ impl Blocks {
         &UNTOUCHED.memory[UNTOUCHED.front..][..count - count % BLOCK_BYTES]
     }
 
-    /// Takes as many bytes as there is room for; how many.
+    /// Copies as many bytes as fit; returns their count.
     pub(crate) fn fill(&mut self, bytes: &[u8]) -> usize {
         let taken = bytes.len().min(self.room());
         let at = self.start + self.filled;
@@ -91,14 +91,14 @@ impl Blocks {
         self.more(end - self.filled).fill(0);
     }
 
-    /// Forgets what is behind the first `count` bytes.
+    /// Keeps only the first `count` bytes.
     pub(crate) fn truncate(&mut self, count: usize) {
         self.filled = self.filled.min(count);
     }
 
-    /// Forgets all whole blocks. The next write is gathered behind them, round and round in the first
-    /// large page: what a disk has just read is in the cache of another processor, and to take it back
-    /// from there took up to five times as long as to fill memory that nobody has.
+    /// Drops all whole blocks. The next write is buffered after them, wrapping around within the
+    /// first huge page: memory that the disk has just read is in another processor's cache, and
+    /// reusing it took up to five times as long as filling uncached memory.
     pub(crate) fn keep_rest(&mut self) {
         let (written, rest) = (self.filled, self.filled % BLOCK_BYTES);
         (self.start, self.filled) = (self.start + written - rest, rest);
@@ -117,7 +117,7 @@ impl Blocks {
     }
 }
 
-/// Whether a write may go past the cache.
+/// Whether a write may bypass the page cache.
 pub(super) fn is_whole(bytes: &[u8], offset: u64) -> bool {
     bytes.as_ptr().align_offset(BLOCK_BYTES) == 0
         && bytes.len().is_multiple_of(BLOCK_BYTES)

@@ -35,7 +35,7 @@ pub enum Fault {
     Error(io::ErrorKind),
     /// A write leaves half of its bytes and returns an I/O error.
     ShortWrite,
-    /// A write leaves half of its bytes; any call says that the disk is full.
+    /// A write leaves half of its bytes; any call reports a full disk.
     NoSpace,
 }
 
@@ -104,7 +104,7 @@ impl MemVfs {
         self.state().stop_at = Some(call);
     }
 
-    /// Limits the sum of all file lengths; growing beyond it says that the disk is full.
+    /// Limits the sum of all file lengths; growing beyond it reports a full disk.
     pub fn set_capacity(&self, bytes: Option<u64>) {
         self.state().capacity_bytes = bytes;
     }
@@ -355,7 +355,7 @@ impl VfsFile for MemFile {
 }
 
 impl State {
-    /// Counts a call and says how it fails.
+    /// Counts a call and returns its injected failure, if any.
     fn call(&mut self) -> io::Result<()> {
         let call = self.calls;
         self.calls += 1;

@@ -26,7 +26,7 @@ pub enum OpenMode {
     /// go with direct I/O, if the file system can do it.
     CreateUncached,
     /// As [`OpenMode::CreateUncached`], but a write may return before the disk has taken it. If it
-    /// fails, later calls say so: the next sync at the latest.
+    /// fails, later calls report it: the next sync at the latest.
     CreateWriteBehind,
 }
 
@@ -86,7 +86,7 @@ pub trait Vfs: Send + Sync + fmt::Debug {
 pub enum Lock {
     /// Held until the value is dropped.
     Held(Box<dyn fmt::Debug + Send + Sync>),
-    /// Somebody else has it; the text they wrote into the file.
+    /// Another process holds the lock; the text that it wrote into the file.
     Taken(String),
 }
 
@@ -99,15 +99,15 @@ pub trait VfsFile: Send + fmt::Debug {
     fn write_all_at(&mut self, bytes: &[u8], offset: u64) -> io::Result<()>;
     /// Makes content and length durable (fdatasync).
     fn sync_data(&mut self) -> io::Result<()>;
-    /// Cuts the file, or extends it with zeros.
+    /// Truncates the file, or extends it with zeros.
     fn set_len(&mut self, len: u64) -> io::Result<()>;
     /// Reserves space; the file then ends at `offset + len` or later and reads as zeros there.
     fn allocate(&mut self, offset: u64, len: u64) -> io::Result<()>;
     /// The length in bytes.
     fn len(&self) -> io::Result<u64>;
-    /// The parts at or behind `offset` that may hold something other than zeros, in order.
+    /// The parts at or after `offset` that may hold something other than zeros, in order.
     fn data_ranges(&self, offset: u64) -> io::Result<Vec<Range<u64>>>;
-    /// A hint: this part is not read again soon, and need not stay in the system's cache.
+    /// A hint: this part is not read again soon, and need not stay in the page cache.
     fn uncache(&self, _part: Range<u64>) {}
 }
 
@@ -124,7 +124,7 @@ pub(crate) fn make_room(buf: &mut Vec<u8>, unread: &mut Range<usize>, len: usize
     *unread = 0..unread.len();
 }
 
-/// Reads until `buf` is full or the file ends; how many bytes came.
+/// Reads until `buf` is full or the file ends; returns the bytes read.
 pub(crate) fn read_full(file: &dyn VfsFile, buf: &mut [u8], offset: u64) -> io::Result<usize> {
     let mut done = 0;
     while done < buf.len() {

@@ -46,7 +46,7 @@ impl Vfs for OsVfs {
             let name = entry.file_name().to_string_lossy().into_owned();
             match fs::metadata(entry.path()) {
                 Ok(meta) => entries.push(describe(name, &meta)),
-                // Removed by somebody since the directory was read.
+                // The entry was removed after the directory was read.
                 Err(error) if error.kind() == io::ErrorKind::NotFound => {}
                 Err(error) => return Err(error),
             }
@@ -120,7 +120,7 @@ fn describe(name: String, meta: &fs::Metadata) -> Entry {
 #[derive(Debug)]
 struct OsFile {
     file: File,
-    /// Writes go with direct I/O, as long as they are whole blocks.
+    /// Writes use direct I/O, as long as they are whole blocks.
     is_uncached: bool,
 }
 

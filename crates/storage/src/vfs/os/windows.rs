@@ -30,7 +30,7 @@ pub(super) fn write_all_at(file: &File, mut bytes: &[u8], mut offset: u64) -> io
     Ok(())
 }
 
-/// An open file cannot be changed this way; writes stay with the system's cache.
+/// An open file cannot be changed this way; writes go through the page cache.
 pub(super) fn set_uncached(_: &File, _: bool) -> io::Result<()> {
     Err(ErrorKind::Unsupported.into())
 }
@@ -80,8 +80,8 @@ fn is_refusal(error: &io::Error) -> bool {
         || error.raw_os_error() == Some(ERROR_INVALID_FUNCTION)
 }
 
-/// The file, which nobody else can open for writing until it is closed; `None` when somebody
-/// else has it. A lock as on Unix would keep others from reading who it is.
+/// Opens the file so that no other process can write it until it is closed; `None` when another
+/// process holds it. A lock as on Unix would keep others from reading the holder.
 pub(super) fn lock(path: &Path, holder: &str) -> io::Result<Option<File>> {
     let mut options = OpenOptions::new();
     options.write(true).create(true).truncate(false).share_mode(FILE_SHARE_READ);

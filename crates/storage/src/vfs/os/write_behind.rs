@@ -9,7 +9,7 @@ use crate::vfs::{Blocks, VfsFile};
 /// One write is in progress and one is queued.
 const WRITES_IN_FLIGHT_MAX: usize = 2;
 
-/// A file that a thread of its own writes to, so that the disk works while the next bytes are gathered.
+/// A file written by a background thread, so that the disk works while the next bytes are buffered.
 ///
 /// Everything but a write waits for the writes before it. When one of them fails, so does all that
 /// follows: no sync succeeds for a file with a hole.

@@ -15,7 +15,7 @@ pub fn set_uncached(file: &File, is_uncached: bool) -> io::Result<()> {
 }
 
 pub fn uncache(file: &File, part: Range<u64>) {
-    // No length would mean the rest of the file.
+    // A missing length would mean the rest of the file.
     let Some(len) = NonZeroU64::new(part.end - part.start) else { return };
     // A system that does not take the hint only needs more memory.
     let _ = rustix::fs::fadvise(file, part.start, Some(len), Advice::DontNeed);

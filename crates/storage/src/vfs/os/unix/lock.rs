@@ -1,7 +1,7 @@
 //! The lock that keeps a second server out of a data directory.
 //!
-//! Both the directory and the lock file are locked. The directory's lock works whoever owns the
-//! file; the file's lock also reaches other NFS clients and release 0.1.0.
+//! Both the directory and the lock file are locked. The directory's lock works regardless of who
+//! owns the file; the file's lock also reaches other NFS clients and release 0.1.0.
 
 use std::fs::{self, File, OpenOptions, TryLockError};
 use std::io::{self, ErrorKind, Write as _};

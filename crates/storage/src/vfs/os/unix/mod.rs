@@ -59,7 +59,7 @@ pub(super) fn is_writable(dir: &Path) -> bool {
 }
 
 /// Replaces a file of another user, as one start as root leaves it, by an own copy. Java never
-/// writes to an existing log; recovery here syncs it and cuts its torn tail.
+/// writes to an existing log; recovery here syncs it and truncates its torn tail.
 pub(super) fn take_over(path: &Path) -> io::Result<()> {
     let is_foreign = fs::metadata(path)?.uid() != rustix::process::geteuid().as_raw();
     let (true, Some(dir)) = (is_foreign, path.parent()) else {
