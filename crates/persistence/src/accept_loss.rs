@@ -15,23 +15,23 @@ use crate::{Files, Loaded, MemberOptions, OpenError, Scope, SnapshotJob};
 
 const SNAPSHOT_STEP_NODES: usize = 4096;
 
-/// What accepting the loss came to.
+/// The result of accepting the loss.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct Accepted {
     /// Where the history ends now.
     pub last: Zxid,
     /// How far it had reached at least.
     pub recorded: Zxid,
-    /// The files that were cut or taken away; each is kept in the `set-aside` folder beside it.
+    /// The files that were truncated or removed; each is kept in the `set-aside` folder beside it.
     pub kept: Vec<PathBuf>,
 }
 
 impl Files {
-    /// Makes the readable beginning of the history the whole of it, and the server sound. Gives
-    /// `None` and changes nothing if it is sound already. The directories must be locked.
+    /// Truncates the history to its readable prefix and marks the server sound. Returns `None` and
+    /// changes nothing if it is sound already. The directories must be locked.
     ///
     /// # Errors
-    /// When the files are out of reach.
+    /// When the files are inaccessible.
     pub fn accept_data_loss(&self, is_member: bool) -> Result<Option<Accepted>, OpenError> {
         if self.is_sound(is_member) {
             return Ok(None);
@@ -43,7 +43,7 @@ impl Files {
             state.lost.map_or(state.durable, |(_, zxid)| zxid.max(state.durable))
         });
         if is_member {
-            // Interrupted, it must not pass for sound with half of the work done.
+            // If this is interrupted, the half-repaired history must not count as sound.
             store.incomplete.set()?;
         }
         store.lower(Zxid::ZERO)?;

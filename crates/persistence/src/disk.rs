@@ -12,8 +12,8 @@ use zab::integrity::{Cause, Distrust, Integrity};
 use crate::state::StateStore;
 use crate::{Files, Loaded, Scope};
 
-/// The log of a running server and, in an ensemble, everything else that its protocol wants on the
-/// disk. One thing is done after the other.
+/// The log of a running server and, in an ensemble, the other durable state of the protocol.
+/// Operations run sequentially.
 #[derive(Debug)]
 pub struct Disk {
     files: Files,
@@ -29,9 +29,9 @@ pub struct Disk {
 
 /// A command that has completed.
 pub struct Done {
-    /// What to tell the peer.
+    /// The completion event for the peer.
     pub durable: Durable,
-    /// The tree that stands for the changed history. The peer hears of it first.
+    /// The tree of the changed history. The peer receives it first.
     pub loaded: Option<Loaded>,
 }
 
@@ -41,13 +41,13 @@ pub enum ExecuteError {
     /// The disk is full. Nothing has changed: retry the command later.
     #[error("{0}")]
     DiskFull(#[source] Error),
-    /// A file cannot be written. The server has to end, as after all that follow.
+    /// A file cannot be written. This error and all below are fatal.
     #[error("{0}")]
     Storage(#[from] Error),
     /// What was written cannot be read back.
     #[error("{0}")]
     Recovery(#[from] RecoveryError),
-    /// The leader cut more than this server can go back.
+    /// The leader truncated further back than this server can restore.
     #[error(
         "the leader truncated the history to {to}, and no snapshot here is that old. The files were \
          set aside in {folders}; start this server again and it gets a snapshot from the leader"
@@ -61,7 +61,7 @@ pub enum ExecuteError {
 }
 
 impl ExecuteError {
-    /// Whether there is only no space left.
+    /// Whether the only cause is a full disk.
     pub fn is_disk_full(&self) -> bool {
         match self {
             ExecuteError::DiskFull(_) => true,
@@ -73,7 +73,7 @@ impl ExecuteError {
 }
 
 impl Disk {
-    /// Goes on behind a history that ends at `durable`.
+    /// Continues a history that ends at `durable`.
     pub(crate) fn new(
         files: Files,
         state: StateStore,
@@ -119,7 +119,7 @@ impl Disk {
     ///
     /// # Errors
     /// When the disk is full, [`Disk::retry_commit`] can be tried until it is not. After any other
-    /// error nobody knows what the disk holds: the server has to end.
+    /// error the state of the disk is unknown: the server has to exit.
     pub fn commit(&mut self) -> Result<CommitStats> {
         let begins_file = self.log.current_file().is_none();
         let stats = self.present_log().commit()?;
@@ -141,7 +141,7 @@ impl Disk {
         }
     }
 
-    /// Tries again to commit what found no room.
+    /// Retries a commit that failed on a full disk.
     ///
     /// # Errors
     /// As [`Disk::commit`].
@@ -161,7 +161,7 @@ impl Disk {
         Ok(())
     }
 
-    /// A leader's snapshot came: from now on appends go to the log behind it.
+    /// Stages a leader's snapshot: from now on appends go to the log that follows it.
     pub fn stage(&mut self, incoming: Box<Incoming>) {
         info!("received the leader's snapshot at {}", incoming.snapshot_zxid());
         self.incoming = Some(incoming);
@@ -172,8 +172,8 @@ impl Disk {
         self.incoming.is_some()
     }
 
-    /// Does what the protocol asks for. Everything appended before has to be committed, and nobody
-    /// may write a snapshot of a tree that is going to be replaced.
+    /// Executes a command. All earlier appends must be committed, and no snapshot may be written of
+    /// a tree that is about to be replaced.
     ///
     /// # Errors
     /// Only after [`ExecuteError::DiskFull`] the server can go on.
@@ -197,7 +197,8 @@ impl Disk {
                 (Durable::Truncated { to }, loaded)
             }
             StorageCommand::Install { upto, committed, .. } => {
-                // The leader's history may part from this one at any point that is not committed.
+                // The leader's history may diverge from this one at any point that is not
+                // committed.
                 self.begin_replacement(self.state.state().committed.min(upto))?;
                 if let Some(incoming) = self.incoming.take() {
                     incoming.install()?;
@@ -273,10 +274,10 @@ impl Disk {
         }
     }
 
-    /// Ends the log behind its last transaction, of which so much is `committed`.
+    /// Closes the log after its last transaction. `committed` is the last committed zxid.
     pub fn close(mut self, committed: Zxid) {
         self.log.close();
-        // Of a staged history it says nothing about the one on the disk.
+        // The commit point of a staged history does not apply to the one on disk.
         let committed = if self.incoming.is_some() { Zxid::ZERO } else { committed };
         self.state.checkpoint(self.durable, committed, true);
     }

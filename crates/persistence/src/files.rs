@@ -28,8 +28,8 @@ pub struct Files {
     pub feed: Feed,
 }
 
-/// Lets `read` read the files into `sink`, there and then or through another thread, and returns when
-/// `sink` has got everything.
+/// Lets `read` read the files into `sink`, there and then or through another thread, and returns
+/// when `sink` has got everything.
 pub type Feed =
     fn(sink: &mut (dyn RecoverySink + Send), read: &mut dyn FnMut(&mut dyn RecoverySink));
 
@@ -42,7 +42,8 @@ pub fn feed_directly(
 }
 
 impl Files {
-    /// Gives `each` what was logged behind `after` up to the last of `ends`, which has to be durable.
+    /// Passes `each` the transactions logged after `after` up to the last of `ends`, which must be
+    /// durable.
     ///
     /// # Errors
     /// See [`storage::entries`].
@@ -83,7 +84,7 @@ impl Files {
         send_snapshot(&*self.vfs, &dir, zxid, limits, out).map(drop)
     }
 
-    /// Takes the leader's snapshot at `zxid`; it waits beside the old history.
+    /// Receives the leader's snapshot at `zxid` and stages it beside the old history.
     ///
     /// # Errors
     /// See [`Incoming::receive`].

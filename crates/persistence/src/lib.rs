@@ -1,11 +1,10 @@
 //! What a server does with its files, without thread, clock or socket.
 //!
-//! [`peer`] says what has to be on the disk, and `storage` writes and reads files. Between them
-//! stands what a server has to do in the right order: [`Files::open_member`] makes a tree of what is
-//! there and says whether it can be relied on,
-//! [`Disk`] appends, commits and executes the commands of a member of an ensemble, [`SnapshotJob`] writes
-//! a snapshot step by step. The server's threads call this, and so does the simulator, which stops
-//! it anywhere.
+//! [`peer`] decides what has to be on the disk, and `storage` writes and reads files. This crate
+//! orders the steps between them: [`Files::open_member`] loads the tree and determines whether it
+//! can be trusted, [`Disk`] appends, commits and executes the commands of an ensemble member,
+//! [`SnapshotJob`] writes a snapshot step by step. The server's threads call this, and so does the
+//! simulator, which stops it anywhere.
 //!
 //! Invariant: a command is reported as done only when a power loss cannot undo it.
 

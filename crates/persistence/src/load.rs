@@ -13,7 +13,7 @@ use crate::rebuild::Rebuild;
 pub enum Scope {
     /// All of it.
     Everything,
-    /// What is decided; the rest is handed over as it is.
+    /// Only the committed part; the rest is returned unapplied.
     UpTo(Zxid),
 }
 
@@ -59,7 +59,7 @@ impl Files {
         Ok(Loaded { tree, restored, recovered })
     }
 
-    /// What a member works with whose files give no tree.
+    /// The empty state of a member whose files yield no tree.
     pub(crate) fn load_nothing(&self) -> Loaded {
         let timeline = Timeline::new(Zxid::ZERO, 0, self.replay_limits);
         let (tree, restored) =

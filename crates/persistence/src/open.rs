@@ -21,7 +21,8 @@ use crate::{Disk, Files, Loaded, Scope};
 pub struct MemberOptions {
     /// Whether there is no other voter to be repaired from.
     pub is_only_voter: bool,
-    /// Whether a server without a record of any epoch votes as in Java (`oxkeeper.emptyServerVotes`).
+    /// Whether a server without a record of any epoch votes as in Java
+    /// (`oxkeeper.emptyServerVotes`).
     pub empty_votes: bool,
 }
 
@@ -44,7 +45,7 @@ pub enum OpenError {
     /// The epochs do not belong to it.
     #[error("{0}; restore a backup, or run `oxkeeper accept-data-loss`")]
     Epochs(EpochError),
-    /// A repair was begun, and there is nobody to complete it.
+    /// A repair was begun, and there is no other voter to complete it.
     #[error(
         "the history here is marked as damaged or incomplete, and there is no other voter to \
          repair it from; restore a backup, or run `oxkeeper accept-data-loss`"
@@ -59,7 +60,7 @@ impl From<storage::Error> for OpenError {
 }
 
 impl OpenError {
-    /// Whether there is only no space left.
+    /// Whether the only cause is a full disk.
     pub fn is_disk_full(&self) -> bool {
         matches!(self, OpenError::Recovery(RecoveryError::Storage(error)) if error.is_disk_full())
     }
@@ -93,7 +94,7 @@ impl Files {
     /// Reads the files of a member of an ensemble.
     ///
     /// # Errors
-    /// When they are out of reach, or damaged and there is no other voter.
+    /// When they are inaccessible, or damaged and there is no other voter.
     pub fn open_member(&self, options: MemberOptions) -> Result<Opened, OpenError> {
         let is_marked_new = storage::is_marked_new(&*self.vfs, &self.dirs);
         let loaded = self.load(Scope::Everything);
@@ -196,7 +197,7 @@ impl Files {
         }
     }
 
-    /// After an orderly stop; whoever has written since has begun another log.
+    /// Whether the history is unchanged since a clean shutdown; any later writer starts a new log.
     fn ends_as_recorded(&self, state: &State) -> bool {
         let logs = storage::logs(&*self.vfs, &self.dirs.log_dir());
         state.is_closed && logs.is_ok_and(|logs| logs.iter().all(|log| log.zxid <= state.durable))
@@ -227,7 +228,7 @@ fn record_start(store: &mut StateStore, recovered: Recovered) -> storage::Result
     store.write_member(recovered, state)
 }
 
-/// The cause without the advice for a server that is alone.
+/// The cause without the advice for a standalone server.
 fn damage_text(error: &OpenError) -> String {
     match error {
         OpenError::Unrepaired => "the history here is marked as damaged or incomplete".to_owned(),

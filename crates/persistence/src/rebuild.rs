@@ -20,7 +20,7 @@ pub(crate) struct Rebuild {
     watches: Watches,
     scope: Scope,
     undecided: Vec<TxnRecord>,
-    /// The last record of the logs that the snapshot holds, until the first one behind it.
+    /// The last record of the logs that the snapshot holds, until the first one after it.
     last_skipped: Option<Zxid>,
     /// The last record whose digest was that of the tree.
     last_matched: Option<Zxid>,
@@ -75,7 +75,8 @@ impl Rebuild {
         )
     }
 
-    /// Records that do not reach the snapshot are of no use to others: a log was deleted behind them.
+    /// Records that do not reach the snapshot cannot be replayed for learners: a later log was
+    /// deleted.
     fn end_skipped(&mut self) {
         let (snapshot, bytes) = self.timeline.snapshot();
         if self.last_skipped.take().is_some_and(|last| last < snapshot && snapshot.counter() > 0) {
@@ -83,7 +84,7 @@ impl Rebuild {
         }
     }
 
-    /// Ephemerals of sessions that no file knows go (`ZooKeeperServer.loadData`).
+    /// Deletes the ephemerals of sessions that no file records (`ZooKeeperServer.loadData`).
     fn close_dead_sessions(&mut self, tree: &mut DataTree) {
         let dead: Vec<SessionId> = tree
             .sessions_with_ephemerals()

@@ -6,7 +6,7 @@ use tree::{DataTree, SnapshotCursor};
 
 use crate::Files;
 
-/// A snapshot on its way from the tree to its file. Dropped before [`SnapshotJob::finish`], it
+/// A snapshot being written from the tree to its file. Dropped before [`SnapshotJob::finish`], it
 /// leaves nothing behind.
 pub struct SnapshotJob {
     writer: SnapshotWriter,
@@ -16,7 +16,7 @@ pub struct SnapshotJob {
     is_complete: bool,
 }
 
-/// A node on its way.
+/// A node that was collected and is not written yet.
 #[derive(Debug)]
 struct Node {
     path: String,
@@ -59,7 +59,7 @@ impl SnapshotJob {
         });
     }
 
-    /// Writes what was collected; whether that was the last of it.
+    /// Writes what was collected; returns whether the snapshot is complete.
     ///
     /// # Errors
     /// When the file cannot be written.

@@ -16,10 +16,10 @@ use crate::{Files, Loaded};
 #[derive(Debug)]
 pub(crate) struct StateStore {
     file: StateFile,
-    /// What the file says; `None` while there is none.
+    /// The content of the state file; `None` while there is none.
     pub(crate) written: Option<State>,
     pub(crate) epochs: EpochStore,
-    /// What the epoch files say.
+    /// The content of the epoch files.
     pub(crate) epoch_files: EpochFiles,
     pub(crate) incomplete: IncompleteMarker,
     /// Epochs, integrity and ensemble; `None` for a standalone server.
@@ -58,7 +58,7 @@ impl StateStore {
         })
     }
 
-    /// What the file says, unless a program that does not keep it has gone on to a later epoch.
+    /// The stored state, unless a program that does not keep it has gone on to a later epoch.
     pub(crate) fn valid(&self) -> Option<State> {
         self.written.filter(|state| !state.is_outdated_by(&self.epoch_files))
     }
@@ -101,7 +101,7 @@ impl StateStore {
             // From here on it votes with what it has received.
             state.durable = state.durable.max(durable);
             state.epoch_ends = self.epoch_ends.upto(state.durable);
-            // A write that found no room is repeated, and may have counted already.
+            // A write that failed on a full disk is repeated, and may have counted already.
             let is_repair = matches!(member.integrity, Integrity::Damaged { .. });
             state.repairs += u64::from(is_repair && state.condition != Condition::Sound);
         }
@@ -109,8 +109,8 @@ impl StateStore {
         self.write_member(member, state)
     }
 
-    /// The state file is authoritative. It rises before the epoch files and falls behind them, so that
-    /// they are ahead of it only after a run of Java.
+    /// The state file is authoritative. Its epochs are raised before the epoch files and lowered
+    /// after them, so that the files are ahead of it only after a run of Java.
     pub(crate) fn write_member(&mut self, member: Recovered, mut state: State) -> Result<()> {
         let number = |epoch: Epoch| i64::from(epoch.0);
         let epochs = Epochs {

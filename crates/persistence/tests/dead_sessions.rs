@@ -37,7 +37,7 @@ fn files() -> Files {
     }
 }
 
-/// ZOOKEEPER-3144: the node stayed for ever, or a living session lost it.
+/// ZOOKEEPER-3144: the node stayed forever, or a live session lost it.
 #[test]
 fn zk3144_an_ephemeral_node_needs_a_session() {
     let loaded = files().load(Scope::Everything).unwrap();

@@ -27,7 +27,7 @@ fn files(vfs: &MemVfs) -> Files {
     }
 }
 
-/// Starts a member; gives how far its history reaches.
+/// Starts a member; returns how far its history reaches.
 fn start(vfs: &MemVfs) -> (Disk, Recovered, Zxid) {
     let opened = files(vfs).open_member(MemberOptions::default()).unwrap();
     (opened.disk, opened.recovered, opened.loaded.recovered.last_zxid)
@@ -262,8 +262,8 @@ fn a_truncation_reloads_the_earlier_tree() {
     assert_eq!(start(&vfs.crash(Crash::LoseUnsynced)).2, to);
 }
 
-/// ClickHouse Keeper ended itself over a digest that did not fit, at every start again. It says that
-/// servers differ; to have one less of them helps nobody.
+/// ClickHouse Keeper aborted on a digest mismatch, again at every start. A mismatch shows that
+/// servers differ; taking one down does not help.
 #[test]
 fn a_digest_that_does_not_fit_is_reported_and_no_reason_not_to_start() {
     let vfs = new_disk();
