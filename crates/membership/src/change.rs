@@ -1,4 +1,5 @@
-//! Computes the next membership from a reconfig request (`PrepRequestProcessor`, `OpCode.reconfig`).
+//! Computes the next membership from a reconfig request (`PrepRequestProcessor`,
+//! `OpCode.reconfig`).
 
 use std::collections::BTreeMap;
 use std::net::IpAddr;
@@ -65,7 +66,7 @@ fn replaced(members: &str, rules: ChangeRules) -> Result<Membership, ErrorCode> 
         MembershipError::Entry { is_number: true, .. } => ErrorCode::MarshallingError,
         _ => ErrorCode::BadArguments,
     })?;
-    // These stop a server at its start, and Java finds no better name for them here.
+    // These errors are fatal at startup, and Java has no better error code for them here.
     let voters = list.voters().count();
     let has_observers = list.observers().next().is_some();
     let is_no_ensemble = match voters {
@@ -76,7 +77,7 @@ fn replaced(members: &str, rules: ChangeRules) -> Result<Membership, ErrorCode> 
     if is_no_ensemble { Err(ErrorCode::MarshallingError) } else { Ok(list) }
 }
 
-/// The present list without those who leave and with those who join.
+/// The current list without the leaving servers and with the joining ones.
 fn changed(
     present: &Membership,
     wish: &Reconfig<'_>,
@@ -113,8 +114,8 @@ fn server_id(text: &str) -> Result<ServerId, ErrorCode> {
     text.parse().map(ServerId).map_err(|_| ErrorCode::MarshallingError)
 }
 
-/// Whether another server has one of the addresses. Java compares what names stand for, and nobody
-/// resolves them here.
+/// Whether another server has one of the addresses. Java compares resolved addresses; names are not
+/// resolved here.
 fn is_taken(joiner: &Member, members: &BTreeMap<ServerId, Member>) -> bool {
     let wanted = addresses(joiner);
     let others = members.values().filter(|member| member.id != joiner.id);

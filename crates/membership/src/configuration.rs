@@ -21,7 +21,7 @@ struct Parts {
     verifier: Verifier,
 }
 
-/// Why a text is no configuration.
+/// Why a text cannot be parsed as a configuration.
 #[derive(Debug, Clone, PartialEq, Eq, Error)]
 pub enum Unreadable {
     /// It is no properties file.
@@ -39,7 +39,7 @@ impl Configuration {
     /// The quorums of a list.
     ///
     /// # Errors
-    /// When nobody votes, or groups and weights do not fit.
+    /// When there is no voter, or groups and weights do not fit.
     pub fn new(mut list: Membership) -> Result<Self, quorum::Error> {
         // One list has one form, whichever way it was written.
         for client in list.members.values_mut().filter_map(|member| member.client.as_mut()) {
@@ -49,13 +49,13 @@ impl Configuration {
         Ok(Configuration(Arc::new(Parts { list, text, verifier })))
     }
 
-    /// What another server or a transaction says (`QuorumPeer.configFromString`).
+    /// Parses the text from another server or a transaction (`QuorumPeer.configFromString`).
     ///
     /// # Errors
     /// [`Unreadable`].
     pub fn read(text: &ConfigText) -> Result<Self, Unreadable> {
         let entries = Properties::parse(text.as_str().as_bytes())?;
-        // Whoever made it has checked whether several addresses are allowed.
+        // Its author has already checked whether several addresses are allowed.
         let options = ReadOptions { several_addresses: true, oracle: None };
         Ok(Configuration::new(Membership::read(&entries, &options)?)?)
     }
@@ -89,7 +89,8 @@ impl Configuration {
         Configuration(Arc::new(Parts { list, text, verifier }))
     }
 
-    /// The zxid of the change that made it; 0 for what a file says that nobody agreed on yet.
+    /// The zxid of the change that made it; 0 for a configuration from a file that was never
+    /// committed.
     pub fn version(&self) -> i64 {
         self.0.list.version
     }
@@ -99,12 +100,12 @@ impl Configuration {
         &self.0.list
     }
 
-    /// As it is told to others.
+    /// The text that is sent to other servers.
     pub fn text(&self) -> &ConfigText {
         &self.0.text
     }
 
-    /// Which of its voters are enough.
+    /// Its quorum rule.
     pub fn verifier(&self) -> &Verifier {
         &self.0.verifier
     }
@@ -115,8 +116,8 @@ impl Configuration {
         mine.members == theirs.members && mine.quorum == theirs.quorum
     }
 
-    /// Whether `server` only observes. One that is not in the list follows without a vote, as
-    /// somebody who wants to join has to.
+    /// Whether `server` only observes. One that is not in the list follows without a vote, as a
+    /// joining server has to.
     pub fn is_observer(&self, server: ServerId) -> bool {
         self.member(server).is_some_and(|member| member.role == Role::Observer)
     }

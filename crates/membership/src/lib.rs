@@ -1,8 +1,9 @@
-//! The server list: who belongs to an ensemble, where they are, and who may decide.
+//! Ensemble membership: the servers, their addresses and the quorum rules.
 //!
-//! A [`Membership`] is the list as files, clients and servers write it down, a [`Configuration`] the
-//! same with its quorums. Where clients may change it (`reconfigEnabled`), a member keeps a [`View`]:
-//! what is committed and what was proposed last. [`change`] makes the next one of a client's wish.
+//! A [`Membership`] is the list as files, clients and servers write it down, a [`Configuration`]
+//! the same with its quorums. Where clients may change it (`reconfigEnabled`), a member keeps a
+//! [`View`]: what is committed and what was proposed last. [`change`] computes the next one from a
+//! reconfig request.
 //!
 //! Source: `QuorumPeerConfig.parseDynamicConfig`, `QuorumPeer.QuorumServer`, `QuorumMaj`,
 //! `QuorumHierarchical`.

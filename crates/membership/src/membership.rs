@@ -1,4 +1,4 @@
-//! The whole server list: who is in it, and who may decide.
+//! The whole server list: members and quorum rule.
 
 use std::collections::BTreeMap;
 use std::path::PathBuf;
@@ -31,7 +31,7 @@ pub enum Quorum {
 pub struct Membership {
     /// All members by number.
     pub members: BTreeMap<ServerId, Member>,
-    /// Who may decide.
+    /// The quorum rule.
     pub quorum: Quorum,
     /// Zxid of the change that made this list.
     pub version: i64,
@@ -48,7 +48,7 @@ impl Membership {
         self.members.values().filter(|member| member.role == Role::Observer)
     }
 
-    /// The list as servers tell it to each other and to clients (`QuorumMaj.toString`,
+    /// The list as servers send it to each other and to clients (`QuorumMaj.toString`,
     /// `QuorumHierarchical.toString`).
     pub fn to_text(&self) -> String {
         let mut text = String::new();
@@ -74,14 +74,14 @@ impl Membership {
 /// What is wrong with a server list.
 #[derive(Debug, Clone, PartialEq, Eq, Error)]
 pub enum MembershipError {
-    /// An entry is.
+    /// An entry is invalid.
     #[error("{}={}: {reason}", .entry.key, .entry.value)]
     Entry {
-        /// Which.
+        /// The entry.
         entry: Entry,
-        /// Java's sentence.
+        /// Java's error message.
         reason: String,
-        /// Whether it is a number that is none. Java tells such a client something else.
+        /// Whether a number is malformed. Java returns a different error code for that.
         is_number: bool,
     },
     /// The entries do not fit together.
@@ -99,7 +99,7 @@ pub struct ReadOptions {
 }
 
 impl Membership {
-    /// The list among these entries; others are passed over.
+    /// Reads the list from these entries; other keys are ignored.
     ///
     /// # Errors
     /// [`MembershipError`], the first that Java would find.

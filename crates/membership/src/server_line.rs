@@ -5,12 +5,12 @@ use proto::ServerId;
 use super::java_string::{split, trim};
 use super::{ListenAddress, Member, PeerAddress, Role};
 
-/// Java's sentence for a line of the wrong shape, without the line itself.
+/// Java's message for a line of the wrong shape, without the line itself.
 const WRONG_FORM: &str = " does not have the form server_config or server_config;client_config \
      where server_config is the pipe separated list of host:port:port or host:port:port:type \
      and client_config is port or host:port";
 
-/// Reads the value of `server.<id>`. The error is Java's sentence.
+/// Reads the value of `server.<id>`. The error is Java's message.
 pub fn parse(id: ServerId, line: &str, several_addresses: bool) -> Result<Member, String> {
     let wrong_form = || format!("{line}{WRONG_FORM}");
     let parts = split(line, ';');

@@ -1,7 +1,7 @@
 use super::Configuration;
 use crate::quorum::Quorums;
 
-/// What a member knows of its ensemble where clients may change it.
+/// A member's view of the configuration under dynamic reconfiguration.
 ///
 /// ```text
 /// version of committed <= version of last seen
@@ -15,15 +15,15 @@ pub struct View {
 }
 
 impl View {
-    /// What the files say. `pending` is what was proposed and may be committed without this server
-    /// knowing it.
+    /// The view stored in the files. `pending` is what was proposed and may be committed without
+    /// this server knowing it.
     pub fn new(committed: Configuration, pending: Option<Configuration>) -> Self {
         let newer = pending.filter(|pending| pending.version() > committed.version());
         let newer = newer.map(|pending| pending.with_known_hosts(&committed));
         View { last_seen: newer.unwrap_or_else(|| committed.clone()), committed }
     }
 
-    /// What is in force.
+    /// The committed configuration.
     pub fn committed(&self) -> &Configuration {
         &self.committed
     }
@@ -33,12 +33,12 @@ impl View {
         &self.last_seen
     }
 
-    /// What is on its way, if anything is.
+    /// The configuration that is proposed and not committed, if any.
     pub fn pending(&self) -> Option<&Configuration> {
         (self.last_seen.version() > self.committed.version()).then_some(&self.last_seen)
     }
 
-    /// Who must agree now.
+    /// The quorums that must agree now.
     pub fn quorums(&self) -> Quorums {
         let committed = self.committed.verifier().clone();
         match self.pending() {
@@ -47,14 +47,14 @@ impl View {
         }
     }
 
-    /// Something was proposed, or a leader has another idea of what was.
+    /// Records a proposed configuration, or the one that a leader has seen last.
     pub fn see(&mut self, proposed: Configuration) {
         let newer = proposed.version() > self.committed.version();
         self.last_seen =
             if newer { self.with_known_hosts(&proposed) } else { self.committed.clone() };
     }
 
-    /// Puts a configuration in force; gives the one before, unless this one is known or older.
+    /// Activates a configuration; returns the previous one, unless this one is known or older.
     pub fn activate(&mut self, configuration: Configuration) -> Option<Configuration> {
         if configuration.version() <= self.committed.version() {
             return None;

@@ -1,4 +1,4 @@
-//! Which sets of servers are enough: majorities, groups with weights, and two systems at once.
+//! Quorum rules: majorities, weighted groups, and joint quorums of two configurations.
 //!
 //! A [`Verifier`] is one configuration's rule. [`Quorums`] is what must agree: the committed
 //! configuration and, while a reconfiguration is pending, also the proposed one.

@@ -13,7 +13,7 @@ pub struct Quorums {
     committed: Verifier,
     proposed: Option<Verifier>,
     advertised: Option<Verifier>,
-    /// Who is enough alone where two vote, because an oracle says so.
+    /// The voter that the oracle lets decide alone, if there are two voters.
     alone: Option<ServerId>,
 }
 
@@ -28,7 +28,7 @@ impl Quorums {
         Quorums { committed, proposed: Some(proposed), advertised: None, alone: None }
     }
 
-    /// The same, and the voters of a configuration of which only others know that it is on its way.
+    /// The same, plus the voters of a proposed configuration known only from other servers.
     pub fn with_advertised(self, advertised: Verifier) -> Self {
         Quorums { advertised: Some(advertised), ..self }
     }
@@ -38,7 +38,7 @@ impl Quorums {
         self.alone = alone;
     }
 
-    /// Who is enough alone where two vote.
+    /// The voter that is a quorum alone, if there are two voters.
     pub fn alone(&self) -> Option<ServerId> {
         self.alone
     }
@@ -48,12 +48,12 @@ impl Quorums {
         &self.committed
     }
 
-    /// The configuration on its way, if there is one.
+    /// The proposed configuration, if any.
     pub fn proposed(&self) -> Option<&Verifier> {
         self.proposed.as_ref()
     }
 
-    /// Everybody who votes in any of them (`getCurrentAndNextConfigVoters`).
+    /// The voters of any of them (`getCurrentAndNextConfigVoters`).
     pub fn voters(&self) -> BTreeSet<ServerId> {
         self.known().flat_map(|verifier| verifier.voters().iter().copied()).collect()
     }

@@ -8,7 +8,7 @@ use super::hierarchical::{Group, Hierarchy};
 /// Why members, groups and weights are not a quorum system.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Error)]
 pub enum Error {
-    /// There is nobody to vote.
+    /// There is no voter.
     #[error("the configuration has no voter, make at least one server a participant")]
     NoVoter,
     /// A voter is in no group although there are groups.
@@ -30,7 +30,7 @@ pub enum Error {
     WeightOverflow(i64),
 }
 
-/// One configuration's voters and the rule that says which of them are enough.
+/// One configuration's voters and its quorum rule.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct Verifier {
     voters: BTreeSet<ServerId>,
@@ -68,7 +68,7 @@ impl Verifier {
         Ok(Verifier { voters, rule: Rule::Hierarchical(hierarchy) })
     }
 
-    /// Who votes, in order of id.
+    /// The voters, in order of id.
     pub fn voters(&self) -> &BTreeSet<ServerId> {
         &self.voters
     }
@@ -78,7 +78,7 @@ impl Verifier {
         self.voters.contains(&server)
     }
 
-    /// How much `server` counts; 0 for somebody who does not vote, who is never elected.
+    /// The weight of `server`; 0 for a non-voter, which is never elected.
     pub fn weight(&self, server: ServerId) -> i64 {
         match &self.rule {
             _ if !self.is_voter(server) => 0,
