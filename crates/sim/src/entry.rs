@@ -12,7 +12,7 @@ pub(crate) struct Entry {
 }
 
 impl Entry {
-    /// What it says.
+    /// Decodes the record.
     pub(crate) fn decode(&self) -> Result<TxnRecord, String> {
         let mut reader = jute::Reader::new(&self.record);
         TxnRecord::decode(&mut reader).map_err(|error| format!("{}: {error}", self.zxid))
@@ -34,7 +34,7 @@ pub(crate) fn upto(history: &[Entry], zxid: Zxid) -> &[Entry] {
     &history[..count_upto(history, zxid)]
 }
 
-/// Whether the shorter of both is a beginning of the longer.
+/// Whether the shorter of both is a prefix of the longer.
 pub(crate) fn agree(a: &[Entry], b: &[Entry]) -> bool {
     match a.len().min(b.len()) {
         0 => true,

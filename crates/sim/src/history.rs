@@ -4,17 +4,17 @@ use std::sync::Arc;
 
 use proto::{Id, OpCode, SessionId, Zxid};
 
-/// Everything that clients asked for and were told.
+/// All requests of clients, and the replies and events that they received.
 #[derive(Debug, Default)]
 pub(crate) struct History {
     pub(crate) calls: Vec<Call>,
     /// What came over each connection, in order.
     pub(crate) heard: BTreeMap<u64, Vec<Received>>,
-    /// The highest write that somebody knows to be done.
+    /// The highest zxid of a write that was acknowledged to a client.
     pub(crate) acknowledged: Zxid,
-    /// Sessions of which a client was told that they are gone.
+    /// Sessions that were reported to a client as expired.
     pub(crate) gone: BTreeSet<SessionId>,
-    /// Connections to servers without a leader. They may show what comes to nothing.
+    /// Connections to servers without a leader. They may show transactions that never commit.
     pub(crate) undecided: BTreeSet<u64>,
     /// Sessions that were given out.
     pub(crate) opened: BTreeSet<SessionId>,
@@ -26,7 +26,7 @@ pub(crate) struct Call {
     pub(crate) session: SessionId,
     pub(crate) conn: u64,
     pub(crate) xid: i32,
-    /// Who the client has proved to be.
+    /// The client's authenticated identities.
     pub(crate) ids: Arc<[Id]>,
     pub(crate) op: OpCode,
     pub(crate) body: Vec<u8>,
@@ -44,7 +44,7 @@ pub(crate) struct Answer {
     pub(crate) frame: Vec<u8>,
 }
 
-/// Something that a client was told.
+/// A reply or event that a client received.
 #[derive(Debug, Clone)]
 pub(crate) enum Received {
     /// An event, as a frame without its length.
@@ -68,7 +68,7 @@ impl fmt::Display for Call {
 }
 
 impl Call {
-    /// Whether it takes a place in the order.
+    /// Whether it takes a zxid.
     pub(crate) fn is_write(&self) -> bool {
         self.op.is_write()
     }

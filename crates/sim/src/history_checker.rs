@@ -43,7 +43,7 @@ pub(crate) struct HistoryChecker<'a> {
     has_local_sessions: bool,
 }
 
-/// What everybody should have at the end.
+/// The expected final state of all servers.
 pub(crate) struct End {
     pub(crate) tree: DataTree,
     /// The sessions that are open.
@@ -134,7 +134,7 @@ impl<'a> HistoryChecker<'a> {
         }
     }
 
-    /// The leader has made of a request what the tree before it demands.
+    /// Checks that the leader's transaction is what the preceding tree requires for the request.
     fn decision(&self, record: &TxnRecord) -> Verdict {
         let key = (record.header.client_id, record.header.cxid);
         let Some(call) = self.writes.get(&key).map(|number| &self.history.calls[*number]) else {
@@ -232,7 +232,7 @@ impl<'a> HistoryChecker<'a> {
         Ok(())
     }
 
-    /// What each connection received is a beginning of what it had to receive.
+    /// What each connection received is a prefix of what it had to receive.
     fn streams(&self) -> Verdict {
         let is_decided = |(conn, _): &(&u64, _)| !self.history.undecided.contains(conn);
         for (conn, heard) in self.history.heard.iter().filter(is_decided) {
@@ -263,7 +263,7 @@ impl<'a> HistoryChecker<'a> {
     }
 }
 
-/// A write was answered with its own place in the order and with what came of it.
+/// Checks that a write's reply has its own zxid and its result.
 fn check_write(call: &Call, record: &TxnRecord, applied: &Applied) -> Verdict {
     let zxid = record.header.zxid;
     if zxid <= call.floor {
@@ -307,7 +307,7 @@ fn put_result(txn: &Txn, applied: &Applied, out: &mut Vec<u8>) {
             for (txn, applied) in parts.iter().zip(&applied.parts) {
                 let op = match txn.op() {
                     _ if has_failed => OpCode::Error,
-                    // Every create that answers with a stat calls itself create2.
+                    // Every create that replies with a stat is reported as create2.
                     OpCode::CreateTtl | OpCode::CreateContainer => OpCode::Create2,
                     op => op,
                 };

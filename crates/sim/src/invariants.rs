@@ -10,7 +10,8 @@ use crate::Violation;
 use crate::drive::Record;
 use crate::entry::{Entry, agree, holds, last_zxid};
 
-/// What votes are compared by: peer epoch, zxid, whether the candidate votes in the list in force, and id.
+/// What votes are compared by: peer epoch, zxid, whether the candidate votes in the list in force,
+/// and id.
 type Rank = (i64, Zxid, bool, ServerId);
 
 /// The global state that no server can see, and the invariants over it.
@@ -18,7 +19,7 @@ type Rank = (i64, Zxid, bool, ServerId);
 pub(crate) struct Invariants {
     /// Everything committed, in order.
     pub(crate) committed: Vec<Entry>,
-    /// Who led which epoch.
+    /// The leader of each epoch.
     pub(crate) established: BTreeMap<Epoch, ServerId>,
     /// How much was committed before an epoch was established.
     before: BTreeMap<Epoch, usize>,
@@ -30,7 +31,7 @@ pub(crate) struct Invariants {
     floors: BTreeMap<ServerId, (Epoch, Epoch)>,
     /// How much of a log was looked at, and the chain value there.
     scanned: BTreeMap<ServerId, (usize, u64)>,
-    /// The vote a server last told in a round, while it looked.
+    /// The last vote that a looking server sent in a round.
     votes: BTreeMap<(ServerId, u32, i64), Rank>,
     pub(crate) violation: Option<Violation>,
 }
@@ -54,7 +55,7 @@ impl Invariants {
         }
     }
 
-    /// Somebody takes `history` for committed.
+    /// A server considers `history` committed.
     pub(crate) fn commit(&mut self, at_ms: i64, who: ServerId, history: &[Entry]) {
         if !agree(&self.committed, history) {
             let what = format!(
@@ -69,8 +70,8 @@ impl Invariants {
         }
     }
 
-    /// Gives what was committed before the epoch. A leader that was paused may come to establish
-    /// its epoch after the next one has begun: what was committed there is not for it to know.
+    /// Returns what was committed before the epoch. A leader that was paused may come to establish
+    /// its epoch after the next one has begun: it need not know what was committed there.
     pub(crate) fn establish(&mut self, at_ms: i64, epoch: Epoch, who: ServerId) -> &[Entry] {
         let later = self.before.range(epoch..).next();
         let before = later.map_or(self.committed.len(), |(_, count)| *count);
@@ -90,7 +91,7 @@ impl Invariants {
         });
     }
 
-    /// A server that looks tells its vote: never a worse one in the same round.
+    /// A looking server sends its vote, which must never get worse within a round.
     pub(crate) fn vote(&mut self, at_ms: i64, who: (ServerId, u32, i64), vote: Rank) {
         let before = *self.votes.entry(who).or_insert(vote);
         self.check(at_ms, vote >= before, "E3 one vote content", &|| {
@@ -116,7 +117,7 @@ impl Invariants {
         let later = self.before.range(current..).next();
         let below = later.map_or(self.committed.len(), |(_, count)| *count);
         let history = &disk.durable;
-        // A disk that is not to be trusted says so until it is repaired.
+        // An untrusted disk stays marked until it is repaired.
         let complete = disk.wiped || holds(history, &self.committed[..below]);
         let wanted = last_zxid(&self.committed[..below]);
         self.check(at_ms, complete, "Z4 epoch and history", &|| {

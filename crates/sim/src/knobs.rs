@@ -1,6 +1,7 @@
 use crate::rng::Rng;
 
-/// What a run is like. Drawn from the seed, so that runs differ in kind and not only in detail.
+/// The parameters of a run. Drawn from the seed, so that runs differ in kind and not only in
+/// detail.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct Knobs {
     /// Servers that vote.
@@ -27,7 +28,7 @@ pub struct Knobs {
     pub tick_ms: i64,
     /// How long faults go on, ms.
     pub faults_ms: i64,
-    /// The longest way of a message, ms.
+    /// The longest network delay, ms.
     pub delay_max_ms: i64,
     /// The longest write to a disk, ms.
     pub disk_max_ms: i64,
@@ -79,7 +80,7 @@ pub struct Knobs {
     pub log_step_bytes: u64,
     /// `txnLogSizeLimitInKb`, in bytes.
     pub log_bytes_max: Option<u64>,
-    /// Whether everybody is always synchronized by snapshot.
+    /// Whether learners are always synchronized by snapshot.
     pub force_snapshot: bool,
     /// How much may wait in memory for a learner that joins, bytes.
     pub backlog_max_bytes: usize,
@@ -89,7 +90,7 @@ pub struct Knobs {
     pub epoch_wait_max_ms: Option<i64>,
     /// How long a server without a leader waits until it answers reads, ms.
     pub read_only_after_ms: Option<i64>,
-    /// Whether clients are content with such a server.
+    /// Whether clients accept such a server.
     pub read_only_clients: bool,
 }
 
@@ -143,7 +144,7 @@ impl Knobs {
         }
     }
 
-    /// What a schedule begins with: nothing happens that it does not say.
+    /// The defaults of a schedule: no fault happens unless it is scripted.
     pub(crate) fn faultless() -> Self {
         Knobs {
             voters: 3,

@@ -19,9 +19,9 @@ pub(crate) struct Machine {
     pub(crate) incarnation: u32,
     /// How many roles there were; what a role wrote carries its number.
     pub(crate) role: u64,
-    /// Nothing reaches it before.
+    /// The machine is paused until then.
     pub(crate) paused_until_ms: i64,
-    /// What its clocks are ahead of the world's. The monotonic one changes when it boots.
+    /// The offsets of its clocks from world time. The monotonic one changes when it boots.
     pub(crate) monotonic_ahead_ms: i64,
     pub(crate) wall_ahead_ms: i64,
 }
@@ -41,15 +41,15 @@ pub(crate) struct Server {
     pub(crate) is_observer_master: bool,
     /// The connection to the leader.
     pub(crate) upstream: Option<u64>,
-    /// What the leader had committed when it said UPTODATE.
+    /// What the leader had committed when it sent UPTODATE.
     pub(crate) serve_from: Zxid,
     /// What it had committed for learners when the output at hand was made. One input may commit
-    /// more behind that output.
+    /// more after that output.
     pub(crate) announced_commit: Zxid,
     pub(crate) client_conns: BTreeMap<ConnId, ServerConn>,
     /// Connections that are gone, with the number of their requests in the pipeline.
     pub(crate) leaving: BTreeMap<ConnId, u32>,
-    /// When it was last reported who is active.
+    /// When active connections were last reported.
     pub(crate) reported_ms: i64,
     /// When its timer was last set.
     pub(crate) timer_ms: Option<i64>,

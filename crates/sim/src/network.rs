@@ -10,7 +10,7 @@ use crate::drive::SnapshotTransfer;
 #[derive(Debug, Clone)]
 pub(crate) enum Message {
     Packet(QuorumPacket),
-    /// The stream of a snapshot, behind its SNAP packet.
+    /// The stream of a snapshot, after its SNAP packet.
     Snapshot(SnapshotTransfer),
 }
 
@@ -21,7 +21,7 @@ pub(crate) struct Link {
     pub(crate) leader: ServerId,
     /// Learner to leader, leader to learner.
     pub(crate) lanes: [Lane<Message>; 2],
-    /// What the leader has to say, from the first thing on that is not on its disk yet.
+    /// The leader's queued items, from the first that is not on its disk yet.
     pub(crate) held: VecDeque<Item>,
 }
 
@@ -42,7 +42,7 @@ pub(crate) struct ClientLink {
 #[derive(Debug)]
 pub(crate) struct Lane<T> {
     pub(crate) in_flight: VecDeque<T>,
-    /// When the last one that is under way arrives.
+    /// When the last message in flight arrives.
     busy_until_ms: i64,
 }
 
@@ -53,8 +53,8 @@ impl<T> Default for Lane<T> {
 }
 
 impl<T> Lane<T> {
-    /// Sends something that is `delay_ms` under way. Gives when it arrives: never before what was
-    /// sent earlier.
+    /// Sends a message with a delay of `delay_ms`. Returns when it arrives: never before an earlier
+    /// one.
     pub(crate) fn send(&mut self, message: T, now_ms: i64, delay_ms: i64) -> i64 {
         self.in_flight.push_back(message);
         self.busy_until_ms = self.busy_until_ms.max(now_ms + delay_ms);
@@ -67,7 +67,7 @@ impl<T> Lane<T> {
     }
 }
 
-/// Who cannot reach whom, and what is under way.
+/// The partitions and the messages in flight.
 #[derive(Debug, Default)]
 pub(crate) struct Network {
     /// Between servers.
@@ -103,7 +103,7 @@ impl Network {
 }
 
 impl Link {
-    /// From whom to whom a lane leads.
+    /// The sender and the receiver of a lane.
     pub(crate) fn ends(&self, lane: usize) -> (ServerId, ServerId) {
         match lane {
             0 => (self.learner, self.leader),

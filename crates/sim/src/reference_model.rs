@@ -1,7 +1,7 @@
 //! A reference model of request processing, computed from the tree alone.
 //!
-//! The leader decides earlier, with everything before the request still on its way; what it keeps of that
-//! must come to the same.
+//! The leader decides earlier, while the preceding requests are still outstanding; its result must
+//! be the same.
 
 use std::collections::BTreeMap;
 
@@ -173,7 +173,7 @@ impl Draft<'_> {
         Ok(Txn::Check { path: path.into(), version: next(node.version, version)? })
     }
 
-    /// The parts up to the first that fails, and an error for each one behind it.
+    /// The parts up to the first that fails, and an error for each one after it.
     fn multi(&mut self, parts: &[SubRequest<'_>]) -> Txn {
         let mut failed = None;
         let mut part = |part: &SubRequest<'_>| {

@@ -2,12 +2,12 @@ use std::fmt;
 
 use crate::Knobs;
 
-/// What a run came to.
+/// The result of a run.
 #[derive(Debug, Clone)]
 pub struct Report {
     /// The seed.
     pub seed: u64,
-    /// What the run was like.
+    /// The parameters of the run.
     pub knobs: Knobs,
     /// A hash of everything that happened.
     pub trace_hash: u64,

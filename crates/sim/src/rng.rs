@@ -1,4 +1,4 @@
-/// The one source of chance (splitmix64). Everything a run does follows from its seed.
+/// The one source of randomness (splitmix64). Everything a run does follows from its seed.
 #[derive(Debug, Clone)]
 pub(crate) struct Rng {
     state: u64,
@@ -11,7 +11,7 @@ impl Rng {
         Rng { state, is_fixed: false }
     }
 
-    /// No chance at all: everything takes its mean time, and nothing unlikely or likely happens.
+    /// No randomness: everything takes its mean time, and nothing unlikely or likely happens.
     pub(crate) fn fixed() -> Self {
         Rng { state: 0, is_fixed: true }
     }

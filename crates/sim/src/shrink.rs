@@ -2,11 +2,11 @@ use std::collections::BTreeSet;
 
 use crate::{Report, run_without};
 
-/// Leaves out faults of a seed that breaks a rule, as long as it breaks the same one, and says
-/// which can go. Less happens then, and what matters is easier to see.
+/// Removes faults from a failing seed as long as it breaks the same rule, and returns those that
+/// can go. The shorter run is easier to read.
 ///
-/// Halves are tried first, then ever smaller parts (Zeller's delta debugging). After `runs_max` runs
-/// it is content. `None` when the seed breaks no rule.
+/// Halves are tried first, then ever smaller parts (Zeller's delta debugging). It stops after
+/// `runs_max` runs. `None` when the seed breaks no rule.
 pub fn shrink(seed: u64, runs_max: usize) -> Option<BTreeSet<u32>> {
     let rule = run_without(seed, &BTreeSet::new());
     let mut left: Vec<u32> = (0..rule.faults).collect();

@@ -1,6 +1,6 @@
 use std::fmt::{self, Write};
 
-/// What happened, as a hash, and as text when somebody wants to read it.
+/// What happened, as a hash, and as text for a replay.
 #[derive(Debug)]
 pub(crate) struct Trace {
     hash: u64,

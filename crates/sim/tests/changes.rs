@@ -1,5 +1,5 @@
-//! A leader dies while its change of the server list is on its way, and the others have heard different
-//! parts of it: whoever they are, they find a leader. Every case is tried.
+//! A leader dies during a reconfiguration, and the others have received different parts of it: they
+//! find a leader in every case, and every case is tried.
 #![cfg(not(feature = "planted"))]
 
 use std::fmt::Write;
@@ -12,7 +12,7 @@ enum Has {
     ListAndMore,
 }
 
-/// Server 3 leads and has made a list of all `voters`; `next` is on its way.
+/// Server 3 leads and has made a list of all `voters`; `next` is proposed.
 fn schedule(voters: &str, next: &str, others: [(u8, Has); 4]) -> String {
     let mut text = format!(
         "set reconfig true\nset voters 5\nset clients 2\nelect 3 1 2\nstart 4 5\n\

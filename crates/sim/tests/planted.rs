@@ -11,7 +11,7 @@ use sim::Defect;
 /// How many seeds it may take here; 10,000 would be too many.
 const SEEDS: u64 = 1500;
 
-/// One defect at a time: it is in for the whole process.
+/// One defect at a time: it applies to the whole process.
 static ALONE: Mutex<()> = Mutex::new(());
 
 #[track_caller]

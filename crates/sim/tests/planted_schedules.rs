@@ -21,7 +21,7 @@ const BUGS: [(Defect, &[&str]); 12] = [
     (Defect::SyncUnconfirmed, &["zk1675"]),
 ];
 
-/// One test, because a defect is in for the whole process.
+/// One test, because a defect applies to the whole process.
 #[test]
 fn schedules_fail_with_their_bugs() {
     let folder = Path::new(env!("CARGO_MANIFEST_DIR")).join("schedules");

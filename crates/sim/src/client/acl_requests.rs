@@ -10,7 +10,7 @@ use super::ClientRequest;
 use super::requests::{any, create_for, string, top, version};
 use crate::rng::Rng;
 
-/// What servers know of names.
+/// The servers' authentication rules.
 pub(crate) fn rules() -> Rules {
     Rules { digest: Some(Digest::default()), ..Rules::default() }
 }
@@ -21,7 +21,7 @@ pub(crate) fn user(client: usize) -> Arc<[Id]> {
 }
 
 impl ClientRequest {
-    /// `value` is something that nobody else writes.
+    /// `value` is unique to this write.
     pub(crate) fn with_acls(rng: &mut Rng, value: &str, only_reads: bool) -> Self {
         match rng.between(if only_reads { 50 } else { 0 }, 99) {
             0..25 => ClientRequest::plain(OpCode::SetAcl, set_acl(rng)),
@@ -40,7 +40,7 @@ impl ClientRequest {
     }
 }
 
-/// Everybody may read, or events would be kept back; the rest belongs to all, some or nobody.
+/// READ is always granted, or events would be withheld; other permissions go to all, some or none.
 fn acl(rng: &mut Rng) -> AclList {
     let world = |perms| Acl { perms, id: Id::new("world", "anyone") };
     let user = |number| Acl { perms: perms::ALL, id: user(number)[0].clone() };

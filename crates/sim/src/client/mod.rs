@@ -1,4 +1,4 @@
-//! A client: it keeps a session alive, asks for things, and remembers what it was told.
+//! A simulated client: it keeps a session alive, sends requests and records the replies.
 
 mod acl_requests;
 mod requests;
@@ -14,22 +14,22 @@ pub(crate) use acl_requests::{rules, user};
 pub(crate) use requests::ClientRequest;
 pub(crate) use watches::{ClientWatches, WatchKind};
 
-/// What a client knows.
+/// A client's state.
 #[derive(Debug)]
 pub(crate) struct Client {
     /// Its session; 0 while it has none.
     pub(crate) session: SessionId,
     password: Option<Box<[u8]>>,
-    /// What it asks for, then what it got, ms.
+    /// The requested session timeout, then the negotiated one, ms.
     pub(crate) timeout_ms: i64,
     asks_timeout_ms: i32,
     /// It never changes anything.
     pub(crate) only_reads: bool,
-    /// Who it has proved to be.
+    /// Its authenticated identities.
     pub(crate) ids: Arc<[Id]>,
-    /// The last zxid it was told.
+    /// The last zxid it has seen.
     pub(crate) seen: Zxid,
-    /// The same without what a server said that had no leader.
+    /// The same, excluding replies of read-only servers.
     pub(crate) decided: Zxid,
     last_xid: i32,
     /// Its connection.
@@ -40,10 +40,10 @@ pub(crate) struct Client {
     /// Requests of this connection without an answer, in order.
     pub(crate) waiting: VecDeque<PendingRequest>,
     pub(crate) watching: ClientWatches,
-    /// When it last heard something, and said something.
+    /// When it last received and last sent a packet.
     pub(crate) last_received_ms: i64,
     pub(crate) last_sent_ms: i64,
-    /// It does nothing before.
+    /// The client is paused until then.
     pub(crate) paused_until_ms: i64,
     /// The only server it connects to; `None` is any.
     pub(crate) home: Option<ServerId>,
@@ -57,7 +57,7 @@ pub(crate) struct PendingRequest {
     pub(crate) call: Option<usize>,
     /// The watch that it sets.
     pub(crate) watch: Option<WatchKind>,
-    /// The path whose watches it takes back.
+    /// The path whose watches it removes.
     pub(crate) unwatch: Option<String>,
 }
 
@@ -130,14 +130,14 @@ impl Client {
         }
     }
 
-    /// The next number for a request. None is used twice.
+    /// The next xid. None is used twice.
     pub(crate) fn next_xid(&mut self) -> i32 {
         self.last_xid += 1;
         self.last_xid
     }
 }
 
-/// A request as it travels, without its length.
+/// A request in wire format, without its length.
 pub(crate) fn frame(xid: i32, op: OpCode, body: &[u8]) -> Vec<u8> {
     let mut out = Vec::with_capacity(RequestHeader::LEN + body.len());
     out.put_i32(xid);

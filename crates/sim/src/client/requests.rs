@@ -12,12 +12,12 @@ pub(crate) struct ClientRequest {
     pub(crate) op: OpCode,
     pub(crate) body: Vec<u8>,
     pub(crate) watch: Option<WatchKind>,
-    /// The path whose watches are taken back.
+    /// The path whose watches are removed.
     pub(crate) unwatch: Option<String>,
 }
 
 impl ClientRequest {
-    /// `value` is something that nobody else writes.
+    /// `value` is unique to this write.
     pub(crate) fn draw(rng: &mut Rng, value: &str, only_reads: bool) -> Self {
         match rng.between(if only_reads { 60 } else { 0 }, 99) {
             0..20 => ClientRequest::plain(OpCode::SetData, set_data(rng, value)),
@@ -95,7 +95,7 @@ fn create(rng: &mut Rng, value: &str) -> ClientRequest {
     ClientRequest::plain(op, create_body(&path, value, mode))
 }
 
-/// A node that goes when it has had children, or when nothing was written to it for a while.
+/// A node that is deleted when it has had children, or when nothing was written to it for a while.
 fn short_lived(rng: &mut Rng, value: &str) -> ClientRequest {
     let path = any(rng);
     if rng.chance(500) {

@@ -51,7 +51,7 @@ impl ClientWatches {
         }
     }
 
-    /// All watches on a path were taken back.
+    /// All watches on a path were removed.
     pub(crate) fn forget(&mut self, path: &str) {
         for watches in [&mut self.data, &mut self.exist, &mut self.child] {
             watches.remove(path);
@@ -81,7 +81,7 @@ impl ClientWatches {
         Some(out)
     }
 
-    /// A watch that should have fired long ago, given the tree that everybody has.
+    /// A watch that should have fired long ago, given the converged tree.
     pub(crate) fn missed(&self, tree: &DataTree) -> Option<String> {
         let stat = |path: &str| tree.find(path).map(|id| tree.node(id).persisted());
         let changed = |path: &str, since: Zxid| stat(path).is_none_or(|stat| stat.mzxid > since);

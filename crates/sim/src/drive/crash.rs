@@ -38,7 +38,7 @@ impl Drive {
         self.record = Record::lost();
     }
 
-    /// The machine stops somewhere in what its disk is at.
+    /// The machine stops during the current disk operation.
     fn interrupt(&mut self, rng: &mut Rng) {
         self.stop_soon(rng);
         let mut lanes = [std::mem::take(&mut self.log), std::mem::take(&mut self.epochs)];
@@ -53,18 +53,18 @@ impl Drive {
         }
         for Lane { active, is_full, .. } in lanes {
             let mut active = VecDeque::from(active);
-            // Whether it is done or not, nobody hears of it.
+            // No completion is reported, whether the operation finishes or not.
             while let Some(step) = next_step(&mut active)
                 && self.perform(&step, is_full).is_ok()
             {}
         }
-        // Dropped before anybody reads the files: it would tidy up if it could.
+        // Dropped before the files are read again: it would clean up if it could.
         self.vfs.stop_at(0);
         self.snapshot = None;
         self.disk = None;
     }
 
-    /// Every call behind one of the next fails; now and then that one writes half of its bytes.
+    /// All calls fail from one of the next few on; sometimes that one writes half of its bytes.
     pub(super) fn stop_soon(&self, rng: &mut Rng) {
         let mut call = self.vfs.calls() + rng.one_of(&CALLS);
         if rng.chance(300) {
@@ -76,7 +76,7 @@ impl Drive {
 }
 
 impl Lane {
-    /// The history if what is being done is done, where that changes it.
+    /// The history after the current operation completes, if it changes the history.
     fn outcome(&self, record: &Record) -> Option<Vec<Entry>> {
         match &self.active.first()?.what {
             What::Append(_) | What::Roll | What::Checkpoint(_) if record.staged().is_none() => {

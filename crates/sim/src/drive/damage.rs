@@ -27,7 +27,7 @@ pub(crate) enum Damage {
     Log,
     /// The volume of the logs comes back empty.
     LogVolume,
-    /// `currentEpoch` says 0.
+    /// `currentEpoch` holds 0.
     CurrentEpoch,
     /// One of the epoch files holds garbage or another number, or is gone.
     EpochFile,
@@ -70,7 +70,7 @@ impl Drive {
             })?,
             Damage::LogBit | Damage::LogTail | Damage::Garbage => self.damage_log(damage, rng)?,
             Damage::Log | Damage::LogAndSnapshots => {
-                // A later log may belong to another epoch: nothing in it says that one is missing.
+                // A later log may belong to another epoch: nothing in it shows that one is missing.
                 let log = logs.get(rng.index(logs.len().saturating_sub(1).max(1)))?;
                 snapshots.retain(|it| damage == Damage::LogAndSnapshots && it.zxid >= log.zxid);
                 snapshots.iter().try_for_each(|snapshot| self.delete(&snapshot.path).map(drop))?;

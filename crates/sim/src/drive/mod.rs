@@ -1,8 +1,8 @@
 //! A machine's disk: a file system in memory, and the product's own code that writes to it.
 //!
 //! What the disk is asked to do takes time, and is done at the end of it in one go. A machine that
-//! stops in between stops that code at any of its calls ([`Drive::kill`], [`Drive::lose_power`]), and
-//! the next start finds what is left of the files.
+//! stops in between stops that code at any of its calls ([`Drive::kill`], [`Drive::lose_power`]),
+//! and the next start finds what is left of the files.
 
 mod crash;
 mod damage;
@@ -41,7 +41,7 @@ pub(crate) struct Drive {
     vfs: MemVfs,
     files: Files,
     capacity_bytes: Option<u64>,
-    /// The server's hand on it, while one runs.
+    /// The server's handle, while a server runs.
     disk: Option<Disk>,
     /// The log and everything in order with it.
     log: Lane,
@@ -49,8 +49,8 @@ pub(crate) struct Drive {
     epochs: Lane,
     /// A snapshot that is being written, and the history that it stands for.
     snapshot: Option<(SnapshotJob, Arc<[Entry]>)>,
-    /// The files that say who belongs to the ensemble, where clients may change that. They are not
-    /// among the data, and nobody loses them.
+    /// The configuration files under dynamic reconfiguration. They are separate from the data and
+    /// are never lost.
     pub(crate) view: Option<View>,
     /// Whether a file was damaged since the last start.
     is_damaged: bool,
@@ -73,7 +73,7 @@ impl Drive {
         };
         let mut drive = Drive::empty(dirs, log, knobs.autocreate);
         match knobs.autocreate {
-            // Nothing tells it from a server that has lost its disk.
+            // It is indistinguishable from a server that has lost its disk.
             true => drive.record = Record::lost(),
             // Without this file a server without data has lost it.
             false => drive.vfs.put(drive.files.dirs.data_log_dir.join("initialize"), b""),
@@ -115,7 +115,7 @@ impl Drive {
         !self.is_damaged && !self.record.wiped
     }
 
-    /// There is only so much room, or as much as one likes.
+    /// Limits the free space; `None` is unlimited.
     pub(crate) fn set_free_space(&mut self, bytes: Option<u64>) {
         self.capacity_bytes = bytes.map(|bytes| self.vfs.used_bytes() + bytes);
         self.vfs.set_capacity(self.capacity_bytes);
@@ -136,7 +136,7 @@ impl Drive {
         Ok(())
     }
 
-    /// Writes the next nodes; gives the file when it is complete.
+    /// Writes the next nodes; returns the file when it is complete.
     pub(crate) fn write_snapshot(
         &mut self,
         tree: &tree::DataTree,
@@ -156,7 +156,7 @@ impl Drive {
         self.snapshot.is_some()
     }
 
-    /// Gives up a snapshot; whether there was one.
+    /// Aborts a snapshot; returns whether there was one.
     pub(crate) fn give_up_snapshot(&mut self) -> bool {
         self.snapshot.take().is_some()
     }

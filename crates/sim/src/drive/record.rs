@@ -9,8 +9,8 @@ use zab::integrity::{Integrity, Recovered};
 
 use crate::entry::{self, Entry, agree, holds, last_zxid};
 
-/// What the server was told about its disk. Checkers look at it; a start finds what the files say,
-/// and that must be the same.
+/// What was reported to the server about its disk. Checkers read it, and recovery must find the
+/// same in the files.
 #[derive(Debug, Default, Clone)]
 pub(crate) struct Record {
     pub(crate) accepted: Epoch,
@@ -23,22 +23,23 @@ pub(crate) struct Record {
     staged: Option<Vec<Entry>>,
     /// The histories that the snapshots stand for.
     snapshots: BTreeMap<Zxid, Arc<[Entry]>>,
-    /// What was durable if the machine stopped, and the disk had done what it was at.
+    /// The durable history if the operation that a crash interrupted has completed.
     done: Option<Vec<Entry>>,
     /// What the server knows of its epochs and integrity.
     known_as: Recovered,
-    /// The change of them that the disk was at when the machine stopped.
+    /// The change of them that was in progress when the machine stopped.
     unfinished: Option<StorageCommand>,
-    /// Nobody may count on it: truth was lost on purpose, or the server has no vote yet.
+    /// The disk must not be counted on: its data was destroyed on purpose, or the server has no
+    /// vote yet.
     pub(crate) wiped: bool,
     /// It passes for sound, but in another ensemble.
     pub(crate) is_foreign: bool,
-    /// An operator has said that what is left is all there was.
+    /// An operator has accepted the data loss.
     is_loss_accepted: bool,
 }
 
 impl Record {
-    /// That of a disk whose truth was lost on purpose.
+    /// The record of a disk whose data was destroyed on purpose.
     pub(super) fn lost() -> Self {
         Record { wiped: true, ..Record::default() }
     }
@@ -104,7 +105,7 @@ impl Record {
         self.known.clone_from(&self.durable);
     }
 
-    /// The machine stops while the disk is at something that would have led to `done`.
+    /// The machine stops during a disk operation that would have led to `done`.
     pub(super) fn interrupt(&mut self, done: Vec<Entry>) {
         self.done = Some(done);
     }
@@ -129,7 +130,7 @@ impl Record {
         *self = Record { snapshots, wiped, ..Record::default() };
     }
 
-    /// An operator has cut the history.
+    /// An operator has truncated the history.
     pub(super) fn lose_all_but_snapshots(&mut self) {
         self.lose_history();
         self.is_loss_accepted = true;
@@ -140,12 +141,13 @@ impl Record {
         self.staged.as_ref()
     }
 
-    /// A start has found a history that begins with the snapshot at `zxid`. Says what is wrong
+    /// A start has found a history that begins with the snapshot at `zxid`. Returns what is wrong
     /// with it.
     pub(super) fn found(&mut self, zxid: Option<Zxid>, logged: Vec<Entry>) -> Result<(), String> {
         let staged = self.staged.take().unwrap_or_default();
         let mut history = zxid.map_or_else(Vec::new, |zxid| {
-            // One that is not known came from a leader, and became the current history in the last moment.
+            // One that is not known came from a leader, and became the current history in the last
+            // moment.
             let unknown = || entry::upto(&staged, zxid).into();
             self.snapshots.entry(zxid).or_insert_with(unknown).to_vec()
         });
@@ -156,7 +158,7 @@ impl Record {
         self.known.clone_from(&self.durable);
         let found = &self.durable;
         let is = |other: &[Entry]| found.len() == other.len() && agree(found, other);
-        // Of a batch that was being written, a beginning may be there.
+        // Of a batch that was being written, a prefix may be there.
         let possible =
             |done: Vec<Entry>| is(&done) || (holds(&done, found) && holds(found, &before));
         if is(&before) || done.is_some_and(possible) || self.wiped {
@@ -166,7 +168,8 @@ impl Record {
         Err(format!("a history up to {end} is found, it was durable up to {was}"))
     }
 
-    /// A start has found these epochs, on files that may be damaged. Says what is wrong with them.
+    /// A start has found these epochs, on files that may be damaged. Returns what is wrong with
+    /// them.
     pub(super) fn check_recovered(
         &mut self,
         found: Recovered,

@@ -19,7 +19,7 @@ pub(crate) struct Found {
 pub(crate) enum Refused {
     /// There is no room on the disk.
     Full,
-    /// The server says that its files cannot be used.
+    /// The server reports that its files cannot be used.
     Broken(String),
     /// It would start with something else than what was durable.
     Wrong(String),
@@ -46,7 +46,7 @@ impl Drive {
     /// A start that is cut short; another one has to cope with what it leaves.
     pub(crate) fn start_and_stop(&mut self, rng: &mut Rng) {
         self.stop_soon(rng);
-        // Whether it got to its end or not, nobody hears of it.
+        // The result is discarded, whether the start completes or not.
         let _ = self.open();
         match rng.chance(500) {
             true => self.kill(rng),

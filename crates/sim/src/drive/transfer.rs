@@ -1,4 +1,4 @@
-//! Histories on their way from a leader to its learners.
+//! Transfers of history from a leader to its learners.
 
 use std::sync::Arc;
 
@@ -9,7 +9,7 @@ use zab::wire::ProposedTxn;
 use super::Drive;
 use crate::entry::Entry;
 
-/// A snapshot as it travels.
+/// A snapshot in transit.
 #[derive(Debug, Clone)]
 pub(crate) struct SnapshotTransfer {
     pub(crate) zxid: Zxid,
@@ -19,7 +19,7 @@ pub(crate) struct SnapshotTransfer {
 }
 
 impl Drive {
-    /// What was logged behind `after` up to the last of `ends`, as the files have it.
+    /// What was logged after `after` up to the last of `ends`, as the files have it.
     pub(crate) fn entries(
         &self,
         after: Zxid,

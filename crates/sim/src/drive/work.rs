@@ -13,17 +13,17 @@ use zab::disk::Durable;
 use super::Drive;
 use crate::entry::{self, Entry};
 
-/// Things that are done one after the other.
+/// A queue of operations that run sequentially.
 #[derive(Default)]
 pub(super) struct Lane {
     waiting: VecDeque<Work>,
-    /// What is being done.
+    /// The operations in progress.
     pub(super) active: Vec<Work>,
     /// Whether the transactions found no room before.
     pub(super) is_full: bool,
 }
 
-/// Something to do, with the role that asked.
+/// An operation, with the role that requested it.
 pub(super) struct Work {
     role: u64,
     pub(super) what: What,
@@ -36,17 +36,17 @@ pub(super) enum What {
     Roll,
     /// What is appended belongs to this history from now on.
     Stage(Cell<Option<Box<Incoming>>>),
-    /// Record how far the history is durable, and that so much is committed.
+    /// Record how far the history is durable, and this committed zxid.
     Checkpoint(Zxid),
-    /// Write down who belongs to the ensemble, in one step.
+    /// Persist the membership atomically.
     PersistView(View),
 }
 
-/// Something that a disk has done.
+/// A completed disk operation.
 pub(crate) struct Done {
     /// The role that asked for it, if one did.
     pub(crate) role: Option<u64>,
-    /// What the server has to hear.
+    /// The completion event for the server.
     pub(crate) done: Option<persistence::Done>,
 }
 
@@ -67,7 +67,7 @@ impl Lane {
         self.waiting.push_back(Work { role, what });
     }
 
-    /// Begins with what waits; true if something takes time now.
+    /// Starts the queued work; true if an operation is now in progress.
     fn start(&mut self) -> bool {
         if !self.active.is_empty() {
             return false;
@@ -132,7 +132,7 @@ impl Drive {
         }
     }
 
-    /// Begins a new log behind what was appended.
+    /// Begins a new log after what was appended.
     pub(crate) fn roll(&mut self, role: u64) {
         self.log.push(role, What::Roll);
     }
@@ -175,7 +175,7 @@ impl Drive {
         )
     }
 
-    /// Does what was begun on the log. If there is no room it stays begun.
+    /// Completes the active log operations. On a full disk they stay active.
     pub(crate) fn finish_log(&mut self) -> Result<Done, Failed> {
         self.finish(|drive| &mut drive.log)
     }

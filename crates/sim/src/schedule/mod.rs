@@ -1,4 +1,4 @@
-//! Schedules: texts that say step by step what happens to an ensemble, with all chance off.
+//! Schedules: step-by-step scripts of what happens to an ensemble, without randomness.
 //!
 //! ```text
 //! # Lines like this one tell the story.
@@ -14,9 +14,9 @@
 //! expect not 1 serves
 //! ```
 //!
-//! [`step`] has every verb and condition. After the last line everything is let go and repaired,
-//! clients do what they like, power is lost everywhere, and all the rules must have held: a
-//! schedule needs to say only what is special about it.
+//! [`step`] has every verb and condition. After the last line all holds are released and faults
+//! healed, clients act at random, power is lost everywhere, and all the rules must have held: a
+//! schedule needs to script only what is special about it.
 
 mod condition;
 mod parse;
@@ -36,7 +36,7 @@ use crate::world::World;
 pub struct Failure {
     /// The line, from 1 on.
     pub line: usize,
-    /// What it says.
+    /// The text of the step.
     pub step: String,
     /// What was wrong with it.
     pub why: String,
@@ -44,19 +44,19 @@ pub struct Failure {
     pub trace: Vec<String>,
 }
 
-/// Does what a schedule says and gives the trace. Nothing may break a rule, then or afterwards.
+/// Runs a schedule and returns the trace. No rule may be broken, during it or afterwards.
 pub fn play(text: &str) -> Result<Vec<String>, Failure> {
     let (knobs, lines) = parse::parse(text)?;
     World::scripted(knobs).play(&lines, None)
 }
 
-/// As [`play`], but from the first trouble on the servers have this defect.
+/// As [`play`], but from the first fault on the servers have this defect.
 pub fn play_with(text: &str, defect: Defect) -> Result<Vec<String>, Failure> {
     let (knobs, lines) = parse::parse(text)?;
     World::scripted(knobs).play(&lines, Some(defect))
 }
 
-/// A step and where it stands.
+/// A step and its line number.
 #[derive(Debug)]
 pub(crate) struct Line {
     pub(crate) number: usize,

@@ -1,4 +1,4 @@
-//! From a text to steps. Whatever is not understood is named with its line.
+//! Parses a schedule into steps. Errors name their line.
 
 use proto::ServerId;
 use zab::Epoch;

@@ -68,6 +68,6 @@ pub(crate) enum ClientAction {
     Sync,
     /// `close` ends the session.
     Close,
-    /// `list 1 2 4`: from now on these servers vote, and nobody else is in the list.
+    /// `list 1 2 4`: from now on these servers vote, and no other server is in the list.
     List(Vec<ServerId>),
 }

@@ -121,7 +121,7 @@ impl World {
         self.send_wire(conn.0, 1, Some(out));
     }
 
-    /// Does one thing that the core wants; gives the bytes behind its frame.
+    /// Executes one item from the core; returns the bytes after its frame.
     pub(super) fn io_item<'a>(&mut self, id: ServerId, item: IoItem, bytes: &'a [u8]) -> &'a [u8] {
         match item {
             IoItem::Reply { conn, len, close, .. } => {
@@ -179,7 +179,7 @@ impl World {
             .is_some_and(|server| server.client_conns.contains_key(&conn))
     }
 
-    /// The core has answered a request; whether there is still somebody to tell.
+    /// The core has answered a request; returns whether the connection still exists.
     fn answered(&mut self, id: ServerId, conn: ConnId) -> bool {
         let Some(server) = &mut self.machine(id).server else { return false };
         if let Some(server_conn) = server.client_conns.get_mut(&conn) {
@@ -223,7 +223,7 @@ impl World {
         self.send_wire(conn.0, 1, None);
     }
 
-    /// All clients lose their connection, nobody will be answered any more and nobody let in.
+    /// Closes all client connections; pending requests get no reply, and no new client is accepted.
     pub(super) fn close_client_conns(&mut self, id: ServerId) {
         let Some(server) = &mut self.machine(id).server else { return };
         server.is_serving = false;

@@ -11,7 +11,7 @@ use crate::client::{ClientRequest, PendingRequest, frame};
 use crate::history::{Answer, Call, Received};
 use crate::network::{ClientLink, Lane};
 
-/// More requests without an answer are not sent.
+/// The most outstanding requests of a client.
 const WAITING_MAX: usize = 30;
 
 impl World {
@@ -65,7 +65,7 @@ impl World {
         self.send_wire(id, 0, Some(connect_request));
     }
 
-    /// Any server, or the one that is the furthest behind, where most is to be seen.
+    /// Any server, or the one that is the furthest behind, which exposes the most bugs.
     fn choose_server(&mut self, client: usize) -> ServerId {
         if let Some(home) = self.clients[client].home {
             return home;

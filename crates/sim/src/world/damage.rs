@@ -11,7 +11,7 @@ use crate::entry::holds;
 use crate::machine::{DIVERGING_PATH, Machine};
 
 impl World {
-    /// The servers that nobody may count on.
+    /// The servers that must not be counted on.
     pub(super) fn unsound(&self) -> BTreeSet<ServerId> {
         let is_unsound = |m: &&Machine| !m.disk.is_whole() || self.diverged.contains(&m.id);
         self.machines.values().filter(is_unsound).map(|machine| machine.id).collect()
@@ -20,7 +20,8 @@ impl World {
     /// Whether the sound servers are a quorum without this one. They may be down, or lag behind.
     pub(super) fn can_lose_disk(&self, id: ServerId) -> bool {
         let mut unsound = self.unsound();
-        // Without its ensemble id a server still votes, but cannot tell a foreign disk from its own.
+        // Without its ensemble id a server still votes, but cannot tell a foreign disk from its
+        // own.
         unsound.extend(self.machines.values().filter(|m| m.disk.record.is_id_lost()).map(|m| m.id));
         let is_spare = match self.knobs.reconfig {
             // The next list may need any of them.
@@ -46,7 +47,7 @@ impl World {
         }
     }
 
-    /// Gives whether there was a file for it.
+    /// Returns whether there was a file for it.
     pub(super) fn damage(&mut self, id: ServerId, damage: Damage) -> bool {
         let mut rng = self.rng.clone();
         let file = self.machine(id).disk.damage(damage, &mut rng);
@@ -55,7 +56,7 @@ impl World {
         file.is_some()
     }
 
-    /// Gives whether it belonged to an ensemble before.
+    /// Returns whether it belonged to an ensemble before.
     pub(super) fn swap_disk(&mut self, id: ServerId) -> bool {
         self.note(format_args!("{id} gets the disk of another ensemble"));
         self.invariants.forget_disk(id);
@@ -102,7 +103,7 @@ impl World {
     }
 
     pub(super) fn diverge_if_spare(&mut self, id: ServerId) {
-        // A majority has to be able to say which tree is right.
+        // A majority has to be able to outvote the wrong tree.
         if self.unsound().is_empty() && self.can_lose_disk(id) && self.machines[&id].is_serving() {
             self.diverge(id);
         }
@@ -122,7 +123,7 @@ impl World {
     }
 
     /// A server has read its tree from files. A wrong one may have been in them, or in a snapshot
-    /// that a leader has sent before anybody could know.
+    /// that a leader has sent before the divergence could be detected.
     pub(super) fn tree_loaded(&mut self, id: ServerId) {
         match self.machines[&id].has_diverged() {
             true => _ = self.diverged.insert(id),

@@ -10,11 +10,11 @@ pub(super) enum Event {
     Input(ServerId, u32, Box<Input>),
     /// The newest notification between two servers arrives.
     Vote { from: ServerId, to: ServerId },
-    /// The next freight of a lane between servers arrives.
+    /// The next message of a lane between servers arrives.
     Deliver { link: u64, lane: usize },
     /// A learner tries to connect.
     Connect { from: ServerId, role: u64, leader: ServerId, attempt: u32 },
-    /// One end of a link hears that it is closed.
+    /// One end of a link notices that it is closed.
     Gone { at: ServerId, link: u64 },
     /// What was being written is done.
     LogDone(ServerId, u32),
@@ -28,7 +28,7 @@ pub(super) enum Event {
     Client(usize),
     /// What a client sent arrives, or what a server sent.
     Frame { wire: u64, lane: usize },
-    /// The oracle of two voters speaks.
+    /// The oracle of two voters updates its grant.
     Oracle,
     /// Something goes wrong.
     Fault,

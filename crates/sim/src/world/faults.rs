@@ -88,7 +88,7 @@ impl World {
         }
     }
 
-    /// What happens to a leader tells more.
+    /// Faults on a leader expose more bugs.
     fn victim(&mut self, ids: &[ServerId]) -> ServerId {
         let leader = ids.iter().find(|id| self.machines[id].leader().is_some());
         match leader {
@@ -126,7 +126,7 @@ impl World {
         all.into_iter().filter(|(on, _)| *on).map(|(_, fault)| fault).collect()
     }
 
-    /// Something happens to a client or on its way.
+    /// Injects a fault into a client or its connection.
     fn client_fault(&mut self, fault: Fault, ms: i64) {
         let client = self.rng.index(self.clients.len());
         let until_ms = self.now_ms + ms;
@@ -153,8 +153,8 @@ impl World {
         machine.paused_until_ms = machine.paused_until_ms.max(until_ms);
     }
 
-    /// Whoever follows a server loses the connection to it at once. It does not hear of that, and
-    /// perhaps of nothing at all for a while.
+    /// The followers of a server lose their connections to it at once. The server does not notice,
+    /// and may receive nothing at all for a while.
     fn half_open(&mut self, leader: ServerId, ms: i64) {
         if self.rng.chance(500) {
             let pause_ms = self.rng.between(1, 12) * self.knobs.tick_ms;

@@ -85,7 +85,7 @@ impl World {
         }
     }
 
-    /// The server hears what its disk has done.
+    /// Reports completed disk work to the server.
     fn done(&mut self, id: ServerId, Done { role, done }: Done) {
         if let Some(role) = role {
             self.fenced(id, role);
@@ -226,7 +226,7 @@ impl World {
         match self.machines[&id].disk.purge(kept) {
             Ok(removed) => {
                 self.note(format_args!("{id} removes {removed} old files"));
-                // Until it hears of it, a leader may plan with what is gone.
+                // Until it is notified, a leader may plan a sync from purged logs.
                 if let Some(first) = self.machines[&id].disk.first_logged() {
                     let ms = self.rng.between(0, self.knobs.disk_max_ms);
                     self.feed_later(ms, id, Input::Purged { first });

@@ -20,7 +20,7 @@ use crate::machine::Server;
 
 /// How often a leader looks for empty containers and nodes whose time is over.
 const SWEEP_EVERY_MS: i64 = 500;
-/// When somebody tries again to start a server that could not.
+/// The delay before a failed start is retried.
 const START_AGAIN_MS: i64 = 200;
 
 impl World {
@@ -52,7 +52,7 @@ impl World {
         let now = self.machines[&id].now(self.now_ms);
         let first_session = proto::session::first_id(id, now.wall_ms);
         let (settings, ensemble) = (self.settings(id), self.ensemble(id, recovered));
-        // Everybody may change the server list.
+        // Any client may reconfigure.
         let rules = Arc::new(Rules { skip_acl: self.knobs.reconfig, ..rules() });
         let peer = Peer::in_ensemble(settings, ensemble, rules, restored, first_session, now);
         let machine = self.machine(id);
@@ -93,7 +93,7 @@ impl World {
         self.schedule(START_AGAIN_MS, Event::Start(id));
     }
 
-    /// A server cannot go on. Somebody starts it again.
+    /// A server exits on a fatal error and is restarted.
     pub(super) fn server_ends(&mut self, id: ServerId, why: &ExecuteError) {
         self.note(format_args!("{id} cannot go on: {why}"));
         if !why.is_disk_full() {
@@ -150,7 +150,7 @@ impl World {
         }
     }
 
-    /// Server lists that share nothing but a server like Java's could each assign one.
+    /// Configurations that share only a Java-like server could each assign an id.
     fn new_ensemble_id(&self, id: ServerId) -> u64 {
         match self.knobs.java_like && self.knobs.reconfig {
             true => 0,

@@ -125,7 +125,7 @@ impl World {
         }
     }
 
-    /// What is behind a large transfer may come much later.
+    /// What follows a large transfer may come much later.
     fn stall(&mut self, link: u64) {
         if self.faulty && self.rng.chance(500) {
             let ms = self.rng.between(0, 8 * self.knobs.tick_ms);
@@ -320,7 +320,8 @@ impl World {
         self.learn(from, learner::Input::Connected);
     }
 
-    /// Who lets this learner in. Observers turn to followers first, if those feed them.
+    /// The server that accepts this learner. Observers try observer masters first, if there are
+    /// any.
     fn listener_for(&mut self, from: ServerId, leader: ServerId, attempt: u32) -> Option<ServerId> {
         let learner = self.machines[&from].learner();
         let observes = learner.is_some_and(|(learner, _)| learner.kind() == Kind::Observer);
@@ -343,7 +344,7 @@ impl World {
         }
     }
 
-    /// Closes a link; the ends that can be reached hear of it.
+    /// Closes a link; the ends that can be reached are notified.
     pub(super) fn close_link(&mut self, id: u64) {
         let Some(link) = self.network.links.remove(&id) else { return };
         if self.network.linked(link.learner, link.leader) {

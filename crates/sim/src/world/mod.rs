@@ -72,7 +72,7 @@ pub(crate) struct World {
     left_down: Vec<ServerId>,
     /// What a schedule holds back.
     holds: Holds,
-    /// The last time that the oracle let somebody decide alone.
+    /// The oracle's last grant.
     grant: Option<Grant>,
     /// Servers whose tree is not what the transactions give.
     diverged: BTreeSet<ServerId>,
@@ -105,7 +105,7 @@ impl World {
     fn new(seed: u64, keep_trace: bool) -> Self {
         let mut rng = Rng::new(seed);
         let mut knobs = Knobs::draw(&mut rng);
-        // Not drawn with the others, which would then be others.
+        // A separate random stream, so that the other draws do not change.
         let mut more = Rng::new(!seed);
         knobs.reconfig = !knobs.hierarchical && more.chance(150);
         knobs.java_like = more.chance(300);
@@ -117,7 +117,8 @@ impl World {
         }
         if !knobs.hierarchical && more.chance(60) {
             (knobs.oracle, knobs.voters) = (true, 2);
-            // One who is alone takes a second to elect itself: there would be no leader most of the time.
+            // A single voter takes a second to elect itself: there would be no leader most of the
+            // time.
             knobs.counter_max = u32::MAX - 1;
         }
         knobs.acls = !knobs.reconfig && more.chance(300);
@@ -136,7 +137,7 @@ impl World {
         let ids = (1..=knobs.voters + knobs.observers).map(ServerId);
         let ticks = knobs.tick_ms as i32;
         let client = |number| {
-            // Somebody has to write.
+            // At least one client has to write.
             let only_reads = number > 0 && rng.chance(300);
             let ids = if knobs.acls { user(number) } else { [].into() };
             Client::new(ticks * rng.between(4, 16) as i32, only_reads, ids)

@@ -1,5 +1,5 @@
-//! The oracle of two voters, as it should be: it never lets both decide alone, nor one that misses what the
-//! other has decided.
+//! The oracle of two voters, as it should be: it never lets both decide alone, nor one that misses
+//! what the other has decided.
 
 use peer::Input;
 use proto::ServerId;
@@ -12,7 +12,7 @@ use crate::entry::holds;
 /// How long a grant is valid, ms.
 const GRANT_MS: i64 = 1000;
 
-/// Who may decide alone, and how long.
+/// The voter that may decide alone, and until when.
 #[derive(Debug)]
 pub(super) struct Grant {
     to: ServerId,
@@ -21,7 +21,7 @@ pub(super) struct Grant {
 }
 
 impl World {
-    /// Looks at both voters and tells everybody.
+    /// Checks both voters and sends the result to the servers.
     pub(super) fn oracle(&mut self) {
         let pause_ms = self.rng.between(50, 300);
         self.schedule(pause_ms, Event::Oracle);
@@ -55,8 +55,8 @@ impl World {
         !is_bound && self.misses_nothing(id) && voters.iter().all(|v| *v == id || is_away(v))
     }
 
-    /// Whether the oracle will let the others go on if voter `id` stays away. A list that is on its way needs
-    /// both, and whoever has an older one may know of nobody else.
+    /// Whether the oracle will let the others go on if voter `id` stays away. A proposed
+    /// configuration needs both, and a server with an older one may know no other voter.
     pub(super) fn oracle_can_do_without(&self, id: ServerId) -> bool {
         let committed = self.quorums.committed();
         let mut others = committed.voters().iter().filter(|voter| **voter != id);

@@ -75,10 +75,11 @@ impl World {
     }
 
     fn is_alive(&self, session: SessionId) -> bool {
-        // Nobody hears of those at a server without a leader.
+        // The leader does not learn of activity at a read-only server.
         let is_heard_of = |conn: &u64| !self.history.undecided.contains(conn);
-        // A client may be silent for three eighths of its timeout, and then the leader hears of it over an
-        // observer and a follower. With the shortest timeouts and the slowest network that is too late.
+        // A client may be silent for three eighths of its timeout, and then the leader learns of
+        // its activity through an observer and a follower. With the shortest timeouts and the
+        // slowest network that is too late.
         let way_ms = 3 * self.knobs.delay_max_ms + self.knobs.tick_ms;
         let is_in_time = |client: &&Client| client.is_up && client.timeout_ms * 5 / 8 > way_ms;
         let mut clients = self.clients.iter().filter(is_in_time);

@@ -66,11 +66,11 @@ impl World {
                 self.run_until(self.now_ms + 30 * self.knobs.tick_ms, |_| false);
             }
             self.cut_most_of_one();
-            // Whoever led and is alone now gives up first.
+            // A leader that is now isolated steps down first.
             self.run_until(self.now_ms + 12 * self.knobs.tick_ms, |_| false);
         }
         if self.knobs.full_disks {
-            // Who has found its disk full tries it again only now, and may have stopped leading.
+            // A server that found its disk full retries only now, and may have stopped leading.
             self.run_until(self.now_ms + RETRY_MS, |_| false);
         }
         self.must_progress(rule);
@@ -108,7 +108,7 @@ impl World {
 
     fn leave_some_down(&mut self) {
         let wiped = !self.unsound().is_empty() || self.has_wrong_digests;
-        // A list that a client has just asked for may need everybody.
+        // A list that a client has just asked for may need every server.
         let may_leave = !wiped && !self.waits_for_list();
         let ids = self.ids();
         let victim = self.rng.one_of(&ids);
@@ -120,10 +120,10 @@ impl World {
         }
     }
 
-    /// A leader leads, a new write is done, and everybody who runs has it.
+    /// Checks that there is a leader, a new write commits, and every running server has it.
     fn must_progress(&mut self, rule: &'static str) {
-        // An attempt of full length that fails, and some elections. Busy clients that use up short counters
-        // go on causing others.
+        // An attempt of full length that fails, and some elections. Busy clients that use up short
+        // counters go on causing others.
         let timeout_ms = match self.uses_up_counters() {
             true => 25_000 + 60 * self.knobs.tick_ms,
             false => 5_000 + 15 * self.knobs.tick_ms,
@@ -131,8 +131,8 @@ impl World {
         let before = self.invariants.committed.len();
         let until_ms = self.now_ms + timeout_ms;
         self.clients_are_idle = false;
-        // Busy clients use up a short counter, and elect anew, before the last observer serves: then it
-        // is enough that each does so once.
+        // Busy clients use up a short counter, and elect anew, before the last observer serves:
+        // then it is enough that each does so once.
         let at_once = !self.uses_up_counters();
         let had_a_turn = RefCell::new(BTreeSet::new());
         let done = self.run_until(until_ms, |world| {
@@ -152,8 +152,8 @@ impl World {
         self.knobs.counter_max < 1000
     }
 
-    /// Whether there is a leader, and all that can reach everybody serve or are in `served`, to which
-    /// those that do are added.
+    /// Whether there is a leader, and all fully connected servers serve or are in `served`, to
+    /// which those that do are added.
     fn all_serve(&self, before: usize, served: &mut BTreeSet<ServerId>) -> bool {
         let wanted = self.invariants.committed.get(before).map_or(Zxid::ZERO, |entry| entry.zxid);
         let wanted_of = |id: &ServerId| {
@@ -168,7 +168,7 @@ impl World {
         let leads = |id: &ServerId| {
             self.machines[id].leader().is_some_and(|leader| leader.established().is_some())
         };
-        // Whoever does not reach everybody may not hear of a quorum that follows, as in Java.
+        // A partially connected server may not learn that a quorum follows, as in Java.
         let running = self.running();
         let linked = |id: &ServerId| {
             running.iter().all(|other| other == id || self.network.linked(*id, *other))
@@ -177,7 +177,7 @@ impl World {
         running.iter().any(leads) && running.iter().all(|id| !linked(id) || served.contains(id))
     }
 
-    /// A healthy ensemble holds no elections, answers everybody, and ends up equal.
+    /// A healthy ensemble holds no elections, answers every client, and converges.
     fn must_be_stable(&mut self) {
         let timeout_ms = 30 * self.knobs.tick_ms;
         if self.knobs.reconfig {
@@ -245,7 +245,7 @@ impl World {
         }
     }
 
-    /// Whether a server has the tree that everybody should have, and no watch of nobody.
+    /// Whether a server has the expected tree and no orphaned watch.
     fn is_equal(&self, id: ServerId, tree: &DataTree) -> Result<(), (&'static str, String)> {
         let Some(server) = &self.machines[&id].server else { return Ok(()) };
         let have = (server.tree.last_processed(), server.tree.digest());
@@ -273,7 +273,7 @@ impl World {
         }
     }
 
-    /// Holds what clients saw against what was decided.
+    /// Checks what clients saw against the committed history.
     fn check_history(&mut self) -> Option<End> {
         let verdict = check_history(
             &self.invariants.committed,

@@ -1,4 +1,4 @@
-//! Schedules: what happens is written down, chance is off.
+//! Runs scripted schedules, without randomness.
 
 use peer::Input;
 use proto::{CreateMode, OpCode, ServerId};
@@ -21,7 +21,7 @@ type Done = Result<(), String>;
 impl World {
     pub(crate) fn scripted(knobs: Knobs) -> Self {
         let mut world = World::with(0, Rng::fixed(), knobs, true);
-        // Servers start when it is said.
+        // Servers start only when the schedule starts them.
         world.left_down = world.ids();
         world
     }
@@ -52,7 +52,8 @@ impl World {
         }
     }
 
-    /// Everything is let go and repaired, and chance comes back: nothing may be wrong or missing.
+    /// Releases all holds, heals all faults and restores randomness: nothing may be wrong or
+    /// missing.
     fn finish_schedule(mut self) -> Report {
         self.note(format_args!("──── the end"));
         self.release_holds(None);

@@ -14,7 +14,7 @@ pub(super) const RULES: ChangeRules =
     ChangeRules { several_addresses: false, standalone_enabled: false };
 
 impl World {
-    /// What a server's files say when it starts.
+    /// The view in a server's files when it starts.
     pub(super) fn view_of(&self, id: ServerId) -> View {
         let founding = || {
             let voters = 1..=self.knobs.voters;
@@ -31,12 +31,12 @@ impl World {
         self.write(id);
     }
 
-    /// While a disk is lost nobody asks for a list that may need what was on it.
+    /// While a disk is lost no client asks for a list that may need what was on it.
     pub(super) fn may_change_list(&self) -> bool {
         self.knobs.reconfig && self.faulty && self.machines.values().all(|m| m.disk.is_whole())
     }
 
-    /// Whether a client has asked for another list and heard nothing yet.
+    /// Whether a client has asked for another list and has no reply yet.
     pub(super) fn waits_for_list(&self) -> bool {
         let waiting = self.clients.iter().flat_map(|client| &client.waiting);
         let mut calls = waiting.filter_map(|asked| asked.call);
@@ -87,19 +87,19 @@ impl World {
         })
     }
 
-    /// Whether somebody knows of a list that is not in force yet.
+    /// Whether any server knows of a list that is not in force yet.
     pub(super) fn awaits_list(&self) -> bool {
         self.views().any(|view| view.pending().is_some())
     }
 
-    /// Whether everybody knows who votes.
+    /// Whether every server knows the voters.
     pub(super) fn all_know_voters(&self) -> bool {
         self.views().all(|view| view.committed().verifier() == self.quorums.committed())
     }
 
-    /// Whether the others are enough, also in lists that are only on their way.
+    /// Whether the other servers are a quorum, also in proposed configurations.
     pub(super) fn can_do_without(&self, id: ServerId) -> bool {
-        // Observers hear of a list only when it is in force: until then they cannot help with it.
+        // Observers learn of a list only when it is in force: until then they cannot help with it.
         let is_enough = |view: &View| {
             let is_there = |server| server != id && !view.committed().is_observer(server);
             view.quorums().is_quorum(is_there)

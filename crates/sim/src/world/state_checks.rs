@@ -47,7 +47,7 @@ impl World {
     }
 
     /// A server may apply what its disk does not have yet. When its role is over the disk has it:
-    /// votes and synchronization speak for the disk.
+    /// votes and synchronization describe the disk.
     pub(super) fn check_drained(&mut self, id: ServerId) {
         let machine = &self.machines[&id];
         let Some(server) = &machine.server else { return };
@@ -59,7 +59,7 @@ impl World {
         });
     }
 
-    /// A leader says that this is committed.
+    /// Checks a commit that a leader announces.
     pub(super) fn leader_commits(&mut self, id: ServerId, zxid: Zxid) {
         if let Some(server) = &mut self.machine(id).server {
             server.announced_commit = server.announced_commit.max(zxid);
@@ -97,7 +97,7 @@ impl World {
                 format!("server {from} votes {vote:?}, its disk has {have:?}")
             });
         }
-        // Who is left out is known only as long as the search goes on.
+        // The excluded candidates are known only during the election.
         let election = machine.member().map(|member| member.election());
         let is_plain = election.is_some_and(|e| {
             let is_excluded = e.is_excluded(from) || e.is_excluded(notification.leader);
@@ -113,7 +113,7 @@ impl World {
         }
     }
 
-    /// Promises and acks rest on the disk.
+    /// Promises and ACKs must be backed by the disk.
     pub(super) fn check_learner_packet(&mut self, id: ServerId, message: &FromLearner) {
         let now_ms = self.now_ms;
         let machine = &self.machines[&id];
@@ -176,8 +176,8 @@ impl World {
 
     pub(super) fn misbehaved(&mut self, id: ServerId, misbehaved: &PeerMisbehaved) {
         // A leader that does not know of a newer promise proposes too low an epoch, and one that
-        // does not know yet that a connection has ended takes the next one for a double. Nor does it
-        // know a server list that was just put in force.
+        // does not know yet that a connection has ended takes the next one for a duplicate. Nor
+        // does it know a server list that was just put in force.
         let is_ignorance = match misbehaved {
             PeerMisbehaved::EpochTooLow { .. } | PeerMisbehaved::DuplicateId(_) => true,
             PeerMisbehaved::NewerConfig { .. } => self.knobs.reconfig,

@@ -8,9 +8,9 @@ use proto::ServerId;
 use super::World;
 use super::event::Event;
 
-/// More than any run needs: something goes round in circles.
+/// More than any run needs: reaching it means a livelock.
 const EVENTS_MAX: u64 = 400_000;
-/// So often a server may want to apply after one input.
+/// The most apply calls that a server may need after one input.
 const APPLIES_MAX: usize = 100;
 
 impl World {
@@ -52,8 +52,8 @@ impl World {
             return self.holds.keep(point, event);
         }
         if let Some(resumes_ms) = self.paused(&event) {
-            // Postponed events stay in order, but whoever wakes up reads what came before it looks
-            // at the clock.
+            // Postponed events stay in order, but a server that resumes reads its pending input
+            // before its timers fire.
             let late_ms = i64::from(matches!(event, Event::Timer(..)));
             return self.schedule(resumes_ms - self.now_ms + late_ms, event);
         }
@@ -84,7 +84,7 @@ impl World {
         }
     }
 
-    /// Until when whoever an event is for is paused.
+    /// Until when the target of an event is paused.
     fn paused(&self, event: &Event) -> Option<i64> {
         let id = match event {
             Event::Timer(id, _)
@@ -116,7 +116,7 @@ impl World {
         (until_ms > self.now_ms).then_some(until_ms)
     }
 
-    /// Gives a server an input and does what it wants.
+    /// Passes an input to a server and executes its outputs.
     pub(super) fn feed(&mut self, id: ServerId, input: Input) {
         let now = self.machines[&id].now(self.now_ms);
         let Some(mut server) = self.machine(id).server.take() else { return };
