@@ -1,7 +1,7 @@
 //! How many I/O threads an Oxkeeper server under test gets.
 //!
-//! [`VARIABLE`] sets one count for every server. Without it the suites alternate between
-//! [`COUNTS`] by test, round and server id, so that one run covers both whatever the machine's size.
+//! [`VARIABLE`] sets one count for every server. Without it the suites alternate between [`COUNTS`]
+//! by test, round and server id, so that one run covers both whatever the machine's size.
 //! `interop/peers.py` does the same for the upstream suites.
 
 use std::thread;

@@ -25,16 +25,16 @@ use std::time::Duration;
 use crate::io_threads;
 use crate::process::{Error, Launch, Readiness, ServerProcess, free_port, loopback};
 
-/// Whose server runs.
+/// The server implementation.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Hash)]
 pub enum ServerKind {
     /// Apache ZooKeeper's own.
     Java,
-    /// Ours.
+    /// Oxkeeper.
     Ox,
 }
 
-/// A word that names no kind of server.
+/// A string that names no kind of server.
 #[derive(Debug, thiserror::Error)]
 #[error("unknown server '{0}'; known are java and ox")]
 pub struct UnknownKind(String);
@@ -161,8 +161,8 @@ impl ServerOptions {
         self
     }
 
-    /// An existing or new folder whose `zoo.cfg` outlives the server, which may change it: it is only
-    /// written when there is none.
+    /// An existing or new folder whose `zoo.cfg` outlives the server, which may change it: it is
+    /// only written when there is none.
     #[must_use]
     pub fn config_dir(mut self, config_dir: impl Into<PathBuf>) -> Self {
         self.config_dir = Some(config_dir.into());
@@ -385,7 +385,7 @@ pub fn target_dir() -> PathBuf {
     }
 }
 
-/// Says on standard error that a test is skipped because a peer is missing. Panics instead when
+/// Reports on standard error that a test is skipped because a peer is missing. Panics instead when
 /// `OXKEEPER_REQUIRE_PEERS` is set, as in CI, where a skipped test is a failed one.
 ///
 /// # Panics

@@ -11,7 +11,7 @@ use tempfile::TempDir;
 use crate::java::{interop_dir, skip, workspace_root};
 use crate::process::Error;
 
-/// A key distribution centre that runs, and the folder with its `krb5.conf` and keytabs.
+/// A running KDC, and the folder with its `krb5.conf` and keytabs.
 #[derive(Debug)]
 pub struct Realm {
     centre: Child,
@@ -19,7 +19,7 @@ pub struct Realm {
 }
 
 impl Realm {
-    /// Starts a centre for a test, which is skipped by name where there is none.
+    /// Starts a KDC for a test, which is skipped by name where there is none.
     ///
     /// # Panics
     /// As [`skip`], and when the centre does not start.
@@ -47,7 +47,7 @@ impl Realm {
             .expect("python3 runs");
         let mut line = String::new();
         let output = centre.stdout.take().expect("it was asked for");
-        // It speaks when it serves.
+        // It prints a line when it is ready.
         BufReader::new(output).read_line(&mut line).expect("a line");
         let realm = Realm { centre, folder };
         assert!(line.contains("the realm"), "no Kerberos server: {line}");
@@ -74,7 +74,7 @@ impl Realm {
         self.folder.path().join(name)
     }
 
-    /// A module of a login configuration: somebody with a keytab.
+    /// A JAAS login module for a principal with a keytab.
     pub fn login(&self, principal: &str, keytab: &str) -> String {
         format!(
             "com.sun.security.auth.module.Krb5LoginModule required useKeyTab=true keyTab=\"{}\"\n\
@@ -83,7 +83,7 @@ impl Realm {
         )
     }
 
-    /// Writes a login configuration, and gives its path.
+    /// Writes a login configuration, and returns its path.
     pub fn write_logins(&self, text: &str) -> PathBuf {
         let path = self.path("jaas.conf");
         fs::write(&path, text).expect("the folder takes a file");
@@ -93,7 +93,7 @@ impl Realm {
 
 impl Drop for Realm {
     fn drop(&mut self) {
-        // It stops the centre then.
+        // On SIGTERM the script stops the KDC.
         if let Some(pid) = i32::try_from(self.centre.id()).ok().and_then(Pid::from_raw) {
             let _ = kill_process(pid, Signal::TERM);
         }

@@ -3,12 +3,12 @@ use sasl::{Credentials, DigestClient, Service};
 
 use super::{Client, Error, Reply, request};
 
-/// What came of a login with SASL.
+/// The result of a SASL authentication.
 #[derive(Debug)]
 pub struct Login {
     /// The server's last answer.
     pub reply: Reply,
-    /// Whether both sides have proved who they are.
+    /// Whether both sides are authenticated.
     pub is_in: bool,
 }
 
@@ -23,7 +23,7 @@ impl Client {
         let mut said = Vec::new();
         loop {
             let reply = self.ask(OpCode::Sasl, &request::sasl(Some(&said)))?;
-            // The token stands after its length, which is -1 for none.
+            // The token follows its length, which is -1 for none.
             match reply.body.get(4..).map(|token| side.answer(token)) {
                 Some(Ok(Some(more))) if reply.header.err == 0 => said = more,
                 answer => return Ok(Login { reply, is_in: matches!(answer, Some(Ok(None))) }),

@@ -41,7 +41,7 @@ pub enum Error {
     /// The server answered a handshake with "your session is gone".
     #[error("the server refused the session")]
     SessionRefused,
-    /// The bytes are not what the protocol says.
+    /// The bytes violate the protocol.
     #[error("the server's packet cannot be read: {0}")]
     Malformed(#[from] jute::Error),
     /// A frame length that no server sends.
@@ -78,7 +78,7 @@ pub fn code_name(code: i32) -> String {
     ErrorCode::from_code(code).map_or_else(|| code.to_string(), |code| code.name().to_owned())
 }
 
-/// What a client says first.
+/// The fields of a connect request.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct Hello {
     /// Normally 0.
@@ -114,7 +114,7 @@ impl Hello {
         Hello { timeout_ms, ..Hello::default() }
     }
 
-    /// Resumes the session of an earlier greeting.
+    /// Resumes the session of an earlier connect response.
     pub fn resume(greeting: &ConnectResponse) -> Self {
         Hello {
             timeout_ms: greeting.timeout_ms,
@@ -186,8 +186,8 @@ impl Client {
         Ok(client)
     }
 
-    /// Connects and shakes hands; also hands back the connection on which the session was
-    /// refused (the greeting says so).
+    /// Connects and shakes hands; also hands back the connection on which the session was refused
+    /// (as the connect response shows).
     pub fn connect_raw(server: SocketAddr, hello: &Hello) -> Result<Self, Error> {
         Self::connect_within(server, hello, TIMEOUT)
     }
@@ -232,8 +232,7 @@ impl Client {
         self.wire.set_timeout(timeout)
     }
 
-    /// Numbers the next request so: a session that goes on over a new connection need not use a
-    /// number twice.
+    /// Sets the next xid, so that a session resumed on a new connection need not reuse one.
     pub fn set_next_xid(&mut self, xid: i32) {
         self.next_xid = xid;
     }
@@ -279,7 +278,7 @@ impl Client {
         self.receive_new()
     }
 
-    /// The next reply; events on the way are kept for [`Client::events`].
+    /// The next reply; events that arrive first are kept for [`Client::events`].
     pub fn receive_reply(&mut self) -> Result<Reply, Error> {
         loop {
             match self.receive_new()? {
@@ -406,7 +405,7 @@ impl Client {
         self.wait_closed()
     }
 
-    /// Waits for the server to close the connection; packets on the way are dropped.
+    /// Waits for the server to close the connection; packets that arrive first are dropped.
     pub fn wait_closed(&mut self) -> Result<(), Error> {
         loop {
             match self.receive_new() {

@@ -1,8 +1,8 @@
-//! The connections between servers, led through here so that they can be cut.
+//! A proxy for the connections between servers, so that they can be cut.
 //!
 //! Every server finds every other one at an address of this proxy. On the election port a server
-//! says where to connect back; that address is replaced by the proxy's too, or the others would
-//! go around it.
+//! announces where to connect back; that address is replaced by the proxy's too, or the others
+//! would go around it.
 
 use std::collections::BTreeMap;
 use std::io::{self, Read as _, Write as _};
@@ -16,14 +16,14 @@ use zab::wire::{Decoded, HostPort, InitialMessage};
 use super::{Error, MyId};
 use crate::process::{free_listener, loopback};
 
-/// What happens to bytes on their way from one server to another.
+/// What happens to bytes in transit from one server to another.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub enum Flow {
     /// They arrive.
     Open,
-    /// Each piece takes so long.
+    /// Each chunk is delayed by this long.
     Slow(Duration),
-    /// They wait until the flow is another one; connections stay.
+    /// They wait until the flow changes; connections stay open.
     Silent,
     /// Connections are closed, and new ones too.
     Cut,
@@ -31,7 +31,7 @@ pub enum Flow {
 
 const OPENING_TIMEOUT: Duration = Duration::from_secs(1);
 
-/// From whom to whom.
+/// Sender and receiver.
 type Direction = (MyId, MyId);
 
 /// All links of an ensemble.
@@ -52,7 +52,7 @@ struct Proxy {
 struct State {
     is_over: bool,
     flows: BTreeMap<Direction, Flow>,
-    /// Open connections by number, with who opened them to whom.
+    /// Open connections by number, with their direction.
     open: BTreeMap<u64, (Direction, TcpStream, TcpStream)>,
     last_number: u64,
 }
@@ -118,7 +118,7 @@ impl Drop for Links {
         drop(state);
         self.proxy.changed.notify_all();
         for (quorum, election) in self.addrs.values() {
-            // Whoever waits for connections looks up and sees that it is over.
+            // Wakes the accept loops, so that they see the shutdown.
             let _ = TcpStream::connect(quorum);
             let _ = TcpStream::connect(election);
         }
@@ -178,7 +178,7 @@ fn listen(
                 return;
             }
             let proxy = proxy.clone();
-            // A link that fails is one that breaks: the servers see it, and nobody else need.
+            // A failure just breaks the link: the servers notice, so it needs no report.
             thread::spawn(move || link(&proxy, way, near, target, back));
         }
     });
@@ -252,7 +252,7 @@ fn greet(near: &mut TcpStream, far: &mut TcpStream, back: SocketAddr) -> io::Res
                 message.extend_from_slice(&received[bytes..]);
                 return far.write_all(&message);
             }
-            // Not ours to judge.
+            // Anything else is passed on unchanged.
             _ => return far.write_all(&received),
         }
     }

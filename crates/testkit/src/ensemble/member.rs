@@ -1,4 +1,4 @@
-//! One member: its place, its files, and whoever serves there now.
+//! One member: its addresses, its files and its current process.
 
 use std::fs;
 use std::net::SocketAddr;
@@ -9,7 +9,7 @@ use super::{Description, Error, MyId};
 use crate::java::ServerKind;
 use crate::process::{ServerProcess, four_letter_word, free_port, loopback};
 
-/// What a server says it is (`srvr`).
+/// The mode that a server reports (`srvr`).
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 #[allow(missing_docs, reason = "the names are the words")]
 pub enum Mode {
@@ -42,7 +42,7 @@ pub fn status(server: SocketAddr) -> Option<Mode> {
     Mode::from_word(answer.lines().find_map(|line| line.strip_prefix("Mode: "))?.trim())
 }
 
-/// One place in the ensemble.
+/// One member of the ensemble.
 #[derive(Debug)]
 pub(super) struct Member {
     pub(super) id: MyId,
@@ -102,7 +102,7 @@ impl Member {
         self.server.as_mut().is_some_and(ServerProcess::is_running)
     }
 
-    /// Ends the server's life in whatever way `end` does it, and keeps what it printed.
+    /// Stops the server with `end`, and keeps what it printed.
     pub(super) fn end(&mut self, end: impl FnOnce(&mut ServerProcess)) {
         if let Some(mut server) = self.server.take() {
             end(&mut server);

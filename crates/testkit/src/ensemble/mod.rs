@@ -10,8 +10,8 @@
 //! # Ok::<(), testkit::ensemble::Error>(())
 //! ```
 //!
-//! A member keeps its ports and its dataDir for as long as the ensemble lives, whoever serves
-//! there: it can be killed, wiped, and started again as a server of the other kind.
+//! A member keeps its ports and its dataDir for as long as the ensemble lives, across restarts: it
+//! can be killed, wiped, and started again as a server of the other kind.
 
 mod links;
 mod member;
@@ -31,7 +31,7 @@ pub use running::{Ensemble, TIMEOUT};
 /// The property for the silence after which an Oxkeeper peer counts as failed, in ms.
 pub const HEARTBEAT_TIMEOUT: &str = "zookeeper.oxkeeper.heartbeatTimeoutMs";
 
-/// What `myid` says: the members are numbered from 1 on.
+/// The value of `myid`: the members are numbered from 1 on.
 pub type MyId = u8;
 
 /// What can go wrong with an ensemble under test.
@@ -45,7 +45,7 @@ pub enum Error {
     File {
         /// The file or folder.
         path: PathBuf,
-        /// What the system said.
+        /// The system error.
         source: io::Error,
     },
     /// A client could not connect.
@@ -66,7 +66,7 @@ pub enum Error {
     },
 }
 
-/// Who is in the ensemble, and how its servers are configured.
+/// The members of the ensemble and their configuration.
 #[derive(Debug, Clone)]
 pub struct EnsembleOptions {
     members: Vec<Description>,
@@ -105,7 +105,7 @@ impl EnsembleOptions {
         options.with(kinds, false)
     }
 
-    /// Adds observers, numbered after those who are there.
+    /// Adds observers, numbered after the existing members.
     #[must_use]
     pub fn observers(self, kinds: impl IntoIterator<Item = ServerKind>) -> Self {
         self.with(kinds, true)
@@ -157,8 +157,8 @@ impl EnsembleOptions {
         self
     }
 
-    /// Clients may change the server list. At first only members up to this one are in it; every other
-    /// one knows those and itself.
+    /// Clients may change the server list. At first only members up to this one are in it; every
+    /// other one knows those and itself.
     #[must_use]
     pub fn founded_by(mut self, last: MyId) -> Self {
         self.founders = Some(last);
@@ -180,7 +180,7 @@ impl EnsembleOptions {
         Ensemble::new(self)
     }
 
-    /// Starts everybody and returns when all of them serve.
+    /// Starts all members and returns when all of them serve.
     ///
     /// # Errors
     /// Any.

@@ -24,7 +24,8 @@ const STOP_TIMEOUT: Duration = Duration::from_secs(30);
 const SESSION_TIMEOUT_MS: i32 = 30_000;
 
 /// The members of one ensemble, running or not. Dropping it kills them; after a panic, or with
-/// `OXKEEPER_KEEP_FILES` set, their files and what they printed are kept, and a line says where.
+/// `OXKEEPER_KEEP_FILES` set, their files and what they printed are kept, and their location is
+/// printed.
 #[derive(Debug)]
 pub struct Ensemble {
     members: Vec<Member>,
@@ -103,8 +104,8 @@ impl Ensemble {
         &self.member(id).data_dir
     }
 
-    /// Keeps links to the logs that the members have now, whatever becomes of them: who is sent a
-    /// snapshot forgets its own.
+    /// Keeps links to the logs that the members have now, whatever becomes of them: a member that
+    /// receives a snapshot deletes its logs.
     ///
     /// # Errors
     /// [`Error::File`].
@@ -132,7 +133,7 @@ impl Ensemble {
         present.chain(self.kept_logs.iter().cloned()).collect()
     }
 
-    /// A member as a client names it who wants it in the server list.
+    /// A member's line in a reconfig request.
     pub fn spec(&self, id: MyId) -> String {
         let member = self.member(id);
         format!("server.{id}={};{}", member.line(member.quorum, member.election), member.client)
@@ -151,12 +152,12 @@ impl Ensemble {
         self.member(id).server.as_ref().map(|server| server.folder().join("zoo.cfg"))
     }
 
-    /// Whose server has this place.
+    /// The kind of server that runs as this member.
     pub fn kind(&self, id: MyId) -> ServerKind {
         self.member(id).kind
     }
 
-    /// Everything that servers in this place have printed.
+    /// Everything that servers of this member have printed.
     pub fn output(&self, id: MyId) -> String {
         self.member(id).output()
     }
@@ -175,7 +176,7 @@ impl Ensemble {
         Ok(())
     }
 
-    /// Starts everybody who does not run.
+    /// Starts every member that is not running.
     ///
     /// # Errors
     /// [`Error::Process`].
@@ -229,7 +230,7 @@ impl Ensemble {
             .ok_or_else(|| self.timeout_error(&format!("server {id} stopped when asked")))
     }
 
-    /// Stops a member's process in its tracks (SIGSTOP).
+    /// Suspends a member's process (SIGSTOP).
     ///
     /// # Errors
     /// [`Error::Process`].
@@ -237,7 +238,7 @@ impl Ensemble {
         self.signal(id, "STOP", true)
     }
 
-    /// Lets it go on (SIGCONT).
+    /// Resumes it (SIGCONT).
     ///
     /// # Errors
     /// [`Error::Process`].
@@ -264,7 +265,7 @@ impl Ensemble {
         self.limit_files(id, (!has_space).then_some(0))
     }
 
-    /// Lets a member find its disk full behind so many bytes of any file; `None` ends that.
+    /// Limits a member's files to `max_bytes`, as if its disk were full; `None` lifts the limit.
     ///
     /// # Errors
     /// [`Error::Process`].
@@ -304,18 +305,18 @@ impl Ensemble {
         Ok(ProcessUsage::of(pid.unwrap_or(0))?)
     }
 
-    /// What a member is, if it serves.
+    /// A member's mode, if it serves.
     pub fn mode(&self, id: MyId) -> Option<Mode> {
         let member = self.member(id);
         if member.server.is_none() || member.is_paused { None } else { status(member.client) }
     }
 
-    /// Who says that it leads.
+    /// The member that reports itself as leader.
     pub fn leader(&self) -> Option<MyId> {
         self.ids().into_iter().find(|id| self.mode(*id) == Some(Mode::Leader))
     }
 
-    /// Waits until somebody leads.
+    /// Waits until there is a leader.
     ///
     /// # Errors
     /// [`Error::Timeout`].
@@ -328,7 +329,7 @@ impl Ensemble {
         leader.ok_or_else(|| self.timeout_error("somebody leads"))
     }
 
-    /// Waits until everybody who runs has a part in the ensemble.
+    /// Waits until every running member serves.
     ///
     /// # Errors
     /// [`Error::Timeout`].
@@ -341,8 +342,8 @@ impl Ensemble {
         })
     }
 
-    /// Waits until everybody who runs has applied the same last transaction, and gives its zxid.
-    /// Nobody may write meanwhile.
+    /// Waits until every running member has applied the same last transaction, and returns its
+    /// zxid. No client may write meanwhile.
     ///
     /// # Errors
     /// [`Error::Timeout`].
@@ -354,8 +355,8 @@ impl Ensemble {
             let zxids: Option<Vec<Zxid>> =
                 awake.iter().map(|id| probe::zxid(ensemble.addr(*id)).ok()).collect();
             let mut zxids = zxids.unwrap_or_default();
-            // A Java leader, and who has its snapshot, names the beginning of an epoch in which
-            // nothing was written; its followers name the transaction before.
+            // A Java leader, like a learner with its snapshot, names the beginning of an epoch in
+            // which nothing was written; its followers name the transaction before.
             if zxids.iter().any(|zxid| zxid.counter() != 0) {
                 zxids.retain(|zxid| zxid.counter() != 0);
             }
@@ -365,7 +366,7 @@ impl Ensemble {
         Ok(last)
     }
 
-    /// Waits for anything.
+    /// Waits for a condition.
     ///
     /// # Errors
     /// [`Error::Timeout`] when it does not come true within [`TIMEOUT`].
@@ -409,7 +410,7 @@ impl Ensemble {
         self.connect(id, &Hello::with_timeout_ms(SESSION_TIMEOUT_MS))
     }
 
-    /// A client of a member that says this first.
+    /// A client of a member that connects with this request.
     ///
     /// # Errors
     /// [`Error::Client`].
@@ -425,11 +426,11 @@ impl Ensemble {
         &mut self.members[usize::from(id) - 1]
     }
 
-    /// Keeps the files of the ensemble, with what every member printed, and says where.
+    /// Keeps the files of the ensemble, with what every member printed, and returns their location.
     pub fn keep_files(&mut self) -> Option<PathBuf> {
         let kept = self.folder.take()?.keep();
         for member in &self.members {
-            // For whoever looks at a failure; that it cannot be written must not hide it.
+            // Only a debugging aid: a write error must not hide the failure.
             let _ = fs::write(kept.join(format!("server-{}.out", member.id)), member.output());
         }
         Some(kept)

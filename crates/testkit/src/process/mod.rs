@@ -26,7 +26,7 @@ pub use usage::ProcessUsage;
 /// What can go wrong with a server under test.
 #[derive(Debug, thiserror::Error)]
 pub enum Error {
-    /// The program or its libraries are not on this machine; the text says how to get them.
+    /// The program or its libraries are not on this machine; the message explains how to get them.
     #[error("{what} is missing: {remedy}")]
     PeerMissing {
         /// What was looked for, with its path.
@@ -39,7 +39,7 @@ pub enum Error {
     File {
         /// The file or folder.
         path: PathBuf,
-        /// What the system said.
+        /// The system error.
         source: io::Error,
     },
     /// The program could not be started or signalled.
@@ -47,7 +47,7 @@ pub enum Error {
     Run {
         /// The program.
         program: String,
-        /// What the system said.
+        /// The system error.
         source: io::Error,
     },
     /// The server ended before it served.
@@ -115,7 +115,8 @@ pub struct ServerProcess {
 impl ServerProcess {
     /// Starts a server and returns when it serves.
     ///
-    /// `folder` is its working folder; standard output and error are appended to `server.out` in it.
+    /// `folder` is its working folder; standard output and error are appended to `server.out` in
+    /// it.
     ///
     /// # Errors
     /// [`Error::Run`] when the program cannot be started, [`Error::Exited`] and
@@ -209,7 +210,7 @@ impl ServerProcess {
         self.limit_files((!has_space).then_some(0))
     }
 
-    /// Lets the process find the disk full behind so many bytes of any file; `None` ends that.
+    /// Limits the process's files to `max_bytes`, as if the disk were full; `None` lifts the limit.
     ///
     /// # Errors
     /// As [`ServerProcess::set_disk_space`].
@@ -248,7 +249,7 @@ impl ServerProcess {
         self.start_took
     }
 
-    /// The server's folder: configuration, output and, unless told otherwise, data.
+    /// The server's folder: configuration, output and, by default, data.
     pub fn folder(&self) -> &Path {
         self.folder.path()
     }
@@ -277,7 +278,7 @@ impl ServerProcess {
     /// Sends a four-letter word and returns the whole answer.
     ///
     /// # Errors
-    /// What the system says when the server cannot be reached or does not answer in ten seconds.
+    /// The I/O error when the server cannot be reached or does not answer in ten seconds.
     pub fn four_letter_word(&self, word: &str) -> io::Result<String> {
         four_letter_word(self.launch.client_addr, word, FOUR_LETTER_WORD_TIMEOUT)
     }
@@ -350,7 +351,7 @@ impl Drop for ServerProcess {
 /// Sends a four-letter word to any server and returns the whole answer.
 ///
 /// # Errors
-/// What the system says when the server cannot be reached or does not answer within `timeout`.
+/// The I/O error when the server cannot be reached or does not answer within `timeout`.
 pub fn four_letter_word(addr: SocketAddr, word: &str, timeout: Duration) -> io::Result<String> {
     let mut stream = TcpStream::connect_timeout(&addr, timeout)?;
     stream.set_read_timeout(Some(timeout))?;

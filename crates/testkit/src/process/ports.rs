@@ -1,7 +1,7 @@
 //! Ports for servers under test.
 //!
-//! Nobody listens on the port of a server that is being restarted, so a look does not show that a port
-//! is free. A process claims a block of them by holding its first one for UDP, until it ends.
+//! The port of a restarting server has no listener, so probing does not show that a port is free. A
+//! process claims a block of them by holding its first one for UDP, until it ends.
 //! `interop/peers.py` does the same.
 
 use std::net::{TcpListener, UdpSocket};
@@ -19,7 +19,7 @@ const PORT_MIN: u16 = 16_000;
 const PORT_MAX: u16 = 31_000;
 const BLOCK_PORTS: u16 = 100;
 const BLOCKS: u16 = (PORT_MAX - PORT_MIN) / BLOCK_PORTS;
-/// A process that has so many uses them again.
+/// A process that has claimed this many blocks reuses them.
 const CLAIMED_MAX: usize = 60;
 
 static CLAIMS: Mutex<Claims> = Mutex::new(Claims::new());
@@ -31,8 +31,8 @@ struct Claims {
     unused: Range<u16>,
 }
 
-/// A port of 127.0.0.1 that nobody listens on. No other test process gets it, and this one again
-/// only after thousands of others.
+/// A port of 127.0.0.1 without a listener. No other test process gets it, and this one again only
+/// after thousands of others.
 ///
 /// # Errors
 /// [`Error::NoFreePort`] when all are taken.

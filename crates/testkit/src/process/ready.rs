@@ -54,7 +54,7 @@ fn open_and_close_session(addr: SocketAddr) -> io::Result<bool> {
     // Length, protocolVersion, negotiated timeOut: 0 refuses the session.
     let timeout_ms = i32::from_be_bytes([answer[8], answer[9], answer[10], answer[11]]);
     stream.write_all(&close)?;
-    // The server closes the connection after its reply; what it says is of no interest.
+    // The server closes the connection after its reply; the reply is ignored.
     stream.read_to_end(&mut Vec::new())?;
     Ok(timeout_ms > 0)
 }
