@@ -21,7 +21,7 @@ pub struct Node {
 /// All nodes by path.
 pub type Tree = BTreeMap<String, Node>;
 
-/// How many requests are on the way at once.
+/// How many requests are in flight at once.
 const WINDOW: usize = 256;
 
 /// Reads every node. The client must be allowed to, as the super user is. A node that is deleted
@@ -43,8 +43,7 @@ pub fn tree(client: &mut Client) -> Result<Tree, Error> {
     Ok(tree)
 }
 
-/// Where two trees differ, one line each, at most `lines_max`; `ignore` says of a path that it
-/// does not count.
+/// Where two trees differ, one line each, at most `lines_max`; `ignore` selects the paths to skip.
 pub fn differences(
     before: &Tree,
     after: &Tree,

@@ -1,8 +1,8 @@
 //! An ensemble under load while its servers and links fail, again and again.
 //!
-//! Clients work and note what they are told ([`crate::history`]). Meanwhile servers are killed,
-//! paused, wiped and cut off, one fault at a time, and a quorum of disks always survives. In the
-//! end all servers must hold the same tree, and the whole history must be true. Start at [`run`].
+//! Clients work and record the replies ([`crate::history`]). Meanwhile servers are killed, paused,
+//! wiped and cut off, one fault at a time, and a quorum of disks always survives. In the end all
+//! servers must hold the same tree, and the whole history must be consistent. Start at [`run`].
 
 use std::collections::BTreeMap;
 use std::thread;
@@ -30,7 +30,7 @@ pub struct Options {
     pub observers: Vec<ServerKind>,
     /// How many clients write and read.
     pub clients: usize,
-    /// Which faults are drawn; [`Fault::ALL`] unless somebody looks for something.
+    /// Which faults are drawn; [`Fault::ALL`] unless a specific fault is investigated.
     pub faults: Vec<Fault>,
 }
 
@@ -55,11 +55,11 @@ pub enum Fault {
     KillLeader,
     /// kill -9 of another server; it comes back.
     KillOther,
-    /// Everybody is killed at once, as by a power cut.
+    /// All servers are killed at once, as by a power cut.
     KillAll,
     /// The leader is asked to stop; it comes back.
     StopLeader,
-    /// The leader stands still for longer than the others wait for it, and goes on.
+    /// The leader is paused for longer than the others' timeout, then resumes.
     PauseLeader,
     /// Another server stands still.
     PauseOther,
@@ -69,15 +69,15 @@ pub enum Fault {
     FillLeader,
     /// Another server's disk is full for a while.
     FillOther,
-    /// Nobody reaches the leader any more.
+    /// The leader is cut off from all others.
     CutLeader,
-    /// A server that does not lead reaches nobody.
+    /// A server other than the leader is cut off.
     CutOther,
-    /// What the leader says arrives nowhere; what others say does.
+    /// The leader's outgoing traffic is blocked; its incoming traffic is not.
     MuteLeader,
-    /// The leader hears nothing.
+    /// The leader's incoming traffic is blocked.
     DeafLeader,
-    /// Everything to and from one server takes long.
+    /// All traffic to and from one server is delayed.
     Slow,
 }
 
@@ -104,15 +104,15 @@ impl Fault {
 /// What came out.
 #[derive(Debug, Default)]
 pub struct Report {
-    /// What clients saw, and whether it can be true.
+    /// What clients saw, and whether it is consistent.
     pub workload: workload::Report,
     /// How often each fault happened.
     pub faults: BTreeMap<Fault, usize>,
-    /// The longest time from a fault's beginning until everybody served again.
+    /// The longest time from a fault's beginning until all servers served again.
     pub slowest_recovery: Duration,
 }
 
-/// More than syncLimit, so that everybody notices.
+/// More than syncLimit, so that every server notices.
 const LONG_PAUSE: Duration = Duration::from_secs(3);
 /// The longest time of undisturbed load between two faults.
 const CALM_MAX_MS: usize = 500;
@@ -145,9 +145,10 @@ fn ensemble(options: &Options) -> Result<EnsembleOptions, Error> {
         // Snapshots happen, and more old transactions are wanted than the memory holds.
         .property("zookeeper.snapCount", 3000)
         .property("zookeeper.commitLogCount", 200)
-        // Who comes back late gets a snapshot with the one, and old logs with the other.
+        // A server that returns late gets a snapshot with the one, and old logs with the other.
         .property("zookeeper.snapshotSizeFactor", [1, 1_000_000][options.seed as usize % 2]);
-    // All are at one address, so that only one follower has the port. Ours do without it.
+    // All are at one address, so that only one follower has the port. Oxkeeper servers do without
+    // it.
     let mut kinds = options.voters.iter().chain(&options.observers);
     Ok(match kinds.all(|kind| *kind == ServerKind::Ox) {
         true => ensemble.config("observerMasterPort", free_port()?),

@@ -18,7 +18,7 @@ const HEAD_LEN: u64 = 12;
 const LENGTH_AT: u64 = 8;
 /// The last byte of every record.
 const END: u8 = b'B';
-/// Where the zxid stands in a payload: behind the client id and the cxid.
+/// The offset of the zxid in a payload: after the client id and the cxid.
 const ZXID_AT: u64 = 12;
 /// Longer ones are refused by every server with default limits.
 const PAYLOAD_MAX: u64 = 4 << 20;
@@ -98,7 +98,7 @@ pub fn records(log: &Path) -> Result<Vec<Record>, Error> {
             return Err(Error::Log { path: log.into(), offset: start, reason: "absurd length" });
         }
         let end = start + HEAD_LEN + payload_len + 1;
-        // Whoever was killed may have written the length and not the rest.
+        // A killed server may have written the length and not the rest.
         let is_whole = bytes.get(end as usize - 1) == Some(&END);
         let Some(zxid) = field(&bytes, start + HEAD_LEN + ZXID_AT).filter(|_| is_whole) else {
             break;
@@ -154,7 +154,7 @@ mod tests {
         assert_eq!((first.zxid, first.start, second.zxid), (Zxid(1), 16, Zxid(2)));
         assert_eq!(second.end, first.end + 50);
 
-        // Whoever was killed may have written the length and not all of the rest.
+        // A killed server may have written the length and not all of the rest.
         zero_from(&path, second.end - 9).unwrap();
         assert_eq!(records(&path).unwrap(), [first]);
         zero_from(&path, second.start).unwrap();

@@ -53,7 +53,7 @@ pub enum Error {
     File {
         /// The file.
         path: PathBuf,
-        /// What the system said.
+        /// The system error.
         source: io::Error,
     },
     /// A four-letter word failed.
@@ -78,7 +78,7 @@ impl Error {
     }
 }
 
-/// Says what was tried when a request fails.
+/// Adds the attempted action to the error of a failed request.
 trait Context<T> {
     /// Adds the words to the error.
     fn context(self, what: &str) -> Result<T, Error>;
@@ -106,5 +106,5 @@ pub const SUPER_PROPERTY: (&str, &str) = (
     "super:3/1C1tu5gHki2ujupdutfbTntRM=",
 );
 
-/// What the super user says to be one.
+/// The credentials of the super user.
 pub const SUPER_AUTH: &[u8] = b"super:proof";

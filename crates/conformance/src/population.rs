@@ -29,7 +29,7 @@ struct Held {
     ephemerals: Vec<String>,
 }
 
-/// What was written so far, as far as the tree cannot say it itself.
+/// What was written so far, as far as the tree cannot show it.
 #[derive(Debug, Default)]
 pub struct Population {
     generation: usize,
@@ -99,7 +99,7 @@ impl Population {
         }
     }
 
-    /// Resumes every session on a server that has read the files, and says what is wrong there:
+    /// Resumes every session on a server that has read the files, and reports what is wrong there:
     /// one line per session that is lost, that lost an ephemeral, or that should be gone.
     ///
     /// # Errors
@@ -141,7 +141,8 @@ impl Population {
         &self.to_be_swept
     }
 
-    /// A session to keep with its ephemerals, one of the kept ones to close, one that comes and goes.
+    /// A session to keep with its ephemerals, one of the kept ones to close, one that comes and
+    /// goes.
     fn sessions(&mut self, server: SocketAddr, base: &str) -> Result<(), Error> {
         let mut writer = Writer::open(server, HELD_TIMEOUT_MS)?;
         let mut ephemerals = vec![
@@ -360,7 +361,7 @@ impl Writer {
         self.client.multi(&bad).context("a multi that fails").map(drop)
     }
 
-    /// Refused requests take a place in the history too.
+    /// Refused requests take a zxid in the history too.
     fn refused(&mut self, base: &str) -> Result<(), Error> {
         let refusals = [
             (self.client.create(base, b"", PERSISTENT).map(drop), ErrorCode::NodeExists),

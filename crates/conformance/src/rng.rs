@@ -3,7 +3,7 @@
 pub struct Rng(u64);
 
 impl Rng {
-    /// A generator whose whole future follows from `seed`.
+    /// A generator whose output is determined by `seed`.
     pub fn new(seed: u64) -> Self {
         Rng(seed)
     }

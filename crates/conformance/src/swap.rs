@@ -77,7 +77,7 @@ impl Hop {
         Hop { compression, ..self }
     }
 
-    /// With a snapshot every so many transactions.
+    /// With a snapshot every `snap_count` transactions.
     #[must_use]
     pub const fn snap_count(self, snap_count: u32) -> Self {
         Hop { snap_count, ..self }
@@ -114,7 +114,7 @@ pub struct Report {
     pub hand_overs: usize,
     /// Nodes compared over all hand-overs.
     pub nodes_compared: usize,
-    /// Digests that two servers or two lives of one gave for the same zxid.
+    /// Digests that two servers or two runs of one gave for the same zxid.
     pub digests_compared: usize,
 }
 
@@ -163,7 +163,7 @@ struct Chain {
     population: Population,
     left: Option<Checkpoint>,
     digests: BTreeMap<Zxid, i64>,
-    /// Who wrote the files that the running server has loaded.
+    /// The kind of server that wrote the files that the running server has loaded.
     previous: Option<ServerKind>,
     report: Report,
 }
@@ -182,7 +182,7 @@ impl Chain {
         let Some(left) = self.left.take() else { return Ok(server) };
         let zxid = probe::zxid(addr)?;
         let mut client = super_client(addr)?;
-        // A slow machine comes to ask only after the session that nobody resumes has expired.
+        // A slow machine comes to ask only after the abandoned session has expired.
         let has_expired = zxid.0 == left.zxid.0 + 1
             && client.get_children(&left.doomed, false).context(&left.doomed)?.is_empty();
         if zxid != left.zxid && !has_expired {
@@ -241,7 +241,7 @@ impl Chain {
         self.report.nodes_compared += tree.len();
     }
 
-    /// The ephemerals of the session that nobody resumed go away, and only then.
+    /// The ephemerals of the abandoned session go away, and only then.
     fn await_expiry(
         &mut self,
         hop: &Hop,
@@ -330,7 +330,7 @@ impl Chain {
         }
     }
 
-    /// The same zxid has the same digest, whoever computed it.
+    /// The same zxid has the same digest, on both kinds of server.
     fn check_digests(&mut self, hop: &Hop, addr: SocketAddr) -> Result<(), Error> {
         if !self.settings.digest {
             return Ok(());
@@ -355,7 +355,8 @@ impl Chain {
         Ok(())
     }
 
-    /// A standalone server takes a snapshot at its start, compressed as it was told. Ours serves meanwhile.
+    /// A standalone server takes a snapshot at its start, compressed as configured. Oxkeeper serves
+    /// meanwhile.
     fn check_suffix(&mut self, hop: &Hop) -> Result<(), Error> {
         let wanted = |path: &Path| match hop.compression {
             "" => path.extension().is_some_and(|hex| hex != "gz" && hex != "snappy"),
@@ -404,5 +405,5 @@ const SWEEP_NEVER_MS: u32 = 3_600_000;
 const SWEEP_OFTEN_MS: u32 = 300;
 const EXPIRY_TIMEOUT: Duration = Duration::from_secs(20);
 const STOP_TIMEOUT: Duration = Duration::from_secs(20);
-/// Findings of one kind at one hand-over; more would only say the same.
+/// Findings of one kind at one hand-over; more would only repeat them.
 const LINES_MAX: usize = 10;

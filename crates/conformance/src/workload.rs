@@ -46,8 +46,8 @@ pub fn options(voters: impl IntoIterator<Item = ServerKind>) -> EnsembleOptions 
         .property("zookeeper.snapshotSizeFactor", 1_000_000)
 }
 
-/// Lets clients work while `act` does something to the ensemble, compares all servers, stops
-/// them, and holds what the clients were told against the logs.
+/// Lets clients work while `act` does something to the ensemble, compares all servers, stops them,
+/// and checks the clients' replies against the logs.
 ///
 /// # Errors
 /// When the work cannot begin or files cannot be read; what goes wrong later is a finding.
@@ -68,7 +68,7 @@ pub fn observe(
     };
     let recorder = |number| Recorder::new(&options, number, seed);
     let mut recorders: Vec<Recorder> = (0..clients).map(recorder).collect();
-    // Only of ours it is known which state a read saw, and so which change comes next.
+    // Only for Oxkeeper is it known which state a read saw, and so which change comes next.
     let is_ours = |id| ensemble.kind(id) == ServerKind::Ox;
     let ours: Vec<_> = ensemble.ids().into_iter().filter(|id| is_ours(*id)).collect();
     let ours: Vec<_> = ours.into_iter().map(|id| ensemble.addr(id)).collect();
@@ -82,7 +82,7 @@ pub fn observe(
     let outcome = thread::scope(|scope| {
         recorders.iter_mut().for_each(|recorder| drop(scope.spawn(|| recorder.run(&stop))));
         watchers.iter_mut().for_each(|watcher| drop(scope.spawn(|| watcher.run(&stop))));
-        // Also when `act` panics: the scope waits for everybody.
+        // Also when `act` panics: the scope waits for all threads.
         let _stopping = StopOnDrop(&stop);
         act(ensemble)
     });
@@ -125,8 +125,8 @@ pub fn compare(ensemble: &mut Ensemble, findings: &mut Vec<String>) -> Result<()
     for id in &ids {
         let server = ensemble.addr(*id);
         let mismatches = probe::digest_mismatches(server)?;
-        // Java compares too early behind a snapshot that its leader wrote while it changed its tree. What
-        // follows tells whether the trees are the same.
+        // Java compares digests too early after a fuzzy snapshot from its leader. The checks below
+        // show whether the trees are the same.
         if mismatches > 0 && ensemble.kind(*id) == ServerKind::Ox {
             findings.push(format!("server {id} counts {mismatches} wrong digests"));
         }

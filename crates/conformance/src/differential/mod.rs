@@ -6,7 +6,7 @@
 //! connections, apart from bursts on one connection, so the answers do not depend on timing. What
 //! Java keeps in hash order is compared as a set; times are not compared.
 //!
-//! Start at [`run`]. Differences that are meant stand in [`explained`].
+//! Start at [`run`]. Intended differences are listed in [`explained`].
 
 mod dump;
 pub mod explained;
@@ -43,7 +43,7 @@ pub struct Options {
     pub servers: [ServerKind; 2],
     /// The kind of the tested ensemble's leader, if it differs from the tested server's.
     pub leader: Option<ServerKind>,
-    /// What the server that is asked is to its ensemble; rounds take these in turn.
+    /// The role of the queried server in its ensemble; rounds rotate through these.
     pub roles: Vec<Role>,
     /// Connections.
     pub slots: usize,
@@ -131,7 +131,7 @@ pub fn run(options: &Options, mut progress: impl FnMut(&str)) -> Result<Report, 
         ops += wanted;
         if options.only_round.is_none_or(|only| only == round) {
             let profile = profiles[round % profiles.len()];
-            // Five profiles and four roles: each comes to each.
+            // Five profiles and four roles, so every combination occurs.
             let role = options.roles[round % options.roles.len()];
             let found = round::run(options, round, (profile, role), wanted, &mut report)?;
             progress(&format!(

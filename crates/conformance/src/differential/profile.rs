@@ -15,7 +15,8 @@ pub struct Profile {
     pub reconfig: bool,
     /// `zookeeper.skipACL`.
     pub skip_acl: bool,
-    /// `localSessionsEnabled` and `localSessionsUpgradingEnabled`, which mean something in ensembles.
+    /// `localSessionsEnabled` and `localSessionsUpgradingEnabled`, which mean something in
+    /// ensembles.
     pub local_sessions: bool,
 }
 

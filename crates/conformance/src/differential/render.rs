@@ -108,7 +108,7 @@ impl Names {
             run.sort();
         }
         let mut lines: Vec<String> = lines.into_iter().map(|(_, line)| line).collect();
-        // Java tells of a new server list twice.
+        // Java reports a new server list twice.
         lines.dedup_by(|a, b| a == b && a.starts_with("event") && a.contains(path::CONFIG));
         lines
     }

@@ -41,7 +41,8 @@ pub fn run(
     let mut round = Round::start(options, round, kind, report)?;
     let before = round.report.differences.len();
     if let Err(error) = round.drive(ops) {
-        // A server that goes away in the middle is a finding, not a failure of the differential test.
+        // A server that goes away in the middle is a finding, not a failure of the differential
+        // test.
         let lines = [vec![error.to_string()], Vec::new()];
         round.differ(&Step::Barrier, "a server is gone".into(), &lines);
     }
@@ -100,7 +101,7 @@ impl<'a> Round<'a> {
         })
     }
 
-    /// Steps until enough operations were made or the servers went apart.
+    /// Steps until enough operations were made or the servers diverged.
     fn drive(&mut self, ops: usize) -> Result<(), Error> {
         let seed = self.options.seed.wrapping_add(self.number as u64);
         let Options { slots, expire_every, .. } = *self.options;
@@ -121,7 +122,7 @@ impl<'a> Round<'a> {
         self.compare_trees()
     }
 
-    /// Makes a step on both servers; `None` when they went apart.
+    /// Makes a step on both servers; `None` when they diverged.
     fn step(&mut self, step: &Step) -> Result<Option<Outcome>, Error> {
         let changed = self.injected(step);
         let second = changed.as_ref().unwrap_or(step);
@@ -182,7 +183,7 @@ impl<'a> Round<'a> {
         }
     }
 
-    /// After a meant difference the second server may have used more or fewer zxids.
+    /// After an intended difference the second server may have used more or fewer zxids.
     fn realign(&mut self) -> Result<(), Error> {
         let want = self.sides[0].zxid().map_err(|error| self.lost(0, error))?;
         let have = self.sides[1].zxid().map_err(|error| self.lost(1, error))?;

@@ -13,7 +13,7 @@ use testkit::client::{Client, Error, Hello, Packet, request};
 /// A session id that no server grants: its top byte names server 0x7f.
 const UNKNOWN_SESSION: SessionId = SessionId(0x7f00_0000_1234_5678);
 
-/// How long the session of [`Step::Expire`] lives without a sign of life.
+/// How long the session of [`Step::Expire`] lives without a heartbeat.
 const SHORT_SESSION_MS: i32 = 2000;
 
 /// How long a server may take to expire it.
@@ -87,7 +87,7 @@ impl Side {
         }
     }
 
-    /// Does the rest of the step and says what was seen.
+    /// Does the rest of the step and returns what was seen.
     pub fn finish(&mut self, step: &Step) -> Outcome {
         match step {
             Step::Connect(slot, greeting) => vec![(*slot, self.greet(*slot, greeting))],
@@ -175,7 +175,7 @@ impl Side {
                 state.client = None;
             }
             None if may_close(&seen) => {
-                // The first ping can cross a close that is on its way; the second cannot.
+                // The first ping can cross a close that is in flight; the second cannot.
                 let result = ping(client, &mut seen).and_then(|()| ping(client, &mut seen));
                 if let Err(error) = result {
                     seen.push(trouble(error));
@@ -208,8 +208,8 @@ impl Side {
         let SlotState { client: old, server: old_server, .. } = &mut self.slots[slot];
         let has_moved = *old_server != server;
         if let Some(mut old) = old.take().filter(|_| hello.session_id.0 != 0) {
-            // A server closes the older connection of a session at once. Another one finds out when it
-            // passes on a write, unless the session stayed there.
+            // A server closes the older connection of a session at once. Another one finds out when
+            // it passes on a write, unless the session stayed there.
             let rest = if has_moved {
                 write_late(&mut old, &mut seen)
             } else {
@@ -329,7 +329,7 @@ impl Side {
         seen
     }
 
-    /// Events on the way to the slot; a connection that is gone leaves the slot.
+    /// Events in flight to the slot; a connection that is gone leaves the slot.
     fn ping(&mut self, slot: Slot) -> Vec<Seen> {
         let mut seen = Vec::new();
         if let Some(client) = &mut self.slots[slot].client
@@ -404,8 +404,9 @@ fn receive_replies(client: &mut Client, ops: &[i32], seen: &mut Vec<Seen>) -> Re
     Ok(())
 }
 
-/// Reads and writes over a connection whose session may be elsewhere by now. One after the other: a leader
-/// closes the connection at the first, and Java would still refuse the second with a zxid of its own.
+/// Reads and writes over a connection whose session may be elsewhere by now. One after the other: a
+/// leader closes the connection at the first, and Java would still refuse the second with a zxid of
+/// its own.
 fn write_late(client: &mut Client, seen: &mut Vec<Seen>) -> Result<(), Error> {
     client.send(OpCode::Exists, &request::path_watch(Some("/"), false))?;
     receive_replies(client, &[OpCode::Exists.code()], seen)?;
@@ -413,7 +414,7 @@ fn write_late(client: &mut Client, seen: &mut Vec<Seen>) -> Result<(), Error> {
     receive_replies(client, &[OpCode::SetData.code()], seen)
 }
 
-/// Notes events until a ping is answered.
+/// Records events until a ping is answered.
 fn ping(client: &mut Client, seen: &mut Vec<Seen>) -> Result<(), Error> {
     client.send(OpCode::Ping, &[])?;
     loop {
@@ -424,7 +425,7 @@ fn ping(client: &mut Client, seen: &mut Vec<Seen>) -> Result<(), Error> {
     }
 }
 
-/// Notes everything until the server closes the connection.
+/// Records everything until the server closes the connection.
 fn drain(client: &mut Client, seen: &mut Vec<Seen>) -> Result<(), Error> {
     loop {
         match client.receive() {

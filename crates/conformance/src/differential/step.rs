@@ -97,7 +97,7 @@ pub enum Step {
     Garbage(Slot, Vec<u8>),
     /// A short session is created, makes ephemerals and is left to expire.
     Expire(Vec<Request>),
-    /// Every connection pings, so that events on the way are seen now.
+    /// Every connection pings, so that events in flight are seen now.
     Barrier,
 }
 

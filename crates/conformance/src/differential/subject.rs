@@ -76,7 +76,7 @@ impl Subject {
             .property(HEARTBEAT_TIMEOUT, 4000);
         // Of two new servers the second is elected.
         let options = EnsembleOptions::voters([kind, leader]).observers([kind]).server(server);
-        // Each role meets the other count when its turn comes again.
+        // Each role gets the other I/O thread count in its next turn.
         let ensemble = options.alternate_io_threads(Some(round / ROLES.len())).start()?;
         let is = |id: &MyId, mode: &Mode| ensemble.mode(*id) == Some(*mode);
         let found =
@@ -108,7 +108,7 @@ impl Subject {
         }
     }
 
-    /// Whether nobody has ended.
+    /// Whether no server has exited.
     pub fn is_running(&mut self) -> bool {
         match self {
             Subject::Standalone(server) => server.is_running(),

@@ -18,8 +18,8 @@ use super::wire::options;
 /// Small, so that records and nodes reach it.
 const LIMITS: Limits = Limits { max_buffer_bytes: 1 << 16, extra_bytes: 0 };
 
-/// A transaction log. Records follow each other, end before the file does and are the same when
-/// the file is cut behind the last of them.
+/// A transaction log. Records follow each other, end before the file does and are the same when the
+/// file is truncated after the last of them.
 pub fn log(input: &[u8]) {
     let vfs = MemVfs::new();
     let path = Path::new("/data/version-2/log.1");
@@ -48,8 +48,8 @@ fn read_log(vfs: &MemVfs, path: &Path) -> Option<(Vec<Zxid>, u64)> {
     }
 }
 
-/// A snapshot; the first byte says how it is compressed. One that is read to its end is also
-/// valid at first sight, and its nodes are taken or refused by a tree.
+/// A snapshot; the first byte selects the compression. One that is read to its end is also valid at
+/// first sight, and its nodes are taken or refused by a tree.
 pub fn snapshot(input: &[u8]) {
     let Some((first, bytes)) = input.split_first() else { return };
     let vfs = MemVfs::new();
@@ -89,8 +89,8 @@ fn load(loader: &mut Loader, node: &SnapshotNode<'_>) -> bool {
     loader.node(path, node.data.clone(), node.acl_key, node.stat).is_ok()
 }
 
-/// The snapshot that a leader streams. What a learner takes over it can send on, and the next one
-/// takes over the same.
+/// The snapshot that a leader streams. A learner can forward what it accepts, and the next learner
+/// accepts the same.
 pub fn learner_stream(input: &[u8]) {
     let Some(sent_on) = relay(input) else { return };
     assert_eq!(relay(&sent_on), Some(sent_on), "a tree changes on its way");
@@ -111,7 +111,7 @@ fn relay(mut input: &[u8]) -> Option<Vec<u8>> {
 }
 
 /// A whole dataDir: the snapshot, then a log, with the snapshot's length in front (two bytes).
-/// Recovery gives a state or a refusal with a text; what it gave, it gives again.
+/// Recovery returns a state or an error with a message, and the same again when repeated.
 pub fn recovery(input: &[u8]) {
     let Some((length, rest)) = input.split_first_chunk::<2>() else { return };
     let (snapshot, log) = rest.split_at(usize::from(u16::from_be_bytes(*length)).min(rest.len()));

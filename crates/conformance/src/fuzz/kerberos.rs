@@ -15,7 +15,7 @@ const CIPHERS: [u8; 2] = [17, 23];
 const KEY: [u8; 16] = [7; 16];
 
 /// The first byte chooses the cipher. The rest is tried as every message from outside, and as what
-/// is encrypted in them. Nobody is accepted by a message that was not encrypted with the key.
+/// is encrypted in them. A message that was not encrypted with the key never authenticates.
 pub fn message(input: &[u8]) {
     let Some((first, input)) = input.split_first() else { return };
     let cipher = CIPHERS[usize::from(first & 1)];
@@ -42,7 +42,7 @@ pub fn message(input: &[u8]) {
     let _ = parse_tgs_reply(&kdc_request.expect("a question"), input, &own);
 }
 
-/// A keytab or a ticket cache. Everybody whom a keytab names has a key.
+/// A keytab or a ticket cache. Every principal in a keytab has a key.
 pub fn keytab(input: &[u8]) {
     if let Ok(keytab) = Keytab::parse(input) {
         assert!(keytab.principals().iter().all(|principal| !keytab.keys(principal).is_empty()));
@@ -196,7 +196,7 @@ fn reply_secret(cipher: u8) -> Vec<u8> {
     application(25, &[&start[..], &[time(), time(), time(), time(), realm(), service()]].concat())
 }
 
-/// The KDC's answer to a first question.
+/// The KDC's reply to an initial request.
 fn reply(cipher: u8, secret: &[u8]) -> Vec<u8> {
     let (ticket, secret) = (ticket(cipher, b""), encrypted(cipher, 3, secret));
     application(11, &[number(5), number(11), Vec::new(), realm(), name(&["bob"]), ticket, secret])

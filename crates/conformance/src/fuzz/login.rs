@@ -7,7 +7,7 @@ const LOGINS: &str = "// Who may log in.\n\
     Server { org.apache.zookeeper.server.auth.DigestLoginModule required\n\
     user_bob=\"b\\\"s ${home}\" /* and */ user_eve=secret; };\nClient { a.B optional x=\"\\101\"; };";
 
-/// A server lets nobody in but those that it knows, and a client does not trust a server by chance.
+/// A server authenticates only known users, and a client does not trust a server by chance.
 pub fn sasl(input: &[u8]) {
     let (mut server, users) = challenged();
     if let Ok(Answer::Accepted { user, .. }) = server.answer(input, &users) {
@@ -25,7 +25,7 @@ pub fn sasl(input: &[u8]) {
     }
 }
 
-/// A login configuration. What is refused has a text.
+/// A JAAS configuration. Every rejection has a message.
 pub fn jaas(input: &[u8]) {
     let text = String::from_utf8_lossy(input);
     if let Err(error) = LoginConfig::parse(&text, |name| (name == "home").then_some("/srv")) {

@@ -1,8 +1,8 @@
 //! Every parser that sees bytes from outside, as a function of bytes.
 //!
-//! The functions are used twice: by the cargo-fuzz targets in `fuzz/`, which search for as long
-//! as they are let, and by [`short`], a seeded run of seconds that is an ordinary test. A target
-//! fails by panicking; besides not panicking it must keep what its comment promises.
+//! The functions are used twice: by the cargo-fuzz targets in `fuzz/`, which search until they are
+//! stopped, and by [`short`], a seeded run of seconds that is an ordinary test. A target fails by
+//! panicking; besides not panicking it must keep what its comment promises.
 
 pub mod files;
 pub mod garbage;
@@ -24,7 +24,7 @@ pub struct Target {
     pub name: &'static str,
     /// Feeds it.
     pub run: fn(&[u8]),
-    /// Inputs that are in order, to start from.
+    /// Valid inputs to start from.
     pub seeds: fn() -> Vec<Vec<u8>>,
     /// How many inputs the short run gives it.
     pub short_inputs: usize,

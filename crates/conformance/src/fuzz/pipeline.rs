@@ -14,7 +14,7 @@ use tree::{DataTree, Watches};
 
 use super::wire::options;
 
-/// Operations by the first byte of a step; what comes behind them in the byte's range is done by
+/// Operations by the first byte of a step; what comes after them in the byte's range is done by
 /// [`Action`].
 pub const OPS: &[OpCode] = &[
     OpCode::Create,
@@ -45,7 +45,7 @@ pub const OPS: &[OpCode] = &[
     OpCode::CloseSession,
 ];
 
-/// What else can happen, by the first byte behind [`OPS`].
+/// What else can happen, by the first byte after [`OPS`].
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub enum Action {
     /// The log becomes durable.

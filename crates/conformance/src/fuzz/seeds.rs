@@ -222,7 +222,7 @@ fn header(zxid: i64, op: OpCode) -> TxnHeader {
 pub fn logs() -> Vec<Vec<u8>> {
     let [one_by_one, at_once] = [1, 100].map(|batch| log_of(&records(), batch));
     let mut javas = one_by_one.clone();
-    // Java ignores our marks, which stand behind the transactions.
+    // Java ignores our marks, which follow the transactions.
     javas[8..16].fill(0);
     let unpadded = {
         let end = at_once.iter().rposition(|byte| *byte != 0).map_or(0, |last| last + 1);
@@ -253,7 +253,7 @@ fn log_of(records: &[TxnRecord], batch: usize) -> Vec<u8> {
     memory.read(dir.join("log.1")).expect("the log that was written")
 }
 
-/// Snapshots of every compression, with the byte in front that tells it.
+/// Snapshots of every compression, with the byte in front that selects it.
 pub fn snapshots() -> Vec<Vec<u8>> {
     let digest = ZxidDigest { zxid: Zxid(7), version: 2, digest: 99 };
     let tails = [
@@ -292,7 +292,7 @@ fn snapshot_of(compression_byte: u8, tail: &SnapshotTail) -> Vec<u8> {
     memory.read(dir.join(snapshot_name(Zxid(0), compression))).expect("the snapshot written")
 }
 
-/// What a leader sends for such a snapshot, with a packet behind it.
+/// What a leader sends for such a snapshot, with a packet after it.
 pub fn learner_streams() -> Vec<Vec<u8>> {
     let memory = MemVfs::new();
     let dir = DataDirs::new("/data").snap_dir();
@@ -316,7 +316,7 @@ pub fn recoveries() -> Vec<Vec<u8>> {
 pub fn configurations() -> Vec<Vec<u8>> {
     let every_key: Vec<String> = config::keys::all()
         .filter_map(|spec| spec.key)
-        // Reading the file of a random name is no subject of ours.
+        // Reading a file with a random name is out of scope.
         .filter(|key| *key != "dynamicConfigFile")
         .map(|key| format!("{}=1\n", key.replace(".N", ".1").replace('*', "x")))
         .collect();

@@ -30,7 +30,7 @@ pub struct Failure {
     pub number: usize,
     /// Where it was saved; `None` when that failed.
     pub saved: Option<PathBuf>,
-    /// What the panic said.
+    /// The panic message.
     pub message: String,
 }
 

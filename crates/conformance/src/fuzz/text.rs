@@ -21,7 +21,7 @@ pub fn properties(input: &[u8]) {
     }
 }
 
-/// A `zoo.cfg`, and the same text as `-D` flags. Whatever is refused or noted has a text.
+/// A `zoo.cfg`, and the same text as `-D` flags. Every error and note has a message.
 pub fn zoo_cfg(input: &[u8]) {
     thread_local! {
         static FOLDER: TempDir = tempfile::tempdir().expect("a folder for zoo.cfg can be made");
@@ -40,7 +40,7 @@ pub fn zoo_cfg(input: &[u8]) {
     }
 }
 
-/// The data of a quota node. What was understood is written so that it is understood again.
+/// The data of a quota node. Whatever parses is written so that it parses again.
 pub fn quota(input: &[u8]) {
     let Ok(stats) = StatsTrack::parse(input) else { return };
     let text = stats.to_string();

@@ -44,7 +44,7 @@ pub fn frames(input: &[u8]) {
     assert_eq!((found, Ok(start)), (whole.len(), ended), "frames depend on how bytes arrive");
 }
 
-/// A handshake. What was understood is encoded to what is understood in the same way.
+/// A handshake. Whatever decodes is re-encoded to bytes that decode the same.
 pub fn connect(input: &[u8]) {
     let Ok(request) = ConnectRequest::decode(&mut Reader::new(input)) else { return };
     let mut bytes = Vec::new();
@@ -85,7 +85,7 @@ fn authenticate(scheme: &str, auth: Option<&[u8]>) {
 }
 
 /// A transaction with header and digest. What was read is written so that it is read again as the
-/// same, and a tree takes it whatever it says.
+/// same, and a tree takes it whatever its content.
 pub fn txn(input: &[u8]) {
     let Ok(record) = TxnRecord::decode(&mut Reader::new(input)) else { return };
     // A close without its list is told from one with a list by what follows: not both ways.

@@ -6,21 +6,21 @@ use proto::{ErrorCode, SessionId, Zxid};
 
 use super::{Answer, Call, Node, Operation, Order, Seen, value_at, value_before};
 
-/// No more lines than this: what follows a first wrong thing is mostly its echo.
+/// The most lines reported: later findings mostly follow from the first.
 const FINDINGS_MAX: usize = 20;
 
 /// What is demanded of the servers.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub enum Consistency {
-    /// What ours promise: the header of a read names exactly the state that it saw, and a sync
-    /// sees whatever anybody was told before.
+    /// Oxkeeper's guarantee: the header of a read names exactly the state that it saw, and a sync
+    /// sees everything that any client saw before.
     Exact,
     /// What the Java server promises. It takes the zxid before it reads, so that a read may see
     /// more; and a leader that has lost its followers answers syncs until it notices.
     Java,
 }
 
-/// Holds what each client noted against the order of the logs. One line per contradiction.
+/// Checks what each client recorded against the order of the logs. One line per contradiction.
 pub fn check<'a>(
     order: &Order,
     clients: impl IntoIterator<Item = &'a [Operation]>,
@@ -115,7 +115,7 @@ impl Client<'_> {
         if entry.zxid <= known {
             return Err(format!("it became {}, but {known} was known before", entry.zxid));
         }
-        // Its session went on over another connection while it was on its way.
+        // Its session went on over another connection while it was in flight.
         if operation.answer.is_none() && entry.err == ErrorCode::SessionMoved.code() {
             return Ok(());
         }
@@ -223,7 +223,8 @@ mod tests {
         Txn::SetData { path, data: Data::new(value.as_bytes()), version: 1 }
     }
 
-    /// Node 0 is created with 10 at zxid 1, refused at 2, set to 20 at 3. At 4 the session has moved.
+    /// Node 0 is created with 10 at zxid 1, refused at 2, set to 20 at 3. At 4 the session has
+    /// moved.
     fn order() -> Order {
         let exists = Txn::Error { code: ErrorCode::NodeExists.code() };
         let moved = Txn::Error { code: ErrorCode::SessionMoved.code() };

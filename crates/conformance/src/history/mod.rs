@@ -1,11 +1,10 @@
 //! Client histories of an ensemble, and their consistency check.
 //!
-//! Clients write, read, sync and watch a few nodes and note everything ([`Recorder`],
-//! [`Watcher`]). The servers' logs say in which order the writes happened ([`Order`]). So the
-//! order is not searched but read, and then held against every answer: nothing that was
+//! Clients write, read, sync and watch a few nodes and record everything ([`Recorder`],
+//! [`Watcher`]). The servers' logs show in which order the writes happened ([`Order`]). So the
+//! order is not searched but read, and then checked against every answer: nothing that was
 //! acknowledged may be missing, nothing may be there twice, every read must be what the tree held
-//! at the zxid it names, and whoever was told something sees no older state later
-//! ([`check`](check::check)).
+//! at the zxid it names, and a client never sees an older state later ([`check`](check::check)).
 
 pub mod check;
 mod order;
@@ -57,7 +56,7 @@ impl Call {
 /// A request and what became of it.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub struct Operation {
-    /// Who asked.
+    /// The session that sent it.
     pub session: SessionId,
     /// The session's number for it.
     pub cxid: i32,
@@ -76,7 +75,7 @@ pub struct Operation {
 pub struct Answer {
     /// After it was read.
     pub at_us: u64,
-    /// What its header says.
+    /// The zxid in its header.
     pub zxid: Zxid,
     /// The error code, 0 for none.
     pub err: i32,

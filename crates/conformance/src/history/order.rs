@@ -11,7 +11,7 @@ use proto::{Data, SessionId, Txn, TxnRecord, Zxid};
 use super::{Node, Timeline, node, number};
 use crate::{Error, files};
 
-/// A transaction that answers a request of ours.
+/// A transaction that answers a request of the test's clients.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub struct Entry {
     /// Its place.
@@ -24,7 +24,7 @@ pub struct Entry {
 #[derive(Debug, Default)]
 pub struct Order {
     records: BTreeMap<Zxid, TxnRecord>,
-    /// By session and its number. Other clients than ours use a number again.
+    /// By session and xid. Clients other than the test's reuse xids.
     entries: BTreeMap<(SessionId, i32), Vec<Entry>>,
     timelines: BTreeMap<Node, Timeline>,
 }
@@ -33,7 +33,7 @@ pub struct Order {
 struct Reading<'a> {
     records: BTreeMap<Zxid, TxnRecord>,
     /// The last transaction of every epoch that another one followed in some log. What a log has
-    /// behind it was never committed.
+    /// after it was never committed.
     ends: BTreeMap<u32, Zxid>,
     /// Logs that were read, by inode, with their first and last transaction: kept logs are links.
     known: BTreeMap<u64, Option<(Zxid, Zxid)>>,
@@ -66,7 +66,7 @@ impl Order {
         Ok(order)
     }
 
-    /// The zxid of every write of ours, and what every node held when.
+    /// The zxid of every write of the test's clients, and what every node held when.
     fn index(&mut self, findings: &mut Vec<String>) {
         let mut last = Zxid::ZERO;
         for (zxid, record) in &self.records {
@@ -137,7 +137,7 @@ impl Order {
     }
 }
 
-/// Ours put four bytes behind a transaction, to tell torn batches from damage.
+/// Oxkeeper puts four bytes after a transaction, to distinguish torn batches from damage.
 fn decode(payload: &[u8]) -> Option<TxnRecord> {
     let whole = |bytes| {
         let mut reader = Reader::new(bytes);
@@ -146,8 +146,8 @@ fn decode(payload: &[u8]) -> Option<TxnRecord> {
     whole(payload).or_else(|| whole(payload.split_last_chunk::<4>()?.0))
 }
 
-/// Whether two servers have logged the same. Java overwrites the parts of a multi that failed while it
-/// applies it, and may write them down or send them afterwards; they mean nothing.
+/// Whether two servers have logged the same. Java overwrites the parts of a multi that failed while
+/// it applies it, and may write them down or send them afterwards; they mean nothing.
 fn are_equal(one: &TxnRecord, other: &TxnRecord) -> bool {
     let parts_if_failed = |record: &TxnRecord| match &record.txn {
         Txn::Multi(parts) => {
@@ -168,7 +168,7 @@ fn value(data: &Data) -> Option<u64> {
 }
 
 impl Reading<'_> {
-    /// Adds a log, and gives its first and last transaction.
+    /// Adds a log, and returns its first and last transaction.
     fn log(&mut self, path: &Path) -> Result<Option<(Zxid, Zxid)>, Error> {
         let inode = fs::metadata(path).map_err(Error::file(path))?.ino();
         if let Some(known) = self.known.get(&inode) {

@@ -11,7 +11,7 @@ use crate::rng::Rng;
 use testkit::client::{Client, Error, Hello, Reply, request};
 
 const BURST_MAX: usize = 8;
-/// A server that says nothing for so long is left for another one.
+/// The client fails over when a server is silent for this long.
 const ANSWER_TIMEOUT: Duration = Duration::from_secs(4);
 const RETRY_PAUSE: Duration = Duration::from_millis(30);
 
@@ -24,8 +24,8 @@ pub struct RecorderOptions {
     pub start: Instant,
     /// The timeout of sessions.
     pub timeout_ms: i32,
-    /// How much earlier than that a server may end a session: what it hears by way of others
-    /// gets lost with them.
+    /// How much earlier than that a server may end a session: activity reported through other
+    /// servers is lost when they fail.
     pub slack_ms: i32,
 }
 
@@ -35,8 +35,8 @@ impl RecorderOptions {
     }
 }
 
-/// A client that works and notes what it was told. It goes from server to server as connections
-/// break, and keeps its session.
+/// A client that works and records the replies. It goes from server to server as connections break,
+/// and keeps its session.
 #[derive(Debug)]
 pub struct Recorder {
     options: RecorderOptions,

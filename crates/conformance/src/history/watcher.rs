@@ -16,14 +16,14 @@ const RETRY_PAUSE: Duration = Duration::from_millis(30);
 pub enum Seen {
     /// A read answered at this zxid; it set a watch if `armed` names a node.
     Reply {
-        /// What its header says.
+        /// The zxid in its header.
         zxid: Zxid,
         /// The node that is watched from now on.
         armed: Option<Node>,
     },
     /// A watch fired.
     Event {
-        /// What its header says.
+        /// The zxid in its header.
         zxid: Zxid,
         /// The node.
         node: Node,
@@ -49,7 +49,7 @@ impl Watcher {
     /// Watches until it is told to stop.
     pub fn run(&mut self, stop: &AtomicBool) {
         while !stop.load(Ordering::Relaxed) {
-            // However a connection ends, the next server is as good.
+            // However a connection ends, the watcher fails over to the next server.
             let _ = self.watch(stop);
             self.server += 1;
             thread::sleep(RETRY_PAUSE);

@@ -87,7 +87,7 @@ impl Connection {
         self.last_zxid.max(self.client.last_zxid())
     }
 
-    /// Takes over what `other` was told.
+    /// Takes over the replies that `other` received.
     pub(super) fn absorb(&mut self, other: &mut Connection) {
         self.written.append(&mut other.written);
         self.unanswered += other.take_unanswered();

@@ -1,10 +1,10 @@
 //! kill -9 under load, again and again: nothing that was acknowledged may be missing.
 //!
-//! Several clients write as fast as they can and note what was acknowledged. The server is killed
-//! at a drawn moment: anywhere, when a snapshot or a new log begins, or while it starts. In half
-//! of the rounds the last log then loses its end too, behind the last acknowledged record, as a
-//! power cut may have it. The server is started on what is left, and every [`Worker`] checks its
-//! part of the tree. Start at [`run`].
+//! Several clients write as fast as they can and record what was acknowledged. The server is killed
+//! at a drawn moment: anywhere, when a snapshot or a new log begins, or while it starts. In half of
+//! the rounds the last log then loses its end too, after the last acknowledged record, as a power
+//! cut may have it. The server is started on what is left, and every [`Worker`] checks its part of
+//! the tree. Start at [`run`].
 
 mod connection;
 mod kill_point;
@@ -45,8 +45,8 @@ pub struct Options {
     pub server: ServerKind,
     /// The I/O threads of an Oxkeeper server.
     pub io_threads: u16,
-    /// In some rounds the Java server takes over in good order, bears the load and is killed;
-    /// `server` starts on what it leaves.
+    /// In some rounds the Java server takes over after a clean shutdown, takes the load and is
+    /// killed; `server` starts on what it leaves.
     pub java_turns: bool,
     /// The longest time of load in one round.
     pub load_max: Duration,
@@ -87,7 +87,7 @@ pub struct Report {
     pub writes: usize,
     /// Writes without an answer when the server was killed.
     pub unanswered: usize,
-    /// Digests that two lives of the server gave for one zxid.
+    /// Digests that two runs of the server gave for one zxid.
     pub digests_compared: usize,
     /// The longest start of `server`.
     pub slowest_start: Duration,
@@ -130,7 +130,7 @@ const SHORT_TIMEOUT_MS: i32 = 800;
 const EXPIRY_TIMEOUT: Duration = Duration::from_secs(4);
 const START_TIMEOUT: Duration = Duration::from_secs(60);
 
-/// Kills a server as often as asked, and says what was lost. `progress` gets a line per round.
+/// Kills a server as often as asked, and reports what was lost. `progress` gets a line per round.
 ///
 /// # Errors
 /// When the first start fails; what goes wrong later is a finding.
@@ -182,7 +182,7 @@ pub fn run(options: &Options, mut progress: impl FnMut(&str)) -> Result<Report, 
         run.server.kill();
         let output = run.server.output();
         let kept = folder.keep();
-        // For whoever looks at the finding; that it cannot be written must not hide it.
+        // Only a debugging aid: a write error must not hide the finding.
         let _ = std::fs::write(kept.join("server.out"), output);
         run.report.findings.push(format!("the files are in {}", kept.display()));
     }
@@ -225,7 +225,7 @@ fn clients() -> Vec<WorkerClient> {
     workers.into_iter().map(|worker| WorkerClient { worker, connection: None }).collect()
 }
 
-/// A worker and its connection, whose session outlives the server's lives.
+/// A worker and its connection, whose session survives server restarts.
 struct WorkerClient {
     worker: Box<dyn Worker>,
     connection: Option<Connection>,
@@ -311,7 +311,7 @@ impl Run {
         self.check_workers(false)
     }
 
-    /// All sessions that nobody keeps alive expire; then everything is looked at once more.
+    /// All abandoned sessions expire; then everything is checked once more.
     fn check_after_expiry(&mut self) -> Result<(), Error> {
         let until = Instant::now() + EXPIRY_TIMEOUT;
         while Instant::now() < until {
@@ -431,7 +431,7 @@ impl Run {
         Ok(())
     }
 
-    /// What the server says of itself before anybody has a session.
+    /// Checks the server's status before any client has a session.
     fn check_server(&mut self) -> Result<(), Error> {
         let zxid = probe::zxid(self.addr())?;
         if zxid < self.zxid_seen {
@@ -451,12 +451,12 @@ impl Run {
         Ok(())
     }
 
-    /// One zxid has one digest, in every life of the server.
+    /// One zxid has one digest, in every run of the server.
     fn compare_digests(&mut self, digests: BTreeMap<Zxid, i64>) {
         if !self.trusts_digests {
             return;
         }
-        // Behind that a transaction may be lost, and its zxid given to another one.
+        // After that a transaction may be lost, and its zxid given to another one.
         for (zxid, digest) in digests.into_iter().take_while(|(zxid, _)| *zxid <= self.zxid_seen) {
             let Some(known) = self.digests.insert(zxid, digest) else { continue };
             self.report.digests_compared += 1;

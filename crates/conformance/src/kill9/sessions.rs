@@ -12,7 +12,7 @@ use testkit::client::{self, Client, Hello, request};
 const EPHEMERALS_MAX: usize = 6;
 /// More are closed.
 const KEPT_MAX: usize = 4;
-/// Sessions that are over are looked at for so many rounds.
+/// Ended sessions are checked for this many rounds.
 const ROUNDS_REMEMBERED: usize = 3;
 
 /// Opens sessions, gives them ephemerals, and closes, keeps or leaves them.
@@ -41,7 +41,7 @@ enum Fate {
     Closing,
     /// Its close was acknowledged.
     Closed,
-    /// Nobody answers for it any more.
+    /// No client keeps it alive any more.
     Left,
 }
 
@@ -59,7 +59,7 @@ impl Sessions {
         };
         let timeout_ms = if fate == Fate::Left { SHORT_TIMEOUT_MS } else { LONG_TIMEOUT_MS };
         let mut own = Connection::open(connection.server(), timeout_ms)?;
-        // A greeting has no zxid: only with this answer it is known which one must survive.
+        // A connect response has no zxid: only this reply shows which one must survive.
         own.client().ping()?;
         let names: Vec<String> =
             (0..1 + rng.below(EPHEMERALS_MAX)).map(|at| format!("{}-{at}", self.next)).collect();

@@ -10,8 +10,8 @@ use storage::vfs::OsVfs;
 use crate::rng::Rng;
 use crate::{Error, files};
 
-/// Cuts or zeroes the last log somewhere behind the record with the zxid `kept`; its header too,
-/// when the log only has later records. Returns whether anything was lost.
+/// Truncates or zeroes the last log somewhere after the record with the zxid `kept`; its header
+/// too, when the log only has later records. Returns whether anything was lost.
 pub(super) fn damage(data_dir: &Path, kept: Zxid, rng: &mut Rng) -> Result<bool, Error> {
     let Some(log) = files::logs(data_dir)?.pop() else { return Ok(false) };
     let records = files::records(&log.path)?;
@@ -31,7 +31,8 @@ pub(super) fn damage(data_dir: &Path, kept: Zxid, rng: &mut Rng) -> Result<bool,
     Ok(offset < end)
 }
 
-/// Takes the record with the zxid `acknowledged` away, what follows, and the server's means to notice it.
+/// Takes the record with the zxid `acknowledged` away, what follows, and the server's means to
+/// notice it.
 pub(super) fn lose_acknowledged(data_dir: &Path, acknowledged: Zxid) -> Result<(), Error> {
     let state_file = data_dir.join("version-2").join(storage::STATE_FILE);
     std::fs::remove_file(&state_file).map_err(Error::file(&state_file))?;

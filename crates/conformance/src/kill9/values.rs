@@ -30,7 +30,7 @@ struct Count {
 }
 
 impl Count {
-    /// Says what is wrong with a value, and goes on from it.
+    /// Reports what is wrong with a value, and continues from it.
     fn settle(&mut self, what: &str, value: u64, findings: &mut Vec<String>) {
         let Count { acknowledged, sent } = *self;
         if value < acknowledged {
@@ -214,7 +214,7 @@ fn multi_failed(reply: &Reply) -> bool {
     }
 }
 
-/// Reads what the setters write: what somebody has read is durable too.
+/// Reads what the setters write: a value that was read must be durable too.
 #[derive(Default)]
 pub(super) struct ValueReader {
     seen: BTreeMap<String, u64>,

@@ -62,7 +62,7 @@ impl Away {
         storage::snapshots(&OsVfs, &self.folder()).unwrap()
     }
 
-    /// The third is back with every node, and the leader has said what was wrong.
+    /// The third is back with every node, and the leader has logged what was wrong.
     fn end(mut self) {
         self.ensemble.start(LATE).unwrap();
         self.check_tree();
@@ -157,7 +157,7 @@ fn there_is_no_room_for_the_snapshot() {
     away.check_tree();
 }
 
-/// Without its state file, only the digests tell.
+/// Without its state file, only the digests reveal the loss.
 #[test]
 fn a_server_that_has_lost_the_end_of_an_epoch_is_repaired() {
     let mut away = Away { ensemble: with_a_log_for_each_write().start().unwrap(), nodes: 0 };

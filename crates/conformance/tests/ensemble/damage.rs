@@ -1,4 +1,4 @@
-//! Members with damaged or foreign files: nothing is lost, and nobody has to help.
+//! Members with damaged or foreign files: nothing is lost, and no operator action is needed.
 
 use std::fs;
 use std::path::{Path, PathBuf};
@@ -29,7 +29,7 @@ pub fn version_2(ensemble: &Ensemble, id: MyId) -> PathBuf {
     ensemble.data_dir(id).join("version-2")
 }
 
-/// Creates a parent and so many children.
+/// Creates a parent and its children.
 pub fn write(ensemble: &Ensemble, id: MyId, parent: &str) {
     let mut client = ensemble.client(id).unwrap();
     client.create(parent, b"", 0).unwrap();
@@ -72,7 +72,7 @@ pub fn with_lagging_c(options: &EnsembleOptions) -> Ensemble {
     ensemble
 }
 
-/// B and C do not elect a leader, and say whom they need. With A nothing is missing.
+/// B and C do not elect a leader, and log which server they need. With A nothing is missing.
 #[track_caller]
 pub fn assert_they_wait_for_a(ensemble: &mut Ensemble) {
     for id in [B, C] {
@@ -186,7 +186,7 @@ fn a_member_repairs_any_damage_while_the_others_work() {
         |log| edit(log, |bytes| bytes.extend([0x5a; 100])),
         |log| edit(log, |bytes| bytes[..4].copy_from_slice(b"junk")),
     ];
-    // Garbage behind the recorded end of the history is only cut away.
+    // Garbage after the recorded end of the history is only truncated.
     let repairs = [1, 2, 2, 3];
     let mut ensemble = start_led_by_second(&three());
     for (round, damage) in damages.into_iter().enumerate() {

@@ -15,7 +15,7 @@ fn wait_for(ensemble: &Ensemble, id: MyId, mode: Mode) {
     ensemble.wait_until(&what, |ensemble| ensemble.mode(id) == Some(mode)).unwrap();
 }
 
-/// What `zkServer.sh status` says of a member.
+/// What `zkServer.sh status` prints for a member.
 fn status(ensemble: &Ensemble, id: MyId) -> (String, bool) {
     let output = Command::new(workspace_root().join("bin/zkServer.sh"))
         .args(["status".as_ref(), ensemble.config_path(id).unwrap().as_os_str()])

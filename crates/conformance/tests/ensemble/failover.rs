@@ -76,7 +76,7 @@ fn the_only_server_that_reaches_everybody_leads() {
     }
 }
 
-/// Gives the epoch of the last write.
+/// Returns the epoch of the last write.
 fn write_through_elections(ensemble: &mut Ensemble, count: usize) -> u32 {
     let mut written = 0;
     let done = ensemble.wait_until("everything is written", |all| {

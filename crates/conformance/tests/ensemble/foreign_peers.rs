@@ -88,7 +88,7 @@ fn foreign_peers_are_logged_and_do_no_harm() {
 
 #[test]
 fn idle_connections_keep_no_member_out() {
-    // Nobody's time runs out in this test.
+    // No timeout expires in this test.
     let options =
         EnsembleOptions::voters([Ox; 3]).config("initLimit", 5000).config("syncLimit", 5000);
     let mut ensemble = options.start().unwrap();

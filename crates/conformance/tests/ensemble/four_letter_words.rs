@@ -11,7 +11,7 @@ use testkit::process::four_letter_word;
 use crate::mixed::{has_java, start_led_by_second};
 
 const EPHEMERAL: i32 = 1;
-/// `hash` has nothing to say after so few transactions.
+/// `hash` is empty after so few transactions.
 const WORDS: [&str; 13] = [
     "cons", "conf", "dirs", "dump", "envi", "isro", "mntr", "ruok", "srvr", "stat", "wchc", "wchp",
     "wchs",

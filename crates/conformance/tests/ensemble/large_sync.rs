@@ -37,7 +37,7 @@ fn with_long_limits(options: EnsembleOptions) -> EnsembleOptions {
     options.config("initLimit", 1000).config("syncLimit", 100)
 }
 
-/// The synchronization of those that are `late` stands still while so much is written. They need no
+/// The synchronization of those that are `late` stalls while the data is written. They need no
 /// second one.
 fn join(options: EnsembleOptions, late: &[MyId], megabytes: usize) -> Ensemble {
     let mut ensemble = start_led_by_second(&with_long_limits(options).with_links());

@@ -6,7 +6,7 @@ use std::time::Duration;
 use conformance::{Error, workload};
 use testkit::ensemble::{Ensemble, MyId};
 
-/// Everything that `clients` are told meanwhile must be true. `what` names the ensemble in the output.
+/// All replies to `clients` meanwhile must be consistent. `what` names the ensemble in the output.
 #[track_caller]
 pub fn survives(
     what: &str,

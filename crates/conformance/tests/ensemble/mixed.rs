@@ -15,17 +15,17 @@ use testkit::java::{interop_dir, java_class_path, skip, workspace_root};
 
 use crate::load::survives_failover;
 
-/// Whether the Java server is here; says so if not.
+/// Whether the Java server is installed; reports the skip if not.
 pub fn has_java(test: &str) -> bool {
     java_class_path().map_err(|why| skip(test, &why)).is_ok()
 }
 
-/// Java says how it synchronizes when it is asked to say much.
+/// Java logs how it synchronizes only at a verbose log level.
 fn options(voters: impl IntoIterator<Item = ServerKind>) -> EnsembleOptions {
     workload::options(voters).property("oxkeeper.interop.log", "INFO")
 }
 
-/// Starts server 2 with server 1, so that it leads, and then everybody else.
+/// Starts server 2 with server 1, so that it leads, and then the others.
 pub fn start_led_by_second(options: &EnsembleOptions) -> Ensemble {
     let mut ensemble = options.create().unwrap();
     ensemble.start(1).unwrap();
@@ -44,7 +44,7 @@ pub fn assert_equal(ensemble: &mut Ensemble) {
     assert_eq!(findings, [""; 0]);
 }
 
-/// Clients work on all servers, first with this leader and then with whoever comes after it.
+/// Clients work on all servers, first with this leader and then with its successor.
 #[track_caller]
 fn works_with(first: ServerKind, leader: ServerKind, third: ServerKind) {
     let mut ensemble = start_led_by_second(&options([first, leader, third]));
@@ -117,7 +117,8 @@ fn last_logged(ensemble: &Ensemble, id: MyId) -> Zxid {
     records.last().map_or(Zxid::ZERO, |record| record.zxid)
 }
 
-/// A leader writes down what nobody else gets, and dies. The next leader's kind cuts it off.
+/// A leader logs a transaction that no other server gets, and dies. The next leader has it
+/// truncated.
 #[track_caller]
 fn what_only_one_has_is_cut_off(old: ServerKind, new: ServerKind) {
     let mut ensemble = start_led_by_second(&options([new, old, new]).with_links());
@@ -132,7 +133,7 @@ fn what_only_one_has_is_cut_off(old: ServerKind, new: ServerKind) {
     let is_logged = |ensemble: &Ensemble| last_logged(ensemble, 2) > known;
     ensemble.wait_until("the leader has logged it", is_logged).unwrap();
     ensemble.kill(2);
-    // What is on its way must not arrive after all.
+    // Packets in flight must not arrive after all.
     ensemble.links().set_around(2, Flow::Cut);
     ensemble.links().heal();
 
@@ -189,7 +190,7 @@ fn everything_reaches(learner: ServerKind, leader: ServerKind) {
     };
     assert!(ensemble.output(id).contains(text));
 
-    // An observer is no voter: without the second one nobody leads.
+    // An observer is no voter: without the second one there is no leader.
     let leader = ensemble.wait_for_leader().unwrap();
     ensemble.kill(if leader == 1 { 2 } else { 1 });
     let is_alone = |ensemble: &Ensemble| ensemble.leader().is_none();
@@ -204,7 +205,7 @@ fn observers_of_either_kind_get_everything() {
     }
 }
 
-/// kazoo, writing one node after the other until its input ends; then it says what was
+/// kazoo, writing one node after the other until its input ends; then it prints what was
 /// acknowledged.
 struct Kazoo(Child);
 
@@ -228,7 +229,7 @@ impl Kazoo {
     }
 }
 
-/// One server after the other becomes ours, and Java's again, while clients write.
+/// One server after the other switches to Oxkeeper and back to Java, while clients write.
 #[test]
 fn a_rolling_replacement_loses_nothing() {
     if !has_java("a_rolling_replacement_loses_nothing") {

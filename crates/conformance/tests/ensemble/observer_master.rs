@@ -19,8 +19,8 @@ fn told(ensemble: &Ensemble, id: MyId, key: &str) -> Option<String> {
     found.map(str::to_owned)
 }
 
-/// Server 2 leads and server 1 feeds the observers 3 and 4. Everything reaches them, also after their
-/// follower was gone.
+/// Server 2 leads and server 1 feeds the observers 3 and 4. Everything reaches them, also after
+/// their follower was gone.
 #[track_caller]
 fn feeds(voters: ServerKind, observers: [ServerKind; 2]) {
     let options = workload::options([voters; 2])

@@ -1,4 +1,4 @@
-//! Two voters and an oracle (`oraclePath`): one goes on alone when it is told to.
+//! Two voters and an oracle (`oraclePath`): one goes on alone when the oracle grants it.
 
 use std::fs;
 
@@ -16,7 +16,7 @@ impl Oracles {
         self.0.path().join(id.to_string()).display().to_string()
     }
 
-    /// Lets one server decide alone, or nobody.
+    /// Lets one server decide alone, or none.
     fn let_alone(&self, alone: Option<MyId>) {
         for id in [1, 2] {
             let word = if alone == Some(id) { "1\n" } else { "0\n" };
@@ -91,8 +91,8 @@ fn nobody_goes_on_alone_without_the_oracles_word() {
     assert!(ensemble.leader().is_none());
 }
 
-/// The oracle was wrong: it let one server go on that missed what the other had decided alone. One of both
-/// loses that. Java's servers keep two trees from then on.
+/// The oracle was wrong: it let one server go on that missed what the other had decided alone. One
+/// of both loses that. Java's servers keep two trees from then on.
 #[test]
 fn two_that_were_let_alone_in_turn_have_one_tree_again() {
     let (mut ensemble, oracles) = start([Ox, Ox]);

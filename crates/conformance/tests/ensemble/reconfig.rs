@@ -30,7 +30,7 @@ fn leave(ids: &str) -> Change {
     Change { leaving: Some(ids.to_owned()), ..Change::default() }
 }
 
-/// Asks server `via` once; gives the new list.
+/// Asks server `via` once; returns the new list.
 fn ask(ensemble: &Ensemble, via: MyId, change: &Change) -> Result<String, client::Error> {
     let mut client = super_client(ensemble.addr(via)).expect("the super user is let in");
     let Change { joining, leaving, members, version } = change;
@@ -82,7 +82,7 @@ fn list_of(ensemble: &Ensemble, id: MyId) -> String {
     String::from_utf8(data).expect("text")
 }
 
-/// Waits until everybody who runs has the same list with these voters.
+/// Waits until every running member has the same list with these voters.
 #[track_caller]
 fn all_have_voters(ensemble: &mut Ensemble, voters: &[MyId]) {
     let awake = ensemble.awake();
@@ -104,8 +104,8 @@ fn all_have_voters(ensemble: &mut Ensemble, voters: &[MyId]) {
         .unwrap();
 }
 
-/// Servers join one by one, then the first ones leave, the leader among them, and clients work all the
-/// time.
+/// Servers join one by one, then the first ones leave, the leader among them, and clients work all
+/// the time.
 #[track_caller]
 fn grows_and_moves(kinds: [ServerKind; 5]) {
     let options = workload::options(kinds).config("standaloneEnabled", false).founded_by(1);
@@ -221,7 +221,7 @@ fn servers_change_role_and_place() {
     assert!(version.0 > 0);
 }
 
-/// Whoever asks in vain is told the same as by Java, in the same order.
+/// Invalid requests get the same errors as from Java, in the same order.
 fn refusals(kind: ServerKind) -> Vec<String> {
     let mut ensemble = workload::options([kind; 3]).founded_by(2).start_founders();
     let version = |text: &str| {
@@ -232,7 +232,7 @@ fn refusals(kind: ServerKind) -> Vec<String> {
     let members = |members: &str| Change { members: Some(members.to_owned()), ..Change::default() };
     let own = format!("{},{}", ensemble.spec(1), ensemble.spec(2));
     let changes = [
-        // Nobody is there who would have to be.
+        // The servers that the new quorum needs are not running.
         Change { version: Some(present), ..join(ensemble.spec(3)) },
         Change { version: Some(present + 1), ..join(ensemble.spec(3)) },
         join("server.3=127.0.0.1:1:2".to_owned()),

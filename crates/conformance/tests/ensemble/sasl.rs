@@ -44,7 +44,7 @@ fn required(options: EnsembleOptions) -> EnsembleOptions {
         .config("quorum.auth.serverRequireSasl", true)
 }
 
-/// Every server takes writes, and who logged in at one is known to all.
+/// Every server takes writes, and a user authenticated at one is known to all.
 #[track_caller]
 fn works(ensemble: &Ensemble) {
     let own = [Acl { perms: perms::ALL, id: Id::new("auth", "") }];
@@ -76,7 +76,7 @@ fn quorum_sasl_works_with_java() {
     }
 }
 
-/// Half way to logins, some servers log in and nobody has to.
+/// Halfway through the rollout, some servers authenticate and none requires it.
 #[test]
 fn quorum_sasl_is_enabled_by_a_rolling_restart() {
     if !has_java("quorum_sasl_is_enabled_by_a_rolling_restart") {
@@ -89,7 +89,7 @@ fn quorum_sasl_is_enabled_by_a_rolling_restart() {
     }
 }
 
-/// One of the servers logs in as section `Stranger` says. Also gives who leads.
+/// One server authenticates with the JAAS section `Stranger`. Also returns the leader.
 fn with_stranger(options: EnsembleOptions, id: u8) -> (Ensemble, u8) {
     let options = options.config_of(id, "quorum.auth.learner.saslLoginContext", "Stranger");
     let mut ensemble = options.create().unwrap();
@@ -110,8 +110,8 @@ fn a_server_with_another_password_is_left_out() {
     assert_eq!(ensemble.mode(3), None);
 }
 
-/// The others log in at the first server, so it hears who leads, and it is refused there again and
-/// again.
+/// The others authenticate to the first server, so it learns the leader, which rejects it
+/// repeatedly.
 #[test]
 fn a_server_that_its_leader_refuses_backs_off() {
     let (options, _logins) = options([Ox; 3]);
@@ -124,7 +124,7 @@ fn a_server_that_its_leader_refuses_backs_off() {
     assert!(count < 10, "{count} times in three seconds");
 }
 
-/// Servers log in with tickets, Java's too, and only from hosts of the server list.
+/// Servers authenticate with Kerberos, Java's too, and only from hosts of the server list.
 #[test]
 fn quorum_sasl_works_with_kerberos() {
     let test = "quorum_sasl_works_with_kerberos";

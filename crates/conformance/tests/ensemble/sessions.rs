@@ -74,7 +74,7 @@ fn a_session_moves_between_ours_and_java() {
     }
 }
 
-/// Only signs of life at a follower keep a session; without them it ends, on all servers.
+/// Only heartbeats at a follower keep a session; without them it ends, on all servers.
 #[test]
 fn sessions_with_heartbeats_stay_and_silent_ones_expire() {
     const SILENT_MS: i32 = 2_000;
@@ -152,7 +152,8 @@ fn a_session_outlives_its_leader() {
     assert_eq!(ends.count(), 1);
 }
 
-/// With local sessions a follower asks nobody until a session wants an ephemeral node.
+/// With local sessions a follower does not contact the leader until a session wants an ephemeral
+/// node.
 #[test]
 fn local_sessions_become_global_when_they_must() {
     let options = EnsembleOptions::voters([Ox; 3]).config("localSessionsEnabled", true);
@@ -185,7 +186,7 @@ fn local_sessions_become_global_when_they_must() {
     }
 }
 
-/// Nobody but its own server knows a local session, not even when that server leads.
+/// Only its own server knows a local session, even when that server leads.
 #[test]
 fn local_sessions_stay_where_they_are() {
     let options = EnsembleOptions::voters([Ox; 3]).config("localSessionsEnabled", true);
@@ -201,7 +202,7 @@ fn local_sessions_stay_where_they_are() {
     }
 }
 
-/// Who accepts it is answered without a leader, but changes nothing.
+/// A client that accepts read-only mode is served without a leader, but cannot write.
 #[test]
 fn reads_go_on_without_a_leader() {
     let options = EnsembleOptions::voters([Ox; 3]).property("readonlymode.enabled", true);
@@ -232,7 +233,7 @@ fn reads_go_on_without_a_leader() {
 }
 
 /// The last server of three answers reads. A client comes back to it with a session that it does
-/// not know: nobody can tell whether that one has ended, but a local one is lost.
+/// not know: it is unknown whether that one has ended, but a local one is lost.
 fn an_unknown_session_without_a_leader(kind: ServerKind, local_sessions: bool) {
     let options = EnsembleOptions::voters([kind; 3]).property("readonlymode.enabled", true);
     let mut ensemble = options.config("localSessionsEnabled", local_sessions).start().unwrap();

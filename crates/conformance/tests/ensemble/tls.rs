@@ -1,4 +1,4 @@
-//! Ensembles whose servers speak TLS with each other.
+//! Ensembles whose servers use TLS with each other.
 
 use conformance::workload;
 use testkit::ensemble::{Ensemble, EnsembleOptions};
@@ -8,7 +8,7 @@ use testkit::keys::Keys;
 use crate::load::survives_failover;
 use crate::mixed::{has_java, start_led_by_second};
 
-/// Everybody shows the same key.
+/// All servers present the same key.
 fn options(keys: &Keys, voters: [ServerKind; 3]) -> EnsembleOptions {
     workload::options(voters)
         .config("ssl.quorum.keyStore.location", keys.text("server.pem"))
@@ -37,7 +37,7 @@ fn ours_and_java_agree_with_tls() {
     }
 }
 
-/// Outside of FIPS mode a certificate has to name the host that shows it.
+/// Outside of FIPS mode a certificate has to name the host that presents it.
 #[test]
 fn a_certificate_for_another_host_is_refused() {
     let test = "a_certificate_for_another_host_is_refused";
@@ -56,7 +56,7 @@ fn a_certificate_for_another_host_is_refused() {
     assert_eq!(ensemble.mode(3), None);
 }
 
-/// Half way from plain text to TLS, each server speaks what it was told and hears both.
+/// Halfway from plaintext to TLS, each server connects as configured and accepts both.
 #[test]
 fn plain_text_and_tls_go_together_for_a_change() {
     let test = "plain_text_and_tls_go_together_for_a_change";

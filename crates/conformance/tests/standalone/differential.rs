@@ -1,4 +1,5 @@
-//! The differential test itself: two servers of one kind never differ, and a planted difference is found.
+//! The differential test itself: two servers of one kind never differ, and a planted difference is
+//! found.
 
 use conformance::differential::{self, Error, Options, Report};
 use testkit::java::{ServerKind, skip};

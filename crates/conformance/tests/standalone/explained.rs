@@ -1,5 +1,5 @@
-//! The meant differences that change the tree, which the differential test therefore never sends: each server
-//! does exactly what the list says.
+//! The intended differences that change the tree, which the differential test therefore never
+//! sends: each server does exactly what the list says.
 
 use jute::Put;
 use proto::{ErrorCode, OpCode};

@@ -52,8 +52,8 @@ fn a_full_disk_confirms_no_write_and_loses_none() {
     assert_eq!(nodes.len(), NODES + 2, "{nodes:?}");
 }
 
-/// ZOOKEEPER-2785: under load nothing was read from clients that had not logged in yet, and they never
-/// did. Here nothing else gets through, because no write is finished without room.
+/// ZOOKEEPER-2785: under load nothing was read from clients that had not authenticated yet, and
+/// they never did. Here nothing else gets through, because no write is finished without room.
 #[test]
 fn zk2785_a_login_waits_for_nobody() {
     let folder = tempfile::tempdir().unwrap();

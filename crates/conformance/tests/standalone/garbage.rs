@@ -1,4 +1,4 @@
-//! Garbage on the client port ends that connection and disturbs nobody else.
+//! Garbage on the client port ends that connection and affects no other.
 //!
 //! `OXKEEPER_GARBAGE_SEED` chooses other garbage.
 

@@ -45,7 +45,7 @@ fn no_acknowledged_write_is_lost() {
     }
 }
 
-/// What the Java server leaves when it is killed is as good for us as what we leave.
+/// Oxkeeper recovers the files of a killed Java server as well as its own.
 #[test]
 fn we_start_on_what_a_killed_java_server_leaves() {
     let options = Options {
@@ -58,7 +58,7 @@ fn we_start_on_what_a_killed_java_server_leaves() {
     check("we_start_on_what_a_killed_java_server_leaves", &options);
 }
 
-/// What is demanded of us holds for the Java server too.
+/// The same requirements hold for the Java server.
 #[test]
 fn the_java_server_passes_as_well() {
     let options = Options { rounds: 3, server: ServerKind::Java, ..Options::default() };

@@ -7,7 +7,7 @@ use testkit::client::{Client, Hello};
 use testkit::java::{ServerKind, ServerOptions, skip};
 use testkit::process::Error;
 
-/// ZOOKEEPER-4306: nobody could read the log any more, and no server started again.
+/// ZOOKEEPER-4306: the log became unreadable, and no server started again.
 #[test]
 fn every_server_starts_behind_the_end_of_a_large_session() {
     let folder = tempfile::tempdir().unwrap();

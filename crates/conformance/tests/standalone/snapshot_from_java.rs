@@ -51,7 +51,7 @@ fn receive(leader: &mut dyn Read) -> (i32, Zxid) {
     leader.read_exact(&mut head).unwrap();
     let [k0, k1, k2, k3, zxid @ .., l0, l1, l2, l3] = head;
     let length = i32::from_be_bytes([l0, l1, l2, l3]).max(0);
-    // Nobody proves who he is here: the list behind the data is null.
+    // The packet has no identities: the list after the data is null.
     let mut rest = vec![0; length as usize + 4];
     leader.read_exact(&mut rest).unwrap();
     (i32::from_be_bytes([k0, k1, k2, k3]), Zxid(i64::from_be_bytes(zxid)))

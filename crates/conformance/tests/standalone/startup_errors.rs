@@ -15,13 +15,13 @@ const UNEXPECTED: i32 = 1;
 const BAD_CONFIGURATION: i32 = 2;
 const DATADIR_NOT_ACCESSIBLE: i32 = 3;
 
-/// A dataDir with one snapshot, several logs behind it, and nobody on it.
+/// A dataDir with one snapshot, several later logs, and no running server.
 struct DataDir {
     folder: tempfile::TempDir,
 }
 
 impl DataDir {
-    /// `None`, and a word about it, when the program is not built.
+    /// `None`, with a message, when the program is not built.
     fn new(test: &str) -> Option<Self> {
         let folder = tempfile::tempdir().unwrap();
         let options = options(folder.path()).readiness(Readiness::Serving);
@@ -61,7 +61,7 @@ impl DataDir {
         paths.map(|path| (path.clone(), fs::read(path).unwrap())).collect()
     }
 
-    /// The server must not start on it, say `texts`, and leave it as it is.
+    /// The server must refuse to start on it, print `texts`, and leave it unchanged.
     #[track_caller]
     fn refused(&self, texts: &[&str]) {
         let before = self.contents();
@@ -205,7 +205,7 @@ fn directories_that_cannot_be() {
     refused(&inside_a_file, DATADIR_NOT_ACCESSIBLE, &[&name(&file)]);
 }
 
-/// Key, value, and what the sentence must say besides the key.
+/// Key, value, and what the message must contain besides the key.
 const BAD_VALUES: &[(&str, &str, &[&str])] = &[
     ("clientPort", "many", &["clientPort=many"]),
     ("clientPort", "70000", &["clientPort=70000", "65535"]),

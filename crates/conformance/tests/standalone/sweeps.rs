@@ -1,5 +1,5 @@
-//! Containers and TTL nodes go away by the clock, so the differential test leaves them alone; this script
-//! tells on each server what is there when, and both must tell the same.
+//! Containers and TTL nodes go away by the clock, so the differential test leaves them alone; this
+//! script records on each server which nodes exist when, and both records must match.
 
 use std::thread;
 use std::time::{Duration, Instant};

@@ -93,7 +93,7 @@ impl Generator {
         if self.slots[slot].connected { self.on_connection(slot) } else { self.reconnect(slot) }
     }
 
-    /// Takes in what the first server answered.
+    /// Records the first server's replies.
     pub fn learn(&mut self, step: &Step, outcome: &Outcome) {
         match step {
             Step::Ask(_, request) => self.learn_reply(std::slice::from_ref(request), outcome),
@@ -109,7 +109,7 @@ impl Generator {
         }
     }
 
-    /// Takes in whether a connection stands and how far it has seen.
+    /// Records whether a connection is open and the last zxid it has seen.
     pub fn learn_slot(&mut self, slot: Slot, connected: bool, last_zxid: i64) {
         self.slots[slot].connected = connected;
         self.slots[slot].last_zxid = last_zxid;
@@ -245,8 +245,8 @@ impl Generator {
         Step::Burst(slot, requests)
     }
 
-    /// Whether the answer is the same however the server's threads take turns; what is kept out
-    /// stands in [`super::explained::AVOIDED`].
+    /// Whether the answer is the same for any thread schedule of the server; the exclusions are
+    /// listed in [`super::explained::AVOIDED`].
     fn may_burst(&self, request: &Request) -> bool {
         let names = |text: &[u8]| request.body.windows(text.len()).any(|window| window == text);
         let quota = self.profile.enforce_quota && (names(b"/q") || names(b"/chroot"));

@@ -13,7 +13,7 @@ const TTLS_MS: [i64; 9] =
 const ODD_XIDS: [i32; 6] = [0, -2, -4, -8, i32::MIN, i32::MAX];
 
 impl Generator {
-    /// Any request that Java answers, sometimes with a damaged body. What is kept out stands in
+    /// Any request that Java answers, sometimes with a damaged body. The exclusions are listed in
     /// [`crate::differential::explained::AVOIDED`].
     pub(super) fn request(&mut self, slot: Slot) -> Request {
         loop {
@@ -237,7 +237,7 @@ impl Generator {
         let leaving = self.rng.number(&[None, Some("1"), Some("x")]);
         let members = self.rng.number(&[None, Some("server.1=127.0.0.1:1:2;3")]);
         let version = self.rng.number(&[-1, 0, 5]);
-        // The servers of an ensemble are needed: another list is asked for only in vain.
+        // The ensemble needs its servers, so only reconfigs that must fail are sent.
         let is_in_vain = version >= 0 || leaving == Some("x");
         match self.role != Role::Standalone && !is_in_vain {
             true => request::reconfig(None, None, None, version),
