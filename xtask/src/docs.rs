@@ -183,7 +183,7 @@ mod tests {
     fn every_group_of_settings_has_its_heading() {
         assert_eq!(KEYS.len(), GROUPS.len());
         let first: Vec<_> = KEYS.iter().map(|keys| keys[0].name()).collect();
-        // Who reorders the groups has to look at the headings.
+        // If the groups are reordered, the headings have to be checked.
         assert_eq!(first[0], "dataDir");
         assert_eq!(first[2], "snapCount");
         assert_eq!(first[3], "jute.maxbuffer");

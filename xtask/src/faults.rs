@@ -16,7 +16,7 @@ pub struct Args {
     /// The first seed; every ensemble has the next one.
     #[arg(long, default_value_t = 1)]
     seed: u64,
-    /// The voters: a word for each, ox or java.
+    /// The voters: ox or java for each.
     #[arg(long, value_delimiter = ',', default_value = "ox,ox,ox")]
     voters: Vec<ServerKind>,
     /// The observers likewise.
@@ -30,7 +30,7 @@ pub struct Args {
     faults: usize,
 }
 
-/// Runs one ensemble after the other; exit code 1 at the first wrong thing.
+/// Runs one ensemble after the other; exit code 1 at the first finding.
 pub fn run(args: &Args) -> Result<ExitCode> {
     let begun = Instant::now();
     let time = Duration::from_secs(60 * args.minutes);

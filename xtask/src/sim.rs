@@ -31,7 +31,7 @@ pub struct Args {
     /// Run only this seed and show everything that happens.
     #[arg(long)]
     seed: Option<u64>,
-    /// With --seed: leave these faults out, such as `0-7,9`. A seed that fails tells which.
+    /// With --seed: leave these faults out, such as `0-7,9`. A seed that fails prints which.
     #[arg(long, requires = "seed", value_name = "FAULTS", value_parser = faults, default_value = "")]
     without: Faults,
     /// Play this schedule and show everything that happens: a file of `crates/sim/schedules`.

@@ -27,7 +27,7 @@ const NODE: &str = "/failover";
 pub struct Recovery {
     /// How long no client could write when the leader was killed, each time, ms.
     pub leader_killed_ms: Vec<f64>,
-    /// The same when the leader was told to stop.
+    /// The same when the leader was stopped gracefully.
     pub leader_stopped_ms: Vec<f64>,
     /// How many writes a follower missed.
     pub missed_writes: u32,
@@ -39,7 +39,7 @@ pub struct Recovery {
     pub tree_bytes: usize,
 }
 
-/// So many servers, configured as operators do.
+/// Starts the servers with a production configuration.
 pub fn start(kind: ServerKind, options: &ServerOptions, members: u8) -> Result<Ensemble> {
     let server = options.clone().config("initLimit", 10).config("syncLimit", 5);
     let voters = EnsembleOptions::voters((0..members).map(|_| kind)).server(server);
@@ -175,7 +175,7 @@ fn time_to_join(ensemble: &mut Ensemble, leader: MyId, member: MyId) -> Result<f
 }
 
 impl Recovery {
-    /// The middle and the worst of the times without a leader, ms.
+    /// The median and the maximum of the times without a leader, ms.
     pub fn summary(times_ms: &[f64]) -> (f64, f64) {
         (median(times_ms.iter().copied()), times_ms.iter().copied().fold(0.0, f64::max))
     }

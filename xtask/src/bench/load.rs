@@ -13,7 +13,7 @@ use testkit::process::ServerProcess;
 use super::ratio::Ratio;
 use super::{Plan, Side, ensemble, median};
 
-/// Load before each run, until all requests are on their way.
+/// Load before each run, until all requests are in flight.
 const RUN_UP_SECONDS: f64 = 0.3;
 
 /// Workload and load of one line of the table.
@@ -28,8 +28,8 @@ pub struct Case {
 }
 
 impl Case {
-    /// All lines. In an ensemble the writes are what matters: 1, 10, 100 and 1000 in flight. How many
-    /// clients share the 100 changes much: each of them costs two system calls a turn.
+    /// All lines. In an ensemble the writes are what matters: 1, 10, 100 and 1000 in flight. How
+    /// many clients share the 100 changes much: each of them costs two system calls a turn.
     pub fn all(members: u8) -> Vec<Case> {
         if members > 1 {
             let loads = [(1, 1), (10, 1), (10, 10), (25, 4), (100, 1), (100, 10)];
@@ -105,7 +105,7 @@ impl Target {
     }
 
     /// Removes what `autopurge` would. The logs of all cases are tens of gigabytes otherwise, and a
-    /// virtual disk that has taken so much stands still for whoever has the next turn.
+    /// virtual disk stalls in the next run after that many writes.
     fn purge(&self) -> Result<()> {
         for dir in &self.data_dirs {
             let output =

@@ -49,7 +49,7 @@ pub struct Args {
     /// Build the program without profile-guided optimization.
     #[arg(long, alias = "untrained")]
     no_pgo: bool,
-    /// Name of the files below docs/benchmarks; by default it tells what was compared.
+    /// Name of the files below docs/benchmarks; by default it describes what was compared.
     #[arg(long)]
     name: Option<String>,
     /// Only cases whose name contains this, such as `get` or `32x16`.
@@ -58,10 +58,10 @@ pub struct Args {
     /// Leave out start time, idle memory and the large tree.
     #[arg(long)]
     load_only: bool,
-    /// Measure nothing but how servers of ours lose a leader and take one back, and print it.
+    /// Only measure and print leader failover and recovery of Oxkeeper servers.
     #[arg(long, requires = "servers")]
     recovery_only: bool,
-    /// Measure nothing but how a large tree gets to a new server of ours, and print it.
+    /// Only measure and print the transfer of a large tree to a new Oxkeeper server.
     #[arg(long, requires = "servers")]
     stream_only: bool,
     /// Print only, write no files.
@@ -79,7 +79,7 @@ pub struct Side {
 }
 
 impl Args {
-    /// The side to compare with, then ours.
+    /// The baseline, then Oxkeeper.
     fn sides(&self) -> Result<[Side; 2]> {
         let options = self.io_threads.into_iter().fold(options(), ServerOptions::io_threads);
         let side =
@@ -101,7 +101,8 @@ impl Args {
 pub struct Plan {
     /// Runs per case and server.
     pub rounds: usize,
-    /// Seconds of load, of all cases in turn, in which a JVM compiles its code before anything counts.
+    /// Seconds of load, of all cases in turn, in which a JVM compiles its code before anything
+    /// counts.
     pub compiling_seconds: f64,
     /// Seconds of load before the first run of a case.
     pub warmup_seconds: f64,
@@ -115,7 +116,7 @@ pub struct Plan {
     pub failures: usize,
     /// What a follower misses.
     pub missed_writes: u32,
-    /// How many nodes of 1 KiB go to a new server of ours.
+    /// How many nodes of 1 KiB go to a new Oxkeeper server.
     pub streamed_nodes: usize,
 }
 
@@ -151,7 +152,7 @@ pub struct Results {
     pub machine: Machine,
     /// How much.
     pub plan: Plan,
-    /// The servers: the one to compare with, then ours.
+    /// The servers: the baseline, then Oxkeeper.
     pub servers: [String; 2],
     /// Throughput, latency and CPU.
     pub cases: Vec<CaseResult>,
@@ -163,7 +164,7 @@ pub struct Results {
     pub members: u8,
     /// What happens when one of several goes.
     pub recovery: Option<[Recovery; 2]>,
-    /// A large tree on its way to a new server of ours, run by run.
+    /// The transfer of a large tree to a new Oxkeeper server, run by run.
     pub streams: Vec<Stream>,
     /// The same under load.
     pub busy_stream: Option<BusyStream>,
@@ -242,7 +243,7 @@ fn command_line() -> String {
     format!("cargo xtask {}", words.join(" "))
 }
 
-/// The middle of the values; 0 of none.
+/// The median of the values; 0 if there are none.
 pub fn median(values: impl IntoIterator<Item = f64>) -> f64 {
     let mut values: Vec<f64> = values.into_iter().collect();
     values.sort_by(f64::total_cmp);

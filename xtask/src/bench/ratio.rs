@@ -2,10 +2,10 @@ use std::fmt;
 
 use serde::Serialize;
 
-/// How many times as much ours did, from runs that followed each other.
+/// The ratio of Oxkeeper's result to the baseline's, from consecutive runs.
 ///
-/// A machine that is shared with others is faster in one minute than in the next. Neighbours in time
-/// have the same luck: their ratios differ far less than the numbers themselves.
+/// A shared machine's speed varies from minute to minute. Consecutive runs see the same conditions,
+/// so their ratios vary far less than the numbers themselves.
 #[derive(Debug, Clone, Copy, Serialize)]
 pub struct Ratio {
     /// The geometric mean.
@@ -15,7 +15,7 @@ pub struct Ratio {
 }
 
 impl Ratio {
-    /// Of pairs: the other's number, and ours.
+    /// Takes pairs of the baseline's number and Oxkeeper's.
     pub fn of(pairs: impl IntoIterator<Item = (f64, f64)>) -> Self {
         let logs: Vec<f64> = pairs.into_iter().map(|(other, ours)| (ours / other).ln()).collect();
         let count = logs.len() as f64;

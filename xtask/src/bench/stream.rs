@@ -1,4 +1,4 @@
-//! A large tree on its way to a server that has none.
+//! Measures the transfer of a large tree to an empty server.
 
 use std::fs::File;
 use std::io::{self, Read as _, Write as _};
@@ -34,7 +34,7 @@ pub struct Stream {
     /// A snapshot of the same tree from its file over a loopback connection into another, synced,
     /// seconds.
     pub copy_seconds: f64,
-    /// What the leader's memory had more at its peak than before.
+    /// The peak growth of the leader's memory.
     pub leader_growth_bytes: u64,
     /// The new server's memory at its peak.
     pub learner_peak_bytes: u64,
@@ -49,13 +49,14 @@ pub struct BusyStream {
     pub seconds: f64,
     /// How many writes there were in that time.
     pub writes: u64,
-    /// What the leader's memory had more at its peak than before.
+    /// The peak growth of the leader's memory.
     pub leader_growth_bytes: u64,
     /// The new server's memory at its peak.
     pub learner_peak_bytes: u64,
 }
 
-/// Fills an ensemble of ours and gives the tree to a new server: several times, and once under load.
+/// Fills an Oxkeeper ensemble and transfers the tree to a new server: several times, and once under
+/// load.
 pub fn measure(side: &Side, members: u8, plan: Plan) -> Result<(Vec<Stream>, BusyStream)> {
     let mut ensemble = start(side.kind, &side.options, members)?;
     let (keys, size) = (plan.streamed_nodes.to_string(), NODE_BYTES.to_string());
@@ -72,7 +73,7 @@ fn replace_disk(ensemble: &mut Ensemble, plan: Plan) -> Result<Stream> {
     let leader = ensemble.wait_for_leader()?;
     let new = other_than(ensemble, leader)?;
     ensemble.kill(new);
-    // Not the leader's: the system would remember what it has read of it.
+    // Not the leader's file: the page cache would keep what was read of it.
     let snapshot = snapshot_since(since, ensemble.data_dir(new)).context("there is a snapshot")?;
     let copy_seconds = copy(&snapshot, ensemble.data_dir(new))?;
     ensemble.wipe(new)?;
@@ -132,9 +133,9 @@ fn replace_disk_under_load(ensemble: &mut Ensemble) -> Result<BusyStream> {
     Ok(stream)
 }
 
-/// Lets every server start again, which then writes a snapshot, and waits for it. What a new server
-/// gets is the whole tree then, not half of it from the log, and nobody else needs the disks. Gives
-/// when the old ones had ended.
+/// Restarts every server, which then writes a snapshot, and waits for it. A new server then gets
+/// the whole tree as a snapshot, not half of it from the log, and the disks are otherwise idle.
+/// Returns when the old processes had ended.
 fn take_snapshots(ensemble: &mut Ensemble) -> Result<SystemTime> {
     ensemble.ids().into_iter().for_each(|id| ensemble.kill(id));
     let since = SystemTime::now();

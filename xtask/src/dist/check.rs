@@ -31,7 +31,7 @@ const FOREIGN_ENV: &[&str] = &[
     "ZOO_LOG_FILE",
 ];
 
-/// Unpacks the archive and has a server of it started, asked and stopped.
+/// Unpacks the archive, then starts, queries and stops its server.
 pub fn archive(archive: &Path, name: &str) -> Result<()> {
     let temp = TempDir::new().context("cannot make a temporary folder")?;
     super::done(Command::new("tar").arg("-xzf").arg(archive).arg("-C").arg(temp.path()), "tar")?;
@@ -95,7 +95,7 @@ impl Installed {
         Ok(())
     }
 
-    /// Moves the data below the root, and to a port that nobody has.
+    /// Moves the data below the root, and to a free port.
     fn configure(&self, data_dir: &str) -> Result<()> {
         let file = self.scripts.join("../conf/zoo.cfg");
         let text = fs::read_to_string(&file).context("the distribution has no zoo.cfg")?;
@@ -106,7 +106,7 @@ impl Installed {
             changed.contains(&format!("{}", self.port)) && changed.contains("data\n"),
             "the configuration has no dataDir={data_dir} or clientPort to change"
         );
-        // A test is nobody else's server.
+        // A test server must not be reachable from other machines.
         let text = format!("{changed}\nclientPortAddress=127.0.0.1\nadmin.enableServer=false\n");
         fs::write(&file, text).context("cannot write zoo.cfg")
     }
@@ -142,7 +142,7 @@ impl Installed {
         command
     }
 
-    /// Runs a subcommand and compares what it says on both streams, and its exit code.
+    /// Runs a subcommand and compares its output on both streams, and its exit code.
     fn expect(&self, word: &str, code: i32, stdout: &str) -> Result<()> {
         let output = self.script(word).output().context("cannot run zkServer.sh")?;
         let said = String::from_utf8_lossy(&output.stdout);
@@ -165,7 +165,7 @@ impl Installed {
         create_and_read_a_node(|| self.script_named("zkCli.sh", &["-server", &server]))
     }
 
-    /// STARTED says that the process exists; on a busy machine it may serve a little later.
+    /// STARTED means that the process exists; on a busy machine it may serve a little later.
     fn wait_until_serving(&self) -> Result<()> {
         let deadline = Instant::now() + START_TIMEOUT;
         while Instant::now() < deadline {
@@ -196,7 +196,7 @@ impl Installed {
 
 impl Drop for Installed {
     fn drop(&mut self) {
-        // After a good run there is nothing to stop, and the script says so.
+        // After a good run there is nothing to stop, and the script reports that.
         let _ = self.script("stop").output();
     }
 }

@@ -1,4 +1,4 @@
-//! What somebody does first with the archive for Windows.
+//! Checks a user's first steps with the Windows archive.
 
 use std::fs;
 use std::path::{Path, PathBuf};
@@ -14,7 +14,7 @@ use super::wine::Wine;
 /// For a server to start, seconds. Usually it takes one.
 const START_MAX: Duration = Duration::from_secs(60);
 
-/// Unpacks the archive, has a server started, asked and stopped, and looks at its files.
+/// Unpacks the archive, starts, queries and stops a server, and checks its files.
 pub fn archive(archive: &Path, name: &str) -> Result<()> {
     let temp = TempDir::new().context("cannot make a temporary folder")?;
     // As in "Program Files".
@@ -66,7 +66,7 @@ impl Installed {
     /// Starts a server and waits until it serves.
     fn start(&self) -> Result<Child> {
         let mut command = self.script("zkServer.cmd", &[])?;
-        // Nobody can type Ctrl-C here, so the end of its input is the word to stop.
+        // Ctrl-C cannot be sent here, so closing its input is the signal to stop.
         command.env("OXKEEPER_ENDS_WITH_PARENT", "1").stdin(Stdio::piped());
         let mut server = command.spawn().context("cannot run wine")?;
         let start = Instant::now();
@@ -78,7 +78,7 @@ impl Installed {
         Ok(server)
     }
 
-    /// Stops a server; what it has said.
+    /// Stops a server and returns its output.
     fn stop(&self, mut server: Child) -> Result<String> {
         drop(server.stdin.take());
         let status = server.wait()?;
@@ -103,7 +103,7 @@ impl Installed {
         self.expect("zkCli.cmd", &[&["-server", &server], words].concat(), wanted)
     }
 
-    /// Runs a script that has to succeed and to say something, on either stream.
+    /// Runs a script that has to succeed and to print the expected text, on either stream.
     fn expect(&self, script: &str, words: &[&str], wanted: &str) -> Result<()> {
         let status = self.script(script, words)?.status().context("cannot run wine")?;
         let said = self.said_by(script)?;
@@ -120,7 +120,7 @@ impl Installed {
         self.wine.command(&self.root, &words, &self.root.join(name))
     }
 
-    /// What a script has said on both streams.
+    /// A script's output on both streams.
     fn said_by(&self, script: &str) -> Result<String> {
         let bytes = fs::read(self.root.join(script)).context("it did not run")?;
         Ok(String::from_utf8_lossy(&bytes).into_owned())

@@ -91,7 +91,7 @@ fn newest_glibc(version_info: &str) -> Option<Vec<u32>> {
     versions.map(numbers).max()
 }
 
-/// Has a server for another processor store a node, with QEMU and Debian's `libc6-*-cross`.
+/// Stores a node on a server built for another processor, with QEMU and Debian's `libc6-*-cross`.
 pub fn check_emulated(program: &Path, processor: &str) -> Result<()> {
     let emulated = || {
         let mut command = Command::new(format!("qemu-{processor}"));

@@ -181,7 +181,7 @@ pub fn cargo_rustc(profile: &str, target: &str) -> Command {
     command
 }
 
-/// Has `cargo`, or a program with its options, build the server.
+/// Builds the server with `cargo`, or a program that takes its options.
 fn rustc(mut cargo: Command, profile: &str) -> Command {
     cargo.args(["rustc", "--locked", "--profile", profile, "-p", "oxkeeper", "--bin", "oxkeeper"]);
     cargo.current_dir(workspace_root());
@@ -223,7 +223,7 @@ fn assemble(root: &Path, binary: &Path, folder: &Path, system: &System) -> Resul
     }
     let notices = notices::text(root, system.target)?;
     fs::write(folder.join("THIRD-PARTY.txt"), notices).context("cannot write THIRD-PARTY.txt")?;
-    // Line tables are most of the dist build and help only who debugs it.
+    // Line tables are most of the dist build and are only needed for debugging.
     let mut strip = Command::new(system.strip);
     strip.arg("-o").arg(folder.join("lib").join(system.program)).arg(binary);
     done(&mut strip, &format!("{} (of binutils)", system.strip))
@@ -262,7 +262,7 @@ fn check_size(program: &Path) -> Result<()> {
     Ok(())
 }
 
-/// Owners and order are fixed, so that an archive does not tell who made it.
+/// Owners and order are fixed, so that an archive does not reveal who made it.
 fn pack(out: &Path, name: &str, archive: &Path) -> Result<()> {
     let mut command = Command::new("tar");
     command.args(["--sort=name", "--owner=0", "--group=0", "--numeric-owner", "-czf"]);
@@ -270,7 +270,7 @@ fn pack(out: &Path, name: &str, archive: &Path) -> Result<()> {
     done(&mut command, "tar")
 }
 
-/// Runs a command to its good end.
+/// Runs a command and fails unless it succeeds.
 pub fn done(command: &mut Command, what: &str) -> Result<()> {
     let status = command.status().with_context(|| format!("cannot run {what}"))?;
     ensure!(status.success(), "{what} ended with {status}");

@@ -1,4 +1,4 @@
-//! A Windows of its own, which Wine makes in a temporary folder.
+//! A private Wine prefix in a temporary folder.
 
 use std::fs::{self, File};
 use std::path::Path;
@@ -37,8 +37,8 @@ impl Wine {
         done(link.arg(names).arg("-ladvapi32"), "x86_64-w64-mingw32-gcc (of gcc-mingw-w64-x86-64)")
     }
 
-    /// A command of Windows' in `folder`, which writes what it says to the file `said`. A pipe
-    /// would not end: the first program starts services, which inherit it.
+    /// A Windows command in `folder`, with its output in the file `said`. A pipe would never close:
+    /// the first program starts services, which inherit it.
     pub fn command(&self, folder: &Path, words: &[&str], said: &Path) -> Result<Command> {
         let file = File::create(said)?;
         let mut command = self.program("wine");
@@ -50,7 +50,7 @@ impl Wine {
     fn program(&self, name: &str) -> Command {
         let mut command = Command::new(name);
         command.env("WINEPREFIX", self.0.path()).env_remove("DISPLAY");
-        // It neither talks about itself nor offers to install other things.
+        // Wine prints no debug output and offers no further installs.
         command.env("WINEDEBUG", "-all").env("WINEDLLOVERRIDES", "mscoree=;mshtml=");
         command
     }

@@ -16,7 +16,7 @@ use testkit::java::target_dir;
 
 use crate::dist::{PROFILE, cargo_rustc, cross, done};
 
-/// Builds what has changed since the last time, and gives the program.
+/// Builds what has changed since the last time, and returns the program.
 pub fn build() -> Result<PathBuf> {
     let (host, folder) = (rustc_print("host-tuple")?, target_dir().join("pgo"));
     let merger = merger(&host)?;
@@ -71,7 +71,7 @@ fn merger(host: &str) -> Result<PathBuf> {
     let tools = Path::new(&rustc_print("sysroot")?).join("lib/rustlib").join(host).join("bin");
     let merger = tools.join("llvm-profdata");
     if !merger.exists() {
-        // If it fails, the next sentence says what to do.
+        // If it fails, the error below explains what to do.
         let _ = Command::new("rustup").args(["component", "add", "llvm-tools"]).status();
     }
     ensure!(

@@ -42,7 +42,7 @@ struct Size {
     member_changes: usize,
 }
 
-/// The tree is large enough for a snapshot and a log behind it.
+/// The tree is large enough for a snapshot and a log after it.
 const FULL: Size = Size {
     seconds: "0.5",
     keys: "1000",

@@ -1,6 +1,6 @@
 use super::metadata::Package;
 
-/// Licences that go with ours (Apache-2.0) without duties beyond naming them.
+/// Licences compatible with Apache-2.0 that require only attribution.
 const ALLOWED: &[&str] = &[
     "MIT",
     "MIT-0",

@@ -4,7 +4,7 @@ use std::process::Command;
 use anyhow::{Context, Result, ensure};
 use serde::Deserialize;
 
-/// A package as `cargo metadata` tells it.
+/// A package as `cargo metadata` reports it.
 #[derive(Debug, Deserialize)]
 pub struct Package {
     /// Its name.

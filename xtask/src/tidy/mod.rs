@@ -11,7 +11,7 @@ use std::process::ExitCode;
 use anyhow::Result;
 use testkit::java::workspace_root;
 
-/// Checks all rules and prints every breach; exit code 1 when there is one.
+/// Checks all rules and prints every violation; exit code 1 when there is one.
 pub fn run() -> Result<ExitCode> {
     let root = workspace_root();
     let packages = metadata::read(&root)?;

@@ -6,7 +6,7 @@ const LAYERS: &[&str] = &[
     "clients", "ensemble", "admin", "start", "lib",
 ];
 
-/// Breaches in one source file of the workspace.
+/// Violations in one source file of the workspace.
 pub fn check(file: &str, code: &str) -> Vec<String> {
     let Some(path) = file.strip_prefix("crates/server/src/") else { return Vec::new() };
     let Some(own) = layer(path) else {

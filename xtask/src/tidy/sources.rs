@@ -36,11 +36,11 @@ const NOT_SANS_IO: &[(&str, &str)] = &[
 const MACHINE_PATHS: &[&str] =
     &[concat!("/wo", "rk/"), concat!("/ro", "ot/"), concat!("/ho", "me/")];
 
-/// Breaches in the files of the checkout.
+/// Violations in the files of the checkout.
 pub fn check(root: &Path) -> Result<Vec<String>> {
     let mut breaches = Vec::new();
     for file in files(root)? {
-        // A file that is listed and gone is being moved by somebody.
+        // A listed file may be missing while it is being moved.
         let Ok(text) = fs::read_to_string(root.join(&file)) else { continue };
         if file.ends_with(".rs") {
             breaches.extend(check_source(&file, &text));
