@@ -20,7 +20,7 @@ pub(crate) struct Link {
     pub(crate) learner: ServerId,
     pub(crate) leader: ServerId,
     /// Learner to leader, leader to learner.
-    pub(crate) lanes: [Lane<Message>; 2],
+    pub(crate) channels: [Channel<Message>; 2],
     /// The leader's queued items, from the first that is not on its disk yet.
     pub(crate) held: VecDeque<Item>,
 }
@@ -31,7 +31,7 @@ pub(crate) struct ClientLink {
     pub(crate) client: usize,
     pub(crate) server: ServerId,
     /// Client to server, server to client.
-    pub(crate) lanes: [Lane<Option<Vec<u8>>>; 2],
+    pub(crate) channels: [Channel<Option<Vec<u8>>>; 2],
     /// Whether its first frame has reached the machine.
     pub(crate) is_accepted: bool,
     /// Nothing arrives before; what was sent is not lost.
@@ -40,19 +40,19 @@ pub(crate) struct ClientLink {
 
 /// One direction of a connection.
 #[derive(Debug)]
-pub(crate) struct Lane<T> {
+pub(crate) struct Channel<T> {
     pub(crate) in_flight: VecDeque<T>,
     /// When the last message in flight arrives.
     busy_until_ms: i64,
 }
 
-impl<T> Default for Lane<T> {
+impl<T> Default for Channel<T> {
     fn default() -> Self {
-        Lane { in_flight: VecDeque::new(), busy_until_ms: 0 }
+        Channel { in_flight: VecDeque::new(), busy_until_ms: 0 }
     }
 }
 
-impl<T> Lane<T> {
+impl<T> Channel<T> {
     /// Sends a message with a delay of `delay_ms`. Returns when it arrives: never before an earlier
     /// one.
     pub(crate) fn send(&mut self, message: T, now_ms: i64, delay_ms: i64) -> i64 {
@@ -104,8 +104,8 @@ impl Network {
 
 impl Link {
     /// The sender and the receiver of a lane.
-    pub(crate) fn ends(&self, lane: usize) -> (ServerId, ServerId) {
-        match lane {
+    pub(crate) fn ends(&self, channel: usize) -> (ServerId, ServerId) {
+        match channel {
             0 => (self.learner, self.leader),
             _ => (self.leader, self.learner),
         }

@@ -14,7 +14,7 @@ use crate::process::Error;
 /// A running KDC, and the folder with its `krb5.conf` and keytabs.
 #[derive(Debug)]
 pub struct Realm {
-    centre: Child,
+    kdc: Child,
     folder: TempDir,
 }
 
@@ -38,7 +38,7 @@ impl Realm {
             return None;
         }
         let folder = tempfile::Builder::new().prefix("realm-").tempdir().expect("a folder");
-        let mut centre = Command::new("python3")
+        let mut kdc = Command::new("python3")
             .arg(workspace_root().join("interop/kerberos/kdc.py"))
             .arg(folder.path())
             .args(options)
@@ -46,10 +46,10 @@ impl Realm {
             .spawn()
             .expect("python3 runs");
         let mut line = String::new();
-        let output = centre.stdout.take().expect("it was asked for");
+        let output = kdc.stdout.take().expect("it was asked for");
         // It prints a line when it is ready.
         BufReader::new(output).read_line(&mut line).expect("a line");
-        let realm = Realm { centre, folder };
+        let realm = Realm { kdc, folder };
         assert!(line.contains("the realm"), "no Kerberos server: {line}");
         Some(realm)
     }
@@ -94,9 +94,9 @@ impl Realm {
 impl Drop for Realm {
     fn drop(&mut self) {
         // On SIGTERM the script stops the KDC.
-        if let Some(pid) = i32::try_from(self.centre.id()).ok().and_then(Pid::from_raw) {
+        if let Some(pid) = i32::try_from(self.kdc.id()).ok().and_then(Pid::from_raw) {
             let _ = kill_process(pid, Signal::TERM);
         }
-        let _ = self.centre.wait();
+        let _ = self.kdc.wait();
     }
 }

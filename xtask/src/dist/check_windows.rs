@@ -82,7 +82,7 @@ impl Installed {
     fn stop(&self, mut server: Child) -> Result<String> {
         drop(server.stdin.take());
         let status = server.wait()?;
-        let said = self.said_by("zkServer.cmd")?;
+        let said = self.output_of("zkServer.cmd")?;
         ensure!(status.success(), "zkServer.cmd ended with {status} and said:\n{said}");
         Ok(said)
     }
@@ -106,7 +106,7 @@ impl Installed {
     /// Runs a script that has to succeed and to print the expected text, on either stream.
     fn expect(&self, script: &str, words: &[&str], wanted: &str) -> Result<()> {
         let status = self.script(script, words)?.status().context("cannot run wine")?;
-        let said = self.said_by(script)?;
+        let said = self.output_of(script)?;
         ensure!(
             status.success() && said.contains(wanted),
             "{script} {words:?} should say {wanted:?}; it ended with {status} and said:\n{said}"
@@ -121,7 +121,7 @@ impl Installed {
     }
 
     /// A script's output on both streams.
-    fn said_by(&self, script: &str) -> Result<String> {
+    fn output_of(&self, script: &str) -> Result<String> {
         let bytes = fs::read(self.root.join(script)).context("it did not run")?;
         Ok(String::from_utf8_lossy(&bytes).into_owned())
     }

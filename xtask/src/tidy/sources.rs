@@ -125,7 +125,7 @@ mod tests {
     fn clocks_are_found_below_the_line_and_only_there() {
         let text = "use std::time::Instant;\n// std::fs is not used\nfn f() {}\n#[cfg(test)]\nmod tests { use std::fs; }";
         assert_eq!(check_source("crates/peer/src/a.rs", text).len(), 1);
-        assert!(check_source("crates/server/src/a.rs", text).is_empty());
+        assert!(check_source("crates/server/src/clock.rs", text).is_empty());
         assert!(check_source("crates/peer/tests/a.rs", text).is_empty());
     }
 

@@ -90,7 +90,7 @@ fn quorum_sasl_is_enabled_by_a_rolling_restart() {
 }
 
 /// One server authenticates with the JAAS section `Stranger`. Also returns the leader.
-fn with_stranger(options: EnsembleOptions, id: u8) -> (Ensemble, u8) {
+fn with_unauthenticated_member(options: EnsembleOptions, id: u8) -> (Ensemble, u8) {
     let options = options.config_of(id, "quorum.auth.learner.saslLoginContext", "Stranger");
     let mut ensemble = options.create().unwrap();
     ensemble.start_all().unwrap();
@@ -101,7 +101,7 @@ fn with_stranger(options: EnsembleOptions, id: u8) -> (Ensemble, u8) {
 #[test]
 fn a_server_with_another_password_is_left_out() {
     let (options, _logins) = options([Ox; 3]);
-    let (ensemble, leader) = with_stranger(required(options), 3);
+    let (ensemble, leader) = with_unauthenticated_member(required(options), 3);
     assert_ne!(leader, 3);
     let is_named = |ensemble: &Ensemble| {
         (1..3).any(|id| ensemble.output(id).contains("wrong password for user \"zk\""))
@@ -115,7 +115,7 @@ fn a_server_with_another_password_is_left_out() {
 #[test]
 fn a_server_that_its_leader_refuses_backs_off() {
     let (options, _logins) = options([Ox; 3]);
-    let (ensemble, _) = with_stranger(required(options), 1);
+    let (ensemble, _) = with_unauthenticated_member(required(options), 1);
     let why = "SASL authentication with the leader failed";
     let refusals = |ensemble: &Ensemble| ensemble.output(1).matches(why).count();
     ensemble.wait_until("it is refused", |ensemble| refusals(ensemble) > 0).unwrap();
@@ -151,7 +151,7 @@ fn quorum_sasl_works_with_kerberos() {
         ensemble.wait_until_all_serve().unwrap();
     }
 
-    let (ensemble, leader) = with_stranger(options([Ox; 3]), 3);
+    let (ensemble, leader) = with_unauthenticated_member(options([Ox; 3]), 3);
     assert_ne!(leader, 3);
     let why = "bob/host.example.org@OXKEEPER.TEST is not a member of this ensemble";
     let is_named = |ensemble: &Ensemble| (1..3).any(|id| ensemble.output(id).contains(why));

@@ -31,7 +31,7 @@ pub(super) fn configuration(request: &CommandRequest<'_>) -> Fields {
 
 pub(super) fn environment(request: &CommandRequest<'_>) -> Fields {
     let entry = |(name, value): (&str, String)| (name.to_owned(), value.into());
-    environment::list(&request.server).into_iter().map(entry).collect()
+    environment::list(request.server).into_iter().map(entry).collect()
 }
 
 pub(super) fn initial_configuration(request: &CommandRequest<'_>) -> Fields {

@@ -5,7 +5,7 @@ use std::collections::VecDeque;
 use peer::StorageCommand;
 use storage::vfs::{Crash, Fault};
 
-use super::work::{Lane, What, Work, next_step};
+use super::work::{What, Work, WorkQueue, next_step};
 use super::{Drive, Record};
 use crate::entry::{self, Entry};
 use crate::rng::Rng;
@@ -51,7 +51,7 @@ impl Drive {
         if rng.chance(500) {
             lanes.reverse();
         }
-        for Lane { active, is_full, .. } in lanes {
+        for WorkQueue { active, is_full, .. } in lanes {
             let mut active = VecDeque::from(active);
             // No completion is reported, whether the operation finishes or not.
             while let Some(step) = next_step(&mut active)
@@ -75,7 +75,7 @@ impl Drive {
     }
 }
 
-impl Lane {
+impl WorkQueue {
     /// The history after the current operation completes, if it changes the history.
     fn outcome(&self, record: &Record) -> Option<Vec<Entry>> {
         match &self.active.first()?.what {

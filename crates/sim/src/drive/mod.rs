@@ -30,7 +30,7 @@ use damage::Image;
 pub(crate) use record::Record;
 pub(crate) use start::{Found, Refused};
 pub(crate) use transfer::SnapshotTransfer;
-use work::Lane;
+use work::WorkQueue;
 pub(crate) use work::{Done, Failed};
 
 /// Nodes of a snapshot that are written in one step.
@@ -44,9 +44,9 @@ pub(crate) struct Drive {
     /// The server's handle, while a server runs.
     disk: Option<Disk>,
     /// The log and everything in order with it.
-    log: Lane,
+    log: WorkQueue,
     /// The epoch files, which need not wait for the log.
-    epochs: Lane,
+    epochs: WorkQueue,
     /// A snapshot that is being written, and the history that it stands for.
     snapshot: Option<(SnapshotJob, Arc<[Entry]>)>,
     /// The configuration files under dynamic reconfiguration. They are separate from the data and
@@ -100,8 +100,8 @@ impl Drive {
             vfs,
             capacity_bytes: None,
             disk: None,
-            log: Lane::default(),
-            epochs: Lane::default(),
+            log: WorkQueue::default(),
+            epochs: WorkQueue::default(),
             snapshot: None,
             view: None,
             is_damaged: false,

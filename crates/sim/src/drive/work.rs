@@ -15,7 +15,7 @@ use crate::entry::{self, Entry};
 
 /// A queue of operations that run sequentially.
 #[derive(Default)]
-pub(super) struct Lane {
+pub(super) struct WorkQueue {
     waiting: VecDeque<Work>,
     /// The operations in progress.
     pub(super) active: Vec<Work>,
@@ -58,7 +58,7 @@ pub(crate) enum Failed {
     Fatal(ExecuteError),
 }
 
-impl Lane {
+impl WorkQueue {
     pub(super) fn is_idle(&self) -> bool {
         self.waiting.is_empty() && self.active.is_empty()
     }
@@ -121,11 +121,11 @@ impl Drive {
     }
 
     pub(crate) fn submit(&mut self, role: u64, command: StorageCommand) {
-        let lane = match command {
+        let work_queue = match command {
             StorageCommand::Truncate { .. } | StorageCommand::Install { .. } => &mut self.log,
             _ => &mut self.epochs,
         };
-        lane.push(role, What::DiskCommand(command));
+        work_queue.push(role, What::DiskCommand(command));
         if let StorageCommand::Truncate { to, .. } = command {
             let kept = entry::count_upto(&self.record.known, to);
             self.record.known.truncate(kept);
@@ -185,8 +185,8 @@ impl Drive {
         self.finish(|drive| &mut drive.epochs)
     }
 
-    fn finish(&mut self, lane: fn(&mut Drive) -> &mut Lane) -> Result<Done, Failed> {
-        let mut active = VecDeque::from(std::mem::take(&mut lane(self).active));
+    fn finish(&mut self, work_queue: fn(&mut Drive) -> &mut WorkQueue) -> Result<Done, Failed> {
+        let mut active = VecDeque::from(std::mem::take(&mut work_queue(self).active));
         let mut done = None;
         let mut role = None;
         while let Some(step) = next_step(&mut active) {
@@ -194,7 +194,7 @@ impl Drive {
             if !matches!(step[0].what, What::Checkpoint(_)) {
                 role = Some(step[0].role);
             }
-            let is_again = std::mem::take(&mut lane(self).is_full);
+            let is_again = std::mem::take(&mut work_queue(self).is_full);
             match self.perform(&step, is_again) {
                 Ok(new) => {
                     self.remember(step);
@@ -206,9 +206,9 @@ impl Drive {
                     if !can_wait || !error.is_disk_full() {
                         return Err(Failed::Fatal(error));
                     }
-                    let lane = lane(self);
-                    lane.active = step.into_iter().chain(active).collect();
-                    lane.is_full = true;
+                    let work_queue = work_queue(self);
+                    work_queue.active = step.into_iter().chain(active).collect();
+                    work_queue.is_full = true;
                     return Err(Failed::Full);
                 }
             }

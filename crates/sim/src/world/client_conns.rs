@@ -11,22 +11,22 @@ use crate::machine::ServerConn;
 
 impl World {
     /// Sends something over a client's connection; `None` is its end.
-    pub(super) fn send_wire(&mut self, id: u64, lane: usize, frame: Option<Vec<u8>>) {
+    pub(super) fn send_wire(&mut self, id: u64, channel: usize, frame: Option<Vec<u8>>) {
         let (now_ms, delay_ms) = (self.now_ms, self.delay());
         let Some(wire) = self.network.wires.get_mut(&id) else { return };
-        let at_ms = wire.lanes[lane].send(frame, now_ms, delay_ms);
-        self.schedule(at_ms - now_ms, Event::Frame { wire: id, lane });
+        let at_ms = wire.channels[channel].send(frame, now_ms, delay_ms);
+        self.schedule(at_ms - now_ms, Event::Frame { wire: id, channel });
     }
 
-    pub(super) fn frame_arrives(&mut self, id: u64, lane: usize) {
+    pub(super) fn frame_arrives(&mut self, id: u64, channel: usize) {
         // Now and then several frames are read at once.
         let several = self.rng.chance(300);
         let Some(wire) = self.network.wires.get_mut(&id) else { return };
         let (client, server) = (wire.client, wire.server);
-        let in_flight = &mut wire.lanes[lane].in_flight;
+        let in_flight = &mut wire.channels[channel].in_flight;
         let count = if several { in_flight.len() } else { in_flight.len().min(1) };
         let frames: Vec<_> = in_flight.drain(..count).collect();
-        match lane {
+        match channel {
             0 => self.on_client_frame(server, id, frames),
             _ => frames.into_iter().for_each(|frame| self.on_server_frame(client, id, frame)),
         }

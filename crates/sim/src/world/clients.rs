@@ -9,7 +9,7 @@ use super::World;
 use super::event::Event;
 use crate::client::{ClientRequest, PendingRequest, frame};
 use crate::history::{Answer, Call, Received};
-use crate::network::{ClientLink, Lane};
+use crate::network::{Channel, ClientLink};
 
 /// The most outstanding requests of a client.
 const WAITING_MAX: usize = 30;
@@ -51,8 +51,8 @@ impl World {
     fn connect_client(&mut self, client: usize) {
         let server = self.choose_server(client);
         let id = self.network.next_conn();
-        let lanes = [Lane::default(), Lane::default()];
-        let wire = ClientLink { client, server, lanes, is_accepted: false, stalled_until_ms: 0 };
+        let channels = [Channel::default(), Channel::default()];
+        let wire = ClientLink { client, server, channels, is_accepted: false, stalled_until_ms: 0 };
         self.network.wires.insert(id, wire);
         let now_ms = self.now_ms;
         let it = &mut self.clients[client];

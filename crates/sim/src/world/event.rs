@@ -11,7 +11,7 @@ pub(super) enum Event {
     /// The newest notification between two servers arrives.
     Vote { from: ServerId, to: ServerId },
     /// The next message of a lane between servers arrives.
-    Deliver { link: u64, lane: usize },
+    Deliver { link: u64, channel: usize },
     /// A learner tries to connect.
     Connect { from: ServerId, role: u64, leader: ServerId, attempt: u32 },
     /// One end of a link notices that it is closed.
@@ -27,7 +27,7 @@ pub(super) enum Event {
     /// A client does something.
     Client(usize),
     /// What a client sent arrives, or what a server sent.
-    Frame { wire: u64, lane: usize },
+    Frame { wire: u64, channel: usize },
     /// The oracle of two voters updates its grant.
     Oracle,
     /// Something goes wrong.

@@ -207,17 +207,17 @@ impl World {
     }
 
     fn release(&mut self, id: u64, pairs: &[(ServerId, ServerId)]) {
-        for lane in 0..2 {
+        for channel in 0..2 {
             let Some(link) = self.network.links.get(&id) else { return };
-            let held = link.lanes[lane].in_flight.len();
-            if !pairs.contains(&link.ends(lane)) || held == 0 {
+            let held = link.channels[channel].in_flight.len();
+            if !pairs.contains(&link.ends(channel)) || held == 0 {
                 continue;
             }
             if self.rng.chance(500) {
                 return self.close_link(id);
             }
             for _ in 0..held {
-                self.schedule(1, Event::Deliver { link: id, lane });
+                self.schedule(1, Event::Deliver { link: id, channel });
             }
         }
     }

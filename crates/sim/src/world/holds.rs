@@ -49,12 +49,13 @@ impl World {
         let point = match event {
             Event::LogDone(id, _) => Point::Log(*id),
             Event::EpochDone(id, _) => Point::Epoch(*id),
-            Event::Deliver { link, lane } => {
+            Event::Deliver { link, channel } => {
                 let link = self.network.links.get(link)?;
-                let Some(Message::Packet(packet)) = link.lanes[*lane].in_flight.front() else {
+                let Some(Message::Packet(packet)) = link.channels[*channel].in_flight.front()
+                else {
                     return None;
                 };
-                let (from, to) = link.ends(*lane);
+                let (from, to) = link.ends(*channel);
                 Point::Message { kind: packet.kind, from, to }
             }
             _ => return None,

@@ -17,7 +17,7 @@ use zab::{learner, member};
 use super::World;
 use super::event::Event;
 use crate::drive::SnapshotTransfer;
-use crate::network::{Lane, Link, Message};
+use crate::network::{Channel, Link, Message};
 
 /// How often a learner tries to connect.
 const ATTEMPTS_MAX: u32 = 5;
@@ -130,7 +130,7 @@ impl World {
         if self.faulty && self.rng.chance(500) {
             let ms = self.rng.between(0, 8 * self.knobs.tick_ms);
             if let Some(open) = self.network.links.get_mut(&link) {
-                open.lanes[1].stall(ms);
+                open.channels[1].stall(ms);
             }
         }
     }
@@ -182,25 +182,26 @@ impl World {
         self.send(link, 0, Message::Packet(message.to_packet()));
     }
 
-    fn send(&mut self, link: u64, lane: usize, message: Message) {
+    fn send(&mut self, link: u64, channel: usize, message: Message) {
         let (now_ms, delay_ms) = (self.now_ms, self.delay());
         let Some(open) = self.network.links.get_mut(&link) else { return };
-        let at_ms = open.lanes[lane].send(message, now_ms, delay_ms);
-        self.schedule(at_ms - now_ms, Event::Deliver { link, lane });
+        let at_ms = open.channels[channel].send(message, now_ms, delay_ms);
+        self.schedule(at_ms - now_ms, Event::Deliver { link, channel });
     }
 
-    pub(super) fn deliver(&mut self, id: u64, lane: usize) {
+    pub(super) fn deliver(&mut self, id: u64, channel: usize) {
         let Some(link) = self.network.links.get(&id) else { return };
-        let (from, to) = link.ends(lane);
+        let (from, to) = link.ends(channel);
         if !self.network.passes(from, to) {
             // TCP tries again; see `heal`.
             return;
         }
         let link = self.network.links.get_mut(&id);
-        let Some(message) = link.and_then(|link| link.lanes[lane].in_flight.pop_front()) else {
+        let Some(message) = link.and_then(|link| link.channels[channel].in_flight.pop_front())
+        else {
             return;
         };
-        match (lane, message) {
+        match (channel, message) {
             (0, Message::Packet(packet)) => {
                 let packets = std::iter::once(packet)
                     .chain(std::iter::from_fn(|| self.next_in_read(id)))
@@ -216,13 +217,13 @@ impl World {
     fn next_in_read(&mut self, id: u64) -> Option<QuorumPacket> {
         let mut due = self.queue.range(..=(self.now_ms, u64::MAX));
         let is_of_link =
-            |event: &Event| matches!(event, Event::Deliver { link, lane: 0 } if *link == id);
+            |event: &Event| matches!(event, Event::Deliver { link, channel: 0 } if *link == id);
         let (&key, event) = due.find(|(_, event)| is_of_link(event))?;
         if self.held_at(event).is_some() {
             return None;
         }
         self.queue.remove(&key);
-        match self.network.links.get_mut(&id)?.lanes[0].in_flight.pop_front()? {
+        match self.network.links.get_mut(&id)?.channels[0].in_flight.pop_front()? {
             Message::Packet(packet) => Some(packet),
             Message::Snapshot(_) => unreachable!("only leaders send snapshots"),
         }
@@ -309,8 +310,8 @@ impl World {
             return self.learn(from, learner::Input::Disconnected);
         };
         let id = self.network.next_conn();
-        let lanes = [Lane::default(), Lane::default()];
-        let link = Link { learner: from, leader: to, lanes, held: VecDeque::new() };
+        let channels = [Channel::default(), Channel::default()];
+        let link = Link { learner: from, leader: to, channels, held: VecDeque::new() };
         self.network.links.insert(id, link);
         if let Some(server) = &mut self.machine(from).server {
             server.upstream = Some(id);

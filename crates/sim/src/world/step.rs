@@ -65,7 +65,7 @@ impl World {
                 }
             }
             Event::Vote { from, to } => self.vote_arrives(from, to),
-            Event::Deliver { link, lane } => self.deliver(link, lane),
+            Event::Deliver { link, channel } => self.deliver(link, channel),
             Event::Connect { from, role, leader, attempt } => {
                 self.connect(from, role, leader, attempt);
             }
@@ -75,7 +75,7 @@ impl World {
             Event::Drained(id, incarnation) => self.drained(id, incarnation),
             Event::SnapshotStep(id, incarnation) => self.snapshot_step(id, incarnation),
             Event::Client(client) => self.client(client),
-            Event::Frame { wire, lane } => self.frame_arrives(wire, lane),
+            Event::Frame { wire, channel } => self.frame_arrives(wire, channel),
             Event::Oracle => self.oracle(),
             Event::Fault => self.fault(),
             Event::DiskSpaceFreed(id) => self.machine(id).disk.set_free_space(None),
@@ -96,10 +96,10 @@ impl World {
             | Event::Drained(id, _)
             | Event::SnapshotStep(id, _)
             | Event::Connect { leader: id, .. } => *id,
-            Event::Deliver { link, lane } => self.network.links.get(link)?.ends(*lane).1,
-            Event::Frame { wire, lane } => {
+            Event::Deliver { link, channel } => self.network.links.get(link)?.ends(*channel).1,
+            Event::Frame { wire, channel } => {
                 let wire = self.network.wires.get(wire)?;
-                let end_ms = match lane {
+                let end_ms = match channel {
                     0 => self.machines[&wire.server].paused_until_ms,
                     _ => self.clients[wire.client].paused_until_ms,
                 };

@@ -337,8 +337,8 @@ impl Election {
             }
             Phase::Looking(looking, _) => {
                 let lags = notification.round < looking.round();
-                let is_told = lags && !looking.may_send_round_to(from);
-                if notification.state == ServerState::Looking && lags && !is_told {
+                let must_notify = lags && !looking.may_send_round_to(from);
+                if notification.state == ServerState::Looking && lags && !must_notify {
                     self.answer(from);
                 }
                 self.count(now_ms, from, &notification);
@@ -362,7 +362,7 @@ impl Election {
         let is_one_of_two =
             self.oracle.is_configured() && self.quorums.committed().is_one_of_two(from);
         // An isolated server would never hear from a quorum which server to follow.
-        let takes_its_word = leads && (is_one_of_two || self.isolated().contains(&self.me));
+        let trusts_leader = leads && (is_one_of_two || self.isolated().contains(&self.me));
         let Phase::Looking(looking, _) = &mut self.phase else { return };
         if from == self.me {
             return;
@@ -371,7 +371,7 @@ impl Election {
             self.oracle.saw_other_voter(now_ms);
         }
         let step = match self.quorums.is_voter(notification.leader) {
-            true if takes_its_word => Step::Join(ballot(notification).vote),
+            true if trusts_leader => Step::Join(ballot(notification).vote),
             true => looking.take(&self.quorums, from, ballot(notification)),
             false if takes_configs && notification.state == ServerState::Looking => {
                 looking.catch_up(notification.round)

@@ -85,7 +85,7 @@ impl Script {
     }
 }
 
-fn says_activate(outputs: &[leader::Output]) -> Option<i64> {
+fn activated_version(outputs: &[leader::Output]) -> Option<i64> {
     outputs.iter().find_map(|output| match output {
         leader::Output::ToLearner(
             _,
@@ -104,11 +104,11 @@ fn a_change_needs_the_old_quorum_and_the_new_one() {
     assert_eq!(got[0], leader::Output::Proposed(next.clone()));
     assert!(matches!(got[1], leader::Output::Disk(DiskCommand::Append(_))));
     script.propose(txn(2, 2));
-    assert_eq!(says_activate(&script.ack(2, txn(2, 2).zxid)), None);
-    assert_eq!(says_activate(&script.ack(3, txn(2, 2).zxid)), None);
+    assert_eq!(activated_version(&script.ack(2, txn(2, 2).zxid)), None);
+    assert_eq!(activated_version(&script.ack(3, txn(2, 2).zxid)), None);
     assert_eq!(script.0.committed(), LAST);
     let got = script.ack(4, R);
-    assert_eq!(says_activate(&got), Some(1));
+    assert_eq!(activated_version(&got), Some(1));
     assert!(got.contains(&leader::Output::Activate(next)));
     // From now on the old ones count no more.
     assert_eq!(script.0.committed(), R);
@@ -123,7 +123,7 @@ fn a_leader_without_a_vote_commits_nothing_more_and_hands_over() {
     script.propose(txn(2, 2));
     script.ack(2, R);
     // Server 3 has more: the least is lost with it.
-    assert_eq!(says_activate(&script.ack(3, txn(2, 2).zxid)), Some(3));
+    assert_eq!(activated_version(&script.ack(3, txn(2, 2).zxid)), Some(3));
     script.ack(2, txn(2, 2).zxid);
     script.ack(4, txn(2, 2).zxid);
     assert_eq!(script.0.committed(), R);
