@@ -292,7 +292,11 @@ fn a_snapshot_is_taken_under_load() {
         let is_one = |name: &str| name.starts_with("snapshot.") && name != "snapshot.0";
         files.flatten().filter(|file| is_one(file.file_name().to_str().unwrap())).count()
     };
-    eventually("two snapshots", || snapshots() >= 2);
+    // Only a write starts a snapshot, and the cooldown after a slow one can outlast those above.
+    eventually("two snapshots", || {
+        client.set_data("/n0", b"data", -1).unwrap();
+        snapshots() >= 2
+    });
     server.stop();
     server.start_again();
     let mut client = server.connect();
