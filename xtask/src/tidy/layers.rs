@@ -17,6 +17,7 @@ const MAY_IMPORT: &[(&str, &str)] = &[
     // Files.
     ("storage", "tree"),
     ("persistence", "storage peer zab membership tree"),
+    ("history", "storage peer tree"),
     // Settings and network.
     ("config", "membership sasl"),
     ("tls", ""),
@@ -26,20 +27,25 @@ const MAY_IMPORT: &[(&str, &str)] = &[
     ("quorum-net", "credentials net queues zab membership sasl"),
     (
         "server",
-        "quorum-net credentials net queues tls config persistence storage peer zab membership tree sasl kerberos",
+        "quorum-net credentials net queues tls config history persistence storage peer zab membership tree sasl kerberos",
     ),
     // Client libraries.
     ("client", "credentials net tls sasl kerberos"),
     ("client-compat", "client"),
     ("recipes", "client"),
+    ("admin-client", ""),
     // Programs.
     ("commons-cli", ""),
     ("bench", "client net"),
     ("toolkit", "commons-cli config storage tree"),
     ("cli", "commons-cli recipes client credentials net tls config storage tree"),
-    ("commands", "cli recipes client"),
+    ("commands", "admin-client cli recipes client"),
+    ("backup", "admin-client commands cli client history config persistence storage tree"),
     ("doctor", "net tls config storage tree"),
-    ("oxkeeper", "doctor commands cli toolkit bench recipes client server net config storage tree"),
+    (
+        "oxkeeper",
+        "backup doctor commands cli toolkit bench recipes client server net config storage tree",
+    ),
     // Tests and development.
     ("sim", "persistence storage peer zab membership tree"),
     ("testkit", "zab membership sasl"),

@@ -1,0 +1,88 @@
+use std::fmt::Display;
+
+use reqwest::{StatusCode, Url};
+use serde_json::Value;
+
+/// Why a request to the admin port has failed.
+#[derive(Debug, thiserror::Error)]
+pub enum Error {
+    /// An option is invalid.
+    #[error("{0}")]
+    Usage(String),
+    /// The connection has failed.
+    #[error(
+        "cannot reach {server}: {cause}. Check that the server runs, and that --admin names its \
+         admin port (admin.serverPort, 8080 by default)"
+    )]
+    Io {
+        /// Scheme, host and port.
+        server: String,
+        /// The innermost cause.
+        cause: String,
+    },
+    /// The server has answered with an error.
+    #[error("{server} answered {status}: {message}{}", next_step(*status))]
+    Refused {
+        /// Scheme, host and port.
+        server: String,
+        /// The HTTP status.
+        status: StatusCode,
+        /// The `error` field of a JSON body, or the first line of any other.
+        message: String,
+        /// The body, if it is JSON.
+        body: Value,
+    },
+    /// The response is not what the route returns.
+    #[error(
+        "unexpected response from {server}: {cause}. Check that --admin names an Oxkeeper server"
+    )]
+    Malformed {
+        /// Scheme, host and port.
+        server: String,
+        /// What is wrong with it.
+        cause: String,
+    },
+}
+
+impl Error {
+    /// Whether a retry, or another server, may succeed.
+    pub fn is_transient(&self) -> bool {
+        match self {
+            Error::Io { .. } => true,
+            Error::Refused { status, .. } => {
+                matches!(status.as_u16(), 429 | 502..=504)
+            }
+            Error::Usage(_) | Error::Malformed { .. } => false,
+        }
+    }
+
+    /// A failed connection, or a response that ended early.
+    pub fn io(url: &Url, error: &dyn std::error::Error) -> Self {
+        let innermost = std::iter::successors(Some(error), |error| error.source()).last();
+        Error::Io { server: origin(url), cause: innermost.unwrap_or(error).to_string() }
+    }
+
+    /// A response that cannot be parsed.
+    pub fn malformed(url: &Url, cause: &dyn Display) -> Self {
+        Error::Malformed { server: origin(url), cause: cause.to_string() }
+    }
+
+    pub(crate) fn refused(url: &Url, status: StatusCode, text: &[u8]) -> Self {
+        let body: Value = serde_json::from_slice(text).unwrap_or_default();
+        let text = String::from_utf8_lossy(text);
+        let line = body["error"].as_str().unwrap_or(text.lines().next().unwrap_or_default());
+        let message = line.chars().filter(|it| !it.is_control()).take(1000).collect();
+        Error::Refused { server: origin(url), status, message, body }
+    }
+}
+
+fn origin(url: &Url) -> String {
+    url.origin().ascii_serialization()
+}
+
+fn next_step(status: StatusCode) -> &'static str {
+    match status {
+        StatusCode::UNAUTHORIZED => ". Pass --auth digest:USER:PASSWORD, or set OXKEEPER_AUTH",
+        _ => "",
+    }
+}

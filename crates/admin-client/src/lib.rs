@@ -1,0 +1,91 @@
+//! The client of a server's admin port, with the options that all commands share.
+
+mod args;
+mod error;
+mod lines;
+
+use std::time::Duration;
+
+use reqwest::header::{AUTHORIZATION, HeaderValue};
+pub use reqwest::{Method, RequestBuilder, Response, StatusCode, Url};
+use serde::de::DeserializeOwned;
+
+pub use args::AdminArgs;
+pub use error::Error;
+pub use lines::Lines;
+
+const CONNECT_TIMEOUT: Duration = Duration::from_secs(5);
+/// Routes that stay open must send something more often than this.
+const READ_TIMEOUT: Duration = Duration::from_secs(30);
+/// How much of a refusal is read.
+const REFUSAL_MAX_BYTES: usize = 64 << 10;
+
+/// The admin ports of one or more servers of an ensemble.
+#[derive(Debug, Clone)]
+pub struct AdminClient {
+    http: reqwest::Client,
+    urls: Vec<Url>,
+    authorization: Option<HeaderValue>,
+}
+
+impl AdminClient {
+    /// The servers that the user has named; never empty.
+    pub fn urls(&self) -> &[Url] {
+        &self.urls
+    }
+
+    /// A request with the user's credentials. `route` begins with a slash.
+    pub fn request(&self, method: Method, server: &Url, route: &str) -> RequestBuilder {
+        let url = format!("{}{route}", server.as_str().trim_end_matches('/'));
+        let request = self.http.request(method, url);
+        match &self.authorization {
+            Some(value) => request.header(AUTHORIZATION, value.clone()),
+            None => request,
+        }
+    }
+
+    /// Sends a request. Any status but a success is an error.
+    pub async fn send(server: &Url, request: RequestBuilder) -> Result<Response, Error> {
+        let mut response = request.send().await.map_err(|error| Error::io(server, &error))?;
+        let status = response.status();
+        if status.is_success() {
+            return Ok(response);
+        }
+        let mut body = Vec::new();
+        while let Ok(Some(chunk)) = response.chunk().await {
+            body.extend_from_slice(&chunk);
+            if body.len() > REFUSAL_MAX_BYTES {
+                break;
+            }
+        }
+        Err(Error::refused(server, status, &body))
+    }
+
+    /// GETs `route` from the first server that is available.
+    pub async fn get(&self, route: &str, query: &[(&str, String)]) -> Result<Response, Error> {
+        let mut last = Error::Usage("--admin needs a URL".to_owned());
+        for server in &self.urls {
+            match Self::send(server, self.request(Method::GET, server, route).query(query)).await {
+                Err(error) if error.is_transient() => last = error,
+                result => return result,
+            }
+        }
+        Err(last)
+    }
+
+    /// As [`AdminClient::get`], for a JSON document.
+    pub async fn get_json<T: DeserializeOwned>(
+        &self,
+        route: &str,
+        query: &[(&str, String)],
+    ) -> Result<T, Error> {
+        json(self.get(route, query).await?).await
+    }
+}
+
+/// Reads a response as one JSON document.
+pub async fn json<T: DeserializeOwned>(response: Response) -> Result<T, Error> {
+    let url = response.url().clone();
+    let body = response.bytes().await.map_err(|error| Error::io(&url, &error))?;
+    serde_json::from_slice(&body).map_err(|error| Error::malformed(&url, &error))
+}

@@ -1,0 +1,1 @@
+//! The committed changes of a server.
