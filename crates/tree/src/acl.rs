@@ -1,6 +1,10 @@
+use std::hash::BuildHasher;
+
 use foldhash::quality::FixedState;
-use hashbrown::HashMap;
 use proto::{Acl, AclList, Id};
+
+use crate::id_table::IdTable;
+use crate::memory::allocated;
 
 /// The open ACL, which nearly all nodes have; it is not reference counted.
 pub(crate) const OPEN: u32 = 0;
@@ -9,8 +13,10 @@ pub(crate) const OPEN: u32 = 0;
 pub(crate) struct AclTable {
     /// Number 0 is [`OPEN`]. An unused entry has no references.
     entries: Vec<Entry>,
-    by_list: HashMap<AclList, u32, FixedState>,
+    hasher: FixedState,
+    by_list: IdTable<64>,
     free: Vec<u32>,
+    list_bytes: usize,
 }
 
 struct Entry {
@@ -22,8 +28,10 @@ impl AclTable {
     pub(crate) fn new(hash_seed: u64) -> Self {
         AclTable {
             entries: vec![Entry { list: AclList::open(), references: 0 }],
-            by_list: HashMap::with_hasher(FixedState::with_seed(hash_seed)),
+            hasher: FixedState::with_seed(hash_seed),
+            by_list: IdTable::new(),
             free: Vec::new(),
+            list_bytes: 0,
         }
     }
 
@@ -32,7 +40,8 @@ impl AclTable {
         if list.is_open() {
             return OPEN;
         }
-        if let Some(&id) = self.by_list.get(list) {
+        let hash = self.hasher.hash_one(list);
+        if let Some(id) = self.find(hash, list) {
             self.entries[id as usize].references += 1;
             return id;
         }
@@ -47,7 +56,8 @@ impl AclTable {
                 (self.entries.len() - 1) as u32
             }
         };
-        self.by_list.insert(list.clone(), id);
+        self.by_list.insert(hash, id);
+        self.list_bytes += list_bytes(list);
         id
     }
 
@@ -68,7 +78,8 @@ impl AclTable {
         entry.references -= 1;
         if entry.references == 0 {
             let list = std::mem::replace(&mut entry.list, AclList::open());
-            self.by_list.remove(&list);
+            self.by_list.remove(self.hasher.hash_one(&list), id);
+            self.list_bytes -= list_bytes(&list);
             self.free.push(id);
         }
     }
@@ -84,10 +95,32 @@ impl AclTable {
         used.map(|(id, entry)| (key(id), entry.list.clone())).collect()
     }
 
+    pub(crate) fn memory_bytes(&self) -> usize {
+        self.list_bytes + self.by_list.memory_bytes()
+    }
+
+    /// What [`AclTable::acquire`] would allocate.
+    pub(crate) fn added_bytes(&self, list: &AclList) -> usize {
+        let is_known = list.is_open() || self.find(self.hasher.hash_one(list), list).is_some();
+        if is_known { 0 } else { list_bytes(list) }
+    }
+
+    fn find(&self, hash: u64, list: &AclList) -> Option<u32> {
+        self.by_list.find(hash, |id| self.list(id) == list)
+    }
+
     #[cfg(test)]
     pub(crate) fn references(&self, id: u32) -> u64 {
         self.entries[id as usize].references
     }
+}
+
+fn list_bytes(list: &AclList) -> usize {
+    let texts = |acl: &Acl| allocated(acl.id.scheme().len()) + allocated(acl.id.text().len());
+    let entries = list.entries();
+    size_of::<Entry>()
+        + allocated(2 * size_of::<usize>() + size_of_val(entries))
+        + entries.iter().map(texts).sum::<usize>()
 }
 
 /// The key of a list in a snapshot: -1 for the open one, which the snapshot does not spell out.

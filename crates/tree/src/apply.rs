@@ -5,7 +5,8 @@ use proto::{
     StatPersisted, Txn, TxnDigest, TxnHeader, Zxid, path,
 };
 
-use crate::data_tree::{DataTree, NodeId, client_stat, node_size};
+use crate::data_tree::{DataTree, NodeId, client_stat};
+use crate::digest;
 use crate::name::Name;
 use crate::node::{Ext, Node};
 use crate::quota::{self, StatsTrack};
@@ -81,19 +82,36 @@ impl DataTree {
         let _ = step.set_data(&Arc::from(path::CONFIG), &data, -1);
     }
 
-    /// Changes a node's stat or data, and updates the digest and any running snapshot.
-    fn change(&mut self, path: &str, id: NodeId, change: impl FnOnce(&mut Node)) {
+    /// Changes a node's stat, and updates the digest and any running snapshot.
+    fn change_stat(&mut self, path: &str, id: NodeId, change: impl FnOnce(&mut Ext)) {
         self.keep_for_snapshot(id.0);
-        let node = &mut self.arena[id.0];
-        let Some(digest) = self.digests.node(path) else { return change(node) };
-        self.digests.subtract(digest.of(node));
-        change(node);
-        self.digests.add(digest.recompute(node));
+        let Some(digest) = self.digests.node(path) else { return change(self.ext_mut(id.0)) };
+        let (before, old) = (digest.of(&self.arena[id.0]), self.arena[id.0].persisted());
+        change(self.ext_mut(id.0));
+        let after = digest::with_stat(before, &old, &self.arena[id.0].persisted());
+        self.ext_mut(id.0).digest = after as u32;
+        self.digests.add(after - before);
     }
 
-    /// As [`Self::change`], for what leaves the data alone.
-    fn change_stat(&mut self, path: &str, id: NodeId, change: impl FnOnce(&mut Ext)) {
-        self.change(path, id, |node| change(node.ext_mut()));
+    /// As [`Self::change_stat`], and replaces the data. Returns the old data.
+    fn change_data(
+        &mut self,
+        path: &str,
+        id: NodeId,
+        data: Data,
+        change: impl FnOnce(&mut Ext),
+    ) -> Data {
+        self.keep_for_snapshot(id.0);
+        let digest = self.digests.node(path);
+        if let Some(digest) = digest {
+            self.digests.subtract(digest.of(&self.arena[id.0]));
+        }
+        change(self.ext_mut(id.0));
+        let old = self.replace_data(id.0, data);
+        if let Some(digest) = digest {
+            self.digests.add(digest.recompute(&mut self.arena[id.0]));
+        }
+        old
     }
 
     /// Gives a node another ACL. The digest does not contain it.
@@ -109,7 +127,6 @@ impl DataTree {
         let acl = self.acls.list(self.arena[id.0].acl).clone();
         let node = self.detach(id.0, path);
         self.acls.release(node.acl);
-        self.data_size -= node_size(path, &node.data);
         if let (Some(parent), Some(quota::LIMITS_NAME)) = (path::parent(path), path::name(path))
             && parent.starts_with("/zookeeper")
             && let Some(limited) = quota::limited_path(parent)
@@ -130,22 +147,16 @@ impl DataTree {
         let Ok(mut usage) = StatsTrack::parse(text) else { return };
         usage.add(count, bytes);
         self.keep_for_snapshot(stats.0);
-        self.arena[stats.0].data = Data::new(usage.to_string().as_bytes());
+        self.replace_data(stats.0, Data::new(usage.to_string().as_bytes()));
     }
 
     /// Counts the usage below `limited` and puts it into the stats node, if there is one.
     pub(crate) fn recount_quota(&mut self, limited: &str) {
         let Some(stats) = self.find(&quota::stats_path(limited)) else { return };
-        let (mut count, mut bytes) = (0, 0);
-        if let Some(top) = self.find(limited) {
-            for id in self.subtree(top.0) {
-                count += 1;
-                bytes += self.arena[id].data.len() as i64;
-            }
-        }
+        let (count, bytes) = self.find(limited).map_or((0, 0), |top| self.subtree_usage(top.0));
         self.keep_for_snapshot(stats.0);
         let usage = StatsTrack::usage(count, bytes);
-        self.arena[stats.0].data = Data::new(usage.to_string().as_bytes());
+        self.replace_data(stats.0, Data::new(usage.to_string().as_bytes()));
     }
 }
 
@@ -272,7 +283,6 @@ impl Step<'_> {
         let acl = tree.acls.acquire(&create.acl);
         let node = Node::new(Name::new(name), create.data.clone(), acl, &stat);
         let id = tree.attach(parent.0, node, path);
-        tree.data_size += node_size(path, &create.data);
         let stat = client_stat(&tree.arena[id], &tree.owners);
 
         if parent_path.starts_with(path::QUOTA)
@@ -362,10 +372,7 @@ impl Step<'_> {
         let time_ms = self.header.time_ms;
         let tree = &mut *self.tree;
         let id = tree.find(path).ok_or(ErrorCode::NoNode)?;
-        let mut old_data = Data::NULL;
-        tree.change(path, id, |node| {
-            old_data = std::mem::replace(&mut node.data, data.clone());
-            let ext = node.ext_mut();
+        let old_data = tree.change_data(path, id, data.clone(), |ext| {
             ext.mtime_ms = time_ms;
             ext.mzxid = zxid;
             ext.version = version;

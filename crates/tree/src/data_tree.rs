@@ -5,10 +5,11 @@ use proto::{
 
 use crate::acl::{AclTable, OPEN};
 use crate::arena::Arena;
+use crate::children::{ChildLists, Siblings};
 use crate::digest::{DigestMismatch, Digests, NodeDigest};
 use crate::index::Index;
 use crate::name::Name;
-use crate::node::{NONE, Node};
+use crate::node::{Ext, NONE, Node};
 use crate::owners::Owners;
 use crate::path_cache::PathCache;
 use crate::quota::LimitedPaths;
@@ -41,12 +42,15 @@ pub struct DataTree {
     pub(crate) index: Index,
     /// Caches the lookup of parent paths.
     pub(crate) path_cache: PathCache,
+    pub(crate) child_lists: ChildLists,
     pub(crate) acls: AclTable,
     pub(crate) owners: Owners,
     pub(crate) limits: LimitedPaths,
     pub(crate) digests: Digests,
     /// Bytes of paths and data, counted as Java counts them.
     pub(crate) data_size: i64,
+    /// The sum of [`Node::heap_bytes`].
+    pub(crate) node_heap_bytes: usize,
     pub(crate) last_processed: Zxid,
     pub(crate) snapshot: Option<Snapshot>,
     pub(crate) acls_lost: usize,
@@ -58,20 +62,22 @@ impl DataTree {
     pub fn new(options: Options) -> Self {
         let mut tree = DataTree::with_root_only(options);
         tree.ensure_own_nodes();
-        tree.data_size = tree.count_data_size();
         tree
     }
 
     pub(crate) fn with_root_only(options: Options) -> Self {
         let mut tree = DataTree {
-            arena: Arena::new(),
+            arena: Arena::default(),
             index: Index::new(options.hash_seed),
             path_cache: PathCache::new(options.hash_seed),
+            child_lists: ChildLists::default(),
             acls: AclTable::new(options.hash_seed),
             owners: Owners::new(options.ephemeral),
             limits: LimitedPaths::default(),
             digests: Digests::new(options.digest),
-            data_size: 0,
+            // Java counts the root twice, as "" and as "/".
+            data_size: 1,
+            node_heap_bytes: 0,
             last_processed: Zxid::ZERO,
             snapshot: None,
             acls_lost: 0,
@@ -80,6 +86,7 @@ impl DataTree {
         let stat = StatPersisted::default();
         let root = tree.arena.insert(Node::new(Name::new(""), Data::new(&[]), OPEN, &stat));
         assert_eq!(root, NodeId::ROOT.0);
+        tree.node_heap_bytes = tree.arena[root].heap_bytes();
         tree.add_digest("", root);
         tree
     }
@@ -261,8 +268,7 @@ impl DataTree {
         match self.find(path) {
             None => 0,
             Some(NodeId::ROOT) if path.is_empty() => self.arena.count(),
-            Some(NodeId::ROOT) => self.arena.count() - 1,
-            Some(top) => self.subtree(top.0).count() - 1,
+            Some(top) => self.arena[top.0].descendants() as usize,
         }
     }
 
@@ -296,19 +302,48 @@ impl DataTree {
         None
     }
 
+    /// The number of nodes in a subtree and the bytes of their data.
+    pub(crate) fn subtree_usage(&self, top: u32) -> (i64, i64) {
+        let node = &self.arena[top];
+        // Nodes count the bytes below them in 32 bits.
+        let bytes = if u32::try_from(self.node_heap_bytes).is_ok() {
+            node.data.len() + node.ext.as_ref().map_or(0, |ext| ext.descendant_bytes as usize)
+        } else {
+            self.subtree(top).map(|id| self.arena[id].data.len()).sum()
+        };
+        (i64::from(node.descendants()) + 1, bytes as i64)
+    }
+
+    pub(crate) fn siblings(&self, parent: u32) -> Siblings<'_> {
+        Siblings { arena: &self.arena, index: &self.index, parent }
+    }
+
     /// Adds `node` as the last child of `parent`. The name is not taken.
-    pub(crate) fn attach(&mut self, parent: u32, mut node: Node, path: &str) -> u32 {
+    pub(crate) fn attach(&mut self, parent: u32, node: Node, path: &str) -> u32 {
+        let id = self.link(parent, node, path);
+        self.child_lists.added(Siblings { arena: &self.arena, index: &self.index, parent }, id);
+        id
+    }
+
+    /// As [`DataTree::attach`], but leaves the parent's list of children to the caller.
+    pub(crate) fn link(&mut self, parent: u32, mut node: Node, path: &str) -> u32 {
         node.parent = parent;
-        node.prev = self.arena[parent].ext.as_ref().map_or(NONE, |ext| ext.last_child);
-        let (prev, owner) = (node.prev, node.owner());
+        self.node_heap_bytes += node.heap_bytes();
+        self.data_size += node_size(path, &node.data);
+        let (owner, bytes) = (node.owner(), node.data.len() as i64);
         let id = self.arena.insert(node);
-        let family = self.arena[parent].ext_mut();
-        family.last_child = id;
+        let family = self.ext_mut(parent);
         family.child_count += 1;
-        match prev {
-            NONE => family.first_child = id,
-            prev => self.arena[prev].next = id,
+        if family.first_child == NONE {
+            family.first_child = id;
+            self.arena[id].prev = id;
+        } else {
+            let first = family.first_child;
+            let last = std::mem::replace(&mut self.arena[first].prev, id);
+            self.arena[last].next = id;
+            self.arena[id].prev = last;
         }
+        self.count_below(parent, 1, bytes);
         self.index.insert(&self.arena, id);
         self.owners.add(owner, id);
         self.add_digest(path, id);
@@ -322,25 +357,59 @@ impl DataTree {
         if let Some(digest) = self.digests.node(path) {
             self.digests.subtract(digest.of(&self.arena[id]));
         }
+        self.child_lists.remove(&self.arena, id);
         self.index.remove(&self.arena, id);
         let node = self.arena.remove(id);
+        self.node_heap_bytes -= node.heap_bytes();
+        self.data_size -= node_size(path, &node.data);
         self.owners.remove(node.owner(), id);
-        let (prev, next) = (node.prev, node.next);
-        let family = self.arena[node.parent].ext_mut();
+        self.count_below(node.parent, -1, -(node.data.len() as i64));
+        let family = self.ext_mut(node.parent);
         family.child_count -= 1;
-        if prev == NONE {
-            family.first_child = next;
+        let mut first = family.first_child;
+        if first == id {
+            first = node.next;
+            family.first_child = first;
+        } else {
+            self.arena[node.prev].next = node.next;
         }
-        if next == NONE {
-            family.last_child = prev;
-        }
-        if prev != NONE {
-            self.arena[prev].next = next;
-        }
-        if next != NONE {
-            self.arena[next].prev = prev;
+        let following = if node.next == NONE { first } else { node.next };
+        if following != NONE {
+            self.arena[following].prev = node.prev;
         }
         node
+    }
+
+    /// Gives a node other data and returns the old. The digest is left to the caller.
+    pub(crate) fn replace_data(&mut self, id: u32, data: Data) -> Data {
+        let node = &mut self.arena[id];
+        self.node_heap_bytes -= node.heap_bytes();
+        let old = std::mem::replace(&mut node.data, data);
+        self.node_heap_bytes += node.heap_bytes();
+        let (parent, grown) = (node.parent, node.data.len() as i64 - old.len() as i64);
+        if grown != 0 {
+            self.count_below(parent, 0, grown);
+        }
+        old
+    }
+
+    /// The extended fields of a node, which are allocated if it has none.
+    pub(crate) fn ext_mut(&mut self, id: u32) -> &mut Ext {
+        let node = &mut self.arena[id];
+        if node.ext.is_none() {
+            self.node_heap_bytes += size_of::<Ext>();
+        }
+        node.ext_mut()
+    }
+
+    /// Adds to the totals of the node `id` and of all above it.
+    fn count_below(&mut self, mut id: u32, nodes: i32, bytes: i64) {
+        while id != NONE {
+            let ext = self.ext_mut(id);
+            ext.descendants = ext.descendants.wrapping_add_signed(nodes);
+            ext.descendant_bytes = ext.descendant_bytes.wrapping_add(bytes as u32);
+            id = self.arena[id].parent;
+        }
     }
 
     /// Takes the root from a snapshot. It has no children yet.
@@ -348,6 +417,9 @@ impl DataTree {
         if let Some(digest) = self.digests.node("") {
             self.digests.subtract(digest.of(&self.arena[NodeId::ROOT.0]));
         }
+        self.node_heap_bytes = root.heap_bytes();
+        // Java counts the root twice.
+        self.data_size += 2 * root.data.len() as i64;
         self.arena[NodeId::ROOT.0] = root;
         self.add_digest("", NodeId::ROOT.0);
     }
@@ -357,37 +429,15 @@ impl DataTree {
             self.digests.add(digest.recompute(&mut self.arena[id]));
         }
     }
-
-    /// Recomputes the data size. Java counts the root twice here.
-    pub(crate) fn count_data_size(&self) -> i64 {
-        let mut size = self.arena[NodeId::ROOT.0].data.len() as i64 + 1;
-        // The length of each node's path, kept while walking down.
-        let mut lengths: Vec<i64> = Vec::new();
-        let mut last = NONE;
-        for id in self.subtree(NodeId::ROOT.0) {
-            let node = &self.arena[id];
-            // Climb to the common parent.
-            while last != NONE && last != node.parent {
-                lengths.pop();
-                last = self.arena[last].parent;
-            }
-            let above = lengths.last().copied();
-            let length = above.map_or(0, |above| above + 1 + java_len(node.name.as_str()));
-            size += length + node.data.len() as i64;
-            lengths.push(length);
-            last = id;
-        }
-        size
-    }
 }
 
 /// The length of a Java string: UTF-16 units.
-pub(crate) fn java_len(text: &str) -> i64 {
+fn java_len(text: &str) -> i64 {
     if text.is_ascii() { text.len() as i64 } else { text.encode_utf16().count() as i64 }
 }
 
 /// Bytes that a node counts for: path and data.
-pub(crate) fn node_size(path: &str, data: &Data) -> i64 {
+fn node_size(path: &str, data: &Data) -> i64 {
     java_len(path) + data.len() as i64
 }
 

@@ -3,11 +3,12 @@ use std::collections::VecDeque;
 use crc32fast::Hasher;
 use proto::{Data, StatPersisted, TxnDigest, Zxid, ZxidDigest};
 
-use crate::node::Node;
+use crate::node::{DIGEST_KEPT_ABOVE_BYTES, Node};
 
 /// A digest is kept for every zxid divisible by this.
 const LOG_INTERVAL: i64 = 128;
 const LOG_MAX: usize = 1024;
+const STAT_BYTES: usize = 60;
 
 /// A transaction or snapshot whose digest does not match this tree's.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
@@ -26,32 +27,41 @@ pub fn node_digest(path: &str, data: &Data, stat: &StatPersisted) -> i64 {
     NodeDigest::new(path).map_or(0, |digest| digest.compute(data, stat))
 }
 
-/// What the digest of a node begins with: its path.
-#[derive(Clone)]
-pub(crate) struct NodeDigest(Hasher);
+/// The [`node_digest`] of a node whose stat changes from `old` to `new`, given its `digest` before.
+/// The data is not read.
+pub fn node_digest_with_stat(
+    path: &str,
+    digest: i64,
+    old: &StatPersisted,
+    new: &StatPersisted,
+) -> i64 {
+    NodeDigest::new(path).map_or(0, |_| with_stat(digest, old, new))
+}
 
-impl NodeDigest {
-    pub(crate) fn new(path: &str) -> Option<Self> {
-        if path.starts_with("/zookeeper/") {
-            return None;
-        }
-        let mut hasher = Hasher::new();
-        if path != "/" {
-            hasher.update(path.as_bytes());
-        }
-        Some(NodeDigest(hasher))
+/// The digest of a node that has one.
+#[derive(Clone, Copy)]
+pub(crate) struct NodeDigest<'a> {
+    path: &'a str,
+}
+
+impl<'a> NodeDigest<'a> {
+    pub(crate) fn new(path: &'a str) -> Option<Self> {
+        let path = if path == "/" { "" } else { path };
+        (!path.starts_with("/zookeeper/")).then_some(NodeDigest { path })
     }
 
     /// The digest of a node that did not change since [`NodeDigest::recompute`].
-    pub(crate) fn of(&self, node: &Node) -> i64 {
+    pub(crate) fn of(self, node: &Node) -> i64 {
         match &node.ext {
-            Some(ext) if ext.digest != 0 => i64::from(ext.digest),
+            Some(ext) if ext.digest != 0 || node.data.len() > DIGEST_KEPT_ABOVE_BYTES => {
+                i64::from(ext.digest)
+            }
             _ => self.compute(&node.data, &node.persisted()),
         }
     }
 
     /// The digest of a node that is new or changed. It is kept where that takes no extra memory.
-    pub(crate) fn recompute(&self, node: &mut Node) -> i64 {
+    pub(crate) fn recompute(self, node: &mut Node) -> i64 {
         let digest = self.compute(&node.data, &node.persisted());
         if let Some(ext) = &mut node.ext {
             ext.digest = digest as u32;
@@ -60,22 +70,37 @@ impl NodeDigest {
     }
 
     /// A CRC-32, never negative.
-    fn compute(&self, data: &Data, stat: &StatPersisted) -> i64 {
-        let mut hasher = self.0.clone();
+    fn compute(self, data: &Data, stat: &StatPersisted) -> i64 {
+        let mut hasher = Hasher::new();
+        hasher.update(self.path.as_bytes());
         hasher.update(data.bytes().unwrap_or_default());
-        let mut bytes = [0; 60];
-        bytes[0..8].copy_from_slice(&stat.czxid.0.to_be_bytes());
-        bytes[8..16].copy_from_slice(&stat.mzxid.0.to_be_bytes());
-        bytes[16..24].copy_from_slice(&stat.pzxid.0.to_be_bytes());
-        bytes[24..32].copy_from_slice(&stat.ctime_ms.to_be_bytes());
-        bytes[32..40].copy_from_slice(&stat.mtime_ms.to_be_bytes());
-        bytes[40..44].copy_from_slice(&stat.version.to_be_bytes());
-        bytes[44..48].copy_from_slice(&stat.cversion.to_be_bytes());
-        bytes[48..52].copy_from_slice(&stat.aversion.to_be_bytes());
-        bytes[52..60].copy_from_slice(&stat.ephemeral_owner.to_be_bytes());
-        hasher.update(&bytes);
+        hasher.update(&stat_bytes(stat));
         i64::from(hasher.finalize())
     }
+}
+
+/// A CRC is linear: changing the end of a message changes its CRC by that of the difference, taken
+/// without the initial and the final inversion.
+pub(crate) fn with_stat(digest: i64, old: &StatPersisted, new: &StatPersisted) -> i64 {
+    let (old, new) = (stat_bytes(old), stat_bytes(new));
+    let difference: [u8; STAT_BYTES] = std::array::from_fn(|at| old[at] ^ new[at]);
+    let mut hasher = Hasher::new_with_initial(!0);
+    hasher.update(&difference);
+    digest ^ i64::from(!hasher.finalize())
+}
+
+fn stat_bytes(stat: &StatPersisted) -> [u8; STAT_BYTES] {
+    let mut bytes = [0; STAT_BYTES];
+    bytes[0..8].copy_from_slice(&stat.czxid.0.to_be_bytes());
+    bytes[8..16].copy_from_slice(&stat.mzxid.0.to_be_bytes());
+    bytes[16..24].copy_from_slice(&stat.pzxid.0.to_be_bytes());
+    bytes[24..32].copy_from_slice(&stat.ctime_ms.to_be_bytes());
+    bytes[32..40].copy_from_slice(&stat.mtime_ms.to_be_bytes());
+    bytes[40..44].copy_from_slice(&stat.version.to_be_bytes());
+    bytes[44..48].copy_from_slice(&stat.cversion.to_be_bytes());
+    bytes[48..52].copy_from_slice(&stat.aversion.to_be_bytes());
+    bytes[52..60].copy_from_slice(&stat.ephemeral_owner.to_be_bytes());
+    bytes
 }
 
 /// The tree's digest, its history, and what it is compared with.
@@ -107,7 +132,7 @@ impl Digests {
     }
 
     /// Begins the digest of a node; `None` when it does not count.
-    pub(crate) fn node(&self, path: &str) -> Option<NodeDigest> {
+    pub(crate) fn node<'a>(&self, path: &'a str) -> Option<NodeDigest<'a>> {
         if self.enabled { NodeDigest::new(path) } else { None }
     }
 

@@ -16,10 +16,13 @@
 mod acl;
 mod apply;
 mod arena;
+mod children;
 mod data_tree;
 mod digest;
+mod id_table;
 mod index;
 mod load;
+mod memory;
 mod name;
 mod node;
 mod owners;
@@ -30,9 +33,11 @@ mod snapshot;
 mod watch;
 
 pub use apply::Applied;
+pub use children::{ChildrenPage, PageCursor, PageLimits, SharedChildren};
 pub use data_tree::{DataTree, NodeId, NodeRef, Options};
-pub use digest::{DigestMismatch, node_digest};
+pub use digest::{DigestMismatch, node_digest, node_digest_with_stat};
 pub use load::{LoadError, Loader};
+pub use memory::data_bytes;
 pub use proto::ZxidDigest;
 pub use snapshot::{EndedSnapshot, SnapshotCursor, SnapshotNode, SnapshotPlan};
 pub use watch::{Event, WatchSummary, WatcherId, Watches};

@@ -1,9 +1,12 @@
+use std::collections::BTreeSet;
+
 use foldhash::quality::FixedState;
 use hashbrown::HashMap;
 use proto::{AclList, Data, StatPersisted, Zxid, ZxidDigest, path};
 use thiserror::Error;
 
 use crate::acl::{self, OPEN};
+use crate::children::{ChildLists, Siblings};
 use crate::data_tree::{DataTree, NodeId, Options};
 use crate::name::Name;
 use crate::node::Node;
@@ -34,6 +37,8 @@ pub struct Loader {
     root_seen: bool,
     /// The parent of the last node: siblings often follow each other.
     parent: (String, NodeId),
+    /// The nodes that get a list of their children. Sorting once is faster than inserting each.
+    listed: BTreeSet<u32>,
 }
 
 impl Loader {
@@ -44,6 +49,7 @@ impl Loader {
             acls: HashMap::default(),
             root_seen: false,
             parent: (String::new(), NodeId::ROOT),
+            listed: BTreeSet::new(),
         };
         for (key, list) in acls {
             let id = loader.tree.acls.acquire(list);
@@ -54,9 +60,10 @@ impl Loader {
         loader
     }
 
-    /// Reserves space for this many nodes in total.
+    /// Reserves space for about this many nodes in total.
     pub fn expect(&mut self, nodes: usize) {
-        self.tree.index.reserve(nodes);
+        // The estimate is far too high where small nodes come before large ones.
+        self.tree.index.reserve(nodes.min(4 * self.tree.arena.count()));
     }
 
     /// Adds a node: the root first with the empty path, parents before children.
@@ -86,7 +93,10 @@ impl Loader {
         }
         let acl = self.use_acl(acl_key);
         let node = Node::new(Name::new(name), data, acl, &stat);
-        self.tree.attach(parent.0, node, path);
+        let id = self.tree.link(parent.0, node, path);
+        if ChildLists::is_needed(&self.tree.arena, id) {
+            self.listed.insert(parent.0);
+        }
         Ok(())
     }
 
@@ -103,8 +113,10 @@ impl Loader {
             self.tree.acls.release(id);
         }
         let mut tree = self.tree;
+        for parent in self.listed {
+            tree.child_lists.build(Siblings { arena: &tree.arena, index: &tree.index, parent });
+        }
         tree.ensure_own_nodes();
-        tree.data_size = tree.count_data_size();
         tree.load_quotas();
         tree.last_processed = zxid;
         tree.digests.loaded(zxid, digest);

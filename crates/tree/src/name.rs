@@ -1,5 +1,7 @@
 use triomphe::ThinArc;
 
+use crate::memory::data_bytes;
+
 const INLINE_MAX_BYTES: usize = 14;
 
 /// The last component of a path, in 16 bytes; short ones need no allocation.
@@ -27,6 +29,11 @@ impl Name {
             Name::Inline { len, bytes } => &bytes[..usize::from(*len)],
             Name::Heap(bytes) => &bytes.slice,
         }
+    }
+
+    /// What a name of this length allocates.
+    pub(crate) fn heap_bytes_for(len: usize) -> usize {
+        if len > INLINE_MAX_BYTES { data_bytes(len) } else { 0 }
     }
 
     pub(crate) fn as_str(&self) -> &str {

@@ -1,9 +1,13 @@
 use proto::{Data, StatPersisted, Zxid};
 
+use crate::memory::data_bytes;
 use crate::name::Name;
 
 /// No node: the end of a list.
 pub(crate) const NONE: u32 = u32::MAX;
+
+/// A node with more data always has an [`Ext`], so that its digest is never computed twice.
+pub(crate) const DIGEST_KEPT_ABOVE_BYTES: usize = 2048;
 
 /// One znode, one cache line.
 #[repr(align(64))]
@@ -12,7 +16,7 @@ pub(crate) struct Node {
     pub(crate) parent: u32,
     /// The sibling created after this one; in a free slot the next free slot.
     pub(crate) next: u32,
-    /// The sibling created before this one.
+    /// The sibling created before this one; in the first child the last one.
     pub(crate) prev: u32,
     /// See [`crate::acl::AclTable`].
     pub(crate) acl: u32,
@@ -36,9 +40,13 @@ pub(crate) struct Ext {
     pub(crate) cversion: i32,
     pub(crate) aversion: i32,
     pub(crate) first_child: u32,
-    pub(crate) last_child: u32,
     pub(crate) child_count: u32,
-    /// The node's part of the tree's digest, as far as it is known; 0 when it has to be computed.
+    /// The number of nodes below this one.
+    pub(crate) descendants: u32,
+    /// The bytes of their data, modulo 2^32.
+    pub(crate) descendant_bytes: u32,
+    /// The node's part of the tree's digest, if digests are kept. With little data, 0 means
+    /// that it has to be computed.
     pub(crate) digest: u32,
 }
 
@@ -57,7 +65,7 @@ impl Node {
             ctime_ms: stat.ctime_ms,
             ext: None,
         };
-        if node.persisted() != *stat {
+        if node.persisted() != *stat || node.data.len() > DIGEST_KEPT_ABOVE_BYTES {
             node.set_persisted(stat);
         }
         node
@@ -118,11 +126,23 @@ impl Node {
                 cversion: 0,
                 aversion: 0,
                 first_child: NONE,
-                last_child: NONE,
                 child_count: 0,
+                descendants: 0,
+                descendant_bytes: 0,
                 digest: 0,
             })
         })
+    }
+
+    /// What the node has allocated outside its slot.
+    pub(crate) fn heap_bytes(&self) -> usize {
+        Name::heap_bytes_for(self.name.as_bytes().len())
+            + self.data.bytes().map_or(0, |data| data_bytes(data.len()))
+            + if self.ext.is_some() { size_of::<Ext>() } else { 0 }
+    }
+
+    pub(crate) fn descendants(&self) -> u32 {
+        self.ext.as_ref().map_or(0, |ext| ext.descendants)
     }
 
     pub(crate) fn owner(&self) -> i64 {

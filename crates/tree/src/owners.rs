@@ -2,6 +2,11 @@ use std::collections::{BTreeMap, BTreeSet};
 
 use proto::{EphemeralRules, EphemeralType, SessionId};
 
+use crate::memory::OWNED_ID_BYTES;
+
+/// A session's entry, and the first node of its set.
+const SESSION_BYTES: usize = 112;
+
 /// The nodes that are deleted automatically: ephemerals, containers and TTL nodes.
 pub(crate) struct Owners {
     rules: EphemeralRules,
@@ -85,6 +90,11 @@ impl Owners {
 
     pub(crate) fn ttls(&self) -> impl Iterator<Item = u32> {
         self.ttls.iter().copied()
+    }
+
+    pub(crate) fn memory_bytes(&self) -> usize {
+        let ids = self.ephemeral_count + self.containers.len() + self.ttls.len();
+        ids * OWNED_ID_BYTES + self.sessions.len() * SESSION_BYTES
     }
 
     pub(crate) fn ephemeral_count(&self) -> usize {

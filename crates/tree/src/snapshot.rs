@@ -7,8 +7,12 @@ use proto::{AclList, Data, StatPersisted, Zxid, ZxidDigest};
 use crate::acl;
 use crate::arena::{Arena, BitSet};
 use crate::data_tree::DataTree;
+use crate::memory::data_bytes;
 use crate::name::Name;
 use crate::node::NONE;
+
+/// Saved nodes are kept in one table for this many slots, which bounds the pause of a resize.
+const TABLE_SLOTS: u32 = 4096;
 
 /// The parts of a snapshot other than its nodes.
 #[derive(Debug, Clone, PartialEq, Eq)]
@@ -70,7 +74,8 @@ pub(crate) struct Snapshot {
     used: BitSet,
     /// How many slots there were.
     slots: u32,
-    saved: HashMap<u32, Saved, FixedState>,
+    saved: Vec<HashMap<u32, Saved, FixedState>>,
+    memory_bytes: usize,
     /// All slots below have been walked; their old content is not needed any more.
     walked: AtomicU32,
 }
@@ -89,10 +94,13 @@ impl DataTree {
         if self.snapshot.is_some() {
             return None;
         }
+        let slots = self.arena.slots();
         self.snapshot = Some(Snapshot {
             used: self.arena.used().clone(),
-            slots: self.arena.slots(),
-            saved: HashMap::default(),
+            slots,
+            saved: (0..slots.div_ceil(TABLE_SLOTS)).map(|_| HashMap::default()).collect(),
+            // `used`, and `done` in the cursor.
+            memory_bytes: 2 * slots.div_ceil(8) as usize,
             walked: AtomicU32::new(0),
         });
         Some(SnapshotPlan {
@@ -146,6 +154,14 @@ impl DataTree {
 }
 
 impl Snapshot {
+    pub(crate) fn memory_bytes(&self) -> usize {
+        self.memory_bytes
+    }
+
+    fn saved(&self, id: u32) -> Option<&Saved> {
+        self.saved[(id / TABLE_SLOTS) as usize].get(&id)
+    }
+
     fn keep(&mut self, arena: &Arena, id: u32) {
         if id >= *self.walked.get_mut() {
             self.keep_removed(arena, id);
@@ -157,17 +173,19 @@ impl Snapshot {
             return;
         }
         let walked = id < *self.walked.get_mut();
-        self.saved.entry(id).or_insert_with(|| {
-            let node = &arena[id];
-            Saved {
-                parent: node.parent,
-                name: node.name.clone(),
-                // Of a walked node only the name is needed, for the paths of its children.
-                data: if walked { Data::NULL } else { node.data.clone() },
-                acl: node.acl,
-                stat: node.persisted(),
-            }
-        });
+        let table = &mut self.saved[(id / TABLE_SLOTS) as usize];
+        if table.contains_key(&id) {
+            return;
+        }
+        let node = &arena[id];
+        // Of a walked node only the name is needed, for the paths of its children.
+        let data = if walked { Data::NULL } else { node.data.clone() };
+        self.memory_bytes += Name::heap_bytes_for(node.name.as_bytes().len())
+            + data.bytes().map_or(0, |data| data_bytes(data.len()));
+        let (parent, name, acl) = (node.parent, node.name.clone(), node.acl);
+        let before = table.allocation_size();
+        table.insert(id, Saved { parent, name, data, acl, stat: node.persisted() });
+        self.memory_bytes += table.allocation_size() - before;
     }
 }
 
@@ -194,7 +212,7 @@ impl View<'_> {
     }
 
     fn emit_one(&self, id: u32, path: &str, out: &mut dyn FnMut(SnapshotNode<'_>)) {
-        let (data, acl, stat) = match self.snapshot.saved.get(&id) {
+        let (data, acl, stat) = match self.snapshot.saved(id) {
             Some(saved) => (&saved.data, saved.acl, saved.stat),
             None => {
                 let node = &self.arena[id];
@@ -240,7 +258,7 @@ impl View<'_> {
     }
 
     fn parent_and_name(&self, id: u32) -> (u32, &str) {
-        match self.snapshot.saved.get(&id) {
+        match self.snapshot.saved(id) {
             Some(saved) => (saved.parent, saved.name.as_str()),
             None => {
                 let node = &self.arena[id];

@@ -1,0 +1,81 @@
+//! How much memory the tree takes. Every figure is kept incrementally.
+
+use proto::AclList;
+
+use crate::data_tree::DataTree;
+use crate::name::Name;
+use crate::node::{DIGEST_KEPT_ABOVE_BYTES, Ext, Node};
+
+const PAGE_BYTES: usize = 4096;
+/// The reference count and the length in front of shared bytes.
+const SHARED_HEADER_BYTES: usize = 16;
+/// An entry of the index at its average load.
+const INDEX_ENTRY_BYTES: usize = 14;
+/// An id in a B-tree whose nodes are a little more than half full.
+pub(crate) const OWNED_ID_BYTES: usize = 13;
+
+impl DataTree {
+    /// An estimate of the resident memory of the tree, without [`DataTree::snapshot_bytes`] and
+    /// [`DataTree::reusable_bytes`]. It takes constant time.
+    pub fn memory_bytes(&self) -> usize {
+        self.arena.count() * size_of::<Node>()
+            + self.node_heap_bytes
+            + self.index.memory_bytes()
+            + self.child_lists.memory_bytes()
+            + self.acls.memory_bytes()
+            + self.owners.memory_bytes()
+    }
+
+    /// The memory of deleted nodes that is resident and that only new nodes can use.
+    pub fn reusable_bytes(&self) -> usize {
+        self.arena.free_slots() * size_of::<Node>()
+    }
+
+    /// At most this much is kept for the running snapshot; 0 if there is none.
+    pub fn snapshot_bytes(&self) -> usize {
+        self.snapshot.as_ref().map_or(0, |snapshot| snapshot.memory_bytes())
+    }
+
+    /// About what creating a node adds to [`DataTree::memory_bytes`]. `has_owner` is true for
+    /// ephemeral, container and TTL nodes.
+    pub fn create_bytes(
+        &self,
+        name_len: usize,
+        data_len: usize,
+        acl: &AclList,
+        has_owner: bool,
+    ) -> usize {
+        let has_ext = has_owner || data_len > DIGEST_KEPT_ABOVE_BYTES;
+        size_of::<Node>()
+            + INDEX_ENTRY_BYTES
+            + Name::heap_bytes_for(name_len)
+            + data_bytes(data_len)
+            + self.acl_bytes(acl)
+            + if has_ext { size_of::<Ext>() } else { 0 }
+            + if has_owner { OWNED_ID_BYTES } else { 0 }
+    }
+
+    /// What giving a node this ACL adds: nothing if another node has the same.
+    pub fn acl_bytes(&self, acl: &AclList) -> usize {
+        self.acls.added_bytes(acl)
+    }
+}
+
+/// The memory that a node's data of this length takes.
+pub fn data_bytes(len: usize) -> usize {
+    allocated(SHARED_HEADER_BYTES + len)
+}
+
+/// The resident size of an allocation with mimalloc: multiples of 16 bytes up to 128, then four
+/// size classes for each doubling. Of a large block only the pages in use are resident.
+pub(crate) fn allocated(bytes: usize) -> usize {
+    match bytes {
+        0 => 0,
+        1..=8 => 8,
+        9..=128 => bytes.next_multiple_of(16),
+        _ => {
+            let class = bytes.next_multiple_of(1 << ((bytes - 1).ilog2() - 2));
+            class.min(bytes.next_multiple_of(PAGE_BYTES) + PAGE_BYTES)
+        }
+    }
+}
