@@ -137,6 +137,7 @@ fn allowed(style: Style) -> String {
         Style::StrictLong => "64-bit number, or no start".to_owned(),
         Style::StrictBool => "true or false, or no start".to_owned(),
         Style::StrictDouble => "number, or no start".to_owned(),
+        Style::Size => "number, also with k, m, g or % (`200m`), or no start".to_owned(),
         Style::Interval => "number, also with ms, s, m, h or d (`30m`), or no start".to_owned(),
         Style::Int => "32-bit number (also 0x…, octal), or the default".to_owned(),
         Style::Long => "64-bit number (also 0x…, octal), or the default".to_owned(),

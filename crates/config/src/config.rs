@@ -201,6 +201,17 @@ pub struct Limits {
     pub large_request_max_bytes: u32,
     /// Size from which a request is large; `None` for off.
     pub large_request_threshold_bytes: Option<u32>,
+    /// `oxkeeper.memoryLimit`; `None` for off.
+    pub memory: Option<Size>,
+}
+
+/// An amount of memory.
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+pub enum Size {
+    /// An absolute amount.
+    Bytes(u64),
+    /// A share of what the process may use, 1 to 100.
+    Percent(u8),
 }
 
 impl Limits {

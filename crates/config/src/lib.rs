@@ -38,7 +38,7 @@ pub use ::membership::{
 pub use config::{
     Admin, Audit, Auth, AuthProvider, Compression, Config, ConnectionThrottle, DigestAlgorithm,
     FourLetterWords, Limits, Listeners, Metrics, MetricsProvider, PathStats, Purge,
-    RequestThrottle, Source, Storage, Tree,
+    RequestThrottle, Size, Source, Storage, Tree,
 };
 pub use ensemble::{Ensemble, MultiAddress, QuorumSasl, QuorumTls};
 pub use error::Error;

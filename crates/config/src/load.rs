@@ -121,7 +121,7 @@ impl Config {
             storage: sections::storage(settings, &mut notes),
             purge: sections::purge(&read),
             tree: sections::tree(settings, &mut notes),
-            limits: sections::limits(settings, &mut notes),
+            limits: sections::limits(settings, &mut notes)?,
             request_throttle: sections::request_throttle(settings),
             connection_throttle: sections::connection_throttle(settings, &mut notes)?,
             auth,

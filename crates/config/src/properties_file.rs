@@ -91,7 +91,7 @@ impl Written<'_> {
             return remove_blanks_around_separators(self.without_comment(warnings));
         }
         match style {
-            Some(Style::StrictInt | Style::StrictLong | Style::Interval) => {
+            Some(Style::StrictInt | Style::StrictLong | Style::Interval | Style::Size) => {
                 self.without_comment(warnings).to_owned()
             }
             Some(Style::StrictBool) => {

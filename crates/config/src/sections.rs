@@ -7,7 +7,7 @@ use crate::static_file::StaticFile;
 use crate::{
     Admin, Audit, Auth, AuthProvider, Compression, ConnectionThrottle, DigestAlgorithm, Error,
     FourLetterWords, Limits, ListenAddress, Listeners, Metrics, MetricsProvider, Note, Origin,
-    PathStats, Purge, RequestThrottle, Source, Storage, SystemProperties, Tree, values,
+    PathStats, Purge, RequestThrottle, Size, Source, Storage, SystemProperties, Tree, values,
 };
 
 pub fn listeners(read: &StaticFile, settings: Settings<'_>, notes: &mut Vec<Note>) -> Listeners {
@@ -112,7 +112,7 @@ pub fn tree(settings: Settings<'_>, notes: &mut Vec<Note>) -> Tree {
     }
 }
 
-pub fn limits(settings: Settings<'_>, notes: &mut Vec<Note>) -> Limits {
+pub fn limits(settings: Settings<'_>, notes: &mut Vec<Note>) -> Result<Limits, Error> {
     const THRESHOLD: &str = "zookeeper.largeRequestThreshold";
     const BUFFER: &str = "jute.maxbuffer";
     if matches!(settings.int(THRESHOLD, -1), 0 | i32::MIN..=-2) {
@@ -122,7 +122,7 @@ pub fn limits(settings: Settings<'_>, notes: &mut Vec<Note>) -> Limits {
         notes.extend(settings.adjusted(BUFFER, "0 or more", "0"));
     }
     let jute_max_buffer_bytes = settings.count(BUFFER, 0xf_ffff);
-    Limits {
+    Ok(Limits {
         jute_max_buffer_bytes,
         jute_extra_bytes: settings
             .count("zookeeper.jute.maxbuffer.extrasize", jute_max_buffer_bytes)
@@ -134,6 +134,24 @@ pub fn limits(settings: Settings<'_>, notes: &mut Vec<Note>) -> Limits {
             notes,
         ),
         large_request_threshold_bytes: settings.cap(THRESHOLD, None),
+        memory: memory_limit(settings)?,
+    })
+}
+
+fn memory_limit(settings: Settings<'_>) -> Result<Option<Size>, Error> {
+    /// Less is most likely a number whose unit was forgotten.
+    const MIN_BYTES: u64 = 1 << 20;
+    let names = ["zookeeper.oxkeeper.memoryLimit", "oxkeeper.memoryLimit"];
+    let set = names.into_iter().find_map(|name| Some((name, settings.text(name)?)));
+    let Some((name, text)) = set else { return Ok(Some(Size::Percent(60))) };
+    match values::size(text) {
+        Some(Size::Bytes(0)) => Ok(None),
+        Some(size @ (Size::Bytes(MIN_BYTES..) | Size::Percent(1..=100))) => Ok(Some(size)),
+        _ => Err(settings.unusable(
+            name,
+            "must be a size of at least 1m such as 200m or 4g, a percentage such as 60%, or 0 for \
+             no limit",
+        )),
     }
 }
 

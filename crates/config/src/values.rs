@@ -7,6 +7,8 @@ use std::time::Duration;
 
 pub use membership::trim;
 
+use crate::Size;
+
 /// `Integer.parseInt`: decimal with an optional sign.
 pub fn strict_i32(text: &str) -> Option<i32> {
     strict_i64(text)?.try_into().ok()
@@ -94,6 +96,27 @@ pub fn purge_interval(text: &str) -> Option<Duration> {
     Some(Duration::from_millis(count * unit_ms))
 }
 
+/// A percentage, or bytes with the unit `k`, `m`, `g` or `t` in any case, also followed by `b`, `i`
+/// or `ib`. All units are powers of 1024, as in `-Xmx`.
+pub fn size(text: &str) -> Option<Size> {
+    let text = trim(text).to_ascii_lowercase();
+    if let Some(percent) = text.strip_suffix('%') {
+        return trim(percent).parse().ok().map(Size::Percent);
+    }
+    let number = text.trim_end_matches(|c: char| c.is_ascii_alphabetic());
+    let unit = &text[number.len()..];
+    let shift = match unit.strip_suffix('b').unwrap_or(unit) {
+        "" => 0,
+        "k" | "ki" => 10,
+        "m" | "mi" => 20,
+        "g" | "gi" => 30,
+        "t" | "ti" => 40,
+        _ => return None,
+    };
+    let count = trim(number).parse::<f64>().ok().filter(|count| *count >= 0.0)?;
+    Some(Size::Bytes((count * (1_u64 << shift) as f64).ceil() as u64))
+}
+
 /// A comma list, each item trimmed, empty items dropped.
 pub fn comma_list(text: &str) -> Vec<String> {
     text.split(',').map(trim).filter(|item| !item.is_empty()).map(str::to_owned).collect()
@@ -141,6 +164,18 @@ mod tests {
         }
         assert_eq!(lenient_i64("-9223372036854775808"), Some(i64::MIN));
         assert_eq!(lenient_i64("9223372036854775808"), None);
+    }
+
+    #[test]
+    fn sizes_have_the_units_of_java_and_kubernetes() {
+        for text in ["200m", "200M", "200 MB", "200Mi", "200MiB", "204800k", " 209715200 "] {
+            assert_eq!(size(text), Some(Size::Bytes(200 << 20)), "{text}");
+        }
+        assert_eq!(size("1.5g"), Some(Size::Bytes(3 << 29)));
+        assert_eq!(size("75 %"), Some(Size::Percent(75)));
+        for text in ["", "m", "-1", "200x", "2,5g", "inf", "300%"] {
+            assert_eq!(size(text), None, "{text}");
+        }
     }
 
     #[test]

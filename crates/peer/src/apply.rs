@@ -7,10 +7,10 @@ use tree::{Applied, DataTree, Event, Watches};
 use crate::io::IoItem;
 use crate::pending::{Origin, Pending};
 use crate::read::{self, put_multi_error};
-use crate::{CloseReason, ConnId, Frame, Notice, Peer};
+use crate::{CloseReason, ConnId, Frame, IoBatch, Notice, Peer, Splice};
 
-/// The event buffer keeps this capacity; one transaction may need millions of entries.
-const EVENTS_KEPT: usize = 1 << 16;
+/// Up to this number the watchers of an event are counted exactly.
+const COUNTED_EXACTLY_MAX: usize = 64;
 
 impl Peer {
     /// Processes the next item of the pipeline.
@@ -50,25 +50,29 @@ impl Peer {
     ) {
         let header = &record.header;
         assert!(tree.last_processed() < header.zxid, "transactions apply in zxid order");
-        let mut events = std::mem::take(&mut self.events);
         let mismatches = tree.digest_mismatches();
-        let applied = tree.apply(header, &record.txn, record.digest, watches, &mut events);
+        let applied =
+            tree.apply(header, &record.txn, record.digest, watches, &mut self.fan_out.events);
         if tree.digest_mismatches() > mismatches {
             let count = tree.digest_mismatches();
             self.notices.push(Notice::DigestMismatch { zxid: header.zxid, count });
         }
         self.outstanding.applied(header.zxid);
-        for event in events.drain(..) {
-            let conn = ConnId(event.watcher.0);
-            let Event { kind, path, zxid, acl, .. } = event;
-            self.item(conn, IoItem::Event { conn, kind, path, zxid, acl });
-        }
-        events.shrink_to(EVENTS_KEPT);
-        self.events = events;
+        self.memory.applied(header.zxid);
         self.apply_to_sessions(record, origin.as_ref());
         if let Some(origin) = origin {
             self.answer(&origin, record, &applied, tree.last_processed());
         }
+    }
+
+    /// Hands the events since the last call to their connections.
+    pub(crate) fn distribute_events(&mut self) {
+        if self.fan_out.events.is_empty() {
+            return;
+        }
+        let counts = self.fan_out.events.iter().map(|event| (event.kind, watcher_count(event)));
+        self.notices.push(Notice::WatchesTriggered(counts.collect()));
+        self.fan_out.finish(&mut self.to_io);
     }
 
     fn apply_to_sessions(&mut self, record: &TxnRecord, origin: Option<&Origin>) {
@@ -138,9 +142,11 @@ impl Peer {
             rules: &rules,
             limits: self.settings.limits,
         };
-        self.reply(&origin, false, |out| {
-            let mut watches = watches;
-            read::serve(tree, &mut watches, &client, origin.xid, origin.op, body, out).zxid
+        let (mut watches, min_bytes) = (watches, self.settings.shared_min_bytes);
+        self.reply_with_splices(&origin, false, |out| {
+            let request = (origin.xid, origin.op, body);
+            let served = read::serve_shared(tree, &mut watches, &client, request, min_bytes, out);
+            (served.zxid, served.splices)
         });
     }
 
@@ -160,12 +166,22 @@ impl Peer {
     // Outputs.
 
     fn reply(&mut self, origin: &Origin, close: bool, put: impl FnOnce(&mut Vec<u8>) -> Zxid) {
-        let batch = &mut self.to_io[usize::from(origin.conn.io())];
+        self.reply_with_splices(origin, close, |out| (put(out), Vec::new()));
+    }
+
+    fn reply_with_splices(
+        &mut self,
+        origin: &Origin,
+        close: bool,
+        put: impl FnOnce(&mut Vec<u8>) -> (Zxid, Vec<Splice>),
+    ) {
+        let batch = self.batch_for(origin.conn);
         let start = batch.bytes.len();
-        let zxid = put(&mut batch.bytes);
+        let (zxid, splices) = put(&mut batch.bytes);
         batch.items.push(IoItem::Reply {
             conn: origin.conn,
             len: batch.bytes.len() - start,
+            splices,
             op: origin.op,
             xid: origin.xid,
             zxid,
@@ -185,7 +201,7 @@ impl Peer {
             },
             false => ConnectResponse::refused(read_only),
         };
-        let batch = &mut self.to_io[usize::from(origin.conn.io())];
+        let batch = self.batch_for(origin.conn);
         let mut frame = Frame::bare(&mut batch.bytes);
         response.encode(frame.body());
         let len = frame.end();
@@ -203,7 +219,23 @@ impl Peer {
     }
 
     pub(crate) fn item(&mut self, conn: ConnId, item: IoItem) {
-        self.to_io[usize::from(conn.io())].items.push(item);
+        self.batch_for(conn).items.push(item);
+    }
+
+    /// The batch for the connection's next item, which follows its events so far.
+    fn batch_for(&mut self, conn: ConnId) -> &mut IoBatch {
+        let batch = &mut self.to_io[usize::from(conn.io())];
+        self.fan_out.mark(conn, batch.items.len());
+        batch
+    }
+}
+
+/// In a large number, a watcher with several matching watches counts for each.
+fn watcher_count(event: &Event) -> usize {
+    let sum = event.recipients.iter().map(|set| set.as_slice().len()).sum();
+    match event.recipients.len() > 1 && sum <= COUNTED_EXACTLY_MAX {
+        true => event.watchers().len(),
+        false => sum,
     }
 }
 

@@ -58,6 +58,9 @@ impl Peer {
             .max(self.settings.session_timeout_min_ms)
             .min(self.settings.session_timeout_max_ms);
         let is_new = connect.session == SessionId(0);
+        if is_new && !self.memory.admits_session(tree, self.memory()) {
+            return self.close(connect.conn, CloseReason::OutOfMemory);
+        }
         if is_new && self.opens_local_sessions(authority) {
             return self.open_local(connect, timeout_ms);
         }

@@ -48,7 +48,12 @@ impl<'a> Frame<'a> {
 
     /// Sets the length; gives the whole packet's length in bytes.
     pub fn end(self) -> usize {
-        let len = self.out.len() - self.start;
+        self.end_with(0)
+    }
+
+    /// As [`Frame::end`], for a packet into which `spliced_bytes` will be inserted.
+    pub(crate) fn end_with(self, spliced_bytes: usize) -> usize {
+        let len = self.out.len() - self.start + spliced_bytes;
         let body = (len - 4) as u32;
         self.out[self.start..self.start + 4].copy_from_slice(&body.to_be_bytes());
         len

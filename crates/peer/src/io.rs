@@ -3,14 +3,14 @@
 use std::sync::Arc;
 
 use membership::View;
-use proto::{AclList, EventKind, Id, OpCode, ServerId, SessionId, TxnRecord, Zxid};
+use proto::{EventKind, Id, OpCode, ServerId, SessionId, TxnRecord, Zxid};
 use tree::{EndedSnapshot, SnapshotPlan, WatcherId};
 use zab::integrity::{Distrust, EnsembleId};
 use zab::leader::{self, Item, LearnerId};
 use zab::wire::{FromLearner, Notification};
 use zab::{Epoch, ServerState, Timeline, learner, member};
 
-use crate::{LogBatch, take_with_capacity};
+use crate::{EventCursor, LogBatch, Splice, take_with_capacity};
 
 /// The two clocks, read once by the driver for each batch of inputs.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
@@ -338,6 +338,24 @@ pub enum Notice {
         /// Whether the limit is hard.
         is_hard: bool,
     },
+    /// A write was refused because it would exceed the memory limit.
+    MemoryLimitReached {
+        /// The usage before the write.
+        used_bytes: usize,
+        /// The limit.
+        limit_bytes: usize,
+        /// Whether it is the first since [`Notice::MemoryAvailable`].
+        is_first: bool,
+    },
+    /// The usage is well below the memory limit again.
+    MemoryAvailable {
+        /// The usage.
+        used_bytes: usize,
+        /// The limit.
+        limit_bytes: usize,
+    },
+    /// For each change that has triggered watches, their number.
+    WatchesTriggered(Vec<(EventKind, usize)>),
     /// A container or TTL node is to be deleted.
     ContainerSwept {
         /// Its path.
@@ -419,6 +437,8 @@ pub enum IoItem {
         conn: ConnId,
         /// Length of the frame; 0 when the connection is closed instead of an answer.
         len: usize,
+        /// The large parts of the frame, which `len` leaves out.
+        splices: Vec<Splice>,
         /// The request's operation.
         op: OpCode,
         /// The request's number.
@@ -443,19 +463,12 @@ pub enum IoItem {
         /// When the handshake arrived, as given in.
         received_us: i64,
     },
-    /// A watch fired. It is sent only if the connection may read `acl`
-    /// ([`crate::auth::Rules::may_read`]).
-    Event {
+    /// Watches fired.
+    Events {
         /// The connection.
         conn: ConnId,
-        /// What happened.
-        kind: EventKind,
-        /// To which node.
-        path: Arc<str>,
-        /// The zxid of the change.
-        zxid: Zxid,
-        /// The node's ACL at that moment.
-        acl: AclList,
+        /// Its events.
+        events: EventCursor,
     },
     /// Close the connection.
     Close {
@@ -484,4 +497,6 @@ pub enum CloseReason {
     Expired,
     /// This server has no leader, or is none.
     NotServing,
+    /// The memory limit leaves no room for another session.
+    OutOfMemory,
 }

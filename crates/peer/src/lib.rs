@@ -26,11 +26,13 @@ mod container_manager;
 mod eager_acl;
 mod ensemble;
 mod expiry_grace;
+mod fan_out;
 mod fence;
 mod frame;
 mod io;
 mod local_sessions;
 mod log_batch;
+mod memory_budget;
 mod outstanding;
 mod peer;
 mod pending;
@@ -40,12 +42,16 @@ mod propose;
 mod quota;
 pub mod read;
 mod repair_backoff;
+mod reply_body;
+mod send_queue;
 mod sessions;
+mod set_watches_slices;
 mod settings;
 mod snapshot_policy;
 
 pub use batch_capacity::take_with_capacity;
 pub use ensemble::EnsembleSettings;
+pub use fan_out::EventCursor;
 pub use fence::{Fence, Route};
 pub use frame::Frame;
 pub use io::{
@@ -53,6 +59,9 @@ pub use io::{
     RequestBatch, Restored, Snapshot, StorageCommand,
 };
 pub use log_batch::LogBatch;
+pub use memory_budget::{OUT_OF_MEMORY, PeerMemory};
 pub use peer::Peer;
+pub use send_queue::{SendQueue, SharedBytes, Splice};
 pub use sessions::{ExpiryBucket, SessionInfo};
+pub use set_watches_slices::{MalformedSetWatches, SetWatchesSlice, SetWatchesSlices};
 pub use settings::{LocalSessions, Settings};

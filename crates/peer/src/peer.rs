@@ -2,7 +2,7 @@ use std::collections::VecDeque;
 use std::sync::Arc;
 
 use proto::{SessionId, Zxid, planted};
-use tree::{DataTree, EndedSnapshot, Event, Watches};
+use tree::{DataTree, EndedSnapshot, Watches};
 use zab::member::Member;
 use zab::{Proposals, ReplayLimits, ServerState, Timeline};
 
@@ -11,8 +11,10 @@ use crate::checkpoint::Checkpoints;
 use crate::container_manager::ContainerManager;
 use crate::ensemble::{Ensemble, EnsembleSettings};
 use crate::expiry_grace::ExpiryGrace;
+use crate::fan_out::FanOut;
 use crate::io::{Input, IoBatch, Notice, Now, Output, Restored, Snapshot};
 use crate::log_batch::LogBatch;
+use crate::memory_budget::{MemoryBudget, PeerMemory};
 use crate::outstanding::Outstanding;
 use crate::pending::Pending;
 use crate::prefetch::prefetch_for_apply;
@@ -20,7 +22,7 @@ use crate::sessions::{ExpiryBucket, SessionInfo, Sessions};
 use crate::snapshot_policy::SnapshotPolicy;
 use crate::{LocalSessions, Settings};
 
-/// The number of requests processed before their replies are flushed.
+/// The work that is done before the replies are flushed, see [`Pending::cost`].
 const APPLY_SLICE: usize = 128;
 
 /// A server: it orders or follows, logs, applies and answers.
@@ -48,7 +50,8 @@ pub struct Peer {
     pub(crate) snapshots: SnapshotPolicy,
     pub(crate) checkpoints: Checkpoints,
     is_checkpoint_due: bool,
-    pub(crate) events: Vec<Event>,
+    pub(crate) fan_out: FanOut,
+    pub(crate) memory: MemoryBudget,
     pub(crate) notices: Vec<Notice>,
     /// The time of the last input.
     pub(crate) now: Now,
@@ -87,7 +90,8 @@ impl Peer {
             to_io,
             snapshot: None,
             ended_snapshot: None,
-            events: Vec::new(),
+            fan_out: FanOut::default(),
+            memory: MemoryBudget::new(settings.memory_limit_bytes),
             notices: Vec::new(),
             now,
             applied: restored.last_zxid,
@@ -175,6 +179,11 @@ impl Peer {
     /// The caller has exclusive access to the tree, and must hand the outputs to the I/O threads
     /// before any other read: a watch event must not arrive after the data it announces.
     pub fn apply(&mut self, tree: &mut DataTree, watches: &mut Watches) {
+        self.apply_slice(tree, watches);
+        self.distribute_events();
+    }
+
+    fn apply_slice(&mut self, tree: &mut DataTree, watches: &mut Watches) {
         // A sync that is done comes before the transactions that follow it.
         self.answer_due(tree, watches);
         let ready = self.pending.iter().take(APPLY_SLICE).take_while(|next| self.is_ready(next));
@@ -188,7 +197,7 @@ impl Peer {
             if left == 0 {
                 return self.pending.push_front(next);
             }
-            left -= 1;
+            left = left.saturating_sub(next.cost());
             match next {
                 Pending::Txn { record, origin } => {
                     let origin = origin.or_else(|| self.answered_here(&record));
@@ -238,6 +247,16 @@ impl Peer {
     pub fn poll_timeout(&self) -> Option<i64> {
         let member = self.member().and_then(Member::poll_timeout);
         [member, self.next_timer_ms(), self.checkpoints.due_ms()].into_iter().flatten().min()
+    }
+
+    /// Reports the memory that the driver holds, which counts towards the memory limit.
+    pub fn set_driver_memory(&mut self, bytes: usize) {
+        self.memory.driver_bytes = bytes;
+    }
+
+    /// The memory that the peer holds.
+    pub fn memory(&self) -> PeerMemory {
+        PeerMemory::new(self.sessions.len(), self.fan_out.memory_bytes())
     }
 
     /// The sessions, by id.

@@ -1,6 +1,6 @@
 use std::sync::Arc;
 
-use proto::{ErrorCode, Id, OpCode, SessionId, TxnRecord};
+use proto::{ErrorCode, Id, OpCode, SessionId, Txn, TxnRecord};
 
 use crate::{ConnId, Connect, Forwarded};
 
@@ -15,6 +15,23 @@ pub(crate) enum Pending {
     Refusal { origin: Origin, err: ErrorCode },
     /// The end of a session that only this server knows.
     CloseLocal { origin: Origin },
+}
+
+impl Pending {
+    /// The work of processing it, in nodes.
+    pub(crate) fn cost(&self) -> usize {
+        let nodes = match self {
+            Pending::Txn { record, .. } => match &record.txn {
+                Txn::Multi(parts) => parts.len(),
+                Txn::CloseSession { paths } => paths.as_ref().map_or(0, Vec::len),
+                _ => 1,
+            },
+            // The length stands for the number of paths.
+            Pending::Read { body, .. } => body.len() / 64,
+            Pending::Refusal { .. } | Pending::CloseLocal { .. } => 1,
+        };
+        nodes.max(1)
+    }
 }
 
 /// The origin of a request.

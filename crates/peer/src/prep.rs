@@ -12,14 +12,18 @@ use proto::{
     MultiRequest, OpCode, Reconfig, Request, SessionId, StatPersisted, SubRequest, Txn, Zxid, path,
     perms,
 };
-use tree::DataTree;
+use tree::{DataTree, data_bytes};
 use zab::leader::Leader;
 
 use crate::auth::Rules;
+use crate::memory_budget::{MemoryBudget, MemoryGrowth, PeerMemory};
 use crate::outstanding::{NodeState, Outstanding};
 use crate::quota::{self, Growth};
 use crate::sessions::{Owner, Sessions};
 use crate::{LocalSessions, Notice, Settings};
+
+/// Above the memory limit an ephemeral may still grow to this size.
+const SMALL_DATA_BYTES: usize = 256;
 
 /// What the checks need, for one request.
 pub(crate) struct Prep<'a> {
@@ -37,6 +41,10 @@ pub(crate) struct Prep<'a> {
     pub(crate) zxid: Zxid,
     pub(crate) wall_ms: i64,
     pub(crate) notices: &'a mut Vec<Notice>,
+    pub(crate) memory: &'a mut MemoryBudget,
+    pub(crate) own_memory: PeerMemory,
+    /// What the request adds to the tree so far.
+    pub(crate) growth: MemoryGrowth,
     /// The leader of an ensemble; none in a standalone server.
     pub(crate) leader: Option<&'a Leader>,
 }
@@ -44,16 +52,30 @@ pub(crate) struct Prep<'a> {
 impl Prep<'_> {
     /// The transaction of a write, with its effect noted in [`Outstanding`].
     pub(crate) fn request(&mut self, request: &Request<'_>) -> Result<Txn, ErrorCode> {
-        match request {
+        let txn = match request {
             Request::Create(create) => self.create(create),
             Request::Delete { path, version } => self.delete(path, *version),
             Request::SetData { path, data, version } => self.set_data(path, *data, *version),
             Request::SetAcl { path, acl, version } => self.set_acl(path, acl.as_ref(), *version),
-            Request::Multi(multi) => self.multi(multi),
+            Request::Multi(multi) => return self.multi(multi),
             Request::Reconfig(wish) => self.reconfig(wish),
             Request::CloseSession => Ok(self.close_session()),
             _ => Err(ErrorCode::Unimplemented),
-        }
+        }?;
+        self.check_memory()?;
+        Ok(txn)
+    }
+
+    /// Comes last, so that a client that only makes sure that a node exists gets its usual error.
+    fn check_memory(&mut self) -> Result<(), ErrorCode> {
+        let ephemerals = || self.tree.ephemeral_count_of(self.session);
+        self.memory.check(self.tree, self.own_memory, self.growth, ephemerals, self.notices)
+    }
+
+    /// The memory of a node.
+    fn node_bytes(&self, path: &str, data: &Data, acl: &AclList, has_owner: bool) -> i64 {
+        let name_len = name(path).map_or(0, str::len);
+        self.tree.create_bytes(name_len, data.len(), acl, has_owner) as i64
     }
 
     fn create(&mut self, create: &CreateRequest<'_>) -> Result<Txn, ErrorCode> {
@@ -77,6 +99,11 @@ impl Prep<'_> {
         let data = Data::from(create.data);
         self.check_quota(&path, Growth { bytes: data.len() as i64, count: 1 })?;
         let kind = create_kind(create, mode);
+        let is_ephemeral = matches!(
+            kind,
+            CreateKind::Create { ephemeral: true } | CreateKind::Create2 { ephemeral: true }
+        );
+        self.growth.add(&path, is_ephemeral, self.node_bytes(&path, &data, &acl, is_ephemeral));
         let txn = CreateTxn {
             kind,
             path: path.into(),
@@ -138,6 +165,8 @@ impl Prep<'_> {
         if node.child_count > 0 {
             return Err(ErrorCode::NotEmpty);
         }
+        let has_owner = node.stat.ephemeral_owner != 0;
+        self.growth.add(path, false, -self.node_bytes(path, &node.data, &node.acl, has_owner));
         let path: Arc<str> = path.into();
         self.note_delete(path.clone(), &node, parent_path, parent);
         Ok(Txn::Delete { path })
@@ -186,6 +215,11 @@ impl Prep<'_> {
         let bytes = data.len() as i64 - node.data.len() as i64;
         self.check_quota(path, Growth { bytes, count: 0 })?;
         let version = next_version(node.stat.version, expected)?;
+        let grown = data_bytes(data.len()) as i64 - data_bytes(node.data.len()) as i64;
+        // A lock's holder may write a little into its node, but not make it large in small steps.
+        let is_small_ephemeral =
+            data.len() <= SMALL_DATA_BYTES && self.is_session_ephemeral(&node) == Ok(true);
+        self.growth.add(path, is_small_ephemeral, grown);
         node.stat.version = version;
         node.stat.mtime_ms = self.wall_ms;
         node.stat.mzxid = self.zxid;
@@ -207,6 +241,7 @@ impl Prep<'_> {
         let mut node = self.state(path)?;
         self.rules.check(&node.acl, perms::ADMIN, self.ids)?;
         let version = next_version(node.stat.aversion, expected)?;
+        self.growth.system += self.tree.acl_bytes(&acl) as i64;
         node.stat.aversion = version;
         node.acl = acl.clone();
         let path: Arc<str> = path.into();
@@ -237,13 +272,18 @@ impl Prep<'_> {
         }
         let mut parts = Vec::with_capacity(multi.parts.len());
         let mut failed = false;
+        let mut first_growing = None;
         for part in &multi.parts {
             if failed {
                 parts.push(Txn::Error { code: ErrorCode::RuntimeInconsistency.code() });
                 continue;
             }
             match self.part(part) {
-                Ok(txn) => parts.push(txn),
+                Ok(txn) => {
+                    first_growing =
+                        first_growing.or((self.growth.total() > 0).then_some(parts.len()));
+                    parts.push(txn);
+                }
                 Err(ErrorCode::MarshallingError) => return Err(ErrorCode::MarshallingError),
                 Err(code) => {
                     failed = true;
@@ -251,6 +291,18 @@ impl Prep<'_> {
                     parts.push(Txn::Error { code: code.code() });
                 }
             }
+        }
+        // The parts count together: a node can be moved or replaced when the memory is used up.
+        if let Some(at) = first_growing.filter(|_| !failed)
+            && let Err(code) = self.check_memory()
+        {
+            failed = true;
+            self.outstanding.roll_back();
+            parts[at..].fill(Txn::Error { code: ErrorCode::RuntimeInconsistency.code() });
+            parts[at] = Txn::Error { code: code.code() };
+        }
+        if failed {
+            self.growth = MemoryGrowth::default();
         }
         Ok(Txn::Multi(parts))
     }

@@ -8,6 +8,7 @@ use zab::member::Member;
 use zab::{leader, member};
 
 use crate::Peer;
+use crate::memory_budget::MemoryGrowth;
 use crate::pending::{Origin, Pending};
 use crate::prep::Prep;
 use crate::sessions::Owner;
@@ -58,7 +59,7 @@ impl Peer {
         let Some(zxid) = self.next_zxid() else { return };
         let Submission { session, cxid, owner, origin, ids, what } = submission;
         self.outstanding.begin(tree);
-        let txn = self.prepare(tree, (session, owner), zxid, ids, what);
+        let (txn, growth) = self.prepare(tree, (session, owner), zxid, ids, what);
         let time_ms = self.now.wall_ms;
         let header = TxnHeader { client_id: session, cxid, zxid, time_ms, op: txn.op().code() };
         let mut record = TxnRecord { header, txn, digest: self.digest(tree) };
@@ -70,6 +71,7 @@ impl Peer {
             return self.outstanding.roll_back();
         }
         self.outstanding.keep();
+        self.memory.proposed(zxid, growth);
         self.pending.push_back(Pending::Txn { record, origin });
     }
 
@@ -87,7 +89,8 @@ impl Peer {
         zxid: Zxid,
         ids: &[Id],
         what: Prepared<'_>,
-    ) -> Txn {
+    ) -> (Txn, MemoryGrowth) {
+        let own_memory = self.memory();
         let member = self.ensemble.as_ref().map(|ensemble| &ensemble.member);
         let mut prep = Prep {
             leader: member.and_then(Member::leader),
@@ -103,6 +106,9 @@ impl Peer {
             zxid,
             wall_ms: self.now.wall_ms,
             notices: &mut self.notices,
+            memory: &mut self.memory,
+            own_memory,
+            growth: MemoryGrowth::default(),
         };
         let result = match what {
             Prepared::Txn(txn) => Ok(txn),
@@ -110,10 +116,13 @@ impl Peer {
             Prepared::DeleteContainer(path) => prep.delete_container(&path),
             Prepared::Refused(code) => Err(code),
         };
-        result.unwrap_or_else(|code| {
-            self.outstanding.roll_back();
-            Txn::Error { code: code.code() }
-        })
+        match result {
+            Ok(txn) => (txn, prep.growth),
+            Err(code) => {
+                self.outstanding.roll_back();
+                (Txn::Error { code: code.code() }, MemoryGrowth::default())
+            }
+        }
     }
 
     fn digest(&self, tree: &DataTree) -> Option<TxnDigest> {

@@ -11,14 +11,17 @@ use proto::{
     Acl, AclList, ErrorCode, Id, MultiHeader, OpCode, Request, SessionId, SetWatches, SubRequest,
     WatcherKind, Zxid, perms, xid,
 };
-use tree::{DataTree, NodeRef, Watches};
+use tree::{DataTree, NodeId, NodeRef, Watches};
 
 use crate::auth::Rules;
-use crate::{ConnId, Frame};
+use crate::reply_body::Sharing;
+use crate::{ConnId, Frame, OUT_OF_MEMORY, Splice};
 
 /// The maximum reply to a multi read, as a multiple of `jute.maxbuffer`. A small request could
 /// otherwise exhaust memory.
 const MULTI_REPLY_BUFFERS: usize = 256;
+/// The same for the part of the reply that is copied while the tree is locked.
+const MULTI_COPIED_BUFFERS: usize = 16;
 /// The absolute limit: the length of a frame has 31 bits.
 const MULTI_REPLY_MAX_BYTES: usize = 1 << 30;
 
@@ -61,12 +64,15 @@ pub struct Client<'a> {
 }
 
 /// The result of a read.
-#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+#[derive(Debug, Clone)]
 pub struct Served {
     /// The zxid in the reply's header.
     pub zxid: Zxid,
     /// The result in the reply's header.
     pub err: ErrorCode,
+    /// The parts of the reply that were not appended; their offsets count from the first byte that
+    /// was.
+    pub splices: Vec<Splice>,
 }
 
 /// Answers a read: appends the framed reply, and before it the events that setWatches finds due.
@@ -79,54 +85,79 @@ pub fn serve(
     body: &[u8],
     out: &mut Vec<u8>,
 ) -> Served {
+    serve_shared(tree, watches, client, (xid, op, body), usize::MAX, out)
+}
+
+/// As [`serve`], but data and child lists from `min_bytes` on are returned as splices, so that the
+/// work does not grow with their size.
+pub fn serve_shared(
+    tree: &DataTree,
+    watches: &mut impl WatchAccess,
+    client: &Client<'_>,
+    (xid, op, body): (i32, OpCode, &[u8]),
+    min_bytes: usize,
+    out: &mut Vec<u8>,
+) -> Served {
     let zxid = tree.last_processed();
     let mut reader = Reader::with_limits(body, client.limits);
     let Ok(request) = Request::decode(op, &mut reader) else {
         return error(out, xid, zxid, ErrorCode::MarshallingError);
     };
-    if let Request::SetWatches(request) = &request {
-        set_watches(tree, &mut watches.watches(), client, request, out);
+    let mut read = Read { tree, client, sharing: Sharing::new(out.len(), min_bytes) };
+    if let Request::SetWatches(request) = &request
+        && let Err(err) = set_watches(tree, &mut watches.watches(), client, request, out)
+    {
+        return error(out, xid, zxid, err);
     }
     let xid = if op == OpCode::Ping { xid::PING } else { xid };
     let mut frame = Frame::reply(out, xid, zxid, ErrorCode::Ok);
-    let read = Read { tree, client };
-    if let Request::MultiRead(multi) = &request {
-        // Java sends what it has so far, also when a part stops it.
-        let err = read.multi(&multi.parts, frame.body());
-        frame.set_error(err);
-        frame.end();
-        return Served { zxid, err };
-    }
-    let err = match read.answer(watches, request, frame.body()) {
-        Ok(()) => ErrorCode::Ok,
-        Err(code) => {
-            frame.fail(code);
-            code
+    let err = match request {
+        Request::MultiRead(multi) => {
+            // Java sends what it has so far, also when a part stops it.
+            let err = read.multi(&multi.parts, frame.body());
+            frame.set_error(err);
+            err
         }
+        request => match read.answer(watches, request, frame.body()) {
+            Ok(()) => ErrorCode::Ok,
+            Err(code) => {
+                frame.fail(code);
+                code
+            }
+        },
     };
-    frame.end();
-    Served { zxid, err }
+    frame.end_with(read.sharing.bytes);
+    Served { zxid, err, splices: read.sharing.splices }
 }
 
 /// Appends a reply that is only a header.
 pub(crate) fn error(out: &mut Vec<u8>, xid: i32, zxid: Zxid, err: ErrorCode) -> Served {
     Frame::reply(out, xid, zxid, err).end();
-    Served { zxid, err }
+    Served { zxid, err, splices: Vec::new() }
 }
 
+/// Clients ignore an error of this request, so the driver closes the connection on
+/// [`OUT_OF_MEMORY`].
 fn set_watches(
     tree: &DataTree,
     watches: &mut Watches,
     client: &Client<'_>,
     request: &SetWatches<'_>,
     out: &mut Vec<u8>,
-) {
+) -> Result<(), ErrorCode> {
+    let SetWatches { data, exist, child, persistent, persistent_recursive, .. } = request;
+    let paths = [data, exist, child, persistent, persistent_recursive].into_iter().flatten();
+    let longest = paths.max_by_key(|path| path.len());
+    if longest.is_some_and(|path| !watches.has_room_for(path, client.conn.watcher())) {
+        return Err(OUT_OF_MEMORY);
+    }
     let mut events = Vec::new();
     watches.set_watches(tree, request, client.conn.watcher(), &mut events);
     for event in events {
         // Catch-up events are not filtered by ACL, as in Java: the client names the paths.
         Frame::event(out, event.zxid, event.kind, &event.path);
     }
+    Ok(())
 }
 
 /// A path that must be there; null makes Java fail while it works on the request.
@@ -137,11 +168,12 @@ fn some<'a>(path: &'a Option<Cow<'_, str>>) -> Result<&'a str, ErrorCode> {
 struct Read<'a> {
     tree: &'a DataTree,
     client: &'a Client<'a>,
+    sharing: Sharing,
 }
 
 impl<'a> Read<'a> {
     fn answer(
-        &self,
+        &mut self,
         watches: &mut impl WatchAccess,
         request: Request<'_>,
         out: &mut Vec<u8>,
@@ -158,9 +190,9 @@ impl<'a> Read<'a> {
                 let path = some(&path)?;
                 let node = self.readable(path, perms::READ)?;
                 if watch {
-                    watches.watches().add_data(path, me);
+                    self.with_room_for(path, watches)?.add_data(path, me);
                 }
-                put_data(node, out);
+                self.put_data(node, out);
             }
             Request::GetChildren { path, watch } => {
                 let path = some(&path)?;
@@ -181,7 +213,7 @@ impl<'a> Read<'a> {
             Request::AddWatch { path, mode } => {
                 // Java keeps a watch on null, too; nothing ever fires it.
                 if let Some(path) = path {
-                    watches.watches().add(&path, mode, me);
+                    self.with_room_for(&path, watches)?.add(&path, mode, me);
                 }
                 out.put_i32(0);
             }
@@ -214,31 +246,50 @@ impl<'a> Read<'a> {
         }
         // The watch is set on a node that is not there, too.
         if watch {
-            watches.watches().add_data(path, self.client.conn.watcher());
+            self.with_room_for(path, watches)?.add_data(path, self.client.conn.watcher());
         }
         node.ok_or(ErrorCode::NoNode)
     }
 
     fn children(
-        &self,
+        &mut self,
         path: &str,
         watch: bool,
         watches: &mut impl WatchAccess,
         out: &mut Vec<u8>,
     ) -> Result<NodeRef<'a>, ErrorCode> {
-        let node = self.readable(path, perms::READ)?;
+        let id = self.readable_id(path, perms::READ)?;
         if watch {
-            watches.watches().add_child(path, self.client.conn.watcher());
+            self.with_room_for(path, watches)?.add_child(path, self.client.conn.watcher());
         }
-        put_children(node, out);
-        Ok(node)
+        self.sharing.put_children(self.tree, id, out);
+        Ok(self.tree.node(id))
+    }
+
+    fn put_data(&mut self, node: NodeRef<'_>, out: &mut Vec<u8>) {
+        self.sharing.put_data(node.data(), out);
+        node.stat().encode(out);
+    }
+
+    /// The watch tables, if the client may add a watch on `path`.
+    fn with_room_for<'w, W: WatchAccess>(
+        &self,
+        path: &str,
+        watches: &'w mut W,
+    ) -> Result<W::Guard<'w>, ErrorCode> {
+        let watches = watches.watches();
+        let has_room = watches.has_room_for(path, self.client.conn.watcher());
+        if has_room { Ok(watches) } else { Err(OUT_OF_MEMORY) }
     }
 
     fn readable(&self, path: &str, wanted: i32) -> Result<NodeRef<'a>, ErrorCode> {
+        self.readable_id(path, wanted).map(|id| self.tree.node(id))
+    }
+
+    fn readable_id(&self, path: &str, wanted: i32) -> Result<NodeId, ErrorCode> {
         let id = self.tree.find(path).ok_or(ErrorCode::NoNode)?;
-        let node = self.tree.node(id);
-        self.client.rules.check(node.acl(), wanted, self.client.ids)?;
-        Ok(node)
+        self.client.rules.check(self.tree.node(id).acl(), wanted, self.client.ids)?;
+        Ok(id)
     }
 
     fn acl(&self, path: &str, out: &mut Vec<u8>) -> Result<(), ErrorCode> {
@@ -271,14 +322,20 @@ impl<'a> Read<'a> {
     }
 
     /// Appends the results of the parts; a part that cannot be understood ends them.
-    fn multi(&self, parts: &[SubRequest<'_>], out: &mut Vec<u8>) -> ErrorCode {
+    fn multi(&mut self, parts: &[SubRequest<'_>], out: &mut Vec<u8>) -> ErrorCode {
         let mut err = ErrorCode::Ok;
         let start = out.len();
-        let max_bytes = self.client.limits.max_buffer_bytes.saturating_mul(MULTI_REPLY_BUFFERS);
+        let buffers = |count: usize| {
+            self.client.limits.max_buffer_bytes.saturating_mul(count).min(MULTI_REPLY_MAX_BYTES)
+        };
+        let (max_bytes, copied_max) = (buffers(MULTI_REPLY_BUFFERS), buffers(MULTI_COPIED_BUFFERS));
         for part in parts {
-            match self.part(part, out) {
-                Ok(()) if out.len() - start > max_bytes.min(MULTI_REPLY_MAX_BYTES) => {
+            let result = self.part(part, out);
+            let copied = out.len() - start;
+            match result {
+                Ok(()) if copied > copied_max || copied + self.sharing.bytes > max_bytes => {
                     out.truncate(start);
+                    self.sharing.clear();
                     return ErrorCode::MarshallingError;
                 }
                 Ok(()) => {}
@@ -293,17 +350,17 @@ impl<'a> Read<'a> {
         err
     }
 
-    fn part(&self, part: &SubRequest<'_>, out: &mut Vec<u8>) -> Result<(), ErrorCode> {
+    fn part(&mut self, part: &SubRequest<'_>, out: &mut Vec<u8>) -> Result<(), ErrorCode> {
         let (op, path) = match part {
             SubRequest::GetChildren { path } => (OpCode::GetChildren, path),
             SubRequest::GetData { path } => (OpCode::GetData, path),
             _ => return Err(ErrorCode::MarshallingError),
         };
-        let node = self.readable(some(path)?, perms::READ)?;
+        let id = self.readable_id(some(path)?, perms::READ)?;
         MultiHeader { op: op.code(), done: false, err: 0 }.encode(out);
         match op {
-            OpCode::GetData => put_data(node, out),
-            _ => put_children(node, out),
+            OpCode::GetData => self.put_data(self.tree.node(id), out),
+            _ => self.sharing.put_children(self.tree, id, out),
         }
         Ok(())
     }
@@ -329,16 +386,6 @@ fn java_trim(text: &str) -> &str {
 pub(crate) fn put_multi_error(code: i32, out: &mut Vec<u8>) {
     MultiHeader { op: OpCode::Error.code(), done: false, err: code }.encode(out);
     out.put_i32(code);
-}
-
-fn put_data(node: NodeRef<'_>, out: &mut Vec<u8>) {
-    out.put_buffer(node.data().bytes());
-    node.stat().encode(out);
-}
-
-fn put_children(node: NodeRef<'_>, out: &mut Vec<u8>) {
-    out.put_count(Some(node.child_count()));
-    node.children().for_each(|name| out.put_string(Some(name)));
 }
 
 /// The list without the secrets of digest ids: what follows the first colon becomes `x`.

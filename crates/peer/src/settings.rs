@@ -53,6 +53,10 @@ pub struct Settings {
     pub container_max_per_minute: i64,
     /// `znode.container.maxNeverUsedIntervalMs`, 0 for never.
     pub container_never_used_ms: i64,
+    /// `oxkeeper.memoryLimit`; `None` for no limit.
+    pub memory_limit_bytes: Option<usize>,
+    /// Data and child lists of this size are shared with a reply instead of being copied.
+    pub shared_min_bytes: usize,
     /// Seeds every draw the peer makes.
     pub seed: u64,
 }
@@ -78,6 +82,8 @@ impl Default for Settings {
             container_check_ms: 60_000,
             container_max_per_minute: 10_000,
             container_never_used_ms: 0,
+            memory_limit_bytes: None,
+            shared_min_bytes: usize::MAX,
             seed: 0,
         }
     }

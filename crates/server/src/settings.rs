@@ -3,7 +3,7 @@
 use std::path::{Path, PathBuf};
 use std::sync::Arc;
 
-use config::{AuthProvider, Compression, Config, DigestAlgorithm};
+use config::{AuthProvider, Compression, Config, DigestAlgorithm, Size};
 use jute::Limits;
 use membership::ChangeRules;
 use peer::auth::{Algorithm, Digest, Ensemble, Rules, Sasl, X509};
@@ -17,8 +17,12 @@ use storage::{DataDirs, RecoveryOptions};
 use tree::Options;
 use zab::ReplayLimits;
 
+use crate::system::memory_max_bytes;
+
 /// The upper limit of `nio.numSelectorThreads` and of its default.
 const IO_THREADS_MAX: usize = 64;
+/// Smaller data and child lists are copied into a reply, which is faster than sharing them.
+pub(crate) const SHARED_MIN_BYTES: usize = 32 << 10;
 /// A standalone server's session ids contain server id 1, although it reports 0.
 const STANDALONE: ServerId = ServerId(1);
 
@@ -52,8 +56,19 @@ pub(crate) fn peer(config: &Config, io_threads: u16, limits: Limits, seed: u64) 
         container_never_used_ms: tree
             .container_max_never_used_ms
             .map_or(0, |age_ms| i64::try_from(age_ms).unwrap_or(i64::MAX)),
+        memory_limit_bytes: memory_limit(config),
+        shared_min_bytes: SHARED_MIN_BYTES,
         seed,
     }
+}
+
+/// `oxkeeper.memoryLimit` in bytes.
+pub(crate) fn memory_limit(config: &Config) -> Option<usize> {
+    let bytes = match config.limits.memory? {
+        Size::Bytes(bytes) => bytes,
+        Size::Percent(percent) => memory_max_bytes()? / 100 * u64::from(percent),
+    };
+    usize::try_from(bytes).ok()
 }
 
 /// `nio.numSelectorThreads`; by default the number of CPUs minus one for the log thread.

@@ -8,6 +8,7 @@ use peer::auth::Rules;
 use tree::{DataTree, Watches};
 
 use crate::clock::Clock;
+use crate::observe::memory::MemoryUsage;
 use crate::observe::metrics::Metrics;
 use crate::observe::snapshot_status::SnapshotStatus;
 use crate::observe::stats::ServerStats;
@@ -25,6 +26,7 @@ pub(crate) struct Shared {
     pub(crate) limits: Limits,
     pub(crate) status: Arc<Status>,
     pub(crate) metrics: Metrics,
+    pub(crate) memory: MemoryUsage,
     pub(crate) stats: ServerStats,
     pub(crate) snapshots: SnapshotStatus,
     tree: RwLock<DataTree>,
@@ -40,6 +42,7 @@ impl Shared {
             limits: settings::limits(&config),
             status: Arc::new(Status::new(&config)),
             metrics: Metrics::new(config.metrics.provider),
+            memory: MemoryUsage::new(settings::memory_limit(&config)),
             stats: ServerStats::new(),
             snapshots: SnapshotStatus::default(),
             tree: RwLock::new(DataTree::new(settings::tree(&config, seed))),

@@ -119,7 +119,9 @@ impl<'a> HistoryChecker<'a> {
         for event in events {
             let mut frame = Vec::new();
             Frame::event(&mut frame, event.zxid, event.kind, &event.path);
-            self.expected.entry(event.watcher.0).or_default().push(frame[4..].to_vec());
+            for watcher in event.watchers() {
+                self.expected.entry(watcher.0).or_default().push(frame[4..].to_vec());
+            }
         }
         self.session(record)?;
         if record.header.cxid == 0 {

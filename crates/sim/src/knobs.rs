@@ -22,6 +22,8 @@ pub struct Knobs {
     pub acls: bool,
     /// Whether there are two voters, and an oracle that may let one of them decide alone.
     pub oracle: bool,
+    /// Whether replies and events are shared, and sent in slices with other work in between.
+    pub sliced_output: bool,
     /// Clients.
     pub clients: usize,
     /// `tickTime`, ms.
@@ -106,6 +108,7 @@ impl Knobs {
             local_sessions: false,
             acls: false,
             oracle: false,
+            sliced_output: false,
             clients: rng.one_of(&[1, 2, 4]),
             tick_ms: rng.one_of(&[100, 200, 400]),
             faults_ms: rng.between(4_000, 16_000),
@@ -156,6 +159,7 @@ impl Knobs {
             local_sessions: false,
             acls: false,
             oracle: false,
+            sliced_output: false,
             clients: 1,
             tick_ms: 200,
             faults_ms: 0,

@@ -1,6 +1,6 @@
 use std::collections::BTreeMap;
 
-use peer::{ConnId, Fence, Now, Peer};
+use peer::{ConnId, Fence, Now, Peer, SendQueue};
 use proto::{ServerId, SessionId, Zxid};
 use tree::{DataTree, Watches};
 use zab::leader::Leader;
@@ -61,6 +61,9 @@ pub(crate) struct ServerConn {
     pub(crate) has_handshake: bool,
     pub(crate) session: Option<SessionId>,
     pub(crate) fence: Fence,
+    pub(crate) output: SendQueue,
+    /// The start of a frame whose rest is in `output`.
+    pub(crate) partly_sent: Vec<u8>,
     /// When something last came, on the machine's monotonic clock.
     pub(crate) last_seen_ms: i64,
 }

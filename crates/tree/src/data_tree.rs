@@ -241,6 +241,11 @@ impl DataTree {
         paths.into_iter()
     }
 
+    /// The number of a session's ephemerals.
+    pub fn ephemeral_count_of(&self, session: SessionId) -> usize {
+        self.owners.ephemeral_count_of(session)
+    }
+
     /// The sessions that have ephemerals or had some.
     pub fn sessions_with_ephemerals(&self) -> impl Iterator<Item = SessionId> {
         self.owners.sessions()

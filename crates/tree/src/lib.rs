@@ -40,4 +40,4 @@ pub use load::{LoadError, Loader};
 pub use memory::data_bytes;
 pub use proto::ZxidDigest;
 pub use snapshot::{EndedSnapshot, SnapshotCursor, SnapshotNode, SnapshotPlan};
-pub use watch::{Event, WatchSummary, WatcherId, Watches};
+pub use watch::{Event, Recipients, WatchListing, WatchSummary, WatcherId, Watches};

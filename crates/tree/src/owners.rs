@@ -80,6 +80,10 @@ impl Owners {
         self.sessions.get(&session).into_iter().flatten().copied()
     }
 
+    pub(crate) fn ephemeral_count_of(&self, session: SessionId) -> usize {
+        self.sessions.get(&session).map_or(0, BTreeSet::len)
+    }
+
     pub(crate) fn sessions(&self) -> impl Iterator<Item = SessionId> {
         self.sessions.keys().copied()
     }

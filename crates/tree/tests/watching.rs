@@ -5,7 +5,7 @@ mod common;
 use common::*;
 use proto::EventKind::{NodeChildrenChanged, NodeCreated, NodeDataChanged, NodeDeleted};
 use proto::{AclList, AddWatchMode, CreateKind, EventKind, SetWatches, Txn, WatcherKind, Zxid};
-use tree::{Event, WatchSummary};
+use tree::{Event, Recipients, WatchListing, WatchSummary, Watches};
 
 type Heard = Vec<(u64, EventKind, String)>;
 
@@ -19,6 +19,54 @@ fn world_with(paths: &[&str]) -> World {
         world.done(&create(path));
     });
     world
+}
+
+fn listing(watches: &Watches) -> WatchListing {
+    let mut listing = WatchListing::default();
+    while listing.step(watches) {}
+    listing
+}
+
+#[test]
+fn events_with_the_same_watchers_share_them() {
+    let mut world = world_with(&["/a", "/a/b", "/a/c"]);
+    for watcher in 0..100 {
+        world.watches.add("/a", AddWatchMode::PersistentRecursive, w(watcher));
+        world.watches.add_data("/a/b", w(100 + watcher));
+        world.watches.add_data("/a/c", w(100 + watcher));
+    }
+    world.done(&Txn::Multi(vec![set_data("/a/b", "1", 1), set_data("/a/c", "1", 1)]));
+    let sets = |event: &Event| -> Vec<_> {
+        event.recipients.iter().map(|set| set.as_slice().as_ptr()).collect()
+    };
+    assert_eq!(sets(&world.events[0]), sets(&world.events[1]));
+    assert_eq!(world.events[0].watchers().len(), 200);
+    assert_eq!(world.watches.watch_count(), 100);
+}
+
+#[test]
+fn many_watches_are_listed_and_removed_in_bounded_steps() {
+    let mut watches = Watches::new();
+    (0..10_000).for_each(|number| watches.add_data(&format!("/{number}"), w(1)));
+    assert!(WatchListing::default().step(&watches));
+    assert_eq!(listing(&watches).by_watcher()[0].1.len(), 10_000);
+    assert!(!watches.remove_watcher_step(w(1), 100));
+    assert_eq!(watches.watch_count_of(w(1)), 9_900);
+    watches.add_data("/late", w(1));
+    while !watches.remove_watcher_step(w(1), 100) {}
+    assert_eq!((watches.watch_count(), watches.memory_bytes()), (0, 0));
+}
+
+#[test]
+fn full_tables_take_watches_only_from_those_who_have_few() {
+    let mut watches = Watches::new();
+    watches.set_memory_max(100_000);
+    let mut paths = (0..10_000).map(|number| format!("/{number}"));
+    while let Some(path) = paths.next().filter(|path| watches.has_room_for(path, w(1))) {
+        watches.add_data(&path, w(1));
+    }
+    assert!((99_000..101_000).contains(&watches.memory_bytes()));
+    assert!(watches.has_room_for("/0", w(1)) && watches.has_room_for("/lock", w(2)));
 }
 
 #[test]
@@ -40,7 +88,7 @@ fn an_event_has_zxid_and_acl_of_the_node_it_names() {
     world.watches.add_child("/a", w(2));
     world.done(&create("/a/b"));
     let event = |watcher, kind, path: &str, acl| Event {
-        watcher: w(watcher),
+        recipients: [Recipients::One(w(watcher))].into(),
         kind,
         path: path.into(),
         zxid: Zxid(3),
@@ -194,14 +242,14 @@ fn the_reports_are_about_data_watches_and_sorted() {
     let summary = world.watches.summary();
     assert_eq!(summary, WatchSummary { connections: 4, paths: 2, watches: 3 });
     let by_path = [("/a".into(), vec![w(3)]), ("/b".into(), vec![w(1), w(2)])];
-    assert_eq!(world.watches.by_path(), by_path);
+    assert_eq!(listing(&world.watches).by_path(), by_path);
     let by_watcher = [
         (w(1), vec!["/b".into()]),
         (w(2), vec!["/b".into()]),
         (w(3), vec!["/a".into()]),
         (w(9), vec![]),
     ];
-    assert_eq!(world.watches.by_watcher(), by_watcher);
+    assert_eq!(listing(&world.watches).by_watcher(), by_watcher);
     assert_eq!(world.watches.watch_count(), 3 + 4);
 }
 

@@ -1,7 +1,8 @@
 //! Settings of client connections, limits, throttling, four-letter words and admin.
 
 use super::Style::{
-    Bool, BoolTrue, Class, ExactWord, Host, Int, List, Long, OneOf, StrictDouble, StrictInt, Text,
+    Bool, BoolTrue, Class, ExactWord, Host, Int, List, Long, OneOf, Size, StrictDouble, StrictInt,
+    Text,
 };
 use super::{KeySpec, STANDALONE, Status, bare, prop};
 
@@ -175,6 +176,14 @@ pub(super) static KEYS: &[KeySpec] = &[
         STANDALONE,
         "Requests queued for longer fail with THROTTLEDOP (-127); 0 turns it off"
     ),
+    prop!(
+        "oxkeeper.memoryLimit",
+        ("60%", "bytes"),
+        Size,
+        STANDALONE,
+        "Above it, writes that grow the tree are refused; 0 turns it off. A percentage refers to the memory of the container or machine"
+    )
+    .older("oxkeeper.memoryLimit"),
     prop!(
         "largeRequestMaxBytes",
         ("104857600", "bytes"),

@@ -44,6 +44,8 @@ pub enum Style {
     StrictDouble,
     /// Hours, or a number with a unit of time; anything else refuses the start.
     Interval,
+    /// Bytes with an optional unit, or a percentage; anything else refuses the start.
+    Size,
     /// 32-bit number, also `0x`, `#` and octal; anything else means the default.
     Int,
     /// 64-bit number in the same notations; anything else means the default.

@@ -69,6 +69,7 @@ fn good_value(spec: &KeySpec) -> String {
         (_, Style::OneOf(words)) => words[0],
         (_, Style::Path) => "/some/where",
         (_, Style::Interval) => "90m",
+        (_, Style::Size) => "200m",
         (_, Style::Hex) => "1f",
         (_, Style::Member) => "127.0.0.1:2888:3888",
         (_, Style::Text | Style::Host | Style::List | Style::Class) => "digest",

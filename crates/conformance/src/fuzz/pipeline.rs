@@ -290,7 +290,7 @@ impl World {
                     rest = behind;
                     self.greeted(*conn, *session, frame);
                 }
-                IoItem::Event { .. } | IoItem::ReportActivity { .. } | IoItem::ReportActive => {}
+                IoItem::Events { .. } | IoItem::ReportActivity { .. } | IoItem::ReportActive => {}
                 IoItem::Close { conn, .. } => self.closed(*conn),
             }
         }

@@ -166,6 +166,7 @@ impl Peer {
             _ => false,
         });
         self.outstanding = Outstanding::new(self.settings.digest);
+        self.memory.forget_proposed();
         self.sessions.begin_role(self.now.monotonic_ms);
         if let Some(ensemble) = &mut self.ensemble {
             ensemble.role = Role::Idle;

@@ -1,6 +1,7 @@
 //! The peer without an ensemble, driven through its inputs and outputs.
 
 mod behaviour;
+mod memory;
 mod pipeline;
 mod replay;
 mod world;

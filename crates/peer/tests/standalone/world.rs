@@ -132,12 +132,20 @@ impl World {
                         timeout_ms: response.timeout_ms,
                     });
                 }
-                IoItem::Event { conn, kind, path, zxid, .. } => self.sent.push(Sent::Event {
-                    conn: conn.0,
-                    kind,
-                    path: path.to_string(),
-                    zxid: zxid.0,
-                }),
+                IoItem::Events { conn, mut events } => {
+                    events.take(
+                        usize::MAX,
+                        (&Rules { skip_acl: true, ..Rules::default() }, &[]),
+                        |frame| {
+                            let mut r = Reader::new(&frame[4..]);
+                            let zxid = ReplyHeader::decode(&mut r).unwrap().zxid.0;
+                            let kind = EventKind::from_code(r.i32().unwrap()).unwrap();
+                            r.i32().unwrap();
+                            let path = r.string().unwrap().unwrap().into_owned();
+                            self.sent.push(Sent::Event { conn: conn.0, kind, path, zxid });
+                        },
+                    );
+                }
                 IoItem::Close { conn, reason } => {
                     self.sent.push(Sent::Close { conn: conn.0, reason });
                 }

@@ -10,6 +10,7 @@ use tree::quota::{self, StatsTrack};
 use zab::leader::LearnerView;
 
 use super::handle::ServerHandle;
+use super::memory;
 use crate::observe::metrics::{Number, Reading, Readings, mntr};
 use crate::system::{descriptors_max, open_descriptors};
 
@@ -56,6 +57,7 @@ fn read(server: &ServerHandle) -> Readings {
         ("non_mtls_local_conn_count", whole(stats.plain_local.load(Relaxed))),
     ];
     read_tree(server, &mut readings);
+    memory::read(server, &mut readings);
     read_member(server, &mut readings);
     readings
 }

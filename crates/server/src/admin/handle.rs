@@ -9,12 +9,13 @@ use std::time::Duration;
 use config::Config;
 use peer::auth::Rules;
 use peer::{Input, Peer};
-use proto::Zxid;
-use tree::{DataTree, Watches};
+use proto::{SessionId, Zxid};
+use tree::{DataTree, WatchListing, Watches};
 
 use super::version::Version;
 use crate::clients::{Clients, ConnInfo, FourLetterRequest, IoMessage};
 use crate::clock::Clock;
+use crate::observe::memory::MemoryUsage;
 use crate::observe::metrics::Metrics;
 use crate::observe::path_stats::PathStats;
 use crate::observe::snapshot_status::SnapshotFile;
@@ -25,6 +26,8 @@ use crate::status::Status;
 
 /// How long another thread may take to answer a query.
 const QUERY_TIMEOUT: Duration = Duration::from_secs(5);
+/// Lets a waiting thread take the lock between two steps of a listing.
+const STEP_PAUSE: Duration = Duration::from_micros(100);
 /// Java's `ZooTrace` starts with client requests, server packets, sessions and warnings.
 const TRACE_MASK: i64 = 306;
 
@@ -79,6 +82,10 @@ impl ServerHandle {
 
     pub(super) fn metrics(&self) -> &Metrics {
         &self.shared.metrics
+    }
+
+    pub(super) fn memory(&self) -> &MemoryUsage {
+        &self.shared.memory
     }
 
     pub(super) fn stats(&self) -> &ServerStats {
@@ -152,6 +159,21 @@ impl ServerHandle {
         }
         connections.sort_unstable_by_key(|info| info.id);
         connections
+    }
+
+    /// All data watches. The tables are locked for one step at a time.
+    pub(super) fn list_watches(&self) -> WatchListing {
+        let mut listing = WatchListing::default();
+        while listing.step(&self.watches()) {
+            std::thread::sleep(STEP_PAUSE);
+        }
+        listing
+    }
+
+    /// The ephemerals of each session. The tree is locked for one session at a time.
+    pub(super) fn list_ephemerals(&self) -> Vec<(SessionId, Vec<String>)> {
+        let sessions: Vec<_> = self.tree().sessions_with_ephemerals().collect();
+        sessions.into_iter().map(|id| (id, self.tree().ephemerals(id).collect())).collect()
     }
 
     /// `None` if the core does not answer in time.

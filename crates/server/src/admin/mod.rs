@@ -26,6 +26,7 @@ mod listen;
 mod log_level;
 mod member;
 mod member_view;
+mod memory;
 mod ports;
 mod rate_limiter;
 mod sessions;

@@ -68,9 +68,8 @@ pub(super) fn dump(request: &CommandRequest<'_>) -> Fields {
             (bucket.at_ms.to_string(), sessions)
         })
     });
-    let tree = request.server.tree();
-    let ephemerals = tree.sessions_with_ephemerals().map(|session| {
-        let paths: Json = tree.ephemerals(session).map(|path| path.to_string()).collect();
+    let ephemerals = request.server.list_ephemerals().into_iter().map(|(session, paths)| {
+        let paths: Json = paths.into_iter().collect();
         (session.0.to_string(), paths)
     });
     fields([
@@ -90,7 +89,7 @@ pub(super) fn watch_summary(request: &CommandRequest<'_>) -> Fields {
 
 pub(super) fn watches(request: &CommandRequest<'_>) -> Fields {
     let sessions = sessions(&request.server.connections());
-    let list = request.server.watches().by_watcher();
+    let list = request.server.list_watches().by_watcher();
     let paths = list.into_iter().map(|(watcher, paths)| {
         let paths: Json = paths.iter().map(|path| path.to_string()).collect();
         (session_of(&sessions, watcher).to_string(), paths)
@@ -100,7 +99,7 @@ pub(super) fn watches(request: &CommandRequest<'_>) -> Fields {
 
 pub(super) fn watches_by_path(request: &CommandRequest<'_>) -> Fields {
     let sessions = sessions(&request.server.connections());
-    let list = request.server.watches().by_path();
+    let list = request.server.list_watches().by_path();
     let watchers = list.into_iter().map(|(path, watchers)| {
         let watchers: Json =
             watchers.into_iter().map(|watcher| session_of(&sessions, watcher)).collect();

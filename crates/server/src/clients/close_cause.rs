@@ -21,6 +21,8 @@ pub(super) enum CloseCause {
     WrongEnsemble,
     /// A request waited longer than the session timeout.
     Stale,
+    /// The watches of a reconnecting client do not fit into `oxkeeper.memoryLimit`.
+    WatchMemory,
 }
 
 /// Recognizes the first four bytes of another protocol, which were read as a frame length.
@@ -67,6 +69,7 @@ impl fmt::Display for CloseCause {
             CloseCause::WrongEnsemble => f.write_str(
 "the client expects another ensemble; check its connect string and ensembleAuthName",
 ),
+            CloseCause::WatchMemory => f.write_str("its watches cannot be restored because oxkeeper.memoryLimit is reached"),
             CloseCause::Stale => f.write_str("a request waited longer than the session timeout"),
         }
     }

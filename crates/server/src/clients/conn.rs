@@ -3,18 +3,19 @@ use std::sync::Arc;
 
 use credentials::ServerExchange;
 use mio::net::TcpStream;
-use net::Outbound;
 use peer::auth::Rules;
-use peer::{ConnId, Fence};
+use peer::{ConnId, Fence, SetWatchesSlices};
 use proto::{Id, SessionId};
 
 use super::info::{ConnInfo, ConnStats};
+use super::send_buffer::SendBuffer;
 use super::tls_session::TlsSession;
 use crate::limits::InFlight;
+use crate::observe::memory::ConnectionMemory;
 
 /// Backpressure: a connection with more unsent bytes than this is not read from.
-pub(super) const OUT_PAUSE_BYTES: usize = 1 << 20;
-/// A connection with more unsent bytes of watch events than this is closed.
+const OUT_PAUSE_BYTES: usize = 1 << 20;
+/// A connection that does not read is closed when more bytes of watch events wait for it.
 const EVENTS_MAX_BYTES: usize = 16 << 20;
 
 /// A client connection.
@@ -55,12 +56,26 @@ pub(super) struct Conn {
     pub(super) is_stalled: bool,
     /// When the request throttle first held the next request back.
     pub(super) stalled_us: Option<i64>,
-    pub(super) out: Outbound,
+    /// A large setWatches request that is partly served.
+    pub(super) set_watches: Option<Box<SetWatchesSlices>>,
+    /// The current request is a slice of that request, and not its last.
+    pub(super) omits_reply: bool,
+    pub(super) out: SendBuffer,
+    /// When the socket last accepted bytes.
+    pub(super) last_sent_ms: i64,
+    /// What the next turn may send beyond the usual amount.
+    pub(super) extra_send_bytes: usize,
+    /// What the thread has counted for it.
+    pub(super) memory: ConnectionMemory,
+    /// Its last turn was used up.
+    pub(super) is_heavy: bool,
+    /// In the thread's background queue for sending.
+    pub(super) is_sending: bool,
     /// The socket may have something to read.
     pub(super) is_readable: bool,
     /// The client has closed its write side.
     pub(super) is_half_closed: bool,
-    /// In the thread's list of rescheduled connections.
+    /// Rescheduled, or in the background queue for receiving.
     pub(super) is_queued: bool,
     /// In the thread's list of connections to flush.
     pub(super) is_dirty: bool,
@@ -68,7 +83,7 @@ pub(super) struct Conn {
     pub(super) is_blocked: bool,
     /// To be closed once `out` is flushed; nothing is read any more.
     pub(super) is_closing: bool,
-    /// The bytes of watch events in `out`.
+    /// The bytes of watch events that were copied into `out`.
     pub(super) unsent_event_bytes: usize,
     pub(super) in_flight: InFlight,
     pub(super) stats: ConnStats,
@@ -114,7 +129,14 @@ impl Conn {
             is_held: false,
             is_stalled: false,
             stalled_us: None,
-            out: Outbound::default(),
+            set_watches: None,
+            omits_reply: false,
+            out: SendBuffer::default(),
+            last_sent_ms: now_ms,
+            extra_send_bytes: 0,
+            memory: ConnectionMemory::default(),
+            is_heavy: false,
+            is_sending: false,
             is_readable: false,
             is_half_closed: false,
             is_queued: false,
@@ -145,12 +167,13 @@ impl Conn {
 
     /// Whether reading is paused because of unsent replies.
     pub(super) fn is_slow_reader(&self) -> bool {
-        self.out.len() > OUT_PAUSE_BYTES
+        self.out.reply_bytes() > OUT_PAUSE_BYTES
     }
 
     /// Whether the unsent watch events exceed their limit.
     pub(super) fn has_event_backlog(&self) -> bool {
-        self.unsent_event_bytes > EVENTS_MAX_BYTES
+        self.is_blocked
+            && self.unsent_event_bytes + self.out.event_backlog_bytes() > EVENTS_MAX_BYTES
     }
 
     /// The session as logs show it.

@@ -2,15 +2,21 @@
 
 use std::sync::atomic::Ordering::Relaxed;
 
-use peer::{CloseReason, ConnId, Frame, Input, IoBatch, IoItem};
-use proto::{OpCode, ReplyHeader, SessionId, Zxid};
+use peer::{CloseReason, ConnId, EventCursor, Input, IoBatch, IoItem, Splice};
+use proto::{ErrorCode, OpCode, ReplyHeader, SessionId, Zxid};
 use tracing::{debug, info, warn};
 
+use super::close_cause::CloseCause;
 use super::conn::{Conn, Phase};
-use super::requests::count_responses;
+use super::requests::{count_responses, spliced_bytes};
 use super::thread::IoThread;
 use crate::limits::is_read;
 use crate::observe::metrics::Counter;
+
+/// Up to this size a connection's events are copied at once, so that it keeps no batch in memory.
+const COPIED_EVENTS_MAX_BYTES: usize = 512;
+/// A connection with more unsent events is sent new ones at the rate at which they come.
+const EVENTS_BEHIND_BYTES: usize = 4 << 20;
 
 impl IoThread<'_> {
     /// Delivers a batch from the core, in order.
@@ -24,25 +30,14 @@ impl IoThread<'_> {
         let mut answered = 0;
         for item in batch.items {
             match item {
-                IoItem::Reply { conn, len, op, xid, zxid, received_us, close } => {
+                IoItem::Reply { conn, len, splices, op, xid, zxid, received_us, close } => {
                     let reply = Reply { op, xid, zxid, received_us, close };
-                    answered += i64::from(self.reply(conn, frame(len), &reply));
+                    answered += i64::from(self.reply(conn, frame(len), splices, &reply));
                 }
                 IoItem::Session { conn, len, session, timeout_ms, received_us } => {
                     self.session(conn, frame(len), session, timeout_ms, received_us);
                 }
-                IoItem::Event { conn, kind, path, zxid, acl } => {
-                    let Some(to) = self.conns.get_mut(&conn) else { continue };
-                    if !self.shared.rules.may_read(&acl, &to.ids) {
-                        continue;
-                    }
-                    let len = Frame::event(to.out.buffer(), zxid, kind, &path) - 4;
-                    self.handler.local_stats.response(len);
-                    self.handler.local_stats.watch_bytes += len as i64;
-                    to.unsent_event_bytes += len;
-                    to.stats.sent += 1;
-                    self.sent_event(conn);
-                }
+                IoItem::Events { conn, events } => self.events(conn, events),
                 IoItem::Close { conn, reason } => self.close_by_core(conn, reason),
                 IoItem::ReportActivity { conn } => self.report(conn),
                 IoItem::ReportActive => self.report_active(),
@@ -52,19 +47,26 @@ impl IoThread<'_> {
     }
 
     /// Returns whether the request still counted as outstanding.
-    fn reply(&mut self, id: ConnId, frame: &[u8], reply: &Reply) -> bool {
+    fn reply(&mut self, id: ConnId, frame: &[u8], splices: Vec<Splice>, reply: &Reply) -> bool {
         if let Some(audit) = &mut self.handler.audit {
             audit.answered(id, reply.op, frame, self.shared.limits);
         }
         let Some(conn) = self.conns.get_mut(&id) else { return self.drop_stale_reply(id) };
         conn.fence.answered();
         self.handler.limits.answered(&mut conn.in_flight, reply.op);
-        conn.out.buffer().extend_from_slice(frame);
-        conn.stats.sent += count_responses(frame, &mut self.handler.local_stats);
-        let is_error = header_has_error(frame);
+        let spliced = spliced_bytes(&splices);
+        conn.stats.sent += count_responses(frame, spliced, &mut self.handler.local_stats);
+        conn.out.push_reply(frame, splices);
+        let err = header_error(frame);
+        let is_error = err != ErrorCode::Ok.code();
+        let is_lost = is_error && self.handler.has_lost_watches(reply.op, err);
         self.handler.answered(conn, reply.op, reply.xid, reply.zxid, is_error, reply.received_us);
         if is_read(reply.op) {
             self.handler.local_stats.waited_ms.push(conn.stats.last_latency_ms);
+        }
+        if is_lost {
+            self.close_for(id, &CloseCause::WatchMemory);
+            return true;
         }
         conn.is_closing |= reply.close;
         let has_pending_input = has_pending_input(conn);
@@ -82,7 +84,7 @@ impl IoThread<'_> {
         *count -= 1;
         if *count == 0 {
             self.closed_with_requests.remove(&id);
-            self.shared.watches().remove_watcher(id.watcher());
+            self.remove_watches(id);
         }
         true
     }
@@ -127,18 +129,36 @@ impl IoThread<'_> {
         }
     }
 
-    fn sent_event(&mut self, id: ConnId) {
-        let Some(conn) = self.conns.get(&id) else { return };
+    fn events(&mut self, id: ConnId, mut events: EventCursor) {
+        let Some(conn) = self.conns.get_mut(&id) else { return };
+        let bytes = events.bytes();
+        if bytes <= COPIED_EVENTS_MAX_BYTES {
+            events.take(usize::MAX, (&self.shared.rules, &conn.ids), |frame| {
+                conn.out.buffer().extend_from_slice(frame);
+                conn.unsent_event_bytes += frame.len();
+                conn.stats.sent += 1;
+                self.handler.local_stats.event(frame.len());
+            });
+            self.memory.update(conn);
+        } else {
+            // This slows the thread down, and with it the writers: the backlog stays bounded.
+            if !conn.is_blocked && conn.out.event_backlog_bytes() > EVENTS_BEHIND_BYTES {
+                conn.extra_send_bytes = EVENTS_BEHIND_BYTES.min(conn.extra_send_bytes + bytes);
+            }
+            conn.out.push_events(events, conn.ids.clone());
+        }
         if conn.has_event_backlog() {
             warn!(
                 "Closing session {}: {} does not read its watch events, {} bytes are queued",
                 conn.session_text(),
                 net::java_address(conn.address),
-                conn.unsent_event_bytes
+                conn.out.owned_bytes() + conn.out.shared_bytes()
             );
             self.close(id);
-        } else {
+        } else if conn.extra_send_bytes > 0 {
             self.mark_dirty(id);
+        } else {
+            self.send_in_background(id);
         }
     }
 
@@ -154,6 +174,10 @@ impl IoThread<'_> {
                 debug!("Session {session} reconnected; closing its old connection from {address}");
             }
             CloseReason::Expired => info!("Expiring session {session} of {address}"),
+            CloseReason::OutOfMemory => {
+                self.shared.metrics.count(Counter::MemoryClosedConnections, 1);
+                warn!("Refusing a new session for {address}: oxkeeper.memoryLimit is reached");
+            }
             CloseReason::NotServing => {
                 debug!("Closing the connection from {address}: there is no leader")
             }
@@ -193,8 +217,8 @@ fn has_pending_input(conn: &Conn) -> bool {
     conn.is_held || conn.is_readable
 }
 
-/// Whether the first frame's header has an error. A reply that is preceded by events has none.
-fn header_has_error(frame: &[u8]) -> bool {
-    let err = frame.get(4 + ReplyHeader::LEN - 4..4 + ReplyHeader::LEN);
-    err.is_some_and(|err| err.iter().any(|byte| *byte != 0))
+/// The error in the first frame's header. A reply that is preceded by events has none.
+fn header_error(frame: &[u8]) -> i32 {
+    let err = frame.get(ReplyHeader::LEN..).and_then(<[u8]>::first_chunk);
+    err.map_or(0, |err| i32::from_be_bytes(*err))
 }

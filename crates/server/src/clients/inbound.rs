@@ -1,14 +1,17 @@
 //! Reads from client sockets.
 
+use std::borrow::Cow;
 use std::io::{self, ErrorKind, Read};
 
 use mio::net::TcpStream;
 use peer::ConnId;
 use tracing::{debug, warn};
 
+use super::close_cause::CloseCause;
 use super::conn::{Conn, Phase};
 use super::requests::Step;
 use super::thread::{IoThread, SCRATCH_BYTES};
+use super::turns::Turn;
 use crate::observe::metrics::Counter;
 use crate::system::MUST_READ_UNTIL_WOULD_BLOCK;
 
@@ -29,7 +32,10 @@ impl IoThread<'_> {
             && !conn.is_queued
         {
             conn.is_queued = true;
-            self.rescheduled.push(id);
+            match conn.is_heavy {
+                true => self.background.receiving.push_back(id),
+                false => self.rescheduled.push(id),
+            }
         }
     }
 
@@ -40,11 +46,13 @@ impl IoThread<'_> {
         self.turn = self.turn.wrapping_add(ROTATION_STEP);
         let first = self.turn % rescheduled.len().max(1);
         rescheduled.rotate_left(first);
-        for id in rescheduled {
-            if let Some(conn) = self.conns.get_mut(&id) {
-                conn.is_queued = false;
-                self.pump(id);
-            }
+        rescheduled.into_iter().for_each(|id| self.pump_queued(id));
+    }
+
+    pub(super) fn pump_queued(&mut self, id: ConnId) {
+        if let Some(conn) = self.conns.get_mut(&id) {
+            conn.is_queued = false;
+            self.pump(id);
         }
     }
 
@@ -57,7 +65,7 @@ impl IoThread<'_> {
         if conn.is_held {
             let bytes = std::mem::take(&mut conn.inbound);
             conn.is_held = false;
-            self.process_frames(id, &bytes);
+            self.process_frames(id, bytes.into());
         } else if conn.is_readable {
             let mut scratch = std::mem::take(&mut self.scratch);
             let room = prepend_partial_frame(conn, &mut scratch);
@@ -77,9 +85,9 @@ impl IoThread<'_> {
             self.run_core();
         }
         self.poll_quorum_if_overdue();
-        if self.conns.get(&id).is_some_and(|conn| conn.is_readable || conn.is_held)
-            && self.conns.get(&id).is_some_and(|conn| self.handler.may_read(conn))
-        {
+        let has_more =
+            |conn: &Conn| (conn.is_readable || conn.is_held) && self.handler.may_read(conn);
+        if self.conns.get(&id).is_some_and(|conn| has_more(conn)) {
             self.reschedule(id);
         }
     }
@@ -93,26 +101,28 @@ impl IoThread<'_> {
         if conn.inbound.len() <= KEPT_IN_SCRATCH_MAX {
             let filled = conn.inbound.len() + count;
             conn.inbound.clear();
-            self.process_frames(id, &scratch[..filled]);
+            self.process_frames(id, scratch[..filled].into());
         } else {
             let mut bytes = std::mem::take(&mut conn.inbound);
             bytes.extend_from_slice(&scratch[..count]);
-            self.process_frames(id, &bytes);
+            self.process_frames(id, bytes.into());
         }
     }
 
     /// Processes complete frames and keeps the rest.
-    fn process_frames(&mut self, id: ConnId, bytes: &[u8]) {
+    fn process_frames(&mut self, id: ConnId, bytes: Cow<'_, [u8]>) {
+        self.handler.turn = Turn::default();
         let shared = self.shared;
         let mut at = 0;
         let mut tree = None;
         loop {
             let Some(conn) = self.conns.get_mut(&id) else { return };
-            match self.handler.advance(conn, bytes, &mut at, tree.as_deref()) {
+            match self.handler.advance(conn, &bytes, &mut at, tree.as_deref()) {
                 Step::WantsTree => {
                     tree = Some(shared.tree());
                     // Deliver watch events before any reply that is read from this tree.
                     self.take_messages();
+                    self.handler.turn.restart(&shared.clock);
                 }
                 Step::Partial => break,
                 Step::Held => {
@@ -121,24 +131,39 @@ impl IoThread<'_> {
                 }
                 Step::Close(reason) => {
                     drop(tree);
-                    let address = net::java_address(conn.address);
-                    let session = conn.session_text();
-                    warn!("Close of session {session}: {address}: {reason}");
-                    self.close(id);
-                    return;
+                    return self.close_for(id, &reason);
                 }
             }
         }
         drop(tree);
         let Some(conn) = self.conns.get_mut(&id) else { return };
-        conn.inbound.clear();
-        conn.inbound.extend_from_slice(&bytes[at..]);
+        conn.is_heavy = self.handler.turn.is_used_up(&shared.clock);
+        match bytes {
+            Cow::Borrowed(bytes) => conn.inbound.extend_from_slice(&bytes[at..]),
+            // A large frame that arrives in pieces is not copied again for each.
+            Cow::Owned(mut bytes) => {
+                bytes.drain(..at);
+                if at > 0 {
+                    bytes.shrink_to(2 * bytes.len());
+                }
+                conn.inbound = bytes;
+            }
+        }
         if conn.inbound.is_empty() && conn.inbound.capacity() > INBOUND_KEPT_BYTES {
             conn.inbound = Vec::new();
         }
         if !conn.out.is_empty() || conn.is_closing {
             self.mark_dirty(id);
+        } else {
+            self.memory.update(conn);
         }
+    }
+
+    pub(super) fn close_for(&mut self, id: ConnId, cause: &CloseCause) {
+        let Some(conn) = self.conns.get(&id) else { return };
+        let (session, address) = (conn.session_text(), net::java_address(conn.address));
+        warn!("Close of session {session}: {address}: {cause}");
+        self.close(id);
     }
 
     /// The client closed its side. As in Java, outstanding replies are dropped.

@@ -13,7 +13,7 @@ pub(super) struct LocalStats {
     pub(super) packets_received: u64,
     pub(super) packets_sent: u64,
     pub(super) bytes_received: i64,
-    pub(super) watch_bytes: i64,
+    watch_bytes: i64,
     /// Requests that passed while the request throttle is off.
     pub(super) unthrottled: usize,
     response_bytes: i64,
@@ -39,6 +39,12 @@ impl LocalStats {
         self.response_min = if self.responses == 0 { len } else { self.response_min.min(len) };
         self.response_max = self.response_max.max(len);
         self.responses += 1;
+    }
+
+    /// An event with a frame of `frame_bytes`.
+    pub(super) fn event(&mut self, frame_bytes: usize) {
+        self.response(frame_bytes - 4);
+        self.watch_bytes += frame_bytes as i64 - 4;
     }
 
     pub(super) fn answered(&mut self, request: &Answered) {

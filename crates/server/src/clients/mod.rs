@@ -2,7 +2,7 @@
 //! the core in batches.
 //!
 //! One round of a thread: poll for readiness, drain the inbox, read and process frames, post
-//! requests to the core, flush. Every step works on batches.
+//! requests to the core, flush, then some background work (`turns`). Every step works on batches.
 //!
 //! Invariant: before it answers a read, a thread locks the tree and delivers everything that the
 //! core has sent, so that a watch event precedes the data it announces.
@@ -10,6 +10,7 @@
 mod accept;
 mod audit;
 mod auth;
+mod buffer_memory;
 mod close_cause;
 mod conn;
 mod context;
@@ -22,6 +23,7 @@ mod inbound;
 mod inbox;
 mod info;
 pub(crate) mod jaas;
+mod large_set_watches;
 mod listener;
 mod local_stats;
 mod namespaces;
@@ -32,12 +34,14 @@ mod request_throttle;
 mod requests;
 mod sasl;
 pub(crate) mod sasl_config;
+mod send_buffer;
 mod slow_requests;
 mod thread;
 pub(crate) mod tls_config;
 mod tls_io;
 pub(crate) mod tls_reload;
 mod tls_session;
+mod turns;
 
 pub(crate) use context::Clients;
 pub(crate) use four_letter::{FourLetterRequest, Word};

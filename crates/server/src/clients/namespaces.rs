@@ -21,9 +21,15 @@ struct Namespace {
 }
 
 impl Namespaces {
-    /// Counts a successful read. `body` is the request's; `reply` is `None` if the core answers,
-    /// and then only the path and stat are counted.
-    pub(super) fn read(&mut self, op: OpCode, body: &[u8], reply: Option<&[u8]>, to: &Metrics) {
+    /// Counts a successful read. `body` is the request's; `reply` comes with the size of its
+    /// splices; it is `None` if the core answers, and then only the path and stat are counted.
+    pub(super) fn read(
+        &mut self,
+        op: OpCode,
+        body: &[u8],
+        reply: Option<(&[u8], usize)>,
+        to: &Metrics,
+    ) {
         if !matches!(
             op,
             OpCode::GetData | OpCode::Exists | OpCode::GetChildren | OpCode::GetChildren2
@@ -32,7 +38,8 @@ impl Namespaces {
         }
         let Some(path) = path(body) else { return };
         let Some(name) = namespace(path) else { return };
-        let content = reply.and_then(|reply| content_bytes(op, reply)).unwrap_or(0);
+        let content =
+            reply.and_then(|(reply, spliced)| content_bytes(op, reply, spliced)).unwrap_or(0);
         let bytes = (path.len() + content + STAT_BYTES) as i64;
         if let Some(known) = self.0.iter_mut().find(|known| *known.name == *name) {
             known.bytes.push(bytes);
@@ -61,13 +68,13 @@ fn path(body: &[u8]) -> Option<&str> {
 }
 
 /// The size of the data or of the child names in a reply.
-fn content_bytes(op: OpCode, reply: &[u8]) -> Option<usize> {
+fn content_bytes(op: OpCode, reply: &[u8], spliced: usize) -> Option<usize> {
     let body = reply.get(ReplyHeader::LEN..)?;
     let count = i32::from_be_bytes(*body.first_chunk::<4>()?).max(0) as usize;
     match op {
         OpCode::GetData => Some(count),
-        OpCode::GetChildren => body.len().checked_sub(4 + 4 * count),
-        OpCode::GetChildren2 => body.len().checked_sub(4 + 4 * count + STAT_BYTES),
+        OpCode::GetChildren => (body.len() + spliced).checked_sub(4 + 4 * count),
+        OpCode::GetChildren2 => (body.len() + spliced).checked_sub(4 + 4 * count + STAT_BYTES),
         _ => None,
     }
 }
@@ -87,14 +94,14 @@ mod tests {
         let mut data = Vec::new();
         data.put_buffer(Some(b"four"));
         data.extend([0; STAT_BYTES]);
-        assert_eq!(content_bytes(OpCode::GetData, &reply(&data)), Some(4));
+        assert_eq!(content_bytes(OpCode::GetData, &reply(&data), 0), Some(4));
         let mut children = Vec::new();
         children.put_count(Some(2));
         children.put_string(Some("ab"));
         children.put_string(Some("cde"));
-        assert_eq!(content_bytes(OpCode::GetChildren, &reply(&children)), Some(5));
+        assert_eq!(content_bytes(OpCode::GetChildren, &reply(&children), 0), Some(5));
         children.extend([0; STAT_BYTES]);
-        assert_eq!(content_bytes(OpCode::GetChildren2, &reply(&children)), Some(5));
+        assert_eq!(content_bytes(OpCode::GetChildren2, &reply(&children), 0), Some(5));
     }
 
     #[test]

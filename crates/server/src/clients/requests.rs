@@ -6,8 +6,8 @@ use std::sync::atomic::Ordering::Relaxed;
 use jute::Reader;
 use net::{FrameHead, next_frame};
 use peer::read::{self, WatchAccess};
-use peer::{Forwarded, Frame, RequestBatch, Route};
-use proto::{ErrorCode, OpCode, RequestHeader, Zxid};
+use peer::{Forwarded, Frame, OUT_OF_MEMORY, RequestBatch, Route, Splice};
+use proto::{ErrorCode, OpCode, ReplyHeader, RequestHeader, Zxid};
 use tree::{DataTree, Watches};
 
 use super::audit::Audit;
@@ -15,11 +15,14 @@ use super::close_cause::CloseCause;
 use super::conn::{Conn, Phase};
 use super::context::Clients;
 use super::info::Answered;
+use super::large_set_watches::may_be_large_set_watches;
 use super::local_stats::LocalStats;
 use super::slow_requests::SlowRequests;
+use super::turns::Turn;
 use crate::limits::RequestLimits;
 use crate::observe::metrics::Counter;
 use crate::pipeline::CoreHandle;
+use crate::settings::SHARED_MIN_BYTES;
 use crate::shared::Shared;
 
 /// Processes the frames of an I/O thread's connections.
@@ -34,8 +37,10 @@ pub(super) struct RequestHandler<'a> {
     pub(super) now_us: i64,
     /// Connections that the request throttle has paused.
     pub(super) stalled: Vec<peer::ConnId>,
-    /// The last read scanned a subtree. Its connection yields the tree lock before it continues.
-    pub(super) must_yield: bool,
+    /// The turn of the connection that is being served.
+    pub(super) turn: Turn,
+    /// The size of the last reply, which is part of its request's cost.
+    pub(super) copied_bytes: usize,
     pub(super) limits: RequestLimits<'a>,
     /// With `audit.enable`.
     pub(super) audit: Option<Audit>,
@@ -73,6 +78,8 @@ impl RequestHandler<'_> {
             && !conn.is_stalled
             && matches!(conn.phase, Phase::New | Phase::Ready)
             && !conn.is_slow_reader()
+            // The core would send a reply for each slice.
+            && (conn.set_watches.is_none() || conn.fence.with_core() == 0)
             && self.limits.allows_more(&conn.in_flight, conn.fence.with_core())
     }
 
@@ -86,8 +93,16 @@ impl RequestHandler<'_> {
     ) -> Step {
         loop {
             let rest = &bytes[*at..];
-            if std::mem::take(&mut self.must_yield) || !self.may_read(conn) {
+            if self.turn.is_over() || !self.may_read(conn) {
                 return if rest.is_empty() { Step::Partial } else { Step::Held };
+            }
+            if conn.set_watches.is_some()
+                || may_be_large_set_watches(conn, rest, self.shared.limits)
+            {
+                match self.large_set_watches(conn, rest, at, tree) {
+                    Some(step) => return step,
+                    None => continue,
+                }
             }
             if conn.phase == Phase::New && self.is_word(conn, rest) {
                 *at = bytes.len();
@@ -105,15 +120,21 @@ impl RequestHandler<'_> {
             match taken {
                 Taken::Yes => {
                     *at += 4 + frame.len();
-                    conn.stats.received += 1;
-                    self.local_stats.packets_received += 1;
-                    self.local_stats.bytes_received += 4 + frame.len() as i64;
+                    self.received(conn, 4 + frame.len(), true);
                 }
                 Taken::WantsTree => return Step::WantsTree,
                 Taken::Held => return Step::Held,
                 Taken::Close(fault) => return Step::Close(fault),
             }
         }
+    }
+
+    /// Counts a request, or a part of one.
+    pub(super) fn received(&mut self, conn: &mut Conn, bytes: usize, is_complete: bool) {
+        conn.stats.received += u64::from(is_complete);
+        self.local_stats.packets_received += u64::from(is_complete);
+        self.local_stats.bytes_received += bytes as i64;
+        self.turn.count(bytes + std::mem::take(&mut self.copied_bytes), &self.shared.clock);
     }
 
     /// Applies the checks that need only the length of an incomplete frame.
@@ -130,7 +151,12 @@ impl RequestHandler<'_> {
         }
     }
 
-    fn request(&mut self, conn: &mut Conn, frame: &[u8], tree: Option<&DataTree>) -> Taken {
+    pub(super) fn request(
+        &mut self,
+        conn: &mut Conn,
+        frame: &[u8],
+        tree: Option<&DataTree>,
+    ) -> Taken {
         let mut reader = Reader::new(frame);
         let header = match RequestHeader::decode(&mut reader) {
             Ok(header) => header,
@@ -162,7 +188,7 @@ impl RequestHandler<'_> {
         let mut fence = conn.fence;
         match (fence.route(op), tree) {
             (Route::Here, None) => return Taken::WantsTree,
-            (Route::Here, Some(tree)) => self.read(conn, tree, header.xid, op, body),
+            (Route::Here, Some(tree)) => return self.read(conn, tree, header.xid, op, body),
             (Route::Core, _) => {
                 conn.fence = fence;
                 self.forward(conn, header.xid, op, body, frame.len());
@@ -171,9 +197,15 @@ impl RequestHandler<'_> {
         Taken::Yes
     }
 
-    fn read(&mut self, conn: &mut Conn, tree: &DataTree, xid: i32, op: OpCode, body: &[u8]) {
+    fn read(
+        &mut self,
+        conn: &mut Conn,
+        tree: &DataTree,
+        xid: i32,
+        op: OpCode,
+        body: &[u8],
+    ) -> Taken {
         self.count_path(op, body);
-        self.must_yield = matches!(op, OpCode::GetAllChildrenNumber | OpCode::GetEphemerals);
         let client = read::Client {
             conn: conn.id,
             session: conn.session.unwrap_or_default(),
@@ -184,14 +216,39 @@ impl RequestHandler<'_> {
         let out = conn.out.buffer();
         let start = out.len();
         let mut watches = SharedWatches(self.shared);
-        let served = read::serve(tree, &mut watches, &client, xid, op, body, out);
-        let frames = &conn.out.buffer()[start..];
-        conn.stats.sent += count_responses(frames, &mut self.local_stats);
+        let request = (xid, op, body);
+        let served =
+            read::serve_shared(tree, &mut watches, &client, request, SHARED_MIN_BYTES, out);
         let is_error = served.err != ErrorCode::Ok;
-        if !is_error {
-            self.local_stats.namespaces.read(op, body, frames.get(4..), &self.shared.metrics);
+        if is_error && self.has_lost_watches(op, served.err.code()) {
+            return Taken::Close(CloseCause::WatchMemory);
         }
+        if conn.omits_reply {
+            if is_error {
+                return Taken::Close(CloseCause::Unreadable("setWatches request"));
+            }
+            out.truncate(out.len() - 4 - ReplyHeader::LEN);
+        }
+        let (frames, spliced) = (&out[start..], spliced_bytes(&served.splices));
+        self.copied_bytes = frames.len() + served.splices.len() * size_of::<Splice>();
+        conn.stats.sent += count_responses(frames, spliced, &mut self.local_stats);
+        if !is_error {
+            let reply = frames.get(4..).map(|reply| (reply, spliced));
+            self.local_stats.namespaces.read(op, body, reply, &self.shared.metrics);
+        }
+        conn.out.splice(start, served.splices);
         self.answered(conn, op, xid, served.zxid, is_error, self.now_us);
+        Taken::Yes
+    }
+
+    /// Counts a watch that was refused for lack of memory. Returns whether the client cannot notice
+    /// that, as after setWatches: its connection must be closed then.
+    pub(super) fn has_lost_watches(&self, op: OpCode, err: i32) -> bool {
+        let is_refused = op.is_read() && err == OUT_OF_MEMORY.code();
+        if is_refused {
+            self.shared.metrics.count(Counter::MemoryRefusedWatches, 1);
+        }
+        is_refused && matches!(op, OpCode::SetWatches | OpCode::SetWatches2)
     }
 
     /// Records the statistics of an answered request.
@@ -266,12 +323,27 @@ impl WatchAccess for SharedWatches<'_> {
         Self: 'g;
 
     fn watches(&mut self) -> MutexGuard<'_, Watches> {
-        self.0.watches()
+        let mut watches = self.0.watches();
+        self.0.memory.update_watches(&mut watches);
+        watches
     }
 }
 
-/// Counts the frames of a response, catch-up events included; returns their number.
-pub(super) fn count_responses(mut frames: &[u8], local_stats: &mut LocalStats) -> u64 {
+pub(super) fn spliced_bytes(splices: &[Splice]) -> usize {
+    splices.iter().map(|splice| splice.shared.bytes().len()).sum()
+}
+
+/// Counts the frames of a response, catch-up events included; returns their number. A response with
+/// `spliced` bytes has one frame.
+pub(super) fn count_responses(
+    mut frames: &[u8],
+    spliced: usize,
+    local_stats: &mut LocalStats,
+) -> u64 {
+    if spliced > 0 {
+        local_stats.response(frames.len() - 4 + spliced);
+        return 1;
+    }
     let mut count = 0;
     while let Ok(FrameHead::Whole(frame)) = next_frame(frames, usize::MAX) {
         local_stats.response(frame.len());

@@ -1,5 +1,6 @@
 //! The event loop of an I/O thread.
 
+use std::collections::VecDeque;
 use std::io::{self, ErrorKind};
 use std::net::SocketAddr;
 use std::time::Duration;
@@ -13,7 +14,8 @@ use queues::EventLoopInbox;
 use tracing::{info, warn};
 
 use super::audit::Audit;
-use super::conn::Conn;
+use super::buffer_memory::BufferMemory;
+use super::conn::{Conn, Phase};
 use super::context::Clients;
 use super::expiry::Expiry;
 use super::inbox::{IoMessage, WAKE};
@@ -25,6 +27,7 @@ use super::requests::RequestHandler;
 use super::slow_requests::SlowRequests;
 use super::tls_config::ListenerKind;
 use super::tls_session::TlsSession;
+use super::turns::{Background, Turn};
 use crate::limits::RequestLimits;
 use crate::observe::metrics::Counter;
 use crate::pipeline::CoreHandle;
@@ -49,6 +52,10 @@ pub(crate) struct IoThread<'a> {
     pub(super) closed_with_requests: HashMap<ConnId, u32, RandomState>,
     pub(super) handler: RequestHandler<'a>,
     pub(super) expiry: Expiry,
+    /// When each new connection must have sent its handshake, earliest first.
+    handshake_deadlines: VecDeque<(i64, ConnId)>,
+    pub(super) background: Background,
+    pub(super) memory: BufferMemory,
     pub(super) quorum: QuorumConns,
     next_conn: u64,
     /// When activity was last reported to the core.
@@ -101,12 +108,16 @@ impl<'a> IoThread<'a> {
                 local_stats: LocalStats::default(),
                 now_us: 0,
                 stalled: Vec::new(),
-                must_yield: false,
+                turn: Turn::default(),
+                copied_bytes: 0,
                 limits: RequestLimits::new(shared, clients.inboxes.len()),
                 audit: shared.config.audit.enabled.then(Audit::default),
                 slow: SlowRequests::new(shared),
             },
             expiry: Expiry::new(sessionless_ms),
+            handshake_deadlines: VecDeque::new(),
+            background: Background::default(),
+            memory: BufferMemory::default(),
             quorum: QuorumConns::default(),
             next_conn: 0,
             reported_ms: 0,
@@ -153,6 +164,8 @@ impl<'a> IoThread<'a> {
             self.run_core();
             self.take_messages();
             self.flush_all();
+            self.run_background();
+            self.enforce_memory_limit();
             self.admit_large_writes();
             let (shared, began_us) = (&self.shared, self.handler.now_us);
             self.handler.local_stats.publish(
@@ -167,8 +180,10 @@ impl<'a> IoThread<'a> {
     }
 
     fn wait(&mut self, events: &mut Events) -> io::Result<()> {
-        let may_sleep =
-            self.inbox().may_sleep() && self.rescheduled.is_empty() && !self.quorum.are_readable();
+        let may_sleep = self.inbox().may_sleep()
+            && self.rescheduled.is_empty()
+            && self.background.is_empty()
+            && !self.quorum.are_readable();
         let timeout = if may_sleep { self.timeout() } else { Some(Duration::ZERO) };
         let polled = self.poll.poll(events, timeout);
         self.inbox().woke_up();
@@ -187,7 +202,11 @@ impl<'a> IoThread<'a> {
         let accept = self.acceptors.iter().filter_map(Acceptor::retry_ms).min();
         let stall_ms = i64::from(self.shared.config.request_throttle.stall_time_ms);
         let stall = (!self.handler.stalled.is_empty()).then(|| self.now_ms() + stall_ms);
-        let next_ms = [self.expiry.next_ms(), accept, stall].into_iter().flatten().min()?;
+        let handshake = self.handshake_deadlines.front().map(|(at_ms, _)| *at_ms);
+        let next_ms = [self.expiry.next_ms(), accept, stall, handshake, self.memory.check_ms]
+            .into_iter()
+            .flatten()
+            .min()?;
         let wait_ms = (next_ms - self.shared.clock.monotonic_ms()).max(0);
         // Round up, because the clock is read in whole milliseconds.
         Some(Duration::from_millis(wait_ms as u64 + 1))
@@ -246,9 +265,13 @@ impl<'a> IoThread<'a> {
         let timeout_ms = self.shared.config.listeners.sessionless_timeout_ms as i32;
         let now_ms = self.now_ms();
         let mut conn = Conn::new(id, socket, address, timeout_ms, now_ms);
+        // A TLS handshake costs more than a turn.
+        conn.is_heavy = tls.is_some();
         conn.tls = tls;
         conn.is_on_secure_port = kind == ListenerKind::Secure;
+        self.memory.update(&mut conn);
         self.conns.insert(id, Box::new(conn));
+        self.handshake_deadlines.push_back((now_ms + i64::from(timeout_ms), id));
         self.expiry.put(id, self.expiry.round_up(now_ms + i64::from(timeout_ms)));
     }
 
@@ -256,12 +279,15 @@ impl<'a> IoThread<'a> {
         let Some(conn) = self.conns.get_mut(&id) else { return };
         conn.is_readable |= readable;
         conn.is_half_closed |= half_closed;
+        let is_heavy = conn.is_heavy;
         if writable && conn.is_blocked {
             conn.is_blocked = false;
-            self.mark_dirty(id);
+            self.send_in_background(id);
         }
-        if readable {
-            self.pump(id);
+        match (readable, is_heavy) {
+            (true, false) => self.pump(id),
+            (true, true) => self.reschedule(id),
+            (false, _) => {}
         }
     }
 
@@ -296,6 +322,11 @@ impl<'a> IoThread<'a> {
         let now_ms = self.now_ms();
         while let Some(due) = self.expiry.take_due(now_ms) {
             due.into_iter().for_each(|id| self.close_if_idle(id, now_ms));
+        }
+        while let Some((_, id)) =
+            self.handshake_deadlines.pop_front_if(|(at_ms, _)| *at_ms <= now_ms)
+        {
+            self.close_if_new(id);
         }
         for at in 0..self.acceptors.len() {
             if self.acceptors[at].retry_ms().is_some_and(|at_ms| at_ms <= now_ms) {
@@ -336,6 +367,20 @@ impl<'a> IoThread<'a> {
         }
         let (address, session) = (net::java_address(conn.address), conn.session_text());
         info!("Closing the idle connection of {address}, session {session}");
+        self.shared.metrics.count(Counter::SessionlessConnectionsExpired, 1);
+        self.close(id);
+    }
+
+    /// Bytes that trickle in do not extend the time for the handshake.
+    fn close_if_new(&mut self, id: ConnId) {
+        let Some(conn) = self.conns.get(&id).filter(|conn| conn.phase == Phase::New) else {
+            return;
+        };
+        info!(
+            "Closing the connection of {}: no handshake within {} ms (nio.sessionlessCnxnTimeout)",
+            net::java_address(conn.address),
+            conn.timeout_ms
+        );
         self.shared.metrics.count(Counter::SessionlessConnectionsExpired, 1);
         self.close(id);
     }

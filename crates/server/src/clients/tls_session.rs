@@ -74,7 +74,11 @@ impl TlsSession {
     }
 
     /// As [`Outbound::flush`], through TLS.
-    pub(super) fn flush(&mut self, out: &mut Outbound, socket: &TcpStream) -> io::Result<Flushed> {
+    pub(super) fn flush(
+        &mut self,
+        out: &mut Outbound,
+        socket: impl io::Write,
+    ) -> io::Result<Flushed> {
         match self.session() {
             Some(session) => net::flush_tls(session, out, socket),
             None => Ok(Flushed::All),

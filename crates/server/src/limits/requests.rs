@@ -14,6 +14,8 @@ use crate::shared::Shared;
 const TRACKED_MIN_BYTES: usize = 4 << 10;
 /// A connection with more tracked bytes in flight is not read from.
 const TRACKED_MAX_BYTES: usize = 8 << 20;
+/// A multi can hold thousands of operations, each as costly as many bytes of data.
+const MULTI_WEIGHT: usize = 8;
 /// Requests that a connection may have in flight above the global limit. Java allows one, but then
 /// nothing is batched and an overloaded server gets slower still.
 const ABOVE_LIMIT_MAX: u32 = 16;
@@ -41,6 +43,8 @@ struct Tracked {
     /// The position among the connection's forwarded requests, from 1.
     number: u64,
     bytes: usize,
+    /// Its size, weighted by the work that it causes.
+    cost: usize,
     /// Counts against `largeRequestMaxBytes`.
     is_large: bool,
 }
@@ -91,7 +95,7 @@ impl<'a> RequestLimits<'a> {
         bytes >= TRACKED_MIN_BYTES
             && op.is_write()
             && !in_flight.is_write_admitted
-            && !self.large_writes.try_admit(conn, bytes)
+            && !self.large_writes.try_admit(conn, cost(op, bytes))
     }
 
     /// Admits the queued writes that fit. `resume` returns whether a connection still exists.
@@ -121,10 +125,11 @@ impl<'a> RequestLimits<'a> {
             self.shared.stats.large_request_bytes.fetch_add(bytes as i64, Relaxed);
         }
         if is_large || bytes >= TRACKED_MIN_BYTES {
-            in_flight.tracked.push_back(Tracked { number: in_flight.forwarded, bytes, is_large });
-            in_flight.tracked_bytes += bytes;
+            let (number, cost) = (in_flight.forwarded, cost(op, bytes));
+            in_flight.tracked.push_back(Tracked { number, bytes, cost, is_large });
+            in_flight.tracked_bytes += cost;
             in_flight.is_write_admitted = false;
-            self.large_writes.enter(bytes);
+            self.large_writes.enter(cost);
         }
     }
 
@@ -138,7 +143,7 @@ impl<'a> RequestLimits<'a> {
         in_flight.reads = in_flight.reads.saturating_sub(reads);
         let answered = in_flight.answered;
         while let Some(request) = in_flight.tracked.pop_front_if(|it| it.number <= answered) {
-            in_flight.tracked_bytes -= request.bytes;
+            in_flight.tracked_bytes -= request.cost;
             self.release(&request);
         }
     }
@@ -149,7 +154,7 @@ impl<'a> RequestLimits<'a> {
     }
 
     fn release(&mut self, request: &Tracked) {
-        self.large_writes.leave(request.bytes);
+        self.large_writes.leave(request.cost);
         if request.is_large {
             self.shared.stats.large_request_bytes.fetch_sub(request.bytes as i64, Relaxed);
         }
@@ -167,6 +172,10 @@ impl<'a> RequestLimits<'a> {
             _ => 1,
         }
     }
+}
+
+fn cost(op: OpCode, bytes: usize) -> usize {
+    if op == OpCode::Multi { bytes * MULTI_WEIGHT } else { bytes }
 }
 
 /// Whether the core answers the request from the tree.

@@ -3,6 +3,7 @@
 pub(crate) mod audit;
 pub(crate) mod java_format;
 pub(crate) mod log_level;
+pub(crate) mod memory;
 pub(crate) mod metrics;
 pub(crate) mod notices;
 pub(crate) mod path_stats;

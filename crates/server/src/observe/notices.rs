@@ -9,9 +9,10 @@ use zab::member;
 use zab::{Epoch, ServerState};
 
 use super::metrics::{Counter, KeyedCounter, Metrics, namespace};
+use crate::status::Status;
 
 /// Logs and counts a notice of the peer.
-pub(crate) fn report(notice: &Notice, metrics: &Metrics, members: &Membership) {
+pub(crate) fn report(notice: &Notice, metrics: &Metrics, status: &Status) {
     match notice {
         Notice::DigestMismatch { zxid, count } => {
             metrics.count(Counter::DigestMismatchesCount, 1);
@@ -41,13 +42,31 @@ pub(crate) fn report(notice: &Notice, metrics: &Metrics, members: &Membership) {
             };
             warn!("Quota exceeded: {prefix} [current {what}={current}, {limit_name}={limit}]");
         }
+        Notice::MemoryLimitReached { used_bytes, limit_bytes, is_first } => {
+            metrics.count(Counter::MemoryRefusedWrites, 1);
+            if *is_first {
+                warn!(
+                    "Memory limit reached: {} MiB of {} MiB (oxkeeper.memoryLimit) are in use. \
+                     Writes that grow the tree fail with SystemError (-1); reads, deletes and locks \
+                     go on. Delete znodes or raise the limit; `oxkeeper top` shows who writes",
+                    used_bytes >> 20,
+                    limit_bytes >> 20
+                );
+            }
+        }
+        Notice::MemoryAvailable { used_bytes, limit_bytes } => info!(
+            "Memory usage is back at {} MiB of {} MiB: all writes are accepted",
+            used_bytes >> 20,
+            limit_bytes >> 20
+        ),
+        Notice::WatchesTriggered(changes) => metrics.watches_triggered(changes),
         Notice::ContainerSwept { path } => {
             info!("Attempting to delete candidate container: {path}");
         }
         Notice::Established { epoch, state, leader } => {
-            established(members, *state, *leader, *epoch)
+            established(&status.members(), *state, *leader, *epoch)
         }
-        Notice::Repair(notice) => repair(members, notice),
+        Notice::Repair(notice) => repair(&status.members(), notice),
         Notice::LeadingEnded(why) => warn!("Leader shutting down: {why}"),
         Notice::DecidesAlone(true) => warn!(
             "The other voter is unreachable and the oracle allows this server to commit alone: \

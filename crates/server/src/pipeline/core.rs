@@ -142,6 +142,7 @@ impl Core {
         shared.metrics.round_started(&shared.clock);
         let now = shared.clock.now();
         let tree = shared.tree();
+        self.peer.set_driver_memory(shared.memory.outside_peer());
         self.peer.prefetch(self.messages.iter().flat_map(CoreMessage::inputs), &tree);
         for message in self.messages.drain(..) {
             match message {
@@ -168,6 +169,8 @@ impl Core {
         let mut tree = shared.tree_mut();
         let mut watches = shared.watches();
         self.peer.apply(&mut tree, &mut watches);
+        shared.memory.update_tree(&tree);
+        shared.memory.update_watches(&mut watches);
         shared.metrics.applied(tree.last_processed(), began_ms, &shared.clock);
         self.outputs.dispatch(&mut self.peer, shared);
     }

@@ -42,7 +42,8 @@ impl Outputs {
         Outputs { log, snapshots, clients, quorum, to_learners, to_leader, to_wake }
     }
 
-    /// Queues all of the peer's output. Wake-ups and socket writes wait for [`Outputs::flush`].
+    /// Queues all of the peer's output. Wake-ups and socket writes wait for [`Outputs::flush`], except
+    /// that a vote or a change of role first sends the packets before it.
     pub(super) fn dispatch(&mut self, peer: &mut Peer, shared: &Shared) {
         while let Some(output) = peer.poll_output() {
             if self.quorum.is_some() {
@@ -54,7 +55,6 @@ impl Outputs {
                     self.log.push(LogMessage::Append(batch));
                 }
                 Output::ToIo { io, batch } => {
-                    shared.metrics.sending(&batch);
                     self.clients.push(io, batch);
                     self.to_wake.push(io);
                 }
@@ -65,7 +65,7 @@ impl Outputs {
                 }
                 Output::SnapshotEnded(ended) => self.snapshots.discard(ended),
                 Output::Notice(notice) => {
-                    notices::report(&notice, &shared.metrics, &shared.status.members());
+                    notices::report(&notice, &shared.metrics, &shared.status);
                 }
                 Output::ToLearner(learner, item) => self.queue_for_learner(learner, item),
                 Output::ToLeader(packet) => self.to_leader.push(packet),

@@ -63,6 +63,7 @@ impl PipelineBuilder {
             Some(_) => self.files.open_member(recovery::member_options(config))?,
         };
         let restored = recovery::share(&self.shared, loaded, started.elapsed());
+        self.shared.memory.update_tree(&self.shared.tree());
         match topology {
             None => self.start_standalone(restored, disk),
             Some(topology) => {

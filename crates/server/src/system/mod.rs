@@ -1,5 +1,7 @@
 //! Platform-specific host and process information, and socket behaviour.
 
+#[cfg(unix)]
+mod cgroup;
 #[cfg_attr(unix, path = "unix.rs")]
 #[cfg_attr(windows, path = "windows.rs")]
 mod here;
@@ -7,8 +9,8 @@ mod here;
 use std::sync::OnceLock;
 
 pub(crate) use here::{
-    MUST_READ_UNTIL_WOULD_BLOCK, descriptors_max, host_name, memory, open_descriptors, os_name,
-    os_version, raise_descriptors_max, usage,
+    MUST_READ_UNTIL_WOULD_BLOCK, descriptors_max, host_name, memory, memory_max_bytes,
+    open_descriptors, os_name, os_version, raise_descriptors_max, usage,
 };
 
 /// The user of this process. Java asks the system, not the environment.

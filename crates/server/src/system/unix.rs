@@ -1,10 +1,11 @@
 use std::ffi::CStr;
 use std::fs;
+use std::path::Path;
 
 use rustix::process::{Resource, Rlimit, getrlimit, setrlimit};
 use rustix::system::uname;
 
-use super::{Memory, Usage};
+use super::{Memory, Usage, cgroup};
 use crate::clock::wall_ms;
 
 /// `/proc` reports CPU time in hundredths of a second, whatever the kernel's tick rate.
@@ -63,6 +64,16 @@ pub(crate) fn memory() -> Memory {
         available_kib: kib_field(&machine, "MemAvailable:"),
         resident_kib: kib_field(&process, "VmRSS:"),
     }
+}
+
+/// The most memory that this process may use: that of the machine, of its control group, or its
+/// resource limits. `None` where none of them is known.
+pub(crate) fn memory_max_bytes() -> Option<u64> {
+    let machine = Some(memory().machine_kib << 10).filter(|bytes| *bytes > 0);
+    // These two also count thread stacks and what the allocator has only reserved.
+    let mapped = [Resource::As, Resource::Data]
+        .map(|resource| getrlimit(resource).current.map(|bytes| bytes / 2));
+    [machine, cgroup::memory_max_bytes(Path::new("/"))].into_iter().chain(mapped).flatten().min()
 }
 
 /// `None` where there is no `/proc`.

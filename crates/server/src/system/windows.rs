@@ -46,6 +46,11 @@ pub(crate) fn memory() -> Memory {
     }
 }
 
+/// The memory of the machine.
+pub(crate) fn memory_max_bytes() -> Option<u64> {
+    Some(memory().machine_kib << 10).filter(|bytes| *bytes > 0)
+}
+
 pub(crate) fn usage() -> Option<Usage> {
     let pid = sysinfo::get_current_pid().ok()?;
     let mut system = System::new().ok()?;

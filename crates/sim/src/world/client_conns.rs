@@ -1,6 +1,6 @@
 //! The server's side of client connections, in place of the I/O threads.
 
-use peer::{ConnId, Connect, Forwarded, Frame, Input, IoItem, RequestBatch, Route, read};
+use peer::{ConnId, Connect, Forwarded, Input, IoItem, RequestBatch, Route, read};
 use proto::{ConnectRequest, OpCode, RequestHeader, ServerId};
 use tree::Watches;
 
@@ -46,9 +46,7 @@ impl World {
         }
         let mut batch = RequestBatch::default();
         for frame in frames {
-            let server_conn =
-                self.machine(id).server.as_mut().and_then(|s| s.client_conns.get_mut(&conn));
-            let Some(server_conn) = server_conn else {
+            let Some(server_conn) = self.server_conn(id, conn) else {
                 // No server accepts the connection.
                 self.send_wire(wire, 1, None);
                 break;
@@ -98,7 +96,7 @@ impl World {
 
     fn request(&mut self, id: ServerId, conn: ConnId, frame: &[u8], batch: &mut RequestBatch) {
         let Some(wire) = self.network.wires.get(&conn.0) else { return };
-        let ids = self.clients[wire.client].ids.clone();
+        let (ids, min_bytes) = (self.clients[wire.client].ids.clone(), self.shared_min_bytes());
         let Some(server) = &mut self.machine(id).server else { return };
         let Some(server_conn) = server.client_conns.get_mut(&conn) else { return };
         let mut reader = jute::Reader::new(frame);
@@ -117,29 +115,28 @@ impl World {
         let limits = jute::Limits::default();
         let client = read::Client { conn, session, ids: &ids, rules: &rules, limits };
         let (mut watches, mut out) = (&mut server.watches, Vec::new());
-        read::serve(&server.tree, &mut watches, &client, xid, op, body, &mut out);
-        self.send_wire(conn.0, 1, Some(out));
+        let (tree, request) = (&server.tree, (xid, op, body));
+        let served = read::serve_shared(tree, &mut watches, &client, request, min_bytes, &mut out);
+        self.queue_output(id, conn, |output| output.push_reply(&out, served.splices));
     }
 
     /// Executes one item from the core; returns the bytes after its frame.
     pub(super) fn io_item<'a>(&mut self, id: ServerId, item: IoItem, bytes: &'a [u8]) -> &'a [u8] {
         match item {
-            IoItem::Reply { conn, len, close, .. } => {
+            IoItem::Reply { conn, len, splices, close, .. } => {
                 let (frame, rest) = bytes.split_at(len);
                 if self.answered(id, conn) && !frame.is_empty() {
-                    self.send_wire(conn.0, 1, Some(frame.to_vec()));
+                    self.queue_output(id, conn, |output| output.push_reply(frame, splices));
                 }
                 if close {
+                    self.send_output(id, conn, usize::MAX);
                     self.close_client_conn(id, conn);
                 }
                 return rest;
             }
             IoItem::Session { conn, len, session, .. } => {
                 let (frame, rest) = bytes.split_at(len);
-                let server = self.machine(id).server.as_mut();
-                if let Some(server_conn) =
-                    server.and_then(|server| server.client_conns.get_mut(&conn))
-                {
+                if let Some(server_conn) = self.server_conn(id, conn) {
                     server_conn.session = session;
                     self.send_wire(conn.0, 1, Some(frame.to_vec()));
                     if session.is_none() {
@@ -148,12 +145,8 @@ impl World {
                 }
                 return rest;
             }
-            IoItem::Event { conn, kind, path, zxid, .. } => {
-                let mut frame = Vec::new();
-                Frame::event(&mut frame, zxid, kind, &path);
-                if self.has_client_conn(id, conn) {
-                    self.send_wire(conn.0, 1, Some(frame));
-                }
+            IoItem::Events { conn, events } => {
+                self.queue_output(id, conn, |output| output.push_events(events, [].into()));
             }
             IoItem::Close { conn, reason } => {
                 self.note(format_args!("{id} closes connection {}: {reason:?}", conn.0));
@@ -172,11 +165,8 @@ impl World {
         bytes
     }
 
-    fn has_client_conn(&self, id: ServerId, conn: ConnId) -> bool {
-        self.machines[&id]
-            .server
-            .as_ref()
-            .is_some_and(|server| server.client_conns.contains_key(&conn))
+    pub(super) fn server_conn(&mut self, id: ServerId, conn: ConnId) -> Option<&mut ServerConn> {
+        self.machine(id).server.as_mut()?.client_conns.get_mut(&conn)
     }
 
     /// The core has answered a request; returns whether the connection still exists.

@@ -1,4 +1,4 @@
-use peer::Input;
+use peer::{ConnId, Input};
 use proto::ServerId;
 
 /// Something that will happen.
@@ -24,6 +24,8 @@ pub(super) enum Event {
     Drained(ServerId, u32),
     /// The next nodes of a snapshot are written.
     SnapshotStep(ServerId, u32),
+    /// A server sends the next slice of a connection's output.
+    Send(ServerId, ConnId),
     /// A client does something.
     Client(usize),
     /// What a client sent arrives, or what a server sent.

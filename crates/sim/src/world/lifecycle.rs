@@ -119,6 +119,7 @@ impl World {
             reconfig: self.knobs.reconfig.then_some(RULES),
             ephemeral: EPHEMERAL,
             container_check_ms: SWEEP_EVERY_MS,
+            shared_min_bytes: self.shared_min_bytes(),
             seed: self.seed.wrapping_add(id.0 as u64),
             ..Settings::default()
         }

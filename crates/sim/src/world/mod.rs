@@ -1,6 +1,7 @@
 //! The simulated world: machines, network, clients and the event queue.
 
 mod client_conns;
+mod client_output;
 mod clients;
 mod conditions;
 mod damage;
@@ -130,6 +131,7 @@ impl World {
         if more.chance(300) {
             knobs.heartbeat_timeout_ms = 3 * knobs.tick_ms + 2 * knobs.delay_max_ms;
         }
+        knobs.sliced_output = more.chance(500);
         World::with(seed, rng, knobs, keep_trace)
     }
 

@@ -5,7 +5,7 @@ use std::collections::BTreeSet;
 
 use peer::ConnId;
 use proto::{ServerId, Zxid};
-use tree::{DataTree, WatcherId};
+use tree::{DataTree, WatchListing, WatcherId};
 use zab::ServerState;
 
 use super::World;
@@ -264,7 +264,9 @@ impl World {
             return Err(("T1 determinism", what));
         }
         let is_nobody = |watcher: &WatcherId| !server.client_conns.contains_key(&ConnId(watcher.0));
-        match server.watches.by_watcher().iter().find(|(watcher, _)| is_nobody(watcher)) {
+        let mut listing = WatchListing::default();
+        while listing.step(&server.watches) {}
+        match listing.by_watcher().iter().find(|(watcher, _)| is_nobody(watcher)) {
             Some((watcher, paths)) => {
                 let what = format!("server {id} keeps watches of {watcher:?}: {paths:?}");
                 Err(("W8 no leak", what))

@@ -74,6 +74,7 @@ impl World {
             Event::EpochDone(id, incarnation) => self.epoch_done(id, incarnation),
             Event::Drained(id, incarnation) => self.drained(id, incarnation),
             Event::SnapshotStep(id, incarnation) => self.snapshot_step(id, incarnation),
+            Event::Send(id, conn) => self.send_slice(id, conn),
             Event::Client(client) => self.client(client),
             Event::Frame { wire, channel } => self.frame_arrives(wire, channel),
             Event::Oracle => self.oracle(),
@@ -95,6 +96,7 @@ impl World {
             | Event::EpochDone(id, _)
             | Event::Drained(id, _)
             | Event::SnapshotStep(id, _)
+            | Event::Send(id, _)
             | Event::Connect { leader: id, .. } => *id,
             Event::Deliver { link, channel } => self.network.links.get(link)?.ends(*channel).1,
             Event::Frame { wire, channel } => {

@@ -1,31 +1,28 @@
+mod event;
+mod listing;
+mod paths;
 mod table;
+mod watchers;
 
 use std::sync::Arc;
 
 use foldhash::quality::FixedState;
 use proto::{AclList, AddWatchMode, EventKind, SetWatches, WatcherKind, Zxid};
+use smallvec::SmallVec;
 
 use crate::data_tree::DataTree;
-use table::{Change, Modes, Table};
+pub use event::{Event, Recipients};
+pub use listing::WatchListing;
+use table::Table;
+use watchers::Modes;
+
+/// A watcher whose watches use less memory may add one even when the tables are full. That is
+/// enough for the locks and elections of an ordinary client.
+const WATCHER_MIN_BYTES: usize = 16 << 10;
 
 /// The connection that owns a watch. Ids are not reused.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Hash)]
 pub struct WatcherId(pub u64);
-
-/// A watch event for one watcher.
-#[derive(Debug, Clone, PartialEq, Eq)]
-pub struct Event {
-    /// The recipient.
-    pub watcher: WatcherId,
-    /// What happened.
-    pub kind: EventKind,
-    /// The node it happened to.
-    pub path: Arc<str>,
-    /// The transaction; -1 for what a client missed while it was disconnected.
-    pub zxid: Zxid,
-    /// The node's ACL: delivery requires READ. An empty ACL is not checked.
-    pub acl: AclList,
-}
 
 /// Numbers of the data watches, as `wchs` shows them.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
@@ -42,6 +39,7 @@ pub struct WatchSummary {
 pub struct Watches {
     data: Table,
     child: Table,
+    memory_max_bytes: usize,
 }
 
 impl Default for Watches {
@@ -59,7 +57,8 @@ impl Watches {
     /// No watches; the seed keeps clients from choosing paths that collide.
     pub fn with_seed(hash_seed: u64) -> Self {
         let state = FixedState::with_seed(hash_seed);
-        Watches { data: Table::new(state.clone()), child: Table::new(state) }
+        let (data, child) = (Table::new(state.clone()), Table::new(state));
+        Watches { data, child, memory_max_bytes: usize::MAX }
     }
 
     /// Watches data or existence once.
@@ -118,8 +117,35 @@ impl Watches {
 
     /// Removes all watches of a connection that is closed.
     pub fn remove_watcher(&mut self, watcher: WatcherId) {
-        self.data.remove_watcher(watcher);
-        self.child.remove_watcher(watcher);
+        self.remove_watcher_step(watcher, usize::MAX);
+    }
+
+    /// As [`Watches::remove_watcher`], for up to `count_max` of each kind; true if none is left.
+    pub fn remove_watcher_step(&mut self, watcher: WatcherId, count_max: usize) -> bool {
+        self.data.remove_watcher(watcher, count_max) & self.child.remove_watcher(watcher, count_max)
+    }
+
+    /// An estimate of the resident memory.
+    pub fn memory_bytes(&self) -> usize {
+        self.data.memory_bytes() + self.child.memory_bytes()
+    }
+
+    /// Sets the limit for [`Watches::has_room_for`].
+    pub fn set_memory_max(&mut self, bytes: usize) {
+        self.memory_max_bytes = bytes;
+    }
+
+    /// Whether the watcher may watch `path`: there is memory, or it uses little, or it already does.
+    pub fn has_room_for(&self, path: &str, watcher: WatcherId) -> bool {
+        let own_bytes = || self.data.memory_bytes_of(watcher) + self.child.memory_bytes_of(watcher);
+        self.memory_bytes() + path.len() <= self.memory_max_bytes
+            || own_bytes() + path.len() <= WATCHER_MIN_BYTES
+            || self.contains(path, WatcherKind::Any, watcher)
+    }
+
+    /// The watches of one watcher, counted as in [`Watches::watch_count`].
+    pub fn watch_count_of(&self, watcher: WatcherId) -> usize {
+        self.data.len_of(watcher) + self.child.len_of(watcher)
     }
 
     /// Restores a client's watches after a reconnect. Changes after the client's last zxid fire at
@@ -134,7 +160,8 @@ impl Watches {
         let seen = Zxid(request.relative_zxid);
         let mut missed = |path: &str, kind: EventKind| {
             let (zxid, acl) = (Zxid(-1), AclList::empty());
-            events.push(Event { watcher, kind, path: path.into(), zxid, acl });
+            let recipients = [Recipients::One(watcher)].into();
+            events.push(Event { kind, path: path.into(), zxid, acl, recipients });
         };
         for path in &request.data {
             match tree.find(path).map(|id| tree.node(id).persisted()) {
@@ -173,19 +200,9 @@ impl Watches {
     pub fn summary(&self) -> WatchSummary {
         WatchSummary {
             connections: self.data.connections(),
-            paths: self.data.paths(),
+            paths: self.data.paths().len(),
             watches: self.data.len(),
         }
-    }
-
-    /// The data watches: who watches each path, sorted.
-    pub fn by_path(&self) -> Vec<(Arc<str>, Vec<WatcherId>)> {
-        self.data.by_path()
-    }
-
-    /// The data watches: what each connection watches, sorted.
-    pub fn by_watcher(&self) -> Vec<(WatcherId, Vec<Arc<str>>)> {
-        self.data.by_watcher()
     }
 
     pub(crate) fn created(
@@ -196,8 +213,7 @@ impl Watches {
         parent_acl: &AclList,
         events: &mut Vec<Event>,
     ) {
-        let created = Change { kind: EventKind::NodeCreated, path, shared: Some(path), zxid, acl };
-        self.data.trigger(&created, &[], events);
+        self.node_changed(EventKind::NodeCreated, path, zxid, acl, events);
         self.children_changed(path, zxid, parent_acl, events);
     }
 
@@ -209,10 +225,7 @@ impl Watches {
         parent_acl: &AclList,
         events: &mut Vec<Event>,
     ) {
-        let deleted = Change { kind: EventKind::NodeDeleted, path, shared: Some(path), zxid, acl };
-        // A watcher of both data and children is notified once.
-        let triggered = self.data.trigger(&deleted, &[], events);
-        self.child.trigger(&deleted, &triggered, events);
+        self.node_changed(EventKind::NodeDeleted, path, zxid, acl, events);
         self.children_changed(path, zxid, parent_acl, events);
     }
 
@@ -223,8 +236,25 @@ impl Watches {
         acl: &AclList,
         events: &mut Vec<Event>,
     ) {
-        let kind = EventKind::NodeDataChanged;
-        self.data.trigger(&Change { kind, path, shared: Some(path), zxid, acl }, &[], events);
+        self.node_changed(EventKind::NodeDataChanged, path, zxid, acl, events);
+    }
+
+    fn node_changed(
+        &mut self,
+        kind: EventKind,
+        path: &Arc<str>,
+        zxid: Zxid,
+        acl: &AclList,
+        events: &mut Vec<Event>,
+    ) {
+        let mut recipients = SmallVec::new();
+        self.data.trigger(path, &mut recipients);
+        if kind == EventKind::NodeDeleted {
+            self.child.trigger(path, &mut recipients);
+        }
+        if !recipients.is_empty() {
+            events.push(Event { kind, path: path.clone(), zxid, acl: acl.clone(), recipients });
+        }
     }
 
     fn children_changed(
@@ -238,7 +268,10 @@ impl Watches {
             Some("") | None => "/",
             Some(parent) => parent,
         };
-        let kind = EventKind::NodeChildrenChanged;
-        self.child.trigger(&Change { kind, path, shared: None, zxid, acl }, &[], events);
+        let mut recipients = SmallVec::new();
+        if let Some(path) = self.child.trigger(path, &mut recipients) {
+            let kind = EventKind::NodeChildrenChanged;
+            events.push(Event { kind, path, zxid, acl: acl.clone(), recipients });
+        }
     }
 }

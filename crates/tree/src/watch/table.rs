@@ -1,180 +1,199 @@
-use std::collections::BTreeMap;
 use std::sync::Arc;
 
 use foldhash::quality::FixedState;
-use hashbrown::{HashMap, HashSet};
-use proto::{AclList, EventKind, Zxid};
+use hashbrown::HashMap;
+use slab::Slab;
 use smallvec::SmallVec;
 
-use super::{Event, WatcherId};
+use super::paths::{Entry, PathId, Paths};
+use super::watchers::{Modes, Watch};
+use super::{Recipients, WatcherId};
 
-/// The watchers that a change triggered.
-pub(super) type Triggered = SmallVec<[WatcherId; 8]>;
+/// Estimates of resident memory: a path besides its text, the map of a path with several watchers,
+/// and a watch.
+const PATH_BYTES: usize = 112;
+const MANY_BYTES: usize = 256;
+const WATCH_BYTES: usize = 56;
 
 /// The watches, indexed by path and by watcher (`WatchManager`).
 pub(super) struct Table {
-    paths: HashMap<Arc<str>, Watchers, FixedState>,
-    /// A watcher whose watches all fired stays with an empty set until it is closed; `wchs`
-    /// counts it, as in Java.
-    watchers: HashMap<WatcherId, HashSet<Arc<str>, FixedState>, FixedState>,
-    state: FixedState,
+    paths: Paths,
+    /// A watcher whose watches all fired stays until it is closed; `wchs` counts it, as in Java.
+    watchers: HashMap<WatcherId, Watched, FixedState>,
     len: usize,
+    /// The memory of the paths.
+    path_bytes: usize,
     recursive: usize,
+    /// No longer path has a recursive watch.
+    recursive_path_max: usize,
+    /// The last set that fired. When the same connections watch many nodes, all events share it.
+    last_fired: Option<Arc<[WatcherId]>>,
 }
 
-/// A change that may trigger watches.
-pub(super) struct Change<'a> {
-    pub(super) kind: EventKind,
-    pub(super) path: &'a str,
-    /// The same path, if the caller has it shared.
-    pub(super) shared: Option<&'a Arc<str>>,
-    pub(super) zxid: Zxid,
-    pub(super) acl: &'a AclList,
+/// What one watcher watches.
+#[derive(Default)]
+struct Watched {
+    paths: Slab<PathId>,
+    /// The memory of its watches if it shared no path with others.
+    bytes: usize,
+    /// Where [`Table::remove_watcher`] continues.
+    next_slot: usize,
+}
+
+impl Watched {
+    fn remove(&mut self, slot: u32, path: &str) {
+        self.paths.remove(slot as usize);
+        self.bytes -= path_bytes(path) + WATCH_BYTES;
+    }
 }
 
 impl Table {
     pub(super) fn new(state: FixedState) -> Self {
         Table {
-            paths: HashMap::with_hasher(state.clone()),
-            watchers: HashMap::with_hasher(state.clone()),
-            state,
+            paths: Paths::new(state.clone()),
+            watchers: HashMap::with_hasher(state),
             len: 0,
+            path_bytes: 0,
             recursive: 0,
+            recursive_path_max: 0,
+            last_fired: None,
         }
     }
 
     pub(super) fn add(&mut self, path: &str, watcher: WatcherId, modes: Modes) {
-        let stored = match self.paths.get_key_value(path) {
-            Some((stored, _)) => Arc::clone(stored),
-            None => Arc::from(path),
-        };
-        let watchers = self.paths.entry(Arc::clone(&stored)).or_insert(Watchers::None);
-        let old = watchers.modes(watcher);
-        watchers.set(watcher, old.with(modes));
-        if modes.has(Modes::RECURSIVE) && !old.has(Modes::RECURSIVE) {
+        let id = self.paths.find(path).unwrap_or_else(|| self.paths.insert(path));
+        let entry = &mut self.paths[id];
+        let old = entry.watchers.get(watcher);
+        if modes.has(Modes::RECURSIVE) && !old.is_some_and(|old| old.modes.has(Modes::RECURSIVE)) {
             self.recursive += 1;
+            self.recursive_path_max = self.recursive_path_max.max(path.len());
         }
-        if old.is_empty() {
-            self.len += 1;
-            let paths = self.watchers.entry(watcher);
-            paths.or_insert_with(|| HashSet::with_hasher(self.state.clone())).insert(stored);
-        }
+        let watch = match old {
+            Some(old) if old.modes.with(modes) == old.modes => return,
+            Some(old) => Watch { modes: old.modes.with(modes), ..old },
+            None => {
+                self.len += 1;
+                let watched = self.watchers.entry(watcher).or_default();
+                watched.bytes += path_bytes(path) + WATCH_BYTES;
+                Watch { modes, slot: watched.paths.insert(id) as u32 }
+            }
+        };
+        let bytes = entry_bytes(entry);
+        entry.watchers.insert(watcher, watch);
+        self.changed(id, bytes);
     }
 
     /// Whether the watcher has a watch of one of these modes.
     pub(super) fn contains(&self, path: &str, watcher: WatcherId, modes: Modes) -> bool {
-        self.paths.get(path).is_some_and(|watchers| watchers.modes(watcher).has(modes))
+        let watch = self.paths.find(path).and_then(|id| self.paths[id].watchers.get(watcher));
+        watch.is_some_and(|watch| watch.modes.has(modes))
     }
 
     /// Removes the watch in these modes; false if there was none.
     pub(super) fn remove(&mut self, path: &str, watcher: WatcherId, modes: Modes) -> bool {
-        let Some(watchers) = self.paths.get_mut(path) else { return false };
-        let old = watchers.modes(watcher);
-        if !old.has(modes) {
+        self.paths.find(path).is_some_and(|id| self.remove_from(id, watcher, modes))
+    }
+
+    fn remove_from(&mut self, id: PathId, watcher: WatcherId, modes: Modes) -> bool {
+        let entry = &mut self.paths[id];
+        let Some(old) = entry.watchers.get(watcher).filter(|old| old.modes.has(modes)) else {
             return false;
-        }
-        let new = old.without(modes);
-        watchers.set(watcher, new);
-        if watchers.is_empty() {
-            self.paths.remove(path);
-        }
-        if old.has(Modes::RECURSIVE) && modes.has(Modes::RECURSIVE) {
+        };
+        if old.modes.has(Modes::RECURSIVE) && modes.has(Modes::RECURSIVE) {
             self.recursive -= 1;
-        }
-        if new.is_empty() {
-            self.len -= 1;
-            if let Some(paths) = self.watchers.get_mut(&watcher) {
-                paths.remove(path);
-                if paths.is_empty() {
-                    self.watchers.remove(&watcher);
-                }
+            if self.recursive == 0 {
+                self.recursive_path_max = 0;
             }
         }
+        let left = old.modes.without(modes);
+        if !left.is_empty() {
+            entry.watchers.insert(watcher, Watch { modes: left, ..old });
+            return true;
+        }
+        let bytes = entry_bytes(entry);
+        entry.watchers.remove(watcher);
+        self.len -= 1;
+        if let Some(watched) = self.watchers.get_mut(&watcher) {
+            watched.remove(old.slot, &entry.path);
+            if watched.paths.is_empty() {
+                self.watchers.remove(&watcher);
+            }
+        }
+        self.changed(id, bytes);
         true
     }
 
-    pub(super) fn remove_watcher(&mut self, watcher: WatcherId) {
-        let Some(paths) = self.watchers.remove(&watcher) else { return };
-        for path in paths {
-            let Some(watchers) = self.paths.get_mut(&path) else { continue };
-            if watchers.modes(watcher).has(Modes::RECURSIVE) {
-                self.recursive -= 1;
+    /// Removes up to `count_max` of a watcher's watches; true if none is left.
+    pub(super) fn remove_watcher(&mut self, watcher: WatcherId, count_max: usize) -> bool {
+        for _ in 0..count_max {
+            let Some(watched) = self.watchers.get_mut(&watcher) else { break };
+            if watched.paths.is_empty() {
+                self.watchers.remove(&watcher);
+                break;
             }
-            watchers.set(watcher, Modes::NONE);
-            self.len -= 1;
-            if watchers.is_empty() {
-                self.paths.remove(&path);
+            // It wraps around, because a request in flight may have filled an earlier slot.
+            let slot = watched.next_slot;
+            watched.next_slot = (slot + 1) % watched.paths.capacity();
+            if let Some(&id) = watched.paths.get(slot) {
+                self.remove_from(id, watcher, Modes::ALL);
             }
         }
+        !self.watchers.contains_key(&watcher)
     }
 
-    /// Adds an event for every watcher of the change but those in `skip`, in the order of their
-    /// ids, and ends the watches that fire once. Returns the watchers, also those in `skip`.
+    /// Adds the watchers that a change of `path` triggers, and ends the watches that fire once.
+    /// Returns the path as it is stored, if it is.
     pub(super) fn trigger(
         &mut self,
-        change: &Change<'_>,
-        skip: &[WatcherId],
-        events: &mut Vec<Event>,
-    ) -> Triggered {
-        let mut triggered = Triggered::new();
-        if self.paths.is_empty() {
-            return triggered;
-        }
-        let shared = self.fire(change.path, &mut triggered);
+        path: &str,
+        recipients: &mut SmallVec<[Recipients; 1]>,
+    ) -> Option<Arc<str>> {
         if self.recursive > 0 {
-            self.collect_recursive(change.path, &mut triggered);
-            triggered.sort_unstable();
-            triggered.dedup();
+            self.collect_recursive(path, recipients);
         }
-        if triggered.is_empty() {
-            return triggered;
-        }
-        let path = change.shared.cloned().or(shared).unwrap_or_else(|| change.path.into());
-        let recipients = triggered.iter().filter(|watcher| skip.binary_search(watcher).is_err());
-        events.extend(recipients.map(|&watcher| Event {
-            watcher,
-            kind: change.kind,
-            path: Arc::clone(&path),
-            zxid: change.zxid,
-            acl: change.acl.clone(),
-        }));
-        triggered
-    }
-
-    /// Collects the watchers of the path itself in order; returns the path as it is stored.
-    fn fire(&mut self, path: &str, triggered: &mut Triggered) -> Option<Arc<str>> {
-        let (stored, _) = self.paths.get_key_value(path)?;
-        let stored = Arc::clone(stored);
-        let watchers = self.paths.get_mut(path)?;
-        watchers.collect(triggered);
-        for &watcher in triggered.iter() {
-            let left = watchers.modes(watcher).without(Modes::STANDARD);
-            watchers.set(watcher, left);
-            if left.is_empty() {
-                self.len -= 1;
-                if let Some(paths) = self.watchers.get_mut(&watcher) {
-                    paths.remove(path);
-                }
+        let id = self.paths.find(path)?;
+        let entry = &mut self.paths[id];
+        let (stored, bytes) = (entry.path.clone(), entry_bytes(entry));
+        let mut fired = entry.watchers.fire(|watcher, watch| {
+            self.len -= 1;
+            if let Some(watched) = self.watchers.get_mut(&watcher) {
+                watched.remove(watch.slot, path);
+            }
+        });
+        self.changed(id, bytes);
+        if let Some(Recipients::Many(watchers)) = &mut fired {
+            match &self.last_fired {
+                Some(last) if Arc::ptr_eq(last, watchers) => {}
+                Some(last) if last == watchers => *watchers = last.clone(),
+                _ => self.last_fired = Some(watchers.clone()),
             }
         }
-        if watchers.is_empty() {
-            self.paths.remove(path);
-        }
+        recipients.extend(fired);
         Some(stored)
     }
 
     /// Collects the recursive watchers of the path's ancestors.
-    fn collect_recursive(&self, path: &str, triggered: &mut Triggered) {
-        let mut path = path;
+    fn collect_recursive(&mut self, mut path: &str, recipients: &mut SmallVec<[Recipients; 1]>) {
         while path != "/" {
             path = match proto::path::parent(path) {
                 Some("") => "/",
                 Some(parent) => parent,
                 None => return,
             };
-            if let Some(watchers) = self.paths.get(path) {
-                watchers.collect_with(Modes::RECURSIVE, triggered);
+            if path.len() <= self.recursive_path_max
+                && let Some(id) = self.paths.find(path)
+            {
+                recipients.extend(self.paths[id].watchers.recursive());
             }
+        }
+    }
+
+    /// Accounts for an entry that used `old_bytes`, and drops it if nobody watches it any more.
+    fn changed(&mut self, id: PathId, old_bytes: usize) {
+        let entry = &self.paths[id];
+        self.path_bytes = self.path_bytes + entry_bytes(entry) - old_bytes;
+        if entry.watchers.is_empty() {
+            self.paths.remove(id);
         }
     }
 
@@ -183,124 +202,39 @@ impl Table {
         self.len
     }
 
-    pub(super) fn paths(&self) -> usize {
-        self.paths.len()
+    pub(super) fn len_of(&self, watcher: WatcherId) -> usize {
+        self.watchers.get(&watcher).map_or(0, |watched| watched.paths.len())
+    }
+
+    pub(super) fn memory_bytes(&self) -> usize {
+        self.path_bytes + self.len * WATCH_BYTES
+    }
+
+    pub(super) fn memory_bytes_of(&self, watcher: WatcherId) -> usize {
+        self.watchers.get(&watcher).map_or(0, |watched| watched.bytes)
+    }
+
+    pub(super) fn paths(&self) -> &Paths {
+        &self.paths
+    }
+
+    pub(super) fn watchers(&self) -> impl Iterator<Item = WatcherId> {
+        self.watchers.keys().copied()
     }
 
     pub(super) fn connections(&self) -> usize {
         self.watchers.len()
     }
+}
 
-    pub(super) fn by_path(&self) -> Vec<(Arc<str>, Vec<WatcherId>)> {
-        let mut all: Vec<_> = self
-            .paths
-            .iter()
-            .map(|(path, watchers)| {
-                let mut triggered = Triggered::new();
-                watchers.collect(&mut triggered);
-                (Arc::clone(path), triggered.into_vec())
-            })
-            .collect();
-        all.sort_unstable();
-        all
-    }
-
-    pub(super) fn by_watcher(&self) -> Vec<(WatcherId, Vec<Arc<str>>)> {
-        let mut all: Vec<_> = self
-            .watchers
-            .iter()
-            .map(|(watcher, paths)| {
-                let mut paths: Vec<_> = paths.iter().cloned().collect();
-                paths.sort_unstable();
-                (*watcher, paths)
-            })
-            .collect();
-        all.sort_unstable();
-        all
+fn entry_bytes(entry: &Entry) -> usize {
+    match entry.watchers.is_empty() {
+        true => 0,
+        false => path_bytes(&entry.path) + usize::from(entry.watchers.is_many()) * MANY_BYTES,
     }
 }
 
-/// How a watcher watches a path; several at once are possible.
-#[derive(Debug, Clone, Copy, PartialEq, Eq)]
-pub(super) struct Modes(u8);
-
-impl Modes {
-    pub(super) const NONE: Modes = Modes(0);
-    pub(super) const STANDARD: Modes = Modes(1);
-    pub(super) const PERSISTENT: Modes = Modes(2);
-    pub(super) const RECURSIVE: Modes = Modes(4);
-    pub(super) const ALL: Modes = Modes(7);
-
-    fn is_empty(self) -> bool {
-        self.0 == 0
-    }
-
-    /// Whether one of these modes is set.
-    fn has(self, modes: Modes) -> bool {
-        self.0 & modes.0 != 0
-    }
-
-    fn with(self, modes: Modes) -> Modes {
-        Modes(self.0 | modes.0)
-    }
-
-    fn without(self, modes: Modes) -> Modes {
-        Modes(self.0 & !modes.0)
-    }
-}
-
-/// The watchers of one path, sorted. Most paths have one.
-enum Watchers {
-    None,
-    One(WatcherId, Modes),
-    Many(BTreeMap<WatcherId, Modes>),
-}
-
-impl Watchers {
-    fn modes(&self, watcher: WatcherId) -> Modes {
-        match self {
-            Watchers::One(one, modes) if *one == watcher => *modes,
-            Watchers::Many(many) => many.get(&watcher).copied().unwrap_or(Modes::NONE),
-            _ => Modes::NONE,
-        }
-    }
-
-    fn set(&mut self, watcher: WatcherId, modes: Modes) {
-        match self {
-            Watchers::Many(many) if modes.is_empty() => {
-                many.remove(&watcher);
-            }
-            Watchers::Many(many) => {
-                many.insert(watcher, modes);
-            }
-            Watchers::One(one, _) if *one == watcher && modes.is_empty() => *self = Watchers::None,
-            Watchers::One(one, old) if *one == watcher => *old = modes,
-            _ if modes.is_empty() => {}
-            Watchers::None => *self = Watchers::One(watcher, modes),
-            Watchers::One(one, old) => {
-                *self = Watchers::Many([(*one, *old), (watcher, modes)].into());
-            }
-        }
-    }
-
-    fn is_empty(&self) -> bool {
-        match self {
-            Watchers::None => true,
-            Watchers::One(..) => false,
-            Watchers::Many(many) => many.is_empty(),
-        }
-    }
-
-    fn collect(&self, triggered: &mut Triggered) {
-        self.collect_with(Modes::ALL, triggered);
-    }
-
-    fn collect_with(&self, modes: Modes, triggered: &mut Triggered) {
-        match self {
-            Watchers::None => {}
-            Watchers::One(one, own) => triggered.extend(own.has(modes).then_some(*one)),
-            Watchers::Many(many) => triggered
-                .extend(many.iter().filter(|(_, own)| own.has(modes)).map(|(watcher, _)| *watcher)),
-        }
-    }
+/// The allocator rounds sizes up, by an eighth on average.
+fn path_bytes(path: &str) -> usize {
+    PATH_BYTES + path.len() + path.len() / 8
 }

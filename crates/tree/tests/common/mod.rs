@@ -86,7 +86,9 @@ impl World {
     /// The events since the last call: watcher, kind, path.
     pub fn recipients(&mut self) -> Vec<(u64, EventKind, String)> {
         let events = std::mem::take(&mut self.events);
-        events.into_iter().map(|e| (e.watcher.0, e.kind, e.path.to_string())).collect()
+        let each =
+            |e: Event| e.watchers().into_iter().map(move |w| (w.0, e.kind, e.path.to_string()));
+        events.into_iter().flat_map(each).collect()
     }
 }
 

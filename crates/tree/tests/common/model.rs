@@ -136,8 +136,10 @@ impl Model {
         self.nodes.remove(path).ok_or(ErrorCode::NoNode)?;
         let below = format!("{path}/");
         self.nodes.retain(|other, _| !other.starts_with(&below));
+        let start = self.events.len();
         let triggered = self.trigger(DATA, path, EventKind::NodeDeleted, &BTreeSet::new());
         self.trigger(CHILD, path, EventKind::NodeDeleted, &triggered);
+        self.events[start..].sort_by_key(|(watcher, ..)| *watcher);
         self.children_changed(parent);
         Ok(())
     }

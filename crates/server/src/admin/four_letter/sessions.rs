@@ -51,12 +51,11 @@ fn put_known_sessions(server: &ServerHandle, out: &mut String) {
 }
 
 fn put_ephemerals(server: &ServerHandle, out: &mut String) {
-    let tree = server.tree();
-    let sessions: Vec<_> = tree.sessions_with_ephemerals().collect();
+    let sessions = server.list_ephemerals();
     let _ = writeln!(out, "Sessions with Ephemerals ({}):", sessions.len());
-    for session in sessions {
+    for (session, paths) in sessions {
         let _ = writeln!(out, "{session}:");
-        for path in tree.ephemerals(session) {
+        for path in paths {
             let _ = writeln!(out, "\t{path}");
         }
     }

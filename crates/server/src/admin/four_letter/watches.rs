@@ -20,7 +20,7 @@ pub(super) fn summary(server: &ServerHandle) -> String {
 /// The answer of `wchc`.
 pub(super) fn by_session(server: &ServerHandle, connections: &[ConnInfo]) -> String {
     let sessions = sessions(connections);
-    let list = server.watches().by_watcher();
+    let list = server.list_watches().by_watcher();
     let mut out = String::new();
     for (watcher, paths) in list {
         let _ = writeln!(out, "{}", session_of(&sessions, watcher));
@@ -34,7 +34,7 @@ pub(super) fn by_session(server: &ServerHandle, connections: &[ConnInfo]) -> Str
 /// The answer of `wchp`.
 pub(super) fn by_path(server: &ServerHandle, connections: &[ConnInfo]) -> String {
     let sessions = sessions(connections);
-    let list = server.watches().by_path();
+    let list = server.list_watches().by_path();
     let mut out = String::new();
     for (path, watchers) in list {
         let _ = writeln!(out, "{path}");

@@ -39,7 +39,6 @@ pub(crate) struct Metrics {
     keyed_summaries: Vec<Keyed<Percentiles>>,
     /// The transactions in flight, for latency metrics.
     pub(crate) pipeline: pipeline::Pipeline,
-    watch_events: watch_events::WatchEvents,
     role: ensemble::Role,
     learners: learners::Learners,
     pub(crate) proposal_sizes: BufferStats,
@@ -71,7 +70,6 @@ impl Metrics {
                 .collect(),
             keyed_summaries: KeyedSummary::ALL.iter().map(keyed).collect(),
             pipeline: pipeline::Pipeline::default(),
-            watch_events: watch_events::WatchEvents::default(),
             role: ensemble::Role::default(),
             learners: learners::Learners::default(),
             proposal_sizes: BufferStats::new(),

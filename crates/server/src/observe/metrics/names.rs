@@ -80,6 +80,9 @@ names! {
         RequestsNotForwardedToCommitProcessor = "requests_not_forwarded_to_commit_processor",
         ResponseBytes = "response_bytes",
         WatchBytes = "watch_bytes",
+        MemoryRefusedWrites = "memory_refused_writes",
+        MemoryRefusedWatches = "memory_refused_watches",
+        MemoryClosedConnections = "memory_closed_connections",
     }
 }
 

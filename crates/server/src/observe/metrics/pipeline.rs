@@ -144,10 +144,9 @@ impl Metrics {
         }
     }
 
-    /// Everything up to `upto` is applied, starting at `began_ms`; watch events follow.
+    /// Everything up to `upto` is applied, starting at `began_ms`.
     pub(crate) fn applied(&self, upto: Zxid, began_ms: i64, clock: &Clock) {
         self.pipeline.applied.store(upto.0, Relaxed);
-        self.flush_watch_events();
         let now = clock.now();
         let waiting = {
             let batches = self.pipeline.batches();

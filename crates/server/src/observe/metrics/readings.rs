@@ -62,7 +62,6 @@ pub(crate) type Readings = Vec<(&'static str, Reading)>;
 impl Metrics {
     /// Appends all counters and summaries.
     pub(crate) fn read(&self, readings: &mut Readings) {
-        self.flush_watch_events();
         for (counter, value) in Counter::ALL.iter().zip(&self.counters) {
             readings.push((counter.name(), Reading::Counter(value.load(Relaxed))));
         }

@@ -1,6 +1,8 @@
 //! Overload and malformed client input.
 
+#[path = "../common/mod.rs"]
 mod common;
+mod isolation;
 
 use std::io::{Read, Write};
 use std::time::Duration;

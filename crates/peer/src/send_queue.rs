@@ -1,0 +1,189 @@
+//! What a connection has yet to send, without a copy of what is large or shared.
+
+use std::collections::VecDeque;
+use std::sync::Arc;
+
+use proto::{Data, Id};
+
+use crate::EventCursor;
+use crate::auth::Rules;
+
+/// A part of a reply that still belongs to the tree.
+#[derive(Debug, Clone)]
+pub enum SharedBytes {
+    /// A node's data.
+    Data(Data),
+    /// Encoded names of children.
+    Names(Arc<Vec<u8>>),
+}
+
+impl SharedBytes {
+    /// The bytes to send.
+    pub fn bytes(&self) -> &[u8] {
+        match self {
+            SharedBytes::Data(data) => data.bytes().unwrap_or_default(),
+            SharedBytes::Names(names) => names,
+        }
+    }
+}
+
+/// Bytes to insert into a reply when it is sent. The frame's length already includes them.
+#[derive(Debug, Clone)]
+pub struct Splice {
+    /// The offset among the reply's own bytes.
+    pub at: usize,
+    /// What goes there.
+    pub shared: SharedBytes,
+}
+
+#[derive(Debug)]
+enum Part {
+    Owned(Vec<u8>),
+    Shared(SharedBytes),
+    /// With the connection's identities at the time of the events.
+    Events(EventCursor, Arc<[Id]>),
+}
+
+/// Replies and events in the order in which they must be sent. The driver takes them in slices, so
+/// that a large one delays no other connection.
+#[derive(Debug, Default)]
+pub struct SendQueue {
+    parts: VecDeque<Part>,
+    /// How much of the first part was taken.
+    taken: usize,
+    /// Follows the parts.
+    tail: Vec<u8>,
+    owned_bytes: usize,
+    shared_bytes: usize,
+    event_bytes: usize,
+    /// The largest cursor since `event_bytes` was zero.
+    largest_event_bytes: usize,
+}
+
+impl SendQueue {
+    /// The buffer for frames that follow everything in the queue.
+    pub fn buffer(&mut self) -> &mut Vec<u8> {
+        &mut self.tail
+    }
+
+    /// Appends a reply; its splices are in ascending order.
+    pub fn push_reply(&mut self, frame: &[u8], splices: Vec<Splice>) {
+        let mut copied = 0;
+        for Splice { at, shared } in splices {
+            self.tail.extend_from_slice(&frame[copied..at]);
+            copied = at;
+            self.shared_bytes += shared.bytes().len();
+            self.push(Part::Shared(shared));
+        }
+        self.tail.extend_from_slice(&frame[copied..]);
+    }
+
+    /// Appends events, of which `ids` get those that they may read.
+    pub fn push_events(&mut self, events: EventCursor, ids: Arc<[Id]>) {
+        self.event_bytes += events.retained_bytes();
+        self.largest_event_bytes = self.largest_event_bytes.max(events.retained_bytes());
+        self.push(Part::Events(events, ids));
+    }
+
+    fn push(&mut self, part: Part) {
+        self.end_tail();
+        self.parts.push_back(part);
+    }
+
+    fn end_tail(&mut self) {
+        if !self.tail.is_empty() {
+            self.owned_bytes += self.tail.len();
+            self.parts.push_back(Part::Owned(std::mem::take(&mut self.tail)));
+        }
+    }
+
+    /// Moves about `max_bytes` to `out`. `on_event` gets the size of each event among them.
+    pub fn take(
+        &mut self,
+        max_bytes: usize,
+        rules: &Rules,
+        out: &mut Vec<u8>,
+        mut on_event: impl FnMut(usize),
+    ) {
+        self.end_tail();
+        let mut left = max_bytes;
+        while left > 0
+            && let Some(part) = self.parts.front_mut()
+        {
+            let (bytes, counter) = match part {
+                Part::Owned(bytes) => (&bytes[..], &mut self.owned_bytes),
+                Part::Shared(shared) => (shared.bytes(), &mut self.shared_bytes),
+                Part::Events(events, ids) => {
+                    left = left.saturating_sub(events.take(left, (rules, ids), |frame| {
+                        out.extend_from_slice(frame);
+                        on_event(frame.len());
+                    }));
+                    if events.is_empty() {
+                        self.event_bytes -= events.retained_bytes();
+                        self.largest_event_bytes = self.largest_event_bytes.min(self.event_bytes);
+                        self.parts.pop_front();
+                    }
+                    continue;
+                }
+            };
+            let count = left.min(bytes.len() - self.taken);
+            out.extend_from_slice(&bytes[self.taken..][..count]);
+            (left, *counter, self.taken) = (left - count, *counter - count, self.taken + count);
+            if self.taken == bytes.len() {
+                self.taken = 0;
+                self.parts.pop_front();
+            }
+        }
+    }
+
+    /// Whether everything was taken.
+    pub fn is_empty(&self) -> bool {
+        self.parts.is_empty() && self.tail.is_empty()
+    }
+
+    /// The bytes that only this queue holds.
+    pub fn owned_bytes(&self) -> usize {
+        self.owned_bytes + self.tail.len()
+    }
+
+    /// The bytes of replies that it shares with the tree.
+    pub fn shared_bytes(&self) -> usize {
+        self.shared_bytes
+    }
+
+    /// The bytes of events that it shares with other connections.
+    pub fn event_bytes(&self) -> usize {
+        self.event_bytes
+    }
+
+    /// As [`SendQueue::event_bytes`], without the largest batch: one huge transaction is no sign of
+    /// a slow reader.
+    pub fn event_backlog_bytes(&self) -> usize {
+        self.event_bytes - self.largest_event_bytes
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn slices_of_any_size_give_the_replies_in_order() {
+        for slice_bytes in 1..20 {
+            let mut queue = SendQueue::default();
+            queue.buffer().extend(b"a");
+            let splice = |at, bytes| Splice { at, shared: SharedBytes::Data(Data::new(bytes)) };
+            queue.push_reply(b"bcg", vec![splice(2, b"de"), splice(2, b""), splice(2, b"f")]);
+            assert_eq!((queue.owned_bytes(), queue.shared_bytes()), (4, 3));
+            let mut out = Vec::new();
+            queue.take(slice_bytes, &Rules::default(), &mut out, |_| {});
+            assert_eq!(out.len(), slice_bytes.min(7));
+            queue.buffer().extend(b"h");
+            while !queue.is_empty() {
+                queue.take(slice_bytes, &Rules::default(), &mut out, |_| {});
+            }
+            assert_eq!(out, b"abcdefgh");
+            assert_eq!((queue.owned_bytes(), queue.shared_bytes()), (0, 0));
+        }
+    }
+}
