@@ -27,6 +27,8 @@ const SYSTEM_HEADROOM_BYTES: i64 = 1 << 20;
 pub(crate) struct MemoryGrowth {
     /// Session ephemerals.
     pub(crate) ephemeral: i64,
+    /// How many of them grow or are new.
+    ephemeral_count: usize,
     /// Changed ACLs, and nodes below `/zookeeper`.
     pub(crate) system: i64,
     pub(crate) other: i64,
@@ -35,7 +37,10 @@ pub(crate) struct MemoryGrowth {
 impl MemoryGrowth {
     pub(crate) fn add(&mut self, path: &str, is_ephemeral: bool, bytes: i64) {
         match (is_ephemeral, path.starts_with("/zookeeper/")) {
-            (true, _) => self.ephemeral += bytes,
+            (true, _) => {
+                self.ephemeral += bytes;
+                self.ephemeral_count += usize::from(bytes > 0);
+            }
             (false, true) => self.system += bytes,
             (false, false) => self.other += bytes,
         }
@@ -66,9 +71,10 @@ pub(crate) struct MemoryBudget {
     limit_bytes: Option<usize>,
     /// What the driver holds: watches, connections and their buffers.
     pub(crate) driver_bytes: usize,
-    /// The growth by transactions that are not applied yet, and its sum.
-    proposed: VecDeque<(Zxid, i64)>,
+    /// The growth by transactions that are not applied yet, and its sums.
+    proposed: VecDeque<(Zxid, MemoryGrowth)>,
     proposed_bytes: i64,
+    proposed_ephemerals: usize,
     exceeded: Option<Exceeded>,
 }
 
@@ -114,7 +120,7 @@ impl MemoryBudget {
             }
             return Ok(());
         }
-        let ephemerals = tree.ephemeral_count();
+        let ephemerals = tree.ephemeral_count() + self.proposed_ephemerals;
         let exceeded = Exceeded { ephemerals, system_bytes: 0, is_reported: false };
         let exceeded = self.exceeded.get_or_insert(exceeded);
         exceeded.ephemerals = exceeded.ephemerals.min(ephemerals);
@@ -143,20 +149,22 @@ impl MemoryBudget {
 
     pub(crate) fn proposed(&mut self, zxid: Zxid, growth: MemoryGrowth) {
         if growth.total() != 0 {
-            self.proposed.push_back((zxid, growth.total()));
+            self.proposed.push_back((zxid, growth));
+            self.proposed_ephemerals += growth.ephemeral_count;
             self.proposed_bytes += growth.total();
         }
     }
 
     pub(crate) fn applied(&mut self, upto: Zxid) {
-        while let Some((_, bytes)) = self.proposed.pop_front_if(|(zxid, _)| *zxid <= upto) {
-            self.proposed_bytes -= bytes;
+        while let Some((_, growth)) = self.proposed.pop_front_if(|(zxid, _)| *zxid <= upto) {
+            self.proposed_bytes -= growth.total();
+            self.proposed_ephemerals -= growth.ephemeral_count;
         }
     }
 
     /// The role has ended, so its proposals may never be applied.
     pub(crate) fn forget_proposed(&mut self) {
         self.proposed.clear();
-        self.proposed_bytes = 0;
+        (self.proposed_bytes, self.proposed_ephemerals) = (0, 0);
     }
 }

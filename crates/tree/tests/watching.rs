@@ -112,8 +112,8 @@ fn a_deletion_tells_node_and_parent_and_each_watcher_once() {
     world.done(&delete("/a/b"));
     let expected = [
         (1, NodeDeleted, "/a/b"),
-        (3, NodeDeleted, "/a/b"),
         (2, NodeDeleted, "/a/b"),
+        (3, NodeDeleted, "/a/b"),
         (1, NodeChildrenChanged, "/a"),
     ];
     assert_eq!(world.recipients(), recipients(&expected));

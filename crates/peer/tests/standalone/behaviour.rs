@@ -390,7 +390,7 @@ fn stats_in_replies_are_those_of_the_write() {
 #[test]
 fn a_small_multi_read_cannot_ask_for_all_memory() {
     let limits = Limits { max_buffer_bytes: 10_000, extra_bytes: 1024 };
-    let mut world = World::with(Settings { limits, ..Settings::default() });
+    let mut world = World::with(Settings { limits, shared_min_bytes: 1000, ..Settings::default() });
     world.open(1);
     let read = |times| {
         let mut body = Vec::new();
@@ -402,6 +402,10 @@ fn a_small_multi_read_cannot_ask_for_all_memory() {
         (OpCode::MultiRead, body)
     };
     world.send(1, &[set("/", &[7; 9900]), read(260), read(250)]);
+    world.sync();
+    assert_eq!(world.errors(), [ErrorCode::Ok, ErrorCode::MarshallingError, ErrorCode::Ok]);
+    // Small values are copied, under a lower limit.
+    world.send(1, &[set("/", &[7; 219]), read(540), read(530)]);
     world.sync();
     assert_eq!(world.errors(), [ErrorCode::Ok, ErrorCode::MarshallingError, ErrorCode::Ok]);
 }

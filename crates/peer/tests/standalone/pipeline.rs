@@ -146,6 +146,9 @@ proptest! {
             }
         }
         slow.sync();
+        // Only the order within a connection is defined.
+        quick.sent.sort_by_key(|sent| sent.conn());
+        slow.sent.sort_by_key(|sent| sent.conn());
         prop_assert_eq!(quick.take(), slow.take());
         prop_assert_eq!(dump_of(&quick.tree), dump_of(&slow.tree));
         prop_assert_eq!(quick.tree.digest(), slow.tree.digest());

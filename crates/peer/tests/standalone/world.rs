@@ -7,7 +7,7 @@ use jute::{Limits, Put, Reader};
 use peer::auth::Rules;
 use peer::{
     CloseReason, ConnId, Connect, Forwarded, Input, IoItem, LogBatch, Now, Output, Peer,
-    RequestBatch, Restored, Settings,
+    RequestBatch, Restored, SendQueue, Settings,
 };
 use proto::{AclList, ConnectResponse, ErrorCode, EventKind, OpCode, ReplyHeader, SessionId, Zxid};
 use tree::{DataTree, Options, Watches};
@@ -36,6 +36,17 @@ pub enum Sent {
     Session { conn: u64, session: i64, timeout_ms: i32 },
     Close { conn: u64, reason: CloseReason },
     Ask { conn: u64 },
+}
+
+impl Sent {
+    pub fn conn(&self) -> u64 {
+        let (Sent::Reply { conn, .. }
+        | Sent::Event { conn, .. }
+        | Sent::Session { conn, .. }
+        | Sent::Close { conn, .. }
+        | Sent::Ask { conn }) = self;
+        *conn
+    }
 }
 
 impl World {
@@ -104,11 +115,14 @@ impl World {
         let mut bytes = &batch.bytes[..];
         for item in batch.items {
             match item {
-                IoItem::Reply { conn, len, close, .. } => {
+                IoItem::Reply { conn, len, splices, close, .. } => {
                     let (frame, rest) = bytes.split_at(len);
                     bytes = rest;
-                    let mut r = Reader::new(frame);
-                    assert_eq!(r.i32().unwrap() as usize, len - 4);
+                    let (mut queue, mut whole) = (SendQueue::default(), Vec::new());
+                    queue.push_reply(frame, splices);
+                    queue.take(usize::MAX, &Rules::default(), &mut whole, |_| {});
+                    let mut r = Reader::new(&whole);
+                    assert_eq!(r.i32().unwrap() as usize, whole.len() - 4);
                     let header = ReplyHeader::decode(&mut r).unwrap();
                     self.sent.push(Sent::Reply {
                         conn: conn.0,

@@ -17,7 +17,7 @@ fn metric(server: &Running, name: &str) -> usize {
     server.value("mntr", &format!("zk_{name}")).parse().unwrap()
 }
 
-fn create_many(client: &mut Client, prefix: &str, mode: CreateMode, thousands: usize) {
+pub fn create_many(client: &mut Client, prefix: &str, mode: CreateMode, thousands: usize) {
     let create = request::create(Some(prefix), None, Some(AclList::open().entries()), mode as i32);
     let multi = request::multi(&vec![request::Part::new(OpCode::Create, create); 1000]);
     (0..thousands).for_each(|_| drop(client.call(OpCode::Multi, &multi).unwrap()));

@@ -8,7 +8,7 @@ use std::io::{Read, Write};
 use std::time::Duration;
 
 use common::{Running, eventually};
-use proto::{AclList, CreateMode, OpCode};
+use proto::{CreateMode, OpCode};
 use testkit::client::{Client, Error, Hello, Packet, request};
 
 #[test]
@@ -183,21 +183,17 @@ fn each_part_of_a_multi_read_behind_a_write_counts() {
 }
 
 #[test]
-fn a_client_that_counts_a_large_tree_again_and_again_lets_others_pass() {
-    const COUNTS: usize = 1500;
+fn a_client_that_pipelines_costly_reads_lets_others_pass() {
+    const COUNTS: usize = 3000;
     let server = Running::start(&[LONG_TIMEOUT], "");
     let mut client = long_timeout_client(&server);
     client.create("/a", b"", 0).unwrap();
-    let (acl, mode) = (AclList::open(), CreateMode::PersistentSequential as i32);
-    let create = request::create(Some("/a/"), None, Some(acl.entries()), mode);
-    let parts = vec![request::Part::new(OpCode::Create, create); 10_000];
-    for _ in 0..10 {
-        client.call(OpCode::Multi, &request::multi(&parts)).unwrap();
-    }
-    let count = request::path(Some("/a"));
-    client.send_all([(OpCode::GetAllChildrenNumber, &count[..]); COUNTS]).unwrap();
+    isolation::create_many(&mut client, "/a/", CreateMode::EphemeralSequential, 10);
+    // It looks at every ephemeral of the session, and its reply is small.
+    let none = request::path(Some("/a/x"));
+    client.send_all([(OpCode::GetEphemerals, &none[..]); COUNTS]).unwrap();
     for _ in 0..5 {
-        assert_eq!(client.receive_reply().unwrap().body, 100_000_i32.to_be_bytes());
+        assert_eq!(client.receive_reply().unwrap().body, 0_i32.to_be_bytes());
     }
     let sent: usize = server.value("mntr", "zk_packets_sent").parse().unwrap();
     assert!(sent < COUNTS, "all of them came first");
