@@ -207,6 +207,20 @@ pub const FOR_OPERATORS: &[(&str, &str)] = &[
          is disconnected, and a leader with a full disk steps down.",
     ),
     (
+        "A server does not run out of memory",
+        "Above `oxkeeper.memoryLimit`, writes that grow the tree and new watches fail with \
+         `SystemError`. Java exits with an `OutOfMemoryError`.",
+    ),
+    (
+        "A setWatches request may exceed jute.maxbuffer",
+        "Java closes the connection, so a client that sends all its watches in one request \
+         never reconnects.",
+    ),
+    (
+        "A handshake has a deadline",
+        "`nio.sessionlessCnxnTimeout` counts from the accept. In Java every byte extends it.",
+    ),
+    (
         "A damaged member repairs itself",
         "Java refuses to start, or misses the damage and votes with what is left. An \
          Oxkeeper member abstains and takes the leader's history. A standalone server \
