@@ -1,0 +1,14 @@
+//! The formats that servers share with `oxkeeper limit` and `oxkeeper top`: the stored [`limits`],
+//! and the [`report`] of a server's load with its [`query`].
+
+pub mod limits;
+pub mod query;
+pub mod report;
+mod tenant;
+
+pub use tenant::Tenant;
+
+/// Sent as the password of a new session, where the field is otherwise unused. Such a connection is
+/// accepted above a limit of connections, so that an administrator can still lift that limit. It
+/// gains no permission, and its ordinary requests are refused like any others above the limit.
+pub const ADMINISTRATION_PASSWORD: [u8; 16] = *b"oxkeeper-admin-1";
