@@ -1,0 +1,155 @@
+//! Attributes requests and replies. Most requests cost a few additions here, and nothing else.
+
+use std::sync::Arc;
+
+use jute::Reader;
+use peer::ConnId;
+use peer::auth::Rules;
+use proto::{OpClass, OpCode, RequestHeader};
+
+use crate::clients::conn::{Conn, Phase};
+use crate::clients::requests::RequestHandler;
+use crate::clients::thread::IoThread;
+use crate::observe::load::{ClientLabel, Usage, for_each_part};
+
+/// A sampled read that the core answers, kept until the size of its reply is known.
+#[derive(Debug)]
+pub(super) struct SampledRead {
+    xid: i32,
+    op: OpCode,
+    body: Box<[u8]>,
+    weight: u64,
+}
+
+impl RequestHandler<'_> {
+    /// Accounts for a frame that has been answered with `reply_bytes`, or forwarded (0).
+    #[inline]
+    pub(in crate::clients) fn account(
+        &mut self,
+        conn: &mut Conn,
+        frame: &[u8],
+        reply_bytes: usize,
+    ) {
+        self.usage(conn).bytes_in += 4 + frame.len() as u64;
+        let mut reader = Reader::new(frame);
+        let Ok(header) = RequestHeader::decode(&mut reader) else { return };
+        let is_request = conn.phase == Phase::Ready;
+        let Some(op) = OpCode::from_code(header.op).filter(|_| is_request) else { return };
+        let (xid, body) = (header.xid, reader.remaining());
+        conn.tenant.usage += Usage::of_request(op, body);
+        if let Some(limits) = &mut conn.tenant.limits {
+            limits.taken(xid, Some(reply_bytes).filter(|bytes| *bytes > 0), self.now_us);
+        }
+        if op.class() == OpClass::Auth {
+            return self.bind_limits(conn);
+        }
+        match self.tenants.recorder.weight(frame.len() + reply_bytes) {
+            0 => {}
+            weight if reply_bytes == 0 && op.is_read() => {
+                let read = SampledRead { xid, op, body: body.into(), weight };
+                conn.tenant.sampled_reads.push_back(read);
+            }
+            weight => self.account_paths(op, body, reply_bytes, weight),
+        }
+    }
+
+    /// Accounts for the core's reply to the connection's oldest request.
+    #[inline]
+    pub(in crate::clients) fn account_reply(&mut self, conn: &mut Conn, xid: i32, bytes: usize) {
+        if let Some(limits) = &mut conn.tenant.limits {
+            limits.answered(xid, bytes, self.now_us);
+        }
+        if let Some(read) = conn.tenant.sampled_reads.pop_front_if(|read| read.xid == xid) {
+            self.account_paths(read.op, &read.body, bytes, read.weight);
+        }
+    }
+
+    /// Accounts for replies and events that have been written to the socket.
+    #[inline]
+    pub(in crate::clients) fn account_sent(&mut self, conn: &mut Conn, bytes: usize) {
+        self.usage(conn).bytes_out += bytes as u64;
+        conn.tenant.last_sent_ms = self.now_us / 1000;
+    }
+
+    /// Keeps the usage of a closed connection, and drops its delayed requests.
+    pub(in crate::clients) fn account_closed(&mut self, conn: &mut Conn) {
+        self.tenants.delays.take(conn.id);
+        self.record(conn);
+    }
+
+    /// Counts a delay or refusal for the connection and for the paths of its request.
+    pub(super) fn account_limited(
+        &mut self,
+        conn: &mut Conn,
+        op: OpCode,
+        body: &[u8],
+        usage: Usage,
+    ) {
+        *self.usage(conn) += usage;
+        for_each_part(op, body, |part| self.tenants.recorder.add_path(part.path, usage));
+    }
+
+    #[inline]
+    pub(super) fn usage<'c>(&mut self, conn: &'c mut Conn) -> &'c mut Usage {
+        if !conn.tenant.is_active {
+            conn.tenant.is_active = true;
+            self.tenants.active.push(conn.id);
+        }
+        &mut conn.tenant.usage
+    }
+
+    /// The parts of a multi share the reply equally.
+    fn account_paths(&mut self, op: OpCode, body: &[u8], reply_bytes: usize, weight: u64) {
+        let mut parts = 0;
+        for_each_part(op, body, |_| parts += 1);
+        for_each_part(op, body, |part| {
+            let (bytes_in, bytes_out) =
+                (part.bytes() * weight, reply_bytes as u64 * weight / parts);
+            let usage = Usage { bytes_in, bytes_out, ..Usage::of_operations(op, weight) };
+            self.tenants.recorder.add_path(part.path, usage);
+        });
+    }
+
+    fn record(&mut self, conn: &mut Conn) {
+        if std::mem::take(&mut conn.tenant.is_active) {
+            let usage = std::mem::take(&mut conn.tenant.usage);
+            self.tenants.recorder.add_client(label(conn, &self.shared.rules), usage);
+        }
+    }
+}
+
+impl IoThread<'_> {
+    /// Runs first in a round: ends the second if it is over, and resumes delayed connections.
+    pub(in crate::clients) fn run_tenant_timers(&mut self) {
+        if self.now_ms() >= self.handler.tenants.recorder.end_ms() {
+            self.publish_load();
+        }
+        while let Some(id) = self.handler.tenants.delays.take_due(self.handler.now_us) {
+            self.reschedule(id);
+        }
+    }
+
+    /// Brings the server's history up to date, and lists the connections that have a session.
+    pub(in crate::clients) fn describe_load(&mut self) -> Vec<(ConnId, Arc<ClientLabel>)> {
+        self.publish_load();
+        let conns = self.conns.values_mut().filter(|conn| conn.session.is_some());
+        conns.map(|conn| (conn.id, label(conn, &self.shared.rules).clone())).collect()
+    }
+
+    fn publish_load(&mut self) {
+        for id in std::mem::take(&mut self.handler.tenants.active) {
+            if let Some(conn) = self.conns.get_mut(&id) {
+                self.handler.record(conn);
+            }
+        }
+        let now_ms = self.now_ms();
+        self.handler.tenants.recorder.publish(&self.clients.tenants.history, now_ms);
+    }
+}
+
+fn label<'c>(conn: &'c mut Conn, rules: &Rules) -> &'c Arc<ClientLabel> {
+    let (session, count) = (conn.session.unwrap_or_default(), conn.ids.len());
+    conn.tenant.label.take_if(|(label, ids)| label.session != session || *ids != count);
+    let new = || (Arc::new(ClientLabel::new(session, conn.address, &conn.ids, rules)), count);
+    &conn.tenant.label.get_or_insert_with(new).0
+}

@@ -1,0 +1,98 @@
+//! What a request costs each tenant that it belongs to.
+
+use std::sync::Arc;
+
+use peer::ConnId;
+use proto::{AddWatchMode, OpCode, RequestHeader, WatcherKind};
+use tree::Watches;
+
+use super::limiter::Limiter;
+use super::table::Table;
+use crate::observe::load::{Part, Usage, for_each_part};
+
+/// One tenant's part of a request.
+#[derive(Debug)]
+pub(super) struct Charge {
+    pub(super) limiter: Arc<Limiter>,
+    pub(super) usage: Usage,
+    pub(super) ephemerals: u64,
+    /// The tenant's share of the reply, from 0 to 1.
+    pub(super) reply_share: f64,
+}
+
+/// The limiters of the connection (`own`) pay for the whole request, those of paths for their parts.
+pub(super) fn charges(table: &Table, own: &[Arc<Limiter>], op: OpCode, body: &[u8]) -> Vec<Charge> {
+    let mut charges: Vec<Charge> = Vec::new();
+    if own.is_empty() && !table.has_paths() {
+        return charges;
+    }
+    let (mut parts, mut ephemerals) = (0, 0);
+    for_each_part(op, body, |part| {
+        let is_ephemeral = u64::from(part.creates_ephemeral());
+        (parts, ephemerals) = (parts + 1, ephemerals + is_ephemeral);
+        for limiter in table.of_path(part.path) {
+            let known = charges.iter().position(|charge| Arc::ptr_eq(&charge.limiter, limiter));
+            let at = known.unwrap_or_else(|| {
+                let (limiter, usage) = (limiter.clone(), Usage::default());
+                charges.push(Charge { limiter, usage, ephemerals: 0, reply_share: 0.0 });
+                charges.len() - 1
+            });
+            let charge = &mut charges[at];
+            charge.usage += Usage { bytes_in: part.bytes(), ..Usage::of_operations(op, 1) };
+            charge.ephemerals += is_ephemeral;
+            charge.reply_share += 1.0;
+        }
+    });
+    let parts: u64 = parts.max(1);
+    charges.iter_mut().for_each(|charge| charge.reply_share /= parts as f64);
+    let bytes_in = (4 + RequestHeader::LEN + body.len()) as u64;
+    let usage = Usage { bytes_in, ..Usage::of_operations(op, parts) };
+    let whole = |limiter| Charge { limiter, usage, ephemerals, reply_share: 1.0 };
+    charges.extend(own.iter().cloned().map(whole));
+    charges
+}
+
+/// The watch that a request sets.
+#[derive(Debug, Clone, Copy)]
+pub(super) struct NewWatch<'a> {
+    path: &'a [u8],
+    kind: WatcherKind,
+}
+
+impl<'a> NewWatch<'a> {
+    /// `None` for setWatches too: a client that reconnects keeps all its watches.
+    pub(super) fn of(op: OpCode, body: &'a [u8]) -> Option<Self> {
+        let mut watch = None;
+        // The parts of a multi set no watches.
+        if op.is_read() && op != OpCode::MultiRead {
+            for_each_part(op, body, |part| {
+                watch = watch_kind(&part).map(|kind| NewWatch { path: part.path, kind });
+            });
+        }
+        watch
+    }
+
+    /// How many watches it adds; 0 if the connection has it already.
+    pub(super) fn count(&self, watches: &Watches, conn: ConnId) -> u64 {
+        let path = String::from_utf8_lossy(self.path);
+        match self.kind {
+            kind if watches.contains(&path, kind, conn.watcher()) => 0,
+            WatcherKind::Persistent => 2,
+            _ => 1,
+        }
+    }
+}
+
+fn watch_kind(part: &Part<'_>) -> Option<WatcherKind> {
+    let has_flag = part.fields.first().is_some_and(|flag| *flag != 0);
+    let recursive = (AddWatchMode::PersistentRecursive as i32).to_be_bytes();
+    match part.op {
+        OpCode::Exists | OpCode::GetData if has_flag => Some(WatcherKind::Data),
+        OpCode::GetChildren | OpCode::GetChildren2 if has_flag => Some(WatcherKind::Children),
+        OpCode::AddWatch if part.fields.starts_with(&recursive) => {
+            Some(WatcherKind::PersistentRecursive)
+        }
+        OpCode::AddWatch => Some(WatcherKind::Persistent),
+        _ => None,
+    }
+}
