@@ -113,7 +113,8 @@ impl Query {
     /// The inverse of [`Query::from_node`].
     pub fn to_node(&self) -> String {
         let pairs = self.pairs().into_iter().map(|(name, value)| format!("{name}={value}"));
-        format!("{NODE}?{}", pairs.collect::<Vec<_>>().join("&"))
+        // Clients refuse a path that ends with a slash. The root may be named by the empty path.
+        format!("{NODE}?{}", pairs.collect::<Vec<_>>().join("&").trim_end_matches('/'))
     }
 }
 
@@ -134,6 +135,8 @@ mod tests {
             assert!(is_node(query.to_node().as_bytes()));
             assert_eq!(Query::from_node(&query.to_node()), Ok(query));
         }
+        let root = Query { owner: Some("/".to_owned()), ..Query::default() };
+        assert!(proto::path::is_valid(&root.to_node()));
         assert!(!is_node(b"/zookeeper/loads"));
         assert!(Query::from_node("/zookeeper/load?rows=0").is_err());
     }

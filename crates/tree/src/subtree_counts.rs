@@ -2,7 +2,7 @@
 
 use std::collections::BTreeMap;
 
-use proto::{EphemeralType, SessionId, path};
+use proto::{EphemeralType, path};
 
 use crate::data_tree::{DataTree, NodeId};
 
@@ -85,11 +85,6 @@ impl DataTree {
     /// The ephemerals at and below `subtree`, if it is counted, else 0.
     pub fn ephemerals_in(&self, subtree: &str) -> usize {
         self.ephemeral_counts.as_ref().map_or(0, |counts| counts.get(subtree))
-    }
-
-    /// The number of a session's ephemerals.
-    pub fn ephemerals_of(&self, session: SessionId) -> usize {
-        self.owners.count_of(session)
     }
 
     /// The counts, if a node with this owner belongs in them.

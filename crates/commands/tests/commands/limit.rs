@@ -240,3 +240,17 @@ fn a_malformed_entry_is_logged_once_and_the_others_apply() {
     let line = "Ignoring entry 1 of /zookeeper/limits: invalid \"writes\"";
     assert_eq!(fixture.server.output().matches(line).count(), 1);
 }
+
+#[test]
+fn restored_watches_are_never_refused_but_count() {
+    let fixture = Fixture::new();
+    let mut client = fixture.user("alice:x");
+    fixture.run("limit set --identity alice --watches 5 --reads 10");
+    client.exists("/first", true).unwrap();
+    // The server takes a request of this size in slices.
+    let paths = (0..3000).map(|number| format!("/{number:0100}")).collect();
+    let body = request::set_watches(0, &[Vec::new(), paths, Vec::new()]);
+    client.call(OpCode::SetWatches, &body).unwrap();
+    assert_eq!(code(client.exists("/more", true)), OVER_LIMIT);
+    assert_eq!(fixture.metric("zk_watch_count"), 3001);
+}

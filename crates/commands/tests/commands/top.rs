@@ -1,6 +1,7 @@
 use serde_json::{Value, json};
 use testkit::ensemble::EnsembleOptions;
-use testkit::java::ServerKind;
+use testkit::java::{ServerKind, ServerOptions};
+use testkit::process::free_port;
 
 use crate::{Fixture, eventually};
 
@@ -43,10 +44,20 @@ fn load_is_attributed_to_session_address_identity_and_subtree() {
 
 #[test]
 fn only_an_administrator_sees_the_load() {
-    let fixture = Fixture::new();
+    let port = free_port().unwrap();
+    let options = ServerOptions::new()
+        .property("zookeeper.admin.enableServer", true)
+        .property("zookeeper.admin.serverPort", port);
+    let server = options.start(ServerKind::Ox).unwrap();
+    let fixture = Fixture { server, dir: tempfile::tempdir().unwrap() };
+    let by_http = format!("top --admin 127.0.0.1:{port}");
+    assert!(fixture.run(&by_http).contains("standalone"));
     fixture.protect_root();
+    fixture.fails(&by_http, 1, "401");
+    fixture.fails(&format!("{by_http} --auth digest:alice:x"), 1, "403");
+    fixture.run(&format!("{by_http} --auth digest:root:secret"));
     fixture.fails("top --auth digest:alice:x", 1, "only an administrator");
-    fixture.fails("top --owner /zookeeper --auth digest:root:secret", 1, "is not ephemeral");
+    fixture.fails("top --owner / --auth digest:root:secret", 1, "is not ephemeral");
     fixture.fails("top /missing --auth digest:root:secret", 1, "does not exist");
 }
 

@@ -1,9 +1,11 @@
-//! Watches by connection and by subtree. As in [`Watches::watch_count`], a persistent watch that is
+//! Watches by subtree. As in [`Watches::watch_count`], a persistent watch that is
 //! not recursive counts twice: for the data and for the children.
 
 use std::sync::Arc;
 
-use super::{WatcherId, Watches};
+use super::Watches;
+use super::paths::Entry;
+use super::table::Table;
 use crate::subtree_counts::SubtreeCounts;
 
 impl Watches {
@@ -16,7 +18,7 @@ impl Watches {
             }
             let mut counts = SubtreeCounts::new(subtrees);
             if !subtrees.is_empty() {
-                table.watched().for_each(|(path, watchers)| counts.add(path, watchers));
+                every_nth(table, 1).for_each(|entry| counts.add(&entry.path, entry.watchers.len()));
             }
             table.subtrees = counts;
         }
@@ -27,20 +29,21 @@ impl Watches {
         self.data.subtrees.get(subtree) + self.child.subtrees.get(subtree)
     }
 
-    /// The number of a connection's watches.
-    pub fn watches_of(&self, watcher: WatcherId) -> usize {
-        self.data.count_of(watcher) + self.child.count_of(watcher)
-    }
-
-    /// Watched paths with their number of watches, in no order. Of a table with more than
-    /// `paths_max` paths it is a sample, and the numbers are scaled to stand for all.
+    /// Watched paths with their number of watches, in no order. Of a table with room for more
+    /// than `paths_max` paths it is a sample, and the numbers are scaled to stand for all.
     pub fn sample(&self, paths_max: usize) -> Vec<(Arc<str>, f64)> {
         let mut sample = Vec::new();
         for table in [&self.data, &self.child] {
-            let scale = (table.paths() as f64 / paths_max as f64).max(1.0);
-            let paths = table.watched().take(paths_max);
-            sample.extend(paths.map(|(path, watchers)| (path.clone(), watchers as f64 * scale)));
+            let step = (table.paths().end() as usize).div_ceil(paths_max).max(1);
+            let entries: Vec<_> = every_nth(table, step).collect();
+            let scale = table.paths().len() as f64 / entries.len() as f64;
+            let scaled = |it: &Entry| (it.path.clone(), it.watchers.len() as f64 * scale);
+            sample.extend(entries.into_iter().map(scaled));
         }
         sample
     }
+}
+
+fn every_nth(table: &Table, step: usize) -> impl Iterator<Item = &Entry> {
+    (0..table.paths().end()).step_by(step).filter_map(|id| table.paths().get(id))
 }

@@ -7,22 +7,25 @@ use peer::ConnId;
 use peer::auth::Rules;
 use proto::{OpClass, OpCode, RequestHeader};
 
+use super::admission::Asked;
 use crate::clients::conn::{Conn, Phase};
 use crate::clients::requests::RequestHandler;
 use crate::clients::thread::IoThread;
-use crate::observe::load::{ClientLabel, Usage, for_each_part};
+use crate::observe::load::{ClientLabel, Usage, for_each_part, subtrees};
 
-/// A sampled read that the core answers, kept until the size of its reply is known.
+/// Of a larger multi, this many parts stand for all.
+const SAMPLED_PARTS_MAX: usize = 16;
+
+/// A sampled request, whose paths share its reply equally.
 #[derive(Debug)]
-pub(super) struct SampledRead {
+pub(super) struct Sample {
     xid: i32,
-    op: OpCode,
-    body: Box<[u8]>,
+    paths: Vec<Box<str>>,
     weight: u64,
 }
 
 impl RequestHandler<'_> {
-    /// Accounts for a frame that has been answered with `reply_bytes`, or forwarded (0).
+    /// Accounts for a frame that has been answered with `reply_bytes`, or forwarded.
     #[inline]
     pub(in crate::clients) fn account(
         &mut self,
@@ -37,19 +40,16 @@ impl RequestHandler<'_> {
         let Some(op) = OpCode::from_code(header.op).filter(|_| is_request) else { return };
         let (xid, body) = (header.xid, reader.remaining());
         conn.tenant.usage += Usage::of_request(op, body);
+        let reply = (conn.fence.with_core() == 0).then_some(reply_bytes);
         if let Some(limits) = &mut conn.tenant.limits {
-            limits.taken(xid, Some(reply_bytes).filter(|bytes| *bytes > 0), self.now_us);
+            limits.taken(xid, reply, self.now_us);
         }
         if op.class() == OpClass::Auth {
             return self.bind_limits(conn);
         }
         match self.tenants.recorder.weight(frame.len() + reply_bytes) {
             0 => {}
-            weight if reply_bytes == 0 && op.is_read() => {
-                let read = SampledRead { xid, op, body: body.into(), weight };
-                conn.tenant.sampled_reads.push_back(read);
-            }
-            weight => self.account_paths(op, body, reply_bytes, weight),
+            weight => self.sample(conn, Asked { xid, op, body }, reply, weight),
         }
     }
 
@@ -59,8 +59,8 @@ impl RequestHandler<'_> {
         if let Some(limits) = &mut conn.tenant.limits {
             limits.answered(xid, bytes, self.now_us);
         }
-        if let Some(read) = conn.tenant.sampled_reads.pop_front_if(|read| read.xid == xid) {
-            self.account_paths(read.op, &read.body, bytes, read.weight);
+        if let Some(sample) = conn.tenant.samples.pop_front_if(|sample| sample.xid == xid) {
+            self.add_reply(&sample, bytes);
         }
     }
 
@@ -68,7 +68,6 @@ impl RequestHandler<'_> {
     #[inline]
     pub(in crate::clients) fn account_sent(&mut self, conn: &mut Conn, bytes: usize) {
         self.usage(conn).bytes_out += bytes as u64;
-        conn.tenant.last_sent_ms = self.now_us / 1000;
     }
 
     /// Keeps the usage of a closed connection, and drops its delayed requests.
@@ -77,7 +76,7 @@ impl RequestHandler<'_> {
         self.record(conn);
     }
 
-    /// Counts a delay or refusal for the connection and for the paths of its request.
+    /// Counts a delay or refusal for the connection and for the first path of its request.
     pub(super) fn account_limited(
         &mut self,
         conn: &mut Conn,
@@ -86,7 +85,9 @@ impl RequestHandler<'_> {
         usage: Usage,
     ) {
         *self.usage(conn) += usage;
-        for_each_part(op, body, |part| self.tenants.recorder.add_path(part.path, usage));
+        let mut first = None;
+        for_each_part(op, body, |part| first = first.or(Some(part.path)));
+        self.tenants.recorder.add_path(first.unwrap_or_default(), usage);
     }
 
     #[inline]
@@ -98,16 +99,43 @@ impl RequestHandler<'_> {
         &mut conn.tenant.usage
     }
 
-    /// The parts of a multi share the reply equally.
-    fn account_paths(&mut self, op: OpCode, body: &[u8], reply_bytes: usize, weight: u64) {
-        let mut parts = 0;
-        for_each_part(op, body, |_| parts += 1);
+    /// Counts a request `weight` times for its paths. `reply_bytes` is `None` if it was forwarded.
+    #[cold]
+    fn sample(
+        &mut self,
+        conn: &mut Conn,
+        request: Asked<'_>,
+        reply_bytes: Option<usize>,
+        weight: u64,
+    ) {
+        let Asked { xid, op, body } = request;
+        let (mut count, mut at) = (0_usize, 0);
+        for_each_part(op, body, |_| count += 1);
+        let (step, mut paths) = (count.div_ceil(SAMPLED_PARTS_MAX), Vec::new());
         for_each_part(op, body, |part| {
-            let (bytes_in, bytes_out) =
-                (part.bytes() * weight, reply_bytes as u64 * weight / parts);
-            let usage = Usage { bytes_in, bytes_out, ..Usage::of_operations(op, weight) };
-            self.tenants.recorder.add_path(part.path, usage);
+            if at % step == 0 {
+                let weight = weight * step.min(count - at) as u64;
+                let usage =
+                    Usage { bytes_in: part.bytes() * weight, ..Usage::of_operations(op, weight) };
+                self.tenants.recorder.add_path(part.path, usage);
+                paths.push(subtrees(part.path).last().unwrap_or_default().into());
+            }
+            at += 1;
         });
+        let sample = Sample { xid, paths, weight };
+        match reply_bytes {
+            Some(bytes) => self.add_reply(&sample, bytes),
+            None => conn.tenant.samples.push_back(sample),
+        }
+    }
+
+    fn add_reply(&mut self, sample: &Sample, bytes: usize) {
+        for path in &sample.paths {
+            let bytes_out = bytes as u64 * sample.weight / sample.paths.len() as u64;
+            self.tenants
+                .recorder
+                .add_path(path.as_bytes(), Usage { bytes_out, ..Usage::default() });
+        }
     }
 
     fn record(&mut self, conn: &mut Conn) {

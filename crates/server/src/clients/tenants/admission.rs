@@ -15,8 +15,7 @@ use crate::limits::tenants::{ConnLimits, Excess, Requester, Verdict};
 use crate::observe::load::Usage;
 use crate::observe::metrics::Counter;
 
-/// The error above a count. Clients older than ZooKeeper 3.7 fail on QUOTAEXCEEDED, which they do
-/// not know, and recipes take NOAUTH or NONODE for something else.
+/// The error above a count. Old clients fail on QUOTAEXCEEDED, which they do not know.
 const OVER_LIMIT: ErrorCode = ErrorCode::SystemError;
 
 /// A request that has been taken from its frame.

@@ -140,10 +140,13 @@ impl RequestHandler<'_> {
 
     /// `delay` has been taken out of the thread's list.
     fn may_read_ahead(&self, conn: &Conn, delay: &Delay) -> bool {
-        let thread_max_bytes = SERVER_BACKLOG_MAX_BYTES / usize::from(self.clients.io_threads());
         let bytes = delay.backlog_bytes();
+        let threads = usize::from(self.clients.io_threads());
+        let server_bytes = (bytes + self.tenants.delays.backlog_bytes) * threads;
         bytes < CONN_BACKLOG_MAX_BYTES
-            && bytes + self.tenants.delays.backlog_bytes < thread_max_bytes
+            && server_bytes < SERVER_BACKLOG_MAX_BYTES
+            // Backlogs leave as much room as they take, so that no connection is closed for them.
+            && self.shared.memory.buffer_excess(server_bytes) == 0
             && delay.backlog.as_ref().is_none_or(Backlog::accepts_more)
             && !conn.is_closing
             && !conn.is_slow_reader()
@@ -159,7 +162,7 @@ impl RequestHandler<'_> {
         if may_hide_pings || !delay.pings_while_waiting {
             conn.last_seen_ms = now_ms;
         }
-        if may_hide_pings || now_ms - conn.tenant.last_sent_ms >= timeout_ms / 3 {
+        if may_hide_pings || now_ms - conn.last_sent_ms >= timeout_ms / 3 {
             self.send_ping_reply(conn);
         }
     }
@@ -195,11 +198,14 @@ impl IoThread<'_> {
         let has_work = may_proceed || (conn.is_readable && handler.may_read_ahead(conn, &delay));
         // Whatever frees the connection, such as a reply, then reschedules it.
         conn.is_held = true;
+        conn.tenant.backlog_bytes = delay.backlog_bytes();
         if may_proceed && conn.inbound.is_empty() {
             conn.inbound = delay.backlog.map(Backlog::into_tail).unwrap_or_default();
+            conn.tenant.backlog_bytes = 0;
         } else {
             handler.tenants.delays.put(id, delay);
         }
+        self.memory.update(conn);
         if !conn.out.is_empty() {
             self.mark_dirty(id);
         }

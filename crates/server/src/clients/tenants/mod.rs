@@ -22,7 +22,7 @@ use net::LogRateLimiter;
 use peer::ConnId;
 use queues::Mailbox;
 
-use self::accounting::SampledRead;
+use self::accounting::Sample;
 pub(super) use self::admission::Asked;
 use self::delay::Delays;
 use self::report::ReportJob;
@@ -56,10 +56,12 @@ pub(super) struct ConnTenant {
     usage: Usage,
     /// In [`ThreadTenants::active`].
     is_active: bool,
-    last_sent_ms: i64,
+    /// The memory of delayed requests.
+    pub(super) backlog_bytes: usize,
     /// With the number of identities that it was made from.
     label: Option<(Arc<ClientLabel>, usize)>,
-    sampled_reads: VecDeque<SampledRead>,
+    /// Sampled requests that the core has yet to answer.
+    samples: VecDeque<Sample>,
     /// `None` without limits.
     limits: Option<Box<ConnLimits>>,
     /// The report that the next request waits for.

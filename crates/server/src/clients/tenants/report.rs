@@ -138,8 +138,8 @@ fn add_connections(load: &mut Load, shared: &Shared, connected: &[Connected], se
             let (tree, watches) = (shared.tree(), shared.watches());
             let held = |(conn, client): &Connected| Figures {
                 connections: Some(1),
-                watches: watches.watches_of(conn.watcher()) as u64,
-                ephemerals: Some(tree.ephemerals_of(client.session) as u64),
+                watches: watches.watch_count_of(conn.watcher()) as u64,
+                ephemerals: Some(tree.ephemeral_count_of(client.session) as u64),
                 ..Figures::default()
             };
             some.iter().map(held).collect()

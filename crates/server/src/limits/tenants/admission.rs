@@ -76,6 +76,7 @@ struct Ticket {
     charges: Vec<Charge>,
     reservations: Vec<Reservation>,
     holds: Vec<Hold>,
+    /// setWatches is charged, but neither delayed nor refused: its client could not tell.
     restores_watches: bool,
     is_admitted: bool,
 }
@@ -133,7 +134,7 @@ impl ConnLimits {
             },
         };
         let start_us = ticket.reservations.iter().map(|reservation| reservation.start_us).max();
-        if let Some(until_us) = start_us.filter(|start_us| *start_us > now_us) {
+        if let Some(until_us) = start_us.filter(|it| *it > now_us && !ticket.restores_watches) {
             return Err(Verdict::Delay { until_us, is_new });
         }
         ticket.reservations.drain(..).for_each(Reservation::consume);
@@ -235,7 +236,7 @@ impl Counter<'_> {
         let tree = self.tree.ok_or(Verdict::WantsTree)?;
         self.hold(limiter, Resource::Ephemerals, amount, max, |subtree, members| match subtree {
             Some(subtree) => tree.ephemerals_in(subtree),
-            None => members.values().map(|session| tree.ephemerals_of(*session)).sum(),
+            None => members.values().map(|session| tree.ephemeral_count_of(*session)).sum(),
         })
     }
 
@@ -252,7 +253,7 @@ impl Counter<'_> {
         }
         self.hold(limiter, Resource::Watches, amount, max, |subtree, members| match subtree {
             Some(subtree) => watches.watches_in(subtree),
-            None => members.keys().map(|conn| watches.watches_of(conn.watcher())).sum(),
+            None => members.keys().map(|conn| watches.watch_count_of(conn.watcher())).sum(),
         })
         .map(Some)
     }
