@@ -89,9 +89,13 @@ impl Backlog {
 
 #[cfg(test)]
 mod tests {
-    use testkit::client::frame;
-
     use super::*;
+
+    fn frame(xid: i32, op: i32, body: &[u8]) -> Vec<u8> {
+        let mut bytes = Vec::new();
+        testkit::client::put_frame(&mut bytes, &testkit::client::frame(xid, op, body));
+        bytes
+    }
 
     #[test]
     fn pings_are_removed_and_the_rest_keeps_its_order_however_it_is_cut() {
@@ -102,10 +106,8 @@ mod tests {
         for piece in [1, 13, 5000, sent.len()] {
             let (mut backlog, mut out) = (Backlog::default(), Vec::new());
             let pings: usize = sent.chunks(piece).map(|bytes| backlog.push(bytes, 1000)).sum();
-            while backlog.bytes() > 0 {
-                backlog.take(3, &mut out);
-            }
-            assert_eq!(pings, 100);
+            (0..100).for_each(|_| backlog.take(3, &mut out));
+            assert_eq!((pings, backlog.bytes()), (100, 0));
             assert!(out == (0..100).flat_map(request).collect::<Vec<_>>());
         }
     }
