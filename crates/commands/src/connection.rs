@@ -6,7 +6,7 @@ use std::pin::pin;
 use std::time::Duration;
 
 use cli::ClientSettings;
-use client::{Client, ErrorCode, State};
+use client::{Client, ErrorCode, Options, Session, State};
 use recipes::{ClientSource, Compat};
 use tokio::time::{sleep, timeout};
 
@@ -87,12 +87,45 @@ pub(crate) struct Connection {
 impl ConnectionArgs {
     /// Starts connecting.
     pub fn open(&self, output: Output) -> Result<Connection, Failure> {
+        self.open_with(output, self.servers(), |options| options)
+    }
+
+    /// Starts connecting to `servers`, also if this machine is at its limit of connections.
+    pub fn open_for_administration(
+        &self,
+        output: Output,
+        servers: &str,
+    ) -> Result<Connection, Failure> {
+        let session = Session { password: tenancy::ADMINISTRATION_PASSWORD, ..Session::default() };
+        self.open_with(output, servers, |options| options.resume(session))
+    }
+
+    /// The servers and the chroot, which is empty or begins with a slash.
+    pub fn hosts_and_chroot(&self) -> (&str, &str) {
+        let servers = self.servers().trim_end_matches('/');
+        servers.split_at(servers.find('/').unwrap_or(servers.len()))
+    }
+
+    /// The first `--auth`, for the admin port.
+    pub fn first_auth(&self) -> Option<String> {
+        self.auth.first().map(|auth| auth.0.clone())
+    }
+
+    /// An empty variable counts as unset.
+    fn servers(&self) -> &str {
+        if self.servers.is_empty() { DEFAULT_SERVERS } else { &self.servers }
+    }
+
+    fn open_with(
+        &self,
+        output: Output,
+        servers: &str,
+        adjust: impl FnOnce(Options) -> Options,
+    ) -> Result<Connection, Failure> {
         let properties: Vec<_> = self.properties.iter().map(|it| format!("-D{it}")).collect();
         let settings = ClientSettings::load(&properties, self.client_configuration.as_deref())
             .map_err(Failure::new)?;
-        let options = settings.options().map_err(Failure::new)?;
-        // An empty variable counts as unset.
-        let servers = if self.servers.is_empty() { DEFAULT_SERVERS } else { &self.servers };
+        let options = adjust(settings.options().map_err(Failure::new)?);
         let source =
             ClientSource::reconnecting(options.session_timeout(self.session_timeout), servers)
                 .map_err(|error| Failure::new(format!("invalid --servers: {error}")))?;

@@ -1,6 +1,6 @@
 //! The coordination commands of the `oxkeeper` program: `lock`, `elect`, `register`, `discover`,
 //! `config` and `id`. Each is one module on top of `oxkeeper-recipes`, and works with any
-//! ZooKeeper-compatible server.
+//! ZooKeeper-compatible server. `top` and `limit` need Oxkeeper servers.
 
 mod config;
 mod connection;
@@ -9,10 +9,12 @@ mod elect;
 mod failure;
 mod guarded;
 mod id;
+mod limit;
 mod lock;
 mod output;
 mod process;
 mod register;
+mod top;
 
 use std::process::ExitCode;
 use std::time::Duration;
@@ -41,6 +43,10 @@ pub enum Command {
     Config(config::Args),
     /// Generate unique, increasing numbers
     Id(id::Args),
+    /// Show the busiest clients and paths of an ensemble, or the owner of an ephemeral node
+    Top(top::Args),
+    /// Limit the requests, connections, watches and ephemerals of a path, identity or address
+    Limit(limit::Args),
 }
 
 impl Command {
@@ -65,6 +71,12 @@ impl Command {
             }
             Command::Config(args) => {
                 execute("config", args.connection.json, FAILURE, async |out| args.run(out).await)
+            }
+            Command::Top(args) => {
+                execute("top", args.connection.json, FAILURE, async |out| args.run(out).await)
+            }
+            Command::Limit(args) => {
+                execute("limit", args.connection.json, FAILURE, async |out| args.run(out).await)
             }
             Command::Id(args) => {
                 execute("id", args.connection.json, FAILURE, async |out| args.run(out).await)

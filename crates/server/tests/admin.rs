@@ -80,6 +80,11 @@ fn commands_report_connections_sessions_and_watches() {
     let watches = command(&server, "wchc").json();
     assert_eq!(watches["session_id_to_watched_paths"][session.to_string()][0], "/e");
     assert_eq!(command(&server, "wchp").json()["path_to_session_ids"]["/e"][0], session);
+    let hex = format!("0x{session:x}");
+    assert_eq!(connection["session_id_hex"], hex);
+    assert_eq!(dump["session_id_to_ephemeral_paths_hex"][&hex][0], "/e");
+    assert_eq!(watches["session_id_to_watched_paths_hex"][&hex][0], "/e");
+    assert_eq!(command(&server, "wchp").json()["path_to_session_ids_hex"]["/e"][0], hex);
     assert_eq!(command(&server, "wchs").json()["num_total_watches"], 1);
     let stats = command(&server, "stat").json();
     assert_eq!(stats["server_stats"]["last_processed_zxid"], 2);

@@ -46,7 +46,9 @@ const COMMANDS: [&str; 25] = [
 fn shape(at: &str, value: &Value, into: &mut BTreeSet<String>) {
     let kind = match value {
         Value::Object(fields) => {
-            for (name, value) in fields {
+            // Session ids in hex and the metrics of tenants are additions.
+            let is_java = |name: &str| !name.ends_with("_hex") && !name.starts_with("tenant_");
+            for (name, value) in fields.iter().filter(|(name, _)| is_java(name)) {
                 let is_data = name.starts_with('/') || name.parse::<i64>().is_ok();
                 shape(&format!("{at}.{}", if is_data { "*" } else { name }), value, into);
             }

@@ -14,6 +14,7 @@ use crate::owners::Owners;
 use crate::path_cache::PathCache;
 use crate::quota::LimitedPaths;
 use crate::snapshot::Snapshot;
+use crate::subtree_counts::SubtreeCounts;
 
 /// How a tree is built.
 #[derive(Debug, Clone, Copy)]
@@ -45,6 +46,7 @@ pub struct DataTree {
     pub(crate) child_lists: ChildLists,
     pub(crate) acls: AclTable,
     pub(crate) owners: Owners,
+    pub(crate) ephemeral_counts: Option<SubtreeCounts>,
     pub(crate) limits: LimitedPaths,
     pub(crate) digests: Digests,
     /// Bytes of paths and data, counted as Java counts them.
@@ -73,6 +75,7 @@ impl DataTree {
             child_lists: ChildLists::default(),
             acls: AclTable::new(options.hash_seed),
             owners: Owners::new(options.ephemeral),
+            ephemeral_counts: None,
             limits: LimitedPaths::default(),
             digests: Digests::new(options.digest),
             // Java counts the root twice, as "" and as "/".
@@ -351,6 +354,9 @@ impl DataTree {
         self.count_below(parent, 1, bytes);
         self.index.insert(&self.arena, id);
         self.owners.add(owner, id);
+        if let Some(counts) = self.counts_for(owner) {
+            counts.add(path, 1);
+        }
         self.add_digest(path, id);
         id
     }
@@ -368,6 +374,9 @@ impl DataTree {
         self.node_heap_bytes -= node.heap_bytes();
         self.data_size -= node_size(path, &node.data);
         self.owners.remove(node.owner(), id);
+        if let Some(counts) = self.counts_for(node.owner()) {
+            counts.remove(path, 1);
+        }
         self.count_below(node.parent, -1, -(node.data.len() as i64));
         let family = self.ext_mut(node.parent);
         family.child_count -= 1;

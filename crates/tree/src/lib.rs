@@ -30,6 +30,7 @@ mod path_cache;
 mod prefetch;
 pub mod quota;
 mod snapshot;
+mod subtree_counts;
 mod watch;
 
 pub use apply::Applied;

@@ -20,6 +20,7 @@ const MAY_IMPORT: &[(&str, &str)] = &[
     ("history", "storage peer tree"),
     // Settings and network.
     ("config", "membership sasl"),
+    ("tenancy", ""),
     ("tls", ""),
     ("net", ""),
     ("queues", ""),
@@ -27,7 +28,7 @@ const MAY_IMPORT: &[(&str, &str)] = &[
     ("quorum-net", "credentials net queues zab membership sasl"),
     (
         "server",
-        "quorum-net credentials net queues tls config history persistence storage peer zab membership tree sasl kerberos",
+        "quorum-net credentials net queues tenancy tls config history persistence storage peer zab membership tree sasl kerberos",
     ),
     // Client libraries.
     ("client", "credentials net tls sasl kerberos"),
@@ -39,7 +40,7 @@ const MAY_IMPORT: &[(&str, &str)] = &[
     ("bench", "client net"),
     ("toolkit", "commons-cli config storage tree"),
     ("cli", "commons-cli recipes client credentials net tls config storage tree"),
-    ("commands", "admin-client cli recipes client"),
+    ("commands", "admin-client cli recipes client tenancy"),
     ("backup", "admin-client commands cli client history config persistence storage tree"),
     ("doctor", "net tls config storage tree"),
     (

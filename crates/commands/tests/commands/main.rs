@@ -2,8 +2,10 @@
 #![cfg(unix)]
 
 mod config;
+mod limit;
 mod lock;
 mod services;
+mod top;
 
 use std::ffi::OsStr;
 use std::fs::{self, File};

@@ -40,7 +40,7 @@ const ACCIDENTS: [&str; 4] =
     ["Zookeeper version", "expire at", "ack_latency", "zookeeper_write_per_namespace"];
 
 /// What Java does not have.
-const ADDITIONS: [&str; 2] = ["zk_data_repairs", "zk_data_needs_repair"];
+const ADDITIONS: [&str; 3] = ["zk_data_repairs", "zk_data_needs_repair", "zk_tenant_"];
 
 /// The lines of an answer, without what differs from one second or port to the next.
 fn shape(word: &str, answer: &str) -> Vec<String> {

@@ -37,7 +37,12 @@ impl Layout {
             for port in [layout.client_port(id), quorum, election] {
                 check_port(port)?;
             }
-            let _ = writeln!(list, "server.{id}=127.0.0.1:{quorum}:{election}{role}");
+            // With the client ports in the list, `oxkeeper top` finds every server from any one.
+            let client = layout.client_port(id);
+            let _ = writeln!(
+                list,
+                "server.{id}=127.0.0.1:{quorum}:{election}{role};127.0.0.1:{client}"
+            );
         }
         for id in layout.ids() {
             layout.write_server(id, &list, id > *servers)?;

@@ -21,7 +21,7 @@ use super::commands::{self, Action, Command};
 use super::context::{Admin, Caller, CommandRequest};
 use super::handle::ServerHandle;
 use super::json::{Fields, Json, fields};
-use super::{auth, gauges, health, log_level, top_paths};
+use super::{auth, gauges, health, load, log_level, top_paths};
 use crate::observe::metrics::{Counter, prometheus};
 use crate::observe::snapshot_status::SnapshotFile;
 
@@ -41,6 +41,7 @@ pub(super) fn router(admin: Arc<Admin>) -> Router {
         .route("/readyz", get(health::ready))
         .route("/log_level", get(log_level::get).put(log_level::put))
         .route("/metrics", get(metrics))
+        .route(tenancy::query::ROUTE, get(load::get))
         .route("/top_paths", get(top_paths::top))
         .fallback(command)
         .with_state(admin)

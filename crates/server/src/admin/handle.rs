@@ -10,10 +10,12 @@ use config::Config;
 use peer::auth::Rules;
 use peer::{Input, Peer};
 use proto::{SessionId, Zxid};
+use tenancy::query::Query;
+use tenancy::report::Report;
 use tree::{DataTree, WatchListing, Watches};
 
 use super::version::Version;
-use crate::clients::{Clients, ConnInfo, FourLetterRequest, IoMessage};
+use crate::clients::{Clients, ConnInfo, FourLetterRequest, IoMessage, load_report};
 use crate::clock::Clock;
 use crate::observe::memory::MemoryUsage;
 use crate::observe::metrics::Metrics;
@@ -174,6 +176,10 @@ impl ServerHandle {
     pub(super) fn list_ephemerals(&self) -> Vec<(SessionId, Vec<String>)> {
         let sessions: Vec<_> = self.tree().sessions_with_ephemerals().collect();
         sessions.into_iter().map(|id| (id, self.tree().ephemerals(id).collect())).collect()
+    }
+
+    pub(super) fn load_report(&self, query: &Query) -> Report {
+        load_report(&self.shared, &self.clients, query)
     }
 
     /// `None` if the core does not answer in time.

@@ -9,6 +9,7 @@
 //! | `/commands`, `/commands/<name>` | [`commands`]; the prefix is `admin.commandURL` |
 //! | `/livez`, `/readyz` | [`health`]: 200, or 503 with the reason |
 //! | `/metrics` | the page for Prometheus; with its provider also on a port of its own |
+//! | `/load` | [`load`]: the busiest clients and paths |
 //! | `/log_level` | [`log_level`]: GET, or PUT to change it |
 
 mod auth;
@@ -23,12 +24,14 @@ mod handle;
 mod health;
 mod json;
 mod listen;
+mod load;
 mod log_level;
 mod member;
 mod member_view;
 mod memory;
 mod ports;
 mod rate_limiter;
+mod session_notation;
 mod sessions;
 mod settings;
 mod stats;

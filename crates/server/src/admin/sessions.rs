@@ -7,6 +7,7 @@ use tree::WatcherId;
 
 use super::context::CommandRequest;
 use super::json::{Fields, Json, fields};
+use super::session_notation::in_both_notations;
 use crate::clients::{ConnInfo, NO_OPERATION};
 
 pub(super) fn connections(request: &CommandRequest<'_>) -> Fields {
@@ -47,6 +48,7 @@ fn details(info: &ConnInfo) -> Fields {
     };
     fields([
         ("session_id", info.session.unwrap_or_default().0.into()),
+        ("session_id_hex", info.session.unwrap_or_default().to_string().into()),
         ("last_operation", last_operation),
         ("established", stats.established_ms.into()),
         ("session_timeout", info.timeout_ms.into()),
@@ -61,21 +63,21 @@ fn details(info: &ConnInfo) -> Fields {
 }
 
 pub(super) fn dump(request: &CommandRequest<'_>) -> Fields {
-    let expiry = [true, false].into_iter().flat_map(|of_local| {
-        let buckets = request.server.query_core(move |peer| peer.expiry(of_local));
-        buckets.unwrap_or_default().into_iter().map(|bucket| {
-            let sessions: Json = bucket.sessions.iter().map(|session| session.0).collect();
-            (bucket.at_ms.to_string(), sessions)
-        })
+    let expiry = [true, false].map(|of_local| {
+        request.server.query_core(move |peer| peer.expiry(of_local)).unwrap_or_default()
     });
-    let ephemerals = request.server.list_ephemerals().into_iter().map(|(session, paths)| {
-        let paths: Json = paths.into_iter().collect();
-        (session.0.to_string(), paths)
+    let ephemerals = request.server.list_ephemerals();
+    let mut fields = in_both_notations("expiry_time_to_session_ids", |notation| {
+        let buckets = expiry.iter().flatten();
+        buckets.map(|it| (it.at_ms.to_string(), notation.list(it.sessions.clone()))).collect()
     });
-    fields([
-        ("expiry_time_to_session_ids", Json::Object(expiry.collect())),
-        ("session_id_to_ephemeral_paths", Json::Object(ephemerals.collect())),
-    ])
+    fields.extend(in_both_notations("session_id_to_ephemeral_paths", |notation| {
+        ephemerals
+            .iter()
+            .map(|(session, paths)| (notation.key(*session), paths.iter().cloned().collect()))
+            .collect()
+    }));
+    fields
 }
 
 pub(super) fn watch_summary(request: &CommandRequest<'_>) -> Fields {
@@ -90,22 +92,25 @@ pub(super) fn watch_summary(request: &CommandRequest<'_>) -> Fields {
 pub(super) fn watches(request: &CommandRequest<'_>) -> Fields {
     let sessions = sessions(&request.server.connections());
     let list = request.server.list_watches().by_watcher();
-    let paths = list.into_iter().map(|(watcher, paths)| {
-        let paths: Json = paths.iter().map(|path| path.to_string()).collect();
-        (session_of(&sessions, watcher).to_string(), paths)
-    });
-    fields([("session_id_to_watched_paths", Json::Object(paths.collect()))])
+    in_both_notations("session_id_to_watched_paths", |notation| {
+        let paths = list.iter().map(|(watcher, paths)| {
+            let paths: Json = paths.iter().map(|path| path.to_string()).collect();
+            (notation.key(session_of(&sessions, *watcher)), paths)
+        });
+        paths.collect()
+    })
 }
 
 pub(super) fn watches_by_path(request: &CommandRequest<'_>) -> Fields {
     let sessions = sessions(&request.server.connections());
     let list = request.server.list_watches().by_path();
-    let watchers = list.into_iter().map(|(path, watchers)| {
-        let watchers: Json =
-            watchers.into_iter().map(|watcher| session_of(&sessions, watcher)).collect();
-        (path.to_string(), watchers)
-    });
-    fields([("path_to_session_ids", Json::Object(watchers.collect()))])
+    in_both_notations("path_to_session_ids", |notation| {
+        let watchers = list.iter().map(|(path, watchers)| {
+            let watchers = watchers.iter().map(|watcher| session_of(&sessions, *watcher));
+            (path.to_string(), notation.list(watchers))
+        });
+        watchers.collect()
+    })
 }
 
 type Sessions = BTreeMap<WatcherId, SessionId>;
@@ -115,6 +120,6 @@ fn sessions(connections: &[ConnInfo]) -> Sessions {
 }
 
 /// A connection that has closed meanwhile is shown without a session.
-fn session_of(sessions: &Sessions, watcher: WatcherId) -> i64 {
-    sessions.get(&watcher).copied().unwrap_or_default().0
+fn session_of(sessions: &Sessions, watcher: WatcherId) -> SessionId {
+    sessions.get(&watcher).copied().unwrap_or_default()
 }

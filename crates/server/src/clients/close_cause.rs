@@ -2,6 +2,8 @@ use std::fmt;
 
 use net::BadLength;
 
+use crate::limits::tenants::Excess;
+
 /// Why the server closes a client connection.
 #[derive(Debug)]
 pub(super) enum CloseCause {
@@ -17,6 +19,8 @@ pub(super) enum CloseCause {
     LargeRequest(usize),
     /// The connection throttle rejected the handshake.
     ConnectionThrottle,
+    /// The client's address or certificate has too many connections.
+    TenantLimit(Excess),
     /// The client authenticated for another ensemble.
     WrongEnsemble,
     /// A request waited longer than the session timeout.
@@ -66,6 +70,7 @@ impl fmt::Display for CloseCause {
                  be exceeded"
             ),
             CloseCause::ConnectionThrottle => f.write_str("connection throttle hit"),
+            CloseCause::TenantLimit(excess) => write!(f, "{excess}; see oxkeeper limit list"),
             CloseCause::WrongEnsemble => f.write_str(
 "the client expects another ensemble; check its connect string and ensembleAuthName",
 ),

@@ -9,6 +9,7 @@ use proto::{Id, SessionId};
 
 use super::info::{ConnInfo, ConnStats};
 use super::send_buffer::SendBuffer;
+use super::tenants::ConnTenant;
 use super::tls_session::TlsSession;
 use crate::limits::InFlight;
 use crate::observe::memory::ConnectionMemory;
@@ -87,6 +88,7 @@ pub(super) struct Conn {
     pub(super) unsent_event_bytes: usize,
     pub(super) in_flight: InFlight,
     pub(super) stats: ConnStats,
+    pub(super) tenant: ConnTenant,
 }
 
 /// The state of a connection.
@@ -146,6 +148,7 @@ impl Conn {
             unsent_event_bytes: 0,
             in_flight: InFlight::default(),
             stats: ConnStats::new(),
+            tenant: ConnTenant::default(),
         }
     }
 

@@ -7,10 +7,12 @@ use mio::Poll;
 use peer::IoBatch;
 use queues::Mailbox;
 use quorum_net::{Reactor, ReadHalf};
+use tree::{DataTree, Watches};
 
 use super::four_letter::FourLetterRequest;
 use super::inbox::{IoInbox, IoMessage};
 use super::sasl_config::ClientSasl;
+use super::tenants::Tenants;
 use super::tls_config::ClientTls;
 use crate::limits::{ConnectionLimits, ConnectionThrottle};
 use crate::observe::path_stats::PathStats;
@@ -27,6 +29,7 @@ pub(crate) struct Clients {
     pub(crate) connections: ConnectionLimits,
     pub(crate) throttle: ConnectionThrottle,
     pub(crate) path_stats: Option<PathStats>,
+    pub(super) tenants: Tenants,
     pub(crate) tls: Option<ClientTls>,
     pub(super) sasl: Option<ClientSasl>,
     /// The plaintext port; -1 for none, as Java shows it.
@@ -56,6 +59,7 @@ impl Clients {
             ),
             throttle: ConnectionThrottle::new(config.connection_throttle.clone(), now_ms, seed),
             path_stats: config.path_stats.clone().map(PathStats::new),
+            tenants: Tenants::default(),
             tls,
             sasl,
             port: AtomicI32::new(port),
@@ -87,6 +91,15 @@ impl ClientSink for Clients {
 
     fn disconnect_all(&self) {
         self.broadcast(|| IoMessage::DisconnectAll);
+    }
+
+    fn are_limits_outdated(&self, tree: &DataTree) -> bool {
+        self.tenants.limits.is_outdated(tree)
+    }
+
+    fn reload_limits(&self, tree: &mut DataTree, watches: &mut Watches) {
+        self.tenants.limits.reload(tree, watches);
+        self.broadcast(|| IoMessage::LimitsChanged);
     }
 }
 

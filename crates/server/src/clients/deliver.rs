@@ -55,6 +55,7 @@ impl IoThread<'_> {
         conn.fence.answered();
         self.handler.limits.answered(&mut conn.in_flight, reply.op);
         let spliced = spliced_bytes(&splices);
+        self.handler.account_reply(conn, reply.xid, frame.len() + spliced);
         conn.stats.sent += count_responses(frame, spliced, &mut self.handler.local_stats);
         conn.out.push_reply(frame, splices);
         let err = header_error(frame);

@@ -55,6 +55,9 @@ impl RequestHandler<'_> {
             self.shared.metrics.count(Counter::ConnectionRejected, 1);
             return Taken::Close(CloseCause::ConnectionThrottle);
         }
+        if let Err(excess) = self.admit_connection(conn, &request) {
+            return Taken::Close(CloseCause::TenantLimit(excess));
+        }
         self.count_handshake(renews);
         if request.read_only.is_none() {
             warn!(

@@ -58,6 +58,9 @@ impl IoThread<'_> {
 
     /// Processes the frames that were held back, or else reads once and processes the result.
     pub(super) fn pump(&mut self, id: ConnId) {
+        if self.is_delayed(id) {
+            return;
+        }
         let Some(conn) = self.conns.get_mut(&id) else { return };
         if conn.phase == Phase::Word || !self.handler.may_read(conn) {
             return;

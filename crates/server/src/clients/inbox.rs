@@ -1,5 +1,6 @@
 use std::io;
 use std::net::SocketAddr;
+use std::sync::Arc;
 use std::sync::mpsc::Sender;
 
 use config::ListenAddress;
@@ -11,6 +12,7 @@ use quorum_net::ReadHalf;
 
 use super::info::ConnInfo;
 use super::tls_config::ListenerKind;
+use crate::observe::load::ClientLabel;
 
 /// The token of an I/O thread's waker.
 pub(super) const WAKE: Token = Token(usize::MAX);
@@ -30,6 +32,10 @@ pub(crate) enum IoMessage {
     Word { conn: ConnId, answer: Vec<u8> },
     /// Describe all connections.
     Describe(Sender<Vec<ConnInfo>>),
+    /// Publish the accounted load, and name the clients.
+    DescribeLoad(Sender<Vec<(ConnId, Arc<ClientLabel>)>>),
+    /// The limits of tenants have changed.
+    LimitsChanged,
     /// Reset the counters of all connections, or of those on one kind of port (`crst`).
     ResetStats { are_secure: Option<bool> },
     /// Close the connections of all clients: there is no leader, or another tree is restored.

@@ -60,6 +60,7 @@ impl RequestHandler<'_> {
         if step.is_none() {
             slices.advance(&slice);
             *at += slice.taken_bytes;
+            self.account(conn, &slice.frame, 0);
             self.received(conn, slice.taken_bytes, slice.is_last);
         }
         conn.set_watches = (step.is_some() || !slice.is_last).then_some(slices);

@@ -80,6 +80,7 @@ impl IoThread<'_> {
         let left = socket.left;
         if left < limit {
             (conn.last_sent_ms, conn.last_io_ms) = (now_ms, now_ms);
+            self.handler.account_sent(conn, limit - left);
         }
         conn.unsent_event_bytes = conn.unsent_event_bytes.min(conn.out.owned_bytes());
         self.memory.update(conn);
@@ -113,6 +114,7 @@ impl IoThread<'_> {
         let _ = conn.socket.shutdown(Shutdown::Both);
         self.clients.connections.leave(conn.ip());
         self.memory.release(&conn);
+        self.handler.account_closed(&mut conn);
         self.handler.limits.closed(&conn.in_flight);
         if matches!(conn.phase, Phase::Connecting | Phase::Ready) {
             self.remove_watches(id);

@@ -18,6 +18,7 @@ use super::info::Answered;
 use super::large_set_watches::may_be_large_set_watches;
 use super::local_stats::LocalStats;
 use super::slow_requests::SlowRequests;
+use super::tenants::{Asked, ThreadTenants};
 use super::turns::Turn;
 use crate::limits::RequestLimits;
 use crate::observe::metrics::Counter;
@@ -45,6 +46,7 @@ pub(super) struct RequestHandler<'a> {
     /// With `audit.enable`.
     pub(super) audit: Option<Audit>,
     pub(super) slow: SlowRequests,
+    pub(super) tenants: ThreadTenants,
 }
 
 /// Why [`RequestHandler::advance`] returned.
@@ -113,6 +115,7 @@ impl RequestHandler<'_> {
                 Ok(FrameHead::Partial) => return self.partial(conn, rest),
                 Ok(FrameHead::Whole(frame)) => frame,
             };
+            let unsent = conn.out.reply_bytes();
             let taken = match conn.phase {
                 Phase::New => self.handshake(conn, frame),
                 _ => self.request(conn, frame, tree),
@@ -120,6 +123,7 @@ impl RequestHandler<'_> {
             match taken {
                 Taken::Yes => {
                     *at += 4 + frame.len();
+                    self.account(conn, frame, conn.out.reply_bytes() - unsent);
                     self.received(conn, 4 + frame.len(), true);
                 }
                 Taken::WantsTree => return Step::WantsTree,
@@ -178,6 +182,9 @@ impl RequestHandler<'_> {
         // Only container cleanup may issue deleteContainer; Java accepts it from any client.
         let op = op.filter(|op| op.is_client_request() && *op != OpCode::DeleteContainer);
         let Some(op) = op else { return self.unknown(conn, &header) };
+        if let Some(taken) = self.admit_request(conn, Asked { xid: header.xid, op, body }, tree) {
+            return taken;
+        }
         if self.limits.queues(conn.id, &conn.in_flight, op, frame.len()) {
             conn.is_stalled = true;
             return Taken::Held;

@@ -25,6 +25,7 @@ use super::local_stats::LocalStats;
 use super::quorum_conns::QuorumConns;
 use super::requests::RequestHandler;
 use super::slow_requests::SlowRequests;
+use super::tenants::ThreadTenants;
 use super::tls_config::ListenerKind;
 use super::tls_session::TlsSession;
 use super::turns::{Background, Turn};
@@ -113,6 +114,7 @@ impl<'a> IoThread<'a> {
                 limits: RequestLimits::new(shared, clients.inboxes.len()),
                 audit: shared.config.audit.enabled.then(Audit::default),
                 slow: SlowRequests::new(shared),
+                tenants: ThreadTenants::default(),
             },
             expiry: Expiry::new(sessionless_ms),
             handshake_deadlines: VecDeque::new(),
@@ -141,6 +143,7 @@ impl<'a> IoThread<'a> {
             self.wait(&mut events)?;
             self.handler.now_us = self.shared.clock.monotonic_us();
             self.quorum.polled(self.handler.now_us);
+            self.run_tenant_timers();
             self.take_messages();
             for event in &events {
                 let half_closed = event.is_read_closed() || event.is_error();
@@ -202,11 +205,13 @@ impl<'a> IoThread<'a> {
         let accept = self.acceptors.iter().filter_map(Acceptor::retry_ms).min();
         let stall_ms = i64::from(self.shared.config.request_throttle.stall_time_ms);
         let stall = (!self.handler.stalled.is_empty()).then(|| self.now_ms() + stall_ms);
+        let tenants = self.handler.tenants.next_ms();
         let handshake = self.handshake_deadlines.front().map(|(at_ms, _)| *at_ms);
-        let next_ms = [self.expiry.next_ms(), accept, stall, handshake, self.memory.check_ms]
-            .into_iter()
-            .flatten()
-            .min()?;
+        let next_ms =
+            [self.expiry.next_ms(), accept, stall, handshake, self.memory.check_ms, tenants]
+                .into_iter()
+                .flatten()
+                .min()?;
         let wait_ms = (next_ms - self.shared.clock.monotonic_ms()).max(0);
         // Round up, because the clock is read in whole milliseconds.
         Some(Duration::from_millis(wait_ms as u64 + 1))
@@ -227,6 +232,8 @@ impl<'a> IoThread<'a> {
                     // The caller may have timed out.
                     let _ = to.send(self.describe());
                 }
+                IoMessage::DescribeLoad(to) => drop(to.send(self.describe_load())),
+                IoMessage::LimitsChanged => self.limits_changed(),
                 IoMessage::ResetStats { are_secure } => {
                     let conns = self.conns.values_mut();
                     conns

@@ -4,6 +4,7 @@ mod connection_throttle;
 mod connections;
 mod large_write_queue;
 mod requests;
+pub(crate) mod tenants;
 
 pub(crate) use connection_throttle::ConnectionThrottle;
 pub(crate) use connections::ConnectionLimits;

@@ -2,6 +2,7 @@
 
 pub(crate) mod audit;
 pub(crate) mod java_format;
+pub(crate) mod load;
 pub(crate) mod log_level;
 pub(crate) mod memory;
 pub(crate) mod metrics;

@@ -159,6 +159,11 @@ impl Core {
         if self.peer.poll_timeout().is_some_and(|at_ms| at_ms <= now.monotonic_ms) {
             self.peer.handle(now, Input::Timeout, &tree);
         }
+        // A tree that was loaded or restored brings its limits without a transaction.
+        if self.outputs.clients.are_limits_outdated(&tree) {
+            drop(tree);
+            self.outputs.clients.reload_limits(&mut shared.tree_mut(), &mut shared.watches());
+        }
     }
 
     /// Events are queued before the tree is unlocked, so a reader that sees the new state finds
@@ -171,6 +176,9 @@ impl Core {
         self.peer.apply(&mut tree, &mut watches);
         shared.memory.update_tree(&tree);
         shared.memory.update_watches(&mut watches);
+        if self.outputs.clients.are_limits_outdated(&tree) {
+            self.outputs.clients.reload_limits(&mut tree, &mut watches);
+        }
         shared.metrics.applied(tree.last_processed(), began_ms, &shared.clock);
         self.outputs.dispatch(&mut self.peer, shared);
     }

@@ -22,7 +22,7 @@ const USUAL_ITEMS: usize = 32;
 pub(crate) struct Outputs {
     log: Arc<Mailbox<LogMessage>>,
     snapshots: SnapshotThread,
-    clients: Arc<dyn ClientSink>,
+    pub(super) clients: Arc<dyn ClientSink>,
     /// `None` for a standalone server.
     quorum: Option<Arc<dyn QuorumSink>>,
     to_learners: Vec<(LearnerId, Vec<Item>)>,

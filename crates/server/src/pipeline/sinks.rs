@@ -1,6 +1,7 @@
 //! Where the core's output goes. No method may block: some are called under the tree's write lock.
 
 use peer::{IoBatch, Output};
+use tree::{DataTree, Watches};
 use zab::leader::{Item, LearnerId};
 use zab::wire::FromLearner;
 
@@ -13,6 +14,12 @@ pub(crate) trait ClientSink: Send + Sync {
 
     /// Closes the connections of all clients.
     fn disconnect_all(&self);
+
+    /// Whether the tree has other limits of tenants than those in force.
+    fn are_limits_outdated(&self, tree: &DataTree) -> bool;
+
+    /// Puts the tree's limits in force.
+    fn reload_limits(&self, tree: &mut DataTree, watches: &mut Watches);
 }
 
 /// The connections to the other servers.

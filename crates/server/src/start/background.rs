@@ -8,7 +8,7 @@ use persistence::Files;
 
 use super::error::StartError;
 use super::system::spawn;
-use crate::clients::{Clients, tls_config};
+use crate::clients::{Clients, serve_load_reports, tls_config};
 use crate::pipeline::{CoreHandle, PurgeThread};
 use crate::shared::Shared;
 
@@ -38,6 +38,14 @@ pub(super) fn spawn_path_report(
         shared.status.repeat_until_stopped(interval, || stats.log(&shared.clock));
     };
     spawn("PathStats", report).map(drop)
+}
+
+pub(super) fn spawn_load_reports(
+    shared: &Arc<Shared>,
+    clients: &Arc<Clients>,
+) -> Result<(), StartError> {
+    let (shared, clients) = (shared.clone(), clients.clone());
+    spawn("load reports", move || serve_load_reports(&shared, &clients)).map(drop)
 }
 
 pub(super) fn spawn_tls_reload(shared: &Shared, clients: &Arc<Clients>) -> Result<(), StartError> {

@@ -117,6 +117,7 @@ impl Server {
         core.post(Input::SnapshotWanted);
         background::spawn_purge(&shared, &core, files)?;
         background::spawn_path_report(&shared, &clients)?;
+        background::spawn_load_reports(&shared, &clients)?;
         background::spawn_tls_reload(&shared, &clients)?;
         audit::started(&shared.config);
         Ok(Server {

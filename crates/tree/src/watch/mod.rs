@@ -1,3 +1,4 @@
+mod counts;
 mod event;
 mod listing;
 mod paths;

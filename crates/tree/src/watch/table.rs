@@ -8,6 +8,7 @@ use smallvec::SmallVec;
 use super::paths::{Entry, PathId, Paths};
 use super::watchers::{Modes, Watch};
 use super::{Recipients, WatcherId};
+use crate::subtree_counts::SubtreeCounts;
 
 /// Estimates of resident memory: a path besides its text, the map of a path with several watchers,
 /// and a watch.
@@ -23,6 +24,8 @@ pub(super) struct Table {
     len: usize,
     /// The memory of the paths.
     path_bytes: usize,
+    /// Changes wherever `len` does.
+    pub(super) subtrees: SubtreeCounts,
     recursive: usize,
     /// No longer path has a recursive watch.
     recursive_path_max: usize,
@@ -54,6 +57,7 @@ impl Table {
             watchers: HashMap::with_hasher(state),
             len: 0,
             path_bytes: 0,
+            subtrees: SubtreeCounts::default(),
             recursive: 0,
             recursive_path_max: 0,
             last_fired: None,
@@ -73,6 +77,7 @@ impl Table {
             Some(old) => Watch { modes: old.modes.with(modes), ..old },
             None => {
                 self.len += 1;
+                self.subtrees.add(path, 1);
                 let watched = self.watchers.entry(watcher).or_default();
                 watched.bytes += path_bytes(path) + WATCH_BYTES;
                 Watch { modes, slot: watched.paths.insert(id) as u32 }
@@ -113,6 +118,7 @@ impl Table {
         let bytes = entry_bytes(entry);
         entry.watchers.remove(watcher);
         self.len -= 1;
+        self.subtrees.remove(&entry.path, 1);
         if let Some(watched) = self.watchers.get_mut(&watcher) {
             watched.remove(old.slot, &entry.path);
             if watched.paths.is_empty() {
@@ -156,6 +162,7 @@ impl Table {
         let (stored, bytes) = (entry.path.clone(), entry_bytes(entry));
         let mut fired = entry.watchers.fire(|watcher, watch| {
             self.len -= 1;
+            self.subtrees.remove(path, 1);
             if let Some(watched) = self.watchers.get_mut(&watcher) {
                 watched.remove(watch.slot, path);
             }

@@ -101,6 +101,14 @@ impl Watchers {
         matches!(self, Watchers::None)
     }
 
+    pub(super) fn len(&self) -> usize {
+        match self {
+            Watchers::None => 0,
+            Watchers::One(..) => 1,
+            Watchers::Many(many) => many.watches.len(),
+        }
+    }
+
     pub(super) fn is_many(&self) -> bool {
         matches!(self, Watchers::Many(_))
     }

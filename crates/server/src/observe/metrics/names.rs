@@ -83,6 +83,10 @@ names! {
         MemoryRefusedWrites = "memory_refused_writes",
         MemoryRefusedWatches = "memory_refused_watches",
         MemoryClosedConnections = "memory_closed_connections",
+        TenantDelayedRequests = "tenant_delayed_requests",
+        TenantDelayMs = "tenant_delay_ms",
+        TenantRefusedRequests = "tenant_refused_requests",
+        TenantRefusedConnections = "tenant_refused_connections",
     }
 }
 
