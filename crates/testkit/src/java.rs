@@ -67,6 +67,7 @@ pub struct ServerOptions {
     config: Vec<(String, String)>,
     properties: Vec<(String, String)>,
     is_full_speed: bool,
+    is_output_unread: bool,
     io_threads: Option<u16>,
     program: Option<PathBuf>,
     env: Vec<(String, String)>,
@@ -91,6 +92,7 @@ impl ServerOptions {
             config: Vec::new(),
             properties: vec![("zookeeper.admin.enableServer".into(), "false".into())],
             is_full_speed: false,
+            is_output_unread: false,
             io_threads: None,
             program: None,
             env: Vec::new(),
@@ -122,6 +124,14 @@ impl ServerOptions {
     #[must_use]
     pub fn full_speed(mut self) -> Self {
         self.is_full_speed = true;
+        self
+    }
+
+    /// Connects standard output and error to one pipe that nobody reads, until a test calls
+    /// [`ServerProcess::take_output_pipe`].
+    #[must_use]
+    pub fn unread_output(mut self) -> Self {
+        self.is_output_unread = true;
         self
     }
 
@@ -285,6 +295,7 @@ impl ServerOptions {
             args,
             env,
             env_removed: vec!["SERVER_JVMFLAGS".into(), "JVMFLAGS".into()],
+            is_output_unread: self.is_output_unread,
             client_addr,
             readiness: self.readiness,
             start_timeout: self.start_timeout,

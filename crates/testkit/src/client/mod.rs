@@ -416,6 +416,12 @@ impl Client {
         }
     }
 
+    /// The socket, for a caller that reads and writes by itself. Received bytes that no call has
+    /// returned yet are lost.
+    pub fn into_stream(self) -> TcpStream {
+        self.wire.stream
+    }
+
     /// Drops the connection and leaves the session to the server.
     pub fn disconnect(self) {
         self.wire.shut_down();

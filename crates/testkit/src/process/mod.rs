@@ -8,9 +8,10 @@ mod ready;
 mod usage;
 
 use std::ffi::OsString;
-use std::fs::{self, File, OpenOptions};
-use std::io::{self, Read as _, Write as _};
+use std::fs::{self, OpenOptions};
+use std::io::{self, PipeReader, Read as _, Write as _};
 use std::net::{Ipv4Addr, SocketAddr, TcpStream};
+use std::os::fd::OwnedFd;
 use std::path::{Path, PathBuf};
 use std::process::{Child, Command, ExitStatus, Stdio};
 use std::thread;
@@ -93,6 +94,8 @@ pub struct Launch {
     pub env: Vec<(OsString, OsString)>,
     /// Environment variables the server must not inherit.
     pub env_removed: Vec<OsString>,
+    /// Whether standard output and error go to a pipe instead of a file.
+    pub is_output_unread: bool,
     /// Where clients connect.
     pub client_addr: SocketAddr,
     /// What counts as serving.
@@ -109,6 +112,7 @@ pub struct ServerProcess {
     launch: Launch,
     folder: TempDir,
     child: Option<Child>,
+    output_pipe: Option<PipeReader>,
     start_took: Duration,
 }
 
@@ -122,7 +126,8 @@ impl ServerProcess {
     /// [`Error::Run`] when the program cannot be started, [`Error::Exited`] and
     /// [`Error::NotReady`] with the end of its output when it does not come to serve.
     pub fn start(launch: Launch, folder: TempDir) -> Result<Self, Error> {
-        let mut server = Self { launch, folder, child: None, start_took: Duration::ZERO };
+        let mut server =
+            Self { launch, folder, child: None, output_pipe: None, start_took: Duration::ZERO };
         server.start_again()?;
         Ok(server)
     }
@@ -266,6 +271,11 @@ impl ServerProcess {
             .unwrap_or_default()
     }
 
+    /// The reading end of the pipe of [`Launch::is_output_unread`].
+    pub fn take_output_pipe(&mut self) -> Option<PipeReader> {
+        self.output_pipe.take()
+    }
+
     /// Memory and CPU time of the process now.
     ///
     /// # Errors
@@ -283,12 +293,18 @@ impl ServerProcess {
         four_letter_word(self.launch.client_addr, word, FOUR_LETTER_WORD_TIMEOUT)
     }
 
-    fn spawn(&self) -> Result<Child, Error> {
+    fn spawn(&mut self) -> Result<Child, Error> {
         let launch = &self.launch;
         let output_path = self.output_path();
         let file_error = |source| Error::File { path: output_path.clone(), source };
-        let output: File =
-            OpenOptions::new().create(true).append(true).open(&output_path).map_err(file_error)?;
+        let output: OwnedFd = if launch.is_output_unread {
+            let (reader, writer) = io::pipe().map_err(file_error)?;
+            self.output_pipe = Some(reader);
+            writer.into()
+        } else {
+            let file = OpenOptions::new().create(true).append(true).open(&output_path);
+            file.map_err(file_error)?.into()
+        };
         let errors = output.try_clone().map_err(file_error)?;
         let mut command = Command::new(&launch.program);
         for name in &launch.env_removed {
@@ -382,6 +398,7 @@ mod tests {
             args: vec!["-c".into(), script.into()],
             env: Vec::new(),
             env_removed: Vec::new(),
+            is_output_unread: false,
             client_addr: loopback(free_port().unwrap()),
             readiness: Readiness::Running,
             start_timeout: Duration::from_millis(200),
