@@ -36,7 +36,7 @@ fn put(out: &mut String, results: &Results) -> std::fmt::Result {
         let purged = "After each run under load, old logs are purged on both sides.";
         writeln!(out, "Ensembles of {} servers on this one machine. {purged}\n", results.members)?;
     }
-    put_machine(out, results)?;
+    writeln!(out, "{}", results.machine)?;
     writeln!(out, "\n## Load\n")?;
     writeln!(
         out,
@@ -143,23 +143,6 @@ fn put_recovery(out: &mut String, results: &Results) -> std::fmt::Result {
     row(&missed, ms(a.caught_up_ms), ms(b.caught_up_ms))?;
     let size = format!("new server gets a tree of {} MB", a.tree_bytes / 1_000_000);
     row(&size, ms(a.new_member_ms), ms(b.new_member_ms))
-}
-
-fn put_machine(out: &mut String, results: &Results) -> std::fmt::Result {
-    let machine = &results.machine;
-    writeln!(
-        out,
-        "{}, commit {}: {} ({} logical processors, shared by server and load generator), {} GiB, \
-         {}, {}; fdatasync of 1 KiB takes {} us.",
-        machine.date,
-        machine.commit,
-        machine.processor,
-        machine.processors,
-        machine.memory_gib,
-        machine.system,
-        machine.java,
-        machine.fdatasync_us,
-    )
 }
 
 fn put_memory(out: &mut String, results: &Results) -> std::fmt::Result {

@@ -1,3 +1,4 @@
+use std::fmt;
 use std::fs::{self, File};
 use std::io::Write as _;
 use std::process::Command;
@@ -59,6 +60,24 @@ impl Machine {
             ),
             date: first_line(Command::new("date").args(["-u", "+%Y-%m-%d"])),
         }
+    }
+}
+
+impl fmt::Display for Machine {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        write!(
+            f,
+            "{}, commit {}: {} ({} logical processors, shared by server and load generator), {} GiB, \
+             {}, {}; fdatasync of 1 KiB takes {} us.",
+            self.date,
+            self.commit,
+            self.processor,
+            self.processors,
+            self.memory_gib,
+            self.system,
+            self.java,
+            self.fdatasync_us,
+        )
     }
 }
 

@@ -3,6 +3,7 @@
 
 mod document;
 pub mod ensemble;
+mod isolation;
 pub mod load;
 pub mod machine;
 mod ratio;
@@ -67,6 +68,8 @@ pub struct Args {
     /// Print only, write no files.
     #[arg(long)]
     dry: bool,
+    #[command(flatten)]
+    isolation: isolation::Args,
 }
 
 /// One of the two sides of a comparison.
@@ -175,10 +178,15 @@ pub struct Results {
 pub fn run(args: &Args) -> Result<ExitCode> {
     let sides = args.sides()?;
     let [other, ours] = &sides;
-    if std::env::var_os("OXKEEPER_BIN").is_none() {
+    let needs_program = args.isolation.side != Some(ServerKind::Java);
+    if needs_program && std::env::var_os("OXKEEPER_BIN").is_none() {
         let program = dist::release(!(args.no_pgo || args.quick))?;
         let mut again = pgo::xtask_with(&program, std::env::args_os().skip(1))?;
         return Ok(if again.status()?.success() { ExitCode::SUCCESS } else { ExitCode::FAILURE });
+    }
+    if args.isolation.isolation {
+        isolation::run(args, &sides)?;
+        return Ok(ExitCode::SUCCESS);
     }
     let plan = if args.quick { QUICK } else { FULL };
     let plan = Plan { rounds: args.rounds.map_or(plan.rounds, usize::from), ..plan };

@@ -50,7 +50,7 @@ const MAY_IMPORT: &[(&str, &str)] = &[
     ("sim", "persistence storage peer zab membership tree"),
     ("testkit", "zab membership sasl"),
     ("conformance", "testkit net tls config storage peer zab membership tree sasl kerberos"),
-    ("xtask", "conformance testkit sim bench config"),
+    ("xtask", "conformance testkit sim bench config storage"),
 ];
 
 /// The wire format, which every crate above it may import.
