@@ -152,7 +152,8 @@ fn there_is_no_room_for_the_snapshot() {
     ensemble.links().heal();
     let rests = |ensemble: &Ensemble| ensemble.output(LATE).contains("retrying in 200 ms");
     ensemble.wait_until("it rests between its attempts", rests).unwrap();
-    assert!(ensemble.output(LATE).contains("free space on that file system"));
+    let advises = |all: &Ensemble| all.output(LATE).contains("free space on that file system");
+    ensemble.wait_until("it names the remedy", advises).unwrap();
     ensemble.limit_files(LATE, None).unwrap();
     away.check_tree();
 }

@@ -119,5 +119,6 @@ fn a_client_with_endless_identities_cuts_no_follower_off() {
     greedy.create("/largest", &vec![0; 1_000_000], 0).unwrap();
     assert!(greedy.auth("digest", &user("b")).is_err());
     other.create("/undisturbed", b"", 0).unwrap();
-    assert!(ensemble.output(follower).contains("identities would exceed jute.maxbuffer"));
+    let why = "identities would exceed jute.maxbuffer";
+    ensemble.wait_until("the refusal is logged", |all| all.output(follower).contains(why)).unwrap();
 }

@@ -40,7 +40,12 @@ const ACCIDENTS: [&str; 4] =
     ["Zookeeper version", "expire at", "ack_latency", "zookeeper_write_per_namespace"];
 
 /// What Java does not have.
-const ADDITIONS: [&str; 2] = ["zk_data_repairs", "zk_data_needs_repair"];
+const ADDITIONS: &[&str] = &[
+    "zk_data_repairs",
+    "zk_data_needs_repair",
+    "zk_log_lines_dropped",
+    "zk_audit_records_dropped",
+];
 
 /// The lines of an answer, without what differs from one second or port to the next.
 fn shape(word: &str, answer: &str) -> Vec<String> {
@@ -54,7 +59,7 @@ fn shape(word: &str, answer: &str) -> Vec<String> {
         _ => without_numbers(line),
     };
     let is_accident =
-        |line: &&str| ACCIDENTS.iter().chain(&ADDITIONS).any(|text| line.contains(text));
+        |line: &&str| ACCIDENTS.iter().chain(ADDITIONS).any(|text| line.contains(text));
     let mut lines: Vec<String> = answer.lines().filter(|one| !is_accident(one)).map(line).collect();
     lines.sort();
     lines

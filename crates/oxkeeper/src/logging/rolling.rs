@@ -11,6 +11,8 @@ pub(super) struct RollingFile {
     length_bytes: u64,
     max_bytes: u64,
     backups: u32,
+    /// Whether the last write ended before a newline.
+    is_within_line: bool,
 }
 
 impl RollingFile {
@@ -22,19 +24,7 @@ impl RollingFile {
         let file = append(path)?;
         let length_bytes = file.metadata()?.len();
         let (path, max_bytes) = (path.to_owned(), max_bytes.max(1));
-        Ok(RollingFile { path, file, length_bytes, max_bytes, backups })
-    }
-
-    /// Writes a line. Errors are ignored, because there is nowhere to report them.
-    pub(super) fn write(&mut self, line: &str) {
-        let length_bytes = line.len() as u64;
-        if self.length_bytes > 0 && self.length_bytes + length_bytes > self.max_bytes {
-            // If rotation fails the file keeps growing, which is better than losing lines.
-            let _ = self.roll();
-            self.length_bytes = 0;
-        }
-        let _ = self.file.write_all(line.as_bytes());
-        self.length_bytes += length_bytes;
+        Ok(RollingFile { path, file, length_bytes, max_bytes, backups, is_within_line: false })
     }
 
     fn roll(&mut self) -> io::Result<()> {
@@ -54,6 +44,28 @@ impl RollingFile {
         let mut name = self.path.clone().into_os_string();
         name.push(format!(".{number}"));
         name.into()
+    }
+}
+
+impl Write for RollingFile {
+    /// Writes as much as fits into the current file, and rotates only between lines.
+    fn write(&mut self, text: &[u8]) -> io::Result<usize> {
+        let fits = |bytes: &[u8]| self.length_bytes + bytes.len() as u64 <= self.max_bytes;
+        let line = text.split_inclusive(|byte| *byte == b'\n').next().unwrap_or_default();
+        let part = if fits(text) { text } else { line };
+        if !fits(part) && self.length_bytes > 0 && !self.is_within_line {
+            // If rotation fails the file keeps growing, which is better than losing lines.
+            let _ = self.roll();
+            self.length_bytes = 0;
+        }
+        let count = self.file.write(part)?;
+        self.length_bytes += count as u64;
+        self.is_within_line = !part[..count].ends_with(b"\n");
+        Ok(count)
+    }
+
+    fn flush(&mut self) -> io::Result<()> {
+        Ok(())
     }
 }
 
@@ -95,8 +107,8 @@ mod tests {
         let folder = tempfile::tempdir().unwrap();
         let path = folder.path().join("logs/x.log");
         let mut log = RollingFile::open(&path, 10, 2).unwrap();
-        for number in 0..4 {
-            log.write(&format!("line {number}\n"));
+        for text in ["line 0\nline 1\n", "line 2\nline", " 3\n"] {
+            log.write_all(text.as_bytes()).unwrap();
         }
         drop(log);
         let read = |name: &str| fs::read_to_string(path.with_file_name(name)).unwrap();
@@ -104,7 +116,7 @@ mod tests {
         assert_eq!(read("x.log.2"), "line 1\n");
         assert!(!path.with_file_name("x.log.3").exists());
         // Reopening appends.
-        RollingFile::open(&path, 14, 2).unwrap().write("line 4\n");
+        RollingFile::open(&path, 14, 2).unwrap().write_all(b"line 4\n").unwrap();
         assert_eq!(read("x.log"), "line 3\nline 4\n");
     }
 }
