@@ -37,7 +37,7 @@ enum Command {
     CheckInstall,
     /// Compiles the program for macOS, without running it.
     CheckMacos,
-    /// Runs every test and, meanwhile, the linters and build checks; a missing peer fails.
+    /// Runs the tests and, meanwhile, the script linters and build checks; a missing peer fails.
     Ci,
     /// Compares Oxkeeper's replies with the Java server's on random requests.
     #[command(alias = "oracle")]
@@ -54,7 +54,7 @@ enum Command {
     PgoWorkload(pgo::workload::Args),
     /// Runs the whole server core in simulated worlds full of faults.
     Sim(sim::Args),
-    /// Installs the peers and runs every test.
+    /// Installs the peers and runs the tests.
     Test(test::Args),
     /// Checks layering, forbidden words, licences and generated docs.
     Tidy,

@@ -28,7 +28,6 @@ const LONGEST: &[&str] = &[
     "conformance: fuzz_short",
     "Kerberos",
     "zkCli",
-    "clippy",
     "sim: seeds",
 ];
 
@@ -38,10 +37,11 @@ const LONG_KILL9_ROUNDS: &str = "25";
 /// Options of `cargo xtask test`.
 #[derive(Debug, Default, clap::Args)]
 pub struct Args {
-    /// Leave out the upstream suites, the other clients and the planted bugs.
+    /// Leave out the upstream suites and the other clients.
     #[arg(long)]
     quick: bool,
-    /// The complete matrix: every suite at full length, once with 1 and once with 4 I/O threads.
+    /// The complete matrix: every suite at full length, once with 1 and once with 4 I/O threads;
+    /// also the planted bugs, the PGO workload and `cargo install`.
     #[arg(long, conflicts_with = "quick")]
     long: bool,
     /// Give every Oxkeeper server this many I/O threads, as OXKEEPER_TEST_IO_THREADS does. By
@@ -75,12 +75,13 @@ fn run_jobs(args: &Args, with_checks: bool) -> Result<ExitCode> {
         println!("Testing {} instead of this build, as OXKEEPER_BIN asks", program.display());
     }
 
-    let mut jobs = programs.tests;
+    let tests = programs.tests.into_iter();
+    let mut jobs: Vec<Job> = tests.map(|job| steps::limit(args.level(), job)).collect();
     jobs.extend(steps::tests(args.level(), &programs.xtask));
     jobs.extend(steps::checks(&programs.xtask).filter(|_| with_checks));
     let only = args.only.as_deref().unwrap_or("");
     jobs.retain(|job| job.name.contains(only));
-    ensure!(!jobs.is_empty(), "no job has '{only}' in its name");
+    ensure!(!jobs.is_empty(), "no job has '{only}' in its name; some run only with --long");
     for job in &mut jobs {
         job.env.push((BUILT_BINARY_VARIABLE, programs.oxkeeper.display().to_string()));
         if args.long {

@@ -54,6 +54,10 @@ impl Step {
         Step { level: Level::Quick, ..self }
     }
 
+    const fn only_long(self) -> Step {
+        Step { level: Level::Long, ..self }
+    }
+
     const fn long(self, command: &'static str) -> Step {
         Step { long_command: Some(command), ..self }
     }
@@ -64,7 +68,8 @@ const TESTS: &[Step] = &[
     build(
         "planted bugs",
         "cargo test --locked --workspace --features oxkeeper-sim/planted --test planted*",
-    ),
+    )
+    .only_long(),
     build("doc tests", "cargo test --locked --workspace --doc").quick(),
     // One round for each of the five profiles.
     servers("differential", "xtask differential --ops 10000 --ops-per-round 2000 --seed 100000")
@@ -75,7 +80,7 @@ const TESTS: &[Step] = &[
         "xtask differential --ensembles --ops 4000 --ops-per-round 2000",
     )
     .long("xtask differential --ensembles --ops 20000 --ops-per-round 5000"),
-    servers("PGO workload", "xtask pgo-workload --smoke").long("xtask pgo-workload"),
+    servers("PGO workload", "xtask pgo-workload").only_long(),
     servers("distribution", "xtask dist --check --dev --out target/dist-check").quick(),
     servers("zkCli", "interop/zkcli/run.sh ox"),
     servers("shell, zkCli session", "interop/zkcli/run.sh ox --shell ours").quick(),
@@ -84,18 +89,30 @@ const TESTS: &[Step] = &[
         .long("interop/recipes/run.sh --full"),
     servers("C client", "interop/ccli/run.sh ox"),
     servers("Kerberos", "interop/kerberos/run.sh ox --quiet"),
-    upstream("kazoo suite", "interop/kazoo/run.sh ox"),
+    // Three servers run all of these tests, too.
+    upstream("kazoo suite", "interop/kazoo/run.sh ox").only_long(),
     upstream("kazoo suite, three servers", "interop/kazoo/run.sh ox --servers 3"),
     upstream("Apache suite", "interop/apache/run.sh ox --quick").long("interop/apache/run.sh ox"),
+    Step { queue: Queue::Install, ..build("cargo install", "xtask check-install") }.only_long(),
 ];
 
-/// What CI checks besides the tests.
+/// Slow Rust tests, by job, that only a long run has.
+const LONG_TESTS: &[(&str, &str)] = &[
+    // These check the checks themselves, with no Oxkeeper involved.
+    ("conformance: standalone", "differential::java_does_not_differ_from_java"),
+    ("conformance: standalone", "kill9::the_java_server_passes_as_well"),
+    ("conformance: standalone", "swap::java_reads_its_own_files"),
+    // Three other tests hand a directory between Java and Oxkeeper.
+    ("conformance: standalone", "swap::plain_snapshots_and_whole_logs"),
+    // Each kind still leads the other, and a rolling replacement passes through these mixtures.
+    ("conformance: ensemble", "mixed::one_of_each_follows_either"),
+];
+
+/// What CI checks besides the tests. Clippy is part of its build, see `.ci/run`.
 const CHECKS: &[Step] = &[
-    build("clippy", "cargo clippy --locked --workspace --all-targets -- -D warnings"),
     build("script linters", ".ci/lint"),
     build("client features", "xtask check-client"),
     build("macOS build", "xtask check-macos"),
-    Step { queue: Queue::Install, ..build("cargo install", "xtask check-install") },
 ];
 
 /// Installs the peers. Exit code 1 names those that are missing, whose tests then skip.
@@ -107,6 +124,15 @@ pub(super) fn peers() -> Job {
 /// The tests of a level. `xtask` is run directly, because Cargo would wait for its build lock.
 pub(super) fn tests(level: Level, xtask: &Path) -> impl Iterator<Item = Job> {
     TESTS.iter().filter(move |step| step.level <= level).map(move |step| step.job(level, xtask))
+}
+
+/// Leaves the tests of a higher level out of a Rust test program.
+pub(super) fn limit(level: Level, mut job: Job) -> Job {
+    for (_, test) in LONG_TESTS.iter().filter(|(name, _)| level < Level::Long && *name == job.name)
+    {
+        job.args.extend(["--skip", test].map(str::to_owned));
+    }
+    job
 }
 
 /// The linters and build checks.
@@ -152,6 +178,20 @@ mod tests {
                 "xtask" => assert!(crate::Args::try_parse_from(words).is_ok(), "{command}"),
                 script => assert!(workspace_root().join(script).is_file(), "{command}"),
             }
+        }
+    }
+
+    #[test]
+    fn long_tests_exist_and_only_a_long_run_has_them() {
+        for (name, test) in LONG_TESTS {
+            let (package, program) = name.split_once(": ").unwrap();
+            let (module, function) = test.split_once("::").unwrap();
+            let file = format!("crates/{package}/tests/{program}/{module}.rs");
+            let source = std::fs::read_to_string(workspace_root().join(file)).unwrap();
+            assert!(source.contains(&format!("fn {function}()")), "{test}");
+            let job = Job { name: (*name).to_owned(), ..peers() };
+            let skips = |level| limit(level, job.clone()).args.iter().any(|arg| arg == test);
+            assert_eq!([Level::Default, Level::Long].map(skips), [true, false]);
         }
     }
 }
