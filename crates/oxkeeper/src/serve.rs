@@ -32,14 +32,16 @@ pub(crate) fn run(args: &[String]) -> ExitCode {
         eprintln!("oxkeeper: unknown option {arg}; see oxkeeper server --help");
         return ExitCode::from(Code::InvalidInvocation.code());
     }
+    let log = logging::init();
     if std::env::var_os(EXIT_WITH_PARENT).is_some()
         && let Err(error) = system::exit_with_parent()
     {
-        eprintln!("oxkeeper: cannot make this server exit with its parent process: {error}");
+        logging::print_error(&format!(
+            "oxkeeper: cannot make this server exit with its parent process: {error}"
+        ));
     }
-    let log = logging::init();
     let _perf_data = publish_for_jps(args);
-    let code = Signals::register().and_then(|signals| start_and_serve(args.to_vec(), log, signals));
+    let code = log.and_then(|log| start_and_serve(args.to_vec(), log, Signals::register()?));
     let code = code.unwrap_or_else(|error| {
         report_fatal(
             &format!("cannot install signal handlers or start a thread: {error}"),
@@ -47,6 +49,7 @@ pub(crate) fn run(args: &[String]) -> ExitCode {
             Code::Unexpected,
         )
     });
+    logging::flush();
     ExitCode::from(code.code())
 }
 
@@ -150,10 +153,10 @@ fn start(args: &[String], log: &Log, report: UnboundedSender<Failure>) -> Result
 /// Reports a fatal error to the log, to standard error and to the start script.
 fn report_fatal(error: &dyn std::fmt::Display, line: Option<&str>, code: Code) -> Code {
     error!("{error}");
-    eprintln!("oxkeeper: {error}");
+    logging::print_error(&format!("oxkeeper: {error}"));
     start_report::problem(&error.to_string());
     if let Some(line) = line {
-        eprintln!("{line}");
+        logging::print_error(line);
     }
     code
 }
@@ -265,14 +268,17 @@ impl Banner {
         let Some(address) = server.address() else { return };
         info!("{} clients on {address}, data in {}", self.activity, self.data_dir);
         if self.is_embedded {
-            println!();
-            let (ip, port) = (address.ip(), address.port());
-            println!("  Listening on    {address}");
-            println!("  Data directory  {}", self.data_dir);
-            println!("  Connect         oxkeeper cli -server {address}, or any ZooKeeper client");
-            println!("  Check status    oxkeeper 4lw {ip} {port} srvr");
-            println!("  Stop            Ctrl-C");
-            println!();
+            let (ip, port, data_dir) = (address.ip(), address.port(), &self.data_dir);
+            logging::print(&format!(
+                "
+  Listening on    {address}
+  Data directory  {data_dir}
+  Connect         oxkeeper cli -server {address}, or any ZooKeeper client
+  Check status    oxkeeper 4lw {ip} {port} srvr
+  Stop            Ctrl-C
+
+"
+            ));
         }
     }
 }

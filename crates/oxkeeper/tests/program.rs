@@ -1,5 +1,6 @@
 //! The command line: arguments, output and exit codes.
 
+mod blocked_output;
 #[cfg(target_os = "linux")]
 mod hosts;
 

@@ -42,6 +42,9 @@ const COMMANDS: [&str; 25] = [
     "zabstate",
 ];
 
+/// Metrics that Java does not have.
+const ADDITIONS: &[&str] = &["monitor.log_lines_dropped", "monitor.audit_records_dropped"];
+
 /// The names and types in an answer. Names that are numbers or paths are data.
 fn shape(at: &str, value: &Value, into: &mut BTreeSet<String>) {
     let kind = match value {
@@ -97,6 +100,7 @@ fn every_command_has_the_fields_of_the_java_server() {
     let ours = shapes(ox.server().admin_address().unwrap(), ox.address());
     let theirs = shapes(SocketAddr::from(([127, 0, 0, 1], port)), java.client_addr());
     let missing: Vec<_> = theirs.difference(&ours).collect();
-    let surplus: Vec<_> = ours.difference(&theirs).collect();
+    let is_addition = |field: &&String| ADDITIONS.iter().any(|name| field.starts_with(name));
+    let surplus: Vec<_> = ours.difference(&theirs).filter(|field| !is_addition(field)).collect();
     assert!(missing.is_empty() && surplus.is_empty(), "missing {missing:#?}\nsurplus {surplus:#?}");
 }

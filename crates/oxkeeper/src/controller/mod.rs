@@ -31,13 +31,15 @@ const CLIENT_PORT: &str = "zookeeper.clientPortAddress";
 
 /// Runs the service until `SHUTDOWN` or a signal.
 pub(crate) fn run(flags: &[String], args: &[String]) -> ExitCode {
-    match serve(flags, args) {
+    let code = match serve(flags, args) {
         Ok(()) => ExitCode::SUCCESS,
         Err(error) => {
-            eprintln!("{error}\n{USAGE}");
+            logging::print_error(&format!("{error}\n{USAGE}"));
             ExitCode::FAILURE
         }
-    }
+    };
+    logging::flush();
+    code
 }
 
 fn serve(flags: &[String], args: &[String]) -> Result<(), Box<dyn Error>> {
@@ -50,7 +52,7 @@ fn serve(flags: &[String], args: &[String]) -> Result<(), Box<dyn Error>> {
     let configured = config.listeners.plain.as_ref().map(|address| address.port);
     let clients = port(CLIENT_PORT)?.or(configured).ok_or_else(|| missing(CLIENT_PORT))?;
     let (commands, clients) = (listen(commands)?, listen(clients)?);
-    let log = logging::init();
+    let log = logging::init()?;
     log.configure(&config);
     preflight::check(&config)?;
 

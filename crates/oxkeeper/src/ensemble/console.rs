@@ -1,6 +1,5 @@
-use std::io::{self, Write};
-
 use super::member::{Member, Status};
+use crate::logging;
 
 /// The status table. On a terminal it is redrawn in place; otherwise it is printed whenever
 /// a role changes.
@@ -16,10 +15,10 @@ impl Console {
         Console { is_terminal, shown: Vec::new(), is_in_place: false }
     }
 
-    pub(super) fn show(&mut self, members: &mut [Member]) -> io::Result<()> {
+    pub(super) fn show(&mut self, members: &mut [Member]) {
         let now: Vec<Status> = members.iter_mut().map(Member::status).collect();
         if !self.differs(&now) {
-            return Ok(());
+            return;
         }
         let mut text = String::new();
         if self.is_in_place {
@@ -41,9 +40,7 @@ impl Console {
         }
         self.shown = now;
         self.is_in_place = self.is_terminal;
-        let mut out = io::stdout().lock();
-        out.write_all(text.as_bytes())?;
-        out.flush()
+        logging::print(&text);
     }
 
     /// Without a terminal every change would be a new table, so only roles count.
@@ -56,7 +53,7 @@ impl Console {
     }
 
     pub(super) fn print(&self, text: &str) {
-        println!("{text}");
+        logging::print(&format!("{text}\n"));
     }
 
     /// The user pressed Return, so the table has scrolled up.

@@ -5,7 +5,7 @@ use std::time::Duration;
 
 use super::layout::Layout;
 use crate::serve::EXIT_WITH_PARENT;
-use crate::system;
+use crate::{logging, system};
 
 /// How long to wait for the reply to `srvr`.
 const STATUS_TIMEOUT: Duration = Duration::from_millis(500);
@@ -86,7 +86,7 @@ impl Member {
         if let Some(mut process) = self.process.take()
             && let Err(error) = process.wait()
         {
-            eprintln!("cannot wait for server {}: {error}", self.id);
+            logging::print_error(&format!("cannot wait for server {}: {error}", self.id));
         }
     }
 

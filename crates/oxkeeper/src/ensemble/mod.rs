@@ -13,6 +13,7 @@ use std::time::Duration;
 
 use clap::Args;
 
+use crate::logging;
 use console::Console;
 use layout::Layout;
 use member::Member;
@@ -61,13 +62,15 @@ pub(crate) struct Ensemble {
 
 impl Ensemble {
     pub(crate) fn run(&self) -> ExitCode {
-        match self.run_servers() {
+        let code = match logging::init().and_then(|_| self.run_servers()) {
             Ok(()) => ExitCode::SUCCESS,
             Err(error) => {
-                eprintln!("oxkeeper ensemble: {error}");
+                logging::print_error(&format!("oxkeeper ensemble: {error}"));
                 ExitCode::FAILURE
             }
-        }
+        };
+        logging::flush();
+        code
     }
 
     fn run_servers(&self) -> io::Result<()> {
@@ -76,13 +79,13 @@ impl Ensemble {
         for id in layout.ids() {
             members.push(Member::start(&layout, id)?);
         }
-        println!(
-            "Started {} servers; configurations, data and logs are in {}",
+        logging::print(&format!(
+            "Started {} servers; configurations, data and logs are in {}\n\
+             Connect with: oxkeeper cli -server {}\n{HELP}\n\n",
             members.len(),
-            self.dir.display()
-        );
-        println!("Connect with: oxkeeper cli -server {}", layout.connect_string());
-        println!("{HELP}\n");
+            self.dir.display(),
+            layout.connect_string(),
+        ));
         let result = watch(&mut members, &events()?);
         // Signal all of them first, so that they shut down in parallel.
         members.iter_mut().for_each(Member::request_stop);
@@ -119,8 +122,8 @@ fn events() -> io::Result<Receiver<Event>> {
 
 fn watch(members: &mut [Member], events: &Receiver<Event>) -> io::Result<()> {
     let mut console = Console::new(io::stdout().is_terminal());
-    loop {
-        console.show(members)?;
+    while !logging::is_stdout_failing() {
+        console.show(members);
         match events.recv_timeout(POLL_INTERVAL) {
             Err(RecvTimeoutError::Timeout) => {}
             Err(RecvTimeoutError::Disconnected) | Ok(Event::Signal) => return Ok(()),
@@ -132,6 +135,7 @@ fn watch(members: &mut [Member], events: &Receiver<Event>) -> io::Result<()> {
             }
         }
     }
+    Ok(())
 }
 
 /// Executes an input line; false to quit.

@@ -11,6 +11,7 @@ use zab::leader::LearnerView;
 
 use super::handle::ServerHandle;
 use super::memory;
+use crate::observe::dropped_lines;
 use crate::observe::metrics::{Number, Reading, Readings, mntr};
 use crate::system::{descriptors_max, open_descriptors};
 
@@ -56,6 +57,7 @@ fn read(server: &ServerHandle) -> Readings {
         ("non_mtls_remote_conn_count", whole(stats.plain_remote.load(Relaxed))),
         ("non_mtls_local_conn_count", whole(stats.plain_local.load(Relaxed))),
     ];
+    readings.extend(dropped_lines::counts().map(|(name, n)| (name, Reading::Counter(n as i64))));
     read_tree(server, &mut readings);
     memory::read(server, &mut readings);
     read_member(server, &mut readings);
