@@ -1,4 +1,9 @@
-use std::sync::{Arc, LazyLock};
+use std::any::Any;
+use std::cmp::Ordering;
+use std::fmt;
+use std::hash::{Hash, Hasher};
+use std::panic::{RefUnwindSafe, UnwindSafe};
+use std::sync::{Arc, LazyLock, OnceLock};
 
 use jute::{Error, Put, Reader};
 
@@ -87,8 +92,14 @@ impl Acl {
 }
 
 /// A shared access control list; cheap to clone.
-#[derive(Debug, Clone, PartialEq, Eq, PartialOrd, Ord, Hash)]
-pub struct AclList(Arc<[Acl]>);
+#[derive(Clone)]
+pub struct AclList(Arc<Shared>);
+
+struct Shared {
+    entries: Box<[Acl]>,
+    /// See [`AclList::index`].
+    index: OnceLock<Box<dyn Any + Send + Sync + UnwindSafe + RefUnwindSafe>>,
+}
 
 static OPEN: LazyLock<AclList> = LazyLock::new(|| {
     AclList::from(vec![Acl { perms: perms::ALL, id: Id::new("world", "anyone") }])
@@ -118,18 +129,29 @@ impl AclList {
 
     /// The entries in order.
     pub fn entries(&self) -> &[Acl] {
-        &self.0
+        &self.0.entries
     }
 
     /// Whether this is `world:anyone` with all permissions.
     pub fn is_open(&self) -> bool {
-        Arc::ptr_eq(&self.0, &OPEN.0) || *self.0 == *OPEN.0
+        *self == *OPEN
+    }
+
+    /// The server's index of the entries, which is built once for all clones of the list. `None` if
+    /// the list has an index of another type.
+    #[doc(hidden)]
+    pub fn index<T>(&self, build: impl FnOnce(&[Acl]) -> T) -> Option<&T>
+    where
+        T: Any + Send + Sync + UnwindSafe + RefUnwindSafe,
+    {
+        let index: &dyn Any = &**self.0.index.get_or_init(|| Box::new(build(self.entries())));
+        index.downcast_ref()
     }
 
     /// Appends the vector.
     pub fn encode(&self, out: &mut Vec<u8>) {
-        out.put_count(Some(self.0.len()));
-        for acl in self.0.iter() {
+        out.put_count(Some(self.entries().len()));
+        for acl in self.entries() {
             acl.encode(out);
         }
     }
@@ -146,7 +168,39 @@ impl AclList {
 
 impl From<Vec<Acl>> for AclList {
     fn from(entries: Vec<Acl>) -> Self {
-        AclList(entries.into())
+        AclList(Arc::new(Shared { entries: entries.into(), index: OnceLock::new() }))
+    }
+}
+
+impl fmt::Debug for AclList {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        f.debug_tuple("AclList").field(&self.entries()).finish()
+    }
+}
+
+impl PartialEq for AclList {
+    fn eq(&self, other: &Self) -> bool {
+        Arc::ptr_eq(&self.0, &other.0) || self.entries() == other.entries()
+    }
+}
+
+impl Eq for AclList {}
+
+impl PartialOrd for AclList {
+    fn partial_cmp(&self, other: &Self) -> Option<Ordering> {
+        Some(self.cmp(other))
+    }
+}
+
+impl Ord for AclList {
+    fn cmp(&self, other: &Self) -> Ordering {
+        self.entries().cmp(other.entries())
+    }
+}
+
+impl Hash for AclList {
+    fn hash<H: Hasher>(&self, state: &mut H) {
+        self.entries().hash(state);
     }
 }
 

@@ -9,6 +9,9 @@ use crate::memory::allocated;
 /// The open ACL, which nearly all nodes have; it is not reference counted.
 pub(crate) const OPEN: u32 = 0;
 
+/// The shared part of an [`AclList`], without its entries.
+const LIST_HEADER_BYTES: usize = 64;
+
 /// The interned ACLs (`ReferenceCountedACLCache`). A node holds the id of its list.
 pub(crate) struct AclTable {
     /// Number 0 is [`OPEN`]. An unused entry has no references.
@@ -119,7 +122,8 @@ fn list_bytes(list: &AclList) -> usize {
     let texts = |acl: &Acl| allocated(acl.id.scheme().len()) + allocated(acl.id.text().len());
     let entries = list.entries();
     size_of::<Entry>()
-        + allocated(2 * size_of::<usize>() + size_of_val(entries))
+        + LIST_HEADER_BYTES
+        + allocated(size_of_val(entries))
         + entries.iter().map(texts).sum::<usize>()
 }
 

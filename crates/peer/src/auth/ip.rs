@@ -1,5 +1,6 @@
 //! The ip scheme (`IPAuthenticationProvider`): an address, or an address and a prefix length.
 
+use std::collections::BTreeMap;
 use std::net::{IpAddr, Ipv6Addr};
 
 /// The address as `InetAddress.getHostAddress` prints it: IPv6 in eight groups, never shortened.
@@ -24,12 +25,30 @@ pub(super) fn is_valid(text: &str) -> bool {
 
 /// Whether the connection's address lies in the network that the ACL names.
 pub(super) fn matches(address: &str, network: &str) -> bool {
-    let (Some((mut net, bits)), Some(mut addr)) = (parse(network), bytes(address)) else {
-        return false;
-    };
-    mask(&mut net, bits);
-    mask(&mut addr, bits);
-    net == addr
+    let (Some((net, bits)), Some(addr)) = (parse(network), bytes(address)) else { return false };
+    net.len() == addr.len() && prefix(&net, bits) == prefix(&addr, bits)
+}
+
+/// Permissions by network: a lookup takes one search for each prefix length in use.
+#[derive(Default)]
+pub(super) struct Networks(BTreeMap<(usize, usize), BTreeMap<u128, i32>>);
+
+impl Networks {
+    pub(super) fn grant(&mut self, network: &str, perms: i32) {
+        if let Some((address, bits)) = parse(network) {
+            let networks = self.0.entry((address.len(), bits)).or_default();
+            *networks.entry(prefix(&address, bits)).or_default() |= perms;
+        }
+    }
+
+    /// The permissions of all networks that contain the address.
+    pub(super) fn granted(&self, address: &str) -> i32 {
+        let Some(address) = bytes(address) else { return 0 };
+        let same_family = self.0.range((address.len(), 0)..(address.len() + 1, 0));
+        same_family
+            .filter_map(|((_, bits), networks)| networks.get(&prefix(&address, *bits)))
+            .fold(0, |all, perms| all | perms)
+    }
 }
 
 fn parse(text: &str) -> Option<(Vec<u8>, usize)> {
@@ -106,11 +125,10 @@ fn java_int(text: &str, radix: u32) -> Option<i64> {
     i32::from_str_radix(text, radix).ok().map(i64::from)
 }
 
-fn mask(address: &mut [u8], bits: usize) {
-    for (at, byte) in address.iter_mut().enumerate() {
-        let kept = bits.saturating_sub(at * 8).min(8);
-        *byte &= !(0xff_u16 >> kept) as u8;
-    }
+/// The first `bits` bits of an address.
+fn prefix(address: &[u8], bits: usize) -> u128 {
+    let number = address.iter().fold(0, |number: u128, byte| number << 8 | u128::from(*byte));
+    number.checked_shr((address.len() * 8 - bits) as u32).unwrap_or(0)
 }
 
 #[cfg(test)]

@@ -1,6 +1,7 @@
 //! Authentication schemes, ACL evaluation, and the validation of incoming ACLs.
 
 mod digest;
+mod index;
 mod ip;
 mod sasl;
 mod x509;
@@ -10,9 +11,16 @@ use std::net::IpAddr;
 
 use proto::{Acl, AclList, ErrorCode, Id, perms};
 
+use index::AclIndex;
+
 pub use digest::{Algorithm, digest_id};
 pub use sasl::{Sasl, is_valid as is_sasl_name};
 pub use x509::X509;
+
+/// The most identities of one connection. Every check and every forwarded write takes time for each.
+pub const IDS_MAX: usize = 256;
+/// A longer ACL is checked through an index.
+const SCANNED_ENTRIES_MAX: usize = 8;
 
 /// The rules of one server, fixed at start and shared by all threads.
 #[derive(Debug, Clone, Default)]
@@ -93,8 +101,12 @@ impl Rules {
         if self.skip_acl || entries.is_empty() || acl.is_open() || is_super(ids) {
             return Ok(());
         }
-        let granted = |entry: &Acl| entry.perms & wanted != 0 && self.matches(&entry.id, ids);
-        if entries.iter().any(granted) { Ok(()) } else { Err(ErrorCode::NoAuth) }
+        let index = (entries.len() > SCANNED_ENTRIES_MAX).then(|| acl.index(AclIndex::new));
+        let is_granted = match index.flatten() {
+            Some(index) => index.grants(entries, wanted, ids, self),
+            None => self.scan(entries, wanted, ids),
+        };
+        if is_granted { Ok(()) } else { Err(ErrorCode::NoAuth) }
     }
 
     /// Whether an event about a node with this ACL may be shown.
@@ -192,6 +204,10 @@ impl Rules {
             "sasl" => self.sasl.is_some(),
             _ => false,
         }
+    }
+
+    fn scan(&self, entries: &[Acl], wanted: i32, ids: &[Id]) -> bool {
+        entries.iter().any(|entry| entry.perms & wanted != 0 && self.matches(&entry.id, ids))
     }
 
     fn matches(&self, wanted: &Id, ids: &[Id]) -> bool {

@@ -1,5 +1,8 @@
 //! SASL principals: Kerberos names with or without host and realm.
 
+/// The user that matches every entry of the scheme.
+pub(super) const SUPER_USER: &str = "super";
+
 /// The sasl scheme's settings.
 #[derive(Debug, Clone, Default)]
 pub struct Sasl {
@@ -10,7 +13,7 @@ pub struct Sasl {
 impl Sasl {
     /// Whether a user may do what an ACL allows to `wanted`. The user super may do it always.
     pub(super) fn matches(&self, user: &str, wanted: &str) -> bool {
-        user == "super" || user == wanted || self.anybody.as_deref() == Some(wanted)
+        user == SUPER_USER || user == wanted || self.anybody.as_deref() == Some(wanted)
     }
 }
 
