@@ -1,5 +1,5 @@
 use peer::Snapshot;
-use proto::{Data, StatPersisted};
+use proto::{Data, StatPersisted, Zxid};
 use storage::snapshot::{SnapshotTail, SnapshotWriter};
 use storage::{NamedFile, Result};
 use tree::{DataTree, SnapshotCursor};
@@ -13,13 +13,17 @@ pub struct SnapshotJob {
     tail: SnapshotTail,
     cursor: SnapshotCursor,
     nodes: Vec<Node>,
+    /// The paths of `nodes`, concatenated.
+    paths: String,
+    /// The last transaction in the tree at the previous step.
+    last_processed: Zxid,
     is_complete: bool,
 }
 
 /// A node that was collected and is not written yet.
 #[derive(Debug)]
 struct Node {
-    path: String,
+    path_len: usize,
     data: Data,
     acl_key: i64,
     stat: StatPersisted,
@@ -42,6 +46,8 @@ impl SnapshotJob {
             },
             cursor: SnapshotCursor::default(),
             nodes: Vec::new(),
+            paths: String::new(),
+            last_processed: plan.zxid,
             is_complete: false,
         })
     }
@@ -49,9 +55,14 @@ impl SnapshotJob {
     /// Takes the next nodes from the tree, about `count`. No file is touched: the tree may be
     /// locked.
     pub fn collect(&mut self, tree: &DataTree, count: usize) {
+        let last_processed = tree.last_processed();
+        if std::mem::replace(&mut self.last_processed, last_processed) != last_processed {
+            self.writer.note_log_write();
+        }
         self.is_complete = tree.walk_snapshot(&mut self.cursor, count, &mut |node| {
+            self.paths.push_str(node.path);
             self.nodes.push(Node {
-                path: node.path.to_owned(),
+                path_len: node.path.len(),
                 data: node.data.clone(),
                 acl_key: node.acl_key,
                 stat: node.stat,
@@ -64,9 +75,13 @@ impl SnapshotJob {
     /// # Errors
     /// When the file cannot be written.
     pub fn write(&mut self) -> Result<bool> {
+        let mut paths = &*self.paths;
         for node in self.nodes.drain(..) {
-            self.writer.node(&node.path, node.data.bytes(), node.acl_key, &node.stat)?;
+            let (path, rest) = paths.split_at(node.path_len);
+            paths = rest;
+            self.writer.node(path, node.data.bytes(), node.acl_key, &node.stat)?;
         }
+        self.paths.clear();
         Ok(self.is_complete)
     }
 

@@ -7,7 +7,8 @@ use std::sync::Arc;
 use common::*;
 use proto::Zxid;
 use storage::log::LogWriter;
-use storage::vfs::{OsVfs, Vfs};
+use storage::snapshot::{SnapshotOptions, SnapshotTail, SnapshotWriter};
+use storage::vfs::{Crash, OsVfs, Vfs};
 use storage::{DataDirs, Note, RecoveryError, RecoveryOptions};
 
 fn writer(vfs: &Arc<dyn Vfs>) -> LogWriter {
@@ -169,4 +170,30 @@ fn a_large_snapshot_is_the_same_on_the_real_file_system() {
     let written = std::fs::read(tmp.path().join(&name)).unwrap();
     assert!(written.len() > 1 << 20, "{}", written.len());
     assert!(written == mem.read(dirs().snap_dir().join(&name)).unwrap());
+}
+
+#[test]
+fn a_snapshot_takes_short_steps_only_while_the_log_is_in_use() {
+    let write = |is_log_in_use: bool| {
+        let (mem, vfs) = mem();
+        let (dir, options) = (dirs().snap_dir(), SnapshotOptions::default());
+        vfs.create_dir_all(&dir).unwrap();
+        let mut writer = SnapshotWriter::create(vfs, &dir, Zxid(1), options, &[], &[]).unwrap();
+        let mut unsynced_max = 0;
+        for n in 0..30 {
+            if is_log_in_use {
+                writer.note_log_write();
+            }
+            let stat = proto::StatPersisted::default();
+            writer.node(&format!("/{n}"), Some(&[n; 100_000]), -1, &stat).unwrap();
+            mem.sync_dir(&dir).unwrap();
+            let durable = mem.crash(Crash::LoseUnsynced).used_bytes();
+            unsynced_max = unsynced_max.max((u64::from(n) * 100_000).saturating_sub(durable));
+        }
+        let file = writer.finish(&SnapshotTail::default()).unwrap();
+        (unsynced_max, mem.read(file.path).unwrap())
+    };
+    let ((idle, idle_file), (busy, busy_file)) = (write(false), write(true));
+    assert!(idle > 2 << 20 && busy < 600_000, "{idle} {busy}");
+    assert!(idle_file == busy_file);
 }

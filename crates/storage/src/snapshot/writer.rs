@@ -1,6 +1,7 @@
 use std::io::{self, Write};
 use std::path::{Path, PathBuf};
 use std::sync::Arc;
+use std::sync::atomic::{AtomicBool, Ordering::Relaxed};
 
 use proto::{AclList, SessionId, StatPersisted, Zxid};
 
@@ -12,6 +13,11 @@ use crate::{Error, Result};
 
 /// The size of a write, unless the sync step is smaller: a [huge page](Blocks::HUGE_PAGE_BYTES).
 const WRITE_BYTES: u64 = Blocks::HUGE_PAGE_BYTES as u64;
+/// The size of a write and of a sync while the log is in use. The log's fsync waits for the one that
+/// is in progress.
+const SHORT_STEP_BYTES: usize = 256 << 10;
+/// How much is written in short steps after each use of the log.
+const SHORT_STEPS_FOR_BYTES: u64 = 16 << 20;
 /// Room for the last sections, and for the small files that make a snapshot the server's history.
 const RESERVE_BYTES: u64 = 16 << 10;
 
@@ -50,6 +56,7 @@ pub struct SnapshotWriter {
     staged: PathBuf,
     path: PathBuf,
     zxid: Zxid,
+    log_written: Arc<AtomicBool>,
 }
 
 type Output = Compressor<StagedFile>;
@@ -74,9 +81,13 @@ impl SnapshotWriter {
         };
         let file = vfs.open(&staged, mode).map_err(Error::io("create", &staged))?;
         let (dir, path) = (dir.to_path_buf(), dir.join(name));
-        let mut writer = SnapshotWriter { encoder: None, vfs, dir, staged, path, zxid };
+        let log_written = Arc::default();
+        let mut writer =
+            SnapshotWriter { encoder: None, vfs, dir, staged, path, zxid, log_written };
         let blocks = Blocks::new(WRITE_BYTES.min(sync_step) as usize);
-        let file = StagedFile { file, blocks, offset: 0, synced: 0, step };
+        let log_written = Arc::clone(&writer.log_written);
+        let file =
+            StagedFile { file, blocks, offset: 0, synced: 0, step, log_written, short_until: 0 };
         let encoder = Compressor::new(options.compression, file)
             .and_then(|out| SnapshotEncoder::new(out, sessions, acls));
         writer.encoder = Some(encoder.map_err(Error::io("write", &writer.staged))?);
@@ -86,6 +97,12 @@ impl SnapshotWriter {
     /// What the file will be called by.
     pub fn zxid(&self) -> Zxid {
         self.zxid
+    }
+
+    /// Reports that the log is in use. The next 16 MiB are then written and synced in short steps,
+    /// which is slower, but delays each fsync of the log only a little.
+    pub fn note_log_write(&self) {
+        self.log_written.store(true, Relaxed);
     }
 
     /// Adds a node, see [`SnapshotEncoder::node`].
@@ -149,6 +166,10 @@ struct StagedFile {
     offset: u64,
     synced: u64,
     step: u64,
+    /// Set by [`SnapshotWriter::note_log_write`].
+    log_written: Arc<AtomicBool>,
+    /// Steps are short up to this offset.
+    short_until: u64,
 }
 
 impl StagedFile {
@@ -170,7 +191,7 @@ impl StagedFile {
         self.file.write_all_at(bytes, self.offset)?;
         self.offset += bytes.len() as u64;
         self.blocks.clear();
-        if self.offset - self.synced >= self.step {
+        if self.offset - self.synced >= self.step || self.offset <= self.short_until {
             self.file.sync_data()?;
             self.synced = self.offset;
         }
@@ -180,8 +201,13 @@ impl StagedFile {
 
 impl Write for StagedFile {
     fn write(&mut self, bytes: &[u8]) -> io::Result<usize> {
-        let taken = self.blocks.fill(bytes);
-        if self.blocks.is_full() {
+        let room = SHORT_STEP_BYTES - self.blocks.bytes().len() % SHORT_STEP_BYTES;
+        let taken = self.blocks.fill(&bytes[..bytes.len().min(room)]);
+        let ends_step = taken == room;
+        if ends_step && self.log_written.swap(false, Relaxed) {
+            self.short_until = self.offset + SHORT_STEPS_FOR_BYTES;
+        }
+        if self.blocks.is_full() || (ends_step && self.offset < self.short_until) {
             self.write_blocks()?;
         }
         Ok(taken)
