@@ -65,6 +65,9 @@ const fn extension(mut command: Command, help: &'static str) -> Command {
 const FILE: Opt = value("file", "read the data from this file; - is standard input").long("file");
 const RAW: Opt = flag("raw", "print the data exactly, and nothing else").long("raw");
 
+const PAGE_SIZE: Opt =
+    value("page-size", "read the children in pages of this many").long("page-size");
+
 const ADD_WATCH: &str = "[-m mode] path # optional mode is one of [PERSISTENT, \
                          PERSISTENT_RECURSIVE] - default is PERSISTENT_RECURSIVE";
 const RECONFIG: &str = "[-s] [-v version] [[-file path] | [-members serverID=host:port1:port2;\
@@ -172,7 +175,13 @@ pub(crate) static COMMANDS: &[Command] = &[
     deprecated_watch(
         with(
             command("ls", "[-s] [-w] [-R] path", 1),
-            &[flag("?", "help"), flag("s", "stat"), flag("w", "watch"), flag("R", "recurse")],
+            &[
+                flag("?", "help"),
+                flag("s", "stat"),
+                flag("w", "watch"),
+                flag("R", "recurse"),
+                PAGE_SIZE,
+            ],
         ),
         "ls path [watch]",
         "ls [-w] path",

@@ -329,3 +329,17 @@ fn a_script_stops_at_a_typo_with_fail_fast() {
     assert_eq!(output.status.code(), Some(1));
     assert!(fixture.run(&["ls", "/"]).ends_with("[a, zookeeper]\n"));
 }
+
+#[test]
+fn ls_reads_in_pages() {
+    let Some(shell) = Fixture::new("ls_reads_in_pages") else { return };
+    assert!(
+        shell
+            .feed(&["multi"], "create /p\ncreate /p/c\ncreate /p/a\ncreate /p/b\n")
+            .status
+            .success()
+    );
+    assert!(shell.run(&["ls", "--page-size", "2", "/p"]).ends_with("[a, b, c]\n"));
+    let refused = shell.feed(&["ls", "--page-size", "0", "/p"], "");
+    assert!(String::from_utf8_lossy(&refused.stderr).contains("--page-size must be a number"));
+}

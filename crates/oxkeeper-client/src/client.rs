@@ -1,5 +1,5 @@
 use std::sync::Arc;
-use std::sync::atomic::{AtomicU64, Ordering};
+use std::sync::atomic::{AtomicBool, AtomicU64, Ordering};
 use std::time::{Duration, Instant};
 
 use jute::Reader;
@@ -25,6 +25,8 @@ pub struct Client {
     servers: Arc<[Server]>,
     chroot: Chroot,
     next_watcher: Arc<AtomicU64>,
+    /// Whether a server has refused `getChildrenPaginated`.
+    pub(crate) lacks_paging: Arc<AtomicBool>,
 }
 
 /// What another client needs to resume a session; see [`Options::resume`].
@@ -53,7 +55,8 @@ impl Client {
         ConnectString { servers, chroot }: ConnectString,
     ) -> Self {
         let servers = servers.into();
-        Client { commands, status, servers, chroot, next_watcher: Arc::default() }
+        let (next_watcher, lacks_paging) = Default::default();
+        Client { commands, status, servers, chroot, next_watcher, lacks_paging }
     }
 
     /// The servers of the connect string.

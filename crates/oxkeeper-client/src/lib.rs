@@ -57,6 +57,7 @@ mod multi;
 mod new_node;
 mod operations;
 mod options;
+mod paging;
 pub mod path;
 mod pending;
 mod security;
@@ -74,10 +75,11 @@ pub use multi::{Op, OpResult, ReadOp, ReadResult};
 pub use new_node::NewNode;
 pub use operations::Watching;
 pub use options::Options;
+pub use paging::ChildrenPage;
 pub use pending::Pending;
 pub use proto::{
-    Acl, AclList, AddWatchMode, CreateMode, Data, ErrorCode, EventKind, Id, Reconfig, SessionId,
-    Stat, WatcherKind, Zxid, perms,
+    Acl, AclList, AddWatchMode, CreateMode, Data, ErrorCode, EventKind, Id, PageCursor, Reconfig,
+    SessionId, Stat, WatcherKind, Zxid, perms,
 };
 #[cfg(feature = "sasl")]
 pub use sasl::Credentials;

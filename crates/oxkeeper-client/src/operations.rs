@@ -12,7 +12,7 @@ use crate::{Client, Error, NewNode, Pending, Watcher};
 /// Reads that also set a watch, and persistent watches; see [`Client::watching`].
 #[derive(Debug, Clone, Copy)]
 pub struct Watching<'a> {
-    client: &'a Client,
+    pub(crate) client: &'a Client,
     watcher: Option<WatcherId>,
 }
 
@@ -234,7 +234,7 @@ impl Watching<'_> {
         self.read(path, Watched::Added(mode), request, body(|_| Ok(())))
     }
 
-    fn watches(&self) -> bool {
+    pub(crate) fn watches(&self) -> bool {
         self.watcher.is_some()
     }
 
@@ -245,7 +245,7 @@ impl Watching<'_> {
         }
     }
 
-    fn read<'a, T>(
+    pub(crate) fn read<'a, T>(
         &self,
         path: &'a str,
         what: Watched,
@@ -270,7 +270,7 @@ fn data_and_stat(r: &mut Reader<'_>) -> Result<(Data, Stat), Error> {
     Ok((r.buffer()?.into(), Stat::decode(r)?))
 }
 
-fn strings(r: &mut Reader<'_>) -> Result<Vec<String>, Error> {
+pub(crate) fn strings(r: &mut Reader<'_>) -> Result<Vec<String>, Error> {
     let string = |r: &mut Reader<'_>| -> Result<String, jute::Error> {
         Ok(r.string()?.unwrap_or_default().into_owned())
     };

@@ -4,7 +4,7 @@ use std::time::Duration;
 
 use oxkeeper_client::{
     Acl, AclList, AddWatchMode, CreateMode, ErrorCode, Event, EventKind, Id, NewNode, Op, OpResult,
-    Options, ReadOp, ReadResult, Reconfig, State, WatcherKind, perms,
+    Options, PageCursor, ReadOp, ReadResult, Reconfig, State, WatcherKind, perms,
 };
 use testkit::java::{ServerKind, ServerOptions, skip};
 use testkit::process::{Error, ServerProcess};
@@ -228,4 +228,58 @@ async fn an_unreachable_server_is_reported_with_the_reason() {
     let error = options.connect("127.0.0.1:1").await.unwrap_err();
     assert_eq!(error.code(), ErrorCode::ConnectionLoss);
     assert!(error.to_string().contains("refused"), "{error}");
+}
+
+/// Creates `/p` with 25 children in one multi, and returns their sorted names.
+async fn create_family(client: &oxkeeper_client::Client) -> Vec<String> {
+    client.create("/p", "").await.unwrap();
+    let names: Vec<String> = ('a'..'z').map(String::from).collect();
+    let paths: Vec<String> = names.iter().map(|name| format!("/p/{name}")).collect();
+    let creates = paths.iter().map(|path| Op::Create { path, node: "".into() });
+    client.multi(&Vec::from_iter(creates)).await.unwrap();
+    names
+}
+
+#[tokio::test]
+async fn children_come_in_pages() {
+    let Some(server) = server("children_come_in_pages") else { return };
+    let client = session_timeout().connect(&server.connect_string()).await.unwrap();
+    let names = create_family(&client).await;
+    let mut watcher = client.watcher();
+    let watching = client.watching(&watcher);
+
+    let first = watching.children_page("/p", PageCursor::default(), 20).await.unwrap();
+    assert_eq!((first.children.len(), first.stat.num_children), (20, 25));
+    let unwatched = client.remove_watches("/p", WatcherKind::Children, true).await;
+    assert_eq!(unwatched.unwrap_err().code(), ErrorCode::NoWatcher);
+    let last = client.children_page("/p", first.next.unwrap(), 20).await.unwrap();
+    assert_eq!((last.children.len(), last.next), (5, None));
+
+    assert_eq!(watching.children_paged("/p", 4).await.unwrap().0, names);
+    client.delete("/p/a", None).await.unwrap();
+    while !matches!(
+        watcher.next().await.unwrap(),
+        Event::Node { kind: EventKind::NodeChildrenChanged, .. }
+    ) {}
+    assert_eq!(client.children_paged("/none", 4).await.unwrap_err().code(), ErrorCode::NoNode);
+    assert_eq!(client.children_paged("/p", 0).await.unwrap_err().code(), ErrorCode::BadArguments);
+}
+
+#[tokio::test]
+async fn a_server_without_paging_is_asked_for_the_whole_list() {
+    let options = ServerOptions::new().config("maxSessionTimeout", 120_000);
+    let server = match options.start(ServerKind::Java) {
+        Err(why @ Error::PeerMissing { .. }) => {
+            return skip("a_server_without_paging_is_asked_for_the_whole_list", &why);
+        }
+        server => server.unwrap(),
+    };
+    let client = session_timeout().connect(&server.connect_string()).await.unwrap();
+    let names = create_family(&client).await;
+    assert_eq!(client.children_paged("/p", 4).await.unwrap().0, names);
+    // The second time the connection stays, so a request behind it succeeds.
+    let (again, behind) = tokio::join!(client.children_paged("/p", 4), client.sync("/"));
+    assert_eq!((again.unwrap().0, behind), (names, Ok(())));
+    let refused = client.children_page("/p", PageCursor::default(), 4).await.unwrap_err();
+    assert_eq!(refused.code(), ErrorCode::Unimplemented);
 }

@@ -22,6 +22,7 @@ impl Request<'_> {
             Request::GetAcl { .. } => OpCode::GetAcl,
             Request::GetChildren { .. } => OpCode::GetChildren,
             Request::GetChildren2 { .. } => OpCode::GetChildren2,
+            Request::GetChildrenPaginated(_) => OpCode::GetChildrenPaginated,
             Request::GetAllChildrenNumber { .. } => OpCode::GetAllChildrenNumber,
             Request::GetEphemerals { .. } => OpCode::GetEphemerals,
             Request::Sync { .. } => OpCode::Sync,
@@ -70,6 +71,7 @@ impl Request<'_> {
             | Request::GetAllChildrenNumber { path }
             | Request::GetEphemerals { prefix: path }
             | Request::Sync { path } => out.put_string(path.as_deref()),
+            Request::GetChildrenPaginated(page) => page.encode(out),
             Request::SetWatches(watches) => watches.encode(out),
             Request::CheckWatches { path, kind } | Request::RemoveWatches { path, kind } => {
                 out.put_string(path.as_deref());

@@ -14,6 +14,7 @@ mod ids;
 mod multi;
 mod op;
 mod op_class;
+mod page;
 pub mod path;
 mod planted;
 mod reply;
@@ -31,6 +32,7 @@ pub use ids::{ServerId, SessionId, Zxid};
 pub use multi::{MultiHeader, MultiRequest, SubRequest};
 pub use op::{CreateMode, OpCode};
 pub use op_class::{Access, OpClass};
+pub use page::{PageCursor, PageRequest};
 pub use planted::Defect;
 pub use reply::{EventKind, KeeperState, ReplyHeader, WatcherEvent, xid};
 pub use request::{

@@ -25,6 +25,8 @@ pub enum OpCode {
     DeleteContainer = 20,
     CreateTtl = 21,
     MultiRead = 22,
+    /// An extension from LinkedIn's fork.
+    GetChildrenPaginated = 71,
     Auth = 100,
     SetWatches = 101,
     Sasl = 102,
@@ -69,6 +71,7 @@ impl OpCode {
             20 => OpCode::DeleteContainer,
             21 => OpCode::CreateTtl,
             22 => OpCode::MultiRead,
+            71 => OpCode::GetChildrenPaginated,
             100 => OpCode::Auth,
             101 => OpCode::SetWatches,
             102 => OpCode::Sasl,
@@ -107,7 +110,7 @@ impl OpCode {
             OpCode::SetWatches2 => "STW2",
             OpCode::AddWatch => "ADDW",
             OpCode::GetAcl => "GETA",
-            OpCode::GetChildren | OpCode::GetChildren2 => "GETC",
+            OpCode::GetChildren | OpCode::GetChildren2 | OpCode::GetChildrenPaginated => "GETC",
             OpCode::GetAllChildrenNumber => "GETACN",
             OpCode::CheckWatches => "CHKW",
             OpCode::RemoveWatches => "REMW",
@@ -181,6 +184,6 @@ mod tests {
                 code
             })
             .collect();
-        assert_eq!(known.len(), 33);
+        assert_eq!(known.len(), 34);
     }
 }

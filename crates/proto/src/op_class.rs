@@ -47,8 +47,8 @@ impl OpCode {
     pub fn class(self) -> OpClass {
         use OpCode::*;
         match self {
-            Exists | GetData | GetAcl | GetChildren | GetChildren2 | GetAllChildrenNumber
-            | GetEphemerals => OpClass::NodeRead,
+            Exists | GetData | GetAcl | GetChildren | GetChildren2 | GetChildrenPaginated
+            | GetAllChildrenNumber | GetEphemerals => OpClass::NodeRead,
             MultiRead | Ping | WhoAmI | SetWatches | SetWatches2 | CheckWatches | RemoveWatches
             | AddWatch => OpClass::OtherRead,
             Sync => OpClass::Sync,
@@ -140,13 +140,13 @@ mod tests {
 
     #[test]
     fn each_question_selects_its_opcodes() {
-        let reads = [3, 4, 6, 8, 11, 12, 17, 18, 22, 101, 103, 104, 105, 106, 107];
+        let reads = [3, 4, 6, 8, 11, 12, 17, 18, 22, 71, 101, 103, 104, 105, 106, 107];
         assert_eq!(codes(OpCode::is_read), reads);
         assert_eq!(codes(OpCode::is_write), [-11, -10, 1, 2, 5, 7, 14, 15, 16, 19, 21]);
         assert_eq!(codes(OpCode::is_tree_write), [1, 2, 5, 7, 14, 15, 16, 19, 21]);
         assert_eq!(codes(|op| !op.is_client_request()), [-10, -1, 0, 13]);
         let with = |access| codes(|op| op.path_access() == Some(access));
-        assert_eq!(with(Access::Read), [3, 4, 6, 8, 9, 12, 103, 104]);
+        assert_eq!(with(Access::Read), [3, 4, 6, 8, 9, 12, 71, 103, 104]);
         assert_eq!(with(Access::Write), [1, 2, 5, 7, 15, 19, 21]);
     }
 

@@ -4,7 +4,7 @@ use jute::{Error, Put, Reader};
 use thiserror::Error;
 
 use crate::multi::MultiRequest;
-use crate::{AclList, OpCode};
+use crate::{AclList, OpCode, PageRequest};
 
 /// The header of every request after the handshake.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
@@ -170,6 +170,7 @@ pub enum Request<'a> {
     GetAcl { path: Option<Cow<'a, str>> },
     GetChildren { path: Option<Cow<'a, str>>, watch: bool },
     GetChildren2 { path: Option<Cow<'a, str>>, watch: bool },
+    GetChildrenPaginated(PageRequest<'a>),
     GetAllChildrenNumber { path: Option<Cow<'a, str>> },
     GetEphemerals { prefix: Option<Cow<'a, str>> },
     Sync { path: Option<Cow<'a, str>> },
@@ -224,6 +225,7 @@ impl<'a> Request<'a> {
             OpCode::GetAcl => Request::GetAcl { path: r.string()? },
             OpCode::GetChildren => Request::GetChildren { path: r.string()?, watch: r.bool()? },
             OpCode::GetChildren2 => Request::GetChildren2 { path: r.string()?, watch: r.bool()? },
+            OpCode::GetChildrenPaginated => Request::GetChildrenPaginated(PageRequest::decode(r)?),
             OpCode::GetAllChildrenNumber => Request::GetAllChildrenNumber { path: r.string()? },
             OpCode::GetEphemerals => Request::GetEphemerals { prefix: r.string()? },
             OpCode::Sync => Request::Sync { path: r.string()? },

@@ -33,11 +33,12 @@ mod snapshot;
 mod watch;
 
 pub use apply::Applied;
-pub use children::{ChildrenPage, PageCursor, PageLimits, SharedChildren};
+pub use children::{ChildrenPage, PageLimits, SharedChildren};
 pub use data_tree::{DataTree, NodeId, NodeRef, Options};
 pub use digest::{DigestMismatch, node_digest, node_digest_with_stat};
 pub use load::{LoadError, Loader};
 pub use memory::data_bytes;
+pub use owners::SweepCursor;
 pub use proto::ZxidDigest;
 pub use snapshot::{EndedSnapshot, SnapshotCursor, SnapshotNode, SnapshotPlan};
 pub use watch::{Event, WatchSummary, WatcherId, Watches};

@@ -59,12 +59,18 @@ pub(super) async fn ls(cx: &Context<'_>, args: &Arguments) -> Outcome {
         cx.console.part(format!("usage: ls [options] path\n{options}"));
     }
     let path = args.words.get(1).ok_or_else(|| catalog::usage_error("ls"))?;
+    let page_size = args.value("page-size").map(page_size).transpose()?;
     if args.has("R") {
+        if page_size.is_some() {
+            return Err(Failure::new("--page-size cannot be combined with -R"));
+        }
         return ls_recursively(cx, path, args.has("w")).await;
     }
-    let answer =
-        if args.has("w") { cx.watching.children2(path) } else { cx.client.children2(path) };
-    let (mut children, stat) = answer.await?;
+    let reads = if args.has("w") { cx.watching } else { cx.client.reading() };
+    let (mut children, stat) = match page_size {
+        Some(page_size) => reads.children_paged(path, page_size).await?,
+        None => reads.children2(path).await?,
+    };
     children.sort_unstable();
     cx.console.line(format!("[{}]", children.join(", ")));
     if args.has("s") {
@@ -73,6 +79,13 @@ pub(super) async fn ls(cx: &Context<'_>, args: &Arguments) -> Outcome {
     cx.console
         .json(|| json!({ "path": path, "children": children, "stat": format::stat_json(&stat) }));
     Ok(())
+}
+
+fn page_size(word: &str) -> Result<u32, Failure> {
+    let size = word.parse().ok().filter(|size| *size > 0);
+    size.ok_or_else(|| {
+        Failure::new(format!("--page-size must be a number from 1 up, not {word:?}"))
+    })
 }
 
 /// Children are listed before the first of them is entered.

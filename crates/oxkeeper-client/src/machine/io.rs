@@ -44,6 +44,8 @@ pub(crate) enum Watched {
     Exists,
     Data,
     Children,
+    /// Only the last page sets a watch.
+    ChildrenPage,
     Added(AddWatchMode),
 }
 

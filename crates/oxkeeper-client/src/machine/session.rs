@@ -2,14 +2,14 @@ use std::collections::VecDeque;
 use std::time::{Duration, Instant};
 
 use proto::{ErrorCode, OpCode, ReplyHeader, WatcherEvent, Zxid, xid};
-use proto::{EventKind, RequestHeader};
+use proto::{EventKind, PageCursor, RequestHeader};
 
 use super::hosts::Hosts;
 use super::renewal::{Proof, Renewal};
 use super::sasl::SaslExchange;
 use super::timeouts::Timeouts;
 use super::watches::Watches;
-use super::{Call, Input, OnReply, Output, Reply};
+use super::{Call, Input, OnReply, Output, Reply, Watched};
 use crate::path::Chroot;
 use crate::security::SaslClient;
 use crate::{Event, Server, Session, State};
@@ -305,6 +305,7 @@ impl<T> Machine<T> {
         let code = reply.as_ref().err().copied().unwrap_or(0);
         match on_reply {
             OnReply::Nothing => {}
+            OnReply::Watch { what: Watched::ChildrenPage, .. } if !is_last_page(&reply) => {}
             OnReply::Watch { what, path, watcher } => self.watches.add(what, path, watcher, code),
             OnReply::Unwatch { kind, path, local } => {
                 if code == 0 || local {
@@ -367,6 +368,11 @@ impl From<jute::Error> for ProtocolError {
 pub(super) fn put_length(out: &mut Vec<u8>, length: usize) {
     // Jute fields are shorter than 2 GiB, or encoding them has failed already.
     out.extend_from_slice(&(length as u32).to_be_bytes());
+}
+
+fn is_last_page(reply: &Reply) -> bool {
+    let end = reply.as_ref().ok().and_then(|body| body.last_chunk::<{ PageCursor::LEN }>());
+    end.is_some_and(|end| PageCursor::decode_next(&mut jute::Reader::new(end)) == Ok(None))
 }
 
 fn code_after(state: State) -> i32 {

@@ -36,7 +36,7 @@ impl Watches {
             Watched::Exists if missing => EXIST,
             _ if code != 0 => return,
             Watched::Exists | Watched::Data => DATA,
-            Watched::Children => CHILD,
+            Watched::Children | Watched::ChildrenPage => CHILD,
             Watched::Added(AddWatchMode::Persistent) => PERSISTENT,
             Watched::Added(AddWatchMode::PersistentRecursive) => RECURSIVE,
         };

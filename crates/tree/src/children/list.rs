@@ -3,7 +3,6 @@
 use std::collections::VecDeque;
 use std::sync::Arc;
 
-use proto::Zxid;
 use smallvec::SmallVec;
 
 use super::order::Key;
@@ -54,18 +53,20 @@ struct Chunk {
 
 impl ChildList {
     pub(super) fn new(siblings: Siblings<'_>) -> Self {
-        let arena = siblings.arena;
-        // Half the size of whole keys, which matters when a tree is loaded under a memory limit.
-        let mut children: Vec<(Zxid, u32, u32)> =
-            Vec::with_capacity(arena[siblings.parent].child_count() as usize);
-        children.extend(arena.children(siblings.parent).map(|id| {
+        let Siblings { arena, parent, .. } = siblings;
+        let mut list = ChildList { chunks: VecDeque::new(), end: Key::MIN, memory_bytes: 0 };
+        let place = |id: u32| {
             let key = Key::of(&arena[id]);
             (key.czxid, key.position, id)
-        }));
-        children.sort_unstable_by_key(|&(czxid, position, _)| (czxid, position));
-        let mut list = ChildList { chunks: VecDeque::new(), end: Key::MIN, memory_bytes: 0 };
-        for (_, _, id) in children {
-            list.insert(siblings, id);
+        };
+        // Sorting takes 16 bytes for each child, which adds to the peak when a tree is loaded.
+        if arena.children(parent).map(place).is_sorted() {
+            arena.children(parent).for_each(|id| list.insert(siblings, id));
+        } else {
+            let mut places = Vec::with_capacity(arena[parent].child_count() as usize);
+            places.extend(arena.children(parent).map(place));
+            places.sort_unstable();
+            places.into_iter().for_each(|(_, _, id)| list.insert(siblings, id));
         }
         list
     }

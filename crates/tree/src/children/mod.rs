@@ -11,7 +11,7 @@ use hashbrown::HashMap;
 
 use self::list::ChildList;
 pub(crate) use self::list::Siblings;
-pub use self::page::{ChildrenPage, PageCursor, PageLimits};
+pub use self::page::{ChildrenPage, PageLimits};
 use crate::arena::Arena;
 use crate::data_tree::{DataTree, NodeId};
 

@@ -1,20 +1,10 @@
 //! Pages of children, as `getChildrenPaginated` returns them.
 
-use proto::Zxid;
+use proto::PageCursor;
 
 use super::list::{ChildList, LENGTH_BYTES};
 use super::order::{Key, POSITION_MIN};
 use crate::data_tree::{DataTree, NodeId};
-
-/// Where a page begins.
-#[derive(Debug, Clone, Copy, PartialEq, Eq, Default)]
-pub struct PageCursor {
-    /// Children that were created earlier are left out.
-    pub czxid: Zxid,
-    /// Where to begin among the children with exactly that czxid: the value from the previous page,
-    /// or the number of children to skip.
-    pub offset: i32,
-}
 
 /// How large a page may be.
 #[derive(Debug, Clone, Copy)]
