@@ -173,12 +173,15 @@ impl RecoverySink for Rebuild {
         }
     }
 
+    fn upcoming(&mut self, txns: &[(TxnRecord, usize)]) {
+        if let Some(tree) = &self.tree {
+            tree.prefetch_txns(txns.iter().map(|(record, _)| &record.txn));
+        }
+    }
+
     fn progress(&mut self, progress: Progress<'_>) {
         match progress {
-            Progress::Snapshot { path, nodes, expected } => {
-                if let Some((_, loader)) = &mut self.loader {
-                    loader.expect(expected as usize);
-                }
+            Progress::Snapshot { path, nodes } => {
                 info!("reading snapshot {}: {nodes} nodes so far", path.display());
             }
             Progress::Replay { path, txns } => {

@@ -9,6 +9,7 @@ use crate::data_tree::{DataTree, NodeId, client_stat};
 use crate::digest;
 use crate::name::Name;
 use crate::node::{Ext, Node};
+use crate::prefetch::PREFETCH_NODES;
 use crate::quota::{self, StatsTrack};
 use crate::watch::{Event, Watches};
 
@@ -174,7 +175,10 @@ impl Step<'_> {
         multi.parts.reserve_exact(parts.len());
         let failed = parts.iter().any(|part| matches!(part, Txn::Error { .. }));
         let mut after_error = false;
-        for part in parts {
+        for (at, part) in parts.iter().enumerate() {
+            if at % PREFETCH_NODES == 0 && parts.len() >= PREFETCH_NODES / 4 {
+                self.tree.prefetch_txns(parts[at..].iter().take(PREFETCH_NODES));
+            }
             let applied = match part {
                 Txn::Error { code } => {
                     after_error = true;
@@ -396,15 +400,23 @@ impl Step<'_> {
 
     fn close_session(&mut self, paths: Option<&[Arc<str>]>) {
         let session = self.header.client_id;
-        // A node that is already deleted is not an error.
-        for path in paths.unwrap_or_default() {
-            let _ = self.delete(path);
-        }
-        // Old logs have no path list, so all ephemerals are still here.
-        for path in self.tree.ephemerals(session) {
-            let _ = self.delete(&path.into());
-        }
+        self.delete_all(paths.unwrap_or_default());
+        // Old logs have no path list, nor has a session whose paths exceed a record.
+        let mut rest: Vec<Arc<str>> = Vec::new();
+        self.tree.each_ephemeral(session, |path, _| rest.push(path.into()));
+        rest.sort_unstable();
+        self.delete_all(&rest);
         self.tree.owners.close(session);
+    }
+
+    fn delete_all(&mut self, paths: &[Arc<str>]) {
+        for paths in paths.chunks(PREFETCH_NODES) {
+            self.tree.prefetch(paths.iter().map(|path| path.as_bytes()));
+            for path in paths {
+                // A node that is already deleted is not an error.
+                let _ = self.delete(path);
+            }
+        }
     }
 }
 

@@ -2,6 +2,7 @@ use proto::{
     AclList, Data, EphemeralRules, EphemeralType, SessionId, Stat, StatPersisted, Zxid, ZxidDigest,
     path,
 };
+use smallvec::SmallVec;
 
 use crate::acl::{AclTable, OPEN};
 use crate::arena::Arena;
@@ -10,7 +11,7 @@ use crate::digest::{DigestMismatch, Digests, NodeDigest};
 use crate::index::Index;
 use crate::name::Name;
 use crate::node::{Ext, NONE, Node};
-use crate::owners::Owners;
+use crate::owners::{Owners, SweepCursor};
 use crate::path_cache::PathCache;
 use crate::quota::LimitedPaths;
 use crate::snapshot::Snapshot;
@@ -157,13 +158,21 @@ impl DataTree {
         if id == NodeId::ROOT {
             return "/".to_owned();
         }
-        let mut names = Vec::new();
-        let mut node = &self.arena[id.0];
+        let mut path = String::new();
+        self.push_path(id.0, &mut path);
+        path
+    }
+
+    /// Appends the path of a node; that of the root is empty.
+    fn push_path(&self, id: u32, path: &mut String) {
+        let mut names = SmallVec::<[&str; 16]>::new();
+        let mut node = &self.arena[id];
         while node.parent != NONE {
             names.push(node.name.as_str());
             node = &self.arena[node.parent];
         }
-        names.iter().rev().flat_map(|name| ["/", name]).collect()
+        path.reserve(names.iter().map(|name| 1 + name.len()).sum());
+        path.extend(names.iter().rev().flat_map(|name| ["/", name]));
     }
 
     /// The number of nodes as Java shows it: the root counts twice, a new tree has 5.
@@ -235,10 +244,29 @@ impl DataTree {
 
     /// The paths of a session's ephemerals, sorted.
     pub fn ephemerals(&self, session: SessionId) -> impl Iterator<Item = String> + use<> {
-        let mut paths: Vec<String> =
-            self.owners.ephemerals(session).map(|id| self.path(NodeId(id))).collect();
+        let mut paths = Vec::new();
+        self.each_ephemeral(session, |path, _| paths.push(path.to_owned()));
         paths.sort_unstable();
         paths.into_iter()
+    }
+
+    /// Visits a session's ephemerals in an order that differs between servers.
+    pub fn each_ephemeral(&self, session: SessionId, mut visit: impl FnMut(&str, NodeId)) {
+        // Siblings often follow each other, and share the path of their parent.
+        let (mut path, mut parent, mut parent_len) = (String::new(), NONE, 0);
+        for id in self.owners.ephemerals(session) {
+            let node = &self.arena[id];
+            if node.parent != parent {
+                parent = node.parent;
+                path.clear();
+                self.push_path(parent, &mut path);
+                parent_len = path.len();
+            }
+            path.truncate(parent_len);
+            path.push('/');
+            path.push_str(node.name.as_str());
+            visit(&path, NodeId(id));
+        }
     }
 
     /// The sessions that have ephemerals or had some.
@@ -259,6 +287,12 @@ impl DataTree {
     /// The nodes with a TTL.
     pub fn ttls(&self) -> impl Iterator<Item = NodeId> {
         self.owners.ttls().map(NodeId)
+    }
+
+    /// The containers and then the TTL nodes from `cursor` on, each with the cursor behind it. A
+    /// cursor stays valid when the tree changes.
+    pub fn sweep(&self, cursor: SweepCursor) -> impl Iterator<Item = (NodeId, SweepCursor)> {
+        self.owners.sweep(cursor).map(|(id, next)| (NodeId(id), next))
     }
 
     /// The number of nodes below `path`; 0 if there is none.
@@ -321,11 +355,12 @@ impl DataTree {
     /// Adds `node` as the last child of `parent`. The name is not taken.
     pub(crate) fn attach(&mut self, parent: u32, node: Node, path: &str) -> u32 {
         let id = self.link(parent, node, path);
+        self.index.insert(&self.arena, id);
         self.child_lists.added(Siblings { arena: &self.arena, index: &self.index, parent }, id);
         id
     }
 
-    /// As [`DataTree::attach`], but leaves the parent's list of children to the caller.
+    /// As [`DataTree::attach`], but leaves the index and the parent's list of children to the caller.
     pub(crate) fn link(&mut self, parent: u32, mut node: Node, path: &str) -> u32 {
         node.parent = parent;
         self.node_heap_bytes += node.heap_bytes();
@@ -344,7 +379,6 @@ impl DataTree {
             self.arena[id].prev = last;
         }
         self.count_below(parent, 1, bytes);
-        self.index.insert(&self.arena, id);
         self.owners.add(owner, id);
         self.add_digest(path, id);
         id

@@ -9,6 +9,9 @@ use crate::node::{DIGEST_KEPT_ABOVE_BYTES, Node};
 const LOG_INTERVAL: i64 = 128;
 const LOG_MAX: usize = 1024;
 const STAT_BYTES: usize = 60;
+/// The unit in which processors compute a CRC.
+const BLOCK_BYTES: usize = 16;
+const GATHERED_MAX_BYTES: usize = 256;
 
 /// A transaction or snapshot whose digest does not match this tree's.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
@@ -71,22 +74,44 @@ impl<'a> NodeDigest<'a> {
 
     /// A CRC-32, never negative.
     fn compute(self, data: &Data, stat: &StatPersisted) -> i64 {
-        let mut hasher = Hasher::new();
-        hasher.update(self.path.as_bytes());
-        hasher.update(data.bytes().unwrap_or_default());
-        hasher.update(&stat_bytes(stat));
-        i64::from(hasher.finalize())
+        let parts = [self.path.as_bytes(), data.bytes().unwrap_or_default(), &stat_bytes(stat)];
+        let len: usize = parts.iter().map(|part| part.len()).sum();
+        if len > GATHERED_MAX_BYTES {
+            let mut hasher = Hasher::new();
+            parts.iter().for_each(|part| hasher.update(part));
+            return i64::from(hasher.finalize());
+        }
+        // One run of whole blocks is much faster than three short ones.
+        let mut message = [0; GATHERED_MAX_BYTES];
+        let end = len.next_multiple_of(BLOCK_BYTES);
+        let mut at = end - len;
+        for part in parts {
+            message[at..at + part.len()].copy_from_slice(part);
+            at += part.len();
+        }
+        // This is what the initial value of a CRC-32 does.
+        message[end - len..][..4].iter_mut().for_each(|byte| *byte = !*byte);
+        i64::from(!remainder(&message[..end]))
     }
 }
 
-/// A CRC is linear: changing the end of a message changes its CRC by that of the difference, taken
-/// without the initial and the final inversion.
+/// A CRC is linear: changing the end of a message changes its CRC by the [`remainder`] of the
+/// difference.
 pub(crate) fn with_stat(digest: i64, old: &StatPersisted, new: &StatPersisted) -> i64 {
     let (old, new) = (stat_bytes(old), stat_bytes(new));
-    let difference: [u8; STAT_BYTES] = std::array::from_fn(|at| old[at] ^ new[at]);
+    let mut difference = [0; STAT_BYTES.next_multiple_of(BLOCK_BYTES)];
+    let padding = difference.len() - STAT_BYTES;
+    for (at, byte) in difference[padding..].iter_mut().enumerate() {
+        *byte = old[at] ^ new[at];
+    }
+    digest ^ i64::from(remainder(&difference))
+}
+
+/// The CRC-32 without its initial and its final inversion. Leading zeros do not change it.
+fn remainder(message: &[u8]) -> u32 {
     let mut hasher = Hasher::new_with_initial(!0);
-    hasher.update(&difference);
-    digest ^ i64::from(!hasher.finalize())
+    hasher.update(message);
+    !hasher.finalize()
 }
 
 fn stat_bytes(stat: &StatPersisted) -> [u8; STAT_BYTES] {
@@ -227,5 +252,28 @@ impl Digests {
 
     pub(crate) fn first_mismatch(&self) -> Option<DigestMismatch> {
         self.first_mismatch
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn the_digest_is_the_crc_of_path_data_and_stat_at_every_length() {
+        let old = StatPersisted { czxid: Zxid(7), ephemeral_owner: -3, ..StatPersisted::default() };
+        let new = StatPersisted { pzxid: Zxid(1 << 40), cversion: -1, aversion: 2, ..old };
+        for len in 0..300 {
+            let bytes: Vec<u8> = (0..len).map(|at| (at * 31 + len) as u8).collect();
+            for (path, hashed) in [("/", ""), ("/a", "/a"), ("/app/lock", "/app/lock")] {
+                let crc = |stat| {
+                    let message = [hashed.as_bytes(), &bytes, &stat_bytes(stat)].concat();
+                    i64::from(crc32fast::hash(&message))
+                };
+                assert_eq!(node_digest(path, &Data::new(&bytes), &old), crc(&old));
+                assert_eq!(node_digest_with_stat(path, crc(&old), &old, &new), crc(&new));
+            }
+        }
+        assert_eq!(node_digest_with_stat("/zookeeper/quota", 0, &old, &new), 0);
     }
 }

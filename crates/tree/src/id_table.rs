@@ -2,6 +2,8 @@ use hashbrown::HashTable;
 
 /// A shard of this capacity or less does not shrink.
 const SHRINK_ABOVE: usize = 32;
+/// The batches of 1,024 shards take at most 4 MiB.
+const BATCH_IDS: usize = 512;
 
 /// A hash table of ids whose keys are stored elsewhere.
 ///
@@ -45,12 +47,27 @@ impl<const SHARDS: usize> IdTable<SHARDS> {
         }
     }
 
-    /// Makes room for `total` ids. A shard that gets more than its part grows later.
-    pub(crate) fn reserve(&mut self, total: usize) {
-        for shard in 0..SHARDS {
-            let more = (total / SHARDS).saturating_sub(self.shards[shard].len());
-            self.resize(shard, |table| table.reserve(more, rehash));
-        }
+    /// Adds the ids that `batches` holds for one shard, and returns the first that `is_same` as one
+    /// already here.
+    pub(crate) fn insert_batch(
+        &mut self,
+        batches: &mut Batches<SHARDS>,
+        shard: usize,
+        is_same: impl Fn(u32, u32) -> bool,
+    ) -> Option<u32> {
+        let batch = &mut batches.0[shard];
+        let mut duplicate = None;
+        self.resize(shard, |table| {
+            table.reserve(batch.len(), rehash);
+            for new in batch.drain(..) {
+                let is_equal = |old: &Entry| old.half == new.half && is_same(old.id, new.id);
+                if table.find(rehash(&new), is_equal).is_some() {
+                    duplicate = duplicate.or(Some(new.id));
+                }
+                table.insert_unique(rehash(&new), new, rehash);
+            }
+        });
+        duplicate
     }
 
     /// The id with this hash for which `is_it` holds.
@@ -59,6 +76,13 @@ impl<const SHARDS: usize> IdTable<SHARDS> {
         let found =
             self.shards[shard].find(in_table(half), |entry| entry.half == half && is_it(entry.id));
         found.map(|entry| entry.id)
+    }
+
+    /// The id in the first bucket for this hash, near which an insertion would write.
+    pub(crate) fn bucket(&self, hash: u64) -> Option<&u32> {
+        let (shard, half) = Self::split(hash);
+        let table = &self.shards[shard];
+        table.get_bucket(half as usize & (table.num_buckets() - 1)).map(|entry| &entry.id)
     }
 
     pub(crate) fn memory_bytes(&self) -> usize {
@@ -74,6 +98,27 @@ impl<const SHARDS: usize> IdTable<SHARDS> {
 
     fn split(hash: u64) -> (usize, u32) {
         (hash as usize % SHARDS, (hash >> 32) as u32)
+    }
+}
+
+/// Ids that wait to be inserted, by shard. In a large table each single insertion misses the cache
+/// and the TLB; the insertions of a batch share both.
+pub(crate) struct Batches<const SHARDS: usize>(Box<[Vec<Entry>]>);
+
+impl<const SHARDS: usize> Batches<SHARDS> {
+    pub(crate) fn new() -> Self {
+        Batches((0..SHARDS).map(|_| Vec::new()).collect())
+    }
+
+    /// Returns whether the batch of the shard is full.
+    pub(crate) fn push(&mut self, hash: u64, id: u32) -> bool {
+        let (shard, half) = IdTable::<SHARDS>::split(hash);
+        self.0[shard].push(Entry { id, half });
+        self.0[shard].len() == BATCH_IDS
+    }
+
+    pub(crate) fn shard(hash: u64) -> usize {
+        IdTable::<SHARDS>::split(hash).0
     }
 }
 

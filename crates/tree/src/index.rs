@@ -3,12 +3,14 @@ use std::hash::{BuildHasher, Hasher};
 use foldhash::quality::FixedState;
 
 use crate::arena::Arena;
-use crate::id_table::IdTable;
+use crate::id_table::{Batches, IdTable};
+
+const SHARDS: usize = 1024;
 
 /// Finds the child of a node by its name. A resize moves a thousandth of the entries.
 pub(crate) struct Index {
     hasher: FixedState,
-    ids: IdTable<1024>,
+    ids: IdTable<SHARDS>,
 }
 
 /// The hash of a parent and a name.
@@ -32,9 +34,9 @@ impl Index {
         self.ids.find(key.0, |_| true)
     }
 
-    /// Makes room for `total` nodes.
-    pub(crate) fn reserve(&mut self, total: usize) {
-        self.ids.reserve(total);
+    /// A node that is stored where the search for `key` begins.
+    pub(crate) fn neighbour(&self, key: IndexKey) -> Option<&u32> {
+        self.ids.bucket(key.0)
     }
 
     /// Adds a node that is in the arena with its parent set, and not yet here.
@@ -61,5 +63,52 @@ impl Index {
         hasher.write_u32(parent);
         hasher.write(name);
         IndexKey(hasher.finish())
+    }
+}
+
+/// Fills an index in batches, while a tree is loaded.
+pub(crate) struct IndexLoader {
+    batches: Batches<SHARDS>,
+    /// The first node with the parent and the name of another.
+    duplicate: Option<u32>,
+}
+
+impl IndexLoader {
+    pub(crate) fn new() -> Self {
+        IndexLoader { batches: Batches::new(), duplicate: None }
+    }
+
+    /// As [`Index::insert`], but only [`IndexLoader::find`] is sure to find the node.
+    pub(crate) fn insert(&mut self, index: &mut Index, arena: &Arena, id: u32) {
+        let IndexKey(hash) = index.key_of(arena, id);
+        if self.batches.push(hash, id) {
+            self.flush(index, arena, Batches::<SHARDS>::shard(hash));
+        }
+    }
+
+    pub(crate) fn find(
+        &mut self,
+        index: &mut Index,
+        arena: &Arena,
+        parent: u32,
+        name: &[u8],
+    ) -> Option<u32> {
+        index.find(arena, parent, name).or_else(|| {
+            self.flush(index, arena, Batches::<SHARDS>::shard(index.key(parent, name).0));
+            index.find(arena, parent, name)
+        })
+    }
+
+    /// Completes the index. Returns a node that was inserted twice.
+    pub(crate) fn finish(mut self, index: &mut Index, arena: &Arena) -> Option<u32> {
+        (0..SHARDS).for_each(|shard| self.flush(index, arena, shard));
+        self.duplicate
+    }
+
+    fn flush(&mut self, index: &mut Index, arena: &Arena, shard: usize) {
+        let place = |id: u32| (arena[id].parent, arena[id].name.as_bytes());
+        let is_same = |one, other| place(one) == place(other);
+        let duplicate = index.ids.insert_batch(&mut self.batches, shard, is_same);
+        self.duplicate = self.duplicate.or(duplicate);
     }
 }

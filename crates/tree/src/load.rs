@@ -8,6 +8,7 @@ use thiserror::Error;
 use crate::acl::{self, OPEN};
 use crate::children::{ChildLists, Siblings};
 use crate::data_tree::{DataTree, NodeId, Options};
+use crate::index::IndexLoader;
 use crate::name::Name;
 use crate::node::Node;
 use crate::quota;
@@ -35,8 +36,12 @@ pub struct Loader {
     /// Maps the snapshot's ACL keys to interned ids.
     acls: HashMap<i64, u32, FixedState>,
     root_seen: bool,
-    /// The parent of the last node: siblings often follow each other.
-    parent: (String, NodeId),
+    index: IndexLoader,
+    /// The path of the last node.
+    path: String,
+    /// That node and those above it but the root, each with the length of its path. The parent of
+    /// the next node is mostly among them.
+    ancestors: Vec<(usize, u32)>,
     /// The nodes that get a list of their children. Sorting once is faster than inserting each.
     listed: BTreeSet<u32>,
 }
@@ -48,7 +53,9 @@ impl Loader {
             tree: DataTree::with_root_only(options),
             acls: HashMap::default(),
             root_seen: false,
-            parent: (String::new(), NodeId::ROOT),
+            index: IndexLoader::new(),
+            path: String::new(),
+            ancestors: Vec::new(),
             listed: BTreeSet::new(),
         };
         for (key, list) in acls {
@@ -60,13 +67,8 @@ impl Loader {
         loader
     }
 
-    /// Reserves space for about this many nodes in total.
-    pub fn expect(&mut self, nodes: usize) {
-        // The estimate is far too high where small nodes come before large ones.
-        self.tree.index.reserve(nodes.min(4 * self.tree.arena.count()));
-    }
-
-    /// Adds a node: the root first with the empty path, parents before children.
+    /// Adds a node: the root first with the empty path, parents before children. A path that
+    /// occurs twice is reported by [`Loader::finish`].
     pub fn node(
         &mut self,
         path: &str,
@@ -88,14 +90,13 @@ impl Loader {
         }
         let parent =
             self.parent(parent_path).ok_or_else(|| LoadError::NoParent(path.to_owned()))?;
-        if self.tree.child(parent, name).is_some() {
-            return Err(LoadError::Duplicate(path.to_owned()));
-        }
         let acl = self.use_acl(acl_key);
         let node = Node::new(Name::new(name), data, acl, &stat);
-        let id = self.tree.link(parent.0, node, path);
+        let id = self.tree.link(parent, node, path);
+        self.index.insert(&mut self.tree.index, &self.tree.arena, id);
+        self.descend(name, id);
         if ChildLists::is_needed(&self.tree.arena, id) {
-            self.listed.insert(parent.0);
+            self.listed.insert(parent);
         }
         Ok(())
     }
@@ -113,6 +114,9 @@ impl Loader {
             self.tree.acls.release(id);
         }
         let mut tree = self.tree;
+        if let Some(id) = self.index.finish(&mut tree.index, &tree.arena) {
+            return Err(LoadError::Duplicate(tree.path(NodeId(id))));
+        }
         for parent in self.listed {
             tree.child_lists.build(Siblings { arena: &tree.arena, index: &tree.index, parent });
         }
@@ -133,14 +137,27 @@ impl Loader {
         Ok(())
     }
 
-    fn parent(&mut self, path: &str) -> Option<NodeId> {
-        if self.parent.0 != path {
-            let id = self.tree.find(path)?;
-            self.parent.0.clear();
-            self.parent.0.push_str(path);
-            self.parent.1 = id;
+    /// Finds the node at `path` and makes it the last of the ancestors.
+    fn parent(&mut self, path: &str) -> Option<u32> {
+        let common = common_len(path.as_bytes(), self.path.as_bytes());
+        let is_above = |len| len <= common && path.as_bytes().get(len).is_none_or(|b| *b == b'/');
+        while self.ancestors.pop_if(|(len, _)| !is_above(*len)).is_some() {}
+        let (len, mut id) = self.ancestors.last().copied().unwrap_or((0, NodeId::ROOT.0));
+        self.path.truncate(len);
+        if len < path.len() {
+            for name in path[len..].strip_prefix('/')?.split('/') {
+                let DataTree { index, arena, .. } = &mut self.tree;
+                id = self.index.find(index, arena, id, name.as_bytes())?;
+                self.descend(name, id);
+            }
         }
-        Some(self.parent.1)
+        Some(id)
+    }
+
+    fn descend(&mut self, name: &str, id: u32) {
+        self.path.push('/');
+        self.path.push_str(name);
+        self.ancestors.push((self.path.len(), id));
     }
 
     fn use_acl(&mut self, key: i64) -> u32 {
@@ -155,6 +172,13 @@ impl Loader {
             }
         }
     }
+}
+
+fn common_len(one: &[u8], other: &[u8]) -> usize {
+    if other.starts_with(one) {
+        return one.len();
+    }
+    one.iter().zip(other).take_while(|(one, other)| one == other).count()
 }
 
 impl DataTree {

@@ -7,6 +7,13 @@ use crate::memory::OWNED_ID_BYTES;
 /// A session's entry, and the first node of its set.
 const SESSION_BYTES: usize = 112;
 
+/// How far a sweep of containers and TTL nodes has come; the default is its beginning.
+#[derive(Debug, Clone, Copy, Default)]
+pub struct SweepCursor {
+    container: u32,
+    ttl: u32,
+}
+
 /// The nodes that are deleted automatically: ephemerals, containers and TTL nodes.
 pub(crate) struct Owners {
     rules: EphemeralRules,
@@ -90,6 +97,13 @@ impl Owners {
 
     pub(crate) fn ttls(&self) -> impl Iterator<Item = u32> {
         self.ttls.iter().copied()
+    }
+
+    pub(crate) fn sweep(&self, from: SweepCursor) -> impl Iterator<Item = (u32, SweepCursor)> {
+        let containers = self.containers.range(from.container..);
+        let containers = containers.map(|&id| (id, SweepCursor { container: id + 1, ttl: 0 }));
+        let ttls = self.ttls.range(from.ttl..);
+        containers.chain(ttls.map(|&id| (id, SweepCursor { container: u32::MAX, ttl: id + 1 })))
     }
 
     pub(crate) fn memory_bytes(&self) -> usize {

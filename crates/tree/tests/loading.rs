@@ -24,10 +24,22 @@ fn what_is_no_tree_is_refused_by_name() {
     assert_eq!(node(&mut loader, "a", -1), Err(LoadError::BadPath("a".into())));
     assert_eq!(node(&mut loader, "/", -1), Err(LoadError::BadPath("/".into())));
     node(&mut loader, "/a", -1).unwrap();
-    assert_eq!(node(&mut loader, "/a", -1), Err(LoadError::Duplicate("/a".into())));
     assert_eq!(node(&mut loader, "/a/", -1), Err(LoadError::BadPath("/a/".into())));
     assert!(loader.finish(Zxid(1), None).is_ok());
     assert_eq!(Loader::new(options(), &[]).finish(Zxid(1), None).err(), Some(LoadError::NoRoot));
+}
+
+#[test]
+fn a_path_that_occurs_twice_is_refused_however_far_apart() {
+    for between in [0, 3000] {
+        let mut loader = Loader::new(options(), &[]);
+        let others = (0..between).flat_map(|n| [format!("/{n}"), format!("/{}/{n}", n / 2)]);
+        let first = ["", "/a", "/a/b"].map(String::from);
+        for path in first.into_iter().chain(others).chain(["/a/b".to_owned()]) {
+            node(&mut loader, &path, -1).unwrap();
+        }
+        assert_eq!(loader.finish(Zxid(1), None).err(), Some(LoadError::Duplicate("/a/b".into())));
+    }
 }
 
 #[test]

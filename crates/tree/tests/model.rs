@@ -88,6 +88,10 @@ fn compare(world: &mut World, model: &mut Model) {
     let bytes =
         model.nodes.iter().map(|(path, (data, ..))| path.encode_utf16().count() + data.len());
     assert_eq!(tree.approximate_data_size(), bytes.sum::<usize>() as i64 + 1);
+    for path in model.nodes.keys().filter(|path| !path.is_empty()) {
+        let below = model.nodes.keys().filter(|other| other.starts_with(&format!("{path}/")));
+        assert_eq!(tree.all_children_number(path), below.count(), "{path}");
+    }
     let watches: usize = model.watches.iter().map(|table| table.len()).sum();
     assert_eq!(world.watches.watch_count(), watches);
     assert_eq!(world.recipients(), std::mem::take(&mut model.events));

@@ -43,7 +43,11 @@ pub(crate) fn standalone_peer(
 /// Frees the tree before another is loaded, so that memory for one is enough.
 pub(crate) fn free_tree(shared: &Shared) {
     let empty = DataTree::new(shared.tree().options());
-    let old = std::mem::replace(&mut *shared.tree_mut(), empty);
+    replace_tree(shared, empty);
+}
+
+fn replace_tree(shared: &Shared, tree: DataTree) {
+    let old = std::mem::replace(&mut *shared.tree_mut(), tree);
     // Freeing is slow, so it happens outside the lock.
     drop(old);
 }
@@ -61,7 +65,7 @@ pub(crate) fn share(shared: &Shared, loaded: Loaded, took: Duration) -> Restored
     );
     let metrics = &shared.metrics;
     metrics.count(Counter::DigestMismatchesCount, tree.digest_mismatches() as i64);
-    *shared.tree_mut() = tree;
+    replace_tree(shared, tree);
     metrics.basic(Basic::Dbinittime).add(took_ms);
     metrics.basic(Basic::StartupSnapLoadTime).add(took_ms);
     if txns > 0 {

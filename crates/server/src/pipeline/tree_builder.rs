@@ -15,6 +15,8 @@ use storage::{Progress, RecoverySink};
 /// The batch size: large enough to amortize the hand-over, small enough to keep both threads busy.
 const BATCH: usize = 1024;
 const BATCH_BYTES: usize = 1 << 20;
+/// How many transactions have their nodes prefetched together.
+const PREFETCH_TXNS: usize = 64;
 /// How many batches may wait.
 const BATCHES_WAITING: usize = 4;
 
@@ -51,7 +53,7 @@ enum Piece {
     End(SnapshotTail),
     Skipped(Vec<(Zxid, usize)>),
     Txns(Vec<(TxnRecord, usize)>),
-    NodesExpected { path: PathBuf, nodes: u64, expected: u64 },
+    NodesRead { path: PathBuf, nodes: u64 },
     TxnsReplayed { path: PathBuf, txns: u64 },
 }
 
@@ -104,10 +106,16 @@ fn build(sink: &mut dyn RecoverySink, incoming: &Receiver<Piece>, verdicts: &Syn
                 txns.into_iter().for_each(|(zxid, len_bytes)| sink.skipped_txn(zxid, len_bytes));
             }
             Piece::Txns(txns) => {
-                txns.into_iter().for_each(|(record, len_bytes)| sink.txn(record, len_bytes));
+                let mut txns = txns.into_iter();
+                while txns.len() > 0 {
+                    let count = txns.len().min(PREFETCH_TXNS);
+                    sink.upcoming(&txns.as_slice()[..count]);
+                    let next = txns.by_ref().take(count);
+                    next.for_each(|(record, len_bytes)| sink.txn(record, len_bytes));
+                }
             }
-            Piece::NodesExpected { path, nodes, expected } => {
-                sink.progress(Progress::Snapshot { path: &path, nodes, expected });
+            Piece::NodesRead { path, nodes } => {
+                sink.progress(Progress::Snapshot { path: &path, nodes });
             }
             Piece::TxnsReplayed { path, txns } => {
                 sink.progress(Progress::Replay { path: &path, txns });
@@ -213,9 +221,7 @@ impl RecoverySink for Reading {
     fn progress(&mut self, progress: Progress<'_>) {
         let owned = Path::to_path_buf;
         self.send_alone(match progress {
-            Progress::Snapshot { path, nodes, expected } => {
-                Piece::NodesExpected { path: owned(path), nodes, expected }
-            }
+            Progress::Snapshot { path, nodes } => Piece::NodesRead { path: owned(path), nodes },
             Progress::Replay { path, txns } => Piece::TxnsReplayed { path: owned(path), txns },
         });
     }
@@ -285,7 +291,7 @@ mod tests {
             sink.node(SnapshotNode { path, data, acl_key: 1, stat: StatPersisted::default() })?;
         }
         let path = Path::new("snapshot.7");
-        sink.progress(Progress::Snapshot { path, nodes: 1034, expected: 1034 });
+        sink.progress(Progress::Snapshot { path, nodes: 1034 });
         sink.end_snapshot(&SnapshotTail::default())?;
         sink.skipped_txn(Zxid(7), 50);
         for zxid in 8..12 {

@@ -77,9 +77,7 @@ impl Recovery<'_> {
             }
             nodes += 1;
             if nodes % PROGRESS_EVERY == 0 {
-                let rest = file.len.saturating_sub(reader.bytes_read());
-                let expected = nodes + rest * nodes / reader.bytes_read().max(1);
-                self.sink.progress(Progress::Snapshot { path: &file.path, nodes, expected });
+                self.sink.progress(Progress::Snapshot { path: &file.path, nodes });
             }
         }
         let tail = reader.finish().map_err(text)?;

@@ -23,6 +23,9 @@ pub trait RecoverySink {
     /// A transaction after the snapshot, and its length in the log. That applying it fails (no such
     /// node) is no error.
     fn txn(&mut self, record: TxnRecord, len_bytes: usize);
+
+    /// Announces the next transactions, so that their nodes can be prefetched.
+    fn upcoming(&mut self, _txns: &[(TxnRecord, usize)]) {}
     /// A log record that the snapshot holds and that recovery passes over. It is there to be
     /// replayed for others ([`crate::entries`]).
     fn skipped_txn(&mut self, _zxid: Zxid, _len_bytes: usize) {}
@@ -43,8 +46,6 @@ pub enum Progress<'a> {
         path: &'a Path,
         /// Nodes read so far.
         nodes: u64,
-        /// The estimated total, extrapolated from what was read.
-        expected: u64,
     },
     /// Logs are being replayed.
     Replay {

@@ -90,11 +90,6 @@ impl SnapshotReader {
         self.nodes
     }
 
-    /// Bytes of the uncompressed stream that were read.
-    pub fn bytes_read(&self) -> u64 {
-        self.input.offset
-    }
-
     /// The next node; `None` after the last.
     pub fn next_node(&mut self) -> Result<Option<SnapshotNode<'_>>> {
         let Some(len) = self.next_record()?.map(<[u8]>::len) else { return Ok(None) };

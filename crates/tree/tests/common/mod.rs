@@ -203,14 +203,8 @@ pub fn walk(
 pub fn reload(tree: &mut DataTree) -> DataTree {
     let plan = tree.begin_snapshot().expect("no snapshot is running");
     let mut loader = Loader::new(tree.options(), &plan.acls);
-    let mut nodes = 0;
     tree.walk_snapshot(&mut SnapshotCursor::default(), usize::MAX, &mut |node| {
         loader.node(node.path, node.data.clone(), node.acl_key, node.stat).expect(node.path);
-        nodes += 1;
-        if nodes % 5 == 0 {
-            // Now and then, and never quite right.
-            loader.expect(1000 * nodes);
-        }
     });
     drop(tree.end_snapshot());
     loader.finish(plan.zxid, Some(plan.digest)).expect("a whole snapshot")
