@@ -233,7 +233,7 @@ async fn an_unreachable_server_is_reported_with_the_reason() {
 /// Creates `/p` with 25 children in one multi, and returns their sorted names.
 async fn create_family(client: &oxkeeper_client::Client) -> Vec<String> {
     client.create("/p", "").await.unwrap();
-    let names: Vec<String> = ('a'..'z').map(String::from).collect();
+    let names: Vec<String> = ('a'..='y').map(String::from).collect();
     let paths: Vec<String> = names.iter().map(|name| format!("/p/{name}")).collect();
     let creates = paths.iter().map(|path| Op::Create { path, node: "".into() });
     client.multi(&Vec::from_iter(creates)).await.unwrap();
