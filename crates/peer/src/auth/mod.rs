@@ -19,6 +19,8 @@ pub use x509::X509;
 
 /// The most identities of one connection. Every check and every forwarded write takes time for each.
 pub const IDS_MAX: usize = 256;
+/// The limit of the parts of a multi times the identities of its client.
+const MULTI_CHECKS_MAX: usize = 1_000_000;
 /// A longer ACL is checked through an index.
 const SCANNED_ENTRIES_MAX: usize = 8;
 
@@ -246,6 +248,12 @@ impl Ensemble {
     }
 }
 
+/// Whether a multi may have this many parts: each is checked against every identity while the tree
+/// is locked. With up to 16 identities only the size of the request limits it.
+pub(crate) fn admits_multi(parts: usize, ids: &[Id]) -> bool {
+    ids.len() <= 16 || parts.saturating_mul(ids.len()) <= MULTI_CHECKS_MAX
+}
+
 /// The entries without repetitions (`PrepRequestProcessor.removeDuplicates`).
 ///
 /// Java compares an entry with those before it by permissions, then scheme, then id, and fails
@@ -299,6 +307,13 @@ mod tests {
         assert_eq!(rules().check(&list, perms::WRITE, &[]), Err(ErrorCode::NoAuth));
         assert_eq!(rules().check(&list, perms::WRITE, &[Id::new("super", "")]), Ok(()));
         assert_eq!(rules().check(&AclList::empty(), perms::WRITE, &[]), Ok(()));
+    }
+
+    #[test]
+    fn only_many_identities_limit_a_multi() {
+        let ids = vec![Id::new("digest", "u:h"); 250];
+        assert!(admits_multi(4000, &ids) && !admits_multi(4001, &ids));
+        assert!(admits_multi(usize::MAX, &ids[..16]));
     }
 
     #[test]
