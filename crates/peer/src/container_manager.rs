@@ -1,19 +1,24 @@
 use std::collections::VecDeque;
 
 use proto::{EphemeralType, StatPersisted};
-use tree::{DataTree, NodeRef};
+use tree::{DataTree, NodeRef, SweepCursor};
 
 use crate::{Now, Settings};
 
+/// How many nodes a sweep looks at before it lets requests run.
+const SWEEP_STEP_NODES: usize = 2048;
+
 /// Finds empty containers and expired TTL nodes (`ContainerManager`).
 ///
-/// Every `container_check_ms` it lists candidates and then gives them out one by one, at most
-/// `container_max_per_minute`.
+/// Every `container_check_ms` it sweeps them in steps and gives the candidates out one by one, at
+/// most `container_max_per_minute`.
 #[derive(Debug)]
 pub(crate) struct ContainerManager {
     next_check_ms: i64,
     next_delete_ms: i64,
     candidates: VecDeque<String>,
+    /// Where an unfinished sweep goes on, and when.
+    sweep: Option<(SweepCursor, i64)>,
 }
 
 impl ContainerManager {
@@ -22,12 +27,17 @@ impl ContainerManager {
             next_check_ms: now_ms + settings.container_check_ms.max(1),
             next_delete_ms: now_ms,
             candidates: VecDeque::new(),
+            sweep: None,
         }
     }
 
     /// When to call [`ContainerManager::poll`] next.
     pub(crate) fn next_ms(&self) -> i64 {
-        if self.candidates.is_empty() { self.next_check_ms } else { self.next_delete_ms }
+        match self.sweep {
+            _ if !self.candidates.is_empty() => self.next_delete_ms,
+            Some((_, at_ms)) => at_ms,
+            None => self.next_check_ms,
+        }
     }
 
     /// The next node to delete, if it is time for one.
@@ -37,9 +47,8 @@ impl ContainerManager {
         now: Now,
         tree: &DataTree,
     ) -> Option<String> {
-        if self.candidates.is_empty() && now.monotonic_ms >= self.next_check_ms {
-            self.next_check_ms = now.monotonic_ms + settings.container_check_ms.max(1);
-            self.candidates = candidates(settings, now.wall_ms, tree);
+        if self.candidates.is_empty() && now.monotonic_ms >= self.next_ms() {
+            self.step(settings, now, tree);
         }
         if now.monotonic_ms < self.next_delete_ms {
             return None;
@@ -49,9 +58,23 @@ impl ContainerManager {
         self.next_delete_ms = now.monotonic_ms + interval_ms;
         Some(path)
     }
+
+    fn step(&mut self, settings: &Settings, now: Now, tree: &DataTree) {
+        if self.sweep.is_none() {
+            self.next_check_ms = now.monotonic_ms + settings.container_check_ms.max(1);
+        }
+        let (mut cursor, _) = self.sweep.unwrap_or_default();
+        for (id, next) in tree.sweep(cursor).take(SWEEP_STEP_NODES) {
+            if is_candidate(settings, now.wall_ms, tree.node(id)) {
+                self.candidates.push_back(tree.path(id));
+            }
+            cursor = next;
+        }
+        self.sweep = tree.sweep(cursor).next().map(|_| (cursor, now.monotonic_ms + 1));
+    }
 }
 
-fn candidates(settings: &Settings, wall_ms: i64, tree: &DataTree) -> VecDeque<String> {
+fn is_candidate(settings: &Settings, wall_ms: i64, node: NodeRef<'_>) -> bool {
     let idle_ms = |stat: &StatPersisted| wall_ms - stat.mtime_ms;
     let unused = |stat: &StatPersisted| {
         let never_used_ms = settings.container_never_used_ms;
@@ -62,14 +85,7 @@ fn candidates(settings: &Settings, wall_ms: i64, tree: &DataTree) -> VecDeque<St
         Ok(EphemeralType::Ttl(ttl_ms)) => ttl_ms != 0 && idle_ms(stat) > ttl_ms,
         _ => false,
     };
-    let childless = |node: &NodeRef<'_>| node.child_count() == 0;
-    let containers = tree.containers().filter(|id| {
-        let node = tree.node(*id);
-        childless(&node) && unused(&node.persisted())
-    });
-    let ttls = tree.ttls().filter(|id| {
-        let node = tree.node(*id);
-        childless(&node) && expired(&node.persisted())
-    });
-    containers.chain(ttls).map(|id| tree.path(id)).collect()
+    let is_container = node.ephemeral_type() == EphemeralType::Container;
+    let stat = node.persisted();
+    node.child_count() == 0 && if is_container { unused(&stat) } else { expired(&stat) }
 }

@@ -21,6 +21,7 @@ mod apply;
 pub mod auth;
 mod batch_capacity;
 mod checkpoint;
+mod children_page;
 mod clients;
 mod container_manager;
 mod eager_acl;

@@ -4,8 +4,8 @@ use std::sync::Arc;
 use foldhash::fast::FixedState;
 use hashbrown::HashMap;
 use hashbrown::hash_map::Entry;
-use proto::{AclList, Data, SessionId, StatPersisted, Zxid};
-use tree::{DataTree, node_digest};
+use proto::{AclList, Data, SessionId, StatPersisted, Zxid, path};
+use tree::{DataTree, node_digest, node_digest_with_stat};
 
 /// A node as it will be once everything proposed is applied (`ChangeRecord`).
 #[derive(Debug, Clone)]
@@ -118,6 +118,52 @@ impl Outstanding {
         self.insert(path, Change { zxid, state: Some(state) });
     }
 
+    /// As [`Outstanding::set`] for a change that leaves the data alone, which is then not read.
+    pub(crate) fn change(
+        &mut self,
+        tree: &DataTree,
+        zxid: Zxid,
+        path: Arc<str>,
+        mut state: NodeState,
+        change: impl FnOnce(&mut NodeState),
+    ) {
+        let old = state.stat;
+        change(&mut state);
+        if self.with_digest {
+            let digest = node_digest_with_stat(&path, state.digest, &old, &state.stat);
+            self.advance_digest(tree, digest.wrapping_sub(state.digest));
+            state.digest = digest;
+        }
+        self.insert(path, Change { zxid, state: Some(state) });
+    }
+
+    /// The nodes of `session`, proposed ones included, go with the transaction `zxid`. Returns their
+    /// paths, sorted. The cost is independent of other proposals: the sessions of a whole data centre
+    /// may end in one tick.
+    pub(crate) fn delete_ephemerals(
+        &mut self,
+        tree: &DataTree,
+        zxid: Zxid,
+        session: SessionId,
+    ) -> Vec<Arc<str>> {
+        let nodes = self.ephemerals(tree, session);
+        self.by_path.reserve(nodes.len());
+        for siblings in nodes.chunk_by(|one, other| path::parent(&one.0) == path::parent(&other.0))
+        {
+            let Some(parent_path) = path::parent(&siblings[0].0) else { continue };
+            let Some(parent) = self.state(tree, parent_path) else { continue };
+            self.change(tree, zxid, parent_path.into(), parent, |parent| {
+                parent.child_count -= siblings.len() as i64;
+                parent.stat.pzxid = zxid;
+            });
+            for (path, digest) in siblings {
+                self.advance_digest(tree, -digest);
+                self.insert(path.clone(), Change { zxid, state: None });
+            }
+        }
+        nodes.into_iter().map(|(path, _)| path).collect()
+    }
+
     /// The node at `path`, whose state is `state`, goes with the transaction `zxid`.
     pub(crate) fn delete(
         &mut self,
@@ -137,17 +183,22 @@ impl Outstanding {
         if self.order.is_empty() { tree.digest() } else { self.digest }
     }
 
-    /// The nodes that `session` will own, sorted. The cost is independent of other proposals: the
-    /// sessions of a whole data centre may end in one tick.
-    pub(crate) fn ephemerals(&self, tree: &DataTree, session: SessionId) -> Vec<Arc<str>> {
-        // A node that another session deleted and recreated belongs to that session.
-        let unchanged = tree.ephemerals(session).filter(|path| !self.by_path.contains_key(&**path));
-        let mut paths: Vec<Arc<str>> = unchanged.map(|path| Arc::from(&*path)).collect();
+    /// The nodes that `session` will own, sorted, with their digests.
+    fn ephemerals(&self, tree: &DataTree, session: SessionId) -> Vec<(Arc<str>, i64)> {
+        let mut nodes = Vec::new();
+        tree.each_ephemeral(session, |path, id| {
+            // A node that another session deleted and recreated belongs to that session.
+            if !self.by_path.contains_key(path) {
+                let digest = if self.with_digest { tree.node(id).digest(path) } else { 0 };
+                nodes.push((Arc::from(path), digest));
+            }
+        });
         let proposed = self.owned.range((session.0, Arc::default())..);
         let proposed = proposed.take_while(|(owner, _)| *owner == session.0);
-        paths.extend(proposed.map(|(_, path)| path.clone()));
-        paths.sort_unstable();
-        paths
+        let with_digest = |path: &Arc<str>| Some((path.clone(), self.state(tree, path)?.digest));
+        nodes.extend(proposed.filter_map(|(_, path)| with_digest(path)));
+        nodes.sort_unstable_by(|one, other| one.0.cmp(&other.0));
+        nodes
     }
 
     /// Starts recording changes for rollback.
@@ -239,7 +290,10 @@ mod tests {
             outstanding.set(&tree, Zxid(zxid), path.into(), state);
         };
         let owned = |outstanding: &Outstanding| {
-            [7, 8].map(|session| outstanding.ephemerals(&tree, SessionId(session)).join(" "))
+            [7, 8].map(|session| {
+                let nodes = outstanding.ephemerals(&tree, SessionId(session));
+                Vec::from_iter(nodes.into_iter().map(|(path, _)| path)).join(" ")
+            })
         };
         give(&mut outstanding, 1, "/b", 7);
         give(&mut outstanding, 2, "/a", 7);

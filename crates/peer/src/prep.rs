@@ -15,8 +15,8 @@ use proto::{
 use tree::{DataTree, data_bytes};
 use zab::leader::Leader;
 
-use crate::auth::Rules;
 use crate::memory_budget::{MemoryBudget, MemoryGrowth, PeerMemory};
+use crate::auth::{self, Rules};
 use crate::outstanding::{NodeState, Outstanding};
 use crate::quota::{self, Growth};
 use crate::sessions::{Owner, Sessions};
@@ -128,11 +128,12 @@ impl Prep<'_> {
         if ttl_fits { Ok(mode) } else { Err(ErrorCode::BadArguments) }
     }
 
-    fn note_create(&mut self, txn: &CreateTxn, parent_path: &str, mut parent: NodeState) {
-        parent.child_count += 1;
-        parent.stat.cversion = txn.parent_cversion;
-        parent.stat.pzxid = self.zxid;
-        self.outstanding.set(self.tree, self.zxid, parent_path.into(), parent);
+    fn note_create(&mut self, txn: &CreateTxn, parent_path: &str, parent: NodeState) {
+        self.outstanding.change(self.tree, self.zxid, parent_path.into(), parent, |parent| {
+            parent.child_count += 1;
+            parent.stat.cversion = txn.parent_cversion;
+            parent.stat.pzxid = self.zxid;
+        });
         let ephemeral_owner = match txn.kind {
             CreateKind::Create { ephemeral: true } | CreateKind::Create2 { ephemeral: true } => {
                 self.session.0
@@ -166,7 +167,7 @@ impl Prep<'_> {
             return Err(ErrorCode::NotEmpty);
         }
         let has_owner = node.stat.ephemeral_owner != 0;
-        self.growth.add(path, false, -self.node_bytes(path, &node.data, &node.acl, has_owner));
+        self.growth.add(path, false, -self.node_bytes(path, &node.data, &AclList::open(), has_owner));
         let path: Arc<str> = path.into();
         self.note_delete(path.clone(), &node, parent_path, parent);
         Ok(Txn::Delete { path })
@@ -193,11 +194,12 @@ impl Prep<'_> {
         path: Arc<str>,
         node: &NodeState,
         parent_path: &str,
-        mut parent: NodeState,
+        parent: NodeState,
     ) {
-        parent.child_count -= 1;
-        parent.stat.pzxid = self.zxid;
-        self.outstanding.set(self.tree, self.zxid, parent_path.into(), parent);
+        self.outstanding.change(self.tree, self.zxid, parent_path.into(), parent, |parent| {
+            parent.child_count -= 1;
+            parent.stat.pzxid = self.zxid;
+        });
         self.outstanding.delete(self.tree, self.zxid, path, node);
     }
 
@@ -267,7 +269,7 @@ impl Prep<'_> {
     /// The caller keeps or rolls back the parts' effects; `Ok` may be a failed multi.
     fn multi(&mut self, multi: &MultiRequest<'_>) -> Result<Txn, ErrorCode> {
         let null_path = multi.parts.iter().any(|part| part.path().is_none());
-        if multi.is_read() || null_path {
+        if multi.is_read() || null_path || !auth::admits_multi(multi.parts.len(), self.ids) {
             return Err(ErrorCode::MarshallingError);
         }
         let mut parts = Vec::with_capacity(multi.parts.len());
@@ -345,20 +347,7 @@ impl Prep<'_> {
 
     /// Ends the session with all its ephemerals, proposed ones included.
     pub(crate) fn close_session(&mut self) -> Txn {
-        let paths = self.outstanding.ephemerals(self.tree, self.session);
-        for path in &paths {
-            let Some(parent_path) = parent(path) else { continue };
-            let (Some(mut parent), Some(node)) = (
-                self.outstanding.state(self.tree, parent_path),
-                self.outstanding.state(self.tree, path),
-            ) else {
-                continue;
-            };
-            parent.child_count -= 1;
-            parent.stat.pzxid = self.zxid;
-            self.outstanding.set(self.tree, self.zxid, parent_path.into(), parent);
-            self.outstanding.delete(self.tree, self.zxid, path.clone(), &node);
-        }
+        let paths = self.outstanding.delete_ephemerals(self.tree, self.zxid, self.session);
         Txn::CloseSession { paths: self.settings.close_session_txn.then_some(paths) }
     }
 

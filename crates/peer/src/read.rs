@@ -202,6 +202,14 @@ impl<'a> Read<'a> {
                 let path = some(&path)?;
                 self.children(path, watch, watches, out)?.stat().encode(out);
             }
+            Request::GetChildrenPaginated(page) => {
+                let path = some(&page.path)?;
+                let id = self.tree.find(path).ok_or(ErrorCode::NoNode)?;
+                self.client.rules.check(self.tree.node(id).acl(), perms::READ, self.client.ids)?;
+                if crate::children_page::put(self.tree, id, &page, self.client.limits, out)? {
+                    watches.watches().add_child(path, me);
+                }
+            }
             Request::GetAcl { path } => self.acl(some(&path)?, out)?,
             Request::GetAllChildrenNumber { path } => {
                 let path = some(&path)?;
@@ -307,8 +315,11 @@ impl<'a> Read<'a> {
             Some(prefix) if !matches!(java_trim(prefix), "" | "/") => prefix,
             _ => "",
         };
-        let owned = self.tree.ephemerals(self.client.session);
-        let paths: Vec<_> = owned.filter(|path| path.starts_with(prefix)).collect();
+        let mut paths = Vec::new();
+        self.tree.each_ephemeral(self.client.session, |path, _| {
+            paths.extend(path.starts_with(prefix).then(|| path.to_owned()));
+        });
+        paths.sort_unstable();
         out.put_count(Some(paths.len()));
         paths.iter().for_each(|path| out.put_string(Some(path)));
     }
@@ -323,6 +334,9 @@ impl<'a> Read<'a> {
 
     /// Appends the results of the parts; a part that cannot be understood ends them.
     fn multi(&mut self, parts: &[SubRequest<'_>], out: &mut Vec<u8>) -> ErrorCode {
+        if !crate::auth::admits_multi(parts.len(), self.client.ids) {
+            return ErrorCode::MarshallingError;
+        }
         let mut err = ErrorCode::Ok;
         let start = out.len();
         let buffers = |count: usize| {

@@ -179,9 +179,14 @@ pub const FOR_OPERATORS: &[(&str, &str)] = &[
          2147483647 and reports a digest mismatch, also in a mixed ensemble.",
     ),
     (
+        "Children can be read in pages",
+        "Operation 71 is `getChildrenPaginated` of LinkedIn's fork. Apache's server answers it with \
+         UNIMPLEMENTED and closes the connection.",
+    ),
+    (
         "A connection's identities are limited",
-        "They may total `jute.maxbuffer`, and then addauth fails, because a follower \
-         forwards them with every request. Java has no limit.",
+        "There may be 256 with a total of `jute.maxbuffer`, and then addauth fails, because a \
+         follower forwards them with every request. Java has no limit.",
     ),
     (
         "The reply to a multi read is limited",

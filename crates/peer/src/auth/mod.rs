@@ -1,6 +1,7 @@
 //! Authentication schemes, ACL evaluation, and the validation of incoming ACLs.
 
 mod digest;
+mod index;
 mod ip;
 mod sasl;
 mod x509;
@@ -10,9 +11,18 @@ use std::net::IpAddr;
 
 use proto::{Acl, AclList, ErrorCode, Id, perms};
 
+use index::AclIndex;
+
 pub use digest::{Algorithm, digest_id};
 pub use sasl::{Sasl, is_valid as is_sasl_name};
 pub use x509::X509;
+
+/// The most identities of one connection. Every check and every forwarded write takes time for each.
+pub const IDS_MAX: usize = 256;
+/// The limit of the parts of a multi times the identities of its client.
+const MULTI_CHECKS_MAX: usize = 1_000_000;
+/// A longer ACL is checked through an index.
+const SCANNED_ENTRIES_MAX: usize = 8;
 
 /// The rules of one server, fixed at start and shared by all threads.
 #[derive(Debug, Clone, Default)]
@@ -93,8 +103,12 @@ impl Rules {
         if self.skip_acl || entries.is_empty() || acl.is_open() || is_super(ids) {
             return Ok(());
         }
-        let granted = |entry: &Acl| entry.perms & wanted != 0 && self.matches(&entry.id, ids);
-        if entries.iter().any(granted) { Ok(()) } else { Err(ErrorCode::NoAuth) }
+        let index = (entries.len() > SCANNED_ENTRIES_MAX).then(|| acl.index(AclIndex::new));
+        let is_granted = match index.flatten() {
+            Some(index) => index.grants(entries, wanted, ids, self),
+            None => self.scan(entries, wanted, ids),
+        };
+        if is_granted { Ok(()) } else { Err(ErrorCode::NoAuth) }
     }
 
     /// Whether an event about a node with this ACL may be shown.
@@ -194,6 +208,10 @@ impl Rules {
         }
     }
 
+    fn scan(&self, entries: &[Acl], wanted: i32, ids: &[Id]) -> bool {
+        entries.iter().any(|entry| entry.perms & wanted != 0 && self.matches(&entry.id, ids))
+    }
+
     fn matches(&self, wanted: &Id, ids: &[Id]) -> bool {
         if wanted.is_anyone() {
             return true;
@@ -228,6 +246,12 @@ impl Ensemble {
         };
         if known { Outcome::Accepted(Vec::new()) } else { Outcome::Dropped }
     }
+}
+
+/// Whether a multi may have this many parts: each is checked against every identity while the tree
+/// is locked. With up to 16 identities only the size of the request limits it.
+pub(crate) fn admits_multi(parts: usize, ids: &[Id]) -> bool {
+    ids.len() <= 16 || parts.saturating_mul(ids.len()) <= MULTI_CHECKS_MAX
 }
 
 /// The entries without repetitions (`PrepRequestProcessor.removeDuplicates`).
@@ -283,6 +307,13 @@ mod tests {
         assert_eq!(rules().check(&list, perms::WRITE, &[]), Err(ErrorCode::NoAuth));
         assert_eq!(rules().check(&list, perms::WRITE, &[Id::new("super", "")]), Ok(()));
         assert_eq!(rules().check(&AclList::empty(), perms::WRITE, &[]), Ok(()));
+    }
+
+    #[test]
+    fn only_many_identities_limit_a_multi() {
+        let ids = vec![Id::new("digest", "u:h"); 250];
+        assert!(admits_multi(4000, &ids) && !admits_multi(4001, &ids));
+        assert!(admits_multi(usize::MAX, &ids[..16]));
     }
 
     #[test]

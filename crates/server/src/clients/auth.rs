@@ -1,7 +1,7 @@
 //! Handles auth packets, and rejects unauthenticated or unknown requests.
 
 use jute::Reader;
-use peer::auth::Outcome;
+use peer::auth::{IDS_MAX, Outcome};
 use proto::{ErrorCode, Id, OpCode, Request, RequestHeader, Zxid};
 use tracing::{debug, error, warn};
 
@@ -31,7 +31,7 @@ impl RequestHandler<'_> {
             Outcome::Accepted(ids) if !self.may_add_ids(conn, &ids) => {
                 warn!(
                     "Authentication failed for scheme: {scheme}, address {address}: the \
-                     connection's identities would exceed jute.maxbuffer"
+                     connection's identities would exceed jute.maxbuffer bytes or {IDS_MAX} in number"
                 );
                 self.refuse(conn, xid, ErrorCode::AuthFailed)
             }
@@ -56,9 +56,9 @@ impl RequestHandler<'_> {
     /// oversized packet, which would affect all of its clients.
     fn may_add_ids(&self, conn: &Conn, more: &[Id]) -> bool {
         let ids = conn.ids.iter().chain(more.iter().filter(|id| !conn.ids.contains(id)));
-        let fields = ids.flat_map(|id| [&id.scheme, &id.id]);
+        let fields = ids.clone().flat_map(|id| [&id.scheme, &id.id]);
         let bytes = fields.map(|text| size_of::<i32>() + text.as_deref().map_or(0, str::len));
-        bytes.sum::<usize>() <= self.shared.limits.max_buffer_bytes
+        ids.count() <= IDS_MAX && bytes.sum::<usize>() <= self.shared.limits.max_buffer_bytes
     }
 
     fn refuse(&mut self, conn: &mut Conn, xid: i32, err: ErrorCode) -> Taken {

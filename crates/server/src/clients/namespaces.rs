@@ -1,6 +1,6 @@
 //! Read statistics per top-level path.
 
-use proto::{OpCode, ReplyHeader};
+use proto::{OpCode, PageCursor, ReplyHeader};
 
 use crate::observe::metrics::{KeyedSummary, Metrics, namespace};
 
@@ -32,7 +32,11 @@ impl Namespaces {
     ) {
         if !matches!(
             op,
-            OpCode::GetData | OpCode::Exists | OpCode::GetChildren | OpCode::GetChildren2
+            OpCode::GetData
+                | OpCode::Exists
+                | OpCode::GetChildren
+                | OpCode::GetChildren2
+                | OpCode::GetChildrenPaginated
         ) {
             return;
         }
@@ -75,6 +79,9 @@ fn content_bytes(op: OpCode, reply: &[u8], spliced: usize) -> Option<usize> {
         OpCode::GetData => Some(count),
         OpCode::GetChildren => (body.len() + spliced).checked_sub(4 + 4 * count),
         OpCode::GetChildren2 => (body.len() + spliced).checked_sub(4 + 4 * count + STAT_BYTES),
+        OpCode::GetChildrenPaginated => {
+            body.len().checked_sub(4 + 4 * count + STAT_BYTES + PageCursor::LEN)
+        }
         _ => None,
     }
 }

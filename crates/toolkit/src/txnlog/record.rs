@@ -137,6 +137,7 @@ pub(crate) fn op_name(op: i32) -> Cow<'static, str> {
         OpCode::Sync => "sync",
         OpCode::Ping => "ping",
         OpCode::GetChildren2 => "getChildren2",
+        OpCode::GetChildrenPaginated => "getChildrenPaginated",
         OpCode::Check => "check",
         OpCode::Multi => "multi",
         OpCode::Create2 => "create2",
