@@ -1,1 +1,27 @@
-//! The committed changes of a server.
+//! The committed changes of a server: recent ones from memory, older ones from its files.
+//!
+//! Start at [`History`]. The core publishes to it, and any other thread reads transactions
+//! ([`TxnReader`]) or the changes of single nodes ([`ChangeReader`]) after a zxid.
+//!
+//! Invariant: a reader gets only what is committed and applied here, in order, and never skips a
+//! transaction: a gap is an [`Error`].
+//!
+//! Invariant: the core waits for no reader, and records nothing while there is none.
+
+mod change_reader;
+mod error;
+mod files;
+mod history;
+mod log_cursor;
+mod node_access;
+mod position;
+mod recent;
+mod txn_reader;
+
+pub use change_reader::ChangeReader;
+pub use error::Error;
+pub use files::{InitialVersion, LogFiles};
+pub use history::History;
+pub use log_cursor::LogCursor;
+pub use position::{Position, parse_zxid};
+pub use txn_reader::TxnReader;

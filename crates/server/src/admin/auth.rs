@@ -2,13 +2,14 @@
 
 use axum::http::header::AUTHORIZATION;
 use axum::http::{HeaderMap, StatusCode};
-use peer::auth::Outcome;
+use peer::auth::{Outcome, Rules};
 use proto::{Id, perms};
 use tls::Use;
 use tls::rustls::pki_types::UnixTime;
 use tracing::warn;
 
 use super::context::Caller;
+use super::route_error::RouteError;
 use crate::admin::handle::ServerHandle;
 
 /// Why a command is refused, with Java's message.
@@ -32,10 +33,53 @@ pub(super) fn check(
     caller: &Caller,
 ) -> Result<(), Refusal> {
     let ids = authenticate(server, header.ok_or(MISSING)?, caller).ok_or(NOT_AUTHENTICATED)?;
+    authorize(server, &ids)
+}
+
+/// The identities of a caller, as a connection to the client port would have them. Without
+/// credentials, that is its address.
+pub(super) fn identities(
+    server: &ServerHandle,
+    caller: &Caller,
+    headers: &HeaderMap,
+) -> Result<Vec<Id>, RouteError> {
+    let caller = caller.forwarded(server, headers);
+    let mut ids = Rules::initial_ids(caller.address);
+    if let Some(value) = headers.get(AUTHORIZATION) {
+        let header = str::from_utf8(value.as_bytes()).unwrap_or_default();
+        let usage = "Not authenticated: the Authorization header must be `digest USER:PASSWORD`, \
+                     `ip` or `x509`, with a scheme that this server has enabled";
+        let proven = authenticate(server, header, &caller);
+        ids.extend(proven.ok_or_else(|| RouteError::new(StatusCode::UNAUTHORIZED, usage))?);
+    }
+    if !server.rules().satisfies_enforcement(&ids) {
+        let schemes = server.rules().enforced_schemes.join(" or ");
+        let text = format!("Not authenticated: this server requires authentication by {schemes}");
+        return Err(RouteError::new(StatusCode::UNAUTHORIZED, text));
+    }
+    Ok(ids)
+}
+
+/// The identities of a caller that has sent credentials and has all permissions on the root node.
+pub(super) fn administrator(
+    server: &ServerHandle,
+    caller: &Caller,
+    headers: &HeaderMap,
+) -> Result<Vec<Id>, RouteError> {
+    if !headers.contains_key(AUTHORIZATION) {
+        return Err(RouteError::new(MISSING.status, MISSING.text));
+    }
+    let ids = identities(server, caller, headers)?;
+    let text = "Not authorized: this needs all permissions on the root node";
+    authorize(server, &ids).map_err(|refusal| RouteError::new(refusal.status, text))?;
+    Ok(ids)
+}
+
+fn authorize(server: &ServerHandle, ids: &[Id]) -> Result<(), Refusal> {
     let tree = server.tree();
     let root = tree.find("/").map(|id| tree.node(id)).ok_or(NOT_AUTHORIZED)?;
     let each = [perms::READ, perms::WRITE, perms::CREATE, perms::DELETE, perms::ADMIN];
-    let may = |perm: &i32| server.rules().check(root.acl(), *perm, &ids).is_ok();
+    let may = |perm: &i32| server.rules().check(root.acl(), *perm, ids).is_ok();
     if each.iter().all(may) { Ok(()) } else { Err(NOT_AUTHORIZED) }
 }
 

@@ -5,10 +5,17 @@ use std::net::IpAddr;
 use std::sync::Arc;
 use std::time::Duration;
 
+use axum::http::HeaderMap;
 use tls::rustls::pki_types::CertificateDer;
 
 use super::handle::ServerHandle;
 use super::rate_limiter::RateLimiter;
+use super::stream::Streams;
+
+/// The limit of open change feeds.
+pub(super) const FEEDS_MAX: usize = 64;
+/// The limit of other streamed responses. It is separate, so that feeds cannot block a backup.
+pub(super) const TRANSFERS_MAX: usize = 16;
 
 /// The arguments of a command.
 pub(super) struct CommandRequest<'a> {
@@ -21,6 +28,8 @@ pub(super) struct Admin {
     pub(super) server: Arc<ServerHandle>,
     pub(super) snapshots: RateLimiter,
     pub(super) restores: RateLimiter,
+    pub(super) feeds: Streams,
+    pub(super) transfers: Streams,
 }
 
 /// The HTTP client of a request.
@@ -31,6 +40,17 @@ pub(super) struct Caller {
     pub(super) certificates: Arc<[CertificateDer<'static>]>,
 }
 
+impl Caller {
+    /// The caller, with the address in `X-Forwarded-For` if that header is trusted.
+    pub(super) fn forwarded(&self, server: &ServerHandle, headers: &HeaderMap) -> Caller {
+        let is_trusted = server.config().admin.use_x_forwarded_for;
+        let header = headers.get("x-forwarded-for").filter(|_| is_trusted);
+        let first =
+            header.and_then(|list| list.to_str().ok()?.split(',').next()?.trim().parse().ok());
+        Caller { address: first.unwrap_or(self.address), ..self.clone() }
+    }
+}
+
 impl Admin {
     pub(super) fn new(server: Arc<ServerHandle>) -> Self {
         let interval = server.config().admin.rate_limiter_interval_ms.max(0) as u64;
@@ -39,6 +59,8 @@ impl Admin {
             // Java reads the same setting as microseconds here.
             snapshots: RateLimiter::new(Duration::from_micros(interval)),
             restores: RateLimiter::new(Duration::from_millis(interval)),
+            feeds: Streams::new("change feeds", FEEDS_MAX),
+            transfers: Streams::new("transfers", TRANSFERS_MAX),
         }
     }
 }

@@ -18,15 +18,19 @@ use tokio::runtime::Builder;
 use tokio::sync::{Semaphore, oneshot};
 use tracing::{debug, error, warn};
 
-use super::context::{Admin, Caller};
+use super::context::{Admin, Caller, FEEDS_MAX, TRANSFERS_MAX};
 use super::dispatch::{metrics_router, router};
 use super::handle::ServerHandle;
 use super::ports::{self, Port};
 use super::transport::{HttpConn, Transport};
+use super::write_timeout::WriteTimeout;
 use crate::observe::metrics::Counter;
 
-/// The limit of concurrent connections; further ones wait in the backlog.
-const CONNECTIONS_MAX: usize = 64;
+/// The limit of concurrent connections; further ones wait in the backlog. Streamed responses leave
+/// 64 for other requests.
+const CONNECTIONS_MAX: usize = 64 + FEEDS_MAX + TRANSFERS_MAX;
+/// A client that reads nothing of a response for this long is disconnected.
+const WRITE_TIMEOUT: Duration = Duration::from_secs(300);
 /// The limit of concurrent commands; further ones are queued.
 const COMMANDS_MAX: usize = 4;
 /// The idle timeout of a command thread.
@@ -141,6 +145,9 @@ async fn accept(listener: TcpListener, endpoint: Endpoint) {
 
 impl Endpoint {
     async fn open(self, socket: TcpStream, caller: SocketAddr) {
+        // Without these options a stream is only slower, or an idle one outlives its client.
+        let _ = socket.set_nodelay(true);
+        let _ = rustix::net::sockopt::set_socket_keepalive(&socket, true);
         match self.transport.begin(socket).await {
             Ok(conn) => self.serve(conn, caller).await,
             // A TCP probe connects and closes.
@@ -170,7 +177,8 @@ impl Endpoint {
         let idle = idle.filter(|idle_ms| *idle_ms > 0).map(Duration::from_millis);
         http.header_read_timeout(idle);
         let service = TowerToHyperService::new(router);
-        if let Err(error) = http.serve_connection(TokioIo::new(conn.stream), service).await {
+        let stream = TokioIo::new(WriteTimeout::new(conn.stream, WRITE_TIMEOUT));
+        if let Err(error) = http.serve_connection(stream, service).await {
             debug!("AdminServer connection from {caller} failed: {error}");
         }
     }

@@ -1,0 +1,203 @@
+//! What the names and contents of a server's files say about its history.
+
+use std::collections::BTreeMap;
+use std::path::PathBuf;
+use std::sync::{Arc, Mutex};
+
+use jute::{Limits, Reader};
+use peer::changes::{Restriction, is_public};
+use proto::{AclList, Data, StatPersisted, TxnHeader, Zxid, path};
+use storage::log::LogReader;
+use storage::snapshot::{SnapshotNode, SnapshotReader, valid_snapshots};
+use storage::vfs::Vfs;
+use storage::{DataDirs, NamedFile, StateFile};
+
+use crate::Error;
+use crate::history::lock;
+
+/// The logs and snapshots of one server.
+#[derive(Debug, Clone)]
+pub struct LogFiles {
+    /// The file system.
+    pub vfs: Arc<dyn Vfs>,
+    /// The directories.
+    pub dirs: DataDirs,
+    /// The bounds of a record.
+    pub limits: Limits,
+    /// See [`Zxid::follows`].
+    pub initial_counter: u32,
+    /// By path and time of modification.
+    summaries: Arc<Mutex<BTreeMap<(PathBuf, i64), Summary>>>,
+}
+
+/// What is known of a snapshot only after reading all of it.
+#[derive(Debug, Clone, Copy)]
+pub(crate) struct Summary {
+    /// Java's snapshots are fuzzy: they are a state of the tree only with the logs up to here.
+    pub(crate) exact_from: Zxid,
+    /// The latest transaction up to the snapshot's name that has left a trace in it.
+    last_txn: Zxid,
+}
+
+/// A node as the oldest history has it.
+#[derive(Debug)]
+pub struct InitialVersion {
+    /// Its data.
+    pub data: Data,
+    /// Its stat.
+    pub stat: StatPersisted,
+    /// Its ACL, unless everyone could read it.
+    pub restriction: Option<Restriction>,
+}
+
+impl LogFiles {
+    /// It opens no file.
+    pub fn new(vfs: Arc<dyn Vfs>, dirs: DataDirs, limits: Limits, initial_counter: u32) -> Self {
+        LogFiles { vfs, dirs, limits, initial_counter, summaries: Arc::default() }
+    }
+
+    /// The node at `path` in the newest snapshot up to `position`, unless it was written later.
+    pub fn initial_version(
+        &self,
+        path: &str,
+        position: Zxid,
+    ) -> Result<Option<InitialVersion>, Error> {
+        let Some(file) = self.snapshots()?.into_iter().rfind(|file| file.zxid <= position) else {
+            return Ok(None);
+        };
+        let mut found = None;
+        self.read_snapshot(&file, &mut |node, acl| {
+            if node.path == path && node.stat.mzxid <= position {
+                let restricted = Some(acl).filter(|acl| !is_public(acl));
+                let restriction =
+                    restricted.map(|acl| Restriction { path_len: path.len(), acl: acl.clone() });
+                found = Some(InitialVersion { data: node.data, stat: node.stat, restriction });
+            }
+        })?;
+        Ok(found)
+    }
+
+    pub(crate) fn logs(&self) -> Result<Vec<NamedFile>, Error> {
+        Ok(storage::logs(&*self.vfs, &self.dirs.log_dir())?)
+    }
+
+    pub(crate) fn snapshots(&self) -> Result<Vec<NamedFile>, Error> {
+        let list = || valid_snapshots(&*self.vfs, &self.dirs.snap_dir());
+        // A purge may remove a file between the listing and its check.
+        Ok(list().or_else(|_| list())?)
+    }
+
+    /// Passes `each` every node with its ACL.
+    pub(crate) fn read_snapshot(
+        &self,
+        file: &NamedFile,
+        each: &mut dyn FnMut(SnapshotNode<'_>, &AclList),
+    ) -> Result<Summary, Error> {
+        let mut reader = SnapshotReader::open(&*self.vfs, &file.path, self.limits)?;
+        let acls: BTreeMap<i64, AclList> = reader.acls().iter().cloned().collect();
+        let open = AclList::open();
+        // A fuzzy snapshot may lack the ACL of a node; the logs after it have it.
+        let unknown = AclList::from(vec![proto::Acl::default()]);
+        let (mut last_txn, mut latest) = (Zxid::ZERO, file.zxid);
+        let mut note = |zxid: Zxid| match zxid <= file.zxid {
+            true if zxid.counter() > 0 => last_txn = last_txn.max(zxid),
+            true => {}
+            false => latest = latest.max(zxid),
+        };
+        while let Some(node) = reader.next_node()? {
+            // The configuration's zxid is its version, which need not be a transaction.
+            if node.path != path::CONFIG {
+                [node.stat.mzxid, node.stat.pzxid].into_iter().for_each(&mut note);
+            }
+            let missing = if node.acl_key == -1 { &open } else { &unknown };
+            let acl = acls.get(&node.acl_key).unwrap_or(missing);
+            each(node, acl);
+        }
+        let tail = reader.finish()?;
+        let digested = tail.digest.map(|digest| digest.zxid).filter(|zxid| *zxid > Zxid::ZERO);
+        digested.into_iter().for_each(note);
+        let exact_from = tail.last_zxid.or(digested).unwrap_or(latest).max(file.zxid);
+        let summary = Summary { exact_from, last_txn };
+        let mut summaries = lock(&self.summaries);
+        summaries.retain(|(path, _), _| self.vfs.metadata(path).is_ok());
+        summaries.insert((file.path.clone(), file.modified_ms), summary);
+        Ok(summary)
+    }
+
+    pub(crate) fn summary(&self, file: &NamedFile) -> Result<Summary, Error> {
+        let known = lock(&self.summaries).get(&(file.path.clone(), file.modified_ms)).copied();
+        known.map_or_else(|| self.read_snapshot(file, &mut |_, _| {}), Ok)
+    }
+
+    /// Whether a snapshot holds the state at `position`. One that is named after the start of an
+    /// epoch, up to `limit`, does so if it has nothing later.
+    pub(crate) fn is_snapshot_at(&self, file: &NamedFile, position: Zxid, limit: Zxid) -> bool {
+        let starts_later_epoch =
+            file.zxid.counter() == 0 && position < file.zxid && file.zxid <= limit;
+        file.zxid == position
+            || (starts_later_epoch && self.summary(file).is_ok_and(|it| it.last_txn == position))
+    }
+
+    pub(crate) fn has_snapshot_at(&self, position: Zxid, limit: Zxid) -> Result<bool, Error> {
+        Ok(self.snapshots()?.iter().any(|file| self.is_snapshot_at(file, position, limit)))
+    }
+
+    /// Whether no transaction precedes `position`.
+    pub(crate) fn is_origin(&self, position: Zxid) -> Result<bool, Error> {
+        Ok(position.counter() == 0 && self.has_snapshot_at(Zxid::ZERO, position)?)
+    }
+
+    /// Whether the snapshot at `zxid`, and so all that it holds, is older than a time.
+    pub(crate) fn was_written_before(&self, zxid: Zxid, time_ms: i64) -> Result<bool, Error> {
+        Ok(self.snapshots()?.iter().any(|file| file.zxid == zxid && file.modified_ms < time_ms))
+    }
+
+    /// Whether a snapshot or the state file tells of a transaction between these two.
+    pub(crate) fn knows_txn_between(&self, before: Zxid, after: Zxid) -> Result<bool, Error> {
+        for file in self.snapshots()?.iter().filter(|it| before < it.zxid && it.zxid <= after) {
+            let holds_one = match file.zxid.counter() {
+                0 => self.summary(file)?.last_txn > before,
+                _ => file.zxid < after,
+            };
+            if holds_one {
+                return Ok(true);
+            }
+        }
+        let (_, state) = StateFile::open(self.vfs.clone(), &self.dirs.snap_dir())?;
+        Ok(state.is_some_and(|state| state.has_txn_between(before, after)))
+    }
+
+    /// The error for a gap after `position`. The history goes on at the next snapshot.
+    pub(crate) fn purged(&self, position: Zxid) -> Error {
+        let next = self.snapshots().map(|all| all.into_iter().find(|file| file.zxid > position));
+        match next {
+            Ok(Some(file)) => Error::Purged { position, oldest: file.zxid },
+            Ok(None) => Error::Unreadable(format!(
+                "the logs in {} lack the transaction after {position}",
+                self.dirs.log_dir().display()
+            )),
+            Err(error) => error,
+        }
+    }
+
+    /// The last logged transaction up to `upto` that is older than a time.
+    pub(crate) fn last_before(&self, time_ms: i64, upto: Zxid) -> Result<Option<Zxid>, Error> {
+        let is_older = |record: &[u8]| {
+            TxnHeader::decode(&mut Reader::new(record)).is_ok_and(|it| it.time_ms < time_ms)
+        };
+        for log in self.logs()?.iter().rev().filter(|log| log.zxid <= upto) {
+            let mut reader = LogReader::open(&*self.vfs, &log.path, self.limits)?;
+            let mut last = None;
+            while last < Some(upto)
+                && let Some(record) =
+                    reader.next()?.filter(|it| it.zxid <= upto && is_older(it.txn))
+            {
+                last = Some(record.zxid);
+            }
+            if last.is_some() {
+                return Ok(last);
+            }
+        }
+        Ok(None)
+    }
+}

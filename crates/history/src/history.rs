@@ -1,0 +1,274 @@
+use std::collections::BTreeSet;
+use std::sync::atomic::{AtomicBool, Ordering::Relaxed};
+use std::sync::{Arc, Condvar, Mutex, MutexGuard, PoisonError};
+use std::time::{Duration, Instant};
+
+use peer::changes::{AppliedTxns, CommitState};
+use proto::Zxid;
+
+use crate::recent::Recent;
+use crate::{ChangeReader, Error, LogCursor, LogFiles, TxnReader};
+
+/// How much a reader is given at once.
+pub(crate) const READ_BYTES: usize = 256 << 10;
+/// Recording goes on for this long after the last read, for readers that poll.
+const RECORD_AFTER_USE: Duration = Duration::from_secs(300);
+/// A reader wakes up at most this often, which batches its work and the core's notifications.
+const WAKE_INTERVAL: Duration = Duration::from_millis(10);
+/// How long a new reader waits for a server that lags behind its position.
+const CATCH_UP_TIMEOUT: Duration = Duration::from_secs(2);
+
+/// The committed transactions of one server.
+#[derive(Debug)]
+pub struct History {
+    files: LogFiles,
+    memory_max_bytes: usize,
+    records_always: bool,
+    is_recording: AtomicBool,
+    state: Mutex<State>,
+    advanced: Condvar,
+    /// Pairs of snapshots with no gap between them, and the number of logs there.
+    connected: Mutex<BTreeSet<(Zxid, Zxid, usize)>>,
+    /// Held while a reader loads a snapshot, so that all of them together use one processor.
+    loading: Mutex<()>,
+}
+
+#[derive(Debug)]
+struct State {
+    commit: CommitState,
+    /// Counts how often serving has ended.
+    period: u64,
+    recent: Recent,
+    last_used: Instant,
+    has_waiters: bool,
+}
+
+/// Where the transactions after a position are.
+pub(crate) enum Source {
+    /// In these batches; the first may begin earlier. Empty when there is nothing new.
+    Memory(Vec<Arc<AppliedTxns>>),
+    /// In the logs, up to this zxid.
+    Logs(Zxid),
+}
+
+/// The core's side.
+impl History {
+    /// Keeps up to `memory_max_bytes` of recent transactions, either always or while it has readers.
+    pub fn new(files: LogFiles, memory_max_bytes: usize, records_always: bool) -> Self {
+        let state = State {
+            commit: CommitState::default(),
+            period: 0,
+            recent: Recent::default(),
+            last_used: Instant::now(),
+            has_waiters: false,
+        };
+        History {
+            files,
+            memory_max_bytes,
+            records_always,
+            is_recording: AtomicBool::new(records_always),
+            state: Mutex::new(state),
+            advanced: Condvar::new(),
+            connected: Mutex::default(),
+            loading: Mutex::default(),
+        }
+    }
+
+    /// Whether the core should record what it applies.
+    pub fn is_recording(&self) -> bool {
+        self.is_recording.load(Relaxed)
+    }
+
+    /// Reports the state of the peer, and all or none of what it has applied since the last call.
+    /// Returns the evicted batches, which the caller frees when it holds no lock.
+    pub fn publish(
+        &self,
+        commit: CommitState,
+        applied: impl Iterator<Item = AppliedTxns>,
+    ) -> Vec<Arc<AppliedTxns>> {
+        let mut evicted = Vec::new();
+        let mut state = lock(&self.state);
+        if state.commit == commit {
+            return evicted;
+        }
+        applied.for_each(|batch| state.recent.push(batch));
+        state.recent.align(commit.applied, &mut evicted);
+        state.recent.shrink(self.memory_max_bytes, &mut evicted);
+        state.period += u64::from(state.commit.is_serving && !commit.is_serving);
+        state.commit = commit;
+        if self.is_recording() && !self.records_always {
+            self.is_recording.store(state.last_used.elapsed() < RECORD_AFTER_USE, Relaxed);
+        }
+        if std::mem::take(&mut state.has_waiters) {
+            drop(state);
+            self.advanced.notify_all();
+        }
+        evicted
+    }
+}
+
+/// The readers' side.
+impl History {
+    /// The files that hold what is not in memory.
+    pub fn files(&self) -> &LogFiles {
+        &self.files
+    }
+
+    /// The last transaction that is committed and applied here.
+    pub fn applied(&self) -> Result<Zxid, Error> {
+        let commit = lock(&self.state).commit;
+        if commit.is_serving { Ok(commit.applied) } else { Err(Error::NotServing) }
+    }
+
+    /// Starts recording, as every read does.
+    pub fn record(&self) {
+        self.mark_used(&mut lock(&self.state));
+    }
+
+    /// Whether all that follows `position` is in memory.
+    pub fn is_in_memory(&self, position: Zxid) -> bool {
+        lock(&self.state).recent.covers(position)
+    }
+
+    /// No ACL was set after this zxid.
+    pub fn acls_stable_after(&self) -> Zxid {
+        lock(&self.state).recent.acls_stable_after
+    }
+
+    /// Reads the transactions after `after`.
+    pub fn txns(self: &Arc<Self>, after: Zxid) -> Result<TxnReader, Error> {
+        Ok(TxnReader::new(self.clone(), self.begin(after)?, after))
+    }
+
+    /// Reads the changes of `top` and of the nodes below it, after the transaction `after`. What
+    /// they say about the ACLs above `top` may be incomplete.
+    pub fn changes(self: &Arc<Self>, after: Zxid, top: &str) -> Result<ChangeReader, Error> {
+        Ok(ChangeReader::new(self.clone(), self.begin(after)?, after, top))
+    }
+
+    /// The oldest position from which there is no gap. The first call reads all logs.
+    pub fn oldest(&self) -> Result<Zxid, Error> {
+        let applied = self.applied()?;
+        let _alone = self.lock_loading();
+        let logs = self.files.logs()?;
+        let mut connected = lock(&self.connected);
+        let mut snapshots = self.files.snapshots()?;
+        snapshots.retain(|file| file.zxid <= applied);
+        let mut first = snapshots.len().saturating_sub(1);
+        while first > 0 {
+            let (older, newer) = (snapshots[first - 1].zxid, snapshots[first].zxid);
+            let count = logs.iter().filter(|log| older < log.zxid && log.zxid <= newer).count();
+            if !connected.contains(&(older, newer, count)) && !self.has_all_between(older, newer) {
+                break;
+            }
+            connected.insert((older, newer, count));
+            first -= 1;
+        }
+        let readable = snapshots[first..].iter().find_map(|file| self.files.summary(file).ok());
+        let oldest = readable.map_or(applied, |summary| summary.exact_from.min(applied));
+        connected.retain(|(_, newer, _)| *newer >= oldest);
+        Ok(oldest)
+    }
+
+    /// The position before the first transaction at or after a time, in ms since 1970.
+    pub fn zxid_before(&self, time_ms: i64) -> Result<Zxid, Error> {
+        let oldest = self.oldest()?;
+        let state = lock(&self.state);
+        let upto = state.commit.applied.min(state.commit.durable);
+        drop(state);
+        let _alone = self.lock_loading();
+        match self.files.last_before(time_ms, upto)?.filter(|zxid| *zxid >= oldest) {
+            Some(zxid) => Ok(zxid),
+            None if self.files.is_origin(oldest)? => Ok(oldest),
+            None if self.files.was_written_before(oldest, time_ms)? => Ok(oldest),
+            None => Err(Error::Purged { position: Zxid::ZERO, oldest }),
+        }
+    }
+
+    fn has_all_between(&self, older: Zxid, newer: Zxid) -> bool {
+        let mut cursor = LogCursor::new(self.files.clone(), older);
+        loop {
+            match cursor.next(newer) {
+                Ok(Some(_)) => {}
+                end => return end.is_ok(),
+            }
+        }
+    }
+
+    /// Returns the period in which a reader begins.
+    fn begin(&self, position: Zxid) -> Result<u64, Error> {
+        let mut state = lock(&self.state);
+        self.mark_used(&mut state);
+        let is_behind = |state: &State| state.commit.is_serving && state.commit.applied < position;
+        let state = self.wait_while(state, CATCH_UP_TIMEOUT, is_behind);
+        match state.commit {
+            CommitState { is_serving: false, .. } => Err(Error::NotServing),
+            CommitState { applied, .. } if applied < position => {
+                Err(Error::Ahead { position, applied })
+            }
+            _ => Ok(state.period),
+        }
+    }
+
+    pub(crate) fn source(&self, period: u64, position: Zxid) -> Result<Source, Error> {
+        let mut state = lock(&self.state);
+        self.mark_used(&mut state);
+        if state.period != period {
+            return Err(Error::NotServing);
+        }
+        match state.recent.covers(position) {
+            true => state.recent.after(position, READ_BYTES).map(Source::Memory),
+            false => Ok(Source::Logs(state.readable_upto(position))),
+        }
+    }
+
+    pub(crate) fn wait(&self, period: u64, position: Zxid, timeout: Duration) {
+        std::thread::sleep(WAKE_INTERVAL.min(timeout));
+        let is_idle =
+            |state: &State| state.period == period && state.readable_upto(position) <= position;
+        drop(self.wait_while(lock(&self.state), timeout.saturating_sub(WAKE_INTERVAL), is_idle));
+    }
+
+    /// Makes a gap name the oldest position from which all can be read.
+    pub(crate) fn with_oldest(&self, error: Error) -> Error {
+        let Error::Purged { position, oldest } = error else { return error };
+        match self.oldest() {
+            Ok(after_gaps) => Error::Purged { position, oldest: oldest.max(after_gaps) },
+            Err(error) => error,
+        }
+    }
+
+    pub(crate) fn lock_loading(&self) -> MutexGuard<'_, ()> {
+        lock(&self.loading)
+    }
+
+    fn mark_used(&self, state: &mut State) {
+        state.last_used = Instant::now();
+        self.is_recording.store(true, Relaxed);
+    }
+
+    fn wait_while<'a>(
+        &self,
+        state: MutexGuard<'a, State>,
+        timeout: Duration,
+        condition: impl Fn(&State) -> bool,
+    ) -> MutexGuard<'a, State> {
+        let waited = self.advanced.wait_timeout_while(state, timeout, |state| {
+            let waits = condition(state);
+            state.has_waiters |= waits;
+            waits
+        });
+        waited.unwrap_or_else(PoisonError::into_inner).0
+    }
+}
+
+impl State {
+    fn readable_upto(&self, position: Zxid) -> Zxid {
+        let CommitState { applied, durable, .. } = self.commit;
+        if self.recent.covers(position) { applied } else { applied.min(durable) }
+    }
+}
+
+pub(crate) fn lock<T>(mutex: &Mutex<T>) -> MutexGuard<'_, T> {
+    mutex.lock().unwrap_or_else(PoisonError::into_inner)
+}

@@ -1,0 +1,153 @@
+use std::io::ErrorKind;
+
+use proto::Zxid;
+use storage::log::LogReader;
+
+use crate::{Error, LogFiles};
+
+/// Reads the logs of a directory from a position and detects gaps. A server may write, roll and
+/// purge them meanwhile.
+#[derive(Debug)]
+pub struct LogCursor {
+    files: LogFiles,
+    position: Zxid,
+    /// The zxid in the name of the log that is being read.
+    log: Option<Zxid>,
+    reader: Option<LogReader>,
+    /// What `reader` has buffered is valid up to here.
+    buffered_upto: Zxid,
+    /// The last record up to `position` that was found.
+    previous: Option<Zxid>,
+    /// The zxid of `record`, while it waits to be returned.
+    ahead: Option<Zxid>,
+    record: Vec<u8>,
+}
+
+impl LogCursor {
+    /// Begins after the transaction `after`. It opens no file yet.
+    pub fn new(files: LogFiles, after: Zxid) -> Self {
+        LogCursor {
+            files,
+            position: after,
+            log: None,
+            reader: None,
+            buffered_upto: Zxid::ZERO,
+            previous: None,
+            ahead: None,
+            record: Vec::new(),
+        }
+    }
+
+    /// The next record, or `None` once `upto` is reached. All up to there must be on disk.
+    pub fn next(&mut self, upto: Zxid) -> Result<Option<(Zxid, &[u8])>, Error> {
+        if self.position >= upto {
+            return Ok(None);
+        }
+        if self.ahead.is_none() {
+            self.ahead = self.read_ahead(upto)?;
+        }
+        // The start of an epoch is a position, although it is no transaction.
+        let is_epoch_start = upto.counter() == 0;
+        match self.ahead {
+            Some(zxid) if zxid <= upto => {
+                self.check_follows(zxid)?;
+                (self.position, self.previous, self.ahead) = (zxid, Some(zxid), None);
+                Ok(Some((zxid, &self.record)))
+            }
+            _ if is_epoch_start => {
+                self.check_ends_epoch(upto)?;
+                self.position = upto;
+                Ok(None)
+            }
+            Some(zxid) => {
+                self.check_follows(zxid)?;
+                Err(Error::Unknown { position: upto })
+            }
+            None => Err(self.gap()),
+        }
+    }
+
+    /// Everything up to here was read.
+    pub fn position(&self) -> Zxid {
+        self.position
+    }
+
+    /// Reads the first record after the position into `record`.
+    fn read_ahead(&mut self, upto: Zxid) -> Result<Option<Zxid>, Error> {
+        if let Some(reader) = &mut self.reader
+            && self.buffered_upto < upto
+        {
+            reader.refresh();
+        }
+        self.buffered_upto = upto;
+        loop {
+            match self.reader.as_mut().map(LogReader::next).transpose()?.flatten() {
+                Some(record) if record.zxid <= self.position => self.previous = Some(record.zxid),
+                Some(record) => {
+                    self.record.clear();
+                    self.record.extend_from_slice(record.txn);
+                    return Ok(Some(record.zxid));
+                }
+                None => {
+                    if !self.open_next_log()? {
+                        return Ok(None);
+                    }
+                }
+            }
+        }
+    }
+
+    /// Returns false if there is none.
+    fn open_next_log(&mut self) -> Result<bool, Error> {
+        let logs = self.files.logs()?;
+        let at = match self.log {
+            Some(current) => logs.partition_point(|log| log.zxid <= current),
+            None => logs.iter().rposition(|log| log.zxid <= self.position.next()).unwrap_or(0),
+        };
+        let Some(log) = logs.get(at) else { return Ok(false) };
+        self.log = Some(log.zxid);
+        self.reader = match LogReader::open(&*self.files.vfs, &log.path, self.files.limits) {
+            Ok(reader) => Some(reader),
+            // The next record shows whether anything is missing.
+            Err(storage::Error::ShortHeader { .. }) => None,
+            Err(storage::Error::Io { source, .. }) if source.kind() == ErrorKind::NotFound => None,
+            Err(error) => return Err(error.into()),
+        };
+        Ok(true)
+    }
+
+    fn check_follows(&self, next: Zxid) -> Result<(), Error> {
+        if next == self.position.next() {
+            return Ok(());
+        }
+        let initial_counter = self.files.initial_counter;
+        let epoch_start = Zxid::new(next.epoch(), 0);
+        match next.follows(Zxid(epoch_start.0 - 1), initial_counter) && epoch_start >= self.position
+        {
+            true => self.check_ends_epoch(next),
+            false => Err(self.gap()),
+        }
+    }
+
+    /// Logs do not record where an epoch ends, so the other files have to tell that nothing lies
+    /// between the position and `next`.
+    fn check_ends_epoch(&self, next: Zxid) -> Result<(), Error> {
+        let position = self.position;
+        if self.files.knows_txn_between(position, next)? {
+            return Err(self.gap());
+        }
+        if self.previous == Some(position) || self.files.has_snapshot_at(position, next)? {
+            return Ok(());
+        }
+        match self.previous {
+            Some(previous) if !self.files.knows_txn_between(previous, next)? => {
+                if position.counter() == 0 { Ok(()) } else { Err(Error::Unknown { position }) }
+            }
+            _ => Err(self.gap()),
+        }
+    }
+
+    fn gap(&self) -> Error {
+        self.files.purged(self.position)
+    }
+}

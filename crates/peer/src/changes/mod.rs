@@ -1,0 +1,257 @@
+//! What committed transactions change, node by node, and who may see it.
+//!
+//! A transaction does not say everything: an update lacks the node's ACL, and the end of a session
+//! may lack its ephemerals. [`resolve`] takes both from the state before the transaction.
+
+mod recording;
+mod replay;
+#[cfg(test)]
+mod tests;
+
+use std::collections::{BTreeMap, BTreeSet};
+use std::sync::Arc;
+
+use proto::{AclList, CreateKind, Data, Id, SessionId, Txn, TxnHeader, TxnRecord, path, perms};
+use tree::{DataTree, NodeId, NodeRef};
+
+pub(crate) use self::recording::Recorder;
+pub use self::recording::{AppliedTxns, CommitState};
+pub use self::replay::MissedEvents;
+use crate::auth::Rules;
+
+/// One change of one node.
+#[derive(Debug, Clone, PartialEq, Eq)]
+pub struct Change {
+    /// The transaction.
+    pub header: TxnHeader,
+    /// How many changes of the transaction come before this one.
+    pub index: u32,
+    /// Whether it is the transaction's last change.
+    pub is_last: bool,
+    /// What happened.
+    pub kind: ChangeKind,
+    /// The node.
+    pub path: Arc<str>,
+    /// Those of the node and its ancestors that not everyone could read, the root first. The ACLs
+    /// are those after the change; of a deleted node, its last.
+    pub restrictions: Vec<Restriction>,
+}
+
+/// What happened to a node.
+#[derive(Debug, Clone, PartialEq, Eq)]
+#[allow(missing_docs, reason = "fields are named as in the transactions")]
+pub enum ChangeKind {
+    Create { kind: CreateKind, data: Data },
+    SetData { data: Data, version: i32 },
+    Reconfig { data: Data, version: i32 },
+    SetAcl { version: i32 },
+    Delete(DeleteCause),
+}
+
+/// Why a node was deleted.
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+pub enum DeleteCause {
+    /// A client asked for it.
+    Request,
+    /// It was an ephemeral, and its session ended.
+    SessionEnded,
+    /// It was an empty container, or its TTL had passed.
+    Cleanup,
+}
+
+/// The ACL of a node that not everyone may read.
+#[derive(Debug, Clone, PartialEq, Eq)]
+pub struct Restriction {
+    /// The node's path is this many bytes of the changed path.
+    pub path_len: usize,
+    /// Its ACL.
+    pub acl: AclList,
+}
+
+/// The state before a transaction.
+pub trait Nodes {
+    /// See [`Change::restrictions`].
+    fn restrictions(&self, path: &str) -> Vec<Restriction>;
+
+    /// The ephemerals of a session, sorted.
+    fn owned_by(&self, session: SessionId) -> Vec<Arc<str>>;
+}
+
+impl Change {
+    /// The data that the change wrote.
+    pub fn data(&self) -> Option<&Data> {
+        match &self.kind {
+            ChangeKind::Create { data, .. }
+            | ChangeKind::SetData { data, .. }
+            | ChangeKind::Reconfig { data, .. } => Some(data),
+            ChangeKind::SetAcl { .. } | ChangeKind::Delete(_) => None,
+        }
+    }
+
+    /// The ACL of `node`, which is the changed node or an ancestor, unless everyone could read it.
+    pub fn acl_of(&self, node: &str) -> Option<&AclList> {
+        self.restrictions.iter().find(|it| it.path_len == node.len()).map(|it| &it.acl)
+    }
+
+    /// Whether a caller who knows the path `top` could list its way down to the node and read it,
+    /// at the time of the change.
+    pub fn was_readable(&self, top: &str, rules: &Rules, ids: &[Id]) -> bool {
+        let mut on_the_way = self.restrictions.iter().filter(|it| it.path_len >= top.len());
+        on_the_way.all(|it| rules.may_read(&it.acl, ids))
+    }
+
+    /// As [`Change::was_readable`], for the current ACLs of those nodes that still exist.
+    pub fn is_still_readable(&self, top: &str, tree: &DataTree, rules: &Rules, ids: &[Id]) -> bool {
+        lineage(tree, &self.path).all(|(path_len, node)| {
+            path_len < top.len()
+                || rules.may_read(node.acl(), ids)
+                || node.persisted().czxid > self.header.zxid
+        })
+    }
+}
+
+impl Nodes for DataTree {
+    fn restrictions(&self, path: &str) -> Vec<Restriction> {
+        let restricted = lineage(self, path).filter(|(_, node)| !is_public(node.acl()));
+        restricted
+            .map(|(path_len, node)| Restriction { path_len, acl: node.acl().clone() })
+            .collect()
+    }
+
+    fn owned_by(&self, session: SessionId) -> Vec<Arc<str>> {
+        self.ephemerals(session).map(Arc::from).collect()
+    }
+}
+
+/// Appends the changes of a transaction, in the order in which they take effect. A refused request
+/// and a failed multi have none.
+pub fn resolve(record: &TxnRecord, before: &impl Nodes, changes: &mut Vec<Change>) {
+    let first = changes.len();
+    let mut resolver =
+        Resolver { header: record.header, before, created: BTreeMap::new(), first, changes };
+    match &record.txn {
+        Txn::Multi(parts) if parts.iter().any(|part| matches!(part, Txn::Error { .. })) => {}
+        Txn::Multi(parts) => {
+            for part in parts {
+                resolver.add(part);
+                if let Txn::Create(create) = part {
+                    resolver.created.insert(&create.path, resolver.changes.len() - 1);
+                }
+            }
+        }
+        single => resolver.add(single),
+    }
+    if let Some(last) = changes[first..].last_mut() {
+        last.is_last = true;
+    }
+}
+
+/// Whether everyone may read a node with this ACL.
+pub fn is_public(acl: &AclList) -> bool {
+    acl.is_open()
+        || acl.entries().is_empty()
+        || acl.entries().iter().any(|it| it.perms & perms::READ != 0 && it.id.is_anyone())
+}
+
+/// Whether `path` is `top` or lies below it.
+pub fn is_within(path: &str, top: &str) -> bool {
+    path.strip_prefix(top)
+        .is_some_and(|rest| top == "/" || rest.is_empty() || rest.starts_with('/'))
+}
+
+/// The root, the other ancestors of `path`, and `path` itself.
+pub fn path_prefixes(path: &str) -> impl Iterator<Item = &str> {
+    let ancestors = path.bytes().enumerate().filter(|(_, byte)| *byte == b'/');
+    ancestors.map(|(at, _)| &path[..at.max(1)]).chain((path != "/").then_some(path))
+}
+
+fn parent_of(path: &str) -> &str {
+    path::parent(path).filter(|parent| !parent.is_empty()).unwrap_or("/")
+}
+
+/// The nodes from the root to `path`, as far as they exist, each with the length of its path.
+fn lineage<'a>(tree: &'a DataTree, path: &'a str) -> impl Iterator<Item = (usize, NodeRef<'a>)> {
+    let names = path.split('/').filter(|name| !name.is_empty());
+    let below = names.scan((0, NodeId::ROOT), |(len, id), name| {
+        (*len, *id) = (*len + 1 + name.len(), tree.child(*id, name)?);
+        Some((*len, *id))
+    });
+    [(1, NodeId::ROOT)].into_iter().chain(below).map(|(len, id)| (len, tree.node(id)))
+}
+
+struct Resolver<'a, N> {
+    header: TxnHeader,
+    before: &'a N,
+    /// The nodes that earlier parts of a multi created, with the place of that change.
+    created: BTreeMap<&'a str, usize>,
+    /// Where the changes of this transaction begin.
+    first: usize,
+    changes: &'a mut Vec<Change>,
+}
+
+impl<N: Nodes> Resolver<'_, N> {
+    fn add(&mut self, txn: &Txn) {
+        match txn {
+            Txn::Create(create) => {
+                let kind = ChangeKind::Create { kind: create.kind, data: create.data.clone() };
+                self.push_with_acl(kind, &create.path, &create.acl);
+            }
+            Txn::SetAcl { path, acl, version } => {
+                self.push_with_acl(ChangeKind::SetAcl { version: *version }, path, acl);
+            }
+            Txn::SetData { path, data, version } => {
+                self.push(ChangeKind::SetData { data: data.clone(), version: *version }, path);
+            }
+            Txn::Reconfig { path, data, version } => {
+                self.push(ChangeKind::Reconfig { data: data.clone(), version: *version }, path);
+            }
+            Txn::Delete { path } => self.push(ChangeKind::Delete(DeleteCause::Request), path),
+            Txn::DeleteContainer { path } => {
+                self.push(ChangeKind::Delete(DeleteCause::Cleanup), path);
+            }
+            Txn::CloseSession { paths } => self.close_session(paths.as_deref().unwrap_or_default()),
+            Txn::CreateSession { .. } | Txn::Check { .. } | Txn::Error { .. } | Txn::Multi(_) => {}
+        }
+    }
+
+    /// As in the tree: the listed ephemerals, then those that an old log does not list.
+    fn close_session(&mut self, listed: &[Arc<str>]) {
+        let known: BTreeSet<&Arc<str>> = listed.iter().collect();
+        let owned = self.before.owned_by(self.header.client_id);
+        for path in listed.iter().chain(owned.iter().filter(|path| !known.contains(path))) {
+            self.push(ChangeKind::Delete(DeleteCause::SessionEnded), path);
+        }
+    }
+
+    fn restrictions(&self, path: &str) -> Vec<Restriction> {
+        match self.created.get(path) {
+            Some(at) => self.changes[*at].restrictions.clone(),
+            None => self.before.restrictions(path),
+        }
+    }
+
+    fn push(&mut self, kind: ChangeKind, path: &Arc<str>) {
+        let restrictions = self.restrictions(path);
+        self.push_restricted(kind, path, restrictions);
+    }
+
+    fn push_with_acl(&mut self, kind: ChangeKind, path: &Arc<str>, acl: &AclList) {
+        let mut restrictions =
+            if &**path == "/" { Vec::new() } else { self.restrictions(parent_of(path)) };
+        if !is_public(acl) {
+            restrictions.push(Restriction { path_len: path.len(), acl: acl.clone() });
+        }
+        self.push_restricted(kind, path, restrictions);
+    }
+
+    fn push_restricted(
+        &mut self,
+        kind: ChangeKind,
+        path: &Arc<str>,
+        restrictions: Vec<Restriction>,
+    ) {
+        let (header, index) = (self.header, (self.changes.len() - self.first) as u32);
+        let path = path.clone();
+        self.changes.push(Change { header, index, is_last: false, kind, path, restrictions });
+    }
+}
