@@ -20,6 +20,14 @@ pub enum Error {
         /// The innermost cause.
         cause: String,
     },
+    /// The server has ended a streamed response early.
+    #[error("the stream from {server} has ended: {cause}")]
+    Ended {
+        /// Scheme, host and port.
+        server: String,
+        /// The server's reason.
+        cause: String,
+    },
     /// The server has answered with an error.
     #[error("{server} answered {status}: {message}{}", next_step(*status))]
     Refused {
@@ -48,7 +56,7 @@ impl Error {
     /// Whether a retry, or another server, may succeed.
     pub fn is_transient(&self) -> bool {
         match self {
-            Error::Io { .. } => true,
+            Error::Io { .. } | Error::Ended { .. } => true,
             Error::Refused { status, .. } => {
                 matches!(status.as_u16(), 429 | 502..=504)
             }
@@ -60,6 +68,11 @@ impl Error {
     pub fn io(url: &Url, error: &dyn std::error::Error) -> Self {
         let innermost = std::iter::successors(Some(error), |error| error.source()).last();
         Error::Io { server: origin(url), cause: innermost.unwrap_or(error).to_string() }
+    }
+
+    /// A stream that the server has ended early.
+    pub fn ended(url: &Url, cause: &str) -> Self {
+        Error::Ended { server: origin(url), cause: cause.to_owned() }
     }
 
     /// A response that cannot be parsed.

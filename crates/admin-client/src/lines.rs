@@ -20,6 +20,11 @@ impl Lines {
         Lines { response, buffer: Vec::new(), start: 0 }
     }
 
+    /// Whether [`Lines::next`] would return at once. If not, it is time to flush one's output.
+    pub fn has_buffered_line(&self) -> bool {
+        self.buffer[self.start..].contains(&b'\n')
+    }
+
     /// The next line without its newline; `None` at the end. A last line that lacks the newline is
     /// an error, because the connection was cut.
     pub async fn next(&mut self) -> Result<Option<&[u8]>, Error> {

@@ -18,6 +18,7 @@ pub struct ChangeReader {
     top: Arc<str>,
     /// Kept until the reader has caught up, because it is expensive to load.
     logs: Option<LoggedChanges>,
+    has_caught_up: bool,
 }
 
 /// Resolves logged transactions against the state that a snapshot and the logs after it give.
@@ -30,7 +31,14 @@ struct LoggedChanges {
 
 impl ChangeReader {
     pub(crate) fn new(history: Arc<History>, period: u64, position: Zxid, top: &str) -> Self {
-        ChangeReader { history, period, position, top: top.into(), logs: None }
+        ChangeReader {
+            history,
+            period,
+            position,
+            top: top.into(),
+            logs: None,
+            has_caught_up: false,
+        }
     }
 
     /// Passes `each` the changes of the next transactions, up to `limit`; there may be none.
@@ -47,12 +55,15 @@ impl ChangeReader {
                 && after < change.header.zxid
                 && change.header.zxid <= limit
         };
+        self.has_caught_up = false;
         match self.history.source(self.period, after)? {
             Source::Memory(batches) => {
                 each(&mut batches.iter().flat_map(|batch| &batch.changes).filter(is_wanted));
-                match batches.last().and_then(|batch| batch.records.last()) {
-                    Some(last) => self.position = last.header.zxid.min(limit).max(after),
-                    None => self.logs = None,
+                if let Some(last) = batches.last().and_then(|batch| batch.records.last()) {
+                    self.position = last.header.zxid.min(limit).max(after);
+                }
+                if batches.iter().map(|batch| batch.bytes).sum::<usize>() < READ_BYTES {
+                    (self.has_caught_up, self.logs) = (true, None);
                 }
             }
             Source::Logs(upto) if upto.min(limit) <= after => {}
@@ -68,6 +79,11 @@ impl ChangeReader {
     /// Waits until there is more to read or serving ends.
     pub fn wait(&mut self, timeout: Duration) {
         self.history.wait(self.period, self.position, timeout);
+    }
+
+    /// Whether the last read has got all that there was. A reader that waits then reads in batches.
+    pub fn has_caught_up(&self) -> bool {
+        self.has_caught_up
     }
 
     /// Everything up to here was read.

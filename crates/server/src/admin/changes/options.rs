@@ -1,0 +1,114 @@
+//! The parameters of a feed.
+
+use axum::extract::Query;
+use axum::http::header::ACCEPT;
+use axum::http::{HeaderMap, StatusCode, Uri};
+use history::Position;
+use jiff::Timestamp;
+
+use crate::admin::route_error::RouteError;
+
+/// What a consumer has asked for.
+#[derive(Debug)]
+pub(super) struct Options {
+    pub(super) path: String,
+    pub(super) since: Since,
+    pub(super) follows: bool,
+    pub(super) is_recursive: bool,
+    pub(super) with_data: bool,
+    pub(super) with_progress: bool,
+    /// Begin with the node as the oldest history has it.
+    pub(super) with_initial: bool,
+    pub(super) is_event_stream: bool,
+}
+
+/// Where a feed begins.
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+pub(super) enum Since {
+    Oldest,
+    Now,
+    Position(Position),
+    /// In ms since 1970.
+    Time(i64),
+}
+
+impl Options {
+    pub(super) fn parse(uri: &Uri, headers: &HeaderMap) -> Result<Self, RouteError> {
+        let pairs = Query::<Vec<(String, String)>>::try_from_uri(uri);
+        let Query(pairs) = pairs.map_err(|error| invalid(error.body_text()))?;
+        let accept = headers.get(ACCEPT).and_then(|value| value.to_str().ok());
+        let mut options = Options {
+            path: "/".to_owned(),
+            since: Since::Oldest,
+            follows: false,
+            is_recursive: true,
+            with_data: false,
+            with_progress: false,
+            with_initial: false,
+            is_event_stream: accept.is_some_and(|types| types.contains("text/event-stream")),
+        };
+        let mut since = None;
+        for (name, value) in &pairs {
+            match name.as_str() {
+                "path" => options.path = path(value)?,
+                "since" => since = Some(Since::parse(name, value)?),
+                "follow" => options.follows = flag(name, value)?,
+                "recursive" => options.is_recursive = flag(name, value)?,
+                "data" => options.with_data = flag(name, value)?,
+                "progress" => options.with_progress = flag(name, value)?,
+                "initial" => options.with_initial = flag(name, value)?,
+                _ => {
+                    return Err(invalid(format!(
+                        "unknown parameter {name:?}; there are path, since, follow, data, \
+                         recursive, progress and initial"
+                    )));
+                }
+            }
+        }
+        // A browser reconnects with its first URL, and with this header.
+        if let Some(id) = headers.get("last-event-id").filter(|id| !id.is_empty()) {
+            since = Some(Since::parse("Last-Event-ID", id.to_str().unwrap_or_default())?);
+        }
+        options.since = since.unwrap_or(if options.follows { Since::Now } else { Since::Oldest });
+        options.with_initial &= options.since == Since::Oldest;
+        Ok(options)
+    }
+}
+
+impl Since {
+    fn parse(name: &str, text: &str) -> Result<Self, RouteError> {
+        // An unescaped `+` of a time zone arrives as a space.
+        let time = || text.replace(' ', "+").parse().or_else(|_| text.parse::<Timestamp>()).ok();
+        let since = match text {
+            "oldest" => Some(Since::Oldest),
+            "now" => Some(Since::Now),
+            _ => Position::parse(text).map(Since::Position),
+        };
+        since.or_else(|| time().map(|time| Since::Time(time.as_millisecond()))).ok_or_else(|| {
+            invalid(format!(
+                "{name} is {text:?}, but must be a position (0x1a, 26 or 0x1a:2), a time \
+                 (2026-03-01T09:30:00Z), oldest or now"
+            ))
+        })
+    }
+}
+
+fn path(text: &str) -> Result<String, RouteError> {
+    let path = text.strip_suffix('/').filter(|rest| rest.len() > 1).unwrap_or(text);
+    match proto::path::is_valid(path) {
+        true => Ok(path.to_owned()),
+        false => Err(invalid(format!("path is {text:?}, but must be a znode path such as /app"))),
+    }
+}
+
+fn flag(name: &str, value: &str) -> Result<bool, RouteError> {
+    match value.to_ascii_lowercase().as_str() {
+        "true" | "1" | "" => Ok(true),
+        "false" | "0" => Ok(false),
+        _ => Err(invalid(format!("{name} is {value:?}, but must be true or false"))),
+    }
+}
+
+fn invalid(message: String) -> RouteError {
+    RouteError::new(StatusCode::BAD_REQUEST, message)
+}
