@@ -1,0 +1,224 @@
+//! Reads the change feed, and resumes it on any server after a failure.
+
+use std::io::{self, IsTerminal};
+use std::time::{Duration, Instant, UNIX_EPOCH};
+
+use admin_client::{AdminArgs, AdminClient, Error, Lines, Method, StatusCode, Url};
+use serde::{Deserialize, Deserializer};
+use serde_json::Value;
+
+use crate::failure::Failure;
+use crate::output::{Output, write_stdout};
+
+/// The pause after every server has failed doubles between these.
+const BACKOFF_MIN: Duration = Duration::from_millis(100);
+const BACKOFF_MAX: Duration = Duration::from_secs(2);
+/// How long a feed with an end tries to resume.
+const RESUME_TIMEOUT: Duration = Duration::from_secs(15);
+/// A feed with an end reports its progress this often.
+const PROGRESS_INTERVAL: Duration = Duration::from_secs(3);
+
+/// A line of the feed.
+#[derive(Debug, Default, Deserialize)]
+#[serde(default)]
+pub(crate) struct Change {
+    #[serde(rename = "type")]
+    pub kind: String,
+    pub position: String,
+    pub zxid: String,
+    pub time: i64,
+    pub path: String,
+    pub session: String,
+    pub version: Option<i32>,
+    /// `None` if it was not asked for, or the change wrote none.
+    #[serde(deserialize_with = "present")]
+    pub data: Option<Value>,
+    cause: Option<String>,
+    ephemeral: bool,
+    container: bool,
+    ttl: Option<i64>,
+    error: String,
+}
+
+/// Keeps null apart from a missing field.
+fn present<'de, D: Deserializer<'de>>(field: D) -> Result<Option<Value>, D::Error> {
+    Value::deserialize(field).map(Some)
+}
+
+impl Change {
+    pub fn time_text(&self) -> String {
+        // The formatter ends with the year 9999.
+        let time_ms = self.time.clamp(0, 253_402_300_799_999).unsigned_abs();
+        humantime::format_rfc3339_millis(UNIX_EPOCH + Duration::from_millis(time_ms)).to_string()
+    }
+
+    /// The optional fields, each after a space.
+    pub fn details(&self) -> String {
+        let fields = [
+            self.version.map(|version| format!(" version={version}")),
+            self.ephemeral.then(|| " ephemeral".to_owned()),
+            self.container.then(|| " container".to_owned()),
+            self.ttl.map(|ttl_ms| format!(" ttl={ttl_ms}ms")),
+            self.cause.as_ref().map(|cause| format!(" cause={cause}")),
+        ];
+        fields.into_iter().flatten().collect()
+    }
+}
+
+/// Turns changes into output.
+pub(crate) trait Printer {
+    /// Appends whole lines. `json` is the change as the server has sent it.
+    fn print(&mut self, change: &Change, json: &str, out: &mut String);
+}
+
+pub(crate) struct Feed<'a> {
+    client: AdminClient,
+    query: &'a [(&'a str, String)],
+    /// Everything up to here was printed.
+    since: Option<String>,
+    follows: bool,
+    output: Output,
+    /// When a server last sent something.
+    heard: Option<Instant>,
+    is_interrupted: bool,
+    count: u64,
+}
+
+/// Why a response has ended early.
+enum Stop {
+    Server(Error),
+    Output(Failure),
+}
+
+impl<'a> Feed<'a> {
+    pub fn new(
+        admin: &AdminArgs,
+        query: &'a [(&'a str, String)],
+        since: Option<String>,
+        follows: bool,
+        output: Output,
+    ) -> Result<Self, Failure> {
+        let client = admin.open().map_err(|error| Failure::new(error.to_string()))?;
+        Ok(Feed {
+            client,
+            query,
+            since,
+            follows,
+            output,
+            heard: None,
+            is_interrupted: false,
+            count: 0,
+        })
+    }
+
+    /// Prints the whole feed. Returns the number of changes.
+    pub async fn print(mut self, printer: &mut impl Printer) -> Result<u64, Failure> {
+        let mut backoff = BACKOFF_MIN;
+        loop {
+            let heard = self.heard;
+            let mut errors = Vec::new();
+            for server in self.client.urls().to_vec() {
+                match self.read(&server, printer).await {
+                    Ok(()) => return Ok(self.count),
+                    Err(Stop::Output(failure)) => return Err(failure),
+                    Err(Stop::Server(error)) => {
+                        self.note_interruption(&error);
+                        errors.push(error);
+                    }
+                }
+            }
+            let may_wait = match self.heard {
+                _ if self.follows => true,
+                heard => heard.is_some_and(|at| at.elapsed() < RESUME_TIMEOUT),
+            };
+            if !may_wait || !errors.iter().any(Error::is_transient) {
+                // A refusal says more than a server that is down.
+                let error = errors.iter().min_by_key(|error| error.is_transient());
+                return Err(Failure::new(error.map(explain).unwrap_or_default()));
+            }
+            backoff = if self.heard == heard { BACKOFF_MAX.min(2 * backoff) } else { BACKOFF_MIN };
+            tokio::time::sleep(backoff).await;
+        }
+    }
+
+    async fn read(&mut self, server: &Url, printer: &mut impl Printer) -> Result<(), Stop> {
+        let mut query = self.query.to_vec();
+        query.extend([("follow", self.follows.to_string()), ("progress", "true".to_owned())]);
+        query.extend(self.since.clone().map(|since| ("since", since)));
+        let request = self.client.request(Method::GET, server, "/changes").query(&query);
+        let response = AdminClient::send(server, request).await.map_err(Stop::Server)?;
+        let header = |name| response.headers().get(name).and_then(|value| value.to_str().ok());
+        if header("oxkeeper-since").is_none() {
+            return Err(Stop::Server(Error::malformed(server, &"it is not a change feed")));
+        }
+        if let Some(warning) = header("oxkeeper-warning").filter(|_| self.heard.is_none()) {
+            self.output.note(&format!("{warning}. Pass credentials with --auth"));
+        }
+        if std::mem::take(&mut self.is_interrupted) {
+            self.output.note(&format!("resumed at {}", server.origin().ascii_serialization()));
+        }
+        let mut text = String::new();
+        let result = self.read_lines(server, Lines::new(response), printer, &mut text).await;
+        write_stdout(&text).map_err(Stop::Output)?;
+        result
+    }
+
+    async fn read_lines(
+        &mut self,
+        server: &Url,
+        mut lines: Lines,
+        printer: &mut impl Printer,
+        text: &mut String,
+    ) -> Result<(), Stop> {
+        let ended = |why: &str| Stop::Server(Error::ended(server, why));
+        let malformed = |why: &dyn std::fmt::Display| Stop::Server(Error::malformed(server, why));
+        let mut reported = Instant::now();
+        while let Some(line) = lines.next().await.map_err(Stop::Server)? {
+            let json = str::from_utf8(line).map_err(|error| malformed(&error))?;
+            let change: Change = serde_json::from_str(json).map_err(|error| malformed(&error))?;
+            match change.kind.as_str() {
+                "error" => return Err(ended(&change.error)),
+                "progress" => {}
+                _ => {
+                    printer.print(&change, json, text);
+                    self.count += 1;
+                }
+            }
+            if !self.follows && reported.elapsed() > PROGRESS_INTERVAL {
+                self.note_progress(&change.position, change.kind == "progress");
+                reported = Instant::now();
+            }
+            self.since = Some(change.position);
+            self.heard = Some(Instant::now());
+            if !lines.has_buffered_line() {
+                write_stdout(&std::mem::take(text)).map_err(Stop::Output)?;
+            }
+        }
+        if self.follows { Err(ended("the server has closed it")) } else { Ok(()) }
+    }
+
+    fn note_interruption(&mut self, error: &Error) {
+        let will_retry = error.is_transient() && (self.follows || self.heard.is_some());
+        if will_retry && !std::mem::replace(&mut self.is_interrupted, true) {
+            self.output.note(&format!("{error}. Reconnecting"));
+        }
+    }
+
+    /// Changes that scroll by on a terminal are progress enough.
+    fn note_progress(&self, position: &str, is_quiet: bool) {
+        if io::stderr().is_terminal() && (is_quiet || !io::stdout().is_terminal()) {
+            self.output.note(&format!("{} changes so far, at {position}", self.count));
+        }
+    }
+}
+
+fn explain(error: &Error) -> String {
+    match error {
+        Error::Refused { server, status: StatusCode::NOT_FOUND, .. } => format!(
+            "{server} has no change feed. It is Apache ZooKeeper or an older Oxkeeper: name a \
+             current Oxkeeper member of the ensemble with --admin"
+        ),
+        Error::Refused { status: StatusCode::GONE, .. } => format!("{error} (--since oldest)"),
+        _ => error.to_string(),
+    }
+}

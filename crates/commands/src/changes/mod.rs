@@ -1,0 +1,75 @@
+//! `oxkeeper changes`
+
+pub(crate) mod feed;
+mod since;
+
+use std::fmt::Write as _;
+
+use admin_client::AdminArgs;
+
+use self::feed::{Change, Feed, Printer};
+use crate::connection::znode_path;
+use crate::failure::Outcome;
+use crate::output::{Output, escape_controls};
+
+const EXAMPLES: &str = "\
+Examples:
+  oxkeeper changes /app                            all changes that the server still has
+  oxkeeper changes /app --since 10m --data         those of the last ten minutes, with the data
+  oxkeeper changes /app --follow                   changes as they happen
+  oxkeeper changes /app --follow --json --since 0x1a:2 --admin zk1:8080,zk2:8080
+                                                   resume after the position of the last line";
+
+#[derive(Debug, clap::Args)]
+#[command(after_help = EXAMPLES)]
+pub struct Args {
+    /// The root of the subtree
+    #[arg(value_parser = znode_path)]
+    path: String,
+    /// A zxid or position, a time such as 2026-03-01T09:30:00Z, an age such as 10m, oldest or now
+    /// [default: oldest, or now with --follow]
+    #[arg(long, value_name = "ZXID|TIME", value_parser = since::parse)]
+    since: Option<String>,
+    /// Keep running and print new changes; reconnect when a server fails
+    #[arg(long, short)]
+    follow: bool,
+    /// Include the data that was written
+    #[arg(long)]
+    data: bool,
+    /// Print one JSON value per line
+    #[arg(long)]
+    pub(crate) json: bool,
+    #[command(flatten)]
+    admin: AdminArgs,
+}
+
+impl Args {
+    pub(crate) async fn run(&self, output: Output) -> Outcome {
+        let query = [("path", self.path.clone()), ("data", self.data.to_string())];
+        let feed = Feed::new(&self.admin, &query, self.since.clone(), self.follow, output)?;
+        feed.print(&mut Lines { is_json: self.json }).await?;
+        Ok(0)
+    }
+}
+
+struct Lines {
+    is_json: bool,
+}
+
+impl Printer for Lines {
+    fn print(&mut self, change: &Change, json: &str, out: &mut String) {
+        if self.is_json {
+            out.push_str(json);
+        } else {
+            let Change { position, kind, session, .. } = change;
+            let (time, path) = (change.time_text(), escape_controls(&change.path));
+            // Writing to a string cannot fail.
+            let _ = write!(out, "{position} {time} {kind} {path} session={session}");
+            out.push_str(&change.details());
+            if let Some(data) = &change.data {
+                let _ = write!(out, " data={}", escape_controls(&data.to_string()));
+            }
+        }
+        out.push('\n');
+    }
+}

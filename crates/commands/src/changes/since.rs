@@ -1,0 +1,57 @@
+//! The values of `--since`.
+
+use std::time::{SystemTime, UNIX_EPOCH};
+
+use jiff::Timestamp;
+use jiff::civil::DateTime;
+use jiff::tz::TimeZone;
+
+/// Translates a value into the feed's `since` parameter.
+pub(super) fn parse(text: &str) -> Result<String, String> {
+    let text = text.trim();
+    if matches!(text, "oldest" | "now") || is_position(text) {
+        return Ok(text.to_owned());
+    }
+    if let Ok(age) = humantime::parse_duration(text.trim_end_matches(" ago")) {
+        let time = SystemTime::now().checked_sub(age).unwrap_or(UNIX_EPOCH).max(UNIX_EPOCH);
+        return Ok(humantime::format_rfc3339_millis(time).to_string());
+    }
+    let local = |_| Ok(text.parse::<DateTime>()?.to_zoned(TimeZone::system())?.timestamp());
+    let time: Result<Timestamp, jiff::Error> = text.parse().or_else(local);
+    time.map(|time| time.to_string()).map_err(|_| {
+        "use a zxid (0x1a), a position (0x1a:2), a time (2026-03-01T09:30:00Z, or local without \
+         the Z), an age (10m), oldest or now"
+            .to_owned()
+    })
+}
+
+fn is_position(text: &str) -> bool {
+    let is_zxid = |zxid: &str| match zxid.strip_prefix("0x").or_else(|| zxid.strip_prefix("0X")) {
+        Some(hex) => u64::from_str_radix(hex, 16).is_ok(),
+        None => zxid.parse::<u64>().is_ok(),
+    };
+    // Only in hex, because 09:30 is a time of day.
+    let is_part = |(zxid, count): (&str, &str)| {
+        zxid.starts_with("0x") && is_zxid(zxid) && count.parse::<u32>().is_ok()
+    };
+    text.split_once(':').map_or_else(|| is_zxid(text), is_part)
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn positions_pass_and_times_become_utc() {
+        for text in ["0", "26", "0x1A", "0x1a:2", "oldest", "now"] {
+            assert_eq!(parse(text).unwrap(), text);
+        }
+        assert_eq!(parse("2026-03-01T10:30:00+01:00").unwrap(), "2026-03-01T09:30:00Z");
+        for text in ["10m", "1h 30m ago", "2026-03-01", "2026-03-01 09:30", "500years"] {
+            assert!(parse(text).unwrap().parse::<Timestamp>().is_ok(), "{text}");
+        }
+        for text in ["", "1a", "09:30", "-5", "yesterday"] {
+            assert!(parse(text).is_err(), "{text}");
+        }
+    }
+}
