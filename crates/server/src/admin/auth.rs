@@ -4,8 +4,8 @@ use axum::http::header::AUTHORIZATION;
 use axum::http::{HeaderMap, StatusCode};
 use peer::auth::{Outcome, Rules};
 use proto::{Id, perms};
-use tls::Use;
 use tls::rustls::pki_types::UnixTime;
+use tls::{ClientAuth, Use};
 use tracing::warn;
 
 use super::context::Caller;
@@ -57,7 +57,19 @@ pub(super) fn identities(
         let text = format!("Not authenticated: this server requires authentication by {schemes}");
         return Err(RouteError::new(StatusCode::UNAUTHORIZED, text));
     }
+    if needs_certificate(server) && !ids.iter().any(|id| matches!(id.scheme(), "x509" | "super")) {
+        let text = "Not authenticated: clients of this server need a certificate. Use HTTPS with \
+                    x509 authentication, or the super user's digest";
+        return Err(RouteError::new(StatusCode::UNAUTHORIZED, text));
+    }
     Ok(ids)
+}
+
+/// Whether there is only a secure client port, and it requires a certificate.
+fn needs_certificate(server: &ServerHandle) -> bool {
+    let settings =
+        || tls::Settings::read(tls::Family::Clients, |name| server.config().properties.value(name));
+    server.client_port() < 0 && settings().map_or(true, |it| it.client_auth == ClientAuth::Need)
 }
 
 /// The identities of a caller that has sent credentials and has all permissions on the root node.

@@ -88,7 +88,7 @@ fn start(server: &ServerHandle, since: Since) -> Result<Position, RouteError> {
 
 /// The last write of a node before the oldest position. A snapshot does not know its session.
 fn initial(server: &ServerHandle, path: &str, oldest: Zxid) -> Result<Option<Change>, Error> {
-    let node = server.history().files().initial_version(path, oldest)?;
+    let node = server.history().initial_version(path, oldest)?;
     Ok(node.filter(|node| node.stat.mzxid > Zxid::ZERO).map(|node| Change {
         header: TxnHeader {
             client_id: SessionId(0),
