@@ -56,8 +56,7 @@ impl LogFiles {
         LogFiles { vfs, dirs, limits, initial_counter, summaries: Arc::default() }
     }
 
-    /// The node at `path` in the newest snapshot up to `position`, unless it was written later.
-    pub fn initial_version(
+    pub(crate) fn initial_version(
         &self,
         path: &str,
         position: Zxid,

@@ -7,7 +7,7 @@ use peer::changes::{AppliedTxns, CommitState};
 use proto::Zxid;
 
 use crate::recent::Recent;
-use crate::{ChangeReader, Error, LogCursor, LogFiles, TxnReader};
+use crate::{ChangeReader, Error, InitialVersion, LogCursor, LogFiles, TxnReader};
 
 /// How much a reader is given at once.
 pub(crate) const READ_BYTES: usize = 256 << 10;
@@ -183,6 +183,16 @@ impl History {
             None if self.files.was_written_before(oldest, time_ms)? => Ok(oldest),
             None => Err(Error::Purged { position: Zxid::ZERO, oldest }),
         }
+    }
+
+    /// The node at `path` in the newest snapshot up to `position`, unless it was written later.
+    pub fn initial_version(
+        &self,
+        path: &str,
+        position: Zxid,
+    ) -> Result<Option<InitialVersion>, Error> {
+        let _alone = self.lock_loading();
+        self.files.initial_version(path, position)
     }
 
     fn has_all_between(&self, older: Zxid, newer: Zxid) -> bool {

@@ -127,14 +127,20 @@ impl<'a> Feed<'a> {
                     }
                 }
             }
-            let may_wait = match self.heard {
-                _ if self.follows => true,
-                heard => heard.is_some_and(|at| at.elapsed() < RESUME_TIMEOUT),
+            let is_recent = self.heard.is_some_and(|at| at.elapsed() < RESUME_TIMEOUT);
+            // A server that is behind the one that failed may still catch up.
+            let may_succeed = |error: &Error| match error {
+                Error::Refused { body, .. } if body.get("applied").is_some() => is_recent,
+                _ => error.is_transient() && (self.follows || is_recent),
             };
-            if !may_wait || !errors.iter().any(Error::is_transient) {
+            if !errors.iter().any(may_succeed) {
                 // A refusal says more than a server that is down.
                 let error = errors.iter().min_by_key(|error| error.is_transient());
                 return Err(Failure::new(error.map(explain).unwrap_or_default()));
+            }
+            let refusal = errors.iter().find(|error| !error.is_transient());
+            if let Some(refusal) = refusal.filter(|_| backoff == BACKOFF_MIN) {
+                self.output.note(&format!("{}. Waiting for another server", explain(refusal)));
             }
             backoff = if self.heard == heard { BACKOFF_MAX.min(2 * backoff) } else { BACKOFF_MIN };
             tokio::time::sleep(backoff).await;
@@ -148,8 +154,13 @@ impl<'a> Feed<'a> {
         let request = self.client.request(Method::GET, server, "/changes").query(&query);
         let response = AdminClient::send(server, request).await.map_err(Stop::Server)?;
         let header = |name| response.headers().get(name).and_then(|value| value.to_str().ok());
-        if header("oxkeeper-since").is_none() {
+        let Some(start) = header("oxkeeper-since") else {
             return Err(Stop::Server(Error::malformed(server, &"it is not a change feed")));
+        };
+        let wants_all = self.since.as_deref().map_or(!self.follows, |since| since == "oldest");
+        // A new ensemble begins at 0, or at the start of its first epoch.
+        if wants_all && !matches!(start, "0x0" | "0x100000000") {
+            self.output.note(&format!("this server's history begins after {start}"));
         }
         if let Some(warning) = header("oxkeeper-warning").filter(|_| self.heard.is_none()) {
             self.output.note(&format!("{warning}. Pass credentials with --auth"));
