@@ -1,13 +1,16 @@
 //! The coordination commands of the `oxkeeper` program: `lock`, `elect`, `register`, `discover`,
 //! `config` and `id`. Each is one module on top of `oxkeeper-recipes`, and works with any
 //! ZooKeeper-compatible server. `top` and `limit` need Oxkeeper servers.
+//! `changes` and `history` read Oxkeeper's change feed.
 
+mod changes;
 mod config;
 mod connection;
 mod discover;
 mod elect;
 mod failure;
 mod guarded;
+mod history;
 mod id;
 mod limit;
 mod lock;
@@ -47,6 +50,10 @@ pub enum Command {
     Top(top::Args),
     /// Limit the requests, connections, watches and ephemerals of a path, identity or address
     Limit(limit::Args),
+    /// Print the changes of a subtree, or follow them
+    Changes(changes::Args),
+    /// Show the versions of a node and their differences
+    History(history::Args),
 }
 
 impl Command {
@@ -77,6 +84,12 @@ impl Command {
             }
             Command::Limit(args) => {
                 execute("limit", args.connection.json, FAILURE, async |out| args.run(out).await)
+            }
+            Command::Changes(args) => {
+                execute("changes", args.json, FAILURE, async |out| args.run(out).await)
+            }
+            Command::History(args) => {
+                execute("history", args.json, FAILURE, async |out| args.run(out).await)
             }
             Command::Id(args) => {
                 execute("id", args.connection.json, FAILURE, async |out| args.run(out).await)

@@ -19,12 +19,7 @@ impl Output {
     /// Prints a result. A closed pipe (`| head`) ends the command quietly, with exit code 0.
     pub fn result(self, text: impl Display, json: &Value) -> Result<(), Failure> {
         let line = if self.is_json { format!("{json}\n") } else { format!("{text}\n") };
-        let mut stdout = io::stdout().lock();
-        let written = stdout.write_all(line.as_bytes()).and_then(|()| stdout.flush());
-        written.map_err(|error| match error.kind() {
-            ErrorKind::BrokenPipe => Failure::new("").with_exit_code(0),
-            _ => Failure::new(format!("cannot write to standard output: {error}")),
-        })
+        write_stdout(&line)
     }
 
     /// Reports progress or a problem that does not end the command.
@@ -48,6 +43,16 @@ impl Output {
         // A failure to write to standard error cannot be reported.
         let _ = io::stderr().write_all(line.as_bytes());
     }
+}
+
+/// Writes and flushes whole lines.
+pub(crate) fn write_stdout(lines: &str) -> Result<(), Failure> {
+    let mut stdout = io::stdout().lock();
+    let written = stdout.write_all(lines.as_bytes()).and_then(|()| stdout.flush());
+    written.map_err(|error| match error.kind() {
+        ErrorKind::BrokenPipe => Failure::new("").with_exit_code(0),
+        _ => Failure::new(format!("cannot write to standard output: {error}")),
+    })
 }
 
 /// Keeps text from other clients on one line and away from the terminal's escape sequences.

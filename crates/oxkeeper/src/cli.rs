@@ -38,6 +38,7 @@ Examples:
   oxkeeper lock /a -- ./job.sh         run a command while holding a lock
   oxkeeper discover web                print the addresses of a service
   oxkeeper top                         show the busiest clients and paths
+  oxkeeper changes /a --follow         print the changes of a subtree as they happen
   oxkeeper 4lw localhost 2181 srvr     print a server's status
   oxkeeper doctor conf/zoo.cfg         diagnose a server and suggest fixes
   oxkeeper txnlog version-2/log.1      print a transaction log

@@ -50,6 +50,7 @@ impl Peer {
     ) {
         let header = &record.header;
         assert!(tree.last_processed() < header.zxid, "transactions apply in zxid order");
+        self.recorder.record(record, tree);
         let mismatches = tree.digest_mismatches();
         let applied =
             tree.apply(header, &record.txn, record.digest, watches, &mut self.fan_out.events);

@@ -20,6 +20,7 @@
 mod apply;
 pub mod auth;
 mod batch_capacity;
+pub mod changes;
 mod checkpoint;
 mod children_page;
 mod clients;

@@ -7,6 +7,7 @@ use zab::member::Member;
 use zab::{Proposals, ReplayLimits, ServerState, Timeline};
 
 use crate::auth::Rules;
+use crate::changes::Recorder;
 use crate::checkpoint::Checkpoints;
 use crate::container_manager::ContainerManager;
 use crate::ensemble::{Ensemble, EnsembleSettings};
@@ -52,6 +53,7 @@ pub struct Peer {
     is_checkpoint_due: bool,
     pub(crate) fan_out: FanOut,
     pub(crate) memory: MemoryBudget,
+    pub(crate) recorder: Recorder,
     pub(crate) notices: Vec<Notice>,
     /// The time of the last input.
     pub(crate) now: Now,
@@ -92,6 +94,7 @@ impl Peer {
             ended_snapshot: None,
             fan_out: FanOut::default(),
             memory: MemoryBudget::new(settings.memory_limit_bytes),
+            recorder: Recorder::default(),
             notices: Vec::new(),
             now,
             applied: restored.last_zxid,

@@ -204,10 +204,9 @@ impl<'a> Read<'a> {
             }
             Request::GetChildrenPaginated(page) => {
                 let path = some(&page.path)?;
-                let id = self.tree.find(path).ok_or(ErrorCode::NoNode)?;
-                self.client.rules.check(self.tree.node(id).acl(), perms::READ, self.client.ids)?;
+                let id = self.readable_id(path, perms::READ)?;
                 if crate::children_page::put(self.tree, id, &page, self.client.limits, out)? {
-                    watches.watches().add_child(path, me);
+                    self.with_room_for(path, watches)?.add_child(path, me);
                 }
             }
             Request::GetAcl { path } => self.acl(some(&path)?, out)?,

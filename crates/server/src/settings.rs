@@ -4,6 +4,7 @@ use std::path::{Path, PathBuf};
 use std::sync::Arc;
 
 use config::{AuthProvider, Compression, Config, DigestAlgorithm, Size};
+use history::{History, LogFiles};
 use jute::Limits;
 use membership::ChangeRules;
 use peer::auth::{Algorithm, Digest, Ensemble, Rules, Sasl, X509};
@@ -12,7 +13,7 @@ use persistence::{Feed, Files};
 use proto::{EphemeralRules, ServerId};
 use storage::log::LogOptions;
 use storage::snapshot::SnapshotOptions;
-use storage::vfs::Vfs;
+use storage::vfs::{OsVfs, Vfs};
 use storage::{DataDirs, RecoveryOptions};
 use tree::Options;
 use zab::ReplayLimits;
@@ -128,6 +129,17 @@ pub(crate) fn files(
         replay_limits: replays(config),
         feed,
     }
+}
+
+pub(crate) fn history(config: &Config) -> History {
+    const RECENT_MAX_BYTES: usize = 64 << 20;
+    let files =
+        LogFiles::new(Arc::new(OsVfs), data_dirs(config), limits(config), initial_counter(config));
+    History::new(files, RECENT_MAX_BYTES, replays_watches(config))
+}
+
+pub(crate) fn replays_watches(config: &Config) -> bool {
+    own_setting(config, "oxkeeper.watchReplay").is_some_and(|it| it.eq_ignore_ascii_case("true"))
 }
 
 fn log(config: &Config) -> LogOptions {

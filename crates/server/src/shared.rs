@@ -29,6 +29,7 @@ pub(crate) struct Shared {
     pub(crate) memory: MemoryUsage,
     pub(crate) stats: ServerStats,
     pub(crate) snapshots: SnapshotStatus,
+    pub(crate) history: Arc<history::History>,
     tree: RwLock<DataTree>,
     watches: Mutex<Watches>,
 }
@@ -45,6 +46,7 @@ impl Shared {
             memory: MemoryUsage::new(settings::memory_limit(&config)),
             stats: ServerStats::new(),
             snapshots: SnapshotStatus::default(),
+            history: Arc::new(settings::history(&config)),
             tree: RwLock::new(DataTree::new(settings::tree(&config, seed))),
             watches: Mutex::new(Watches::with_seed(seed)),
             config,

@@ -112,7 +112,7 @@ impl State {
     }
 
     /// Whether the history is known to have a transaction between these two.
-    pub(crate) fn has_txn_between(&self, before: Zxid, after: Zxid) -> bool {
+    pub fn has_txn_between(&self, before: Zxid, after: Zxid) -> bool {
         let mut known = self.epoch_ends.0.into_iter().chain([self.durable]);
         known.any(|zxid| zxid.counter() > 0 && before < zxid && zxid < after)
     }

@@ -87,6 +87,8 @@ const TESTS: &[Step] = &[
     servers("shell, terminal", "interop/zkcli/terminal.py").quick(),
     servers("recipes with Curator and kazoo", "interop/recipes/run.sh")
         .long("interop/recipes/run.sh --full"),
+    servers("change feed and watch replay", "interop/history/run.sh")
+        .long("interop/history/run.sh --full"),
     servers("C client", "interop/ccli/run.sh ox"),
     servers("Kerberos", "interop/kerberos/run.sh ox --quiet"),
     // Three servers run all of these tests, too.

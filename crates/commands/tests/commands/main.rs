@@ -1,6 +1,7 @@
 //! The commands as processes, against a real server.
 #![cfg(unix)]
 
+mod changes;
 mod config;
 mod limit;
 mod lock;

@@ -276,6 +276,22 @@ pub(super) static KEYS: &[KeySpec] = &[
         "Cost of a resumed session"
     ),
     prop!(
+        "oxkeeper.changeFeed",
+        ("true", "-"),
+        BoolTrue,
+        STANDALONE,
+        "With false, the admin server refuses /changes"
+    )
+    .older("oxkeeper.changeFeed"),
+    prop!(
+        "oxkeeper.watchReplay",
+        ("false", "-"),
+        Bool,
+        STANDALONE,
+        "With true, a client that restores persistent watches first gets the events that it missed"
+    )
+    .older("oxkeeper.watchReplay"),
+    prop!(
         "watchManagerName",
         ("org.apache.zookeeper.server.watch.WatchManager", "class"),
         Class,

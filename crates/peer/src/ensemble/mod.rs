@@ -57,7 +57,7 @@ pub(crate) struct Ensemble {
     /// Everything up to here may be applied.
     pub(crate) committed: Zxid,
     /// The end of the history that the disk has last reported as durable.
-    durable: Zxid,
+    pub(crate) durable: Zxid,
     /// The outputs of the ensemble role, in order.
     pub(crate) wants: VecDeque<Output>,
     timeline: Timeline,

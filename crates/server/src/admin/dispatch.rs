@@ -2,13 +2,12 @@
 
 use std::collections::BTreeMap;
 use std::fs::File;
-use std::net::IpAddr;
 use std::sync::Arc;
 
 use axum::body::{Body, HttpBody};
 use axum::extract::{Query, Request, State};
 use axum::http::header::{ALLOW, CONTENT_TYPE};
-use axum::http::{HeaderMap, Method, StatusCode};
+use axum::http::{Method, StatusCode};
 use axum::response::{IntoResponse, Response};
 use axum::routing::get;
 use axum::{Extension, Router};
@@ -42,6 +41,7 @@ pub(super) fn router(admin: Arc<Admin>) -> Router {
         .route("/log_level", get(log_level::get).put(log_level::put))
         .route("/metrics", get(metrics))
         .route(tenancy::query::ROUTE, get(load::get))
+        .route("/changes", get(super::changes::get))
         .route("/top_paths", get(top_paths::top))
         .fallback(command)
         .with_state(admin)
@@ -114,9 +114,9 @@ async fn run(admin: Arc<Admin>, caller: Caller, name: &str, request: Request) ->
         return answer(StatusCode::OK, name, Fields::new(), Some(NOT_SERVING));
     }
     if !matches!(command.action, Action::Fields(_)) {
-        let address = address(&admin, &caller, request.headers());
+        let caller = caller.forwarded(&admin.server, request.headers());
         let credentials = auth::header(request.headers());
-        let caller = Caller { address, ..caller };
+        let address = caller.address;
         if let Err(refusal) = auth::check(&admin.server, credentials, &caller) {
             warn!("Admin command {name} from {address} refused: {}", refusal.text);
             return answer(refusal.status, name, Fields::new(), Some(refusal.text));
@@ -136,16 +136,6 @@ async fn run(admin: Arc<Admin>, caller: Caller, name: &str, request: Request) ->
             ([(ALLOW, method)], refused).into_response()
         }
     }
-}
-
-/// The caller's address, or the one in `X-Forwarded-For` if that header is trusted.
-fn address(admin: &Admin, caller: &Caller, headers: &HeaderMap) -> IpAddr {
-    if !admin.server.config().admin.use_x_forwarded_for {
-        return caller.address;
-    }
-    let forwarded = headers.get("x-forwarded-for").and_then(|value| value.to_str().ok());
-    let first = forwarded.and_then(|addresses| addresses.split(',').next()?.trim().parse().ok());
-    first.unwrap_or(caller.address)
 }
 
 /// The first value of each parameter.

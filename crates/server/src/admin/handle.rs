@@ -70,6 +70,10 @@ impl ServerHandle {
         &self.shared.config
     }
 
+    pub(super) fn history(&self) -> &Arc<history::History> {
+        &self.shared.history
+    }
+
     pub(super) fn clock(&self) -> &Clock {
         &self.shared.clock
     }

@@ -10,10 +10,12 @@
 //! | `/livez`, `/readyz` | [`health`]: 200, or 503 with the reason |
 //! | `/metrics` | the page for Prometheus; with its provider also on a port of its own |
 //! | `/load` | [`load`]: the busiest clients and paths |
+//! | `/changes` | [`changes`]: the change feed |
 //! | `/log_level` | [`log_level`]: GET, or PUT to change it |
 
 mod auth;
 mod body;
+mod changes;
 mod commands;
 mod context;
 mod dispatch;
@@ -32,12 +34,15 @@ mod memory;
 mod ports;
 mod rate_limiter;
 mod session_notation;
+mod route_error;
 mod sessions;
 mod settings;
 mod stats;
+mod stream;
 mod top_paths;
 mod transport;
 mod version;
+mod write_timeout;
 
 pub(crate) use four_letter::FourLetterThread;
 pub(crate) use handle::{ServerHandle, ServerInfo};

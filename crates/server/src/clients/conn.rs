@@ -11,6 +11,7 @@ use super::info::{ConnInfo, ConnStats};
 use super::send_buffer::SendBuffer;
 use super::tenants::ConnTenant;
 use super::tls_session::TlsSession;
+use super::watch_replay::ConnReplay;
 use crate::limits::InFlight;
 use crate::observe::memory::ConnectionMemory;
 
@@ -87,6 +88,7 @@ pub(super) struct Conn {
     /// The bytes of watch events that were copied into `out`.
     pub(super) unsent_event_bytes: usize,
     pub(super) in_flight: InFlight,
+    pub(super) replay: ConnReplay,
     pub(super) stats: ConnStats,
     pub(super) tenant: ConnTenant,
 }
@@ -147,6 +149,7 @@ impl Conn {
             is_closing: false,
             unsent_event_bytes: 0,
             in_flight: InFlight::default(),
+            replay: ConnReplay::default(),
             stats: ConnStats::new(),
             tenant: ConnTenant::default(),
         }

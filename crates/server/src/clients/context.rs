@@ -14,6 +14,7 @@ use super::inbox::{IoInbox, IoMessage};
 use super::sasl_config::ClientSasl;
 use super::tenants::Tenants;
 use super::tls_config::ClientTls;
+use super::watch_replay::WatchReplay;
 use crate::limits::{ConnectionLimits, ConnectionThrottle};
 use crate::observe::path_stats::PathStats;
 use crate::pipeline::ClientSink;
@@ -30,6 +31,7 @@ pub(crate) struct Clients {
     pub(crate) throttle: ConnectionThrottle,
     pub(crate) path_stats: Option<PathStats>,
     pub(super) tenants: Tenants,
+    pub(crate) watch_replay: Option<WatchReplay>,
     pub(crate) tls: Option<ClientTls>,
     pub(super) sasl: Option<ClientSasl>,
     /// The plaintext port; -1 for none, as Java shows it.
@@ -60,6 +62,7 @@ impl Clients {
             throttle: ConnectionThrottle::new(config.connection_throttle.clone(), now_ms, seed),
             path_stats: config.path_stats.clone().map(PathStats::new),
             tenants: Tenants::default(),
+            watch_replay: crate::settings::replays_watches(config).then(WatchReplay::default),
             tls,
             sasl,
             port: AtomicI32::new(port),

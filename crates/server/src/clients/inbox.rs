@@ -30,6 +30,8 @@ pub(crate) enum IoMessage {
     ListenAt(ListenAddress),
     /// The answer to a four-letter word.
     Word { conn: ConnId, answer: Vec<u8> },
+    /// The missed events of a connection, and the replies to its setWatches.
+    Replayed(super::watch_replay::Replayed),
     /// Describe all connections.
     Describe(Sender<Vec<ConnInfo>>),
     /// Publish the accounted load, and name the clients.

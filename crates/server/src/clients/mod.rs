@@ -43,6 +43,7 @@ mod tls_io;
 pub(crate) mod tls_reload;
 mod tls_session;
 mod turns;
+pub(crate) mod watch_replay;
 
 pub(crate) use context::Clients;
 pub(crate) use four_letter::{FourLetterRequest, Word};

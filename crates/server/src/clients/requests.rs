@@ -185,6 +185,9 @@ impl RequestHandler<'_> {
         if let Some(taken) = self.admit_request(conn, Asked { xid: header.xid, op, body }, tree) {
             return taken;
         }
+        if let Some(taken) = self.replay_watches(conn, header.xid, op, body) {
+            return taken;
+        }
         if self.limits.queues(conn.id, &conn.in_flight, op, frame.len()) {
             conn.is_stalled = true;
             return Taken::Held;

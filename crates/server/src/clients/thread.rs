@@ -228,6 +228,7 @@ impl<'a> IoThread<'a> {
                 IoMessage::QuorumConn(half) => self.quorum.register(half, self.poll.registry()),
                 IoMessage::ListenAt(address) => self.listen_at(&address),
                 IoMessage::Word { conn, answer } => self.word_answer(conn, &answer),
+                IoMessage::Replayed(replayed) => self.replayed(&replayed),
                 IoMessage::Describe(to) => {
                     // The caller may have timed out.
                     let _ = to.send(self.describe());

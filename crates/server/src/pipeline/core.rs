@@ -123,6 +123,7 @@ pub(crate) struct Core {
 
 impl Core {
     pub(crate) fn new(peer: Peer, shared: Arc<Shared>, outputs: Outputs) -> Self {
+        shared.history.publish(peer.commit_state(&shared.tree()), std::iter::empty());
         Core { peer, shared, messages: Vec::new(), outputs }
     }
 
@@ -159,6 +160,7 @@ impl Core {
         if self.peer.poll_timeout().is_some_and(|at_ms| at_ms <= now.monotonic_ms) {
             self.peer.handle(now, Input::Timeout, &tree);
         }
+        shared.history.publish(self.peer.commit_state(&tree), std::iter::empty());
         // A tree that was loaded or restored brings its limits without a transaction.
         if self.outputs.clients.are_limits_outdated(&tree) {
             drop(tree);
@@ -171,14 +173,18 @@ impl Core {
     fn apply(&mut self) {
         let shared = &*self.shared;
         let began_ms = shared.clock.monotonic_ms();
+        // Declared before the locks, so that it is freed after them.
+        let _evicted;
         let mut tree = shared.tree_mut();
         let mut watches = shared.watches();
+        self.peer.record_applied(shared.history.is_recording());
         self.peer.apply(&mut tree, &mut watches);
         shared.memory.update_tree(&tree);
         shared.memory.update_watches(&mut watches);
         if self.outputs.clients.are_limits_outdated(&tree) {
             self.outputs.clients.reload_limits(&mut tree, &mut watches);
         }
+        _evicted = shared.history.publish(self.peer.commit_state(&tree), self.peer.take_applied());
         shared.metrics.applied(tree.last_processed(), began_ms, &shared.clock);
         self.outputs.dispatch(&mut self.peer, shared);
     }

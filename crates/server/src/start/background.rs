@@ -8,7 +8,8 @@ use persistence::Files;
 
 use super::error::StartError;
 use super::system::spawn;
-use crate::clients::{Clients, serve_load_reports, tls_config};
+use crate::clients::{Clients, serve_load_reports, tls_config, watch_replay};
+use crate::failure::{FailureSink, guarded};
 use crate::pipeline::{CoreHandle, PurgeThread};
 use crate::shared::Shared;
 
@@ -54,4 +55,19 @@ pub(super) fn spawn_tls_reload(shared: &Shared, clients: &Arc<Clients>) -> Resul
     }
     let (status, clients) = (shared.status.clone(), clients.clone());
     spawn("key watch", move || clients.tls.iter().for_each(|tls| tls.watch(&status))).map(drop)
+}
+
+pub(super) fn spawn_watch_replay(
+    shared: &Arc<Shared>,
+    clients: &Arc<Clients>,
+    failures: &FailureSink,
+) -> Result<(), StartError> {
+    if clients.watch_replay.is_none() {
+        return Ok(());
+    }
+    for run in [watch_replay::run_from_memory, watch_replay::run_from_files] {
+        let (shared, clients) = (shared.clone(), clients.clone());
+        spawn("watch replay", guarded("watch replay", failures, move || run(&shared, &clients)))?;
+    }
+    Ok(())
 }

@@ -105,7 +105,7 @@ impl Server {
             clients: clients.clone(),
             files: files.clone(),
             seed,
-            failures,
+            failures: failures.clone(),
         };
         let pipeline = match builder.start(topology) {
             Ok(pipeline) => pipeline,
@@ -119,6 +119,7 @@ impl Server {
         background::spawn_path_report(&shared, &clients)?;
         background::spawn_load_reports(&shared, &clients)?;
         background::spawn_tls_reload(&shared, &clients)?;
+        background::spawn_watch_replay(&shared, &clients, &failures)?;
         audit::started(&shared.config);
         Ok(Server {
             shared,

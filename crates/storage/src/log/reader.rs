@@ -103,6 +103,11 @@ impl LogReader {
         Ok(self.take()?.map(|(_, record)| record))
     }
 
+    /// Discards what was read ahead, so that records appended since then are found.
+    pub fn refresh(&mut self) {
+        (self.unread, self.frame_len, self.tail) = (0..0, 0, None);
+    }
+
     /// As [`LogReader::next`], with the file's path.
     pub(super) fn take(&mut self) -> Result<Option<(&Path, LogRecord<'_>)>> {
         if !self.peek()? {

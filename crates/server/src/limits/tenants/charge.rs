@@ -89,6 +89,10 @@ fn watch_kind(part: &Part<'_>) -> Option<WatcherKind> {
     match part.op {
         OpCode::Exists | OpCode::GetData if has_flag => Some(WatcherKind::Data),
         OpCode::GetChildren | OpCode::GetChildren2 if has_flag => Some(WatcherKind::Children),
+        // The flag follows the page size and the cursor.
+        OpCode::GetChildrenPaginated if part.fields.get(16).is_some_and(|flag| *flag != 0) => {
+            Some(WatcherKind::Children)
+        }
         OpCode::AddWatch if part.fields.starts_with(&recursive) => {
             Some(WatcherKind::PersistentRecursive)
         }

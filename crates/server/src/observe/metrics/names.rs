@@ -69,6 +69,8 @@ names! {
         StaleRequests = "stale_requests",
         StaleRequestsDropped = "stale_requests_dropped",
         StaleReplies = "stale_replies",
+        WatchReplays = "watch_replays",
+        WatchReplaysSkipped = "watch_replays_skipped",
         RequestThrottleWaitCount = "request_throttle_wait_count",
         LargeRequestsRejected = "large_requests_rejected",
         DigestMismatchesCount = "digest_mismatches_count",
