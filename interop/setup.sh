@@ -1,10 +1,10 @@
 #!/usr/bin/env bash
 # Prepares the real peers that the interop tests talk to, through the ordinary clients (mvn, pip,
-# apt-get). Safe to run again: what is already there is kept, so a second run takes a moment.
+# apt-get, micromamba). Safe to run again: what is already there is kept, so a second run takes a moment.
 #
-#   interop/setup.sh [java] [kazoo] [ccli] [apache] [kerberos] [hosts] [curator] [windows]
+#   interop/setup.sh [java] [kazoo] [ccli] [apache] [kerberos] [hosts] [s3] [curator] [windows]
 #
-# No argument: the first six.
+# No argument: the first seven.
 #
 #   java   Apache ZooKeeper 3.9.5, its server and zkCli, with the libraries they run with
 #   kazoo  a Python environment with kazoo and its test tools, and kazoo's source release
@@ -12,6 +12,7 @@
 #   apache Apache ZooKeeper's own tests, and what makes them run against another server
 #   kerberos  MIT's Kerberos server and programs, and Python's module for its library
 #   hosts  ip and strace, which stage other hosts and file systems
+#   s3     SeaweedFS, the S3 server that backups are tested against
 #   curator  Apache Curator's own tests, and what makes them run against another server
 #   windows  what builds programs for Windows, and Wine, which runs them
 #
@@ -233,6 +234,19 @@ setup_hosts() {
   echo "hosts  $(strace -V | head -n 1)"
 }
 
+setup_s3() {
+  local stamp=seaweedfs-4.18 conda
+  if ! is_done s3 "$stamp"; then
+    conda=$(command -v micromamba || command -v mamba || command -v conda) ||
+      { miss s3 "SeaweedFS comes from conda-forge; install micromamba, mamba or conda"; return; }
+    rm -rf "$dir/s3"
+    "$conda" create -y -q -p "$dir/s3" --override-channels -c conda-forge seaweedfs=4.18 >>"$log" 2>&1 ||
+      { miss s3 "$conda could not install seaweedfs"; return; }
+    echo "$stamp" >"$dir/s3/stamp"
+  fi
+  echo "s3     $stamp: $dir/s3/bin/weed"
+}
+
 setup_windows() {
   { have wine && have x86_64-w64-mingw32-gcc; } || apt_install gcc-mingw-w64-x86-64-posix wine wine64 ||
     { miss windows "no wine or no x86_64-w64-mingw32-gcc command; install Wine and MinGW"; return; }
@@ -243,12 +257,12 @@ setup_windows() {
 }
 
 : >"$log"
-[ $# -gt 0 ] || set -- java kazoo ccli apache kerberos hosts
+[ $# -gt 0 ] || set -- java kazoo ccli apache kerberos hosts s3
 for peer in "$@"; do
   case $peer in
-    java | kazoo | ccli | apache | curator | kerberos | hosts | windows) "setup_$peer" ;;
+    java | kazoo | ccli | apache | curator | kerberos | hosts | s3 | windows) "setup_$peer" ;;
     *)
-      echo "setup: unknown peer '$peer'; known are java, kazoo, ccli, apache, curator, kerberos, hosts and windows" >&2
+      echo "setup: unknown peer '$peer'; known are java, kazoo, ccli, apache, curator, kerberos, hosts, s3 and windows" >&2
       exit 2
       ;;
   esac
