@@ -1,0 +1,211 @@
+//! The client of a server's `/backup` routes.
+
+use std::io::{self, Cursor, Read};
+use std::str::FromStr;
+
+use admin_client::{AdminClient, Error as AdminError, Method, Response, StatusCode, Url};
+use jute::Reader;
+use proto::{TxnHeader, Zxid};
+use serde::Deserialize;
+
+use crate::error::{Result, refuse};
+use crate::point::hex;
+use crate::runtime::block_on;
+use crate::source::LIMITS;
+
+/// One server's admin port.
+#[derive(Clone)]
+pub(crate) struct Admin {
+    client: AdminClient,
+    pub url: Url,
+}
+
+#[derive(Debug, Deserialize)]
+pub(crate) struct Status {
+    pub ensemble: Option<String>,
+    pub is_standalone: bool,
+    #[serde(with = "hex")]
+    pub applied: Zxid,
+    /// Oldest first.
+    pub snapshots: Vec<Position>,
+    pub client_port: i32,
+    /// Where that port is bound, unless that is everywhere.
+    pub client_address: Option<String>,
+    /// Whether the `session` of the query is connected to this server.
+    pub has_session: bool,
+    /// The position at the `time` of the query.
+    pub position: Option<Position>,
+}
+
+#[derive(Debug, Clone, Copy, Deserialize)]
+pub(crate) struct Position(#[serde(with = "hex")] pub Zxid);
+
+impl Admin {
+    pub fn all(client: &AdminClient) -> Vec<Self> {
+        client.urls().iter().map(|url| Admin { client: client.clone(), url: url.clone() }).collect()
+    }
+
+    pub fn name(&self) -> String {
+        self.url.origin().ascii_serialization()
+    }
+
+    pub fn status(&self, query: &[(&str, String)]) -> Result<Status> {
+        match self.get("/backup/status", query) {
+            Err(AdminError::Refused { status: StatusCode::NOT_FOUND, .. }) => refuse!(
+                "{} does not serve its history: it is Apache ZooKeeper or an older Oxkeeper. Name \
+                 another member with --admin, or use `oxkeeper restore --from` its data directory",
+                self.name()
+            ),
+            response => Ok(block_on(admin_client::json(response?))?),
+        }
+    }
+
+    /// The snapshot at `zxid`, or a new one.
+    pub fn snapshot(&self, zxid: Option<Zxid>) -> Result<SnapshotDownload> {
+        let query: Vec<_> = zxid.iter().map(|zxid| ("zxid", zxid.to_string())).collect();
+        let body = Body::new(self.get("/backup/snapshot", &query)?);
+        let mut frames = Frames { body, frame: Vec::new() };
+        // Empty frames keep the connection alive while the server writes the file.
+        while frames.next()?.is_some_and(<[u8]>::is_empty) {}
+        let description = serde_json::from_slice(&frames.frame)
+            .map_err(|error| AdminError::malformed(&self.url, &error))?;
+        Ok(SnapshotDownload { description, body: frames.body })
+    }
+
+    /// The transactions after a position: up to the present, or without end.
+    pub fn log(&self, after: Zxid, follows: bool) -> Result<LogStream, AdminError> {
+        let query = [("after", after.to_string()), ("follow", follows.to_string())];
+        let response = self.get("/backup/log", &query)?;
+        let last_header = header(&response, "txn-header");
+        let frames = Frames { body: Body::new(response), frame: Vec::new() };
+        Ok(LogStream { last_header, frames })
+    }
+
+    fn get(&self, route: &str, query: &[(&str, String)]) -> Result<Response, AdminError> {
+        let request = self.client.request(Method::GET, &self.url, route).query(query);
+        block_on(AdminClient::send(&self.url, request))
+    }
+}
+
+fn header<T: FromStr>(response: &Response, name: &str) -> Option<T> {
+    response.headers().get(name)?.to_str().ok()?.parse().ok()
+}
+
+#[derive(Debug, Deserialize)]
+pub(crate) struct SnapshotDescription {
+    #[serde(with = "hex")]
+    pub zxid: Zxid,
+    /// The file's name, whose suffix says how it is compressed.
+    pub name: String,
+    pub bytes: u64,
+    pub taken_ms: i64,
+    /// Of the transaction `zxid`, if the log has it.
+    pub txn_header: Option<String>,
+    pub txn_time_ms: Option<i64>,
+}
+
+pub(crate) struct SnapshotDownload {
+    pub description: SnapshotDescription,
+    pub body: Body,
+}
+
+pub(crate) struct LogStream {
+    /// Of the transaction that the stream begins after, if the server's log has it.
+    pub last_header: Option<String>,
+    frames: Frames,
+}
+
+pub(crate) enum LogItem<'a> {
+    Txn(TxnHeader, &'a [u8]),
+    /// Everything that the server had applied at this time has been sent.
+    Heartbeat {
+        time_ms: i64,
+    },
+}
+
+impl LogStream {
+    pub fn next(&mut self) -> Result<Option<LogItem<'_>>, AdminError> {
+        if self.frames.next()?.is_none() {
+            return Ok(None);
+        }
+        let frame = &self.frames.frame[..];
+        if let Ok(time) = frame.try_into() {
+            return Ok(Some(LogItem::Heartbeat { time_ms: i64::from_be_bytes(time) }));
+        }
+        match TxnHeader::decode(&mut Reader::new(frame)) {
+            Ok(header) => Ok(Some(LogItem::Txn(header, frame))),
+            Err(error) => Err(AdminError::malformed(self.frames.body.response.url(), &error)),
+        }
+    }
+}
+
+/// A body of frames, each with its length in front.
+struct Frames {
+    body: Body,
+    frame: Vec<u8>,
+}
+
+impl Frames {
+    fn next(&mut self) -> Result<Option<&[u8]>, AdminError> {
+        if !self.body.fill()? {
+            return Ok(None);
+        }
+        let mut length = [0; 4];
+        self.body.take_exactly(&mut length)?;
+        let length = u32::from_be_bytes(length) as usize;
+        if length > LIMITS.record_max_bytes() {
+            return Err(AdminError::malformed(self.body.response.url(), &"a frame is too long"));
+        }
+        self.frame.resize(length, 0);
+        self.body.take_exactly(&mut self.frame)?;
+        Ok(Some(&self.frame))
+    }
+}
+
+/// A response as a blocking reader.
+pub(crate) struct Body {
+    response: Response,
+    chunk: Cursor<Vec<u8>>,
+}
+
+impl Body {
+    fn new(response: Response) -> Self {
+        Body { response, chunk: Cursor::default() }
+    }
+
+    pub fn next_chunk(&mut self) -> Result<Option<Vec<u8>>, AdminError> {
+        if !self.fill()? {
+            return Ok(None);
+        }
+        let start = self.chunk.position() as usize;
+        let mut chunk = std::mem::take(&mut self.chunk).into_inner();
+        chunk.drain(..start);
+        Ok(Some(chunk))
+    }
+
+    /// Returns whether there is more to read.
+    fn fill(&mut self) -> Result<bool, AdminError> {
+        while self.chunk.position() == self.chunk.get_ref().len() as u64 {
+            match block_on(self.response.chunk()) {
+                Ok(Some(chunk)) => self.chunk = Cursor::new(chunk.into()),
+                Ok(None) => return Ok(false),
+                Err(error) => return Err(AdminError::io(self.response.url(), &error)),
+            }
+        }
+        Ok(true)
+    }
+
+    fn take_exactly(&mut self, into: &mut [u8]) -> Result<(), AdminError> {
+        self.read_exact(into).map_err(|error| match error.downcast() {
+            Ok(error) => error,
+            Err(error) => AdminError::io(self.response.url(), &error),
+        })
+    }
+}
+
+impl Read for Body {
+    fn read(&mut self, into: &mut [u8]) -> io::Result<usize> {
+        self.fill().map_err(io::Error::other)?;
+        self.chunk.read(into)
+    }
+}

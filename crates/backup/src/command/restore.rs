@@ -1,0 +1,158 @@
+//! `oxkeeper restore`.
+
+use std::path::{Path, PathBuf};
+
+use clap::ArgGroup;
+use commands::{ConnectionArgs, Output, escape_controls};
+use proto::Zxid;
+use serde_json::json;
+use storage::DataDirs;
+
+use super::{moment, strip_chroot, with_session};
+use crate::error::{Error, Result, refuse};
+use crate::point::{Point, time_text};
+use crate::replay::{State, rebuild};
+use crate::runtime::block_on;
+use crate::source::{Archive, Files, Source, Span, resolve};
+use crate::subtree::{self, Origin, Subtree, WriteArgs, count};
+use crate::{data_dir, manifest, store};
+
+const EXAMPLES: &str = "\
+Examples:
+  oxkeeper restore --from /backup/zk --data-dir /var/lib/zookeeper          everything, newest state
+  oxkeeper restore --from s3://bucket/zk --at 2026-03-01T14:30:00Z --data-dir /var/lib/zookeeper
+  oxkeeper restore --from /backup/zk --at 0x100000a2f --path /app --servers zk1:2181 --dry-run
+  oxkeeper restore --from /var/lib/zookeeper --at 10m --path /app --overwrite    as 10 minutes ago";
+
+#[derive(Debug, clap::Args)]
+#[command(after_help = EXAMPLES, group = ArgGroup::new("target").required(true))]
+pub struct Args {
+    /// A backup (a directory or s3://BUCKET/PREFIX), or a dataDir of Oxkeeper or Apache ZooKeeper
+    #[arg(long, value_name = "SOURCE")]
+    from: String,
+    /// The dataLogDir that belongs to that dataDir
+    #[arg(long, value_name = "DIR")]
+    from_log_dir: Option<PathBuf>,
+    /// The moment to restore: a zxid, a time, or an age such as 10m [default: the newest]
+    #[arg(long, value_name = "ZXID|TIME")]
+    at: Option<Point>,
+    /// Check only the files of the backup that this restore reads
+    #[arg(long)]
+    needed_files_only: bool,
+    /// Restore everything into this new or empty dataDir
+    #[arg(long, value_name = "DIR", group = "target", conflicts_with_all = ["overwrite", "prune"])]
+    data_dir: Option<PathBuf>,
+    /// The dataLogDir of that server, which must be empty too
+    #[arg(long, value_name = "DIR", conflicts_with = "path")]
+    data_log_dir: Option<PathBuf>,
+    /// Leave out the sessions and their ephemerals, so that every client begins a new session
+    #[arg(long, conflicts_with = "path")]
+    expire_sessions: bool,
+    /// Begin at this epoch, to supersede an earlier restore from the same source
+    #[arg(long, conflicts_with = "path")]
+    epoch: Option<u32>,
+    /// Restore this subtree on the running ensemble of --servers
+    #[arg(long, group = "target", value_parser = commands::znode_path)]
+    path: Option<String>,
+    #[command(flatten)]
+    write: WriteArgs,
+    #[command(flatten)]
+    pub(super) connection: ConnectionArgs,
+}
+
+impl Args {
+    pub(super) fn run(mut self, output: Output) -> Result<()> {
+        match (self.data_dir.take(), self.path.take()) {
+            (Some(data_dir), _) => self.restore_data_dir(data_dir, output),
+            (None, path) => {
+                let path = strip_chroot(&mut self.connection.servers, &path.unwrap_or_default())?;
+                self.restore_subtree(&path, output)
+            }
+        }
+    }
+
+    fn restore_data_dir(&self, data_dir: PathBuf, output: Output) -> Result<()> {
+        let data_log_dir = self.data_log_dir.clone().unwrap_or_else(|| data_dir.clone());
+        let dirs = DataDirs { data_dir, data_log_dir };
+        data_dir::check(&dirs)?;
+        let (source, zxid, span) = self.open_source(output)?;
+        let known = source.last_epoch();
+        let epoch = self.epoch.unwrap_or_else(|| data_dir::new_epoch(known, zxid));
+        if epoch <= known || epoch > data_dir::EPOCH_MAX {
+            refuse!("--epoch must be above {known} and at most {}", data_dir::EPOCH_MAX);
+        }
+        let mut state = rebuild(&*source, &span, zxid, None, output)?;
+        if self.expire_sessions {
+            state.close_sessions();
+        }
+        let start = match self.write.dry_run {
+            true => Zxid::new(epoch, 0),
+            false => data_dir::write(&dirs, &mut state, epoch, output)?,
+        };
+        let (nodes, sessions) = (state.tree.all_children_number(""), state.sessions.len());
+        let text = format!(
+            "{} {} and {} as of {} to {}.\nServers start at {start} (epoch {epoch}).",
+            if self.write.dry_run { "Would restore" } else { "Restored" },
+            count(nodes, "node"),
+            count(sessions, "session"),
+            moment(&state),
+            dirs.data_dir.display(),
+        );
+        let json = json!({
+            "data_dir": dirs.data_dir.to_string_lossy(), "dry_run": self.write.dry_run,
+            "zxid": state.zxid.to_string(), "time": state.time_ms.map(time_text),
+            "nodes": nodes, "sessions": sessions, "start_zxid": start.to_string(), "epoch": epoch,
+        });
+        Ok(output.result(text, &json)?)
+    }
+
+    fn restore_subtree(&self, path: &str, output: Output) -> Result<()> {
+        let (source, zxid, span) = self.open_source(output)?;
+        with_session(&self.connection, output, |connection| {
+            block_on(connection.connect())?;
+            let state = rebuild(&*source, &span, zxid, Some(path), output)?;
+            let (subtree, origin) = extract(state, path)?;
+            subtree::restore(&subtree, &origin, connection, &self.write, false, output)
+        })
+    }
+
+    /// The source, checked, and where `--at` is in it.
+    fn open_source(&self, output: Output) -> Result<(Box<dyn Source>, Zxid, Span)> {
+        let is_data_dir = |dir: &&Path| {
+            !dir.join(manifest::NAME).exists()
+                && (Files::is_data_dir(dir) || self.from_log_dir.is_some())
+        };
+        if let Some(dir) = store::local_path(&self.from).map(Path::new).filter(is_data_dir) {
+            let files = Files::open(dir, self.from_log_dir.as_deref(), output)?;
+            if self.at.is_none() {
+                files.check_end()?;
+            }
+            let (zxid, span) = resolve(&files, self.at).map_err(|error| files.explain(error))?;
+            files.warn_if_uncommitted(zxid);
+            return Ok((Box::new(files), zxid, span));
+        }
+        let archive = Archive::open(store::open(&self.from)?)?;
+        if !self.needed_files_only {
+            archive.check_files(output).map_err(|error| match error {
+                Error::Damaged { .. } => Error::Refused(format!(
+                    "{error}. Nothing was changed. Use another copy of the backup, or try \
+                     --needed-files-only with an --at that does not need this file"
+                )),
+                error => error,
+            })?;
+        }
+        let (zxid, span) = resolve(&archive, self.at)?;
+        Ok((Box::new(archive), zxid, span))
+    }
+}
+
+/// The subtree of a state, which is dropped.
+pub(super) fn extract(state: State, path: &str) -> Result<(Subtree, Origin)> {
+    let (shown, moment) = (escape_controls(path), moment(&state));
+    let Some(subtree) = Subtree::of(&state.tree, path) else {
+        refuse!("{path} did not exist at {moment}, or was ephemeral; choose another path or --at")
+    };
+    let time = state.time_ms.map(time_text);
+    let json = json!({ "path": path, "zxid": state.zxid.to_string(), "time": time });
+    Ok((subtree, Origin { text: format!("Restoring {shown} as of {moment}."), json }))
+}

@@ -1,0 +1,178 @@
+//! `oxkeeper undelete`. It reads the history from the admin port and writes to the client port.
+
+use std::time::Duration;
+
+use admin_client::AdminArgs;
+use commands::{Auth, Connection, ConnectionArgs, Output};
+use serde_json::{Value, json};
+
+use super::restore::extract;
+use super::{strip_chroot, with_session};
+use crate::admin::{Admin, Status};
+use crate::deletion::{self, Deletion, Found};
+use crate::error::{Error, Result, refuse};
+use crate::point::{Point, time_text};
+use crate::replay::rebuild;
+use crate::runtime::block_on;
+use crate::source::{Server, resolve};
+use crate::subtree::{self, Origin, Subtree, WriteArgs, count};
+
+const EXAMPLES: &str = "\
+Examples:
+  export OXKEEPER_AUTH=digest:super:secret
+  oxkeeper undelete --admin zk1:8080 /app                show the plan, ask, and bring /app back
+  oxkeeper undelete --admin zk1:8080 --yes /app          in a script
+  oxkeeper undelete --admin zk1:8080 --overwrite /app    also reset the nodes that exist again
+  oxkeeper undelete --admin zk1:8080 --at 2h /app        as it was two hours ago";
+
+const SESSION_TIMEOUT: Duration = Duration::from_secs(15);
+
+#[derive(Debug, clap::Args)]
+#[command(after_help = EXAMPLES)]
+pub struct Args {
+    /// The top of the subtree that was deleted, wholly or in part
+    #[arg(value_parser = commands::znode_path)]
+    path: String,
+    /// Restore this moment instead of the one before the last deletion
+    #[arg(long, value_name = "ZXID|TIME")]
+    at: Option<Point>,
+    #[command(flatten)]
+    write: WriteArgs,
+    /// Where to write: host:port[,host:port...][/chroot] [default: the client port of --admin]
+    #[arg(long)]
+    servers: Option<String>,
+    /// A properties file with TLS and SASL settings for that port, as for the shell
+    #[arg(long, value_name = "FILE")]
+    client_configuration: Option<String>,
+    /// A TLS or SASL setting, such as -Dzookeeper.client.secure=true
+    #[arg(short = 'D', value_name = "NAME=VALUE")]
+    properties: Vec<String>,
+    /// Print JSON
+    #[arg(long)]
+    pub(super) json: bool,
+    #[command(flatten)]
+    admin: AdminArgs,
+}
+
+impl Args {
+    pub(super) fn run(self, output: Output) -> Result<()> {
+        let (admin, status) = first_available(Admin::all(&self.admin.open()?))?;
+        let mut servers = self.servers.clone().unwrap_or_else(|| client_port(&admin, &status));
+        let path = strip_chroot(&mut servers, &self.path)?;
+        // Other schemes come with the connection itself.
+        let digest =
+            self.admin.auth.as_deref().and_then(|auth| auth.strip_prefix("digest")?.get(1..));
+        let args = ConnectionArgs {
+            servers,
+            auth: digest.iter().map(|credentials| Auth(format!("digest:{credentials}"))).collect(),
+            session_timeout: SESSION_TIMEOUT,
+            client_configuration: self.client_configuration.clone(),
+            properties: self.properties.clone(),
+            json: self.json,
+        };
+        with_session(&args, output, |connection| {
+            let status = self.connect(&admin, connection, &args.servers)?;
+            let (subtree, origin) = match self.read(&admin, &status, &path, output) {
+                // The logs of old snapshots may be gone. To know that, the server reads all logs.
+                Err(Error::Admin(_)) => {
+                    let status = admin.status(&[("gapless", true.to_string())])?;
+                    self.read(&admin, &status, &path, output)
+                }
+                result => result,
+            }?;
+            subtree::restore(&subtree, &origin, connection, &self.write, true, output)
+        })
+    }
+
+    /// Returns the status once the server has caught up with its leader.
+    fn connect(&self, admin: &Admin, connection: &Connection, servers: &str) -> Result<Status> {
+        let client = block_on(connection.connect())?;
+        block_on(client.sync("/")).map_err(commands::Failure::from)?;
+        let status = admin.status(&[("session", client.session().id.0.to_string())])?;
+        // Behind a proxy or a port mapping, that port may be another ensemble's.
+        if self.servers.is_none() && !status.has_session {
+            refuse!(
+                "{servers} is not the client port of {}; name that with --servers",
+                admin.name()
+            );
+        }
+        Ok(status)
+    }
+
+    fn read(
+        &self,
+        admin: &Admin,
+        status: &Status,
+        path: &str,
+        output: Output,
+    ) -> Result<(Subtree, Origin)> {
+        let server = Server::new(admin.clone(), status);
+        let (zxid, span) = resolve(&server, self.at)?;
+        if self.at.is_some() {
+            return extract(rebuild(&server, &span, zxid, Some(path), output)?, path);
+        }
+        let Found { deletion, others, may_begin_earlier } =
+            deletion::find(&server, &span, path, output)?;
+        let Some(deletion) = deletion else {
+            refuse!(
+                "nothing in {path} was deleted in the history of {}, which is {}. Check the path; \
+                 for an older deletion use `oxkeeper restore` with a backup",
+                admin.name(),
+                span.text()
+            )
+        };
+        if may_begin_earlier {
+            output
+                .note("warning: the deletion may have begun before this server's oldest snapshot");
+        }
+        let state = rebuild(&server, &span, deletion.before, Some(path), output)?;
+        let (subtree, mut origin) = extract(state, path)?;
+        let other = |it: &Deletion| {
+            format!("Not undone, unless you pass --at {}: {}.\n", it.before, text(it))
+        };
+        let not_undone: String = others.iter().map(other).collect();
+        origin.text = format!("Found: {}.\n{not_undone}{}", text(&deletion), origin.text);
+        origin.json["deletion"] = to_json(&deletion);
+        origin.json["other_deletions"] = others.iter().map(to_json).collect();
+        Ok((subtree, origin))
+    }
+}
+
+fn first_available(servers: Vec<Admin>) -> Result<(Admin, Status)> {
+    let mut last = Error::Refused("--admin needs a URL".to_owned());
+    for admin in servers {
+        match admin.status(&[]) {
+            Ok(status) => return Ok((admin, status)),
+            Err(Error::Admin(error)) if !error.is_transient() => return Err(error.into()),
+            Err(error) => last = error,
+        }
+    }
+    Err(last)
+}
+
+/// The port on the admin port's host, and at its own address if it is bound to one.
+fn client_port(admin: &Admin, status: &Status) -> String {
+    let is_elsewhere = |host: &&str| {
+        let is_local = |ip: std::net::IpAddr| ip.is_loopback() || ip.is_unspecified();
+        *host != "localhost" && !host.parse().is_ok_and(is_local)
+    };
+    let own = status.client_address.as_deref().filter(is_elsewhere);
+    let own =
+        own.map(|host| if host.contains(':') { format!("[{host}]") } else { host.to_owned() });
+    let hosts = admin.url.host_str().map(str::to_owned).into_iter().chain(own);
+    hosts.map(|host| format!("{host}:{}", status.client_port)).collect::<Vec<_>>().join(",")
+}
+
+fn text(deletion: &Deletion) -> String {
+    let Deletion { nodes, session, time_ms, .. } = *deletion;
+    let nodes = count(nodes as usize, "node");
+    format!("{nodes} deleted by session {session} at {}", time_text(time_ms))
+}
+
+fn to_json(deletion: &Deletion) -> Value {
+    json!({
+        "before": deletion.before.to_string(), "time": time_text(deletion.time_ms),
+        "session": deletion.session.to_string(), "nodes": deletion.nodes,
+        "complete": deletion.is_complete,
+    })
+}

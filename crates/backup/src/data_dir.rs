@@ -1,0 +1,186 @@
+//! Writes a state as the data directory of a new history.
+//!
+//! The result is one snapshot at the start of a new epoch, far above the old ones, with a new
+//! ensemble id. Clients accept it because its zxid is higher than any that they have seen. An old
+//! member loses every election to it and finds no log to continue, so it gets a snapshot.
+//!
+//! Invariant: the files depend on nothing but the source and the point, so every host gets the same.
+
+use std::fs::{self, File, TryLockError};
+use std::io::ErrorKind;
+use std::path::{Path, PathBuf};
+use std::sync::Arc;
+
+use commands::Output;
+use proto::{TxnDigest, Zxid, ZxidDigest};
+use storage::snapshot::{SnapshotOptions, SnapshotTail, SnapshotWriter};
+use storage::vfs::{OsVfs, Vfs};
+use storage::{Condition, DataDirs, EpochStore, Epochs, StateFile};
+use tree::SnapshotCursor;
+
+use crate::error::{Error, Result, refuse};
+use crate::progress::Progress;
+use crate::replay::State;
+use crate::store::create_private_dir;
+
+const VERSION_DIR: &str = "version-2";
+/// Becomes `version-2` when it is complete.
+const STAGED_DIR: &str = "restore.tmp";
+const LOCK_FILE: &str = "oxkeeper.lock";
+/// More elections than the old ensemble can have held after the end of the source.
+const EPOCH_MARGIN: u32 = 1 << 16;
+/// Leaves room below the highest epoch, which is 2^31 - 1.
+pub(crate) const EPOCH_MAX: u32 = i32::MAX as u32 - EPOCH_MARGIN;
+const STEP_NODES: usize = 4096;
+
+/// The epoch of the new history. It varies with the point: Java servers that were restored to
+/// different points by mistake would otherwise take each other for equal.
+pub(crate) fn new_epoch(last_known: u32, point: Zxid) -> u32 {
+    let base = (last_known / EPOCH_MARGIN + 2).saturating_mul(EPOCH_MARGIN);
+    base.saturating_add(crc32fast::hash(&point.0.to_be_bytes()) % (EPOCH_MARGIN / 2))
+}
+
+/// Refuses directories that are in use or not empty, and changes nothing.
+pub(crate) fn check(dirs: &DataDirs) -> Result<()> {
+    for dir in [&dirs.data_dir, &dirs.data_log_dir] {
+        let lock = File::open(dir.join(LOCK_FILE));
+        if lock.is_ok_and(|lock| matches!(lock.try_lock(), Err(TryLockError::WouldBlock))) {
+            refuse!("{} is in use by a running server; stop it first", dir.display());
+        }
+        if dir.ends_with(VERSION_DIR) {
+            refuse!("name the directory that {} is in, as in zoo.cfg", dir.display());
+        }
+    }
+    check_empty(dirs)
+}
+
+fn check_empty(dirs: &DataDirs) -> Result<()> {
+    for dir in [&dirs.data_dir, &dirs.data_log_dir] {
+        for entry in entries(dir)? {
+            let name = entry.file_name().unwrap_or_default().to_string_lossy();
+            let is_harmless = match &*name {
+                "myid" | "lost+found" | LOCK_FILE | STAGED_DIR => true,
+                VERSION_DIR => entries(&entry)?.is_empty(),
+                _ => dirs.data_log_dir.starts_with(&entry),
+            };
+            if !is_harmless {
+                refuse!(
+                    "{} is not empty: it has {name}. Stop the server and move everything but myid \
+                     out of it, or name a new directory",
+                    dir.display()
+                );
+            }
+        }
+    }
+    Ok(())
+}
+
+fn entries(dir: &Path) -> Result<Vec<PathBuf>> {
+    let listed = match fs::read_dir(dir) {
+        Err(error) if error.kind() == ErrorKind::NotFound => return Ok(Vec::new()),
+        listed => listed.and_then(|entries| entries.map(|entry| Ok(entry?.path())).collect()),
+    };
+    listed.map_err(Error::io("list", dir))
+}
+
+/// Writes the directory, all of it or nothing, and returns the zxid that servers start at.
+pub(crate) fn write(
+    dirs: &DataDirs,
+    state: &mut State,
+    epoch: u32,
+    output: Output,
+) -> Result<Zxid> {
+    let vfs: Arc<dyn Vfs> = Arc::new(OsVfs);
+    for dir in [&dirs.data_dir, &dirs.data_log_dir] {
+        vfs.create_dir_all(dir).map_err(Error::io("create", dir))?;
+    }
+    let lock = dirs.lock(&vfs).map_err(|error| Error::Refused(error.to_string()))?;
+    check_empty(dirs)?;
+    let (staged, start) = (dirs.data_dir.join(STAGED_DIR), Zxid::new(epoch, 0));
+    if staged.exists() {
+        fs::remove_dir_all(&staged).map_err(Error::io("remove", &staged))?;
+    }
+    create_private_dir(&staged)?;
+    let written = write_snapshot(&vfs, &staged, state, start, output)
+        .and_then(|()| write_epochs(&vfs, &staged, state, start))
+        .and_then(|()| publish(dirs, &staged));
+    // A failed clean-up leaves only what the next restore ignores.
+    let _ = fs::remove_dir_all(&staged);
+    drop(lock);
+    for dir in [&dirs.data_dir, &dirs.data_log_dir] {
+        let _ = fs::remove_file(dir.join(LOCK_FILE));
+    }
+    written.map(|()| start)
+}
+
+fn write_snapshot(
+    vfs: &Arc<dyn Vfs>,
+    dir: &Path,
+    state: &mut State,
+    start: Zxid,
+    output: Output,
+) -> Result<()> {
+    let plan = state.tree.begin_snapshot().expect("the tree has no other snapshot");
+    let sessions: Vec<_> = state.sessions.iter().map(|(id, timeout)| (*id, *timeout)).collect();
+    let options = SnapshotOptions { has_disk_alone: true, ..SnapshotOptions::default() };
+    let mut writer =
+        SnapshotWriter::create(vfs.clone(), dir, start, options, &sessions, &plan.acls)?;
+    let mut progress = Progress::new(output, "nodes written", Some(plan.nodes as u64));
+    let (mut cursor, mut is_done) = (SnapshotCursor::default(), false);
+    while !is_done {
+        let mut result = Ok(());
+        is_done = state.tree.walk_snapshot(&mut cursor, STEP_NODES, &mut |node| {
+            if result.is_ok() {
+                result = writer.node(node.path, node.data.bytes(), node.acl_key, &node.stat);
+                progress.add(1);
+            }
+        });
+        result?;
+    }
+    let digest =
+        ZxidDigest { zxid: start, version: TxnDigest::VERSION, digest: state.tree.digest() };
+    writer.finish(&SnapshotTail { digest: Some(digest), last_zxid: Some(start) })?;
+    Ok(())
+}
+
+fn write_epochs(vfs: &Arc<dyn Vfs>, dir: &Path, state: &State, start: Zxid) -> Result<()> {
+    let epoch = i64::from(start.epoch());
+    let files = EpochStore::new(vfs.clone(), dir);
+    files.set_accepted(epoch)?;
+    files.set_current(epoch)?;
+    let origin = [state.zxid.0, state.tree.digest()].map(i64::to_be_bytes).concat();
+    StateFile::open(vfs.clone(), dir)?.0.write(&storage::State {
+        condition: Condition::Sound,
+        epochs: Some(Epochs { accepted: epoch, current: epoch }),
+        ensemble: u64::from(crc32fast::hash(&origin)) << 32 | u64::from(start.epoch()),
+        is_confirmed: true,
+        durable: start,
+        ..storage::State::default()
+    })?;
+    Ok(())
+}
+
+fn publish(dirs: &DataDirs, staged: &Path) -> Result<()> {
+    for path in entries(staged)?.iter().map(PathBuf::as_path).chain([staged]) {
+        inherit_owner(path, &dirs.data_dir);
+    }
+    let target = dirs.snap_dir();
+    if target.exists() {
+        fs::remove_dir(&target).map_err(Error::io("replace", &target))?;
+    }
+    fs::rename(staged, &target).map_err(Error::io("create", &target))?;
+    OsVfs.sync_dir(&dirs.data_dir).map_err(Error::io("sync", &dirs.data_dir))?;
+    create_private_dir(&dirs.log_dir())?;
+    inherit_owner(&dirs.log_dir(), &dirs.data_log_dir);
+    Ok(())
+}
+
+/// After a restore by root, the server's user must be able to write. Only root may do this.
+#[cfg(unix)]
+fn inherit_owner(path: &Path, from: &Path) {
+    use std::os::unix::fs::{MetadataExt, lchown};
+    let _ = fs::metadata(from).and_then(|from| lchown(path, Some(from.uid()), Some(from.gid())));
+}
+
+#[cfg(not(unix))]
+fn inherit_owner(_: &Path, _: &Path) {}

@@ -1,0 +1,62 @@
+use std::fmt::Display;
+use std::io;
+use std::path::Path;
+
+use commands::Failure;
+
+pub(crate) type Result<T, E = Error> = std::result::Result<T, E>;
+
+#[derive(Debug, thiserror::Error)]
+pub(crate) enum Error {
+    #[error(transparent)]
+    Admin(#[from] admin_client::Error),
+    /// A file or a bucket cannot be read or written; a retry may succeed.
+    #[error("cannot {action} {place}: {cause}")]
+    Io { action: &'static str, place: String, cause: String },
+    /// A file of a backup is not what its manifest says.
+    #[error("{file} {problem}")]
+    Damaged { file: String, problem: String },
+    #[error(transparent)]
+    Storage(#[from] storage::Error),
+    #[error("{}", .0.message)]
+    Command(Failure),
+    #[error("{0}")]
+    Refused(String),
+}
+
+impl Error {
+    pub fn io(action: &'static str, path: &Path) -> impl FnOnce(io::Error) -> Self {
+        move |error| Error::Io {
+            action,
+            place: path.display().to_string(),
+            cause: error.to_string(),
+        }
+    }
+
+    pub fn damaged(file: String, problem: impl Display) -> Self {
+        Error::Damaged { file, problem: problem.to_string() }
+    }
+}
+
+impl From<Failure> for Error {
+    fn from(failure: Failure) -> Self {
+        Error::Command(failure)
+    }
+}
+
+impl From<Error> for Failure {
+    fn from(error: Error) -> Self {
+        match error {
+            Error::Command(failure) => failure,
+            error => Failure::new(error.to_string()),
+        }
+    }
+}
+
+/// Returns [`Error::Refused`] with a formatted message.
+macro_rules! refuse {
+    ($($message:tt)*) => {
+        return Err($crate::error::Error::Refused(format!($($message)*)).into())
+    };
+}
+pub(crate) use refuse;

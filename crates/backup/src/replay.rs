@@ -1,0 +1,208 @@
+//! Rebuilds the tree of one moment from a snapshot and the transactions after it.
+
+use std::collections::BTreeMap;
+use std::ops::ControlFlow;
+
+use commands::Output;
+use proto::{EphemeralRules, OpCode, SessionId, Txn, TxnHeader, TxnRecord, Zxid, path};
+use tree::{DataTree, Loader, Options, Watches};
+
+use crate::error::{Error, Result, refuse};
+use crate::progress::Progress;
+use crate::source::{Source, Span, decode};
+
+/// The tree and the sessions after a transaction.
+pub(crate) struct State {
+    pub tree: DataTree,
+    pub sessions: BTreeMap<SessionId, i32>,
+    pub zxid: Zxid,
+    /// The time of that transaction, if it was replayed.
+    pub time_ms: Option<i64>,
+    /// How many transactions were replayed.
+    pub txns: u64,
+    /// If set, only this subtree and its ancestors are kept.
+    scope: Option<String>,
+    /// Java's snapshots are fuzzy: this one may have parts of the transactions up to here.
+    fuzzy_until: Zxid,
+    /// Whether the snapshot states that end. Those before release 3.6 do not.
+    has_stated_end: bool,
+    /// Whether the last transaction had the digest of the tree.
+    has_matched: bool,
+    watches: Watches,
+}
+
+/// The state at `at`, of the whole tree or of the subtree `scope`.
+pub(crate) fn rebuild(
+    source: &dyn Source,
+    span: &Span,
+    at: Zxid,
+    scope: Option<&str>,
+    output: Output,
+) -> Result<State> {
+    let scope = scope.filter(|_| !source.needs_digests());
+    let candidates: Vec<Zxid> = span.snapshots.iter().copied().filter(|it| *it <= at).collect();
+    let mut first_error = None;
+    for (index, snapshot) in candidates.iter().enumerate().rev() {
+        let mut state = match State::load(source, *snapshot, scope, output) {
+            Ok(state) if state.fuzzy_until <= at => state,
+            Ok(_) => continue,
+            Err(error @ Error::Admin(_)) => return Err(error),
+            Err(error) => {
+                if index > 0 {
+                    output.note(&format!("{error}; trying an older snapshot"));
+                }
+                first_error.get_or_insert(error);
+                continue;
+            }
+        };
+        // The snapshot before was complete when this one began.
+        if !state.has_stated_end
+            && index > 0
+            && let Ok(mut older) = State::load(source, candidates[index - 1], scope, output)
+            && older.advance(source, at, output).is_ok()
+        {
+            return Ok(older);
+        }
+        state.advance(source, at, output)?;
+        state.warn_of_mismatch(output);
+        return Ok(state);
+    }
+    Err(first_error.unwrap_or_else(|| {
+        Error::Refused(format!(
+            "{at} cannot be restored from {}: its oldest snapshot was written while later \
+             transactions were applied. Choose a later --at",
+            source.name()
+        ))
+    }))
+}
+
+impl State {
+    pub fn load(
+        source: &dyn Source,
+        zxid: Zxid,
+        scope: Option<&str>,
+        output: Output,
+    ) -> Result<Self> {
+        let ephemeral = EphemeralRules { extended_types: true, emulate_353: false };
+        let hash_seed = getrandom::u64().unwrap_or_default();
+        let options = Options { hash_seed, digest: scope.is_none(), ephemeral };
+        let mut state = State {
+            tree: DataTree::new(options),
+            sessions: BTreeMap::new(),
+            zxid,
+            time_ms: None,
+            txns: 0,
+            scope: scope.map(str::to_owned),
+            fuzzy_until: zxid,
+            has_stated_end: true,
+            has_matched: false,
+            watches: Watches::new(),
+        };
+        let Some(mut reader) = source.snapshot(zxid)? else { return Ok(state) };
+        let invalid =
+            |error| Error::Refused(format!("snapshot {zxid} of {}: {error}", source.name()));
+        state.sessions = reader.sessions().iter().copied().collect();
+        let mut loader = Loader::new(options, reader.acls());
+        let mut progress = Progress::new(output, "nodes read", None);
+        while let Some(node) = reader.next_node()? {
+            progress.add(1);
+            // The configuration's version is not a transaction of this history.
+            if node.path != path::CONFIG {
+                let changed = node.stat.mzxid.max(node.stat.pzxid);
+                state.fuzzy_until = state.fuzzy_until.max(changed);
+            }
+            if state.keeps(&node.path) {
+                let path = if node.path == "/" { "" } else { &*node.path };
+                loader.node(path, node.data, node.acl_key, node.stat).map_err(invalid)?;
+            }
+        }
+        let tail = reader.finish()?;
+        let stated_end = tail.last_zxid.max(tail.digest.map(|digest| digest.zxid));
+        state.has_stated_end = stated_end.is_some();
+        state.fuzzy_until = state.fuzzy_until.max(stated_end.unwrap_or(zxid));
+        state.tree = loader.finish(zxid, tail.digest).map_err(invalid)?;
+        Ok(state)
+    }
+
+    /// Applies the transactions up to `at`.
+    pub fn advance(&mut self, source: &dyn Source, at: Zxid, output: Output) -> Result<()> {
+        if self.zxid >= at {
+            return Ok(());
+        }
+        let mut progress = Progress::new(output, "transactions replayed", None);
+        source.scan(self.zxid, &mut |header, txn| {
+            if header.zxid > at {
+                return Ok(ControlFlow::Break(()));
+            }
+            let (before, had_matched) = (self.zxid, self.has_matched);
+            self.apply(decode(source, header, txn)?);
+            progress.add(1);
+            // Zxids do not show whether the end of an epoch is missing.
+            let begins_epoch = before.epoch() != header.zxid.epoch();
+            if source.needs_digests() && begins_epoch && had_matched && self.tree.digest_differs() {
+                refuse!(
+                    "transactions between {before} and {} are missing in {}: a log was removed. \
+                     Put it back, or pass --at {before}",
+                    header.zxid,
+                    source.name()
+                );
+            }
+            Ok(if header.zxid == at { ControlFlow::Break(()) } else { ControlFlow::Continue(()) })
+        })
+    }
+
+    /// Ends all sessions, which deletes their ephemerals.
+    pub fn close_sessions(&mut self) {
+        self.sessions.clear();
+        for client_id in self.tree.sessions_with_ephemerals().collect::<Vec<_>>() {
+            let op = OpCode::CloseSession.code();
+            let header = TxnHeader { client_id, cxid: 0, zxid: self.zxid, time_ms: 0, op };
+            let txn = Txn::CloseSession { paths: None };
+            self.tree.apply(&header, &txn, None, &mut self.watches, &mut Vec::new());
+        }
+    }
+
+    pub fn warn_of_mismatch(&self, output: Output) {
+        if let Some(mismatch) = self.tree.first_digest_mismatch() {
+            output.note(&format!(
+                "warning: digest mismatch at {}: the tree of the server that wrote this history \
+                 differed from its leader's",
+                mismatch.zxid
+            ));
+        }
+    }
+
+    fn apply(&mut self, record: TxnRecord) {
+        let TxnRecord { header, mut txn, digest } = record;
+        (self.zxid, self.time_ms, self.txns) = (header.zxid, Some(header.time_ms), self.txns + 1);
+        match &mut txn {
+            Txn::CreateSession { timeout_ms } => {
+                self.sessions.insert(header.client_id, *timeout_ms);
+            }
+            Txn::CloseSession { .. } => {
+                self.sessions.remove(&header.client_id);
+            }
+            Txn::Multi(parts) => parts.retain(|part| self.applies(part)),
+            single if !self.applies(single) => return,
+            _ => {}
+        }
+        self.tree.apply(&header, &txn, digest, &mut self.watches, &mut Vec::new());
+        self.has_matched =
+            digest.is_some() && self.tree.current_digest().is_some() && !self.tree.digest_differs();
+    }
+
+    /// Other changes of nodes that are not kept have no effect.
+    fn applies(&self, txn: &Txn) -> bool {
+        !matches!(txn, Txn::Create(create) if !self.keeps(&create.path))
+    }
+
+    fn keeps(&self, path: &str) -> bool {
+        self.scope.as_ref().is_none_or(|root| is_within(path, root) || is_within(root, path))
+    }
+}
+
+/// Whether `path` is `root` or below it.
+pub(crate) fn is_within(path: &str, root: &str) -> bool {
+    let rest = path.strip_prefix(root.trim_end_matches('/'));
+    rest.is_some_and(|rest| rest.is_empty() || rest.starts_with('/'))
+}

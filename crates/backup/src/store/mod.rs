@@ -1,0 +1,82 @@
+//! Where a backup is kept: a flat set of files, in a directory or below an S3 prefix.
+
+mod checked;
+mod directory;
+mod s3;
+
+use std::collections::BTreeMap;
+use std::io::Read;
+use std::sync::Arc;
+
+use crate::error::{Error, Result, refuse};
+use crate::manifest::{self, Manifest};
+
+pub(crate) use checked::{open_checked, read_checked};
+pub(crate) use directory::create_private_dir;
+
+/// Identifies one version of the manifest.
+#[derive(Debug, Clone, PartialEq, Eq)]
+pub(crate) struct Version(String);
+
+/// Keeps other writers away while it lives.
+pub(crate) type Lock = std::fs::File;
+
+pub(crate) trait Store: Send + Sync {
+    /// The directory or URL, for messages.
+    fn location(&self) -> &str;
+
+    /// Prepares the store for writing; `None` if it has no locks.
+    fn lock(&self) -> Result<Option<Lock>>;
+
+    /// Names and lengths.
+    fn list(&self) -> Result<BTreeMap<String, u64>>;
+
+    /// `None` if there is no such file.
+    fn open(&self, name: &str) -> Result<Option<Box<dyn Read + Send>>>;
+
+    /// Writes a new file, durably. `next` yields its content in chunks.
+    fn create(&self, name: &str, next: &mut dyn FnMut() -> Result<Option<Vec<u8>>>) -> Result<()>;
+
+    /// A missing file is no error.
+    fn remove(&self, names: &[String]) -> Result<()>;
+
+    fn read_manifest(&self) -> Result<Option<(Vec<u8>, Version)>>;
+
+    /// Replaces the manifest atomically; `None` if it is not the `expected` one.
+    fn swap_manifest(&self, bytes: Vec<u8>, expected: Option<&Version>) -> Result<Option<Version>>;
+}
+
+impl dyn Store {
+    pub fn place(&self, name: &str) -> String {
+        format!("{}/{name}", self.location().trim_end_matches('/'))
+    }
+
+    pub fn manifest(&self) -> Result<Option<(Manifest, Version)>> {
+        let Some((bytes, version)) = self.read_manifest()? else { return Ok(None) };
+        let damaged = |problem| Error::damaged(self.place(manifest::NAME), problem);
+        Ok(Some((Manifest::decode(&bytes).map_err(damaged)?, version)))
+    }
+
+    /// The files without those that an empty store may have.
+    pub fn contents(&self) -> Result<BTreeMap<String, u64>> {
+        let mut files = self.list()?;
+        files.retain(|name, _| {
+            !matches!(&**name, "lost+found" | directory::STAGED | directory::LOCK)
+        });
+        Ok(files)
+    }
+}
+
+/// A directory, or `s3://bucket/prefix`. Nothing is read or created yet.
+pub(crate) fn open(location: &str) -> Result<Arc<dyn Store>> {
+    match (local_path(location), location.strip_prefix("s3://")) {
+        (Some(""), _) => refuse!("the location of the backup is empty"),
+        (Some(path), _) => Ok(Arc::new(directory::Directory::new(path))),
+        (None, Some(rest)) => Ok(Arc::new(s3::Bucket::new(location, rest)?)),
+        (None, None) => refuse!("{location} is neither a directory nor s3://BUCKET/PREFIX"),
+    }
+}
+
+pub(crate) fn local_path(location: &str) -> Option<&str> {
+    location.strip_prefix("file://").or((!location.contains("://")).then_some(location))
+}

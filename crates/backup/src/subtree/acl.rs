@@ -1,0 +1,48 @@
+//! The ACL of a node while it is being restored.
+//!
+//! A node's own ACL may forbid the caller to create its children. Such a node first gets that ACL
+//! plus an entry for the caller, and a mark by which a later run knows that it is not finished.
+
+use client::{Client, Error, ErrorCode};
+use proto::{Acl, AclList, Id, perms};
+
+fn mark() -> Acl {
+    Acl { perms: 0, id: Id::new("ip", "0.0.0.0/32") }
+}
+
+/// The identity that names this session in an ACL.
+pub(super) async fn caller(client: &Client) -> Result<Id, Error> {
+    let ids = match client.who_am_i().await {
+        Err(error) if error.code() == ErrorCode::Unimplemented => Vec::new(),
+        ids => ids?,
+    };
+    let is_anonymous = ids.iter().all(|id| id.scheme() == "ip");
+    Ok(ids.into_iter().find(|_| is_anonymous).unwrap_or_else(|| Id::new("auth", "")))
+}
+
+pub(super) fn temporary(acl: &AclList, caller: &Id) -> AclList {
+    let added = [Acl { perms: perms::ALL, id: caller.clone() }, mark()];
+    [acl.entries(), &added].concat().into()
+}
+
+pub(super) fn is_temporary(acl: &AclList) -> bool {
+    acl.entries().contains(&mark())
+}
+
+/// Whether anyone may read a node with this ACL, and create and delete its children.
+pub(super) fn admits_children(acl: &AclList) -> bool {
+    const NEEDED: i32 = perms::READ | perms::CREATE | perms::DELETE;
+    acl.entries().iter().any(|entry| entry.id.is_anyone() && entry.perms & NEEDED == NEEDED)
+}
+
+/// Without the permission ADMIN, a server shows `x` in place of a digest.
+pub(super) fn is_same(shown: &AclList, wanted: &AclList) -> bool {
+    let is_same = |(shown, wanted): (&Acl, &Acl)| {
+        let user = shown.id.text().strip_suffix('x').filter(|user| user.ends_with(':'));
+        let is_masked = (shown.id.scheme(), wanted.id.scheme()) == ("digest", "digest")
+            && user.is_some_and(|user| wanted.id.text().starts_with(user));
+        shown.perms == wanted.perms && (shown.id == wanted.id || is_masked)
+    };
+    let (shown, wanted) = (shown.entries(), wanted.entries());
+    shown.len() == wanted.len() && shown.iter().zip(wanted).all(is_same)
+}

@@ -1,0 +1,167 @@
+//! Compares the nodes to restore with the ensemble's.
+
+use std::collections::HashSet;
+
+use client::{Client, Error, ErrorCode};
+use commands::Output;
+use proto::{AclList, Data, Stat};
+
+use super::{Node, Subtree, WriteArgs, acl, join};
+use crate::progress::Progress;
+
+/// How many nodes are requested ahead of their replies.
+const WINDOW: usize = 128;
+
+/// What is done with a node.
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+pub(super) enum Action {
+    Create,
+    /// An earlier run has left it with a temporary ACL.
+    Finish {
+        sets_data: bool,
+    },
+    Overwrite {
+        sets_data: bool,
+        sets_acl: bool,
+    },
+    Same,
+    /// It differs, and is kept.
+    Keep,
+    /// It exists, and the caller may not read it.
+    Unreadable,
+    /// It is an ephemeral now, or below one.
+    Blocked,
+}
+
+pub(super) struct Plan<'a> {
+    pub subtree: &'a Subtree,
+    pub args: &'a WriteArgs,
+    /// One for each node.
+    pub actions: Vec<Action>,
+    /// How far each node's sequence counter is short once its children are created.
+    pub steps: Vec<u32>,
+    /// The nodes to delete, parents first.
+    pub extras: Vec<String>,
+}
+
+impl<'a> Plan<'a> {
+    pub async fn make(
+        client: Client,
+        subtree: &'a Subtree,
+        args: &'a WriteArgs,
+        output: Output,
+    ) -> Result<Self, Error> {
+        let nodes = &subtree.nodes;
+        let actions = vec![Action::Create; nodes.len()];
+        let steps = nodes.iter().map(|node| node.counter).collect();
+        let mut plan = Plan { subtree, args, actions, steps, extras: Vec::new() };
+        client.sync("/").await?;
+        let mut progress = Progress::new(output, "nodes compared", None);
+        // Below a missing node nothing needs to be asked.
+        let mut unvisited = vec![0];
+        while !unvisited.is_empty() {
+            let window = unvisited.split_off(unvisited.len().saturating_sub(WINDOW));
+            let ask =
+                |index: &usize| (client.get(&nodes[*index].path), client.acl(&nodes[*index].path));
+            let replies: Vec<_> = window.iter().map(ask).collect();
+            for (index, (data, acl)) in window.into_iter().zip(replies) {
+                if plan.compare(index, data.await, acl.await)? {
+                    unvisited.extend(&nodes[index].children);
+                }
+                progress.add(1);
+            }
+        }
+        for (index, node) in nodes.iter().enumerate() {
+            for child in node.children.iter().copied() {
+                if plan.actions[index] == Action::Blocked {
+                    (plan.actions[child], plan.steps[child]) = (Action::Blocked, 0);
+                } else if plan.actions[child] == Action::Create {
+                    plan.steps[index] = plan.steps[index].saturating_sub(1);
+                }
+            }
+        }
+        if args.prune {
+            plan.find_extras(&client).await?;
+        }
+        Ok(plan)
+    }
+
+    pub fn nodes(&self) -> impl Iterator<Item = (usize, &'a Node, Action)> {
+        let nodes = self.subtree.nodes.iter().zip(&self.actions).enumerate();
+        nodes.map(|(index, (node, action))| (index, node, *action))
+    }
+
+    /// Whether the counter of a node is advanced.
+    pub fn advances(&self, index: usize) -> bool {
+        (1..=self.args.max_sequence_steps).contains(&self.steps[index])
+    }
+
+    pub fn is_empty(&self) -> bool {
+        use Action::{Create, Finish, Overwrite};
+        let writes = |(index, _, action)| {
+            matches!(action, Create | Finish { .. } | Overwrite { .. }) || self.advances(index)
+        };
+        self.extras.is_empty() && !self.nodes().any(writes)
+    }
+
+    /// Returns whether the node may have children.
+    fn compare(
+        &mut self,
+        index: usize,
+        data: Result<(Data, Stat), Error>,
+        acl: Result<(AclList, Stat), Error>,
+    ) -> Result<bool, Error> {
+        let node = &self.subtree.nodes[index];
+        let (action, counter) = match data.and_then(|data| Ok((data, acl?.0))) {
+            Err(error) if error.code() == ErrorCode::NoNode => return Ok(false),
+            Err(error) if error.code() == ErrorCode::NoAuth => (Action::Unreadable, u32::MAX),
+            Err(error) => return Err(error),
+            Ok(((_, stat), _)) if stat.ephemeral_owner != 0 => (Action::Blocked, u32::MAX),
+            Ok(((data, stat), acl)) => {
+                let (sets_data, sets_acl) = (data != node.data, !acl::is_same(&acl, &node.acl));
+                let action = if acl::is_temporary(&acl) && sets_acl {
+                    // Other data than none was written by someone else.
+                    let may_set = data == Data::NULL || self.args.overwrite;
+                    Action::Finish { sets_data: sets_data && may_set }
+                } else if index < self.subtree.top || !(sets_data || sets_acl) {
+                    Action::Same
+                } else if self.args.overwrite {
+                    Action::Overwrite { sets_data, sets_acl }
+                } else {
+                    Action::Keep
+                };
+                (action, cli::sequence_counter(&stat).cast_unsigned())
+            }
+        };
+        (self.actions[index], self.steps[index]) = (action, node.counter.saturating_sub(counter));
+        Ok(action != Action::Blocked)
+    }
+
+    async fn find_extras(&mut self, client: &Client) -> Result<(), Error> {
+        use Action::{Blocked, Create, Unreadable};
+        let nodes = &self.subtree.nodes;
+        let exists = |(_, _, action): &(_, _, _)| !matches!(action, Create | Blocked | Unreadable);
+        let existing = self.nodes().skip(self.subtree.top).filter(exists);
+        let mut unvisited: Vec<_> =
+            existing.map(|(_, node, _)| (node.path.clone(), Some(node))).collect();
+        while !unvisited.is_empty() {
+            let window = unvisited.split_off(unvisited.len().saturating_sub(WINDOW));
+            let replies: Vec<_> = window.iter().map(|(path, _)| client.children2(path)).collect();
+            for ((path, node), reply) in window.into_iter().zip(replies) {
+                let (names, stat) = match reply.await {
+                    Err(error) if error.code() == ErrorCode::NoNode => continue,
+                    reply => reply?,
+                };
+                let children = node.iter().flat_map(|node| &node.children);
+                let wanted: HashSet<_> = children.map(|child| nodes[*child].name()).collect();
+                let extras = names.iter().filter(|name| !wanted.contains(&***name));
+                let extras = extras.map(|name| join(&path, name)).filter(|it| it != "/zookeeper");
+                unvisited.extend(extras.map(|path| (path, None)));
+                if node.is_none() && stat.ephemeral_owner == 0 {
+                    self.extras.push(path);
+                }
+            }
+        }
+        Ok(())
+    }
+}

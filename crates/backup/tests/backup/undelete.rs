@@ -1,0 +1,141 @@
+use proto::{EphemeralType, Id, OpCode, perms};
+use testkit::client::request;
+
+use super::*;
+
+fn locked() -> [Acl; 1] {
+    [Acl { perms: perms::ALL, id: Id::new("digest", "owner:digest") }]
+}
+
+fn delete_all(shell: &Shell, server: &ServerProcess, path: &str) {
+    let mut command = shell.command(&format!("cli -server {}", server.connect_string()));
+    fs::write(shell.path("script"), format!("addauth digest super:secret\ndeleteall {path}\n"))
+        .unwrap();
+    assert!(
+        command.stdin(File::open(shell.path("script")).unwrap()).output().unwrap().status.success()
+    );
+}
+
+#[test]
+fn everything_but_ephemerals_comes_back() {
+    let mut shell = Shell::new();
+    let options = ServerOptions::new().property("zookeeper.extendedTypesEnabled", true);
+    let server = shell.start("data", options.property("zookeeper.snapCount", 20));
+    let (mut client, open) = (connect(server.client_addr()), request::open_acl());
+    create(&mut client, "/app /app/old /app/large /app/queue /apple");
+    client.create_with_acl("/app/locked", b"secret", &locked(), 0).unwrap();
+    for parent in ["/app/locked", "/app/queue"].repeat(20) {
+        let item = client.create_with_acl(&format!("{parent}/item-"), b"x", &locked(), 2).unwrap();
+        if !item.ends_with('3') {
+            client.delete(&item, -1).unwrap();
+        }
+    }
+    client.set_data("/app/large", &vec![7; 0xf_ffff - 40], -1).unwrap();
+    let container = request::create(Some("/app/container"), None, Some(&open), 4);
+    client.call(OpCode::CreateContainer, &container).unwrap();
+    let ttl = request::create_ttl(Some("/app/ttl"), Some(b""), Some(&open), 5, 9_000_000);
+    client.call(OpCode::CreateTtl, &ttl).unwrap();
+    client.delete("/app/old", -1).unwrap();
+    let mut then = contents(&mut client, "/app");
+    client.create("/app/ephemeral", b"", 1).unwrap();
+    then.get_mut("/app").unwrap().2 += 2;
+    delete_all(&shell, &server, "/app");
+    let deleted = tree(&mut client);
+
+    shell.fails("undelete /app", "Pass --yes");
+    assert!(shell.run("undelete --dry-run /app").contains("\n  /app/locked/item-0000000013\n"));
+    shell.fails("undelete --yes /nothing", "nothing in /nothing was deleted");
+    assert_eq!(tree(&mut client), deleted);
+    let done = shell.json("undelete --yes /app");
+    assert_eq!([&done["created"], &done["ephemerals"]], [10, 1]);
+    assert!(contents(&mut client, "/app") == then);
+    assert_eq!(tree(&mut client)["/apple"], deleted["/apple"]);
+    assert!(shell.run("undelete /app").ends_with("Nothing to do.\n"));
+    assert_eq!(client.create("/app/queue/item-", b"", 2).unwrap(), "/app/queue/item-0000000020");
+
+    // Only a snapshot shows the kinds.
+    shell.run("backup --to b");
+    let name = files(&shell.path("b")).into_keys().next_back().unwrap();
+    let (vfs, limits) = (storage::vfs::OsVfs, jute::Limits::default());
+    let mut snapshot =
+        storage::snapshot::SnapshotReader::open(&vfs, &shell.path("b").join(name), limits).unwrap();
+    let mut owners = BTreeMap::new();
+    while let Some(node) = snapshot.next_node().unwrap() {
+        owners.insert(node.path.into_owned(), node.stat.ephemeral_owner);
+    }
+    assert_eq!(owners["/app/container"], EphemeralType::CONTAINER_OWNER);
+    assert_eq!(Some(owners["/app/ttl"]), EphemeralType::ttl_owner(9_000_000));
+}
+
+#[test]
+fn an_interrupted_run_is_finished_by_the_next() {
+    let mut shell = Shell::new();
+    let server = shell.start("data", ServerOptions::new().config("enforceQuota", true));
+    let (mut client, servers) = (connect(server.client_addr()), server.connect_string());
+    client.create_with_acl("/app", b"", &locked(), 0).unwrap();
+    for name in ["a", "b", "c"] {
+        client.create_with_acl(&format!("/app/{name}"), &[1; 200_000], &locked(), 0).unwrap();
+    }
+    let then = contents(&mut client, "/app");
+    delete_all(&shell, &server, "/app");
+    // A quota stops the work after the top.
+    create(&mut client, "/zookeeper/quota/app");
+    let limits = "/zookeeper/quota/app/zookeeper_limits";
+    client.create(limits, b"count=-1,bytes=-1=;byteHardLimit=1000", 0).unwrap();
+    client.create("/zookeeper/quota/app/zookeeper_stats", b"count=0,bytes=0", 0).unwrap();
+    shell.fails("undelete --yes /app", "raise the quota");
+    assert_ne!(client.get_acl("/app").unwrap().0, locked());
+    client.delete(limits, -1).unwrap();
+    assert_eq!(shell.json(&format!("undelete --yes /app --servers {servers}"))["finished"], 1);
+    assert!(contents(&mut client, "/app") == then);
+}
+
+#[test]
+fn new_nodes_are_kept_and_missing_ancestors_come_back() {
+    let mut shell = Shell::new();
+    let server = shell.start("data", ServerOptions::new());
+    let mut client = connect(server.client_addr());
+    create(&mut client, "/top /top/other /top/app /top/app/a /top/app/b /top/app/b/c");
+    delete_all(&shell, &server, "/top");
+    shell.run("undelete --yes /top/app");
+    assert_eq!(client.get_children("/top", false).unwrap(), ["app"]);
+
+    client.set_data("/top/app/a", b"second", -1).unwrap();
+    delete_all(&shell, &server, "/top/app");
+    create(&mut client, "/top/app /top/app/a /top/app/new");
+    client.create("/top/app/b", b"", 1).unwrap();
+    let done = shell.json("undelete --yes /top/app");
+    assert_eq!([&done["kept"], &done["blocked"]], [1, 2]);
+    assert_eq!(client.get_data("/top/app/a", false).unwrap().0, b"/top/app/a");
+    client.delete("/top/app/b", -1).unwrap();
+    shell.run("undelete --yes --overwrite /top/app");
+    assert_eq!(client.get_data("/top/app/a", false).unwrap().0, b"second");
+    assert_eq!(client.get_children("/top/app", false).unwrap(), ["a", "b", "new"]);
+}
+
+#[test]
+fn the_recursive_deletes_of_real_clients_are_recognized() {
+    if !has_java("undelete after real clients") {
+        return;
+    }
+    let mut shell = Shell::new();
+    let server = shell.start("data", ServerOptions::new());
+    let (mut client, servers) = (connect(server.client_addr()), server.connect_string());
+    let mut java = Command::new("java");
+    java.args(["-XX:TieredStopAtLevel=1", "-cp", &testkit::java::java_class_path().unwrap()]);
+    java.args(["org.apache.zookeeper.ZooKeeperMain", "-server", &servers]);
+    let kazoo = Command::new(testkit::java::interop_dir().join("kazoo/venv/bin/python"));
+    let python = format!(
+        "from kazoo.client import KazooClient\nzk = KazooClient('{servers}')\nzk.start()\n\
+         zk.delete('/kazoo/old')\nzk.delete('/kazoo', recursive=True)\nzk.stop()\n"
+    );
+    let zk_cli = "delete /java/old\ndeleteall /java -b 2\nquit\n".to_owned();
+    for (root, mut command, script) in [("/java", java, zk_cli), ("/kazoo", kazoo, python)] {
+        create(&mut client, &"@ @/old @/a @/a/x @/a/y @/b @/c @/c/z".replace('@', root));
+        fs::write(shell.path("script"), script).unwrap();
+        let output = command.stdin(File::open(shell.path("script")).unwrap()).output().unwrap();
+        assert!(client.exists(root, false).unwrap().is_none(), "{output:?}");
+        assert_eq!(shell.json(&format!("undelete --yes {root}"))["created"], 7, "{root}");
+        assert_eq!(client.get_children(root, false).unwrap(), ["a", "b", "c"]);
+    }
+}

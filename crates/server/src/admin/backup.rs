@@ -1,0 +1,254 @@
+//! The routes behind `oxkeeper backup` and `undelete`. They pass on snapshots and transactions
+//! unfiltered, so only an administrator may use them. Trees are rebuilt by the commands.
+//!
+//! | route | answer |
+//! | --- | --- |
+//! | `/backup/status` | JSON: ensemble id, last zxid, snapshots, client port |
+//! | `/backup/snapshot[?zxid=]` | a frame with a JSON description, then the file; by default a new one |
+//! | `/backup/log?after=[&follow=true]` | a frame for each transaction, and heartbeats |
+//!
+//! A frame is a 32-bit length and that many bytes. A heartbeat has 8: the time, in ms, at which the
+//! server had applied nothing that was not sent before it. Empty frames may precede a description.
+
+use std::fs::File;
+use std::io::{self, Write};
+use std::sync::Arc;
+use std::sync::mpsc::{self, RecvTimeoutError};
+use std::thread;
+use std::time::{Duration, Instant};
+
+use axum::extract::{Query, State};
+use axum::http::{HeaderMap, StatusCode, Uri};
+use axum::response::{IntoResponse, Response};
+use axum::routing::get;
+use axum::{Extension, Router};
+use history::parse_zxid;
+use jute::Reader;
+use proto::{SessionId, TxnHeader, Zxid};
+use serde::Deserialize;
+use serde_json::json;
+use storage::StateFile;
+use storage::log::LogChain;
+use storage::snapshot::valid_snapshots;
+use storage::vfs::OsVfs;
+use tracing::info;
+
+use super::auth;
+use super::context::{Admin, Caller};
+use super::handle::ServerHandle;
+use super::route_error::RouteError;
+use super::stream::StreamWriter;
+use crate::clock::wall_ms;
+
+const BINARY: &str = "application/octet-stream";
+const HEARTBEAT_INTERVAL: Duration = Duration::from_millis(50);
+/// Well below the read timeout of the commands.
+const KEEP_ALIVE_INTERVAL: Duration = Duration::from_secs(5);
+
+#[derive(Deserialize)]
+struct Parameters {
+    zxid: Option<String>,
+    after: Option<String>,
+    #[serde(default)]
+    follow: bool,
+    /// Asks whether this session is connected here.
+    session: Option<i64>,
+    /// Asks for the position at this time, in ms.
+    time: Option<i64>,
+    /// Lists only the snapshots from which the log has no gap, for which all of it is read.
+    #[serde(default)]
+    gapless: bool,
+}
+
+type Outcome = Result<(), RouteError>;
+type Handler = fn(&ServerHandle, &Parameters, &mut StreamWriter) -> Outcome;
+
+pub(super) fn routes() -> Router<Arc<Admin>> {
+    let route = |handler: Handler| {
+        get(move |State(admin), Extension(caller), headers, uri| {
+            respond(admin, caller, headers, uri, handler)
+        })
+    };
+    Router::new()
+        .route("/backup/status", route(status))
+        .route("/backup/snapshot", route(snapshot))
+        .route("/backup/log", route(log))
+}
+
+async fn respond(
+    admin: Arc<Admin>,
+    caller: Caller,
+    headers: HeaderMap,
+    uri: Uri,
+    handler: Handler,
+) -> Response {
+    let server = admin.server.clone();
+    // A server that is loading has an empty tree, whose root is open to everyone.
+    let admitted = server.history().applied().map_err(RouteError::from).and_then(|_| {
+        auth::administrator(&server, &caller, &headers)?;
+        Query::<Parameters>::try_from_uri(&uri)
+            .map_err(|error| RouteError::new(StatusCode::BAD_REQUEST, error))
+    });
+    match admitted {
+        Ok(Query(it)) => admin.transfers.respond(move |out| handler(&server, &it, out)).await,
+        Err(error) => error.into_response(),
+    }
+}
+
+fn status(server: &ServerHandle, parameters: &Parameters, out: &mut StreamWriter) -> Outcome {
+    let history = server.history();
+    let connections = parameters.session.map(|_| server.connections()).unwrap_or_default();
+    let has_session = connections.iter().any(|it| it.session == parameters.session.map(SessionId));
+    let position = match parameters.time.map(|time| history.zxid_before(time.saturating_add(1))) {
+        None | Some(Err(history::Error::Purged { .. })) => None,
+        Some(position) => Some(position?.to_string()),
+    };
+    let oldest = if parameters.gapless { history.oldest()? } else { Zxid::ZERO };
+    let applied = history.applied()?;
+    let files = snapshots(server)?;
+    let first = files.iter().rposition(|file| file.zxid <= oldest).unwrap_or(0);
+    let usable = files[first..].iter().filter(|file| file.zxid <= applied);
+    let state = StateFile::open(Arc::new(OsVfs), server.snap_dir()).map_err(unreadable)?.1;
+    let ensemble = state.filter(|state| state.is_confirmed).map(|state| state.ensemble);
+    let listeners = &server.config().listeners;
+    let (client_port, listener) = match server.client_port() {
+        ..=0 => (server.secure_client_port(), &listeners.secure),
+        port => (port, &listeners.plain),
+    };
+    let answer = json!({
+        "ensemble": ensemble.map(|id| format!("{id:016x}")),
+        "is_standalone": !server.config().is_distributed(),
+        "applied": applied.to_string(),
+        "snapshots": usable.map(|file| file.zxid.to_string()).collect::<Vec<_>>(),
+        "client_port": client_port,
+        "client_address": listener.as_ref().and_then(|listener| listener.host.as_deref()),
+        "has_session": has_session,
+        "position": position,
+    });
+    out.begin("application/json", &[]);
+    Ok(writeln!(out, "{answer}")?)
+}
+
+fn snapshot(server: &ServerHandle, parameters: &Parameters, out: &mut StreamWriter) -> Outcome {
+    let (zxid, path, header) = match &parameters.zxid {
+        None => {
+            let (zxid, path) = take_snapshot(server, out)?;
+            info!("Sending the snapshot at {zxid} to a backup");
+            (zxid, path, txn_header(server, zxid))
+        }
+        Some(text) => {
+            let zxid = zxid("zxid", text)?;
+            let gone = || RouteError::new(StatusCode::GONE, format!("no snapshot is at {zxid}"));
+            let file = snapshots(server)?.into_iter().find(|file| file.zxid == zxid);
+            (zxid, file.ok_or_else(gone)?.path, None)
+        }
+    };
+    // A purge cannot interrupt the download of an open file.
+    let mut file = File::open(&path)?;
+    let description = json!({
+        "zxid": zxid.to_string(),
+        "name": path.file_name().map(|name| name.to_string_lossy()),
+        "bytes": file.metadata()?.len(),
+        "taken_ms": wall_ms(),
+        "txn_header": header.as_ref().map(hex),
+        "txn_time_ms": header.map(|header| header.time_ms),
+    });
+    out.begin(BINARY, &[]);
+    write_frame(out, description.to_string().as_bytes())?;
+    io::copy(&mut file, out)?;
+    Ok(())
+}
+
+fn take_snapshot(
+    server: &ServerHandle,
+    out: &mut StreamWriter,
+) -> Result<(Zxid, std::path::PathBuf), RouteError> {
+    let (done, result) = mpsc::channel();
+    thread::scope(|scope| {
+        let take = move || drop(done.send(server.take_snapshot()));
+        thread::Builder::new().name("admin-snapshot".to_owned()).spawn_scoped(scope, take)?;
+        let taken = loop {
+            match result.recv_timeout(KEEP_ALIVE_INTERVAL) {
+                Ok(taken) => break taken,
+                Err(RecvTimeoutError::Disconnected) => break Err("it has failed".to_owned()),
+                Err(RecvTimeoutError::Timeout) => write_frame(out, &[]).and(out.flush())?,
+            }
+        };
+        taken.map(|file| (file.zxid, file.path)).map_err(|cause| {
+            let text = format!("cannot take a snapshot: {cause}");
+            RouteError::new(StatusCode::SERVICE_UNAVAILABLE, text)
+        })
+    })
+}
+
+fn log(server: &ServerHandle, parameters: &Parameters, out: &mut StreamWriter) -> Outcome {
+    let after = zxid("after", parameters.after.as_deref().unwrap_or_default())?;
+    let history = server.history();
+    let mut reader = history.txns(after)?;
+    let headers: Vec<_> =
+        txn_header(server, after).iter().map(|it| ("txn-header", hex(it))).collect();
+    let mut frames = Vec::new();
+    loop {
+        // The time comes first, so that the heartbeat claims no more than is true.
+        let (began, time_ms, applied) = (Instant::now(), wall_ms(), history.applied()?);
+        loop {
+            let count = reader.read(&mut |_, txn| drop(write_frame(&mut frames, txn)))?;
+            out.begin(BINARY, &headers);
+            out.write_all(&frames)?;
+            frames.clear();
+            if reader.position() >= applied {
+                break;
+            }
+            if count == 0 {
+                // The local log lags behind the quorum.
+                thread::sleep(Duration::from_millis(5));
+            }
+        }
+        write_frame(out, &time_ms.to_be_bytes())?;
+        if !parameters.follow {
+            return Ok(());
+        }
+        out.flush()?;
+        thread::sleep(HEARTBEAT_INTERVAL.saturating_sub(began.elapsed()));
+    }
+}
+
+/// The header of a transaction tells this history from another one with the same zxids.
+fn txn_header(server: &ServerHandle, zxid: Zxid) -> Option<TxnHeader> {
+    let limits = server.history().files().limits;
+    let before = Zxid::new(zxid.epoch(), zxid.counter().checked_sub(1)?);
+    let mut logs = LogChain::open(&OsVfs, server.log_dir(), before, limits).ok()?;
+    loop {
+        let (_, record) = logs.next().ok()??;
+        if record.zxid >= zxid {
+            let header = TxnHeader::decode(&mut Reader::new(record.txn)).ok();
+            return header.filter(|header| header.zxid == zxid);
+        }
+    }
+}
+
+fn hex(header: &TxnHeader) -> String {
+    let mut bytes = Vec::new();
+    header.encode(&mut bytes);
+    bytes.iter().map(|byte| format!("{byte:02x}")).collect()
+}
+
+fn write_frame(out: &mut impl Write, content: &[u8]) -> io::Result<()> {
+    out.write_all(&(content.len() as u32).to_be_bytes())?;
+    out.write_all(content)
+}
+
+fn snapshots(server: &ServerHandle) -> Result<Vec<storage::NamedFile>, RouteError> {
+    let list = || valid_snapshots(&OsVfs, server.snap_dir());
+    // A purge may remove a file between the listing and its check.
+    list().or_else(|_| list()).map_err(unreadable)
+}
+
+fn unreadable(error: storage::Error) -> RouteError {
+    history::Error::from(error).into()
+}
+
+fn zxid(name: &str, text: &str) -> Result<Zxid, RouteError> {
+    let invalid = || format!("{name} must be a zxid, in decimal or in hex after 0x");
+    parse_zxid(text).ok_or_else(|| RouteError::new(StatusCode::BAD_REQUEST, invalid()))
+}
