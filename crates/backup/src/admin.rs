@@ -1,17 +1,23 @@
 //! The client of a server's `/backup` routes.
 
 use std::io::{self, Cursor, Read};
-use std::str::FromStr;
+use std::time::Duration;
 
-use admin_client::{AdminClient, Error as AdminError, Method, Response, StatusCode, Url};
+use admin_client::{
+    AdminClient, Error as AdminError, Method, RequestBuilder, Response, StatusCode, Url,
+};
 use jute::Reader;
 use proto::{TxnHeader, Zxid};
 use serde::Deserialize;
+use tokio::time::timeout;
 
-use crate::error::{Result, refuse};
+use crate::error::{Error, Result};
 use crate::point::hex;
 use crate::runtime::block_on;
 use crate::source::LIMITS;
+
+/// After this silence a server counts as down, so that a backup fails over soon.
+const STALL_TIMEOUT: Duration = Duration::from_secs(5);
 
 /// One server's admin port.
 #[derive(Clone)]
@@ -50,12 +56,15 @@ impl Admin {
     }
 
     pub fn status(&self, query: &[(&str, String)]) -> Result<Status> {
-        match self.get("/backup/status", query) {
-            Err(AdminError::Refused { status: StatusCode::NOT_FOUND, .. }) => refuse!(
-                "{} does not serve its history: it is Apache ZooKeeper or an older Oxkeeper. Name \
-                 another member with --admin, or use `oxkeeper restore --from` its data directory",
-                self.name()
-            ),
+        let mut request = self.request("/backup/status", query);
+        // Some parameters make the server read its logs.
+        if query.is_empty() {
+            request = request.timeout(STALL_TIMEOUT);
+        }
+        match self.send(request) {
+            Err(AdminError::Refused { status: StatusCode::NOT_FOUND, .. }) => {
+                Err(Error::Unsupported(self.name()))
+            }
             response => Ok(block_on(admin_client::json(response?))?),
         }
     }
@@ -63,7 +72,7 @@ impl Admin {
     /// The snapshot at `zxid`, or a new one.
     pub fn snapshot(&self, zxid: Option<Zxid>) -> Result<SnapshotDownload> {
         let query: Vec<_> = zxid.iter().map(|zxid| ("zxid", zxid.to_string())).collect();
-        let body = Body::new(self.get("/backup/snapshot", &query)?);
+        let body = Body::new(self.send(self.request("/backup/snapshot", &query))?);
         let mut frames = Frames { body, frame: Vec::new() };
         // Empty frames keep the connection alive while the server writes the file.
         while frames.next()?.is_some_and(<[u8]>::is_empty) {}
@@ -75,20 +84,21 @@ impl Admin {
     /// The transactions after a position: up to the present, or without end.
     pub fn log(&self, after: Zxid, follows: bool) -> Result<LogStream, AdminError> {
         let query = [("after", after.to_string()), ("follow", follows.to_string())];
-        let response = self.get("/backup/log", &query)?;
-        let last_header = header(&response, "txn-header");
-        let frames = Frames { body: Body::new(response), frame: Vec::new() };
+        let response = self.send(self.request("/backup/log", &query))?;
+        let header = response.headers().get("txn-header");
+        let last_header = header.and_then(|header| header.to_str().ok()).map(str::to_owned);
+        let timeout = if follows { STALL_TIMEOUT } else { Duration::MAX };
+        let frames = Frames { body: Body { timeout, ..Body::new(response) }, frame: Vec::new() };
         Ok(LogStream { last_header, frames })
     }
 
-    fn get(&self, route: &str, query: &[(&str, String)]) -> Result<Response, AdminError> {
-        let request = self.client.request(Method::GET, &self.url, route).query(query);
+    fn request(&self, route: &str, query: &[(&str, String)]) -> RequestBuilder {
+        self.client.request(Method::GET, &self.url, route).query(query)
+    }
+
+    fn send(&self, request: RequestBuilder) -> Result<Response, AdminError> {
         block_on(AdminClient::send(&self.url, request))
     }
-}
-
-fn header<T: FromStr>(response: &Response, name: &str) -> Option<T> {
-    response.headers().get(name)?.to_str().ok()?.parse().ok()
 }
 
 #[derive(Debug, Deserialize)]
@@ -166,11 +176,12 @@ impl Frames {
 pub(crate) struct Body {
     response: Response,
     chunk: Cursor<Vec<u8>>,
+    timeout: Duration,
 }
 
 impl Body {
     fn new(response: Response) -> Self {
-        Body { response, chunk: Cursor::default() }
+        Body { response, chunk: Cursor::default(), timeout: Duration::MAX }
     }
 
     pub fn next_chunk(&mut self) -> Result<Option<Vec<u8>>, AdminError> {
@@ -186,7 +197,8 @@ impl Body {
     /// Returns whether there is more to read.
     fn fill(&mut self) -> Result<bool, AdminError> {
         while self.chunk.position() == self.chunk.get_ref().len() as u64 {
-            match block_on(self.response.chunk()) {
+            let next = block_on(async { timeout(self.timeout, self.response.chunk()).await });
+            match next.map_err(|elapsed| AdminError::io(self.response.url(), &elapsed))? {
                 Ok(Some(chunk)) => self.chunk = Cursor::new(chunk.into()),
                 Ok(None) => return Ok(false),
                 Err(error) => return Err(AdminError::io(self.response.url(), &error)),

@@ -10,6 +10,11 @@ pub(crate) type Result<T, E = Error> = std::result::Result<T, E>;
 pub(crate) enum Error {
     #[error(transparent)]
     Admin(#[from] admin_client::Error),
+    #[error(
+        "{0} does not serve its history: it is Apache ZooKeeper or an older Oxkeeper. Name another \
+         member with --admin, or use `oxkeeper restore --from` its data directory"
+    )]
+    Unsupported(String),
     /// A file or a bucket cannot be read or written; a retry may succeed.
     #[error("cannot {action} {place}: {cause}")]
     Io { action: &'static str, place: String, cause: String },

@@ -56,6 +56,10 @@ pub struct Args {
 
 impl Args {
     pub(super) fn run(self, output: Output) -> Result<()> {
+        // The next run would take these deletes for the deletion to undo.
+        if self.write.prune && self.at.is_none() {
+            refuse!("--prune needs --at; --dry-run shows the zxid before the deletion");
+        }
         let (admin, status) = first_available(Admin::all(&self.admin.open()?))?;
         let mut servers = self.servers.clone().unwrap_or_else(|| client_port(&admin, &status));
         let path = strip_chroot(&mut servers, &self.path)?;

@@ -53,7 +53,7 @@ impl Store for Directory {
         match file.try_lock() {
             Ok(()) => Ok(Some(file)),
             Err(TryLockError::WouldBlock) => refuse!(
-                "another backup is writing to {}; stop it, or choose another --to",
+                "another backup is writing to {}, or a server uses it; stop it, or choose another --to",
                 self.location
             ),
             Err(TryLockError::Error(_)) => Ok(None),

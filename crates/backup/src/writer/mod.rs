@@ -80,15 +80,26 @@ struct Writer<'a> {
 impl Writer<'_> {
     /// A new range begins only if no server can continue the last one.
     fn try_servers(&mut self, servers: &[Admin]) -> Result<(), Obstacle> {
-        let (mut with_gap, mut obstacle) = (None, Obstacle::Gap);
-        for server in servers {
+        let (mut with_gap, mut obstacle) = (None, None);
+        for server in servers.iter().take_while(|_| !is_stopping()) {
+            let revision = self.destination.manifest().revision;
             match self.back_up(server, false) {
                 Err(Obstacle::Gap) => with_gap = with_gap.or(Some(server)),
-                Err(temporary @ Obstacle::Temporary(_)) => obstacle = temporary,
+                Err(temporary @ Obstacle::Temporary(_)) => obstacle = Some(temporary),
+                Err(other @ Obstacle::Fatal(Error::Unsupported(_))) => {
+                    obstacle = obstacle.or(Some(other))
+                }
                 result => return result,
             }
+            // What another server lacked may have come from this one.
+            if self.destination.manifest().revision != revision {
+                with_gap = None;
+            }
         }
-        with_gap.map_or(Err(obstacle), |server| self.back_up(server, true))
+        match with_gap {
+            Some(server) => self.back_up(server, true),
+            None => Err(obstacle.unwrap_or(Obstacle::Gap)),
+        }
     }
 
     fn back_up(&mut self, server: &Admin, begins_range: bool) -> Result<(), Obstacle> {

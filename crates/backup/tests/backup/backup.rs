@@ -115,7 +115,7 @@ fn another_history_is_not_appended() {
     shell.run("restore --from b --data-dir restored");
     let _restored = shell.start("restored", ServerOptions::new());
     shell.fails("backup --to b", "another history");
-    shell.fails("backup --to data", "data/manifest is missing");
+    shell.fails("backup --to data/version-2", "version-2/manifest is missing");
     assert_eq!(files(&shell.path("b")), before);
     shell.run("backup --to new");
     shell.run("backup verify new");

@@ -24,6 +24,8 @@ use testkit::process::{ServerProcess, free_port};
 
 /// Only a failing test waits this long.
 const TIMEOUT: Duration = Duration::from_secs(90);
+/// Test clients send no pings.
+const SESSION_TIMEOUT_MS: i32 = 600_000;
 /// Of `super:secret`.
 const SUPER_DIGEST: &str = "super:lK75jTNcA+U9vtVEw5vB51mj/w4=";
 
@@ -46,6 +48,7 @@ impl Shell {
             .data_dir(self.path(name))
             .property("zookeeper.admin.enableServer", true)
             .property("zookeeper.DigestAuthenticationProvider.superDigest", SUPER_DIGEST)
+            .config("maxSessionTimeout", SESSION_TIMEOUT_MS)
             .config("admin.serverAddress", "127.0.0.1")
             .config("admin.serverPort", port);
         let server = options.start(ServerKind::Ox).unwrap();
@@ -121,7 +124,7 @@ impl Shell {
 }
 
 fn connect(server: SocketAddr) -> Client {
-    let mut client = Client::connect(server, &Hello::default()).unwrap();
+    let mut client = Client::connect(server, &Hello::with_timeout_ms(SESSION_TIMEOUT_MS)).unwrap();
     client.auth("digest", b"super:secret").unwrap();
     client
 }

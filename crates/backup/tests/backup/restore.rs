@@ -48,8 +48,8 @@ fn restore_ensemble(kinds: [ServerKind; 3]) {
             if id == 1 { port } else { free_port().unwrap() },
         );
     }
-    let mut ensemble = options.config("maxSessionTimeout", 300_000).start().unwrap();
-    let mut client = ensemble.connect(1, &Hello::with_timeout_ms(300_000)).unwrap();
+    let mut ensemble = options.config("maxSessionTimeout", SESSION_TIMEOUT_MS).start().unwrap();
+    let mut client = ensemble.connect(1, &Hello::with_timeout_ms(SESSION_TIMEOUT_MS)).unwrap();
     create(&mut client, "/kept");
     client.create("/ephemeral", b"", 1).unwrap();
     let (then, session) = (tree(&mut client), Hello::resume(client.greeting()));
@@ -98,6 +98,13 @@ fn java_servers_start_from_a_restored_ensemble() {
 }
 
 #[test]
+fn a_forgotten_java_member_gets_the_restored_data() {
+    if has_java("restore with a Java member") {
+        restore_ensemble([ServerKind::Ox, ServerKind::Ox, ServerKind::Java]);
+    }
+}
+
+#[test]
 fn javas_own_files_are_a_source_and_java_starts_from_the_result() {
     if !has_java("restore from Java") {
         return;
@@ -105,6 +112,7 @@ fn javas_own_files_are_a_source_and_java_starts_from_the_result() {
     let shell = Shell::new();
     let java = ServerOptions::new()
         .data_dir(shell.path("data"))
+        .config("maxSessionTimeout", SESSION_TIMEOUT_MS)
         .config("dataLogDir", shell.path("logs").display())
         .property("zookeeper.snapCount", 40)
         .property("zookeeper.snapshot.compression.method", "snappy")
@@ -145,6 +153,8 @@ fn a_missing_log_in_a_data_directory_is_noticed() {
         server.terminate(TIMEOUT).unwrap();
     }
     let logs = storage::logs(&storage::vfs::OsVfs, &shell.path("data/version-2")).unwrap();
+    let snapshots = storage::snapshots(&storage::vfs::OsVfs, &shell.path("data/version-2"));
+    snapshots.unwrap()[1..].iter().for_each(|file| fs::remove_file(&file.path).unwrap());
     fs::remove_file(&logs[1].path).unwrap();
     shell.fails(&format!("restore --from data --at {} --data-dir r", ends[1]), &logs[2].name());
     fs::remove_file(&logs[2].path).unwrap();

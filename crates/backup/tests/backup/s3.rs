@@ -67,7 +67,7 @@ fn a_bucket_holds_a_backup_with_one_writer() {
 
     // A writer that seems dead is replaced, and must notice that.
     let signal =
-        |name| Command::new("kill").args([name, &first.0.id().to_string()]).status().unwrap();
+        |name: &str| Command::new("kill").args([name, &first.0.id().to_string()]).status().unwrap();
     signal("-STOP");
     create(&mut client, "/b");
     shell.run(&format!("backup --to {BACKUP}"));
