@@ -114,7 +114,8 @@ fn javas_own_files_are_a_source_and_java_starts_from_the_result() {
         .data_dir(shell.path("data"))
         .config("maxSessionTimeout", SESSION_TIMEOUT_MS)
         .config("dataLogDir", shell.path("logs").display())
-        .property("zookeeper.snapCount", 40)
+        .property("zookeeper.snapCount", 100)
+        .property("zookeeper.preAllocSize", 64)
         .property("zookeeper.snapshot.compression.method", "snappy")
         .start(ServerKind::Java)
         .unwrap();
@@ -157,7 +158,7 @@ fn a_missing_log_in_a_data_directory_is_noticed() {
     snapshots.unwrap()[1..].iter().for_each(|file| fs::remove_file(&file.path).unwrap());
     fs::remove_file(&logs[1].path).unwrap();
     shell.fails(&format!("restore --from data --at {} --data-dir r", ends[1]), &logs[2].name());
-    fs::remove_file(&logs[2].path).unwrap();
+    logs[2..].iter().for_each(|log| fs::remove_file(&log.path).unwrap());
     shell.fails("restore --from data --data-dir r", "newest transaction log");
     shell.run(&format!("restore --from data --at {} --data-dir r", ends[0]));
 }
