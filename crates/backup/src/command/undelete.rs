@@ -131,11 +131,9 @@ impl Args {
         }
         let state = rebuild(&server, &span, deletion.before, Some(path), output)?;
         let (subtree, mut origin) = extract(state, path)?;
-        let other = |it: &Deletion| {
-            format!("Not undone, unless you pass --at {}: {}.\n", it.before, text(it))
-        };
-        let not_undone: String = others.iter().map(other).collect();
-        origin.text = format!("Found: {}.\n{not_undone}{}", text(&deletion), origin.text);
+        let other = |it: &Deletion| format!("Also found (--at {}): {}.\n", it.before, text(it));
+        let also: String = others.iter().map(other).collect();
+        origin.text = format!("Found: {}.\n{also}{}", text(&deletion), origin.text);
         origin.json["deletion"] = to_json(&deletion);
         origin.json["other_deletions"] = others.iter().map(to_json).collect();
         Ok((subtree, origin))

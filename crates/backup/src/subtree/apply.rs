@@ -35,8 +35,9 @@ pub(super) async fn apply(
     let mut writer = Writer { client, plan, caller, pipeline, warnings, output };
     writer.delete_extras().await?;
     writer.set_data().await?;
-    writer.create(BATCH_BYTES >> (2 * (attempt - 1))).await?;
-    writer.advance_counters().await?;
+    let batch_bytes_max = BATCH_BYTES >> (2 * (attempt - 1));
+    writer.create(batch_bytes_max).await?;
+    writer.advance_counters(batch_bytes_max).await?;
     writer.set_acls().await?;
     Ok(writer.warnings)
 }
@@ -134,7 +135,7 @@ impl<'a> Writer<'a> {
         self.pipeline.drain().await
     }
 
-    async fn advance_counters(&mut self) -> Result<(), Error> {
+    async fn advance_counters(&mut self, batch_bytes_max: usize) -> Result<(), Error> {
         use ErrorCode::{NoAuth, NoChildrenForEphemerals, NoNode, QuotaExceeded};
         let plan = self.plan;
         let due = || plan.nodes().filter(|(index, _, _)| plan.advances(*index));
@@ -143,11 +144,13 @@ impl<'a> Writer<'a> {
         self.pipeline.tolerated.clear();
         for (index, node, _) in due() {
             let mut missing = i64::from(plan.steps[index]);
+            let step_bytes = 2 * (node.path.len() + 2 * REQUEST_OVERHEAD_BYTES);
+            let steps_max = (batch_bytes_max / step_bytes).max(1) as i64;
             while missing > 0 {
-                let (reply, steps) = cli::advance_sequence(self.client, &node.path, missing);
+                let (reply, steps) =
+                    cli::advance_sequence(self.client, &node.path, missing.min(steps_max));
                 let tolerated = &[NoNode, NoChildrenForEphemerals, NoAuth, QuotaExceeded];
-                let bytes = steps as usize * (2 * node.path.len() + 2 * REQUEST_OVERHEAD_BYTES);
-                self.pipeline.send(reply, bytes, tolerated).await?;
+                self.pipeline.send(reply, steps as usize * step_bytes, tolerated).await?;
                 progress.add(steps as u64);
                 missing -= steps;
             }

@@ -1,5 +1,5 @@
 use proto::{EphemeralType, Id, OpCode, perms};
-use testkit::client::request;
+use testkit::client::request::{self, Part};
 
 use super::*;
 
@@ -87,6 +87,24 @@ fn an_interrupted_run_is_finished_by_the_next() {
     assert_ne!(client.get_acl("/app").unwrap().0, locked());
     client.delete(limits, -1).unwrap();
     assert_eq!(shell.json(&format!("undelete --yes /app --servers {servers}"))["finished"], 1);
+    assert!(contents(&mut client, "/app") == then);
+}
+
+#[test]
+fn batches_shrink_for_a_server_with_a_small_buffer() {
+    let mut shell = Shell::new();
+    let server = shell.start("data", ServerOptions::new().property("jute.maxbuffer", 8192));
+    let (mut client, open) = (connect(server.client_addr()), request::open_acl());
+    create(&mut client, "/app");
+    (0..3).for_each(|_| drop(client.create("/app/n", &[1; 5000], 2).unwrap()));
+    let create = request::create(Some("/app/x"), None, Some(&open), 0);
+    let delete = request::path_version(Some("/app/x"), -1);
+    let pair = [Part::new(OpCode::Create, create), Part::new(OpCode::Delete, delete)];
+    let parts: Vec<_> = pair.iter().cycle().take(100).cloned().collect();
+    (0..4).for_each(|_| drop(client.multi(&parts).unwrap()));
+    let then = contents(&mut client, "/app");
+    delete_all(&shell, &server, "/app");
+    shell.run("undelete --yes /app");
     assert!(contents(&mut client, "/app") == then);
 }
 
