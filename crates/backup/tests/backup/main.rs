@@ -137,7 +137,9 @@ fn tree(client: &mut Client) -> dump::Tree {
 }
 
 /// What an online restore brings back: data, ACL and the number of changes of the children.
-fn contents(client: &mut Client, root: &str) -> BTreeMap<String, (Option<Vec<u8>>, Vec<Acl>, i32)> {
+type Content = (Option<Vec<u8>>, Vec<Acl>, i32);
+
+fn contents(client: &mut Client, root: &str) -> BTreeMap<String, Content> {
     let below = tree(client).into_iter().filter(|(path, _)| path.starts_with(root));
     below.map(|(path, node)| (path, (node.data, node.acl, node.stat.cversion))).collect()
 }
