@@ -1,5 +1,6 @@
 //! What developers run: `cargo xtask <command>`.
 
+mod backup;
 mod bench;
 mod client_features;
 mod differential;
@@ -31,6 +32,8 @@ struct Args {
 enum Command {
     /// Benchmarks Oxkeeper against the Java server or against another Oxkeeper program.
     Bench(bench::Args),
+    /// Measures the lag and cost of a backup, and the speed of restore and undelete.
+    BenchBackup(backup::BenchArgs),
     /// Compiles the client library with each feature alone and checks its dependencies.
     CheckClient,
     /// Installs the checkout with `cargo install --git` and uses the result elsewhere.
@@ -52,6 +55,8 @@ enum Command {
     /// Runs the training workload of profile-guided optimization; a step of `dist` and `bench`.
     #[command(hide = true, alias = "lessons")]
     PgoWorkload(pgo::workload::Args),
+    /// Restores random points of a history and compares each with a model of the tree.
+    RestorePoints(backup::ProofArgs),
     /// Runs the whole server core in simulated worlds full of faults.
     Sim(sim::Args),
     /// Installs the peers and runs the tests.
@@ -63,6 +68,7 @@ enum Command {
 fn main() -> Result<ExitCode> {
     match Args::parse().command {
         Command::Bench(args) => bench::run(&args),
+        Command::BenchBackup(args) => backup::bench(&args),
         Command::CheckClient => client_features::run(),
         Command::CheckInstall => install::run(),
         Command::CheckMacos => macos::run(),
@@ -72,6 +78,7 @@ fn main() -> Result<ExitCode> {
         Command::Docs(args) => docs::run(&args),
         Command::Faults(args) => faults::run(&args),
         Command::PgoWorkload(args) => pgo::workload::run(&args),
+        Command::RestorePoints(args) => backup::prove(&args),
         Command::Sim(args) => sim::run(&args),
         Command::Test(args) => test::run(&args),
         Command::Tidy => tidy::run(),

@@ -31,6 +31,7 @@ use std::process::ExitCode;
 use console::Console;
 pub use history::state_dir;
 pub use security::{ClientSettings, tls_for_words};
+pub use sequence::{advance as advance_sequence, counter as sequence_counter};
 use shell::Shell;
 use startup::Startup;
 pub use typo::closest_name;

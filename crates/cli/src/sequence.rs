@@ -23,7 +23,7 @@ const IN_FLIGHT_MAX: usize = 8;
 
 /// The number of the next sequential child, modulo 2^31. A stat's `cversion` counts creations and
 /// deletions.
-pub(crate) fn counter(stat: &Stat) -> i32 {
+pub fn counter(stat: &Stat) -> i32 {
     (stat.cversion.wrapping_add(stat.num_children).cast_unsigned() / 2).cast_signed()
 }
 
@@ -126,12 +126,10 @@ impl Counters {
                 self.give_up(parent, reason);
                 continue;
             }
-            let path = join(&parent.path, PLACEHOLDER);
-            let steps_max = (TRANSACTION_BYTES / (2 * path.len() + 80)).max(1) as i64;
             while missing > 0 && !self.gave_up(parent) {
-                let steps = missing.min(steps_max);
+                let (answer, steps) = advance(client, &parent.path, missing);
                 missing -= steps;
-                in_flight.push_back((parent, advance(client, &path, steps)));
+                in_flight.push_back((parent, answer));
                 progress.step();
                 if in_flight.len() > IN_FLIGHT_MAX
                     && let Some((parent, answer)) = in_flight.pop_front()
@@ -198,14 +196,18 @@ impl fmt::Display for NotRestored {
     }
 }
 
-fn advance(client: &Client, path: &str, steps: i64) -> Pending<Vec<OpResult>> {
+/// Sends one transaction that advances the counter of `parent`, and returns by how much: `missing`
+/// at most.
+pub fn advance(client: &Client, parent: &str, missing: i64) -> (Pending<Vec<OpResult>>, i64) {
+    let path = &join(parent, PLACEHOLDER);
+    let steps = missing.min((TRANSACTION_BYTES / (2 * path.len() + 80)).max(1) as i64);
     let step = |_| {
         [
             Op::Create { path, node: CreateMode::Persistent.into() },
             Op::Delete { path, version: None },
         ]
     };
-    client.multi(&(0..steps).flat_map(step).collect::<Vec<_>>())
+    (client.multi(&(0..steps).flat_map(step).collect::<Vec<_>>()), steps)
 }
 
 /// The sequence number that a name ends in.

@@ -21,10 +21,10 @@ const OUTAGE_NOTICE: Duration = Duration::from_secs(3);
 
 #[derive(Debug, clap::Args)]
 #[command(next_help_heading = "Connection")]
-pub(crate) struct ConnectionArgs {
+pub struct ConnectionArgs {
     /// host:port[,host:port...][/chroot]
     #[arg(long, global = true, env = "OXKEEPER_SERVERS", default_value = DEFAULT_SERVERS)]
-    servers: String,
+    pub servers: String,
     /// Credentials, such as digest:user:password; may be repeated
     #[arg(
         long,
@@ -34,16 +34,16 @@ pub(crate) struct ConnectionArgs {
         value_name = "SCHEME:CREDENTIALS",
         value_parser = |text: &str| Ok::<_, Infallible>(Auth(text.to_owned()))
     )]
-    auth: Vec<Auth>,
+    pub auth: Vec<Auth>,
     /// How long the session survives without a connection; the server may adjust it
     #[arg(long, global = true, default_value = "10s", value_name = "DURATION", value_parser = positive_duration)]
-    session_timeout: Duration,
+    pub session_timeout: Duration,
     /// A properties file with TLS and SASL settings, as for the shell
     #[arg(long, global = true, value_name = "FILE")]
-    client_configuration: Option<String>,
+    pub client_configuration: Option<String>,
     /// A TLS or SASL setting, such as -Dzookeeper.client.secure=true
     #[arg(short = 'D', global = true, value_name = "NAME=VALUE")]
-    properties: Vec<String>,
+    pub properties: Vec<String>,
     /// Print one JSON value per line
     #[arg(long, global = true)]
     pub json: bool,
@@ -51,7 +51,7 @@ pub(crate) struct ConnectionArgs {
 
 /// Validated after parsing, because the parser would print a rejected password.
 #[derive(Clone)]
-struct Auth(String);
+pub struct Auth(pub String);
 
 impl fmt::Debug for Auth {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
@@ -76,7 +76,7 @@ impl From<CompatArg> for Compat {
 }
 
 /// The sessions of one command.
-pub(crate) struct Connection {
+pub struct Connection {
     pub source: ClientSource,
     pub settings: ClientSettings,
     servers: String,
@@ -205,7 +205,7 @@ impl Connection {
 }
 
 /// Parses `500ms`, `10s`, `1m30s`, or a number of seconds.
-pub(crate) fn duration(text: &str) -> Result<Duration, String> {
+pub fn duration(text: &str) -> Result<Duration, String> {
     let parsed = match text.parse::<f64>() {
         Ok(seconds) => Duration::try_from_secs_f64(seconds).ok(),
         Err(_) => humantime::parse_duration(text).ok(),
@@ -214,13 +214,13 @@ pub(crate) fn duration(text: &str) -> Result<Duration, String> {
     parsed.ok_or_else(|| "expected a duration such as 500ms, 10s or 2m".to_owned())
 }
 
-pub(crate) fn positive_duration(text: &str) -> Result<Duration, String> {
+pub fn positive_duration(text: &str) -> Result<Duration, String> {
     let positive = Some(duration(text)?).filter(|duration| !duration.is_zero());
     positive.ok_or_else(|| "the duration must be greater than zero".to_owned())
 }
 
 /// Validates the path of a znode.
-pub(crate) fn znode_path(text: &str) -> Result<String, String> {
+pub fn znode_path(text: &str) -> Result<String, String> {
     match client::path::check(text) {
         Ok(()) => Ok(text.to_owned()),
         Err(error) => Err(error.detail().unwrap_or("invalid path").to_owned()),

@@ -20,7 +20,7 @@ pub(crate) mod exit_code {
 }
 
 #[derive(Debug)]
-pub(crate) struct Failure {
+pub struct Failure {
     /// Empty if there is nothing to report.
     pub message: String,
     pub exit_code: Option<u8>,

@@ -24,8 +24,10 @@ use std::time::Duration;
 
 use clap::Subcommand;
 
-use failure::{Failure, Outcome, exit_code};
-use output::Output;
+pub use connection::{Auth, Connection, ConnectionArgs, duration, positive_duration, znode_path};
+pub use failure::Failure;
+use failure::{Outcome, exit_code};
+pub use output::{Output, escape_controls};
 pub use process::run_supervisor_if_requested;
 
 /// Lets files that are being written be completed, without waiting long for a stuck name lookup.

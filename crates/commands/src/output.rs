@@ -9,7 +9,7 @@ use serde_json::{Value, json};
 use crate::failure::Failure;
 
 #[derive(Debug, Clone, Copy)]
-pub(crate) struct Output {
+pub struct Output {
     /// The name of the command.
     pub name: &'static str,
     pub is_json: bool,
@@ -56,7 +56,7 @@ pub(crate) fn write_stdout(lines: &str) -> Result<(), Failure> {
 }
 
 /// Keeps text from other clients on one line and away from the terminal's escape sequences.
-pub(crate) fn escape_controls(text: &str) -> String {
+pub fn escape_controls(text: &str) -> String {
     let escape = |c: char| if c.is_control() { c.escape_default().to_string() } else { c.into() };
     text.chars().map(escape).collect()
 }

@@ -39,6 +39,8 @@ Examples:
   oxkeeper discover web                print the addresses of a service
   oxkeeper top                         show the busiest clients and paths
   oxkeeper changes /a --follow         print the changes of a subtree as they happen
+  oxkeeper undelete /app               bring back a deleted subtree
+  oxkeeper backup --to /backup/zk      back up a server; `oxkeeper restore` reads it
   oxkeeper 4lw localhost 2181 srvr     print a server's status
   oxkeeper doctor conf/zoo.cfg         diagnose a server and suggest fixes
   oxkeeper txnlog version-2/log.1      print a transaction log
@@ -58,6 +60,8 @@ pub(crate) enum Command {
     Cli(Shell),
     #[command(flatten)]
     Coordination(commands::Command),
+    #[command(flatten)]
+    Backup(backup::Command),
     /// Send a four-letter word to a server and print the response
     #[command(name = "4lw", after_help = examples::WORD)]
     Word(Word),

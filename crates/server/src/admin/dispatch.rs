@@ -43,6 +43,7 @@ pub(super) fn router(admin: Arc<Admin>) -> Router {
         .route(tenancy::query::ROUTE, get(load::get))
         .route("/changes", get(super::changes::get))
         .route("/top_paths", get(top_paths::top))
+        .merge(super::backup::routes())
         .fallback(command)
         .with_state(admin)
 }

@@ -12,8 +12,10 @@
 //! | `/load` | [`load`]: the busiest clients and paths |
 //! | `/changes` | [`changes`]: the change feed |
 //! | `/log_level` | [`log_level`]: GET, or PUT to change it |
+//! | `/backup/...` | [`backup`]: snapshots and transactions for `oxkeeper backup` and `undelete` |
 
 mod auth;
+mod backup;
 mod body;
 mod changes;
 mod commands;
