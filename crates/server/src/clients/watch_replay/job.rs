@@ -7,10 +7,10 @@ use std::time::{Duration, Instant};
 
 use history::Error;
 use jute::Reader;
-use peer::ConnId;
+use peer::{ConnId, OUT_OF_MEMORY};
 use peer::changes::MissedEvents;
 use peer::read::{self, Client};
-use proto::{Id, SessionId, SetWatches, Zxid};
+use proto::{Id, ReplyHeader, SessionId, SetWatches, Zxid};
 use tracing::debug;
 use tree::DataTree;
 
@@ -202,8 +202,15 @@ impl Replayer<'_> {
         let Shared { rules, limits, metrics, .. } = self.shared;
         let client =
             Client { conn: job.conn, session: SessionId(0), ids: &job.ids, rules, limits: *limits };
-        let serve = |xid, op, body: &[u8], frames: &mut Vec<u8>| {
-            read::serve(tree, &mut &mut *self.shared.watches(), &client, xid, op, body, frames);
+        let mut has_lost_watches = false;
+        let mut serve = |request: &Request, op, body: &[u8], frames: &mut Vec<u8>| {
+            let mut watches = self.shared.watches();
+            self.shared.memory.update_watches(&mut watches);
+            let served = read::serve(tree, &mut &mut *watches, &client, request.xid, op, body, frames);
+            has_lost_watches |= served.err == OUT_OF_MEMORY;
+            if request.omits_reply {
+                frames.truncate(frames.len() - 4 - ReplyHeader::LEN);
+            }
         };
         let mut frames = Vec::new();
         if let Some(Running { batches, mut missed, .. }) = replay {
@@ -213,14 +220,14 @@ impl Replayer<'_> {
                 let (remaining, mut body) = (missed.remaining(batch), Vec::new());
                 let remaining = proto::Request::SetWatches(remaining);
                 remaining.encode(&mut body);
-                serve(request.xid, remaining.op(), &body, &mut frames);
+                serve(request, remaining.op(), &body, &mut frames);
             }
         } else {
             metrics.count(Counter::WatchReplaysSkipped, job.position(self.shared).is_some().into());
-            job.requests.iter().for_each(|it| serve(it.xid, it.op, &it.body, &mut frames));
+            job.requests.iter().for_each(|it| serve(it, it.op, &it.body, &mut frames));
         }
         let answered = job.requests.iter().map(|it| (it.op, it.xid, it.received_us)).collect();
-        let replayed = Replayed { conn: job.conn, frames, zxid: tree.last_processed(), answered };
+        let replayed = Replayed { conn: job.conn, frames, zxid: tree.last_processed(), has_lost_watches, answered };
         self.clients.send(job.conn.io(), IoMessage::Replayed(replayed));
         job.is_answered.store(true, SeqCst);
     }

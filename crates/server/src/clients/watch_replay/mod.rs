@@ -17,6 +17,7 @@ use queues::Mailbox;
 use self::job::Job;
 use self::receipts::{Mark, Receipts};
 pub(crate) use self::threads::{run_from_files, run_from_memory};
+use super::close_cause::CloseCause;
 use super::conn::Conn;
 use super::requests::{RequestHandler, Taken, count_responses};
 use super::thread::IoThread;
@@ -54,6 +55,8 @@ struct Request {
     op: OpCode,
     body: Box<[u8]>,
     received_us: i64,
+    /// It is a slice of a large request, and not the last.
+    omits_reply: bool,
 }
 
 /// A connection's part in replays.
@@ -72,6 +75,8 @@ pub(crate) struct Replayed {
     /// The events, then the replies.
     frames: Vec<u8>,
     zxid: Zxid,
+    /// The memory limit has left no room for the watches.
+    has_lost_watches: bool,
     /// Operation, xid and time of arrival of each request.
     answered: Vec<(OpCode, i32, i64)>,
 }
@@ -116,7 +121,7 @@ impl RequestHandler<'_> {
             ids: conn.ids.clone(),
             timeout_ms: conn.timeout_ms,
             received: replay.receipts.received_before(conn),
-            request: Request { xid, op, body: body.into(), received_us: self.now_us },
+            request: Request { xid, op, body: body.into(), received_us: self.now_us, omits_reply: conn.omits_reply },
         });
         Some(Taken::Yes)
     }
@@ -127,10 +132,13 @@ impl IoThread<'_> {
     pub(super) fn replayed(&mut self, replayed: &Replayed) {
         let id = replayed.conn;
         let Some(conn) = self.conns.get_mut(&id) else {
-            return self.shared.watches().remove_watcher(id.watcher());
+            return self.remove_watches(id);
         };
+        if replayed.has_lost_watches {
+            return self.close_for(id, &CloseCause::WatchMemory);
+        }
         conn.out.buffer().extend_from_slice(&replayed.frames);
-        conn.stats.sent += count_responses(&replayed.frames, &mut self.handler.local_stats);
+        conn.stats.sent += count_responses(&replayed.frames, 0, &mut self.handler.local_stats);
         for (op, xid, received_us) in &replayed.answered {
             self.handler.answered(conn, *op, *xid, replayed.zxid, false, *received_us);
         }
