@@ -72,6 +72,14 @@ pub enum Error {
         /// What is wrong, and what to do.
         reason: String,
     },
+    /// An environment variable is invalid, or cannot be honoured.
+    #[error("{name}: {reason}")]
+    Variable {
+        /// The variable.
+        name: String,
+        /// What is wrong, and what to do.
+        reason: String,
+    },
     /// Access rules that contradict each other. Java calls these invalid arguments.
     #[error("{reason}")]
     Rules {

@@ -10,6 +10,7 @@
 
 mod config;
 mod ensemble;
+pub mod environment;
 mod error;
 mod exit_code;
 mod jaas_file;

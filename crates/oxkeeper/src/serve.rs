@@ -1,10 +1,12 @@
 //! `oxkeeper server`: startup, the banner, and shutdown on a signal or a failure.
 
 use std::io;
+use std::path::Path;
 use std::process::ExitCode;
 use std::thread;
 use std::time::Duration;
 
+use config::environment::{self, Variables};
 use config::{Config, ExitCode as Code, Source, SystemProperties, preflight};
 use server::{Failure, Server};
 use tokio::sync::mpsc::{UnboundedSender, unbounded_channel};
@@ -20,6 +22,8 @@ use crate::version::version;
 
 /// Where a server without any configuration keeps its data.
 const EMBEDDED_DATA_DIR: &str = "./oxkeeper-data";
+
+const FROM_ENV: &str = "--from-env";
 
 const BIND_POLL_INTERVAL: Duration = Duration::from_millis(20);
 
@@ -38,8 +42,15 @@ pub(crate) fn run(args: &[String]) -> ExitCode {
         eprintln!("oxkeeper: cannot make this server exit with its parent process: {error}");
     }
     let log = logging::init();
-    let _perf_data = publish_for_jps(args);
-    let code = Signals::register().and_then(|signals| start_and_serve(args.to_vec(), log, signals));
+    let (args, warnings) = match apply_environment(args) {
+        Ok(applied) => applied,
+        Err(error) => {
+            return report_fatal(&error, error.stderr_line(), error.exit_code()).code().into();
+        }
+    };
+    let _perf_data = publish_for_jps(&args);
+    let code =
+        Signals::register().and_then(|signals| start_and_serve(args, warnings, log, signals));
     let code = code.unwrap_or_else(|error| {
         report_fatal(
             &format!("cannot install signal handlers or start a thread: {error}"),
@@ -50,14 +61,54 @@ pub(crate) fn run(args: &[String]) -> ExitCode {
     ExitCode::from(code.code())
 }
 
+/// The arguments with `--from-env` replaced by a file and properties, and warnings for the log.
+fn apply_environment(args: &[String]) -> Result<(Vec<String>, Vec<String>), config::Error> {
+    let variables = Variables::of_process();
+    let (flags, given): (Vec<String>, _) = args.iter().cloned().partition(|arg| arg == FROM_ENV);
+    if flags.is_empty() {
+        let mut names = variables.unread();
+        names.retain(|name| {
+            let confluent = ["_SERVER_ID", "_SERVERS", "_CLIENT_PORT", "_TICK_TIME"];
+            name.starts_with("ZOO_") || confluent.iter().any(|end| name.ends_with(end))
+        });
+        let warning = format!(
+            "These variables have no effect without `oxkeeper server {FROM_ENV}`: {}",
+            names.join(", ")
+        );
+        return Ok((given, Vec::from_iter((!names.is_empty()).then_some(warning))));
+    }
+    let (properties, positional) = split_args(&given);
+    if let Some(word) = positional.first() {
+        let reason = format!("it takes no argument such as {word:?}. Set ZOO_CONF_DIR instead");
+        return Err(config::Error::Variable { name: FROM_ENV.to_owned(), reason });
+    }
+    let prepared = environment::prepare(&variables, &host_name(), Path::new("/"))?;
+    let mut args = Vec::new();
+    // The images publish the admin port, and a container's loopback address cannot be published.
+    if properties.value("zookeeper.admin.serverAddress").is_none() {
+        args.push("-Dzookeeper.admin.serverAddress=0.0.0.0".to_owned());
+    }
+    // Options of Confluent's launcher, such as `-name zookeeper`, are no positional arguments.
+    args.extend(prepared.options.into_iter().filter(|option| option.starts_with('-')));
+    args.extend(given);
+    args.push(prepared.file.display().to_string());
+    Ok((args, prepared.warnings))
+}
+
+fn host_name() -> String {
+    let named = ["HOSTNAME", "COMPUTERNAME"].iter().find_map(|name| std::env::var(name).ok());
+    let name = named.or_else(|| std::fs::read_to_string("/proc/sys/kernel/hostname").ok());
+    name.unwrap_or_default().trim().to_owned()
+}
+
 /// Starts the server on a separate thread, so that a signal need not wait for the data to load.
 /// No write is acknowledged during startup, so it is safe to abort.
-fn start_and_serve(args: Vec<String>, log: Log, mut signals: Signals) -> io::Result<Code> {
+fn start_and_serve(args: Vec<String>, warnings: Vec<String>, log: Log, mut signals: Signals) -> io::Result<Code> {
     let self_check = self_check(&args);
     let explain = || self_check.iter().for_each(SelfCheck::explain_failure);
     let (report, mut failures) = unbounded_channel();
     let (started, start_result) = oneshot::channel();
-    let body = move || started.send(start(&args, &log, report)).is_ok();
+    let body = move || started.send(start(&args, &warnings, &log, report)).is_ok();
     let starter = thread::Builder::new().name("main".to_owned()).spawn(body)?;
     let server = match signals.wait_for(start_result) {
         Outcome::Signal(name) => {
@@ -98,7 +149,7 @@ fn start_and_serve(args: Vec<String>, log: Log, mut signals: Signals) -> io::Res
 }
 
 /// The running server, or the exit code after the error was reported.
-fn start(args: &[String], log: &Log, report: UnboundedSender<Failure>) -> Result<Server, Code> {
+fn start(args: &[String], warnings: &[String], log: &Log, report: UnboundedSender<Failure>) -> Result<Server, Code> {
     let self_check = self_check(args);
     let (properties, args) = split_args(args);
     // Likely causes come first, so that the error itself is the last line of the output.
@@ -107,8 +158,9 @@ fn start(args: &[String], log: &Log, report: UnboundedSender<Failure>) -> Result
         report_fatal(error, line, code)
     };
     let config = configure(&args, &properties)
-        .map_err(|error| fail(&error, error.stderr_line(), error.exit_code()))?;
-    log.configure(&config);
+        .inspect(|config| log.configure(config));
+    warnings.iter().for_each(|line| warn!("{line}"));
+    let config = config.map_err(|error| fail(&error, error.stderr_line(), error.exit_code()))?;
     info!("Starting oxkeeper, ZooKeeper version {}", version().full());
     // The doctor finds the data of a relative dataDir by this line.
     if let Ok(dir) = std::env::current_dir() {
@@ -208,7 +260,7 @@ fn is_unknown_option(arg: &str) -> bool {
         "--upgrade-module-path",
     ];
     let name = arg.split('=').next().unwrap_or_default();
-    arg.starts_with("--") && name != "--main-class" && !JVM.contains(&name)
+    arg.starts_with("--") && name != "--main-class" && arg != FROM_ENV && !JVM.contains(&name)
 }
 
 /// Separates properties and flags from positional arguments.

@@ -2,6 +2,7 @@
 
 mod common;
 mod ensembles;
+mod environment;
 mod every_key;
 mod never_panics;
 mod notes;

@@ -1,0 +1,116 @@
+//! The files that the variables become.
+
+use std::fs::{self, OpenOptions};
+use std::io::{self, Write};
+use std::path::{Path, PathBuf};
+
+use super::settings::Entries;
+use crate::static_file::is_member_key;
+use crate::{Error, ServerId, escape_non_ascii, parse_properties, read_members, text};
+
+const HEADER: &str = "# Written by oxkeeper server --from-env at each start.\n";
+
+/// Whether the operator has put a file there, as opposed to an earlier start.
+pub(super) fn is_provided(path: &Path) -> bool {
+    path.exists() && !fs::read(path).is_ok_and(|bytes| bytes.starts_with(HEADER.as_bytes()))
+}
+
+pub(super) fn data_dir_of(file: &Path) -> Option<PathBuf> {
+    value_in(file, "dataDir").map(PathBuf::from)
+}
+
+fn value_in(file: &Path, key: &str) -> Option<String> {
+    let entries = parse_properties(&fs::read(file).ok()?).ok()?;
+    entries.iter().find(|entry| entry.key == key).map(|entry| entry.value.trim().to_owned())
+}
+
+/// The id in `myid`. An unreadable one is left for the configuration to report.
+pub(super) fn keep_or_write_id(data_dir: &Path, id: i64) -> Result<i64, Error> {
+    let path = data_dir.join("myid");
+    if !path.exists() {
+        write(&path, &format!("{id}\n"), false)?;
+    }
+    Ok(fs::read(&path).ok().and_then(|bytes| text::first_line(&bytes).parse().ok()).unwrap_or(id))
+}
+
+/// Returns the option that names the file.
+pub(super) fn write_jaas(data_dir: &Path, text: &str) -> Result<String, Error> {
+    let path = data_dir.join("conf/jaas.conf");
+    write(&path, text, true)?;
+    Ok(format!("-Djava.security.auth.login.config={}", path.display()))
+}
+
+pub(super) fn write_config(
+    data_dir: &Path,
+    conf_dir: &Path,
+    mut entries: Entries,
+    id: i64,
+) -> Result<PathBuf, Error> {
+    let path = data_dir.join("conf/zoo.cfg");
+    if entries.is_true("reconfigEnabled") && entries.get("dynamicConfigFile").is_none() {
+        keep_dynamic_list(&path, &mut entries, id)?;
+    }
+    let escape = |text: &str| {
+        escape_non_ascii(&text.replace('\\', "\\\\").replace('\n', "\\n").replace('\r', "\\r"))
+    };
+    let lines = entries.0.iter().map(|(key, value)| format!("{}={}\n", escape(key), escape(value)));
+    let text: String = [HEADER.to_owned()].into_iter().chain(lines).collect();
+    write(&path, &text, false)?;
+    // Health checks run `zkServer.sh status`, which looks there. It may be read-only.
+    if conf_dir.is_dir() && !same_file::is_same_file(conf_dir, data_dir.join("conf")).unwrap_or(true)
+    {
+        let _ = fs::write(conf_dir.join("zoo.cfg"), text);
+    }
+    Ok(path)
+}
+
+/// The list that reconfigurations have left wins, unless this server is not in it: then it needs
+/// the variables to find the ensemble and join again.
+fn keep_dynamic_list(path: &Path, entries: &mut Entries, id: i64) -> Result<(), Error> {
+    let Some(named) = value_in(path, "dynamicConfigFile") else { return Ok(()) };
+    // The volume may have been mounted elsewhere before.
+    let list_path = path.with_file_name(Path::new(&named).file_name().unwrap_or_default());
+    let unreadable = |source| Error::Unreadable { path: list_path.display().to_string(), source };
+    let list = read_members(&fs::read(&list_path).map_err(unreadable)?)?;
+    let Some(own) = list.members.get(&ServerId(id)) else { return Ok(()) };
+    let own_line = entries.get(&format!("server.{id}")).unwrap_or_default().to_owned();
+    let is_moved = |key: &str| {
+        is_member_key(key) || key == "peerType" || own.client.is_some() && key == "clientPort"
+    };
+    entries.0.retain(|(key, _)| !is_moved(key));
+    if let Some((_, client)) = own_line.split_once(';').filter(|_| own.client.is_none()) {
+        entries.set_default("clientPort", client.rsplit(':').next().unwrap_or(client));
+    }
+    entries.set("dynamicConfigFile", list_path.display());
+    Ok(())
+}
+
+/// Replaces a file atomically: it may name the only copy of the server list.
+fn write(path: &Path, text: &str, is_secret: bool) -> Result<(), Error> {
+    let dir = path.parent().unwrap_or(Path::new("."));
+    let attempt = || -> io::Result<()> {
+        fs::create_dir_all(dir)?;
+        let temporary = path.with_extension("new");
+        let mut file = open_options(is_secret).open(&temporary)?;
+        file.write_all(text.as_bytes())?;
+        file.sync_all()?;
+        drop(file);
+        fs::rename(&temporary, path)
+    };
+    attempt().map_err(|error| Error::Datadir {
+        reason: format!(
+            "Cannot write {}: {error}. Give this user write permission for the volume, or set \
+             ZOO_DATA_DIR and ZOO_DATA_LOG_DIR",
+            path.display()
+        ),
+    })
+}
+
+#[cfg_attr(not(unix), allow(unused_variables, reason = "only Unix has modes"))]
+fn open_options(is_secret: bool) -> OpenOptions {
+    let mut options = OpenOptions::new();
+    options.write(true).create(true).truncate(true);
+    #[cfg(unix)]
+    std::os::unix::fs::OpenOptionsExt::mode(&mut options, if is_secret { 0o600 } else { 0o666 });
+    options
+}

@@ -1,0 +1,182 @@
+//! The variables that stand for one key of `zoo.cfg` each.
+
+use std::path::Path;
+
+use super::image::Image;
+use super::variables::unquote;
+use super::{Variables, invalid};
+use crate::{Error, keys};
+
+const NUMBERS: [(&str, &str); 15] = [
+    ("ZOO_TICK_TIME", "tickTime"),
+    ("ZOO_INIT_LIMIT", "initLimit"),
+    ("ZOO_SYNC_LIMIT", "syncLimit"),
+    ("ZOO_MAX_CLIENT_CNXNS", "maxClientCnxns"),
+    ("ZOO_MAX_CNXNS", "maxCnxns"),
+    ("ZOO_AUTOPURGE_PURGEINTERVAL", "autopurge.purgeInterval"),
+    ("ZOO_AUTOPURGE_INTERVAL", "autopurge.purgeInterval"),
+    ("ZOO_AUTOPURGE_SNAPRETAINCOUNT", "autopurge.snapRetainCount"),
+    ("ZOO_AUTOPURGE_RETAIN_COUNT", "autopurge.snapRetainCount"),
+    ("ZOO_PORT", "clientPort"),
+    ("ZOO_PORT_NUMBER", "clientPort"),
+    ("ZOO_ADMIN_SERVER_PORT_NUMBER", "admin.serverPort"),
+    ("ZOO_MAX_SESSION_TIMEOUT", "maxSessionTimeout"),
+    ("ZOO_PRE_ALLOC_SIZE", "preAllocSize"),
+    ("ZOO_SNAPCOUNT", "snapCount"),
+];
+
+const FLAGS: [(&str, &str); 6] = [
+    ("ZOO_STANDALONE_ENABLED", "standaloneEnabled"),
+    ("ZOO_ADMINSERVER_ENABLED", "admin.enableServer"),
+    ("ZOO_ENABLE_ADMIN_SERVER", "admin.enableServer"),
+    ("ZOO_RECONFIG_ENABLED", "reconfigEnabled"),
+    ("ZOO_LISTEN_ALLIPS_ENABLED", "quorumListenOnAllIPs"),
+    ("ZOO_FIPS_MODE", "fips-mode"),
+];
+
+const TEXTS: [(&str, &str); 6] = [
+    ("ZOO_DATA_DIR", "dataDir"),
+    ("ZOO_DATA_LOG_DIR", "dataLogDir"),
+    ("ZOO_4LW_COMMANDS_WHITELIST", "4lw.commands.whitelist"),
+    ("ZOO_PEER_TYPE", "peerType"),
+    ("ZOO_LOG_LEVEL", LOG_LEVEL),
+    ("ZOOKEEPER_LOG4J_ROOT_LOGLEVEL", LOG_LEVEL),
+];
+
+const LOG_LEVEL: &str = "console.threshold";
+const PROMETHEUS: &str = "org.apache.zookeeper.metrics.prometheus.PrometheusMetricsProvider";
+
+/// The entries of the file to be written, in order.
+#[derive(Default)]
+pub(super) struct Entries(pub(super) Vec<(String, String)>);
+
+impl Entries {
+    /// The image's defaults, then the variables, then the free-form entries.
+    pub(super) fn read(variables: &Variables, image: Image, root: &Path) -> Result<Self, Error> {
+        let mut entries = Entries::default();
+        entries.set("dataDir", image.data_dir(root).display());
+        image.data_log_dir(root).iter().for_each(|dir| entries.set("dataLogDir", dir.display()));
+        image.defaults().iter().for_each(|(key, value)| entries.set(key, value));
+        entries.read_confluent(variables, image.has_data(root))?;
+        for (name, key) in NUMBERS {
+            let Some(value) = variables.get(name)? else { continue };
+            let is_interval = crate::parse_purge_interval(&value).is_some();
+            if value.parse::<i64>().is_err() && !(key.ends_with("Interval") && is_interval) {
+                return Err(invalid(name, format!("{value:?} must be a whole number")));
+            }
+            entries.set(key, value);
+        }
+        for (name, key) in FLAGS {
+            variables.flag(name)?.into_iter().for_each(|value| entries.set(key, value));
+        }
+        for (name, key) in TEXTS {
+            variables.get(name)?.into_iter().for_each(|value| entries.set(key, value));
+        }
+        let metrics_port = variables.get("ZOO_PROMETHEUS_METRICS_PORT_NUMBER")?;
+        if variables.flag("ZOO_ENABLE_PROMETHEUS_METRICS")? == Some(true) {
+            entries.set("metricsProvider.className", PROMETHEUS);
+            entries.set("metricsProvider.httpPort", metrics_port.as_deref().unwrap_or("7000"));
+        }
+        for name in variables.names().filter(|name| !name.starts_with("ZOO_CFG_EXTRA")) {
+            let Some(key) = name.strip_prefix("ZOO_CFG_") else { continue };
+            let key = find_key(key).unwrap_or_else(|| key.replace('_', "."));
+            variables.get(name)?.into_iter().for_each(|value| entries.set(&key, value));
+        }
+        for (key, value) in pairs(variables, "ZOO_CFG_EXTRA")? {
+            entries.set(&key, value);
+        }
+        Ok(entries)
+    }
+
+    /// Confluent's names are the keys in capitals. Its image has fixed directories, so they win
+    /// once they have data.
+    fn read_confluent(&mut self, variables: &Variables, has_data: bool) -> Result<(), Error> {
+        for name in variables.names() {
+            let Some(key) = name.strip_prefix("ZOOKEEPER_").and_then(find_key) else { continue };
+            let is_dir = matches!(key.as_str(), "dataDir" | "dataLogDir");
+            // Installations export these for their scripts.
+            if matches!(name, "ZOOKEEPER_VERSION" | "ZOOKEEPER_LOG_DIR") || is_dir && has_data {
+                continue;
+            }
+            variables.get(name)?.into_iter().for_each(|value| self.set(&key, value));
+        }
+        Ok(())
+    }
+
+    pub(super) fn get(&self, key: &str) -> Option<&str> {
+        self.0.iter().find(|(known, _)| known == key).map(|(_, value)| value.as_str())
+    }
+
+    pub(super) fn is_true(&self, key: &str) -> bool {
+        self.get(key).is_some_and(|value| value.eq_ignore_ascii_case("true"))
+    }
+
+    pub(super) fn set(&mut self, key: &str, value: impl std::fmt::Display) {
+        self.0.retain(|(known, _)| known != key);
+        self.0.push((key.to_owned(), value.to_string()));
+    }
+
+    pub(super) fn set_default(&mut self, key: &str, value: impl std::fmt::Display) {
+        if self.get(key).is_none() {
+            self.set(key, value);
+        }
+    }
+
+    /// The log level applies to a mounted file too.
+    pub(super) fn take_log_level(&mut self) -> Vec<String> {
+        self.take_as_options(|key| key == LOG_LEVEL)
+    }
+
+    /// Passwords stay out of the file, and so out of backups of the volume.
+    pub(super) fn take_secrets(&mut self) -> Vec<String> {
+        let is_property = |key: &str| keys::by_property(&format!("zookeeper.{key}")).is_some();
+        self.take_as_options(|key| {
+            is_property(key) && keys::by_key(key).is_some_and(|spec| spec.is_secret())
+        })
+    }
+
+    fn take_as_options(&mut self, is_taken: impl Fn(&str) -> bool) -> Vec<String> {
+        let taken = self.0.extract_if(.., |(key, _)| is_taken(key));
+        taken.map(|(key, value)| format!("-Dzookeeper.{key}={value}")).collect()
+    }
+}
+
+/// The `key=value` words of a variable. A word without `=` continues a list that ends in a comma.
+pub(super) fn pairs(variables: &Variables, name: &str) -> Result<Vec<(String, String)>, Error> {
+    let text = variables.get(name)?.unwrap_or_default();
+    let mut pairs: Vec<(String, String)> = Vec::new();
+    let lines = text.lines().filter(|line| !line.trim_start().starts_with('#'));
+    for (at, word) in lines.flat_map(str::split_whitespace).enumerate() {
+        // Quotes around a whole entry, which may have blanks.
+        let is_whole = word.starts_with(['"', '\'']) || !word.contains('=');
+        let word = if is_whole { word.trim_matches(['"', '\'']) } else { word };
+        match (word.split_once('='), pairs.last_mut()) {
+            (Some((key, value)), _) if !key.is_empty() => {
+                pairs.push((key.to_owned(), unquote(value).to_owned()));
+            }
+            (None, Some((_, list))) if list.ends_with(',') => *list += word,
+            // The word itself may be part of a password.
+            _ => {
+                let reason = "must have the form key=value, without blanks around the =";
+                return Err(invalid(name, format!("word {} {reason}", at + 1)));
+            }
+        }
+    }
+    Ok(pairs)
+}
+
+/// The key that is spelled like `name`, apart from case and punctuation.
+fn find_key(name: &str) -> Option<String> {
+    if let Some(provider) = name.strip_prefix("AUTH_PROVIDER_") {
+        return Some(format!("authProvider.{}", provider.to_ascii_lowercase()));
+    }
+    let letters = |text: &str| -> String {
+        text.chars().filter(char::is_ascii_alphanumeric).map(|c| c.to_ascii_lowercase()).collect()
+    };
+    // Confluent's spelling of OCSP.
+    let wanted = letters(name).replace("ocps", "ocsp");
+    if wanted == "jutemaxbuffer" {
+        return Some("jute.maxbuffer".to_owned());
+    }
+    keys::all().filter_map(|spec| spec.key).find(|key| letters(key) == wanted).map(str::to_owned)
+}

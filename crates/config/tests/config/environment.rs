@@ -1,0 +1,143 @@
+//! The variables of the three container images.
+
+use std::fs;
+
+use config::environment::{Variables, prepare};
+use config::{Config, ServerId, SystemProperties};
+
+use crate::common::Server;
+
+const LIST: &str = "server.1=zk-0.zk:2888:3888;2181 server.2=zk-1.zk:2888:3888;2181 \
+                    server.3=zk-2.zk:2888:3888;2181";
+
+/// The configuration and the warnings on the host `zk-1`, or the error.
+fn start(root: &Server, variables: &[(&str, &str)]) -> Result<(Config, Vec<String>), String> {
+    let variables = variables.iter().map(|(name, value)| (name.to_string(), value.to_string()));
+    let prepared = prepare(&Variables::new(variables), "zk-1", &root.path(""));
+    let prepared = prepared.map_err(|error| error.to_string())?;
+    let properties = SystemProperties::new(None, None, prepared.options.iter().map(String::as_str));
+    let config = Config::from_file(prepared.file, &properties).map_err(|it| it.to_string())?;
+    Ok((config, prepared.warnings))
+}
+
+fn ids(config: &Config) -> (i64, Vec<i64>) {
+    let listed = config.ensemble.membership.members.keys().map(|id| id.0).collect();
+    (config.ensemble.my_id.unwrap().0, listed)
+}
+
+fn port(config: &Config) -> u16 {
+    config.listeners.plain.as_ref().unwrap().port
+}
+
+#[test]
+fn each_image_has_its_syntax_and_directories() {
+    let root = Server::new();
+    let (official, warnings) = start(&root, &[("ZOO_MY_ID", "3"), ("ZOO_SERVERS", LIST)]).unwrap();
+    assert_eq!((ids(&official), port(&official), warnings), ((3, vec![1, 2, 3]), 2181, vec![]));
+    assert_eq!((official.data_log_dir, official.ensemble.init_limit_ticks), (root.path("datalog"), 5));
+
+    let list = "a:2888:3888::2,0.0.0.0:2888:3888::4;c:2888:3888:observer::7";
+    let variables = [("ZOO_SERVER_ID", "4"), ("ZOO_SERVERS", list), ("ZOO_PORT_NUMBER", "2182")];
+    let (bitnami, _) = start(&root, &variables).unwrap();
+    assert_eq!((ids(&bitnami), port(&bitnami)), ((4, vec![2, 4, 7]), 2182));
+    assert_eq!(bitnami.data_log_dir, root.path("bitnami/zookeeper/data"));
+
+    let variables = [
+        ("ZOOKEEPER_SERVER_ID", "1"),
+        ("ZOOKEEPER_SERVERS", "a:2888:3888;b:2888:3888;c:2888:3888"),
+        ("ZOOKEEPER_CLIENT_PORT", "22181"),
+        ("ZOOKEEPER_AUTOPURGE_SNAP_RETAIN_COUNT", "7"),
+        ("KAFKA_OPTS", "-Dzookeeper.admin.serverPort=9"),
+    ];
+    let (confluent, warnings) = start(&root, &variables).unwrap();
+    assert_eq!((ids(&confluent), port(&confluent), warnings), ((1, vec![1, 2, 3]), 22181, vec![]));
+    assert_eq!((confluent.admin.port, confluent.data_log_dir), (9, root.path("var/lib/zookeeper/log")));
+    assert!(confluent.file_text.contains("autopurge.snapRetainCount=7\n"));
+}
+
+#[test]
+fn untidy_values_and_service_variables_do_no_harm() {
+    let list = format!("\"{}\"\r", LIST.replace(' ', " \r\n\t"));
+    let variables = [
+        ("ZOO_SERVERS", list.as_str()),
+        ("ZOO_MY_ID", ""),
+        ("ZOO_TICK_TIME", " '500'\r"),
+        ("ZOO_ADMINSERVER_ENABLED", "False "),
+        ("ZOO_CFG_EXTRA", "\"4lw.commands.whitelist=ruok, mntr\" \"syncLimit=9\""),
+        ("ZOO_PORT", "tcp://10.0.0.1:2181"),
+        ("ZOOKEEPER_CLIENT_PORT", "tcp://10.0.0.1:2181"),
+        ("ZOO_TLS_SERVICE_HOST", "10.0.0.1"),
+        ("ZOOKEEPER_PORT_2181_TCP_PORT", "2181"),
+        ("ZOO_LOG_DIR", "/logs"),
+        ("ZOO_TICKTIME", "1"),
+    ];
+    let (config, warnings) = start(&Server::new(), &variables).unwrap();
+    assert_eq!((ids(&config), config.tick_time_ms), ((2, vec![1, 2, 3]), 500));
+    assert_eq!((config.admin.enabled, config.ensemble.sync_limit_ticks), (false, 9));
+    assert!(config.file_text.contains("whitelist=ruok,mntr\n"), "{}", config.file_text);
+    assert_eq!(warnings, ["The variable ZOO_TICKTIME is unknown and has no effect"]);
+}
+
+#[test]
+fn mounted_files_and_existing_data_win() {
+    let root = Server::new();
+    fs::create_dir_all(root.path("data/version-2")).unwrap();
+    fs::create_dir(root.path("conf")).unwrap();
+    root.write("data/myid", "3\r\n");
+    for tick in [100, 200] {
+        let tick_text = tick.to_string();
+        let variables = [("ZOO_SERVER_ID", "1"), ("ZOO_TICK_TIME", tick_text.as_str())];
+        let (config, _) = start(&root, &variables).unwrap();
+        assert_eq!((ids(&config).0, config.tick_time_ms), (3, tick));
+    }
+    root.write("conf/zoo.cfg", "dataDir=%/data\nclientPort=9\ntickTime=300\n");
+    assert_eq!(start(&root, &[("ZOO_TICK_TIME", "100")]).unwrap().0.tick_time_ms, 300);
+    let tls = [("ZOO_TLS_CLIENT_ENABLE", "true"), ("ZOO_TLS_CLIENT_KEYSTORE_FILE", "/k.jks")];
+    assert!(start(&root, &tls).unwrap_err().contains("zoo.cfg wins over it"));
+}
+
+#[test]
+fn a_reconfigured_list_wins_while_it_has_this_server() {
+    let root = Server::new();
+    let variables = [("ZOO_SERVERS", LIST), ("ZOO_RECONFIG_ENABLED", "yes")];
+    start(&root, &variables).unwrap();
+    root.write("data/conf/zoo.cfg", "dynamicConfigFile=%/data/conf/zoo.cfg.dynamic.a\n");
+    root.write("data/conf/zoo.cfg.dynamic.a", "server.2=b:1:2;3\nserver.4=d:1:2;3\n");
+    for _ in 0..2 {
+        let (config, _) = start(&root, &variables).unwrap();
+        assert_eq!((ids(&config).1, config.ensemble.membership.version), (vec![2, 4], 10));
+    }
+    root.write("data/conf/zoo.cfg.dynamic.a", "server.1=a:1:2;3\nserver.4=d:1:2;3\n");
+    let (config, _) = start(&root, &variables).unwrap();
+    assert!(config.ensemble.membership.members.contains_key(&ServerId(2)));
+}
+
+#[test]
+fn security_variables_are_honoured_or_refused() {
+    let root = Server::new();
+    root.write("secret", "p\"w\n");
+    let file = root.path("secret").display().to_string();
+    let auth = [
+        ("ZOO_ENABLE_AUTH", "yes"),
+        ("ZOO_SERVER_USERS", "kafka"),
+        ("ZOO_SERVER_PASSWORDS_FILE", file.as_str()),
+        ("ZOO_CFG_EXTRA", "ssl.keyStore.password=hidden"),
+    ];
+    let (config, _) = start(&root, &auth).unwrap();
+    assert!(config.properties.is_true("zookeeper.sessionRequireClientSASLAuth"));
+    assert!(config::login_config(&config.properties).unwrap().is_some());
+    assert_eq!(config.properties.value("zookeeper.ssl.keyStore.password"), Some("hidden"));
+    assert!(!config.file_text.contains("hidden"));
+    for (name, value) in [
+        ("ZOO_ENABLE_AUTH", "yes"),
+        ("ZOO_ENABLE_AUTH", "ja"),
+        ("ZOO_ENABLE_QUORUM_AUTH", "yes"),
+        ("ZOO_TLS_QUORUM_ENABLE", "true"),
+        ("ZOO_TLS_ENABLED", "true"),
+        ("ZOOKEEPER_SASL_ENABLED", "true"),
+        ("ALLOW_ANONYMOUS_LOGIN", "no"),
+    ] {
+        let error = start(&root, &[(name, value)]).unwrap_err();
+        assert!(error.starts_with(name), "{error}");
+    }
+}
