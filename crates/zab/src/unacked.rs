@@ -25,6 +25,10 @@ impl Unacked {
         }
     }
 
+    pub(crate) fn is_empty(&self) -> bool {
+        self.oldest.is_none()
+    }
+
     /// The time so far does not count.
     pub(crate) fn restart(&mut self, now_ms: i64) {
         self.oldest.iter_mut().chain(&mut self.newest).for_each(|(_, sent_ms)| *sent_ms = now_ms);

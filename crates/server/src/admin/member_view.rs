@@ -1,6 +1,6 @@
 use proto::ServerId;
 use zab::leader::LearnerView;
-use zab::{ServerState, ZabState};
+use zab::{Epoch, ServerState, ZabState};
 
 use super::handle::ServerHandle;
 
@@ -9,6 +9,8 @@ use super::handle::ServerHandle;
 pub(crate) struct MemberView {
     pub(crate) state: ServerState,
     pub(crate) zab_state: ZabState,
+    /// The epoch of its history.
+    pub(crate) epoch: Epoch,
     /// Whether its data is trusted, so that it may vote.
     pub(crate) is_trusted: bool,
     /// The current leader, which may be this server.
@@ -24,6 +26,8 @@ pub(crate) struct MemberView {
 pub(crate) struct LeadingView {
     pub(crate) pending_syncs: usize,
     pub(crate) started_ms: i64,
+    /// How many transactions each other voter lacks.
+    pub(crate) lags: Vec<(ServerId, i64)>,
 }
 
 impl ServerHandle {
@@ -40,6 +44,7 @@ impl ServerHandle {
             let leading = member.leader().map(|leader| LeadingView {
                 pending_syncs: leader.pending_syncs(),
                 started_ms: leader.started_ms(),
+                lags: leader.lags().collect(),
             });
             let of_leader = member.leader().map(|leader| leader.learner_views().collect());
             let of_follower = || Some(member.observer_master()?.observer_views().collect());
@@ -47,6 +52,7 @@ impl ServerHandle {
                 learners: of_leader.or_else(of_follower),
                 state: member.state(),
                 zab_state: member.zab_state(),
+                epoch: member.current_epoch(),
                 is_trusted: member.is_trusted(),
                 leader: match &leading {
                     Some(_) => me,

@@ -1,8 +1,8 @@
-use proto::ServerId;
+use proto::{ServerId, Zxid};
 
 use super::LearnerId;
 use super::machine::{Leader, Phase};
-use super::peer::Stage;
+use super::peer::{Peer, Stage};
 use crate::ZabState;
 
 /// A learner, as reported to operators.
@@ -39,6 +39,22 @@ impl Leader {
                 is_follower: identity.follower,
                 is_synced: peer.stage == Stage::Serving,
             })
+        })
+    }
+
+    /// For each other voter, the commits of this epoch that it has not acknowledged.
+    pub fn lags(&self) -> impl Iterator<Item = (ServerId, i64)> {
+        let others = self.quorums.voters().into_iter().filter(|voter| *voter != self.me);
+        others.map(|voter| {
+            // The ACK of NEWLEADER covers all that was sent before it.
+            let is_synced = |peer: &&Peer| peer.stage == Stage::Serving;
+            let peer = self.peers.values().filter(is_synced).find(|p| p.counted_as() == Some(voter));
+            let has = match peer {
+                Some(peer) if peer.unacked.is_empty() => self.committed,
+                _ => self.acked.get(&voter).copied().unwrap_or(Zxid::ZERO),
+            };
+            let has = has.max(peer.map_or(Zxid::ZERO, |peer| peer.synced_to));
+            (voter, (self.committed.0 - has.max(self.epoch.start()).0).max(0))
         })
     }
 

@@ -177,6 +177,11 @@ impl Member {
         }
     }
 
+    /// The epoch of its history.
+    pub fn current_epoch(&self) -> crate::Epoch {
+        self.recovered.position.current
+    }
+
     /// The ZAB phase.
     pub fn zab_state(&self) -> ZabState {
         match &self.role {
