@@ -103,7 +103,12 @@ fn host_name() -> String {
 
 /// Starts the server on a separate thread, so that a signal need not wait for the data to load.
 /// No write is acknowledged during startup, so it is safe to abort.
-fn start_and_serve(args: Vec<String>, warnings: Vec<String>, log: Log, mut signals: Signals) -> io::Result<Code> {
+fn start_and_serve(
+    args: Vec<String>,
+    warnings: Vec<String>,
+    log: Log,
+    mut signals: Signals,
+) -> io::Result<Code> {
     let self_check = self_check(&args);
     let explain = || self_check.iter().for_each(SelfCheck::explain_failure);
     let (report, mut failures) = unbounded_channel();
@@ -136,6 +141,7 @@ fn start_and_serve(args: Vec<String>, warnings: Vec<String>, log: Log, mut signa
     Ok(match signals.wait_for(failure) {
         Outcome::Signal(name) => {
             info!("{name} received, stopping");
+            server.hand_over();
             server.stop();
             info!("Exiting normally");
             Code::Finished
@@ -149,7 +155,12 @@ fn start_and_serve(args: Vec<String>, warnings: Vec<String>, log: Log, mut signa
 }
 
 /// The running server, or the exit code after the error was reported.
-fn start(args: &[String], warnings: &[String], log: &Log, report: UnboundedSender<Failure>) -> Result<Server, Code> {
+fn start(
+    args: &[String],
+    warnings: &[String],
+    log: &Log,
+    report: UnboundedSender<Failure>,
+) -> Result<Server, Code> {
     let self_check = self_check(args);
     let (properties, args) = split_args(args);
     // Likely causes come first, so that the error itself is the last line of the output.
@@ -157,8 +168,7 @@ fn start(args: &[String], warnings: &[String], log: &Log, report: UnboundedSende
         self_check.iter().for_each(|check| check.explain_failure());
         report_fatal(error, line, code)
     };
-    let config = configure(&args, &properties)
-        .inspect(|config| log.configure(config));
+    let config = configure(&args, &properties).inspect(|config| log.configure(config));
     warnings.iter().for_each(|line| warn!("{line}"));
     let config = config.map_err(|error| fail(&error, error.stderr_line(), error.exit_code()))?;
     info!("Starting oxkeeper, ZooKeeper version {}", version().full());

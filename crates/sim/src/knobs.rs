@@ -24,6 +24,8 @@ pub struct Knobs {
     pub oracle: bool,
     /// Whether replies and events are shared, and sent in slices with other work in between.
     pub sliced_output: bool,
+    /// Whether operators ask for leader transfers.
+    pub transfers: bool,
     /// Clients.
     pub clients: usize,
     /// `tickTime`, ms.
@@ -109,6 +111,7 @@ impl Knobs {
             acls: false,
             oracle: false,
             sliced_output: false,
+            transfers: false,
             clients: rng.one_of(&[1, 2, 4]),
             tick_ms: rng.one_of(&[100, 200, 400]),
             faults_ms: rng.between(4_000, 16_000),
@@ -160,6 +163,7 @@ impl Knobs {
             acls: false,
             oracle: false,
             sliced_output: false,
+            transfers: false,
             clients: 1,
             tick_ms: 200,
             faults_ms: 0,

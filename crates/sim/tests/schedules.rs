@@ -116,6 +116,11 @@ schedules! {
     reconfig_undecided
     reconfig_zombies
     slow_disk
+    transfer_keeps_clients
+    transfer_leaving
+    transfer_mixed
+    transfer_target_dies
+    transfer_target_lags
     trunc_power
     zabspec_1
     zabspec_2

@@ -151,6 +151,8 @@ impl ObserverMaster {
             Input::EntriesSent(observer) => self.catch_up(observer),
             // The other inputs only concern a leader.
             Input::TransferProgress(_)
+            | Input::Transfer { .. }
+            | Input::HandOver(_)
             | Input::Durable(_)
             | Input::Propose { .. }
             | Input::Sync { .. }

@@ -13,6 +13,10 @@ use crate::{Output, Peer, Restored, StorageCommand};
 impl Peer {
     /// Forwards a command. Appends gather in the batch that the log gets anyway.
     pub(super) fn disk(&mut self, command: DiskCommand, tree: &DataTree) {
+        // Both may replace the tree.
+        if matches!(command, DiskCommand::Truncate { .. } | DiskCommand::InstallSnapshot { .. }) {
+            self.close_kept_clients();
+        }
         let command = match command {
             DiskCommand::Append(txn) => return self.append(txn),
             DiskCommand::PersistAcceptedEpoch(epoch) => StorageCommand::AcceptedEpoch(epoch),

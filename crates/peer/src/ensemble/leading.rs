@@ -64,6 +64,11 @@ impl Leading {
         self.gates.get(&source).is_none_or(|gate| is_sync && gate.held.is_empty())
     }
 
+    /// Whether no sync of this server's clients is in progress.
+    pub(super) fn is_idle(&self) -> bool {
+        self.gates.keys().all(|source| matches!(source, Source::Learner(_)))
+    }
+
     fn hold(&mut self, source: Source, request: Held) {
         self.gates.entry(source).or_default().held.push_back(request);
     }

@@ -102,6 +102,14 @@ impl Learning {
         self.received.pop_front_if(|record| record.header.zxid == zxid)
     }
 
+    /// Whether no request waits for the leader or for the tree.
+    pub(super) fn is_idle(&self) -> bool {
+        self.waiting.is_empty()
+            && self.due.is_empty()
+            && self.syncs.is_empty()
+            && self.revalidating.is_empty()
+    }
+
     /// Queues a local request behind the session's forwarded ones.
     fn push(&mut self, session: SessionId, pending: Pending) {
         match self.waiting.get_mut(&session) {
@@ -296,6 +304,7 @@ impl Peer {
 
     /// The request that a transaction answers, if it came from here.
     pub(crate) fn answered_here(&mut self, record: &TxnRecord) -> Option<Origin> {
+        self.ensemble.as_mut()?.changes.applied(record);
         let mut lost = Vec::new();
         let origin = self.learning()?.answered(record, &mut lost);
         for origin in lost {

@@ -6,15 +6,17 @@
 //!
 //! Invariant: the tree holds only what is committed, apart from what was found on the disk at the
 //! start, which no client sees before a leader has confirmed it. Invariant: nothing of a role
-//! outlives it but committed and undecided transactions.
+//! outlives it but committed and undecided transactions, and idle clients in a leader transfer.
 
 mod digests;
 mod disk;
 mod leading;
 mod learning;
 mod observer_master;
+mod reconfigure;
 mod roles;
 mod touched_sessions;
+mod transfer;
 
 use std::collections::VecDeque;
 
@@ -28,6 +30,9 @@ use zab::{ServerState, Timeline, member};
 use crate::Output;
 use leading::Leading;
 use learning::Learning;
+use reconfigure::Changes;
+pub use reconfigure::Reconfigure;
+use transfer::HeldClients;
 
 /// The ensemble settings of a member.
 #[derive(Debug, Clone)]
@@ -57,7 +62,7 @@ pub(crate) struct Ensemble {
     /// Everything up to here may be applied.
     pub(crate) committed: Zxid,
     /// The end of the history that the disk has last reported as durable.
-    durable: Zxid,
+    pub(crate) durable: Zxid,
     /// The outputs of the ensemble role, in order.
     pub(crate) wants: VecDeque<Output>,
     timeline: Timeline,
@@ -71,6 +76,8 @@ pub(crate) struct Ensemble {
     /// See [`crate::Restored::is_mismatch_inherited`].
     is_mismatch_inherited: bool,
     read_only: ReadOnly,
+    held: HeldClients,
+    changes: Changes,
 }
 
 /// Serving without a leader (`ReadOnlyZooKeeperServer`).
@@ -118,6 +125,8 @@ impl Ensemble {
             is_reloading: false,
             is_mismatch_inherited,
             read_only: ReadOnly { after_ms, due_ms, is_on: false },
+            held: HeldClients::default(),
+            changes: Changes::default(),
         }
     }
 

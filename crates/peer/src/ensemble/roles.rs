@@ -122,7 +122,10 @@ impl Peer {
     }
 
     fn begin_role(&mut self, role: Role) {
-        self.sessions.begin_role(self.now.monotonic_ms);
+        match self.clients_kept_until_ms() {
+            Some(_) => self.sessions.begin_role_connected(self.now.monotonic_ms),
+            None => self.sessions.begin_role(self.now.monotonic_ms),
+        }
         if let Some(ensemble) = &mut self.ensemble {
             ensemble.role = role;
             ensemble.read_only.due_ms = None;
@@ -139,8 +142,11 @@ impl Peer {
 
     /// When [`Peer::try_read_only`] is due.
     pub(crate) fn next_read_only_ms(&self) -> Option<i64> {
-        let has_tree =
-            |ensemble: &&Ensemble| !ensemble.is_reloading && ensemble.member.is_trusted();
+        let has_tree = |ensemble: &&Ensemble| {
+            !ensemble.is_reloading
+                && ensemble.member.is_trusted()
+                && ensemble.held.kept_until_ms.is_none()
+        };
         self.ensemble.as_deref().filter(has_tree)?.read_only.due_ms
     }
 
@@ -156,8 +162,9 @@ impl Peer {
         }
     }
 
-    /// Only transactions outlive a role; clients with pending requests are disconnected.
+    /// Only transactions outlive a role, and idle clients if it was handed over.
     fn end_role(&mut self) {
+        let keeps_clients = self.keeps_clients_for_next_role();
         self.pending.retain_mut(|pending| match pending {
             Pending::Txn { origin, .. } => {
                 *origin = None;
@@ -167,16 +174,26 @@ impl Peer {
         });
         self.outstanding = Outstanding::new(self.settings.digest);
         self.memory.forget_proposed();
-        self.sessions.begin_role(self.now.monotonic_ms);
         if let Some(ensemble) = &mut self.ensemble {
             ensemble.role = Role::Idle;
             ensemble.staged = None;
+            ensemble.changes.role_ended();
             let ReadOnly { after_ms, due_ms, is_on } = &mut ensemble.read_only;
             *is_on = false;
             *due_ms = after_ms.map(|after_ms| self.now.monotonic_ms + after_ms);
         }
-        self.emit_after_log(Output::CloseClients);
-        self.emit(Output::Drain);
+        if !keeps_clients {
+            self.sessions.begin_role(self.now.monotonic_ms);
+            self.emit_after_log(Output::CloseClients);
+        }
+        self.emit_after_log(Output::Drain);
+    }
+
+    fn role_ends(&mut self, is_handed_over: bool, notice: Notice) {
+        if let Some(ensemble) = &mut self.ensemble {
+            ensemble.held.is_handed_over = is_handed_over;
+        }
+        self.notices.push(notice);
     }
 
     pub(super) fn on_leader_output(&mut self, output: leader::Output, tree: &DataTree) {
@@ -200,7 +217,7 @@ impl Peer {
             }
             Out::Commit { upto } => self.committed(upto),
             // The member has already handled these.
-            Out::Proposed(_) | Out::Activate(_) => {}
+            Out::Proposed(_) | Out::Activate(_) | Out::TransferFailed(_) => {}
             Out::Synced { token } => self.synced(token, tree),
             Out::Request(learner, request) => self.forwarded(learner, request, tree),
             Out::Revalidate { learner, session, timeout_ms } => {
@@ -208,7 +225,8 @@ impl Peer {
             }
             Out::Alone(is_alone) => self.notices.push(Notice::DecidesAlone(is_alone)),
             Out::Touched(_, sessions) => self.touched(&sessions),
-            Out::Ended(why) => self.notices.push(Notice::LeadingEnded(why)),
+            Out::Ended(why) => self
+                .role_ends(matches!(why, leader::Ended::Transferred(_)), Notice::LeadingEnded(why)),
         }
     }
 
@@ -235,6 +253,7 @@ impl Peer {
             Out::Disk(command) => self.disk(command, tree),
             // The driver stages the snapshot as it arrives.
             Out::ReceiveSnapshot { zxid } => {
+                self.close_kept_clients();
                 if let Some(ensemble) = &mut self.ensemble {
                     ensemble.staged = Some(ensemble.timeline.restarted(zxid, 0));
                 }
@@ -242,7 +261,8 @@ impl Peer {
             Out::Commit { upto } => self.committed(upto),
             Out::Ignored { zxid } => self.notices.push(Notice::ConfigurationIgnored { zxid }),
             // The member has already handled these.
-            Out::Proposed(_) | Out::Activate { .. } => {}
+            Out::Proposed(_) | Out::Activate { .. } | Out::TransferFailed(_) => {}
+            Out::Elsewhere(sessions) => self.sessions_elsewhere(&sessions),
             Out::Established { epoch } => self.established(epoch),
             Out::Serve => {
                 if let Some(learning) = self.learning() {
@@ -252,7 +272,10 @@ impl Peer {
             Out::Pinged { zxid } => self.pinged(zxid),
             Out::Revalidated { session, valid } => self.revalidated(session, valid),
             Out::Synced => self.sync_answered(),
-            Out::Ended(why) => self.notices.push(Notice::FollowingEnded(why)),
+            Out::Ended(why) => self.role_ends(
+                matches!(why, learner::Ended::Transferred(_)),
+                Notice::FollowingEnded(why),
+            ),
         }
     }
 
@@ -297,8 +320,13 @@ impl Peer {
     /// Starts to serve clients. Everything committed so far is applied.
     pub(crate) fn begin_serving(&mut self, tree: &mut DataTree, watches: &mut Watches) {
         let state = self.state();
+        if self.member().is_some_and(|member| !has_config(tree, member.config())) {
+            self.close_kept_clients();
+        }
         let Some(ensemble) = &mut self.ensemble else { return };
-        set_config(ensemble.member.config(), self.now.wall_ms, tree, watches);
+        if ensemble.held.kept_until_ms.take().is_none() {
+            set_config(ensemble.member.config(), self.now.wall_ms, tree, watches);
+        }
         ensemble.wants.push_back(Output::Serve(state));
         match &mut ensemble.role {
             Role::Idle => {}
@@ -312,6 +340,11 @@ impl Peer {
             }
         }
     }
+}
+
+fn has_config(tree: &DataTree, config: &ConfigText) -> bool {
+    let is_same = |node| tree.node(node).data().bytes() == Some(config.as_str().as_bytes());
+    tree.find(proto::path::CONFIG).is_some_and(is_same)
 }
 
 /// `/zookeeper/config` is each server's own view, no transaction.

@@ -175,7 +175,8 @@ impl Links {
     /// Source: `Observer.waitForReconnectDelay`, `waitForObserverElectionDelay`.
     fn observer_backoff(&self) {
         let backoff_max = self.topology().observer_backoff_max(&self.shared.config);
-        if backoff_max.is_zero() {
+        // In a leader transfer it goes on serving, and its clients wait.
+        if backoff_max.is_zero() || self.shared.status.is_serving() {
             return;
         }
         let part = getrandom::u32().unwrap_or(u32::MAX);

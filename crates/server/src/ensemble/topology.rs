@@ -287,6 +287,8 @@ pub(super) fn member_settings(config: &Config) -> member::Settings {
         max.filter(|max| *max > 0).unwrap_or(default)
     };
     member::Settings {
+        is_leader_without_clients: config.properties.value("zookeeper.leaderServes") == Some("no"),
+        client_port: config.listeners.plain.as_ref().map_or(0, |address| address.port),
         is_observer_master: ensemble.observer_master_port.is_some(),
         election: election::Settings {
             notification_interval_min_ms: interval(

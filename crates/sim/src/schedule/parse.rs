@@ -40,6 +40,7 @@ fn set(knobs: &mut Knobs, knob: &str, value: &str) -> Option<()> {
         "observer_masters" => knobs.observer_masters = value.parse().ok()?,
         "read_only_clients" => knobs.read_only_clients = value.parse().ok()?,
         "local_sessions" => knobs.local_sessions = value.parse().ok()?,
+        "java_like" => knobs.java_like = value.parse().ok()?,
         "oracle" => knobs.oracle = value.parse().ok()?,
         "autocreate" => knobs.autocreate = value.parse().ok()?,
         "tick_ms" => knobs.tick_ms = value.parse().ok()?,
@@ -86,6 +87,14 @@ impl Parser<'_> {
             ["hold", at @ ..] => Step::Hold(self.point(at)?),
             ["release"] => Step::Release(None),
             ["release", at @ ..] => Step::Release(Some(self.point(at)?)),
+            ["transfer", at, "to", target] => Step::Transfer {
+                at: self.server(at)?,
+                target: Some(self.server(target)?),
+                is_leaving: false,
+            },
+            ["transfer", at, "leaving"] => {
+                Step::Transfer { at: self.server(at)?, target: None, is_leaving: true }
+            }
             ["snapshot", id] => Step::Snapshot(self.server(id)?),
             ["client", client, "at", id] => {
                 Step::Move { client: self.client(client)?, to: self.server(id)? }

@@ -25,6 +25,7 @@ enum Fault {
     ClientReset,
     ClientStall,
     ClientPause,
+    Transfer,
 }
 
 impl World {
@@ -81,11 +82,26 @@ impl World {
             Fault::RollBack => self.roll_back(victim, ms),
             Fault::Diverge => self.diverge_if_spare(victim),
             Fault::HalfOpen => self.half_open(victim, ms),
+            Fault::Transfer => {
+                let target = Some(self.rng.one_of(&ids)).filter(|_| self.rng.chance(500));
+                self.request_transfer(victim, target, false);
+            }
             Fault::DiskFull => self.fill_disk(victim, ms),
             Fault::ClientReset | Fault::ClientStall | Fault::ClientPause => {
                 self.client_fault(fault, ms);
             }
         }
+    }
+
+    pub(super) fn request_transfer(
+        &mut self,
+        at: ServerId,
+        target: Option<ServerId>,
+        is_leaving: bool,
+    ) {
+        self.note(format_args!("{at} is asked for a transfer to {target:?}"));
+        let input = zab::member::Input::Transfer { target, is_leaving };
+        self.feed_later(0, at, peer::Input::Member(input));
     }
 
     /// Faults on a leader expose more bugs.
@@ -122,6 +138,9 @@ impl World {
             (knobs.client_faults, Fault::ClientReset),
             (knobs.client_faults, Fault::ClientStall),
             (knobs.client_faults, Fault::ClientPause),
+            (knobs.transfers, Fault::Transfer),
+            (knobs.transfers, Fault::Transfer),
+            (knobs.transfers, Fault::Transfer),
         ];
         all.into_iter().filter(|(on, _)| *on).map(|(_, fault)| fault).collect()
     }

@@ -142,6 +142,7 @@ impl World {
                 limits,
                 is_observer_master: self.knobs.observer_masters,
                 new_ensemble_id: self.new_ensemble_id(id),
+                ..member::Settings::default()
             },
             quorums: self.quorums.clone(),
             config: ConfigText::new("version=0"),

@@ -132,6 +132,7 @@ impl World {
             knobs.heartbeat_timeout_ms = 3 * knobs.tick_ms + 2 * knobs.delay_max_ms;
         }
         knobs.sliced_output = more.chance(500);
+        knobs.transfers = more.chance(400);
         World::with(seed, rng, knobs, keep_trace)
     }
 

@@ -114,6 +114,9 @@ impl World {
             }
             Step::Hold(point) => self.holds.close(*point),
             Step::Release(point) => self.release_holds(*point),
+            Step::Transfer { at, target, is_leaving } => {
+                self.request_transfer(*at, *target, *is_leaving)
+            }
             Step::Snapshot(id) => self.feed(*id, Input::SnapshotWanted),
             Step::Move { client, to } => self.move_client(*client, *to),
             Step::Send(client, actions) => {

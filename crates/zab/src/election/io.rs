@@ -60,7 +60,7 @@ pub enum Input {
     LostContact,
     /// The role that was decided on has ended. Votes are kept until the next start.
     Stop,
-    /// A reconfiguration designated the leader, so no election is held.
+    /// A reconfiguration or a transfer designated the leader, so no election is held.
     Appointed {
         /// The designated leader.
         leader: ServerId,

@@ -36,6 +36,7 @@ impl Leader {
     /// Whether this leader has stopped committing because another server has to lead.
     pub fn is_handing_over(&self) -> bool {
         self.dynamic.as_ref().is_some_and(|dynamic| dynamic.handover.is_some())
+            || self.has_handed_over()
     }
 
     /// The first configuration of an ensemble comes from files and has no version. It gets that of

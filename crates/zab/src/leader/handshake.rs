@@ -128,7 +128,11 @@ impl Leader {
         peer.detector = theirs.and_then(|theirs| {
             FailureDetector::negotiate(heartbeat_timeout_ms, theirs.heartbeat_timeout_ms)
         });
-        let extension = theirs.map(|_| Extension { heartbeat_timeout_ms, ensemble: self.ensemble });
+        let extension = theirs.map(|_| Extension {
+            heartbeat_timeout_ms,
+            ensemble: self.ensemble,
+            supports_transfer: true,
+        });
         let (epoch, protocol_version) = (self.epoch, CUMULATIVE_ACKS_VERSION);
         self.send_packet(learner, FromLeader::LeaderInfo { epoch, protocol_version, extension });
     }

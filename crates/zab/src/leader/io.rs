@@ -3,7 +3,7 @@ use thiserror::Error;
 
 use crate::disk::{DiskCommand, Durable};
 use crate::wire::{ForwardedRequest, FromLeader, FromLearner, Payload};
-use crate::{Epoch, PeerMisbehaved};
+use crate::{Epoch, PeerMisbehaved, TransferError};
 use membership::Configuration;
 
 /// A learner's connection; the number is never used again.
@@ -61,6 +61,16 @@ pub enum Input {
         /// The epoch of the history that it votes for.
         peer_epoch: i64,
     },
+    /// See [`crate::member::Input::Transfer`].
+    Transfer {
+        /// The successor.
+        target: Option<ServerId>,
+        /// Whether this server stops afterwards.
+        is_leaving: bool,
+    },
+    /// Completes a transfer if [`super::Leader::may_hand_over`]. It has the sessions with a known
+    /// owner; `None` is this server.
+    HandOver(Vec<(SessionId, Option<LearnerId>)>),
     /// [`super::Leader::poll_timeout`] has passed.
     Timeout,
 }
@@ -141,6 +151,8 @@ pub enum Output {
     Alone(bool),
     /// Sessions that were active at a learner, see [`crate::wire::decode_touched`].
     Touched(LearnerId, Payload),
+    /// A transfer was refused or cancelled.
+    TransferFailed(TransferError),
     /// The leader has shut down. This is the last output.
     Ended(Ended),
 }
@@ -211,4 +223,7 @@ pub enum Ended {
     /// election.
     #[error("the new server list needs another leader")]
     HandedOver(Option<ServerId>),
+    /// A leader transfer is complete.
+    #[error("server {0} takes over")]
+    Transferred(ServerId),
 }

@@ -6,6 +6,7 @@ use smallvec::SmallVec;
 use super::Closed;
 use super::coalesce::coalesce_acks;
 use super::peer::{Peer, Stage};
+use super::transfer::Handoff;
 use super::{Ended, Input, Item, LearnerId, Output};
 use crate::disk::{DiskCommand, Durable};
 use crate::heartbeat::HeartbeatTimer;
@@ -60,6 +61,8 @@ pub struct Leader {
     /// The last zxid that each server has acknowledged.
     pub(super) acked: BTreeMap<ServerId, Zxid>,
     pub(super) barriers: VecDeque<Barrier>,
+    /// Set during a leader transfer.
+    pub(super) handoff: Option<Handoff>,
     pub(super) started_ms: i64,
     /// When the current phase times out.
     pub(super) deadline_ms: i64,
@@ -162,6 +165,7 @@ impl Leader {
             outstanding: VecDeque::new(),
             acked: BTreeMap::new(),
             barriers: VecDeque::new(),
+            handoff: None,
             started_ms: now_ms,
             deadline_ms: now_ms + limits.init_ms(),
             next_ping_ms: now_ms + limits.tick_ms / 2,
@@ -209,8 +213,15 @@ impl Leader {
                 self.voter_looking(now_ms, voter, peer_epoch);
             }
             Input::Oracle { until_ms } => self.update_oracle(now_ms, until_ms, history),
+            Input::Transfer { target, is_leaving } => {
+                if let Err(why) = self.begin_transfer(now_ms, target, is_leaving) {
+                    self.emit(Output::TransferFailed(why));
+                }
+            }
+            Input::HandOver(owners) => self.hand_over(now_ms, &owners),
             Input::Timeout => self.timeout(now_ms, history),
         }
+        self.review_transfer(now_ms);
         assert!(self.applied <= self.committed, "only what is committed is applied");
         assert!(self.committed <= self.proposed, "only what was proposed is committed");
     }
@@ -223,7 +234,8 @@ impl Leader {
     /// When [`Input::Timeout`] is due.
     pub fn poll_timeout(&self) -> Option<i64> {
         let heartbeat_ms = self.heartbeat.map_or(i64::MAX, |timer| timer.due_ms());
-        let due_ms = self.next_ping_ms.min(heartbeat_ms);
+        let handoff_ms = self.handoff.as_ref().map_or(i64::MAX, |handoff| handoff.due_ms);
+        let due_ms = self.next_ping_ms.min(heartbeat_ms).min(handoff_ms);
         match self.phase {
             Phase::Ended => None,
             Phase::Broadcasting => Some(due_ms),
@@ -231,9 +243,10 @@ impl Leader {
         }
     }
 
-    /// The zxid of the next transaction; `None` before the epoch is established.
+    /// The zxid of the next transaction; `None` before the epoch is established, and after a
+    /// transfer.
     pub fn next_zxid(&self) -> Option<Zxid> {
-        (self.phase == Phase::Broadcasting).then(|| self.proposed.next())
+        (self.phase == Phase::Broadcasting && !self.has_handed_over()).then(|| self.proposed.next())
     }
 
     /// The epoch that is led, once it is established.
@@ -301,11 +314,15 @@ impl Leader {
                 Ok(())
             }
             (Stage::Serving, FromLearner::Revalidate { session, timeout_ms }) => {
-                self.emit(Output::Revalidate { learner, session, timeout_ms });
+                self.emit_request(learner, Output::Revalidate { learner, session, timeout_ms });
                 Ok(())
             }
             (Stage::Serving, FromLearner::Request(request)) => {
-                self.emit(Output::Request(learner, request));
+                self.emit_request(learner, Output::Request(learner, request));
+                Ok(())
+            }
+            (Stage::Serving, FromLearner::Transfer(message)) => {
+                self.on_transfer(now_ms, learner, message);
                 Ok(())
             }
             (stage, packet) => {

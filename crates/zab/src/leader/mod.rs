@@ -23,6 +23,7 @@ mod oracle;
 mod peer;
 mod synchronize;
 mod timers;
+mod transfer;
 mod view;
 
 pub use io::{Closed, Ended, Input, Item, LearnerId, Output};

@@ -101,6 +101,12 @@ impl Peer {
         self.identity.is_some_and(|identity| identity.cumulative_acks)
     }
 
+    /// Whether it serves and knows the messages of a leader transfer.
+    pub(super) fn supports_transfer(&self) -> bool {
+        let extension = self.identity.and_then(|identity| identity.extension);
+        self.stage == Stage::Serving && extension.is_some_and(|it| it.supports_transfer)
+    }
+
     /// The server, if it counts in a quorum.
     pub(super) fn counted_as(&self) -> Option<ServerId> {
         self.identity.filter(|identity| identity.follower).map(|identity| identity.server)

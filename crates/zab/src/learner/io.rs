@@ -3,7 +3,7 @@ use thiserror::Error;
 
 use crate::disk::{DiskCommand, Durable};
 use crate::wire::{ForwardedRequest, FromLeader, FromLearner, Payload};
-use crate::{Epoch, PeerMisbehaved};
+use crate::{Epoch, PeerMisbehaved, TransferError};
 use membership::Configuration;
 
 /// The role of a learner.
@@ -49,6 +49,10 @@ pub enum Input {
         /// Its timeout, ms.
         timeout_ms: i32,
     },
+    /// Ask the leader to hand over to this server, or to any.
+    Transfer(Option<ServerId>),
+    /// No request of this server is in flight, see [`super::Learner::is_transferring`].
+    TransferReady,
     /// [`super::Learner::poll_timeout`] has passed.
     Timeout,
 }
@@ -105,6 +109,10 @@ pub enum Output {
     },
     /// The oldest forwarded sync is done.
     Synced,
+    /// Before a transfer ends: these sessions are connected to other servers.
+    Elsewhere(Vec<SessionId>),
+    /// A transfer was refused or cancelled.
+    TransferFailed(TransferError),
     /// The learner has shut down; close the connection. This is the last output.
     Ended(Ended),
 }
@@ -154,4 +162,7 @@ pub enum Ended {
     /// A new configuration changed this server's role or its leader.
     #[error("the new server list gives it another role or another leader")]
     Reconfigured,
+    /// The leader has named its successor.
+    #[error("server {0} takes over")]
+    Transferred(ServerId),
 }

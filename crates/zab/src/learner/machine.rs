@@ -2,6 +2,7 @@ use std::collections::VecDeque;
 
 use proto::{ServerId, Zxid, planted};
 
+use super::transfer::TransferStep;
 use super::{Ended, Input, Kind, Output};
 use crate::disk::{DiskCommand, Durable};
 use crate::heartbeat::{FailureDetector, HeartbeatTimer};
@@ -77,6 +78,7 @@ pub struct Learner {
     pub(super) proposed_config: Option<(Zxid, Configuration)>,
     /// The configuration from NEWLEADER, until the leader is established.
     pub(super) leaders_config: Option<Configuration>,
+    pub(super) transfer: TransferStep,
     pub(super) outputs: VecDeque<Output>,
 }
 
@@ -150,6 +152,7 @@ impl Learner {
             is_dynamic: false,
             proposed_config: None,
             leaders_config: None,
+            transfer: TransferStep::Unsupported,
             outputs: VecDeque::new(),
         }
     }
@@ -163,7 +166,8 @@ impl Learner {
     /// The same, and it offers heartbeats and compares ensembles with an Oxkeeper leader.
     pub fn extended(mut self, ensemble: Option<EnsembleId>) -> Self {
         let heartbeat_timeout_ms = self.limits.heartbeat_timeout_ms;
-        self.extension = Some(Extension { heartbeat_timeout_ms, ensemble });
+        self.extension =
+            Some(Extension { heartbeat_timeout_ms, ensemble, supports_transfer: true });
         self
     }
 
@@ -216,6 +220,8 @@ impl Learner {
             Input::Revalidate { session, timeout_ms } => {
                 self.send_if_serving(FromLearner::Revalidate { session, timeout_ms });
             }
+            Input::Transfer(target) => self.request_transfer(target),
+            Input::TransferReady => self.transfer_ready(),
             Input::Timeout => {
                 self.heartbeat(now_ms);
                 if self.deadline_ms().is_some_and(|at_ms| now_ms >= at_ms) {
@@ -358,6 +364,9 @@ impl Learner {
             return Err(PeerMisbehaved::OtherEnsemble { theirs, ours });
         }
         self.leaders_ensemble = leader.ensemble;
+        if leader.supports_transfer {
+            self.transfer = TransferStep::None;
+        }
         let timeout_ms = own.heartbeat_timeout_ms;
         self.heartbeats = HeartbeatTimer::start(self.last_heard_ms, timeout_ms)
             .zip(FailureDetector::negotiate(timeout_ms, leader.heartbeat_timeout_ms));

@@ -16,6 +16,7 @@ mod io;
 mod machine;
 mod packets;
 mod planted;
+mod transfer;
 
 pub use io::{Ended, Input, Kind, Output};
 pub use machine::Learner;

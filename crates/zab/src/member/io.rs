@@ -19,6 +19,10 @@ pub struct Settings {
     /// A random number: the id of the ensemble, should this server be the one to assign it. With 0
     /// it assigns none.
     pub new_ensemble_id: u64,
+    /// `leaderServes=no`.
+    pub is_leader_without_clients: bool,
+    /// The plaintext client port, which other servers show to operators; 0 for none.
+    pub client_port: u16,
 }
 
 /// The inputs of a member.
@@ -52,6 +56,13 @@ pub enum Input {
     Leader(leader::Input),
     /// For the learner; ignored in other roles.
     Learner(learner::Input),
+    /// An operator wants another leader. See [`super::Member::transfer_failure`].
+    Transfer {
+        /// The successor; without one, the follower that is furthest ahead.
+        target: Option<ServerId>,
+        /// Whether this server is about to stop. It takes no further role then.
+        is_leaving: bool,
+    },
     /// [`super::Member::poll_timeout`] has passed.
     Timeout,
 }

@@ -1,4 +1,4 @@
-use std::collections::VecDeque;
+use std::collections::{BTreeMap, VecDeque};
 
 use proto::{ServerId, Zxid, planted};
 
@@ -15,7 +15,7 @@ use crate::leader::{self, Leader};
 use crate::learner::{self, Kind, Learner};
 use crate::observer_master::ObserverMaster;
 use crate::wire::ConfigText;
-use crate::{ServerState, ZabState};
+use crate::{ServerState, TransferError, ZabState};
 use membership::quorum::Quorums;
 use membership::{Configuration, View};
 
@@ -30,8 +30,12 @@ pub struct Member {
     pub(super) view: Option<View>,
     /// A proposed configuration that this server has only learned of during an election.
     pub(super) advertised: Option<Configuration>,
-    /// The next leader, if a reconfiguration designated one.
+    /// The next leader, if a reconfiguration or a transfer designated one.
     pub(super) successor: Option<ServerId>,
+    pub(super) transfer_failure: Option<TransferError>,
+    /// See [`Input::Transfer`].
+    pub(super) is_leaving: bool,
+    pub(super) client_ports: BTreeMap<ServerId, u16>,
     pub(super) election: Election,
     pub(super) role: Role,
     /// When the present role or search began.
@@ -80,6 +84,9 @@ impl Member {
             view: None,
             advertised: None,
             successor: None,
+            transfer_failure: None,
+            is_leaving: false,
+            client_ports: BTreeMap::new(),
             election,
             role: Role::Draining,
             role_began_ms: 0,
@@ -131,6 +138,9 @@ impl Member {
             Input::Durable(durable) => self.durable(now_ms, durable, history),
             Input::Leader(input) => self.lead(now_ms, input, history),
             Input::Learner(input) => self.learn(now_ms, input, history),
+            Input::Transfer { target, is_leaving } => {
+                self.transfer(now_ms, target, is_leaving, history)
+            }
             Input::Timeout => self.timeout(now_ms, history),
         }
         self.collect(now_ms, history);
@@ -207,7 +217,7 @@ impl Member {
     }
 
     fn drained(&mut self, now_ms: i64, recovered: Recovered, history: &dyn History) {
-        if !matches!(self.role, Role::Draining) {
+        if !matches!(self.role, Role::Draining) || self.is_leaving {
             return;
         }
         self.recovered = recovered;
@@ -405,6 +415,16 @@ impl Member {
                 self.successor = successor;
                 self.outputs.push_back(output);
                 self.end_role(now_ms);
+            }
+            Output::Leader(leader::Output::Ended(leader::Ended::Transferred(successor)))
+            | Output::Learner(learner::Output::Ended(learner::Ended::Transferred(successor))) => {
+                self.successor = Some(successor);
+                self.outputs.push_back(output);
+                self.end_role(now_ms);
+            }
+            Output::Leader(leader::Output::TransferFailed(why))
+            | Output::Learner(learner::Output::TransferFailed(why)) => {
+                self.transfer_failure = Some(why);
             }
             Output::Leader(leader::Output::Established { epoch })
             | Output::Learner(learner::Output::Established { epoch }) => {

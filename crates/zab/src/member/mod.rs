@@ -23,6 +23,7 @@ mod io;
 mod machine;
 mod observer_master;
 mod repair;
+mod transfer;
 mod voter_status;
 
 pub use crate::integrity::Recovered;

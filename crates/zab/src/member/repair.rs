@@ -80,6 +80,10 @@ impl Member {
             is_foreign(&report) || self.peers.last(notification.leader).is_some_and(is_foreign);
         let (wants_reply, is_isolated) =
             report.status.as_ref().map_or((false, false), |s| (s.wants_reply, s.is_isolated));
+        let client_port = report.status.as_ref().map_or(0, |status| status.client_port);
+        if client_port != 0 && (0..=255).contains(&from.0) {
+            self.client_ports.insert(from, client_port);
+        }
         if from != self.me && self.quorums.is_voter(from) {
             self.peers.record(now_ms, from, report);
             self.review(now_ms, history);
@@ -310,6 +314,7 @@ impl Member {
             standing: self.standing(history),
             ensemble: self.recovered.ensemble,
             digests: self.verification.digests.recent.clone(),
+            client_port: self.settings.client_port,
         }
     }
 

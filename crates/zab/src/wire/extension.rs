@@ -19,6 +19,8 @@ pub struct Extension {
     pub heartbeat_timeout_ms: i64,
     /// The sender's ensemble.
     pub ensemble: Option<EnsembleId>,
+    /// Whether the sender knows [`super::Transfer`]. Earlier releases end before this field.
+    pub supports_transfer: bool,
 }
 
 impl Extension {
@@ -26,11 +28,16 @@ impl Extension {
         out.put_i32(TAG);
         out.put_i64(self.heartbeat_timeout_ms);
         put_ensemble(self.ensemble, out);
+        out.put_bool(self.supports_transfer);
     }
 
     pub(super) fn decode(r: &mut Reader<'_>) -> Option<Self> {
         r.i32().ok().filter(|tag| *tag == TAG)?;
-        Some(Extension { heartbeat_timeout_ms: r.i64().ok()?, ensemble: ensemble(r)? })
+        Some(Extension {
+            heartbeat_timeout_ms: r.i64().ok()?,
+            ensemble: ensemble(r)?,
+            supports_transfer: r.bool().unwrap_or(false),
+        })
     }
 }
 
@@ -56,6 +63,8 @@ pub struct Status {
     pub ensemble: Option<EnsembleId>,
     /// Digests of its tree at recent zxids, the newest first.
     pub digests: Vec<(Zxid, i64)>,
+    /// Its plaintext client port, or 0. Earlier releases end before this field.
+    pub client_port: u16,
 }
 
 impl Status {
@@ -83,6 +92,7 @@ impl Status {
             out.put_i64(zxid.0);
             out.put_i64(*digest);
         }
+        out.put_i32(self.client_port.into());
     }
 
     pub(super) fn decode(r: &mut Reader<'_>) -> Option<Self> {
@@ -105,6 +115,7 @@ impl Status {
             standing: standing(r)?,
             ensemble: ensemble(r)?,
             digests: digests(r)?,
+            client_port: r.i32().ok().and_then(|port| port.try_into().ok()).unwrap_or(0),
         })
     }
 }
@@ -158,12 +169,13 @@ mod tests {
                 standing,
                 ensemble: ENSEMBLE.filter(|_| at > 0),
                 digests: vec![(Zxid::new(3, 8), -5); at],
+                client_port: 2181,
             };
             let mut bytes = Vec::new();
             status.encode(&mut bytes);
             assert_eq!(Status::decode(&mut Reader::new(&bytes)), Some(status));
             assert!(
-                (0..bytes.len())
+                (0..bytes.len() - size_of::<i32>())
                     .all(|len| Status::decode(&mut Reader::new(&bytes[..len])).is_none())
             );
         }
@@ -171,10 +183,13 @@ mod tests {
 
     #[test]
     fn bytes_of_another_origin_are_no_extension() {
-        let extension = Extension { heartbeat_timeout_ms: 1400, ensemble: ENSEMBLE };
+        let extension =
+            Extension { heartbeat_timeout_ms: 1400, ensemble: ENSEMBLE, supports_transfer: true };
         let mut bytes = Vec::new();
         extension.encode(&mut bytes);
         assert_eq!(Extension::decode(&mut Reader::new(&bytes)), Some(extension));
+        let earlier = Extension::decode(&mut Reader::new(&bytes[..bytes.len() - 1]));
+        assert_eq!(earlier, Some(Extension { supports_transfer: false, ..extension }));
         bytes[0] ^= 1;
         assert_eq!(Extension::decode(&mut Reader::new(&bytes)), None);
     }

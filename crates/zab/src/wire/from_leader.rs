@@ -1,7 +1,9 @@
 use jute::{Put, Reader};
 use proto::{OpCode, ServerId, SessionId, Txn, TxnHeader, TxnRecord, Zxid};
 
-use super::{ConfigText, Error, Extension, PROTOCOL_VERSION, PacketKind, Payload, QuorumPacket};
+use super::{
+    ConfigText, Error, Extension, PROTOCOL_VERSION, PacketKind, Payload, QuorumPacket, Transfer,
+};
 use crate::Epoch;
 
 /// A transaction with its zxid: header, body and digest as in the log.
@@ -102,6 +104,8 @@ pub enum FromLeader {
     },
     /// The oldest forwarded sync of this learner is done.
     Sync,
+    /// A step of a leader transfer. Only for a learner that has announced support.
+    Transfer(Transfer),
 }
 
 impl FromLeader {
@@ -148,6 +152,9 @@ impl FromLeader {
                     out.put_bool(*valid);
                 });
                 (Kind::Revalidate, none, Some(data))
+            }
+            FromLeader::Transfer(step) => {
+                (Kind::Transfer, none, Some(bytes(|out| step.encode(out))))
             }
             FromLeader::Sync => (Kind::Sync, Zxid::ZERO, None),
         };
@@ -207,6 +214,7 @@ impl FromLeader {
                 let mut r = Reader::new(&data);
                 FromLeader::Revalidate { session: SessionId(r.i64()?), valid: r.bool()? }
             }
+            PacketKind::Transfer => FromLeader::Transfer(Transfer::decode(&needed(kind, data)?)?),
             PacketKind::Sync => FromLeader::Sync,
             PacketKind::Request
             | PacketKind::Ack

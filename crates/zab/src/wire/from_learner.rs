@@ -4,7 +4,7 @@ use jute::{Put, Reader};
 use proto::{Id, SessionId, Zxid};
 
 use super::from_leader::{bytes, epoch, needed};
-use super::{Error, LearnerInfo, PacketKind, Payload, QuorumPacket};
+use super::{Error, LearnerInfo, PacketKind, Payload, QuorumPacket, Transfer};
 use crate::Epoch;
 
 /// A client request that a learner forwards to the leader (`Learner.request`).
@@ -67,6 +67,8 @@ pub enum FromLearner {
     },
     /// A client's request for the leader.
     Request(ForwardedRequest),
+    /// A step of a leader transfer. Only for a leader that has announced support.
+    Transfer(Transfer),
 }
 
 impl FromLearner {
@@ -95,6 +97,7 @@ impl FromLearner {
                 });
                 (Kind::Revalidate, none, data)
             }
+            FromLearner::Transfer(step) => (Kind::Transfer, none, bytes(|out| step.encode(out))),
             FromLearner::Request(request) => return request.clone().into_packet(),
         };
         QuorumPacket::new(kind, zxid, Some(data))
@@ -137,6 +140,7 @@ impl FromLearner {
                 let mut r = Reader::new(&data);
                 FromLearner::Revalidate { session: SessionId(r.i64()?), timeout_ms: r.i32()? }
             }
+            PacketKind::Transfer => FromLearner::Transfer(Transfer::decode(&needed(kind, data)?)?),
             PacketKind::Request => {
                 FromLearner::Request(ForwardedRequest::decode(needed(kind, data)?, authinfo)?)
             }

@@ -21,6 +21,7 @@ mod notification;
 mod packet;
 mod quorum_auth;
 mod sessions;
+mod transfer;
 
 pub use auth_id_cache::AuthIdCache;
 pub use error::Error;
@@ -37,6 +38,7 @@ pub use notification::Notification;
 pub use packet::{Decoded, PacketKind, QuorumPacket, put_packet};
 pub use quorum_auth::{QuorumAuthPacket, QuorumAuthStatus};
 pub use sessions::{Touched, decode_touched, encode_touched};
+pub use transfer::Transfer;
 
 /// Bytes that are passed on without being looked at; cheap to clone. They may be a part of a larger
 /// buffer, which lives as long as they do.

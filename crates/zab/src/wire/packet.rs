@@ -88,6 +88,8 @@ packet_kinds! {
     AckEpoch "ACKEPOCH" = 18,
     /// [`PacketKind::CommitAndActivate`] for observers.
     InformAndActivate "INFORMANDACTIVATE" = 19,
+    /// A step of a leader transfer; only between Oxkeeper servers.
+    Transfer "TRANSFER" = 0x6f78,
 }
 
 impl PacketKind {
