@@ -1,15 +1,22 @@
 //! The table of admin commands.
 
+use axum::http::StatusCode;
+
 use super::context::CommandRequest;
+use super::handle::ServerHandle;
 use super::json::{Fields, Json, fields};
-use super::{gauges, member, sessions, settings, stats};
+use super::{gauges, member, sessions, settings, shed, stats};
 use crate::observe::metrics::Number;
+
+pub(super) type PostHandler = fn(&ServerHandle, &[u8]) -> (StatusCode, Fields);
 
 /// How a command is executed.
 #[derive(Clone, Copy)]
 pub(super) enum Action {
     /// Returns JSON fields. A field `error` replaces the default one.
     Fields(fn(&CommandRequest<'_>) -> Fields),
+    /// Takes a small body, and needs an administrator.
+    Post(PostHandler),
     /// Takes and streams a snapshot.
     Snapshot,
     /// Replaces the tree with an uploaded snapshot.
@@ -54,6 +61,11 @@ pub(super) const ALL: &[Command] = &[
     serving(&["ruok"], |_| Fields::new()),
     serving(&["server_stats", "srvr"], stats::stats),
     always(&["set_trace_mask", "stmk"], settings::set_trace_mask),
+    Command {
+        names: &["shed_connections", "shed"],
+        needs_serving: true,
+        action: Action::Post(shed::run),
+    },
     Command { names: &["snapshot", "snap"], needs_serving: true, action: Action::Snapshot },
     serving(&["stat_reset", "srst"], |request| {
         request.server.reset_server();

@@ -1,0 +1,135 @@
+//! The requests to the admin port, with retries while an election is in progress.
+
+use std::time::{Duration, Instant};
+
+use admin_client::{AdminArgs, AdminClient, Error, Method};
+use serde_json::Value;
+
+use super::list::List;
+use crate::failure::{Failure, exit_code};
+use crate::output::Output;
+
+const POLL_INTERVAL: Duration = Duration::from_millis(200);
+/// How long an ensemble may be unable to take a step, for example without a leader.
+const RETRY_MAX: Duration = Duration::from_secs(20);
+const PROGRESS_INTERVAL: Duration = Duration::from_secs(10);
+
+pub(super) struct Ensemble {
+    client: AdminClient,
+    output: Output,
+    began: Instant,
+    timeout: Duration,
+    failing_since: Option<Instant>,
+    last_note: Option<(String, Instant)>,
+}
+
+impl Ensemble {
+    pub fn open(mut args: AdminArgs, timeout: Duration, output: Output) -> Result<Self, Failure> {
+        // Without credentials the caller's address is its identity, as on the client port.
+        args.auth = args.auth.filter(|auth| !auth.is_empty()).or_else(|| Some("ip".to_owned()));
+        let client = args.open().map_err(|error| failure(&error))?;
+        let began = Instant::now();
+        Ok(Ensemble { client, output, began, timeout, failing_since: None, last_note: None })
+    }
+
+    pub async fn list(&self) -> Result<List, Failure> {
+        self.client.get_json("/members", &[]).await.map_err(|error| failure(&error))
+    }
+
+    /// Asks the first server that is available.
+    async fn post(&self, route: &str, query: &[(&str, String)]) -> Result<Value, Error> {
+        let mut result = Ok(Value::Null);
+        for server in self.client.urls() {
+            let request = self.client.request(Method::POST, server, route).query(query);
+            result = match AdminClient::send(server, request).await {
+                Ok(response) => admin_client::json(response).await,
+                Err(error) => Err(error),
+            };
+            if !matches!(result, Err(Error::Io { .. })) {
+                break;
+            }
+        }
+        result
+    }
+
+    /// The previous leader and the present one.
+    pub async fn transfer_leader(&mut self, target: Option<i64>) -> Result<(i64, i64), Failure> {
+        let query = Vec::from_iter(target.map(|id| ("target", id.to_string())));
+        loop {
+            match self.post("/members/transfer-leader", &query).await {
+                Ok(answer) => {
+                    let id = |field: &str| answer[field].as_i64().unwrap_or(-1);
+                    return Ok((id("previous"), id("leader")));
+                }
+                Err(error @ Error::Refused { .. }) if error.is_transient() => {
+                    self.retry(&error.to_string()).await?;
+                }
+                Err(error) => return Err(failure(&error)),
+            }
+        }
+    }
+
+    /// Changes the list if it is still `seen`. False if that has to be tried again.
+    pub async fn reconfig(
+        &mut self,
+        seen: &List,
+        joining: Option<String>,
+        leaving: Option<i64>,
+    ) -> Result<bool, Failure> {
+        let mut query = vec![("version", seen.config_version.clone())];
+        query.extend(joining.map(|line| ("joining", line)));
+        query.extend(leaving.map(|id| ("leaving", id.to_string())));
+        match self.post("/members/reconfig", &query).await {
+            Ok(_) => {
+                self.failing_since = None;
+                Ok(true)
+            }
+            Err(error) if error.is_transient() => {
+                self.retry(&error.to_string()).await.map(|()| false)
+            }
+            Err(error) => Err(failure(&error)),
+        }
+    }
+
+    /// Pauses before another attempt, unless the problem has lasted too long.
+    pub async fn retry(&mut self, problem: &str) -> Result<(), Failure> {
+        let lasted = self.failing_since.get_or_insert_with(Instant::now).elapsed();
+        if lasted > RETRY_MAX {
+            return Err(Failure::new(problem));
+        }
+        self.pause(problem).await
+    }
+
+    /// Reports what is waited for, and pauses.
+    pub async fn wait(&mut self, progress: &str) -> Result<(), Failure> {
+        self.failing_since = None;
+        let is_new = self.last_note.as_ref().is_none_or(|(last, at)| {
+            at.elapsed() >= if last == progress { PROGRESS_INTERVAL } else { 5 * POLL_INTERVAL }
+        });
+        if is_new {
+            self.output.note(progress);
+            self.last_note = Some((progress.to_owned(), Instant::now()));
+        }
+        self.pause(progress).await
+    }
+
+    async fn pause(&self, state: &str) -> Result<(), Failure> {
+        if self.began.elapsed() >= self.timeout {
+            let message = format!("timed out: {state}. Run the command again to continue");
+            return Err(Failure::new(message).with_exit_code(exit_code::TIMED_OUT));
+        }
+        tokio::time::sleep(POLL_INTERVAL).await;
+        Ok(())
+    }
+}
+
+fn failure(error: &Error) -> Failure {
+    let advice = match error {
+        Error::Refused { status, .. } if status.as_u16() == 404 => {
+            ". Java and older Oxkeeper servers lack this route: give --admin another member"
+        }
+        Error::Refused { status, .. } if status.as_u16() == 403 => "; see --auth",
+        _ => "",
+    };
+    Failure::new(format!("{error}{advice}"))
+}

@@ -1,0 +1,112 @@
+//! `oxkeeper member`: lists and changes the servers of an ensemble through one admin port.
+
+mod change;
+mod ensemble;
+mod instructions;
+mod list;
+mod new_server;
+
+use std::time::Duration;
+
+use admin_client::AdminArgs;
+use clap::Subcommand;
+use serde_json::json;
+
+use self::change::Change;
+use self::ensemble::Ensemble;
+use self::new_server::NewServer;
+use crate::failure::Outcome;
+use crate::output::Output;
+
+const EXAMPLES: &str = "\
+Examples:
+  oxkeeper member list
+  oxkeeper member transfer-leader 2
+  oxkeeper member add 'server.4=zk4:2888:3888;2181' --auth digest:super:secret
+  oxkeeper member replace 3 'server.4=zk4:2888:3888;2181' --auth digest:super:secret
+  oxkeeper member remove 4 --admin http://zk1:8080 --auth digest:super:secret
+
+An interrupted command can be run again.";
+
+/// The arguments of `oxkeeper member`.
+#[derive(Debug, clap::Args)]
+#[command(after_help = EXAMPLES)]
+pub struct Args {
+    #[command(subcommand)]
+    action: Action,
+    /// Print JSON
+    #[arg(long, global = true)]
+    pub(crate) json: bool,
+    /// Give up after this time
+    #[arg(long, global = true, default_value = "30m", value_parser = humantime::parse_duration)]
+    timeout: Duration,
+    #[command(flatten)]
+    admin: AdminArgs,
+}
+
+#[derive(Debug, Subcommand)]
+enum Action {
+    /// Show role, zxid, lag and version of each server
+    #[command(after_help = EXAMPLES)]
+    List,
+    /// Add a server: as an observer first, and as a voter when it has caught up
+    #[command(after_help = EXAMPLES)]
+    Add {
+        /// server.ID=HOST:2888:3888;2181, or: ID HOST[:2888:3888[;2181]]
+        #[arg(required = true, num_args = 1..=2)]
+        server: Vec<String>,
+        /// Leave it an observer
+        #[arg(long)]
+        observer: bool,
+    },
+    /// Remove a server, unless the others would have no quorum
+    #[command(after_help = EXAMPLES)]
+    Remove {
+        /// Its id
+        id: i64,
+    },
+    /// Add a server, and give it the vote of another, which is removed
+    #[command(after_help = EXAMPLES)]
+    Replace {
+        /// The id of the server that goes
+        id: i64,
+        /// The new server, as for add
+        #[arg(required = true, num_args = 1..=2)]
+        server: Vec<String>,
+    },
+    /// Make another server the leader, without an election
+    #[command(after_help = EXAMPLES)]
+    TransferLeader {
+        /// The new leader [default: the follower that is furthest ahead]
+        id: Option<i64>,
+    },
+}
+
+impl Args {
+    pub(crate) async fn run(self, output: Output) -> Outcome {
+        let mut ensemble = Ensemble::open(self.admin, self.timeout, output)?;
+        let change = match self.action {
+            Action::List => return list::print(&ensemble.list().await?, output),
+            Action::TransferLeader { id } => {
+                let (previous, leader) = ensemble.transfer_leader(id).await?;
+                let text = match previous == leader {
+                    true => format!("Server {leader} is the leader already"),
+                    false => format!("Server {leader} has taken over from server {previous}"),
+                };
+                output.result(text, &json!({ "leader": leader, "previous": previous }))?;
+                return Ok(0);
+            }
+            Action::Remove { id } => Change { joining: None, leaving: Some(id) },
+            Action::Add { server, observer } => {
+                let mut new = NewServer::parse(&server, &ensemble.list().await?)?;
+                new.stays_observer |= observer;
+                Change { joining: Some(new), leaving: None }
+            }
+            Action::Replace { id, server } => {
+                let new = NewServer::parse(&server, &ensemble.list().await?)?;
+                Change { joining: Some(new), leaving: Some(id) }
+            }
+        };
+        change.run(&mut ensemble, output).await
+    }
+}

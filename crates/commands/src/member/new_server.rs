@@ -1,0 +1,62 @@
+//! The server that a command line describes.
+
+use super::list::List;
+use crate::failure::Failure;
+
+#[derive(Debug, PartialEq, Eq)]
+pub(super) struct NewServer {
+    pub id: i64,
+    /// Host, quorum port and election port.
+    pub peer_address: String,
+    /// A port, with or without a host.
+    client: String,
+    pub stays_observer: bool,
+}
+
+impl NewServer {
+    /// Without an id it is the server with that address, or else the next id.
+    pub fn parse(words: &[String], list: &List) -> Result<Self, Failure> {
+        let text = words.iter().map(|word| word.trim()).collect::<Vec<_>>().join("=");
+        let invalid = || {
+            let form = "'server.4=host:2888:3888;2181', in quotes because of the semicolon";
+            Failure::new(format!("{text:?} does not describe a server; write {form}"))
+        };
+        let (id, line) = match text.split_once('=') {
+            Some((id, line)) => {
+                let id = id.trim().trim_start_matches("server.").parse().map_err(|_| invalid())?;
+                (Some(id), line.trim())
+            }
+            None => (None, text.as_str()),
+        };
+        let (peer, client) = line.split_once(';').unwrap_or((line, "2181"));
+        let stays_observer = peer.ends_with(":observer");
+        let peer = peer.trim_end_matches(":observer").trim_end_matches(":participant");
+        let has_ports = peer.rsplit(']').next().is_some_and(|rest| rest.contains(':'));
+        let peer_address = if has_ports { peer.to_owned() } else { format!("{peer}:2888:3888") };
+        let is_port = |text: &str| text.parse::<u16>().is_ok_and(|port| port > 0);
+        let is_valid = match peer_address.rsplitn(3, ':').collect::<Vec<_>>()[..] {
+            [election, quorum, host] => {
+                let is_number = host.parse::<u64>().is_ok();
+                is_port(election) && is_port(quorum) && !host.is_empty() && !is_number
+            }
+            _ => false,
+        };
+        let is_odd = |c: char| c.is_whitespace() || c.is_control() || matches!(c, ',' | '=');
+        if !is_valid || !client.rsplit(':').next().is_some_and(is_port) || line.contains(is_odd) {
+            return Err(invalid());
+        }
+        let same = list.members.iter().find(|member| member.peer_address() == peer_address);
+        let next = list.members.iter().map(|member| member.id + 1).max().unwrap_or(1);
+        let id = id.or(same.map(|member| member.id)).unwrap_or(next);
+        if !(1..=255).contains(&id) {
+            return Err(Failure::new(format!("the id {id} must be from 1 to 255")));
+        }
+        Ok(NewServer { id, peer_address, client: client.to_owned(), stays_observer })
+    }
+
+    /// Its line in the server list.
+    pub fn line(&self, is_voter: bool) -> String {
+        let role = if is_voter { "participant" } else { "observer" };
+        format!("server.{}={}:{role};{}", self.id, self.peer_address, self.client)
+    }
+}

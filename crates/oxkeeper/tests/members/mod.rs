@@ -1,0 +1,215 @@
+//! `oxkeeper member` on servers that are configured from the environment.
+
+use std::collections::BTreeMap;
+use std::fs::File;
+use std::io::{Read, Write};
+use std::net::TcpStream;
+use std::process::{Child, Stdio};
+use std::thread;
+use std::time::{Duration, Instant};
+
+use rustix::process::{Pid, Signal, kill_process};
+use serde_json::{Value, json};
+use tempfile::TempDir;
+use testkit::client::{Client, Hello};
+use testkit::process::{free_port, loopback};
+
+use crate::{oxkeeper, texts};
+
+const SUPER_DIGEST: &str = "super:lK75jTNcA+U9vtVEw5vB51mj/w4=";
+const SUPER: &str = "--auth=digest:super:secret";
+
+struct Cluster {
+    folder: TempDir,
+    /// Client, quorum, election and admin port of the servers 1 to 5.
+    ports: Vec<[u16; 4]>,
+    running: BTreeMap<usize, Child>,
+    is_dynamic: bool,
+}
+
+impl Cluster {
+    fn start(is_dynamic: bool) -> Self {
+        let ports = (0..5).map(|_| [(); 4].map(|()| free_port().unwrap())).collect();
+        let folder = tempfile::tempdir().unwrap();
+        let mut cluster = Cluster { folder, ports, running: BTreeMap::new(), is_dynamic };
+        (1..=3).for_each(|id| cluster.launch(id, 3));
+        cluster.settle(1);
+        cluster
+    }
+
+    fn line(&self, id: usize) -> String {
+        let [client, quorum, election, _] = self.ports[id - 1];
+        format!("server.{id}=127.0.0.1:{quorum}:{election};127.0.0.1:{client}")
+    }
+
+    /// Starts a pod of a StatefulSet with this many replicas.
+    fn launch(&mut self, id: usize, replicas: usize) {
+        let dir = self.folder.path().join(id.to_string());
+        let list: Vec<_> = (1..=replicas).map(|id| self.line(id)).collect();
+        let extra = format!(
+            "reconfigEnabled={} admin.serverAddress=127.0.0.1 admin.serverPort={} preAllocSize=64 \
+             forceSync=no oxkeeper.heartbeatTimeoutMs=0 \
+             DigestAuthenticationProvider.superDigest={SUPER_DIGEST}",
+            self.is_dynamic,
+            self.ports[id - 1][3]
+        );
+        let log = File::options().append(true).create(true).open(dir.with_extension("log"));
+        let child = oxkeeper(&["server", "--from-env"])
+            .envs(["ZOO_DATA_DIR", "ZOO_DATA_LOG_DIR", "ZOO_CONF_DIR"].map(|name| (name, &dir)))
+            .envs([("ZOO_SERVERS", list.join(" ")), ("ZOO_CFG_EXTRA", extra)])
+            .envs([("HOSTNAME", format!("zk-{}", id - 1)), ("ZOO_SYNC_LIMIT", "10".into())])
+            .stdout(log.unwrap())
+            .stderr(Stdio::null())
+            .spawn();
+        self.running.insert(id, child.unwrap());
+    }
+
+    fn stop(&mut self, id: usize, signal: Signal) {
+        let mut child = self.running.remove(&id).unwrap();
+        kill_process(Pid::from_child(&child), signal).unwrap();
+        child.wait().unwrap();
+    }
+
+    fn member(&self, via: usize, arguments: &[&str]) -> (i32, String, String) {
+        let admin = format!("--admin=127.0.0.1:{}", self.ports[via - 1][3]);
+        texts(&oxkeeper(&["member", &admin]).args(arguments).output().unwrap())
+    }
+
+    #[track_caller]
+    fn json(&self, via: usize, arguments: &[&str]) -> Value {
+        let (code, out, err) = self.member(via, &[arguments, &["--json", "--timeout=2m"]].concat());
+        assert_eq!(code, 0, "{arguments:?}: {err}");
+        serde_json::from_str(&out).unwrap()
+    }
+
+    /// The list, once every listed server that runs is ready.
+    #[track_caller]
+    fn settle(&self, via: usize) -> Value {
+        let deadline = Instant::now() + Duration::from_secs(60);
+        loop {
+            let (_, out, err) = self.member(via, &["list", "--json"]);
+            let list: Value = serde_json::from_str(&out).unwrap_or_default();
+            let is_settled = |member: &Value| {
+                let id = member["id"].as_u64().unwrap() as usize;
+                !self.running.contains_key(&id)
+                    || member["lag"] == 0 && self.http(id, "GET /readyz", "").contains("200 OK")
+            };
+            if list["members"].as_array().is_some_and(|members| members.iter().all(is_settled)) {
+                return list;
+            }
+            assert!(Instant::now() < deadline, "{out}{err}");
+            thread::sleep(Duration::from_millis(100));
+        }
+    }
+
+    fn leader(&self, via: usize) -> usize {
+        self.settle(via)["leader"].as_u64().unwrap() as usize
+    }
+
+    fn client(&self, id: usize) -> Client {
+        Client::connect(loopback(self.ports[id - 1][0]), &Hello::with_timeout_ms(40_000)).unwrap()
+    }
+
+    fn http(&self, id: usize, request: &str, body: &str) -> String {
+        let mut socket = TcpStream::connect(loopback(self.ports[id - 1][3])).unwrap();
+        let head = "Host: zk\r\nConnection: close\r\nAuthorization: ip";
+        let length = body.len();
+        write!(socket, "{request} HTTP/1.1\r\n{head}\r\nContent-Length: {length}\r\n\r\n{body}")
+            .unwrap();
+        let mut response = String::new();
+        socket.read_to_string(&mut response).unwrap();
+        response
+    }
+}
+
+impl Drop for Cluster {
+    fn drop(&mut self) {
+        for id in Vec::from_iter(self.running.keys().copied()) {
+            self.stop(id, Signal::KILL);
+            if thread::panicking() {
+                let log = std::fs::read_to_string(self.folder.path().join(format!("{id}.log")));
+                eprintln!("server {id}:\n{}", log.unwrap_or_default());
+            }
+        }
+    }
+}
+
+#[test]
+fn leadership_moves_on_request_and_on_sigterm() {
+    let mut cluster = Cluster::start(false);
+    let old = cluster.leader(1);
+    let (new, third) = (old % 3 + 1, (old + 1) % 3 + 1);
+    let (mut watcher, mut writer) = (cluster.client(new), cluster.client(old));
+    writer.create("/own", b"", 1).unwrap();
+    assert!(watcher.exists("/later", true).unwrap().is_none());
+
+    let moved = cluster.json(third, &["transfer-leader", &new.to_string()]);
+    assert_eq!(moved, json!({ "leader": new, "previous": old }));
+    // Both connections, the session and the watch are still there.
+    writer.create("/later", b"", 0).unwrap();
+    watcher.set_data("/own", b"1", 0).unwrap();
+    assert_eq!(watcher.events().len(), 1);
+    let (code, _, err) = cluster.member(old, &["transfer-leader", "9"]);
+    assert!(code == 1 && err.contains("server 9 cannot take over: it is not a voter"), "{err}");
+
+    let (code, out, _) = cluster.member(1, &["add", "4", "zk4"]);
+    assert!(code == 1 && out.contains("server.4=zk4:2888:3888:participant;2181"), "{out}");
+
+    assert_eq!(cluster.leader(1), new);
+    cluster.stop(new, Signal::TERM);
+    writer.set_data("/own", b"2", 1).unwrap();
+
+    let shed = cluster.http(old, "POST /commands/shed_connections", r#"{"percentage": 100}"#);
+    assert!(shed.contains("\"percentage_requested\" : 100"), "{shed}");
+    writer.wait_closed().unwrap();
+    assert!(cluster.http(old, "POST /commands/shed", "{}").starts_with("HTTP/1.1 400"));
+
+    assert!(cluster.http(old, "GET /metrics", "").contains("\nhas_leader 1.0\n"));
+    cluster.stop(third, Signal::KILL);
+    let deadline = Instant::now() + Duration::from_secs(60);
+    while !cluster.http(old, "GET /metrics", "").contains("\nhas_leader 0.0\n") {
+        assert!(Instant::now() < deadline);
+        thread::sleep(Duration::from_millis(50));
+    }
+}
+
+#[test]
+fn an_ensemble_grows_and_shrinks_without_a_manual_step() {
+    let mut cluster = Cluster::start(true);
+    cluster.client(1).create("/kept", b"", 0).unwrap();
+    let (four, five) = (cluster.line(4), cluster.line(5));
+    let via = cluster.leader(1) % 3 + 1;
+    let (code, _, err) = cluster.member(via, &["add", &four]);
+    assert!(code == 1 && err.contains("superDigest"), "{err}");
+
+    // The first attempt is interrupted while it waits for the server.
+    let (code, out, err) = cluster.member(via, &["add", &four, SUPER, "--timeout=2s"]);
+    assert_eq!(code, 124, "{out}{err}");
+    (4..=5).for_each(|id| cluster.launch(id, 5));
+    assert_eq!(cluster.json(via, &["add", &four, SUPER])["voters"], json!([1, 2, 3, 4]));
+    assert_eq!(cluster.json(1, &["add", &five, SUPER])["voters"], json!([1, 2, 3, 4, 5]));
+    assert_eq!(cluster.json(1, &["add", &five, SUPER])["changed"], false);
+
+    // The list outlives a restart with the old variables.
+    cluster.stop(2, Signal::TERM);
+    cluster.launch(2, 3);
+    assert_eq!(cluster.settle(2)["members"].as_array().unwrap().len(), 5);
+
+    cluster.json(1, &["transfer-leader", "5"]);
+    cluster.settle(1);
+    for id in [5, 4] {
+        cluster.json(1, &["remove", &id.to_string(), SUPER]);
+        cluster.stop(id, Signal::TERM);
+        cluster.settle(1);
+    }
+
+    cluster.stop(3, Signal::KILL);
+    while cluster.settle(1)["members"][2]["role"] != "unreachable" {}
+    let (code, _, err) = cluster.member(1, &["remove", "2", SUPER]);
+    assert!(code == 1 && err.contains("the quorum would be lost"), "{err}");
+    // It returns with the volume that it had when it was removed.
+    cluster.launch(4, 4);
+    assert_eq!(cluster.json(1, &["replace", "3", &four, SUPER])["voters"], json!([1, 2, 4]));
+    cluster.settle(1);
+    assert!(cluster.client(4).exists("/kept", false).unwrap().is_some());
+}

@@ -1,0 +1,202 @@
+//! `POST /members/transfer-leader` and `POST /members/reconfig`, and the transfer before a stop.
+
+use std::sync::Arc;
+use std::sync::atomic::{AtomicU64, Ordering::Relaxed};
+use std::thread;
+use std::time::{Duration, Instant};
+
+use axum::Extension;
+use axum::extract::rejection::QueryRejection;
+use axum::extract::{Query, State};
+use axum::http::{HeaderMap, StatusCode};
+use axum::response::Response;
+use peer::{Input, Peer, Reconfigure};
+use proto::{ErrorCode, Reconfig, ServerId};
+use serde::Deserialize;
+use serde_json::{Value, json};
+use tokio::sync::Semaphore;
+use tracing::info;
+use zab::{TransferError, ZabState, member};
+
+use super::auth::administrator;
+use super::context::{Admin, Caller};
+use super::handle::ServerHandle;
+use super::member_list::answer;
+use super::route_error::RouteError;
+
+const POLL_INTERVAL: Duration = Duration::from_millis(2);
+const CHANGE_TIMEOUT: Duration = Duration::from_secs(15);
+/// A little more than the leader's own limits.
+const STOP_TIMEOUT: Duration = Duration::from_secs(2);
+
+/// One change at a time.
+static CHANGES: Semaphore = Semaphore::const_new(1);
+
+#[derive(Deserialize)]
+#[serde(deny_unknown_fields)]
+pub(super) struct TransferQuery {
+    target: Option<i64>,
+}
+
+#[derive(Deserialize)]
+#[serde(deny_unknown_fields)]
+pub(super) struct ReconfigQuery {
+    joining: Option<String>,
+    leaving: Option<String>,
+    /// The version of the list that the caller has seen.
+    version: Option<String>,
+}
+
+pub(super) async fn transfer_leader(
+    State(admin): State<Arc<Admin>>,
+    Extension(caller): Extension<Caller>,
+    headers: HeaderMap,
+    query: Result<Query<TransferQuery>, QueryRejection>,
+) -> Response {
+    answer(&CHANGES, move || {
+        administrator(&admin.server, &caller, &headers)?;
+        let target = query.map_err(bad_request)?.target.map(ServerId);
+        require_ensemble(&admin.server)?;
+        info!("Leader transfer requested by {}", caller.address);
+        transfer(&admin.server, target)
+    })
+    .await
+}
+
+pub(super) async fn reconfig(
+    State(admin): State<Arc<Admin>>,
+    Extension(caller): Extension<Caller>,
+    headers: HeaderMap,
+    query: Result<Query<ReconfigQuery>, QueryRejection>,
+) -> Response {
+    static LAST_TOKEN: AtomicU64 = AtomicU64::new(0);
+    answer(&CHANGES, move || {
+        let server = &*admin.server;
+        let ids = administrator(server, &caller, &headers)?.into();
+        let Query(ReconfigQuery { joining, leaving, version }) = query.map_err(bad_request)?;
+        require_ensemble(server)?;
+        let parse = |text: String| history::parse_zxid(&text).ok_or("version is not a number");
+        let version = version.map(parse).transpose().map_err(bad_request)?;
+        info!("Reconfig requested by {}: joining {joining:?}, leaving {leaving:?}", caller.address);
+        let change = Reconfig {
+            joining: joining.map(Into::into),
+            leaving: leaving.map(Into::into),
+            new_members: None,
+            current_config: version.map_or(-1, |version| version.0),
+        };
+        let token = LAST_TOKEN.fetch_add(1, Relaxed);
+        server.post(Input::Reconfigure(Box::new(Reconfigure { token, change, ids })));
+        match poll(server, CHANGE_TIMEOUT, move |peer| peer.reconfigure_outcome(token)) {
+            Some(ErrorCode::Ok) => Ok(json!({})),
+            code => Err(refusal(code.unwrap_or(ErrorCode::ConnectionLoss))),
+        }
+    })
+    .await
+}
+
+fn bad_request(error: impl std::fmt::Display) -> RouteError {
+    RouteError::new(StatusCode::BAD_REQUEST, error)
+}
+
+fn require_ensemble(server: &ServerHandle) -> Result<(), RouteError> {
+    let standalone = || RouteError::new(StatusCode::CONFLICT, "this server is standalone");
+    server.config().is_distributed().then_some(()).ok_or_else(standalone)
+}
+
+/// 503 says that the caller should look at the list and try again.
+fn refusal(code: ErrorCode) -> RouteError {
+    let (status, text) = match code {
+        ErrorCode::NoAuth => (
+            StatusCode::FORBIDDEN,
+            "Not authorized: this needs write permission on /zookeeper/config. Use the credentials \
+             of zookeeper.DigestAuthenticationProvider.superDigest, or an identity in that node's ACL",
+        ),
+        ErrorCode::ReconfigDisabled => {
+            (StatusCode::CONFLICT, "the leader does not have reconfigEnabled=true")
+        }
+        ErrorCode::BadArguments | ErrorCode::MarshallingError => (
+            StatusCode::BAD_REQUEST,
+            "the new server list is invalid: a line is malformed, an address is taken, the list has \
+             groups, or a single voter would remain without standaloneEnabled=false",
+        ),
+        ErrorCode::NewConfigNoQuorum => (
+            StatusCode::SERVICE_UNAVAILABLE,
+            "too few voters of the new list are synchronized with the leader",
+        ),
+        ErrorCode::BadVersion | ErrorCode::ReconfigInProgress => {
+            (StatusCode::SERVICE_UNAVAILABLE, "the server list has changed meanwhile")
+        }
+        _ => {
+            (StatusCode::SERVICE_UNAVAILABLE, "the change was interrupted; its outcome is unknown")
+        }
+    };
+    RouteError::new(status, text).with("code", code.name())
+}
+
+/// Asks the core until it has an answer.
+fn poll<T: Send + 'static>(
+    server: &ServerHandle,
+    timeout: Duration,
+    query: impl Fn(&Peer) -> Option<T> + Copy + Send + 'static,
+) -> Option<T> {
+    let deadline = Instant::now() + timeout;
+    loop {
+        let found = server.query_core(query).flatten();
+        if found.is_some() || Instant::now() >= deadline {
+            return found;
+        }
+        thread::sleep(POLL_INTERVAL);
+    }
+}
+
+/// The established leader and its epoch.
+fn leader_of(peer: &Peer, me: ServerId) -> Option<(ServerId, u32)> {
+    let member = peer.member().filter(|member| member.zab_state() == ZabState::Broadcast)?;
+    Some((member.learner().map_or(me, |(_, leader)| leader), member.current_epoch().0))
+}
+
+fn transfer(server: &ServerHandle, target: Option<ServerId>) -> Result<Value, RouteError> {
+    let me = server.config().ensemble.my_id.unwrap_or(ServerId(0));
+    let refuse = |why: TransferError| {
+        let status = match why {
+            TransferError::NoLeader | TransferError::Busy => StatusCode::SERVICE_UNAVAILABLE,
+            _ => StatusCode::CONFLICT,
+        };
+        let whom = target.map_or("the successor".to_owned(), |id| format!("server {id}"));
+        RouteError::new(status, format!("{whom} cannot take over: {why}"))
+    };
+    let before = server.query_core(move |peer| leader_of(peer, me)).flatten();
+    let (previous, epoch) = before.ok_or_else(|| refuse(TransferError::NoLeader))?;
+    if target == Some(previous) {
+        return Ok(json!({ "leader": previous.0, "previous": previous.0 }));
+    }
+    server.post(Input::Member(member::Input::Transfer { target, is_leaving: false }));
+    let outcome = poll(server, CHANGE_TIMEOUT, move |peer| {
+        let next = leader_of(peer, me).filter(|(_, now)| *now > epoch);
+        next.map(|(leader, _)| Ok(leader)).or_else(|| peer.member()?.transfer_failure().map(Err))
+    });
+    let leader = outcome.unwrap_or(Err(TransferError::NoLeader)).map_err(refuse)?;
+    if leader == previous || target.is_some_and(|target| target != leader) {
+        let text =
+            format!("the transfer has failed, and server {leader} was elected; see the logs");
+        return Err(RouteError::new(StatusCode::CONFLICT, text));
+    }
+    Ok(json!({ "leader": leader.0, "previous": previous.0 }))
+}
+
+impl ServerHandle {
+    /// Lets a follower take over if this server leads. It takes no other role afterwards.
+    pub(crate) fn hand_over_before_stop(&self) {
+        if self.member().is_none_or(|member| member.leading.is_none()) {
+            return;
+        }
+        self.post(Input::Member(member::Input::Transfer { target: None, is_leaving: true }));
+        let failure = poll(self, STOP_TIMEOUT, |peer| {
+            let member = peer.member()?;
+            (!member.is_transferring()).then(|| member.leader().and(member.transfer_failure()))
+        });
+        if let Some(Some(why)) = failure {
+            info!("Stopping without a leader transfer: {why}");
+        }
+    }
+}

@@ -1,0 +1,186 @@
+//! `GET /members`: every server of the list, with what it says about itself in `srvr`.
+
+use std::sync::Arc;
+use std::thread;
+use std::time::Duration;
+
+use axum::extract::State;
+use axum::http::StatusCode;
+use axum::http::header::CONTENT_TYPE;
+use axum::response::{IntoResponse, Response};
+use config::{Member, Role};
+use proto::Zxid;
+use serde_json::{Value, json};
+use tokio::sync::Semaphore;
+use zab::{ServerState, ZabState};
+
+use super::context::Admin;
+use super::handle::ServerHandle;
+use super::member_view::MemberView;
+use super::route_error::RouteError;
+
+const ASK_TIMEOUT: Duration = Duration::from_secs(2);
+
+/// Each listing has a thread for each server.
+static LISTINGS: Semaphore = Semaphore::const_new(4);
+
+/// What is known about a server.
+struct Report {
+    role: &'static str,
+    zxid: Option<Zxid>,
+    version: Option<String>,
+    problem: Option<String>,
+}
+
+pub(super) async fn list(State(admin): State<Arc<Admin>>) -> Response {
+    answer(&LISTINGS, move || Ok(describe(&admin.server))).await
+}
+
+/// Runs `work`, which may block, when one of the `slots` is free.
+pub(super) async fn answer(
+    slots: &'static Semaphore,
+    work: impl FnOnce() -> Result<Value, RouteError> + Send + 'static,
+) -> Response {
+    let slot = slots.acquire().await;
+    let done = tokio::task::spawn_blocking(move || (work(), drop(slot)).0).await;
+    match done.unwrap_or_else(|it| Err(RouteError::new(StatusCode::INTERNAL_SERVER_ERROR, it))) {
+        Ok(body) => ([(CONTENT_TYPE, "application/json")], format!("{body}\n")).into_response(),
+        Err(error) => error.into_response(),
+    }
+}
+
+fn describe(server: &ServerHandle) -> Value {
+    let (config, list, view) = (server.config(), server.status().members(), server.member());
+    let me = config.ensemble.my_id;
+    let report = |member: &Member| match Some(member.id) == me {
+        true => own_report(server, view.as_ref()),
+        false => ask(server, member, view.as_ref()),
+    };
+    let listed = list.members.values().filter(|_| config.is_distributed());
+    let reports: Vec<(&Member, Report)> = thread::scope(|scope| {
+        let spawn = |member| (member, scope.spawn(move || report(member)));
+        let asking: Vec<_> = listed.map(spawn).collect();
+        asking.into_iter().filter_map(|(member, it)| Some((member, it.join().ok()?))).collect()
+    });
+    let leading = reports.iter().find(|(_, report)| report.role == "leader");
+    let established = view.as_ref().filter(|view| view.zab_state == ZabState::Broadcast);
+    let leader = established.and_then(|view| view.leader).or(leading.map(|(member, _)| member.id));
+    let newest = reports.iter().filter_map(|(_, report)| report.zxid).max();
+    let mut members: Vec<Value> = reports
+        .iter()
+        .map(|(member, report)| {
+            let is_voter = member.role == Role::Participant;
+            row(member.id.0, Some(member.to_string()), is_voter, report, newest)
+        })
+        .collect();
+    if !config.is_distributed() {
+        let report = own_report(server, None);
+        members.push(row(me.map_or(0, |id| id.0), None, true, &report, report.zxid));
+    }
+    json!({
+        "server": me.map_or(0, |id| id.0),
+        "standalone": !config.is_distributed(),
+        "leader": leader.map(|id| id.0),
+        "reconfig_enabled": config.ensemble.reconfig_enabled,
+        "config_version": Zxid(list.version).to_string(),
+        "tick_time": config.tick_time_ms,
+        "init_limit": config.ensemble.init_limit_ticks,
+        "sync_limit": config.ensemble.sync_limit_ticks,
+        "members": members,
+    })
+}
+
+fn row(id: i64, address: Option<String>, voter: bool, it: &Report, newest: Option<Zxid>) -> Value {
+    // Earlier epochs are complete on every server that serves.
+    let lag = |(own, newest): (Zxid, Zxid)| match own.epoch() == newest.epoch() {
+        true => newest.counter().saturating_sub(own.counter()),
+        false => newest.counter(),
+    };
+    json!({
+        "id": id,
+        "address": address,
+        "voter": voter,
+        "role": it.role,
+        "zxid": it.zxid.map(|zxid| zxid.to_string()),
+        "lag": it.zxid.zip(newest).map(lag),
+        "version": it.version,
+        "problem": it.problem,
+    })
+}
+
+fn own_report(server: &ServerHandle, view: Option<&MemberView>) -> Report {
+    let role = match view.filter(|view| view.zab_state == ZabState::Broadcast).map(|it| it.state) {
+        _ if !server.config().is_distributed() => "standalone",
+        Some(ServerState::Leading) => "leader",
+        Some(ServerState::Following) => "follower",
+        Some(ServerState::Observing) => "observer",
+        Some(ServerState::Looking) | None => "looking",
+    };
+    let (zxid, version) = (server.tree().last_processed(), short(&server.version().full()));
+    Report { role, zxid: Some(zxid), version: Some(version), problem: None }
+}
+
+fn short(version: &str) -> String {
+    version.split(',').next().unwrap_or_default().chars().take(100).collect()
+}
+
+fn ask(server: &ServerHandle, member: &Member, view: Option<&MemberView>) -> Report {
+    let id = member.id;
+    let peer_host = member.addresses.first().map_or("", |address| &address.host);
+    let listed_host = member.client.as_ref().and_then(|client| client.host.as_deref());
+    let is_wildcard =
+        |host: &&str| host.parse().is_ok_and(|ip: std::net::IpAddr| ip.is_unspecified());
+    let host = listed_host.filter(|host| !is_wildcard(host)).unwrap_or(peer_host);
+    let announced = || server.query_core(move |peer| peer.member()?.client_port_of(id)).flatten();
+    let port = member.client.as_ref().map(|client| client.port).or_else(announced);
+    let answer = match port.or_else(|| usual_port(server, host)) {
+        Some(port) => net::ask_word(host, port, "srvr", ASK_TIMEOUT).map_err(|it| it.to_string()),
+        None => Err("its client port is not in the server list".to_owned()),
+    };
+    let mut report = match answer {
+        Ok(text) => parse(&text),
+        Err(problem) => {
+            let role = if port.is_some() { "unreachable" } else { "unknown" };
+            Report { role, zxid: None, version: None, problem: Some(problem) }
+        }
+    };
+    // What the quorum connections show counts when the client port tells nothing.
+    if let Some(view) =
+        view.filter(|it| it.zab_state == ZabState::Broadcast && report.zxid.is_none())
+    {
+        let learner = view.learners.iter().flatten().find(|it| it.server == id && it.is_synced);
+        report.role = match learner {
+            _ if view.leader == Some(id) => "leader",
+            // A connection outlives its server for a moment, unless the host has refused.
+            Some(learner) if learner.is_follower => "follower",
+            Some(_) => "observer",
+            None if view.leading.is_some() && report.role == "unknown" => "unreachable",
+            None => report.role,
+        };
+    }
+    report
+}
+
+/// Servers on different hosts mostly use the same `clientPort`.
+fn usual_port(server: &ServerHandle, host: &str) -> Option<u16> {
+    let list = server.status().members();
+    let addresses = list.members.values().flat_map(|member| &member.addresses);
+    let is_shared = addresses.filter(|address| address.host == host).count() > 1;
+    u16::try_from(server.client_port()).ok().filter(|_| !is_shared)
+}
+
+fn parse(text: &str) -> Report {
+    let field = |name| text.lines().find_map(|line| line.strip_prefix(name)).map(str::trim);
+    let role = match field("Mode:") {
+        Some("leader") => "leader",
+        Some("follower") => "follower",
+        Some("observer") => "observer",
+        Some("standalone") => "standalone",
+        Some("read-only") => "looking",
+        _ if text.contains("not currently serving") => "looking",
+        _ => "unknown",
+    };
+    let (zxid, version) =
+        (field("Zxid:").and_then(history::parse_zxid), field("Zookeeper version:"));
+    Report { role, zxid, version: version.map(short), problem: None }
+}
