@@ -57,7 +57,8 @@ pub(super) fn write_config(
     let text: String = [HEADER.to_owned()].into_iter().chain(lines).collect();
     write(&path, &text, false)?;
     // Health checks run `zkServer.sh status`, which looks there. It may be read-only.
-    if conf_dir.is_dir() && !same_file::is_same_file(conf_dir, data_dir.join("conf")).unwrap_or(true)
+    if conf_dir.is_dir()
+        && !same_file::is_same_file(conf_dir, data_dir.join("conf")).unwrap_or(true)
     {
         let _ = fs::write(conf_dir.join("zoo.cfg"), text);
     }

@@ -68,7 +68,7 @@ pub fn prepare(variables: &Variables, host_name: &str, root: &Path) -> Result<Pr
             file
         }
         None => {
-            servers::add_to(&mut entries, list, stored_id, host_name);
+            servers::add_to(&mut entries, list, image, stored_id, host_name);
             options.extend(entries.take_secrets());
             options.extend(jaas.map(|text| files::write_jaas(&data_dir, &text)).transpose()?);
             files::write_config(&data_dir, &conf_dir, entries, stored_id)?

@@ -20,10 +20,6 @@ pub(super) fn read(
     let secure_port = variables.get("ZOO_TLS_PORT_NUMBER")?;
     if tls(variables, entries, "ZOO_TLS_CLIENT", "ssl")? {
         entries.set_default("secureClientPort", secure_port.as_deref().unwrap_or("3181"));
-        // Bitnami's image keeps the plaintext port open.
-        if !variables.has("ZOO_SERVERS") {
-            entries.set_default("clientPort", 2181);
-        }
     }
     if tls(variables, entries, "ZOO_TLS_QUORUM", "ssl.quorum")? {
         entries.set("sslQuorum", true);

@@ -2,6 +2,7 @@
 
 use std::collections::BTreeMap;
 
+use super::image::Image;
 use super::settings::{Entries, pairs};
 use super::{Variables, invalid};
 use crate::Error;
@@ -78,7 +79,7 @@ pub(super) fn id_of_host(list: &List, host_name: &str) -> i64 {
 }
 
 /// Adds the list, and a client port if nothing names one.
-pub(super) fn add_to(entries: &mut Entries, list: List, id: i64, host_name: &str) {
+pub(super) fn add_to(entries: &mut Entries, list: List, image: Image, id: i64, host_name: &str) {
     let own_key = format!("server.{id}");
     list.iter().for_each(|(key, line)| entries.set_default(key, line));
     let has_list = entries.0.iter().any(|(key, _)| key.starts_with("server."));
@@ -94,7 +95,9 @@ pub(super) fn add_to(entries: &mut Entries, list: List, id: i64, host_name: &str
         entries.set(&own_key, format!("{host_name}:{ports}"));
         entries.set("quorumListenOnAllIPs", true);
     }
-    let is_tls_only = entries.get("secureClientPort").is_some();
+    // The other images keep their default port open beside the secure one.
+    let is_tls_only =
+        entries.get("secureClientPort").is_some() && (has_list || image == Image::Confluent);
     if !own_line.contains(';') && !is_tls_only {
         entries.set_default("clientPort", CLIENT_PORT);
     }

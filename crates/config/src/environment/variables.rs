@@ -134,9 +134,7 @@ pub(super) fn unquote(text: &str) -> &str {
 /// `ZOOKEEPER_PORT=tcp://10.0.0.1:2181`, `ZOO_SERVICE_HOST`, `ZOO_PORT_2181_TCP_ADDR` and so on.
 fn is_service_link(name: &str, value: &str) -> bool {
     let words: Vec<&str> = name.split('_').collect();
-    let is_port = |words: &[&str]| {
-        matches!(words, ["PORT", port, "TCP" | "UDP" | "SCTP"] if port.parse::<u16>().is_ok())
-    };
+    let is_port = |words: &[&str]| matches!(words, ["PORT", port, "TCP" | "UDP" | "SCTP"] if port.parse::<u16>().is_ok());
     ["tcp://", "udp://", "sctp://"].iter().any(|scheme| value.starts_with(scheme))
         || name.ends_with("_SERVICE_HOST")
         || name.contains("_SERVICE_PORT")

@@ -34,7 +34,10 @@ fn each_image_has_its_syntax_and_directories() {
     let root = Server::new();
     let (official, warnings) = start(&root, &[("ZOO_MY_ID", "3"), ("ZOO_SERVERS", LIST)]).unwrap();
     assert_eq!((ids(&official), port(&official), warnings), ((3, vec![1, 2, 3]), 2181, vec![]));
-    assert_eq!((official.data_log_dir, official.ensemble.init_limit_ticks), (root.path("datalog"), 5));
+    assert_eq!(
+        (official.data_log_dir, official.ensemble.init_limit_ticks),
+        (root.path("datalog"), 5)
+    );
 
     let list = "a:2888:3888::2,0.0.0.0:2888:3888::4;c:2888:3888:observer::7";
     let variables = [("ZOO_SERVER_ID", "4"), ("ZOO_SERVERS", list), ("ZOO_PORT_NUMBER", "2182")];
@@ -51,7 +54,10 @@ fn each_image_has_its_syntax_and_directories() {
     ];
     let (confluent, warnings) = start(&root, &variables).unwrap();
     assert_eq!((ids(&confluent), port(&confluent), warnings), ((1, vec![1, 2, 3]), 22181, vec![]));
-    assert_eq!((confluent.admin.port, confluent.data_log_dir), (9, root.path("var/lib/zookeeper/log")));
+    assert_eq!(
+        (confluent.admin.port, confluent.data_log_dir),
+        (9, root.path("var/lib/zookeeper/log"))
+    );
     assert!(confluent.file_text.contains("autopurge.snapRetainCount=7\n"));
 }
 
