@@ -80,14 +80,19 @@ impl Change {
                 step => step?,
             };
             let new = self.joining.as_ref();
+            let is_absent = |new: &NewServer| {
+                list.member(new.id)
+                    .is_some_and(|it| it.version.is_none() && !it.voter && it.role != "looking")
+            };
             match step {
                 Step::Done => return Ok((list, is_changed)),
                 Step::AddObserver => {
                     ensemble.reconfig(&list, new.map(|new| new.line(false)), None).await?;
                 }
                 Step::Wait(progress) => {
-                    if let Some(new) = new.filter(|_| !std::mem::replace(&mut has_instructed, true))
-                    {
+                    if let Some(new) = new.filter(|new| {
+                        is_absent(new) && !std::mem::replace(&mut has_instructed, true)
+                    }) {
                         instructions::print_start(new, &list, output)?;
                     }
                     ensemble.wait(&progress).await?;
@@ -150,10 +155,18 @@ impl Change {
                 true => check_quorum(&stay, 0).map(|()| Step::AddObserver),
             };
         }
+        let id = new.id;
         if listed.voter {
+            match listed.role.as_str() {
+                // It has lost its data, and comes back at the same address.
+                "unreachable" if self.leaving == Some(id) => {
+                    return check_quorum(&stay, 0).map(|()| Step::AddObserver);
+                }
+                "looking" => return Ok(Step::Wait(format!("server {id} is synchronizing"))),
+                _ => {}
+            }
             return leaving.map_or(Ok(Step::Done), |_| check_quorum(&stay, 0).map(|()| finish));
         }
-        let id = new.id;
         Ok(match (listed.role.as_str(), listed.lag) {
             ("observer", Some(lag)) if lag > LAG_MAX => {
                 Step::Wait(format!("server {id} is {lag} transactions behind"))

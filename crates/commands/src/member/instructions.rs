@@ -20,7 +20,7 @@ pub(super) fn print_start(new: &NewServer, list: &List, output: Output) -> Resul
     ];
     let id = new.id;
     let text = format!(
-        "Server {id} is listed as an observer. Unless it runs, start it with {id} in <dataDir>/myid, \
+        "Server {id} is listed as an observer. Start it with {id} in <dataDir>/myid, \
          the security\nsettings of the others, and this zoo.cfg:\n\n  dataDir=/var/lib/zookeeper\n  \
          {}\n  {}\n\nor, in a container:\n\n  ZOO_MY_ID={id} ZOO_SERVERS='{}' ZOO_CFG_EXTRA='{}' \
          oxkeeper server --from-env\n",

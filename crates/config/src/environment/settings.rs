@@ -92,7 +92,10 @@ impl Entries {
     /// once they have data.
     fn read_confluent(&mut self, variables: &Variables, has_data: bool) -> Result<(), Error> {
         for name in variables.names() {
-            let Some(key) = name.strip_prefix("ZOOKEEPER_").and_then(find_key) else { continue };
+            let key_of = |name: &str| name.strip_prefix("ZOOKEEPER_").and_then(find_key);
+            let stem = name.strip_suffix("_FILE").filter(|_| key_of(name).is_none());
+            let name = stem.unwrap_or(name);
+            let Some(key) = key_of(name) else { continue };
             let is_dir = matches!(key.as_str(), "dataDir" | "dataLogDir");
             // Installations export these for their scripts.
             if matches!(name, "ZOOKEEPER_VERSION" | "ZOOKEEPER_LOG_DIR") || is_dir && has_data {

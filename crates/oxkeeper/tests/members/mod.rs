@@ -8,10 +8,11 @@ use std::process::{Child, Stdio};
 use std::thread;
 use std::time::{Duration, Instant};
 
+use proto::OpCode;
 use rustix::process::{Pid, Signal, kill_process};
 use serde_json::{Value, json};
 use tempfile::TempDir;
-use testkit::client::{Client, Hello};
+use testkit::client::{Client, Hello, request};
 use testkit::process::{free_port, loopback};
 
 use crate::{oxkeeper, texts};
@@ -48,7 +49,7 @@ impl Cluster {
         let list: Vec<_> = (1..=replicas).map(|id| self.line(id)).collect();
         let extra = format!(
             "reconfigEnabled={} admin.serverAddress=127.0.0.1 admin.serverPort={} preAllocSize=64 \
-             forceSync=no oxkeeper.heartbeatTimeoutMs=0 \
+             extendedTypesEnabled=true forceSync=no oxkeeper.heartbeatTimeoutMs=0 \
              DigestAuthenticationProvider.superDigest={SUPER_DIGEST}",
             self.is_dynamic,
             self.ports[id - 1][3]
@@ -142,6 +143,9 @@ fn leadership_moves_on_request_and_on_sigterm() {
     let (mut watcher, mut writer) = (cluster.client(new), cluster.client(old));
     writer.create("/own", b"", 1).unwrap();
     assert!(watcher.exists("/later", true).unwrap().is_none());
+    let mut stale = cluster.client(third);
+    let resume = Hello::resume(stale.greeting());
+    let mut resumed = Client::connect(loopback(cluster.ports[old - 1][0]), &resume).unwrap();
 
     let moved = cluster.json(third, &["transfer-leader", &new.to_string()]);
     assert_eq!(moved, json!({ "leader": new, "previous": old }));
@@ -149,6 +153,9 @@ fn leadership_moves_on_request_and_on_sigterm() {
     writer.create("/later", b"", 0).unwrap();
     watcher.set_data("/own", b"1", 0).unwrap();
     assert_eq!(watcher.events().len(), 1);
+    // The new leader could not tell which of the two connections owns the session.
+    stale.wait_closed().unwrap();
+    resumed.create("/moved", b"", 0).unwrap();
     let (code, _, err) = cluster.member(old, &["transfer-leader", "9"]);
     assert!(code == 1 && err.contains("server 9 cannot take over: it is not a voter"), "{err}");
 
@@ -159,12 +166,20 @@ fn leadership_moves_on_request_and_on_sigterm() {
     cluster.stop(new, Signal::TERM);
     writer.set_data("/own", b"2", 1).unwrap();
 
+    let create =
+        request::create_ttl(Some("/ttl"), Some(b""), Some(&request::open_acl()), 5, 900_000);
+    writer.call(OpCode::CreateTtl, &create).unwrap();
+    writer.delete("/ttl", -1).unwrap();
+
     let shed = cluster.http(old, "POST /commands/shed_connections", r#"{"percentage": 100}"#);
     assert!(shed.contains("\"percentage_requested\" : 100"), "{shed}");
     writer.wait_closed().unwrap();
     assert!(cluster.http(old, "POST /commands/shed", "{}").starts_with("HTTP/1.1 400"));
 
-    assert!(cluster.http(old, "GET /metrics", "").contains("\nhas_leader 1.0\n"));
+    let page = cluster.http(old, "GET /metrics", "");
+    for line in ["has_leader 1.0", "ttl_node_created_count 1.0", "ttl_node_deleted_count 1.0"] {
+        assert!(page.contains(&format!("\n{line}\n")), "{line} in {page}");
+    }
     cluster.stop(third, Signal::KILL);
     let deadline = Instant::now() + Duration::from_secs(60);
     while !cluster.http(old, "GET /metrics", "").contains("\nhas_leader 0.0\n") {
