@@ -13,6 +13,7 @@ mod pgo;
 mod sim;
 mod test;
 mod tidy;
+mod transfer;
 
 use std::ffi::OsString;
 use std::process::ExitCode;
@@ -63,6 +64,8 @@ enum Command {
     Test(test::Args),
     /// Checks layering, forbidden words, licences and generated docs.
     Tidy,
+    /// Measures the time without writes during a leader transfer and a leader's SIGTERM.
+    Transfer(transfer::Args),
 }
 
 fn main() -> Result<ExitCode> {
@@ -82,6 +85,7 @@ fn main() -> Result<ExitCode> {
         Command::Sim(args) => sim::run(&args),
         Command::Test(args) => test::run(&args),
         Command::Tidy => tidy::run(),
+        Command::Transfer(args) => transfer::run(&args),
     }
 }
 

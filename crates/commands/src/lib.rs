@@ -14,6 +14,7 @@ mod history;
 mod id;
 mod limit;
 mod lock;
+mod member;
 mod output;
 mod process;
 mod register;
@@ -56,6 +57,8 @@ pub enum Command {
     Changes(changes::Args),
     /// Show the versions of a node and their differences
     History(history::Args),
+    /// List, add, remove or replace the servers of an ensemble, or move its leader
+    Member(member::Args),
 }
 
 impl Command {
@@ -92,6 +95,9 @@ impl Command {
             }
             Command::History(args) => {
                 execute("history", args.json, FAILURE, async |out| args.run(out).await)
+            }
+            Command::Member(args) => {
+                execute("member", args.json, FAILURE, async |out| args.run(out).await)
             }
             Command::Id(args) => {
                 execute("id", args.connection.json, FAILURE, async |out| args.run(out).await)

@@ -102,7 +102,8 @@ pub(crate) struct Server {
     ///
     /// They may be preceded by -Dname=value properties. JVM flags and --main-class X are
     /// accepted and ignored. Without arguments the server runs on
-    /// 127.0.0.1:2181 with its data in ./oxkeeper-data.
+    /// 127.0.0.1:2181 with its data in ./oxkeeper-data. With --from-env it is configured by the
+    /// environment variables of the official, Bitnami's and Confluent's container images.
     #[arg(allow_hyphen_values = true, trailing_var_arg = true, value_name = "WORD")]
     pub(crate) words: Vec<String>,
 }

@@ -4,7 +4,8 @@ pub(crate) const SERVER: &str = "\
 Examples:
   oxkeeper server conf/zoo.cfg
   oxkeeper server -Dzookeeper.snapCount=50000 conf/zoo.cfg
-  oxkeeper server 2181 /var/lib/zookeeper";
+  oxkeeper server 2181 /var/lib/zookeeper
+  ZOO_MY_ID=1 ZOO_SERVERS='server.1=zk1:2888:3888;2181 ...' oxkeeper server --from-env";
 
 pub(crate) const WORD: &str = "\
 Examples:

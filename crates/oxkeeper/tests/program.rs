@@ -3,6 +3,7 @@
 mod blocked_output;
 #[cfg(target_os = "linux")]
 mod hosts;
+mod members;
 
 use std::io::{BufRead, BufReader, Read, Write};
 use std::path::Path;

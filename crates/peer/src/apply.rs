@@ -51,12 +51,16 @@ impl Peer {
         let header = &record.header;
         assert!(tree.last_processed() < header.zxid, "transactions apply in zxid order");
         self.recorder.record(record, tree);
+        let ttl_count = tree.ttl_count();
         let mismatches = tree.digest_mismatches();
         let applied =
             tree.apply(header, &record.txn, record.digest, watches, &mut self.fan_out.events);
         if tree.digest_mismatches() > mismatches {
             let count = tree.digest_mismatches();
             self.notices.push(Notice::DigestMismatch { zxid: header.zxid, count });
+        }
+        if tree.ttl_count() != ttl_count {
+            self.notices.push(Notice::TtlNodes(tree.ttl_count() as i64 - ttl_count as i64));
         }
         self.outstanding.applied(header.zxid);
         self.memory.applied(header.zxid);

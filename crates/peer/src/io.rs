@@ -77,6 +77,8 @@ pub enum Input {
         /// Its size.
         bytes: u64,
     },
+    /// An operator changes the server list.
+    Reconfigure(Box<crate::Reconfigure>),
     /// A snapshot is requested now.
     SnapshotWanted,
     /// The answer to [`IoItem::ReportActive`].
@@ -356,6 +358,8 @@ pub enum Notice {
     },
     /// For each change that has triggered watches, their number.
     WatchesTriggered(Vec<(EventKind, usize)>),
+    /// A transaction has changed the number of TTL nodes by this much.
+    TtlNodes(i64),
     /// A container or TTL node is to be deleted.
     ContainerSwept {
         /// Its path.

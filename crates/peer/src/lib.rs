@@ -52,7 +52,7 @@ mod settings;
 mod snapshot_policy;
 
 pub use batch_capacity::take_with_capacity;
-pub use ensemble::EnsembleSettings;
+pub use ensemble::{EnsembleSettings, Reconfigure};
 pub use fan_out::EventCursor;
 pub use fence::{Fence, Route};
 pub use frame::Frame;

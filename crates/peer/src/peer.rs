@@ -138,6 +138,18 @@ impl Peer {
         self.now = now;
         self.applied = tree.last_processed();
         self.snapshots.now_ms = now.monotonic_ms;
+        if let Some(input) = self.hold_during_transfer(input) {
+            self.dispatch(input, tree);
+        }
+        self.run_timers(tree);
+        self.drain_member_outputs(tree);
+        self.advance_transfer(tree);
+        // A mismatch is asked about again after the backoff, even if no more writes come.
+        self.verify_tree(tree);
+        self.is_checkpoint_due |= self.checkpoints.poll(now.monotonic_ms, self.committed_upto());
+    }
+
+    pub(crate) fn dispatch(&mut self, input: Input, tree: &DataTree) {
         match input {
             Input::Connect(connect) => self.connect(&connect, tree),
             Input::Requests(batch) => {
@@ -153,6 +165,7 @@ impl Peer {
             Input::SnapshotEnded => self.snapshots.ended = true,
             Input::SnapshotWritten { zxid, bytes } => self.snapshot_written(zxid, bytes),
             Input::SnapshotWanted => self.snapshots.wanted = true,
+            Input::Reconfigure(request) => self.reconfigure(*request, tree),
             Input::Member(input) => self.handle_member_input(input, tree),
             Input::Drained => self.drained(tree),
             Input::Reloaded(restored) => self.reloaded(*restored),
@@ -161,11 +174,6 @@ impl Peer {
             Input::SnapshotUnreadable { zxid } => self.replace_files_upto(zxid),
             Input::Timeout => self.member_timeout(tree),
         }
-        self.run_timers(tree);
-        self.drain_member_outputs(tree);
-        // A mismatch is asked about again after the backoff, even if no more writes come.
-        self.verify_tree(tree);
-        self.is_checkpoint_due |= self.checkpoints.poll(now.monotonic_ms, self.committed_upto());
     }
 
     /// Whether [`Peer::apply`] has work.
@@ -184,6 +192,7 @@ impl Peer {
     pub fn apply(&mut self, tree: &mut DataTree, watches: &mut Watches) {
         self.apply_slice(tree, watches);
         self.distribute_events();
+        self.advance_transfer(tree);
     }
 
     fn apply_slice(&mut self, tree: &mut DataTree, watches: &mut Watches) {
@@ -249,7 +258,10 @@ impl Peer {
     /// When [`Input::Timeout`] is due, on the monotonic clock.
     pub fn poll_timeout(&self) -> Option<i64> {
         let member = self.member().and_then(Member::poll_timeout);
-        [member, self.next_timer_ms(), self.checkpoints.due_ms()].into_iter().flatten().min()
+        [member, self.next_timer_ms(), self.checkpoints.due_ms(), self.clients_kept_until_ms()]
+            .into_iter()
+            .flatten()
+            .min()
     }
 
     /// Reports the memory that the driver holds, which counts towards the memory limit.

@@ -15,8 +15,8 @@ use proto::{
 use tree::{DataTree, data_bytes};
 use zab::leader::Leader;
 
-use crate::memory_budget::{MemoryBudget, MemoryGrowth, PeerMemory};
 use crate::auth::{self, Rules};
+use crate::memory_budget::{MemoryBudget, MemoryGrowth, PeerMemory};
 use crate::outstanding::{NodeState, Outstanding};
 use crate::quota::{self, Growth};
 use crate::sessions::{Owner, Sessions};
@@ -167,7 +167,11 @@ impl Prep<'_> {
             return Err(ErrorCode::NotEmpty);
         }
         let has_owner = node.stat.ephemeral_owner != 0;
-        self.growth.add(path, false, -self.node_bytes(path, &node.data, &AclList::open(), has_owner));
+        self.growth.add(
+            path,
+            false,
+            -self.node_bytes(path, &node.data, &AclList::open(), has_owner),
+        );
         let path: Arc<str> = path.into();
         self.note_delete(path.clone(), &node, parent_path, parent);
         Ok(Txn::Delete { path })

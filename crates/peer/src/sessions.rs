@@ -296,6 +296,35 @@ impl Sessions {
         }
     }
 
+    /// As [`Sessions::begin_role`], after a leader transfer: connected sessions stay connected.
+    pub(crate) fn begin_role_connected(&mut self, now_ms: i64) {
+        self.by_expiry.clear();
+        self.by_id
+            .retain(|_, it| it.committed_timeout_ms.is_some() || it.is_local || it.conn.is_some());
+        for (id, session) in &mut self.by_id {
+            session.owner = session.conn.map(|_| Owner::Here);
+            session.closing = false;
+            session.expires_ms = round_up(now_ms + i64::from(session.timeout_ms), self.tick_ms);
+            self.by_expiry.entry(session.expires_ms).or_default().insert(*id);
+        }
+    }
+
+    /// Whether the session has a connection to this server.
+    pub(crate) fn is_connected(&self, id: SessionId) -> bool {
+        self.by_id.get(&id).is_some_and(|session| session.conn.is_some())
+    }
+
+    /// The sessions with a known owner, by id; `None` is this server.
+    pub(crate) fn owners(&self) -> Vec<(SessionId, Option<LearnerId>)> {
+        let owner = |(id, session): (&SessionId, &Session)| match session.owner? {
+            Owner::Here => Some((*id, None)),
+            Owner::Learner(learner) => Some((*id, Some(learner))),
+        };
+        let mut owners: Vec<_> = self.by_id.iter().filter_map(owner).collect();
+        owners.sort_unstable();
+        owners
+    }
+
     /// Activity at `seen_ms`, which may be earlier than what is known already.
     pub(crate) fn touch(&mut self, id: SessionId, seen_ms: i64) {
         let Some(session) = self.by_id.get(&id) else { return };

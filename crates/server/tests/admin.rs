@@ -54,7 +54,7 @@ fn the_index_links_every_command() {
         assert!(
             page.text().starts_with("<a href=\"/zk/configuration\">configuration</a>\n<br/>\n")
         );
-        assert_eq!(page.text().lines().count(), 56, "28 commands of two lines");
+        assert_eq!(page.text().lines().count(), 58, "29 commands of two lines");
     }
     assert_eq!(get(address, "/commands/ruok").status, 404);
     assert_eq!(get(address, "/zkx").status, 404);

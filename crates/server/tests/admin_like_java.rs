@@ -43,7 +43,20 @@ const COMMANDS: [&str; 25] = [
 ];
 
 /// Metrics that Java does not have.
-const ADDITIONS: &[&str] = &["monitor.log_lines_dropped", "monitor.audit_records_dropped"];
+const ADDITIONS: &[&str] = &[
+    "monitor.audit_records_dropped",
+    "monitor.current_epoch",
+    "monitor.has_leader",
+    "monitor.is_leader",
+    "monitor.last_zxid",
+    "monitor.leader_id",
+    "monitor.log_lines_dropped",
+    "monitor.memory_",
+    "monitor.server_id",
+    "monitor.watch_replays",
+    "monitor.op_count_",
+    "monitor.ttl_node_",
+];
 
 /// The names and types in an answer. Names that are numbers or paths are data.
 fn shape(at: &str, value: &Value, into: &mut BTreeSet<String>) {
@@ -100,7 +113,9 @@ fn every_command_has_the_fields_of_the_java_server() {
     let ours = shapes(ox.server().admin_address().unwrap(), ox.address());
     let theirs = shapes(SocketAddr::from(([127, 0, 0, 1], port)), java.client_addr());
     let missing: Vec<_> = theirs.difference(&ours).collect();
-    let is_addition = |field: &&String| ADDITIONS.iter().any(|name| field.starts_with(name));
+    let is_addition = |field: &&String| {
+        field.contains("server_role") || ADDITIONS.iter().any(|name| field.starts_with(name))
+    };
     let surplus: Vec<_> = ours.difference(&theirs).filter(|field| !is_addition(field)).collect();
     assert!(missing.is_empty() && surplus.is_empty(), "missing {missing:#?}\nsurplus {surplus:#?}");
 }

@@ -132,7 +132,11 @@ fn prometheus_finds_javas_names_and_numbers_that_only_grow() {
     assert_eq!(page.header("content-type"), Some("text/plain; version=0.0.4; charset=utf-8"));
     let page = page.text();
     for lines in [
-        "# HELP znode_count znode_count\n# TYPE znode_count gauge\nznode_count 6.0\n",
+        "\nop_count_create 1.0\n",
+        "\nop_count_get_data 1.0\n",
+        "\nop_count_total 3.0\n",
+        "\nhas_leader 1.0\n",
+        "# HELP znode_count Nodes in the tree.\n# TYPE znode_count gauge\nznode_count 6.0\n",
         "# TYPE commit_count counter\ncommit_count 0.0\n",
         "# TYPE restore_time summary\nrestore_time{quantile=\"0.5\",} NaN\nrestore_time_count 0.0\n",
         "\nupdatelatency_count 2.0\n",
@@ -142,6 +146,8 @@ fn prometheus_finds_javas_names_and_numbers_that_only_grow() {
     ] {
         assert!(page.contains(lines), "{lines} in {page}");
     }
+    let mut helps = page.lines().filter_map(|line| line.strip_prefix("# HELP ")?.split_once(' '));
+    assert_eq!(helps.find(|(name, text)| name == text), None, "add it to help.txt");
     assert_eq!(get(address, "/commands").status, 404);
     assert_eq!(mntr(&server)["write_per_namespace_sum{key=\"app\"}"], "5.0");
 }

@@ -303,6 +303,11 @@ impl DataTree {
         self.owners.sweep(cursor).map(|(id, next)| (NodeId(id), next))
     }
 
+    /// How many TTL nodes there are.
+    pub fn ttl_count(&self) -> usize {
+        self.owners.ttl_count()
+    }
+
     /// The number of nodes below `path`; 0 if there is none.
     ///
     /// Java counts by names that start with `path/`, so for the empty path `/` itself counts.

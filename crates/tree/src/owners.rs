@@ -99,6 +99,10 @@ impl Owners {
         self.containers.iter().copied()
     }
 
+    pub(crate) fn ttl_count(&self) -> usize {
+        self.ttls.len()
+    }
+
     pub(crate) fn ttls(&self) -> impl Iterator<Item = u32> {
         self.ttls.iter().copied()
     }

@@ -45,6 +45,9 @@ const ADDITIONS: &[&str] = &[
     "zk_data_needs_repair",
     "zk_tenant_",
     "zk_memory_",
+    "zk_watch_replays",
+    "zk_op_count_",
+    "zk_ttl_node_",
     "zk_log_lines_dropped",
     "zk_audit_records_dropped",
 ];

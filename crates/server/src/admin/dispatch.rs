@@ -9,18 +9,18 @@ use axum::extract::{Query, Request, State};
 use axum::http::header::{ALLOW, CONTENT_TYPE};
 use axum::http::{Method, StatusCode};
 use axum::response::{IntoResponse, Response};
-use axum::routing::get;
+use axum::routing::{get, post};
 use axum::{Extension, Router};
 use tokio::sync::mpsc;
 use tokio::task::spawn_blocking;
 use tracing::{info, warn};
 
 use super::body::{Download, Upload, feed};
-use super::commands::{self, Action, Command};
+use super::commands::{self, Action, Command, PostHandler};
 use super::context::{Admin, Caller, CommandRequest};
 use super::handle::ServerHandle;
 use super::json::{Fields, Json, fields};
-use super::{auth, gauges, health, load, log_level, top_paths};
+use super::{auth, gauges, health, load, log_level, member_changes, member_list, top_paths};
 use crate::observe::metrics::{Counter, prometheus};
 use crate::observe::snapshot_status::SnapshotFile;
 
@@ -29,9 +29,9 @@ const UPLOAD_CHUNKS: usize = 16;
 const NOT_SERVING: &str = "This ZooKeeper instance is not currently serving requests";
 /// Java replaces the tree of one member, which then diverges from the others.
 const NOT_IN_ENSEMBLE: &str = "a running ensemble cannot be restored: stop all its members; on each, \
-                               move version-2 out of dataDir and dataLogDir, and put the snapshot \
-                               into a new version-2 in dataDir as snapshot.<last_zxid in hex>; \
-                               then start them";
+                               move version-2 out of dataDir and dataLogDir, and run `oxkeeper \
+                               restore`, or put the snapshot into a new version-2 in dataDir as \
+                               snapshot.<last_zxid in hex>; then start them";
 
 /// The routes of the admin port.
 pub(super) fn router(admin: Arc<Admin>) -> Router {
@@ -39,6 +39,9 @@ pub(super) fn router(admin: Arc<Admin>) -> Router {
         .route("/livez", get(health::live))
         .route("/readyz", get(health::ready))
         .route("/log_level", get(log_level::get).put(log_level::put))
+        .route("/members", get(member_list::list))
+        .route("/members/reconfig", post(member_changes::reconfig))
+        .route("/members/transfer-leader", post(member_changes::transfer_leader))
         .route("/metrics", get(metrics))
         .route(tenancy::query::ROUTE, get(load::get))
         .route("/changes", get(super::changes::get))
@@ -129,6 +132,9 @@ async fn run(admin: Arc<Admin>, caller: Caller, name: &str, request: Request) ->
             run_handler(admin, name, handler, query(&request)).await
         }
         Action::Snapshot if !is_post => snapshot(admin, name, query(&request)).await,
+        Action::Post(handler) if is_post => {
+            run_post(admin, name, handler, request.into_body()).await
+        }
         Action::Restore if is_post => run_restore(admin, name, request.into_body()).await,
         _ => {
             let method = if is_post { "GET" } else { "POST" };
@@ -169,6 +175,18 @@ async fn run_handler(
     let run_handler = move || handler(&CommandRequest { server: &admin.server, query: &query });
     match spawn_blocking(run_handler).await {
         Ok(data) => answer(StatusCode::OK, name, data, None),
+        Err(_) => failed(name),
+    }
+}
+
+async fn run_post(admin: Arc<Admin>, name: &str, handler: PostHandler, body: Body) -> Response {
+    const BODY_MAX_BYTES: usize = 4096;
+    let Ok(body) = axum::body::to_bytes(body, BODY_MAX_BYTES).await else {
+        let text = "the request body is incomplete, or longer than 4096 bytes";
+        return answer(StatusCode::BAD_REQUEST, name, Fields::new(), Some(text));
+    };
+    match spawn_blocking(move || handler(&admin.server, &body)).await {
+        Ok((status, data)) => answer(status, name, data, None),
         Err(_) => failed(name),
     }
 }

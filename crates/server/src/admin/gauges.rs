@@ -61,6 +61,8 @@ fn read(server: &ServerHandle) -> Readings {
     read_tree(server, &mut readings);
     memory::read(server, &mut readings);
     read_member(server, &mut readings);
+    super::role_gauges::read(server, &mut readings);
+    readings.push(("op_count_total", Reading::Counter(server.metrics().op_count_total())));
     readings
 }
 

@@ -24,7 +24,7 @@ use crate::observe::snapshot_status::SnapshotFile;
 use crate::observe::stats::ServerStats;
 use crate::pipeline::{ClientSink, CoreHandle, Restore};
 use crate::shared::Shared;
-use crate::status::Status;
+use crate::status::{State, Status};
 
 /// How long another thread may take to answer a query.
 const QUERY_TIMEOUT: Duration = Duration::from_secs(5);
@@ -191,10 +191,24 @@ impl ServerHandle {
         &self,
         query: impl FnOnce(&Peer) -> T + Send + 'static,
     ) -> Option<T> {
+        // The core does not run before the data is loaded.
+        if self.status().state() == State::Starting {
+            return None;
+        }
         let (reply, result) = mpsc::channel();
         // The caller may have timed out.
         self.core.inspect(move |peer| drop(reply.send(query(peer))));
         result.recv_timeout(QUERY_TIMEOUT).ok()
+    }
+
+    /// Queues an input for the core.
+    pub(super) fn post(&self, input: Input) {
+        self.core.post(input);
+    }
+
+    /// Closes a client's connection; its session stays valid.
+    pub(super) fn close_connection(&self, conn: peer::ConnId) {
+        self.clients.send(conn.io(), IoMessage::Close(conn));
     }
 
     /// Resets the counters of all connections, or of those on one kind of port.

@@ -40,6 +40,8 @@ pub(crate) enum IoMessage {
     LimitsChanged,
     /// Reset the counters of all connections, or of those on one kind of port (`crst`).
     ResetStats { are_secure: Option<bool> },
+    /// Close one connection (`shed_connections`).
+    Close(ConnId),
     /// Close the connections of all clients: there is no leader, or another tree is restored.
     DisconnectAll,
     /// Close all connections and exit.

@@ -3,7 +3,7 @@ use std::sync::atomic::Ordering::Relaxed;
 use super::info::Answered;
 use super::namespaces::Namespaces;
 use crate::clock::Clock;
-use crate::observe::metrics::{Advanced, Counter, Metrics};
+use crate::observe::metrics::{Advanced, Counter, Metrics, OpCounts};
 use crate::observe::stats::ServerStats;
 
 /// The statistics of one round of an I/O thread, accumulated locally to avoid contention on the
@@ -21,6 +21,7 @@ pub(super) struct LocalStats {
     response_min: i64,
     response_max: i64,
     responses: u32,
+    ops: OpCounts,
     all_ms: Vec<i64>,
     reads_ms: Vec<i64>,
     updates_ms: Vec<i64>,
@@ -48,6 +49,7 @@ impl LocalStats {
     }
 
     pub(super) fn answered(&mut self, request: &Answered) {
+        self.ops.add(request.op);
         self.all_ms.push(request.latency_ms);
         if request.op.is_write() {
             self.updates_ms.push(request.latency_ms);
@@ -76,6 +78,7 @@ impl LocalStats {
             metrics.count(Counter::ResponseBytes, self.response_bytes - self.watch_bytes);
             metrics.count(Counter::WatchBytes, self.watch_bytes);
         }
+        self.ops.publish(metrics);
         stats.latency.add_all(&self.all_ms);
         metrics.advanced(Advanced::Readlatency).add_all(&self.reads_ms);
         metrics.advanced(Advanced::Updatelatency).add_all(&self.updates_ms);

@@ -243,6 +243,7 @@ impl<'a> IoThread<'a> {
                         })
                         .for_each(|conn| conn.stats.reset());
                 }
+                IoMessage::Close(conn) => self.close(conn),
                 IoMessage::DisconnectAll => self.disconnect_all(),
                 IoMessage::Stop => self.is_stopping = true,
             }

@@ -60,6 +60,8 @@ pub(crate) fn report(notice: &Notice, metrics: &Metrics, status: &Status) {
             limit_bytes >> 20
         ),
         Notice::WatchesTriggered(changes) => metrics.watches_triggered(changes),
+        Notice::TtlNodes(added @ 0..) => metrics.count(Counter::TtlNodeCreatedCount, *added),
+        Notice::TtlNodes(added) => metrics.count(Counter::TtlNodeDeletedCount, -added),
         Notice::ContainerSwept { path } => {
             info!("Attempting to delete candidate container: {path}");
         }
@@ -67,6 +69,10 @@ pub(crate) fn report(notice: &Notice, metrics: &Metrics, status: &Status) {
             established(&status.members(), *state, *leader, *epoch)
         }
         Notice::Repair(notice) => repair(&status.members(), notice),
+        Notice::LeadingEnded(zab::leader::Ended::Transferred(to))
+        | Notice::FollowingEnded(zab::learner::Ended::Transferred(to)) => {
+            info!("Leader transfer: {} takes over", server(&status.members(), *to));
+        }
         Notice::LeadingEnded(why) => warn!("Leader shutting down: {why}"),
         Notice::DecidesAlone(true) => warn!(
             "The other voter is unreachable and the oracle allows this server to commit alone: \

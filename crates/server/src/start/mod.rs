@@ -46,6 +46,7 @@ pub struct Server {
     pipeline: Pipeline,
     io: Vec<JoinHandle<()>>,
     admin: AdminServer,
+    handle: Arc<ServerHandle>,
     is_binding: Option<Arc<AtomicBool>>,
     _lock: DirsLock,
 }
@@ -129,6 +130,7 @@ impl Server {
             pipeline,
             io,
             admin,
+            handle,
             is_binding,
             _lock: lock,
         })
@@ -157,6 +159,12 @@ impl Server {
     /// The addresses of the Prometheus provider, if configured; the HTTP port first.
     pub fn metrics_addresses(&self) -> &[SocketAddr] {
         &self.admin.metrics_addresses
+    }
+
+    /// Lets a follower take over if this server leads, within two seconds. To be followed by
+    /// [`Server::stop`].
+    pub fn hand_over(&self) {
+        self.handle.hand_over_before_stop();
     }
 
     /// Stops in order: clients, quorum connections (so that failover starts at once), the pipeline,

@@ -7,9 +7,9 @@ use std::time::{Duration, Instant};
 
 use history::Error;
 use jute::Reader;
-use peer::{ConnId, OUT_OF_MEMORY};
 use peer::changes::MissedEvents;
 use peer::read::{self, Client};
+use peer::{ConnId, OUT_OF_MEMORY};
 use proto::{Id, ReplyHeader, SessionId, SetWatches, Zxid};
 use tracing::debug;
 use tree::DataTree;
@@ -206,7 +206,8 @@ impl Replayer<'_> {
         let mut serve = |request: &Request, op, body: &[u8], frames: &mut Vec<u8>| {
             let mut watches = self.shared.watches();
             self.shared.memory.update_watches(&mut watches);
-            let served = read::serve(tree, &mut &mut *watches, &client, request.xid, op, body, frames);
+            let served =
+                read::serve(tree, &mut &mut *watches, &client, request.xid, op, body, frames);
             has_lost_watches |= served.err == OUT_OF_MEMORY;
             if request.omits_reply {
                 frames.truncate(frames.len() - 4 - ReplyHeader::LEN);
@@ -227,7 +228,13 @@ impl Replayer<'_> {
             job.requests.iter().for_each(|it| serve(it, it.op, &it.body, &mut frames));
         }
         let answered = job.requests.iter().map(|it| (it.op, it.xid, it.received_us)).collect();
-        let replayed = Replayed { conn: job.conn, frames, zxid: tree.last_processed(), has_lost_watches, answered };
+        let replayed = Replayed {
+            conn: job.conn,
+            frames,
+            zxid: tree.last_processed(),
+            has_lost_watches,
+            answered,
+        };
         self.clients.send(job.conn.io(), IoMessage::Replayed(replayed));
         job.is_answered.store(true, SeqCst);
     }

@@ -121,7 +121,13 @@ impl RequestHandler<'_> {
             ids: conn.ids.clone(),
             timeout_ms: conn.timeout_ms,
             received: replay.receipts.received_before(conn),
-            request: Request { xid, op, body: body.into(), received_us: self.now_us, omits_reply: conn.omits_reply },
+            request: Request {
+                xid,
+                op,
+                body: body.into(),
+                received_us: self.now_us,
+                omits_reply: conn.omits_reply,
+            },
         });
         Some(Taken::Yes)
     }

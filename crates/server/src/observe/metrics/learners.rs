@@ -106,7 +106,10 @@ impl Metrics {
             }
             FromLearner::Revalidate { .. } => self.count(Counter::RevalidateCount, 1),
             FromLearner::Request(_) => stats.requests += 1,
-            FromLearner::AckEpoch { .. } | FromLearner::Ping { .. } | FromLearner::Heartbeat => {}
+            FromLearner::AckEpoch { .. }
+            | FromLearner::Ping { .. }
+            | FromLearner::Heartbeat
+            | FromLearner::Transfer(_) => {}
         }
     }
 

@@ -6,10 +6,12 @@
 
 mod buffer_stats;
 mod ensemble;
+mod help;
 mod keyed;
 mod learners;
 pub(crate) mod mntr;
 mod names;
+mod op_counts;
 mod pipeline;
 mod process;
 pub(crate) mod prometheus;
@@ -25,6 +27,7 @@ use config::MetricsProvider;
 pub(crate) use buffer_stats::BufferStats;
 pub(crate) use keyed::{Keyed, namespace};
 pub(crate) use names::{Advanced, Basic, Counter, KeyedCounter, KeyedSummary};
+pub(crate) use op_counts::OpCounts;
 pub(crate) use readings::{Number, Reading, Readings};
 pub(crate) use summary::{Percentiles, Samples, Summary, share};
 

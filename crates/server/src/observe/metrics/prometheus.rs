@@ -57,7 +57,8 @@ pub(crate) fn page(mut readings: Readings, with_process: bool) -> String {
             Reading::Counter(_) | Reading::Counters(_) => "counter",
             Reading::Summary(..) | Reading::Summaries(..) => "summary",
         };
-        let _ = writeln!(out, "# HELP {name} {name}\n# TYPE {name} {kind}");
+        let help = super::help::of(name).unwrap_or(name);
+        let _ = writeln!(out, "# HELP {name} {help}\n# TYPE {name} {kind}");
         samples(name, &reading, &mut |sample| sample.line(&mut out));
     }
     out
