@@ -51,6 +51,7 @@ const ADDITIONS: &[&str] = &[
     "monitor.last_zxid",
     "monitor.leader_id",
     "monitor.log_lines_dropped",
+    "monitor.max_follower_lag",
     "monitor.memory_",
     "monitor.server_id",
     "monitor.watch_replays",
