@@ -263,8 +263,9 @@ fn every_command_has_an_example_in_its_help() {
     assert_eq!(code, 0);
     assert!(out.contains("oxkeeper server conf/zoo.cfg"), "{out}");
     let commands = out.split("Commands:\n").nth(1).unwrap().split("\n\n").next().unwrap();
-    let names: Vec<&str> =
-        commands.lines().filter_map(|line| line.split_whitespace().next()).collect();
+    // A wrapped description continues with a deeper indent.
+    let rows = commands.lines().filter(|line| !line.starts_with("   "));
+    let names: Vec<&str> = rows.filter_map(|line| line.split_whitespace().next()).collect();
     assert!(names.contains(&"txnlog") && names.contains(&"doctor"), "{names:?}");
     assert_eq!(texts(&run(&["help"])).1, out);
     for name in names.into_iter().filter(|name| *name != "help") {
