@@ -11,8 +11,9 @@ use testkit::client::{self, Body, Client, Hello, request};
 /// The node everything is below.
 pub const ROOT: &str = "/proof";
 
-/// Needs `maxSessionTimeout` of at least this.
-pub const HELD_TIMEOUT_MS: i32 = 100_000;
+/// These sessions send no pings, so it must outlast a test on a busy machine. Needs
+/// `maxSessionTimeout` of at least this.
+pub const HELD_TIMEOUT_MS: i32 = 600_000;
 /// Needs `minSessionTimeout` of at most this.
 pub const DOOMED_TIMEOUT_MS: i32 = 2_000;
 
