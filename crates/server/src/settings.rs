@@ -132,10 +132,15 @@ pub(crate) fn files(
 }
 
 pub(crate) fn history(config: &Config) -> History {
-    const RECENT_MAX_BYTES: usize = 64 << 20;
     let files =
         LogFiles::new(Arc::new(OsVfs), data_dirs(config), limits(config), initial_counter(config));
-    History::new(files, RECENT_MAX_BYTES, replays_watches(config))
+    History::new(files, recent_history_bytes(memory_limit(config)), replays_watches(config))
+}
+
+/// The budget does not count recent transactions, so they must fit into the margin above the limit.
+fn recent_history_bytes(memory_limit: Option<usize>) -> usize {
+    const MAX_BYTES: usize = 64 << 20;
+    memory_limit.map_or(MAX_BYTES, |limit| (limit / 8).min(MAX_BYTES))
 }
 
 pub(crate) fn replays_watches(config: &Config) -> bool {
@@ -235,6 +240,12 @@ fn algorithm(algorithm: DigestAlgorithm) -> Algorithm {
 #[cfg(test)]
 mod tests {
     use super::*;
+
+    #[test]
+    fn recent_history_shrinks_with_a_small_memory_limit() {
+        let sizes = [Some(200 << 20), Some(1 << 30), None].map(recent_history_bytes);
+        assert_eq!(sizes, [25 << 20, 64 << 20, 64 << 20]);
+    }
 
     #[test]
     fn the_default_number_of_io_threads_follows_the_processors() {
