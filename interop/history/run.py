@@ -6,72 +6,19 @@ Exit code: 0 passed, 1 failed, 2 a peer is missing.
 import argparse
 import contextlib
 import json
-import pathlib
 import random
 import signal
 import subprocess
 import sys
-import tempfile
 import threading
 import time
 from collections.abc import Iterator
 
 import peers
+from ensembles import ensemble, expect
 
 # Only a failing run waits this long.
 TIMEOUT_S = 900
-
-
-class Ensemble:
-    def __init__(self, folder: pathlib.Path, settings: str) -> None:
-        self.folder = folder
-        first = peers.free_ports(12)
-        self.ports = [first, first + 1, first + 2]
-        self.admin = ",".join(f"127.0.0.1:{port + 9}" for port in self.ports)
-        self.processes: dict[int, subprocess.Popen[bytes]] = {}
-        members = "".join(f"server.{n}=127.0.0.1:{port + 3}:{port + 6}\n" for n, port in enumerate(self.ports, 1))
-        for number, port in enumerate(self.ports, 1):
-            data = folder / str(port)
-            data.mkdir()
-            (data / "myid").write_text(str(number))
-            (data / "zoo.cfg").write_text(
-                f"tickTime=1000\ninitLimit=20\nsyncLimit=20\nmaxSessionTimeout=60000\ndataDir={data}\n"
-                f"clientPort={port}\nclientPortAddress=127.0.0.1\nmaxClientCnxns=0\npreAllocSize=1024\n"
-                f"admin.serverAddress=127.0.0.1\nadmin.serverPort={port + 9}\n{members}{settings}"
-            )
-
-    def start(self, port: int) -> None:
-        args, env = peers.server_command("ox", self.folder / str(port) / "zoo.cfg")
-        with open(self.folder / str(port) / "server.out", "ab") as log:
-            self.processes[port] = subprocess.Popen(args, env=env, stdout=log, stderr=log)
-
-    def kill(self, port: int) -> None:
-        process = self.processes.pop(port)
-        process.kill()
-        process.wait()
-
-    def print_diagnostics(self) -> None:
-        for port in self.ports:
-            log = (self.folder / str(port) / "server.out").read_text().splitlines()
-            print(f"== server {port}", *log[-20:], peers.four_letter_word(port, "srvr"), sep="\n", file=sys.stderr)
-
-    def wait_until_serving(self) -> None:
-        for port in self.ports:
-            peers.wait_until_serving(port, self.processes[port])
-
-
-@contextlib.contextmanager
-def ensemble(settings: str) -> Iterator[Ensemble]:
-    with tempfile.TemporaryDirectory(prefix="history-") as folder:
-        servers = Ensemble(pathlib.Path(folder), settings)
-        try:
-            for port in servers.ports:
-                servers.start(port)
-            servers.wait_until_serving()
-            yield servers
-        finally:
-            for port in list(servers.processes):
-                servers.kill(port)
 
 
 @contextlib.contextmanager
@@ -94,14 +41,12 @@ def java(main_class: str, *args: object) -> list[str]:
     return ["java", *flags, "-cp", class_path, main_class, *map(str, args)]
 
 
-def expect(condition: bool, failure: str) -> None:
-    if not condition:
-        raise AssertionError(failure)
-
-
 def disconnect_watchers(is_on: bool, clients: int, disconnects: int) -> tuple[int, str]:
     settings = f"oxkeeper.watchReplay={str(is_on).lower()}\n"
-    with ensemble(settings) as servers, running(java("WatchReplay", clients, disconnects, *servers.ports)) as peer:
+    with (
+        ensemble(settings=settings) as servers,
+        running(java("WatchReplay", clients, disconnects, *servers.ports)) as peer,
+    ):
         output = peer.communicate()[0].strip()
         if is_on and peer.returncode != 0:
             servers.print_diagnostics()
@@ -156,10 +101,9 @@ class Consumer:
 def check_feed(is_full: bool) -> str:
     changes, rounds = (1_000_000, 200) if is_full else (20_000, 20)
     # A member that catches up by snapshot has no older history, so all catch up from logs.
-    with ensemble("snapCount=2000\nsnapshotSizeFactor=1000000\n") as servers:
-        connect_string = ",".join(f"127.0.0.1:{port}" for port in servers.ports)
+    with ensemble(settings="snapCount=2000\nsnapshotSizeFactor=1000000\n") as servers:
         consumer, restarts, kills = Consumer(), 0, 0
-        with running(java("FeedWriter", connect_string, changes)) as writer:
+        with running(java("FeedWriter", servers.servers, changes)) as writer:
             while "/feed/end" not in consumer.versions:
                 restarts += 1
                 port = random.choice(servers.ports) if restarts % 5 == 0 else None

@@ -1,74 +1,17 @@
-"""Three servers on loopback whose leader can be killed, and proxies that cut clients off."""
+"""Faults of an ensemble: a killed leader, and proxies that cut clients off."""
 
 import asyncio
 import contextlib
-import pathlib
-import subprocess
-import tempfile
-from collections.abc import Iterator
 
-import peers
-from programs import eventually
+from ensembles import Ensemble
 
 
-class Ensemble:
-    def __init__(self, kind: str, folder: pathlib.Path) -> None:
-        self.kind, self.folder = kind, folder
-        first = peers.free_ports(9)
-        self.ports = [first, first + 1, first + 2]
-        self.servers = ",".join(f"127.0.0.1:{port}" for port in self.ports)
-        self.processes: dict[int, subprocess.Popen[bytes]] = {}
-        members = "".join(f"server.{n}=127.0.0.1:{port + 3}:{port + 6}\n" for n, port in enumerate(self.ports, 1))
-        for number, port in enumerate(self.ports, 1):
-            data = folder / str(port)
-            data.mkdir()
-            (data / "myid").write_text(str(number))
-            (data / "zoo.cfg").write_text(
-                f"tickTime=1000\ninitLimit=20\nsyncLimit=10\nmaxSessionTimeout=60000\ndataDir={data}\n"
-                f"clientPort={port}\nclientPortAddress=127.0.0.1\nmaxClientCnxns=0\n"
-                f"admin.enableServer=false\n{members}"
-            )
-
-    def start(self, port: int) -> None:
-        args, env = peers.server_command(self.kind, self.folder / str(port) / "zoo.cfg")
-        with open(self.folder / str(port) / "server.out", "ab") as log:
-            self.processes[port] = subprocess.Popen(args, env=env, stdout=log, stderr=log)
-
-    def kill(self, port: int) -> None:
-        process = self.processes.pop(port)
-        process.kill()
-        process.wait()
-
-    async def leader(self) -> int:
-        """Waits until all three serve."""
-        modes: list[str] = []
-
-        async def all_serve() -> bool:
-            modes[:] = [await asyncio.to_thread(peers.four_letter_word, port, "srvr") for port in self.ports]
-            return all("Mode: " in mode for mode in modes) and any("Mode: leader" in mode for mode in modes)
-
-        await eventually(all_serve, "all servers serve")
-        return next(port for port, mode in zip(self.ports, modes, strict=True) if "Mode: leader" in mode)
-
-    async def kill_and_restart_leader(self) -> None:
-        port = await self.leader()
-        self.kill(port)
-        await asyncio.sleep(1)
-        self.start(port)
-        await self.leader()
-
-
-@contextlib.contextmanager
-def ensemble(kind: str) -> Iterator[Ensemble]:
-    with tempfile.TemporaryDirectory(prefix="recipes-") as folder:
-        servers = Ensemble(kind, pathlib.Path(folder))
-        try:
-            for port in servers.ports:
-                servers.start(port)
-            yield servers
-        finally:
-            for port in list(servers.processes):
-                servers.kill(port)
+async def kill_and_restart_leader(ensemble: Ensemble) -> None:
+    port = await asyncio.to_thread(ensemble.leader)
+    ensemble.kill(port)
+    await asyncio.sleep(1)
+    ensemble.start(port)
+    await asyncio.to_thread(ensemble.leader)
 
 
 class Link:

@@ -16,7 +16,8 @@ import signal
 import sys
 
 import programs
-from cluster import Ensemble, Link
+from cluster import Link, kill_and_restart_leader
+from ensembles import Ensemble
 from fenced_resource import Hold, Resource
 from programs import TIMEOUT_S, eventually, expect, run, running
 
@@ -110,7 +111,7 @@ class Contention:
                 self.links[hold.name].is_up.set()
             case "kill leader":
                 hold.may_proceed.set()
-                await self.ensemble.kill_and_restart_leader()
+                await kill_and_restart_leader(self.ensemble)
         hold.is_endless = False
 
     async def _freeze(self, hold: Hold, pid: int) -> None:

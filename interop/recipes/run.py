@@ -9,15 +9,14 @@ import signal
 import sys
 
 import benchmark
-import cluster
 import contention
+import ensembles
 import peers
 import sharing
 
 
 async def test(kind: str, only: str | None, is_full: bool) -> None:
-    with cluster.ensemble(kind) as ensemble:
-        await ensemble.leader()
+    with ensembles.ensemble(kind) as ensemble:
         if only != "contention":
             await sharing.check(ensemble.servers)
         if only != "sharing":
