@@ -1,5 +1,6 @@
 //! What developers run: `cargo xtask <command>`.
 
+mod applications;
 mod backup;
 mod bench;
 mod client_features;
@@ -31,6 +32,8 @@ struct Args {
 
 #[derive(Debug, Subcommand)]
 enum Command {
+    /// Runs Kafka and HBase on three servers whose leader is killed under load.
+    Applications(applications::Args),
     /// Benchmarks Oxkeeper against the Java server or against another Oxkeeper program.
     Bench(bench::Args),
     /// Measures the lag and cost of a backup, and the speed of restore and undelete.
@@ -70,6 +73,7 @@ enum Command {
 
 fn main() -> Result<ExitCode> {
     match Args::parse().command {
+        Command::Applications(args) => applications::run(&args),
         Command::Bench(args) => bench::run(&args),
         Command::BenchBackup(args) => backup::bench(&args),
         Command::CheckClient => client_features::run(),
