@@ -177,7 +177,9 @@ impl IoThread<'_> {
             CloseReason::Expired => info!("Expiring session {session} of {address}"),
             CloseReason::OutOfMemory => {
                 self.shared.metrics.count(Counter::MemoryClosedConnections, 1);
-                warn!("Refusing a new session for {address}: oxkeeper.memoryLimit is reached");
+                if self.shared.memory.refusal_log.should_log("session", conn.address.ip()) {
+                    warn!("Refusing a new session for {address}: oxkeeper.memoryLimit is reached");
+                }
             }
             CloseReason::NotServing => {
                 debug!("Closing the connection from {address}: there is no leader")

@@ -2,6 +2,7 @@
 
 use std::sync::atomic::{AtomicUsize, Ordering::Relaxed};
 
+use net::LogRateLimiter;
 use tree::{DataTree, Watches};
 
 /// The program, its threads and the requests in flight count as this fraction of the limit, up to
@@ -31,6 +32,8 @@ pub(crate) struct MemoryUsage {
     watches: AtomicUsize,
     connections: AtomicUsize,
     unsent: AtomicUsize,
+    /// A refused client tries again at once.
+    pub(crate) refusal_log: LogRateLimiter,
 }
 
 impl MemoryUsage {
