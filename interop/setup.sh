@@ -2,9 +2,9 @@
 # Prepares the real peers that the interop tests talk to, through the ordinary clients (mvn, pip,
 # apt-get, micromamba). Safe to run again: what is already there is kept, so a second run takes a moment.
 #
-#   interop/setup.sh [java] [kazoo] [ccli] [apache] [kerberos] [hosts] [s3] [curator] [windows]
+#   interop/setup.sh [java] [kazoo] [ccli] [apache] [kerberos] [hosts] [s3] [prometheus] [curator] [windows]
 #
-# No argument: the first seven.
+# No argument: the first eight.
 #
 #   java   Apache ZooKeeper 3.9.5, its server and zkCli, with the libraries they run with
 #   kazoo  a Python environment with kazoo and its test tools, and kazoo's source release
@@ -13,6 +13,7 @@
 #   kerberos  MIT's Kerberos server and programs, and Python's module for its library
 #   hosts  ip and strace, which stage other hosts and file systems
 #   s3     SeaweedFS, the S3 server that backups are tested against
+#   prometheus  Prometheus and promtool
 #   curator  Apache Curator's own tests, and what makes them run against another server
 #   windows  what builds programs for Windows, and Wine, which runs them
 #
@@ -247,6 +248,29 @@ setup_s3() {
   echo "s3     $stamp: $dir/s3/bin/weed"
 }
 
+# Unpacked, not installed: an installed Prometheus would be started with the machine.
+setup_prometheus() {
+  local stamp=prometheus-1
+  if ! is_done prometheus "$stamp"; then
+    have apt-get && have dpkg-deb ||
+      { miss prometheus "Prometheus comes from Debian's package and there is no apt-get here"; return; }
+    rm -rf "$dir/prometheus"
+    mkdir -p "$dir/prometheus"
+    download_prometheus || { [ "$(id -u)" = 0 ] && apt-get update >>"$log" 2>&1 && download_prometheus; } ||
+      { miss prometheus "apt-get could not download and unpack prometheus"; return; }
+    echo "$stamp" >"$dir/prometheus/stamp"
+  fi
+  echo "prometheus $("$dir/prometheus/usr/bin/prometheus" --version 2>&1 | head -n 1): $dir/prometheus"
+}
+
+# Later Debian releases have promtool in a package of its own.
+download_prometheus() {
+  (
+    cd "$dir/prometheus" && apt-get download prometheus && dpkg-deb -x prometheus_*.deb . &&
+      { [ -x usr/bin/promtool ] || { apt-get download promtool && dpkg-deb -x promtool_*.deb .; }; }
+  ) >>"$log" 2>&1
+}
+
 setup_windows() {
   { have wine && have x86_64-w64-mingw32-gcc; } || apt_install gcc-mingw-w64-x86-64-posix wine wine64 ||
     { miss windows "no wine or no x86_64-w64-mingw32-gcc command; install Wine and MinGW"; return; }
@@ -257,12 +281,12 @@ setup_windows() {
 }
 
 : >"$log"
-[ $# -gt 0 ] || set -- java kazoo ccli apache kerberos hosts s3
+[ $# -gt 0 ] || set -- java kazoo ccli apache kerberos hosts s3 prometheus
 for peer in "$@"; do
   case $peer in
-    java | kazoo | ccli | apache | curator | kerberos | hosts | s3 | windows) "setup_$peer" ;;
+    java | kazoo | ccli | apache | curator | kerberos | hosts | s3 | prometheus | windows) "setup_$peer" ;;
     *)
-      echo "setup: unknown peer '$peer'; known are java, kazoo, ccli, apache, curator, kerberos, hosts, s3 and windows" >&2
+      echo "setup: unknown peer '$peer'; known are java, kazoo, ccli, apache, curator, kerberos, hosts, s3, prometheus and windows" >&2
       exit 2
       ;;
   esac

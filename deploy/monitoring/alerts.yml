@@ -1,0 +1,127 @@
+# Prometheus alert rules. An ensemble is one `job`, in one `namespace` if the targets have that label.
+# ZooKeeper's metric names have no prefix, so rules on common names are joined with has_leader.
+groups:
+  - name: oxkeeper
+    rules:
+      # It also fires when no server answers, for a day after the last one did.
+      - alert: OxkeeperNoLeader
+        expr: |
+          group by (namespace, job) (max_over_time(has_leader[1d]))
+          and group by (namespace, job) (up)
+          unless group by (namespace, job) (has_leader == 1)
+        for: 1m
+        labels: {severity: critical}
+        annotations:
+          summary: Ensemble {{ $labels.job }} has no leader and serves no writes.
+          description: Start the stopped servers and check the network between them. `oxkeeper doctor` names the cause.
+
+      - alert: OxkeeperQuorumAtRisk
+        expr: |
+          synced_followers + 1 < quorum_size
+          and synced_followers <= floor(quorum_size / 2)
+          and is_leader == 1
+        for: 5m
+        labels: {severity: critical}
+        annotations:
+          summary: Ensemble {{ $labels.job }} loses its quorum if one more voter fails.
+          description: Restart no server. `oxkeeper member list` shows which voters are missing.
+
+      - alert: OxkeeperServerDown
+        expr: up == 0 and on (namespace, job) max_over_time(has_leader[1d])
+        for: 2m
+        labels: {severity: warning}
+        annotations:
+          summary: Prometheus cannot scrape {{ $labels.instance }}.
+          description: Check that the server runs, and that admin.serverAddress lets Prometheus reach it.
+
+      - alert: OxkeeperServerNotInQuorum
+        expr: has_leader == 0 and on (namespace, job) has_leader == 1
+        for: 5m
+        labels: {severity: warning}
+        annotations:
+          summary: "{{ $labels.instance }} runs, but has not joined the leader."
+          description: Read its log, and check its server list and the quorum and election ports.
+
+      # A rolling restart of five servers can move the leader five times.
+      - alert: OxkeeperFrequentLeaderChanges
+        expr: max by (namespace, job) (changes(current_epoch[30m])) > 5
+        labels: {severity: warning}
+        annotations:
+          summary: Ensemble {{ $labels.job }} has changed its leader {{ $value }} times in 30 minutes.
+          description: Look for slow disks, CPU throttling and packet loss.
+
+      - alert: OxkeeperFrequentRestarts
+        expr: changes(process_start_time_seconds[30m]) > 3 and has_leader
+        labels: {severity: warning}
+        annotations:
+          summary: "{{ $labels.instance }} has restarted {{ $value }} times in 30 minutes."
+          description: Read the end of its previous log, and check whether it was killed for its memory.
+
+      - alert: OxkeeperFollowerLag
+        expr: follower_lag > 10000
+        for: 5m
+        labels: {severity: warning}
+        annotations:
+          summary: Server {{ $labels.key }} of {{ $labels.job }} is {{ $value }} transactions behind.
+          description: Its clients read old data. Check its disk and its network.
+
+      - alert: OxkeeperSlowDisk
+        expr: rate(fsynctime_sum[5m]) / rate(fsynctime_count[5m]) > 100
+        for: 5m
+        labels: {severity: warning}
+        annotations:
+          summary: '{{ $labels.instance }} takes {{ $value | printf "%.0f" }} ms to sync its log.'
+          description: Give dataLogDir a faster disk, or one that nothing else uses.
+
+      - alert: OxkeeperRequestsQueued
+        expr: outstanding_requests > 500 and has_leader
+        for: 5m
+        labels: {severity: warning}
+        annotations:
+          summary: "{{ $labels.instance }} has {{ $value }} unanswered requests."
+          description: Check for a full or slow disk. `oxkeeper top` shows the busiest clients.
+
+      - alert: OxkeeperMemoryNearLimit
+        expr: memory_used_bytes / (memory_limit_bytes > 0) > 0.85 and has_leader
+        for: 10m
+        labels: {severity: warning}
+        annotations:
+          summary: "{{ $labels.instance }} uses {{ $value | humanizePercentage }} of its memory limit."
+          description: Delete unused nodes, or raise oxkeeper.memoryLimit before writes are refused.
+
+      - alert: OxkeeperWritesRefused
+        expr: increase(memory_refused_writes[5m]) > 0
+        labels: {severity: critical}
+        annotations:
+          summary: "{{ $labels.instance }} refuses writes because of its memory limit."
+          description: Delete unused nodes, or raise oxkeeper.memoryLimit.
+
+      - alert: OxkeeperFileDescriptorsNearLimit
+        expr: open_file_descriptor_count / max_file_descriptor_count > 0.85 and has_leader
+        for: 5m
+        labels: {severity: warning}
+        annotations:
+          summary: "{{ $labels.instance }} uses {{ $value | humanizePercentage }} of its file descriptors."
+          description: Look for a client that leaks connections, or raise the limit of open files.
+
+      - alert: OxkeeperDataNeedsRepair
+        expr: data_needs_repair == 1
+        for: 5m
+        labels: {severity: critical}
+        annotations:
+          summary: "{{ $labels.instance }} does not trust its data and does not vote."
+          description: It needs a leader to repair itself. Read its log and check its disk.
+
+      - alert: OxkeeperDigestMismatch
+        expr: increase(digest_mismatches_count[15m]) > 0
+        labels: {severity: critical}
+        annotations:
+          summary: The tree of {{ $labels.instance }} has differed from the leader's.
+          description: Read its log for the zxid and the repair, and check its disk and memory.
+
+      - alert: OxkeeperAuditRecordsDropped
+        expr: increase(audit_records_dropped[15m]) > 0
+        labels: {severity: warning}
+        annotations:
+          summary: "{{ $labels.instance }} has dropped audit records."
+          description: Its log output is blocked. Check the disk or the program that reads it.
