@@ -15,7 +15,7 @@ use crate::backlog::Backlog;
 use crate::history::History;
 use crate::leader::{Closed, Input, Item, LearnerId, LearnerView, Output};
 use crate::wire::{
-    ConfigText, FromLeader, FromLearner, LearnerInfo, PROTOCOL_VERSION, ProposedTxn,
+    ConfigText, Extension, FromLeader, FromLearner, LearnerInfo, PROTOCOL_VERSION, ProposedTxn,
 };
 use crate::{Epoch, Limits, PeerMisbehaved, SyncPlan};
 
@@ -148,6 +148,7 @@ impl ObserverMaster {
                 self.send_packet(learner, FromLeader::Revalidate { session, valid });
             }
             Input::SyncDone(observer) => self.send_packet(observer, FromLeader::Sync),
+            Input::ReadBarrierDone(observer) => self.send_packet(observer, FromLeader::ReadBarrier),
             Input::EntriesSent(observer) => self.catch_up(observer),
             // The other inputs only concern a leader.
             Input::TransferProgress(_)
@@ -156,6 +157,7 @@ impl ObserverMaster {
             | Input::Durable(_)
             | Input::Propose { .. }
             | Input::Sync { .. }
+            | Input::ReadBarrier
             | Input::VoterLooking { .. }
             | Input::Oracle { .. }
             | Input::Timeout => {}
@@ -238,6 +240,9 @@ impl ObserverMaster {
             (Stage::Serving, FromLearner::Request(request)) => {
                 self.emit(Output::Request(observer, request));
             }
+            (Stage::Serving, FromLearner::ReadBarrier) => {
+                self.emit(Output::ReadBarrierWanted(observer));
+            }
             (stage, packet) => {
                 let kind = packet.to_packet().kind;
                 return Err(PeerMisbehaved::UnexpectedPacket { kind, during: during(stage) });
@@ -263,10 +268,14 @@ impl ObserverMaster {
         }
         self.enter(observer, Stage::SentLeaderInfo);
         let (epoch, protocol_version) = (self.epoch, PROTOCOL_VERSION);
-        self.send_packet(
-            observer,
-            FromLeader::LeaderInfo { epoch, protocol_version, extension: None },
-        );
+        let extension = info.extension.map(|_| Extension {
+            heartbeat_timeout_ms: 0,
+            ensemble: None,
+            supports_transfer: false,
+            // This server can make a barrier under any leader.
+            supports_read_barrier: true,
+        });
+        self.send_packet(observer, FromLeader::LeaderInfo { epoch, protocol_version, extension });
         Ok(())
     }
 

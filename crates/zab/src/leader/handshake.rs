@@ -132,6 +132,7 @@ impl Leader {
             heartbeat_timeout_ms,
             ensemble: self.ensemble,
             supports_transfer: true,
+            supports_read_barrier: true,
         });
         let (epoch, protocol_version) = (self.epoch, CUMULATIVE_ACKS_VERSION);
         self.send_packet(learner, FromLeader::LeaderInfo { epoch, protocol_version, extension });

@@ -49,6 +49,10 @@ pub enum Input {
     },
     /// A forwarded sync of this learner is done.
     SyncDone(LearnerId),
+    /// Report when a quorum has confirmed that this server still leads.
+    ReadBarrier,
+    /// The answer to [`Output::ReadBarrierWanted`].
+    ReadBarrierDone(LearnerId),
     /// See [`crate::member::Input::Oracle`].
     Oracle {
         /// Until when this server may decide alone.
@@ -136,6 +140,10 @@ pub enum Output {
         /// The token of the sync.
         token: u64,
     },
+    /// The answer to [`Input::ReadBarrier`]. All commits before the barrier precede it.
+    ReadBarrierConfirmed,
+    /// An observer asks its observer master for a read barrier.
+    ReadBarrierWanted(LearnerId),
     /// A request forwarded by a learner.
     Request(LearnerId, ForwardedRequest),
     /// A learner wants to take over a session. Answer with [`Input::Revalidated`].

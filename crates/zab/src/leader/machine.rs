@@ -6,6 +6,7 @@ use smallvec::SmallVec;
 use super::Closed;
 use super::coalesce::coalesce_acks;
 use super::peer::{Peer, Stage};
+use super::read_barrier::ReadBarrier;
 use super::transfer::Handoff;
 use super::{Ended, Input, Item, LearnerId, Output};
 use crate::disk::{DiskCommand, Durable};
@@ -61,6 +62,7 @@ pub struct Leader {
     /// The last zxid that each server has acknowledged.
     pub(super) acked: BTreeMap<ServerId, Zxid>,
     pub(super) barriers: VecDeque<Barrier>,
+    pub(super) read_barriers: Vec<ReadBarrier>,
     /// Set during a leader transfer.
     pub(super) handoff: Option<Handoff>,
     pub(super) started_ms: i64,
@@ -165,6 +167,7 @@ impl Leader {
             outstanding: VecDeque::new(),
             acked: BTreeMap::new(),
             barriers: VecDeque::new(),
+            read_barriers: Vec::new(),
             handoff: None,
             started_ms: now_ms,
             deadline_ms: now_ms + limits.init_ms(),
@@ -209,6 +212,8 @@ impl Leader {
                 self.send_packet(learner, FromLeader::Revalidate { session, valid });
             }
             Input::SyncDone(learner) => self.send_packet(learner, FromLeader::Sync),
+            Input::ReadBarrier => self.begin_read_barrier(None),
+            Input::ReadBarrierDone(learner) => self.send_packet(learner, FromLeader::ReadBarrier),
             Input::VoterLooking { voter, peer_epoch } => {
                 self.voter_looking(now_ms, voter, peer_epoch);
             }
@@ -222,6 +227,7 @@ impl Leader {
             Input::Timeout => self.timeout(now_ms, history),
         }
         self.review_transfer(now_ms);
+        self.advance_read_barriers();
         assert!(self.applied <= self.committed, "only what is committed is applied");
         assert!(self.committed <= self.proposed, "only what was proposed is committed");
     }
@@ -319,6 +325,10 @@ impl Leader {
             }
             (Stage::Serving, FromLearner::Request(request)) => {
                 self.emit_request(learner, Output::Request(learner, request));
+                Ok(())
+            }
+            (Stage::Serving, FromLearner::ReadBarrier) => {
+                self.begin_read_barrier(Some(learner));
                 Ok(())
             }
             (Stage::Serving, FromLearner::Transfer(message)) => {

@@ -21,6 +21,7 @@ mod io;
 mod machine;
 mod oracle;
 mod peer;
+mod read_barrier;
 mod synchronize;
 mod timers;
 mod transfer;

@@ -49,6 +49,8 @@ pub enum Input {
         /// Its timeout, ms.
         timeout_ms: i32,
     },
+    /// Ask for a read barrier, if [`super::Learner::has_read_barriers`].
+    ReadBarrier,
     /// Ask the leader to hand over to this server, or to any.
     Transfer(Option<ServerId>),
     /// No request of this server is in flight, see [`super::Learner::is_transferring`].
@@ -109,6 +111,8 @@ pub enum Output {
     },
     /// The oldest forwarded sync is done.
     Synced,
+    /// The answer to [`Input::ReadBarrier`]. All commits before the barrier precede it.
+    ReadBarrierConfirmed,
     /// Before a transfer ends: these sessions are connected to other servers.
     Elsewhere(Vec<SessionId>),
     /// A transfer was refused or cancelled.

@@ -41,6 +41,7 @@ pub struct Learner {
     extension: Option<Extension>,
     /// The ensemble that the leader has named.
     leaders_ensemble: Option<EnsembleId>,
+    has_read_barriers: bool,
     /// Set if the leader sends heartbeats, and wants them.
     heartbeats: Option<(HeartbeatTimer, FailureDetector)>,
     /// A committed transaction of the old history that the leader's has not shown yet.
@@ -131,6 +132,7 @@ impl Learner {
             promise_floor: None,
             extension: None,
             leaders_ensemble: None,
+            has_read_barriers: false,
             heartbeats: None,
             unmatched: None,
             phase: Phase::Connecting,
@@ -166,8 +168,12 @@ impl Learner {
     /// The same, and it offers heartbeats and compares ensembles with an Oxkeeper leader.
     pub fn extended(mut self, ensemble: Option<EnsembleId>) -> Self {
         let heartbeat_timeout_ms = self.limits.heartbeat_timeout_ms;
-        self.extension =
-            Some(Extension { heartbeat_timeout_ms, ensemble, supports_transfer: true });
+        self.extension = Some(Extension {
+            heartbeat_timeout_ms,
+            ensemble,
+            supports_transfer: true,
+            supports_read_barrier: true,
+        });
         self
     }
 
@@ -220,6 +226,7 @@ impl Learner {
             Input::Revalidate { session, timeout_ms } => {
                 self.send_if_serving(FromLearner::Revalidate { session, timeout_ms });
             }
+            Input::ReadBarrier => self.send_if_serving(FromLearner::ReadBarrier),
             Input::Transfer(target) => self.request_transfer(target),
             Input::TransferReady => self.transfer_ready(),
             Input::Timeout => {
@@ -258,6 +265,11 @@ impl Learner {
     /// The ensemble that the leader has named.
     pub fn leaders_ensemble(&self) -> Option<EnsembleId> {
         self.leaders_ensemble
+    }
+
+    /// Whether the leader, or the observer master, knows [`Input::ReadBarrier`].
+    pub fn has_read_barriers(&self) -> bool {
+        self.has_read_barriers
     }
 
     fn reset_failure_detector(&mut self) {
@@ -364,6 +376,7 @@ impl Learner {
             return Err(PeerMisbehaved::OtherEnsemble { theirs, ours });
         }
         self.leaders_ensemble = leader.ensemble;
+        self.has_read_barriers = leader.supports_read_barrier;
         if leader.supports_transfer {
             self.transfer = TransferStep::None;
         }

@@ -79,6 +79,9 @@ impl Learner {
                 self.outputs.push_back(Output::Revalidated { session, valid });
             }
             (_, FromLeader::Sync) if up => self.outputs.push_back(Output::Synced),
+            (_, FromLeader::ReadBarrier) if up => {
+                self.outputs.push_back(Output::ReadBarrierConfirmed)
+            }
             (_, FromLeader::Transfer(message)) if up => self.on_transfer(message),
             (phase, packet) => {
                 let kind = packet.to_packet().kind;

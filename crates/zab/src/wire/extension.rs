@@ -21,6 +21,8 @@ pub struct Extension {
     pub ensemble: Option<EnsembleId>,
     /// Whether the sender knows [`super::Transfer`]. Earlier releases end before this field.
     pub supports_transfer: bool,
+    /// Whether it knows READBARRIER. Earlier releases end before this field.
+    pub supports_read_barrier: bool,
 }
 
 impl Extension {
@@ -29,6 +31,7 @@ impl Extension {
         out.put_i64(self.heartbeat_timeout_ms);
         put_ensemble(self.ensemble, out);
         out.put_bool(self.supports_transfer);
+        out.put_bool(self.supports_read_barrier);
     }
 
     pub(super) fn decode(r: &mut Reader<'_>) -> Option<Self> {
@@ -37,6 +40,7 @@ impl Extension {
             heartbeat_timeout_ms: r.i64().ok()?,
             ensemble: ensemble(r)?,
             supports_transfer: r.bool().unwrap_or(false),
+            supports_read_barrier: r.bool().unwrap_or(false),
         })
     }
 }
@@ -183,13 +187,19 @@ mod tests {
 
     #[test]
     fn bytes_of_another_origin_are_no_extension() {
-        let extension =
-            Extension { heartbeat_timeout_ms: 1400, ensemble: ENSEMBLE, supports_transfer: true };
+        let extension = Extension {
+            heartbeat_timeout_ms: 1400,
+            ensemble: ENSEMBLE,
+            supports_transfer: true,
+            supports_read_barrier: true,
+        };
         let mut bytes = Vec::new();
         extension.encode(&mut bytes);
         assert_eq!(Extension::decode(&mut Reader::new(&bytes)), Some(extension));
-        let earlier = Extension::decode(&mut Reader::new(&bytes[..bytes.len() - 1]));
-        assert_eq!(earlier, Some(Extension { supports_transfer: false, ..extension }));
+        let without = |len: usize| Extension::decode(&mut Reader::new(&bytes[..bytes.len() - len]));
+        let earlier = Extension { supports_read_barrier: false, ..extension };
+        assert_eq!(without(1), Some(earlier));
+        assert_eq!(without(2), Some(Extension { supports_transfer: false, ..earlier }));
         bytes[0] ^= 1;
         assert_eq!(Extension::decode(&mut Reader::new(&bytes)), None);
     }

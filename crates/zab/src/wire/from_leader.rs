@@ -106,6 +106,8 @@ pub enum FromLeader {
     Sync,
     /// A step of a leader transfer. Only for a learner that has announced support.
     Transfer(Transfer),
+    /// The read barrier that this learner asked for is confirmed, and it was sent all commits before it.
+    ReadBarrier,
 }
 
 impl FromLeader {
@@ -157,6 +159,7 @@ impl FromLeader {
                 (Kind::Transfer, none, Some(bytes(|out| step.encode(out))))
             }
             FromLeader::Sync => (Kind::Sync, Zxid::ZERO, None),
+            FromLeader::ReadBarrier => (Kind::ReadBarrier, none, None),
         };
         QuorumPacket::new(kind, zxid, data)
     }
@@ -216,6 +219,7 @@ impl FromLeader {
             }
             PacketKind::Transfer => FromLeader::Transfer(Transfer::decode(&needed(kind, data)?)?),
             PacketKind::Sync => FromLeader::Sync,
+            PacketKind::ReadBarrier => FromLeader::ReadBarrier,
             PacketKind::Request
             | PacketKind::Ack
             | PacketKind::FollowerInfo

@@ -69,6 +69,8 @@ pub enum FromLearner {
     Request(ForwardedRequest),
     /// A step of a leader transfer. Only for a leader that has announced support.
     Transfer(Transfer),
+    /// Asks for a read barrier, one at a time. Only for a leader that has announced support.
+    ReadBarrier,
 }
 
 impl FromLearner {
@@ -89,6 +91,7 @@ impl FromLearner {
             }
             FromLearner::Ack { zxid } => return QuorumPacket::new(Kind::Ack, *zxid, None),
             FromLearner::Heartbeat => return QuorumPacket::new(Kind::Ping, none, None),
+            FromLearner::ReadBarrier => return QuorumPacket::new(Kind::ReadBarrier, none, None),
             FromLearner::Ping { zxid, touched } => (Kind::Ping, *zxid, touched.clone()),
             FromLearner::Revalidate { session, timeout_ms } => {
                 let data = bytes(|out| {
@@ -141,6 +144,7 @@ impl FromLearner {
                 FromLearner::Revalidate { session: SessionId(r.i64()?), timeout_ms: r.i32()? }
             }
             PacketKind::Transfer => FromLearner::Transfer(Transfer::decode(&needed(kind, data)?)?),
+            PacketKind::ReadBarrier => FromLearner::ReadBarrier,
             PacketKind::Request => {
                 FromLearner::Request(ForwardedRequest::decode(needed(kind, data)?, authinfo)?)
             }

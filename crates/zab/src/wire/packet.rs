@@ -90,6 +90,8 @@ packet_kinds! {
     InformAndActivate "INFORMANDACTIVATE" = 19,
     /// A step of a leader transfer; only between Oxkeeper servers.
     Transfer "TRANSFER" = 0x6f78,
+    /// A learner asks for a read barrier, or gets the answer; only between Oxkeeper servers.
+    ReadBarrier "READBARRIER" = 0x6f79,
 }
 
 impl PacketKind {
