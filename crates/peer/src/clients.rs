@@ -28,7 +28,7 @@ pub(crate) enum Authority {
 }
 
 impl Peer {
-    fn authority(&self) -> Authority {
+    pub(crate) fn authority(&self) -> Authority {
         let Some(ensemble) = &self.ensemble else { return Authority::Alone };
         match &ensemble.role {
             Role::Idle if ensemble.is_read_only() => Authority::ReadOnly,
@@ -139,10 +139,13 @@ impl Peer {
         }
     }
 
-    /// Reads are answered from the last state that is known to be committed.
+    /// Reads are answered from the last state that is known to be committed, unless they have to be
+    /// linearizable.
     fn read_only_request(&mut self, request: Forwarded, body: &[u8]) {
         let origin = Origin::of(&request);
-        self.answer_undecided(if request.op.is_read() {
+        let is_linearizable = body == proto::read_barrier::BODY
+            || self.settings.linearizable_reads.covers(request.op, body, self.settings.limits);
+        self.answer_undecided(if request.op.is_read() && !is_linearizable {
             Pending::Read { origin, ids: request.ids, body: body.into() }
         } else {
             Pending::Refusal { origin, err: ErrorCode::NotReadOnly }

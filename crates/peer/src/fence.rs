@@ -24,6 +24,11 @@ impl Fence {
         if self.with_core == 0 && op.is_read() {
             return Route::Here;
         }
+        self.route_to_core()
+    }
+
+    /// As [`Fence::route`], for a request that only the core may answer.
+    pub fn route_to_core(&mut self) -> Route {
         self.with_core += 1;
         Route::Core
     }

@@ -49,6 +49,13 @@ pub enum Input {
     Connect(Connect),
     /// An I/O thread forwards requests.
     Requests(RequestBatch),
+    /// Reads wait at an I/O thread; see [`crate::BarrierQueue`].
+    ReadBarrier {
+        /// Which thread.
+        io: u16,
+        /// Comes back in [`IoItem::ReadBarrier`].
+        number: u64,
+    },
     /// A connection is gone.
     Closed {
         /// The connection.
@@ -358,6 +365,13 @@ pub enum Notice {
     },
     /// For each change that has triggered watches, their number.
     WatchesTriggered(Vec<(EventKind, usize)>),
+    /// A read barrier is complete.
+    ReadBarrier {
+        /// The time from its beginning until the tree had caught up.
+        took_ms: i64,
+        /// Whether it took a transaction, because the leader knows no barriers.
+        is_txn: bool,
+    },
     /// A transaction has changed the number of TTL nodes by this much.
     TtlNodes(i64),
     /// A container or TTL node is to be deleted.
@@ -488,6 +502,13 @@ pub enum IoItem {
     },
     /// Report with [`Input::Active`] which connections have sent something since the last time.
     ReportActive,
+    /// The answer to [`Input::ReadBarrier`], and to the thread's earlier ones.
+    ReadBarrier {
+        /// Its number.
+        number: u64,
+        /// True if the tree has all that was committed before it; false in read-only mode.
+        is_confirmed: bool,
+    },
 }
 
 /// Why the peer closes a connection.

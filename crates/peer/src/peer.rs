@@ -14,6 +14,7 @@ use crate::ensemble::{Ensemble, EnsembleSettings};
 use crate::expiry_grace::ExpiryGrace;
 use crate::fan_out::FanOut;
 use crate::io::{Input, IoBatch, Notice, Now, Output, Restored, Snapshot};
+use crate::linearizable::{ReadBarriers, Waiter};
 use crate::log_batch::LogBatch;
 use crate::memory_budget::{MemoryBudget, PeerMemory};
 use crate::outstanding::Outstanding;
@@ -44,6 +45,7 @@ pub struct Peer {
     pub(crate) outstanding: Outstanding,
     /// Everything that waits for its turn, in the order in which it will be answered.
     pub(crate) pending: VecDeque<Pending>,
+    pub(crate) read_barriers: ReadBarriers,
     pub(crate) log: LogBatch,
     pub(crate) to_io: Vec<IoBatch>,
     pub(crate) snapshot: Option<Snapshot>,
@@ -88,6 +90,7 @@ impl Peer {
             sessions,
             rules,
             pending: VecDeque::new(),
+            read_barriers: ReadBarriers::default(),
             log: LogBatch::default(),
             to_io,
             snapshot: None,
@@ -144,6 +147,7 @@ impl Peer {
         self.run_timers(tree);
         self.drain_member_outputs(tree);
         self.advance_transfer(tree);
+        self.advance_read_barriers(tree);
         // A mismatch is asked about again after the backoff, even if no more writes come.
         self.verify_tree(tree);
         self.is_checkpoint_due |= self.checkpoints.poll(now.monotonic_ms, self.committed_upto());
@@ -157,6 +161,9 @@ impl Peer {
                     let body = &batch.bytes[request.body.clone()];
                     self.client_request(request, body, tree);
                 }
+            }
+            Input::ReadBarrier { io, number } => {
+                self.read_barriers.request(Waiter::Io { io, number })
             }
             Input::Closed { conn, last_seen_ms } => self.closed(conn, last_seen_ms),
             Input::Activity { conn, last_seen_ms } => self.activity(conn, last_seen_ms, tree),
@@ -193,6 +200,7 @@ impl Peer {
         self.apply_slice(tree, watches);
         self.distribute_events();
         self.advance_transfer(tree);
+        self.advance_read_barriers(tree);
     }
 
     fn apply_slice(&mut self, tree: &mut DataTree, watches: &mut Watches) {
@@ -212,6 +220,7 @@ impl Peer {
             left = left.saturating_sub(next.cost());
             match next {
                 Pending::Txn { record, origin } => {
+                    self.read_barriers.on_commit(&record);
                     let origin = origin.or_else(|| self.answered_here(&record));
                     self.apply_txn(&record, origin, tree, watches);
                     self.answer_queued(record.header.client_id, tree, watches);

@@ -11,6 +11,7 @@ use zab::{Epoch, ServerState, leader, learner, member};
 use super::leading::Leading;
 use super::learning::Learning;
 use super::{Ensemble, ReadOnly, Role};
+use crate::linearizable::Waiter;
 use crate::outstanding::Outstanding;
 use crate::pending::Pending;
 use crate::{Notice, Output, Peer};
@@ -174,6 +175,7 @@ impl Peer {
         });
         self.outstanding = Outstanding::new(self.settings.digest);
         self.memory.forget_proposed();
+        self.read_barriers.role_ended();
         if let Some(ensemble) = &mut self.ensemble {
             ensemble.role = Role::Idle;
             ensemble.staged = None;
@@ -219,6 +221,10 @@ impl Peer {
             // The member has already handled these.
             Out::Proposed(_) | Out::Activate(_) | Out::TransferFailed(_) => {}
             Out::Synced { token } => self.synced(token, tree),
+            Out::ReadBarrierConfirmed => self.read_barriers.confirm(self.committed_upto()),
+            Out::ReadBarrierWanted(observer) => {
+                self.read_barriers.request(Waiter::Observer(observer))
+            }
             Out::Request(learner, request) => self.forwarded(learner, request, tree),
             Out::Revalidate { learner, session, timeout_ms } => {
                 self.revalidate(learner, session, timeout_ms);
@@ -272,6 +278,7 @@ impl Peer {
             Out::Pinged { zxid } => self.pinged(zxid),
             Out::Revalidated { session, valid } => self.revalidated(session, valid),
             Out::Synced => self.sync_answered(),
+            Out::ReadBarrierConfirmed => self.read_barriers.confirm(self.committed_upto()),
             Out::Ended(why) => self.role_ends(
                 matches!(why, learner::Ended::Transferred(_)),
                 Notice::FollowingEnded(why),

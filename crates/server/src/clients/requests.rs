@@ -6,7 +6,7 @@ use std::sync::atomic::Ordering::Relaxed;
 use jute::Reader;
 use net::{FrameHead, next_frame};
 use peer::read::{self, WatchAccess};
-use peer::{Forwarded, Frame, OUT_OF_MEMORY, RequestBatch, Route, Splice};
+use peer::{Admission, Forwarded, Frame, OUT_OF_MEMORY, RequestBatch, Route, Splice};
 use proto::{ErrorCode, OpCode, ReplyHeader, RequestHeader, Zxid};
 use tree::{DataTree, Watches};
 
@@ -16,6 +16,7 @@ use super::conn::{Conn, Phase};
 use super::context::Clients;
 use super::info::Answered;
 use super::large_set_watches::may_be_large_set_watches;
+use super::linearizable::Linearizable;
 use super::local_stats::LocalStats;
 use super::slow_requests::SlowRequests;
 use super::tenants::{Asked, ThreadTenants};
@@ -47,6 +48,7 @@ pub(super) struct RequestHandler<'a> {
     pub(super) audit: Option<Audit>,
     pub(super) slow: SlowRequests,
     pub(super) tenants: ThreadTenants,
+    pub(super) linearizable: Linearizable,
 }
 
 /// Why [`RequestHandler::advance`] returned.
@@ -182,6 +184,10 @@ impl RequestHandler<'_> {
         // Only container cleanup may issue deleteContainer; Java accepts it from any client.
         let op = op.filter(|op| op.is_client_request() && *op != OpCode::DeleteContainer);
         let Some(op) = op else { return self.unknown(conn, &header) };
+        let (op, admission) = self.await_barrier(conn, op, body);
+        if admission == Some(Admission::Wait) {
+            return Taken::Held;
+        }
         if let Some(taken) = self.admit_request(conn, Asked { xid: header.xid, op, body }, tree) {
             return taken;
         }
@@ -196,24 +202,37 @@ impl RequestHandler<'_> {
             return taken;
         }
         let mut fence = conn.fence;
-        match (fence.route(op), tree) {
-            (Route::Here, None) => return Taken::WantsTree,
-            (Route::Here, Some(tree)) => return self.read(conn, tree, header.xid, op, body),
-            (Route::Core, _) => {
+        let route = match admission {
+            Some(Admission::Refuse) => fence.route_to_core(),
+            _ => fence.route(op),
+        };
+        if route == Route::Here && tree.is_none() {
+            return Taken::WantsTree;
+        }
+        let mut received_us = self.now_us;
+        if admission == Some(Admission::Serve) {
+            self.linearizable.reads += 1;
+            // Its latency includes the barrier.
+            received_us = conn.last_seen_ms * 1000;
+        }
+        match (route, tree) {
+            (Route::Here, Some(tree)) => {
+                self.read(conn, tree, Asked { xid: header.xid, op, body }, received_us)
+            }
+            _ => {
                 conn.fence = fence;
                 self.forward(conn, header.xid, op, body, frame.len());
+                Taken::Yes
             }
         }
-        Taken::Yes
     }
 
     fn read(
         &mut self,
         conn: &mut Conn,
         tree: &DataTree,
-        xid: i32,
-        op: OpCode,
-        body: &[u8],
+        Asked { xid, op, body }: Asked<'_>,
+        received_us: i64,
     ) -> Taken {
         self.count_path(op, body);
         let client = read::Client {
@@ -247,7 +266,7 @@ impl RequestHandler<'_> {
             self.local_stats.namespaces.read(op, body, reply, &self.shared.metrics);
         }
         conn.out.splice(start, served.splices);
-        self.answered(conn, op, xid, served.zxid, is_error, self.now_us);
+        self.answered(conn, op, xid, served.zxid, is_error, received_us);
         Taken::Yes
     }
 
