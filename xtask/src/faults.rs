@@ -3,8 +3,9 @@
 use std::process::ExitCode;
 use std::time::{Duration, Instant};
 
-use anyhow::Result;
+use anyhow::{Result, ensure};
 use conformance::faults::{Fault, Options, run as run_faults};
+use conformance::workload::Reads;
 use testkit::java::ServerKind;
 
 /// Options of `cargo xtask faults`.
@@ -28,10 +29,19 @@ pub struct Args {
     /// How many faults an ensemble goes through.
     #[arg(long, default_value_t = 4 * Fault::ALL.len())]
     faults: usize,
+    /// Set oxkeeper.linearizableReads=true; implies --strict.
+    #[arg(long)]
+    linearizable: bool,
+    /// Count a stale read as a finding. Without --linearizable, this shows the check fail.
+    #[arg(long)]
+    strict: bool,
 }
 
 /// Runs one ensemble after the other; exit code 1 at the first finding.
 pub fn run(args: &Args) -> Result<ExitCode> {
+    let is_strict = args.strict || args.linearizable;
+    let has_ours = args.voters.iter().chain(&args.observers).any(|kind| *kind == ServerKind::Ox);
+    ensure!(has_ours || !is_strict, "the strict check needs an ox among --voters or --observers");
     let begun = Instant::now();
     let time = Duration::from_secs(60 * args.minutes);
     let (mut faults, mut answered) = (0, 0);
@@ -44,6 +54,8 @@ pub fn run(args: &Args) -> Result<ExitCode> {
             voters: args.voters.clone(),
             observers: args.observers.clone(),
             clients: args.clients,
+            linearizable_reads: args.linearizable,
+            reads: if is_strict { Reads::Strict } else { Reads::Ordinary },
             ..Options::default()
         };
         println!("seed {seed}");

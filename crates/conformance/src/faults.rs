@@ -9,11 +9,14 @@ use std::thread;
 use std::time::{Duration, Instant};
 
 use super::Error;
-use super::workload;
+use super::workload::{self, Reads};
 use crate::rng::Rng;
 use testkit::ensemble::{Ensemble, EnsembleOptions, Flow, HEARTBEAT_TIMEOUT, MyId};
 use testkit::java::ServerKind;
 use testkit::process::free_port;
+
+/// The property that makes reads linearizable.
+pub const LINEARIZABLE_READS: &str = "zookeeper.oxkeeper.linearizableReads";
 
 /// What to run.
 #[derive(Debug, Clone)]
@@ -32,6 +35,10 @@ pub struct Options {
     pub clients: usize,
     /// Which faults are drawn; [`Fault::ALL`] unless a specific fault is investigated.
     pub faults: Vec<Fault>,
+    /// Whether the servers have `oxkeeper.linearizableReads=true`.
+    pub linearizable_reads: bool,
+    /// What is demanded of reads.
+    pub reads: Reads,
 }
 
 impl Default for Options {
@@ -44,6 +51,8 @@ impl Default for Options {
             observers: Vec::new(),
             clients: 4,
             faults: Fault::ALL.to_vec(),
+            linearizable_reads: false,
+            reads: Reads::Ordinary,
         }
     }
 }
@@ -125,10 +134,13 @@ const CALM_MAX_MS: usize = 500;
 pub fn run(options: &Options, mut progress: impl FnMut(&str)) -> Result<Report, Error> {
     let mut ensemble = ensemble(options)?.start()?;
     let mut report = Report::default();
-    report.workload =
-        workload::observe(&mut ensemble, options.clients, options.seed, |ensemble| {
-            inject_faults(ensemble, options, &mut report, &mut progress)
-        })?;
+    report.workload = workload::observe_with(
+        options.reads,
+        &mut ensemble,
+        options.clients,
+        options.seed,
+        |ensemble| inject_faults(ensemble, options, &mut report, &mut progress),
+    )?;
     Ok(report)
 }
 
@@ -147,6 +159,10 @@ fn ensemble(options: &Options) -> Result<EnsembleOptions, Error> {
         .property("zookeeper.commitLogCount", 200)
         // A server that returns late gets a snapshot with the one, and old logs with the other.
         .property("zookeeper.snapshotSizeFactor", [1, 1_000_000][options.seed as usize % 2]);
+    let ensemble = match options.linearizable_reads || options.reads == Reads::Strict {
+        true => ensemble.property(LINEARIZABLE_READS, options.linearizable_reads),
+        false => ensemble,
+    };
     // All are at one address, so that only one follower has the port. Oxkeeper servers do without
     // it.
     let mut kinds = options.voters.iter().chain(&options.observers);

@@ -32,6 +32,9 @@ pub struct Report {
     pub events: usize,
 }
 
+/// Begins the last finding, which names the folder with the files of the ensemble.
+pub const FILES_KEPT: &str = "the files are in ";
+
 const SESSION_TIMEOUT_MS: i32 = 15_000;
 /// Session heartbeats reach the leader twice a tick; some are lost with the server that has them.
 const SLACK_MS: i32 = 2_000;
@@ -57,26 +60,53 @@ pub fn observe(
     seed: u64,
     act: impl FnOnce(&mut Ensemble) -> Result<(), Error>,
 ) -> Result<Report, Error> {
+    observe_with(Reads::Ordinary, ensemble, clients, seed, act)
+}
+
+/// What is demanded of reads.
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+pub enum Reads {
+    /// They may be stale.
+    Ordinary,
+    /// None is stale. Clients use only the Oxkeeper servers, and each of those gets another client
+    /// that only reads.
+    Strict,
+}
+
+/// As [`observe`], with these demands on reads.
+///
+/// # Errors
+/// As [`observe`].
+pub fn observe_with(
+    reads: Reads,
+    ensemble: &mut Ensemble,
+    clients: usize,
+    seed: u64,
+    act: impl FnOnce(&mut Ensemble) -> Result<(), Error>,
+) -> Result<Report, Error> {
     let mut client = ensemble.client(1)?;
     client.create(ROOT, b"", 0).context("creating the root")?;
     client.close_session().context("closing the session")?;
+    let is_ours = |id| ensemble.kind(id) == ServerKind::Ox;
+    let ours: Vec<_> = ensemble.ids().into_iter().filter(|id| is_ours(*id)).collect();
+    let ours: Vec<_> = ours.into_iter().map(|id| ensemble.addr(id)).collect();
     let options = RecorderOptions {
-        servers: ensemble.addrs(),
+        servers: if reads == Reads::Strict { ours.clone() } else { ensemble.addrs() },
         start: Instant::now(),
         timeout_ms: SESSION_TIMEOUT_MS,
         slack_ms: SLACK_MS,
     };
     let recorder = |number| Recorder::new(&options, number, seed);
     let mut recorders: Vec<Recorder> = (0..clients).map(recorder).collect();
+    if reads == Reads::Strict {
+        recorders.extend((clients..clients + ours.len()).map(|it| recorder(it).only_reading()));
+    }
     // Only for Oxkeeper is it known which state a read saw, and so which change comes next.
-    let is_ours = |id| ensemble.kind(id) == ServerKind::Ox;
-    let ours: Vec<_> = ensemble.ids().into_iter().filter(|id| is_ours(*id)).collect();
-    let ours: Vec<_> = ours.into_iter().map(|id| ensemble.addr(id)).collect();
     let watcher = |server| Watcher::new(&ours, server, SESSION_TIMEOUT_MS);
     let mut watchers: Vec<Watcher> =
         (0..WATCHERS).filter(|_| !ours.is_empty()).map(watcher).collect();
     let consistency =
-        if ours.len() == options.servers.len() { Consistency::Exact } else { Consistency::Java };
+        if ours.len() == ensemble.ids().len() { Consistency::Exact } else { Consistency::Java };
 
     let stop = AtomicBool::new(false);
     let outcome = thread::scope(|scope| {
@@ -96,10 +126,14 @@ pub fn observe(
         ensemble.kill(id);
     }
     report.check_history(ensemble, &recorders, &watchers, consistency)?;
+    if reads == Reads::Strict {
+        let histories = recorders.iter().map(|recorder| recorder.operations.as_slice());
+        report.findings.extend(check::stale_reads(histories));
+    }
     if !report.findings.is_empty()
         && let Some(kept) = ensemble.keep_files()
     {
-        report.findings.push(format!("the files are in {}", kept.display()));
+        report.findings.push(format!("{FILES_KEPT}{}", kept.display()));
     }
     Ok(report)
 }

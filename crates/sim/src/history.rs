@@ -10,7 +10,7 @@ pub(crate) struct History {
     pub(crate) calls: Vec<Call>,
     /// What came over each connection, in order.
     pub(crate) heard: BTreeMap<u64, Vec<Received>>,
-    /// The highest zxid of a write that was acknowledged to a client.
+    /// The highest zxid that a write or a linearizable read has shown to a client.
     pub(crate) acknowledged: Zxid,
     /// Sessions that were reported to a client as expired.
     pub(crate) gone: BTreeSet<SessionId>,

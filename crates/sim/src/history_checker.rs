@@ -124,7 +124,7 @@ impl<'a> HistoryChecker<'a> {
             }
         }
         self.session(record)?;
-        if record.header.cxid == 0 {
+        if record.header.cxid == 0 || is_read_barrier(&record.txn) {
             return Ok(());
         }
         match self.writes.remove(&(session, record.header.cxid)) {
@@ -174,7 +174,7 @@ impl<'a> HistoryChecker<'a> {
                     return Err(("S2 ephemeral lifetime", what));
                 }
             }
-            txn if has_failed(txn) => {}
+            txn if has_failed(txn) || is_read_barrier(txn) => {}
             txn if session != SessionId(0) && !self.may_write(session) => {
                 let what = format!("{zxid} {txn:?} of session {session}, which is not open");
                 return Err(("S3 no late write", what));
@@ -333,6 +333,11 @@ fn is_about_session(txn: &Txn) -> bool {
         Txn::Multi(parts) => parts.iter().any(is_about_session),
         _ => false,
     }
+}
+
+/// Simulated clients send no empty multi.
+fn is_read_barrier(txn: &Txn) -> bool {
+    matches!(txn, Txn::Multi(parts) if parts.is_empty())
 }
 
 /// Whether nothing changed.

@@ -1,3 +1,5 @@
+use peer::LinearizableReads;
+
 use crate::rng::Rng;
 
 /// The parameters of a run. Drawn from the seed, so that runs differ in kind and not only in
@@ -26,6 +28,10 @@ pub struct Knobs {
     pub sliced_output: bool,
     /// Whether operators ask for leader transfers.
     pub transfers: bool,
+    /// `oxkeeper.linearizableReads`.
+    pub linearizable_reads: LinearizableReads,
+    /// The reads that must see every acknowledged write; the same, except to show the check fail.
+    pub strict_reads: LinearizableReads,
     /// Clients.
     pub clients: usize,
     /// `tickTime`, ms.
@@ -112,6 +118,8 @@ impl Knobs {
             oracle: false,
             sliced_output: false,
             transfers: false,
+            linearizable_reads: LinearizableReads::Off,
+            strict_reads: LinearizableReads::Off,
             clients: rng.one_of(&[1, 2, 4]),
             tick_ms: rng.one_of(&[100, 200, 400]),
             faults_ms: rng.between(4_000, 16_000),
@@ -164,6 +172,8 @@ impl Knobs {
             oracle: false,
             sliced_output: false,
             transfers: false,
+            linearizable_reads: LinearizableReads::Off,
+            strict_reads: LinearizableReads::Off,
             clients: 1,
             tick_ms: 200,
             faults_ms: 0,

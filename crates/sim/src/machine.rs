@@ -1,6 +1,6 @@
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, VecDeque};
 
-use peer::{ConnId, Fence, Now, Peer, SendQueue};
+use peer::{BarrierQueue, BarrierTicket, ConnId, Fence, Now, Peer, SendQueue};
 use proto::{ServerId, SessionId, Zxid};
 use tree::{DataTree, Watches};
 use zab::leader::Leader;
@@ -47,6 +47,7 @@ pub(crate) struct Server {
     /// more after that output.
     pub(crate) announced_commit: Zxid,
     pub(crate) client_conns: BTreeMap<ConnId, ServerConn>,
+    pub(crate) barriers: BarrierQueue,
     /// Connections that are gone, with the number of their requests in the pipeline.
     pub(crate) leaving: BTreeMap<ConnId, u32>,
     /// When active connections were last reported.
@@ -61,6 +62,11 @@ pub(crate) struct ServerConn {
     pub(crate) has_handshake: bool,
     pub(crate) session: Option<SessionId>,
     pub(crate) fence: Fence,
+    pub(crate) barrier: BarrierTicket,
+    /// Requests that were read from the socket and wait for a read barrier.
+    pub(crate) held: VecDeque<Vec<u8>>,
+    /// Those that have arrived since, and are still in the socket.
+    pub(crate) unread: VecDeque<Vec<u8>>,
     pub(crate) output: SendQueue,
     /// The start of a frame whose rest is in `output`.
     pub(crate) partly_sent: Vec<u8>,

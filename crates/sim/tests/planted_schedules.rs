@@ -6,7 +6,7 @@ use std::path::Path;
 
 use sim::Defect;
 
-const BUGS: [(Defect, &[&str]); 12] = [
+const BUGS: [(Defect, &[&str]); 13] = [
     (Defect::NewLeaderAckedEarly, &["zk3911", "zk4646"]),
     (Defect::EpochBeforeHistory, &["zk4643", "zk4785"]),
     (Defect::WriterNotFenced, &["zk4712"]),
@@ -19,6 +19,10 @@ const BUGS: [(Defect, &[&str]); 12] = [
     (Defect::NewLeaderBeforeSnapshot, &["zk3104"]),
     (Defect::VoteWithoutEpoch, &["zk1419"]),
     (Defect::SyncUnconfirmed, &["zk1675"]),
+    (
+        Defect::ReadBarrierUnconfirmed,
+        &["linearizable_deposed", "linearizable_old_ping", "linearizable_reconfig"],
+    ),
 ];
 
 /// One test, because a defect applies to the whole process.

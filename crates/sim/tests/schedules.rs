@@ -64,6 +64,16 @@ fn every_schedule_is_played() {
     assert_eq!(names, NAMES, "this file lists them all, in order");
 }
 
+#[test]
+fn reads_are_stale_without_the_setting() {
+    for name in ["deposed", "lagging"] {
+        let text = read(&format!("crates/sim/schedules/linearizable_{name}.txt"));
+        let text = text.replace("set linearizable_reads", "set strict_reads");
+        let failure = sim::play(&text).expect_err(name);
+        assert!(failure.why.contains("C11 linearizable reads"), "{name}: {}", failure.why);
+    }
+}
+
 macro_rules! schedules {
     ($($name:ident)*) => {
         const NAMES: &[&str] = &[$(stringify!($name),)*];
@@ -100,6 +110,14 @@ schedules! {
     heartbeat_deaf_leader
     heartbeat_silent_leader
     heartbeat_slow_disks
+    linearizable_deposed
+    linearizable_java_leader
+    linearizable_lagging
+    linearizable_old_ping
+    linearizable_oracle
+    linearizable_read_only
+    linearizable_reconfig
+    linearizable_transfer
     local_late
     local_sync
     oracle_alone

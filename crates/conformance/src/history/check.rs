@@ -9,6 +9,9 @@ use super::{Answer, Call, Node, Operation, Order, Seen, value_at, value_before};
 /// The most lines reported: later findings mostly follow from the first.
 const FINDINGS_MAX: usize = 20;
 
+/// Part of each finding of [`stale_reads`].
+pub const STALE_READ: &str = "a stale read";
+
 /// What is demanded of the servers.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub enum Consistency {
@@ -41,6 +44,21 @@ pub fn check<'a>(
         }
     }
     findings
+}
+
+/// The strict check: a read sees all that any client was shown before the read was sent. That
+/// includes other reads. [`check`] shows that a read's zxid names the state that it saw.
+pub fn stale_reads<'a>(clients: impl IntoIterator<Item = &'a [Operation]>) -> Vec<String> {
+    let clients: Vec<&[Operation]> = clients.into_iter().collect();
+    let highest = Highest::of(&clients);
+    let stale = |read: &Operation| {
+        let known = highest.before(read.invoked_us);
+        // A snapshot from Java may be named after the start of an epoch, which is no write.
+        let is_stale = read.answer?.zxid < known && known.counter() > 0;
+        is_stale.then(|| format!("{read:?}: {STALE_READ}, somebody had seen {known} before"))
+    };
+    let reads = clients.iter().copied().flatten().filter(|it| it.call == Call::Get);
+    reads.filter_map(stale).take(FINDINGS_MAX).collect()
 }
 
 /// The highest zxid in any answer by the time it was given.
@@ -286,6 +304,15 @@ mod tests {
         finds(&[operation(3, Call::Set(20), (20, 29), (3, 0)), old], "had seen 0x3");
         let late = operation(1, Call::Create(10), (100, 110), (1, 0));
         finds(&[read(3, 20), late], "known before");
+    }
+
+    #[test]
+    fn a_read_is_stale_only_after_a_later_state_was_shown() {
+        let write = |at_us| [operation(3, Call::Set(20), (20, at_us), (3, 0))];
+        let count = |other: &[Operation]| stale_reads([other, &[read(1, 10)]]).len();
+        assert_eq!(count(&write(49)), 1);
+        assert_eq!(count(&write(55)), 0);
+        assert_eq!(count(&[operation(8, Call::Get, (0, 49), (3, 0))]), 1);
     }
 
     #[test]

@@ -13,6 +13,8 @@ use testkit::client::{Client, Error, Hello, Reply, request};
 const BURST_MAX: usize = 8;
 /// The client fails over when a server is silent for this long.
 const ANSWER_TIMEOUT: Duration = Duration::from_secs(4);
+/// Between the bursts of a client that only reads, which would otherwise take a whole core.
+const READ_PAUSE: Duration = Duration::from_millis(2);
 const RETRY_PAUSE: Duration = Duration::from_millis(30);
 
 /// What all clients of a history share.
@@ -48,6 +50,7 @@ pub struct Recorder {
     next_xid: i32,
     zxid_seen: Zxid,
     next_value: u64,
+    only_reads: bool,
     /// When it sent the last request that was answered.
     heard_us: u64,
     /// In the order in which they were sent.
@@ -70,11 +73,18 @@ impl Recorder {
             next_xid: 1,
             zxid_seen: Zxid::ZERO,
             next_value: number as u64 * 1_000_000_000,
+            only_reads: false,
             heard_us: 0,
             operations: Vec::new(),
             moves: 0,
             findings: Vec::new(),
         }
+    }
+
+    /// The same, and it only reads. No write of its own keeps its server up to date then.
+    #[must_use]
+    pub fn only_reading(self) -> Self {
+        Recorder { only_reads: true, ..self }
     }
 
     /// Works until it is told to stop.
@@ -87,6 +97,8 @@ impl Recorder {
             if worked.is_err() {
                 self.server += 1;
                 thread::sleep(RETRY_PAUSE);
+            } else if self.only_reads {
+                thread::sleep(READ_PAUSE);
             }
         }
     }
@@ -161,6 +173,9 @@ impl Recorder {
     }
 
     fn draw(&mut self) -> Call {
+        if self.only_reads {
+            return Call::Get;
+        }
         self.next_value += 1;
         match self.rng.weighted(&[45, 8, 6, 35, 6]) {
             0 => Call::Set(self.next_value),

@@ -1,5 +1,6 @@
 //! Parses a schedule into steps. Errors name their line.
 
+use peer::LinearizableReads;
 use proto::ServerId;
 use zab::Epoch;
 use zab::wire::PacketKind;
@@ -41,6 +42,11 @@ fn set(knobs: &mut Knobs, knob: &str, value: &str) -> Option<()> {
         "read_only_clients" => knobs.read_only_clients = value.parse().ok()?,
         "local_sessions" => knobs.local_sessions = value.parse().ok()?,
         "java_like" => knobs.java_like = value.parse().ok()?,
+        "linearizable_reads" if value == "true" => {
+            knobs.linearizable_reads = LinearizableReads::All;
+            knobs.strict_reads = LinearizableReads::All;
+        }
+        "strict_reads" if value == "true" => knobs.strict_reads = LinearizableReads::All,
         "oracle" => knobs.oracle = value.parse().ok()?,
         "autocreate" => knobs.autocreate = value.parse().ok()?,
         "tick_ms" => knobs.tick_ms = value.parse().ok()?,
@@ -171,6 +177,7 @@ impl Parser<'_> {
                 paths.iter().map(|path| ClientAction::Create((*path).to_owned())).collect()
             }
             ["own", path] => vec![ClientAction::Own((*path).to_owned())],
+            ["read", path] => vec![ClientAction::Read((*path).to_owned())],
             ["sync"] => vec![ClientAction::Sync],
             ["close"] => vec![ClientAction::Close],
             ["list", ids @ ..] if self.0.reconfig => vec![ClientAction::List(self.servers(ids)?)],

@@ -67,6 +67,8 @@ pub(crate) enum ClientAction {
     Create(String),
     /// `own /a` creates it as an ephemeral node.
     Own(String),
+    /// `read /a`
+    Read(String),
     /// `sync`
     Sync,
     /// `close` ends the session.

@@ -1,6 +1,6 @@
 //! The server's side of client connections, in place of the I/O threads.
 
-use peer::{ConnId, Connect, Forwarded, Input, IoItem, RequestBatch, Route, read};
+use peer::{Admission, ConnId, Connect, Forwarded, Input, IoItem, RequestBatch, Route, read};
 use proto::{ConnectRequest, OpCode, RequestHeader, ServerId};
 use tree::Watches;
 
@@ -44,7 +44,7 @@ impl World {
         {
             server.client_conns.insert(conn, ServerConn::default());
         }
-        let mut batch = RequestBatch::default();
+        let is_held = self.server_conn(id, conn).is_some_and(|it| !it.held.is_empty());
         for frame in frames {
             let Some(server_conn) = self.server_conn(id, conn) else {
                 // No server accepts the connection.
@@ -54,17 +54,19 @@ impl World {
             server_conn.last_seen_ms = now_ms;
             match frame {
                 None => {
-                    self.forward(id, &mut batch);
+                    self.serve_requests(id, conn);
                     self.close_client_conn(id, conn);
                 }
                 Some(frame) if !server_conn.has_handshake => self.handshake(id, conn, &frame),
-                Some(frame) => self.request(id, conn, &frame, &mut batch),
+                Some(frame) => server_conn.unread.push_back(frame),
             }
         }
-        self.forward(id, &mut batch);
+        if !is_held {
+            self.serve_requests(id, conn);
+        }
     }
 
-    fn forward(&mut self, id: ServerId, batch: &mut RequestBatch) {
+    pub(super) fn forward(&mut self, id: ServerId, batch: &mut RequestBatch) {
         if !batch.items.is_empty() {
             self.feed(id, Input::Requests(std::mem::take(batch)));
         }
@@ -94,30 +96,48 @@ impl World {
         self.feed(id, Input::Connect(connect));
     }
 
-    fn request(&mut self, id: ServerId, conn: ConnId, frame: &[u8], batch: &mut RequestBatch) {
-        let Some(wire) = self.network.wires.get(&conn.0) else { return };
+    /// Returns false if the request has to wait for a read barrier.
+    pub(super) fn request(
+        &mut self,
+        id: ServerId,
+        conn: ConnId,
+        frame: &[u8],
+        batch: &mut RequestBatch,
+    ) -> bool {
+        let Some(wire) = self.network.wires.get(&conn.0) else { return true };
         let (ids, min_bytes) = (self.clients[wire.client].ids.clone(), self.shared_min_bytes());
-        let Some(server) = &mut self.machine(id).server else { return };
-        let Some(server_conn) = server.client_conns.get_mut(&conn) else { return };
+        let Some(server) = self.machines.get_mut(&id).and_then(|it| it.server.as_mut()) else {
+            return true;
+        };
+        let Some(server_conn) = server.client_conns.get_mut(&conn) else { return true };
         let mut reader = jute::Reader::new(frame);
         let header = RequestHeader::decode(&mut reader).ok();
         let known = header.and_then(|h| Some((h.xid, OpCode::from_code(h.op)?)));
         let (Some((xid, op)), Some(session)) = (known, server_conn.session) else {
-            return self.violated("Z19 message", format!("request {}", frame.escape_ascii()));
+            self.violated("Z19 message", format!("request {}", frame.escape_ascii()));
+            return true;
         };
-        let body = reader.remaining();
-        if server_conn.fence.route(op) == Route::Core {
+        let (body, limits) = (reader.remaining(), jute::Limits::default());
+        let is_linearizable = self.knobs.linearizable_reads.covers(op, body, limits);
+        let route =
+            match is_linearizable.then(|| server.barriers.admit(conn, &mut server_conn.barrier)) {
+                Some(Admission::Wait) => return false,
+                Some(Admission::Refuse) => server_conn.fence.route_to_core(),
+                Some(Admission::Serve) | None => server_conn.fence.route(op),
+            };
+        if route == Route::Core {
             let received_us = 0;
             let request = Forwarded { conn, session, xid, op, ids, received_us, body: 0..0 };
-            return batch.push(request, body);
+            batch.push(request, body);
+            return true;
         }
         let rules = rules();
-        let limits = jute::Limits::default();
         let client = read::Client { conn, session, ids: &ids, rules: &rules, limits };
         let (mut watches, mut out) = (&mut server.watches, Vec::new());
         let (tree, request) = (&server.tree, (xid, op, body));
         let served = read::serve_shared(tree, &mut watches, &client, request, min_bytes, &mut out);
         self.queue_output(id, conn, |output| output.push_reply(&out, served.splices));
+        true
     }
 
     /// Executes one item from the core; returns the bytes after its frame.
@@ -161,6 +181,9 @@ impl World {
                 }
             }
             IoItem::ReportActive => self.report_active(id),
+            IoItem::ReadBarrier { number, is_confirmed } => {
+                self.barrier_ended(id, number, is_confirmed)
+            }
         }
         bytes
     }

@@ -226,6 +226,7 @@ impl World {
         let ReplyHeader { xid, zxid, err } = *header;
         self.history.answer(call, Answer { zxid, err, frame: frame.to_vec() });
         self.note(format_args!("client {client} is answered {xid}: {zxid} {err}"));
+        self.check_strict_read(call);
         let it = &mut self.clients[client];
         if let Some(watch) = asked.watch {
             it.watching.arm(watch, err, zxid);

@@ -26,6 +26,8 @@ pub(super) enum Event {
     SnapshotStep(ServerId, u32),
     /// A server sends the next slice of a connection's output.
     Send(ServerId, ConnId),
+    /// The read barrier of a client connection has ended.
+    Resume(ServerId, ConnId),
     /// A client does something.
     Client(usize),
     /// What a client sent arrives, or what a server sent.

@@ -69,6 +69,7 @@ impl World {
             serve_from: proto::Zxid::ZERO,
             announced_commit: proto::Zxid::ZERO,
             client_conns: Default::default(),
+            barriers: Default::default(),
             leaving: Default::default(),
             reported_ms: 0,
             timer_ms: None,
@@ -107,6 +108,7 @@ impl World {
         Settings {
             server: id,
             tick_ms: knobs.tick_ms,
+            linearizable_reads: knobs.linearizable_reads.clone(),
             session_timeout_min_ms: 2 * knobs.tick_ms as i32,
             session_timeout_max_ms: 20 * knobs.tick_ms as i32,
             snap_count: knobs.snap_count,

@@ -10,6 +10,7 @@ mod faults;
 mod files;
 mod holds;
 mod lifecycle;
+mod linearizable;
 mod links;
 mod oracle;
 mod outputs;
@@ -23,6 +24,7 @@ use std::collections::{BTreeMap, BTreeSet};
 
 use membership::Configuration;
 use membership::quorum::{Group, Quorums, Verifier};
+use peer::LinearizableReads;
 use proto::{ServerId, Zxid};
 
 use crate::client::{Client, user};
@@ -102,6 +104,15 @@ pub fn replay_without(seed: u64, faults: &BTreeSet<u32>) -> Report {
     World { without: faults.clone(), ..World::new(seed, true) }.run()
 }
 
+/// As [`run`], but all reads must be linearizable, and the servers' setting is on or off.
+pub fn run_strict(seed: u64, is_setting_on: bool) -> Report {
+    let mut world = World::new(seed, false);
+    world.knobs.strict_reads = LinearizableReads::All;
+    world.knobs.linearizable_reads =
+        if is_setting_on { LinearizableReads::All } else { LinearizableReads::Off };
+    world.run()
+}
+
 impl World {
     fn new(seed: u64, keep_trace: bool) -> Self {
         let mut rng = Rng::new(seed);
@@ -133,6 +144,12 @@ impl World {
         }
         knobs.sliced_output = more.chance(500);
         knobs.transfers = more.chance(400);
+        knobs.linearizable_reads = match more.between(0, 9) {
+            0..3 => LinearizableReads::All,
+            3 => LinearizableReads::Subtrees(vec!["/n0".to_owned(), "/n1/c1".to_owned()]),
+            _ => LinearizableReads::Off,
+        };
+        knobs.strict_reads = knobs.linearizable_reads.clone();
         World::with(seed, rng, knobs, keep_trace)
     }
 

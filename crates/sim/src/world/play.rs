@@ -1,5 +1,6 @@
 //! Runs scripted schedules, without randomness.
 
+use jute::Put;
 use peer::Input;
 use proto::{CreateMode, OpCode, ServerId};
 use zab::Defect;
@@ -172,6 +173,12 @@ impl World {
         let request_spec = match action {
             ClientAction::Create(path) => ClientRequest::create(path, CreateMode::Persistent),
             ClientAction::Own(path) => ClientRequest::create(path, CreateMode::Ephemeral),
+            ClientAction::Read(path) => {
+                let mut body = Vec::new();
+                body.put_string(Some(path));
+                body.put_bool(false);
+                ClientRequest::plain(OpCode::GetData, body)
+            }
             ClientAction::Sync => ClientRequest::sync(),
             ClientAction::Close => {
                 self.clients[client].is_leaving = true;

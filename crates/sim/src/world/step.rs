@@ -75,6 +75,7 @@ impl World {
             Event::Drained(id, incarnation) => self.drained(id, incarnation),
             Event::SnapshotStep(id, incarnation) => self.snapshot_step(id, incarnation),
             Event::Send(id, conn) => self.send_slice(id, conn),
+            Event::Resume(id, conn) => self.serve_requests(id, conn),
             Event::Client(client) => self.client(client),
             Event::Frame { wire, channel } => self.frame_arrives(wire, channel),
             Event::Oracle => self.oracle(),
@@ -97,6 +98,7 @@ impl World {
             | Event::Drained(id, _)
             | Event::SnapshotStep(id, _)
             | Event::Send(id, _)
+            | Event::Resume(id, _)
             | Event::Connect { leader: id, .. } => *id,
             Event::Deliver { link, channel } => self.network.links.get(link)?.ends(*channel).1,
             Event::Frame { wire, channel } => {
