@@ -9,6 +9,7 @@ mod dist;
 mod docs;
 mod faults;
 mod install;
+mod linearizable;
 mod macos;
 mod pgo;
 mod sim;
@@ -38,6 +39,8 @@ enum Command {
     Bench(bench::Args),
     /// Measures the lag and cost of a backup, and the speed of restore and undelete.
     BenchBackup(backup::BenchArgs),
+    /// Measures ordinary and linearizable reads on a follower, beside etcd's.
+    BenchLinearizable(linearizable::Args),
     /// Compiles the client library with each feature alone and checks its dependencies.
     CheckClient,
     /// Installs the checkout with `cargo install --git` and uses the result elsewhere.
@@ -76,6 +79,7 @@ fn main() -> Result<ExitCode> {
         Command::Applications(args) => applications::run(&args),
         Command::Bench(args) => bench::run(&args),
         Command::BenchBackup(args) => backup::bench(&args),
+        Command::BenchLinearizable(args) => linearizable::run(&args),
         Command::CheckClient => client_features::run(),
         Command::CheckInstall => install::run(),
         Command::CheckMacos => macos::run(),

@@ -53,6 +53,8 @@ pub struct Config {
     pub metrics: Metrics,
     /// Counting requests by path; `None` for off.
     pub path_stats: Option<PathStats>,
+    /// The subtrees whose reads are linearizable.
+    pub linearizable_reads: Vec<String>,
     /// The server list and the settings between servers.
     pub ensemble: Ensemble,
     /// All effective properties: `-D` options, overridden by the file.

@@ -17,6 +17,7 @@ mod jaas_file;
 mod jvm_options;
 pub mod keys;
 mod krb5_conf;
+mod linearizable_reads;
 mod load;
 mod membership;
 mod note;

@@ -130,6 +130,7 @@ impl Config {
             audit: sections::audit(settings)?,
             metrics,
             path_stats: sections::path_stats(settings, &mut notes)?,
+            linearizable_reads: crate::linearizable_reads::read(settings)?,
             ensemble: between_servers(&read, settings)?,
             source,
             properties,

@@ -24,6 +24,7 @@ pub struct Client {
     status: watch::Receiver<Status>,
     servers: Arc<[Server]>,
     chroot: Chroot,
+    pub(crate) is_linearizable: bool,
     next_watcher: Arc<AtomicU64>,
     /// Whether a server has refused `getChildrenPaginated`.
     pub(crate) lacks_paging: Arc<AtomicBool>,
@@ -56,7 +57,15 @@ impl Client {
     ) -> Self {
         let servers = servers.into();
         let (next_watcher, lacks_paging) = Default::default();
-        Client { commands, status, servers, chroot, next_watcher, lacks_paging }
+        Client {
+            commands,
+            status,
+            servers,
+            chroot,
+            is_linearizable: false,
+            next_watcher,
+            lacks_paging,
+        }
     }
 
     /// The servers of the connect string.
@@ -149,8 +158,9 @@ impl Client {
         let mut body = Vec::new();
         request.encode(&mut body);
         let (token, reply) = oneshot::channel();
+        let barrier = self.barrier_for(request.op());
         self.send(Input::Call(Call { op: request.op(), body, on_reply, token }));
-        Pending::new(reply, path, read)
+        Pending::new(reply, path, |reply| read(barrier.check(reply)))
     }
 
     /// Submits a request that sets no watch and treats every error code as a failure.
@@ -163,7 +173,7 @@ impl Client {
         self.call(request, path, OnReply::Nothing, body(read))
     }
 
-    fn send(&self, input: Input<'static, oneshot::Sender<Reply>>) {
+    pub(crate) fn send(&self, input: Input<'static, oneshot::Sender<Reply>>) {
         // The driver stops only after the last handle, or with the runtime. The reply sender is
         // then dropped with the command, which fails the caller's future.
         let _ = self.commands.send(Command::Machine(input));

@@ -52,6 +52,7 @@ mod connect_string;
 mod driver;
 mod error;
 mod event;
+mod linearizable;
 mod machine;
 mod multi;
 mod new_node;

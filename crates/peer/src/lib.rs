@@ -32,6 +32,7 @@ mod fan_out;
 mod fence;
 mod frame;
 mod io;
+mod linearizable;
 mod local_sessions;
 mod log_batch;
 mod memory_budget;
@@ -60,6 +61,7 @@ pub use io::{
     CloseReason, ConnId, Connect, Forwarded, Input, IoBatch, IoItem, Notice, Now, Output,
     RequestBatch, Restored, Snapshot, StorageCommand,
 };
+pub use linearizable::{Admission, BarrierQueue, BarrierTicket, LinearizableReads};
 pub use log_batch::LogBatch;
 pub use memory_budget::{OUT_OF_MEMORY, PeerMemory};
 pub use peer::Peer;

@@ -103,13 +103,19 @@ impl Sessions {
         self.ended.kept_ms = kept_ms;
     }
 
-    /// Allocates the next id and tracks it.
-    pub(crate) fn open(&mut self, timeout_ms: i32, conn: ConnId, now_ms: i64) -> SessionId {
+    /// An id that no other session has.
+    pub(crate) fn allocate_id(&mut self) -> SessionId {
         while self.next_id.0 == 0 || self.by_id.contains_key(&self.next_id) {
             self.next_id.0 = self.next_id.0.wrapping_add(1);
         }
         let id = self.next_id;
         self.next_id.0 = self.next_id.0.wrapping_add(1);
+        id
+    }
+
+    /// Allocates the next id and tracks it.
+    pub(crate) fn open(&mut self, timeout_ms: i32, conn: ConnId, now_ms: i64) -> SessionId {
+        let id = self.allocate_id();
         self.track(id, timeout_ms, Some(conn), Some(Owner::Here), now_ms);
         id
     }

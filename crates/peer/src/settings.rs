@@ -2,6 +2,8 @@ use jute::Limits;
 use membership::ChangeRules;
 use proto::{EphemeralRules, ServerId};
 
+use crate::LinearizableReads;
+
 /// Whether new sessions of an ensemble are local to their server.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Default)]
 pub enum LocalSessions {
@@ -59,6 +61,8 @@ pub struct Settings {
     pub shared_min_bytes: usize,
     /// Seeds every draw the peer makes.
     pub seed: u64,
+    /// `oxkeeper.linearizableReads`.
+    pub linearizable_reads: LinearizableReads,
 }
 
 impl Default for Settings {
@@ -85,6 +89,7 @@ impl Default for Settings {
             memory_limit_bytes: None,
             shared_min_bytes: usize::MAX,
             seed: 0,
+            linearizable_reads: LinearizableReads::Off,
         }
     }
 }

@@ -17,6 +17,7 @@ mod op_class;
 mod page;
 pub mod path;
 mod planted;
+pub mod read_barrier;
 mod reply;
 mod request;
 pub mod session;

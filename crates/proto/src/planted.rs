@@ -53,6 +53,8 @@ pub enum Defect {
     VoteWithoutEpoch = 22,
     /// A leader answers a sync without asking anybody.
     SyncUnconfirmed = 40,
+    /// A leader confirms a read barrier without asking anybody.
+    ReadBarrierUnconfirmed = 41,
 }
 
 impl Defect {
@@ -60,7 +62,7 @@ impl Defect {
     pub const ENABLED: bool = cfg!(feature = "planted");
 
     /// All of them.
-    pub const ALL: [Defect; 15] = [
+    pub const ALL: [Defect; 16] = [
         Defect::NewLeaderAckedEarly,
         Defect::EpochBeforeHistory,
         Defect::ProposalAckedEarly,
@@ -76,6 +78,7 @@ impl Defect {
         Defect::OneAckLess,
         Defect::VoteWithoutEpoch,
         Defect::SyncUnconfirmed,
+        Defect::ReadBarrierUnconfirmed,
     ];
 
     /// Puts it in, instead of the one before.

@@ -8,7 +8,7 @@ use history::{History, LogFiles};
 use jute::Limits;
 use membership::ChangeRules;
 use peer::auth::{Algorithm, Digest, Ensemble, Rules, Sasl, X509};
-use peer::{LocalSessions, Settings};
+use peer::{LinearizableReads, LocalSessions, Settings};
 use persistence::{Feed, Files};
 use proto::{EphemeralRules, ServerId};
 use storage::log::LogOptions;
@@ -60,6 +60,16 @@ pub(crate) fn peer(config: &Config, io_threads: u16, limits: Limits, seed: u64) 
         memory_limit_bytes: memory_limit(config),
         shared_min_bytes: SHARED_MIN_BYTES,
         seed,
+        linearizable_reads: linearizable_reads(config),
+    }
+}
+
+/// Which reads wait for a read barrier. Those of a standalone server are linearizable without.
+pub(crate) fn linearizable_reads(config: &Config) -> LinearizableReads {
+    match &config.linearizable_reads[..] {
+        roots if roots.is_empty() || !config.is_distributed() => LinearizableReads::Off,
+        roots if roots.iter().any(|root| root == "/") => LinearizableReads::All,
+        roots => LinearizableReads::Subtrees(roots.to_vec()),
     }
 }
 

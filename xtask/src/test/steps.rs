@@ -80,6 +80,8 @@ const TESTS: &[Step] = &[
         "xtask differential --ensembles --ops 4000 --ops-per-round 2000",
     )
     .long("xtask differential --ensembles --ops 20000 --ops-per-round 5000"),
+    servers("linearizable reads", "xtask faults --minutes 2 --linearizable --observers ox")
+        .only_long(),
     servers("PGO workload", "xtask pgo-workload").only_long(),
     servers("distribution", "xtask dist --check --dev --out target/dist-check").quick(),
     servers("zkCli", "interop/zkcli/run.sh ox"),

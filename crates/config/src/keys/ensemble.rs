@@ -1,7 +1,7 @@
 //! Settings of ensemble members.
 
 use super::Style::{
-    Bool, BoolTrue, DecimalOrDefault, Double, ExactWord, Hex, Int, Long, Member, OneOf, Path,
+    Bool, BoolTrue, DecimalOrDefault, Double, ExactWord, Hex, Int, List, Long, Member, OneOf, Path,
     StrictBool, StrictInt, StrictLong, Text,
 };
 use super::{JVM_ONLY, KeySpec, MEMBER, STANDALONE, bare, file, prop};
@@ -426,6 +426,14 @@ pub(super) static KEYS: &[KeySpec] = &[
         "Heartbeat timeout between an Oxkeeper leader and follower; 0 leaves it to syncLimit"
     )
     .older("oxkeeper.heartbeatTimeoutMs"),
+    prop!(
+        "oxkeeper.linearizableReads",
+        ("false", "-"),
+        List,
+        MEMBER,
+        "With true, or for a list of subtrees, a read sees every write that was acknowledged before it"
+    )
+    .older("oxkeeper.linearizableReads"),
     prop!(
         "oxkeeper.emptyServerVotes",
         ("false", "-"),

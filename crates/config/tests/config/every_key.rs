@@ -59,6 +59,7 @@ fn good_value(spec: &KeySpec) -> String {
         ("quorum.auth.learnerRequireSasl" | "quorum.auth.serverRequireSasl", _) => "FALSE",
         ("standaloneEnabled", _) => "True",
         ("group.N", _) => "7",
+        ("oxkeeper.linearizableReads", _) => "/locks,/config",
         ("maxSessionTimeout", _) => "400000",
         ("enforce.auth.enabled" | "sessionRequireClientSASLAuth", _) => "FALSE",
         (_, Style::StrictInt | Style::StrictLong | Style::DecimalOrDefault) => "4000",

@@ -290,7 +290,10 @@ impl World {
                     rest = behind;
                     self.greeted(*conn, *session, frame);
                 }
-                IoItem::Events { .. } | IoItem::ReportActivity { .. } | IoItem::ReportActive => {}
+                IoItem::Events { .. }
+                | IoItem::ReportActivity { .. }
+                | IoItem::ReportActive
+                | IoItem::ReadBarrier { .. } => {}
                 IoItem::Close { conn, .. } => self.closed(*conn),
             }
         }

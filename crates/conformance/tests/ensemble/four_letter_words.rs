@@ -50,6 +50,8 @@ const ADDITIONS: &[&str] = &[
     "zk_is_leader",
     "zk_last_zxid",
     "zk_leader_id",
+    "zk_linearizable_reads",
+    "zk_read_barrier",
     "zk_server_id",
     "server_role",
     "follower_lag",

@@ -9,6 +9,7 @@ mod faults;
 mod foreign_peers;
 mod four_letter_words;
 mod large_sync;
+mod linearizable;
 mod load;
 mod mixed;
 mod observer_master;

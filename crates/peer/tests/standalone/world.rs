@@ -164,7 +164,9 @@ impl World {
                     self.sent.push(Sent::Close { conn: conn.0, reason });
                 }
                 IoItem::ReportActivity { conn } => self.sent.push(Sent::Ask { conn: conn.0 }),
-                IoItem::ReportActive => unreachable!("a standalone server knows by itself"),
+                IoItem::ReportActive | IoItem::ReadBarrier { .. } => {
+                    unreachable!("a standalone server knows by itself")
+                }
             }
         }
         assert!(bytes.is_empty(), "every byte belongs to an item");

@@ -4,7 +4,7 @@ use std::sync::Arc;
 use credentials::ServerExchange;
 use mio::net::TcpStream;
 use peer::auth::Rules;
-use peer::{ConnId, Fence, SetWatchesSlices};
+use peer::{BarrierTicket, ConnId, Fence, SetWatchesSlices};
 use proto::{Id, SessionId};
 
 use super::info::{ConnInfo, ConnStats};
@@ -50,11 +50,13 @@ pub(super) struct Conn {
     /// The SASL exchange, once one has started.
     pub(super) sasl: Option<Box<ServerExchange>>,
     pub(super) fence: Fence,
+    /// Invalidated whenever bytes are added to `inbound`.
+    pub(super) barrier: BarrierTicket,
     /// Bytes received and not yet processed.
     pub(super) inbound: Vec<u8>,
     /// `inbound` may start with complete frames that were held back.
     pub(super) is_held: bool,
-    /// The next request is waiting for pipeline capacity.
+    /// The next request is waiting for pipeline capacity or for a read barrier.
     pub(super) is_stalled: bool,
     /// When the request throttle first held the next request back.
     pub(super) stalled_us: Option<i64>,
@@ -129,6 +131,7 @@ impl Conn {
             ids: Rules::initial_ids(address.ip().to_canonical()).into(),
             sasl: None,
             fence: Fence::default(),
+            barrier: BarrierTicket::default(),
             inbound: Vec::new(),
             is_held: false,
             is_stalled: false,

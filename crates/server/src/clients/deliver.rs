@@ -41,6 +41,9 @@ impl IoThread<'_> {
                 IoItem::Close { conn, reason } => self.close_by_core(conn, reason),
                 IoItem::ReportActivity { conn } => self.report(conn),
                 IoItem::ReportActive => self.report_active(),
+                IoItem::ReadBarrier { number, is_confirmed } => {
+                    self.barrier_ended(number, is_confirmed)
+                }
             }
         }
         self.shared.stats.in_process.fetch_sub(answered, Relaxed);

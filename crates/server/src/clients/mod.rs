@@ -24,6 +24,7 @@ mod inbox;
 mod info;
 pub(crate) mod jaas;
 mod large_set_watches;
+mod linearizable;
 mod listener;
 mod local_stats;
 mod namespaces;

@@ -20,6 +20,7 @@ use super::context::Clients;
 use super::expiry::Expiry;
 use super::inbox::{IoMessage, WAKE};
 use super::info::ConnInfo;
+use super::linearizable::Linearizable;
 use super::listener::{Acceptor, LISTEN, LISTENERS_MAX};
 use super::local_stats::LocalStats;
 use super::quorum_conns::QuorumConns;
@@ -115,6 +116,7 @@ impl<'a> IoThread<'a> {
                 audit: shared.config.audit.enabled.then(Audit::default),
                 slow: SlowRequests::new(shared),
                 tenants: ThreadTenants::default(),
+                linearizable: Linearizable::new(shared),
             },
             expiry: Expiry::new(sessionless_ms),
             handshake_deadlines: VecDeque::new(),
@@ -170,6 +172,7 @@ impl<'a> IoThread<'a> {
             self.run_background();
             self.enforce_memory_limit();
             self.admit_large_writes();
+            self.handler.linearizable.publish(&self.shared.metrics);
             let (shared, began_us) = (&self.shared, self.handler.now_us);
             self.handler.local_stats.publish(
                 &shared.stats,
@@ -303,11 +306,16 @@ impl<'a> IoThread<'a> {
     /// Gives the core this round's requests and the packets of other servers, and runs it if it is
     /// idle. The caller holds no lock.
     pub(super) fn run_core(&mut self) {
-        if self.handler.to_core.items.is_empty() && !self.quorum.are_readable() {
+        let has_requests =
+            !self.handler.to_core.items.is_empty() || self.handler.linearizable.queue.has_request();
+        if !has_requests && !self.quorum.are_readable() {
             return;
         }
         self.core.run_after(self.handler.to_core.items.len(), || {
             self.post_requests();
+            if let Some(barrier) = self.handler.linearizable.queue.take_request(self.number) {
+                self.core.post(barrier);
+            }
             self.quorum.read(self.poll.registry());
         });
     }

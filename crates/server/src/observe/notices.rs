@@ -59,6 +59,11 @@ pub(crate) fn report(notice: &Notice, metrics: &Metrics, status: &Status) {
             used_bytes >> 20,
             limit_bytes >> 20
         ),
+        Notice::ReadBarrier { took_ms, is_txn } => {
+            metrics.count(Counter::ReadBarriers, 1);
+            metrics.count(Counter::ReadBarrierTimeMs, *took_ms);
+            metrics.count(Counter::ReadBarrierTxns, i64::from(*is_txn));
+        }
         Notice::WatchesTriggered(changes) => metrics.watches_triggered(changes),
         Notice::TtlNodes(added @ 0..) => metrics.count(Counter::TtlNodeCreatedCount, *added),
         Notice::TtlNodes(added) => metrics.count(Counter::TtlNodeDeletedCount, -added),

@@ -188,6 +188,9 @@ impl IoThread<'_> {
             delay.wait = None;
         }
         let may_proceed = delay.wait.is_none() && handler.may_read(conn);
+        if may_proceed && conn.inbound.is_empty() {
+            conn.barrier.invalidate();
+        }
         if let Some(backlog) = &mut delay.backlog
             && may_proceed
             && conn.inbound.is_empty()
