@@ -21,7 +21,9 @@ mod segment;
 mod source;
 mod store;
 mod subtree;
+mod undelete;
 mod verify;
 mod writer;
 
 pub use command::Command;
+pub use undelete::Undelete;

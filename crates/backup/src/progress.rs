@@ -37,7 +37,7 @@ impl Progress {
         self.next_check = self.done + CHECK_UNITS;
         if let Some(bar) = &self.bar {
             bar.set_position(self.done);
-        } else if Instant::now() >= self.next_report {
+        } else if !self.output.is_quiet && Instant::now() >= self.next_report {
             self.report();
         }
     }

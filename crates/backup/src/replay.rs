@@ -11,6 +11,9 @@ use crate::error::{Error, Result, refuse};
 use crate::progress::Progress;
 use crate::source::{Source, Span, decode};
 
+/// About what a node takes besides its name and data.
+const NODE_BYTES: usize = 100;
+
 /// The tree and the sessions after a transaction.
 pub(crate) struct State {
     pub tree: DataTree,
@@ -104,6 +107,7 @@ impl State {
         state.sessions = reader.sessions().iter().copied().collect();
         let mut loader = Loader::new(options, reader.acls());
         let mut progress = Progress::new(output, "nodes read", None);
+        let mut bytes = 0;
         while let Some(node) = reader.next_node()? {
             progress.add(1);
             // The configuration's version is not a transaction of this history.
@@ -112,6 +116,8 @@ impl State {
                 state.fuzzy_until = state.fuzzy_until.max(changed);
             }
             if state.keeps(&node.path) {
+                bytes += NODE_BYTES + node.path.len() + node.data.len();
+                check_size(source, bytes)?;
                 let path = if node.path == "/" { "" } else { &*node.path };
                 loader.node(path, node.data, node.acl_key, node.stat).map_err(invalid)?;
             }
@@ -136,6 +142,7 @@ impl State {
             }
             let (before, had_matched) = (self.zxid, self.has_matched);
             self.apply(decode(source, header, txn)?);
+            check_size(source, self.tree.memory_bytes())?;
             progress.add(1);
             // Zxids do not show whether the end of an epoch is missing.
             let begins_epoch = before.epoch() != header.zxid.epoch();
@@ -199,6 +206,17 @@ impl State {
     fn keeps(&self, path: &str) -> bool {
         self.scope.as_ref().is_none_or(|root| is_within(path, root) || is_within(root, path))
     }
+}
+
+fn check_size(source: &dyn Source, bytes: usize) -> Result<()> {
+    if bytes > source.memory_max_bytes() {
+        refuse!(
+            "the subtree takes more than {} MiB, which is too much for the server's own memory; \
+             use `oxkeeper undelete`",
+            source.memory_max_bytes() >> 20
+        );
+    }
+    Ok(())
 }
 
 /// Whether `path` is `root` or below it.

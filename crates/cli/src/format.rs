@@ -52,7 +52,7 @@ fn date(wall_ms: i64) -> String {
 }
 
 /// Data as text, or as Base64 if it is not UTF-8.
-pub(crate) fn data_json(data: Option<&[u8]>) -> Value {
+pub fn data_json(data: Option<&[u8]>) -> Value {
     match data.map(|bytes| (bytes, std::str::from_utf8(bytes))) {
         None => Value::Null,
         Some((_, Ok(text))) => json!(text),
@@ -132,7 +132,7 @@ pub(crate) fn acl_word(entry: &Acl) -> String {
     format!("{}:{}:{}", entry.id.scheme(), entry.id.text(), permissions(entry.perms))
 }
 
-pub(crate) fn acl_json(entries: &[Acl]) -> Value {
+pub fn acl_json(entries: &[Acl]) -> Value {
     entries.iter().map(acl_word).collect()
 }
 

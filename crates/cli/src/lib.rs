@@ -23,18 +23,23 @@ mod shell;
 mod snapshot_export;
 mod startup;
 mod tokenize;
+mod transfer;
 mod typo;
 mod walk;
 
 use std::process::ExitCode;
 
 use console::Console;
+pub use format::{acl_json, data_json};
 pub use history::state_dir;
+pub use record::{Kind, Record, parse_acl, parse_data};
 pub use security::{ClientSettings, tls_for_words};
 pub use sequence::{advance as advance_sequence, counter as sequence_counter};
 use shell::Shell;
 use startup::Startup;
+pub use transfer::{Export, Import, Imported};
 pub use typo::closest_name;
+pub use walk::join;
 
 /// Runs the shell with its command-line arguments. `version` is the output of the `version`
 /// command.

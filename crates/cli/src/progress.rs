@@ -17,6 +17,10 @@ impl Progress {
         Progress { what, count: 0, is_shown: stderr().is_terminal(), next }
     }
 
+    pub fn hidden() -> Self {
+        Progress { what: "", count: 0, is_shown: false, next: Instant::now() }
+    }
+
     pub fn step(&mut self) {
         self.count += 1;
         // Reading the clock on every step would be wasteful.

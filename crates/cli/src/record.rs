@@ -16,7 +16,7 @@ const PREFETCH: usize = 256;
 
 /// A node in an export: one JSON object a line, parents first, siblings sorted.
 #[derive(Debug, Clone, PartialEq, Eq)]
-pub(crate) struct Record {
+pub struct Record {
     /// Below the root of the export; the root's own is empty.
     pub path: String,
     pub data: Option<Vec<u8>>,
@@ -29,7 +29,7 @@ pub(crate) struct Record {
 
 /// When the server deletes a node by itself.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
-pub(crate) enum Kind {
+pub enum Kind {
     /// Never, as far as is known.
     Plain,
     /// With its session. That is not exported, so the node is not imported.
@@ -55,7 +55,7 @@ impl Kind {
 
 impl Record {
     /// A visited node; `root` is where the walk began.
-    pub fn of(node: Visited, root: &str) -> Self {
+    pub(crate) fn of(node: Visited, root: &str) -> Self {
         let content = node.content.expect("exports walk over contents");
         let root = root.trim_end_matches('/');
         let path = node.path.strip_prefix(root).filter(|path| *path != "/").unwrap_or_default();
@@ -89,11 +89,7 @@ impl Record {
 
     fn from_json(value: &Value) -> Option<Self> {
         let fields: &Map<String, Value> = value.as_object()?;
-        let data = match fields.get("data")? {
-            Value::Null => None,
-            Value::String(text) => Some(text.as_bytes().to_vec()),
-            other => Some(BASE64_STANDARD.decode(other.get("base64")?.as_str()?).ok()?),
-        };
+        let data = parse_data(fields.get("data")?)?;
         let acl = fields.get("acl")?.as_array()?.iter();
         let is = |name| fields.get(name).is_some_and(|value| value == &json!(true));
         let kind = match fields.get("ttl") {
@@ -115,18 +111,43 @@ impl Record {
         })
     }
 
+    /// Parses a line of an export.
+    pub fn parse(line: &[u8]) -> Option<Self> {
+        Record::from_json(&serde_json::from_slice(line).ok()?)
+    }
+
+    /// Its path in an import at `root`.
+    pub fn path_below(&self, root: &str) -> String {
+        let path = format!("{}{}", root.trim_end_matches('/'), self.path);
+        if path.is_empty() { "/".to_owned() } else { path }
+    }
+
     /// The ACL for a server; `None` when an entry is invalid.
     pub fn acl_list(&self) -> Option<AclList> {
-        let entry = |word: &String| {
-            let (scheme, rest) = word.split_once(':')?;
-            let (id, letters) = rest.rsplit_once(':')?;
-            let bits: Option<Vec<i32>> = letters.chars().map(format::permission).collect();
-            let perms = bits?.into_iter().fold(0, |perms, bit| perms | bit);
-            Some(Acl { perms, id: Id::new(scheme, id) })
-        };
-        let entries: Option<Vec<Acl>> = self.acl.iter().map(entry).collect();
-        entries.map(AclList::from)
+        parse_acl(&self.acl)
     }
+}
+
+/// The inverse of `data_json`; `None` for another value.
+pub fn parse_data(value: &Value) -> Option<Option<Vec<u8>>> {
+    Some(match value {
+        Value::Null => None,
+        Value::String(text) => Some(text.as_bytes().to_vec()),
+        other => Some(BASE64_STANDARD.decode(other.get("base64")?.as_str()?).ok()?),
+    })
+}
+
+/// Parses entries of the form `scheme:id:perms`.
+pub fn parse_acl(words: &[String]) -> Option<AclList> {
+    let entry = |word: &String| {
+        let (scheme, rest) = word.split_once(':')?;
+        let (id, letters) = rest.rsplit_once(':')?;
+        let bits: Option<Vec<i32>> = letters.chars().map(format::permission).collect();
+        let perms = bits?.into_iter().fold(0, |perms, bit| perms | bit);
+        Some(Acl { perms, id: Id::new(scheme, id) })
+    };
+    let entries: Option<Vec<Acl>> = words.iter().map(entry).collect();
+    entries.map(AclList::from)
 }
 
 /// The records of an export, read on a separate thread: a slow producer must not stall the
@@ -144,8 +165,7 @@ impl Records {
                 }
                 let record = line.map_err(|error| Failure::new(format!("{name}: {error}")));
                 let record = record.and_then(|line| {
-                    let value = serde_json::from_slice(&line).ok();
-                    value.as_ref().and_then(Record::from_json).ok_or_else(|| {
+                    Record::parse(&line).ok_or_else(|| {
                         let at = number + 1;
                         Failure::new(format!("{name}, line {at}: not a valid export record"))
                     })

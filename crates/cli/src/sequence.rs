@@ -8,7 +8,6 @@ use std::fmt;
 
 use client::{Client, CreateMode, Error, ErrorCode, Op, OpResult, Pending, Stat};
 
-use crate::failure::Outcome;
 use crate::progress::Progress;
 use crate::record::{Kind, Record};
 use crate::walk::join;
@@ -30,6 +29,7 @@ pub fn counter(stat: &Stat) -> i32 {
 /// Follows the records of an import and restores the counters of their nodes.
 pub(crate) struct Counters {
     limit: u32,
+    shows_progress: bool,
     /// The last record and its ancestors: more of their children may come.
     open: Vec<Parent>,
     /// Nodes whose children are all known, and whose counter may be too low.
@@ -54,8 +54,14 @@ pub(crate) struct NotRestored {
 }
 
 impl Counters {
-    pub fn new(limit: u32) -> Self {
-        Counters { limit, open: Vec::new(), due: Vec::new(), not_restored: Vec::new() }
+    pub fn new(limit: u32, shows_progress: bool) -> Self {
+        Counters {
+            limit,
+            shows_progress,
+            open: Vec::new(),
+            due: Vec::new(),
+            not_restored: Vec::new(),
+        }
     }
 
     /// Takes note of the next record, which is imported at `path`.
@@ -101,10 +107,13 @@ impl Counters {
     }
 
     /// Advances the counters that are due. The children of these nodes must have been created.
-    pub async fn restore(&mut self, client: &Client) -> Outcome {
+    pub async fn restore(&mut self, client: &Client) -> Result<(), Error> {
         let due = std::mem::take(&mut self.due);
         let stats: Vec<_> = due.iter().map(|parent| client.exists(&parent.path)).collect();
-        let mut progress = Progress::new("transactions to restore sequence counters");
+        let mut progress = match self.shows_progress {
+            true => Progress::new("transactions to restore sequence counters"),
+            false => Progress::hidden(),
+        };
         let mut in_flight = VecDeque::new();
         for (parent, stat) in due.iter().zip(stats) {
             let stat = match stat.await {
@@ -148,7 +157,7 @@ impl Counters {
     }
 
     /// What concerns only this node is a warning; anything else ends the import.
-    fn refused(&mut self, parent: &Parent, error: Error) -> Outcome {
+    fn refused(&mut self, parent: &Parent, error: Error) -> Result<(), Error> {
         let reason = match error.code() {
             ErrorCode::NoNode | ErrorCode::NoChildrenForEphemerals => return Ok(()),
             ErrorCode::NoAuth => {
@@ -156,7 +165,7 @@ impl Counters {
                  and delete its children"
             }
             ErrorCode::QuotaExceeded => "its quota is exceeded. Raise it and import again",
-            _ => return Err(error.into()),
+            _ => return Err(error),
         };
         self.give_up(parent, reason.to_owned());
         Ok(())

@@ -121,6 +121,6 @@ async fn visit(pending: PendingNode, depth: usize) -> Result<Visited, Error> {
 }
 
 /// The path of a child.
-pub(crate) fn join(parent: &str, name: &str) -> String {
+pub fn join(parent: &str, name: &str) -> String {
     if parent == "/" { format!("/{name}") } else { format!("{parent}/{name}") }
 }

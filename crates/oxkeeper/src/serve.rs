@@ -1,6 +1,7 @@
 //! `oxkeeper server`: startup, the banner, and shutdown on a signal or a failure.
 
 use std::io;
+use std::net::SocketAddr;
 use std::path::Path;
 use std::process::ExitCode;
 use std::thread;
@@ -8,7 +9,7 @@ use std::time::Duration;
 
 use config::environment::{self, Variables};
 use config::{Config, ExitCode as Code, Source, SystemProperties, preflight};
-use server::{Failure, Server};
+use server::{ConsoleMode, Failure, Server};
 use tokio::sync::mpsc::{UnboundedSender, unbounded_channel};
 use tokio::sync::oneshot;
 use tracing::{error, info, warn};
@@ -197,18 +198,19 @@ fn start(
         // The receiver is gone during shutdown.
         let _ = report.send(failure);
     };
-    let server = Server::start(config, version(), on_failure).map_err(|error| {
-        if is_audited {
-            server::audit_failed_start();
-        }
-        let code = error.exit_code();
-        let line = match code {
-            Code::DatadirNotAccessible => Some("Unable to access datadir, exiting abnormally"),
-            Code::InvalidInvocation => Some("Invalid config, exiting abnormally"),
-            _ => None,
-        };
-        fail(&error, line, code)
-    })?;
+    let server =
+        Server::start_with_api(config, version(), api::routes(), on_failure).map_err(|error| {
+            if is_audited {
+                server::audit_failed_start();
+            }
+            let code = error.exit_code();
+            let line = match code {
+                Code::DatadirNotAccessible => Some("Unable to access datadir, exiting abnormally"),
+                Code::InvalidInvocation => Some("Invalid config, exiting abnormally"),
+                _ => None,
+            };
+            fail(&error, line, code)
+        })?;
     banner.print(&server);
     Ok(server)
 }
@@ -312,6 +314,9 @@ struct Banner {
     /// A member serves only once it has a quorum.
     activity: &'static str,
     data_dir: String,
+    console: ConsoleMode,
+    /// Of the admin port.
+    scheme: &'static str,
 }
 
 impl Banner {
@@ -321,10 +326,29 @@ impl Banner {
             |dir| dir.display().to_string(),
         );
         let activity = if config.is_distributed() { "listening for" } else { "serving" };
-        Banner { is_embedded: config.source == Source::Embedded, activity, data_dir }
+        Banner {
+            is_embedded: config.source == Source::Embedded,
+            activity,
+            data_dir,
+            console: ConsoleMode::of(config),
+            scheme: if config.admin.force_https { "https" } else { "http" },
+        }
+    }
+
+    fn console_url(&self, admin: SocketAddr) -> String {
+        let host = match admin.ip().is_unspecified() {
+            true => format!("localhost:{}", admin.port()),
+            false => admin.to_string(),
+        };
+        format!("{}://{host}/console/", self.scheme)
     }
 
     fn print(&self, server: &Server) {
+        let admin = server.admin_address().filter(|_| self.console != ConsoleMode::Off);
+        let console = admin.map(|admin| self.console_url(admin));
+        if let Some(url) = &console {
+            info!("The console is at {url} ({})", self.console.name());
+        }
         if let Some(address) = server.secure_address() {
             info!("{} clients with TLS on {address}, data in {}", self.activity, self.data_dir);
         }
@@ -332,12 +356,14 @@ impl Banner {
         info!("{} clients on {address}, data in {}", self.activity, self.data_dir);
         if self.is_embedded {
             let (ip, port, data_dir) = (address.ip(), address.port(), &self.data_dir);
+            let console =
+                console.map(|url| format!("  Console         {url}\n")).unwrap_or_default();
             logging::print(&format!(
                 "
   Listening on    {address}
   Data directory  {data_dir}
   Connect         oxkeeper cli -server {address}, or any ZooKeeper client
-  Check status    oxkeeper 4lw {ip} {port} srvr
+{console}  Check status    oxkeeper 4lw {ip} {port} srvr
   Stop            Ctrl-C
 
 "

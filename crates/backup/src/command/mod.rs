@@ -4,6 +4,8 @@ mod backup;
 mod restore;
 mod undelete;
 
+pub(crate) use restore::extract;
+
 use std::process::ExitCode;
 
 use clap::Subcommand;
@@ -33,7 +35,7 @@ impl Command {
             Command::Restore(args) => ("restore", args.connection.json),
             Command::Undelete(args) => ("undelete", args.json),
         };
-        let output = Output { name, is_json };
+        let output = Output { name, is_json, is_quiet: false };
         let result = match self {
             Command::Backup(args) => args.run(output),
             Command::Restore(args) => args.run(output),

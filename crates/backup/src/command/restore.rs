@@ -147,7 +147,7 @@ impl Args {
 }
 
 /// The subtree of a state, which is dropped.
-pub(super) fn extract(state: State, path: &str) -> Result<(Subtree, Origin)> {
+pub(crate) fn extract(state: State, path: &str) -> Result<(Subtree, Origin)> {
     let (shown, moment) = (escape_controls(path), moment(&state));
     let Some(subtree) = Subtree::of(&state.tree, path) else {
         refuse!("{path} did not exist at {moment}, or was ephemeral; choose another path or --at")

@@ -4,18 +4,15 @@ use std::time::Duration;
 
 use admin_client::AdminArgs;
 use commands::{Auth, Connection, ConnectionArgs, Output};
-use serde_json::{Value, json};
 
-use super::restore::extract;
 use super::{strip_chroot, with_session};
 use crate::admin::{Admin, Status};
-use crate::deletion::{self, Deletion, Found};
 use crate::error::{Error, Result, refuse};
-use crate::point::{Point, time_text};
-use crate::replay::rebuild;
+use crate::point::Point;
 use crate::runtime::block_on;
-use crate::source::{Server, resolve};
-use crate::subtree::{self, Origin, Subtree, WriteArgs, count};
+use crate::source::Server;
+use crate::subtree::{self, Origin, Subtree, WriteArgs};
+use crate::undelete::deleted_subtree;
 
 const EXAMPLES: &str = "\
 Examples:
@@ -111,32 +108,7 @@ impl Args {
         output: Output,
     ) -> Result<(Subtree, Origin)> {
         let server = Server::new(admin.clone(), status);
-        let (zxid, span) = resolve(&server, self.at)?;
-        if self.at.is_some() {
-            return extract(rebuild(&server, &span, zxid, Some(path), output)?, path);
-        }
-        let Found { deletion, others, may_begin_earlier } =
-            deletion::find(&server, &span, path, output)?;
-        let Some(deletion) = deletion else {
-            refuse!(
-                "nothing in {path} was deleted in the history of {}, which is {}. Check the path; \
-                 for an older deletion use `oxkeeper restore` with a backup",
-                admin.name(),
-                span.text()
-            )
-        };
-        if may_begin_earlier {
-            output
-                .note("warning: the deletion may have begun before this server's oldest snapshot");
-        }
-        let state = rebuild(&server, &span, deletion.before, Some(path), output)?;
-        let (subtree, mut origin) = extract(state, path)?;
-        let other = |it: &Deletion| format!("Also found (--at {}): {}.\n", it.before, text(it));
-        let also: String = others.iter().map(other).collect();
-        origin.text = format!("Found: {}.\n{also}{}", text(&deletion), origin.text);
-        origin.json["deletion"] = to_json(&deletion);
-        origin.json["other_deletions"] = others.iter().map(to_json).collect();
-        Ok((subtree, origin))
+        deleted_subtree(&server, path, self.at, output)
     }
 }
 
@@ -163,18 +135,4 @@ fn client_port(admin: &Admin, status: &Status) -> String {
         own.map(|host| if host.contains(':') { format!("[{host}]") } else { host.to_owned() });
     let hosts = admin.url.host_str().map(str::to_owned).into_iter().chain(own);
     hosts.map(|host| format!("{host}:{}", status.client_port)).collect::<Vec<_>>().join(",")
-}
-
-fn text(deletion: &Deletion) -> String {
-    let Deletion { nodes, session, time_ms, .. } = *deletion;
-    let nodes = count(nodes as usize, "node");
-    format!("{nodes} deleted by session {session} at {}", time_text(time_ms))
-}
-
-fn to_json(deletion: &Deletion) -> Value {
-    json!({
-        "before": deletion.before.to_string(), "time": time_text(deletion.time_ms),
-        "session": deletion.session.to_string(), "nodes": deletion.nodes,
-        "complete": deletion.is_complete,
-    })
 }

@@ -2,6 +2,7 @@
 
 mod archive;
 mod files;
+mod own;
 mod server;
 
 use std::io::{self, Read};
@@ -18,6 +19,7 @@ use crate::point::{Point, time_text};
 
 pub(crate) use archive::Archive;
 pub(crate) use files::Files;
+pub(crate) use own::OwnHistory;
 pub(crate) use server::Server;
 
 /// The writer's `jute.maxbuffer` is unknown. This is the most that the client library receives.
@@ -44,6 +46,11 @@ pub(crate) trait Source {
     /// Whether a missing transaction may show only in the digest of the whole tree.
     fn needs_digests(&self) -> bool {
         false
+    }
+
+    /// How much memory a rebuilt tree may take.
+    fn memory_max_bytes(&self) -> usize {
+        usize::MAX
     }
 
     /// The highest epoch that the source knows of.

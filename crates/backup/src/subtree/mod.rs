@@ -24,6 +24,7 @@ pub(crate) use report::count;
 
 /// How often the work is resumed after a lost connection or another client's change.
 const ATTEMPTS: u32 = 6;
+pub(crate) const SEQUENCE_STEPS_MAX: u32 = 10_000_000;
 
 #[derive(Debug, clap::Args)]
 pub(crate) struct WriteArgs {
@@ -40,7 +41,7 @@ pub(crate) struct WriteArgs {
     #[arg(long)]
     pub prune: bool,
     /// Leave a sequence counter that would have to advance by more than this
-    #[arg(long, value_name = "COUNT", default_value_t = 10_000_000)]
+    #[arg(long, value_name = "COUNT", default_value_t = SEQUENCE_STEPS_MAX)]
     pub max_sequence_steps: u32,
 }
 
@@ -103,6 +104,11 @@ impl Subtree {
             }
         }
         Some(subtree)
+    }
+
+    /// The ACLs of the top and of the nodes below it.
+    pub fn acls(&self) -> impl Iterator<Item = &AclList> {
+        self.nodes[self.top..].iter().map(|node| &node.acl)
     }
 
     fn push(&mut self, tree: &DataTree, id: NodeId, path: &str, parent: Option<usize>) -> usize {
@@ -170,6 +176,23 @@ pub(crate) fn restore(
         Failure { message, ..failure }
     })?;
     report.print_end(Some(&warnings))
+}
+
+/// As [`restore`], without questions, output or retries. Returns the report.
+pub(crate) fn restore_once(
+    subtree: &Subtree,
+    origin: &Origin,
+    client: &client::Client,
+    args: &WriteArgs,
+    output: Output,
+) -> Result<Value, client::Error> {
+    const PATHS_MAX: usize = 100;
+    let plan = block_on(Plan::make(client.clone(), subtree, args, output))?;
+    let warnings = match args.dry_run || plan.is_empty() {
+        true => None,
+        false => Some(block_on(apply::apply(client, &plan, 1, output))?),
+    };
+    Ok(report::Report::new(&plan, origin, output).to_json(warnings.as_deref(), PATHS_MAX))
 }
 
 fn confirm(must_ask: bool, report: &report::Report<'_>) -> Result<()> {

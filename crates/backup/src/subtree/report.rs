@@ -72,7 +72,7 @@ impl<'a> Report<'a> {
     }
 
     /// `warnings` is `None` if the plan was not carried out.
-    pub fn print_end(&self, warnings: Option<&[String]>) -> Result<()> {
+    pub fn to_json(&self, warnings: Option<&[String]>, paths_max: usize) -> Value {
         let is_applied = warnings.is_some();
         let warnings = [&self.counter_warnings(), warnings.unwrap_or_default()].concat();
         let mut json = self.origin.json.clone();
@@ -83,11 +83,17 @@ impl<'a> Report<'a> {
         json["warnings"] = json!(warnings);
         for Group { key, paths, .. } in &self.groups {
             json[key] = paths.len().into();
-            json["paths"][key] = json!(self.shown(paths));
+            json["paths"][key] = json!(paths[..paths.len().min(paths_max)]);
         }
+        json
+    }
+
+    /// `warnings` is `None` if the plan was not carried out.
+    pub fn print_end(&self, warnings: Option<&[String]>) -> Result<()> {
+        let json = self.to_json(warnings, self.paths_shown());
         let [created, finished, overwritten, deleted, ..] =
             self.groups.each_ref().map(|it| it.paths.len());
-        let text = if is_applied {
+        let text = if warnings.is_some() {
             let created = created + finished;
             format!("Restored: {created} created, {overwritten} overwritten, {deleted} deleted.")
         } else if self.plan.is_empty() {
@@ -96,6 +102,7 @@ impl<'a> Report<'a> {
             "Nothing was changed.".to_owned()
         };
         if !self.output.is_json {
+            let warnings = [&self.counter_warnings(), warnings.unwrap_or_default()].concat();
             warnings.iter().for_each(|warning| self.output.note(&format!("warning: {warning}")));
         }
         Ok(self.output.result(text, &json)?)
@@ -105,7 +112,7 @@ impl<'a> Report<'a> {
         let mut lines = vec![self.origin.text.clone()];
         for Group { heading, paths, .. } in self.groups.iter().filter(|it| !it.paths.is_empty()) {
             lines.push(format!("{} {heading}:", count(paths.len(), "node")));
-            let shown = self.shown(paths);
+            let shown = &paths[..paths.len().min(self.paths_shown())];
             lines.extend(shown.iter().map(|path| format!("  {}", escape_controls(path))));
             if shown.len() < paths.len() {
                 lines.push(format!("  and {} more (see --dry-run)", paths.len() - shown.len()));
@@ -123,8 +130,8 @@ impl<'a> Report<'a> {
         lines.join("\n")
     }
 
-    fn shown<'p>(&self, paths: &'p [&'a str]) -> &'p [&'a str] {
-        if self.plan.args.dry_run { paths } else { &paths[..paths.len().min(PATHS_SHOWN)] }
+    fn paths_shown(&self) -> usize {
+        if self.plan.args.dry_run { usize::MAX } else { PATHS_SHOWN }
     }
 
     fn counter_warnings(&self) -> Vec<String> {

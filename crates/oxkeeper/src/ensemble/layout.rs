@@ -12,6 +12,8 @@ pub(super) struct Layout {
     dir: PathBuf,
     count: u16,
     client_port: u16,
+    /// Of server 1, 2 and on.
+    admin_ports: Vec<u16>,
 }
 
 impl Layout {
@@ -19,10 +21,11 @@ impl Layout {
     pub(super) fn write(options: &Ensemble) -> io::Result<Self> {
         let Ensemble { servers, observers, client_port, quorum_port, election_port, .. } = options;
         fs::create_dir_all(&options.dir)?;
-        let layout = Layout {
+        let mut layout = Layout {
             dir: std::path::absolute(&options.dir)?,
             count: servers + observers,
             client_port: *client_port,
+            admin_ports: Vec::new(),
         };
         let highest = client_port.max(quorum_port).max(election_port);
         if highest.checked_add(layout.count).is_none() {
@@ -30,12 +33,12 @@ impl Layout {
                 "port {highest} is too high: each server needs its own port, up to 65535"
             )));
         }
-        let mut list = String::new();
+        let (mut list, mut reserved) = (String::new(), Vec::new());
         for id in layout.ids() {
             let role = if id > *servers { ":observer" } else { "" };
             let (quorum, election) = (quorum_port + id - 1, election_port + id - 1);
             for port in [layout.client_port(id), quorum, election] {
-                check_port(port)?;
+                reserved.push(check_port(port)?);
             }
             // With the client ports in the list, `oxkeeper top` finds every server from any one.
             let client = layout.client_port(id);
@@ -45,6 +48,11 @@ impl Layout {
             );
         }
         for id in layout.ids() {
+            // Port 8080 is popular, and must not keep the ensemble from starting.
+            let wanted = options.admin_port.checked_add(id - 1).filter(|_| options.admin_port != 0);
+            let listener = check_port(wanted.unwrap_or(0)).or_else(|_| check_port(0))?;
+            layout.admin_ports.push(listener.local_addr()?.port());
+            reserved.push(listener);
             layout.write_server(id, &list, id > *servers)?;
         }
         Ok(layout)
@@ -59,10 +67,11 @@ impl Layout {
             "# Server {id} of an ensemble on one machine.\n\
              tickTime=2000\ninitLimit=10\nsyncLimit=5\n\
              dataDir={}\nclientPort={}\nclientPortAddress=127.0.0.1\n{peer_type}\
-             4lw.commands.whitelist=*\nadmin.enableServer=false\n{list}",
+             4lw.commands.whitelist=*\nadmin.serverPort={}\noxkeeper.console=read-write\n{list}",
             // Properties files need backslashes escaped.
             data.display().to_string().replace('\\', "\\\\"),
             self.client_port(id),
+            self.admin_ports[usize::from(id - 1)],
         );
         fs::write(self.config(id), text)
     }
@@ -83,6 +92,11 @@ impl Layout {
         self.dir.join(format!("server{id}.log"))
     }
 
+    pub(super) fn console_urls(&self) -> String {
+        let urls = self.admin_ports.iter().map(|port| format!("http://127.0.0.1:{port}/console/"));
+        urls.collect::<Vec<_>>().join(" ")
+    }
+
     pub(super) fn connect_string(&self) -> String {
         let addresses = self.ids().map(|id| format!("127.0.0.1:{}", self.client_port(id)));
         addresses.collect::<Vec<_>>().join(",")
@@ -90,9 +104,9 @@ impl Layout {
 }
 
 /// Checks in advance, because a server would report a port conflict only in its log.
-fn check_port(port: u16) -> io::Result<()> {
+fn check_port(port: u16) -> io::Result<TcpListener> {
     match TcpListener::bind(("127.0.0.1", port)) {
-        Ok(_) => Ok(()),
+        Ok(listener) => Ok(listener),
         Err(error) => {
             let owner = net::port_owner(port).map(|owner| format!(" by {owner}"));
             Err(io::Error::other(format!(

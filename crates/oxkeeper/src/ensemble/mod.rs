@@ -58,6 +58,10 @@ pub(crate) struct Ensemble {
     /// Election port of server 1; the others use the next ports
     #[arg(long, default_value_t = 3888, value_name = "PORT")]
     pub(super) election_port: u16,
+    /// Admin port of server 1, with its console; the others use the next ports. With 0, or if one
+    /// is taken, a free port is chosen
+    #[arg(long, default_value_t = 8080, value_name = "PORT")]
+    pub(super) admin_port: u16,
 }
 
 impl Ensemble {
@@ -81,10 +85,11 @@ impl Ensemble {
         }
         logging::print(&format!(
             "Started {} servers; configurations, data and logs are in {}\n\
-             Connect with: oxkeeper cli -server {}\n{HELP}\n\n",
+             Connect with: oxkeeper cli -server {}\nConsole: {}\n{HELP}\n\n",
             members.len(),
             self.dir.display(),
             layout.connect_string(),
+            layout.console_urls(),
         ));
         let result = watch(&mut members, &events()?);
         // Signal all of them first, so that they shut down in parallel.

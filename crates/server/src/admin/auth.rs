@@ -6,7 +6,7 @@ use peer::auth::{Outcome, Rules};
 use proto::{Id, perms};
 use tls::rustls::pki_types::UnixTime;
 use tls::{ClientAuth, Use};
-use tracing::warn;
+use tracing::{debug, warn};
 
 use super::context::Caller;
 use super::route_error::RouteError;
@@ -52,7 +52,12 @@ pub(super) fn identities(
         let proven = authenticate(server, header, &caller);
         ids.extend(proven.ok_or_else(|| RouteError::new(StatusCode::UNAUTHORIZED, usage))?);
     }
-    if !server.rules().satisfies_enforcement(&ids) {
+    require_authentication(server, &ids).map(|()| ids)
+}
+
+/// Refuses identities that no client port would serve.
+pub(super) fn require_authentication(server: &ServerHandle, ids: &[Id]) -> Result<(), RouteError> {
+    if !server.rules().satisfies_enforcement(ids) {
         let schemes = server.rules().enforced_schemes.join(" or ");
         let text = format!("Not authenticated: this server requires authentication by {schemes}");
         return Err(RouteError::new(StatusCode::UNAUTHORIZED, text));
@@ -62,14 +67,13 @@ pub(super) fn identities(
                     x509 authentication, or the super user's digest";
         return Err(RouteError::new(StatusCode::UNAUTHORIZED, text));
     }
-    Ok(ids)
+    Ok(())
 }
 
 /// Whether there is only a secure client port, and it requires a certificate.
 fn needs_certificate(server: &ServerHandle) -> bool {
-    let settings =
-        || tls::Settings::read(tls::Family::Clients, |name| server.config().properties.value(name));
-    server.client_port() < 0 && settings().map_or(true, |it| it.client_auth == ClientAuth::Need)
+    server.client_port() < 0
+        && client_settings(server).map_or(true, |it| it.client_auth == ClientAuth::Need)
 }
 
 /// The identities of a caller that has sent credentials and has all permissions on the root node.
@@ -78,16 +82,29 @@ pub(super) fn administrator(
     caller: &Caller,
     headers: &HeaderMap,
 ) -> Result<Vec<Id>, RouteError> {
+    let ids = stated_identities(server, caller, headers)?;
+    require_root(server, &ids).map(|()| ids)
+}
+
+/// As [`identities`], for a caller that must send credentials.
+pub(super) fn stated_identities(
+    server: &ServerHandle,
+    caller: &Caller,
+    headers: &HeaderMap,
+) -> Result<Vec<Id>, RouteError> {
     if !headers.contains_key(AUTHORIZATION) {
         return Err(RouteError::new(MISSING.status, MISSING.text));
     }
-    let ids = identities(server, caller, headers)?;
-    let text = "Not authorized: this needs all permissions on the root node";
-    authorize(server, &ids).map_err(|refusal| RouteError::new(refusal.status, text))?;
-    Ok(ids)
+    identities(server, caller, headers)
 }
 
-fn authorize(server: &ServerHandle, ids: &[Id]) -> Result<(), Refusal> {
+/// Requires all permissions on the root node.
+pub(super) fn require_root(server: &ServerHandle, ids: &[Id]) -> Result<(), RouteError> {
+    let text = "Not authorized: this needs all permissions on the root node";
+    authorize(server, ids).map_err(|refusal| RouteError::new(refusal.status, text))
+}
+
+pub(super) fn authorize(server: &ServerHandle, ids: &[Id]) -> Result<(), Refusal> {
     let tree = server.tree();
     let root = tree.find("/").map(|id| tree.node(id)).ok_or(NOT_AUTHORIZED)?;
     let each = [perms::READ, perms::WRITE, perms::CREATE, perms::DELETE, perms::ADMIN];
@@ -113,6 +130,25 @@ fn authenticate(server: &ServerHandle, header: &str, caller: &Caller) -> Option<
     }
 }
 
+/// The identities that the secure client port would give the caller's certificate, if it has one.
+pub(super) fn presented_ids<'a>(server: &ServerHandle, caller: &'a Caller) -> &'a [Id] {
+    let Some(own) = caller.certificates.first() else { return &[] };
+    caller.presented_ids.get_or_init(|| {
+        let names_caller = client_settings(server)
+            .is_ok_and(|it| it.client_hostname_check.allow(own, caller.address, |_| Vec::new()));
+        let ids = certificate_ids(server, caller).and_then(|ids| match names_caller {
+            true => Ok(ids),
+            false => Err("it does not name this address (ssl.clientHostnameVerification)".into()),
+        });
+        let refused = |why: &String| debug!("The certificate of {}: {why}", caller.address);
+        ids.inspect_err(refused).unwrap_or_default()
+    })
+}
+
+fn client_settings(server: &ServerHandle) -> Result<tls::Settings, tls::Error> {
+    tls::Settings::read(tls::Family::Clients, |name| server.config().properties.value(name))
+}
+
 /// HTTPS has validated the certificate against the quorum trust store. As in Java, it is an
 /// identity only if the client trust store accepts it, too.
 fn certificate_ids(server: &ServerHandle, caller: &Caller) -> Result<Vec<Id>, String> {
@@ -120,9 +156,7 @@ fn certificate_ids(server: &ServerHandle, caller: &Caller) -> Result<Vec<Id>, St
     let x509 = server.rules().x509.as_ref().ok_or(no_provider)?;
     let no_certificate = "no client certificate; use HTTPS with admin.needClientAuth=true";
     let (own, issuers) = caller.certificates.split_first().ok_or(no_certificate)?;
-    let settings =
-        tls::Settings::read(tls::Family::Clients, |name| server.config().properties.value(name));
-    let settings = settings.map_err(|error| error.to_string())?;
+    let settings = client_settings(server).map_err(|error| error.to_string())?;
     let store = settings.trust_store.as_ref().ok_or("ssl.trustStore.location is not set")?;
     let validator = store.validator(&settings).map_err(|error| error.to_string())?;
     let validated = validator.validate(own, issuers, Use::Client, UnixTime::now());

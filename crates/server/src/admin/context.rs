@@ -1,13 +1,15 @@
 //! What the handlers of HTTP requests work with.
 
 use std::collections::BTreeMap;
-use std::net::IpAddr;
-use std::sync::Arc;
+use std::net::{IpAddr, SocketAddr};
+use std::sync::{Arc, OnceLock};
 use std::time::Duration;
 
 use axum::http::HeaderMap;
+use proto::Id;
 use tls::rustls::pki_types::CertificateDer;
 
+use super::console::Overview;
 use super::handle::ServerHandle;
 use super::rate_limiter::RateLimiter;
 use super::stream::Streams;
@@ -30,17 +32,30 @@ pub(super) struct Admin {
     pub(super) restores: RateLimiter,
     pub(super) feeds: Streams,
     pub(super) transfers: Streams,
+    pub(super) overview: Overview,
 }
 
 /// The HTTP client of a request.
 #[derive(Clone)]
 pub(super) struct Caller {
     pub(super) address: IpAddr,
+    pub(super) port: u16,
     /// Empty without a client certificate.
     pub(super) certificates: Arc<[CertificateDer<'static>]>,
+    /// What the certificates prove; they are validated once for a connection.
+    pub(super) presented_ids: Arc<OnceLock<Vec<Id>>>,
 }
 
 impl Caller {
+    pub(super) fn new(from: SocketAddr, certificates: Vec<CertificateDer<'static>>) -> Self {
+        Caller {
+            address: from.ip().to_canonical(),
+            port: from.port(),
+            certificates: certificates.into(),
+            presented_ids: Arc::default(),
+        }
+    }
+
     /// The caller, with the address in `X-Forwarded-For` if that header is trusted.
     pub(super) fn forwarded(&self, server: &ServerHandle, headers: &HeaderMap) -> Caller {
         let is_trusted = server.config().admin.use_x_forwarded_for;
@@ -61,6 +76,7 @@ impl Admin {
             restores: RateLimiter::new(Duration::from_millis(interval)),
             feeds: Streams::new("change feeds", FEEDS_MAX),
             transfers: Streams::new("transfers", TRANSFERS_MAX),
+            overview: Overview::default(),
         }
     }
 }

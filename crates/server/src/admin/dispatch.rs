@@ -8,6 +8,7 @@ use axum::body::{Body, HttpBody};
 use axum::extract::{Query, Request, State};
 use axum::http::header::{ALLOW, CONTENT_TYPE};
 use axum::http::{Method, StatusCode};
+use axum::middleware::{Next, from_fn_with_state};
 use axum::response::{IntoResponse, Response};
 use axum::routing::{get, post};
 use axum::{Extension, Router};
@@ -17,6 +18,7 @@ use tracing::{info, warn};
 
 use super::body::{Download, Upload, feed};
 use super::commands::{self, Action, Command, PostHandler};
+use super::console::{self, browser};
 use super::context::{Admin, Caller, CommandRequest};
 use super::handle::ServerHandle;
 use super::json::{Fields, Json, fields};
@@ -26,6 +28,9 @@ use crate::observe::snapshot_status::SnapshotFile;
 
 /// How many chunks of an upload are buffered.
 const UPLOAD_CHUNKS: usize = 16;
+/// The commands that change something without needing credentials.
+const CHANGED_BY_GET: [&str; 4] =
+    ["connection_stat_reset", "observer_connection_stat_reset", "set_trace_mask", "stat_reset"];
 const NOT_SERVING: &str = "This ZooKeeper instance is not currently serving requests";
 /// Java replaces the tree of one member, which then diverges from the others.
 const NOT_IN_ENSEMBLE: &str = "a running ensemble cannot be restored: stop all its members; on each, \
@@ -34,7 +39,9 @@ const NOT_IN_ENSEMBLE: &str = "a running ensemble cannot be restored: stop all i
                                snapshot.<last_zxid in hex>; then start them";
 
 /// The routes of the admin port.
-pub(super) fn router(admin: Arc<Admin>) -> Router {
+pub(super) fn router(admin: Arc<Admin>, api: Router) -> Router {
+    // Commands at the root keep their index there.
+    let has_free_root = !admin.server.config().admin.command_url.trim_matches('/').is_empty();
     Router::new()
         .route("/livez", get(health::live))
         .route("/readyz", get(health::ready))
@@ -48,12 +55,28 @@ pub(super) fn router(admin: Arc<Admin>) -> Router {
         .route("/top_paths", get(top_paths::top))
         .merge(super::backup::routes())
         .fallback(command)
+        .layer(from_fn_with_state(admin.clone(), refuse_foreign_change))
+        .merge(console::routes(&admin, api, has_free_root))
         .with_state(admin)
 }
 
 /// The routes of the Prometheus provider's own port.
 pub(super) fn metrics_router(admin: Arc<Admin>) -> Router {
     Router::new().route("/metrics", get(metrics)).with_state(admin)
+}
+
+async fn refuse_foreign_change(
+    State(admin): State<Arc<Admin>>,
+    request: Request,
+    next: Next,
+) -> Response {
+    let name = request.uri().path().rsplit('/').next().unwrap_or_default();
+    let is_change = !request.method().is_safe()
+        || commands::find(name).is_some_and(|it| CHANGED_BY_GET.contains(&it.names[0]));
+    match is_change.then(|| browser::check_change(&admin.server, request.headers())) {
+        Some(Err(refusal)) => refusal.into_response(),
+        _ => next.run(request).await,
+    }
 }
 
 async fn metrics(State(admin): State<Arc<Admin>>) -> Response {

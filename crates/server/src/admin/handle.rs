@@ -1,15 +1,16 @@
 //! The interface through which the admin server and the four-letter words access a server.
 
-use std::io::Read;
+use std::io::{self, Read};
+use std::net::{SocketAddr, TcpStream};
 use std::path::{Path, PathBuf};
 use std::sync::atomic::{AtomicI64, Ordering::Relaxed};
-use std::sync::{Arc, MutexGuard, RwLockReadGuard, mpsc};
+use std::sync::{Arc, MutexGuard, OnceLock, RwLockReadGuard, mpsc};
 use std::time::Duration;
 
 use config::Config;
 use peer::auth::Rules;
 use peer::{Input, Peer};
-use proto::{SessionId, Zxid};
+use proto::{Id, SessionId, Zxid};
 use tenancy::query::Query;
 use tenancy::report::Report;
 use tree::{DataTree, WatchListing, Watches};
@@ -51,6 +52,7 @@ pub(crate) struct ServerHandle {
     clients: Arc<Clients>,
     info: ServerInfo,
     trace_mask: AtomicI64,
+    admin_port: OnceLock<u16>,
 }
 
 impl ServerHandle {
@@ -60,7 +62,8 @@ impl ServerHandle {
         clients: Arc<Clients>,
         info: ServerInfo,
     ) -> Self {
-        ServerHandle { shared, core, clients, info, trace_mask: AtomicI64::new(TRACE_MASK) }
+        let (trace_mask, admin_port) = (AtomicI64::new(TRACE_MASK), OnceLock::new());
+        ServerHandle { shared, core, clients, info, trace_mask, admin_port }
     }
 }
 
@@ -124,6 +127,11 @@ impl ServerHandle {
 
     pub(super) fn secure_client_port(&self) -> i32 {
         self.info.secure_client_port
+    }
+
+    /// Set once the port is open.
+    pub(super) fn admin_port(&self) -> &OnceLock<u16> {
+        &self.admin_port
     }
 
     pub(super) fn connection_count(&self) -> u32 {
@@ -199,6 +207,11 @@ impl ServerHandle {
         // The caller may have timed out.
         self.core.inspect(move |peer| drop(reply.send(query(peer))));
         result.recv_timeout(QUERY_TIMEOUT).ok()
+    }
+
+    /// Opens a client connection that counts as coming from `address` with `ids`.
+    pub(super) fn connect_as(&self, address: SocketAddr, ids: Arc<[Id]>) -> io::Result<TcpStream> {
+        self.clients.connect_as(address, ids)
     }
 
     /// Queues an input for the core.

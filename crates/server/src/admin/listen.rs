@@ -50,7 +50,7 @@ pub(crate) struct AdminServer {
 
 impl AdminServer {
     /// Starts the configured listeners. Failures are logged and do not stop the server.
-    pub(crate) fn start(server: &Arc<ServerHandle>) -> Self {
+    pub(crate) fn start(server: &Arc<ServerHandle>, api: Router) -> Self {
         let (admin, metrics) = (ports::admin(server.config()), ports::metrics(server.config()));
         let address = admin.as_ref().map(|port| port.listener.address);
         let metrics_addresses: Vec<SocketAddr> =
@@ -58,11 +58,14 @@ impl AdminServer {
         if address.is_none() && metrics.is_empty() {
             return AdminServer::default();
         }
+        if let Some(address) = address {
+            server.admin_port().get_or_init(|| address.port());
+        }
         let state = Arc::new(Admin::new(server.clone()));
         let (stop, stopped) = oneshot::channel();
         let server = server.clone();
         let body = move || {
-            let admin = admin.map(|port| (port, router(state.clone())));
+            let admin = admin.map(|port| (port, router(state.clone(), api)));
             let metrics = metrics.into_iter().map(|port| (port, metrics_router(state.clone())));
             if let Err(error) = run(&server, admin.into_iter().chain(metrics), stopped) {
                 error!("AdminServer failed: {error}");
@@ -161,8 +164,7 @@ impl Endpoint {
     }
 
     async fn serve(self, conn: HttpConn, caller: SocketAddr) {
-        let (address, certificates) = (caller.ip().to_canonical(), conn.certificates.into());
-        let mut router = self.router.layer(Extension(Caller { address, certificates }));
+        let mut router = self.router.layer(Extension(Caller::new(caller, conn.certificates)));
         match (&self.transport, conn.is_secure) {
             (_, true) => router = router.layer(map_response(add_hsts)),
             (Transport::Either(_), false) => {

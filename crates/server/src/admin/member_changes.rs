@@ -1,5 +1,6 @@
 //! `POST /members/transfer-leader` and `POST /members/reconfig`, and the transfer before a stop.
 
+use std::net::IpAddr;
 use std::sync::Arc;
 use std::sync::atomic::{AtomicU64, Ordering::Relaxed};
 use std::thread;
@@ -9,20 +10,21 @@ use axum::Extension;
 use axum::extract::rejection::QueryRejection;
 use axum::extract::{Query, State};
 use axum::http::{HeaderMap, StatusCode};
-use axum::response::Response;
+use axum::response::{IntoResponse, Response};
 use peer::{Input, Peer, Reconfigure};
-use proto::{ErrorCode, Reconfig, ServerId};
+use proto::{ErrorCode, Id, Reconfig, ServerId, path};
 use serde::Deserialize;
 use serde_json::{Value, json};
 use tokio::sync::Semaphore;
 use tracing::info;
 use zab::{TransferError, ZabState, member};
 
-use super::auth::administrator;
+use super::auth::{require_root, stated_identities};
 use super::context::{Admin, Caller};
 use super::handle::ServerHandle;
 use super::member_list::answer;
 use super::route_error::RouteError;
+use crate::observe::audit::{self, Entry, Outcome};
 
 const POLL_INTERVAL: Duration = Duration::from_millis(2);
 const CHANGE_TIMEOUT: Duration = Duration::from_secs(15);
@@ -53,14 +55,39 @@ pub(super) async fn transfer_leader(
     headers: HeaderMap,
     query: Result<Query<TransferQuery>, QueryRejection>,
 ) -> Response {
-    answer(&CHANGES, move || {
-        administrator(&admin.server, &caller, &headers)?;
-        let target = query.map_err(bad_request)?.target.map(ServerId);
-        require_ensemble(&admin.server)?;
-        info!("Leader transfer requested by {}", caller.address);
-        transfer(&admin.server, target)
-    })
-    .await
+    let ids = match stated_identities(&admin.server, &caller, &headers) {
+        Ok(ids) => ids,
+        Err(refusal) => return refusal.into_response(),
+    };
+    let address = caller.forwarded(&admin.server, &headers).address;
+    let permission = require_root(&admin.server, &ids);
+    transfer_for(admin, address, ids, permission, query).await
+}
+
+/// Transfers the leader if `permission` is given. The audit log also has the refusals.
+pub(super) async fn transfer_for(
+    admin: Arc<Admin>,
+    address: IpAddr,
+    ids: Vec<Id>,
+    permission: Result<(), RouteError>,
+    query: Result<Query<TransferQuery>, QueryRejection>,
+) -> Response {
+    let server = admin.server.clone();
+    let work = move || {
+        let outcome = permission.and_then(|()| {
+            let target = query.map_err(bad_request)?.target.map(ServerId);
+            require_ensemble(&server)?;
+            info!("Leader transfer requested by {address}");
+            transfer(&server, target)
+        });
+        audit(&server, "leaderTransfer", None, address, &ids, outcome.is_ok());
+        outcome
+    };
+    let response = answer(&CHANGES, work).await;
+    if response.status().is_success() {
+        admin.overview.forget().await;
+    }
+    response
 }
 
 pub(super) async fn reconfig(
@@ -69,29 +96,57 @@ pub(super) async fn reconfig(
     headers: HeaderMap,
     query: Result<Query<ReconfigQuery>, QueryRejection>,
 ) -> Response {
-    static LAST_TOKEN: AtomicU64 = AtomicU64::new(0);
     answer(&CHANGES, move || {
         let server = &*admin.server;
-        let ids = administrator(server, &caller, &headers)?.into();
-        let Query(ReconfigQuery { joining, leaving, version }) = query.map_err(bad_request)?;
-        require_ensemble(server)?;
-        let parse = |text: String| history::parse_zxid(&text).ok_or("version is not a number");
-        let version = version.map(parse).transpose().map_err(bad_request)?;
-        info!("Reconfig requested by {}: joining {joining:?}, leaving {leaving:?}", caller.address);
-        let change = Reconfig {
-            joining: joining.map(Into::into),
-            leaving: leaving.map(Into::into),
-            new_members: None,
-            current_config: version.map_or(-1, |version| version.0),
-        };
-        let token = LAST_TOKEN.fetch_add(1, Relaxed);
-        server.post(Input::Reconfigure(Box::new(Reconfigure { token, change, ids })));
-        match poll(server, CHANGE_TIMEOUT, move |peer| peer.reconfigure_outcome(token)) {
-            Some(ErrorCode::Ok) => Ok(json!({})),
-            code => Err(refusal(code.unwrap_or(ErrorCode::ConnectionLoss))),
-        }
+        let ids = stated_identities(server, &caller, &headers)?;
+        let address = caller.forwarded(server, &headers).address;
+        let outcome = require_root(server, &ids)
+            .and_then(|()| change_list(server, address, &ids, query.map_err(bad_request)?.0));
+        audit(server, "reconfig", Some(path::CONFIG), address, &ids, outcome.is_ok());
+        outcome
     })
     .await
+}
+
+fn change_list(
+    server: &ServerHandle,
+    address: IpAddr,
+    ids: &[Id],
+    ReconfigQuery { joining, leaving, version }: ReconfigQuery,
+) -> Result<Value, RouteError> {
+    static LAST_TOKEN: AtomicU64 = AtomicU64::new(0);
+    require_ensemble(server)?;
+    let parse = |text: String| history::parse_zxid(&text).ok_or("version is not a number");
+    let version = version.map(parse).transpose().map_err(bad_request)?;
+    info!("Reconfig requested by {address}: joining {joining:?}, leaving {leaving:?}");
+    let change = Reconfig {
+        joining: joining.map(Into::into),
+        leaving: leaving.map(Into::into),
+        new_members: None,
+        current_config: version.map_or(-1, |version| version.0),
+    };
+    let token = LAST_TOKEN.fetch_add(1, Relaxed);
+    server.post(Input::Reconfigure(Box::new(Reconfigure { token, change, ids: ids.into() })));
+    match poll(server, CHANGE_TIMEOUT, move |peer| peer.reconfigure_outcome(token)) {
+        Some(ErrorCode::Ok) => Ok(json!({})),
+        code => Err(refusal(code.unwrap_or(ErrorCode::ConnectionLoss))),
+    }
+}
+
+fn audit(
+    server: &ServerHandle,
+    operation: &str,
+    znode: Option<&str>,
+    address: IpAddr,
+    ids: &[Id],
+    has_succeeded: bool,
+) {
+    if server.config().audit.enabled {
+        let user = audit::user(server.rules(), ids);
+        let entry =
+            Entry { user: Some(&user), ip: Some(address), operation, znode, ..Entry::default() };
+        entry.log(if has_succeeded { Outcome::Success } else { Outcome::Failure });
+    }
 }
 
 fn bad_request(error: impl std::fmt::Display) -> RouteError {

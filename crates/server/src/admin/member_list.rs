@@ -6,7 +6,6 @@ use std::time::Duration;
 
 use axum::extract::State;
 use axum::http::StatusCode;
-use axum::http::header::CONTENT_TYPE;
 use axum::response::{IntoResponse, Response};
 use config::{Member, Role};
 use proto::Zxid;
@@ -14,10 +13,12 @@ use serde_json::{Value, json};
 use tokio::sync::Semaphore;
 use zab::{ServerState, ZabState};
 
+use super::console::MemberPort;
 use super::context::Admin;
+use super::counters::{self, Counters};
 use super::handle::ServerHandle;
 use super::member_view::MemberView;
-use super::route_error::RouteError;
+use super::route_error::{RouteError, json_response};
 
 const ASK_TIMEOUT: Duration = Duration::from_secs(2);
 
@@ -30,10 +31,18 @@ struct Report {
     zxid: Option<Zxid>,
     version: Option<String>,
     problem: Option<String>,
+    counters: Option<Counters>,
+}
+
+/// How much a listing has of each server.
+#[derive(Clone, Copy, PartialEq, Eq)]
+pub(super) enum Detail {
+    Roles,
+    Counters,
 }
 
 pub(super) async fn list(State(admin): State<Arc<Admin>>) -> Response {
-    answer(&LISTINGS, move || Ok(describe(&admin.server))).await
+    answer(&LISTINGS, move || Ok(describe(&admin.server, Detail::Roles))).await
 }
 
 /// Runs `work`, which may block, when one of the `slots` is free.
@@ -44,17 +53,17 @@ pub(super) async fn answer(
     let slot = slots.acquire().await;
     let done = tokio::task::spawn_blocking(move || (work(), drop(slot)).0).await;
     match done.unwrap_or_else(|it| Err(RouteError::new(StatusCode::INTERNAL_SERVER_ERROR, it))) {
-        Ok(body) => ([(CONTENT_TYPE, "application/json")], format!("{body}\n")).into_response(),
+        Ok(body) => json_response(&body),
         Err(error) => error.into_response(),
     }
 }
 
-fn describe(server: &ServerHandle) -> Value {
+pub(super) fn describe(server: &ServerHandle, detail: Detail) -> Value {
     let (config, list, view) = (server.config(), server.status().members(), server.member());
     let me = config.ensemble.my_id;
     let report = |member: &Member| match Some(member.id) == me {
-        true => own_report(server, view.as_ref()),
-        false => ask(server, member, view.as_ref()),
+        true => own_report(server, view.as_ref(), detail),
+        false => ask(server, member, view.as_ref(), detail),
     };
     let listed = list.members.values().filter(|_| config.is_distributed());
     let reports: Vec<(&Member, Report)> = thread::scope(|scope| {
@@ -70,12 +79,12 @@ fn describe(server: &ServerHandle) -> Value {
         .iter()
         .map(|(member, report)| {
             let is_voter = member.role == Role::Participant;
-            row(member.id.0, Some(member.to_string()), is_voter, report, newest)
+            row(member.id.0, Some(member.to_string()), is_voter, report, newest, detail)
         })
         .collect();
     if !config.is_distributed() {
-        let report = own_report(server, None);
-        members.push(row(me.map_or(0, |id| id.0), None, true, &report, report.zxid));
+        let report = own_report(server, None, detail);
+        members.push(row(me.map_or(0, |id| id.0), None, true, &report, report.zxid, detail));
     }
     json!({
         "server": me.map_or(0, |id| id.0),
@@ -90,13 +99,20 @@ fn describe(server: &ServerHandle) -> Value {
     })
 }
 
-fn row(id: i64, address: Option<String>, voter: bool, it: &Report, newest: Option<Zxid>) -> Value {
+fn row(
+    id: i64,
+    address: Option<String>,
+    voter: bool,
+    it: &Report,
+    newest: Option<Zxid>,
+    detail: Detail,
+) -> Value {
     // Earlier epochs are complete on every server that serves.
     let lag = |(own, newest): (Zxid, Zxid)| match own.epoch() == newest.epoch() {
         true => newest.counter().saturating_sub(own.counter()),
         false => newest.counter(),
     };
-    json!({
+    let mut row = json!({
         "id": id,
         "address": address,
         "voter": voter,
@@ -105,10 +121,20 @@ fn row(id: i64, address: Option<String>, voter: bool, it: &Report, newest: Optio
         "lag": it.zxid.zip(newest).map(lag),
         "version": it.version,
         "problem": it.problem,
-    })
+    });
+    if detail == Detail::Counters {
+        let name = |version: &str| if is_oxkeeper(version) { "oxkeeper" } else { "java" };
+        row["implementation"] = json!(it.version.as_deref().map(name));
+        row["counters"] = json!(it.counters);
+    }
+    row
 }
 
-fn own_report(server: &ServerHandle, view: Option<&MemberView>) -> Report {
+fn is_oxkeeper(version: &str) -> bool {
+    version.contains("oxkeeper")
+}
+
+fn own_report(server: &ServerHandle, view: Option<&MemberView>, detail: Detail) -> Report {
     let role = match view.filter(|view| view.zab_state == ZabState::Broadcast).map(|it| it.state) {
         _ if !server.config().is_distributed() => "standalone",
         Some(ServerState::Leading) => "leader",
@@ -117,31 +143,71 @@ fn own_report(server: &ServerHandle, view: Option<&MemberView>) -> Report {
         Some(ServerState::Looking) | None => "looking",
     };
     let (zxid, version) = (server.tree().last_processed(), short(&server.version().full()));
-    Report { role, zxid: Some(zxid), version: Some(version), problem: None }
+    let counters = (detail == Detail::Counters).then(|| Counters::read(server));
+    Report { role, zxid: Some(zxid), version: Some(version), problem: None, counters }
 }
 
 fn short(version: &str) -> String {
     version.split(',').next().unwrap_or_default().chars().take(100).collect()
 }
 
-fn ask(server: &ServerHandle, member: &Member, view: Option<&MemberView>) -> Report {
+/// The host of a member's client port, and that port if it is listed or was announced.
+fn client_address<'a>(server: &ServerHandle, member: &'a Member) -> (&'a str, Option<u16>) {
     let id = member.id;
     let peer_host = member.addresses.first().map_or("", |address| &address.host);
     let listed_host = member.client.as_ref().and_then(|client| client.host.as_deref());
-    let is_wildcard =
-        |host: &&str| host.parse().is_ok_and(|ip: std::net::IpAddr| ip.is_unspecified());
     let host = listed_host.filter(|host| !is_wildcard(host)).unwrap_or(peer_host);
     let announced = || server.query_core(move |peer| peer.member()?.client_port_of(id)).flatten();
-    let port = member.client.as_ref().map(|client| client.port).or_else(announced);
+    (host, member.client.as_ref().map(|client| client.port).or_else(announced))
+}
+
+pub(super) fn ports(server: &ServerHandle) -> Vec<MemberPort> {
+    let config = server.config();
+    let own_port = u16::try_from(server.client_port()).ok();
+    if !config.is_distributed() {
+        let bound = config.listeners.plain.as_ref().and_then(|it| it.host.as_deref());
+        let host = bound.filter(|host| !is_wildcard(host)).unwrap_or("localhost").to_owned();
+        return vec![MemberPort { id: 0, is_own: true, host, port: own_port }];
+    }
+    let describe = |member: &Member| {
+        let (host, port) = client_address(server, member);
+        let is_own = Some(member.id) == config.ensemble.my_id;
+        let port = if is_own { own_port } else { port.or_else(|| usual_port(server, host)) };
+        MemberPort { id: member.id.0, is_own, host: host.to_owned(), port }
+    };
+    server.status().members().members.values().map(describe).collect()
+}
+
+fn is_wildcard(host: &str) -> bool {
+    host.parse().is_ok_and(|ip: std::net::IpAddr| ip.is_unspecified())
+}
+
+/// Java may reset a connection that has unread bytes, so only Oxkeeper is asked for its counters.
+fn ask_srvr(host: &str, port: u16, detail: Detail) -> Result<String, String> {
+    let plain = net::ask_word(host, port, "srvr", ASK_TIMEOUT).map_err(|it| it.to_string())?;
+    if detail == Detail::Roles || !is_oxkeeper(&plain) {
+        return Ok(plain);
+    }
+    let word = format!("srvr{}", counters::ARGUMENT.escape_ascii());
+    Ok(net::ask_word(host, port, &word, ASK_TIMEOUT).unwrap_or(plain))
+}
+
+fn ask(
+    server: &ServerHandle,
+    member: &Member,
+    view: Option<&MemberView>,
+    detail: Detail,
+) -> Report {
+    let (id, (host, port)) = (member.id, client_address(server, member));
     let answer = match port.or_else(|| usual_port(server, host)) {
-        Some(port) => net::ask_word(host, port, "srvr", ASK_TIMEOUT).map_err(|it| it.to_string()),
+        Some(port) => ask_srvr(host, port, detail),
         None => Err("its client port is not in the server list".to_owned()),
     };
     let mut report = match answer {
         Ok(text) => parse(&text),
         Err(problem) => {
             let role = if port.is_some() { "unreachable" } else { "unknown" };
-            Report { role, zxid: None, version: None, problem: Some(problem) }
+            Report { role, zxid: None, version: None, problem: Some(problem), counters: None }
         }
     };
     // What the quorum connections show counts when the client port tells nothing.
@@ -182,5 +248,11 @@ fn parse(text: &str) -> Report {
     };
     let (zxid, version) =
         (field("Zxid:").and_then(history::parse_zxid), field("Zookeeper version:"));
-    Report { role, zxid, version: version.map(short), problem: None }
+    Report {
+        role,
+        zxid,
+        version: version.map(short),
+        problem: None,
+        counters: Counters::parse(text),
+    }
 }

@@ -13,13 +13,16 @@
 //! | `/changes` | [`changes`]: the change feed |
 //! | `/log_level` | [`log_level`]: GET, or PUT to change it |
 //! | `/backup/...` | [`backup`]: snapshots and transactions for `oxkeeper backup` and `undelete` |
+//! | `/`, `/console/`, `/api/...` | [`console`]: the web console and its API |
 
 mod auth;
 mod backup;
 mod body;
 mod changes;
 mod commands;
+mod console;
 mod context;
+mod counters;
 mod dispatch;
 mod environment;
 mod four_letter;
@@ -50,7 +53,9 @@ mod transport;
 mod version;
 mod write_timeout;
 
+pub use console::{Access, ConsoleMode, MemberPort};
 pub(crate) use four_letter::FourLetterThread;
 pub(crate) use handle::{ServerHandle, ServerInfo};
 pub(crate) use listen::AdminServer;
+pub use route_error::{RouteError, json_response};
 pub use version::Version;

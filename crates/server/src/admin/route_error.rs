@@ -10,18 +10,20 @@ use serde_json::{Value, json};
 
 /// A status, and a JSON object with an `error` field.
 #[derive(Debug)]
-pub(super) struct RouteError {
+pub struct RouteError {
     pub(super) status: StatusCode,
     pub(super) body: Value,
 }
 
 impl RouteError {
-    pub(super) fn new(status: StatusCode, message: impl Display) -> Self {
+    /// An error with this text.
+    pub fn new(status: StatusCode, message: impl Display) -> Self {
         RouteError { status, body: json!({ "error": message.to_string() }) }
     }
 
     /// Adds a field for programs.
-    pub(super) fn with(mut self, field: &str, value: impl Into<Value>) -> Self {
+    #[must_use]
+    pub fn with(mut self, field: &str, value: impl Into<Value>) -> Self {
         self.body[field] = value.into();
         self
     }
@@ -29,9 +31,13 @@ impl RouteError {
 
 impl IntoResponse for RouteError {
     fn into_response(self) -> Response {
-        let text = format!("{}\n", self.body);
-        (self.status, [(CONTENT_TYPE, "application/json")], text).into_response()
+        (self.status, json_response(&self.body)).into_response()
     }
+}
+
+/// A successful response of one line.
+pub fn json_response(body: &Value) -> Response {
+    ([(CONTENT_TYPE, "application/json")], format!("{body}\n")).into_response()
 }
 
 impl From<history::Error> for RouteError {

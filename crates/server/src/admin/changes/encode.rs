@@ -59,6 +59,15 @@ impl<'a> Encoder<'a> {
         }
     }
 
+    /// Changes before `position` were left out.
+    pub(super) fn skipped(&self, position: Position, out: &mut impl Write) -> io::Result<()> {
+        let line = json!({ "type": "skipped", "position": position.to_string() });
+        match self.options.is_event_stream {
+            true => write!(out, "id: {position}\ndata: {line}\n\n"),
+            false => writeln!(out, "{line}"),
+        }
+    }
+
     /// Tells a consumer that expects more than changes why the feed ends.
     pub(super) fn error(&self, error: &RouteError, out: &mut impl Write) -> io::Result<()> {
         let mut line = error.body.clone();

@@ -1,15 +1,19 @@
 //! Produces one feed, on its own thread.
 
 use std::io::{self, Write};
+use std::thread;
 use std::time::{Duration, Instant};
 
 use axum::http::StatusCode;
-use history::{ChangeReader, Error, Position};
+use history::{ChangeReader, Error, Position, Recording};
 use peer::changes::{Change, ChangeKind};
 use proto::{Id, OpCode, SessionId, TxnHeader, Zxid};
 
 use super::encode::Encoder;
+use super::filter::Filter;
+use super::last;
 use super::options::{Options, Since};
+use super::rate::{self, Rate};
 use crate::admin::handle::ServerHandle;
 use crate::admin::route_error::RouteError;
 use crate::admin::stream::StreamWriter;
@@ -20,15 +24,17 @@ const PROGRESS_INTERVAL: Duration = Duration::from_secs(5);
 const IDLE_CHECK: Duration = Duration::from_millis(500);
 
 struct Feed<'a> {
-    server: &'a ServerHandle,
-    ids: &'a [Id],
+    filter: Filter<'a>,
     options: &'a Options,
+    /// `None` if the options let the recording go on for minutes.
+    recording: Option<Recording>,
     start: Position,
     /// The last transaction to send.
     limit: Zxid,
     /// Sent before the first change.
     initial: Option<Change>,
     has_begun: bool,
+    rate: Option<Rate>,
     encoder: Encoder<'a>,
     out: &'a mut StreamWriter,
 }
@@ -40,16 +46,40 @@ pub(super) fn run(
     out: &mut StreamWriter,
 ) -> Result<(), RouteError> {
     let history = server.history();
-    let start = start(server, options.since)?;
-    let mut reader = history.changes(start.start(), &options.path)?;
-    let limit = if options.follows { Zxid(i64::MAX) } else { history.applied()? };
-    let initial = match options.with_initial {
+    let recording = options.records_briefly.then(|| history.record_briefly());
+    if recording.is_none() {
+        history.record();
+    }
+    let filter = Filter { server, ids, options };
+    let (since, mut limit) = (start(server, options.since)?, Zxid(i64::MAX));
+    let mut reader = match &recording {
+        Some(recording) => recording.changes(since.start(), &options.path)?,
+        None => history.changes(since.start(), &options.path)?,
+    };
+    if !options.follows {
+        limit = history.applied()?;
+    }
+    let mut start = since;
+    if let Some((count, recording)) = options.last.zip(recording.as_ref()) {
+        start = last::start(&filter, recording, since, limit, count, out)?;
+        reader = recording.changes(start.start(), &options.path)?;
+    }
+    let initial = match options.with_initial && start == since {
         true => initial(server, &options.path, start.start())?,
         false => None,
     };
-    let encoder = Encoder::new(options);
-    let mut feed =
-        Feed { server, ids, options, start, limit, initial, has_begun: false, encoder, out };
+    let mut feed = Feed {
+        filter,
+        options,
+        recording,
+        start,
+        limit,
+        initial,
+        has_begun: false,
+        rate: options.rate.map(|max| Rate::new(max, start.start())),
+        encoder: Encoder::new(options),
+        out,
+    };
     match feed.send_all(&mut reader) {
         Err(error) if feed.has_begun => {
             feed.encoder.error(&error, feed.out)?;
@@ -63,7 +93,6 @@ pub(super) fn run(
 
 fn start(server: &ServerHandle, since: Since) -> Result<Position, RouteError> {
     let history = server.history();
-    history.record();
     let zxid = match since {
         Since::Position(position) => return Ok(position),
         Since::Oldest => history.oldest(),
@@ -113,13 +142,16 @@ impl Feed<'_> {
             let has_read = reader.read(self.limit, &mut |changes| sent = self.send(changes))?;
             sent?;
             self.begin()?;
+            if self.rate.as_mut().is_some_and(|rate| rate.is_exceeded(reader.position())) {
+                *reader = self.skip()?;
+            }
             let is_done = reader.position() >= self.limit;
             if is_done || reported.elapsed() >= PROGRESS_INTERVAL {
                 self.encoder.progress(self.start.max(reader.position()), self.out)?;
                 self.out.flush()?;
                 reported = Instant::now();
             }
-            if is_done || self.out.is_closed() || self.server.status().is_stopping() {
+            if is_done || self.out.is_closed() || self.filter.server.status().is_stopping() {
                 return if is_done { Ok(()) } else { Err(Error::NotServing.into()) };
             }
             if !has_read || reader.has_caught_up() {
@@ -127,6 +159,20 @@ impl Feed<'_> {
                 reader.wait(IDLE_CHECK);
             }
         }
+    }
+
+    /// Pauses, during which the core need not record, and goes on from the present.
+    fn skip(&mut self) -> Result<ChangeReader, RouteError> {
+        let server = self.filter.server;
+        self.out.flush()?;
+        self.recording = None;
+        thread::sleep(rate::WINDOW);
+        let recording = self.recording.insert(server.history().record_briefly());
+        self.start = start(server, Since::Now)?;
+        self.rate = self.options.rate.map(|max| Rate::new(max, self.start.start()));
+        self.encoder.skipped(self.start, self.out)?;
+        self.out.flush()?;
+        Ok(recording.changes(self.start.start(), &self.options.path)?)
     }
 
     /// The response begins after the first read, so that a bad position is an error status.
@@ -138,14 +184,16 @@ impl Feed<'_> {
         if !self.options.follows {
             headers.push(("oxkeeper-until", self.start.max(self.limit).to_string()));
         }
-        if self.is_path_forbidden() {
+        if self.filter.is_path_forbidden() {
             let text = "the node's ACL does not let this caller read it, so its changes are hidden";
             headers.push(("oxkeeper-warning", text.to_owned()));
         }
         // Keeps nginx from buffering the stream.
         headers.push(("x-accel-buffering", "no".to_owned()));
         self.out.begin(self.encoder.content_type(), &headers);
-        if let Some(write) = self.initial.take().filter(|it| self.may_read(it, Zxid(i64::MAX))) {
+        if let Some(write) =
+            self.initial.take().filter(|it| self.filter.may_read(it, Zxid(i64::MAX)))
+        {
             self.encoder.initial(&write, self.start, self.out)?;
         }
         self.encoder.progress(self.start, self.out)
@@ -153,29 +201,12 @@ impl Feed<'_> {
 
     fn send(&mut self, changes: &mut dyn Iterator<Item = &Change>) -> io::Result<()> {
         self.begin()?;
-        let acls_stable_after = self.server.history().acls_stable_after();
-        for change in changes {
-            if (self.options.is_recursive || *change.path == self.options.path)
-                && self.start.precedes(change)
-                && self.may_read(change, acls_stable_after)
-            {
-                self.encoder.change(change, self.out)?;
+        for change in self.filter.shown(self.start, changes) {
+            if self.rate.as_mut().is_some_and(|rate| !rate.admits()) {
+                break;
             }
+            self.encoder.change(change, self.out)?;
         }
         Ok(())
-    }
-
-    /// The tree is locked only for a change that an ACL was set after.
-    fn may_read(&self, change: &Change, acls_stable_after: Zxid) -> bool {
-        let (top, rules) = (&self.options.path, self.server.rules());
-        change.was_readable(top, rules, self.ids)
-            && (change.header.zxid > acls_stable_after
-                || change.is_still_readable(top, &self.server.tree(), rules, self.ids))
-    }
-
-    fn is_path_forbidden(&self) -> bool {
-        let tree = self.server.tree();
-        let node = tree.find(&self.options.path).map(|id| tree.node(id));
-        node.is_some_and(|node| !self.server.rules().may_read(node.acl(), self.ids))
     }
 }

@@ -2,7 +2,10 @@
 
 mod encode;
 mod feed;
+mod filter;
+mod last;
 mod options;
+mod rate;
 
 use std::sync::Arc;
 
@@ -10,10 +13,12 @@ use axum::Extension;
 use axum::extract::State;
 use axum::http::{HeaderMap, StatusCode, Uri};
 use axum::response::Response;
+use proto::Id;
 
 use self::options::Options;
 use super::auth;
 use super::context::{Admin, Caller};
+use super::handle::ServerHandle;
 use super::route_error::RouteError;
 use crate::settings::own_setting;
 
@@ -23,13 +28,32 @@ pub(super) async fn get(
     uri: Uri,
     headers: HeaderMap,
 ) -> Result<Response, RouteError> {
-    let setting = own_setting(admin.server.config(), "oxkeeper.changeFeed");
+    require_enabled(&admin.server)?;
+    let ids = auth::identities(&admin.server, &caller, &headers)?;
+    Ok(respond(&admin, ids, Options::parse(&uri, &headers)?).await)
+}
+
+pub(super) fn require_enabled(server: &ServerHandle) -> Result<(), RouteError> {
+    let setting = own_setting(server.config(), "oxkeeper.changeFeed");
     if setting.is_some_and(|value| !value.eq_ignore_ascii_case("true")) {
         let text = "the change feed is disabled on this server; set oxkeeper.changeFeed=true";
         return Err(RouteError::new(StatusCode::FORBIDDEN, text));
     }
-    let ids = auth::identities(&admin.server, &caller, &headers)?;
-    let options = Options::parse(&uri, &headers)?;
+    Ok(())
+}
+
+/// The feed for the console, whose caller is already known.
+pub(super) async fn get_for(
+    admin: &Admin,
+    ids: Vec<Id>,
+    uri: &Uri,
+    headers: &HeaderMap,
+) -> Result<Response, RouteError> {
+    let options = Options { records_briefly: true, ..Options::parse(uri, headers)? };
+    Ok(respond(admin, ids, options).await)
+}
+
+async fn respond(admin: &Admin, ids: Vec<Id>, options: Options) -> Response {
     let server = admin.server.clone();
-    Ok(admin.feeds.respond(move |out| feed::run(&server, &ids, &options, out)).await)
+    admin.feeds.respond(move |out| feed::run(&server, &ids, &options, out)).await
 }

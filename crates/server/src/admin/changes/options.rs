@@ -8,6 +8,8 @@ use jiff::Timestamp;
 
 use crate::admin::route_error::RouteError;
 
+const COUNT_MAX: usize = 1000;
+
 /// What a consumer has asked for.
 #[derive(Debug)]
 pub(super) struct Options {
@@ -20,6 +22,12 @@ pub(super) struct Options {
     /// Begin with the node as the oldest history has it.
     pub(super) with_initial: bool,
     pub(super) is_event_stream: bool,
+    /// Send only this many, the newest.
+    pub(super) last: Option<usize>,
+    /// Above this many changes a second, skip to the present.
+    pub(super) rate: Option<usize>,
+    /// The consumer is not expected to come back for what follows.
+    pub(super) records_briefly: bool,
 }
 
 /// Where a feed begins.
@@ -46,6 +54,9 @@ impl Options {
             with_progress: false,
             with_initial: false,
             is_event_stream: accept.is_some_and(|types| types.contains("text/event-stream")),
+            last: None,
+            rate: None,
+            records_briefly: false,
         };
         let mut since = None;
         for (name, value) in &pairs {
@@ -57,10 +68,12 @@ impl Options {
                 "data" => options.with_data = flag(name, value)?,
                 "progress" => options.with_progress = flag(name, value)?,
                 "initial" => options.with_initial = flag(name, value)?,
+                "last" => options.last = Some(count(name, value)?),
+                "rate" => options.rate = Some(count(name, value)?),
                 _ => {
                     return Err(invalid(format!(
                         "unknown parameter {name:?}; there are path, since, follow, data, \
-                         recursive, progress and initial"
+                         recursive, progress, initial, last and rate"
                     )));
                 }
             }
@@ -71,6 +84,13 @@ impl Options {
         }
         options.since = since.unwrap_or(if options.follows { Since::Now } else { Since::Oldest });
         options.with_initial &= options.since == Since::Oldest;
+        match (options.follows, options.last, options.rate) {
+            (true, Some(_), _) => {
+                return Err(invalid("last cannot be used with follow".to_owned()));
+            }
+            (false, _, Some(_)) => return Err(invalid("rate needs follow=true".to_owned())),
+            (_, last, rate) => options.records_briefly = last.or(rate).is_some(),
+        }
         Ok(options)
     }
 }
@@ -99,6 +119,11 @@ fn path(text: &str) -> Result<String, RouteError> {
         true => Ok(path.to_owned()),
         false => Err(invalid(format!("path is {text:?}, but must be a znode path such as /app"))),
     }
+}
+
+fn count(name: &str, value: &str) -> Result<usize, RouteError> {
+    let count = value.parse().ok().filter(|count| (1..=COUNT_MAX).contains(count));
+    count.ok_or_else(|| invalid(format!("{name} is {value:?}, but must be from 1 to {COUNT_MAX}")))
 }
 
 fn flag(name: &str, value: &str) -> Result<bool, RouteError> {

@@ -5,6 +5,7 @@ use storage::directory_size;
 use storage::vfs::OsVfs;
 
 use super::{configuration, connections, monitor, sessions, watches};
+use crate::admin::counters::{self, Counters};
 use crate::admin::environment;
 use crate::admin::handle::ServerHandle;
 use crate::clients::{ConnInfo, FourLetterRequest, Word};
@@ -43,6 +44,9 @@ impl FourLetterThread {
             Word::Isro if !self.server.status().is_serving() => "null".to_owned(),
             Word::Hash if !self.server.status().is_serving() => NOT_SERVING.to_owned(),
             _ if !self.server.status().is_serving() => format!("{NOT_SERVING}\n"),
+            Word::Srvr if request.trace_mask == Some(i64::from_be_bytes(*counters::ARGUMENT)) => {
+                self.answer_serving(word, request.is_secure) + &Counters::read(&self.server).line()
+            }
             _ => self.answer_serving(word, request.is_secure),
         }
     }

@@ -1,0 +1,41 @@
+//! `POST /api/undelete`
+
+use axum::extract::Query;
+use backup::Undelete;
+use serde::Deserialize;
+use server::json_response;
+
+use crate::error::Result;
+use crate::jobs::on_thread;
+use crate::request::{Caller, NodePath};
+
+#[derive(Deserialize)]
+#[serde(deny_unknown_fields)]
+pub(crate) struct Parameters {
+    path: NodePath,
+    at: Option<String>,
+    #[serde(default)]
+    dry_run: bool,
+    #[serde(default)]
+    overwrite: bool,
+}
+
+pub(crate) async fn undelete(caller: Caller, Query(query): Query<Parameters>) -> Result {
+    caller.access.require_administrator()?;
+    let slot = caller.api.jobs.undelete().await?;
+    // The deletion may have been made through another server a moment ago.
+    caller.client.sync("/").await?;
+    on_thread(move || {
+        let (caller, _slot) = (caller, slot);
+        let (history, snap_dir) = caller.access.history()?;
+        let undelete = Undelete {
+            path: &query.path,
+            at: query.at.as_deref(),
+            dry_run: query.dry_run,
+            overwrite: query.overwrite,
+            may_read: &|acl| caller.access.may_read(acl),
+        };
+        Ok(json_response(&undelete.run(history, snap_dir, &caller.client)?))
+    })
+    .await
+}

@@ -1,0 +1,112 @@
+//! What every request of the console passes, and what every answer gets.
+
+use std::sync::Arc;
+
+use axum::Extension;
+use axum::body::to_bytes;
+use axum::extract::{Request, State};
+use axum::http::header::{CACHE_CONTROL, CONTENT_TYPE};
+use axum::http::{HeaderValue, StatusCode};
+use axum::middleware::Next;
+use axum::response::{IntoResponse, Response};
+use serde_json::{Value, json};
+
+use super::access::Access;
+use super::browser;
+use super::mode::ConsoleMode;
+use crate::admin::auth;
+use crate::admin::context::{Admin, Caller};
+use crate::admin::route_error::RouteError;
+
+const HEADERS: [(&str, &str); 6] = [
+    (
+        "content-security-policy",
+        "default-src 'none'; script-src 'self'; style-src 'self'; img-src 'self'; \
+         connect-src 'self'; base-uri 'none'; form-action 'none'; frame-ancestors 'none'",
+    ),
+    ("x-content-type-options", "nosniff"),
+    ("x-frame-options", "DENY"),
+    ("referrer-policy", "same-origin"),
+    ("cross-origin-opener-policy", "same-origin"),
+    ("cross-origin-resource-policy", "same-origin"),
+];
+/// An error may quote a path twice.
+const ERROR_MAX_BYTES: usize = 16 << 20;
+
+/// For files and API alike.
+pub(super) async fn protect(
+    State(admin): State<Arc<Admin>>,
+    request: Request,
+    next: Next,
+) -> Response {
+    let admitted = match ConsoleMode::of(admin.server.config()) {
+        ConsoleMode::Off => {
+            let text = "the console is off; set oxkeeper.console to read-only or read-write";
+            Err(RouteError::new(StatusCode::NOT_FOUND, text).with("code", "off"))
+        }
+        _ => browser::check_host(&admin.server, request.headers()),
+    };
+    let mut response = match admitted {
+        Ok(()) => next.run(request).await,
+        Err(refusal) => refusal.into_response(),
+    };
+    if response.status().is_client_error() || response.status().is_server_error() {
+        response = with_code(response).await;
+    }
+    let headers = response.headers_mut();
+    headers.entry(CACHE_CONTROL).or_insert(HeaderValue::from_static("no-store"));
+    for (name, value) in HEADERS {
+        headers.insert(name, HeaderValue::from_static(value));
+    }
+    response
+}
+
+/// For the API. In read-only mode, no handler of a method that changes anything is reached.
+pub(super) async fn admit(
+    State(admin): State<Arc<Admin>>,
+    Extension(caller): Extension<Caller>,
+    mut request: Request,
+    next: Next,
+) -> Result<Response, RouteError> {
+    let server = &admin.server;
+    browser::check_origin(server, request.headers())?;
+    let access = Access::new(server.clone(), &caller, request.headers())?;
+    if request.uri().path() != "/api/session" {
+        auth::require_authentication(server, access.ids())?;
+    }
+    if !request.method().is_safe() && ConsoleMode::of(server.config()) != ConsoleMode::ReadWrite {
+        let text = "the console is read-only; set oxkeeper.console=read-write to allow changes";
+        return Err(RouteError::new(StatusCode::FORBIDDEN, text).with("code", "read_only"));
+    }
+    request.extensions_mut().insert(access);
+    Ok(next.run(request).await)
+}
+
+/// Gives every error the documented form, also those of the framework and of shared handlers.
+async fn with_code(response: Response) -> Response {
+    let (mut head, body) = response.into_parts();
+    let bytes = to_bytes(body, ERROR_MAX_BYTES).await.unwrap_or_default();
+    let object = serde_json::from_slice(&bytes).ok().filter(Value::is_object);
+    let mut body = object.unwrap_or_else(|| match bytes.is_empty() {
+        true => json!({ "error": head.status.canonical_reason() }),
+        false => json!({ "error": String::from_utf8_lossy(&bytes) }),
+    });
+    if body.get("code").is_none() {
+        body["code"] = json!(match head.status {
+            StatusCode::UNAUTHORIZED => "not_signed_in",
+            StatusCode::FORBIDDEN => "no_permission",
+            StatusCode::NOT_FOUND => "not_found",
+            StatusCode::CONFLICT => "conflict",
+            StatusCode::GONE => "purged",
+            StatusCode::PAYLOAD_TOO_LARGE => "too_large",
+            StatusCode::TOO_MANY_REQUESTS => "limit",
+            StatusCode::SERVICE_UNAVAILABLE => "no_quorum",
+            StatusCode::GATEWAY_TIMEOUT => "timeout",
+            status if status.is_client_error() => "bad_request",
+            _ => "internal",
+        });
+    }
+    head.headers.remove("content-length");
+    head.headers.insert(CONTENT_TYPE, HeaderValue::from_static("application/json"));
+    Response::from_parts(head, format!("{body}\n").into())
+}

@@ -1,0 +1,38 @@
+//! The setting `oxkeeper.console`.
+
+use config::{Config, Source};
+
+use crate::settings::own_setting;
+
+/// What the console and its API may do.
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+pub enum ConsoleMode {
+    /// They are not served.
+    Off,
+    /// They change nothing.
+    ReadOnly,
+    /// They do what the caller may do on the client port.
+    ReadWrite,
+}
+
+impl ConsoleMode {
+    /// The configured mode. A mistyped value is `Off`, because that may be what was meant.
+    pub fn of(config: &Config) -> Self {
+        let value = own_setting(config, "oxkeeper.console").map(str::to_ascii_lowercase);
+        match value.as_deref() {
+            None if config.source == Source::Embedded => ConsoleMode::ReadWrite,
+            None | Some("read-only") => ConsoleMode::ReadOnly,
+            Some("read-write") => ConsoleMode::ReadWrite,
+            Some(_) => ConsoleMode::Off,
+        }
+    }
+
+    /// The value of the setting.
+    pub fn name(self) -> &'static str {
+        match self {
+            ConsoleMode::Off => "off",
+            ConsoleMode::ReadOnly => "read-only",
+            ConsoleMode::ReadWrite => "read-write",
+        }
+    }
+}

@@ -1,0 +1,85 @@
+//! `GET /api/session` and `GET /api/client`: the caller, and another client.
+
+use std::collections::BTreeSet;
+use std::sync::Arc;
+
+use axum::Extension;
+use axum::extract::{Query, State};
+use axum::http::StatusCode;
+use axum::response::Response;
+use proto::SessionId;
+use serde::Deserialize;
+use serde_json::json;
+use tokio::sync::Semaphore;
+
+use super::access::Access;
+use super::mode::ConsoleMode;
+use crate::admin::context::Admin;
+use crate::admin::member_list::answer;
+use crate::admin::route_error::{RouteError, json_response};
+use crate::admin::{auth, changes};
+
+const EPHEMERALS_MAX: usize = 1000;
+
+static LISTINGS: Semaphore = Semaphore::const_new(1);
+
+#[derive(Deserialize)]
+#[serde(deny_unknown_fields)]
+pub(super) struct ClientQuery {
+    session: String,
+}
+
+pub(super) async fn own(
+    State(admin): State<Arc<Admin>>,
+    Extension(access): Extension<Access>,
+) -> Response {
+    let (server, config) = (&admin.server, admin.server.config());
+    let mode = ConsoleMode::of(config);
+    let users = access.ids().iter().filter(|id| matches!(id.scheme(), "digest" | "x509"));
+    let identities = users.map(|id| format!("{}:{}", id.scheme(), server.rules().user_name(id)));
+    let is_admitted = auth::require_authentication(server, access.ids()).is_ok();
+    let has_actions = is_admitted && mode == ConsoleMode::ReadWrite && config.is_distributed();
+    json_response(&json!({
+        "mode": mode.name(),
+        "server": config.ensemble.my_id.map_or(0, |id| id.0),
+        "standalone": !config.is_distributed(),
+        "serving": access.is_serving(),
+        "version": server.version().name,
+        "address": access.address().to_string(),
+        "identities": identities.collect::<Vec<_>>(),
+        "sign_in_required": !is_admitted,
+        "administrator": is_admitted && access.require_administrator().is_ok(),
+        "open_root": access.require_administrator().is_ok() && access.is_root_open(),
+        "may_transfer": has_actions && access.require_operator().is_ok(),
+        "history": changes::require_enabled(server).is_ok(),
+    }))
+}
+
+pub(super) async fn other(
+    State(admin): State<Arc<Admin>>,
+    Extension(access): Extension<Access>,
+    Query(query): Query<ClientQuery>,
+) -> Response {
+    answer(&LISTINGS, move || {
+        access.require_administrator()?;
+        let hex = query.session.strip_prefix("0x");
+        let id = hex.and_then(|hex| u64::from_str_radix(hex, 16).ok()).ok_or_else(|| {
+            RouteError::new(StatusCode::BAD_REQUEST, "session must be in hex, such as 0x1a2b")
+        })?;
+        let (session, tree) = (SessionId(id.cast_signed()), admin.server.tree());
+        let mut paths = BTreeSet::new();
+        tree.each_ephemeral(session, |path, _| {
+            if paths.len() == EPHEMERALS_MAX {
+                return;
+            }
+            // A name is known to those who may list its parent.
+            let parent = path.rsplit_once('/').and_then(|(parent, _)| tree.find(parent));
+            if parent.is_some_and(|parent| access.may_read(tree.node(parent).acl())) {
+                paths.insert(path.to_owned());
+            }
+        });
+        let count = tree.ephemeral_count_of(session);
+        Ok(json!({ "session": session.to_string(), "ephemerals": paths, "ephemeral_count": count }))
+    })
+    .await
+}
