@@ -21,6 +21,9 @@ use crate::jobs::on_thread;
 /// A member that takes longer is marked, and the others are shown.
 const TIMEOUT: Duration = Duration::from_secs(3);
 
+const REFUSED: &str = "this server cannot prove your identity to it; sign in with an \
+                       administrator's password, or open its own console";
+
 pub(crate) async fn list(
     State(api): State<Arc<Api>>,
     Extension(access): Extension<Access>,
@@ -60,7 +63,7 @@ async fn ask(
     let report = match member.port {
         _ if member.is_own => Ok(own.clone()),
         None => Err("its client port is not in the server list".to_owned()),
-        Some(_) => ask_other(api, access, &address, query).await,
+        Some(_) => ask_other(api, access, member, &address, query).await,
     };
     let report = report.and_then(|report| match report.server == member.id {
         true => Ok(report),
@@ -72,10 +75,12 @@ async fn ask(
 async fn ask_other(
     api: &Api,
     access: &Access,
+    member: &MemberPort,
     address: &str,
     query: &Query,
 ) -> Result<Report, String> {
-    let client = api.sessions.remote(access, address).map_err(|error| error.to_string())?;
+    let client = api.sessions.remote(access, member, address).map_err(|error| error.to_string())?;
     let late = |_| Err(format!("no answer within {} s", TIMEOUT.as_secs()));
-    timeout(TIMEOUT, ask_load(&client, query)).await.unwrap_or_else(late)
+    let report = timeout(TIMEOUT, ask_load(&client, query)).await.unwrap_or_else(late);
+    report.map_err(|why| if why == commands::LOAD_REFUSED { REFUSED.to_owned() } else { why })
 }

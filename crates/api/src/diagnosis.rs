@@ -51,6 +51,7 @@ fn diagnose(access: &Access) -> Result<Report> {
     };
     let servers = members
         .iter()
+        .filter(|it| it.tls.is_none())
         .filter_map(|it| Some(Target::Server { host: it.host.clone(), port: it.port? }));
     let request = Request {
         targets: servers.collect(),

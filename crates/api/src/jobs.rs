@@ -9,7 +9,7 @@ use tokio::sync::{OwnedSemaphorePermit, Semaphore, oneshot};
 use crate::error::{Error, Result};
 
 const WRITES_MAX: usize = 4;
-const EXPORTS_MAX: usize = 4;
+const EXPORTS_MAX: usize = 2;
 const SEARCHES_MAX: usize = 4;
 
 pub(crate) struct Jobs {

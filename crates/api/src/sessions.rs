@@ -6,7 +6,7 @@ use std::time::{Duration, Instant};
 
 use axum::http::StatusCode;
 use client::{Client, Id, Options, Session, State};
-use server::Access;
+use server::{Access, MemberPort};
 use tokio::time::{sleep, timeout};
 
 use crate::error::{Error, Result};
@@ -57,11 +57,17 @@ impl Sessions {
     }
 
     /// A session with another member's client port, which may still be connecting.
-    pub fn remote(&self, access: &Access, address: &str) -> Result<Client, client::Error> {
-        // Then the network between the servers is not trusted with a password.
-        let may_forward = !access.config().ensemble.tls.enabled;
+    pub fn remote(
+        &self,
+        access: &Access,
+        member: &MemberPort,
+        address: &str,
+    ) -> Result<Client, client::Error> {
+        // With sslQuorum, the network between the servers is not trusted with a password.
+        let may_forward = member.tls.is_some() || !access.config().ensemble.tls.enabled;
         self.get(access, Some(address), || {
-            let (client, _) = options().open(address)?;
+            let (client, _) =
+                member.tls.clone().into_iter().fold(options(), Options::tls).open(address)?;
             if let Some(credentials) = access.digest_credentials().filter(|_| may_forward) {
                 drop(client.add_auth("digest", credentials));
             }

@@ -4,6 +4,7 @@ use std::io::{self, Write};
 
 use axum::body::{Body, Bytes};
 use axum::extract::Query;
+use axum::http::StatusCode;
 use axum::http::header::{CONTENT_DISPOSITION, CONTENT_TYPE};
 use axum::response::IntoResponse;
 use cli::{Export, Import, Imported, Kind, Record};
@@ -20,6 +21,8 @@ use crate::request::{Caller, NodePath, PathQuery};
 
 /// An error within the first chunk is the response; a later one aborts it.
 const CHUNK_BYTES: usize = 1 << 20;
+/// An export sorts whole lists of children in the server's memory.
+const EXPORT_NODES_MAX: i32 = 500_000;
 /// How many nodes a dry run looks up at once.
 const LOOKUPS: usize = 256;
 
@@ -34,6 +37,11 @@ pub(crate) struct ImportQuery {
 }
 
 pub(crate) async fn export(caller: Caller, Query(PathQuery { path }): Query<PathQuery>) -> Result {
+    let nodes = caller.client.all_children_number(&path).await?;
+    if nodes >= EXPORT_NODES_MAX {
+        let text = format!("it has more than {EXPORT_NODES_MAX} nodes; use `oxkeeper cli export`");
+        return Err(Error::new(StatusCode::PAYLOAD_TOO_LARGE, text).with("path", &*path));
+    }
     let slot = caller.api.jobs.export()?;
     let (sender, mut chunks) = channel(1);
     tokio::spawn(async move {

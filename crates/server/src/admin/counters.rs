@@ -51,7 +51,7 @@ impl Counters {
             outstanding: Some(stats.in_process.load(Relaxed).max(0)),
             nodes: Some(nodes),
             watches: Some(watches),
-            memory_bytes: Some(memory::used_bytes(server)),
+            memory_bytes: Some(memory::held_bytes(server)),
             memory_limit_bytes: server.memory().limit(),
         }
     }

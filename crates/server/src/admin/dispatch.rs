@@ -40,8 +40,6 @@ const NOT_IN_ENSEMBLE: &str = "a running ensemble cannot be restored: stop all i
 
 /// The routes of the admin port.
 pub(super) fn router(admin: Arc<Admin>, api: Router) -> Router {
-    // Commands at the root keep their index there.
-    let has_free_root = !admin.server.config().admin.command_url.trim_matches('/').is_empty();
     Router::new()
         .route("/livez", get(health::live))
         .route("/readyz", get(health::ready))
@@ -56,7 +54,7 @@ pub(super) fn router(admin: Arc<Admin>, api: Router) -> Router {
         .merge(super::backup::routes())
         .fallback(command)
         .layer(from_fn_with_state(admin.clone(), refuse_foreign_change))
-        .merge(console::routes(&admin, api, has_free_root))
+        .merge(console::routes(&admin, api))
         .with_state(admin)
 }
 

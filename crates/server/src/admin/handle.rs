@@ -13,8 +13,10 @@ use peer::{Input, Peer};
 use proto::{Id, SessionId, Zxid};
 use tenancy::query::Query;
 use tenancy::report::Report;
+use tls::rustls::ClientConfig;
 use tree::{DataTree, WatchListing, Watches};
 
+use super::member_tls::MemberTls;
 use super::version::Version;
 use crate::clients::{Clients, ConnInfo, FourLetterRequest, IoMessage, load_report};
 use crate::clock::Clock;
@@ -53,6 +55,7 @@ pub(crate) struct ServerHandle {
     info: ServerInfo,
     trace_mask: AtomicI64,
     admin_port: OnceLock<u16>,
+    member_tls: MemberTls,
 }
 
 impl ServerHandle {
@@ -63,7 +66,15 @@ impl ServerHandle {
         info: ServerInfo,
     ) -> Self {
         let (trace_mask, admin_port) = (AtomicI64::new(TRACE_MASK), OnceLock::new());
-        ServerHandle { shared, core, clients, info, trace_mask, admin_port }
+        ServerHandle {
+            shared,
+            core,
+            clients,
+            info,
+            trace_mask,
+            admin_port,
+            member_tls: MemberTls::default(),
+        }
     }
 }
 
@@ -207,6 +218,11 @@ impl ServerHandle {
         // The caller may have timed out.
         self.core.inspect(move |peer| drop(reply.send(query(peer))));
         result.recv_timeout(QUERY_TIMEOUT).ok()
+    }
+
+    /// For the secure client ports of the other members.
+    pub(super) fn member_tls(&self) -> Result<Arc<ClientConfig>, String> {
+        self.member_tls.get(self.config())
     }
 
     /// Opens a client connection that counts as coming from `address` with `ids`.

@@ -8,6 +8,7 @@ use axum::extract::State;
 use axum::http::StatusCode;
 use axum::response::{IntoResponse, Response};
 use config::{Member, Role};
+use net::WordError;
 use proto::Zxid;
 use serde_json::{Value, json};
 use tokio::sync::Semaphore;
@@ -167,13 +168,22 @@ pub(super) fn ports(server: &ServerHandle) -> Vec<MemberPort> {
     if !config.is_distributed() {
         let bound = config.listeners.plain.as_ref().and_then(|it| it.host.as_deref());
         let host = bound.filter(|host| !is_wildcard(host)).unwrap_or("localhost").to_owned();
-        return vec![MemberPort { id: 0, is_own: true, host, port: own_port }];
+        return vec![MemberPort { id: 0, is_own: true, host, port: own_port, tls: None }];
     }
     let describe = |member: &Member| {
         let (host, port) = client_address(server, member);
         let is_own = Some(member.id) == config.ensemble.my_id;
         let port = if is_own { own_port } else { port.or_else(|| usual_port(server, host)) };
-        MemberPort { id: member.id.0, is_own, host: host.to_owned(), port }
+        let secure_port = usual_secure_port(server, host).filter(|_| port.is_none());
+        let (secure_port, tls) =
+            secure_port.and_then(|it| Some((it, server.member_tls().ok()?))).unzip();
+        MemberPort {
+            id: member.id.0,
+            is_own,
+            host: host.to_owned(),
+            port: port.or(secure_port),
+            tls,
+        }
     };
     server.status().members().members.values().map(describe).collect()
 }
@@ -183,13 +193,15 @@ fn is_wildcard(host: &str) -> bool {
 }
 
 /// Java may reset a connection that has unread bytes, so only Oxkeeper is asked for its counters.
-fn ask_srvr(host: &str, port: u16, detail: Detail) -> Result<String, String> {
-    let plain = net::ask_word(host, port, "srvr", ASK_TIMEOUT).map_err(|it| it.to_string())?;
+fn ask_srvr(
+    ask: impl Fn(&str) -> Result<String, WordError>,
+    detail: Detail,
+) -> Result<String, String> {
+    let plain = ask("srvr").map_err(|error| error.to_string())?;
     if detail == Detail::Roles || !is_oxkeeper(&plain) {
         return Ok(plain);
     }
-    let word = format!("srvr{}", counters::ARGUMENT.escape_ascii());
-    Ok(net::ask_word(host, port, &word, ASK_TIMEOUT).unwrap_or(plain))
+    Ok(ask(&format!("srvr{}", counters::ARGUMENT.escape_ascii())).unwrap_or(plain))
 }
 
 fn ask(
@@ -199,9 +211,13 @@ fn ask(
     detail: Detail,
 ) -> Report {
     let (id, (host, port)) = (member.id, client_address(server, member));
-    let answer = match port.or_else(|| usual_port(server, host)) {
-        Some(port) => ask_srvr(host, port, detail),
-        None => Err("its client port is not in the server list".to_owned()),
+    let secure_port = usual_secure_port(server, host).filter(|_| detail == Detail::Counters);
+    let answer = match (port.or_else(|| usual_port(server, host)), secure_port) {
+        (Some(port), _) => ask_srvr(|word| net::ask_word(host, port, word, ASK_TIMEOUT), detail),
+        (None, Some(port)) => server.member_tls().and_then(|tls| {
+            ask_srvr(|word| net::ask_word_tls(host, port, word, ASK_TIMEOUT, tls.clone()), detail)
+        }),
+        (None, None) => Err("its client port is not in the server list".to_owned()),
     };
     let mut report = match answer {
         Ok(text) => parse(&text),
@@ -229,10 +245,17 @@ fn ask(
 
 /// Servers on different hosts mostly use the same `clientPort`.
 fn usual_port(server: &ServerHandle, host: &str) -> Option<u16> {
+    u16::try_from(server.client_port()).ok().filter(|_| !is_shared(server, host))
+}
+
+fn usual_secure_port(server: &ServerHandle, host: &str) -> Option<u16> {
+    u16::try_from(server.secure_client_port()).ok().filter(|_| !is_shared(server, host))
+}
+
+fn is_shared(server: &ServerHandle, host: &str) -> bool {
     let list = server.status().members();
     let addresses = list.members.values().flat_map(|member| &member.addresses);
-    let is_shared = addresses.filter(|address| address.host == host).count() > 1;
-    u16::try_from(server.client_port()).ok().filter(|_| !is_shared)
+    addresses.filter(|address| address.host == host).count() > 1
 }
 
 fn parse(text: &str) -> Report {

@@ -16,8 +16,9 @@ pub(super) fn read(server: &ServerHandle, readings: &mut Readings) {
     readings.extend(classes.into_iter().chain(totals).map(gauge));
 }
 
-pub(super) fn used_bytes(server: &ServerHandle) -> usize {
-    classes(server).iter().map(|(_, bytes)| bytes).sum()
+/// What is counted, without the fixed reserve.
+pub(super) fn held_bytes(server: &ServerHandle) -> usize {
+    classes(server).iter().map(|(_, bytes)| bytes).sum::<usize>() - server.memory().reserved()
 }
 
 fn classes(server: &ServerHandle) -> [(&'static str, usize); 7] {

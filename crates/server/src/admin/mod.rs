@@ -36,6 +36,7 @@ mod log_level;
 mod member;
 mod member_changes;
 mod member_list;
+mod member_tls;
 mod member_view;
 mod memory;
 mod ports;

@@ -14,6 +14,7 @@ use peer::auth::{Outcome, Rules};
 use proto::{AclList, Id};
 use tenancy::query::Query;
 use tenancy::report::Report;
+use tls::rustls::ClientConfig;
 
 use crate::admin::context::Caller;
 use crate::admin::handle::ServerHandle;
@@ -33,7 +34,7 @@ pub struct Access {
     digest: Option<Arc<[u8]>>,
 }
 
-/// Where a member of the ensemble serves clients without TLS.
+/// Where a member of the ensemble serves clients.
 #[derive(Debug, Clone)]
 pub struct MemberPort {
     /// `myid`; 0 for a standalone server.
@@ -44,6 +45,8 @@ pub struct MemberPort {
     pub host: String,
     /// `None` if it is not known.
     pub port: Option<u16>,
+    /// For a secure port, with this server's own certificate.
+    pub tls: Option<Arc<ClientConfig>>,
 }
 
 impl Access {

@@ -20,6 +20,7 @@ use axum::middleware::from_fn_with_state;
 use axum::response::Response;
 use axum::routing::{any, get, post};
 use axum::{Extension, Router};
+use tracing::warn;
 
 pub use self::access::{Access, MemberPort};
 pub use self::mode::ConsoleMode;
@@ -29,11 +30,14 @@ use super::member_changes::{self, TransferQuery};
 use super::route_error::RouteError;
 
 /// All routes of the console, with `client_routes` among them.
-pub(super) fn routes(
-    admin: &Arc<Admin>,
-    client_routes: Router,
-    has_free_root: bool,
-) -> Router<Arc<Admin>> {
+pub(super) fn routes(admin: &Arc<Admin>, client_routes: Router) -> Router<Arc<Admin>> {
+    let config = admin.server.config();
+    if mode::is_displaced(config) {
+        warn!("The console is off, because admin.commandURL has taken /api or /console");
+        return Router::new();
+    }
+    // Commands at the root keep their index there.
+    let has_free_root = !config.admin.command_url.trim_matches('/').is_empty();
     let api = Router::new()
         .route("/api/session", get(sessions::own))
         .route("/api/client", get(sessions::other))

@@ -20,6 +20,7 @@ impl ConsoleMode {
     pub fn of(config: &Config) -> Self {
         let value = own_setting(config, "oxkeeper.console").map(str::to_ascii_lowercase);
         match value.as_deref() {
+            _ if is_displaced(config) => ConsoleMode::Off,
             None if config.source == Source::Embedded => ConsoleMode::ReadWrite,
             None | Some("read-only") => ConsoleMode::ReadOnly,
             Some("read-write") => ConsoleMode::ReadWrite,
@@ -35,4 +36,10 @@ impl ConsoleMode {
             ConsoleMode::ReadWrite => "read-write",
         }
     }
+}
+
+/// Whether `admin.commandURL` has taken the console's paths.
+pub(super) fn is_displaced(config: &Config) -> bool {
+    let first = config.admin.command_url.trim_start_matches('/').split('/').next();
+    matches!(first, Some("api" | "console"))
 }
