@@ -53,7 +53,11 @@ async fn by_default_nothing_can_be_changed() {
 #[tokio::test]
 async fn off_or_a_mistyped_mode_leaves_only_the_older_routes() {
     for mode in ["off", "of"] {
-        let Fixture { http, server: _server } = &Fixture::start(&[("oxkeeper.console", mode)]);
+        let Fixture { http, server } = &Fixture::start(&[("oxkeeper.console", mode)]);
+        if mode != "off" {
+            let is_named = async || server.output().contains("oxkeeper.console is \"of\"");
+            crate::eventually("the mistake is logged", is_named).await;
+        }
         for line in ["GET /", "GET /console/", "GET /api/session", "GET /api/node?path=/"] {
             http.refuses(line, "", "404 off").await;
         }

@@ -8,7 +8,6 @@ use std::sync::atomic::Ordering::Relaxed;
 use serde::{Deserialize, Serialize};
 
 use super::handle::ServerHandle;
-use super::memory;
 use crate::observe::metrics::Basic;
 
 /// It has the place of the mask of `stmk`.
@@ -34,12 +33,20 @@ pub(super) struct Counters {
 }
 
 impl Counters {
+    /// It does not wait for the core, because probes share the thread that answers `srvr`.
     pub(super) fn read(server: &ServerHandle) -> Self {
         let stats = server.stats();
         let (latency_count, latency_sum_ms) = stats.latency.count_and_sum();
         let (sync_count, sync_sum_ms) = server.metrics().basic(Basic::Fsynctime).count_and_sum();
-        let nodes = server.tree().node_count();
-        let watches = server.watches().watch_count();
+        let (nodes, tree_bytes) = {
+            let tree = server.tree();
+            (tree.node_count(), tree.memory_bytes() + tree.snapshot_bytes())
+        };
+        let (watches, watch_bytes) = {
+            let watches = server.watches();
+            (watches.watch_count(), watches.memory_bytes())
+        };
+        let buffers = server.memory().connections();
         Counters {
             requests: Some(stats.packets_received.load(Relaxed)),
             latency_count: Some(latency_count),
@@ -51,7 +58,7 @@ impl Counters {
             outstanding: Some(stats.in_process.load(Relaxed).max(0)),
             nodes: Some(nodes),
             watches: Some(watches),
-            memory_bytes: Some(memory::held_bytes(server)),
+            memory_bytes: Some(tree_bytes + watch_bytes + buffers.connections + buffers.unsent),
             memory_limit_bytes: server.memory().limit(),
         }
     }

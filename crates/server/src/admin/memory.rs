@@ -7,21 +7,6 @@ use crate::observe::metrics::{Number, Reading, Readings};
 
 /// Adds the usage of each class, their sum and the limit, which is 0 if there is none.
 pub(super) fn read(server: &ServerHandle, readings: &mut Readings) {
-    let classes = classes(server);
-    let totals = [
-        ("memory_used_bytes", classes.iter().map(|(_, bytes)| bytes).sum()),
-        ("memory_limit_bytes", server.memory().limit().unwrap_or(0)),
-    ];
-    let gauge = |(name, bytes): (_, usize)| (name, Reading::Gauge(Number::Whole(bytes as i64)));
-    readings.extend(classes.into_iter().chain(totals).map(gauge));
-}
-
-/// What is counted, without the fixed reserve.
-pub(super) fn held_bytes(server: &ServerHandle) -> usize {
-    classes(server).iter().map(|(_, bytes)| bytes).sum::<usize>() - server.memory().reserved()
-}
-
-fn classes(server: &ServerHandle) -> [(&'static str, usize); 7] {
     let own = server.query_core(Peer::memory).unwrap_or_default();
     let usage = server.memory();
     let connections = usage.connections();
@@ -29,7 +14,7 @@ fn classes(server: &ServerHandle) -> [(&'static str, usize); 7] {
         let tree = server.tree();
         (tree.memory_bytes(), tree.snapshot_bytes())
     };
-    [
+    let classes = [
         ("memory_tree_bytes", tree),
         ("memory_snapshot_bytes", snapshot),
         ("memory_watches_bytes", server.watches().memory_bytes()),
@@ -37,5 +22,11 @@ fn classes(server: &ServerHandle) -> [(&'static str, usize); 7] {
         ("memory_connections_bytes", connections.connections),
         ("memory_unsent_bytes", connections.unsent + own.events),
         ("memory_reserved_bytes", usage.reserved()),
-    ]
+    ];
+    let totals = [
+        ("memory_used_bytes", classes.iter().map(|(_, bytes)| bytes).sum()),
+        ("memory_limit_bytes", usage.limit().unwrap_or(0)),
+    ];
+    let gauge = |(name, bytes): (_, usize)| (name, Reading::Gauge(Number::Whole(bytes as i64)));
+    readings.extend(classes.into_iter().chain(totals).map(gauge));
 }

@@ -20,7 +20,6 @@ use axum::middleware::from_fn_with_state;
 use axum::response::Response;
 use axum::routing::{any, get, post};
 use axum::{Extension, Router};
-use tracing::warn;
 
 pub use self::access::{Access, MemberPort};
 pub use self::mode::ConsoleMode;
@@ -32,8 +31,8 @@ use super::route_error::RouteError;
 /// All routes of the console, with `client_routes` among them.
 pub(super) fn routes(admin: &Arc<Admin>, client_routes: Router) -> Router<Arc<Admin>> {
     let config = admin.server.config();
+    mode::explain(config);
     if mode::is_displaced(config) {
-        warn!("The console is off, because admin.commandURL has taken /api or /console");
         return Router::new();
     }
     // Commands at the root keep their index there.

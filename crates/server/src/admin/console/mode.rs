@@ -1,8 +1,11 @@
 //! The setting `oxkeeper.console`.
 
 use config::{Config, Source};
+use tracing::warn;
 
 use crate::settings::own_setting;
+
+const SETTING: &str = "oxkeeper.console";
 
 /// What the console and its API may do.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
@@ -18,7 +21,7 @@ pub enum ConsoleMode {
 impl ConsoleMode {
     /// The configured mode. A mistyped value is `Off`, because that may be what was meant.
     pub fn of(config: &Config) -> Self {
-        let value = own_setting(config, "oxkeeper.console").map(str::to_ascii_lowercase);
+        let value = own_setting(config, SETTING).map(str::to_ascii_lowercase);
         match value.as_deref() {
             _ if is_displaced(config) => ConsoleMode::Off,
             None if config.source == Source::Embedded => ConsoleMode::ReadWrite,
@@ -35,6 +38,20 @@ impl ConsoleMode {
             ConsoleMode::ReadOnly => "read-only",
             ConsoleMode::ReadWrite => "read-write",
         }
+    }
+}
+
+/// Logs why the console is off although the setting does not say so.
+pub(super) fn explain(config: &Config) {
+    let value = own_setting(config, SETTING).unwrap_or_default();
+    if ConsoleMode::of(config) != ConsoleMode::Off || value.eq_ignore_ascii_case("off") {
+        return;
+    }
+    match is_displaced(config) {
+        true => warn!("The console is off, because admin.commandURL has taken /api or /console"),
+        false => warn!(
+            "The console is off: {SETTING} is {value:?}, but must be off, read-only or read-write"
+        ),
     }
 }
 
