@@ -1,19 +1,22 @@
 //! The interface through which the admin server and the four-letter words access a server.
 
-use std::io::Read;
+use std::io::{self, Read};
+use std::net::{SocketAddr, TcpStream};
 use std::path::{Path, PathBuf};
 use std::sync::atomic::{AtomicI64, Ordering::Relaxed};
-use std::sync::{Arc, MutexGuard, RwLockReadGuard, mpsc};
+use std::sync::{Arc, MutexGuard, OnceLock, RwLockReadGuard, mpsc};
 use std::time::Duration;
 
 use config::Config;
 use peer::auth::Rules;
 use peer::{Input, Peer};
-use proto::{SessionId, Zxid};
+use proto::{Id, SessionId, Zxid};
 use tenancy::query::Query;
 use tenancy::report::Report;
+use tls::rustls::ClientConfig;
 use tree::{DataTree, WatchListing, Watches};
 
+use super::member_tls::MemberTls;
 use super::version::Version;
 use crate::clients::{Clients, ConnInfo, FourLetterRequest, IoMessage, load_report};
 use crate::clock::Clock;
@@ -51,6 +54,8 @@ pub(crate) struct ServerHandle {
     clients: Arc<Clients>,
     info: ServerInfo,
     trace_mask: AtomicI64,
+    admin_port: OnceLock<u16>,
+    member_tls: MemberTls,
 }
 
 impl ServerHandle {
@@ -60,7 +65,16 @@ impl ServerHandle {
         clients: Arc<Clients>,
         info: ServerInfo,
     ) -> Self {
-        ServerHandle { shared, core, clients, info, trace_mask: AtomicI64::new(TRACE_MASK) }
+        let (trace_mask, admin_port) = (AtomicI64::new(TRACE_MASK), OnceLock::new());
+        ServerHandle {
+            shared,
+            core,
+            clients,
+            info,
+            trace_mask,
+            admin_port,
+            member_tls: MemberTls::default(),
+        }
     }
 }
 
@@ -124,6 +138,11 @@ impl ServerHandle {
 
     pub(super) fn secure_client_port(&self) -> i32 {
         self.info.secure_client_port
+    }
+
+    /// Set once the port is open.
+    pub(super) fn admin_port(&self) -> &OnceLock<u16> {
+        &self.admin_port
     }
 
     pub(super) fn connection_count(&self) -> u32 {
@@ -199,6 +218,16 @@ impl ServerHandle {
         // The caller may have timed out.
         self.core.inspect(move |peer| drop(reply.send(query(peer))));
         result.recv_timeout(QUERY_TIMEOUT).ok()
+    }
+
+    /// For the secure client ports of the other members.
+    pub(super) fn member_tls(&self) -> Result<Arc<ClientConfig>, String> {
+        self.member_tls.get(self.config())
+    }
+
+    /// Opens a client connection that counts as coming from `address` with `ids`.
+    pub(super) fn connect_as(&self, address: SocketAddr, ids: Arc<[Id]>) -> io::Result<TcpStream> {
+        self.clients.connect_as(address, ids)
     }
 
     /// Queues an input for the core.
