@@ -89,18 +89,18 @@ pub fn bench(args: &BenchArgs) -> Result<ExitCode> {
     Ok(ExitCode::SUCCESS)
 }
 
-fn median(mut values: Vec<f64>) -> f64 {
+pub(crate) fn median(mut values: Vec<f64>) -> f64 {
     values.sort_by(f64::total_cmp);
     values[values.len() / 2]
 }
 
-struct Server {
-    process: ServerProcess,
-    admin_port: u16,
+pub(crate) struct Server {
+    pub process: ServerProcess,
+    pub admin_port: u16,
 }
 
 impl Server {
-    fn start() -> Result<Self> {
+    pub fn start() -> Result<Self> {
         let admin_port = free_port()?;
         let options = ServerOptions::new()
             .property("zookeeper.admin.enableServer", true)
@@ -115,7 +115,7 @@ impl Server {
         Ok(command)
     }
 
-    fn client(&self) -> Result<Client> {
+    pub fn client(&self) -> Result<Client> {
         Ok(Client::connect(self.process.client_addr(), &Hello::default())?)
     }
 
@@ -222,7 +222,7 @@ fn restore_and_undelete(nodes: usize) -> Result<()> {
     Ok(())
 }
 
-fn populate(client: &mut Client, parent: &str, count: usize) -> Result<()> {
+pub(crate) fn populate(client: &mut Client, parent: &str, count: usize) -> Result<()> {
     client.create(parent, b"", 0)?;
     let acl = request::open_acl();
     for first in (0..count).step_by(BATCH_NODES) {
@@ -236,7 +236,7 @@ fn populate(client: &mut Client, parent: &str, count: usize) -> Result<()> {
 }
 
 /// Standard output, and the seconds that the command took.
-fn succeed(command: &mut Command) -> Result<(Vec<u8>, f64)> {
+pub(crate) fn succeed(command: &mut Command) -> Result<(Vec<u8>, f64)> {
     let began = Instant::now();
     let output = command.output()?;
     ensure!(output.status.success(), "{command:?}: {}", String::from_utf8_lossy(&output.stderr));

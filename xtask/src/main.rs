@@ -4,6 +4,7 @@ mod applications;
 mod backup;
 mod bench;
 mod client_features;
+mod console;
 mod differential;
 mod dist;
 mod docs;
@@ -41,6 +42,8 @@ enum Command {
     BenchBackup(backup::BenchArgs),
     /// Measures ordinary and linearizable reads on a follower, beside etcd's.
     BenchLinearizable(linearizable::Args),
+    /// Measures how fast the console opens a huge node, and what it costs the server.
+    BenchConsole(console::Args),
     /// Compiles the client library with each feature alone and checks its dependencies.
     CheckClient,
     /// Installs the checkout with `cargo install --git` and uses the result elsewhere.
@@ -80,6 +83,7 @@ fn main() -> Result<ExitCode> {
         Command::Bench(args) => bench::run(&args),
         Command::BenchBackup(args) => backup::bench(&args),
         Command::BenchLinearizable(args) => linearizable::run(&args),
+        Command::BenchConsole(args) => console::bench(&args),
         Command::CheckClient => client_features::run(),
         Command::CheckInstall => install::run(),
         Command::CheckMacos => macos::run(),

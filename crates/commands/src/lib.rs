@@ -28,8 +28,13 @@ use clap::Subcommand;
 pub use connection::{Auth, Connection, ConnectionArgs, duration, positive_duration, znode_path};
 pub use failure::Failure;
 use failure::{Outcome, exit_code};
+pub use limit::store::{read as read_limits, replace as replace_limits};
 pub use output::{Output, escape_controls};
 pub use process::run_supervisor_if_requested;
+pub use top::{
+    Answer as LoadAnswer, REFUSED as LOAD_REFUSED, ask_client_port as ask_load,
+    summary as load_summary,
+};
 
 /// Lets files that are being written be completed, without waiting long for a stuck name lookup.
 const SHUTDOWN_TIMEOUT: Duration = Duration::from_secs(2);
@@ -113,7 +118,7 @@ fn execute(
     default_code: u8,
     command: impl AsyncFnOnce(Output) -> Outcome,
 ) -> ExitCode {
-    let output = Output { name, is_json };
+    let output = Output { name, is_json, is_quiet: false };
     let outcome = match tokio::runtime::Builder::new_current_thread().enable_all().build() {
         Ok(runtime) => {
             let outcome = runtime.block_on(command(output));

@@ -13,6 +13,8 @@ pub struct Output {
     /// The name of the command.
     pub name: &'static str,
     pub is_json: bool,
+    /// Print no diagnostics and no progress, as inside a server.
+    pub is_quiet: bool,
 }
 
 impl Output {
@@ -36,6 +38,9 @@ impl Output {
     }
 
     fn diagnostic(self, message: &str, json: &Value) {
+        if self.is_quiet {
+            return;
+        }
         let line = match self.is_json {
             true => format!("{json}\n"),
             false => format!("oxkeeper {}: {}\n", self.name, escape_controls(message)),

@@ -19,6 +19,7 @@ pub struct ChangeReader {
     /// Kept until the reader has caught up, because it is expensive to load.
     logs: Option<LoggedChanges>,
     has_caught_up: bool,
+    prolongs_recording: bool,
 }
 
 /// Resolves logged transactions against the state that a snapshot and the logs after it give.
@@ -30,7 +31,13 @@ struct LoggedChanges {
 }
 
 impl ChangeReader {
-    pub(crate) fn new(history: Arc<History>, period: u64, position: Zxid, top: &str) -> Self {
+    pub(crate) fn new(
+        history: Arc<History>,
+        period: u64,
+        position: Zxid,
+        top: &str,
+        prolongs_recording: bool,
+    ) -> Self {
         ChangeReader {
             history,
             period,
@@ -38,6 +45,7 @@ impl ChangeReader {
             top: top.into(),
             logs: None,
             has_caught_up: false,
+            prolongs_recording,
         }
     }
 
@@ -56,6 +64,9 @@ impl ChangeReader {
                 && change.header.zxid <= limit
         };
         self.has_caught_up = false;
+        if self.prolongs_recording {
+            self.history.record();
+        }
         match self.history.source(self.period, after)? {
             Source::Memory(batches) => {
                 each(&mut batches.iter().flat_map(|batch| &batch.changes).filter(is_wanted));

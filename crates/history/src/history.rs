@@ -13,6 +13,8 @@ use crate::{ChangeReader, Error, InitialVersion, LogCursor, LogFiles, TxnReader}
 pub(crate) const READ_BYTES: usize = 256 << 10;
 /// Recording goes on for this long after the last read, for readers that poll.
 const RECORD_AFTER_USE: Duration = Duration::from_secs(300);
+/// After the last [`Recording`], it goes on for this many transactions.
+const RECORD_AFTER_DROP_TXNS: i64 = 1000;
 /// A reader wakes up at most this often, which batches its work and the core's notifications.
 const WAKE_INTERVAL: Duration = Duration::from_millis(10);
 /// How long a new reader waits for a server that lags behind its position.
@@ -39,7 +41,10 @@ struct State {
     /// Counts how often serving has ended.
     period: u64,
     recent: Recent,
-    last_used: Instant,
+    last_used: Option<Instant>,
+    /// The number of [`Recording`]s, and how far their effect reaches once there is none.
+    recordings: usize,
+    record_until: Zxid,
     has_waiters: bool,
 }
 
@@ -59,7 +64,9 @@ impl History {
             commit: CommitState::default(),
             period: 0,
             recent: Recent::default(),
-            last_used: Instant::now(),
+            last_used: None,
+            recordings: 0,
+            record_until: Zxid::ZERO,
             has_waiters: false,
         };
         History {
@@ -97,7 +104,10 @@ impl History {
         state.period += u64::from(state.commit.is_serving && !commit.is_serving);
         state.commit = commit;
         if self.is_recording() && !self.records_always {
-            self.is_recording.store(state.last_used.elapsed() < RECORD_AFTER_USE, Relaxed);
+            let is_wanted = state.recordings > 0
+                || commit.applied < state.record_until
+                || state.last_used.is_some_and(|used| used.elapsed() < RECORD_AFTER_USE);
+            self.is_recording.store(is_wanted, Relaxed);
         }
         if std::mem::take(&mut state.has_waiters) {
             drop(state);
@@ -125,6 +135,14 @@ impl History {
         self.mark_used(&mut lock(&self.state));
     }
 
+    /// Records only while the result lives, so that a busy server does not pay for minutes.
+    pub fn record_briefly(self: &Arc<Self>) -> Recording {
+        let mut state = lock(&self.state);
+        state.recordings += 1;
+        self.is_recording.store(true, Relaxed);
+        Recording(self.clone())
+    }
+
     /// Whether all that follows `position` is in memory.
     pub fn is_in_memory(&self, position: Zxid) -> bool {
         lock(&self.state).recent.covers(position)
@@ -137,13 +155,15 @@ impl History {
 
     /// Reads the transactions after `after`.
     pub fn txns(self: &Arc<Self>, after: Zxid) -> Result<TxnReader, Error> {
+        self.record();
         Ok(TxnReader::new(self.clone(), self.begin(after)?, after))
     }
 
     /// Reads the changes of `top` and of the nodes below it, after the transaction `after`. What
     /// they say about the ACLs above `top` may be incomplete.
     pub fn changes(self: &Arc<Self>, after: Zxid, top: &str) -> Result<ChangeReader, Error> {
-        Ok(ChangeReader::new(self.clone(), self.begin(after)?, after, top))
+        self.record();
+        Ok(ChangeReader::new(self.clone(), self.begin(after)?, after, top, true))
     }
 
     /// The oldest position from which there is no gap. The first call reads all logs.
@@ -207,8 +227,7 @@ impl History {
 
     /// Returns the period in which a reader begins.
     fn begin(&self, position: Zxid) -> Result<u64, Error> {
-        let mut state = lock(&self.state);
-        self.mark_used(&mut state);
+        let state = lock(&self.state);
         let is_behind = |state: &State| state.commit.is_serving && state.commit.applied < position;
         let state = self.wait_while(state, CATCH_UP_TIMEOUT, is_behind);
         match state.commit {
@@ -221,8 +240,7 @@ impl History {
     }
 
     pub(crate) fn source(&self, period: u64, position: Zxid) -> Result<Source, Error> {
-        let mut state = lock(&self.state);
-        self.mark_used(&mut state);
+        let state = lock(&self.state);
         if state.period != period {
             return Err(Error::NotServing);
         }
@@ -253,7 +271,7 @@ impl History {
     }
 
     fn mark_used(&self, state: &mut State) {
-        state.last_used = Instant::now();
+        state.last_used = Some(Instant::now());
         self.is_recording.store(true, Relaxed);
     }
 
@@ -269,6 +287,25 @@ impl History {
             waits
         });
         waited.unwrap_or_else(PoisonError::into_inner).0
+    }
+}
+
+/// See [`History::record_briefly`].
+#[derive(Debug)]
+pub struct Recording(Arc<History>);
+
+impl Recording {
+    /// As [`History::changes`], but reading does not prolong the recording.
+    pub fn changes(&self, after: Zxid, top: &str) -> Result<ChangeReader, Error> {
+        Ok(ChangeReader::new(self.0.clone(), self.0.begin(after)?, after, top, false))
+    }
+}
+
+impl Drop for Recording {
+    fn drop(&mut self) {
+        let mut state = lock(&self.0.state);
+        state.recordings -= 1;
+        state.record_until = Zxid(state.commit.applied.0.saturating_add(RECORD_AFTER_DROP_TXNS));
     }
 }
 

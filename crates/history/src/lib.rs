@@ -21,7 +21,7 @@ mod txn_reader;
 pub use change_reader::ChangeReader;
 pub use error::Error;
 pub use files::{InitialVersion, LogFiles};
-pub use history::History;
+pub use history::{History, Recording};
 pub use log_cursor::LogCursor;
 pub use position::{Position, parse_zxid};
 pub use txn_reader::TxnReader;

@@ -25,6 +25,7 @@ impl TxnReader {
     /// Passes `each` the next transactions, encoded as in the log. Returns their number, which is 0
     /// if there is none right now.
     pub fn read(&mut self, each: &mut dyn FnMut(Zxid, &[u8])) -> Result<usize, Error> {
+        self.history.record();
         let batches = match self.history.source(self.period, self.position)? {
             Source::Memory(batches) => batches,
             Source::Logs(upto) => {

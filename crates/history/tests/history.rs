@@ -204,6 +204,20 @@ fn memory_is_bounded_and_used_only_for_readers() {
 }
 
 #[test]
+fn a_brief_recording_ends_soon_after_its_reader() {
+    let server = Server::new();
+    let recording = server.history.record_briefly();
+    let mut reader = recording.changes(Zxid::ZERO, "/").unwrap();
+    assert_eq!(reader.read(Zxid::ZERO, &mut |_| {}), Ok(false));
+    server.publish(Zxid(5000), Zxid(5000));
+    drop(recording);
+    server.publish(Zxid(5001), Zxid(5001));
+    assert!(server.history.is_recording());
+    server.publish(Zxid(7000), Zxid(7000));
+    assert!(!server.history.is_recording());
+}
+
+#[test]
 fn a_reader_ends_with_the_quorum_even_if_it_returns() {
     let server = Server::new();
     let mut reader = server.history.txns(Zxid::ZERO).unwrap();

@@ -88,6 +88,18 @@ impl Options {
         self
     }
 
+    /// Takes each connection from `connect`, which returns a non-blocking socket at once. The
+    /// connect string then only names the server in messages. For the server's own use.
+    #[doc(hidden)]
+    #[must_use]
+    pub fn connector(
+        mut self,
+        connect: impl Fn() -> std::io::Result<std::net::TcpStream> + Send + Sync + 'static,
+    ) -> Self {
+        self.connect.connector = Some(driver::Connector(std::sync::Arc::new(connect)));
+        self
+    }
+
     /// Connects to `host:port[,host:port...][/chroot]` and waits up to the session timeout for a
     /// session.
     ///

@@ -24,6 +24,9 @@ fn leader(ensemble: &Ensemble, not: Option<&str>) -> String {
 #[test]
 fn a_newcomer_watches_an_election() {
     let mut ensemble = Ensemble::start();
+    let mut lines = std::iter::from_fn(|| ensemble.lines.recv_timeout(TIMEOUT).ok());
+    let console = lines.find(|line| line.starts_with("Console: ")).expect("the console is named");
+    assert_eq!(console.matches("/console/").count(), 3, "{console}");
     let first = leader(&ensemble, None);
     ensemble.type_line(&format!("kill {first}"));
     let second = leader(&ensemble, Some(&first));

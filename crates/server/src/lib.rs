@@ -30,7 +30,7 @@ mod start;
 mod status;
 mod system;
 
-pub use admin::Version;
+pub use admin::{Access, ConsoleMode, MemberPort, RouteError, Version, json_response};
 pub use ensemble::EnsembleError;
 pub use failure::Failure;
 pub use observe::audit::{AUDIT_TARGET, audit_failed_start};

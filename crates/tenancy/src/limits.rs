@@ -166,7 +166,11 @@ impl Document {
     }
 }
 
-fn parse_entry(fields: &Map<String, Value>) -> Result<(Tenant, Limits), String> {
+/// Parses one entry of the document.
+///
+/// # Errors
+/// What is wrong with it.
+pub fn parse_entry(fields: &Map<String, Value>) -> Result<(Tenant, Limits), String> {
     let (mut tenants, mut limits) = (Vec::new(), Limits::default());
     for (name, value) in fields {
         let text = value.as_str().unwrap_or_default();

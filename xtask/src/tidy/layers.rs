@@ -43,9 +43,10 @@ const MAY_IMPORT: &[(&str, &str)] = &[
     ("commands", "admin-client cli recipes client tenancy"),
     ("backup", "admin-client commands cli client history config persistence storage tree"),
     ("doctor", "net tls config storage tree"),
+    ("api", "backup doctor commands cli recipes client server tenancy config"),
     (
         "oxkeeper",
-        "backup doctor commands cli toolkit bench recipes client server net config storage tree",
+        "api backup doctor commands cli toolkit bench recipes client server net config storage tree",
     ),
     // Tests and development.
     ("sim", "persistence storage peer zab membership tree"),

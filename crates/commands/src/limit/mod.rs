@@ -1,12 +1,12 @@
 //! `oxkeeper limit`
 
 mod options;
-mod store;
+pub(crate) mod store;
 
 use client::{Client, ErrorCode};
 use serde_json::json;
 use tenancy::Tenant;
-use tenancy::limits::{Document, Limits, TENANTS_MAX};
+use tenancy::limits::Limits;
 use tenancy::query::Query;
 
 use self::options::{LimitArgs, TenantArgs};
@@ -92,20 +92,7 @@ async fn set(
     changes: &LimitArgs,
     output: Output,
 ) -> Result<(), Failure> {
-    let change = |document: &mut Document| {
-        let limits = changes.apply_to(document.tenants.remove(&tenant).unwrap_or_default());
-        if limits != Limits::default() {
-            document.tenants.insert(tenant.clone(), limits);
-        }
-        match document.tenants.len() <= TENANTS_MAX {
-            true => Ok(limits),
-            false => Err(Failure::new(format!(
-                "at most {TENANTS_MAX} tenants can have limits; remove one, or limit a common \
-                 parent or network instead"
-            ))),
-        }
-    };
-    let limits = store::update(client, change).await?;
+    let limits = store::replace(client, &tenant, |limits| changes.apply_to(limits)).await?;
     let probe = Query { owner: Some("/".to_owned()), ..Query::default() };
     if client.get(&probe.to_node()).await.is_err_and(|error| error.code() == ErrorCode::NoNode) {
         output.note(

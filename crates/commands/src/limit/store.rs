@@ -1,7 +1,8 @@
 //! Reads and changes the znode of the limits.
 
 use client::{Acl, AclList, Client, Error, ErrorCode, Id, NewNode, Op, perms};
-use tenancy::limits::{Document, NODE};
+use tenancy::Tenant;
+use tenancy::limits::{Document, Limits, NODE, TENANTS_MAX};
 
 use crate::failure::Failure;
 
@@ -9,7 +10,7 @@ use crate::failure::Failure;
 const ATTEMPTS: usize = 100;
 
 /// The document, and the node's version if it exists.
-pub(super) async fn read(client: &Client) -> Result<(Document, Option<i32>), Failure> {
+pub async fn read(client: &Client) -> Result<(Document, Option<i32>), Failure> {
     client.sync(NODE).await.map_err(explain)?;
     let (data, stat) = match client.get(NODE).await {
         Err(error) if error.code() == ErrorCode::NoNode => return Ok((Document::default(), None)),
@@ -21,6 +22,28 @@ pub(super) async fn read(client: &Client) -> Result<(Document, Option<i32>), Fai
         ))
     })?;
     Ok((document, Some(stat.version)))
+}
+
+/// Replaces the limits of one tenant, and returns the new ones.
+pub async fn replace(
+    client: &Client,
+    tenant: &Tenant,
+    change: impl Fn(Limits) -> Limits,
+) -> Result<Limits, Failure> {
+    let change = |document: &mut Document| {
+        let limits = change(document.tenants.remove(tenant).unwrap_or_default());
+        if limits != Limits::default() {
+            document.tenants.insert(tenant.clone(), limits);
+        }
+        match document.tenants.len() <= TENANTS_MAX {
+            true => Ok(limits),
+            false => Err(Failure::new(format!(
+                "at most {TENANTS_MAX} tenants can have limits; remove one, or limit a common \
+                 parent or network instead"
+            ))),
+        }
+    };
+    update(client, change).await
 }
 
 /// Changes the document atomically.

@@ -18,7 +18,7 @@ use crate::output::Output;
 const PORT_UNKNOWN: &str = "its client port is not in the server list; name it in --servers";
 
 /// What one server has said.
-pub(super) struct Answer {
+pub struct Answer {
     pub id: Option<i64>,
     /// A client port or an admin port.
     pub address: String,

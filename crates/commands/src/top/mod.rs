@@ -12,12 +12,14 @@ use std::time::Duration;
 
 use admin_client::AdminArgs;
 use clap::value_parser;
-use serde_json::json;
+use serde_json::{Value, json};
 use tenancy::query::{Query, ROWS_MAX, Sort, WINDOW_MAX_S};
 use tenancy::report::Load;
 use tokio::time::sleep;
 
-use self::ensemble::{Answer, Ensemble};
+pub use self::ensemble::Answer;
+use self::ensemble::Ensemble;
+pub use self::source::{REFUSED, ask_client_port};
 use crate::connection::{ConnectionArgs, positive_duration, znode_path};
 use crate::failure::{Failure, Outcome};
 use crate::output::Output;
@@ -148,12 +150,19 @@ impl Args {
 
     fn print(&self, answers: &[Answer], is_screen: bool, output: Output) -> Result<(), Failure> {
         let rows = self.rows.unwrap_or(if is_screen { 5 } else { 20 }) as usize;
-        let mut load = Load::default();
-        answers.iter().flat_map(|it| &it.report).for_each(|it| load.extend(it.load.clone()));
-        load.rank(self.sort, if output.is_json { rows } else { ROWS_MAX });
-        let mut json = json!(load);
-        json["servers"] = answers.iter().map(Answer::to_json).collect();
+        let (load, json) =
+            summary(answers, self.sort, if output.is_json { rows } else { ROWS_MAX });
         let clear = if is_screen { CLEAR } else { "" };
         output.result(format!("{clear}{}", table::render(answers, &load, rows)), &json)
     }
+}
+
+/// The sum of the servers' reports, and its JSON with a row for each server.
+pub fn summary(answers: &[Answer], sort: Sort, rows: usize) -> (Load, Value) {
+    let mut load = Load::default();
+    answers.iter().flat_map(|it| &it.report).for_each(|it| load.extend(it.load.clone()));
+    load.rank(sort, rows);
+    let mut json = json!(load);
+    json["servers"] = answers.iter().map(Answer::to_json).collect();
+    (load, json)
 }

@@ -14,6 +14,10 @@ const TIMEOUT: Duration = Duration::from_secs(8);
 /// How often a connection attempt is checked for a failure.
 const CONNECT_POLL: Duration = Duration::from_millis(100);
 
+/// Why there is no report for a client without rights.
+pub const REFUSED: &str = "only an administrator may see the load; pass --auth with credentials \
+                           that have all permissions on /";
+
 /// A way to a server.
 pub(super) enum Source {
     ClientPort(Client),
@@ -25,7 +29,7 @@ impl Source {
     pub(super) async fn ask(self, query: Query) -> (Option<i64>, Result<Report, String>) {
         let asking = async {
             match &self {
-                Source::ClientPort(client) => read_node(client, &query).await,
+                Source::ClientPort(client) => ask_client_port(client, &query).await,
                 Source::AdminPort(admin, url) => get_route(admin, url, &query).await,
             }
         };
@@ -43,14 +47,13 @@ impl Source {
     }
 }
 
-async fn read_node(client: &Client, query: &Query) -> Result<Report, String> {
+/// The report of the server that `client` connects to, or why there is none.
+pub async fn ask_client_port(client: &Client, query: &Query) -> Result<Report, String> {
     const UNSUPPORTED: &str = "it has no accounting: Apache ZooKeeper or an older Oxkeeper";
     connect(client).await?;
     let (data, stat) = client.get(&query.to_node()).await.map_err(|error| match error.code() {
         ErrorCode::NoNode => UNSUPPORTED.to_owned(),
-        ErrorCode::NoAuth => "only an administrator may see the load; pass --auth with \
-                              credentials that have all permissions on /"
-            .to_owned(),
+        ErrorCode::NoAuth => REFUSED.to_owned(),
         _ => error.to_string(),
     })?;
     // Anybody may have created a real node of this name.

@@ -284,6 +284,22 @@ pub(super) static KEYS: &[KeySpec] = &[
     )
     .older("oxkeeper.changeFeed"),
     prop!(
+        "oxkeeper.console",
+        ("read-only", "-"),
+        OneOf(&["off", "read-only", "read-write"]),
+        STANDALONE,
+        "What the web console and its API may do; read-write without a configuration file"
+    )
+    .older("oxkeeper.console"),
+    prop!(
+        "oxkeeper.console.hosts",
+        ("none", "names"),
+        List,
+        STANDALONE,
+        "More host names under which browsers may open the console, such as *.example.com"
+    )
+    .older("oxkeeper.console.hosts"),
+    prop!(
         "oxkeeper.watchReplay",
         ("false", "-"),
         Bool,

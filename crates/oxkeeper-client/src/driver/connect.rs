@@ -1,6 +1,8 @@
 //! Opening a connection: TCP, then the optional TLS handshake.
 
+use std::fmt;
 use std::io::{self, ErrorKind};
+use std::sync::Arc;
 
 use tokio::net::TcpStream;
 
@@ -19,6 +21,17 @@ pub(super) struct Stream {
 pub(crate) struct ConnectOptions {
     pub tls: Option<TlsConfig>,
     pub identity: Option<Identity>,
+    pub connector: Option<Connector>,
+}
+
+/// Supplies connected sockets in place of the connect string.
+#[derive(Clone)]
+pub(crate) struct Connector(pub Arc<dyn Fn() -> io::Result<std::net::TcpStream> + Send + Sync>);
+
+impl fmt::Debug for Connector {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        f.write_str("Connector")
+    }
 }
 
 /// Opens a connection and prepares the SASL exchange to run on it, if there is one.
@@ -27,7 +40,10 @@ pub(super) async fn open(
     attempt: u32,
     options: ConnectOptions,
 ) -> io::Result<(Stream, Option<Box<SaslClient>>)> {
-    let socket = open_socket(&server, attempt).await?;
+    let socket = match &options.connector {
+        Some(Connector(connect)) => TcpStream::from_std(connect()?)?,
+        None => open_socket(&server, attempt).await?,
+    };
     let sasl = match options.identity {
         Some(identity) => Some(start_sasl(identity, server.host.clone()).await?),
         None => None,

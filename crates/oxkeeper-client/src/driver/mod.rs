@@ -12,7 +12,7 @@ use tokio::sync::{oneshot, watch};
 
 use crate::machine::{Input, Machine, Output, Reply, Settings, WatcherId};
 use crate::{Event, Session, State};
-pub(crate) use connect::ConnectOptions;
+pub(crate) use connect::{ConnectOptions, Connector};
 use link::{Link, LinkEvent};
 use probe::Probe;
 

@@ -40,6 +40,7 @@ impl Ensemble {
             .args(["--client-port", &port.to_string()])
             .args(["--quorum-port", &(port + 10).to_string()])
             .args(["--election-port", &(port + 20).to_string()])
+            .args(["--admin-port", "0"])
             .stdin(Stdio::piped())
             .stdout(Stdio::piped())
             .stderr(Stdio::null())

@@ -76,6 +76,13 @@ pub(super) struct Entry<'a> {
     pub sequence: i32,
 }
 
+impl LockKind {
+    /// What the node with this name asks for; `None` if it belongs to no known recipe.
+    pub fn of_node(name: &str) -> Option<Self> {
+        Entry::parse(name).map(|entry| entry.kind)
+    }
+}
+
 impl<'a> Entry<'a> {
     /// `None` for a node that belongs to no known recipe.
     pub fn parse(name: &'a str) -> Option<Self> {

@@ -11,7 +11,7 @@ use proto::{AclList, CreateMode, MultiHeader, OpCode, ReplyHeader, Request, Sess
 use proto::{SubRequest, perms};
 
 use super::conn::Conn;
-use crate::observe::audit::{Entry, Outcome};
+use crate::observe::audit::{self, Entry, Outcome};
 use crate::shared::Shared;
 
 /// The outstanding writes of this thread's clients, for the audit log.
@@ -58,11 +58,9 @@ impl Audit {
         }
         let mut reader = Reader::with_limits(body, shared.limits);
         let Ok(request) = Request::decode(op, &mut reader) else { return };
-        // Newest first, so that the user precedes the IP address.
-        let names = conn.ids.iter().rev().map(|id| shared.rules.user_name(id));
-        let names: Vec<&str> = names.filter(|name| !name.trim().is_empty()).collect();
         let (changes, acl) = describe(&request);
-        let asked = PendingRequest { op, user: names.join(","), acl, changes };
+        let asked =
+            PendingRequest { op, user: audit::user(&shared.rules, &conn.ids), acl, changes };
         let disconnects = self.disconnects;
         let trail = self.trails.entry(conn.id).or_insert_with(|| Trail {
             session: conn.session.unwrap_or_default(),

@@ -24,6 +24,8 @@ pub(crate) enum IoMessage {
     Batch(IoBatch),
     /// A connection accepted by another I/O thread.
     Adopt(TcpStream, SocketAddr, ListenerKind),
+    /// A connection for a caller of the admin port, with its address and identities.
+    AdoptAs(TcpStream, SocketAddr, Arc<[proto::Id]>),
     /// A connection to another server, to be read here.
     QuorumConn(ReadHalf),
     /// Move the client port to this address, if it differs.

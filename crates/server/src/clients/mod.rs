@@ -19,6 +19,7 @@ mod disconnect;
 mod expiry;
 mod four_letter;
 mod handshake;
+mod in_process;
 mod inbound;
 mod inbox;
 mod info;

@@ -59,7 +59,7 @@ pub(crate) struct IoThread<'a> {
     pub(super) background: Background,
     pub(super) memory: BufferMemory,
     pub(super) quorum: QuorumConns,
-    next_conn: u64,
+    pub(super) next_conn: u64,
     /// When activity was last reported to the core.
     pub(super) reported_ms: i64,
     /// The read buffer, shared by all connections.
@@ -228,6 +228,7 @@ impl<'a> IoThread<'a> {
             match message {
                 IoMessage::Batch(batch) => self.deliver(batch),
                 IoMessage::Adopt(socket, address, kind) => self.adopt(socket, address, kind),
+                IoMessage::AdoptAs(socket, address, ids) => self.adopt_as(socket, address, ids),
                 IoMessage::QuorumConn(half) => self.quorum.register(half, self.poll.registry()),
                 IoMessage::ListenAt(address) => self.listen_at(&address),
                 IoMessage::Word { conn, answer } => self.word_answer(conn, &answer),

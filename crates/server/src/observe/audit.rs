@@ -9,7 +9,8 @@ use std::net::IpAddr;
 use config::Config;
 use jute::{Limits, Reader};
 use peer::LogBatch;
-use proto::{OpCode, SessionId, Txn, TxnHeader, TxnRecord};
+use peer::auth::Rules;
+use proto::{Id, OpCode, SessionId, Txn, TxnHeader, TxnRecord};
 use tracing::{error, info};
 
 use crate::system::user_name;
@@ -76,6 +77,12 @@ impl fmt::Display for Entry<'_> {
         }
         Ok(())
     }
+}
+
+/// The `user` of a line: the newest identity first, so that the user precedes the IP address.
+pub(crate) fn user(rules: &Rules, ids: &[Id]) -> String {
+    let names = ids.iter().rev().map(|id| rules.user_name(id));
+    names.filter(|name| !name.trim().is_empty()).collect::<Vec<_>>().join(",")
 }
 
 /// Audits the start of the server.

@@ -64,6 +64,20 @@ impl Server {
         version: Version,
         on_failure: impl Fn(Failure) + Send + Sync + 'static,
     ) -> Result<Self, StartError> {
+        Self::start_with_api(config, version, axum::Router::new(), on_failure)
+    }
+
+    /// As [`Server::start`], with more routes below `/api/`. They are behind the console's guards,
+    /// and get an `Access` with each request.
+    ///
+    /// # Errors
+    /// As [`Server::start`].
+    pub fn start_with_api(
+        config: Config,
+        version: Version,
+        api: axum::Router,
+        on_failure: impl Fn(Failure) + Send + Sync + 'static,
+    ) -> Result<Self, StartError> {
         raise_descriptors_max();
         IpPreference::from_properties(|name| config.properties.value(name)).install();
         let rules = settings::rules(&config);
@@ -95,7 +109,7 @@ impl Server {
             Arc::new(ServerHandle::new(shared.clone(), core.clone(), clients.clone(), info));
         let four_letter = FourLetterThread::new(handle.clone());
         spawn("words", move || four_letter.run())?;
-        let admin = AdminServer::start(&handle);
+        let admin = AdminServer::start(&handle, api);
         let io = spawn_io(&shared, &clients, &core, polls, ports, &failures)?;
 
         let dirs = dirs.deduplicated(&*vfs);

@@ -54,6 +54,10 @@ impl Summary {
         self.max.store(i64::MIN, Relaxed);
     }
 
+    pub(crate) fn count_and_sum(&self) -> (i64, i64) {
+        (self.count.load(Relaxed), self.total.load(Relaxed))
+    }
+
     /// The average, rounded to four decimals.
     pub(crate) fn average(&self) -> f64 {
         java_format::average(self.total.load(Relaxed), self.count.load(Relaxed))
@@ -178,6 +182,10 @@ impl Percentiles {
             windows.now = Reservoir::new(windows.now.max);
             windows.before = Reservoir::new(windows.now.max);
         }
+    }
+
+    pub(crate) fn count_and_sum(&self) -> (i64, i64) {
+        self.summary.count_and_sum()
     }
 
     pub(crate) fn distribution(&self) -> Distribution {
