@@ -107,4 +107,14 @@ async fn only_own_names_and_own_pages_are_served() {
     renamed.get("/commands/srst").await;
     let page = renamed.with("origin", "http://other.test");
     page.refuses("PUT /log_level", "DEBUG", "403 bad_host").await;
+
+    // Nor does it read nodes. It sends no Origin with a GET.
+    let page = renamed.with("accept-language", "en");
+    page.get("/commands/ruok").await;
+    page.refuses("GET /changes", "", "403 bad_host").await;
+    let signed_in = page.with("authorization", "digest any:one");
+    signed_in.refuses("GET /commands/snapshot", "", "403 bad_host").await;
+    for program in [renamed, page.with("sec-fetch-mode", "cors")] {
+        assert_eq!(program.send("GET /changes", "").await.status(), 200);
+    }
 }

@@ -6,7 +6,7 @@ use std::sync::Arc;
 
 use axum::body::{Body, HttpBody};
 use axum::extract::{Query, Request, State};
-use axum::http::header::{ALLOW, CONTENT_TYPE};
+use axum::http::header::{ALLOW, AUTHORIZATION, CONTENT_TYPE};
 use axum::http::{Method, StatusCode};
 use axum::middleware::{Next, from_fn_with_state};
 use axum::response::{IntoResponse, Response};
@@ -53,7 +53,7 @@ pub(super) fn router(admin: Arc<Admin>, api: Router) -> Router {
         .route("/top_paths", get(top_paths::top))
         .merge(super::backup::routes())
         .fallback(command)
-        .layer(from_fn_with_state(admin.clone(), refuse_foreign_change))
+        .layer(from_fn_with_state(admin.clone(), refuse_foreign_page))
         .merge(console::routes(&admin, api))
         .with_state(admin)
 }
@@ -63,7 +63,7 @@ pub(super) fn metrics_router(admin: Arc<Admin>) -> Router {
     Router::new().route("/metrics", get(metrics)).with_state(admin)
 }
 
-async fn refuse_foreign_change(
+async fn refuse_foreign_page(
     State(admin): State<Arc<Admin>>,
     request: Request,
     next: Next,
@@ -71,9 +71,17 @@ async fn refuse_foreign_change(
     let name = request.uri().path().rsplit('/').next().unwrap_or_default();
     let is_change = !request.method().is_safe()
         || commands::find(name).is_some_and(|it| CHANGED_BY_GET.contains(&it.names[0]));
-    match is_change.then(|| browser::check_change(&admin.server, request.headers())) {
-        Some(Err(refusal)) => refusal.into_response(),
-        _ => next.run(request).await,
+    let headers = request.headers();
+    // Snapshots and backups need credentials, but with an open root any will do.
+    let shows_nodes = matches!(name, "changes" | "load") || headers.contains_key(AUTHORIZATION);
+    let checked = match (is_change, shows_nodes) {
+        (true, _) => browser::check_change(&admin.server, headers),
+        (_, true) => browser::check_read(&admin.server, headers),
+        _ => Ok(()),
+    };
+    match checked {
+        Ok(()) => next.run(request).await,
+        Err(refusal) => refusal.into_response(),
     }
 }
 

@@ -2,7 +2,7 @@
 
 use std::net::IpAddr;
 
-use axum::http::header::{HOST, ORIGIN};
+use axum::http::header::{ACCEPT_LANGUAGE, HOST, ORIGIN};
 use axum::http::uri::Authority;
 use axum::http::{HeaderMap, StatusCode};
 
@@ -58,6 +58,17 @@ pub(in crate::admin) fn check_change(
 ) -> Result<(), RouteError> {
     check_origin(server, headers)?;
     if headers.contains_key(ORIGIN) { check_host(server, headers) } else { Ok(()) }
+}
+
+/// For a read of nodes through a route outside the API. Programs may call those by any name.
+pub(in crate::admin) fn check_read(
+    server: &ServerHandle,
+    headers: &HeaderMap,
+) -> Result<(), RouteError> {
+    // A page cannot remove the first header, nor add the second. Node.js sends both; a browser
+    // sends the second only to a server whose name it has verified.
+    let is_page = headers.contains_key(ACCEPT_LANGUAGE) && !headers.contains_key("sec-fetch-mode");
+    if is_page { check_host(server, headers) } else { Ok(()) }
 }
 
 fn host_of(authority: &str) -> Option<String> {
