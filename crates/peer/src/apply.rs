@@ -113,6 +113,9 @@ impl Peer {
             // The client is connected elsewhere: this connection is stale (ZOOKEEPER-710).
             return self.reply(origin, true, |_| zxid);
         }
+        if origin.plan.is_some() {
+            return self.answer_clickhouse(origin, record, applied, err);
+        }
         let close = origin.op == OpCode::CloseSession;
         self.reply(origin, close, |out| {
             let mut frame = Frame::reply(out, origin.xid, zxid, err);
@@ -146,6 +149,8 @@ impl Peer {
             ids,
             rules: &rules,
             limits: self.settings.limits,
+            dialect: self.settings.dialect,
+            has_read_features: origin.has_read_features,
         };
         let (mut watches, min_bytes) = (watches, self.settings.shared_min_bytes);
         self.reply_with_splices(&origin, false, |out| {
@@ -170,7 +175,12 @@ impl Peer {
 
     // Outputs.
 
-    fn reply(&mut self, origin: &Origin, close: bool, put: impl FnOnce(&mut Vec<u8>) -> Zxid) {
+    pub(crate) fn reply(
+        &mut self,
+        origin: &Origin,
+        close: bool,
+        put: impl FnOnce(&mut Vec<u8>) -> Zxid,
+    ) {
         self.reply_with_splices(origin, close, |out| (put(out), Vec::new()));
     }
 
@@ -180,6 +190,7 @@ impl Peer {
         close: bool,
         put: impl FnOnce(&mut Vec<u8>) -> (Zxid, Vec<Splice>),
     ) {
+        self.plans.remove(origin);
         let batch = self.batch_for(origin.conn);
         let start = batch.bytes.len();
         let (zxid, splices) = put(&mut batch.bytes);
@@ -187,6 +198,7 @@ impl Peer {
             conn: origin.conn,
             len: batch.bytes.len() - start,
             splices,
+            effects: None,
             op: origin.op,
             xid: origin.xid,
             zxid,
@@ -263,30 +275,29 @@ fn put_result(txn: &Txn, applied: &Applied, out: &mut Vec<u8>) {
     }
 }
 
-fn put_multi_results(applied: &Applied, out: &mut Vec<u8>) {
-    for part in &applied.parts {
-        let op = OpCode::from_code(part.op);
-        // Every create that replies with a stat is reported as create2.
-        let shown = match op {
-            Some(OpCode::CreateTtl | OpCode::CreateContainer) => OpCode::Create2.code(),
-            Some(OpCode::Error) => {
-                put_multi_error(part.err, out);
-                continue;
-            }
-            _ => part.op,
-        };
-        MultiHeader { op: shown, done: false, err: 0 }.encode(out);
-        match op {
-            Some(OpCode::Create) => out.put_string(part.path.as_deref()),
-            Some(OpCode::Create2 | OpCode::CreateTtl | OpCode::CreateContainer) => {
-                out.put_string(part.path.as_deref());
-                put_stat(part, out);
-            }
-            Some(OpCode::SetData) => put_stat(part, out),
-            _ => {}
-        }
-    }
+pub(crate) fn put_multi_results(applied: &Applied, out: &mut Vec<u8>) {
+    applied.parts.iter().for_each(|part| put_multi_result(part, out));
     MultiHeader::END.encode(out);
+}
+
+pub(crate) fn put_multi_result(part: &Applied, out: &mut Vec<u8>) {
+    let op = OpCode::from_code(part.op);
+    // Every create that replies with a stat is reported as create2.
+    let shown = match op {
+        Some(OpCode::CreateTtl | OpCode::CreateContainer) => OpCode::Create2.code(),
+        Some(OpCode::Error) => return put_multi_error(part.err, out),
+        _ => part.op,
+    };
+    MultiHeader { op: shown, done: false, err: 0 }.encode(out);
+    match op {
+        Some(OpCode::Create) => out.put_string(part.path.as_deref()),
+        Some(OpCode::Create2 | OpCode::CreateTtl | OpCode::CreateContainer) => {
+            out.put_string(part.path.as_deref());
+            put_stat(part, out);
+        }
+        Some(OpCode::SetData) => put_stat(part, out),
+        _ => {}
+    }
 }
 
 fn put_stat(applied: &Applied, out: &mut Vec<u8>) {

@@ -2,6 +2,7 @@
 //! unless they become global first (`LocalSessionTracker`, `checkUpgradeSession`).
 
 use jute::Reader;
+use proto::clickhouse::Operation;
 use proto::{CreateMode, ErrorCode, OpCode, Request, SessionId, SubRequest, Txn};
 use tree::DataTree;
 
@@ -39,14 +40,21 @@ impl Peer {
         let is_ephemeral =
             |flags| CreateMode::from_flags(flags).is_some_and(CreateMode::is_ephemeral);
         let mut reader = Reader::with_limits(body, self.settings.limits);
+        let mut decode = || Request::decode_in(self.settings.dialect, op, &mut reader);
         match op {
-            OpCode::Create | OpCode::Create2 => match Request::decode(op, &mut reader) {
-                Ok(Request::Create(create)) => is_ephemeral(create.flags),
+            OpCode::Create | OpCode::Create2 | OpCode::CreateIfNotExists => match decode() {
+                Ok(
+                    Request::Create(create)
+                    | Request::ClickHouse(Operation::CreateIfNotExists(create)),
+                ) => is_ephemeral(create.flags),
                 _ => false,
             },
-            OpCode::Multi => match Request::decode(op, &mut reader) {
+            OpCode::Multi => match decode() {
                 Ok(Request::Multi(multi)) => multi.parts.iter().any(|part| match part {
-                    SubRequest::Create(create) => is_ephemeral(create.flags),
+                    SubRequest::Create(create)
+                    | SubRequest::ClickHouse(Operation::CreateIfNotExists(create)) => {
+                        is_ephemeral(create.flags)
+                    }
                     _ => false,
                 }),
                 _ => false,

@@ -35,6 +35,9 @@ pub(crate) struct Outstanding {
     order: VecDeque<(Zxid, Arc<str>)>,
     /// The ephemeral nodes of `by_path`, by owner.
     owned: BTreeSet<(i64, Arc<str>)>,
+    /// The nodes of `by_path` that will exist. It is kept from the first recursive removal on, until
+    /// nothing is outstanding.
+    sorted: Option<BTreeSet<Arc<str>>>,
     /// The digest after everything proposed; meaningless while nothing is outstanding.
     digest: i64,
     with_digest: bool,
@@ -68,6 +71,7 @@ impl Outstanding {
             by_path: HashMap::with_hasher(FixedState::default()),
             order: VecDeque::new(),
             owned: BTreeSet::new(),
+            sorted: None,
             digest: 0,
             with_digest,
             undo: Undo::default(),
@@ -98,6 +102,47 @@ impl Outstanding {
             Some(change) => change.state.is_some(),
             None => tree.find(path).is_some(),
         }
+    }
+
+    /// The node `top`, which will exist and is not the root, and all below it, with everything
+    /// proposed. Sorted, so a node precedes its descendants. `None` as soon as `admits` refuses one.
+    pub(crate) fn subtree(
+        &mut self,
+        tree: &DataTree,
+        top: &str,
+        mut admits: impl FnMut(&str) -> bool,
+    ) -> Option<Vec<Arc<str>>> {
+        let mut paths = Vec::new();
+        let mut add = |path: Arc<str>| admits(&path).then(|| paths.push(path));
+        add(top.into())?;
+        let by_path = &self.by_path;
+        let sorted = self.sorted.get_or_insert_with(|| {
+            let existing = by_path.iter().filter(|(_, change)| change.state.is_some());
+            existing.map(|(path, _)| path.clone()).collect()
+        });
+        // '0' follows '/'.
+        let below = Arc::from(format!("{top}/"))..Arc::from(format!("{top}0"));
+        sorted.range::<Arc<str>, _>(below).try_for_each(|path| add(path.clone()))?;
+        // The rest is in the tree, unless a proposal has deleted or replaced an ancestor.
+        let is_kept = |id, path: &str| {
+            let czxid = |change: &Change| change.state.as_ref().map(|state| state.stat.czxid);
+            by_path.get(path).is_none_or(|it| czxid(it) == Some(tree.node(id).persisted().czxid))
+        };
+        let mut parents = Vec::from_iter(tree.find(top).map(|id| (id, Arc::<str>::from(top))));
+        while let Some((parent, parent_path)) = parents.pop() {
+            if !is_kept(parent, &parent_path) {
+                continue;
+            }
+            for id in tree.child_ids(parent) {
+                let path = Arc::<str>::from(format!("{parent_path}/{}", tree.node(id).name()));
+                if !by_path.contains_key(&path) {
+                    add(path.clone())?;
+                }
+                parents.extend((tree.node(id).child_count() > 0).then_some((id, path)));
+            }
+        }
+        paths.sort_unstable();
+        Some(paths)
     }
 
     /// `path` becomes `state` with the transaction `zxid`.
@@ -234,10 +279,16 @@ impl Outstanding {
                 && change.get().zxid == changed
             {
                 let (path, change) = change.remove_entry();
+                if let Some(sorted) = &mut self.sorted {
+                    sorted.remove(&path);
+                }
                 if let Some(owner) = change.owner() {
                     self.owned.remove(&(owner, path));
                 }
             }
+        }
+        if self.order.is_empty() {
+            self.sorted = None;
         }
     }
 
@@ -252,6 +303,12 @@ impl Outstanding {
 
     fn replace(&mut self, path: &Arc<str>, change: Option<Change>) -> Option<Change> {
         let owner = change.as_ref().and_then(Change::owner);
+        if let Some(sorted) = &mut self.sorted {
+            match change.as_ref().is_some_and(|change| change.state.is_some()) {
+                true => sorted.insert(path.clone()),
+                false => sorted.remove(path),
+            };
+        }
         let before = match change {
             Some(change) => self.by_path.insert(path.clone(), change),
             None => self.by_path.remove(path),

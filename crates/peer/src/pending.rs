@@ -2,6 +2,7 @@ use std::sync::Arc;
 
 use proto::{ErrorCode, Id, OpCode, SessionId, Txn, TxnRecord};
 
+use crate::clickhouse::PlanId;
 use crate::{ConnId, Connect, Forwarded};
 
 /// An item of the request pipeline.
@@ -44,6 +45,10 @@ pub(crate) struct Origin {
     pub(crate) received_us: i64,
     /// The handshake's read-only octet, which the answer mirrors.
     pub(crate) with_read_only: bool,
+    /// See [`crate::read::Client::has_read_features`].
+    pub(crate) has_read_features: bool,
+    /// Set for a write of ClickHouse's dialect.
+    pub(crate) plan: Option<PlanId>,
 }
 
 impl Origin {
@@ -55,6 +60,8 @@ impl Origin {
             op: request.op,
             received_us: request.received_us,
             with_read_only: false,
+            has_read_features: request.has_read_features,
+            plan: None,
         }
     }
 
@@ -67,6 +74,8 @@ impl Origin {
             op: OpCode::CreateSession,
             received_us: connect.received_us,
             with_read_only: connect.with_read_only,
+            has_read_features: false,
+            plan: None,
         }
     }
 }

@@ -6,6 +6,7 @@ use std::borrow::Cow;
 use std::sync::Arc;
 
 use membership::change;
+use proto::clickhouse::Dialect;
 use proto::path::{is_special, is_valid, name, parent};
 use proto::{
     AclList, CreateKind, CreateMode, CreateRequest, CreateTxn, Data, EphemeralType, ErrorCode, Id,
@@ -16,6 +17,7 @@ use tree::{DataTree, data_bytes};
 use zab::leader::Leader;
 
 use crate::auth::{self, Rules};
+use crate::clickhouse::{self, RemovalBudget};
 use crate::memory_budget::{MemoryBudget, MemoryGrowth, PeerMemory};
 use crate::outstanding::{NodeState, Outstanding};
 use crate::quota::{self, Growth};
@@ -38,6 +40,7 @@ pub(crate) struct Prep<'a> {
     pub(crate) ids: &'a [Id],
     /// See [`Rules::fix_up`]; the parts of a multi share it.
     pub(crate) acl_budget_bytes: usize,
+    pub(crate) removal_budget: RemovalBudget,
     pub(crate) zxid: Zxid,
     pub(crate) wall_ms: i64,
     pub(crate) notices: &'a mut Vec<Notice>,
@@ -58,6 +61,7 @@ impl Prep<'_> {
             Request::SetData { path, data, version } => self.set_data(path, *data, *version),
             Request::SetAcl { path, acl, version } => self.set_acl(path, acl.as_ref(), *version),
             Request::Multi(multi) => return self.multi(multi),
+            Request::ClickHouse(operation) => self.clickhouse_alone(operation),
             Request::Reconfig(wish) => self.reconfig(wish),
             Request::CloseSession => Ok(self.close_session()),
             _ => Err(ErrorCode::Unimplemented),
@@ -78,11 +82,12 @@ impl Prep<'_> {
         self.tree.create_bytes(name_len, data.len(), acl, has_owner) as i64
     }
 
-    fn create(&mut self, create: &CreateRequest<'_>) -> Result<Txn, ErrorCode> {
+    pub(crate) fn create(&mut self, create: &CreateRequest<'_>) -> Result<Txn, ErrorCode> {
         let mode = self.create_mode(create)?;
         self.check_session(mode.is_ephemeral())?;
         let path = some(&create.path)?;
         let parent_path = cut_parent(path)?;
+        self.check_not_virtual(path)?;
         let acl = self.rules.fix_up(create.acl.as_ref(), self.ids, &mut self.acl_budget_bytes)?;
         let parent = self.state(parent_path)?;
         self.rules.check(&parent.acl, perms::CREATE, self.ids)?;
@@ -155,10 +160,15 @@ impl Prep<'_> {
         self.outstanding.set(self.tree, self.zxid, txn.path.clone(), node);
     }
 
-    fn delete(&mut self, path: &Option<Cow<'_, str>>, expected: i32) -> Result<Txn, ErrorCode> {
+    pub(crate) fn delete(
+        &mut self,
+        path: &Option<Cow<'_, str>>,
+        expected: i32,
+    ) -> Result<Txn, ErrorCode> {
         self.check_session(false)?;
         let path = some(path)?;
         let parent_path = cut_deletable_parent(path)?;
+        self.check_not_virtual(path)?;
         let parent = self.state(parent_path)?;
         self.rules.check(&parent.acl, perms::DELETE, self.ids)?;
         let node = self.state(path)?;
@@ -215,6 +225,7 @@ impl Prep<'_> {
     ) -> Result<Txn, ErrorCode> {
         self.check_session(false)?;
         let path = valid(path)?;
+        self.check_not_virtual(path)?;
         let mut node = self.state(path)?;
         self.rules.check(&node.acl, perms::WRITE, self.ids)?;
         let data = Data::from(data);
@@ -243,6 +254,7 @@ impl Prep<'_> {
     ) -> Result<Txn, ErrorCode> {
         self.check_session(false)?;
         let path = valid(path)?;
+        self.check_not_virtual(path)?;
         let acl = self.rules.fix_up(acl, self.ids, &mut self.acl_budget_bytes)?;
         let mut node = self.state(path)?;
         self.rules.check(&node.acl, perms::ADMIN, self.ids)?;
@@ -262,6 +274,7 @@ impl Prep<'_> {
     ) -> Result<Txn, ErrorCode> {
         self.check_session(false)?;
         let path = valid(path)?;
+        self.check_not_virtual(path)?;
         let node = self.state(path)?;
         self.rules.check(&node.acl, perms::READ, self.ids)?;
         let version = next_version(node.stat.version, expected)?;
@@ -276,53 +289,50 @@ impl Prep<'_> {
         if multi.is_read() || null_path || !auth::admits_multi(multi.parts.len(), self.ids) {
             return Err(ErrorCode::MarshallingError);
         }
-        let mut parts = Vec::with_capacity(multi.parts.len());
-        let mut failed = false;
+        let mut txns = Vec::with_capacity(multi.parts.len());
+        let mut failure = None;
         let mut first_growing = None;
-        for part in &multi.parts {
-            if failed {
-                parts.push(Txn::Error { code: ErrorCode::RuntimeInconsistency.code() });
-                continue;
-            }
-            match self.part(part) {
-                Ok(txn) => {
-                    first_growing =
-                        first_growing.or((self.growth.total() > 0).then_some(parts.len()));
-                    parts.push(txn);
-                }
+        for (at, part) in multi.parts.iter().enumerate() {
+            match self.part(part, &mut txns) {
+                Ok(()) => first_growing = first_growing.or((self.growth.total() > 0).then_some(at)),
                 Err(ErrorCode::MarshallingError) => return Err(ErrorCode::MarshallingError),
                 Err(code) => {
-                    failed = true;
-                    self.outstanding.roll_back();
-                    parts.push(Txn::Error { code: code.code() });
+                    failure = Some((at, code));
+                    break;
                 }
             }
         }
         // The parts count together: a node can be moved or replaced when the memory is used up.
-        if let Some(at) = first_growing.filter(|_| !failed)
-            && let Err(code) = self.check_memory()
-        {
-            failed = true;
+        let failure = failure.or_else(|| Some((first_growing?, self.check_memory().err()?)));
+        if let Some((at, code)) = failure {
             self.outstanding.roll_back();
-            parts[at..].fill(Txn::Error { code: ErrorCode::RuntimeInconsistency.code() });
-            parts[at] = Txn::Error { code: code.code() };
-        }
-        if failed {
             self.growth = MemoryGrowth::default();
+            if multi.uses_clickhouse() {
+                // The reply needs one transaction for each part.
+                txns = vec![clickhouse::no_change(); at];
+            }
+            txns.truncate(at);
+            txns.push(Txn::Error { code: code.code() });
+            let skipped = Txn::Error { code: ErrorCode::RuntimeInconsistency.code() };
+            txns.resize(multi.parts.len(), skipped);
         }
-        Ok(Txn::Multi(parts))
+        Ok(Txn::Multi(txns))
     }
 
-    fn part(&mut self, part: &SubRequest<'_>) -> Result<Txn, ErrorCode> {
-        match part {
+    /// Appends the transactions of a part; only ClickHouse's may have more than one.
+    fn part(&mut self, part: &SubRequest<'_>, txns: &mut Vec<Txn>) -> Result<(), ErrorCode> {
+        let txn = match part {
             SubRequest::Create(create) => self.create(create),
             SubRequest::Delete { path, version } => self.delete(path, *version),
             SubRequest::SetData { path, data, version } => self.set_data(path, *data, *version),
             SubRequest::Check { path, version } => self.check_version(path, *version),
+            SubRequest::ClickHouse(operation) => return self.clickhouse_part(operation, txns),
             SubRequest::GetChildren { .. } | SubRequest::GetData { .. } => {
                 Err(ErrorCode::MarshallingError)
             }
-        }
+        }?;
+        txns.push(txn);
+        Ok(())
     }
 
     /// Only the leader of an ensemble has a configuration to change. The ACL is checked last.
@@ -355,7 +365,7 @@ impl Prep<'_> {
         Txn::CloseSession { paths: self.settings.close_session_txn.then_some(paths) }
     }
 
-    fn check_session(&self, global: bool) -> Result<(), ErrorCode> {
+    pub(crate) fn check_session(&self, global: bool) -> Result<(), ErrorCode> {
         match self.sessions.check(self.session, self.owner) {
             Err(ErrorCode::UnknownSession) if global => Err(ErrorCode::SessionExpired),
             Err(ErrorCode::UnknownSession) if self.is_local_elsewhere() => Ok(()),
@@ -370,11 +380,20 @@ impl Prep<'_> {
         self.settings.local_sessions != LocalSessions::Off && !made_here
     }
 
-    fn state(&self, path: &str) -> Result<NodeState, ErrorCode> {
+    /// Writes cannot create or change the nodes that describe the server to ClickHouse.
+    pub(crate) fn check_not_virtual(&self, path: &str) -> Result<(), ErrorCode> {
+        let exists = |path: &str| self.outstanding.exists(self.tree, path);
+        let is_virtual = self.settings.dialect == Dialect::ClickHouse
+            && clickhouse::is_reserved(path, exists)
+            && !exists(path);
+        if is_virtual { Err(ErrorCode::BadArguments) } else { Ok(()) }
+    }
+
+    pub(crate) fn state(&self, path: &str) -> Result<NodeState, ErrorCode> {
         self.outstanding.state(self.tree, path).ok_or(ErrorCode::NoNode)
     }
 
-    fn is_session_ephemeral(&self, node: &NodeState) -> Result<bool, ErrorCode> {
+    pub(crate) fn is_session_ephemeral(&self, node: &NodeState) -> Result<bool, ErrorCode> {
         match self.settings.ephemeral.classify(node.stat.ephemeral_owner) {
             Ok(kind) => Ok(kind == EphemeralType::Session),
             Err(_) => Err(ErrorCode::MarshallingError),

@@ -8,6 +8,7 @@ use zab::member::Member;
 use zab::{leader, member};
 
 use crate::Peer;
+use crate::clickhouse::RemovalBudget;
 use crate::memory_budget::MemoryGrowth;
 use crate::pending::{Origin, Pending};
 use crate::prep::Prep;
@@ -39,6 +40,17 @@ pub(crate) enum Prepared<'a> {
     Refused(ErrorCode),
 }
 
+impl Prepared<'_> {
+    /// The error for a request that Java fails on, or whose transaction is too large.
+    /// MARSHALLINGERROR for a write of ClickHouse's dialect means that the leader lacks the dialect.
+    fn unreadable_error(&self) -> ErrorCode {
+        match self {
+            Prepared::Request(request) if request.is_clickhouse_write() => ErrorCode::BadArguments,
+            _ => ErrorCode::MarshallingError,
+        }
+    }
+}
+
 impl<'a> Submission<'a> {
     /// A submission by a client of this server.
     pub(crate) fn of(origin: &Origin, ids: &'a [Id], what: Prepared<'a>) -> Self {
@@ -59,14 +71,18 @@ impl Peer {
         let Some(zxid) = self.next_zxid() else { return };
         let Submission { session, cxid, owner, origin, ids, what } = submission;
         self.outstanding.begin(tree);
-        let (txn, growth) = self.prepare(tree, (session, owner), zxid, ids, what);
+        let unreadable = what.unreadable_error();
+        let (mut txn, growth) = self.prepare(tree, (session, owner), zxid, ids, what);
+        if matches!(txn, Txn::Error { code } if code == ErrorCode::MarshallingError.code()) {
+            txn = Txn::Error { code: unreadable.code() };
+        }
         let time_ms = self.now.wall_ms;
         let header = TxnHeader { client_id: session, cxid, zxid, time_ms, op: txn.op().code() };
         let mut record = TxnRecord { header, txn, digest: self.digest(tree) };
         if matches!(record.txn, Txn::Error { .. }) {
             record.digest = None;
         }
-        if !self.log(tree, &mut record) {
+        if !self.log(tree, &mut record, unreadable) {
             // The leader has stepped down, so the transaction is dropped.
             return self.outstanding.roll_back();
         }
@@ -103,6 +119,7 @@ impl Peer {
             owner,
             ids,
             acl_budget_bytes: self.settings.limits.record_max_bytes(),
+            removal_budget: RemovalBudget::new(self.settings.limits),
             zxid,
             wall_ms: self.now.wall_ms,
             notices: &mut self.notices,
@@ -133,11 +150,11 @@ impl Peer {
     }
 
     /// Hands the record to the log, and to the followers; false if the leader takes no more. One
-    /// that no server could read back is refused instead.
-    fn log(&mut self, tree: &DataTree, record: &mut TxnRecord) -> bool {
+    /// that no server could read back is refused with `too_large` instead.
+    fn log(&mut self, tree: &DataTree, record: &mut TxnRecord, too_large: ErrorCode) -> bool {
         let mut len = self.log.draft(record);
         if len > self.settings.limits.record_max_bytes() {
-            self.shrink(tree, record);
+            self.shrink(tree, record, too_large);
             len = self.log.draft(record);
         }
         let zxid = record.header.zxid;
@@ -153,7 +170,7 @@ impl Peer {
         true
     }
 
-    fn shrink(&mut self, tree: &DataTree, record: &mut TxnRecord) {
+    fn shrink(&mut self, tree: &DataTree, record: &mut TxnRecord, too_large: ErrorCode) {
         if let Txn::CloseSession { paths } = &mut record.txn {
             // Readers then take the ephemerals from their tree, as before release 3.6. Java would
             // read a digest as the paths, and stop.
@@ -163,7 +180,7 @@ impl Peer {
         }
         self.outstanding.roll_back();
         self.outstanding.begin(tree);
-        record.txn = Txn::Error { code: ErrorCode::MarshallingError.code() };
+        record.txn = Txn::Error { code: too_large.code() };
         record.header.op = OpCode::Error.code();
         record.digest = None;
     }

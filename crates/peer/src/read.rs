@@ -3,10 +3,10 @@
 //! The caller holds the tree still for the whole call, so that setting a watch is one step with
 //! the read that sets it, and the reply's zxid is the state that was read.
 
-use std::borrow::Cow;
 use std::ops::DerefMut;
 
 use jute::{Limits, Put, Reader};
+use proto::clickhouse::Dialect;
 use proto::{
     Acl, AclList, ErrorCode, Id, MultiHeader, OpCode, Request, SessionId, SetWatches, SubRequest,
     WatcherKind, Zxid, perms, xid,
@@ -21,7 +21,7 @@ use crate::{ConnId, Frame, OUT_OF_MEMORY, Splice};
 /// otherwise exhaust memory.
 const MULTI_REPLY_BUFFERS: usize = 256;
 /// The same for the part of the reply that is copied while the tree is locked.
-const MULTI_COPIED_BUFFERS: usize = 16;
+pub(crate) const MULTI_COPIED_BUFFERS: usize = 16;
 /// The absolute limit: the length of a frame has 31 bits.
 const MULTI_REPLY_MAX_BYTES: usize = 1 << 30;
 
@@ -61,6 +61,11 @@ pub struct Client<'a> {
     pub rules: &'a Rules,
     /// Bounds for the request's fields.
     pub limits: Limits,
+    /// The server's dialect.
+    pub dialect: Dialect,
+    /// Whether the connection has asked for the dialect, see [`crate::reads_features`]. Every
+    /// multiRead is then answered as ClickHouse expects it, and sets watches.
+    pub has_read_features: bool,
 }
 
 /// The result of a read.
@@ -100,10 +105,11 @@ pub fn serve_shared(
 ) -> Served {
     let zxid = tree.last_processed();
     let mut reader = Reader::with_limits(body, client.limits);
-    let Ok(request) = Request::decode(op, &mut reader) else {
+    let Ok(request) = Request::decode_in(client.dialect, op, &mut reader) else {
         return error(out, xid, zxid, ErrorCode::MarshallingError);
     };
-    let mut read = Read { tree, client, sharing: Sharing::new(out.len(), min_bytes) };
+    let sharing = Sharing::new(out.len(), min_bytes);
+    let mut read = Read { real_tree: tree, tree, client, xid, sharing, visited: 0 };
     if let Request::SetWatches(request) = &request
         && let Err(err) = set_watches(tree, &mut watches.watches(), client, request, out)
     {
@@ -112,7 +118,7 @@ pub fn serve_shared(
     let xid = if op == OpCode::Ping { xid::PING } else { xid };
     let mut frame = Frame::reply(out, xid, zxid, ErrorCode::Ok);
     let err = match request {
-        Request::MultiRead(multi) => {
+        Request::MultiRead(multi) if !client.has_read_features && !multi.uses_clickhouse() => {
             // Java sends what it has so far, also when a part stops it.
             let err = read.multi(&multi.parts, frame.body());
             frame.set_error(err);
@@ -122,6 +128,7 @@ pub fn serve_shared(
             Ok(()) => ErrorCode::Ok,
             Err(code) => {
                 frame.fail(code);
+                read.sharing.truncate(0);
                 code
             }
         },
@@ -160,15 +167,16 @@ fn set_watches(
     Ok(())
 }
 
-/// A path that must be there; null makes Java fail while it works on the request.
-fn some<'a>(path: &'a Option<Cow<'_, str>>) -> Result<&'a str, ErrorCode> {
-    path.as_deref().ok_or(ErrorCode::MarshallingError)
-}
-
-struct Read<'a> {
-    tree: &'a DataTree,
-    client: &'a Client<'a>,
-    sharing: Sharing,
+/// One request while it is answered.
+pub(crate) struct Read<'a> {
+    real_tree: &'a DataTree,
+    /// See [`Read::select_tree`].
+    pub(crate) tree: &'a DataTree,
+    pub(crate) client: &'a Client<'a>,
+    pub(crate) xid: i32,
+    pub(crate) sharing: Sharing,
+    /// How many nodes a list has looked at.
+    pub(crate) visited: usize,
 }
 
 impl<'a> Read<'a> {
@@ -178,40 +186,31 @@ impl<'a> Read<'a> {
         request: Request<'_>,
         out: &mut Vec<u8>,
     ) -> Result<(), ErrorCode> {
-        let me = self.client.conn.watcher();
+        let (me, op) = (self.client.conn.watcher(), request.op());
         match request {
             Request::Ping | Request::SetWatches(_) => {}
-            Request::Exists { path, watch } => {
-                let path = some(&path)?;
-                let stat = self.exists(path, watch, watches)?;
-                stat.stat().encode(out);
+            Request::Exists { path, watch }
+            | Request::GetData { path, watch }
+            | Request::GetChildren { path, watch }
+            | Request::GetChildren2 { path, watch } => {
+                let path = self.select_tree(path.as_deref())?;
+                self.node(op, path, watch, watches, out)?;
             }
-            Request::GetData { path, watch } => {
-                let path = some(&path)?;
-                let node = self.readable(path, perms::READ)?;
-                if watch {
-                    self.with_room_for(path, watches)?.add_data(path, me);
-                }
-                self.put_data(node, out);
-            }
-            Request::GetChildren { path, watch } => {
-                let path = some(&path)?;
-                self.children(path, watch, watches, out)?;
-            }
-            Request::GetChildren2 { path, watch } => {
-                let path = some(&path)?;
-                self.children(path, watch, watches, out)?.stat().encode(out);
-            }
+            Request::ClickHouse(operation) => self.clickhouse(&operation, watches, out)?,
+            Request::MultiRead(multi) => self.clickhouse_multi(&multi.parts, watches, out)?,
             Request::GetChildrenPaginated(page) => {
-                let path = some(&page.path)?;
+                let path = self.select_tree(page.path.as_deref())?;
                 let id = self.readable_id(path, perms::READ)?;
                 if crate::children_page::put(self.tree, id, &page, self.client.limits, out)? {
                     self.with_room_for(path, watches)?.add_child(path, me);
                 }
             }
-            Request::GetAcl { path } => self.acl(some(&path)?, out)?,
+            Request::GetAcl { path } => {
+                let path = self.select_tree(path.as_deref())?;
+                self.acl(path, out)?;
+            }
             Request::GetAllChildrenNumber { path } => {
-                let path = some(&path)?;
+                let path = self.select_tree(path.as_deref())?;
                 self.readable(path, perms::READ)?;
                 out.put_i32(self.tree.all_children_number(path) as i32);
             }
@@ -238,6 +237,55 @@ impl<'a> Read<'a> {
         Ok(())
     }
 
+    /// Makes [`Read::tree`] the tree that has `path`, which may be that of the virtual nodes. A null
+    /// path makes Java fail while it works on the request.
+    pub(crate) fn select_tree<'p>(&mut self, path: Option<&'p str>) -> Result<&'p str, ErrorCode> {
+        let path = path.ok_or(ErrorCode::MarshallingError)?;
+        if self.client.dialect == Dialect::ClickHouse {
+            self.tree = crate::clickhouse::tree_for(self.real_tree, path);
+        }
+        Ok(path)
+    }
+
+    /// Answers exists, getData, getChildren or getChildren2.
+    #[inline]
+    pub(crate) fn node(
+        &mut self,
+        op: OpCode,
+        path: &str,
+        watch: bool,
+        watches: &mut impl WatchAccess,
+        out: &mut Vec<u8>,
+    ) -> Result<(), ErrorCode> {
+        match op {
+            OpCode::Exists => self.exists(path, watch, watches)?.stat().encode(out),
+            OpCode::GetData => {
+                let node = self.readable(path, perms::READ)?;
+                if watch {
+                    self.with_room_for(path, watches)?.add_data(path, self.client.conn.watcher());
+                }
+                self.put_data(node, out);
+            }
+            _ => {
+                let node = self.children(path, watch, watches, out)?;
+                if op == OpCode::GetChildren2 {
+                    node.stat().encode(out);
+                }
+            }
+        }
+        Ok(())
+    }
+
+    /// So many times `jute.maxbuffer`, bytes.
+    pub(crate) fn buffers(&self, count: usize) -> usize {
+        self.client.limits.max_buffer_bytes.saturating_mul(count).min(MULTI_REPLY_MAX_BYTES)
+    }
+
+    pub(crate) fn check_reply_size(&self, out: &[u8]) -> Result<(), ErrorCode> {
+        let fits = self.sharing.reply_bytes(out) <= self.buffers(MULTI_REPLY_BUFFERS);
+        if fits { Ok(()) } else { Err(ErrorCode::MarshallingError) }
+    }
+
     fn exists(
         &self,
         path: &str,
@@ -258,7 +306,7 @@ impl<'a> Read<'a> {
         node.ok_or(ErrorCode::NoNode)
     }
 
-    fn children(
+    pub(crate) fn children(
         &mut self,
         path: &str,
         watch: bool,
@@ -279,7 +327,7 @@ impl<'a> Read<'a> {
     }
 
     /// The watch tables, if the client may add a watch on `path`.
-    fn with_room_for<'w, W: WatchAccess>(
+    pub(crate) fn with_room_for<'w, W: WatchAccess>(
         &self,
         path: &str,
         watches: &'w mut W,
@@ -289,11 +337,11 @@ impl<'a> Read<'a> {
         if has_room { Ok(watches) } else { Err(OUT_OF_MEMORY) }
     }
 
-    fn readable(&self, path: &str, wanted: i32) -> Result<NodeRef<'a>, ErrorCode> {
+    pub(crate) fn readable(&self, path: &str, wanted: i32) -> Result<NodeRef<'a>, ErrorCode> {
         self.readable_id(path, wanted).map(|id| self.tree.node(id))
     }
 
-    fn readable_id(&self, path: &str, wanted: i32) -> Result<NodeId, ErrorCode> {
+    pub(crate) fn readable_id(&self, path: &str, wanted: i32) -> Result<NodeId, ErrorCode> {
         let id = self.tree.find(path).ok_or(ErrorCode::NoNode)?;
         self.client.rules.check(self.tree.node(id).acl(), wanted, self.client.ids)?;
         Ok(id)
@@ -338,17 +386,15 @@ impl<'a> Read<'a> {
         }
         let mut err = ErrorCode::Ok;
         let start = out.len();
-        let buffers = |count: usize| {
-            self.client.limits.max_buffer_bytes.saturating_mul(count).min(MULTI_REPLY_MAX_BYTES)
-        };
-        let (max_bytes, copied_max) = (buffers(MULTI_REPLY_BUFFERS), buffers(MULTI_COPIED_BUFFERS));
+        let (max_bytes, copied_max) =
+            (self.buffers(MULTI_REPLY_BUFFERS), self.buffers(MULTI_COPIED_BUFFERS));
         for part in parts {
             let result = self.part(part, out);
             let copied = out.len() - start;
             match result {
                 Ok(()) if copied > copied_max || copied + self.sharing.bytes > max_bytes => {
                     out.truncate(start);
-                    self.sharing.clear();
+                    self.sharing.truncate(0);
                     return ErrorCode::MarshallingError;
                 }
                 Ok(()) => {}
@@ -365,11 +411,12 @@ impl<'a> Read<'a> {
 
     fn part(&mut self, part: &SubRequest<'_>, out: &mut Vec<u8>) -> Result<(), ErrorCode> {
         let (op, path) = match part {
-            SubRequest::GetChildren { path } => (OpCode::GetChildren, path),
-            SubRequest::GetData { path } => (OpCode::GetData, path),
+            SubRequest::GetChildren { path, .. } => (OpCode::GetChildren, path),
+            SubRequest::GetData { path, .. } => (OpCode::GetData, path),
             _ => return Err(ErrorCode::MarshallingError),
         };
-        let id = self.readable_id(some(path)?, perms::READ)?;
+        let path = self.select_tree(path.as_deref())?;
+        let id = self.readable_id(path, perms::READ)?;
         MultiHeader { op: op.code(), done: false, err: 0 }.encode(out);
         match op {
             OpCode::GetData => self.put_data(self.tree.node(id), out),

@@ -58,9 +58,13 @@ impl Sharing {
         self.splices.push(Splice { at: out.len() - self.start, shared });
     }
 
-    /// Drops the shared parts of a reply that fails.
-    pub(crate) fn clear(&mut self) {
-        self.splices.clear();
-        self.bytes = 0;
+    /// The size of the reply so far.
+    pub(crate) fn reply_bytes(&self, out: &[u8]) -> usize {
+        out.len() - self.start + self.bytes
+    }
+
+    /// Drops the shared parts of a result that fails: all but the first `count`.
+    pub(crate) fn truncate(&mut self, count: usize) {
+        self.bytes -= self.splices.drain(count..).map(|it| it.shared.bytes().len()).sum::<usize>();
     }
 }

@@ -37,6 +37,7 @@ impl Request<'_> {
             Request::Ping => OpCode::Ping,
             Request::WhoAmI => OpCode::WhoAmI,
             Request::CloseSession => OpCode::CloseSession,
+            Request::ClickHouse(operation) => operation.op(),
         }
     }
 
@@ -89,13 +90,14 @@ impl Request<'_> {
                 out.put_buffer(*auth);
             }
             Request::Sasl { token } => out.put_buffer(*token),
+            Request::ClickHouse(operation) => operation.encode(out),
             Request::Ping | Request::WhoAmI | Request::CloseSession => {}
         }
     }
 }
 
 impl CreateRequest<'_> {
-    fn encode(&self, out: &mut Vec<u8>) {
+    pub(crate) fn encode(&self, out: &mut Vec<u8>) {
         out.put_string(self.path.as_deref());
         out.put_buffer(self.data);
         encode_acl(self.acl.as_ref(), out);
@@ -144,7 +146,8 @@ impl MultiRequest<'_> {
 }
 
 impl SubRequest<'_> {
-    fn op(&self) -> OpCode {
+    /// The operation that goes into the part's header.
+    pub fn op(&self) -> OpCode {
         match self {
             SubRequest::Create(create) => create.op,
             SubRequest::Delete { .. } => OpCode::Delete,
@@ -152,12 +155,14 @@ impl SubRequest<'_> {
             SubRequest::Check { .. } => OpCode::Check,
             SubRequest::GetChildren { .. } => OpCode::GetChildren,
             SubRequest::GetData { .. } => OpCode::GetData,
+            SubRequest::ClickHouse(operation) => operation.op(),
         }
     }
 
     fn encode(&self, out: &mut Vec<u8>) {
         match self {
             SubRequest::Create(create) => create.encode(out),
+            SubRequest::ClickHouse(operation) => operation.encode(out),
             SubRequest::Delete { path, version } | SubRequest::Check { path, version } => {
                 out.put_string(path.as_deref());
                 out.put_i32(*version);
@@ -167,10 +172,9 @@ impl SubRequest<'_> {
                 out.put_buffer(*data);
                 out.put_i32(*version);
             }
-            SubRequest::GetChildren { path } | SubRequest::GetData { path } => {
+            SubRequest::GetChildren { path, watch } | SubRequest::GetData { path, watch } => {
                 out.put_string(path.as_deref());
-                // No watch can be set in a multi.
-                out.put_bool(false);
+                out.put_bool(*watch);
             }
         }
     }

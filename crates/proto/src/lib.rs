@@ -5,6 +5,7 @@
 //! one classification of opcodes into reads and writes.
 
 mod acl;
+pub mod clickhouse;
 mod connect;
 mod data;
 mod encode;

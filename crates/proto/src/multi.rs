@@ -2,6 +2,7 @@ use std::borrow::Cow;
 
 use jute::{Error, Put, Reader};
 
+use crate::clickhouse::{Dialect, Operation, READ_PARTS_MAX};
 use crate::request::{CreateRequest, RequestError};
 use crate::{CreateMode, OpCode};
 
@@ -33,7 +34,7 @@ impl MultiHeader {
     }
 }
 
-/// One part of a multi or multiRead.
+/// One part of a multi or multiRead. Only ClickHouse's dialect acts on `watch`.
 #[derive(Debug, Clone, PartialEq, Eq)]
 #[allow(missing_docs, reason = "fields are named as in zookeeper.jute")]
 pub enum SubRequest<'a> {
@@ -41,13 +42,20 @@ pub enum SubRequest<'a> {
     Delete { path: Option<Cow<'a, str>>, version: i32 },
     SetData { path: Option<Cow<'a, str>>, data: Option<&'a [u8]>, version: i32 },
     Check { path: Option<Cow<'a, str>>, version: i32 },
-    GetChildren { path: Option<Cow<'a, str>> },
-    GetData { path: Option<Cow<'a, str>> },
+    GetChildren { path: Option<Cow<'a, str>>, watch: bool },
+    GetData { path: Option<Cow<'a, str>>, watch: bool },
+    ClickHouse(Operation<'a>),
 }
 
 impl SubRequest<'_> {
-    fn is_read(&self) -> bool {
-        matches!(self, SubRequest::GetChildren { .. } | SubRequest::GetData { .. })
+    /// Whether it belongs into a multiRead.
+    pub fn is_read(&self) -> bool {
+        matches!(
+            self,
+            SubRequest::GetChildren { .. }
+                | SubRequest::GetData { .. }
+                | SubRequest::ClickHouse(Operation::List(_) | Operation::Read { .. })
+        )
     }
 
     /// The path; `None` is null.
@@ -57,8 +65,9 @@ impl SubRequest<'_> {
             SubRequest::Delete { path, .. }
             | SubRequest::SetData { path, .. }
             | SubRequest::Check { path, .. }
-            | SubRequest::GetChildren { path }
-            | SubRequest::GetData { path } => path.as_deref(),
+            | SubRequest::GetChildren { path, .. }
+            | SubRequest::GetData { path, .. } => path.as_deref(),
+            SubRequest::ClickHouse(operation) => Some(operation.path()),
         }
     }
 }
@@ -71,16 +80,24 @@ pub struct MultiRequest<'a> {
 }
 
 impl<'a> MultiRequest<'a> {
-    pub(crate) fn decode(r: &mut Reader<'a>) -> Result<Self, RequestError> {
+    pub(crate) fn decode(dialect: Dialect, r: &mut Reader<'a>) -> Result<Self, RequestError> {
         let mut parts: Vec<SubRequest<'a>> = Vec::new();
         loop {
             let header = MultiHeader::decode(r)?;
             if header.done {
                 return Ok(MultiRequest { parts });
             }
-            let part = sub_request(header.op, r)?;
+            let part = match OpCode::from_code(header.op) {
+                Some(op) if dialect == Dialect::ClickHouse && needs_clickhouse(op) => {
+                    SubRequest::ClickHouse(Operation::decode(op, r)?)
+                }
+                _ => sub_request(header.op, r)?,
+            };
             if parts.first().is_some_and(|first| first.is_read() != part.is_read()) {
                 return Err(RequestError::MixedMulti);
+            }
+            if dialect == Dialect::ClickHouse && parts.len() == READ_PARTS_MAX && part.is_read() {
+                return Err(RequestError::TooManyReads(READ_PARTS_MAX));
             }
             parts.push(part);
         }
@@ -90,6 +107,15 @@ impl<'a> MultiRequest<'a> {
     pub fn is_read(&self) -> bool {
         self.parts.first().is_some_and(SubRequest::is_read)
     }
+
+    /// Whether Apache ZooKeeper could not execute one of the parts.
+    pub fn uses_clickhouse(&self) -> bool {
+        self.parts.iter().any(|part| matches!(part, SubRequest::ClickHouse(_)))
+    }
+}
+
+fn needs_clickhouse(op: OpCode) -> bool {
+    op.is_clickhouse() || matches!(op, OpCode::Exists | OpCode::GetChildren2)
 }
 
 fn sub_request<'a>(op: i32, r: &mut Reader<'a>) -> Result<SubRequest<'a>, RequestError> {
@@ -106,15 +132,9 @@ fn sub_request<'a>(op: i32, r: &mut Reader<'a>) -> Result<SubRequest<'a>, Reques
         }
         Some(OpCode::Check) => SubRequest::Check { path: r.string()?, version: r.i32()? },
         Some(OpCode::GetChildren) => {
-            let path = r.string()?;
-            r.bool()?;
-            SubRequest::GetChildren { path }
+            SubRequest::GetChildren { path: r.string()?, watch: r.bool()? }
         }
-        Some(OpCode::GetData) => {
-            let path = r.string()?;
-            r.bool()?;
-            SubRequest::GetData { path }
-        }
+        Some(OpCode::GetData) => SubRequest::GetData { path: r.string()?, watch: r.bool()? },
         _ => return Err(RequestError::NotInMulti(op)),
     })
 }

@@ -35,6 +35,16 @@ pub enum OpCode {
     SetWatches2 = 105,
     AddWatch = 106,
     WhoAmI = 107,
+    /// This and the next eight are ClickHouse's, see [`crate::clickhouse`].
+    FilteredList = 500,
+    CheckNotExists = 501,
+    CreateIfNotExists = 502,
+    RemoveRecursive = 503,
+    CheckStat = 504,
+    TryRemove = 505,
+    ListWithData = 506,
+    ListRecursive = 507,
+    ListWithOptions = 508,
     CreateSession = -10,
     CloseSession = -11,
     Error = -1,
@@ -80,11 +90,25 @@ impl OpCode {
             105 => OpCode::SetWatches2,
             106 => OpCode::AddWatch,
             107 => OpCode::WhoAmI,
+            500 => OpCode::FilteredList,
+            501 => OpCode::CheckNotExists,
+            502 => OpCode::CreateIfNotExists,
+            503 => OpCode::RemoveRecursive,
+            504 => OpCode::CheckStat,
+            505 => OpCode::TryRemove,
+            506 => OpCode::ListWithData,
+            507 => OpCode::ListRecursive,
+            508 => OpCode::ListWithOptions,
             -10 => OpCode::CreateSession,
             -11 => OpCode::CloseSession,
             -1 => OpCode::Error,
             _ => return None,
         })
+    }
+
+    /// Whether only ClickHouse's dialect has it.
+    pub fn is_clickhouse(self) -> bool {
+        self.code() >= OpCode::FilteredList.code()
     }
 
     /// The code that `cons` shows as `lop`; `None` leaves the previous one.
@@ -116,6 +140,13 @@ impl OpCode {
             OpCode::RemoveWatches => "REMW",
             OpCode::WhoAmI => "HOMI",
             OpCode::GetEphemerals => "GETE",
+            OpCode::FilteredList
+            | OpCode::ListWithData
+            | OpCode::ListRecursive
+            | OpCode::ListWithOptions => "GETC",
+            OpCode::CheckNotExists | OpCode::CheckStat => "CHEC",
+            OpCode::CreateIfNotExists => "CREA",
+            OpCode::RemoveRecursive | OpCode::TryRemove => "DELE",
             OpCode::Notification | OpCode::Auth | OpCode::Sasl | OpCode::Error => return None,
         })
     }
@@ -177,13 +208,13 @@ mod tests {
 
     #[test]
     fn every_number_that_is_one_is_its_own() {
-        let known: Vec<i32> = (-100..200)
+        let known: Vec<i32> = (-100..600)
             .filter_map(|code| OpCode::from_code(code).map(|op| (code, op)))
             .map(|(code, op)| {
                 assert_eq!(op.code(), code);
                 code
             })
             .collect();
-        assert_eq!(known.len(), 34);
+        assert_eq!(known.len(), 43);
     }
 }

@@ -9,7 +9,8 @@ use crate::op::OpCode;
 /// How the server treats an operation.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub enum OpClass {
-    /// A read whose request starts with the path that it reads.
+    /// A read whose request starts with the path that it reads; in listWithOptions a version
+    /// comes first.
     NodeRead,
     /// Any other request that a server answers from its own state: multiRead, ping, whoAmI and
     /// the watch operations.
@@ -55,6 +56,10 @@ impl OpCode {
             Create | Create2 | CreateContainer | CreateTtl | Delete | SetData | SetAcl => {
                 OpClass::NodeWrite
             }
+            // In a multi the two checks are parts of the transaction.
+            FilteredList | ListWithData | ListRecursive | ListWithOptions | CheckNotExists
+            | CheckStat => OpClass::NodeRead,
+            CreateIfNotExists | RemoveRecursive | TryRemove => OpClass::NodeWrite,
             Multi | Reconfig => OpClass::CompoundWrite,
             CreateSession => OpClass::CreateSession,
             CloseSession => OpClass::CloseSession,
@@ -148,6 +153,14 @@ mod tests {
         let with = |access| codes(|op| op.path_access() == Some(access));
         assert_eq!(with(Access::Read), [3, 4, 6, 8, 9, 12, 71, 103, 104]);
         assert_eq!(with(Access::Write), [1, 2, 5, 7, 15, 19, 21]);
+    }
+
+    #[test]
+    fn clickhouse_has_three_writes() {
+        let ops = || (200..1000).filter_map(OpCode::from_code);
+        assert!(ops().all(|op| op.is_clickhouse() && op.is_read() != op.is_write()));
+        assert!(ops().filter(|op| op.is_write()).map(OpCode::code).eq([502, 503, 505]));
+        assert!(!all().any(OpCode::is_clickhouse));
     }
 
     /// `Txn::decode` has a wildcard, so a new write could be forgotten there.

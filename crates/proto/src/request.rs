@@ -3,6 +3,7 @@ use std::borrow::Cow;
 use jute::{Error, Put, Reader};
 use thiserror::Error;
 
+use crate::clickhouse::{Dialect, Operation};
 use crate::multi::MultiRequest;
 use crate::{AclList, OpCode, PageRequest};
 
@@ -49,6 +50,9 @@ pub enum RequestError {
     /// Reads and writes in one multi.
     #[error("a multi mixes read and write operations")]
     MixedMulti,
+    /// A multiRead with more parts than its dialect allows.
+    #[error("a multi has more than {0} reads")]
+    TooManyReads(usize),
     /// Create flags inside a multi that do not exist or need a TTL the record cannot carry.
     #[error("create flags {0} are not allowed in this operation of a multi")]
     MultiCreateFlags(i32),
@@ -92,7 +96,7 @@ pub enum AddWatchMode {
 /// A create, create2, createContainer or createTTL.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct CreateRequest<'a> {
-    /// Which of the four.
+    /// Which of the four, or ClickHouse's createIfNotExists.
     pub op: OpCode,
     /// The path, without the counter of a sequential node; `None` is null.
     pub path: Option<Cow<'a, str>>,
@@ -184,6 +188,7 @@ pub enum Request<'a> {
     Ping,
     WhoAmI,
     CloseSession,
+    ClickHouse(Operation<'a>),
 }
 
 /// A reconfiguration request.
@@ -205,6 +210,15 @@ impl<'a> Request<'a> {
     /// Operations that no client may send have no body here and give [`RequestError::Unknown`];
     /// callers ask [`OpCode::is_client_request`] first.
     pub fn decode(op: OpCode, r: &mut Reader<'a>) -> Result<Self, RequestError> {
+        Request::decode_in(Dialect::ZooKeeper, op, r)
+    }
+
+    /// As [`Request::decode`], with the requests that `dialect` adds.
+    pub fn decode_in(
+        dialect: Dialect,
+        op: OpCode,
+        r: &mut Reader<'a>,
+    ) -> Result<Self, RequestError> {
         Ok(match op {
             OpCode::Create | OpCode::Create2 | OpCode::CreateContainer | OpCode::CreateTtl => {
                 Request::Create(CreateRequest::decode(op, r)?)
@@ -218,8 +232,8 @@ impl<'a> Request<'a> {
                 Request::SetAcl { path: r.string()?, acl: AclList::decode(r)?, version: r.i32()? }
             }
             OpCode::Check => Request::Check { path: r.string()?, version: r.i32()? },
-            OpCode::Multi => Request::Multi(MultiRequest::decode(r)?),
-            OpCode::MultiRead => Request::MultiRead(MultiRequest::decode(r)?),
+            OpCode::Multi => Request::Multi(MultiRequest::decode(dialect, r)?),
+            OpCode::MultiRead => Request::MultiRead(MultiRequest::decode(dialect, r)?),
             OpCode::Exists => Request::Exists { path: r.string()?, watch: r.bool()? },
             OpCode::GetData => Request::GetData { path: r.string()?, watch: r.bool()? },
             OpCode::GetAcl => Request::GetAcl { path: r.string()? },
@@ -252,10 +266,20 @@ impl<'a> Request<'a> {
             OpCode::Ping => Request::Ping,
             OpCode::WhoAmI => Request::WhoAmI,
             OpCode::CloseSession => Request::CloseSession,
-            OpCode::Notification | OpCode::CreateSession | OpCode::Error => {
-                return Err(RequestError::Unknown("request", op.code()));
+            _ if op.is_clickhouse() && dialect == Dialect::ClickHouse => {
+                Request::ClickHouse(Operation::decode(op, r)?)
             }
+            _ => return Err(RequestError::Unknown("request", op.code())),
         })
+    }
+
+    /// Whether it is a write that Apache ZooKeeper could not execute.
+    pub fn is_clickhouse_write(&self) -> bool {
+        match self {
+            Request::ClickHouse(operation) => operation.op().is_write(),
+            Request::Multi(multi) => multi.uses_clickhouse() && !multi.is_read(),
+            _ => false,
+        }
     }
 }
 

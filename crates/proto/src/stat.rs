@@ -87,6 +87,25 @@ pub struct StatPersisted {
 }
 
 impl StatPersisted {
+    /// The stat as clients see it. `is_ephemeral` is whether a session owns the node.
+    #[inline]
+    pub fn for_clients(&self, is_ephemeral: bool, data_len: usize, children: usize) -> Stat {
+        Stat {
+            czxid: self.czxid,
+            mzxid: self.mzxid,
+            ctime_ms: self.ctime_ms,
+            mtime_ms: self.mtime_ms,
+            version: self.version,
+            // The stored cversion counts creations only; every child that is gone adds a deletion.
+            cversion: self.cversion.wrapping_mul(2).wrapping_sub(children as i32),
+            aversion: self.aversion,
+            ephemeral_owner: if is_ephemeral { self.ephemeral_owner } else { 0 },
+            data_length: data_len as i32,
+            num_children: children as i32,
+            pzxid: self.pzxid,
+        }
+    }
+
     /// Appends the record.
     pub fn encode(&self, out: &mut Vec<u8>) {
         out.put_i64(self.czxid.0);

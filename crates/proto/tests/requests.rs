@@ -81,7 +81,9 @@ fn multis_are_read_back() {
             SubRequest::Delete { path: path(), version: 1 },
         ],
     }));
-    let parts =
-        vec![SubRequest::GetData { path: path() }, SubRequest::GetChildren { path: path() }];
+    let parts = vec![
+        SubRequest::GetData { path: path(), watch: true },
+        SubRequest::GetChildren { path: path(), watch: false },
+    ];
     check(Request::MultiRead(MultiRequest { parts }));
 }

@@ -151,6 +151,13 @@ impl DataTree {
         self.index.find(&self.arena, parent.0, name.as_bytes()).map(NodeId)
     }
 
+    /// The children of `parent` in the order of their creation.
+    pub fn child_ids(&self, parent: NodeId) -> impl Iterator<Item = NodeId> {
+        let some = |id: u32| (id != NONE).then_some(NodeId(id));
+        let first = some(self.arena[parent.0].first_child());
+        std::iter::successors(first, move |id| some(self.arena[id.0].next))
+    }
+
     /// The node itself. The id must come from this version of the tree.
     pub fn node(&self, id: NodeId) -> NodeRef<'_> {
         NodeRef { tree: self, node: &self.arena[id.0] }
@@ -557,19 +564,5 @@ impl<'a> NodeRef<'a> {
 pub(crate) fn client_stat(node: &Node, owners: &Owners) -> Stat {
     let stat = node.persisted();
     let is_ephemeral = owners.kind(stat.ephemeral_owner) == EphemeralType::Session;
-    let num_children = node.child_count() as i32;
-    Stat {
-        czxid: stat.czxid,
-        mzxid: stat.mzxid,
-        ctime_ms: stat.ctime_ms,
-        mtime_ms: stat.mtime_ms,
-        version: stat.version,
-        // The stored cversion counts creations only; every child that is gone adds a deletion.
-        cversion: stat.cversion.wrapping_mul(2).wrapping_sub(num_children),
-        aversion: stat.aversion,
-        ephemeral_owner: if is_ephemeral { stat.ephemeral_owner } else { 0 },
-        data_length: node.data.len() as i32,
-        num_children,
-        pzxid: stat.pzxid,
-    }
+    stat.for_clients(is_ephemeral, node.data.len(), node.child_count() as usize)
 }
