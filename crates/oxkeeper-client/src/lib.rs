@@ -47,6 +47,7 @@
 //! The protocol logic is in `machine`, a state machine without sockets or a clock. `driver` runs it
 //! as a tokio task.
 
+pub mod clickhouse;
 mod client;
 mod connect_string;
 mod driver;

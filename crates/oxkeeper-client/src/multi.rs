@@ -82,7 +82,15 @@ impl Client {
             Ok(parts) => parts,
             Err(error) => return Pending::rejected(error),
         };
-        let paths: Vec<String> = ops.iter().map(|op| op.path().to_owned()).collect();
+        self.send_multi(parts, ops.iter().map(|op| op.path().to_owned()).collect())
+    }
+
+    /// `paths` are those of the parts as the caller gave them.
+    pub(crate) fn send_multi(
+        &self,
+        parts: Vec<SubRequest<'_>>,
+        paths: Vec<String>,
+    ) -> Pending<Vec<OpResult>> {
         let chroot = self.chroot().clone();
         self.request(&Request::Multi(MultiRequest { parts }), None, move |r| {
             let mut results = Vec::new();
@@ -118,7 +126,7 @@ impl Client {
 }
 
 impl<'a> Op<'a> {
-    fn path(&self) -> &'a str {
+    pub(crate) fn path(&self) -> &'a str {
         match self {
             Op::Create { path, .. }
             | Op::Delete { path, .. }
@@ -127,7 +135,7 @@ impl<'a> Op<'a> {
         }
     }
 
-    fn request(&self, chroot: &Chroot) -> Result<SubRequest<'a>, Error> {
+    pub(crate) fn request(&self, chroot: &Chroot) -> Result<SubRequest<'a>, Error> {
         let any = |version: &Option<i32>| version.unwrap_or(-1);
         Ok(match self {
             Op::Create { path, node } => SubRequest::Create(node.request(path, chroot, false)?),
@@ -156,13 +164,13 @@ impl<'a> ReadOp<'a> {
     fn request(&self, chroot: &Chroot) -> Result<SubRequest<'a>, Error> {
         let path = Some(chroot.checked(self.path())?);
         Ok(match self {
-            ReadOp::Get(_) => SubRequest::GetData { path },
-            ReadOp::Children(_) => SubRequest::GetChildren { path },
+            ReadOp::Get(_) => SubRequest::GetData { path, watch: false },
+            ReadOp::Children(_) => SubRequest::GetChildren { path, watch: false },
         })
     }
 }
 
-fn with_path(error: Error, path: Option<&String>) -> Error {
+pub(crate) fn with_path(error: Error, path: Option<&String>) -> Error {
     match path {
         Some(path) => error.at(path),
         None => error,
@@ -170,7 +178,7 @@ fn with_path(error: Error, path: Option<&String>) -> Error {
 }
 
 /// Decodes the results of a multi. The outer error is a decoding error.
-fn parts_of<T>(
+pub(crate) fn parts_of<T>(
     r: &mut Reader<'_>,
     mut read: impl FnMut(MultiHeader, &mut Reader<'_>) -> Result<T, Error>,
 ) -> Result<Vec<Result<T, Error>>, Error> {
@@ -182,6 +190,8 @@ fn parts_of<T>(
         }
         results.push(match header.op == OpCode::Error.code() {
             true => Err(Error::from_code(r.i32()?)),
+            // ClickHouse's dialect keeps the type of a read that failed.
+            false if header.err != 0 => Err(Error::from_code(header.err)),
             false => Ok(read(header, r)?),
         });
     }
@@ -197,15 +207,15 @@ fn change_result(
         Ok(OpResult::Created(chroot.strip(&path).to_owned()))
     };
     match OpCode::from_code(header.op) {
-        Some(OpCode::Create) => created(r),
+        Some(OpCode::Create | OpCode::CreateIfNotExists) => created(r),
         Some(OpCode::Create2 | OpCode::CreateContainer | OpCode::CreateTtl) => {
             let result = created(r)?;
             Stat::decode(r)?;
             Ok(result)
         }
-        Some(OpCode::Delete) => Ok(OpResult::Deleted),
+        Some(OpCode::Delete | OpCode::RemoveRecursive | OpCode::TryRemove) => Ok(OpResult::Deleted),
         Some(OpCode::SetData) => Ok(OpResult::Set(Stat::decode(r)?)),
-        Some(OpCode::Check) => Ok(OpResult::Checked),
+        Some(OpCode::Check | OpCode::CheckNotExists | OpCode::CheckStat) => Ok(OpResult::Checked),
         _ => Err(unknown(header)),
     }
 }
@@ -223,7 +233,7 @@ fn read_result(header: MultiHeader, r: &mut Reader<'_>) -> Result<ReadResult, Er
     }
 }
 
-fn unknown(header: MultiHeader) -> Error {
+pub(crate) fn unknown(header: MultiHeader) -> Error {
     Error::new(ErrorCode::MarshallingError)
         .because(format!("the multi reply has a result with the unknown opcode {}", header.op))
 }

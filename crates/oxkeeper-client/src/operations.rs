@@ -175,7 +175,7 @@ impl Client {
         Watching { client: self, watcher: None }
     }
 
-    fn request_at<'a, T>(
+    pub(crate) fn request_at<'a, T>(
         &self,
         path: &'a str,
         request: impl FnOnce(Option<Cow<'a, str>>) -> Request<'a>,

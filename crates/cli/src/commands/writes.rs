@@ -2,6 +2,7 @@ use std::collections::VecDeque;
 use std::time::Duration;
 
 use base64::prelude::{BASE64_STANDARD, BASE64_STANDARD_NO_PAD, Engine};
+use client::clickhouse::{Change, Feature, REMOVED_NODES_MAX};
 use client::{CreateMode, ErrorCode, NewNode, Op};
 use commons_cli::Arguments;
 use serde_json::json;
@@ -133,11 +134,15 @@ pub(super) async fn delete(cx: &Context<'_>, args: &Arguments) -> Outcome {
     Ok(())
 }
 
-/// Deletes a subtree, leaves first.
+/// Deletes a subtree: atomically if the server can, otherwise leaves first.
 pub(super) async fn delete_all(cx: &Context<'_>, args: &Arguments) -> Outcome {
     let batch = number::<i32>(args, "b")
         .map_err(|_| Failure::new("-b argument must be an int value"))?
         .unwrap_or(BATCH);
+    if delete_atomically(cx, &args.words[1]).await? {
+        cx.console.json(|| json!({ "deleted": args.words[1], "complete": true }));
+        return Ok(());
+    }
     let mut paths = Vec::new();
     let mut walk = Walk::names(cx.client, cx.client.reading(), &args.words[1]);
     while let Some(node) = walk.next().await? {
@@ -158,6 +163,22 @@ pub(super) async fn delete_all(cx: &Context<'_>, args: &Arguments) -> Outcome {
     }
     cx.console.json(|| json!({ "deleted": args.words[1], "complete": is_done }));
     if is_done { Ok(()) } else { cx.after_printed_error("deleteall") }
+}
+
+/// Returns whether the subtree is gone. If the server refuses, nothing has changed, and the deletion
+/// node by node succeeds or reports the cause.
+async fn delete_atomically(cx: &Context<'_>, path: &str) -> Result<bool, Failure> {
+    let clickhouse = cx.client.clickhouse();
+    if !clickhouse.features().await.is_ok_and(|it| it.has(Feature::RemoveRecursive)) {
+        return Ok(false);
+    }
+    // The removal alone accepts a missing node.
+    let exists = Op::Check { path, version: None }.into();
+    let removal = Change::RemoveRecursive { path, limit: REMOVED_NODES_MAX };
+    match clickhouse.multi(&[exists, removal]).await {
+        Err(error) if error.code() == ErrorCode::ConnectionLoss => Err(error.at(path).into()),
+        result => Ok(result.is_ok()),
+    }
 }
 
 /// Returns whether everything is gone.
