@@ -1,6 +1,7 @@
 //! A simulated client: it keeps a session alive, sends requests and records the replies.
 
 mod acl_requests;
+mod clickhouse_requests;
 mod requests;
 mod watches;
 

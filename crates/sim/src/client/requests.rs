@@ -23,7 +23,9 @@ impl ClientRequest {
             0..20 => ClientRequest::plain(OpCode::SetData, set_data(rng, value)),
             20..42 => create(rng, value),
             42..52 => ClientRequest::plain(OpCode::Delete, delete(rng)),
-            52..60 => ClientRequest::plain(OpCode::Multi, multi(rng, value)),
+            52..60 => {
+                ClientRequest::plain(OpCode::Multi, multi_of(rng, |rng| multi_part(rng, value)))
+            }
             60..66 => ClientRequest::sync(),
             66..67 => ClientRequest::plain(OpCode::GetEphemerals, string("/")),
             67..69 => add_watch(rng),
@@ -119,23 +121,27 @@ pub(super) fn create_for(acl: &AclList, path: &str, value: &str, mode: CreateMod
     out
 }
 
-fn multi(rng: &mut Rng, value: &str) -> Vec<u8> {
+pub(super) fn multi_of(rng: &mut Rng, part: impl Fn(&mut Rng) -> (OpCode, Vec<u8>)) -> Vec<u8> {
     let mut out = Vec::new();
     for _ in 0..rng.between(1, 4) {
-        let (op, body) = match rng.between(0, 3) {
-            0 => (OpCode::SetData, set_data(rng, value)),
-            1 => (OpCode::Delete, delete(rng)),
-            2 => (OpCode::Check, delete(rng)),
-            _ => {
-                let request_spec = create(rng, value);
-                (request_spec.op, request_spec.body)
-            }
-        };
+        let (op, body) = part(rng);
         MultiHeader { op: op.code(), done: false, err: -1 }.encode(&mut out);
         out.extend_from_slice(&body);
     }
     MultiHeader::END.encode(&mut out);
     out
+}
+
+pub(super) fn multi_part(rng: &mut Rng, value: &str) -> (OpCode, Vec<u8>) {
+    match rng.between(0, 3) {
+        0 => (OpCode::SetData, set_data(rng, value)),
+        1 => (OpCode::Delete, delete(rng)),
+        2 => (OpCode::Check, delete(rng)),
+        _ => {
+            let request_spec = create(rng, value);
+            (request_spec.op, request_spec.body)
+        }
+    }
 }
 
 fn add_watch(rng: &mut Rng) -> ClientRequest {

@@ -3,15 +3,18 @@
 //! The leader decides earlier, while the preceding requests are still outstanding; its result must
 //! be the same.
 
+mod clickhouse;
+
 use std::collections::BTreeMap;
 
 use proto::path::parent;
 use proto::{
     Acl, AclList, CreateKind, CreateMode, CreateRequest, CreateTxn, Data, EphemeralType, ErrorCode,
-    Id, Request, SessionId, SubRequest, Txn, perms,
+    Id, MultiRequest, Request, SessionId, SubRequest, Txn, perms,
 };
 use tree::DataTree;
 
+pub(crate) use self::clickhouse::clickhouse_reply;
 use crate::drive::EPHEMERAL;
 
 /// The transaction for `request`, if the session may write.
@@ -28,7 +31,8 @@ pub(crate) fn decide(
             draft.set_data(text(path), Data::from(*data), *version)
         }
         Request::SetAcl { path, acl, version } => draft.set_acl(text(path), acl.as_ref(), *version),
-        Request::Multi(multi) => Ok(draft.multi(&multi.parts)),
+        Request::Multi(multi) => Ok(draft.multi(multi)),
+        Request::ClickHouse(operation) => draft.clickhouse_alone(operation),
         Request::CloseSession => {
             let paths = tree.ephemerals(session).map(Into::into).collect();
             Ok(Txn::CloseSession { paths: Some(paths) })
@@ -174,27 +178,36 @@ impl Draft<'_> {
     }
 
     /// The parts up to the first that fails, and an error for each one after it.
-    fn multi(&mut self, parts: &[SubRequest<'_>]) -> Txn {
-        let mut failed = None;
-        let mut part = |part: &SubRequest<'_>| {
-            if failed.is_some() {
-                return Txn::Error { code: ErrorCode::RuntimeInconsistency.code() };
-            }
-            let result = match part {
-                SubRequest::Create(create) => self.create(create),
-                SubRequest::Delete { path, version } => self.delete(text(path), *version),
-                SubRequest::SetData { path, data, version } => {
-                    self.set_data(text(path), Data::from(*data), *version)
+    fn multi(&mut self, multi: &MultiRequest<'_>) -> Txn {
+        let mut txns = Vec::new();
+        for (at, part) in multi.parts.iter().enumerate() {
+            match self.part(part) {
+                Ok(made) => txns.extend(made),
+                Err(code) => {
+                    if multi.uses_clickhouse() {
+                        txns = vec![clickhouse::no_change(); at];
+                    }
+                    txns.push(Txn::Error { code: code.code() });
+                    let code = ErrorCode::RuntimeInconsistency.code();
+                    txns.resize(multi.parts.len(), Txn::Error { code });
+                    break;
                 }
-                SubRequest::Check { path, version } => self.check(text(path), *version),
-                other => unreachable!("no client here asks for {other:?}"),
-            };
-            result.unwrap_or_else(|code| {
-                failed = Some(code);
-                Txn::Error { code: code.code() }
-            })
-        };
-        Txn::Multi(parts.iter().map(&mut part).collect())
+            }
+        }
+        Txn::Multi(txns)
+    }
+
+    fn part(&mut self, part: &SubRequest<'_>) -> Result<Vec<Txn>, ErrorCode> {
+        Ok(vec![match part {
+            SubRequest::Create(create) => self.create(create)?,
+            SubRequest::Delete { path, version } => self.delete(text(path), *version)?,
+            SubRequest::SetData { path, data, version } => {
+                self.set_data(text(path), Data::from(*data), *version)?
+            }
+            SubRequest::Check { path, version } => self.check(text(path), *version)?,
+            SubRequest::ClickHouse(operation) => return self.clickhouse(operation),
+            other => unreachable!("no client here asks for {other:?}"),
+        }])
     }
 }
 
