@@ -29,6 +29,7 @@ JAVA_CLI = "org.apache.zookeeper.ZooKeeperMain"
 KINDS = ("java", "ox")
 
 IO_THREADS_VARIABLE = "OXKEEPER_TEST_IO_THREADS"
+EXTENSIONS_VARIABLE = "OXKEEPER_TEST_EXTENSIONS"
 
 
 class PeerMissing(Exception):
@@ -82,6 +83,12 @@ def io_threads_flag(count):
     return f"-Dzookeeper.nio.numSelectorThreads={count}"
 
 
+def extension_flags() -> list[str]:
+    """With OXKEEPER_TEST_EXTENSIONS, the properties that turn on Oxkeeper's protocol extensions."""
+    names = ("clickhouse", "linearizableReads") if os.environ.get(EXTENSIONS_VARIABLE) else ()
+    return [f"-Dzookeeper.oxkeeper.{name}=true" for name in names]
+
+
 def server_command(kind, config_path, properties=(), jvm_flags=()):
     """Arguments and environment that start a server of a kind.
 
@@ -95,7 +102,7 @@ def server_command(kind, config_path, properties=(), jvm_flags=()):
         args = [str(ox_binary()), "server", str(config_path)]
         if os.environ.get(IO_THREADS_VARIABLE):
             properties = [io_threads_flag(os.environ[IO_THREADS_VARIABLE]), *properties]
-        env["JVMFLAGS"] = " ".join(properties)
+        env["JVMFLAGS"] = " ".join([*extension_flags(), *properties])
     return args, env
 
 

@@ -178,7 +178,8 @@ class Run:
     def _run_jvm(self, command, folder, name):
         """Whether it ended in time; it and its servers are gone afterwards."""
         deadline = time.monotonic() + self._suite.limit_s
-        environment = {**self._environment, "SERVER_JVMFLAGS": peers.io_threads_flag(peers.io_threads(name))}
+        flags = [peers.io_threads_flag(peers.io_threads(name)), *peers.extension_flags()]
+        environment = {**self._environment, "SERVER_JVMFLAGS": " ".join(flags)}
         with open(folder / "tests.out", "wb") as output:
             # A process group of its own, so that its servers end with it.
             jvm = subprocess.Popen(command, cwd=folder, env=environment, start_new_session=True,

@@ -162,7 +162,7 @@ impl Peer {
 
     /// A request that this server decides about.
     pub(crate) fn request(&mut self, request: Forwarded, body: &[u8], tree: &DataTree) {
-        let origin = Origin::of(&request);
+        let mut origin = Origin::of(&request);
         if request.op.is_read() || request.op == OpCode::Sync {
             self.pending.push_back(match self.sessions.check(request.session, Owner::Here) {
                 Ok(()) => Pending::Read { origin, ids: request.ids, body: body.into() },
@@ -171,8 +171,11 @@ impl Peer {
             return;
         }
         let mut reader = Reader::with_limits(body, self.settings.limits);
-        let what = match Request::decode(request.op, &mut reader) {
-            Ok(decoded) => Prepared::Request(decoded),
+        let what = match Request::decode_in(self.settings.dialect, request.op, &mut reader) {
+            Ok(decoded) => {
+                origin.plan = self.plans.add(&decoded);
+                Prepared::Request(decoded)
+            }
             // Java logs these under a zxid that is used already; they take none here. A multi
             // that cannot be decoded does take one, unless only an ACL is null.
             Err(error) if request.op != OpCode::Multi || matches!(error, RequestError::Null(_)) => {

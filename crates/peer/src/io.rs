@@ -162,6 +162,8 @@ pub struct Forwarded {
     pub op: OpCode,
     /// The connection's identities when it arrived.
     pub ids: Arc<[Id]>,
+    /// See [`crate::read::Client::has_read_features`].
+    pub has_read_features: bool,
     /// When it arrived, µs on the driver's monotonic clock.
     pub received_us: i64,
     /// Its body in [`RequestBatch::bytes`].
@@ -457,6 +459,8 @@ pub enum IoItem {
         len: usize,
         /// The large parts of the frame, which `len` leaves out.
         splices: Vec<Splice>,
+        /// Only for a write of ClickHouse's dialect.
+        effects: Option<Box<crate::Effects>>,
         /// The request's operation.
         op: OpCode,
         /// The request's number.

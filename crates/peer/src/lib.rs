@@ -23,6 +23,7 @@ mod batch_capacity;
 pub mod changes;
 mod checkpoint;
 mod children_page;
+mod clickhouse;
 mod clients;
 mod container_manager;
 mod eager_acl;
@@ -53,6 +54,7 @@ mod settings;
 mod snapshot_policy;
 
 pub use batch_capacity::take_with_capacity;
+pub use clickhouse::{Effects, reads_features};
 pub use ensemble::{EnsembleSettings, Reconfigure};
 pub use fan_out::EventCursor;
 pub use fence::{Fence, Route};

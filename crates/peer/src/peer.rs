@@ -46,6 +46,7 @@ pub struct Peer {
     /// Everything that waits for its turn, in the order in which it will be answered.
     pub(crate) pending: VecDeque<Pending>,
     pub(crate) read_barriers: ReadBarriers,
+    pub(crate) plans: crate::clickhouse::Plans,
     pub(crate) log: LogBatch,
     pub(crate) to_io: Vec<IoBatch>,
     pub(crate) snapshot: Option<Snapshot>,
@@ -91,6 +92,7 @@ impl Peer {
             rules,
             pending: VecDeque::new(),
             read_barriers: ReadBarriers::default(),
+            plans: Default::default(),
             log: LogBatch::default(),
             to_io,
             snapshot: None,

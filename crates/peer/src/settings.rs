@@ -1,5 +1,6 @@
 use jute::Limits;
 use membership::ChangeRules;
+use proto::clickhouse::Dialect;
 use proto::{EphemeralRules, ServerId};
 
 use crate::LinearizableReads;
@@ -43,6 +44,8 @@ pub struct Settings {
     pub local_sessions: LocalSessions,
     /// `zookeeper.enableEagerACLCheck`: a learner refuses what its own tree forbids.
     pub eager_acl_check: bool,
+    /// `oxkeeper.clickhouse`.
+    pub dialect: Dialect,
     /// The rules for reconfiguration; `None` if it is disabled (`reconfigEnabled`).
     pub reconfig: Option<ChangeRules>,
     /// Which owners mean TTL nodes.
@@ -80,6 +83,7 @@ impl Default for Settings {
             enforce_quota: false,
             local_sessions: LocalSessions::Off,
             eager_acl_check: false,
+            dialect: Dialect::ZooKeeper,
             reconfig: None,
             ephemeral: EphemeralRules::default(),
             limits: Limits::default(),

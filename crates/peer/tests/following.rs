@@ -186,6 +186,7 @@ impl Follower {
         let mut batch = RequestBatch::default();
         for (xid, op, body) in requests {
             let request = Forwarded {
+                has_read_features: false,
                 conn: CONN,
                 session: self.session,
                 xid: *xid,

@@ -10,6 +10,7 @@ use membership::ChangeRules;
 use peer::auth::{Algorithm, Digest, Ensemble, Rules, Sasl, X509};
 use peer::{LinearizableReads, LocalSessions, Settings};
 use persistence::{Feed, Files};
+use proto::clickhouse::Dialect;
 use proto::{EphemeralRules, ServerId};
 use storage::log::LogOptions;
 use storage::snapshot::SnapshotOptions;
@@ -46,6 +47,7 @@ pub(crate) fn peer(config: &Config, io_threads: u16, limits: Limits, seed: u64) 
             (true, true) => LocalSessions::Upgrading,
         },
         eager_acl_check: config.properties.is_true("zookeeper.enableEagerACLCheck"),
+        dialect: dialect(config),
         reconfig: ensemble.reconfig_enabled.then_some(ChangeRules {
             several_addresses: ensemble.multi_address.enabled,
             standalone_enabled: ensemble.standalone_enabled,
@@ -151,6 +153,13 @@ pub(crate) fn history(config: &Config) -> History {
 fn recent_history_bytes(memory_limit: Option<usize>) -> usize {
     const MAX_BYTES: usize = 64 << 20;
     memory_limit.map_or(MAX_BYTES, |limit| (limit / 8).min(MAX_BYTES))
+}
+
+pub(crate) fn dialect(config: &Config) -> Dialect {
+    match own_setting(config, "oxkeeper.clickhouse") {
+        Some(value) if value.eq_ignore_ascii_case("true") => Dialect::ClickHouse,
+        _ => Dialect::ZooKeeper,
+    }
 }
 
 pub(crate) fn replays_watches(config: &Config) -> bool {

@@ -5,6 +5,7 @@ use std::sync::{Arc, Mutex, MutexGuard, PoisonError, RwLock, RwLockReadGuard, Rw
 use config::Config;
 use jute::Limits;
 use peer::auth::Rules;
+use proto::clickhouse::Dialect;
 use tree::{DataTree, Watches};
 
 use crate::clock::Clock;
@@ -24,6 +25,7 @@ pub(crate) struct Shared {
     pub(crate) clock: Clock,
     pub(crate) rules: Arc<Rules>,
     pub(crate) limits: Limits,
+    pub(crate) dialect: Dialect,
     pub(crate) status: Arc<Status>,
     pub(crate) metrics: Metrics,
     pub(crate) memory: MemoryUsage,
@@ -41,6 +43,7 @@ impl Shared {
             clock,
             rules: Arc::new(rules),
             limits: settings::limits(&config),
+            dialect: settings::dialect(&config),
             status: Arc::new(Status::new(&config)),
             metrics: Metrics::new(config.metrics.provider),
             memory: MemoryUsage::new(settings::memory_limit(&config)),

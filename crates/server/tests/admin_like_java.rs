@@ -45,6 +45,7 @@ const COMMANDS: [&str; 25] = [
 /// Metrics that Java does not have.
 const ADDITIONS: &[&str] = &[
     "monitor.audit_records_dropped",
+    "monitor.clickhouse_",
     "monitor.current_epoch",
     "monitor.has_leader",
     "monitor.is_leader",

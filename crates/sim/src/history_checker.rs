@@ -10,6 +10,7 @@ use std::collections::{BTreeMap, BTreeSet};
 use jute::Put;
 use peer::auth::Rules;
 use peer::{ConnId, Frame, read};
+use proto::clickhouse::Dialect;
 use proto::{
     CreateKind, ErrorCode, MultiHeader, OpCode, ReplyHeader, Request, SessionId, Txn, TxnRecord,
     Zxid,
@@ -20,7 +21,7 @@ use crate::client::rules;
 use crate::drive::tree_options;
 use crate::entry::Entry;
 use crate::history::{Answer, Call, History, Received};
-use crate::reference_model::decide;
+use crate::reference_model::{clickhouse_reply, decide};
 
 /// A rule and how it was broken.
 type Verdict = Result<(), (&'static str, String)>;
@@ -145,8 +146,9 @@ impl<'a> HistoryChecker<'a> {
         if is_about_session(&record.txn) || call.op == OpCode::Reconfig {
             return Ok(());
         }
-        let request = Request::decode(call.op, &mut jute::Reader::new(&call.body))
-            .map_err(|why| ("M5 readable", format!("{why}: {call}")))?;
+        let request =
+            Request::decode_in(Dialect::ClickHouse, call.op, &mut jute::Reader::new(&call.body))
+                .map_err(|why| ("M5 readable", format!("{why}: {call}")))?;
         let wanted = decide(&self.tree, (call.session, &call.ids), &request);
         let is_right = match &record.txn {
             // Not every server writes down the ephemerals.
@@ -202,6 +204,8 @@ impl<'a> HistoryChecker<'a> {
                 ids: &call.ids,
                 rules: &self.rules,
                 limits: jute::Limits::default(),
+                dialect: Dialect::ZooKeeper,
+                has_read_features: false,
             };
             let (mut watches, mut out) = (&mut self.watches, Vec::new());
             read::serve(&self.tree, &mut watches, &client, call.xid, call.op, &call.body, &mut out);
@@ -278,7 +282,9 @@ fn check_write(call: &Call, record: &TxnRecord, applied: &Applied) -> Verdict {
         _ => 0,
     };
     let mut body = Vec::new();
-    if err == 0 {
+    if let Some(reply) = clickhouse_reply(call, &record.txn, applied, put_result) {
+        body = reply;
+    } else if err == 0 {
         put_result(&record.txn, applied, &mut body);
     }
     let is_right = answer.zxid == zxid && answer.err == err && answer.frame[16..] == body;

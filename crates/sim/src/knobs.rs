@@ -22,6 +22,8 @@ pub struct Knobs {
     pub local_sessions: bool,
     /// Whether clients authenticate, set ACLs and use every request.
     pub acls: bool,
+    /// Whether clients also send the writes of ClickHouse's dialect.
+    pub clickhouse: bool,
     /// Whether there are two voters, and an oracle that may let one of them decide alone.
     pub oracle: bool,
     /// Whether replies and events are shared, and sent in slices with other work in between.
@@ -115,6 +117,7 @@ impl Knobs {
             observer_masters: false,
             local_sessions: false,
             acls: false,
+            clickhouse: false,
             oracle: false,
             sliced_output: false,
             transfers: false,
@@ -169,6 +172,7 @@ impl Knobs {
             observer_masters: false,
             local_sessions: false,
             acls: false,
+            clickhouse: false,
             oracle: false,
             sliced_output: false,
             transfers: false,

@@ -276,6 +276,7 @@ impl ServerOptions {
             // It comes first, so that a test's own setting wins.
             flags.push(format!("-D{}={count}", io_threads::PROPERTY));
         }
+        flags.extend(crate::extensions::flags().iter().map(ToString::to_string));
         flags.extend(self.property_flags());
         let env = vec![("JVMFLAGS".into(), flags.join(" ").into())];
         let program = self.program.clone().map_or_else(ox_binary, Ok)?;

@@ -5,6 +5,7 @@
 
 pub mod client;
 pub mod ensemble;
+pub mod extensions;
 pub mod io_threads;
 pub mod java;
 pub mod keys;

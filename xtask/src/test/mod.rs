@@ -10,8 +10,8 @@ use std::time::Instant;
 use std::{env, thread};
 
 use anyhow::{Result, ensure};
-use testkit::io_threads;
 use testkit::java::BUILT_BINARY_VARIABLE;
+use testkit::{extensions, io_threads};
 
 use jobs::{Finished, Job, Outcome, Queue};
 use steps::Level;
@@ -48,6 +48,10 @@ pub struct Args {
     /// default the suites alternate between 1 and 4.
     #[arg(long, value_name = "N", value_parser = clap::value_parser!(u16).range(1..))]
     io_threads: Option<u16>,
+    /// Start every Oxkeeper server with oxkeeper.clickhouse and oxkeeper.linearizableReads, as
+    /// OXKEEPER_TEST_EXTENSIONS=1 does.
+    #[arg(long)]
+    extensions: bool,
     /// Count a missing peer as a failure, as CI does (the variable CI has the same effect).
     #[arg(long)]
     require_peers: bool,
@@ -84,6 +88,9 @@ fn run_jobs(args: &Args, with_checks: bool) -> Result<ExitCode> {
     ensure!(!jobs.is_empty(), "no job has '{only}' in its name; some run only with --long");
     for job in &mut jobs {
         job.env.push((BUILT_BINARY_VARIABLE, programs.oxkeeper.display().to_string()));
+        if args.extensions {
+            job.env.push((extensions::VARIABLE, "1".to_owned()));
+        }
         if args.long {
             job.env.push(("OXKEEPER_KILL9_ROUNDS", LONG_KILL9_ROUNDS.to_owned()));
         }

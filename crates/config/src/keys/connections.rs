@@ -308,6 +308,14 @@ pub(super) static KEYS: &[KeySpec] = &[
     )
     .older("oxkeeper.watchReplay"),
     prop!(
+        "oxkeeper.clickhouse",
+        ("false", "-"),
+        Bool,
+        STANDALONE,
+        "With true, the server offers the requests that ClickHouse Keeper adds to the protocol"
+    )
+    .older("oxkeeper.clickhouse"),
+    prop!(
         "watchManagerName",
         ("org.apache.zookeeper.server.watch.WatchManager", "class"),
         Class,

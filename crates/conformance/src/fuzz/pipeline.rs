@@ -185,6 +185,7 @@ impl World {
         conn.expected.push_back(if op == OpCode::Ping { proto::xid::PING } else { xid });
         let mut batch = RequestBatch::default();
         let request = Forwarded {
+            has_read_features: false,
             conn: ConnId(number),
             session,
             xid,
@@ -199,6 +200,8 @@ impl World {
 
     fn read(&mut self, number: u64, session: SessionId, xid: i32, op: OpCode, body: &[u8]) {
         let client = read::Client {
+            dialect: Default::default(),
+            has_read_features: false,
             conn: ConnId(number),
             session,
             ids: &self.ids,

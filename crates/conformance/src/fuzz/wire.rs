@@ -5,6 +5,7 @@ use std::net::{IpAddr, Ipv4Addr};
 use jute::{Limits, Reader};
 use net::{FrameHead, next_frame};
 use peer::auth::{Outcome, Rules};
+use proto::clickhouse::Dialect;
 use proto::{ConnectRequest, OpCode, Request, RequestHeader, Txn, TxnRecord};
 use tree::{DataTree, Options, Watches};
 
@@ -67,6 +68,8 @@ pub fn request(input: &[u8]) {
     if Request::decode(op, &mut Reader::with_limits(body, small)).is_ok() {
         assert!(decoded.is_ok(), "{op:?} is accepted with a smaller limit only");
     }
+    let extended = Request::decode_in(Dialect::ClickHouse, op, &mut Reader::new(body));
+    assert!(decoded.is_err() || decoded == extended, "{op:?} differs in ClickHouse's dialect");
     if let Ok(Request::Auth { scheme: Some(scheme), auth }) = decoded {
         authenticate(&scheme, auth);
     }

@@ -43,6 +43,7 @@ const ACCIDENTS: [&str; 4] =
 const ADDITIONS: &[&str] = &[
     "zk_data_repairs",
     "zk_data_needs_repair",
+    "zk_clickhouse_",
     "zk_tenant_",
     "zk_memory_",
     "zk_current_epoch",

@@ -3,13 +3,14 @@
 use std::collections::{BTreeMap, VecDeque};
 
 use jute::Reader;
-use proto::{ErrorCode, OpCode, Request, SessionId, Txn};
+use proto::{ErrorCode, OpCode, SessionId, Txn};
 use tree::DataTree;
 use zab::leader::{self, LearnerId};
 use zab::member;
 use zab::wire::{ForwardedRequest, decode_touched};
 
 use super::{Ensemble, Role};
+use crate::clickhouse::decode_forwarded;
 use crate::clients::Authority;
 use crate::pending::{Origin, Pending};
 use crate::propose::{Prepared, Submission};
@@ -154,7 +155,7 @@ impl Peer {
                 }
                 Err(_) => Prepared::Refused(ErrorCode::MarshallingError),
             },
-            Some(op) => match Request::decode(op, &mut reader) {
+            Some(op) => match decode_forwarded(self.settings.dialect, op, &mut reader) {
                 Ok(decoded) => Prepared::Request(decoded),
                 Err(_) => Prepared::Refused(ErrorCode::MarshallingError),
             },

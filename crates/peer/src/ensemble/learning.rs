@@ -237,11 +237,11 @@ impl Peer {
 
     /// A client's request: the leader gets writes and syncs, everything else waits for them.
     pub(crate) fn learn_request(&mut self, request: Forwarded, body: &[u8], tree: &DataTree) {
-        let origin = Origin::of(&request);
+        let mut origin = Origin::of(&request);
         let here = if request.op.is_read() {
             Some(Pending::Read { origin, ids: request.ids.clone(), body: body.into() })
         } else {
-            let refusal = self.refuse_here(&request, body, tree).err();
+            let refusal = self.refuse_here(&request, body, tree, &mut origin).err();
             refusal.map(|err| Pending::Refusal { origin, err })
         };
         match here {
@@ -256,11 +256,13 @@ impl Peer {
         request: &Forwarded,
         body: &[u8],
         tree: &DataTree,
+        origin: &mut Origin,
     ) -> Result<(), ErrorCode> {
         let mut reader = Reader::with_limits(body, self.settings.limits);
         // A Java leader would not answer what it cannot read.
-        let decoded = Request::decode(request.op, &mut reader);
+        let decoded = Request::decode_in(self.settings.dialect, request.op, &mut reader);
         let decoded = decoded.map_err(|_| ErrorCode::MarshallingError)?;
+        origin.plan = self.plans.add(&decoded);
         // The session's requests in flight may change its permissions.
         let waits = |learning: &mut Learning| learning.waiting.contains_key(&request.session);
         if self.settings.eager_acl_check && !self.learning().is_some_and(waits) {
@@ -281,6 +283,8 @@ impl Peer {
             learning.syncs.push_back(SyncOrigin::Client(origin.session));
         }
         let Origin { session, xid, op, .. } = origin;
+        let wrapped = origin.plan.map(|_| crate::clickhouse::wrap(op, body));
+        let (op, body) = wrapped.as_deref().map_or((op, body), |body| (OpCode::Multi, body));
         let request = ForwardedRequest::new(session, xid, op.code(), body, ids.cloned());
         self.feed(member::Input::Learner(learner::Input::Forward(request)));
     }

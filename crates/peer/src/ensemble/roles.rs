@@ -174,6 +174,7 @@ impl Peer {
             _ => false,
         });
         self.outstanding = Outstanding::new(self.settings.digest);
+        self.plans = Default::default();
         self.memory.forget_proposed();
         self.read_barriers.role_ended();
         if let Some(ensemble) = &mut self.ensemble {

@@ -210,6 +210,7 @@ impl World {
         let mut batch = RequestBatch::default();
         for (op, body) in requests {
             let request = Forwarded {
+                has_read_features: false,
                 conn: ConnId(conn),
                 session: self.sessions[&ConnId(conn)],
                 xid: self.next_xid,

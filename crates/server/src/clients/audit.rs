@@ -6,9 +6,10 @@ use std::net::IpAddr;
 use foldhash::fast::RandomState;
 use hashbrown::HashMap;
 use jute::{Limits, Reader};
-use peer::ConnId;
+use peer::{ConnId, Effects};
+use proto::clickhouse::Operation;
 use proto::{AclList, CreateMode, MultiHeader, OpCode, ReplyHeader, Request, SessionId, Stat};
-use proto::{SubRequest, perms};
+use proto::{CreateKind, SubRequest, Txn, perms};
 
 use super::conn::Conn;
 use crate::observe::audit::{self, Entry, Outcome};
@@ -57,7 +58,7 @@ impl Audit {
             return;
         }
         let mut reader = Reader::with_limits(body, shared.limits);
-        let Ok(request) = Request::decode(op, &mut reader) else { return };
+        let Ok(request) = Request::decode_in(shared.dialect, op, &mut reader) else { return };
         let (changes, acl) = describe(&request);
         let asked =
             PendingRequest { op, user: audit::user(&shared.rules, &conn.ids), acl, changes };
@@ -72,13 +73,23 @@ impl Audit {
     }
 
     /// Logs a reply. Replies are in order, so it belongs to the oldest request.
-    pub(super) fn answered(&mut self, conn: ConnId, op: OpCode, frame: &[u8], limits: Limits) {
+    pub(super) fn answered(
+        &mut self,
+        conn: ConnId,
+        op: OpCode,
+        frame: &[u8],
+        effects: Option<&Effects>,
+        limits: Limits,
+    ) {
         if !is_audited(op) {
             return;
         }
         let Some(trail) = self.trails.get_mut(&conn) else { return };
         let Some(asked) = trail.asked.pop_front_if(|asked| asked.op == op) else { return };
-        trail.log(&asked, frame.get(4..).unwrap_or_default(), limits);
+        match effects {
+            Some(Effects::Applied { txns, .. }) => trail.log_applied(&asked, txns),
+            _ => trail.log(&asked, frame.get(4..).unwrap_or_default(), limits),
+        }
         if trail.asked.is_empty() {
             self.trails.remove(&conn);
         }
@@ -103,12 +114,13 @@ fn describe(request: &Request<'_>) -> (Vec<Change>, Option<String>) {
         vec![Change { operation, path: path.map(str::to_owned), mode: None }]
     };
     match request {
-        Request::Create(create) => {
+        Request::Create(create) | Request::ClickHouse(Operation::CreateIfNotExists(create)) => {
             let mode = CreateMode::from_flags(create.flags).map(mode_text);
             let path = create.path.as_deref().map(str::to_owned);
             (vec![Change { operation: "create", path, mode }], None)
         }
         Request::Delete { path, .. } => (change("delete", path.as_deref()), None),
+        Request::ClickHouse(removal) => (change("delete", Some(removal.path())), None),
         Request::SetData { path, .. } => (change("setData", path.as_deref()), None),
         Request::SetAcl { path, acl, .. } => {
             (change("setAcl", path.as_deref()), acl.as_ref().map(acl_text))
@@ -150,6 +162,20 @@ impl Trail {
         let path = created.as_deref().or(change.path.as_deref());
         let outcome = if is_success { Outcome::Success } else { Outcome::Failure };
         self.entry(asked, change, path).log(outcome);
+    }
+
+    /// A line for each node that a write of ClickHouse's dialect has changed.
+    fn log_applied(&self, asked: &PendingRequest, txns: &[Txn]) {
+        for txn in txns {
+            let (operation, path, mode) = match txn {
+                Txn::Create(create) => ("create", &create.path, Some(mode_of(create.kind))),
+                Txn::Delete { path } => ("delete", path, None),
+                Txn::SetData { path, .. } => ("setData", path, None),
+                _ => continue,
+            };
+            let change = Change { operation, path: None, mode: mode.map(mode_text) };
+            self.entry(asked, &change, Some(path)).log(Outcome::Success);
+        }
     }
 
     /// A line for each part, or one for a multi that failed.
@@ -207,6 +233,17 @@ fn created_paths(reader: &mut Reader<'_>, changes: &[Change]) -> Option<Vec<Opti
         });
     }
     Some(paths)
+}
+
+fn mode_of(kind: CreateKind) -> CreateMode {
+    match kind {
+        CreateKind::Create { ephemeral: true } | CreateKind::Create2 { ephemeral: true } => {
+            CreateMode::Ephemeral
+        }
+        CreateKind::Create { .. } | CreateKind::Create2 { .. } => CreateMode::Persistent,
+        CreateKind::Container => CreateMode::Container,
+        CreateKind::Ttl { .. } => CreateMode::PersistentWithTtl,
+    }
 }
 
 fn mode_text(mode: CreateMode) -> &'static str {

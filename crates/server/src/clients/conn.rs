@@ -49,6 +49,8 @@ pub(super) struct Conn {
     pub(super) ids: Arc<[Id]>,
     /// The SASL exchange, once one has started.
     pub(super) sasl: Option<Box<ServerExchange>>,
+    /// See [`peer::read::Client::has_read_features`].
+    pub(super) has_read_features: bool,
     pub(super) fence: Fence,
     /// Invalidated whenever bytes are added to `inbound`.
     pub(super) barrier: BarrierTicket,
@@ -130,6 +132,7 @@ impl Conn {
             last_seen_ms: now_ms,
             ids: Rules::initial_ids(address.ip().to_canonical()).into(),
             sasl: None,
+            has_read_features: false,
             fence: Fence::default(),
             barrier: BarrierTicket::default(),
             inbound: Vec::new(),

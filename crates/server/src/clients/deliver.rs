@@ -30,8 +30,18 @@ impl IoThread<'_> {
         let mut answered = 0;
         for item in batch.items {
             match item {
-                IoItem::Reply { conn, len, splices, op, xid, zxid, received_us, close } => {
-                    let reply = Reply { op, xid, zxid, received_us, close };
+                IoItem::Reply {
+                    conn,
+                    len,
+                    splices,
+                    effects,
+                    op,
+                    xid,
+                    zxid,
+                    received_us,
+                    close,
+                } => {
+                    let reply = Reply { op, xid, zxid, received_us, close, effects };
                     answered += i64::from(self.reply(conn, frame(len), splices, &reply));
                 }
                 IoItem::Session { conn, len, session, timeout_ms, received_us } => {
@@ -52,13 +62,16 @@ impl IoThread<'_> {
     /// Returns whether the request still counted as outstanding.
     fn reply(&mut self, id: ConnId, frame: &[u8], splices: Vec<Splice>, reply: &Reply) -> bool {
         if let Some(audit) = &mut self.handler.audit {
-            audit.answered(id, reply.op, frame, self.shared.limits);
+            audit.answered(id, reply.op, frame, reply.effects.as_deref(), self.shared.limits);
         }
         let Some(conn) = self.conns.get_mut(&id) else { return self.drop_stale_reply(id) };
         conn.fence.answered();
         self.handler.limits.answered(&mut conn.in_flight, reply.op);
         let spliced = spliced_bytes(&splices);
         self.handler.account_reply(conn, reply.xid, frame.len() + spliced);
+        if let Some(effects) = &reply.effects {
+            self.handler.note_effects(conn, effects);
+        }
         conn.stats.sent += count_responses(frame, spliced, &mut self.handler.local_stats);
         conn.out.push_reply(frame, splices);
         let err = header_error(frame);
@@ -216,6 +229,7 @@ struct Reply {
     zxid: Zxid,
     received_us: i64,
     close: bool,
+    effects: Option<Box<peer::Effects>>,
 }
 
 /// Whether the connection has input for which no readiness event will come.

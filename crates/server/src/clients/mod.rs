@@ -11,6 +11,7 @@ mod accept;
 mod audit;
 mod auth;
 mod buffer_memory;
+mod clickhouse;
 mod close_cause;
 mod conn;
 mod context;

@@ -112,7 +112,7 @@ impl RequestHandler<'_> {
                 *at = bytes.len();
                 return Step::Partial;
             }
-            let frame = match next_frame(rest, self.shared.limits.max_buffer_bytes) {
+            let frame = match next_frame(rest, self.frame_max_bytes(conn, rest)) {
                 Err(bad) => return Step::Close(CloseCause::Length(bad)),
                 Ok(FrameHead::Partial) => return self.partial(conn, rest),
                 Ok(FrameHead::Whole(frame)) => frame,
@@ -183,6 +183,7 @@ impl RequestHandler<'_> {
         }
         // Only container cleanup may issue deleteContainer; Java accepts it from any client.
         let op = op.filter(|op| op.is_client_request() && *op != OpCode::DeleteContainer);
+        let op = op.filter(|op| self.knows(*op));
         let Some(op) = op else { return self.unknown(conn, &header) };
         let (op, admission) = self.await_barrier(conn, op, body);
         if admission == Some(Admission::Wait) {
@@ -241,6 +242,8 @@ impl RequestHandler<'_> {
             ids: &conn.ids,
             rules: &self.shared.rules,
             limits: self.shared.limits,
+            dialect: self.shared.dialect,
+            has_read_features: conn.has_read_features,
         };
         let out = conn.out.buffer();
         let start = out.len();
@@ -312,6 +315,7 @@ impl RequestHandler<'_> {
             xid,
             op,
             ids: conn.ids.clone(),
+            has_read_features: conn.has_read_features,
             received_us: self.now_us,
             body: 0..0,
         };

@@ -167,7 +167,7 @@ impl<'a> RequestLimits<'a> {
 
     fn multi_read_parts(&self, body: &[u8]) -> usize {
         let mut reader = Reader::with_limits(body, self.shared.limits);
-        match Request::decode(OpCode::MultiRead, &mut reader) {
+        match Request::decode_in(self.shared.dialect, OpCode::MultiRead, &mut reader) {
             Ok(Request::MultiRead(multi)) => multi.parts.len().max(1),
             _ => 1,
         }

@@ -38,6 +38,7 @@ impl PathStats {
 
     /// Counts a request if it is sampled.
     pub(crate) fn asked(&self, op: OpCode, body: &[u8], now_us: i64) {
+        let body = super::load::from_path(op, body);
         let Some(access) = op.path_access().filter(|_| self.is_sampled()) else { return };
         // A malformed path is reported when the request is processed.
         let Ok(Some(path)) = Reader::new(body).string() else { return };

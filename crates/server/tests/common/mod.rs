@@ -32,7 +32,8 @@ impl Running {
         config += "admin.serverPort=0\n";
         config += "4lw.commands.whitelist=*\npreAllocSize=64\n";
         lines.iter().for_each(|line| writeln!(config, "{line}").unwrap());
-        let mut running = Running { server: None, folder, config, flags: flags.to_owned() };
+        let flags = [testkit::extensions::flags(), &[flags]].concat().join(" ");
+        let mut running = Running { server: None, folder, config, flags };
         running.start_again();
         running
     }

@@ -127,12 +127,29 @@ impl World {
             };
         if route == Route::Core {
             let received_us = 0;
-            let request = Forwarded { conn, session, xid, op, ids, received_us, body: 0..0 };
+            let request = Forwarded {
+                conn,
+                session,
+                xid,
+                op,
+                ids,
+                has_read_features: false,
+                received_us,
+                body: 0..0,
+            };
             batch.push(request, body);
             return true;
         }
         let rules = rules();
-        let client = read::Client { conn, session, ids: &ids, rules: &rules, limits };
+        let client = read::Client {
+            conn,
+            session,
+            ids: &ids,
+            rules: &rules,
+            limits,
+            dialect: Default::default(),
+            has_read_features: false,
+        };
         let (mut watches, mut out) = (&mut server.watches, Vec::new());
         let (tree, request) = (&server.tree, (xid, op, body));
         let served = read::serve_shared(tree, &mut watches, &client, request, min_bytes, &mut out);

@@ -101,6 +101,9 @@ impl World {
             let value = format!("{client}:{xid}");
             match self.knobs.acls && self.rng.chance(300) {
                 true => ClientRequest::with_acls(&mut self.rng, &value, only_reads),
+                false if self.knobs.clickhouse && !only_reads && self.rng.chance(300) => {
+                    ClientRequest::of_clickhouse(&mut self.rng, &value)
+                }
                 false => ClientRequest::draw(&mut self.rng, &value, only_reads),
             }
         };

@@ -6,6 +6,7 @@ use peer::auth::Rules;
 use peer::{EnsembleSettings, Input, LocalSessions, Peer, Settings};
 use persistence::{ExecuteError, Loaded};
 use proto::ServerId;
+use proto::clickhouse::Dialect;
 use tree::Watches;
 use zab::integrity::Recovered;
 use zab::wire::ConfigText;
@@ -118,6 +119,7 @@ impl World {
                 true => LocalSessions::Upgrading,
                 false => LocalSessions::Off,
             },
+            dialect: if knobs.clickhouse { Dialect::ClickHouse } else { Dialect::ZooKeeper },
             reconfig: self.knobs.reconfig.then_some(RULES),
             ephemeral: EPHEMERAL,
             container_check_ms: SWEEP_EVERY_MS,

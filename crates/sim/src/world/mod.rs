@@ -134,6 +134,7 @@ impl World {
             knobs.counter_max = u32::MAX - 1;
         }
         knobs.acls = !knobs.reconfig && more.chance(300);
+        knobs.clickhouse = Rng::new(seed.rotate_left(32)).chance(300);
         knobs.backlog_max_bytes = more.one_of(&[usize::MAX, usize::MAX, 50, 300]);
         knobs.autocreate = more.chance(500);
         knobs.damage = more.chance(300);

@@ -161,7 +161,7 @@ impl Unreadable<'_> {
     fn may_follow(&self, payload: &[u8]) -> bool {
         let op = payload.get(28..32).and_then(|bytes| bytes.try_into().ok());
         let op = op.map(i32::from_be_bytes).and_then(OpCode::from_code);
-        op.is_some() && format::zxid_in(payload) > self.last_zxid
+        op.is_some_and(|op| !op.is_clickhouse()) && format::zxid_in(payload) > self.last_zxid
     }
 
     /// The end that the unreadable record claims.

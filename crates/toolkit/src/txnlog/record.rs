@@ -159,5 +159,6 @@ pub(crate) fn op_name(op: i32) -> Cow<'static, str> {
         OpCode::CreateSession => "createSession",
         OpCode::CloseSession => "closeSession",
         OpCode::Error => "error",
+        _ => return format!("unknown {op}").into(),
     })
 }

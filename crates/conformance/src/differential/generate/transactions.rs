@@ -2,9 +2,12 @@ use proto::{MultiHeader, OpCode};
 
 use super::Generator;
 use testkit::client::request::{self, Part, open_acl};
+use testkit::extensions;
 
 /// What only a confused client puts into a multi.
 const FOREIGN: [i32; 10] = [3, 6, 7, 9, 12, 14, 22, -11, 99, 0];
+/// In ClickHouse's dialect exists (3) and getChildren2 (12) are parts of a multiRead.
+const FOREIGN_TO_CLICKHOUSE: [i32; 8] = [6, 7, 9, 14, 22, -11, 99, 0];
 
 impl Generator {
     /// The body of a multi.
@@ -63,12 +66,13 @@ impl Generator {
     }
 
     fn mixed_multi(&mut self) -> Vec<u8> {
+        let foreign: &[i32] = if extensions::are_on() { &FOREIGN_TO_CLICKHOUSE } else { &FOREIGN };
         let mut parts = Vec::new();
         for _ in 0..1 + self.rng.below(4) {
             let part = match self.rng.below(3) {
                 0 => self.write_part(),
                 1 => self.read_part(),
-                _ => Part { op: self.rng.number(&FOREIGN), ..self.read_part() },
+                _ => Part { op: self.rng.number(foreign), ..self.read_part() },
             };
             parts.push(part);
         }

@@ -39,6 +39,7 @@ impl RequestHandler<'_> {
         let is_request = conn.phase == Phase::Ready;
         let Some(op) = OpCode::from_code(header.op).filter(|_| is_request) else { return };
         let (xid, body) = (header.xid, reader.remaining());
+        self.note_dialect(conn, op, body);
         conn.tenant.usage += Usage::of_request(op, body);
         let reply = (conn.fence.with_core() == 0).then_some(reply_bytes);
         if let Some(limits) = &mut conn.tenant.limits {
@@ -61,6 +62,14 @@ impl RequestHandler<'_> {
         }
         if let Some(sample) = conn.tenant.samples.pop_front_if(|sample| sample.xid == xid) {
             self.add_reply(&sample, bytes);
+        }
+    }
+
+    /// Accounts for the nodes that recursive removals have deleted besides those that they name.
+    pub(in crate::clients) fn account_removed(&mut self, conn: &mut Conn, paths: &[Arc<str>]) {
+        self.usage(conn).writes += paths.len() as u64;
+        if let (Some(table), Some(limits)) = (&self.tenants.table, &conn.tenant.limits) {
+            limits.charge_writes(table, paths, self.now_us);
         }
     }
 

@@ -87,7 +87,7 @@ impl RequestHandler<'_> {
             let mut reply = Vec::new();
             Frame::reply(&mut reply, xid, zxid, err).end();
             audit.asked(conn, op, body, self.shared);
-            audit.answered(conn.id, op, &reply, self.shared.limits);
+            audit.answered(conn.id, op, &reply, None, self.shared.limits);
         }
         self.reply(conn, xid, zxid, err);
         self.answered(conn, op, xid, zxid, true, self.now_us);

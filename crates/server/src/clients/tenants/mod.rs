@@ -36,7 +36,7 @@ pub(super) struct Tenants {
     pub(super) limits: TenantLimits,
     history: LoadHistory,
     report_jobs: Mailbox<Arc<ReportJob>>,
-    refusal_log: LogRateLimiter,
+    pub(super) refusal_log: LogRateLimiter,
 }
 
 /// The part of one I/O thread.

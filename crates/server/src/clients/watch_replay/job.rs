@@ -200,8 +200,15 @@ impl Replayer<'_> {
             return;
         }
         let Shared { rules, limits, metrics, .. } = self.shared;
-        let client =
-            Client { conn: job.conn, session: SessionId(0), ids: &job.ids, rules, limits: *limits };
+        let client = Client {
+            conn: job.conn,
+            session: SessionId(0),
+            ids: &job.ids,
+            rules,
+            limits: *limits,
+            dialect: Default::default(),
+            has_read_features: false,
+        };
         let mut has_lost_watches = false;
         let mut serve = |request: &Request, op, body: &[u8], frames: &mut Vec<u8>| {
             let mut watches = self.shared.watches();

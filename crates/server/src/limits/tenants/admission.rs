@@ -143,7 +143,8 @@ impl ConnLimits {
                 join(&mut self.memberships, &charge.limiter, who).map_err(Verdict::Refuse)?;
             }
             let counter = Counter { shared, tree, conn: who.conn, now_us };
-            ticket.holds = counter.holds(&ticket.charges, NewWatch::of(op, body))?;
+            ticket.holds =
+                counter.holds(&ticket.charges, &NewWatch::of(shared.dialect, op, body))?;
         }
         ticket.is_admitted = true;
         Ok(())
@@ -155,6 +156,16 @@ impl ConnLimits {
             (Some(ticket), Some(bytes)) => ticket.settle(bytes, now_us),
             (Some(ticket), None) => self.in_flight.push_back((xid, ticket)),
             (None, _) => {}
+        }
+    }
+
+    /// Charges a write for each of `paths` afterwards, which delays the next requests.
+    pub(crate) fn charge_writes(&self, table: &Table, paths: &[Arc<str>], now_us: i64) {
+        let limiters = |path| self.own.iter().chain(table.of_path(path));
+        for limiter in paths.iter().flat_map(|path| limiters(path.as_bytes())) {
+            if let Some(rate) = &limiter.writes {
+                rate.charge(1, now_us);
+            }
         }
     }
 
@@ -214,14 +225,14 @@ struct Counter<'a> {
 }
 
 impl Counter<'_> {
-    fn holds(&self, charges: &[Charge], watch: Option<NewWatch<'_>>) -> Result<Vec<Hold>, Verdict> {
+    fn holds(&self, charges: &[Charge], new: &[NewWatch<'_>]) -> Result<Vec<Hold>, Verdict> {
         let mut holds = Vec::new();
         for Charge { limiter, ephemerals, .. } in charges {
             if let Some(max) = limiter.limits[Resource::Ephemerals].filter(|_| *ephemerals > 0) {
                 holds.push(self.hold_ephemerals(limiter, *ephemerals, max)?);
             }
-            if let (Some(max), Some(watch)) = (limiter.limits[Resource::Watches], watch) {
-                holds.extend(self.hold_watch(limiter, watch, max)?);
+            if let Some(max) = limiter.limits[Resource::Watches].filter(|_| !new.is_empty()) {
+                holds.extend(self.hold_watches(limiter, new, max)?);
             }
         }
         Ok(holds)
@@ -240,14 +251,15 @@ impl Counter<'_> {
         })
     }
 
-    fn hold_watch(
+    fn hold_watches(
         &self,
         limiter: &Arc<Limiter>,
-        watch: NewWatch<'_>,
+        new: &[NewWatch<'_>],
         max: u64,
     ) -> Result<Option<Hold>, Verdict> {
         let watches = self.shared.watches();
-        let amount = watch.count(&watches, self.conn);
+        let own = new.iter().filter(|watch| watch.is_within(limiter.subtree()));
+        let amount = own.map(|watch| watch.count(&watches, self.conn)).sum();
         if amount == 0 {
             return Ok(None);
         }

@@ -3,6 +3,8 @@
 use std::sync::Arc;
 
 use peer::ConnId;
+use peer::changes::is_within;
+use proto::clickhouse::Dialect;
 use proto::{AddWatchMode, OpCode, RequestHeader, WatcherKind};
 use tree::Watches;
 
@@ -52,24 +54,31 @@ pub(super) fn charges(table: &Table, own: &[Arc<Limiter>], op: OpCode, body: &[u
     charges
 }
 
-/// The watch that a request sets.
-#[derive(Debug, Clone, Copy)]
+/// A watch that a request sets.
+#[derive(Debug, Clone, Copy, PartialEq)]
 pub(super) struct NewWatch<'a> {
     path: &'a [u8],
     kind: WatcherKind,
 }
 
 impl<'a> NewWatch<'a> {
-    /// `None` for setWatches too: a client that reconnects keeps all its watches.
-    pub(super) fn of(op: OpCode, body: &'a [u8]) -> Option<Self> {
-        let mut watch = None;
-        // The parts of a multi set no watches.
-        if op.is_read() && op != OpCode::MultiRead {
+    /// Each once. None for setWatches: a client that reconnects keeps all its watches.
+    pub(super) fn of(dialect: Dialect, op: OpCode, body: &'a [u8]) -> Vec<Self> {
+        let mut watches = Vec::new();
+        // In ZooKeeper's dialect the parts of a multi set no watches.
+        if op.is_read() && (op != OpCode::MultiRead || dialect == Dialect::ClickHouse) {
             for_each_part(op, body, |part| {
-                watch = watch_kind(&part).map(|kind| NewWatch { path: part.path, kind });
+                watches.extend(watch_kind(&part).map(|kind| NewWatch { path: part.path, kind }));
             });
         }
-        watch
+        watches.sort_unstable_by_key(|watch| (watch.path, watch.kind as i32));
+        watches.dedup();
+        watches
+    }
+
+    /// Whether it is in `subtree`; without one, all are.
+    pub(super) fn is_within(&self, subtree: Option<&str>) -> bool {
+        subtree.is_none_or(|top| is_within(&String::from_utf8_lossy(self.path), top))
     }
 
     /// How many watches it adds; 0 if the connection has it already.
@@ -88,7 +97,15 @@ fn watch_kind(part: &Part<'_>) -> Option<WatcherKind> {
     let recursive = (AddWatchMode::PersistentRecursive as i32).to_be_bytes();
     match part.op {
         OpCode::Exists | OpCode::GetData if has_flag => Some(WatcherKind::Data),
-        OpCode::GetChildren | OpCode::GetChildren2 if has_flag => Some(WatcherKind::Children),
+        OpCode::GetChildren
+        | OpCode::GetChildren2
+        | OpCode::FilteredList
+        | OpCode::ListWithData
+        | OpCode::ListWithOptions
+            if has_flag =>
+        {
+            Some(WatcherKind::Children)
+        }
         // The flag follows the page size and the cursor.
         OpCode::GetChildrenPaginated if part.fields.get(16).is_some_and(|flag| *flag != 0) => {
             Some(WatcherKind::Children)

@@ -15,6 +15,6 @@ mod usage;
 
 pub(crate) use client::{ClientLabel, identities};
 pub(crate) use history::{Interval, LoadHistory};
-pub(crate) use parts::{Part, first_path, for_each_part};
+pub(crate) use parts::{Part, first_path, for_each_part, from_path};
 pub(crate) use recorder::{Recorder, subtrees};
 pub(crate) use usage::Usage;

@@ -39,6 +39,16 @@ pub(crate) fn first_path(body: &[u8]) -> Option<&[u8]> {
     Reader::with_limits(body, UNLIMITED).buffer().ok()?
 }
 
+/// A request's body from its path on.
+#[inline]
+pub(crate) fn from_path(op: OpCode, body: &[u8]) -> &[u8] {
+    body.get(bytes_before_path(op)..).unwrap_or_default()
+}
+
+fn bytes_before_path(op: OpCode) -> usize {
+    if op == OpCode::ListWithOptions { size_of::<i32>() } else { 0 }
+}
+
 /// Visits the parts up to the first malformed one, which the request's execution reports.
 #[inline]
 pub(crate) fn for_each_part<'a>(op: OpCode, body: &'a [u8], mut visit: impl FnMut(Part<'a>)) {
@@ -49,6 +59,7 @@ pub(crate) fn for_each_part<'a>(op: OpCode, body: &'a [u8], mut visit: impl FnMu
         }
     } else if (op.path_access().is_some()
         || matches!(op, OpCode::AddWatch | OpCode::CheckWatches | OpCode::RemoveWatches))
+        && let body = from_path(op, body)
         && let Some(path) = first_path(body)
     {
         visit(Part { op, path, fields: &body[4 + path.len()..] });
@@ -58,6 +69,7 @@ pub(crate) fn for_each_part<'a>(op: OpCode, body: &'a [u8], mut visit: impl FnMu
 fn next_part<'a>(reader: &mut Reader<'a>) -> Result<Option<Part<'a>>, Error> {
     let header = MultiHeader::decode(reader)?;
     let Some(op) = OpCode::from_code(header.op).filter(|_| !header.done) else { return Ok(None) };
+    reader.slice(bytes_before_path(op))?;
     let path = reader.buffer()?.unwrap_or_default();
     let rest = reader.remaining();
     let fixed_bytes = match op {
@@ -69,8 +81,21 @@ fn next_part<'a>(reader: &mut Reader<'a>) -> Result<Option<Part<'a>>, Error> {
             reader.buffer()?;
             size_of::<i32>()
         }
-        OpCode::Delete | OpCode::Check => size_of::<i32>(),
-        OpCode::GetData | OpCode::GetChildren => size_of::<bool>(),
+        OpCode::Delete
+        | OpCode::Check
+        | OpCode::CheckNotExists
+        | OpCode::RemoveRecursive
+        | OpCode::TryRemove
+        | OpCode::ListRecursive => size_of::<i32>(),
+        OpCode::GetData | OpCode::GetChildren | OpCode::Exists | OpCode::GetChildren2 => {
+            size_of::<bool>()
+        }
+        // A version and a stat.
+        OpCode::CheckStat => 72,
+        // Their options, see `proto::clickhouse::ListRequest`.
+        OpCode::FilteredList => 2,
+        OpCode::ListWithData => 4,
+        OpCode::ListWithOptions => 10,
         _ => return Ok(None),
     };
     reader.slice(fixed_bytes)?;
@@ -78,7 +103,14 @@ fn next_part<'a>(reader: &mut Reader<'a>) -> Result<Option<Part<'a>>, Error> {
 }
 
 fn is_create(op: OpCode) -> bool {
-    matches!(op, OpCode::Create | OpCode::Create2 | OpCode::CreateContainer | OpCode::CreateTtl)
+    matches!(
+        op,
+        OpCode::Create
+            | OpCode::Create2
+            | OpCode::CreateContainer
+            | OpCode::CreateTtl
+            | OpCode::CreateIfNotExists
+    )
 }
 
 /// Skips the data and the ACL of a create.
@@ -95,6 +127,7 @@ fn create_flags(reader: &mut Reader<'_>) -> Result<i32, Error> {
 #[cfg(test)]
 mod tests {
     use proto::Request;
+    use proto::clickhouse::{ANY_STAT, Dialect, ListRequest, Operation};
     use testkit::client::request;
 
     use super::*;
@@ -109,14 +142,44 @@ mod tests {
             (OpCode::CreateTtl, request::create_ttl(path, None, Some(&acl), 5, 9)),
             (OpCode::SetData, request::set_data(path, Some(b"y"), -1)),
             (OpCode::Check, request::path_version(path, 0)),
+            (OpCode::CreateIfNotExists, request::create(path, Some(b"x"), Some(&acl), 1)),
+            (OpCode::CheckNotExists, request::path_version(path, 0)),
+            (OpCode::RemoveRecursive, request::path_version(path, 9)),
+            (OpCode::TryRemove, request::path_version(path, 0)),
+            encoded(Operation::CheckStat { path: "/p".into(), version: 0, stat: ANY_STAT.into() }),
             (OpCode::Delete, request::path_version(Some("/last"), -1)),
         ];
-        let valid = request::multi(&parts.map(|(op, body)| request::Part::new(op, body)));
+        compare_with_decoder(&parts);
+        let lists = [
+            OpCode::FilteredList,
+            OpCode::ListWithData,
+            OpCode::ListRecursive,
+            OpCode::ListWithOptions,
+        ];
+        let mut parts =
+            Vec::from(lists.map(|op| encoded(Operation::List(ListRequest::new(op, "/p".into())))));
+        parts.extend(
+            [OpCode::Exists, OpCode::GetChildren2, OpCode::GetData]
+                .map(|op| (op, request::path_watch(path, true))),
+        );
+        compare_with_decoder(&parts);
+    }
+
+    fn encoded(operation: Operation<'_>) -> (OpCode, Vec<u8>) {
+        let (request, mut body) = (Request::ClickHouse(operation), Vec::new());
+        request.encode(&mut body);
+        (request.op(), body)
+    }
+
+    fn compare_with_decoder(parts: &[(OpCode, Vec<u8>)]) {
+        let parts = parts.iter().map(|(op, body)| request::Part::new(*op, body.clone()));
+        let valid = request::multi(&Vec::from_iter(parts));
         let mut compared = 0;
         for (at, byte) in (0..valid.len()).flat_map(|at| [0, 1, 2, 19, 0xff].map(|it| (at, it))) {
             let mut body = valid.clone();
             body[at] = byte;
-            let decoded = Request::decode(OpCode::Multi, &mut Reader::new(&body));
+            let decoded =
+                Request::decode_in(Dialect::ClickHouse, OpCode::Multi, &mut Reader::new(&body));
             let Ok(Request::Multi(multi)) = decoded else { continue };
             let mut found = Vec::new();
             for_each_part(OpCode::Multi, &body, |it| found.push(String::from_utf8_lossy(it.path)));

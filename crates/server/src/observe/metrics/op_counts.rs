@@ -33,22 +33,31 @@ impl Metrics {
     }
 }
 
-/// Source: `FinalRequestProcessor`.
+/// Source: `FinalRequestProcessor`. ClickHouse's requests count as those that they extend.
 fn counter(op: OpCode) -> Option<Counter> {
     Some(match op {
         OpCode::AddWatch => Counter::OpCountAddWatch,
-        OpCode::Check => Counter::OpCountCheck,
+        OpCode::Check | OpCode::CheckNotExists | OpCode::CheckStat => Counter::OpCountCheck,
         OpCode::CheckWatches => Counter::OpCountCheckWatches,
         OpCode::CloseSession => Counter::OpCountCloseSession,
-        OpCode::Create | OpCode::Create2 | OpCode::CreateContainer | OpCode::CreateTtl => {
-            Counter::OpCountCreate
-        }
+        OpCode::Create
+        | OpCode::Create2
+        | OpCode::CreateContainer
+        | OpCode::CreateTtl
+        | OpCode::CreateIfNotExists => Counter::OpCountCreate,
         OpCode::CreateSession => Counter::OpCountCreateSession,
-        OpCode::Delete | OpCode::DeleteContainer => Counter::OpCountDelete,
+        OpCode::Delete | OpCode::DeleteContainer | OpCode::RemoveRecursive | OpCode::TryRemove => {
+            Counter::OpCountDelete
+        }
         OpCode::Exists => Counter::OpCountExists,
         OpCode::GetAcl => Counter::OpCountGetAcl,
         OpCode::GetAllChildrenNumber => Counter::OpCountGetAllChildrenNumber,
-        OpCode::GetChildren | OpCode::GetChildren2 => Counter::OpCountGetChildren,
+        OpCode::GetChildren
+        | OpCode::GetChildren2
+        | OpCode::FilteredList
+        | OpCode::ListWithData
+        | OpCode::ListRecursive
+        | OpCode::ListWithOptions => Counter::OpCountGetChildren,
         OpCode::GetData => Counter::OpCountGetData,
         OpCode::GetEphemerals => Counter::OpCountGetEphemerals,
         OpCode::Multi => Counter::OpCountMulti,
