@@ -1,0 +1,242 @@
+// The answers of the JSON API, as docs/api.md describes them.
+
+export interface Session {
+  mode: "read-only" | "read-write";
+  server: number;
+  standalone: boolean;
+  serving: boolean;
+  version: string;
+  address: string;
+  identities: string[];
+  sign_in_required: boolean;
+  administrator: boolean;
+  open_root: boolean;
+  may_transfer: boolean;
+  history: boolean;
+}
+
+export type Role = "leader" | "follower" | "observer" | "standalone" | "looking" | "unreachable" | "unknown";
+
+export type Counter =
+  | "requests"
+  | "latency_count"
+  | "latency_sum_ms"
+  | "latency_avg_ms"
+  | "sync_count"
+  | "sync_sum_ms"
+  | "connections"
+  | "outstanding"
+  | "nodes"
+  | "watches"
+  | "memory_bytes"
+  | "memory_limit_bytes";
+
+export interface Member {
+  id: number;
+  address: string | null;
+  voter: boolean;
+  role: Role;
+  zxid: string | null;
+  lag: number | null;
+  version: string | null;
+  problem: string | null;
+  implementation: "oxkeeper" | "java" | null;
+  counters: Record<Counter, number | null> | null;
+}
+
+export interface Ensemble {
+  server: number;
+  standalone: boolean;
+  leader: number | null;
+  time: number;
+  members: Member[];
+}
+
+export interface Finding {
+  check: string;
+  weight: "broken" | "risk" | "hint";
+  place: string;
+  what: string;
+  why: string;
+  fix?: string | null;
+  next: string | null;
+}
+
+export interface Diagnosis {
+  findings: Finding[];
+  looked_at: string[];
+  not_seen: string[];
+  time: number;
+}
+
+export type Data = null | string | { base64: string };
+
+export interface Stat {
+  czxid: string;
+  mzxid: string;
+  pzxid: string;
+  ctime: number;
+  mtime: number;
+  version: number;
+  cversion: number;
+  aversion: number;
+  ephemeral_owner: string | null;
+  size: number;
+  children: number;
+}
+
+export interface Node {
+  path: string;
+  data: Data;
+  stat: Stat;
+  acl: string[];
+  readable: boolean;
+}
+
+/** The figures are null for a child that cannot be read. */
+export interface Child {
+  name: string;
+  children: number | null;
+  ephemeral: boolean | null;
+}
+
+export interface Children {
+  total: number;
+  children: Child[];
+  next: string | null;
+}
+
+export type CreateMode = "persistent" | "sequential" | "container";
+
+/** One step of a walk through a subtree. */
+export interface Step {
+  visited: number;
+  unreadable: number;
+  next: string | null;
+}
+
+export interface Match {
+  path: string;
+  in: "name" | "data";
+  excerpt: string | null;
+}
+
+export interface ImportResult {
+  nodes: number;
+  created: number;
+  overwritten: number;
+  kept: number;
+  ephemerals: number;
+  warnings: string[];
+}
+
+export interface Change {
+  type: "initial" | "create" | "setData" | "setACL" | "delete" | "reconfig";
+  path: string;
+  position: string;
+  zxid: string;
+  time: number;
+  session?: string;
+  version?: number;
+  ephemeral?: boolean;
+  cause?: "sessionEnded" | "cleanup";
+  data?: Data;
+}
+
+export type FeedLine =
+  | Change
+  | { type: "progress"; position: string }
+  | { type: "skipped"; position: string }
+  | { type: "error"; error: string };
+
+export interface UndeleteResult {
+  zxid: string;
+  created: number;
+  overwritten: number;
+  kept: number;
+  unreadable: number;
+  blocked: number;
+  ephemerals: number;
+  paths: { created?: string[]; overwritten?: string[] };
+  warnings: string[];
+  deletion?: { time: string; session: string; nodes: number } | null;
+}
+
+export interface Load {
+  requests_per_second: number;
+  reads_per_second: number;
+  writes_per_second: number;
+  bytes_in_per_second: number;
+  bytes_out_per_second: number;
+  delayed_per_second: number;
+  refused_per_second: number;
+  watches: number;
+  connections?: number;
+  ephemerals?: number;
+}
+
+export interface ClientSession extends Load {
+  session: string;
+  server: number;
+  address: string;
+  port: number;
+  identities: string[];
+}
+
+export interface Clients {
+  servers: { id: number; address: string; error?: string }[];
+  total: Load;
+  sessions: ClientSession[];
+  addresses: (Load & { address: string })[];
+  identities: (Load & { identity: string })[];
+  paths: (Load & { path: string })[];
+}
+
+export const TENANT_KINDS = ["path", "identity", "address"] as const;
+export type TenantKind = (typeof TENANT_KINDS)[number];
+export const LIMIT_KINDS = ["reads", "writes", "bytes", "connections", "watches", "ephemerals"] as const;
+export type LimitKind = (typeof LIMIT_KINDS)[number];
+export type Limit = Partial<Record<TenantKind, string> & Record<LimitKind, number>>;
+
+export interface Limits {
+  limits: Limit[];
+  ignored: string[];
+}
+
+export interface Contender {
+  path: string;
+  kind: "exclusive" | "read" | "write" | "permit" | "leader";
+  holder: boolean;
+  token: number | string;
+  session: string | null;
+  created: number;
+  identity: string | null;
+}
+
+export interface Lock {
+  path: string;
+  kind: "lock" | "read-write" | "semaphore" | "election";
+  total: number;
+  contenders: Contender[];
+}
+
+export interface Instance {
+  id: string;
+  address: string | null;
+  port: number | null;
+  ssl_port: number | null;
+  registered: number | null;
+  session: string | null;
+}
+
+export interface Service {
+  path: string;
+  name: string;
+  total: number;
+  instances: Instance[];
+}
+
+export interface Recipes extends Step {
+  locks: Lock[];
+  services: Service[];
+}

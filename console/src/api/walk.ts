@@ -1,0 +1,47 @@
+import { useMemo } from "preact/hooks";
+import { get, type Query } from "./http";
+import { useQuery } from "./query";
+import type { Step } from "./types";
+
+/** A walk pauses after this many requests, and waits for the user. */
+const STEPS_PER_ROUND = 10;
+
+export interface Walk<S> {
+  steps: S[];
+  visited: number;
+  unreadable: number;
+  complete: boolean;
+}
+
+interface Options<S> {
+  /** Whether the steps of this round have found enough to pause early. */
+  enough?: (steps: S[]) => boolean;
+  /** The pause before a walk is repeated from the start, if it is. */
+  interval?: (walk: Walk<S>) => number | undefined;
+}
+
+/** Goes through a subtree with a route that answers in steps. `proceed` continues a paused walk. */
+export function useWalk<S extends Step>(route: string, query: Query, { enough, interval }: Options<S>) {
+  const key = [route, JSON.stringify(query)];
+  const state = useMemo(() => ({ steps: [] as S[], proceeding: false }), key);
+  const load = async (signal: AbortSignal): Promise<Walk<S>> => {
+    const earlier = state.proceeding ? state.steps : [];
+    const round: S[] = [];
+    let cursor = earlier.at(-1)?.next;
+    do {
+      const step = await get<S>(route, { ...query, cursor }, signal);
+      round.push(step);
+      cursor = step.next;
+    } while (cursor && round.length < STEPS_PER_ROUND && !enough?.(round));
+    const steps = [...earlier, ...round];
+    Object.assign(state, { steps, proceeding: false });
+    const sum = (field: "visited" | "unreadable") => steps.reduce((total, step) => total + step[field], 0);
+    return { steps, visited: sum("visited"), unreadable: sum("unreadable"), complete: !cursor };
+  };
+  const result = useQuery(key, load, interval);
+  const proceed = () => {
+    state.proceeding = true;
+    result.reload();
+  };
+  return { ...result, proceed };
+}

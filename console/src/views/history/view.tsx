@@ -1,0 +1,45 @@
+import { useState } from "preact/hooks";
+import { ActionButton } from "../../components/action-button";
+import { Choice } from "../../components/controls";
+import { PathForm } from "../../components/path-form";
+import { t } from "../../i18n";
+import { normalize } from "../../lib/paths";
+import { navigate, type Parameters } from "../../router";
+import { Changes } from "./changes";
+import { UndeleteDialog } from "./undelete-dialog";
+import { Versions } from "./versions";
+
+const TABS = ["changes", "versions"] as const;
+
+export function HistoryView({ parameters }: { parameters: Parameters }) {
+  const path = normalize(parameters.path ?? "/");
+  const tab = parameters.tab === "versions" ? "versions" : "changes";
+  const [undeleting, setUndeleting] = useState<string>();
+  return (
+    <>
+      <div class="row toolbar">
+        <Choice
+          label={t.views.history}
+          options={TABS.map((value) => ({ value, label: t.history[value] }))}
+          value={tab}
+          onChange={(tab) => navigate("history", { path, tab })}
+        />
+        <PathForm
+          label={t.columns.path}
+          button={t.show}
+          path={path}
+          onSubmit={(path) => navigate("history", { path, tab })}
+        />
+        <ActionButton right="administer" onClick={() => setUndeleting(path)}>
+          {t.undelete.subtree}
+        </ActionButton>
+      </div>
+      {tab === "changes" ? (
+        <Changes path={path} onUndelete={setUndeleting} />
+      ) : (
+        <Versions path={path} parameters={parameters} />
+      )}
+      {undeleting && <UndeleteDialog path={undeleting} onClose={() => setUndeleting(undefined)} />}
+    </>
+  );
+}

@@ -1,0 +1,101 @@
+import { useId, useState } from "preact/hooks";
+import { call } from "../../api/http";
+import { useAction } from "../../api/query";
+import { announce } from "../../components/announcement";
+import { Badge } from "../../components/controls";
+import { Dialog } from "../../components/dialog";
+import { Notice } from "../../components/states";
+import { Name } from "../../components/text";
+import { t } from "../../i18n";
+import { type NodeDialogProps, useVersionedWrite } from "./versioned";
+
+const PERMISSIONS = ["r", "w", "c", "d", "a"] as const;
+
+/** Entries have the form `scheme:id:permissions`, and an id can contain colons. */
+export function AclList({ acl }: { acl: string[] }) {
+  return (
+    <ul class="stack acl">
+      {acl.map((entry) => {
+        const end = entry.lastIndexOf(":");
+        const granted = PERMISSIONS.filter((letter) => entry.includes(letter, end));
+        return (
+          <li key={entry} class="row spread">
+            <Name text={entry.slice(0, end)} />
+            <span class="row">
+              {granted.map((letter) => (
+                <Badge key={letter}>{t.acl.permissions[letter]}</Badge>
+              ))}
+              {granted.length === 0 && <span class="muted">{t.acl.none}</span>}
+            </span>
+          </li>
+        );
+      })}
+    </ul>
+  );
+}
+
+export function entriesOf(text: string): string[] {
+  return text
+    .split("\n")
+    .map((line) => line.trim())
+    .filter(Boolean);
+}
+
+export function AclField({ text, onInput }: { text: string; onInput: (text: string) => void }) {
+  const id = useId();
+  return (
+    <div class="field">
+      <label for={id}>{t.acl.title}</label>
+      <textarea
+        id={id}
+        dir="ltr"
+        rows={2}
+        required
+        spellcheck={false}
+        autocapitalize="off"
+        aria-describedby={`${id}-hint`}
+        value={text}
+        onInput={(event) => onInput(event.currentTarget.value)}
+      />
+      <small id={`${id}-hint`}>{t.acl.hint}</small>
+    </div>
+  );
+}
+
+export function AclDialog({ node, onClose, onDone }: NodeDialogProps) {
+  const { path } = node;
+  const original = node.acl.join("\n");
+  const [text, setText] = useState(original);
+  const action = useAction();
+  const { newer, write } = useVersionedWrite(node, () => {
+    announce(t.editor.saved);
+    onDone(path);
+  });
+  const acl = entriesOf(text);
+  // The server hides password hashes from users without ADMIN, and saving that form would destroy them.
+  const masked = acl.some((entry) => /^digest:[^:]*:x:/.test(entry));
+  const work = () =>
+    write(({ stat }) => call("PUT", "acl", { query: { path }, body: { acl, version: stat.aversion } }));
+  const label = newer ? t.editor.overwrite(newer.stat.aversion) : t.save;
+  return (
+    <Dialog
+      wide
+      title={t.acl.edit}
+      unsaved={text !== original}
+      onClose={onClose}
+      submit={{ label, action, work, danger: Boolean(newer), disabled: masked }}
+    >
+      <p>
+        <Name text={path} />
+      </p>
+      <AclField text={text} onInput={setText} />
+      <Notice tone="warn">{masked ? t.acl.masked : t.acl.effect}</Notice>
+      {newer && (
+        <>
+          <Notice tone="bad">{t.acl.conflict}</Notice>
+          <AclList acl={newer.acl} />
+        </>
+      )}
+    </Dialog>
+  );
+}

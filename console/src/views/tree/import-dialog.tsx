@@ -1,0 +1,94 @@
+import { useId, useState } from "preact/hooks";
+import { call } from "../../api/http";
+import { useAction } from "../../api/query";
+import type { ImportResult } from "../../api/types";
+import { announce } from "../../components/announcement";
+import { Checkbox, Facts, Field } from "../../components/controls";
+import { Dialog } from "../../components/dialog";
+import { Warnings } from "../../components/states";
+import { Name } from "../../components/text";
+import { t } from "../../i18n";
+import { count } from "../../lib/format";
+import { normalize } from "../../lib/paths";
+import type { NodeDialogProps } from "./versioned";
+
+/** The first submit is a dry run, and the second one does what that has shown. */
+export function ImportDialog({ node, onClose, onDone }: NodeDialogProps) {
+  const id = useId();
+  const [form, setForm] = useState<{ file?: File; target: string; overwrite: boolean }>({
+    target: node.path,
+    overwrite: false,
+  });
+  const [checked, setChecked] = useState<{ form: typeof form; plan: ImportResult }>();
+  const [warnings, setWarnings] = useState<string[]>();
+  const action = useAction();
+  const path = normalize(form.target);
+  const plan = checked?.form === form ? checked.plan : undefined;
+
+  const work = async () => {
+    const query = { path, overwrite: form.overwrite, dry_run: !plan };
+    const result = await call<ImportResult>("POST", "import", { query, body: form.file });
+    if (!plan) return setChecked({ form, plan: result });
+    announce(t.importing.done(result.created + result.overwritten));
+    return result.warnings.length > 0 ? setWarnings(result.warnings) : onDone(path);
+  };
+
+  if (warnings) {
+    return (
+      <Dialog key="warnings" title={t.importing.title} onClose={() => onDone(path)}>
+        <p>
+          <Name text={path} />
+        </p>
+        <Warnings warnings={warnings} />
+      </Dialog>
+    );
+  }
+  const touched = plan ? plan.created + plan.overwritten : undefined;
+  const label = touched === undefined ? t.importing.check : t.importing.submit(touched);
+  return (
+    <Dialog
+      title={t.importing.title}
+      onClose={onClose}
+      submit={{
+        label,
+        action,
+        work,
+        danger: Boolean(plan?.overwritten),
+        disabled: !form.file || touched === 0,
+      }}
+    >
+      <div class="field">
+        <label for={id}>{t.importing.file}</label>
+        <input
+          id={id}
+          type="file"
+          onChange={(event) => setForm({ ...form, file: event.currentTarget.files?.[0] })}
+        />
+        <small>{t.importing.fileHint}</small>
+      </div>
+      <Field
+        label={t.importing.target}
+        value={form.target}
+        onInput={(target) => setForm({ ...form, target })}
+        required
+        hint={t.importing.targetHint}
+      />
+      <Checkbox
+        label={t.plan.overwrite}
+        checked={form.overwrite}
+        onChange={(overwrite) => setForm({ ...form, overwrite })}
+      />
+      {plan && (
+        <>
+          <Facts
+            facts={(["created", "overwritten", "kept", "ephemerals"] as const).map((name) => [
+              t.plan[name],
+              count(plan[name]),
+            ])}
+          />
+          <Warnings warnings={plan.warnings} />
+        </>
+      )}
+    </Dialog>
+  );
+}

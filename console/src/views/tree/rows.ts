@@ -1,0 +1,68 @@
+import type { ApiError } from "../../api/http";
+import type { Child } from "../../api/types";
+import { childOf, lineage, nameOf } from "../../lib/paths";
+import type { TreeModel } from "./model";
+
+interface Common {
+  key: string;
+  level: number;
+  /** The node, or the parent whose children the row stands for. */
+  path: string;
+}
+
+export interface NodeRow extends Common {
+  kind: "node";
+  child: Child;
+  /** Undefined for a node without children. */
+  expanded: boolean | undefined;
+  position: number | undefined;
+  siblings: number | undefined;
+}
+
+export type Row =
+  | NodeRow
+  | (Common & { kind: "loading" })
+  | (Common & { kind: "error"; error: ApiError })
+  | (Common & { kind: "more"; shown: number; total: number });
+
+/** The visible rows, from top to bottom. */
+export function rowsOf(model: TreeModel, selected: string): Row[] {
+  const rows: Row[] = [];
+  const towardsSelected = lineage(selected);
+
+  const add = (path: string, child: Child, level: number, position?: number, siblings?: number) => {
+    const listing = model.listing(path)?.value;
+    const total = listing?.data?.total ?? child.children;
+    const expanded = total === 0 ? undefined : Boolean(listing);
+    rows.push({
+      kind: "node",
+      key: path,
+      path,
+      level,
+      child: { ...child, children: total },
+      expanded,
+      position,
+      siblings,
+    });
+    if (!listing || !expanded) return;
+
+    const { data, error } = listing;
+    const children = data?.children ?? [];
+    // The way to the selected node is shown also if it is on a later page, or below a node that cannot be listed.
+    const next = towardsSelected[level - 1] === path ? towardsSelected[level] : undefined;
+    const unlisted = next && (data?.next || error) && !children.some(({ name }) => name === nameOf(next));
+    if (unlisted && model.listing(next)?.value.error?.code !== "no_node") {
+      add(next, { name: nameOf(next), children: null, ephemeral: null }, level + 1);
+    }
+    for (const [index, each] of children.entries())
+      add(childOf(path, each.name), each, level + 1, index + 1, data?.total);
+
+    // No path ends in two slashes.
+    const status = { key: `${path}//`, path, level: level + 1 };
+    if (data?.next) rows.push({ ...status, kind: "more", shown: children.length, total: data.total });
+    else if (!data) rows.push(error ? { ...status, kind: "error", error } : { ...status, kind: "loading" });
+  };
+
+  add("/", { name: "/", children: null, ephemeral: false }, 1, 1, 1);
+  return rows;
+}

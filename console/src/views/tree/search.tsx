@@ -1,0 +1,109 @@
+import { useLayoutEffect, useState } from "preact/hooks";
+import type { Match, Step } from "../../api/types";
+import { useWalk } from "../../api/walk";
+import { Checkbox } from "../../components/controls";
+import { Icon } from "../../components/icon";
+import { Loaded, Placeholder, WalkProgress } from "../../components/states";
+import { Name } from "../../components/text";
+import { t } from "../../i18n";
+import { href, navigate, type Parameters } from "../../router";
+
+const SCOPES = ["both", "name", "data"] as const;
+const ENOUGH_MATCHES = 100;
+
+/** A search is in the URL: its text as `q`, what it looks at as `in`, and its subtree as `below`. */
+export function SearchForm({ parameters, selected }: { parameters: Parameters; selected: string }) {
+  const [text, setText] = useState("");
+  const [scope, setScope] = useState("both");
+  const [narrow, setNarrow] = useState(false);
+  useLayoutEffect(() => {
+    setText(parameters.q ?? "");
+    setScope(parameters.in ?? "both");
+    setNarrow(Boolean(parameters.below));
+  }, [parameters.q, parameters.in, parameters.below]);
+  const submit = (event: Event) => {
+    event.preventDefault();
+    const search = text
+      ? { q: text, in: scope === "both" ? undefined : scope, below: narrow ? selected : undefined }
+      : {};
+    navigate("tree", { path: selected, ...search });
+  };
+  return (
+    <search>
+      <form class="stack tight" onSubmit={submit}>
+        <div class="joined">
+          <input
+            type="search"
+            aria-label={t.search.title}
+            placeholder={t.search.title}
+            spellcheck={false}
+            value={text}
+            onInput={(event) => setText(event.currentTarget.value)}
+          />
+          <select
+            aria-label={t.search.scope}
+            value={scope}
+            onChange={(event) => setScope(event.currentTarget.value)}
+          >
+            {SCOPES.map((value) => (
+              <option key={value} value={value}>
+                {t.search.scopes[value]}
+              </option>
+            ))}
+          </select>
+          <button type="submit" aria-label={t.search.title}>
+            <Icon name="search" />
+          </button>
+        </div>
+        {text && selected !== "/" && (
+          <Checkbox label={t.search.narrow} checked={narrow} onChange={setNarrow} />
+        )}
+      </form>
+    </search>
+  );
+}
+
+export function SearchResults({ parameters, selected }: { parameters: Parameters; selected: string }) {
+  const query = {
+    path: parameters.below ?? "/",
+    name: parameters.in === "data" ? undefined : parameters.q,
+    data: parameters.in === "name" ? undefined : parameters.q,
+  };
+  const result = useWalk<Step & { matches: Match[] }>("search", query, {
+    enough: (steps) => steps.flatMap((step) => step.matches).length >= ENOUGH_MATCHES,
+  });
+  const matches = result.data?.steps.flatMap((step) => step.matches) ?? [];
+  return (
+    <section class="stack results" aria-label={t.search.results}>
+      <p class="row spread small">
+        <span>
+          {result.data && <>{t.search.found(matches.length)} · </>}
+          <Name text={query.path} />
+        </span>
+        <a href={href("tree", { path: selected })}>{t.search.back}</a>
+      </p>
+      <Loaded query={result}>
+        {(walk) => (
+          <>
+            {matches.length === 0 && <Placeholder icon="search" title={t.search.nothing} />}
+            <ul>
+              {matches.map(({ path, in: place, excerpt }) => (
+                <li key={path}>
+                  <a href={href("tree", { ...parameters, path })} aria-current={path === selected}>
+                    <Name text={path} />
+                    {place === "data" && excerpt && (
+                      <small>
+                        <Name text={excerpt} />
+                      </small>
+                    )}
+                  </a>
+                </li>
+              ))}
+            </ul>
+            <WalkProgress walk={walk} loading={result.loading} proceed={result.proceed} />
+          </>
+        )}
+      </Loaded>
+    </section>
+  );
+}
