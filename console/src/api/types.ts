@@ -5,12 +5,10 @@ export interface Session {
   server: number;
   standalone: boolean;
   serving: boolean;
-  version: string;
-  address: string;
   identities: string[];
   sign_in_required: boolean;
   administrator: boolean;
-  open_root: boolean;
+
   may_transfer: boolean;
   history: boolean;
 }
@@ -64,7 +62,7 @@ export interface Finding {
 
 export interface Diagnosis {
   findings: Finding[];
-  looked_at: string[];
+
   not_seen: string[];
   time: number;
 }

@@ -12,12 +12,14 @@ interface Props<Row> {
   columns: Column<Row>[];
   rows: Row[];
   rowKey: (row: Row) => string | number;
+  /** It scrolls within a limited height, so that what follows stays in reach. */
+  scrolls?: boolean;
 }
 
 /** A table, which becomes a list of labelled values at phone width. */
-export function Table<Row>({ label, columns, rows, rowKey }: Props<Row>) {
+export function Table<Row>({ label, columns, rows, rowKey, scrolls }: Props<Row>) {
   return (
-    <div class="table">
+    <div class={scrolls ? "table scrolls" : "table"}>
       <table aria-label={label}>
         <thead>
           <tr>

@@ -97,7 +97,7 @@ export const en = {
       "The history does not reach that far.",
       "Older logs have been purged. Another server may have more.",
     ),
-    too_large: pair("That is too large.", "A node holds about 1 MiB unless jute.maxbuffer is raised."),
+    too_large: pair("That is too large.", "It exceeds a limit of the server."),
     limit: pair("A limit refuses this.", "Try again later, or check the quotas and limits."),
     timeout: pair("The server took too long.", "Try again later, or with a smaller subtree."),
     incomplete: pair(
@@ -388,6 +388,8 @@ export const en = {
     leads: "Leads",
     waits: (place: number) => `Waits (${place})`,
     waiting: (number: string) => `${number} waiting`,
+    unlisted: (number: number) =>
+      `${counted(number, "entry", "entries")}, which are too many to list or cannot be read.`,
     read: "read",
     write: "write",
     who: "Who",

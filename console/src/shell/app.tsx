@@ -1,5 +1,5 @@
 import type { ComponentType } from "preact";
-import { useEffect, useErrorBoundary } from "preact/hooks";
+import { useEffect, useErrorBoundary, useMemo } from "preact/hooks";
 import { authorization } from "../api/credentials";
 import { ApiError, get } from "../api/http";
 import { type QueryResult, useQuery } from "../api/query";
@@ -38,15 +38,20 @@ export function App() {
   const current = useStore(route);
   const credentials = useStore(authorization);
   const dialogOpen = useStore(signingIn);
-  const session = useQuery(
+  const polled = useQuery(
     [credentials],
     () => get<Session>("session", {}, AbortSignal.timeout(PATIENCE_MS)),
     POLL_MS,
   );
+  // No failed poll may remove the view, which can hold typed text.
+  const known = useMemo<{ session?: Session }>(() => ({}), [credentials]);
+  known.session = polled.data ?? known.session;
+  const session = { ...polled, data: known.session };
   const title = current.view ? t.views[current.view] : t.shell.noSuchView;
   useEffect(() => {
     document.title = `${title} · Oxkeeper`;
   }, [title]);
+  useEffect(() => void scrollTo(0, 0), [current.view]);
   return (
     <>
       <button type="button" class="skip" onClick={() => document.querySelector("main")?.focus()}>

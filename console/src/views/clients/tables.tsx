@@ -48,6 +48,7 @@ export function Sessions({ sessions, parameters }: { sessions: ClientSession[]; 
   // A session that has just moved has a row on both servers.
   return (
     <Table
+      scrolls
       label={t.columns.sessions}
       columns={columns}
       rows={sessions}
@@ -87,5 +88,5 @@ export function Busiest({
       ),
     },
   ];
-  return <Table label={t.clients.busiest} columns={columns} rows={rows} rowKey={name} />;
+  return <Table scrolls label={t.clients.busiest} columns={columns} rows={rows} rowKey={name} />;
 }

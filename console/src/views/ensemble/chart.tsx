@@ -74,7 +74,9 @@ export function Chart({ measure, servers, silent, points }: Props) {
               <span class="unseen">{t.server(id)}</span>
               <span aria-hidden="true">#{id}</span>
             </span>{" "}
-            {silent.includes(id) ? t.unknown : FORMATS[measure](series[index]?.at(pointed ?? -1))}
+            <strong>
+              {silent.includes(id) ? t.unknown : FORMATS[measure](series[index]?.at(pointed ?? -1))}
+            </strong>
           </li>
         ))}
       </ul>
@@ -104,7 +106,7 @@ function options(
     cursor: { y: false, drag: { x: false, y: false } },
     hooks: { setCursor: [(plot) => onPoint(plot.cursor.idx ?? null)] },
     scales: {
-      x: { range: (_, min, max) => [Math.min(min, max - SHORTEST_SPAN_S), max] },
+      x: { range: timeSpan },
       y: { range: (_, __, max) => [0, max ? max * 1.2 : 1] },
     },
     axes: [
@@ -117,8 +119,8 @@ function options(
       },
       {
         ...axis,
-        size: 54,
-        space: 28,
+        size: 60,
+        space: 24,
         gap: 2,
         incrs: TICKS[measure],
         values: (_, ticks) => ticks.map((tick) => FORMATS[measure](tick)),
@@ -132,6 +134,12 @@ function options(
       }),
     ],
   };
+}
+
+function timeSpan(plot: uPlot): [number, number] {
+  const times = plot.data[0] ?? [];
+  const end = times[times.length - 1] ?? Date.now() / 1000;
+  return [Math.min(times[0] ?? end, end - SHORTEST_SPAN_S), end];
 }
 
 /** A value between two gaps has no line, so it gets a dot. */

@@ -40,7 +40,7 @@ export function Members({ ensemble }: { ensemble: Ensemble }) {
         <Badge tone={TONE_OF_HEALTH[healthOf(member)]}>{t.ensemble.health[healthOf(member)]}</Badge>
       ),
     },
-    known(t.columns.lag, ({ lag }) => lag),
+    known(t.columns.lag, (member) => (isServing(member) ? member.lag : null)),
     known("Zxid", ({ zxid }) => zxid),
     known(t.columns.sessions, ({ counters }) => counters?.connections),
     known(t.columns.nodes, ({ counters }) => counters?.nodes),
@@ -60,11 +60,20 @@ function Identity({ member, ensemble }: { member: Member; ensemble: Ensemble }) 
         {member.implementation === "java" && <Badge tone="accent">Java</Badge>}
       </div>
       <div class="muted small" title={member.address ?? undefined}>
-        <Name text={[hostAndPort(member.address), member.version].filter(Boolean).join(" · ")} />
+        <Name text={hostAndPort(member.address) ?? ""} />
       </div>
+      {member.version && (
+        <div class="muted small" title={member.version}>
+          <Name text={withoutCommit(member.version)} />
+        </div>
+      )}
       {member.problem && <ServerText text={member.problem} />}
     </div>
   );
+}
+
+function withoutCommit(version: string): string {
+  return version.replace(/-[0-9a-f]{7,}\b.*/, "");
 }
 
 /** The host of a `server.N` line, with its client port if the line has one. */

@@ -14,7 +14,7 @@ export function Picture({ ensemble }: { ensemble: Ensemble }) {
     return { member, x: 1.25 * ring * Math.cos(angle), y: ring * Math.sin(angle) };
   });
   const leader = placed.find(({ member }) => member.id === ensemble.leader);
-  const labels = RADIUS + 42;
+  const labels = RADIUS + 44;
   const top = -ring - (ring ? labels : RADIUS + 12);
   const bottom = Math.max(...placed.map(({ y }) => y)) + labels;
   const side = Math.max(1.25 * ring + 62, 170);
@@ -59,7 +59,7 @@ function Server({ member, x, y }: { member: Member; x: number; y: number }) {
     .filter(Boolean)
     .join(" · ");
   // Labels are on the outside of the ring, away from the lines.
-  const label = y < -1 ? -RADIUS - (details ? 26 : 11) : RADIUS + 20;
+  const label = y < -1 ? -RADIUS - (details ? 26 : 14) : RADIUS + 23;
   return (
     <g
       class={`${TONE_OF_HEALTH[healthOf(member)]} ${leads ? "leads" : ""}`}
@@ -68,7 +68,7 @@ function Server({ member, x, y }: { member: Member; x: number; y: number }) {
       {leads && <circle class="halo" r={RADIUS + 5} />}
       <circle r={RADIUS} />
       <text class="id" y="7">
-        {member.role === "standalone" ? "●" : member.id}
+        {member.role === "standalone" ? 1 : member.id}
       </text>
       <text class="role" y={label}>
         {t.ensemble.roles[member.role]}

@@ -76,14 +76,13 @@ export function Versions({ path, parameters }: { path: string; parameters: Param
               </Placeholder>
             ) : (
               <>
-                <div class="versions">
-                  <Table
-                    label={t.history.versions}
-                    columns={columns}
-                    rows={changes.toReversed()}
-                    rowKey={keyOf}
-                  />
-                </div>
+                <Table
+                  scrolls
+                  label={t.history.versions}
+                  columns={columns}
+                  rows={changes.toReversed()}
+                  rowKey={keyOf}
+                />
                 {changes.length >= SHOWN && <p class="muted small">{t.history.latest(SHOWN)}</p>}
               </>
             )

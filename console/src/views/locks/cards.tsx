@@ -1,4 +1,3 @@
-import type { ComponentChildren } from "preact";
 import type { Contender, Instance, Lock, Service } from "../../api/types";
 import { Badge } from "../../components/controls";
 import { SessionLink } from "../../components/session-link";
@@ -8,22 +7,29 @@ import { t } from "../../i18n";
 import { count, dateTime } from "../../lib/format";
 import { nameOf } from "../../lib/paths";
 
-function Group(props: {
+interface GroupProps<Row> {
   path: string;
-  summary: ComponentChildren;
-  unlisted: number;
-  children: ComponentChildren;
-}) {
+  summary: string;
+  total: number;
+  rows: Row[];
+  columns: Column<Row>[];
+  rowKey: (row: Row) => string;
+}
+
+function Group<Row>({ path, summary, total, ...table }: GroupProps<Row>) {
+  const listed = table.rows.length;
   return (
     <article class="group">
       <header class="row">
         <h3>
-          <NodeLink path={props.path} />
+          <NodeLink path={path} />
         </h3>
-        {props.summary}
+        <span class="muted small">{summary}</span>
       </header>
-      {props.children}
-      {props.unlisted > 0 && <p class="muted small">{t.andMore(count(props.unlisted))}</p>}
+      {listed > 0 && <Table scrolls label={spelledOut(path)} {...table} />}
+      {total > listed && (
+        <p class="muted small">{listed > 0 ? t.andMore(count(total - listed)) : t.locks.unlisted(total)}</p>
+      )}
     </article>
   );
 }
@@ -57,20 +63,18 @@ export function LockGroup({ lock }: { lock: Lock }) {
     { title: t.locks.token, kind: "number", cell: ({ token }) => <span class="mono">{token}</span> },
   ];
   const holders = lock.contenders.length - waiting.length;
-  const summary = (
-    <span class="muted small">
-      {t.locks.kinds[lock.kind]} · {t.locks.waiting(count(lock.total - holders))}
-    </span>
-  );
+  const kind = t.locks.kinds[lock.kind];
+  const summary =
+    lock.contenders.length > 0 ? `${kind} · ${t.locks.waiting(count(lock.total - holders))}` : kind;
   return (
-    <Group path={lock.path} summary={summary} unlisted={lock.total - lock.contenders.length}>
-      <Table
-        label={spelledOut(lock.path)}
-        columns={columns}
-        rows={lock.contenders}
-        rowKey={({ path }) => path}
-      />
-    </Group>
+    <Group
+      path={lock.path}
+      summary={summary}
+      total={lock.total}
+      columns={columns}
+      rows={lock.contenders}
+      rowKey={({ path }) => path}
+    />
   );
 }
 
@@ -93,15 +97,14 @@ export function ServiceGroup({ service }: { service: Service }) {
     { title: t.locks.registered, cell: ({ registered }) => dateTime(registered) },
     { title: t.columns.session, cell: ({ session }) => <SessionLink session={session} /> },
   ];
-  const summary = <span class="muted small">{t.locks.instances(service.total)}</span>;
   return (
-    <Group path={service.path} summary={summary} unlisted={service.total - service.instances.length}>
-      <Table
-        label={spelledOut(service.path)}
-        columns={columns}
-        rows={service.instances}
-        rowKey={({ id }) => id}
-      />
-    </Group>
+    <Group
+      path={service.path}
+      summary={t.locks.instances(service.total)}
+      total={service.total}
+      columns={columns}
+      rows={service.instances}
+      rowKey={({ id }) => id}
+    />
   );
 }

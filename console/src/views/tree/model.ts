@@ -1,7 +1,7 @@
 import { get } from "../../api/http";
 import { Resource } from "../../api/query";
 import type { Change, Child, Children } from "../../api/types";
-import { childOf, isWithin, lineage, parentOf } from "../../lib/paths";
+import { isWithin, lineage, parentOf } from "../../lib/paths";
 import { Store } from "../../lib/store";
 
 export const PAGE = 200;
@@ -58,9 +58,9 @@ export class TreeModel extends Store<number> {
   expand(path: string): void {
     if (this.#expanded.has(path)) return;
     const listing = new Listing(path);
-    listing.subscribe(() => this.#changed(path));
+    listing.subscribe(() => this.#changed());
     this.#expanded.set(path, { listing, stop: listing.start() });
-    this.#changed(path);
+    this.#changed();
   }
 
   /** Its descendants are collapsed too, so that nothing hidden is kept current. */
@@ -70,10 +70,15 @@ export class TreeModel extends Store<number> {
       stop();
       this.#expanded.delete(other);
     }
-    this.set(this.value + 1);
+    this.#changed();
   }
 
+  /** Expands a node and its ancestors. Leaves and deleted nodes that were visited before are no longer kept current. */
   reveal(path: string): void {
+    for (const [other, { listing }] of this.#expanded) {
+      const { data, error } = listing.value;
+      if (!isWithin(path, other) && (data?.total === 0 || error?.code === "no_node")) this.collapse(other);
+    }
     for (const ancestor of lineage(path)) this.expand(ancestor);
   }
 
@@ -87,18 +92,7 @@ export class TreeModel extends Store<number> {
     for (const path of new Set(paths)) this.listing(path)?.reload();
   }
 
-  #changed(path: string): void {
-    const { data } = this.listing(path)?.value ?? {};
-    if (data && !data.next) this.#collapseMissing(path, data.children);
+  #changed(): void {
     this.set(this.value + 1);
-  }
-
-  /** Otherwise every node that was ever expanded and deleted would still be refreshed. */
-  #collapseMissing(path: string, children: Child[]): void {
-    const present = new Set(children.map(({ name }) => childOf(path, name)));
-    for (const other of this.expanded) {
-      const gone = this.listing(other)?.value.error?.code === "no_node";
-      if (gone && other !== path && parentOf(other) === path && !present.has(other)) this.collapse(other);
-    }
   }
 }

@@ -44,6 +44,7 @@ export function Tree({ model, selected, onSelect }: Props) {
       setFocused(rows[indexOf(row.key) - 1]?.key ?? row.path);
       return;
     }
+    if (row.kind === "error") model.refresh([row.path]);
     if (row.kind !== "node") return;
     setFocused(row.key);
     model.expand(row.path);

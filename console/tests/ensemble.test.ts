@@ -1,0 +1,103 @@
+import type { Page } from "@playwright/test";
+import { button, card, confirm, expect, row, test } from "./support/fixtures";
+
+function member(page: Page, id: number) {
+  return row(page.getByRole("table", { name: "Servers" }), `Server ${id}`);
+}
+
+function legend(page: Page, measure: string, id: number) {
+  return page
+    .getByRole("figure", { name: measure })
+    .getByRole("listitem")
+    .nth(id - 1);
+}
+
+test("shows roles, charts and findings, and transfers the leader", async ({ page, launch }) => {
+  const cluster = await launch();
+  const leader = await cluster.leader();
+  await page.goto(`http://${cluster.server(1).admin}/`);
+  await expect(page.getByRole("heading", { name: "Healthy 3 of 3 servers serving" })).toBeVisible();
+  await expect(page.getByRole("img", { name: `Server ${leader.id}: Leader` })).toBeVisible();
+  await expect(member(page, 2).locator('[data-title="Lag"]')).toHaveText("0");
+  await expect(card(page, "Doctor's findings")).toContainText("one-host");
+
+  for (const measure of [
+    "Requests per second",
+    "Average latency",
+    "Average sync time",
+    "Sessions",
+    "Memory",
+  ]) {
+    await expect(async () => {
+      await cluster.api("PUT", "node", { path: "/" }, { data: measure, version: -1 });
+      expect(await legend(page, measure, 1).textContent()).toMatch(/#1 \d/);
+    }).toPass({ timeout: 30_000, intervals: [200] });
+  }
+
+  const successor = leader.id === 2 ? 3 : 2;
+  await button(page, "Transfer the leader").click();
+  await page.getByLabel("New leader").selectOption(String(successor));
+  // A leader gives the transfer up if its successor stalls for a second, as it can on a busy machine.
+  const dialog = page.getByRole("dialog");
+  await expect(async () => {
+    if (await dialog.isVisible()) await button(dialog, "Transfer").click({ timeout: 2000 });
+    await expect(dialog).toHaveCount(0, { timeout: 5000 });
+  }).toPass({ timeout: 60_000 });
+  await expect(member(page, successor)).toContainText("Leader");
+  const [host = "", port = ""] = cluster.server(successor).client.split(":");
+  expect(await cluster.run(["4lw", host, port, "srvr"])).toContain("Mode: leader");
+});
+
+test("carries on through a killed leader, a lost quorum and the death of its own server", async ({
+  page,
+  launch,
+}) => {
+  const cluster = await launch();
+  await cluster.create("/app", "one");
+  const leader = await cluster.leader();
+  const [own, other] = cluster.servers.filter((server) => server !== leader);
+  if (!own || !other) throw new Error("there are no two followers");
+  const view = (name: string) => page.getByRole("navigation", { name: "Views" }).getByRole("link", { name });
+
+  // The leader dies while a value is being edited.
+  await page.goto(cluster.url("tree", { path: "/app" }, own));
+  await button(page, "Edit").click();
+  await page.getByRole("dialog").getByLabel("Value").fill("two");
+  await cluster.kill(leader);
+  await expect(() =>
+    cluster.api("POST", "node", { path: "/elsewhere/n" }, { mode: "sequential", parents: true }),
+  ).toPass({ timeout: 30_000 });
+  await expect(page.locator('[aria-label="elsewhere"]')).toBeAttached();
+  await confirm(page, "Save");
+  await expect(page.getByTestId("value")).toHaveText("two");
+
+  await view("Ensemble").click();
+  await expect(page.getByRole("heading", { name: "Degraded 2 of 3 servers serving" })).toBeVisible();
+  await expect(member(page, leader.id)).toContainText("Unreachable");
+
+  await cluster.kill(other);
+  await expect(page.getByRole("alert")).toContainText("No quorum.");
+  await expect(page.getByRole("heading", { name: "No leader" })).toBeVisible();
+  await view("History").click();
+  await expect(card(page, "Changes")).toContainText("No quorum.");
+
+  await cluster.kill(own);
+  await expect(page.getByRole("alert")).toContainText("The server does not answer.");
+  cluster.start(own);
+  cluster.start(other);
+  await expect(row(page, "value set")).toContainText("/app");
+  await expect(page.getByRole("alert")).toHaveCount(0);
+});
+
+test("marks what is unknown of a Java member", async ({ page, launch }) => {
+  const cluster = await launch();
+  await cluster.kill(cluster.server(3));
+  cluster.startJava(cluster.server(3));
+  await page.goto(cluster.url("ensemble"));
+  await expect(member(page, 3)).toContainText(/Java.*Follower/, { timeout: 120_000 });
+  await expect(member(page, 3).locator('[data-title="Memory"]')).toHaveText("unknown");
+  await expect(legend(page, "Average sync time", 3)).toContainText("unknown");
+  await expect(member(page, 2).locator('[data-title="Memory"]')).toHaveText(/iB$/);
+  await page.goto(cluster.url("clients"));
+  await expect(page.getByText("The clients of server 3 are unknown")).toBeVisible();
+});
