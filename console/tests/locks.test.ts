@@ -3,7 +3,7 @@ import { card, expect, row, test } from "./support/fixtures";
 test("shows who holds and waits, who leads, and the registered instances", async ({ page, cluster }) => {
   await cluster.create("/recipes");
   await page.goto(cluster.url("locks", { path: "/recipes" }));
-  await expect(page.getByText("No lock is held")).toBeVisible();
+  await expect(page.getByText("No held lock was found")).toBeVisible();
 
   const forever = ["--", "sleep", "600"];
   const first = cluster.background("elect", "--id", "first", "/recipes/vote", ...forever);

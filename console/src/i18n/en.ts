@@ -187,7 +187,7 @@ export const en = {
       latency: "Average latency",
       sync: "Average sync time",
       sessions: "Sessions",
-      memory: "Memory",
+      memory: "Memory for data and clients",
     },
     collecting: "Collecting…",
     nothingMeasured: "Nothing to measure in this period",
@@ -379,9 +379,9 @@ export const en = {
   },
   locks: {
     sections: {
-      locks: pair("Locks", "No lock is held"),
-      elections: pair("Elections", "No election has a candidate"),
-      services: pair("Services", "No instance is registered"),
+      locks: pair("Locks", "No held lock was found"),
+      elections: pair("Elections", "No election was found"),
+      services: pair("Services", "No registered instance was found"),
     },
     kinds: { lock: "Lock", "read-write": "Read-write lock", semaphore: "Semaphore", election: "Election" },
     holds: "Holds",

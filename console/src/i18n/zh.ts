@@ -141,7 +141,7 @@ export const zh: Messages = {
       latency: "平均延迟",
       sync: "平均刷盘耗时",
       sessions: "会话数",
-      memory: "内存",
+      memory: "数据与客户端占用的内存",
     },
     collecting: "正在采集…",
     nothingMeasured: "此时段内没有可测量的数据",
@@ -324,9 +324,9 @@ export const zh: Messages = {
   },
   locks: {
     sections: {
-      locks: ["锁", "没有被持有的锁"],
-      elections: ["选举", "没有进行中的选举"],
-      services: ["服务", "没有已注册的实例"],
+      locks: ["锁", "未发现被持有的锁"],
+      elections: ["选举", "未发现选举"],
+      services: ["服务", "未发现已注册的实例"],
     },
     kinds: { lock: "互斥锁", "read-write": "读写锁", semaphore: "信号量", election: "选举" },
     holds: "持有",

@@ -115,7 +115,7 @@ function options(
         size: 24,
         space: 70,
         grid: { show: false },
-        values: (_, ticks) => ticks.map((tick) => timeOfDay(tick * 1000)),
+        values: timeLabels,
       },
       {
         ...axis,
@@ -134,6 +134,12 @@ function options(
       }),
     ],
   };
+}
+
+/** A label at the right edge would be cut off. */
+function timeLabels(plot: uPlot, ticks: number[]): string[] {
+  const end = plot.valToPos(plot.scales.x?.max ?? 0, "x");
+  return ticks.map((tick) => (end - plot.valToPos(tick, "x") < 20 ? "" : timeOfDay(tick * 1000)));
 }
 
 function timeSpan(plot: uPlot): [number, number] {

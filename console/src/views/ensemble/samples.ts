@@ -1,6 +1,6 @@
 import type { Counter, Ensemble } from "../../api/types";
 
-export const WINDOW_MS = 5 * 60_000;
+const WINDOW_MS = 5 * 60_000;
 /** Answers further apart are from before and after a pause, and are not connected. */
 const MAX_GAP_MS = 15_000;
 
@@ -14,8 +14,10 @@ export interface Sample {
 }
 
 /** Turns the counters of successive answers into the points of the charts. */
-export class Samples {
+class Samples {
   points: Sample[] = [];
+  /** The transactions a second between the last two answers, if there was one leader in both. */
+  transactionRate: number | undefined;
   #previous: Ensemble | undefined;
 
   add(answer: Ensemble): void {
@@ -24,10 +26,22 @@ export class Samples {
     this.#previous = answer;
     const points = this.points.filter(({ time }) => time >= answer.time - WINDOW_MS && time < answer.time);
     const continuous = last && answer.time > last.time && answer.time - last.time <= MAX_GAP_MS;
+    this.transactionRate = continuous ? transactionRate(last, answer) : undefined;
     const end = points.at(-1);
     if (end && !continuous) points.push({ time: end.time + 1, figures: new Map() });
     this.points = [...points, sampleOf(answer, continuous ? last : undefined)];
   }
+}
+
+/** It outlives the view, so that the charts keep their past during a look at another one. */
+export const samples = new Samples();
+
+function transactionRate(earlier: Ensemble, later: Ensemble): number | undefined {
+  const [from, to] = [earlier, later].map(
+    ({ members }) => members.find(({ id }) => id === later.leader)?.zxid,
+  );
+  if (!from || !to || earlier.leader !== later.leader) return undefined;
+  return (1000 * Number(BigInt(to) - BigInt(from))) / (later.time - earlier.time);
 }
 
 function sampleOf(answer: Ensemble, previous: Ensemble | undefined): Sample {

@@ -11,7 +11,7 @@ import { Doctor } from "./doctor";
 import { healthOf, isServing } from "./health";
 import { Members } from "./members";
 import { Picture } from "./picture";
-import { MEASURES, type Measure, Samples } from "./samples";
+import { MEASURES, type Measure, samples } from "./samples";
 import { TransferDialog } from "./transfer";
 
 const POLL_MS = 2000;
@@ -24,9 +24,6 @@ const SOURCES: Record<Measure, Counter> = {
   sessions: "connections",
   memory: "memory_bytes",
 };
-
-/** It outlives the view, so that the charts keep their past during a look at another one. */
-const samples = new Samples();
 
 async function load(signal: AbortSignal): Promise<Ensemble> {
   const ensemble = await get<Ensemble>("ensemble", {}, signal);

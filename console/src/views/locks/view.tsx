@@ -42,6 +42,8 @@ export function LocksView({ parameters }: { parameters: Parameters }) {
           const services = walk.steps.flatMap((step) => step.services);
           return (
             <>
+              <WalkProgress walk={walk} loading={result.loading} proceed={result.proceed} />
+              {interval(walk) === undefined && <p class="muted small">{t.locks.notLive}</p>}
               <Section
                 kind="locks"
                 command="oxkeeper lock /locks/report -- COMMAND"
@@ -57,8 +59,6 @@ export function LocksView({ parameters }: { parameters: Parameters }) {
                 command="oxkeeper register --address 10.0.0.5:8080 web"
                 groups={services.map((service) => <ServiceGroup key={service.path} service={service} />)}
               />
-              <WalkProgress walk={walk} loading={result.loading} proceed={result.proceed} />
-              {interval(walk) === undefined && <p class="muted small">{t.locks.notLive}</p>}
             </>
           );
         }}

@@ -1,7 +1,7 @@
 import { get } from "../../api/http";
 import { Resource } from "../../api/query";
 import type { Change, Child, Children } from "../../api/types";
-import { isWithin, lineage, parentOf } from "../../lib/paths";
+import { isWithin, lineage, nameOf, parentOf } from "../../lib/paths";
 import { Store } from "../../lib/store";
 
 export const PAGE = 200;
@@ -79,7 +79,13 @@ export class TreeModel extends Store<number> {
       const { data, error } = listing.value;
       if (!isWithin(path, other) && (data?.total === 0 || error?.code === "no_node")) this.collapse(other);
     }
-    for (const ancestor of lineage(path)) this.expand(ancestor);
+    for (const ancestor of lineage(path)) {
+      // The node may be newer than the list of its siblings.
+      const siblings = this.listing(parentOf(ancestor))?.value.data;
+      const listed = siblings?.children.some(({ name }) => name === nameOf(ancestor));
+      if (ancestor !== "/" && siblings && !siblings.next && !listed) this.refresh([parentOf(ancestor)]);
+      this.expand(ancestor);
+    }
   }
 
   /** The expanded nodes whose rows a change affects. A grandparent's rows have the number of children. */
