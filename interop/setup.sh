@@ -2,9 +2,9 @@
 # Prepares the real peers that the interop tests talk to, through the ordinary clients (mvn, pip,
 # apt-get, micromamba). Safe to run again: what is already there is kept, so a second run takes a moment.
 #
-#   interop/setup.sh [java] [kazoo] [ccli] [apache] [kerberos] [hosts] [s3] [prometheus] [curator] [windows]
+#   interop/setup.sh [java] [kazoo] [ccli] [apache] [kerberos] [hosts] [s3] [prometheus] [chromium] [curator] [windows]
 #
-# No argument: the first eight.
+# No argument: the first nine.
 #
 #   java   Apache ZooKeeper 3.9.5, its server and zkCli, with the libraries they run with
 #   kazoo  a Python environment with kazoo and its test tools, and kazoo's source release
@@ -14,6 +14,7 @@
 #   hosts  ip and strace, which stage other hosts and file systems
 #   s3     SeaweedFS, the S3 server that backups are tested against
 #   prometheus  Prometheus and promtool
+#   chromium  the browser that the web console is tested in
 #   curator  Apache Curator's own tests, and what makes them run against another server
 #   windows  what builds programs for Windows, and Wine, which runs them
 #
@@ -271,6 +272,12 @@ download_prometheus() {
   ) >>"$log" 2>&1
 }
 
+setup_chromium() {
+  have chromium || apt_install chromium ||
+    { miss chromium "no chromium command; install Chromium or set OXKEEPER_CHROMIUM"; return; }
+  echo "chromium $(chromium --version)"
+}
+
 setup_windows() {
   { have wine && have x86_64-w64-mingw32-gcc; } || apt_install gcc-mingw-w64-x86-64-posix wine wine64 ||
     { miss windows "no wine or no x86_64-w64-mingw32-gcc command; install Wine and MinGW"; return; }
@@ -281,12 +288,12 @@ setup_windows() {
 }
 
 : >"$log"
-[ $# -gt 0 ] || set -- java kazoo ccli apache kerberos hosts s3 prometheus
+[ $# -gt 0 ] || set -- java kazoo ccli apache kerberos hosts s3 prometheus chromium
 for peer in "$@"; do
   case $peer in
-    java | kazoo | ccli | apache | curator | kerberos | hosts | s3 | prometheus | windows) "setup_$peer" ;;
+    java | kazoo | ccli | apache | curator | kerberos | hosts | s3 | prometheus | chromium | windows) "setup_$peer" ;;
     *)
-      echo "setup: unknown peer '$peer'; known are java, kazoo, ccli, apache, curator, kerberos, hosts, s3, prometheus and windows" >&2
+      echo "setup: unknown peer '$peer'; known are java, kazoo, ccli, apache, curator, kerberos, hosts, s3, prometheus, chromium and windows" >&2
       exit 2
       ;;
   esac

@@ -218,6 +218,7 @@ fn assemble(root: &Path, binary: &Path, folder: &Path, system: &System) -> Resul
     }
     copy_files(&root.join("conf"), &folder.join("conf"), "cfg")?;
     copy_files(&root.join("docs"), &folder.join("docs"), "md")?;
+    copy_files(&root.join("docs"), &folder.join("docs"), "png")?;
     for name in TOP_FILES {
         copy(&root.join(name), &folder.join(name))?;
     }

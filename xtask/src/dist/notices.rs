@@ -14,6 +14,9 @@ The program oxkeeper contains the packages below. Each is named with its licence
 that it comes with. Oxkeeper's own licence is in the file LICENSE.
 ";
 
+/// The notices of the libraries in the console's assets, which `console/build.js` writes.
+const CONSOLE_NOTICES: &str = "crates/server/assets/console/LICENSES.txt";
+
 #[derive(Debug, Deserialize)]
 struct Metadata {
     packages: Vec<Package>,
@@ -46,7 +49,9 @@ pub fn text(root: &Path, target: Option<&str>) -> Result<String> {
             let _ = write!(out, "\n{}\n", String::from_utf8_lossy(&bytes).trim_end());
         }
     }
-    Ok(out)
+    let console = fs::read_to_string(root.join(CONSOLE_NOTICES))
+        .with_context(|| format!("cannot read {CONSOLE_NOTICES}"))?;
+    Ok(out + &console)
 }
 
 /// Every package of the lock file, by `name version`.

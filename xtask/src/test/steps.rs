@@ -93,6 +93,7 @@ const TESTS: &[Step] = &[
         .long("interop/history/run.sh --full"),
     servers("dashboard and alert rules", "interop/monitoring/run.sh"),
     servers("ClickHouse", "interop/clickhouse/run.sh"),
+    servers("web console", "interop/console/run.sh"),
     servers("C client", "interop/ccli/run.sh ox"),
     servers("Kerberos", "interop/kerberos/run.sh ox --quiet"),
     // Three servers run all of these tests, too.

@@ -69,6 +69,7 @@ fn fill(data: &Path, distribution: &Path, sources: &Path) -> Result<()> {
     copy(&sources.join("zookeeper-env.sh"), &data.join(CONF).join("zookeeper-env.sh"))?;
     configure(distribution, &data.join(CONF).join("zoo.cfg"))?;
     copy_files(&distribution.join("docs"), &data.join(DOCS).join("docs"), "md")?;
+    copy_files(&distribution.join("docs"), &data.join(DOCS).join("docs"), "png")?;
     copy(&distribution.join("LICENSE"), &data.join(DOCS).join("copyright"))?;
     for name in ["README.md", "CHANGELOG.md", "THIRD-PARTY.txt"] {
         copy(&distribution.join(name), &data.join(DOCS).join(name))?;
