@@ -45,25 +45,19 @@ impl Change {
             output.result(numbered.join("\n"), &json!({ "changed": false, "steps": steps }))?;
             return Err(Failure::new("nothing was changed, because reconfigEnabled is false"));
         }
-        let (list, is_changed) = self.take_steps(ensemble, output).await?;
-        let voters: Vec<i64> = list.members.iter().filter(|it| it.voter).map(|it| it.id).collect();
-        let summary = if is_changed { "Done" } else { "Nothing to do" };
-        let mut text = format!("{summary}. The voters are {}", join(voters.iter()));
-        if let Some(id) = self.leaving.filter(|id| is_changed && list.member(*id).is_none()) {
-            text += &format!(". Server {id} can be stopped");
-        }
-        let result = json!({ "changed": is_changed, "voters": voters, "members": list.members });
-        output.result(text, &result)?;
-        Ok(0)
+        let (list, is_changed) = self.take_steps(ensemble, output, true).await?;
+        print_summary(&list, is_changed, self.leaving, output)
     }
 
-    /// The final list, and whether it took a step to get there.
-    async fn take_steps(
+    /// The final list, and whether it took a step to get there. With `explains_start` it prints
+    /// how to start a new server.
+    pub async fn take_steps(
         &self,
         ensemble: &mut Ensemble,
         output: Output,
+        mut explains_start: bool,
     ) -> Result<(List, bool), Failure> {
-        let (mut is_changed, mut is_unlisted, mut has_instructed) = (false, false, false);
+        let (mut is_changed, mut is_unlisted) = (false, false);
         let mut has_tried_transfer = false;
         loop {
             let list = ensemble.list().await?;
@@ -90,9 +84,9 @@ impl Change {
                     ensemble.reconfig(&list, new.map(|new| new.line(false)), None).await?;
                 }
                 Step::Wait(progress) => {
-                    if let Some(new) = new.filter(|new| {
-                        is_absent(new) && !std::mem::replace(&mut has_instructed, true)
-                    }) {
+                    if let Some(new) =
+                        new.filter(|new| is_absent(new) && std::mem::take(&mut explains_start))
+                    {
                         instructions::print_start(new, &list, output)?;
                     }
                     ensemble.wait(&progress).await?;
@@ -181,6 +175,23 @@ impl Change {
             _ => Step::Wait(format!("waiting for server {id} to start")),
         })
     }
+}
+
+pub(super) fn print_summary(
+    list: &List,
+    is_changed: bool,
+    left: Option<i64>,
+    output: Output,
+) -> Outcome {
+    let voters: Vec<i64> = list.members.iter().filter(|it| it.voter).map(|it| it.id).collect();
+    let summary = if is_changed { "Done" } else { "Nothing to do" };
+    let mut text = format!("{summary}. The voters are {}", join(voters.iter()));
+    if let Some(id) = left.filter(|id| is_changed && list.member(*id).is_none()) {
+        text += &format!(". Server {id} can be stopped");
+    }
+    let result = json!({ "changed": is_changed, "voters": voters, "members": list.members });
+    output.result(text, &result)?;
+    Ok(0)
 }
 
 /// Whether these voters and `new` running ones have a quorum.

@@ -2,10 +2,10 @@
 
 use std::time::{Duration, Instant};
 
-use admin_client::{AdminArgs, AdminClient, Error, Method};
+use admin_client::{AdminArgs, AdminClient, Error, Method, Url};
 use serde_json::Value;
 
-use super::list::List;
+use super::list::{List, Member};
 use crate::failure::{Failure, exit_code};
 use crate::output::Output;
 
@@ -16,6 +16,8 @@ const PROGRESS_INTERVAL: Duration = Duration::from_secs(10);
 
 pub(super) struct Ensemble {
     client: AdminClient,
+    /// In the order in which they are asked.
+    servers: Vec<Url>,
     output: Output,
     began: Instant,
     timeout: Duration,
@@ -28,18 +30,57 @@ impl Ensemble {
         // Without credentials the caller's address is its identity, as on the client port.
         args.auth = args.auth.filter(|auth| !auth.is_empty()).or_else(|| Some("ip".to_owned()));
         let client = args.open().map_err(|error| failure(&error))?;
-        let began = Instant::now();
-        Ok(Ensemble { client, output, began, timeout, failing_since: None, last_note: None })
+        let (servers, began) = (client.urls().to_vec(), Instant::now());
+        Ok(Ensemble {
+            client,
+            servers,
+            output,
+            began,
+            timeout,
+            failing_since: None,
+            last_note: None,
+        })
     }
 
     pub async fn list(&self) -> Result<List, Failure> {
-        self.client.get_json("/members", &[]).await.map_err(|error| failure(&error))
+        let mut last = Failure::new("--admin needs a URL");
+        for server in &self.servers {
+            match list_of(&self.client, server).await {
+                Err(error) if error.is_transient() => last = failure(&error),
+                result => return result.map_err(|error| failure(&error)),
+            }
+        }
+        Err(last)
+    }
+
+    /// Asks all servers. The one with the newest list is asked first from then on.
+    pub async fn newest_list(&mut self) -> Result<List, Failure> {
+        let ask = |server: &Url| {
+            let (client, server) = (self.client.clone(), server.clone());
+            tokio::spawn(async move { list_of(&client, &server).await })
+        };
+        let asking: Vec<_> = self.servers.iter().map(ask).collect();
+        let (mut lists, mut last) = (Vec::new(), Failure::new("no server has answered"));
+        for (at, answer) in asking.into_iter().enumerate() {
+            match answer.await {
+                Ok(Ok(list)) => lists.push((at, list)),
+                Ok(Err(error)) => last = failure(&error),
+                Err(_) => {}
+            }
+        }
+        let rank = |list: &List| {
+            let is_serving = list.member(list.server).is_some_and(Member::is_up);
+            (list.version(), list.leader.is_some(), is_serving)
+        };
+        let (at, list) = lists.into_iter().max_by_key(|(_, list)| rank(list)).ok_or(last)?;
+        self.servers.swap(0, at);
+        Ok(list)
     }
 
     /// Asks the first server that is available.
     async fn post(&self, route: &str, query: &[(&str, String)]) -> Result<Value, Error> {
         let mut result = Ok(Value::Null);
-        for server in self.client.urls() {
+        for server in &self.servers {
             let request = self.client.request(Method::POST, server, route).query(query);
             result = match AdminClient::send(server, request).await {
                 Ok(response) => admin_client::json(response).await,
@@ -121,6 +162,11 @@ impl Ensemble {
         tokio::time::sleep(POLL_INTERVAL).await;
         Ok(())
     }
+}
+
+async fn list_of(client: &AdminClient, server: &Url) -> Result<List, Error> {
+    let request = client.request(Method::GET, server, "/members");
+    admin_client::json(AdminClient::send(server, request).await?).await
 }
 
 fn failure(error: &Error) -> Failure {

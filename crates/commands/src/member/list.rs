@@ -34,6 +34,10 @@ pub(super) struct Member {
 }
 
 impl List {
+    pub fn version(&self) -> u64 {
+        u64::from_str_radix(self.config_version.trim_start_matches("0x"), 16).unwrap_or(0)
+    }
+
     pub fn member(&self, id: i64) -> Option<&Member> {
         self.members.iter().find(|member| member.id == id)
     }

@@ -1,5 +1,6 @@
 //! `oxkeeper member`: lists and changes the servers of an ensemble through one admin port.
 
+mod apply;
 mod change;
 mod ensemble;
 mod instructions;
@@ -12,6 +13,7 @@ use admin_client::AdminArgs;
 use clap::Subcommand;
 use serde_json::json;
 
+use self::apply::Apply;
 use self::change::Change;
 use self::ensemble::Ensemble;
 use self::new_server::NewServer;
@@ -25,6 +27,7 @@ Examples:
   oxkeeper member add 'server.4=zk4:2888:3888;2181' --auth digest:super:secret
   oxkeeper member replace 3 'server.4=zk4:2888:3888;2181' --auth digest:super:secret
   oxkeeper member remove 4 --admin http://zk1:8080 --auth digest:super:secret
+  oxkeeper member apply server.1=zk1 server.2=zk2 server.5=zk5 --auth digest:super:secret
 
 An interrupted command can be run again.";
 
@@ -74,6 +77,9 @@ enum Action {
         #[arg(required = true, num_args = 1..=2)]
         server: Vec<String>,
     },
+    /// Add and remove servers, one at a time, until the list is this one
+    #[command(after_help = EXAMPLES)]
+    Apply(Apply),
     /// Make another server the leader, without an election
     #[command(after_help = EXAMPLES)]
     TransferLeader {
@@ -96,14 +102,15 @@ impl Args {
                 output.result(text, &json!({ "leader": leader, "previous": previous }))?;
                 return Ok(0);
             }
+            Action::Apply(apply) => return apply.run(&mut ensemble, output).await,
             Action::Remove { id } => Change { joining: None, leaving: Some(id) },
             Action::Add { server, observer } => {
-                let mut new = NewServer::parse(&server, &ensemble.list().await?)?;
+                let mut new = NewServer::parse(&server, &ensemble.list().await?.members)?;
                 new.stays_observer |= observer;
                 Change { joining: Some(new), leaving: None }
             }
             Action::Replace { id, server } => {
-                let new = NewServer::parse(&server, &ensemble.list().await?)?;
+                let new = NewServer::parse(&server, &ensemble.list().await?.members)?;
                 Change { joining: Some(new), leaving: Some(id) }
             }
         };

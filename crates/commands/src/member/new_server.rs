@@ -1,9 +1,9 @@
 //! The server that a command line describes.
 
-use super::list::List;
+use super::list::Member;
 use crate::failure::Failure;
 
-#[derive(Debug, PartialEq, Eq)]
+#[derive(Debug, Clone, PartialEq, Eq)]
 pub(super) struct NewServer {
     pub id: i64,
     /// Host, quorum port and election port.
@@ -15,7 +15,7 @@ pub(super) struct NewServer {
 
 impl NewServer {
     /// Without an id it is the server with that address, or else the next id.
-    pub fn parse(words: &[String], list: &List) -> Result<Self, Failure> {
+    pub fn parse(words: &[String], listed: &[Member]) -> Result<Self, Failure> {
         let text = words.iter().map(|word| word.trim()).collect::<Vec<_>>().join("=");
         let invalid = || {
             let form = "'server.4=host:2888:3888;2181', in quotes because of the semicolon";
@@ -45,8 +45,8 @@ impl NewServer {
         if !is_valid || !client.rsplit(':').next().is_some_and(is_port) || line.contains(is_odd) {
             return Err(invalid());
         }
-        let same = list.members.iter().find(|member| member.peer_address() == peer_address);
-        let next = list.members.iter().map(|member| member.id + 1).max().unwrap_or(1);
+        let same = listed.iter().find(|member| member.peer_address() == peer_address);
+        let next = listed.iter().map(|member| member.id + 1).max().unwrap_or(1);
         let id = id.or(same.map(|member| member.id)).unwrap_or(next);
         if !(1..=255).contains(&id) {
             return Err(Failure::new(format!("the id {id} must be from 1 to 255")));
