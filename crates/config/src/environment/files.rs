@@ -66,15 +66,24 @@ pub(super) fn write_config(
 }
 
 /// The list that reconfigurations have left wins, unless this server is not in it: then it needs
-/// the variables to find the ensemble and join again.
+/// the variables to find the ensemble and join again. With `oxkeeper.bootstrapNeedsAllVoters` it
+/// keeps the voters and the version instead, so that removed servers cannot elect one of their own.
 fn keep_dynamic_list(path: &Path, entries: &mut Entries, id: i64) -> Result<(), Error> {
     let Some(named) = value_in(path, "dynamicConfigFile") else { return Ok(()) };
     // The volume may have been mounted elsewhere before.
     let list_path = path.with_file_name(Path::new(&named).file_name().unwrap_or_default());
     let unreadable = |source| Error::Unreadable { path: list_path.display().to_string(), source };
-    let list = read_members(&fs::read(&list_path).map_err(unreadable)?)?;
-    let Some(own) = list.members.get(&ServerId(id)) else { return Ok(()) };
+    let stored = fs::read(&list_path).map_err(unreadable)?;
+    let mut list = read_members(&stored)?;
     let own_line = entries.get(&format!("server.{id}")).unwrap_or_default().to_owned();
+    let rejoins_as_observer = entries.is_true("oxkeeper.bootstrapNeedsAllVoters");
+    if rejoins_as_observer && !own_line.is_empty() && !list.members.contains_key(&ServerId(id)) {
+        let extended =
+            format!("{}\nserver.{id}={}\n", text::decode(&stored), as_observer(&own_line));
+        list = read_members(extended.as_bytes())?;
+        write(&list_path, &extended, false)?;
+    }
+    let Some(own) = list.members.get(&ServerId(id)) else { return Ok(()) };
     let is_moved = |key: &str| {
         is_member_key(key) || key == "peerType" || own.client.is_some() && key == "clientPort"
     };
@@ -84,6 +93,12 @@ fn keep_dynamic_list(path: &Path, entries: &mut Entries, id: i64) -> Result<(), 
     }
     entries.set("dynamicConfigFile", list_path.display());
     Ok(())
+}
+
+fn as_observer(line: &str) -> String {
+    let (peer, client) = line.split_at(line.find(';').unwrap_or(line.len()));
+    let peer = peer.trim_end_matches(":participant").trim_end_matches(":observer");
+    format!("{peer}:observer{client}")
 }
 
 /// Replaces a file atomically: it may name the only copy of the server list.

@@ -15,6 +15,15 @@ pub(super) enum Image {
 
 const ALL: [Image; 3] = [Image::Official, Image::Bitnami, Image::Confluent];
 
+/// The mount point in a line of `mountinfo`, unless it is one of the anonymous volumes that the
+/// engine creates for our own image.
+fn chosen_mount_point(line: &str) -> Option<&str> {
+    let mut fields = line.split(' ').skip(3);
+    let volume = fields.next()?.strip_suffix("/_data").and_then(|path| path.rsplit('/').next());
+    let is_random = |name: &str| name.len() == 64 && name.bytes().all(|it| it.is_ascii_hexdigit());
+    fields.next().filter(|_| !volume.is_some_and(is_random))
+}
+
 impl Image {
     /// Data and volumes count before variables: compose files often mix the variables of several
     /// images, and a wrong guess would start with an empty tree.
@@ -23,9 +32,9 @@ impl Image {
         if variables.has("ZOO_DATA_DIR") {
             return named;
         }
-        let mounts = fs::read_to_string(root.join("proc/self/mounts")).unwrap_or_default();
+        let mounts = fs::read_to_string(root.join("proc/self/mountinfo")).unwrap_or_default();
         let is_mounted = |image: &Image| {
-            let points = mounts.lines().filter_map(|line| line.split(' ').nth(1));
+            let points = mounts.lines().filter_map(chosen_mount_point);
             let dir = image.data_dir(Path::new("/"));
             points.filter(|point| point.starts_with(image.volume())).any(|it| dir.starts_with(it))
         };

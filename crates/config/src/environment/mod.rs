@@ -4,6 +4,7 @@
 //! The variables become a `zoo.cfg` in the data directory, so that a reconfiguration, which
 //! rewrites that file, is kept on the same volume as the data.
 
+mod administrator;
 mod files;
 mod image;
 mod security;
@@ -62,12 +63,14 @@ pub fn prepare(variables: &Variables, host_name: &str, root: &Path) -> Result<Pr
         warnings.push(format!("{} holds the id {stored_id}, which wins over {id}", path.display()));
     }
     options.extend(entries.take_log_level());
+    options.extend(administrator::options(variables, &entries)?);
     let file = match mounted {
         Some(file) => {
             warnings.push(format!("{} wins over the settings in the environment", file.display()));
             file
         }
         None => {
+            warnings.extend(administrator::warning(variables, &entries));
             servers::add_to(&mut entries, list, image, stored_id, host_name);
             options.extend(entries.take_secrets());
             options.extend(jaas.map(|text| files::write_jaas(&data_dir, &text)).transpose()?);

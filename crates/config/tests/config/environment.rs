@@ -17,7 +17,8 @@ fn start(root: &Server, variables: &[(&str, &str)]) -> Result<(Config, Vec<Strin
     let prepared = prepared.map_err(|error| error.to_string())?;
     let properties = SystemProperties::new(None, None, prepared.options.iter().map(String::as_str));
     let config = Config::from_file(prepared.file, &properties).map_err(|it| it.to_string())?;
-    Ok((config, prepared.warnings))
+    let is_other = |line: &String| !line.starts_with("The admin port");
+    Ok((config, prepared.warnings.into_iter().filter(is_other).collect()))
 }
 
 fn ids(config: &Config) -> (i64, Vec<i64>) {
@@ -116,6 +117,48 @@ fn a_reconfigured_list_wins_while_it_has_this_server() {
     root.write("data/conf/zoo.cfg.dynamic.a", "server.1=a:1:2;3\nserver.4=d:1:2;3\n");
     let (config, _) = start(&root, &variables).unwrap();
     assert!(config.ensemble.membership.members.contains_key(&ServerId(2)));
+}
+
+#[test]
+fn a_removed_server_can_return_without_a_vote() {
+    let root = Server::new();
+    let variables = [
+        ("ZOO_SERVERS", LIST),
+        ("ZOO_RECONFIG_ENABLED", "yes"),
+        ("ZOO_CFG_EXTRA", "oxkeeper.bootstrapNeedsAllVoters=true"),
+    ];
+    start(&root, &variables).unwrap();
+    root.write("data/conf/zoo.cfg", "dynamicConfigFile=%/data/conf/zoo.cfg.dynamic.a\n");
+    root.write("data/conf/zoo.cfg.dynamic.a", "server.1=a:1:2;3");
+    for _ in 0..2 {
+        let list = start(&root, &variables).unwrap().0.ensemble.membership;
+        let observers: Vec<_> = list.observers().map(|member| member.id.0).collect();
+        assert_eq!((list.voters().count(), observers, list.version), (1, vec![2], 10));
+    }
+}
+
+#[test]
+fn the_anonymous_volumes_of_the_image_do_not_choose_the_directory() {
+    let root = Server::new();
+    fs::create_dir_all(root.path("proc/self")).unwrap();
+    let mount = |name: &str, at| format!("9 8 8:1 /docker/volumes/{name}/_data {at} rw - ext4\n");
+    let mounts = mount(&"a1".repeat(32), "/data") + &mount("zk_data", "/bitnami");
+    root.write("proc/self/mountinfo", &mounts);
+    let (config, _) = start(&root, &[("ZOO_MY_ID", "1")]).unwrap();
+    assert_eq!(config.data_dir, root.path("bitnami/zookeeper/data"));
+}
+
+#[test]
+fn a_super_password_protects_the_admin_port_and_its_absence_is_a_warning() {
+    let root = Server::new();
+    let (config, _) = start(&root, &[("ZOO_SUPER_PASSWORD", "secret")]).unwrap();
+    let digest = config.properties.value("zookeeper.DigestAuthenticationProvider.superDigest");
+    assert_eq!(digest, Some("super:lK75jTNcA+U9vtVEw5vB51mj/w4="));
+    assert!(config.properties.is_true("zookeeper.oxkeeper.admin.superUserOnly"));
+    let error = start(&root, &[("ZOO_SUPER_PASSWORD", "two words")]).unwrap_err();
+    assert!(error.starts_with("ZOO_SUPER_PASSWORD") && !error.contains("two"), "{error}");
+    let warnings = prepare(&Variables::new([]), "zk", &root.path("")).unwrap().warnings;
+    assert!(warnings.concat().contains("Set ZOO_SUPER_PASSWORD"), "{warnings:?}");
 }
 
 #[test]
