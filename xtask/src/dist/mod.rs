@@ -1,10 +1,11 @@
 //! `cargo xtask dist`: what operators install, as an archive laid out like Apache's and as a
-//! Debian package; for Windows the archive alone.
+//! Debian package and a container image; for Windows the archive alone.
 
 mod check;
 mod check_windows;
 pub mod cross;
 mod deb;
+mod image;
 mod notices;
 mod wine;
 
@@ -82,7 +83,7 @@ const WINDOWS: System = System {
     strip: "x86_64-w64-mingw32-strip",
 };
 
-/// Makes the distribution: a folder, its tar.gz and a Debian package.
+/// Makes the distribution: a folder, its tar.gz, a Debian package and a container image.
 #[derive(Debug, clap::Args)]
 pub struct Args {
     /// Make it for another processor, which takes its binutils, or for Windows, which takes MinGW
@@ -124,7 +125,8 @@ pub fn run(args: &Args) -> Result<ExitCode> {
     let folder = out.join(&name);
     assemble(&root, &binary, &folder, system)?;
     let program = folder.join("lib").join(system.program);
-    if args.binary.is_none() && !args.dev {
+    let is_shipped = args.binary.is_none() && !args.dev;
+    if is_shipped {
         check_size(&program)?;
     }
     let archive = out.join(format!("{name}.tar.gz"));
@@ -142,11 +144,22 @@ pub fn run(args: &Args) -> Result<ExitCode> {
     }
     let package = deb::pack(&root, &folder, &out, system.processor())?;
     print_size(&package)?;
+    let mut image = None;
+    if system.target.is_none() {
+        image = image::pack(&root, &folder, &out)?;
+    }
+    if let Some(image) = &image {
+        print_size(&image.archive)?;
+        if is_shipped {
+            image.check_size()?;
+        }
+    }
     if args.check && system.target.is_some() {
         cross::check_emulated(&program, system.processor())?;
     } else if args.check {
         check::archive(&archive, &name)?;
         check::package(&package)?;
+        image.iter().try_for_each(|image| image.check(&root))?;
     }
     Ok(ExitCode::SUCCESS)
 }

@@ -20,11 +20,7 @@ mod tests;
 
 /// Makes the package from the assembled distribution; its path.
 pub fn pack(root: &Path, distribution: &Path, out: &Path, processor: &str) -> Result<PathBuf> {
-    let architecture = match processor {
-        "x86_64" => "amd64",
-        "aarch64" => "arm64",
-        other => bail!("no name of Debian's is known for the processor {other}"),
-    };
+    let architecture = architecture(processor)?;
     let temp = TempDir::new().context("cannot make a temporary folder")?;
     let sources = root.join("packaging/deb");
     let data = temp.path().join("data");
@@ -52,6 +48,15 @@ pub fn pack(root: &Path, distribution: &Path, out: &Path, processor: &str) -> Re
     // The order is part of the format.
     done(ar.args(["debian-binary", "control.tar.gz", "data.tar.gz"]), "ar (of binutils)")?;
     Ok(package)
+}
+
+/// The name of a processor in Debian and in container images.
+pub fn architecture(processor: &str) -> Result<&'static str> {
+    match processor {
+        "x86_64" => Ok("amd64"),
+        "aarch64" => Ok("arm64"),
+        other => bail!("no name of Debian's is known for the processor {other}"),
+    }
 }
 
 /// Lays out the files below `data` as they will be on the machine.

@@ -1,0 +1,3 @@
+#!/bin/bash
+# The shell, as Confluent's image names it: zookeeper-shell HOST:PORT [COMMAND]
+exec oxkeeper cli -server "$@"

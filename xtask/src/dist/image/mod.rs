@@ -1,0 +1,129 @@
+//! The container image as an archive, made without a container engine. Its files come from the
+//! script that the `Dockerfile` runs, and its settings from the `Dockerfile` itself.
+
+mod dockerfile;
+
+use std::fs;
+use std::path::{Path, PathBuf};
+use std::process::Command;
+
+use anyhow::{Context, Result, ensure};
+use serde_json::{Value, json};
+use tempfile::TempDir;
+
+use super::{VERSION, deb, done};
+
+/// The unpacked image must not be larger.
+const IMAGE_MAX_BYTES: u64 = 40_000_000;
+/// The exit code of a script that lacks a program.
+const TOOL_MISSING: i32 = 2;
+
+pub struct Image {
+    pub archive: PathBuf,
+    unpacked_bytes: u64,
+}
+
+impl Image {
+    pub fn check_size(&self) -> Result<()> {
+        let bytes = self.unpacked_bytes;
+        println!("dist: the unpacked image has {bytes} bytes");
+        ensure!(bytes <= IMAGE_MAX_BYTES, "the image must not exceed {IMAGE_MAX_BYTES} bytes");
+        Ok(())
+    }
+
+    /// Unpacks it and runs it as compose files do.
+    pub fn check(&self, root: &Path) -> Result<()> {
+        let mut script = Command::new(root.join("interop/deploy/run.sh"));
+        run_or_skip(script.arg("image").arg(&self.archive), "the test of the image").map(drop)
+    }
+}
+
+/// Writes an OCI archive that `docker load` reads too. `None` if this machine lacks its programs.
+pub fn pack(root: &Path, distribution: &Path, out: &Path) -> Result<Option<Image>> {
+    let text = fs::read_to_string(root.join("Dockerfile")).context("cannot read Dockerfile")?;
+    let config = dockerfile::configuration(&text).context("Dockerfile")?;
+    let temp = TempDir::new().context("cannot make a temporary folder")?;
+    let (files, layout) = (temp.path().join("files"), temp.path().join("layout"));
+    let mut assemble = Command::new(root.join("deploy/image/assemble.sh"));
+    if !run_or_skip(assemble.arg(distribution).arg(&files), "the image")? {
+        return Ok(None);
+    }
+    fs::create_dir_all(layout.join("blobs/sha256"))?;
+    let scratch = temp.path().join("blob");
+    tar(&files, &scratch)?;
+    let unpacked_bytes = fs::metadata(&scratch)?.len();
+    let layer = store(&layout, &scratch, "layer.v1.tar")?;
+    let store_json = |value: Value, kind| {
+        fs::write(&scratch, value.to_string())?;
+        store(&layout, &scratch, kind)
+    };
+    let architecture = deb::architecture(std::env::consts::ARCH)?;
+    let rootfs = json!({ "type": "layers", "diff_ids": [layer["digest"]] });
+    let config =
+        json!({ "architecture": architecture, "os": "linux", "config": config, "rootfs": rootfs });
+    let config = store_json(config, "config.v1+json")?;
+    let manifest = json!({
+        "schemaVersion": 2,
+        "mediaType": media_type("manifest.v1+json"),
+        "config": config,
+        "layers": [layer],
+    });
+    let mut manifest = store_json(manifest, "manifest.v1+json")?;
+    let name = format!("oxkeeper:{VERSION}");
+    manifest["annotations"] = json!({
+        "org.opencontainers.image.ref.name": VERSION,
+        // How containerd spells a local name.
+        "io.containerd.image.name": format!("docker.io/library/{name}"),
+    });
+    let docker = json!([{ "Config": path(&config), "RepoTags": [name], "Layers": [path(&layer)] }]);
+    for (file, content) in [
+        ("oci-layout", json!({ "imageLayoutVersion": "1.0.0" })),
+        ("index.json", json!({ "schemaVersion": 2, "manifests": [manifest] })),
+        ("manifest.json", docker),
+    ] {
+        fs::write(layout.join(file), content.to_string())?;
+    }
+    let archive = out.join(format!("oxkeeper-{VERSION}-image-{architecture}.tar"));
+    tar(&layout, &archive)?;
+    Ok(Some(Image { archive, unpacked_bytes }))
+}
+
+/// False if the script has named a missing program, which CI does not accept.
+fn run_or_skip(script: &mut Command, what: &str) -> Result<bool> {
+    let status = script.status().with_context(|| format!("cannot run {script:?}"))?;
+    if status.code() == Some(TOOL_MISSING) && std::env::var_os("OXKEEPER_REQUIRE_PEERS").is_none() {
+        println!("dist: SKIPPED {what}");
+        return Ok(false);
+    }
+    ensure!(status.success(), "{what} has failed: {script:?} ended with {status}");
+    Ok(true)
+}
+
+/// The same files give the same bytes.
+fn tar(folder: &Path, archive: &Path) -> Result<()> {
+    let entries = fs::read_dir(folder)?.map(|entry| Ok(entry?.file_name()));
+    let mut names = entries.collect::<Result<Vec<_>>>()?;
+    names.sort();
+    let mut tar = Command::new("tar");
+    tar.args(["--sort=name", "--owner=0", "--group=0", "--numeric-owner", "--mtime=@0", "-cf"]);
+    done(tar.arg(archive).arg("-C").arg(folder).args(names), "tar")
+}
+
+/// Moves a file into the layout, and returns its descriptor.
+fn store(layout: &Path, file: &Path, kind: &str) -> Result<Value> {
+    let output = Command::new("sha256sum").arg(file).output().context("cannot run sha256sum")?;
+    let sum = String::from_utf8_lossy(output.stdout.get(..64).context("sha256sum has failed")?);
+    let size = fs::metadata(file)?.len();
+    let descriptor =
+        json!({ "mediaType": media_type(kind), "digest": format!("sha256:{sum}"), "size": size });
+    fs::rename(file, layout.join(path(&descriptor)))?;
+    Ok(descriptor)
+}
+
+fn media_type(kind: &str) -> String {
+    format!("application/vnd.oci.image.{kind}")
+}
+
+fn path(descriptor: &Value) -> String {
+    format!("blobs/{}", descriptor["digest"].as_str().unwrap_or_default().replace(':', "/"))
+}
