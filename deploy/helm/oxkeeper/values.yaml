@@ -1,0 +1,104 @@
+# No image is published: build it, push it to your registry, and name it here.
+image:
+  repository: ""
+  # Default: the chart's appVersion.
+  tag: ""
+  pullPolicy: IfNotPresent
+  pullSecrets: []
+
+# The number of voters. Change it with Helm, not with `kubectl scale`.
+replicaCount: 3
+
+fullnameOverride: ""
+clusterDomain: cluster.local
+
+# More keys for zoo.cfg; see docs/configuration.md.
+config:
+  tickTime: 2000
+  initLimit: 10
+  syncLimit: 5
+  autopurge.purgeInterval: 1
+  4lw.commands.whitelist: srvr,mntr,ruok
+
+# The web console on the admin port: "off", read-only or read-write.
+console: read-only
+
+auth:
+  # A secret whose key `password` is the super user's. Default: a random one, which is kept.
+  # Tools that render with `helm template`, such as Argo CD, need this.
+  existingSecret: ""
+
+tls:
+  # A secret with tls.key, tls.crt and ca.crt. It turns on TLS between the servers, and for clients on port 2281.
+  existingSecret: ""
+  # Whether clients need a certificate: need, want or none.
+  clientAuth: need
+  # Keep serving clients on port 2181.
+  allowPlaintext: false
+
+persistence:
+  size: 8Gi
+  # Default: the cluster's.
+  storageClass: ""
+
+# The memory limit also limits the tree; see docs/limits.md.
+resources:
+  requests: {cpu: 100m, memory: 1Gi}
+  limits: {memory: 1Gi}
+
+# Servers on different nodes: preferred or required. `affinity` replaces it.
+antiAffinity: preferred
+affinity: {}
+topologySpreadConstraints: []
+priorityClassName: ""
+# These three apply to the jobs too.
+nodeSelector: {}
+tolerations: []
+podSecurityContext:
+  runAsNonRoot: true
+  runAsUser: 1000
+  runAsGroup: 1000
+  fsGroup: 1000
+  fsGroupChangePolicy: OnRootMismatch
+  seccompProfile: {type: RuntimeDefault}
+
+podLabels: {}
+podAnnotations: {}
+extraEnv: []
+extraVolumes: []
+extraVolumeMounts: []
+
+service:
+  type: ClusterIP
+  annotations: {}
+
+# The quorum and election ports are open only to the servers, and the admin port to this release.
+networkPolicy:
+  enabled: true
+  # Who may reach the client ports, and the metrics on port 7000. Default: everyone.
+  clientsFrom: []
+  metricsFrom: []
+  # Who else may reach the admin port.
+  adminFrom: []
+
+# The jobs that add and remove voters.
+memberJobs:
+  podAnnotations: {}
+  resources:
+    requests: {cpu: 10m, memory: 32Mi}
+    limits: {memory: 128Mi}
+
+backup:
+  enabled: false
+  schedule: "*/15 * * * *"
+  # s3://BUCKET/PREFIX, or a directory below /backup on existingClaim.
+  to: ""
+  existingClaim: ""
+  keep: 7d
+  # A secret with AWS_ACCESS_KEY_ID and the other variables; see docs/backup.md.
+  existingSecret: ""
+  serviceAccountName: ""
+  podAnnotations: {}
+  resources:
+    requests: {cpu: 100m, memory: 256Mi}
+    limits: {memory: 1Gi}
