@@ -1,6 +1,6 @@
 # `cargo xtask dist` writes the same image without Docker: it runs the same script, and reads the last stage.
 FROM rust:1.95-bookworm AS build
-RUN apt-get update && apt-get install -y --no-install-recommends busybox ca-certificates netcat-openbsd
+RUN apt-get update && apt-get install -y --no-install-recommends busybox ca-certificates netcat-openbsd tzdata
 WORKDIR /source
 COPY . .
 RUN cargo build --locked --profile dist -p oxkeeper \

@@ -18,7 +18,7 @@ x-server: &server
   security_opt: ["no-new-privileges:true"]
   # Unlike the image's own check, this one needs a quorum.
   healthcheck:
-    test: [CMD, zkServer.sh, status]
+    test: [CMD, sh, -c, "oxkeeper 4lw localhost 2181 srvr | grep Mode"]
     interval: 10s
     timeout: 10s
     start_period: 60s

@@ -11,8 +11,8 @@ certificates=/etc/ssl/certs/ca-certificates.crt
 # BusyBox's nc has no -z, and its setpriv cannot change the user.
 programs=(bash busybox nc.openbsd setpriv)
 
-if ! type -P "${programs[@]}" >/dev/null || [ ! -f "$certificates" ]; then
-  echo "MISSING: the image takes Debian's busybox, netcat-openbsd and ca-certificates; install them" >&2
+if ! type -P "${programs[@]}" >/dev/null || [ ! -f "$certificates" ] || [ ! -d /usr/share/zoneinfo ]; then
+  echo "MISSING: the image takes Debian's busybox, netcat-openbsd, ca-certificates and tzdata; install them" >&2
   exit 2
 fi
 mkdir "$2"
@@ -60,6 +60,8 @@ for notice in /usr/share/common-licenses/{GPL-2,GPL-3,LGPL-2.1,MPL-2.0} \
 done
 
 add "$certificates" "$certificates"
+# For the variable TZ.
+tar -C / --exclude=right --exclude=posix --exclude=localtime -c usr/share/zoneinfo | tar -x --no-same-owner
 printf '%s\n' root:x:0:0::/:/bin/bash zookeeper:x:1000:1000::/tmp:/bin/bash >etc/passwd
 printf '%s\n' root:x:0: zookeeper:x:1000: >etc/group
 printf '%s\n' 'passwd: files' 'group: files' 'hosts: files dns' >etc/nsswitch.conf

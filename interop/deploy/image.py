@@ -83,6 +83,7 @@ def our_compose_file(engine: Engine) -> None:
     expect(servers[0], "! oxkeeper member transfer-leader 2 --admin zk2:8080 --auth digest:made:up", "403")
     expect(servers[0], "grep ^Uid: /proc/1/status; grep -q CERTIFICATE /etc/ssl/certs/ca-certificates.crt", "1000")
     for server in servers:
+        engine.wait_healthy(server)
         stop(server)
 
 
@@ -96,10 +97,11 @@ def official_with_a_directory_of_root(engine: Engine) -> None:
     engine.wait_healthy(server, ["CMD", "./bin/zkServer.sh", "status"])
     expect(server, "grep ^Uid: /proc/1/status", "1000")
     expect(server, "nc -z localhost 2181 && echo ruok | timeout 9 nc -w 9 localhost 2181", "imok")
+    expect(server, "TZ=Asia/Tokyo date +%z", "+0900")
     expect(server, "wget -qO- http://localhost:8080/commands/ruok", '"error" : null')
     stop(server)
     idle = engine.start("idle", {}, mounts, command="sleep 600")
-    expect(idle, "! healthcheck", "not running")
+    expect(idle, "! healthcheck", "Connection refused")
     idle.stop(SIGKILL, 60)
 
 
@@ -107,7 +109,7 @@ def bitnami_and_confluent(engine: Engine) -> None:
     mounts = {"/bitnami": engine.volume("bitnami", "/bitnami")}
     server = engine.start("bitnami", {"ALLOW_ANONYMOUS_LOGIN": "yes"}, mounts, user="1001:0")
     engine.wait_healthy(server, ["CMD", "/opt/bitnami/zookeeper/bin/zkServer.sh", "status"])
-    expect(server, "/opt/bitnami/scripts/zookeeper/healthcheck.sh", "standalone")
+    expect(server, "/opt/bitnami/scripts/zookeeper/healthcheck.sh", "succeeded")
     assert (mounts["/bitnami"] / "zookeeper/data/version-2").is_dir()
     stop(server)
 

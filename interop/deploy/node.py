@@ -94,6 +94,7 @@ class Pod:
         self.container = container = Container(self._container_spec(namespace), self.node.folder)
         self._probe(container)
         if self.is_server and not self._stopping.is_set():
+            self.node.held.add(self.name)
             self.node.failures.append(f"{self.name} has exited or failed its liveness probe:\n{container.log()}")
         self.is_ready = False
         exit_code = container.stop(self._signal, self.spec.get("terminationGracePeriodSeconds", 30))

@@ -125,7 +125,7 @@ fn a_removed_server_can_return_without_a_vote() {
     let variables = [
         ("ZOO_SERVERS", LIST),
         ("ZOO_RECONFIG_ENABLED", "yes"),
-        ("ZOO_CFG_EXTRA", "oxkeeper.bootstrapNeedsAllVoters=true"),
+        ("ZOO_CFG_EXTRA", "standaloneEnabled=false oxkeeper.bootstrapNeedsAllVoters=true"),
     ];
     start(&root, &variables).unwrap();
     root.write("data/conf/zoo.cfg", "dynamicConfigFile=%/data/conf/zoo.cfg.dynamic.a\n");

@@ -83,11 +83,13 @@ spec:
                 serverCnxnFactory=org.apache.zookeeper.server.NettyServerCnxnFactory
                 ssl.keyStore.location=/tmp/keystore.pem
                 ssl.trustStore.location=/tls/ca.crt
+                ssl.trustStore.type=PEM
                 ssl.clientAuth={{ $tls.clientAuth }}
                 client.certReload=true
                 sslQuorum=true
                 ssl.quorum.keyStore.location=/tmp/keystore.pem
                 ssl.quorum.trustStore.location=/tls/ca.crt
+                ssl.quorum.trustStore.type=PEM
                 sslQuorumReloadCertFiles=true
                 {{- if and (not $tls.allowPlaintext) (eq $tls.clientAuth "need") }}
                 # The servers ask each other's plaintext port for its status, so it stays open.
