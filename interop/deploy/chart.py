@@ -174,6 +174,26 @@ def repeated_changes(release: Release) -> None:
             release.check("rolling restart", load)
 
 
+def volumes_of_another_ensemble(release: Release) -> None:
+    with under_load(release) as load:
+        release.upgrade(replicaCount=5)
+        release.check("first start", load)
+        release.upgrade(podAnnotations={"revision": "2"})
+        release.check("rolling restart", load)
+        release.upgrade(replicaCount=3)
+        release.check("scaled", load)
+        release.uninstall()
+        for pod in ("zk-0", "zk-1", "zk-2"):
+            release.node.wipe(pod)
+        load.acknowledged = {}
+        release.upgrade()
+        release.check("a new ensemble", load)
+        release.upgrade(replicaCount=5)
+        release.check("scaled onto volumes of the old ensemble", load)
+        release.upgrade(podAnnotations={"revision": "3"})
+        release.check("rolling restart", load)
+
+
 def restore(release: Release) -> None:
     node = release.node
     with under_load(release) as load:
@@ -233,7 +253,7 @@ def tls(release: Release) -> None:
 
 SHORT_TESTS: list[Callable[[Release], None]] = [invalid_values, life_cycle]
 ALL_TESTS = [*SHORT_TESTS, first_start_in_any_order, scaling_with_faults, repeated_changes, addresses_exchanged]
-ALL_TESTS += [restore, tls, tls_turned_on]
+ALL_TESTS += [volumes_of_another_ensemble, restore, tls, tls_turned_on]
 
 
 def main() -> None:

@@ -53,7 +53,7 @@ impl Ensemble {
         Err(last)
     }
 
-    /// Asks all servers. The one with the newest list is asked first from then on.
+    /// Asks all servers. The serving one with the newest list is asked first from then on.
     pub async fn newest_list(&mut self) -> Result<List, Failure> {
         let ask = |server: &Url| {
             let (client, server) = (self.client.clone(), server.clone());
@@ -70,7 +70,7 @@ impl Ensemble {
         }
         let rank = |list: &List| {
             let is_serving = list.member(list.server).is_some_and(Member::is_up);
-            (list.version(), list.leader.is_some(), is_serving)
+            (is_serving, list.version(), list.leader.is_some())
         };
         let (at, list) = lists.into_iter().max_by_key(|(_, list)| rank(list)).ok_or(last)?;
         self.servers.swap(0, at);

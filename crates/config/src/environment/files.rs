@@ -4,6 +4,7 @@ use std::fs::{self, OpenOptions};
 use std::io::{self, Write};
 use std::path::{Path, PathBuf};
 
+use super::removed;
 use super::settings::Entries;
 use crate::static_file::is_member_key;
 use crate::{Error, ServerId, escape_non_ascii, parse_properties, read_members, text};
@@ -45,10 +46,11 @@ pub(super) fn write_config(
     conf_dir: &Path,
     mut entries: Entries,
     id: i64,
+    warnings: &mut Vec<String>,
 ) -> Result<PathBuf, Error> {
     let path = data_dir.join("conf/zoo.cfg");
     if entries.is_true("reconfigEnabled") && entries.get("dynamicConfigFile").is_none() {
-        keep_dynamic_list(&path, &mut entries, id)?;
+        keep_dynamic_list(&path, &mut entries, id, warnings)?;
     }
     let escape = |text: &str| {
         escape_non_ascii(&text.replace('\\', "\\\\").replace('\n', "\\n").replace('\r', "\\r"))
@@ -66,24 +68,25 @@ pub(super) fn write_config(
 }
 
 /// The list that reconfigurations have left wins, unless this server is not in it: then it needs
-/// the variables to find the ensemble and join again. With `oxkeeper.bootstrapNeedsAllVoters` it
-/// keeps the voters and the version instead, so that removed servers cannot elect one of their own.
-fn keep_dynamic_list(path: &Path, entries: &mut Entries, id: i64) -> Result<(), Error> {
+/// the variables to find the ensemble and join again.
+fn keep_dynamic_list(
+    path: &Path,
+    entries: &mut Entries,
+    id: i64,
+    warnings: &mut Vec<String>,
+) -> Result<(), Error> {
     let Some(named) = value_in(path, "dynamicConfigFile") else { return Ok(()) };
     // The volume may have been mounted elsewhere before.
     let list_path = path.with_file_name(Path::new(&named).file_name().unwrap_or_default());
     let unreadable = |source| Error::Unreadable { path: list_path.display().to_string(), source };
-    let stored = fs::read(&list_path).map_err(unreadable)?;
-    let mut list = read_members(&stored)?;
+    let list = read_members(&fs::read(&list_path).map_err(unreadable)?)?;
+    let Some(own) = list.members.get(&ServerId(id)) else {
+        if entries.is_true("oxkeeper.bootstrapNeedsAllVoters") {
+            warnings.extend(removed::set_aside(path, entries)?);
+        }
+        return Ok(());
+    };
     let own_line = entries.get(&format!("server.{id}")).unwrap_or_default().to_owned();
-    let rejoins_as_observer = entries.is_true("oxkeeper.bootstrapNeedsAllVoters");
-    if rejoins_as_observer && !own_line.is_empty() && !list.members.contains_key(&ServerId(id)) {
-        let extended =
-            format!("{}\nserver.{id}={}\n", text::decode(&stored), as_observer(&own_line));
-        list = read_members(extended.as_bytes())?;
-        write(&list_path, &extended, false)?;
-    }
-    let Some(own) = list.members.get(&ServerId(id)) else { return Ok(()) };
     let is_moved = |key: &str| {
         is_member_key(key) || key == "peerType" || own.client.is_some() && key == "clientPort"
     };
@@ -93,12 +96,6 @@ fn keep_dynamic_list(path: &Path, entries: &mut Entries, id: i64) -> Result<(), 
     }
     entries.set("dynamicConfigFile", list_path.display());
     Ok(())
-}
-
-fn as_observer(line: &str) -> String {
-    let (peer, client) = line.split_at(line.find(';').unwrap_or(line.len()));
-    let peer = peer.trim_end_matches(":participant").trim_end_matches(":observer");
-    format!("{peer}:observer{client}")
 }
 
 /// Replaces a file atomically: it may name the only copy of the server list.

@@ -7,6 +7,7 @@
 mod administrator;
 mod files;
 mod image;
+mod removed;
 mod security;
 mod servers;
 mod settings;
@@ -74,7 +75,7 @@ pub fn prepare(variables: &Variables, host_name: &str, root: &Path) -> Result<Pr
             servers::add_to(&mut entries, list, image, stored_id, host_name);
             options.extend(entries.take_secrets());
             options.extend(jaas.map(|text| files::write_jaas(&data_dir, &text)).transpose()?);
-            files::write_config(&data_dir, &conf_dir, entries, stored_id)?
+            files::write_config(&data_dir, &conf_dir, entries, stored_id, &mut warnings)?
         }
     };
     for name in variables.unread() {

@@ -120,20 +120,30 @@ fn a_reconfigured_list_wins_while_it_has_this_server() {
 }
 
 #[test]
-fn a_removed_server_can_return_without_a_vote() {
+fn a_removed_server_starts_empty_and_keeps_its_old_files() {
     let root = Server::new();
-    let variables = [
-        ("ZOO_SERVERS", LIST),
-        ("ZOO_RECONFIG_ENABLED", "yes"),
-        ("ZOO_CFG_EXTRA", "standaloneEnabled=false oxkeeper.bootstrapNeedsAllVoters=true"),
-    ];
+    let extra = "reconfigEnabled=true oxkeeper.bootstrapNeedsAllVoters=true";
+    let variables = [("ZOO_SERVERS", LIST), ("ZOO_CFG_EXTRA", extra)];
     start(&root, &variables).unwrap();
-    root.write("data/conf/zoo.cfg", "dynamicConfigFile=%/data/conf/zoo.cfg.dynamic.a\n");
-    root.write("data/conf/zoo.cfg.dynamic.a", "server.1=a:1:2;3");
-    for _ in 0..2 {
-        let list = start(&root, &variables).unwrap().0.ensemble.membership;
-        let observers: Vec<_> = list.observers().map(|member| member.id.0).collect();
-        assert_eq!((list.voters().count(), observers, list.version), (1, vec![2], 10));
+    for (other, is_removed) in [(2, false), (4, true), (5, true)] {
+        let files = ["data/version-2/snapshot.1", "datalog/version-2/log.1"];
+        for file in files {
+            fs::create_dir_all(root.path(file).parent().unwrap()).unwrap();
+            root.write(file, &other.to_string());
+        }
+        root.write("data/conf/zoo.cfg", "dynamicConfigFile=%/data/conf/zoo.cfg.dynamic.a\n");
+        root.write(
+            "data/conf/zoo.cfg.dynamic.a",
+            &format!("server.1=a:1:2;3\nserver.{other}=b:1:2;3"),
+        );
+        let (config, warnings) = start(&root, &variables).unwrap();
+        assert_eq!(config.ensemble.membership.version == 0, is_removed);
+        assert_eq!(warnings.concat().contains("starts empty"), is_removed);
+        for file in files {
+            assert_eq!(root.path(file).exists(), !is_removed);
+            let kept = fs::read_to_string(root.path(&file.replace("/version", "/removed/version")));
+            assert_eq!(kept.ok(), is_removed.then(|| other.to_string()));
+        }
     }
 }
 
