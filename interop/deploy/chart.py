@@ -81,11 +81,10 @@ def life_cycle(release: Release) -> None:
         release.grow_while_cut_off(3)
         release.check("scaled onto old volumes", load)
 
-        written = set(load.acknowledged)
         release.cluster.run_cron_job("zk-backup")
         command = [ox_binary(), "restore", "--from", node.claim("backup") / "zk"]
         restored = run(*command, "--data-dir", node.folder / "restored", "--dry-run", "--json")
-        assert json.loads(restored)["nodes"] >= len(written), restored
+        assert json.loads(restored)["nodes"] >= len(load.checked), restored
 
 
 def check_admin_port(release: Release) -> None:
@@ -99,7 +98,7 @@ def check_admin_port(release: Release) -> None:
             status = error.code
         assert status == 403, f"{route} with {credentials}: {status}"
     assert pod.container
-    for command in ("oxkeeper member transfer-leader 3", "zkServer.sh status"):
+    for command in ("oxkeeper backup --to /tmp/backup", "zkServer.sh status"):
         code, output = pod.container.execute(*command.split())
         assert code == 0, output
 
@@ -197,16 +196,17 @@ def volumes_of_another_ensemble(release: Release) -> None:
 def restore(release: Release) -> None:
     node = release.node
     with under_load(release) as load:
-        release.upgrade(replicaCount=3, backup=BACKUP)
+        # The API server validates these too.
+        peers = dict.fromkeys(("clientsFrom", "metricsFrom", "adminFrom"), [{"namespaceSelector": {}}])
+        release.upgrade(replicaCount=3, backup=BACKUP, antiAffinity="required", networkPolicy=peers)
         release.check("first start", load)
-        written = set(load.acknowledged)
         release.cluster.run_cron_job("zk-backup")
         release.uninstall()
         for pod in ("zk-0", "zk-1", "zk-2"):
             node.wipe(pod)
             run(ox_binary(), "restore", "--from", node.claim("backup") / "zk", "--data-dir", node.claim(f"data-{pod}"))
             run("chown", "-R", "1000:1000", node.claim(f"data-{pod}"))
-        load.acknowledged = {name: load.acknowledged[name] for name in written}
+        load.acknowledged = load.checked.copy()
         release.upgrade()
         release.check("restored", load)
 

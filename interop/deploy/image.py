@@ -79,7 +79,7 @@ def our_compose_file(engine: Engine) -> None:
     for server in servers:
         engine.wait_healthy(server, service["healthcheck"]["test"])
     expect(servers[0], "zkCli.sh -server zk2:2181 create /a b && bin/zkCli.sh -server zk3:2181 stat /", "numChildren")
-    expect(servers[0], "oxkeeper member transfer-leader 1 --admin zk2:8080", "Server 1")
+    expect(servers[0], "oxkeeper backup --to /tmp/backup --admin zk2:8080", "Restorable")
     expect(servers[0], "! oxkeeper member transfer-leader 2 --admin zk2:8080 --auth digest:made:up", "403")
     expect(servers[0], "grep ^Uid: /proc/1/status; grep -q CERTIFICATE /etc/ssl/certs/ca-certificates.crt", "1000")
     for server in servers:

@@ -19,7 +19,7 @@ logging.getLogger("kazoo").setLevel(logging.CRITICAL)
 
 @contextlib.contextmanager
 def connected(host: str, timeout: float = 60, **options: Any) -> Iterator[KazooClient]:
-    client = KazooClient(host, timeout=min(timeout, 30), **options)
+    client = KazooClient(host, timeout=min(timeout, 30), command_retry={"max_tries": 10}, **options)
     try:
         client.start(timeout)
         yield client
@@ -33,6 +33,8 @@ class Load:
         self._node, self._port, self._options = node, port, options
         # The zxid of each acknowledged node.
         self.acknowledged: dict[str, int] = {}
+        # Those that every server had at the last check.
+        self.checked: dict[str, int] = {}
         self._numbers = itertools.count()
         self._stopping = threading.Event()
         self._writers = [in_background(self._write) for _ in range(3)]
@@ -57,7 +59,7 @@ class Load:
     def check(self) -> None:
         """Writes go on, and every server has all that were acknowledged."""
         self.wait_for_progress()
-        acknowledged = self.acknowledged.copy()
+        self.checked = acknowledged = self.acknowledged.copy()
         assert len(set(acknowledged.values())) == len(acknowledged), "two leaders have used one zxid"
         for pod in self._node.servers().values():
             with connected(f"{pod.address}:{self._port}", **self._options) as client:
