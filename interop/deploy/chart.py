@@ -197,7 +197,7 @@ def restore(release: Release) -> None:
     node = release.node
     with under_load(release) as load:
         # The API server validates these too.
-        peers = dict.fromkeys(("clientsFrom", "metricsFrom", "adminFrom"), [{"namespaceSelector": {}}])
+        peers: Object = dict.fromkeys(("clientsFrom", "metricsFrom", "adminFrom"), [{"namespaceSelector": {}}])
         release.upgrade(replicaCount=3, backup=BACKUP, antiAffinity="required", networkPolicy=peers)
         release.check("first start", load)
         release.cluster.run_cron_job("zk-backup")
