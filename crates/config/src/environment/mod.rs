@@ -4,8 +4,10 @@
 //! The variables become a `zoo.cfg` in the data directory, so that a reconfiguration, which
 //! rewrites that file, is kept on the same volume as the data.
 
+mod administrator;
 mod files;
 mod image;
+mod removed;
 mod security;
 mod servers;
 mod settings;
@@ -62,16 +64,18 @@ pub fn prepare(variables: &Variables, host_name: &str, root: &Path) -> Result<Pr
         warnings.push(format!("{} holds the id {stored_id}, which wins over {id}", path.display()));
     }
     options.extend(entries.take_log_level());
+    options.extend(administrator::options(variables, &entries)?);
     let file = match mounted {
         Some(file) => {
             warnings.push(format!("{} wins over the settings in the environment", file.display()));
             file
         }
         None => {
+            warnings.extend(administrator::warning(variables, &entries));
             servers::add_to(&mut entries, list, image, stored_id, host_name);
             options.extend(entries.take_secrets());
             options.extend(jaas.map(|text| files::write_jaas(&data_dir, &text)).transpose()?);
-            files::write_config(&data_dir, &conf_dir, entries, stored_id)?
+            files::write_config(&data_dir, &conf_dir, entries, stored_id, &mut warnings)?
         }
     };
     for name in variables.unread() {
