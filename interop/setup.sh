@@ -2,9 +2,9 @@
 # Prepares the real peers that the interop tests talk to, through the ordinary clients (mvn, pip,
 # apt-get, micromamba). Safe to run again: what is already there is kept, so a second run takes a moment.
 #
-#   interop/setup.sh [java] [kazoo] [ccli] [apache] [kerberos] [hosts] [s3] [prometheus] [chromium] [curator] [windows]
+#   interop/setup.sh [PEER...]
 #
-# No argument: the first nine.
+# No argument: all but the last three.
 #
 #   java   Apache ZooKeeper 3.9.5, its server and zkCli, with the libraries they run with
 #   kazoo  a Python environment with kazoo and its test tools, and kazoo's source release
@@ -15,6 +15,8 @@
 #   s3     SeaweedFS, the S3 server that backups are tested against
 #   prometheus  Prometheus and promtool
 #   chromium  the browser that the web console is tested in
+#   deploy Helm, Compose, and what builds and unpacks the container image
+#   kubernetes  the API server, its controllers and etcd
 #   curator  Apache Curator's own tests, and what makes them run against another server
 #   windows  what builds programs for Windows, and Wine, which runs them
 #
@@ -237,13 +239,9 @@ setup_hosts() {
 }
 
 setup_s3() {
-  local stamp=seaweedfs-4.18 conda
+  local stamp=seaweedfs-4.18
   if ! is_done s3 "$stamp"; then
-    conda=$(command -v micromamba || command -v mamba || command -v conda) ||
-      { miss s3 "SeaweedFS comes from conda-forge; install micromamba, mamba or conda"; return; }
-    rm -rf "$dir/s3"
-    "$conda" create -y -q -p "$dir/s3" --override-channels -c conda-forge seaweedfs=4.18 >>"$log" 2>&1 ||
-      { miss s3 "$conda could not install seaweedfs"; return; }
+    conda_install s3 seaweedfs=4.18 || return
     echo "$stamp" >"$dir/s3/stamp"
   fi
   echo "s3     $stamp: $dir/s3/bin/weed"
@@ -278,6 +276,41 @@ setup_chromium() {
   echo "chromium $(chromium --version)"
 }
 
+# conda_install PEER PACKAGE...
+conda_install() {
+  local peer=$1 conda
+  shift
+  conda=$(command -v micromamba || command -v mamba || command -v conda) ||
+    { miss "$peer" "$* come from conda-forge; install micromamba, mamba or conda"; return 1; }
+  rm -rf "${dir:?}/$peer"
+  "$conda" create -y -q -p "$dir/$peer" --override-channels -c conda-forge "$@" >>"$log" 2>&1 ||
+    { miss "$peer" "$conda could not install $*"; return 1; }
+}
+
+# Needs the kazoo peer.
+setup_deploy() {
+  local packages=(kubernetes-helm=4.2.0 docker-compose=5.5.1) yaml=PyYAML==6.0.2
+  { have busybox && have nc.openbsd && have umoci && have ip; } ||
+    apt_install busybox ca-certificates netcat-openbsd tzdata umoci iproute2 ||
+    { miss deploy "install busybox, netcat-openbsd, umoci and iproute2"; return; }
+  if ! is_done deploy "${packages[*]} $yaml"; then
+    conda_install deploy "${packages[@]}" || return
+    "$dir/kazoo/venv/bin/pip" install -q --disable-pip-version-check --target "$dir/deploy/python" "$yaml" >>"$log" 2>&1 ||
+      { miss deploy "pip could not install $yaml"; return; }
+    echo "${packages[*]} $yaml" >"$dir/deploy/stamp"
+  fi
+  echo "deploy ${packages[*]}: $dir/deploy/bin"
+}
+
+setup_kubernetes() {
+  local packages=(kubernetes-server=1.34.3 kubernetes-client=1.34.3 etcd=3.4.16)
+  if ! is_done kubernetes "${packages[*]}"; then
+    conda_install kubernetes "${packages[@]}" || return
+    echo "${packages[*]}" >"$dir/kubernetes/stamp"
+  fi
+  echo "kubernetes ${packages[*]}: $dir/kubernetes/bin"
+}
+
 setup_windows() {
   { have wine && have x86_64-w64-mingw32-gcc; } || apt_install gcc-mingw-w64-x86-64-posix wine wine64 ||
     { miss windows "no wine or no x86_64-w64-mingw32-gcc command; install Wine and MinGW"; return; }
@@ -288,12 +321,12 @@ setup_windows() {
 }
 
 : >"$log"
-[ $# -gt 0 ] || set -- java kazoo ccli apache kerberos hosts s3 prometheus chromium
+[ $# -gt 0 ] || set -- java kazoo ccli apache kerberos hosts s3 prometheus chromium deploy
 for peer in "$@"; do
   case $peer in
-    java | kazoo | ccli | apache | curator | kerberos | hosts | s3 | prometheus | chromium | windows) "setup_$peer" ;;
+    java | kazoo | ccli | apache | curator | kerberos | hosts | s3 | prometheus | chromium | deploy | kubernetes | windows) "setup_$peer" ;;
     *)
-      echo "setup: unknown peer '$peer'; known are java, kazoo, ccli, apache, curator, kerberos, hosts, s3, prometheus, chromium and windows" >&2
+      echo "setup: unknown peer '$peer'; known are java, kazoo, ccli, apache, curator, kerberos, hosts, s3, prometheus, chromium, deploy, kubernetes and windows" >&2
       exit 2
       ;;
   esac

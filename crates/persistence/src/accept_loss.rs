@@ -81,7 +81,7 @@ impl Files {
         if !is_member {
             return self.load(Scope::Everything).is_ok();
         }
-        let opened = self.open_member(MemberOptions { is_only_voter: true, empty_votes: false });
+        let opened = self.open_member(MemberOptions { is_only_voter: true, ..Default::default() });
         opened.is_ok_and(|it| {
             it.recovered.integrity == Integrity::Sound && !it.loaded.tree.digest_differs()
         })

@@ -24,6 +24,9 @@ pub struct MemberOptions {
     /// Whether a server without a record of any epoch votes as in Java
     /// (`oxkeeper.emptyServerVotes`).
     pub empty_votes: bool,
+    /// Whether such a server assumes that the ensemble exists, and so votes only when every voter is
+    /// present (`oxkeeper.bootstrapNeedsAllVoters`).
+    pub needs_all_voters: bool,
 }
 
 /// What a server starts with.
@@ -167,6 +170,8 @@ impl Files {
             None if !has_promised => Integrity::New,
             _ => Integrity::Sound,
         };
+        let is_joining = integrity == Integrity::New && options.needs_all_voters;
+        let integrity = if is_joining { Integrity::Joining } else { integrity };
         let committed = state.map_or(Zxid::ZERO, |state| state.committed);
         let (accepted, current) = (epoch(epochs.accepted), epoch(epochs.current));
         let position = Position { accepted, current, last, committed };

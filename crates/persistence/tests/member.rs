@@ -130,7 +130,7 @@ fn a_server_without_others_refuses_until_the_loss_is_accepted() {
         bytes[300] ^= 1;
         vfs.put(LOG, &bytes);
         let open = || match is_member {
-            true => files.open_member(MemberOptions { is_only_voter: true, empty_votes: false }),
+            true => files.open_member(MemberOptions { is_only_voter: true, ..Default::default() }),
             false => files.open_standalone(),
         };
         assert!(open().is_err());

@@ -84,6 +84,7 @@ const TESTS: &[Step] = &[
         .only_long(),
     servers("PGO workload", "xtask pgo-workload").only_long(),
     servers("distribution", "xtask dist --check --dev --out target/dist-check").quick(),
+    servers("Helm chart", "interop/deploy/run.sh chart").long("interop/deploy/run.sh chart --full"),
     servers("zkCli", "interop/zkcli/run.sh ox"),
     servers("shell, zkCli session", "interop/zkcli/run.sh ox --shell ours").quick(),
     servers("shell, terminal", "interop/zkcli/terminal.py").quick(),

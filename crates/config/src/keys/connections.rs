@@ -300,6 +300,14 @@ pub(super) static KEYS: &[KeySpec] = &[
     )
     .older("oxkeeper.console.hosts"),
     prop!(
+        "oxkeeper.admin.superUserOnly",
+        ("false", "-"),
+        Bool,
+        STANDALONE,
+        "With true, only the super user is an administrator on the admin port, whatever the ACL of / allows"
+    )
+    .older("oxkeeper.admin.superUserOnly"),
+    prop!(
         "oxkeeper.watchReplay",
         ("false", "-"),
         Bool,

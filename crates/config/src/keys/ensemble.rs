@@ -443,6 +443,14 @@ pub(super) static KEYS: &[KeySpec] = &[
     )
     .older("oxkeeper.emptyServerVotes"),
     prop!(
+        "oxkeeper.bootstrapNeedsAllVoters",
+        ("false", "-"),
+        Bool,
+        MEMBER,
+        "With true, empty servers begin an ensemble only when all of its voters are present, and not as a mere majority"
+    )
+    .older("oxkeeper.bootstrapNeedsAllVoters"),
+    prop!(
         "db.autocreate",
         ("true", "-"),
         BoolTrue,

@@ -11,6 +11,7 @@ use tracing::{debug, warn};
 use super::context::Caller;
 use super::route_error::RouteError;
 use crate::admin::handle::ServerHandle;
+use crate::settings::own_setting;
 
 /// Why a command is refused, with Java's message.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
@@ -50,6 +51,10 @@ pub(super) fn identities(
         let usage = "Not authenticated: the Authorization header must be `digest USER:PASSWORD`, \
                      `ip` or `x509`, with a scheme that this server has enabled";
         let proven = authenticate(server, header, &caller);
+        // The only administrator must not be locked out by what is required of clients.
+        if is_super_user_only(server) && proven.as_deref().is_some_and(is_super_user) {
+            return Ok(ids.into_iter().chain(proven.into_iter().flatten()).collect());
+        }
         ids.extend(proven.ok_or_else(|| RouteError::new(StatusCode::UNAUTHORIZED, usage))?);
     }
     require_authentication(server, &ids).map(|()| ids)
@@ -100,7 +105,10 @@ pub(super) fn stated_identities(
 
 /// Requires all permissions on the root node.
 pub(super) fn require_root(server: &ServerHandle, ids: &[Id]) -> Result<(), RouteError> {
-    let text = "Not authorized: this needs all permissions on the root node";
+    let text = match is_super_user_only(server) {
+        true => "Not authorized: this needs the super user (oxkeeper.admin.superUserOnly)",
+        false => "Not authorized: this needs all permissions on the root node",
+    };
     authorize(server, ids).map_err(|refusal| RouteError::new(refusal.status, text))
 }
 
@@ -109,7 +117,18 @@ pub(super) fn authorize(server: &ServerHandle, ids: &[Id]) -> Result<(), Refusal
     let root = tree.find("/").map(|id| tree.node(id)).ok_or(NOT_AUTHORIZED)?;
     let each = [perms::READ, perms::WRITE, perms::CREATE, perms::DELETE, perms::ADMIN];
     let may = |perm: &i32| server.rules().check(root.acl(), *perm, ids).is_ok();
-    if each.iter().all(may) { Ok(()) } else { Err(NOT_AUTHORIZED) }
+    let is_eligible = !is_super_user_only(server) || is_super_user(ids);
+    if is_eligible && each.iter().all(may) { Ok(()) } else { Err(NOT_AUTHORIZED) }
+}
+
+/// A mistyped value must not turn the protection off.
+pub(super) fn is_super_user_only(server: &ServerHandle) -> bool {
+    let setting = own_setting(server.config(), "oxkeeper.admin.superUserOnly");
+    setting.is_some_and(|value| !value.eq_ignore_ascii_case("false"))
+}
+
+fn is_super_user(ids: &[Id]) -> bool {
+    ids.iter().any(|id| id.scheme() == "super")
 }
 
 fn authenticate(server: &ServerHandle, header: &str, caller: &Caller) -> Option<Vec<Id>> {

@@ -83,5 +83,7 @@ pub(crate) fn member_options(config: &Config) -> MemberOptions {
         is_only_voter: !ensemble.membership.voters().any(|member| is_other(&member)),
         empty_votes: settings::own_setting(config, "oxkeeper.emptyServerVotes")
             .is_some_and(|value| value.eq_ignore_ascii_case("true")),
+        needs_all_voters: settings::own_setting(config, "oxkeeper.bootstrapNeedsAllVoters")
+            .is_some_and(|value| value.eq_ignore_ascii_case("true")),
     }
 }

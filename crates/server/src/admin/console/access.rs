@@ -112,7 +112,10 @@ impl Access {
             return Err(history::Error::NotServing.into());
         }
         auth::authorize(&self.server, &self.ids).map_err(|_| {
-            not_administrator("this needs an administrator: sign in with all permissions on /")
+            not_administrator(match auth::is_super_user_only(&self.server) {
+                true => "this needs an administrator: sign in as the super user",
+                false => "this needs an administrator: sign in with all permissions on /",
+            })
         })
     }
 
