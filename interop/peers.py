@@ -83,10 +83,13 @@ def io_threads_flag(count):
     return f"-Dzookeeper.nio.numSelectorThreads={count}"
 
 
-def extension_flags() -> list[str]:
+def extension_flags(test_class: str = "") -> list[str]:
     """With OXKEEPER_TEST_EXTENSIONS, the properties that turn on Oxkeeper's protocol extensions."""
-    names = ("clickhouse", "linearizableReads") if os.environ.get(EXTENSIONS_VARIABLE) else ()
-    return [f"-Dzookeeper.oxkeeper.{name}=true" for name in names]
+    if not os.environ.get(EXTENSIONS_VARIABLE):
+        return []
+    # Those tests want reads from a server that is cut off, which linearizable reads rule out.
+    is_linearizable = str("ReadOnlyMode" not in test_class).lower()
+    return ["-Dzookeeper.oxkeeper.clickhouse=true", f"-Dzookeeper.oxkeeper.linearizableReads={is_linearizable}"]
 
 
 def server_command(kind, config_path, properties=(), jvm_flags=()):

@@ -178,7 +178,7 @@ class Run:
     def _run_jvm(self, command, folder, name):
         """Whether it ended in time; it and its servers are gone afterwards."""
         deadline = time.monotonic() + self._suite.limit_s
-        flags = [peers.io_threads_flag(peers.io_threads(name)), *peers.extension_flags()]
+        flags = [peers.io_threads_flag(peers.io_threads(name)), *peers.extension_flags(name)]
         environment = {**self._environment, "SERVER_JVMFLAGS": " ".join(flags)}
         with open(folder / "tests.out", "wb") as output:
             # A process group of its own, so that its servers end with it.

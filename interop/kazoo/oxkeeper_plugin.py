@@ -23,6 +23,7 @@ SERVERS = int(os.environ["KAZOO_SERVERS"])
 PORTS_PER_SERVER = 10
 # Of the servers that this worker runs.
 _io_threads = None
+_extension_flags = []
 
 
 def pytest_configure(config):
@@ -40,13 +41,14 @@ def pytest_configure(config):
 
 @pytest.hookimpl(tryfirst=True)
 def pytest_runtest_setup(item):
-    """Stops the servers when this class needs another number of I/O threads; the harness restarts them."""
+    """Stops the servers when this class needs other I/O threads or extensions; the harness restarts them."""
     from kazoo.testing import harness
 
-    global _io_threads
-    wanted = peers.io_threads(item.nodeid.removeprefix("kazoo/tests/").rpartition("::")[0])
-    if KIND == "ox" and wanted != _io_threads:
-        _io_threads = wanted
+    global _io_threads, _extension_flags
+    test_class = item.nodeid.removeprefix("kazoo/tests/").rpartition("::")[0]
+    wanted = peers.io_threads(test_class), peers.extension_flags(test_class)
+    if KIND == "ox" and wanted != (_io_threads, _extension_flags):
+        _io_threads, _extension_flags = wanted
         for server in harness.CLUSTER or []:
             server.stop()
 
@@ -77,7 +79,7 @@ def _start_server(args):
     properties = [word for word in args if word.startswith("-D")]
     if _io_threads:
         properties.insert(0, peers.io_threads_flag(_io_threads))
-    args, env = peers.server_command(KIND, config_path, properties)
+    args, env = peers.server_command(KIND, config_path, [*_extension_flags, *properties])
     with open(_output_path(os.path.dirname(config_path)), "ab") as output:
         process = subprocess.Popen(
             args, env=env, stdin=subprocess.DEVNULL, stdout=output, stderr=subprocess.STDOUT

@@ -67,7 +67,7 @@ export const en = {
     ),
     not_administrator: pair(
       "This needs an administrator.",
-      "Sign in with an identity that has all permissions on /.",
+      "Sign in as the super user or, if the server allows that, with all permissions on /.",
     ),
     read_only: pair(
       "The console is read-only.",

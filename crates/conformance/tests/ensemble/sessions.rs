@@ -202,10 +202,16 @@ fn local_sessions_stay_where_they_are() {
     }
 }
 
+/// Linearizable reads, which a test run can turn on everywhere, rule out reads without a leader.
+fn with_read_only_mode(kind: ServerKind) -> EnsembleOptions {
+    let options = EnsembleOptions::voters([kind; 3]).property("readonlymode.enabled", true);
+    options.property(conformance::faults::LINEARIZABLE_READS, false)
+}
+
 /// A client that accepts read-only mode is served without a leader, but cannot write.
 #[test]
 fn reads_go_on_without_a_leader() {
-    let options = EnsembleOptions::voters([Ox; 3]).property("readonlymode.enabled", true);
+    let options = with_read_only_mode(Ox);
     let mut ensemble = options.start().unwrap();
     let mut client = ensemble.client(1).unwrap();
     client.create("/kept", b"here", 0).unwrap();
@@ -235,7 +241,7 @@ fn reads_go_on_without_a_leader() {
 /// The last server of three answers reads. A client comes back to it with a session that it does
 /// not know: it is unknown whether that one has ended, but a local one is lost.
 fn an_unknown_session_without_a_leader(kind: ServerKind, local_sessions: bool) {
-    let options = EnsembleOptions::voters([kind; 3]).property("readonlymode.enabled", true);
+    let options = with_read_only_mode(kind);
     let mut ensemble = options.config("localSessionsEnabled", local_sessions).start().unwrap();
     let ended = ensemble.client(1).unwrap();
     let hello = Hello { read_only: Some(true), ..Hello::resume(ended.greeting()) };
