@@ -218,6 +218,9 @@ pub enum Ended {
     /// A voter that was counted on looks for another leader.
     #[error("server {0} has started a new election")]
     DisloyalVoter(ServerId),
+    /// Outdated votes have elected this server.
+    #[error("a quorum already follows server {0}")]
+    OtherLeader(ServerId),
     /// This server no longer trusts its history.
     #[error("its data has to be resynchronized from another server")]
     Distrusted,

@@ -352,6 +352,20 @@ impl Member {
         self.role = Role::Leading(Box::new(leader));
     }
 
+    /// A peer resends its last notification on a new connection, so a restarted server can be
+    /// elected by votes from before. It would wait for followers until initLimit.
+    pub(super) fn yield_to_other_leader(&mut self, now_ms: i64) {
+        if self.leader().is_none_or(Leader::was_established) {
+            return;
+        }
+        let leader = self.peers.later_leader(&self.quorums, self.recovered.position.current);
+        if let Some(other) = leader.filter(|leader| *leader != self.me) {
+            let ended = leader::Output::Ended(leader::Ended::OtherLeader(other));
+            self.outputs.push_back(Output::Leader(ended));
+            self.end_role(now_ms);
+        }
+    }
+
     fn begin_learning(&mut self, now_ms: i64, state: ServerState, vote: Vote) {
         let (limits, leader) = (self.settings.limits, vote.leader);
         let Recovered { position, integrity, .. } = self.recovered;

@@ -86,6 +86,7 @@ impl Member {
         }
         if from != self.me && self.quorums.is_voter(from) {
             self.peers.record(now_ms, from, report);
+            self.yield_to_other_leader(now_ms);
             self.review(now_ms, history);
         }
         if wants_reply {

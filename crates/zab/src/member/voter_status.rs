@@ -129,6 +129,18 @@ impl VoterReports {
         self.reports.get(&server).map(|(report, _)| report)
     }
 
+    /// The leader that a quorum has last reported for an epoch after `current`.
+    pub(super) fn later_leader(&self, quorums: &Quorums, current: Epoch) -> Option<ServerId> {
+        let leader_of = |server| {
+            let report = self.last(server)?;
+            let (leader, standing) = report.vote?;
+            let has_role = matches!(report.state, ServerState::Following | ServerState::Leading);
+            (has_role && standing.peer_epoch > current.0.into()).then_some(leader)
+        };
+        let mut leaders = self.reports.keys().filter_map(|server| leader_of(*server));
+        leaders.find(|it| quorums.committed().is_quorum(|server| leader_of(server) == Some(*it)))
+    }
+
     /// The highest epoch that a server without a disk can have promised to a voter of `ensemble`: a
     /// candidate promises an epoch itself before it asks other servers.
     pub(super) fn promise_floor(&self, ensemble: Option<EnsembleId>) -> Epoch {

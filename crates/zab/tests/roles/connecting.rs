@@ -108,3 +108,27 @@ fn failed_attempts_to_follow_are_repeated_with_backoff() {
     });
     assert_eq!(delays.collect::<Vec<_>>(), [0, 0, 50, 100]);
 }
+
+/// Server 3 after a restart, elected by votes that were sent to it before.
+fn leads_on(answers: &[(i64, ServerState, i64)]) -> bool {
+    let config = ConfigText::new("version=0");
+    let mut member = Member::new(LEADER, Settings::default(), three_voters(), config);
+    for input in [drained(), vote_of(1), vote_of(2)] {
+        member.handle(0, input, &Upto(LAST));
+    }
+    assert_eq!(member.state(), ServerState::Leading);
+    for &(from, state, peer_epoch) in answers {
+        let Input::Notification { from, notification } = vote_of(from) else { unreachable!() };
+        let notification = Notification { state, leader: ServerId(1), peer_epoch, ..notification };
+        member.handle(1, Input::Notification { from, notification }, &Upto(LAST));
+    }
+    member.state() == ServerState::Leading
+}
+
+#[test]
+fn a_server_elected_by_old_votes_gives_up_when_a_quorum_has_another_leader() {
+    use ServerState::{Following, Leading};
+    assert!(!leads_on(&[(1, Leading, 2), (2, Following, 2)]));
+    assert!(leads_on(&[(1, Leading, 2)]), "server 2 may still follow it");
+    assert!(leads_on(&[(1, Leading, 1), (2, Following, 1)]), "its predecessor in a transfer");
+}
