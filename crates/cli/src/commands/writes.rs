@@ -172,7 +172,11 @@ async fn delete_atomically(cx: &Context<'_>, path: &str) -> Result<bool, Failure
     if !clickhouse.features().await.is_ok_and(|it| it.has(Feature::RemoveRecursive)) {
         return Ok(false);
     }
-    // The removal alone accepts a missing node.
+    // A refused write takes a zxid, which Java's shell does not spend on a missing node.
+    if !matches!(cx.client.exists(path).await, Ok(Some(_))) {
+        return Ok(false);
+    }
+    // The removal alone accepts a node that has gone meanwhile.
     let exists = Op::Check { path, version: None }.into();
     let removal = Change::RemoveRecursive { path, limit: REMOVED_NODES_MAX };
     match clickhouse.multi(&[exists, removal]).await {
