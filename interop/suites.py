@@ -205,6 +205,9 @@ class Run:
             # A flaky failure cannot be looked at later.
             for text in (folder / "tests.out").read_text(errors="replace").split("FAILED ")[1:]:
                 print("FAILED", "\n".join(text.splitlines()[:20]), flush=True)
+            if (folder / "servers.out").exists():
+                lines = (folder / "servers.out").read_text(errors="replace").splitlines()
+                print("-- the end of servers.out", *lines[-60:], sep="\n", flush=True)
         if bad and self._args.verbose:
             for path in (folder / "tests.out", folder / "servers.out"):
                 if path.exists():

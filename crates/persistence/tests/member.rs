@@ -292,7 +292,9 @@ fn a_digest_that_does_not_fit_is_reported_and_no_reason_not_to_start() {
 fn a_new_server_that_needs_all_voters_assumes_that_the_ensemble_exists() {
     for (needs_all_voters, expected) in [(false, Integrity::New), (true, Integrity::Joining)] {
         let options = MemberOptions { needs_all_voters, ..MemberOptions::default() };
-        let opened = files(&new_disk()).open_member(options).unwrap();
+        let mut files = files(&MemVfs::new());
+        files.recovery.db_autocreate = true;
+        let opened = files.open_member(options).unwrap();
         assert_eq!(opened.recovered.integrity, expected);
     }
 }

@@ -3,6 +3,7 @@
 use std::thread;
 use std::time::Duration;
 
+use conformance::faults::LINEARIZABLE_READS;
 use conformance::workload;
 use proto::OpCode;
 use testkit::client::{Hello, request};
@@ -114,6 +115,8 @@ fn writes_that_come_faster_than_the_network_carries_them_cost_no_follower() {
     let options = with_long_limits(workload::options([Ox; 2])).config("maxClientCnxns", 0);
     // The link is silent for longer than heartbeats allow.
     let options = options.config("oxkeeper.heartbeatTimeoutMs", 0);
+    // The leader must answer reads without its follower.
+    let options = options.property(LINEARIZABLE_READS, false);
     let ensemble = start_led_by_second(&options.with_links());
     let connect = || ensemble.connect(LEADER, &Hello::with_timeout_ms(120_000)).unwrap();
     let (mut reader, data) = (connect(), vec![b'x'; MB]);

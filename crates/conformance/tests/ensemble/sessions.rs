@@ -3,6 +3,7 @@
 use std::thread;
 use std::time::{Duration, Instant};
 
+use conformance::faults::LINEARIZABLE_READS;
 use conformance::history::Order;
 use proto::{CreateMode, ErrorCode, EventKind, OpCode, Txn};
 use testkit::client::{Client, Error, Hello, Packet, request};
@@ -109,6 +110,8 @@ fn sessions_with_heartbeats_stay_and_silent_ones_expire() {
 #[test]
 fn a_paused_leader_asks_its_followers_before_it_expires_sessions() {
     let options = EnsembleOptions::voters([Ox; 2]).config("tickTime", 2000).config("syncLimit", 30);
+    // The follower must answer reads without its leader.
+    let options = options.property(LINEARIZABLE_READS, false);
     let mut ensemble = options.config("oxkeeper.heartbeatTimeoutMs", 0).start().unwrap();
     let leader = ensemble.wait_for_leader().unwrap();
     let connect = |_| ensemble.connect(3 - leader, &Hello::with_timeout_ms(6000)).unwrap();
@@ -205,7 +208,7 @@ fn local_sessions_stay_where_they_are() {
 /// Linearizable reads, which a test run can turn on everywhere, rule out reads without a leader.
 fn with_read_only_mode(kind: ServerKind) -> EnsembleOptions {
     let options = EnsembleOptions::voters([kind; 3]).property("readonlymode.enabled", true);
-    options.property(conformance::faults::LINEARIZABLE_READS, false)
+    options.property(LINEARIZABLE_READS, false)
 }
 
 /// A client that accepts read-only mode is served without a leader, but cannot write.
