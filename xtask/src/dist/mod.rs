@@ -20,8 +20,8 @@ use crate::pgo;
 
 /// The Cargo profile of the distributed program.
 pub const PROFILE: &str = "dist";
-/// The stripped program must not be larger.
-const BINARY_MAX_BYTES: u64 = 20_000_000;
+/// The stripped program must not be larger. The container image adds 10 MB and may have 40.
+const BINARY_MAX_BYTES: u64 = 28_000_000;
 /// The release; the workspace has one version.
 const VERSION: &str = env!("CARGO_PKG_VERSION");
 /// Files of the checkout's root that go along.
