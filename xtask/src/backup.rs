@@ -236,7 +236,7 @@ pub(crate) fn populate(client: &mut Client, parent: &str, count: usize) -> Resul
 }
 
 /// Standard output, and the seconds that the command took.
-pub(crate) fn succeed(command: &mut Command) -> Result<(Vec<u8>, f64)> {
+fn succeed(command: &mut Command) -> Result<(Vec<u8>, f64)> {
     let began = Instant::now();
     let output = command.output()?;
     ensure!(output.status.success(), "{command:?}: {}", String::from_utf8_lossy(&output.stderr));

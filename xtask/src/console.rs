@@ -2,7 +2,7 @@
 
 use std::io::{BufRead, BufReader, Write};
 use std::net::{Shutdown, TcpStream};
-use std::process::{Command, ExitCode};
+use std::process::{Command, ExitCode, Stdio};
 use std::sync::mpsc::{Receiver, RecvTimeoutError, channel};
 use std::thread;
 use std::time::{Duration, Instant};
@@ -12,7 +12,8 @@ use serde_json::Value;
 use testkit::java::ox_binary;
 use testkit::process::loopback;
 
-use crate::backup::{Server, median, populate, succeed};
+use crate::backup::{Server, median, populate};
+use crate::bench::ratio::Ratio;
 
 /// What the Tree view requests for a node that is opened, or has changed.
 const OPEN: [&str; 2] = ["/api/node?path=/big", "/api/children?path=/big"];
@@ -25,11 +26,8 @@ pub struct Args {
     /// The children of the node that is opened.
     #[arg(long, default_value_t = 1_000_000)]
     children: usize,
-    /// The length of each run of requests.
-    #[arg(long, default_value_t = 6)]
-    seconds: u32,
-    /// Pairs of runs, with and without a console.
-    #[arg(long, default_value_t = 9, value_parser = clap::value_parser!(u16).range(1..))]
+    /// Pairs of two-second periods, with and without a console.
+    #[arg(long, default_value_t = 30, value_parser = clap::value_parser!(u16).range(2..))]
     runs: u16,
 }
 
@@ -41,22 +39,13 @@ pub fn bench(args: &Args) -> Result<ExitCode> {
     let server = Server::start()?;
     populate(&mut server.client()?, "/big", 1000)?;
     for workload in ["get", "set"] {
-        let (mut rates, mut changes) = (Vec::new(), Vec::new());
-        for run in 0..args.runs {
-            let measure = || throughput(&server, workload, args.seconds);
-            // The order alternates, so that a drift of the machine cancels out.
-            let before = (run % 2 == 0).then(measure).transpose()?;
-            let open = with_console(&server, measure)?;
-            let alone = before.map_or_else(measure, Ok)?;
-            rates.push(alone);
-            changes.push(100.0 * (open / alone - 1.0));
-        }
-        changes.sort_by(f64::total_cmp);
-        let (low, high) = (changes[0], changes[changes.len() - 1]);
+        let pairs = under_load(&server, workload, args.runs, || alternate(&server, args.runs))?;
+        let rate = median(pairs.iter().map(|(alone, _)| *alone).collect());
+        let Ratio { mean, error } = Ratio::of(pairs);
         println!(
-            "| {workload} at {:.0}/s, with a console | {:+.1} % ({low:+.1} to {high:+.1}) | at most 1 % less |",
-            median(rates),
-            median(changes)
+            "| {workload} at {rate:.0}/s, with a console | {:+.1} % ± {:.1} | at most 1 % less |",
+            100.0 * (mean - 1.0),
+            100.0 * error
         );
     }
     println!("\nThe console has the Ensemble, Tree and Clients views open at once.");
@@ -75,15 +64,54 @@ fn time_to_open(children: usize) -> Result<Duration> {
     Ok(took)
 }
 
-fn throughput(server: &Server, workload: &str, seconds: u32) -> Result<f64> {
+/// One load lasts for all periods, because separate runs differ by far more than a console costs.
+fn under_load<T>(
+    server: &Server,
+    workload: &str,
+    runs: u16,
+    work: impl FnOnce() -> Result<T>,
+) -> Result<T> {
     let mut command = Command::new(ox_binary()?);
-    command.args(["bench", "--json", "--warmup=0.5", "--connections=32", "--depth=16"]).args([
+    command.args(["bench", "--connections=32", "--depth=16", "--size=100"]).args([
         format!("--servers={}", server.process.connect_string()),
         format!("--workload={workload}"),
-        format!("--duration={seconds}"),
+        format!("--duration={}", 4 * u64::from(runs) * POLL_INTERVAL.as_secs()),
     ]);
-    let report: Value = serde_json::from_slice(&succeed(&mut command)?.0)?;
-    report["ops_per_second"].as_f64().context("the load has no result")
+    let mut load = command.stdout(Stdio::null()).spawn().context("cannot start the load")?;
+    thread::sleep(POLL_INTERVAL);
+    let result = work();
+    ensure!(load.try_wait()?.is_none(), "the load has ended early");
+    load.kill()?;
+    load.wait()?;
+    result
+}
+
+/// Pairs of requests a second, without and with a console.
+fn alternate(server: &Server, runs: u16) -> Result<Vec<(f64, f64)>> {
+    let pair = |run: u16| {
+        // The order alternates, so that a drift of the machine cancels out.
+        let before = run.is_multiple_of(2).then(|| throughput(server, wait)).transpose()?;
+        let open = throughput(server, || with_console(server, wait))?;
+        Ok((before.map_or_else(|| throughput(server, wait), Ok)?, open))
+    };
+    (0..runs).map(pair).collect()
+}
+
+/// Ends just before the console's next poll, so that a period has one.
+fn wait() -> Result<()> {
+    thread::sleep(POLL_INTERVAL.mul_f64(0.95));
+    Ok(())
+}
+
+fn throughput(server: &Server, period: impl FnOnce() -> Result<()>) -> Result<f64> {
+    let received = || -> Result<f64> {
+        let status = server.process.four_letter_word("srvr")?;
+        let count = status.lines().find_map(|line| line.strip_prefix("Received: "));
+        Ok(count.context("srvr has no count of requests")?.parse()?)
+    };
+    let (before, began) = (received()?, Instant::now());
+    period()?;
+    Ok((received()? - before) / began.elapsed().as_secs_f64())
 }
 
 /// Makes the requests of an open console during `work`.

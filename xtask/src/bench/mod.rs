@@ -6,7 +6,7 @@ pub mod ensemble;
 mod isolation;
 pub mod load;
 pub mod machine;
-mod ratio;
+pub mod ratio;
 mod start;
 mod stream;
 
