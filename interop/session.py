@@ -2,6 +2,7 @@
 
 import argparse
 import difflib
+import re
 import sys
 
 import peers
@@ -32,7 +33,11 @@ def main(name, usage, expected, run, shells=()):
     if args.record:
         expected.write_text(output)
         return 0
-    return compare(name, " by ".join(reversed(told)), expected.read_text(), output)
+    texts = [expected.read_text(), output]
+    if told[-1] in shells[1:] and peers.extension_flags():
+        # Our deleteall then tries an atomic removal first, which takes a zxid even if an ACL refuses it.
+        texts = [re.sub(r"(?i)(zxid(?: =|:) )\w+", r"\1<zxid>", text) for text in texts]
+    return compare(name, " by ".join(reversed(told)), *texts)
 
 
 def compare(name, kind, expected, output):

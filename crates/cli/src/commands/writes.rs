@@ -134,15 +134,15 @@ pub(super) async fn delete(cx: &Context<'_>, args: &Arguments) -> Outcome {
     Ok(())
 }
 
-/// Deletes a subtree: atomically if the server can, otherwise leaves first.
+/// Deletes a subtree: atomically if the server can and no batch size is given, otherwise leaves first.
 pub(super) async fn delete_all(cx: &Context<'_>, args: &Arguments) -> Outcome {
-    let batch = number::<i32>(args, "b")
-        .map_err(|_| Failure::new("-b argument must be an int value"))?
-        .unwrap_or(BATCH);
-    if delete_atomically(cx, &args.words[1]).await? {
+    let batch =
+        number::<i32>(args, "b").map_err(|_| Failure::new("-b argument must be an int value"))?;
+    if batch.is_none() && delete_atomically(cx, &args.words[1]).await? {
         cx.console.json(|| json!({ "deleted": args.words[1], "complete": true }));
         return Ok(());
     }
+    let batch = batch.unwrap_or(BATCH);
     let mut paths = Vec::new();
     let mut walk = Walk::names(cx.client, cx.client.reading(), &args.words[1]);
     while let Some(node) = walk.next().await? {
