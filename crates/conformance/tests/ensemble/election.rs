@@ -69,7 +69,8 @@ fn of_three_servers_the_second_leads_and_the_third_takes_over() {
     let mut client = ensemble.client(3).unwrap();
     client.create("/kept", b"by all", 0).unwrap();
 
-    ensemble.stop(2).unwrap();
+    // On SIGTERM it would hand over to whichever follower is ahead, without an election.
+    ensemble.kill(2);
     wait_for(&ensemble, 3, Mode::Leader);
     wait_for(&ensemble, 1, Mode::Follower);
     let mut client = ensemble.client(1).unwrap();
