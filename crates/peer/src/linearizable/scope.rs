@@ -1,8 +1,7 @@
 use jute::{Limits, Reader};
 use proto::{OpCode, Request};
 
-/// From here on the opcodes are ClickHouse's, whose requests do not all start with a path.
-const FIRST_FOREIGN_OPCODE: i32 = 500;
+use crate::changes::is_within;
 
 /// Which reads are linearizable (`oxkeeper.linearizableReads`).
 #[derive(Debug, Clone, PartialEq, Eq, Default)]
@@ -43,7 +42,8 @@ fn touches(roots: &[String], op: OpCode, mut body: Reader<'_>) -> bool {
             _ => true,
         };
     }
-    if op.code() >= FIRST_FOREIGN_OPCODE {
+    // These requests do not all start with a path.
+    if op.is_clickhouse() {
         return true;
     }
     let path = body.string().ok().flatten();
@@ -54,11 +54,6 @@ fn touches(roots: &[String], op: OpCode, mut body: Reader<'_>) -> bool {
     };
     is_related(path.as_deref())
         || (op == OpCode::GetEphemerals && path.as_deref().is_some_and(is_prefix))
-}
-
-fn is_within(path: &str, root: &str) -> bool {
-    let rest = path.strip_prefix(root);
-    rest.is_some_and(|rest| rest.is_empty() || rest.starts_with('/') || root == "/")
 }
 
 #[cfg(test)]
