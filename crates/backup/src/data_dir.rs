@@ -149,7 +149,7 @@ fn write_epochs(vfs: &Arc<dyn Vfs>, dir: &Path, state: &State, start: Zxid) -> R
     files.set_current(epoch)?;
     let origin = [state.zxid.0, state.tree.digest()].map(i64::to_be_bytes).concat();
     StateFile::open(vfs.clone(), dir)?.0.write(&storage::State {
-        condition: Condition::Sound,
+        condition: Condition::Intact,
         epochs: Some(Epochs { accepted: epoch, current: epoch }),
         ensemble: u64::from(crc32fast::hash(&origin)) << 32 | u64::from(start.epoch()),
         is_confirmed: true,

@@ -9,5 +9,5 @@ pub fn serialize<S: Serializer>(zxid: &Zxid, to: S) -> Result<S::Ok, S::Error> {
 }
 
 pub fn deserialize<'de, D: Deserializer<'de>>(from: D) -> Result<Zxid, D::Error> {
-    history::parse_zxid(&String::deserialize(from)?).ok_or_else(|| D::Error::custom("no zxid"))
+    Zxid::parse(&String::deserialize(from)?).ok_or_else(|| D::Error::custom("no zxid"))
 }

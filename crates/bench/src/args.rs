@@ -2,11 +2,14 @@ use std::net::SocketAddr;
 use std::net::ToSocketAddrs;
 use std::path::PathBuf;
 use std::str::FromStr;
+use std::sync::Arc;
 use std::time::Duration;
 
 use command_line::{count, duration, size};
+use tls::rustls::ClientConfig;
 
 use crate::Error;
+use crate::stream::Endpoint;
 
 /// Puts load on any ZooKeeper-compatible server and measures it.
 #[derive(Debug, Clone, clap::Args)]
@@ -18,6 +21,9 @@ pub struct Args {
     /// The schemes and credentials of every session.
     #[arg(skip)]
     pub logins: Logins,
+    /// `None` for plain text.
+    #[arg(skip)]
+    pub tls: Option<Arc<ClientConfig>>,
     /// What to do: set, create, get, list, mixed[:READ_PERCENT] or load (only makes the keys).
     #[arg(long, default_value = "mixed:80")]
     pub workload: Workload,
@@ -144,6 +150,7 @@ impl Args {
         Args {
             servers,
             logins: Logins::default(),
+            tls: None,
             workload,
             connections: 32,
             depth: 16,
@@ -162,9 +169,14 @@ impl Args {
         }
     }
 
-    /// The servers' addresses; names are resolved, IPv4 first.
-    pub(crate) fn addresses(&self) -> Result<Vec<SocketAddr>, Error> {
-        self.servers.iter().map(|server| resolve(server)).collect()
+    /// The servers; names are resolved, IPv4 first.
+    pub(crate) fn endpoints(&self) -> Result<Vec<Endpoint>, Error> {
+        let endpoint = |server: &String| {
+            let host = server.rsplit_once(':').map_or("", |(host, _)| host);
+            let host = host.trim_matches(['[', ']']).to_owned();
+            Ok(Endpoint { address: resolve(server)?, host, tls: self.tls.clone() })
+        };
+        self.servers.iter().map(endpoint).collect()
     }
 }
 

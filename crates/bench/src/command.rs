@@ -1,6 +1,6 @@
 //! `oxkeeper bench`: the load, on the target that all commands share.
 
-use command_line::{Failure, Output, TargetArgs, parse_servers};
+use command_line::{ClientPort, Failure, Output, TargetArgs, parse_servers};
 
 use crate::args::{Args, Logins};
 
@@ -32,16 +32,19 @@ impl Command {
         }
         let target = self.target.resolve()?;
         let port = command_line::block_on(target.client_port(output))?;
-        if port.tls.is_some() && target.asks_for_tls() {
-            return Err(Failure::invalid(
-                "the benchmark has no TLS; name a plain port and pass --tls=false",
-            ));
+        // Java's settings alone have never turned TLS on here.
+        let tls = port.tls.clone().filter(|_| target.asks_for_tls());
+        let port = ClientPort { tls, ..port };
+        if let Some(cause) = command_line::block_on(async { Ok(port.tls_mismatch().await) })? {
+            return Err(Failure::new(format!("cannot connect to {}: {cause}", port.servers))
+                .named("unreachable"));
         }
         let timeout_ms =
             target.session_timeout.map(|it| it.as_millis().try_into().unwrap_or(i32::MAX));
         Ok(Args {
             servers: parse_servers(&port.servers)?.iter().map(ToString::to_string).collect(),
             logins: Logins(port.logins),
+            tls: port.tls,
             root: format!("{}{}", target.chroot(), self.load.root),
             timeout_ms: timeout_ms.unwrap_or(self.load.timeout_ms),
             json: output.is_json,

@@ -4,6 +4,8 @@ use std::net::TcpStream;
 
 use proto::ReplyHeader;
 
+use crate::stream::Stream;
+
 /// Read from the socket in one go.
 const CHUNK_BYTES: usize = 64 << 10;
 
@@ -16,7 +18,7 @@ const FRAME_MAX_BYTES: usize = 64 << 20;
 /// One session with its requests in flight, never blocking.
 #[derive(Debug)]
 pub struct Connection {
-    stream: TcpStream,
+    stream: Stream,
     input: Vec<u8>,
     /// Bytes of `input` that hold received data.
     filled: usize,
@@ -35,8 +37,8 @@ pub struct Connection {
 
 impl Connection {
     /// A connection with a session.
-    pub fn new(stream: TcpStream, folder: String) -> io::Result<Self> {
-        stream.set_nonblocking(true)?;
+    pub fn new(stream: Stream, folder: String) -> io::Result<Self> {
+        stream.socket().set_nonblocking(true)?;
         Ok(Connection {
             stream,
             input: vec![0; CHUNK_BYTES],
@@ -52,12 +54,12 @@ impl Connection {
 
     /// The socket.
     pub fn stream(&self) -> &TcpStream {
-        &self.stream
+        self.stream.socket()
     }
 
     /// Gives the socket back, blocking again.
-    pub fn into_stream(self) -> io::Result<TcpStream> {
-        self.stream.set_nonblocking(false)?;
+    pub fn into_stream(self) -> io::Result<Stream> {
+        self.stream.socket().set_nonblocking(false)?;
         Ok(self.stream)
     }
 
@@ -77,39 +79,43 @@ impl Connection {
 
     /// Writes what the socket takes.
     pub fn flush(&mut self) -> io::Result<()> {
+        let result = self.write_output();
+        self.blocked = result.as_ref().is_err_and(|it| it.kind() == io::ErrorKind::WouldBlock);
+        if self.blocked { Ok(()) } else { result }
+    }
+
+    fn write_output(&mut self) -> io::Result<()> {
         while self.written < self.output.len() {
             match self.stream.write(&self.output[self.written..]) {
                 Ok(0) => return Err(io::ErrorKind::WriteZero.into()),
                 Ok(count) => self.written += count,
-                Err(error) if error.kind() == io::ErrorKind::WouldBlock => {
-                    self.blocked = true;
-                    return Ok(());
-                }
                 Err(error) if error.kind() == io::ErrorKind::Interrupted => {}
                 Err(error) => return Err(error),
             }
         }
-        self.blocked = false;
         self.output.clear();
         self.written = 0;
-        Ok(())
+        self.stream.flush()
     }
 
-    /// Reads once and calls `on_reply` with the code and the time of sending of every whole
-    /// reply. False when nothing was there.
-    pub fn receive(&mut self, mut on_reply: impl FnMut(i32, u64)) -> io::Result<bool> {
-        let count = match self.stream.read(&mut self.input[self.filled..]) {
-            Ok(0) => return Err(io::ErrorKind::UnexpectedEof.into()),
-            Ok(count) => count,
-            Err(error) if error.kind() == io::ErrorKind::WouldBlock => return Ok(false),
-            Err(error) if error.kind() == io::ErrorKind::Interrupted => return Ok(true),
-            Err(error) => return Err(error),
-        };
-        self.filled += count;
-        let taken = self.take_replies(&mut on_reply)?;
-        self.input.copy_within(taken..self.filled, 0);
-        self.filled -= taken;
-        Ok(true)
+    /// Reads from the socket, and calls `on_reply` with the code and the time of sending of every
+    /// whole reply.
+    pub fn receive(&mut self, mut on_reply: impl FnMut(i32, u64)) -> io::Result<()> {
+        loop {
+            self.filled += match self.stream.read(&mut self.input[self.filled..]) {
+                Ok(0) => return Err(io::ErrorKind::UnexpectedEof.into()),
+                Ok(count) => count,
+                Err(error) if error.kind() == io::ErrorKind::WouldBlock => return Ok(()),
+                Err(error) if error.kind() == io::ErrorKind::Interrupted => continue,
+                Err(error) => return Err(error),
+            };
+            let taken = self.take_replies(&mut on_reply)?;
+            self.input.copy_within(taken..self.filled, 0);
+            self.filled -= taken;
+            if !self.stream.has_buffered_input() {
+                return Ok(());
+            }
+        }
     }
 
     /// Takes whole replies and returns how many bytes they have.

@@ -1,5 +1,4 @@
 use std::collections::BTreeMap;
-use std::net::SocketAddr;
 use std::sync::atomic::{AtomicU8, AtomicU64, AtomicUsize, Ordering};
 use std::time::Instant;
 
@@ -8,6 +7,7 @@ use rustix::event::Timespec;
 use crate::connection::Connection;
 use crate::nodes::Nodes;
 use crate::poller::Poller;
+use crate::stream::Endpoint;
 use crate::workload::Requests;
 use crate::{Args, Error, Histogram, wire};
 
@@ -110,7 +110,7 @@ impl Worker {
     /// Opens all connections and deals them out.
     pub fn all(
         args: &Args,
-        servers: &[SocketAddr],
+        servers: &[Endpoint],
         nodes: &Nodes,
         threads: usize,
     ) -> Result<Vec<Worker>, Error> {
@@ -121,11 +121,11 @@ impl Worker {
             let last = (first + per_worker).min(args.connections.max(1));
             let mut connections = Vec::new();
             for number in first..last {
-                let server = servers[number % servers.len()];
+                let server = &servers[number % servers.len()];
                 let stream = wire::open(server, args.timeout_ms, &args.logins)?;
                 let connection = Connection::new(stream, nodes.creator(number));
-                let connection =
-                    connection.map_err(|source| Error::Connection { server, source })?;
+                let connection = connection
+                    .map_err(|source| Error::Connection { server: server.address, source })?;
                 connections.push(Some(connection));
             }
             workers.push(Worker::new(args, nodes, index as u64 + 1, connections)?);

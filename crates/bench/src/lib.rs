@@ -16,6 +16,7 @@ mod nodes;
 #[cfg_attr(not(target_os = "linux"), path = "poller/poll.rs")]
 mod poller;
 mod report;
+mod stream;
 mod usage;
 mod wire;
 mod workload;
@@ -60,10 +61,10 @@ fn main(args: &Args) -> Result<(), Error> {
 
 /// Makes the nodes, measures, removes the nodes.
 pub fn run(args: &Args) -> Result<Report, Error> {
-    let servers = args.addresses()?;
+    let servers = args.endpoints()?;
     let nodes = Nodes::new(args);
     let prepare_start = Instant::now();
-    let owns_root = nodes.make(servers[0])?;
+    let owns_root = nodes.make(&servers[0])?;
     let prepare_seconds = prepare_start.elapsed().as_secs_f64();
     let mut report = Report::new(args, prepare_seconds);
     let measured = match args.workload {
@@ -74,7 +75,7 @@ pub fn run(args: &Args) -> Result<Report, Error> {
         _ => measure(args, &servers, &nodes, &mut report),
     };
     // What was made is removed also when measuring failed.
-    let removed = if args.keep { Ok(()) } else { nodes.remove(servers[0], &measured, owns_root) };
+    let removed = if args.keep { Ok(()) } else { nodes.remove(&servers[0], &measured, owns_root) };
     measured?;
     removed?;
     Ok(report)
@@ -84,7 +85,7 @@ pub fn run(args: &Args) -> Result<Report, Error> {
 /// connection created.
 fn measure(
     args: &Args,
-    servers: &[std::net::SocketAddr],
+    servers: &[stream::Endpoint],
     nodes: &Nodes,
     report: &mut Report,
 ) -> Result<Vec<u64>, Error> {

@@ -1,10 +1,10 @@
-use std::net::SocketAddr;
 use std::time::UNIX_EPOCH;
 
 use jute::Put;
 use proto::{AclList, ErrorCode, OpCode};
 
 use crate::args::{Logins, Workload};
+use crate::stream::Endpoint;
 use crate::wire::{self, Job};
 use crate::{Args, Error};
 
@@ -70,7 +70,7 @@ impl Nodes {
     }
 
     /// Makes the folders and keys. Returns whether it has made the root too.
-    pub fn make(&self, server: SocketAddr) -> Result<bool, Error> {
+    pub fn make(&self, server: &Endpoint) -> Result<bool, Error> {
         let mut stream = wire::open(server, self.timeout_ms, &self.logins)?;
         let mut create = |paths: &mut dyn Iterator<Item = String>, data: &[u8], known: &[_]| {
             let rest = create_rest(data);
@@ -93,7 +93,7 @@ impl Nodes {
     /// The root goes too if this run has made it, and it is empty then.
     pub fn remove(
         &self,
-        server: SocketAddr,
+        server: &Endpoint,
         created: &Result<Vec<u64>, Error>,
         owns_root: bool,
     ) -> Result<(), Error> {

@@ -1,7 +1,7 @@
 //! Blocking parts of the protocol: the handshake and pipelined housekeeping.
 
 use std::io::{self, Read, Write};
-use std::net::{SocketAddr, TcpStream};
+use std::net::TcpStream;
 use std::time::Duration;
 
 use jute::{Put, Reader};
@@ -11,6 +11,7 @@ use proto::{
 
 use crate::Error;
 use crate::args::Logins;
+use crate::stream::{Endpoint, Stream};
 
 /// How long the server may take for an answer outside of the measurement.
 const TIMEOUT: Duration = Duration::from_secs(60);
@@ -22,11 +23,13 @@ const WINDOW: usize = 1000;
 const REPLY_MAX_BYTES: usize = 4 << 20;
 
 /// Connects and opens a session.
-pub fn open(server: SocketAddr, timeout_ms: i32, logins: &Logins) -> Result<TcpStream, Error> {
+pub fn open(endpoint: &Endpoint, timeout_ms: i32, logins: &Logins) -> Result<Stream, Error> {
+    let server = endpoint.address;
     let connection_error = |source| Error::Connection { server, source };
-    let mut stream = TcpStream::connect_timeout(&server, TIMEOUT).map_err(connection_error)?;
-    stream.set_nodelay(true).map_err(connection_error)?;
-    stream.set_read_timeout(Some(TIMEOUT)).map_err(connection_error)?;
+    let socket = TcpStream::connect_timeout(&server, TIMEOUT).map_err(connection_error)?;
+    socket.set_nodelay(true).map_err(connection_error)?;
+    socket.set_read_timeout(Some(TIMEOUT)).map_err(connection_error)?;
+    let mut stream = Stream::new(socket, endpoint).map_err(connection_error)?;
     let greeting = shake_hands(&mut stream, timeout_ms).map_err(connection_error)?;
     if greeting.timeout_ms <= 0 {
         return Err(Error::SessionRefused { server });
@@ -40,7 +43,7 @@ pub fn open(server: SocketAddr, timeout_ms: i32, logins: &Logins) -> Result<TcpS
 }
 
 /// Returns the code of the reply.
-fn log_in(stream: &mut TcpStream, scheme: &str, credentials: &str) -> io::Result<i32> {
+fn log_in(stream: &mut Stream, scheme: &str, credentials: &str) -> io::Result<i32> {
     const AUTH_XID: i32 = -4;
     let mut out = Vec::new();
     let at = begin_frame(&mut out, AUTH_XID, OpCode::Auth);
@@ -48,11 +51,11 @@ fn log_in(stream: &mut TcpStream, scheme: &str, credentials: &str) -> io::Result
     out.put_string(Some(scheme));
     out.put_buffer(Some(credentials.as_bytes()));
     set_length(&mut out, at);
-    stream.write_all(&out)?;
+    send(stream, &out)?;
     read_reply(stream)
 }
 
-fn shake_hands(stream: &mut TcpStream, timeout_ms: i32) -> io::Result<ConnectResponse> {
+fn shake_hands(stream: &mut Stream, timeout_ms: i32) -> io::Result<ConnectResponse> {
     let mut frame = vec![0; 4];
     ConnectRequest {
         protocol_version: 0,
@@ -64,7 +67,7 @@ fn shake_hands(stream: &mut TcpStream, timeout_ms: i32) -> io::Result<ConnectRes
     }
     .encode(&mut frame);
     set_length(&mut frame, 0);
-    stream.write_all(&frame)?;
+    send(stream, &frame)?;
     let reply = read_frame(stream)?;
     ConnectResponse::decode(&mut Reader::new(&reply))
         .map_err(|error| io::Error::new(io::ErrorKind::InvalidData, error))
@@ -95,14 +98,14 @@ pub struct Job {
 /// Sends all jobs with many in flight. `accepted` are codes that count as done.
 /// Returns how many have succeeded.
 pub fn pipeline(
-    stream: &mut TcpStream,
+    stream: &mut Stream,
     op: OpCode,
     what: &'static str,
     jobs: impl IntoIterator<Item = Job>,
     accepted: &[ErrorCode],
 ) -> Result<usize, Error> {
     let mut succeeded = 0;
-    let server = stream.peer_addr().map_err(Error::Wait)?;
+    let server = stream.socket().peer_addr().map_err(Error::Wait)?;
     let connection_error = |source| Error::Connection { server, source };
     let mut jobs = jobs.into_iter().peekable();
     while jobs.peek().is_some() {
@@ -114,7 +117,7 @@ pub fn pipeline(
             out.extend_from_slice(&job.rest);
             set_length(&mut out, at);
         }
-        stream.write_all(&out).map_err(connection_error)?;
+        send(stream, &out).map_err(connection_error)?;
         for job in &batch {
             let err = read_reply(stream).map_err(connection_error)?;
             if err != 0 && !accepted.iter().any(|code| code.code() == err) {
@@ -127,11 +130,11 @@ pub fn pipeline(
 }
 
 /// Ends the session; a failure changes nothing any more.
-pub fn close(mut stream: TcpStream) {
+pub fn close(mut stream: Stream) {
     let mut out = Vec::new();
     let at = begin_frame(&mut out, i32::MAX, OpCode::CloseSession);
     set_length(&mut out, at);
-    if stream.write_all(&out).is_ok() {
+    if send(&mut stream, &out).is_ok() {
         let _ = read_reply(&mut stream);
     }
 }
@@ -141,7 +144,11 @@ pub fn name(code: i32) -> String {
     ErrorCode::from_code(code).map_or_else(|| format!("code {code}"), |code| code.name().to_owned())
 }
 
-fn read_reply(stream: &mut TcpStream) -> io::Result<i32> {
+fn send(stream: &mut Stream, bytes: &[u8]) -> io::Result<()> {
+    stream.write_all(bytes).and_then(|()| stream.flush())
+}
+
+fn read_reply(stream: &mut Stream) -> io::Result<i32> {
     let frame = read_frame(stream)?;
     let header = ReplyHeader::decode(&mut Reader::new(&frame));
     header
@@ -149,7 +156,7 @@ fn read_reply(stream: &mut TcpStream) -> io::Result<i32> {
         .map_err(|error| io::Error::new(io::ErrorKind::InvalidData, error))
 }
 
-fn read_frame(stream: &mut TcpStream) -> io::Result<Vec<u8>> {
+fn read_frame(stream: &mut Stream) -> io::Result<Vec<u8>> {
     let mut length = [0; 4];
     read_all(stream, &mut length)?;
     let length = i32::from_be_bytes(length);
@@ -160,7 +167,7 @@ fn read_frame(stream: &mut TcpStream) -> io::Result<Vec<u8>> {
     Ok(frame)
 }
 
-fn read_all(stream: &mut TcpStream, bytes: &mut [u8]) -> io::Result<()> {
+fn read_all(stream: &mut Stream, bytes: &mut [u8]) -> io::Result<()> {
     stream.read_exact(bytes).map_err(|error| match error.kind() {
         kind @ io::ErrorKind::UnexpectedEof => io::Error::new(
             kind,

@@ -28,7 +28,7 @@ impl FromStr for Moment {
 
     fn from_str(text: &str) -> Result<Self, String> {
         let (text, now) = (text.trim(), Timestamp::now());
-        if let Some(zxid) = parse_zxid(text) {
+        if let Some(zxid) = Zxid::parse(text) {
             return match text.parse().ok().and_then(|number| as_unix_time(number, now)) {
                 Some(time) => Err(format!("write {time} for a Unix time, or {zxid} for a zxid")),
                 None => Ok(Moment::Zxid(zxid)),
@@ -44,12 +44,6 @@ impl FromStr for Moment {
                 .to_owned()
         })
     }
-}
-
-fn parse_zxid(text: &str) -> Option<Zxid> {
-    let hex = text.strip_prefix("0x").or_else(|| text.strip_prefix("0X"));
-    let zxid = i64::from_str_radix(hex.unwrap_or(text), if hex.is_some() { 16 } else { 10 });
-    zxid.ok().filter(|zxid| *zxid >= 0).map(Zxid)
 }
 
 /// The `@` form of a number that is a recent time in seconds or milliseconds.

@@ -3,7 +3,8 @@
 use std::collections::BTreeSet;
 use std::convert::Infallible;
 
-use command_line::{Connection, Failure, Outcome, Output, TargetArgs, znode_path};
+use client::{Client, ErrorCode};
+use command_line::{Connection, Failure, Outcome, Output, TargetArgs, escape_controls, znode_path};
 use recipes::{Instance, Instances, Registry};
 use serde_json::{Value, json};
 
@@ -14,7 +15,8 @@ pub(crate) const DEFAULT_BASE_PATH: &str = "/services";
 const EXAMPLES: &str = "\
 Examples:
   oxkeeper discover web             one HOST:PORT per line
-  oxkeeper discover --watch web     the whole list after each change, ended by an empty line";
+  oxkeeper discover --watch web     the whole list after each change, ended by an empty line
+  oxkeeper discover --list          the services, with their numbers of instances";
 
 #[derive(Debug, clap::Args)]
 #[command(after_help = EXAMPLES)]
@@ -25,8 +27,12 @@ pub struct Args {
     /// The base path of the registry, as in Curator's ServiceDiscovery
     #[arg(long, default_value = DEFAULT_BASE_PATH, value_name = "PATH", value_parser = znode_path)]
     base_path: String,
+    /// Print the services that have instances
+    #[arg(long, conflicts_with_all = ["watch", "name"])]
+    list: bool,
     /// The name of the service
-    name: String,
+    #[arg(required_unless_present = "list")]
+    name: Option<String>,
     #[command(flatten)]
     pub(crate) target: TargetArgs,
 }
@@ -34,20 +40,25 @@ pub struct Args {
 impl Args {
     pub(crate) async fn run(&self, output: Output) -> Outcome {
         let connection = self.target.resolve()?.open(output).await?;
+        let Some(name) = &self.name else {
+            let list =
+                connection.run_once(async |client| self.print_services(client, output).await);
+            return list.await.map(|()| 0);
+        };
         let registry = Registry::new(&connection.source, &self.base_path);
-        registry.service_path(&self.name)?;
+        registry.service_path(name)?;
         let outcome = match self.watch {
-            true => until_terminated(self.follow(&connection, &registry, output)).await,
-            false => self.print_once(&connection, output).await,
+            true => until_terminated(follow(&connection, &registry, name, output)).await,
+            false => self.print_once(&connection, name, output).await,
         };
         connection.close().await;
         outcome
     }
 
-    async fn print_once(&self, connection: &Connection, output: Output) -> Outcome {
+    async fn print_once(&self, connection: &Connection, name: &str, output: Output) -> Outcome {
         let client = connection.connect().await?;
         // Bound to one session, the lookup fails instead of waiting for an ensemble that is down.
-        let instances = Registry::new(&client, &self.base_path).discover(&self.name).await?;
+        let instances = Registry::new(&client, &self.base_path).discover(name).await?;
         let mut instances = with_endpoints(instances, output);
         if !output.is_json {
             instances.dedup_by(|(a, _), (b, _)| a == b);
@@ -58,25 +69,50 @@ impl Args {
         Ok(0)
     }
 
-    async fn follow(
-        &self,
-        connection: &Connection,
-        registry: &Registry,
-        output: Output,
-    ) -> Result<Infallible, Failure> {
-        connection.connect().await?;
-        let mut service = registry.watch(&self.name).await?;
-        let mut printed = None;
-        loop {
-            let instances = connection.reporting_outages(service.next()).await?;
-            let instances = with_endpoints(instances, output);
-            let lines: BTreeSet<_> = instances.iter().map(|(endpoint, _)| endpoint).collect();
-            let text: String = lines.into_iter().map(|line| format!("{line}\n")).collect();
-            if output.is_json || printed.as_ref() != Some(&text) {
-                let all: Vec<_> = instances.iter().map(|(at, it)| instance_json(at, it)).collect();
-                output.result(&text, &json!({ "instances": all }))?;
-                printed = Some(text);
+    /// It goes on past a service that it may not read, and fails at the end.
+    async fn print_services(&self, client: &Client, output: Output) -> Result<(), Failure> {
+        client.sync(&self.base_path).await?;
+        let mut names = match client.children(&self.base_path).await {
+            Err(error) if error.code() == ErrorCode::NoNode => Vec::new(),
+            names => names?,
+        };
+        names.sort_unstable();
+        let (registry, mut outcome) = (Registry::new(client, &self.base_path), Ok(()));
+        for name in names {
+            let count = match registry.discover(&name).await {
+                Err(error) if error.code() == Some(ErrorCode::NoAuth) => {
+                    outcome = Err(error.into());
+                    continue;
+                }
+                instances => instances?.available.len(),
+            };
+            if count > 0 {
+                let text = format!("{} instances={count}", escape_controls(&name));
+                output.result(text, &json!({ "name": name, "instances": count }))?;
             }
+        }
+        outcome
+    }
+}
+
+async fn follow(
+    connection: &Connection,
+    registry: &Registry,
+    name: &str,
+    output: Output,
+) -> Result<Infallible, Failure> {
+    connection.connect().await?;
+    let mut service = registry.watch(name).await?;
+    let mut printed = None;
+    loop {
+        let instances = connection.reporting_outages(service.next()).await?;
+        let instances = with_endpoints(instances, output);
+        let lines: BTreeSet<_> = instances.iter().map(|(endpoint, _)| endpoint).collect();
+        let text: String = lines.into_iter().map(|line| format!("{line}\n")).collect();
+        if output.is_json || printed.as_ref() != Some(&text) {
+            let all: Vec<_> = instances.iter().map(|(at, it)| instance_json(at, it)).collect();
+            output.result(&text, &json!({ "instances": all }))?;
+            printed = Some(text);
         }
     }
 }

@@ -10,7 +10,7 @@ use serde_json::json;
 
 use crate::compat::CompatArg;
 use crate::guarded;
-use crate::lock::contender_json;
+use crate::lock::status::contender_json;
 use crate::process::{Background, SupervisionArgs, until_terminated};
 use crate::retry::Retry;
 

@@ -99,7 +99,7 @@ impl Command {
             Command::Stat(args) => run!("stat", args, FAILURE),
             Command::Watch(args) => run!("watch", args, FAILURE),
             Command::Status(args) => run!("status", args, FAILURE),
-            Command::Lock(args) => run!("lock", args, code(!args.status)),
+            Command::Lock(args) => run!("lock", args, code(args.runs_command())),
             Command::Elect(args) => run!("elect", args, code(!args.observe)),
             Command::Register(args) => run!("register", args, code(!args.command.is_empty())),
             Command::Discover(args) => run!("discover", args, FAILURE),

@@ -1,11 +1,12 @@
 //! `DELETE /api/node`
 
 use axum::extract::Query;
-use client::{ErrorCode, Op, PageCursor};
+use client::{ErrorCode, PageCursor};
 use history::Reservation;
 use serde::Deserialize;
 use serde_json::json;
 use server::json_response;
+use subtree::Deletion;
 
 use crate::error::{Error, Result};
 use crate::jobs::to_completion;
@@ -15,10 +16,8 @@ use crate::request::{Caller, NodePath};
 
 /// The most nodes in one transaction.
 const BATCH: u32 = 500;
-/// What a part of a multi has besides its path.
-const PART_BYTES: usize = 20;
 /// A delete gives up when other clients have added or removed about this many nodes meanwhile.
-const SURPRISES_MAX: u64 = 1000;
+const SURPRISES_MAX: usize = 1000;
 
 #[derive(Deserialize)]
 #[serde(deny_unknown_fields)]
@@ -39,8 +38,9 @@ pub(crate) async fn delete(caller: Caller, Query(query): Query<Parameters>) -> R
         return Err(Error::bad_request(format!("{} cannot be deleted", &*path)));
     }
     to_completion(async move {
-        let mut deletion = Deletion { caller, deleted: 0 };
-        match deletion.run(&path, version).await {
+        let mut deletion = Deletion::new(&caller.client);
+        deletion.batch_bytes = caller.access.request_max_bytes() / 2;
+        match delete_by_pages(&caller, &mut deletion, &path, version).await {
             Ok(()) => Ok(json_response(&json!({ "deleted": deletion.deleted }))),
             Err(error) => Err(error.with("deleted", deletion.deleted)),
         }
@@ -48,64 +48,48 @@ pub(crate) async fn delete(caller: Caller, Query(query): Query<Parameters>) -> R
     .await
 }
 
-struct Deletion {
-    caller: Caller,
-    deleted: u64,
-}
-
-impl Deletion {
-    /// Its memory is one page for each level, whatever the size of the subtree.
-    async fn run(&mut self, top: &str, version: i32) -> Result<()> {
-        let client = self.caller.client.clone();
-        let error = |code| client::Error::new(code).at(top);
-        if version != -1 && stat(&client, top).await?.version != version {
-            return Err(error(ErrorCode::BadVersion).into());
-        }
-        // The server checks the permission before the children, so nothing below is lost in vain.
-        let expected = client.all_children_number(top).await?.unsigned_abs();
-        match client.delete(top, Some(version)).await {
-            Err(error) if error.code() == ErrorCode::NotEmpty => {}
-            result => return Ok(result.map(|()| self.deleted += 1)?),
-        }
-        let (mut parents, mut conflicts) = (vec![top.to_owned()], 0);
-        let mut parents_memory = self.caller.memory.empty();
-        while let Some(parent) = parents.last() {
-            let (leaves, inner, _memory) = first_children(&self.caller, parent).await?;
-            if leaves.is_empty() && inner.is_empty() {
-                parents.pop();
-            }
-            conflicts += u64::from(!self.delete_leaves(&leaves).await?);
-            if self.deleted + conflicts > u64::from(expected) + SURPRISES_MAX {
-                let error = error(ErrorCode::NotEmpty).because("other clients keep changing it");
-                return Err(error.into());
-            }
-            parents.extend(inner);
-            parents_memory.resize(names_bytes(&parents))?;
-        }
-        match client.delete(top, Some(version)).await {
-            // The server removes an empty container itself.
-            Err(error) if error.code() != ErrorCode::NoNode => return Err(error.into()),
-            _ => self.deleted += 1,
-        }
-        Ok(())
+/// Its memory is one page for each level, whatever the size of the subtree.
+async fn delete_by_pages(
+    caller: &Caller,
+    deletion: &mut Deletion,
+    top: &str,
+    version: i32,
+) -> Result<()> {
+    let client = &caller.client;
+    let error = |code| client::Error::new(code).at(top);
+    if version != -1 && stat(client, top).await?.version != version {
+        return Err(error(ErrorCode::BadVersion).into());
     }
-
-    /// Returns false if another client was in the way.
-    async fn delete_leaves(&mut self, paths: &[String]) -> Result<bool, client::Error> {
-        let longest = paths.iter().map(String::len).max().unwrap_or(0);
-        let count = self.caller.access.request_max_bytes() / 2 / (longest + PART_BYTES);
-        for batch in paths.chunks(count.max(1)) {
-            let ops: Vec<_> = batch.iter().map(|path| Op::Delete { path, version: None }).collect();
-            match self.caller.client.multi(&ops).await {
-                Ok(_) => self.deleted += batch.len() as u64,
-                Err(error) if matches!(error.code(), ErrorCode::NoNode | ErrorCode::NotEmpty) => {
-                    return Ok(false);
-                }
-                Err(error) => return Err(error),
-            }
-        }
-        Ok(true)
+    // The server checks the permission before the children, so nothing below is lost in vain.
+    let expected = client.all_children_number(top).await?.unsigned_abs();
+    match client.delete(top, Some(version)).await {
+        Err(error) if error.code() == ErrorCode::NotEmpty => {}
+        result => return Ok(result.map(|()| deletion.deleted += 1)?),
     }
+    let (mut parents, mut conflicts) = (vec![top.to_owned()], 0);
+    let mut parents_memory = caller.memory.empty();
+    while let Some(parent) = parents.last() {
+        let (leaves, inner, _memory) = first_children(caller, parent).await?;
+        if leaves.is_empty() && inner.is_empty() {
+            parents.pop();
+        }
+        match deletion.delete(&leaves).await {
+            Err(error) if error.code() == ErrorCode::NotEmpty => conflicts += 1,
+            result => result?,
+        }
+        if deletion.deleted + conflicts > expected as usize + SURPRISES_MAX {
+            let error = error(ErrorCode::NotEmpty).because("other clients keep changing it");
+            return Err(error.into());
+        }
+        parents.extend(inner);
+        parents_memory.resize(names_bytes(&parents))?;
+    }
+    match client.delete(top, Some(version)).await {
+        // The server removes an empty container itself.
+        Err(error) if error.code() != ErrorCode::NoNode => return Err(error.into()),
+        _ => deletion.deleted += 1,
+    }
+    Ok(())
 }
 
 /// Some children without children of their own, some with, and room for requests about them.

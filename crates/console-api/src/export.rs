@@ -3,125 +3,64 @@
 //! Unlike the shell's export, it keeps no reply from one chunk to the next. A reader that stalls
 //! therefore holds little memory, and gets nothing that an ACL has hidden meanwhile.
 
-use std::collections::VecDeque;
-
 use axum::body::Bytes;
 use client::{AclList, Data, ErrorCode, PageCursor, Pending, Stat};
 use history::{Reservation, acl_bytes};
 use server::counted;
+use subtree::traversal::{Level, Reader, Received, Traversal};
 use subtree::{Kind, Record};
 
-use crate::error::Result;
+use crate::error::{Error, Result};
 use crate::memory::{append_line, names_bytes, request_bytes};
 use crate::request::Caller;
 
 const PAGE: u32 = 10_000;
-/// The most siblings that are requested ahead of their replies.
-const READ_AHEAD_MAX: usize = 64;
 
 /// Parents first, siblings sorted. ZooKeeper's own nodes stay out of an export of the root.
-pub(crate) struct Export {
+pub(crate) struct Export(Traversal<Lines>);
+
+/// Reads each node as a line of the export, within the caller's share of the memory.
+struct Lines {
     caller: Caller,
     root: String,
-    has_begun: bool,
-    levels: Vec<Level>,
-}
-
-/// The children of a node that are not exported yet.
-struct Level {
-    parent: String,
-    names: VecDeque<String>,
-    _memory: Reservation,
 }
 
 struct Read {
-    path: String,
     data: Pending<(Data, Stat)>,
     acl: Pending<(AclList, Stat)>,
     /// `None` for a read that is awaited at once; the caller has room for that.
     _memory: Option<Reservation>,
 }
 
-struct Chunk {
-    lines: Vec<u8>,
+struct Listing {
+    is_read: bool,
     memory: Reservation,
 }
 
 impl Export {
     pub fn new(caller: Caller, root: &str) -> Self {
-        Export { caller, root: root.to_owned(), has_begun: false, levels: Vec::new() }
+        Export(Traversal::new(Lines { caller, root: root.to_owned() }, root))
     }
 
     /// Whole lines of about `bytes`; none at the end.
     pub async fn next_chunk(&mut self, bytes: usize) -> Result<Bytes> {
-        let mut chunk = Chunk { lines: Vec::new(), memory: self.caller.memory.empty() };
-        if !std::mem::replace(&mut self.has_begun, true) {
-            self.visit(self.read(self.root.clone(), None), &mut chunk).await?;
-        }
+        let Export(traversal) = self;
         // The names that are left may be sent only while their parents can still be listed.
-        for level in &self.levels {
-            self.caller.client.exists(&level.parent).await?;
+        for at in 0..traversal.levels().len() {
+            traversal.reader.caller.client.exists(&traversal.levels()[at].parent).await?;
         }
-        while chunk.lines.len() < bytes && !self.levels.is_empty() {
-            self.visit_siblings(&mut chunk, bytes).await?;
+        let (mut lines, mut memory) = (Vec::new(), traversal.reader.caller.memory.empty());
+        while lines.len() < bytes
+            && let Some((record, _copies)) = traversal.next().await?
+        {
+            append_line(&mut lines, &record.to_json(), &mut memory)?;
         }
-        Ok(counted(chunk.lines, chunk.memory))
+        traversal.discard_replies();
+        Ok(counted(lines, memory))
     }
+}
 
-    /// Goes on in the deepest level until the chunk is full or another level is the deepest.
-    async fn visit_siblings(&mut self, chunk: &mut Chunk, bytes: usize) -> Result<()> {
-        let (depth, mut reads) = (self.levels.len(), VecDeque::new());
-        // What is read ahead in vain never exceeds what was used.
-        let mut window = 1;
-        while chunk.lines.len() < bytes && self.levels.len() == depth {
-            self.read_ahead(&self.levels[depth - 1], &mut reads, window);
-            let Some(read) = reads.pop_front() else {
-                self.levels.pop();
-                break;
-            };
-            self.levels[depth - 1].names.pop_front();
-            self.visit(read, chunk).await?;
-            window = READ_AHEAD_MAX.min(window + 1);
-        }
-        Ok(())
-    }
-
-    fn read_ahead(&self, level: &Level, reads: &mut VecDeque<Read>, window: usize) {
-        for name in level.names.iter().take(window).skip(reads.len()) {
-            let path = subtree::path::join(&level.parent, name);
-            let bytes = 2 * (request_bytes(path.len()) + self.caller.reply_max_bytes());
-            let memory = self.caller.memory.reserve_optional(bytes);
-            if memory.is_none() && !reads.is_empty() {
-                return;
-            }
-            reads.push_back(self.read(path, memory));
-        }
-    }
-
-    fn read(&self, path: String, memory: Option<Reservation>) -> Read {
-        let client = &self.caller.client;
-        Read { data: client.get(&path), acl: client.acl(&path), path, _memory: memory }
-    }
-
-    async fn visit(&mut self, read: Read, chunk: &mut Chunk) -> Result<()> {
-        let replies = async { Ok::<_, client::Error>((read.data.await?, read.acl.await?.0)) };
-        let ((data, stat), acl) = match replies.await {
-            Err(error) if error.code() == ErrorCode::NoNode && read.path != self.root => {
-                return Ok(());
-            }
-            replies => replies?,
-        };
-        let copies = self.caller.memory.reserve(data.len() + 2 * acl_bytes(&acl))?;
-        let line = self.record(&read.path, data, acl, &stat).to_json();
-        append_line(&mut chunk.lines, &line, &mut chunk.memory)?;
-        drop((line, copies));
-        if stat.num_children > 0 {
-            let level = self.list(read.path).await?;
-            self.levels.push(level);
-        }
-        Ok(())
-    }
-
+impl Lines {
     fn record(&self, path: &str, data: Data, acl: AclList, stat: &Stat) -> Record {
         let below = &path[self.root.trim_end_matches('/').len()..];
         let words = serde_json::from_value(subtree::acl_json(acl.entries()));
@@ -134,16 +73,58 @@ impl Export {
                 .filter(|next| *next != stat.num_children),
         }
     }
+}
 
-    async fn list(&self, parent: String) -> Result<Level> {
-        let mut memory = self.caller.memory.reserve(size_of::<Level>() + parent.len())?;
+impl Reader for Lines {
+    type Request = Read;
+    type Node = (Record, Reservation);
+    type Listing = Listing;
+    type Error = Error;
+
+    /// What is read ahead in vain at the end of a chunk never exceeds what was used.
+    const FIRST_READ_AHEAD: usize = 1;
+
+    fn request(&self, path: &str) -> Read {
+        let client = &self.caller.client;
+        Read { data: client.get(path), acl: client.acl(path), _memory: None }
+    }
+
+    fn request_ahead(&self, path: &str) -> Option<Read> {
+        let bytes = 2 * (request_bytes(path.len()) + self.caller.reply_max_bytes());
+        let memory = self.caller.memory.reserve_optional(bytes)?;
+        Some(Read { _memory: Some(memory), ..self.request(path) })
+    }
+
+    async fn receive(
+        &mut self,
+        path: &str,
+        depth: usize,
+        read: Read,
+    ) -> Result<Option<Received<Self>>> {
+        let replies = async { Ok::<_, client::Error>((read.data.await?, read.acl.await?.0)) };
+        let ((data, stat), acl) = match replies.await {
+            Err(error) if error.code() == ErrorCode::NoNode && depth > 0 => return Ok(None),
+            replies => replies?,
+        };
+        let memory = &self.caller.memory;
+        let copies = memory.reserve(data.len() + 2 * acl_bytes(&acl))?;
+        let level =
+            (stat.num_children > 0).then(|| memory.reserve(size_of::<Level<Self>>() + path.len()));
+        let listing = level.transpose()?.map(|memory| Listing { is_read: false, memory });
+        Ok(Some(((self.record(path, data, acl, &stat), copies), listing)))
+    }
+
+    async fn more_names(&self, parent: &str, listing: &mut Listing) -> Result<Option<Vec<String>>> {
+        if std::mem::replace(&mut listing.is_read, true) {
+            return Ok(None);
+        }
         let (mut names, mut next) = (Vec::new(), Some(PageCursor::default()));
         while let Some(cursor) = next {
-            let page = match self.caller.client.children_page(&parent, cursor, PAGE).await {
+            let page = match self.caller.client.children_page(parent, cursor, PAGE).await {
                 Err(error) if error.code() == ErrorCode::NoNode => break,
                 page => page?,
             };
-            memory.grow(names_bytes(&page.children))?;
+            listing.memory.grow(names_bytes(&page.children))?;
             names.extend(page.children);
             next = page.next;
         }
@@ -151,6 +132,6 @@ impl Export {
         names.sort_unstable();
         // A child that is deleted and created again appears in two pages.
         names.dedup();
-        Ok(Level { parent, names: names.into(), _memory: memory })
+        Ok(Some(names))
     }
 }

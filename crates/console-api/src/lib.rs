@@ -18,9 +18,9 @@ mod node;
 mod request;
 mod search;
 mod sessions;
+mod step;
 mod transfer;
 mod undelete;
-mod walk;
 
 use std::sync::Arc;
 

@@ -13,7 +13,7 @@ use crate::error::Result;
 use crate::memory::{parsed_bytes, requests_bytes};
 use crate::node::ephemeral_owner;
 use crate::request::{Caller, NodePath};
-use crate::walk::Walk;
+use crate::step::Step;
 
 /// A step ends when it has found this many.
 const FOUND_MAX: usize = 100;
@@ -38,10 +38,10 @@ pub(crate) struct Parameters {
 
 pub(crate) async fn find(caller: Caller, Query(query): Query<Parameters>) -> Result {
     let (client, _slot) = (&caller.client, caller.api.jobs.searches.acquire(&caller.access).await);
-    let mut walk = Walk::new(&caller, &query.path, query.cursor.as_deref(), false)?;
+    let mut step = Step::new(&caller, &query.path, query.cursor.as_deref(), false)?;
     let (mut locks, mut services) = (Vec::new(), Vec::new());
     while locks.len() + services.len() < FOUND_MAX
-        && let Some(node) = walk.next().await?
+        && let Some(node) = step.next().await?
     {
         if node.children == 0 {
             continue;
@@ -51,11 +51,11 @@ pub(crate) async fn find(caller: Caller, Query(query): Query<Parameters>) -> Res
         if let Some(lock) = lock(&caller, &node.path, &page.children).await? {
             // Its two children are parts of it, and no locks of their own.
             if lock["kind"] == "semaphore" {
-                walk.skip_children(&node);
+                step.skip_children();
             }
-            locks.push(walk.keep(lock)?);
+            locks.push(step.keep(lock)?);
         } else if let Some(service) = service(&caller, &node.path, &page.children).await? {
-            services.push(walk.keep(json!({
+            services.push(step.keep(json!({
                 "path": node.path,
                 "name": node.path.rsplit('/').next(),
                 "total": node.children,
@@ -63,7 +63,7 @@ pub(crate) async fn find(caller: Caller, Query(query): Query<Parameters>) -> Res
             }))?);
         }
     }
-    Ok(json_response(&walk.finish(json!({ "locks": locks, "services": services }))))
+    Ok(json_response(&step.finish(json!({ "locks": locks, "services": services }))))
 }
 
 /// `None` for a node that is gone or cannot be read.

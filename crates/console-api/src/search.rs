@@ -8,7 +8,7 @@ use server::json_response;
 
 use crate::error::{Error, Result};
 use crate::request::{Caller, NodePath, limit};
-use crate::walk::Walk;
+use crate::step::Step;
 
 const TEXT_MAX_BYTES: usize = 1000;
 /// How much of the data is shown on each side of a match.
@@ -36,20 +36,20 @@ pub(crate) async fn search(caller: Caller, Query(query): Query<Parameters>) -> R
         )));
     }
     let _slot = caller.api.jobs.searches.acquire(&caller.access).await;
-    let mut walk = Walk::new(&caller, &query.path, query.cursor.as_deref(), !data.is_empty())?;
+    let mut step = Step::new(&caller, &query.path, query.cursor.as_deref(), !data.is_empty())?;
     let mut matches = Vec::new();
     while matches.len() < limit
-        && let Some(node) = walk.next().await?
+        && let Some(node) = step.next().await?
     {
         let own_name = node.path.rsplit('/').next().unwrap_or_default();
         let excerpt = node.data.as_ref().and_then(Data::bytes).and_then(|it| excerpt(it, &data));
         let is_in_name = !name.is_empty() && own_name.to_ascii_lowercase().contains(&name);
         if is_in_name || excerpt.is_some() {
             let place = if is_in_name { "name" } else { "data" };
-            matches.push(walk.keep(json!({ "path": node.path, "in": place, "excerpt": excerpt }))?);
+            matches.push(step.keep(json!({ "path": node.path, "in": place, "excerpt": excerpt }))?);
         }
     }
-    Ok(json_response(&walk.finish(json!({ "matches": matches }))))
+    Ok(json_response(&step.finish(json!({ "matches": matches }))))
 }
 
 /// The surroundings of the first occurrence of `wanted`, which is in lower case.

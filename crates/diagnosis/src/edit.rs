@@ -13,10 +13,7 @@ pub type Change = (String, Option<String>);
 
 /// Changes the file after making a backup, whose path is returned.
 pub fn apply(path: &Path, changes: &[Change]) -> io::Result<PathBuf> {
-    let mut bytes = fs::read(path)?;
-    for (key, value) in changes {
-        bytes = change(&bytes, key, value.as_deref())?;
-    }
+    let bytes = changed(fs::read(path)?, changes)?;
     // In place, which keeps the owner, a symbolic link and a bind mount.
     let mut file = OpenOptions::new().write(true).open(path)?;
     let folder = path.parent().unwrap_or(Path::new("."));
@@ -25,6 +22,11 @@ pub fn apply(path: &Path, changes: &[Change]) -> io::Result<PathBuf> {
     file.set_len(bytes.len() as u64)?;
     file.sync_all()?;
     Ok(backup)
+}
+
+/// The text of a configuration after the changes.
+pub fn changed(bytes: Vec<u8>, changes: &[Change]) -> io::Result<Vec<u8>> {
+    changes.iter().try_fold(bytes, |bytes, (key, value)| change(&bytes, key, value.as_deref()))
 }
 
 /// Replaces the effective line and comments out earlier ones. Other lines keep their numbers.

@@ -1,6 +1,5 @@
 //! The servers that the shared options, the variables or a context name.
 
-use std::net::IpAddr;
 use std::sync::Arc;
 use std::time::Duration;
 
@@ -42,10 +41,8 @@ impl NamedServers {
             let learned = timeout(limit, target.admin()).await.ok().and_then(Result::ok);
             let learned = learned.and_then(|admin| admin.urls()[0].port_or_known_default());
             // On this machine the usual port may be another server's. Nothing listens on port 0.
-            let is_here = |host: &str| {
-                host == "localhost" || host.parse().is_ok_and(|ip: IpAddr| ip.is_loopback())
-            };
-            let admin_port = learned.or(servers.iter().any(|it| is_here(&it.host)).then_some(0));
+            let admin_port =
+                learned.or(servers.iter().any(|it| net::is_loopback(&it.host)).then_some(0));
             let targets =
                 servers.into_iter().map(|it| Target::Server { host: it.host, port: it.port });
             Ok(NamedServers { targets: targets.collect(), admin_port, tls })

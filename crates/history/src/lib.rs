@@ -29,6 +29,6 @@ pub use files::{InitialVersion, LogFiles, skips_to_restored_epoch};
 pub use history::{History, Recording};
 pub use log_cursor::LogCursor;
 pub use memory::{Account, Budget, Need, OutOfMemory, Reservation, acl_bytes};
-pub use position::{Position, parse_zxid};
+pub use position::Position;
 pub use revocations::Revocations;
 pub use txn_reader::TxnReader;

@@ -24,9 +24,9 @@ impl Position {
     /// Reads what [`fmt::Display`] writes; the zxid may also be decimal.
     pub fn parse(text: &str) -> Option<Self> {
         let Some((zxid, changes)) = text.split_once(':') else {
-            return parse_zxid(text).map(Position::from);
+            return Zxid::parse(text).map(Position::from);
         };
-        let zxid = parse_zxid(zxid).filter(|zxid| zxid.counter() > 0)?;
+        let zxid = Zxid::parse(zxid).filter(|zxid| zxid.counter() > 0)?;
         Some(Position { zxid, changes: Some(changes.parse().ok()?) })
     }
 
@@ -64,11 +64,4 @@ impl fmt::Display for Position {
         self.zxid.fmt(f)?;
         self.changes.map_or(Ok(()), |changes| write!(f, ":{changes}"))
     }
-}
-
-/// Reads a zxid in decimal, or in hex after `0x`.
-pub fn parse_zxid(text: &str) -> Option<Zxid> {
-    let hex = text.strip_prefix("0x").or_else(|| text.strip_prefix("0X"));
-    let zxid = i64::from_str_radix(hex.unwrap_or(text), if hex.is_some() { 16 } else { 10 });
-    zxid.ok().filter(|zxid| *zxid >= 0).map(Zxid)
 }

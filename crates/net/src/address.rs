@@ -1,6 +1,20 @@
-//! Socket addresses in Java's notation.
+//! Kinds of host, and socket addresses in Java's notation.
 
 use std::net::{IpAddr, SocketAddr};
+
+/// Whether a name or an address means this machine, without a lookup.
+pub fn is_loopback(host: &str) -> bool {
+    host == "localhost" || ip(host).is_some_and(|ip| ip.is_loopback())
+}
+
+/// Whether a listener at this host takes connections to every address.
+pub fn is_wildcard(host: &str) -> bool {
+    ip(host).is_some_and(|ip| ip.is_unspecified())
+}
+
+fn ip(host: &str) -> Option<IpAddr> {
+    host.trim_matches(['[', ']']).parse().ok().map(|ip: IpAddr| ip.to_canonical())
+}
 
 /// A socket address as Java's `InetSocketAddress` prints it: `/1.2.3.4:5678`, and IPv6 with all
 /// its groups in brackets.

@@ -27,7 +27,7 @@ mod srvr;
 #[cfg(feature = "tls")]
 mod tls;
 
-pub use address::java_address;
+pub use address::{is_loopback, is_wildcard, java_address};
 pub use four_letter::{WordError, ask_word};
 pub use frame::{BadLength, FrameHead, next_frame};
 pub use ip_preference::IpPreference;

@@ -3,7 +3,7 @@ use std::path::Path;
 
 use clap::error::ErrorKind;
 use clap::{Args, CommandFactory, FromArgMatches, Parser, Subcommand};
-use command_line::{Failure, Output, TargetArgs, closest_name, exit_code};
+use command_line::{TargetArgs, closest_name, exit_with_usage};
 
 use crate::accept_loss::AcceptDataLoss;
 use crate::completions::Completions;
@@ -112,18 +112,8 @@ impl Cli {
     pub(crate) fn read() -> Self {
         let command = help::grouped(Cli::command());
         let args = with_options_after_verb(&command, std::env::args_os().collect());
-        let is_json = args.iter().take_while(|arg| *arg != "--").any(|arg| arg == "--json");
         let parsed = command.try_get_matches_from(args).and_then(|it| Cli::from_arg_matches(&it));
-        parsed.unwrap_or_else(|error| {
-            if !is_json || !error.use_stderr() {
-                error.exit();
-            }
-            let text = error.to_string();
-            let message =
-                text.trim_start_matches("error: ").split("\n\n").next().unwrap_or_default();
-            Output { name: "", is_json, is_quiet: false }.failure(&Failure::invalid(message));
-            std::process::exit(exit_code::USAGE.into())
-        })
+        parsed.unwrap_or_else(|error| exit_with_usage(&error))
     }
 }
 
@@ -158,5 +148,5 @@ pub(crate) fn exit_if_mistyped(words: &[String]) {
     let advice =
         meant.map_or("See 'oxkeeper --help'.".to_owned(), |it| format!("Did you mean '{it}'?"));
     let message = format!("'{}' is neither a command nor a file. {advice}", word.escape_debug());
-    command.error(ErrorKind::InvalidSubcommand, message).exit();
+    exit_with_usage(&command.error(ErrorKind::InvalidSubcommand, message));
 }

@@ -6,7 +6,7 @@ Examples:
   oxkeeper server --port 2182 --admin-port 8081 --data-dir ./data
   oxkeeper server -Dzookeeper.snapCount=50000 conf/zoo.cfg
   oxkeeper server 2181 /var/lib/zookeeper
-  ZOO_MY_ID=1 ZOO_SERVERS='server.1=zk1:2888:3888;2181 ...' oxkeeper server --from-env";
+  ZOO_DATA_DIR=./zk/data ZOO_DATA_LOG_DIR=./zk/log oxkeeper server --from-env";
 
 pub(crate) const WORD: &str = "\
 Examples:
@@ -60,5 +60,5 @@ Example:
 
 pub(crate) const BENCH: &str = "\
 Examples:
-  oxkeeper bench --workload set                                  writes to 127.0.0.1:2181
-  oxkeeper bench --servers zk1:2181,zk2:2181 --workload mixed:90 --duration 30s";
+  oxkeeper bench --workload set --count 10k   writes to 127.0.0.1:2181
+  oxkeeper bench --servers zk1:2181,zk2:2181 --workload mixed:90 --duration 3s";

@@ -103,7 +103,7 @@ impl StateStore {
             state.epoch_ends = self.epoch_ends.upto(state.durable);
             // A write that failed on a full disk is repeated, and may have counted already.
             let is_repair = matches!(member.integrity, Integrity::Damaged { .. });
-            state.repairs += u64::from(is_repair && state.condition != Condition::Sound);
+            state.repairs += u64::from(is_repair && state.condition != Condition::Intact);
         }
         member.note(change);
         self.write_member(member, state)
@@ -118,7 +118,7 @@ impl StateStore {
             current: number(member.position.current),
         };
         (state.condition, state.lost) = match member.integrity {
-            Integrity::Intact => (Condition::Sound, None),
+            Integrity::Intact => (Condition::Intact, None),
             Integrity::New => (Condition::New, None),
             Integrity::Joining => (Condition::Joining, None),
             Integrity::Uninitialized => (Condition::Damaged, Some((0, Zxid::ZERO))),

@@ -39,6 +39,13 @@ impl Zxid {
         let starts_epoch = before == 0 || before == initial_counter || before >= ROLLOVER_TEST_MIN;
         self == last.next() || (self.epoch() > last.epoch() && starts_epoch)
     }
+
+    /// Reads a zxid in decimal, or in hex after `0x`.
+    pub fn parse(text: &str) -> Option<Self> {
+        let hex = text.strip_prefix("0x").or_else(|| text.strip_prefix("0X"));
+        let zxid = i64::from_str_radix(hex.unwrap_or(text), if hex.is_some() { 16 } else { 10 });
+        zxid.ok().filter(|zxid| *zxid >= 0).map(Zxid)
+    }
 }
 
 impl fmt::Display for Zxid {

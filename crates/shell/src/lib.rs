@@ -31,7 +31,8 @@ use startup::Startup;
 /// Runs the shell with its command-line arguments. `version` is the output of the `version`
 /// command.
 pub fn main(words: impl IntoIterator<Item = String>, version: &str) -> ExitCode {
-    let startup = Startup::parse(words).unwrap_or_else(|error| error.exit());
+    let startup =
+        Startup::parse(words).unwrap_or_else(|error| command_line::exit_with_usage(&error));
     let console = Console::new(startup.is_json);
     let runtime = match tokio::runtime::Builder::new_current_thread().enable_all().build() {
         Ok(runtime) => runtime,

@@ -110,7 +110,7 @@ impl Invariants {
         self.check(at_ms, current <= accepted, "Z2 epoch promise", &|| {
             format!("server {who} has current epoch {current} above accepted epoch {accepted}")
         });
-        // A server that is not sound may have lost or taken back what it had.
+        // A server that is not intact may have lost or taken back what it had.
         if !disk.wiped {
             self.floors.insert(who, (accepted, current));
         }

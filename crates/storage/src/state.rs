@@ -37,7 +37,7 @@ const IS_ID_LOST: i32 = 16;
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Default)]
 pub enum Condition {
     /// It could.
-    Sound,
+    Intact,
     /// The server has never promised an epoch.
     #[default]
     New,
@@ -242,7 +242,7 @@ fn encode(sequence: i64, state: &State) -> Vec<u8> {
 }
 
 fn decode(slot: &[u8]) -> Option<(i64, State)> {
-    use Condition::{Damaged, Joining, New, Sound};
+    use Condition::{Damaged, Intact, Joining, New};
     let mut r = Reader::new(slot);
     let (magic, version, sequence) = (r.i32().ok()?, r.i32().ok()?, r.i64().ok()?);
     let (flags, condition) = (r.i32().ok()?, r.u8().ok()?);
@@ -260,7 +260,7 @@ fn decode(slot: &[u8]) -> Option<(i64, State)> {
     }
     let [accepted, current, ensemble, durable, committed, lost_epoch, lost_zxid, repairs] = numbers;
     let state = State {
-        condition: *[Sound, New, Joining, Damaged].get(usize::from(condition))?,
+        condition: *[Intact, New, Joining, Damaged].get(usize::from(condition))?,
         epochs: (flags & HAS_EPOCHS != 0).then_some(Epochs { accepted, current }),
         ensemble: ensemble as u64,
         is_confirmed: flags & IS_CONFIRMED != 0,

@@ -1,9 +1,10 @@
 //! Work on whole subtrees through a client, for the shell, the commands and the console's API: the
-//! walk, export and import, and the text and JSON forms of a node's parts.
+//! walk, recursive delete, export and import, and the text and JSON forms of a node's parts.
 //!
 //! It prints nothing, and knows no command line.
 
 mod acl;
+mod deletion;
 mod export;
 mod glob;
 mod import;
@@ -11,9 +12,11 @@ mod json;
 pub mod path;
 mod record;
 pub mod sequence;
+pub mod traversal;
 mod walk;
 
 pub use acl::{acl_json, acl_word, parse_acl, permission, permissions};
+pub use deletion::Deletion;
 pub use export::Export;
 pub use glob::matches_glob;
 pub use import::{Import, Imported};

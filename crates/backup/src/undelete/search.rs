@@ -38,7 +38,7 @@ pub(crate) struct Search<'a> {
 
 pub fn deletion_id(text: &str) -> Result<Zxid, &'static str> {
     // A small decimal number would be a position in the list.
-    let id = history::parse_zxid(text).filter(|_| text.starts_with("0x"));
+    let id = Zxid::parse(text).filter(|_| text.starts_with("0x"));
     id.ok_or("expected the id of a deletion as the list shows it, such as 0x1a2b")
 }
 

@@ -188,7 +188,7 @@ fn create(client: &mut Client, paths: &str) -> Zxid {
 }
 
 fn zxid_in(json: &Value) -> Zxid {
-    history::parse_zxid(json.as_str().unwrap()).unwrap()
+    Zxid::parse(json.as_str().unwrap()).unwrap()
 }
 
 /// Names and contents.

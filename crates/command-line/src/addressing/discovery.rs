@@ -3,12 +3,10 @@
 //! Behind a tunnel or a port mapping, the port that a server names may lead to another server. So
 //! each is asked for its process id, without credentials.
 
-use std::net::IpAddr;
-
 use admin_client::{AdminClient, Error, Method, StatusCode, Url, parse_url};
 use client::Server;
 use futures_util::future::join_all;
-use net::{Port, Ports};
+use net::{Port, Ports, is_loopback};
 
 use super::{Address, Target, parse_servers};
 use crate::client_port::{ASK_TIMEOUT, ClientPort};
@@ -197,8 +195,4 @@ fn candidates(known_host: &str, port: &Port) -> Vec<Server> {
 
 fn host_of(url: &Url) -> String {
     url.host_str().unwrap_or_default().trim_matches(['[', ']']).to_owned()
-}
-
-fn is_loopback(host: &str) -> bool {
-    host == "localhost" || host.parse().is_ok_and(|ip: IpAddr| ip.is_loopback())
 }

@@ -1,18 +1,13 @@
 //! `oxkeeper rm`
 
-use client::{Client, ErrorCode, Op};
+use client::ErrorCode;
 use command_line::prompt::confirm;
 use command_line::{Failure, Outcome, Output, TargetArgs, escape_controls};
 use serde_json::json;
-use subtree::Walk;
+use subtree::Deletion;
 use subtree::path::is_within;
 
 use super::{explain, node_path};
-
-/// Well below the default of `jute.maxbuffer`.
-const TRANSACTION_BYTES: usize = 128 << 10;
-/// What a part of a multi has besides its path.
-const PART_BYTES: usize = 20;
 
 #[derive(Debug, clap::Args)]
 #[command(after_help = "\
@@ -59,10 +54,22 @@ impl Args {
             if !self.recursive {
                 return client.delete(&self.path, self.version).await.map(|()| 1).map_err(failed);
             }
-            let paths = self.list(client, has_chroot).await.map_err(failed)?;
+            let mut deletion = Deletion::new(client);
+            deletion.chroot_len = connection.chroot_len();
+            client.sync(&self.path).await.map_err(failed)?;
+            // The root stays, and so do the servers' own nodes.
+            let own = (!has_chroot).then_some("/zookeeper");
+            let mut paths = deletion.list(&self.path, own).await.map_err(failed)?;
+            paths.pop_if(|path| path == "/");
             self.show_plan(&paths, &connection.port.servers, output).await?;
-            let paths = if self.dry_run { &[][..] } else { &paths };
-            delete(client, paths, connection.chroot_len()).await.map(|()| paths.len())
+            if !self.dry_run
+                && let Err(error) = deletion.delete(&paths).await
+            {
+                let (mut failure, deleted) = (Failure::from(error), deletion.deleted);
+                failure.message += &format!(". {deleted} of {} nodes are deleted", paths.len());
+                return Err(failure);
+            }
+            Ok(deletion.deleted)
         });
         let deleted = match deleted.await {
             Err(failure) if self.force && failure.code == Some(ErrorCode::NoNode) => 0,
@@ -72,21 +79,6 @@ impl Args {
             output.result("", &json!({ "path": self.path, "deleted": deleted }))?;
         }
         Ok(0)
-    }
-
-    /// Children first. The root stays, and so do the servers' own nodes.
-    async fn list(&self, client: &Client, has_chroot: bool) -> Result<Vec<String>, client::Error> {
-        client.sync(&self.path).await?;
-        let (mut walk, mut paths) = (Walk::names(client, client.reading(), &self.path), Vec::new());
-        while let Some(node) = walk.next().await? {
-            match &*node.path {
-                "/" => {}
-                "/zookeeper" if !has_chroot => walk.skip_children(),
-                _ => paths.push(node.path),
-            }
-        }
-        paths.reverse();
-        Ok(paths)
     }
 
     async fn show_plan(
@@ -108,34 +100,4 @@ impl Args {
         }
         Ok(())
     }
-}
-
-/// A transaction that fails is repeated node by node, because others may have deleted some.
-async fn delete(client: &Client, paths: &[String], chroot_len: usize) -> Result<(), Failure> {
-    let longest = paths.iter().map(String::len).max().unwrap_or(0) + chroot_len + PART_BYTES;
-    let mut deleted = 0;
-    for batch in paths.chunks((TRANSACTION_BYTES / longest).max(1)) {
-        let ops: Vec<_> = batch.iter().map(|path| Op::Delete { path, version: None }).collect();
-        let stopped = |error: client::Error, deleted: usize| {
-            let failure = Failure::from(error);
-            let message =
-                format!("{}. {deleted} of {} nodes are deleted", failure.message, paths.len());
-            Failure { message, ..failure }
-        };
-        match client.multi(&ops).await {
-            Ok(_) => deleted += batch.len(),
-            Err(error) if error.code() == ErrorCode::NoNode => {
-                for path in batch {
-                    match client.delete(path, None).await {
-                        Err(error) if error.code() != ErrorCode::NoNode => {
-                            return Err(stopped(error, deleted));
-                        }
-                        _ => deleted += 1,
-                    }
-                }
-            }
-            Err(error) => return Err(stopped(error, deleted)),
-        }
-    }
-    Ok(())
 }

@@ -1,20 +1,17 @@
 //! `oxkeeper set` and `create`
 
 use std::ffi::OsString;
-use std::fs::File;
-use std::io::{self, Read};
 use std::path::PathBuf;
 use std::time::Duration;
 
 use client::{AclList, CreateMode, ErrorCode, NewNode};
-use command_line::{Failure, Outcome, Output, TargetArgs, escape_controls, positive_duration};
+use command_line::{
+    Failure, Outcome, Output, TargetArgs, escape_controls, oversize_hint, positive_duration,
+    read_value,
+};
 use serde_json::json;
 
 use super::{explain, node_path, with_client};
-
-/// Far above any sensible `jute.maxbuffer`; it stops an endless input.
-const VALUE_MAX_BYTES: u64 = 256 << 20;
-const BUFFER_DEFAULT_BYTES: usize = 1_000_000;
 
 #[derive(Debug, clap::Args)]
 #[group(id = "content", multiple = false)]
@@ -32,30 +29,16 @@ impl Value {
         let Some(file) = &self.file else {
             return Ok(self.value.as_ref().map(|value| value.as_encoded_bytes().to_vec()));
         };
-        let read = || {
-            let input: Box<dyn Read> = if file.as_os_str() == "-" {
-                Box::new(io::stdin())
-            } else {
-                Box::new(File::open(file)?)
-            };
-            let mut bytes = Vec::new();
-            match input.take(VALUE_MAX_BYTES).read_to_end(&mut bytes)? as u64 {
-                VALUE_MAX_BYTES => Err(io::Error::other("it is too large for a request")),
-                _ => Ok(Some(bytes)),
-            }
-        };
-        read().map_err(|error| Failure::file("read", file, &error))
+        read_value(file).map(Some).map_err(|error| Failure::file("read", file, &error))
     }
 }
 
-/// A server closes the connection of a request that is too large.
 fn explain_write(error: client::Error, path: &str, bytes: usize, advice: &str) -> Failure {
     let is_lost = error.code() == ErrorCode::ConnectionLoss;
     let mut failure = explain(error, path, advice);
-    if is_lost && bytes > BUFFER_DEFAULT_BYTES {
-        failure.message += &format!("; {bytes} bytes may exceed the server's jute.maxbuffer");
-    } else if is_lost {
-        failure.message += "; whether it was written is unknown";
+    if is_lost {
+        let hint = oversize_hint(bytes).unwrap_or("whether it was written is unknown".to_owned());
+        failure.message += &format!("; {hint}");
     }
     failure
 }

@@ -29,7 +29,9 @@ use windows as system;
 use command_line::duration;
 use command_line::{Failure, Outcome, exit_code};
 pub use system::run_supervisor_if_requested;
-pub(crate) use system::{Child, Signal, Signals, Supervisor, exit_as_interrupted, reap_orphans};
+pub(crate) use system::{
+    Child, Signal, Signals, Supervisor, exit_as_interrupted, reap_orphans, user_name,
+};
 
 const TOKEN_VARIABLE: &str = "OXKEEPER_FENCING_TOKEN";
 

@@ -361,3 +361,9 @@ pub(super) fn kill_tree(pid: u32) {
 pub(super) fn exit_code(status: ExitStatus) -> u8 {
     status.signal().map_or(status.code().unwrap_or(1) as u8, signal_exit_code)
 }
+
+/// The number of a user without a name, as in many containers.
+pub(crate) fn user_name() -> String {
+    let id = nix::unistd::geteuid();
+    nix::unistd::User::from_uid(id).ok().flatten().map_or_else(|| id.to_string(), |user| user.name)
+}

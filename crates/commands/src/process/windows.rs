@@ -148,3 +148,7 @@ fn taskkill(pid: u32) -> bool {
 pub(super) fn exit_code(status: ExitStatus) -> u8 {
     status.code().and_then(|code| u8::try_from(code).ok()).unwrap_or(exit_code::FAILURE)
 }
+
+pub(crate) fn user_name() -> String {
+    std::env::var("USERNAME").unwrap_or_default()
+}

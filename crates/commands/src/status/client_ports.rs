@@ -2,6 +2,7 @@
 
 use client::{Server, Zxid};
 use command_line::{ClientPort, Failure, Output, parse_servers};
+use config::{Member as Line, Role};
 use futures_util::future::join_all;
 use net::Srvr;
 
@@ -36,19 +37,24 @@ pub(super) async fn list(port: &ClientPort, output: Output) -> Result<List, Fail
     let connection = port.at(&serving.to_string()).open(output)?;
     let config =
         connection.run_once(async |client| Ok(client.get("/zookeeper/config").await?.0)).await?;
-    let config = String::from_utf8_lossy(config.bytes().unwrap_or_default()).into_owned();
-    let lines: Vec<Line<'_>> = config.lines().filter_map(Line::parse).collect();
+    let config = config::read_members(config.bytes().unwrap_or_default()).map_err(|error| {
+        Failure::new(format!("cannot use /zookeeper/config of {serving}: {error}"))
+    })?;
+    let lines: Vec<&Line> = config.members.values().collect();
     // Servers on different hosts mostly use the same port.
-    let address = |line: &Line<'_>| {
-        let is_alone = lines.iter().filter(|other| other.host == line.host).count() == 1;
-        let port = line.client_port.or(is_alone.then_some(serving.port))?;
-        Some(Server { host: line.client_host.unwrap_or(line.host).to_owned(), port })
+    let address = |line: &Line| {
+        let (host, client) = (&line.addresses.first()?.host, line.client.as_ref());
+        let is_there = |other: &&&Line| other.addresses.first().is_some_and(|it| it.host == *host);
+        let is_alone = lines.iter().filter(is_there).count() == 1;
+        let port = client.map(|it| it.port).or(is_alone.then_some(serving.port))?;
+        let bound = client.and_then(|it| it.host.as_ref()).filter(|it| !net::is_wildcard(it));
+        Some(Server { host: bound.unwrap_or(host).clone(), port })
     };
-    let find = |seen: &[Seen], line: &Line<'_>| {
+    let find = |seen: &[Seen], line: &Line| {
         let by_address = || {
             seen.iter().position(|it| it.id.is_none() && Some(&it.server) == address(line).as_ref())
         };
-        seen.iter().position(|it| it.id == Some(line.id)).or_else(by_address)
+        seen.iter().position(|it| it.id == Some(line.id.0)).or_else(by_address)
     };
     let is_listed = |it: &Seen| lines.iter().any(|line| address(line).as_ref() == Some(&it.server));
     for unknown in
@@ -59,23 +65,27 @@ pub(super) async fn list(port: &ClientPort, output: Output) -> Result<List, Fail
         let id = connection.run_once(async |client| Ok(client.session().id.0 >> 56 & 0xff)).await;
         unknown.id = id.ok();
     }
-    let missing =
-        lines.iter().filter(|line| find(&seen, line).is_none()).filter_map(address).collect();
+    let missing = lines
+        .iter()
+        .copied()
+        .filter(|line| find(&seen, line).is_none())
+        .filter_map(address)
+        .collect();
     seen.extend(ask_all(port, missing).await);
-    let member = |line: &Line<'_>| match find(&seen, line) {
-        Some(at) => seen[at].member(line.id, line.text.to_owned(), line.is_voter),
+    let member = |line: &Line| match find(&seen, line) {
+        Some(at) => seen[at].member(line.id.0, line.to_string(), line.role == Role::Participant),
         None => Member {
-            id: line.id,
-            address: Some(line.text.to_owned()),
-            voter: line.is_voter,
+            id: line.id.0,
+            address: Some(line.to_string()),
+            voter: line.role == Role::Participant,
             role: "unknown".to_owned(),
             problem: Some("its client port is not in the server list".to_owned()),
             ..Member::default()
         },
     };
-    let members: Vec<Member> = lines.iter().map(member).collect();
+    let members: Vec<Member> = lines.iter().copied().map(member).collect();
     let leader = members.iter().find(|member| member.role == "leader").map(|member| member.id);
-    let has_special_quorum = config.lines().any(|line| line.starts_with("group."));
+    let has_special_quorum = config.to_text().lines().any(|line| line.starts_with("group."));
     Ok(with_lag(List { leader, members, has_special_quorum, ..List::default() }))
 }
 
@@ -122,9 +132,7 @@ impl Seen {
 
 /// Earlier epochs are complete on every server that serves.
 fn with_lag(mut list: List) -> List {
-    let zxid = |member: &Member| {
-        i64::from_str_radix(member.zxid.as_ref()?.strip_prefix("0x")?, 16).ok().map(Zxid)
-    };
+    let zxid = |member: &Member| Zxid::parse(member.zxid.as_ref()?);
     let newest = list.members.iter().filter_map(zxid).max().unwrap_or(Zxid::ZERO);
     for member in &mut list.members {
         let counter =
@@ -132,34 +140,4 @@ fn with_lag(mut list: List) -> List {
         member.lag = counter.map(|counter| u64::from(newest.counter() - counter));
     }
     list
-}
-
-/// `server.1=zk1:2888:3888:participant;0.0.0.0:2181`
-struct Line<'a> {
-    id: i64,
-    text: &'a str,
-    host: &'a str,
-    is_voter: bool,
-    client_host: Option<&'a str>,
-    client_port: Option<u16>,
-}
-
-impl<'a> Line<'a> {
-    fn parse(line: &'a str) -> Option<Self> {
-        let (id, text) = line.strip_prefix("server.")?.split_once('=')?;
-        let mut parts = text.split(';');
-        let (peers, role) = parts.next()?.rsplit_once(':')?;
-        let unbracketed = |host: &'a str| host.trim_matches(['[', ']']);
-        let client = parts.next().and_then(|client| client.rsplit_once(':'));
-        let is_bound =
-            |host: &&str| !host.parse().is_ok_and(|ip: std::net::IpAddr| ip.is_unspecified());
-        Some(Line {
-            id: id.parse().ok()?,
-            text,
-            host: unbracketed(peers.split('|').next()?.rsplitn(3, ':').nth(2)?),
-            is_voter: role != "observer",
-            client_host: client.map(|(host, _)| unbracketed(host)).filter(is_bound),
-            client_port: client.and_then(|(_, port)| port.parse().ok()),
-        })
-    }
 }

@@ -2,23 +2,25 @@
 
 mod ensemble;
 mod owner;
+mod screen;
 mod source;
 mod table;
+mod view;
 
 use std::convert::Infallible;
-use std::io::{IsTerminal, stdout};
+use std::pin::pin;
 use std::time::Duration;
 
 use command_line::{Failure, Outcome, Output, TargetArgs, positive_duration, znode_path};
+use ratatui::crossterm::event::Event;
 use tenancy::query::{Query, ROWS_MAX, Sort, WINDOW_MAX_S};
 use tenancy_client::load::{Answer, summary};
 use tokio::time::sleep;
 
 use self::ensemble::Ensemble;
+use self::screen::Screen;
+use self::view::View;
 use crate::process::until_terminated;
-
-/// Moves the cursor home and clears the screen.
-const CLEAR: &str = "\x1b[H\x1b[J";
 
 const EXAMPLES: &str = "\
 Examples:
@@ -27,7 +29,8 @@ Examples:
   oxkeeper top --sort bytes --json          one JSON object
   oxkeeper top --owner /locks/a/lock-0001   the session, address and identity behind a node
 
-The other servers of the ensemble are asked too. It needs an administrator.";
+The other servers of the ensemble are asked too. It needs an administrator.
+In a terminal, the letters in the first line sort, Tab shows one list at a time, and q ends it.";
 
 #[derive(Debug, clap::Args)]
 #[command(after_help = EXAMPLES)]
@@ -41,7 +44,7 @@ pub struct Args {
     /// Order by requests, reads, writes, bytes, watches or ephemerals
     #[arg(long, default_value = "requests", value_name = "FIGURE")]
     sort: Sort,
-    /// The rows of each list [default: 5 when live, else 20]
+    /// The rows of each list [default: what fits the terminal, else 20]
     #[arg(long, value_name = "COUNT", value_parser = rows)]
     rows: Option<usize>,
     /// Average over this many whole seconds and the current one
@@ -64,56 +67,83 @@ impl Args {
     pub(crate) async fn run(&self, output: Output) -> Outcome {
         let target = self.target.resolve()?;
         let mut ensemble = Ensemble::new(&target, output).await?;
-        let is_screen = stdout().is_terminal() && !output.is_json && !self.once;
+        let is_live = Screen::is_available() && !output.is_json && !self.once;
         let outcome = match self.owner.as_ref().or(self.path.as_ref()) {
             Some(path) => {
                 owner::print(&mut ensemble, &target.full_path(path)?, output).await.map(|()| 0)
             }
-            None if is_screen || self.watch => {
-                until_terminated(self.follow(&mut ensemble, is_screen, output)).await
-            }
-            None => self.print_once(&mut ensemble, false, output).await.map(|()| 0),
+            None if is_live => until_terminated(self.show(&mut ensemble)).await,
+            None if self.watch => until_terminated(self.follow(&mut ensemble, output)).await,
+            None => self
+                .ask_first(&mut ensemble)
+                .await
+                .and_then(|it| self.print(&it, output))
+                .map(|()| 0),
         };
         ensemble.close().await;
         outcome
     }
 
     /// Once it has started, it outlasts an outage of all servers.
-    async fn follow(
-        &self,
-        ensemble: &mut Ensemble,
-        is_screen: bool,
-        output: Output,
-    ) -> Result<Infallible, Failure> {
-        self.print_once(ensemble, is_screen, output).await?;
+    async fn follow(&self, ensemble: &mut Ensemble, output: Output) -> Result<Infallible, Failure> {
+        self.print(&self.ask_first(ensemble).await?, output)?;
         loop {
             sleep(self.interval).await;
-            self.print(&ensemble.ask(&self.query()).await, is_screen, output)?;
+            self.print(&ensemble.ask(&self.query(self.sort)).await, output)?;
         }
     }
 
-    async fn print_once(
-        &self,
-        ensemble: &mut Ensemble,
-        is_screen: bool,
-        output: Output,
-    ) -> Result<(), Failure> {
-        let answers = ensemble.ask(&self.query()).await;
-        ensemble::require_one(&answers)?;
-        self.print(&answers, is_screen, output)
+    /// As [`Args::follow`], on the whole screen. Keys work while a server is being waited for.
+    async fn show(&self, ensemble: &mut Ensemble) -> Result<Infallible, Failure> {
+        let mut answers = self.ask_first(ensemble).await?;
+        let failed = |error| Failure::new(format!("cannot use the terminal: {error}; pass --once"));
+        let (mut screen, mut view) = (Screen::open().map_err(failed)?, View::new(self.sort));
+        let mut pause = self.interval;
+        loop {
+            let (query, delay) = (self.query(view.sort), pause);
+            let mut next = pin!(async {
+                sleep(delay).await;
+                ensemble.ask(&query).await
+            });
+            let fresh = loop {
+                let (load, _) = summary(&answers, view.sort, ROWS_MAX);
+                let lists = table::lists(&answers, &load, self.rows.unwrap_or(ROWS_MAX));
+                screen.draw(|frame| view.draw(frame, &lists)).map_err(failed)?;
+                let goes_on = tokio::select! {
+                    fresh = &mut next => break Some(fresh),
+                    event = screen.event() => match event {
+                        Some(Event::Key(key)) if key.is_press() => view.press(key),
+                        event => event.is_some(),
+                    },
+                };
+                if !goes_on {
+                    return Err(Failure::new("").with_exit_code(0));
+                }
+                // The servers have chosen their rows by the earlier order.
+                if view.sort != query.sort {
+                    break None;
+                }
+            };
+            pause = if fresh.is_some() { self.interval } else { Duration::ZERO };
+            answers = fresh.unwrap_or(answers);
+        }
+    }
+
+    async fn ask_first(&self, ensemble: &mut Ensemble) -> Result<Vec<Answer>, Failure> {
+        let answers = ensemble.ask(&self.query(self.sort)).await;
+        ensemble::require_one(&answers).map(|()| answers)
     }
 
     /// It asks for all rows, because the sum of low rows may be a high one.
-    fn query(&self) -> Query {
-        Query { window_s: self.window, rows: ROWS_MAX, sort: self.sort, owner: None }
+    fn query(&self, sort: Sort) -> Query {
+        Query { window_s: self.window, rows: ROWS_MAX, sort, owner: None }
     }
 
-    fn print(&self, answers: &[Answer], is_screen: bool, output: Output) -> Result<(), Failure> {
-        let rows = self.rows.unwrap_or(if is_screen { 5 } else { 20 });
+    fn print(&self, answers: &[Answer], output: Output) -> Result<(), Failure> {
+        let rows = self.rows.unwrap_or(20);
         let (load, json) =
             summary(answers, self.sort, if output.is_json { rows } else { ROWS_MAX });
-        let clear = if is_screen { CLEAR } else { "" };
-        output.result(format!("{clear}{}", table::render(answers, &load, rows)), &json)
+        output.result(table::render(answers, &load, rows), &json)
     }
 }
 

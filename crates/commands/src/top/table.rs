@@ -9,8 +9,22 @@ use tenancy_client::load::Answer;
 const HEADINGS: [&str; 8] =
     ["READ/s", "WRITE/s", "IN B/s", "OUT B/s", "LIMIT/s", "CONNS", "WATCHES", "EPHEM"];
 
+/// One list: of servers, sessions, addresses, identities or subtrees.
+pub(super) struct List {
+    pub name: &'static str,
+    pub heading: String,
+    pub rows: Vec<String>,
+}
+
+/// An empty list is left out.
 pub(super) fn render(answers: &[Answer], load: &Load, rows: usize) -> String {
-    let mut text = String::new();
+    let lists = lists(answers, load, rows).into_iter().filter(|list| !list.rows.is_empty());
+    let lists = lists.map(|list| format!("{}\n{}", list.heading, list.rows.join("\n")));
+    lists.collect::<Vec<_>>().join("\n\n")
+}
+
+/// All servers, and the first `rows` of each other list.
+pub(super) fn lists(answers: &[Answer], load: &Load, rows: usize) -> [List; 5] {
     let servers = answers.iter().map(|answer| {
         let id = answer.id.map_or("?".to_owned(), |id| id.to_string());
         match &answer.report {
@@ -20,50 +34,42 @@ pub(super) fn render(answers: &[Answer], load: &Load, rows: usize) -> String {
             Err(why) => (None, format!("{id} {} not shown: {why}", answer.address)),
         }
     });
-    list(&mut text, "SERVER", servers);
     let sessions = load.sessions.iter().map(|row| {
         let Client { session, server, identities, .. } = &row.client;
         let name =
             format!("{session} {} on {server} {}", endpoint(&row.client), identities.join(" "));
         (Some(&row.figures), name)
     });
-    list(&mut text, "SESSION", sessions.take(rows));
     let addresses = load.addresses.iter().map(|row| (Some(&row.figures), row.address.clone()));
-    list(&mut text, "ADDRESS", addresses.take(rows));
     let identities = load.identities.iter().map(|row| (Some(&row.figures), row.identity.clone()));
-    list(&mut text, "IDENTITY", identities.take(rows));
     let paths = load.paths.iter().filter(|row| !repeats_descendant(row, &load.paths));
-    list(&mut text, "SUBTREE", paths.map(|row| (Some(&row.figures), row.path.clone())).take(rows));
-    text.trim_end().to_owned()
+    [
+        list("SERVER", servers),
+        list("SESSION", sessions.take(rows)),
+        list("ADDRESS", addresses.take(rows)),
+        list("IDENTITY", identities.take(rows)),
+        list("SUBTREE", paths.map(|row| (Some(&row.figures), row.path.clone())).take(rows)),
+    ]
 }
 
 pub(super) fn endpoint(client: &Client) -> String {
     client::Server { host: client.address.clone(), port: client.port }.to_string()
 }
 
-/// An empty list is left out.
-fn list<'a>(
-    text: &mut String,
-    heading: &str,
-    rows: impl Iterator<Item = (Option<&'a Figures>, String)>,
-) {
-    let mut rows = rows.peekable();
-    if rows.peek().is_none() {
-        return;
-    }
-    line(text, &HEADINGS.map(str::to_owned), heading);
-    for (figures, name) in rows {
+fn list<'a>(name: &'static str, rows: impl Iterator<Item = (Option<&'a Figures>, String)>) -> List {
+    let row = |(figures, name): (Option<&Figures>, String)| {
         let cells = figures.map_or([None; 8], cells);
-        line(text, &cells.map(|cell| cell.map_or("-".to_owned(), number)), &name);
-    }
-    text.push('\n');
+        line(&cells.map(|cell| cell.map_or("-".to_owned(), number)), &name)
+    };
+    List { name, heading: line(&HEADINGS.map(str::to_owned), name), rows: rows.map(row).collect() }
 }
 
-fn line(text: &mut String, cells: &[String], name: &str) {
+fn line(cells: &[String], name: &str) -> String {
+    let mut text = String::new();
     for (cell, heading) in cells.iter().zip(HEADINGS) {
         let _ = write!(text, "{cell:>width$} ", width = heading.len());
     }
-    let _ = writeln!(text, " {}", escape_controls(name.trim_end()));
+    format!("{text} {}", escape_controls(name.trim_end()))
 }
 
 fn cells(figures: &Figures) -> [Option<f64>; 8] {

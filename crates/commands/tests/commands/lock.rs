@@ -163,3 +163,31 @@ fn an_observer_prints_each_leader() {
     observer.signal(SIGTERM);
     assert_eq!(observer.exit_code(), Some(0));
 }
+
+#[test]
+fn locks_are_listed_with_their_holders() {
+    let fixture = Fixture::new();
+    let holder = fixture.spawn("holder", "lock /locks/a -- sleep 60");
+    let _others = ["/locks/a", "--permits 2 /locks/b"].map(|lock| {
+        fixture.await_contenders("/locks/a", if lock == "/locks/a" { 1 } else { 2 });
+        fixture.spawn("other", &format!("lock {lock} -- sleep 60"))
+    });
+    let listed = |text: &str| {
+        let words = |line: &str| line.split(" since").next().unwrap().to_owned();
+        text.lines().map(words).collect::<Vec<_>>()
+    };
+    let expected =
+        ["/locks/a exclusive holders=1 waiters=1", "/locks/b permit holders=1 waiters=0"];
+    eventually(|| listed(&fixture.run("lock --list")) == expected);
+    let status = fixture.run("lock --status --json /locks/a");
+    let first: Value = serde_json::from_str(status.lines().next().unwrap()).unwrap();
+    assert_eq!((&first["pid"], &first["command"]), (&holder.0.id().into(), &"sleep ...".into()));
+    assert_eq!(first["host"], fixture.sh("uname -n").trim());
+    assert_eq!(first["user"], fixture.sh("id -un 2> /dev/null || true").trim());
+
+    fixture.run("create /locks/0 --auth digest:bob:pw --acl auth::cdrwa");
+    let partial = fixture.command("lock --list /locks").output().unwrap();
+    assert_eq!(listed(&String::from_utf8_lossy(&partial.stdout)), expected);
+    fixture.fails("lock --list /locks", 1, "incomplete");
+    assert_eq!(fixture.run("lock --list /none"), "");
+}

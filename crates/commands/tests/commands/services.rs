@@ -87,3 +87,13 @@ fn a_refused_write_is_repeated_and_stops_no_service() {
     register.signal(SIGTERM);
     assert_eq!(register.exit_code(), Some(143));
 }
+
+#[test]
+fn services_with_instances_are_listed() {
+    let fixture = Fixture::new();
+    assert_eq!(fixture.run("discover --list"), "");
+    fixture.run("create -p /services/gone");
+    let _running = ["10.0.0.1:80 web", "10.0.0.2:80 web", "10.0.0.3:80 db"]
+        .map(|instance| fixture.spawn("log", &format!("register --address {instance}")));
+    eventually(|| fixture.run("discover --list") == "db instances=1\nweb instances=2\n");
+}

@@ -65,6 +65,12 @@ pub(super) fn taken(evidence: &Evidence) -> Vec<Problem> {
     taken.map(found).collect()
 }
 
+/// Whether [`taken`] reports this port.
+pub(super) fn is_reported_taken(evidence: &Evidence, number: u16) -> bool {
+    let is_reported = |port: &OwnPort| port.is_taken && !is_own(evidence, port);
+    evidence.own_ports.iter().any(|port| port.port == number && is_reported(port))
+}
+
 /// Whether several members run on this machine.
 fn shares_host(evidence: &Evidence) -> bool {
     let is_local = |host: &str| evidence.host(host).is_some_and(|host| host.is_local);
@@ -89,7 +95,8 @@ fn is_own(evidence: &Evidence, port: &OwnPort) -> bool {
     // It responds on its client port, and all its ports have one owner.
     let of_config = || evidence.own_ports.iter().filter(|other| other.config == port.config);
     let responses = |other: &&OwnPort| {
-        let mut servers = evidence.servers.iter().filter(|server| server.port == other.port);
+        let mut servers =
+            evidence.servers.iter().filter(|server| server.is_local() && server.port == other.port);
         ["clientPort", "secureClientPort"].contains(&other.key)
             && servers.any(|server| is_on(server, data))
     };

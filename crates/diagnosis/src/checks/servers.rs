@@ -1,6 +1,6 @@
 //! Checks of what each running server reports about itself.
 
-use super::repairs;
+use super::{ports, repairs};
 use crate::evidence::{
     CertificateSource, Evidence, Reach, RefusedCertificate, SecurePort, Server, TlsProbe,
 };
@@ -26,9 +26,15 @@ pub(super) fn silent(evidence: &Evidence) -> Vec<Problem> {
         if server.reach != Reach::Open || server.is_zookeeper() || server.is_tls_rejected() {
             return None;
         }
-        let what = match server.responses.get("srvr") {
-            None => "it accepts connections but does not respond: it hangs",
-            Some(_) => "the program on this port is not a ZooKeeper server",
+        if server.is_local() && ports::is_reported_taken(evidence, server.port) {
+            return None;
+        }
+        let what = match (&server.other_program, server.responses.get("srvr")) {
+            (Some(owner), _) => {
+                format!("this port is taken by {owner}, which is not a ZooKeeper server")
+            }
+            (_, Some(_)) => "the program on this port is not a ZooKeeper server".to_owned(),
+            (_, None) => "it accepts connections but does not respond: it hangs".to_owned(),
         };
         let next = on(&server.host, &show_listener(server.port));
         Some(Problem::new(Severity::Broken, server.address(), what, next))

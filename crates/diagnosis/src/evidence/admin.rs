@@ -1,12 +1,13 @@
 use std::collections::BTreeMap;
-use std::io::{self, Read, Write};
-use std::net::{IpAddr, TcpStream, ToSocketAddrs};
+use std::io;
+use std::net::{TcpStream, ToSocketAddrs};
 use std::time::{Duration, SystemTime, UNIX_EPOCH};
 
+use admin_client::{Method, Options, parse_url};
 use serde_json::Value;
 
 /// A bound far above any real response.
-const RESPONSE_MAX_BYTES: u64 = 8 << 20;
+const RESPONSE_MAX_BYTES: usize = 8 << 20;
 
 /// The responses of an admin server. Java serves there what its default four-letter word whitelist
 /// blocks.
@@ -27,15 +28,15 @@ impl AdminView {
     pub(super) fn query(host: &str, port: u16, timeout: Duration) -> Self {
         let mut view = AdminView::default();
         let before_ms = now_ms();
-        let Ok(answer) = get(host, port, "configuration", timeout) else { return view };
-        view.clock_ahead_ms = date_ms(&answer).map(|date| ahead_ms(date, before_ms, now_ms()));
-        view.wait_reason = get_path(host, port, "/readyz", timeout).ok().and_then(wait_reason);
+        let Some(answer) = get(host, port, "configuration", timeout) else { return view };
+        view.clock_ahead_ms = answer.date_ms.map(|date| ahead_ms(date, before_ms, now_ms()));
+        view.wait_reason = get_path(host, port, "/readyz", timeout).and_then(wait_reason);
         let Some(settings) = body(&answer) else { return view };
         view.client_port = number(&settings["client_port"]).and_then(|port| port.try_into().ok());
         if view.client_port.is_none() {
             return view;
         }
-        let query = |command: &str| body(&get(host, port, command, timeout).ok()?);
+        let query = |command: &str| body(&get(host, port, command, timeout)?);
         let list = query("voting_view").map(|view| list(&view, host)).unwrap_or_default();
         let data_dir = settings["data_dir"].as_str().unwrap_or_default();
         let id = number(&settings["server_id"]).unwrap_or(0);
@@ -52,7 +53,7 @@ pub(super) fn properties(
     port: u16,
     timeout: Duration,
 ) -> Option<BTreeMap<String, String>> {
-    let all = body(&get(host, port, "system_properties", timeout).ok()?)?;
+    let all = body(&get(host, port, "system_properties", timeout)?)?;
     let text = |(name, value): (&String, &Value)| Some((name.clone(), value.as_str()?.to_owned()));
     let is_answer = all["command"] == "system_properties" && all["error"].is_null();
     Some(all.as_object().filter(|_| is_answer)?.iter().filter_map(text).collect())
@@ -70,26 +71,46 @@ pub(super) fn connect(host: &str, port: u16, timeout: Duration) -> io::Result<Tc
     Ok(socket)
 }
 
-fn get(host: &str, port: u16, command: &str, timeout: Duration) -> io::Result<String> {
+/// A response with any status.
+struct Answer {
+    date_ms: Option<i64>,
+    body: Vec<u8>,
+}
+
+fn get(host: &str, port: u16, command: &str, timeout: Duration) -> Option<Answer> {
     get_path(host, port, &format!("/commands/{command}"), timeout)
 }
 
-/// The whole response. HTTP/1.0 has no chunks and ends with the connection.
-fn get_path(host: &str, port: u16, path: &str, timeout: Duration) -> io::Result<String> {
-    let mut socket = connect(host, port, timeout)?;
-    let request = format!("GET {path} HTTP/1.0\r\nHost: {host}\r\n\r\n");
-    socket.write_all(request.as_bytes())?;
-    let mut answer = Vec::new();
-    socket.take(RESPONSE_MAX_BYTES).read_to_end(&mut answer)?;
-    Ok(String::from_utf8_lossy(&answer).into_owned())
+fn get_path(host: &str, port: u16, path: &str, timeout: Duration) -> Option<Answer> {
+    let host = if host.contains(':') { format!("[{host}]") } else { host.to_owned() };
+    let url = parse_url(&format!("http://{host}:{port}")).ok()?;
+    let client = Options::default().open(vec![url.clone()]).ok()?;
+    let runtime = tokio::runtime::Builder::new_current_thread().enable_all().build().ok()?;
+    let answer = runtime.block_on(async {
+        let mut response =
+            client.request(Method::GET, &url, path).timeout(timeout).send().await.ok()?;
+        let date = response.headers().get("date").and_then(|date| date.to_str().ok());
+        let date = date.and_then(|date| jiff::fmt::rfc2822::parse(date).ok());
+        let mut body = Vec::new();
+        while body.len() < RESPONSE_MAX_BYTES
+            && let Some(chunk) = response.chunk().await.ok()?
+        {
+            body.extend_from_slice(&chunk);
+        }
+        Some(Answer { date_ms: date.map(|date| date.timestamp().as_millisecond()), body })
+    });
+    // A name lookup may still hang.
+    runtime.shutdown_background();
+    answer
 }
 
-fn body(answer: &str) -> Option<Value> {
-    serde_json::from_str(answer.split_once("\r\n\r\n")?.1).ok()
+fn body(answer: &Answer) -> Option<Value> {
+    serde_json::from_slice(&answer.body).ok()
 }
 
-fn wait_reason(answer: String) -> Option<String> {
-    let (_, rest) = answer.split_once("\r\n\r\nnot ready: there is no leader\n")?;
+fn wait_reason(answer: Answer) -> Option<String> {
+    let rest =
+        str::from_utf8(&answer.body).ok()?.strip_prefix("not ready: there is no leader\n")?;
     let reason = rest.lines().next()?.trim_start_matches("No leader can be elected: ");
     Some(reason.to_owned()).filter(|reason| !reason.contains(char::is_control))
 }
@@ -113,10 +134,10 @@ fn digests(hash: &Value) -> String {
 /// The lines `server.N`; observers are not among them. A server may know itself by an address that
 /// means something else to us than `host`.
 fn list(view: &Value, host: &str) -> String {
-    let is_loopback = |host: &str| host.parse().is_ok_and(|ip: IpAddr| ip.is_loopback());
     let line = |(id, member): (&String, &Value)| {
         let (address, port) = member["server_addresses"][0].as_str()?.rsplit_once(':')?;
-        let address = if is_loopback(address) { host } else { address };
+        let address =
+            if address != "localhost" && net::is_loopback(address) { host } else { address };
         let quorum = format!("{address}:{port}");
         let (_, election_port) = member["election_addresses"][0].as_str()?.rsplit_once(':')?;
         let client = member["client_address"].as_str().filter(|address| !address.is_empty());
@@ -137,15 +158,6 @@ fn ahead_ms(date_ms: i64, before_ms: i64, after_ms: i64) -> i64 {
     if least > 0 { least } else { most.min(0) }
 }
 
-fn date_ms(answer: &str) -> Option<i64> {
-    let head = answer.split("\r\n\r\n").next()?;
-    let date = head.lines().find_map(|line| {
-        let (name, value) = line.split_once(':')?;
-        name.eq_ignore_ascii_case("date").then_some(value.trim())
-    })?;
-    Some(jiff::fmt::rfc2822::parse(date).ok()?.timestamp().as_millisecond())
-}
-
 fn now_ms() -> i64 {
     let since = SystemTime::now().duration_since(UNIX_EPOCH).unwrap_or_default();
     i64::try_from(since.as_millis()).unwrap_or(i64::MAX)
@@ -156,10 +168,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn the_date_of_an_answer_is_read() {
-        let head = "HTTP/1.1 200 OK\r\ndate: Thu, 17 Dec 2026 06:40:23 GMT\r\n\r\n{}";
-        assert_eq!(date_ms(head), Some(1_797_489_623_000));
-        assert_eq!(date_ms("HTTP/1.1 200 OK\r\n\r\n"), None);
+    fn a_clock_is_ahead_by_the_least_that_its_date_allows() {
         assert_eq!(ahead_ms(5000, 5400, 5500), 0);
         assert_eq!(ahead_ms(9000, 5400, 5500), 3500);
         assert_eq!(ahead_ms(1000, 5400, 5500), -3401);

@@ -7,14 +7,13 @@ use std::path::PathBuf;
 use std::time::{Duration, Instant};
 
 use config::{Config, Member, Membership, PeerAddress, ServerId};
+use net::is_wildcard;
 use tls::rustls::pki_types::CertificateDer;
 use tls::{Family, HostMismatch, QuorumHostCheck, Resolver, Settings};
 
 use super::parallel::{Job, run_parallel};
 use super::tls_probe::ClientTls;
-use super::{
-    ConfigFile, Evidence, Reach, Request, Server, admin, config_node, is_wildcard, tls_probe,
-};
+use super::{ConfigFile, Evidence, Reach, Request, Server, admin, config_node, tls_probe};
 
 /// A plaintext election port may stay silent after a TLS handshake has begun.
 const PROBE_TIMEOUT_MAX: Duration = Duration::from_secs(2);

@@ -31,6 +31,7 @@ use std::sync::Arc;
 use std::time::{Duration, Instant};
 
 use config::{Member, Membership, PeerAddress, ServerId};
+use net::is_wildcard;
 use storage::DataDirs;
 use tls::rustls::ClientConfig;
 
@@ -516,10 +517,6 @@ fn resolve(host: &str) -> Job<Fact> {
 /// The host name at which to reach a local listener.
 fn here(host: &str) -> &str {
     if is_wildcard(host) { "localhost" } else { host }
-}
-
-fn is_wildcard(host: &str) -> bool {
-    matches!(host, "0.0.0.0" | "::" | "[::]")
 }
 
 /// The process id in what [`net::port_owner`] says.

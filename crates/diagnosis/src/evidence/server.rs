@@ -6,9 +6,11 @@ use net::Srvr;
 use proto::Zxid;
 
 use super::admin::AdminView;
+use super::owner_pid;
 use super::reachability::{self, Reach};
 use super::tls_probe::{ClientTls, TlsProbe};
 use crate::shell::quote;
+use crate::system;
 
 /// The four-letter words to send. `srvr` is first because it cannot be disabled. All are read-only
 /// and cheap.
@@ -40,6 +42,8 @@ pub struct Server {
     pub clock_ahead_ms: Option<i64>,
     /// Why it elects no leader, by the admin server on its host.
     pub wait_reason: Option<String>,
+    /// The process that listens on this local port, if that is no ZooKeeper server.
+    pub other_program: Option<String>,
 }
 
 impl Server {
@@ -74,7 +78,16 @@ impl Server {
             });
             server.tls = Some(tls);
         }
+        if !server.is_zookeeper() && server.is_local() {
+            let is_server = |owner: &String| owner_pid(owner).is_none_or(system::is_server);
+            server.other_program = net::port_owner(port).filter(|owner| !is_server(owner));
+        }
         server
+    }
+
+    /// Whether it is on this machine.
+    pub fn is_local(&self) -> bool {
+        self.machine.as_deref() == Some("here")
     }
 
     fn query_all(
@@ -109,6 +122,7 @@ impl Server {
             has_resolved_list: false,
             clock_ahead_ms: None,
             wait_reason: None,
+            other_program: None,
         }
     }
 

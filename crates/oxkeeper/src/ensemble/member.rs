@@ -3,7 +3,7 @@ use std::io;
 use std::process::{Child, Command};
 use std::time::Duration;
 
-use super::layout::Layout;
+use super::layout::{Layout, Prepared};
 use crate::serve::EXIT_WITH_PARENT;
 use crate::{logging, system};
 
@@ -28,7 +28,10 @@ pub(super) struct Status {
 }
 
 impl Member {
-    pub(super) fn start(layout: &Layout, id: u16) -> io::Result<Self> {
+    pub(super) fn start(layout: &Layout<'_>, prepared: Prepared) -> io::Result<Self> {
+        let Prepared { id, client_port: port, .. } = prepared;
+        // Its ports become free.
+        drop(prepared);
         let log = File::create(layout.log(id))?;
         let mut command = Command::new(std::env::current_exe()?);
         command
@@ -39,11 +42,15 @@ impl Member {
             .stderr(log);
         system::make_stoppable(&mut command);
         let process = Some(command.spawn()?);
-        Ok(Member { id, port: layout.client_port(id), command, process })
+        Ok(Member { id, port, command, process })
     }
 
     pub(super) fn id(&self) -> u16 {
         self.id
+    }
+
+    fn address(&self) -> String {
+        format!("127.0.0.1:{}", self.port)
     }
 
     /// False if it is already running.
@@ -115,4 +122,8 @@ impl Member {
             None => with_role("looking"),
         }
     }
+}
+
+pub(super) fn connect_string(members: &[Member]) -> String {
+    members.iter().map(Member::address).collect::<Vec<_>>().join(",")
 }

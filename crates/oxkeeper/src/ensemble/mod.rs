@@ -1,5 +1,6 @@
 //! `oxkeeper ensemble`: an interactive local ensemble for experiments.
 
+mod changes;
 mod console;
 mod layout;
 mod member;
@@ -16,7 +17,7 @@ use clap::Args;
 use crate::logging;
 use console::Console;
 use layout::Layout;
-use member::Member;
+use member::{Member, connect_string};
 
 /// How often the status table is refreshed.
 const POLL_INTERVAL: Duration = Duration::from_millis(300);
@@ -25,16 +26,19 @@ const HELP: &str = "Commands:
   kill N     kill server N, like kill -9
   stop N     stop server N cleanly
   start N    start server N again
+  add        add a server to the ensemble
+  remove N   remove server N from the ensemble, and stop it
   status     show all servers
-  quit       stop all servers and exit; the data is kept";
+  quit       stop all servers and exit; data, settings and members are kept";
 
 const EXAMPLES: &str = "\
 Examples:
   oxkeeper ensemble                          three servers on ports 2181 to 2183
   oxkeeper ensemble --servers 5 --observers 1
-  zkCli.sh -server 127.0.0.1:2181,127.0.0.1:2182,127.0.0.1:2183
 
-While it runs, type kill 2 and watch the others elect a leader, then start 2.";
+While it runs, type kill 2 and watch the others elect a leader, then start 2.
+Edits of DIR/zooN.cfg and changes of members are kept. Other options than at the last start
+replace the members and their ports.";
 
 /// Run several servers on this machine as one ensemble and watch them
 #[derive(Debug, Args)]
@@ -78,20 +82,22 @@ impl Ensemble {
     }
 
     fn run_servers(&self) -> io::Result<()> {
-        let layout = Layout::write(self)?;
-        let mut members = Vec::new();
-        for id in layout.ids() {
-            members.push(Member::start(&layout, id)?);
-        }
+        let layout = Layout::new(self)?;
+        let prepared = layout.prepare_all()?;
+        let admin_ports = prepared.iter().filter_map(|server| server.admin_port);
+        let consoles: Vec<_> =
+            admin_ports.map(|port| format!("http://127.0.0.1:{port}/console/")).collect();
+        let start = |server| Member::start(&layout, server);
+        let mut members = prepared.into_iter().map(start).collect::<io::Result<Vec<_>>>()?;
         logging::print(&format!(
             "Started {} servers; configurations, data and logs are in {}\n\
              Connect with: oxkeeper cli -server {}\nConsole: {}\n{HELP}\n\n",
             members.len(),
             self.dir.display(),
-            layout.connect_string(),
-            layout.console_urls(),
+            connect_string(&members),
+            consoles.join(" "),
         ));
-        let result = watch(&mut members, &events()?);
+        let result = watch(&layout, &mut members, &events()?);
         // Signal all of them first, so that they shut down in parallel.
         members.iter_mut().for_each(Member::request_stop);
         members.iter_mut().for_each(Member::wait);
@@ -125,7 +131,11 @@ fn events() -> io::Result<Receiver<Event>> {
     Ok(events)
 }
 
-fn watch(members: &mut [Member], events: &Receiver<Event>) -> io::Result<()> {
+fn watch(
+    layout: &Layout<'_>,
+    members: &mut Vec<Member>,
+    events: &Receiver<Event>,
+) -> io::Result<()> {
     let mut console = Console::new(io::stdout().is_terminal());
     while !logging::is_stdout_failing() {
         console.show(members);
@@ -134,7 +144,7 @@ fn watch(members: &mut [Member], events: &Receiver<Event>) -> io::Result<()> {
             Err(RecvTimeoutError::Disconnected) | Ok(Event::Signal) => return Ok(()),
             Ok(Event::Line(line)) => {
                 console.line_was_typed();
-                if !execute(line.trim(), members, &mut console)? {
+                if !execute(line.trim(), layout, members, &mut console)? {
                     return Ok(());
                 }
             }
@@ -144,27 +154,44 @@ fn watch(members: &mut [Member], events: &Receiver<Event>) -> io::Result<()> {
 }
 
 /// Executes an input line; false to quit.
-fn execute(line: &str, members: &mut [Member], console: &mut Console) -> io::Result<bool> {
+fn execute(
+    line: &str,
+    layout: &Layout<'_>,
+    members: &mut Vec<Member>,
+    console: &mut Console,
+) -> io::Result<bool> {
     let (command, number) = line.split_once(' ').unwrap_or((line, ""));
     match command {
         "" | "status" => {}
         "quit" | "exit" => return Ok(false),
-        "kill" | "stop" | "start" => {
+        "add" if number.is_empty() => {
+            if let Err(error) = changes::add(layout, members) {
+                console.print(&format!("cannot add a server: {error}"));
+            }
+        }
+        "kill" | "stop" | "start" | "remove" => {
             let id = number.trim().parse::<u16>().ok();
-            let Some(member) = members.iter_mut().find(|member| Some(member.id()) == id) else {
-                console
-                    .print(&format!("{command} needs a server number from 1 to {}", members.len()));
+            let Some(at) = members.iter().position(|member| Some(member.id()) == id) else {
+                let ids: Vec<_> = members.iter().map(|member| member.id().to_string()).collect();
+                console.print(&format!("{command} needs a server number: {}", ids.join(", ")));
                 return Ok(true);
             };
+            let member = &mut members[at];
             let changed = match command {
                 "kill" => member.kill(),
                 "stop" => member.stop(),
-                _ => member.start_again()?,
+                "start" => member.start_again()?,
+                _ => {
+                    if let Err(error) = changes::remove(members, at) {
+                        console.print(&format!("cannot remove the server: {error}"));
+                    }
+                    true
+                }
             };
             if !changed {
                 let state =
                     if command == "start" { "is already running" } else { "is not running" };
-                console.print(&format!("server {} {state}", member.id()));
+                console.print(&format!("server {} {state}", members[at].id()));
             }
         }
         _ => console.print(HELP),

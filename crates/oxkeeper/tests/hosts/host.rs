@@ -3,8 +3,9 @@
 use std::fs::{self, File};
 use std::os::unix::fs::PermissionsExt;
 use std::path::PathBuf;
-use std::process::{Child, Command};
+use std::process::{Child, Command, Stdio};
 
+use rustix::process::{Pid, Signal, kill_process};
 use tempfile::TempDir;
 use testkit::poll;
 
@@ -87,18 +88,19 @@ impl Host {
 
     /// Starts a server through `launcher`, a command that becomes the server.
     pub fn start(&self, launcher: &str, flags: &str) -> Server {
-        let log = tempfile::NamedTempFile::new_in(&self.dir).unwrap();
-        let (file, log) = log.keep().unwrap();
-        let process = self
-            .command()
-            .args(launcher.split_whitespace())
-            .args([&self.path("oxkeeper"), "server"])
-            .args(flags.split_whitespace())
-            .arg(self.path("zoo.cfg"))
-            .stdout(file.try_clone().unwrap())
-            .stderr(file)
-            .spawn()
-            .unwrap();
+        let mut command = self.command();
+        command.args(launcher.split_whitespace()).args([&self.path("oxkeeper"), "server"]);
+        self.spawn_command(command.args(flags.split_whitespace()).arg(self.path("zoo.cfg")))
+    }
+
+    /// Starts a bash script in the host's directory. Its last command should be an `exec`.
+    pub fn spawn(&self, script: &str) -> Server {
+        self.spawn_command(self.command().args(["bash", "-ec", script]).stdin(Stdio::null()))
+    }
+
+    fn spawn_command(&self, command: &mut Command) -> Server {
+        let (file, log) = tempfile::NamedTempFile::new_in(&self.dir).unwrap().keep().unwrap();
+        let process = command.stdout(file.try_clone().unwrap()).stderr(file).spawn().unwrap();
         Server { process, log }
     }
 
@@ -122,6 +124,12 @@ impl Host {
 impl Server {
     pub fn log(&self) -> String {
         fs::read_to_string(&self.log).unwrap()
+    }
+
+    /// Ends it with SIGTERM.
+    pub fn stop(&mut self) {
+        kill_process(Pid::from_child(&self.process), Signal::TERM).unwrap();
+        poll::eventually(|| self.process.try_wait().unwrap().is_some());
     }
 
     /// Fails when the server ends first.

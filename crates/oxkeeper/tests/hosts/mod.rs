@@ -1,9 +1,12 @@
 //! The server on hosts with other name services, address families, file systems and owners.
 
 mod addresses;
+mod demo;
+mod examples;
 mod file_systems;
 mod host;
 #[path = "../common/namespaces.rs"]
 mod namespaces;
 mod target;
+mod terminal;
 mod tls;

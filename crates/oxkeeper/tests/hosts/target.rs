@@ -30,6 +30,8 @@ ox 4lw srvr | grep Mode
 ox lock /$ROUND/lock -- true
 ox id next /$ROUND/id
 ox discover web
+ox discover --list
+ox lock --list
 ox config pull /$ROUND pulled-$ROUND
 ox limit list
 ox top --once
@@ -40,6 +42,7 @@ ox rm -r /$ROUND
 ox undelete --yes /$ROUND | grep 'Restoring .* on .*:[34]181'
 ox restore --from backup --path /$ROUND --dry-run
 ox doctor --seconds 60 --only server-down
+ox bench --connections 2 --depth 4 --keys 1 --size 100k --warmup 0 --duration 50ms
 "#;
 
 /// The decoy and a server on the ports 3181 and 9080.
@@ -72,7 +75,6 @@ fn fails(host: &Host, command: &str, message: &str) {
 fn one_address_is_enough_and_no_default_is_used() {
     let Some(host) = Host::new() else { return };
     let _running = start(&host, "");
-    let bench = "ox bench --connections 1 --depth 1 --keys 1 --warmup 0 --duration 10ms";
     for (round, (setup, options)) in [
         ("", "--servers localhost:3181"),
         ("export OXKEEPER_ADMIN=localhost:9080", ""),
@@ -82,7 +84,7 @@ fn one_address_is_enough_and_no_default_is_used() {
     .into_iter()
     .enumerate()
     {
-        run(&host, options, &format!("ROUND=r{round}; {setup}\n{COMMANDS}{bench}"));
+        run(&host, options, &format!("ROUND=r{round}; {setup}\n{COMMANDS}"));
     }
     assert_eq!(run(&host, "", "stat -c %a config/oxkeeper/contexts.json"), "600\n");
     fails(&host, "ox get / --context b", "there is no context b");
@@ -163,6 +165,7 @@ fn one_login_and_one_set_of_tls_options_serve_both_ports() {
         "ox rm -r /r0 --tls=false; ox undelete --yes /r0",
     );
     fails(&host, "ox get / --servers localhost:4181 --session-timeout 30", "this port uses TLS");
+    fails(&host, "ox bench --servers localhost:4181", "this port uses TLS");
     fails(&host, "ox cli -server localhost:4181 ls /", "this port uses TLS");
     fails(&host, &format!("ox 4lw srvr --servers localhost:3181 {tls}"), "does not use TLS");
     fails(&host, "ox member list --admin localhost:9080", "https://");
@@ -225,4 +228,30 @@ fn a_server_without_a_configuration_takes_its_ports_and_directory() {
     host.run("test -d 'my data/version-2'");
     fails(&host, "ox server --port 1 zoo.cfg", "set clientPort");
     fails(&host, "ox deleteall /a", "Did you mean 'rm -r'");
+}
+
+#[test]
+fn doctor_names_the_program_on_the_client_port_while_other_members_run() {
+    let Some(host) = Host::new() else { return };
+    host.run(
+        "mount -t tmpfs none /run; ip netns add other
+        ip link add here type veth peer name there netns other
+        ip address add 10.0.0.1/24 dev here; ip link set here up
+        ip -n other address add 10.0.0.2/24 dev there; ip -n other link set there up",
+    );
+    let list = "server.1=10.0.0.1:2888:3888 server.2=10.0.0.2:2888:3888";
+    host.write("other/myid", "2");
+    host.configure(&format!("{list} dataDir={}", host.path("other")));
+    let mut other = host.start("ip netns exec other", "");
+    other.wait_until(|_| host.accepts("10.0.0.2", 2181));
+    host.write("data/myid", "1");
+    host.configure(list);
+    let listen = "import socket, time; port = socket.create_server(('', 2181)); time.sleep(600)";
+    let mut program = host.spawn(&format!("exec python3 -c \"{listen}\""));
+    program.wait_until(|_| host.accepts("127.0.0.1", 2181));
+    for target in ["zoo.cfg", "localhost:2181"] {
+        let report = host.try_run(&format!("./oxkeeper doctor --seconds 10 {target}")).unwrap_err();
+        let owner = format!("taken by process {} ", program.process.id());
+        assert!(report.contains(&owner) && !report.contains("it hangs"), "{report}");
+    }
 }

@@ -12,8 +12,8 @@ mod top;
 mod watches;
 mod writes;
 
-use std::fs::File;
-use std::io::{self, Read};
+use std::io;
+use std::path::PathBuf;
 use std::sync::Arc;
 
 use client::{Client, ErrorCode, Identity, Watching};
@@ -23,9 +23,6 @@ use tls::rustls::ClientConfig;
 use crate::catalog;
 use crate::console::Console;
 use crate::failure::{Failure, Outcome};
-
-/// Far above any sensible `jute.maxbuffer`; it stops an endless input.
-const INPUT_BYTES_MAX: u64 = 256 << 20;
 
 /// What a command works with.
 pub(crate) struct Context<'a> {
@@ -56,16 +53,8 @@ impl Context<'_> {
         if file == "-" && self.stdin_is_script {
             return Err(Failure::new("Standard input holds the shell's commands; name a file"));
         }
-        let path = file.to_owned();
-        let read = tokio::task::spawn_blocking(move || {
-            let input: Box<dyn Read> =
-                if path == "-" { Box::new(io::stdin()) } else { Box::new(File::open(path)?) };
-            let mut bytes = Vec::new();
-            match input.take(INPUT_BYTES_MAX).read_to_end(&mut bytes)? as u64 {
-                INPUT_BYTES_MAX => Err(io::Error::other("too large for a request")),
-                _ => Ok(bytes),
-            }
-        });
+        let path = PathBuf::from(file);
+        let read = tokio::task::spawn_blocking(move || command_line::read_value(&path));
         let bytes = read.await.map_err(io::Error::other).and_then(|bytes| bytes);
         bytes.map_err(|error| Failure::new(format!("Cannot read {file}: {error}")))
     }
@@ -73,11 +62,10 @@ impl Context<'_> {
 
 /// Explains a connection loss that the size of the request has probably caused.
 fn write_failure(error: client::Error, bytes: usize) -> Failure {
-    let is_oversized = error.code() == ErrorCode::ConnectionLoss && bytes > 1_000_000;
+    let hint =
+        command_line::oversize_hint(bytes).filter(|_| error.code() == ErrorCode::ConnectionLoss);
     let mut failure = Failure::from(error);
-    if is_oversized {
-        failure.text += &format!(": {bytes} bytes may exceed the server's jute.maxbuffer");
-    }
+    failure.text.extend(hint.map(|hint| format!(": {hint}")));
     failure
 }
 

@@ -1,4 +1,3 @@
-use std::collections::VecDeque;
 use std::time::Duration;
 
 use base64::prelude::{BASE64_STANDARD, BASE64_STANDARD_NO_PAD, Engine};
@@ -6,15 +5,13 @@ use client::clickhouse::{Change, Feature, REMOVED_NODES_MAX};
 use client::{AclList, CreateMode, ErrorCode, NewNode, Op};
 use commons_cli::Arguments;
 use serde_json::json;
-use subtree::Walk;
+use subtree::Deletion;
 
 use super::{Context, acl, number, version, write_failure};
 use crate::failure::{Failure, Outcome, exception_text};
 use crate::format;
 
 const BATCH: i32 = 1000;
-/// The most transactions that deleteall has in flight.
-const BATCHES_MAX: usize = 10;
 const TTL_MAX_MS: i64 = 0xff_ffff_ffff;
 
 /// The arguments of `create`.
@@ -142,21 +139,12 @@ pub(super) async fn delete_all(cx: &Context<'_>, args: &Arguments) -> Outcome {
         cx.console.json(|| json!({ "deleted": args.words[1], "complete": true }));
         return Ok(());
     }
-    let batch = batch.unwrap_or(BATCH);
-    let mut paths = Vec::new();
-    let mut walk = Walk::names(cx.client, cx.client.reading(), &args.words[1]);
-    while let Some(node) = walk.next().await? {
-        paths.push(node.path);
-    }
-    paths.reverse();
-    let is_done = match usize::try_from(batch) {
-        Ok(batch) if batch > 0 => delete_in_batches(cx, &paths, batch).await,
-        _ => {
-            for path in &paths {
-                cx.client.delete(path, None).await?;
-            }
-            true
-        }
+    let mut deletion = Deletion::new(cx.client);
+    deletion.batch_nodes = usize::try_from(batch.unwrap_or(BATCH)).unwrap_or(0);
+    let paths = deletion.list(&args.words[1], None).await?;
+    let is_done = match deletion.delete(&paths).await {
+        Err(error) if deletion.batch_nodes == 0 => return Err(error.into()),
+        result => result.is_ok(),
     };
     if !is_done {
         cx.console.note("Failed to delete some node(s) in the subtree!");
@@ -183,31 +171,4 @@ async fn delete_atomically(cx: &Context<'_>, path: &str) -> Result<bool, Failure
         Err(error) if error.code() == ErrorCode::ConnectionLoss => Err(error.at(path).into()),
         result => Ok(result.is_ok()),
     }
-}
-
-/// Returns whether everything is gone.
-async fn delete_in_batches(cx: &Context<'_>, paths: &[String], batch: usize) -> bool {
-    let mut sent = VecDeque::new();
-    let mut is_good = true;
-    for paths in paths.chunks(batch) {
-        if sent.len() == BATCHES_MAX
-            && let Some(oldest) = sent.pop_front()
-        {
-            is_good &= wait(oldest).await;
-        }
-        if !is_good {
-            break;
-        }
-        let ops: Vec<Op<'_>> =
-            paths.iter().map(|path| Op::Delete { path, version: None }).collect();
-        sent.push_back(cx.client.multi(&ops));
-    }
-    for pending in sent {
-        is_good &= wait(pending).await;
-    }
-    is_good
-}
-
-async fn wait<T>(pending: client::Pending<T>) -> bool {
-    pending.await.is_ok()
 }

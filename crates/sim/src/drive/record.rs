@@ -32,7 +32,7 @@ pub(crate) struct Record {
     /// The disk must not be counted on: its data was destroyed on purpose, or the server has no
     /// vote yet.
     pub(crate) wiped: bool,
-    /// It passes for sound, but in another ensemble.
+    /// It passes for intact, but in another ensemble.
     pub(crate) is_foreign: bool,
     /// An operator has accepted the data loss.
     is_loss_accepted: bool,
@@ -190,7 +190,7 @@ impl Record {
             || matches!(unfinished, Some(StorageCommand::BeginRepair(_)));
         let is_sound = found.integrity == Integrity::Intact;
         if is_sound && !may_be_sound {
-            return Err("a lost disk is taken for a sound one".into());
+            return Err("a lost disk is taken for an intact one".into());
         }
         if !is_sound && !may_be_unsound {
             return Err(format!("a whole history is taken for {:?}", found.integrity));

@@ -19,8 +19,8 @@ pub(crate) enum Fact {
     Follows(ServerId, ServerId),
     /// `1 looks` for a leader.
     Looks(ServerId),
-    /// `1 is sound`: it trusts its history, and its tree is right.
-    Sound(ServerId),
+    /// `1 is intact`: it trusts its history, and its tree is right.
+    Intact(ServerId),
     /// `1 2 serve`
     Serve(Vec<ServerId>),
     /// `1 2 have /a`, in their trees.

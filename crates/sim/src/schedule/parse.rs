@@ -133,7 +133,7 @@ impl Parser<'_> {
                 Fact::Leads(self.server(id)?, Some(Epoch(epoch.parse().ok()?)))
             }
             [id, "looks"] => Fact::Looks(self.server(id)?),
-            [id, "is", "sound"] => Fact::Sound(self.server(id)?),
+            [id, "is", "intact"] => Fact::Intact(self.server(id)?),
             [id, "follows", leader] => Fact::Follows(self.server(id)?, self.server(leader)?),
             [ids @ .., "serve" | "serves"] => Fact::Serve(self.servers(ids)?),
             [ids @ .., "have" | "has", path] => Fact::Have(self.servers(ids)?, (*path).to_owned()),

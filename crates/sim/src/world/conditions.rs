@@ -26,9 +26,9 @@ impl World {
                 let member = self.machines[id].member();
                 member.is_some_and(|member| member.state() == ServerState::Looking)
             }
-            Fact::Sound(id) => {
+            Fact::Intact(id) => {
                 let is_trusted = self.machines[id].member().is_some_and(Member::is_trusted);
-                is_trusted && !self.unsound().contains(id)
+                is_trusted && !self.not_intact().contains(id)
             }
             Fact::Serve(ids) => ids.iter().all(|id| self.machines[id].is_serving()),
             Fact::Have(ids, path) => ids.iter().all(|id| {

@@ -12,23 +12,24 @@ use crate::machine::{DIVERGING_PATH, Machine};
 
 impl World {
     /// The servers that must not be counted on.
-    pub(super) fn unsound(&self) -> BTreeSet<ServerId> {
+    pub(super) fn not_intact(&self) -> BTreeSet<ServerId> {
         let is_unsound = |m: &&Machine| !m.disk.is_whole() || self.diverged.contains(&m.id);
         self.machines.values().filter(is_unsound).map(|machine| machine.id).collect()
     }
 
-    /// Whether the sound servers are a quorum without this one. They may be down, or lag behind.
+    /// Whether the intact servers are a quorum without this one. They may be down, or lag behind.
     pub(super) fn can_lose_disk(&self, id: ServerId) -> bool {
-        let mut unsound = self.unsound();
+        let mut not_intact = self.not_intact();
         // Without its ensemble id a server still votes, but cannot tell a foreign disk from its
         // own.
-        unsound.extend(self.machines.values().filter(|m| m.disk.record.is_id_lost()).map(|m| m.id));
+        not_intact
+            .extend(self.machines.values().filter(|m| m.disk.record.is_id_lost()).map(|m| m.id));
         let is_spare = match self.knobs.reconfig {
             // The next list may need any of them.
-            true => unsound.is_empty() && self.machines.values().all(Machine::is_serving),
-            false => self.quorums.is_quorum(|server| server != id && !unsound.contains(&server)),
+            true => not_intact.is_empty() && self.machines.values().all(Machine::is_serving),
+            false => self.quorums.is_quorum(|server| server != id && !not_intact.contains(&server)),
         };
-        is_spare && self.can_do_without(id) && !unsound.contains(&id)
+        is_spare && self.can_do_without(id) && !not_intact.contains(&id)
     }
 
     pub(super) fn lose_disk(&mut self, id: ServerId, down_ms: i64) {
@@ -67,7 +68,7 @@ impl World {
         // Only a server that knows its own ensemble can tell another one from it.
         let all_know = self.machines.values().all(|m| m.disk.record.has_ensemble_id());
         if all_know
-            && self.unsound().is_empty()
+            && self.not_intact().is_empty()
             && self.can_lose_disk(id)
             && self.machine(id).disk.checkpoint_now()
         {
@@ -90,7 +91,7 @@ impl World {
             self.quorums.voters().into_iter().all(has_it) && self.machines[&id].disk.is_idle();
         if is_harmless
             && !self.knobs.reconfig
-            && self.unsound().is_empty()
+            && self.not_intact().is_empty()
             && self.can_lose_disk(id)
         {
             self.crash(id, true, down_ms);
@@ -104,7 +105,8 @@ impl World {
 
     pub(super) fn diverge_if_spare(&mut self, id: ServerId) {
         // A majority has to be able to outvote the wrong tree.
-        if self.unsound().is_empty() && self.can_lose_disk(id) && self.machines[&id].is_serving() {
+        if self.not_intact().is_empty() && self.can_lose_disk(id) && self.machines[&id].is_serving()
+        {
             self.diverge(id);
         }
     }

@@ -43,7 +43,7 @@ impl World {
         let knows_it = |voter: &ServerId| {
             self.machines[voter].disk.view.as_ref().is_some_and(|it| *it.committed() == current)
         };
-        let may_empty = self.unsound().is_empty() && self.quorums.voters().iter().all(knows_it);
+        let may_empty = self.not_intact().is_empty() && self.quorums.voters().iter().all(knows_it);
         self.note(format_args!("fault {number}: all lose power during a reconfiguration"));
         for id in self.ids() {
             let down_ms = self.rng.between(1, 15) * self.knobs.tick_ms;

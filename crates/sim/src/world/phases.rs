@@ -59,7 +59,7 @@ impl World {
             self.machine(id).disk.set_free_space(None);
             self.start(id);
         }
-        let wiped = !self.unsound().is_empty() || self.has_wrong_digests;
+        let wiped = !self.not_intact().is_empty() || self.has_wrong_digests;
         if self.knobs.partial_links && self.left_down.is_empty() && !wiped {
             if self.knobs.reconfig {
                 // A list that a client has just asked for may need every link.
@@ -107,7 +107,7 @@ impl World {
     }
 
     fn leave_some_down(&mut self) {
-        let wiped = !self.unsound().is_empty() || self.has_wrong_digests;
+        let wiped = !self.not_intact().is_empty() || self.has_wrong_digests;
         // A list that a client has just asked for may need every server.
         let may_leave = !wiped && !self.waits_for_list();
         let ids = self.ids();

@@ -22,7 +22,6 @@ use axum::Extension;
 use axum::extract::{Query, State};
 use axum::http::{StatusCode, Uri};
 use axum::response::{IntoResponse, Response};
-use history::parse_zxid;
 use proto::{SessionId, TxnHeader, Zxid};
 use serde::Deserialize;
 use serde_json::json;
@@ -251,5 +250,5 @@ fn unreadable(error: storage::Error) -> RouteError {
 
 fn zxid(name: &str, text: &str) -> Result<Zxid, RouteError> {
     let invalid = || format!("{name} must be a zxid, in decimal or in hex after 0x");
-    parse_zxid(text).ok_or_else(|| RouteError::new(StatusCode::BAD_REQUEST, invalid()))
+    Zxid::parse(text).ok_or_else(|| RouteError::new(StatusCode::BAD_REQUEST, invalid()))
 }

@@ -1,6 +1,5 @@
 //! `GET /ports`, and the same line for `srvr`.
 
-use std::net::IpAddr;
 use std::sync::{Arc, LazyLock};
 
 use axum::extract::State;
@@ -20,7 +19,7 @@ pub(in crate::admin) async fn get(State(admin): State<Arc<Admin>>) -> String {
 pub(in crate::admin) fn line(server: &ServerHandle) -> String {
     let (config, listeners) = (server.config(), &server.config().listeners);
     let port = |number: i32, host: Option<&str>| {
-        let is_bound = |host: &&str| !host.parse().is_ok_and(|ip: IpAddr| ip.is_unspecified());
+        let is_bound = |host: &&str| !net::is_wildcard(host);
         let number = u16::try_from(number).ok().filter(|number| *number > 0)?;
         Some(Port { host: host.filter(is_bound).map(str::to_owned), number })
     };

@@ -93,7 +93,7 @@ fn change_list(
 ) -> Result<Value, RouteError> {
     static LAST_TOKEN: AtomicU64 = AtomicU64::new(0);
     require_ensemble(server)?;
-    let parse = |text: String| history::parse_zxid(&text).ok_or("version is not a number");
+    let parse = |text: String| Zxid::parse(&text).ok_or("version is not a number");
     let version = version.map(parse).transpose().map_err(bad_request)?;
     info!("Reconfig requested by {address}: joining {joining:?}, leaving {leaving:?}");
     let change = Reconfig {

@@ -144,7 +144,7 @@ fn client_address<'a>(server: &ServerHandle, member: &'a Member) -> (&'a str, Op
     let id = member.id;
     let peer_host = member.addresses.first().map_or("", |address| &address.host);
     let listed_host = member.client.as_ref().and_then(|client| client.host.as_deref());
-    let host = listed_host.filter(|host| !is_wildcard(host)).unwrap_or(peer_host);
+    let host = listed_host.filter(|host| !net::is_wildcard(host)).unwrap_or(peer_host);
     let announced = || server.query_core(move |peer| peer.member()?.client_port_of(id)).flatten();
     (host, member.client.as_ref().map(|client| client.port).or_else(announced))
 }
@@ -154,7 +154,7 @@ pub(in crate::admin) fn ports(server: &ServerHandle) -> Vec<MemberPort> {
     let own_port = u16::try_from(server.client_port()).ok();
     if !config.is_distributed() {
         let bound = config.listeners.plain.as_ref().and_then(|it| it.host.as_deref());
-        let host = bound.filter(|host| !is_wildcard(host)).unwrap_or("localhost").to_owned();
+        let host = bound.filter(|host| !net::is_wildcard(host)).unwrap_or("localhost").to_owned();
         return vec![MemberPort { id: 0, is_own: true, host, port: own_port, tls: None }];
     }
     let describe = |member: &Member| {
@@ -173,10 +173,6 @@ pub(in crate::admin) fn ports(server: &ServerHandle) -> Vec<MemberPort> {
         }
     };
     server.status().members().members.values().map(describe).collect()
-}
-
-fn is_wildcard(host: &str) -> bool {
-    host.parse().is_ok_and(|ip: std::net::IpAddr| ip.is_unspecified())
 }
 
 /// Java may reset a connection that has unread bytes, so only Oxkeeper is asked for its counters.

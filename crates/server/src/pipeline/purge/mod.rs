@@ -165,7 +165,7 @@ impl PurgeThread {
 }
 
 /// Purges before recovery, as far as the configuration allows, if a volume has no room for a start.
-/// Otherwise that waits until recovery has shown that the newer files are sound.
+/// Otherwise that waits until recovery has shown that the newer files are intact.
 pub(crate) fn purge_if_full(config: &Config, dirs: &DataDirs, was_full: bool) {
     let disk = DiskStatus::default();
     let Ok(usage) = disk.usage(dirs) else { return };

@@ -1,17 +1,20 @@
 //! `oxkeeper lock`
 
+mod holder;
+pub(crate) mod status;
+
 use std::ffi::OsString;
 use std::num::NonZeroUsize;
-use std::time::{Duration, Instant, SystemTime};
+use std::time::{Duration, Instant};
 
 use client::Client;
 use command_line::{
-    Connection, Failure, Outcome, Output, TargetArgs, duration, escape_controls, exit_code,
-    positive_count, znode_path,
+    Connection, Failure, Outcome, Output, TargetArgs, duration, exit_code, positive_count,
+    znode_path,
 };
-use recipes::{Contender, Guard, LockKind, Mutex, RwLock, Semaphore};
-use serde_json::{Value, json};
+use recipes::{Guard, Mutex, RwLock, Semaphore};
 
+use self::holder::Holder;
 use crate::compat::CompatArg;
 use crate::guarded;
 use crate::process::{Background, SupervisionArgs};
@@ -28,7 +31,8 @@ Examples:
   oxkeeper lock /locks/backup -- ./backup.sh
   oxkeeper lock --skip-if-held /locks/cron -- ./job.sh   skip the job if it runs elsewhere
   oxkeeper lock --permits 2 --leave-background /locks/restart -- ./restart.sh
-  oxkeeper lock --status /locks/backup";
+  oxkeeper lock --status /locks/backup   each holder and waiter, with host, user, pid and command
+  oxkeeper lock --list /locks            the locks in use at or below a path";
 
 /// The time that requests get beyond `--timeout`, so that `--timeout 0` can make one attempt.
 const REQUEST_GRACE: Duration = Duration::from_secs(2);
@@ -56,12 +60,15 @@ pub struct Args {
     compat: CompatArg,
     /// Print the holders and waiters
     #[arg(long, conflicts_with_all = ["mode", "timeout", "skip_if_held", "command"])]
-    pub(crate) status: bool,
+    status: bool,
+    /// Print the locks, semaphores and elections that are in use at or below the path
+    #[arg(long, conflicts_with_all = ["mode", "timeout", "skip_if_held", "command", "status"])]
+    list: bool,
     /// The znode of the lock; missing parents are created
-    #[arg(value_parser = znode_path)]
-    path: String,
+    #[arg(value_parser = znode_path, required_unless_present = "list")]
+    path: Option<String>,
     /// The command and its arguments
-    #[arg(last = true, required_unless_present = "status")]
+    #[arg(last = true, required_unless_present_any = ["status", "list"])]
     command: Vec<OsString>,
     #[command(flatten)]
     supervision: SupervisionArgs,
@@ -70,6 +77,14 @@ pub struct Args {
 }
 
 impl Args {
+    pub(crate) fn runs_command(&self) -> bool {
+        !self.command.is_empty()
+    }
+
+    fn path(&self) -> &str {
+        self.path.as_deref().unwrap_or("/")
+    }
+
     pub(crate) async fn run(&self, output: Output) -> Outcome {
         if self.permits.is_some() && self.compat == CompatArg::Kazoo {
             return Err(Failure::new(
@@ -77,12 +92,14 @@ impl Args {
             ));
         }
         let connection = self.target.resolve()?.open(output).await?;
-        if self.status {
-            let outcome = self.print_status(&connection, output).await;
-            connection.close().await;
-            return outcome;
+        if !self.runs_command() {
+            let print = connection.run_once(async |client| match self.list {
+                true => status::print_list(client, self.path(), output).await,
+                false => status::print(client, self.path(), output).await,
+            });
+            return print.await.map(|()| 0);
         }
-        let subject = format!("the lock {}", self.path);
+        let subject = format!("the lock {}", self.path());
         let policy = self.supervision.policy(Background::Await);
         let acquire = self.acquire_in_time(&connection, output);
         guarded::run(&connection, &self.command, policy, &subject, output, acquire).await
@@ -108,7 +125,7 @@ impl Args {
             }
             Ok(Ok(None)) if self.skip_if_held => Err(Failure::new("").with_exit_code(0)),
             Ok(Ok(None)) | Err(_) => {
-                let (path, limit) = (&self.path, humantime::format_duration(limit));
+                let (path, limit) = (self.path(), humantime::format_duration(limit));
                 let message = format!(
                     "timed out after {limit} waiting for {path}; `oxkeeper lock --status` shows \
                      the holder"
@@ -153,76 +170,16 @@ impl Args {
         client: &Client,
         limit: Duration,
     ) -> Result<Option<Guard>, recipes::Error> {
-        let (path, compat) = (self.path.as_str(), self.compat.into());
+        let (path, compat) = (self.path(), self.compat.into());
+        let holder = Holder::this_process(&self.command).to_string();
         if let Some(permits) = self.permits.and_then(NonZeroUsize::new) {
-            Semaphore::new(client, path, permits).try_acquire(limit).await
+            Semaphore::new(client, path, permits).identity(holder).try_acquire(limit).await
         } else if self.shared {
-            RwLock::new(client, path).compat(compat).try_read(limit).await
+            RwLock::new(client, path).compat(compat).identity(holder).try_read(limit).await
         } else if self.write {
-            RwLock::new(client, path).compat(compat).try_write(limit).await
+            RwLock::new(client, path).compat(compat).identity(holder).try_write(limit).await
         } else {
-            Mutex::new(client, path).compat(compat).try_acquire(limit).await
+            Mutex::new(client, path).compat(compat).identity(holder).try_acquire(limit).await
         }
     }
-
-    async fn print_status(&self, connection: &Connection, output: Output) -> Outcome {
-        let client = connection.connect().await?;
-        let contenders = recipes::contenders(&client, &self.path).await?;
-        if contenders.is_empty() && !output.is_json {
-            output.note(&format!("{} is free", self.path));
-        }
-        for contender in &contenders {
-            output.result(contender_text(contender), &contender_json(contender))?;
-        }
-        Ok(0)
-    }
-}
-
-fn contender_text(contender: &Contender) -> String {
-    let Contender { token, identity, .. } = contender;
-    let (role, kind, since) = (role(contender), kind(contender), since(contender));
-    let session = contender.session.0;
-    let line = format!("{role} {kind} since={since} session=0x{session:x} token={token}");
-    match identity.is_empty() {
-        true => line,
-        false => format!("{line} {}={}", identity_key(contender), escape_controls(identity)),
-    }
-}
-
-/// The token is a string, because JSON parsers round 64-bit numbers.
-pub(crate) fn contender_json(contender: &Contender) -> Value {
-    json!({
-        "role": role(contender),
-        "kind": kind(contender),
-        "since": since(contender),
-        "session": format!("0x{:x}", contender.session.0),
-        "token": contender.token.to_string(),
-        identity_key(contender): Some(&contender.identity).filter(|it| !it.is_empty()),
-        "node": contender.path,
-    })
-}
-
-fn role(contender: &Contender) -> &'static str {
-    if contender.is_holder { "holder" } else { "waiter" }
-}
-
-fn kind(contender: &Contender) -> &'static str {
-    match contender.kind {
-        LockKind::Exclusive => "exclusive",
-        LockKind::Read => "shared",
-        LockKind::Write => "write",
-        LockKind::Leader => "leader",
-        LockKind::Permit => "permit",
-    }
-}
-
-fn identity_key(contender: &Contender) -> &'static str {
-    if contender.kind == LockKind::Leader { "id" } else { "host" }
-}
-
-fn since(contender: &Contender) -> String {
-    // RFC 3339 ends with the year 9999.
-    let ms = contender.created_ms.clamp(0, 253_402_300_799_000).unsigned_abs();
-    humantime::format_rfc3339_seconds(SystemTime::UNIX_EPOCH + Duration::from_millis(ms))
-        .to_string()
 }

@@ -1,0 +1,70 @@
+//! The terminal of the live view.
+
+use std::io::{self, IsTerminal, stdout};
+use std::sync::Arc;
+use std::sync::atomic::{AtomicBool, Ordering};
+use std::thread;
+use std::time::Duration;
+
+use ratatui::backend::CrosstermBackend;
+use ratatui::crossterm::event::{self, Event};
+use ratatui::crossterm::{cursor, execute, terminal};
+use ratatui::{DefaultTerminal, Frame, Terminal};
+use tokio::sync::mpsc::{UnboundedReceiver, unbounded_channel};
+
+/// How often the thread that reads keys checks whether the view has ended.
+const INPUT_POLL: Duration = Duration::from_millis(100);
+
+/// The alternate screen in raw mode. Dropping it restores the terminal.
+pub(super) struct Screen {
+    terminal: DefaultTerminal,
+    events: UnboundedReceiver<Event>,
+    is_closed: Arc<AtomicBool>,
+}
+
+impl Screen {
+    /// Whether standard output is a terminal that can move its cursor.
+    pub fn is_available() -> bool {
+        stdout().is_terminal() && std::env::var_os("TERM").is_none_or(|term| term != "dumb")
+    }
+
+    pub fn open() -> io::Result<Self> {
+        let (sender, events) = unbounded_channel();
+        let terminal = Terminal::new(CrosstermBackend::new(stdout()))?;
+        let screen = Screen { terminal, events, is_closed: Arc::default() };
+        terminal::enable_raw_mode()?;
+        execute!(
+            stdout(),
+            terminal::EnterAlternateScreen,
+            terminal::Clear(terminal::ClearType::All)
+        )?;
+        let is_closed = screen.is_closed.clone();
+        thread::Builder::new().name("input".to_owned()).spawn(move || -> io::Result<()> {
+            while !is_closed.load(Ordering::Relaxed) {
+                if event::poll(INPUT_POLL)? && sender.send(event::read()?).is_err() {
+                    break;
+                }
+            }
+            Ok(())
+        })?;
+        Ok(screen)
+    }
+
+    /// A key or a new size; `None` when the terminal is gone. Cancel safe.
+    pub async fn event(&mut self) -> Option<Event> {
+        self.events.recv().await
+    }
+
+    pub fn draw(&mut self, draw: impl FnOnce(&mut Frame<'_>)) -> io::Result<()> {
+        self.terminal.draw(draw).map(drop)
+    }
+}
+
+impl Drop for Screen {
+    fn drop(&mut self) {
+        self.is_closed.store(true, Ordering::Relaxed);
+        // A terminal that is gone needs no restoring.
+        let _ = execute!(stdout(), terminal::LeaveAlternateScreen, cursor::Show);
+        let _ = terminal::disable_raw_mode();
+    }
+}

@@ -1,0 +1,156 @@
+//! What the live view shows, and what its keys change.
+
+use ratatui::Frame;
+use ratatui::crossterm::event::{KeyCode, KeyEvent, KeyModifiers};
+use ratatui::layout::{Constraint, Layout};
+use ratatui::style::Stylize;
+use ratatui::text::{Line, Span};
+use ratatui::widgets::Paragraph;
+use tenancy::query::Sort;
+
+use super::table::List;
+
+const SORT_KEYS: [(char, Sort); 6] = [
+    ('n', Sort::Requests),
+    ('r', Sort::Reads),
+    ('w', Sort::Writes),
+    ('b', Sort::Bytes),
+    ('a', Sort::Watches),
+    ('e', Sort::Ephemerals),
+];
+const LISTS: usize = 5;
+const SCROLL_COLUMNS: u16 = 16;
+
+pub(super) struct View {
+    pub sort: Sort,
+    /// The list that has the whole screen.
+    only: Option<usize>,
+    /// Of that list.
+    first_row: usize,
+    first_column: u16,
+}
+
+impl View {
+    pub fn new(sort: Sort) -> Self {
+        View { sort, only: None, first_row: 0, first_column: 0 }
+    }
+
+    /// False if the key ends the view. In raw mode, Ctrl-C is a key and no signal.
+    pub fn press(&mut self, key: KeyEvent) -> bool {
+        match key.code {
+            KeyCode::Char('c' | 'd') if key.modifiers.contains(KeyModifiers::CONTROL) => {
+                return false;
+            }
+            KeyCode::Char('q' | 'Q') | KeyCode::Esc => return false,
+            KeyCode::Char(typed) => {
+                let chosen = SORT_KEYS.iter().find(|(key, _)| key.eq_ignore_ascii_case(&typed));
+                self.sort = chosen.map_or(self.sort, |(_, sort)| *sort);
+            }
+            KeyCode::Tab => {
+                self.only = Some(self.only.map_or(0, |at| at + 1)).filter(|at| *at < LISTS);
+                self.first_row = 0;
+            }
+            KeyCode::Up => self.first_row = self.first_row.saturating_sub(1),
+            KeyCode::Down => self.first_row += 1,
+            KeyCode::Left => self.first_column = self.first_column.saturating_sub(SCROLL_COLUMNS),
+            KeyCode::Right => self.first_column = self.first_column.saturating_add(SCROLL_COLUMNS),
+            _ => {}
+        }
+        true
+    }
+
+    pub fn draw(&mut self, frame: &mut Frame<'_>, lists: &[List; LISTS]) {
+        let parts = [Constraint::Length(1), Constraint::Fill(1), Constraint::Length(1)];
+        let [top, body, bottom] = Layout::vertical(parts).areas(frame.area());
+        let lines = self.lines(lists, usize::from(body.height));
+        let widest = lines.iter().map(Line::width).max().unwrap_or(0);
+        let hidden = u16::try_from(widest).unwrap_or(u16::MAX).saturating_sub(body.width);
+        self.first_column = self.first_column.min(hidden);
+        frame.render_widget(Paragraph::new(lines).scroll((0, self.first_column)), body);
+        let choices = SORT_KEYS.iter().flat_map(|(key, sort)| {
+            let choice = Span::from(format!("{key}:{sort}"));
+            [" ".into(), if *sort == self.sort { choice.reversed() } else { choice }]
+        });
+        frame.render_widget(Line::from_iter(["Sort".into()].into_iter().chain(choices)), top);
+        let next = lists.get(self.only.map_or(0, |at| at + 1));
+        let next = next.map_or("all lists".to_owned(), |list| format!("only {}", list.name));
+        frame.render_widget(format!("q:quit  Tab:{next}  arrows:scroll"), bottom);
+    }
+
+    fn lines<'a>(&mut self, lists: &'a [List], height: usize) -> Vec<Line<'a>> {
+        let section = |list: &'a List, first: usize, count: usize| {
+            let rows = list.rows.iter().skip(first).take(count).map(|row| Line::raw(row));
+            [Line::raw(&list.heading).bold()].into_iter().chain(rows)
+        };
+        if let Some(list) = self.only.map(|at| &lists[at]) {
+            let room = height.saturating_sub(1);
+            self.first_row = self.first_row.min(list.rows.len().saturating_sub(room));
+            return section(list, self.first_row, room).collect();
+        }
+        let shown = lists.iter().zip(share_rows(lists, height)).filter(|(_, count)| *count > 0);
+        shown.flat_map(|(list, count)| section(list, 0, count)).collect()
+    }
+}
+
+/// How many rows each list gets of `height` lines. They take turns, and the first row needs a heading.
+fn share_rows(lists: &[List], mut height: usize) -> Vec<usize> {
+    let mut counts = vec![0; lists.len()];
+    for round in 0..height {
+        for (list, count) in lists.iter().zip(&mut counts) {
+            let lines = if *count == 0 { 2 } else { 1 };
+            if round < list.rows.len() && lines <= height {
+                *count += 1;
+                height -= lines;
+            }
+        }
+    }
+    counts
+}
+
+#[cfg(test)]
+mod tests {
+    use ratatui::Terminal;
+    use ratatui::backend::TestBackend;
+
+    use super::*;
+
+    fn screen(view: &mut View, width: u16, height: u16) -> Vec<String> {
+        let list = |(name, count): (&'static str, usize)| {
+            let rows = (0..count).map(|row| format!("{name}{row} {}end", "-".repeat(100)));
+            List { name, heading: name.to_owned(), rows: rows.collect() }
+        };
+        let lists = [("A", 3), ("B", 200), ("C", 0), ("D", 1), ("E", 50)].map(list);
+        let mut terminal = Terminal::new(TestBackend::new(width, height)).unwrap();
+        let frame = terminal.draw(|frame| view.draw(frame, &lists)).unwrap();
+        let row = |y| (0..width).map(|x| frame.buffer[(x, y)].symbol()).collect();
+        (0..height).map(row).collect()
+    }
+
+    fn first_words(view: &mut View, height: u16) -> String {
+        let rows = screen(view, 80, height);
+        rows.iter().filter_map(|row| row.split(' ').next()).collect::<Vec<_>>().join(" ")
+    }
+
+    #[test]
+    fn the_lists_share_the_height() {
+        let mut view = View::new(Sort::Requests);
+        assert_eq!(first_words(&mut view, 16), "Sort A A0 A1 A2 B B0 B1 B2 D D0 E E0 E1 E2 q:quit");
+        assert_eq!(first_words(&mut view, 6), "Sort A A0 B B0 q:quit");
+        for size in 0..3 {
+            assert_eq!(screen(&mut view, size, size).len(), usize::from(size));
+        }
+    }
+
+    #[test]
+    fn keys_sort_select_scroll_and_quit() {
+        let mut view = View::new(Sort::Requests);
+        let keys = [KeyCode::Char('W'), KeyCode::Char('x'), KeyCode::Tab, KeyCode::Tab];
+        assert!(keys.into_iter().chain([KeyCode::Down; 300]).all(|key| view.press(key.into())));
+        assert_eq!(view.sort, Sort::Writes);
+        assert_eq!(first_words(&mut view, 5), "Sort B B198 B199 q:quit");
+        assert!((0..9).all(|_| view.press(KeyCode::Right.into())));
+        assert!(screen(&mut view, 80, 5)[2].ends_with("end"));
+        assert!(!view.press(KeyCode::Char('q').into()));
+        assert!(!view.press(KeyEvent::new(KeyCode::Char('c'), KeyModifiers::CONTROL)));
+    }
+}

@@ -1,0 +1,34 @@
+//! `oxkeeper top` in a terminal.
+
+use super::host::Host;
+
+/// Types keys into a terminal of 80 by 12, and checks the screen's size and the terminal's mode.
+const USER: &str = r#"
+import fcntl, os, pty, re, struct, subprocess, sys, termios
+main, terminal = pty.openpty()
+fcntl.ioctl(terminal, termios.TIOCSWINSZ, struct.pack("4H", 12, 80, 0, 0))
+before = termios.tcgetattr(terminal)
+top = subprocess.Popen(["./oxkeeper", "top"], stdin=terminal, stdout=terminal, env={"TERM": "xterm"})
+seen = b""
+def wait_for(text):
+    global seen
+    while text not in seen:
+        seen += os.read(main, 65536)
+wait_for(b"q:quit")
+os.write(main, b"w")
+wait_for(b"\x1b[7mw:writes")
+assert max(int(row) for row in re.findall(rb"\x1b\[(\d+);\d+H", seen)) == 12 and b"\n" not in seen
+os.write(main, b"q") if sys.argv[1] == "key" else top.terminate()
+wait_for(b"\x1b[?1049l")
+assert top.wait() == 0 and termios.tcgetattr(terminal) == before
+"#;
+
+#[test]
+fn top_fits_the_terminal_and_restores_it() {
+    let Some(host) = Host::new() else { return };
+    host.configure("");
+    host.write("user.py", USER);
+    let mut server = host.start("", "");
+    server.wait_until(|_| host.serves("127.0.0.1"));
+    host.run("for end in key signal; do timeout 100 python3 user.py $end; done");
+}
