@@ -3,7 +3,6 @@
 use std::process::Command;
 
 use testkit::keys::Keys;
-use testkit::poll::eventually;
 
 use super::host::{Host, Server};
 
@@ -11,8 +10,9 @@ use super::host::{Host, Server};
 const OFFLINE: [&str; 6] =
     ["server", "ensemble", "purge", "txnlog", "snapshot", "accept-data-loss"];
 
-/// Places outside the test's directory. S3 has tests of its own.
-const PLACES: [(&str, &str); 5] = [
+/// Sample values, and those of this test. S3 has tests of its own.
+const SAMPLES: &[(&str, &str)] = &[
+    (" 0x1a:2", " $POSITION"),
     (" /backup/zk", " $PWD/backup/zk"),
     (" s3://bucket/zk", " $PWD/backup/bucket"),
     (" /var/lib/", " $PWD/lib/"),
@@ -51,6 +51,8 @@ const BEFORE: &[(&str, &str)] = &[
     ("/app", "oxkeeper rm -rf /app; oxkeeper create -p /app/config v0"),
     ("create -p /app/config", "oxkeeper rm /app/config"),
     ("/app/secret", "oxkeeper create /app/secret s --auth digest:user:password --acl auth::cdrwa"),
+    (" 0x", r#"created() { oxkeeper stat $1 | sed -n 's/^czxid: //p'; }"#),
+    ("--at 0x", "oxkeeper backup --to backup/zk"),
     ("get -s /a", "oxkeeper create -p /a"),
     ("get --raw /a", "oxkeeper create -p /a"),
     (
@@ -61,8 +63,9 @@ const BEFORE: &[(&str, &str)] = &[
     ("undelete", "oxkeeper rm -r /app"),
     ("undelete --admin zk1:8080 /app", "ANSWER=y"),
     ("--overwrite /app", "ANSWER=y"),
-    ("restore --from /backup/zk --data-dir", "mv lib/zookeeper lib/running; rm -f lib/zookeeper"),
-    ("restore --from /var/lib", "rm -r lib/zookeeper; mv lib/running lib/zookeeper"),
+    ("restore --from /backup/zk --data-dir", "mv lib/zookeeper lib/running"),
+    ("restore --from s3", "rm -r lib/zookeeper"),
+("restore --from /var/lib", "rm -rf lib/zookeeper; mv lib/running lib/zookeeper"),
     ("2281", "export CLIENT_JVMFLAGS=-Dzookeeper.ssl.trustStore.location=ca.pem"),
     ("doctor --fix", "ANSWER=n"),
     ("doctor", "ACCEPTED=1"),
@@ -86,13 +89,11 @@ const RUNNING: &[(&str, &str)] = &[
     ("oxkeeper ensemble", "oxkeeper status | grep '3 of 3'"),
 ];
 
-/// Examples that name a past, or a fault, which a new ensemble does not have, and their answers.
+/// Examples that name a past which a new ensemble does not have, and their answers.
 const REFUSED: &[(&str, &str)] = &[
-    ("--at 2h", "@@"),
-    ("--at 10m", "@@"),
-    ("--at 2026", "@@"),
-    ("--at 0x100000a2f", "@@"),
-    ("accept-data-loss", "@@"),
+    ("--at 2h", "outside the restorable range"),
+    ("--at 10m", "outside the restorable range"),
+    ("--at 2026", "outside the restorable range"),
 ];
 
 #[derive(Clone, PartialEq)]
@@ -118,7 +119,7 @@ impl Example {
 
     fn run(&self, host: &Host) -> Result<(), String> {
         let place = |line: String, (from, to): &(&str, &str)| line.replace(from, to);
-        let line = PLACES.iter().fold(self.line.clone(), place);
+        let line = SAMPLES.iter().fold(self.line.clone(), place);
         let before: Vec<_> = self.lookup(BEFORE).collect();
         let setup =
             format!("{ENVIRONMENT}\nPATH=$PWD/bin:$PATH\n{}{}", self.variables, before.join("\n"));
@@ -133,7 +134,7 @@ impl Example {
         }
         // A question needs a terminal.
         let script = format!(
-            "{setup}\nif [ $ANSWER ]; then yes $ANSWER | head -9 | script -qec \"{}\" /dev/null; \
+            "{setup}\nif [ $ANSWER ]; then script -qec \"{}\" /dev/null <<< $ANSWER; \
              else {line}; fi || {{ code=$?; [ $code = \"$ACCEPTED\" ] || exit $code; }}",
             line.replace('\'', "")
         );
@@ -196,7 +197,8 @@ fn start_member(host: &Host, id: u8, ids: &[u8], keys: &Keys) -> Server {
     host.run(&format!("rm -rf {data}"));
     host.write(&format!("{data}/myid"), &id.to_string());
     let tls = format!(
-        "admin.serverAddress=0.0.0.0\nsecureClientPort=2281\nssl.clientAuth=none\nssl.keyStore.location={}",
+        "admin.serverAddress=0.0.0.0\nsecureClientPort=2281\nssl.clientAuth=none\n\
+         serverCnxnFactory=org.apache.zookeeper.server.NettyServerCnxnFactory\nssl.keyStore.location={}",
         keys.text("server.pem")
     );
     let list: String = ids.iter().map(line).collect();
@@ -214,7 +216,7 @@ fn the_examples_for_a_running_ensemble_work() {
     host.run(&format!("cp {} ca.pem", keys.text("ca.pem")));
     host.run(&format!("{FILES}\n{NETWORK}\nln -s ../data1 lib/zookeeper"));
     let mut servers = Vec::from([1, 2, 3].map(|id| start_member(&host, id, &[1, 2, 3], &keys)));
-    eventually(|| host.try_run("./oxkeeper status | grep '3 of 3'").is_ok());
+    servers[0].wait_until(|_| host.try_run("./oxkeeper status | grep '3 of 3'").is_ok());
     // These take servers away, so they come last.
     let (members, others): (Vec<_>, Vec<_>) =
         examples(false).into_iter().partition(|example| example.verb() == "member");
