@@ -12,7 +12,8 @@ const OFFLINE: [&str; 6] =
 
 /// Sample values, and those of this test. S3 has tests of its own.
 const SAMPLES: &[(&str, &str)] = &[
-    (" 0x1a:2", " $POSITION"),
+    (" 0x1a:2", " $(created /app)"),
+    (" 0x100000a2f", " $(created /app)"),
     (" /backup/zk", " $PWD/backup/zk"),
     (" s3://bucket/zk", " $PWD/backup/bucket"),
     (" /var/lib/", " $PWD/lib/"),
