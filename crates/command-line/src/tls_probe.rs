@@ -1,7 +1,7 @@
 //! Tells a TLS port from a plain one.
 
 use std::io::Read;
-use std::net::{TcpStream, ToSocketAddrs};
+use std::net::TcpStream;
 use std::sync::Arc;
 use std::time::Duration;
 
@@ -21,7 +21,7 @@ pub(crate) async fn speaks_tls(server: &Server) -> Option<bool> {
 }
 
 fn probe(server: &Server) -> Option<bool> {
-    let mut addresses = (&*server.host, server.port).to_socket_addrs().ok()?;
+    let mut addresses = net::lookup(&server.host, server.port).ok()?;
     let mut socket = addresses.find_map(|it| TcpStream::connect_timeout(&it, TIMEOUT).ok())?;
     socket.set_read_timeout(Some(TIMEOUT)).ok()?;
     let config =

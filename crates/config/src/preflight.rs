@@ -2,7 +2,7 @@
 
 use std::fs::{self, File};
 use std::io;
-use std::net::{Ipv6Addr, SocketAddr, ToSocketAddrs};
+use std::net::{Ipv6Addr, SocketAddr};
 use std::path::{Path, PathBuf};
 
 use crate::{Config, Error, ListenAddress, Note, Origin};
@@ -23,7 +23,7 @@ pub fn check(config: &Config) -> Result<Vec<Note>, Error> {
 pub fn resolve(address: &ListenAddress) -> io::Result<Vec<SocketAddr>> {
     match address.host.as_deref() {
         None => Ok(vec![SocketAddr::from((Ipv6Addr::UNSPECIFIED, address.port))]),
-        Some(host) => Ok((host, address.port).to_socket_addrs()?.collect()),
+        Some(host) => Ok(net::lookup(host, address.port)?.collect()),
     }
 }
 
@@ -196,7 +196,7 @@ fn unresolved_members(config: &Config) -> Vec<Note> {
     }
     for member in config.ensemble.membership.members.values() {
         for address in &member.addresses {
-            if let Err(source) = (address.host.as_str(), address.quorum_port).to_socket_addrs() {
+            if let Err(source) = net::lookup(address.host.as_str(), address.quorum_port) {
                 notes.push(Note::Ensemble(format!(
                     "server.{}: the host {} does not resolve ({source}). The lookup is retried at \
                      each connection attempt",

@@ -13,7 +13,12 @@ pub fn is_wildcard(host: &str) -> bool {
 }
 
 fn ip(host: &str) -> Option<IpAddr> {
-    host.trim_matches(['[', ']']).parse().ok().map(|ip: IpAddr| ip.to_canonical())
+    host.trim_matches(['[', ']'])
+        .split('%')
+        .next()?
+        .parse()
+        .ok()
+        .map(|ip: IpAddr| ip.to_canonical())
 }
 
 /// A socket address as Java's `InetSocketAddress` prints it: `/1.2.3.4:5678`, and IPv6 with all

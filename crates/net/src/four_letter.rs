@@ -1,7 +1,7 @@
 //! A blocking client for four-letter words.
 
 use std::io::{self, ErrorKind, Read, Write};
-use std::net::{Shutdown, TcpStream, ToSocketAddrs};
+use std::net::{Shutdown, TcpStream};
 use std::time::Duration;
 
 use thiserror::Error;
@@ -57,7 +57,7 @@ fn ask(host: &str, port: u16, word: &str, timeout: Duration) -> io::Result<Strin
 
 pub(crate) fn connect(host: &str, port: u16, timeout: Duration) -> io::Result<TcpStream> {
     let mut last = io::Error::from(ErrorKind::NotFound);
-    for address in (host, port).to_socket_addrs()? {
+    for address in crate::scope::lookup(host, port)? {
         match TcpStream::connect_timeout(&address, timeout) {
             Ok(socket) => {
                 socket.set_read_timeout(Some(timeout))?;

@@ -23,6 +23,7 @@ mod own_hostname;
 mod port_owner;
 mod ports;
 mod resolver;
+mod scope;
 mod srvr;
 #[cfg(feature = "tls")]
 mod tls;
@@ -38,6 +39,7 @@ pub use own_hostname::wait_for_own_name;
 pub use port_owner::port_owner;
 pub use ports::{Port, Ports};
 pub use resolver::{Resolved, refresh_host, resolve, resolve_uncached};
+pub use scope::lookup;
 pub use srvr::Srvr;
 #[cfg(feature = "tls")]
 pub use tls::{

@@ -8,7 +8,7 @@
 
 use std::collections::BTreeMap;
 use std::io::{self, ErrorKind};
-use std::net::{IpAddr, SocketAddr, ToSocketAddrs};
+use std::net::{IpAddr, SocketAddr};
 use std::sync::{Arc, Condvar, Mutex, MutexGuard, PoisonError};
 use std::thread;
 use std::time::{Duration, Instant};
@@ -65,7 +65,7 @@ fn cache_entry(host: &str) -> Arc<CacheEntry> {
 
 /// One blocking lookup, without the cache.
 pub fn resolve_uncached(host: &str) -> LookupResult {
-    let mut addresses = Vec::from_iter((host, 0).to_socket_addrs()?);
+    let mut addresses = Vec::from_iter(crate::scope::lookup(host, 0)?);
     IpPreference::current().apply(&mut addresses);
     if addresses.is_empty() {
         return Err(io::Error::other(

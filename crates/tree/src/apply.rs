@@ -54,8 +54,14 @@ impl DataTree {
         };
         // This comes last, so that a multi is seen whole or not at all.
         self.last_processed = self.last_processed.max(header.zxid);
+        if let Some(awaited) = self.digests.awaited().filter(|it| it.zxid == header.zxid) {
+            self.find_encoding(header.zxid, awaited.digest);
+        }
         self.digests.applied(header.zxid);
         if let Some(digest) = digest {
+            if self.digests.awaited().is_none() {
+                self.find_encoding(header.zxid, digest.tree_digest);
+            }
             self.digests.compare(header.zxid, digest);
         }
         applied
@@ -91,7 +97,9 @@ impl DataTree {
         change(self.ext_mut(id.0));
         let after = digest::with_stat(before, &old, &self.arena[id.0].persisted());
         self.ext_mut(id.0).digest = after as u32;
-        self.digests.add(after - before);
+        let data_len = self.arena[id.0].data.len();
+        self.digests.subtract(digest, before, data_len);
+        self.digests.add(digest, after, data_len);
     }
 
     /// As [`Self::change_stat`], and replaces the data. Returns the old data.
@@ -105,12 +113,14 @@ impl DataTree {
         self.keep_for_snapshot(id.0);
         let digest = self.digests.node(path);
         if let Some(digest) = digest {
-            self.digests.subtract(digest.of(&self.arena[id.0]));
+            let node = &self.arena[id.0];
+            self.digests.subtract(digest, digest.of(node), node.data.len());
         }
         change(self.ext_mut(id.0));
         let old = self.replace_data(id.0, data);
         if let Some(digest) = digest {
-            self.digests.add(digest.recompute(&mut self.arena[id.0]));
+            let node = &mut self.arena[id.0];
+            self.digests.add(digest, digest.recompute(node), node.data.len());
         }
         old
     }

@@ -6,6 +6,7 @@ use smallvec::SmallVec;
 
 use crate::acl::{AclTable, OPEN};
 use crate::arena::Arena;
+use crate::charset::Charset;
 use crate::children::{ChildLists, Siblings};
 use crate::digest::{DigestMismatch, Digests, NodeDigest};
 use crate::index::Index;
@@ -239,6 +240,16 @@ impl DataTree {
         self.digests.awaited()
     }
 
+    /// The nodes with a digest whose path is not all ASCII.
+    pub fn non_ascii_path_count(&self) -> usize {
+        self.digests.non_ascii_paths
+    }
+
+    /// The encoding, other than UTF-8, in which a Java server has hashed paths of this tree.
+    pub fn java_path_encoding(&self) -> Option<Charset> {
+        self.digests.other_encoding()
+    }
+
     /// The number of digest mismatches.
     pub fn digest_mismatches(&self) -> u64 {
         self.digests.mismatches()
@@ -420,9 +431,7 @@ impl DataTree {
     /// the table of ACLs.
     pub(crate) fn detach(&mut self, id: u32, path: &str) -> Node {
         self.keep_removed_for_snapshot(id);
-        if let Some(digest) = self.digests.node(path) {
-            self.digests.subtract(digest.of(&self.arena[id]));
-        }
+        self.remove_digest(path, id);
         self.child_lists.remove(&self.arena, id);
         self.index.remove(&self.arena, id);
         let node = self.arena.remove(id);
@@ -485,9 +494,7 @@ impl DataTree {
 
     /// Takes the root from a snapshot. It has no children yet.
     pub(crate) fn replace_root(&mut self, root: Node) {
-        if let Some(digest) = self.digests.node("") {
-            self.digests.subtract(digest.of(&self.arena[NodeId::ROOT.0]));
-        }
+        self.remove_digest("", NodeId::ROOT.0);
         self.node_heap_bytes = root.heap_bytes();
         self.ext_count = usize::from(root.ext.is_some());
         // Java counts the root twice.
@@ -498,8 +505,32 @@ impl DataTree {
 
     fn add_digest(&mut self, path: &str, id: u32) {
         if let Some(digest) = self.digests.node(path) {
-            self.digests.add(digest.recompute(&mut self.arena[id]));
+            let node = &mut self.arena[id];
+            self.digests.add(digest, digest.recompute(node), node.data.len());
+            self.digests.non_ascii_paths += usize::from(!path.is_ascii());
         }
+    }
+
+    fn remove_digest(&mut self, path: &str, id: u32) {
+        if let Some(digest) = self.digests.node(path) {
+            let node = &self.arena[id];
+            self.digests.subtract(digest, digest.of(node), node.data.len());
+            self.digests.non_ascii_paths -= usize::from(!path.is_ascii());
+        }
+    }
+
+    /// Precedes the comparison with a digest that Java may have computed in its locale's encoding.
+    pub(crate) fn find_encoding(&mut self, zxid: Zxid, stated: i64) {
+        if !self.digests.needs_encoding(zxid, stated) {
+            return;
+        }
+        let paths = self.subtree(NodeId::ROOT.0).map(|id| (self.path(NodeId(id)), NodeId(id)));
+        let nodes = paths.filter(|(path, _)| !path.is_ascii()).map(|(path, id)| {
+            let (digest, data_len) = (self.node(id).digest(&path), self.node(id).data().len());
+            (path, digest, data_len)
+        });
+        let nodes: Vec<_> = nodes.collect();
+        self.digests.find_encoding(zxid, stated, &nodes);
     }
 }
 

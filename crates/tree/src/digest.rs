@@ -3,6 +3,7 @@ use std::collections::VecDeque;
 use crc32fast::Hasher;
 use proto::{Data, StatPersisted, TxnDigest, Zxid, ZxidDigest};
 
+use crate::charset::Charset;
 use crate::node::{DIGEST_KEPT_ABOVE_BYTES, Node};
 
 /// A digest is kept for every zxid divisible by this.
@@ -70,6 +71,19 @@ impl<'a> NodeDigest<'a> {
             ext.digest = digest as u32;
         }
         digest
+    }
+
+    /// What `digest`, of a node with so much data, gains if its path is in another encoding.
+    fn gain_in(self, charset: Charset, digest: i64, data_len: usize) -> i64 {
+        if self.path.is_ascii() {
+            return 0;
+        }
+        let difference =
+            crc32fast::hash(self.path.as_bytes()) ^ crc32fast::hash(&charset.encode(self.path));
+        // A CRC is linear, so the difference of the paths only has to be carried past the rest.
+        let mut carried = Hasher::new_with_initial(difference);
+        carried.combine(&Hasher::new_with_initial_len(0, (data_len + STAT_BYTES) as u64));
+        (digest ^ i64::from(carried.finalize())) - digest
     }
 
     /// A CRC-32, never negative.
@@ -140,6 +154,12 @@ pub(crate) struct Digests {
     first_mismatch: Option<DigestMismatch>,
     /// Whether the latest comparison failed.
     differs: bool,
+    /// The nodes whose digest depends on the encoding of their path.
+    pub(crate) non_ascii_paths: usize,
+    /// The encoding that has explained a stated digest, and what `sum` gains in it.
+    other_encoding: Option<(Charset, i64)>,
+    /// The epoch in which no encoding has explained the present mismatch.
+    searched_epoch: Option<u32>,
 }
 
 impl Digests {
@@ -153,6 +173,9 @@ impl Digests {
             mismatches: 0,
             first_mismatch: None,
             differs: false,
+            non_ascii_paths: 0,
+            other_encoding: None,
+            searched_epoch: None,
         }
     }
 
@@ -161,12 +184,19 @@ impl Digests {
         if self.enabled { NodeDigest::new(path) } else { None }
     }
 
-    pub(crate) fn add(&mut self, digest: i64) {
-        self.sum = self.sum.wrapping_add(digest);
+    pub(crate) fn add(&mut self, node: NodeDigest<'_>, digest: i64, data_len: usize) {
+        self.change(1, node, digest, data_len);
     }
 
-    pub(crate) fn subtract(&mut self, digest: i64) {
-        self.sum = self.sum.wrapping_sub(digest);
+    pub(crate) fn subtract(&mut self, node: NodeDigest<'_>, digest: i64, data_len: usize) {
+        self.change(-1, node, digest, data_len);
+    }
+
+    fn change(&mut self, sign: i64, node: NodeDigest<'_>, digest: i64, data_len: usize) {
+        self.sum = self.sum.wrapping_add(sign * digest);
+        if let Some((charset, gain)) = &mut self.other_encoding {
+            *gain = gain.wrapping_add(sign * node.gain_in(*charset, digest, data_len));
+        }
     }
 
     /// Keeps a snapshot's digest to be compared when its zxid is reached.
@@ -211,9 +241,46 @@ impl Digests {
         }
     }
 
+    fn matches(&self, stated: i64) -> bool {
+        let gain = self.other_encoding.map_or(0, |(_, gain)| gain);
+        stated == self.sum || stated == self.sum.wrapping_add(gain)
+    }
+
+    /// Whether the digest that is stated for `zxid` may be of paths in an encoding that is not tried
+    /// yet. A search takes long, so a lasting mismatch gets one for each leader.
+    pub(crate) fn needs_encoding(&self, zxid: Zxid, stated: i64) -> bool {
+        self.non_ascii_paths > 0
+            && !self.matches(stated)
+            && self.searched_epoch != Some(zxid.epoch())
+    }
+
+    /// `nodes` are the paths outside ASCII, with their digests and the lengths of their data.
+    pub(crate) fn find_encoding(
+        &mut self,
+        zxid: Zxid,
+        stated: i64,
+        nodes: &[(String, i64, usize)],
+    ) {
+        let gain = |charset| {
+            let gains = nodes.iter().filter_map(|(path, digest, data_len)| {
+                Some(NodeDigest::new(path)?.gain_in(charset, *digest, *data_len))
+            });
+            (charset, gains.fold(0, i64::wrapping_add))
+        };
+        let found =
+            Charset::all().map(gain).find(|(_, gain)| self.sum.wrapping_add(*gain) == stated);
+        self.other_encoding = found.or(self.other_encoding);
+        self.searched_epoch = found.is_none().then_some(zxid.epoch());
+    }
+
+    pub(crate) fn other_encoding(&self) -> Option<Charset> {
+        self.other_encoding.map(|(charset, _)| charset)
+    }
+
     fn check(&mut self, zxid: Zxid, expected: i64) {
         let actual = self.sum;
-        self.differs = actual != expected;
+        self.differs = !self.matches(expected);
+        self.searched_epoch.take_if(|_| !self.differs);
         if self.differs {
             self.mismatches += 1;
             self.first_mismatch.get_or_insert(DigestMismatch { zxid, expected, actual });

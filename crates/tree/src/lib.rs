@@ -16,6 +16,7 @@
 mod acl;
 mod apply;
 mod arena;
+mod charset;
 mod children;
 mod data_tree;
 mod digest;
@@ -34,6 +35,7 @@ mod subtree_counts;
 mod watch;
 
 pub use apply::Applied;
+pub use charset::Charset;
 pub use children::{ChildrenPage, PageLimits, SharedChildren};
 pub use data_tree::{DataTree, NodeId, NodeRef, Options};
 pub use digest::{DigestMismatch, node_digest, node_digest_with_stat};

@@ -123,6 +123,9 @@ impl Loader {
         tree.ensure_own_nodes();
         tree.load_quotas();
         tree.last_processed = zxid;
+        if let Some(stated) = digest.filter(|digest| digest.zxid == zxid) {
+            tree.find_encoding(zxid, stated.digest);
+        }
         tree.digests.loaded(zxid, digest);
         Ok(tree)
     }

@@ -19,10 +19,10 @@ const MAY_IMPORT: &[(&str, &str)] = &[
     ("persistence", "storage peer zab membership tree"),
     ("history", "storage peer tree"),
     // Settings and network.
-    ("config", "membership sasl"),
+    ("net", ""),
+    ("config", "net membership sasl"),
     ("tenancy", ""),
     ("tls", ""),
-    ("net", ""),
     ("queues", ""),
     ("credentials", "net sasl kerberos"),
     ("quorum-net", "credentials net queues zab membership sasl"),
@@ -41,16 +41,16 @@ const MAY_IMPORT: &[(&str, &str)] = &[
     ("command-line", "admin-client recipes client net tenancy tls config"),
     ("tenancy-client", "command-line client tenancy"),
     ("backup", "command-line subtree admin-client client history storage tree"),
-    ("diagnosis", "net tls config storage tree"),
+    ("diagnosis", "admin-client net tls config storage tree"),
     // Programs.
-    ("bench", "command-line client net"),
+    ("bench", "command-line client net tls"),
     ("toolkit", "commons-cli config storage tree"),
     ("shell", "command-line subtree commons-cli recipes client net tls config storage"),
     (
         "commands",
-        "backup tenancy-client command-line subtree admin-client recipes client net tenancy",
+        "backup tenancy-client command-line subtree admin-client recipes client net tenancy config",
     ),
-    ("doctor", "diagnosis command-line tls config"),
+    ("doctor", "diagnosis command-line net tls config"),
     (
         "console-api",
         "backup diagnosis tenancy-client command-line subtree recipes client server tenancy config history",

@@ -4,6 +4,8 @@
 use std::net::IpAddr;
 use std::path::Path;
 
+use net::is_loopback;
+
 use super::image::Image;
 use super::settings::Entries;
 use super::variables::parse_flag;
@@ -269,8 +271,4 @@ fn level(levels: &[&str], value: &str) -> usize {
 
 fn ip(host: &str) -> Option<IpAddr> {
     host.trim_matches(['[', ']']).parse().ok()
-}
-
-fn is_loopback(host: &str) -> bool {
-    host == "localhost" || ip(host).is_some_and(|ip| ip.is_loopback())
 }

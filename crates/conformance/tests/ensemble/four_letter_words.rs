@@ -42,6 +42,7 @@ const ACCIDENTS: [&str; 4] =
 /// What Java does not have.
 const ADDITIONS: &[&str] = &[
     "zk_data_repairs",
+    "zk_non_ascii_path_count",
     "zk_data_needs_repair",
     "zk_clickhouse_",
     "zk_tenant_",

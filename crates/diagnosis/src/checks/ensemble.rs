@@ -282,10 +282,14 @@ pub(super) fn releases(evidence: &Evidence) -> Vec<Problem> {
 
 /// Servers with different tree digests at the same zxid.
 pub(super) fn digests(evidence: &Evidence) -> Vec<Problem> {
-    let Some((first, others)) = evidence.servers.split_first() else { return Vec::new() };
     if members(evidence).is_none() {
         return Vec::new();
     }
+    // Java may hash such paths in its locale's encoding. Oxkeeper allows for that as it follows.
+    let count = |server: &Server| server.metric("non_ascii_path_count");
+    let has_such_paths = evidence.servers.iter().filter_map(count).any(|count| count > 0.0);
+    let mut servers = evidence.servers.iter().filter(|it| !has_such_paths || count(it).is_some());
+    let Some(first) = servers.next() else { return Vec::new() };
     let known = first.digests();
     let found = |other: &Server| {
         let digests = other.digests();
@@ -304,5 +308,5 @@ pub(super) fn digests(evidence: &Evidence) -> Vec<Problem> {
             evidence.installation.query(other, "hash"),
         ))
     };
-    others.iter().filter_map(found).collect()
+    servers.filter_map(found).collect()
 }

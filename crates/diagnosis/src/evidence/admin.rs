@@ -1,6 +1,6 @@
 use std::collections::BTreeMap;
 use std::io;
-use std::net::{TcpStream, ToSocketAddrs};
+use std::net::TcpStream;
 use std::time::{Duration, SystemTime, UNIX_EPOCH};
 
 use admin_client::{Method, Options, parse_url};
@@ -62,7 +62,7 @@ pub(super) fn properties(
 /// A connection on which each read and write has the timeout, too.
 pub(super) fn connect(host: &str, port: u16, timeout: Duration) -> io::Result<TcpStream> {
     let mut socket = Err(io::ErrorKind::NotFound.into());
-    for address in (host, port).to_socket_addrs()? {
+    for address in net::lookup(host, port)? {
         socket = socket.or_else(|_: io::Error| TcpStream::connect_timeout(&address, timeout));
     }
     let socket = socket?;

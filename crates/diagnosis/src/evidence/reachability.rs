@@ -1,6 +1,6 @@
 use std::fmt;
 use std::io::{self, ErrorKind};
-use std::net::{IpAddr, TcpListener, TcpStream, ToSocketAddrs, UdpSocket};
+use std::net::{IpAddr, TcpListener, TcpStream, UdpSocket};
 use std::time::Duration;
 
 use config::ServerId;
@@ -23,7 +23,7 @@ pub enum Reach {
 impl Reach {
     /// Connects and closes again, which a server may log as an empty connection.
     pub(super) fn of(host: &str, port: u16, timeout: Duration) -> Self {
-        let addresses = match (host, port).to_socket_addrs() {
+        let addresses = match net::lookup(host, port) {
             Ok(addresses) => addresses,
             Err(error) => return Reach::Unresolved(error.to_string()),
         };
@@ -149,7 +149,7 @@ fn source_address(to: IpAddr) -> Option<IpAddr> {
 
 /// A key that is equal for all names of one machine: its address, or `here`.
 pub(super) fn machine(host: &str) -> Option<String> {
-    let address = (host, 0).to_socket_addrs().ok()?.map(|address| address.ip()).min()?;
+    let address = net::lookup(host, 0).ok()?.map(|address| address.ip()).min()?;
     let is_here = match address.is_loopback() {
         // Other loopback addresses are used to simulate several hosts. Debian maps the host name to
         // 127.0.1.1.

@@ -107,6 +107,8 @@ fn read_tree(server: &ServerHandle, readings: &mut Readings) {
     ];
     readings
         .extend(numbers.map(|(name, value)| (name, Reading::Gauge(Number::Whole(value as i64)))));
+    let non_ascii = Some(tree.non_ascii_path_count() as i64).filter(|count| *count > 0);
+    readings.extend(non_ascii.map(|n| ("non_ascii_path_count", Reading::Gauge(Number::Whole(n)))));
     read_quotas(&tree, readings);
 }
 
