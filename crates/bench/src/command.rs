@@ -32,6 +32,9 @@ impl Command {
         }
         let target = self.target.resolve()?;
         let port = command_line::block_on(target.client_port(output))?;
+        if port.settings.login().is_ok_and(|login| login.is_some()) {
+            output.note("the benchmark has no SASL, so its sessions have only the login of --auth");
+        }
         // Java's settings alone have never turned TLS on here.
         let tls = port.tls.clone().filter(|_| target.asks_for_tls());
         let port = ClientPort { tls, ..port };

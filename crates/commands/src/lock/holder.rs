@@ -41,10 +41,17 @@ impl fmt::Display for Holder {
     }
 }
 
+/// Not an assignment or a whole command line, which people pass by mistake.
+fn is_program(word: &OsString) -> bool {
+    !word.to_string_lossy().contains(|c: char| c == '=' || c.is_whitespace())
+}
+
 /// The program, and those arguments that name a file. Every client may read the node, and any other
 /// argument may be a password.
 fn describe(command: &[OsString]) -> String {
-    let word = |(at, word): (usize, &OsString)| match at == 0 || Path::new(word).exists() {
+    let word = |(at, word): (usize, &OsString)| match Path::new(word).exists()
+        || at == 0 && is_program(word)
+    {
         true => word.to_string_lossy().into_owned(),
         false => "...".to_owned(),
     };
@@ -64,6 +71,7 @@ mod tests {
         let holder = Holder::this_process(&command);
         assert_eq!(holder.command, "python3 Cargo.toml ...");
         assert_eq!(Holder::parse(&holder.to_string()), Some(holder));
+        assert_eq!(describe(&["PGPASSWORD=secret".into(), "pg_dump".into()]), "...");
         assert_eq!(Holder::parse("10.0.0.1"), None);
     }
 }

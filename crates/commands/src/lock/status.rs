@@ -20,6 +20,8 @@ pub(super) async fn print(client: &Client, path: &str, output: Output) -> Result
 
 /// It goes on past what it may not read, and fails at the end.
 pub(super) async fn print_list(client: &Client, root: &str, output: Output) -> Result<(), Failure> {
+    // Permits mean nothing without their semaphore.
+    let root = root.strip_suffix("/leases").filter(|it| !it.is_empty()).unwrap_or(root);
     client.sync(root).await?;
     let (mut walk, mut refused) = (Walk::names(client, client.reading(), root), None);
     loop {
@@ -42,7 +44,9 @@ pub(super) async fn print_list(client: &Client, root: &str, output: Output) -> R
                 refused.get_or_insert(error.into());
             }
             contenders => {
-                let contenders = contenders?;
+                let mut contenders = contenders?;
+                // Other sequential nodes may have such names, as `block-0000000001` does.
+                contenders.retain(|it| it.session.0 != 0);
                 // The two children of a semaphore are parts of it, and no locks of their own.
                 if contenders.iter().any(|it| it.kind == LockKind::Permit) {
                     walk.skip_children();

@@ -72,6 +72,16 @@ pub(super) async fn list(port: &ClientPort, output: Output) -> Result<List, Fail
         .filter_map(address)
         .collect();
     seen.extend(ask_all(port, missing).await);
+    // The sessions above were writes, so the first answers would look like lag.
+    let again = join_all(seen.iter().map(|it| async {
+        match it.srvr {
+            Ok(_) => Some(port.ask(&it.server, "srvr").await),
+            Err(_) => None,
+        }
+    }));
+    for (srvr, it) in again.await.into_iter().zip(&mut seen) {
+        it.srvr = srvr.unwrap_or(it.srvr.clone());
+    }
     let member = |line: &Line| match find(&seen, line) {
         Some(at) => seen[at].member(line.id.0, line.to_string(), line.role == Role::Participant),
         None => Member {

@@ -30,6 +30,10 @@ impl Args {
         let (all, up) =
             (voters.clone().count(), voters.filter(|member| is_serving(member)).count());
         let state = match (has_quorum, list.leader) {
+            // Without a quorum, a client port does not tell the server list.
+            (false, _) if list.tick_time == 0 && up == 0 => {
+                "No quorum: none of the named servers is serving".to_owned()
+            }
             (false, _) => format!("No quorum: {up} of {all} voters are serving"),
             (true, None) if list.standalone => "Standalone server".to_owned(),
             (true, None) => format!("Leader: unknown. {up} of {all} voters are known to serve"),

@@ -1,6 +1,7 @@
 //! The terminal of the live view.
 
 use std::io::{self, IsTerminal, stdout};
+use std::mem::ManuallyDrop;
 use std::sync::Arc;
 use std::sync::atomic::{AtomicBool, Ordering};
 use std::thread;
@@ -11,13 +12,15 @@ use ratatui::crossterm::event::{self, Event};
 use ratatui::crossterm::{cursor, execute, terminal};
 use ratatui::{DefaultTerminal, Frame, Terminal};
 use tokio::sync::mpsc::{UnboundedReceiver, unbounded_channel};
+use tokio::time::timeout;
 
 /// How often the thread that reads keys checks whether the view has ended.
 const INPUT_POLL: Duration = Duration::from_millis(100);
 
 /// The alternate screen in raw mode. Dropping it restores the terminal.
 pub(super) struct Screen {
-    terminal: DefaultTerminal,
+    /// Its own cleanup panics when the terminal has hung up.
+    terminal: ManuallyDrop<DefaultTerminal>,
     events: UnboundedReceiver<Event>,
     is_closed: Arc<AtomicBool>,
 }
@@ -30,7 +33,7 @@ impl Screen {
 
     pub fn open() -> io::Result<Self> {
         let (sender, events) = unbounded_channel();
-        let terminal = Terminal::new(CrosstermBackend::new(stdout()))?;
+        let terminal = ManuallyDrop::new(Terminal::new(CrosstermBackend::new(stdout()))?);
         let screen = Screen { terminal, events, is_closed: Arc::default() };
         terminal::enable_raw_mode()?;
         execute!(
@@ -52,7 +55,13 @@ impl Screen {
 
     /// A key or a new size; `None` when the terminal is gone. Cancel safe.
     pub async fn event(&mut self) -> Option<Event> {
-        self.events.recv().await
+        // After a hang-up, the thread may neither read a key nor fail.
+        while stdout().is_terminal() {
+            if let Ok(event) = timeout(INPUT_POLL, self.events.recv()).await {
+                return event;
+            }
+        }
+        None
     }
 
     pub fn draw(&mut self, draw: impl FnOnce(&mut Frame<'_>)) -> io::Result<()> {

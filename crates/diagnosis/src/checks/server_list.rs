@@ -1,6 +1,7 @@
 //! Checks of the server list (the `server.N` lines).
 
 use std::collections::{BTreeMap, BTreeSet};
+use std::net::IpAddr;
 
 use config::{Membership, ServerId};
 
@@ -13,6 +14,12 @@ const SAME_LINES: &str = "Put the same server.N lines on every host, and restart
 /// What members must agree on: addresses and roles. Client ports may differ.
 fn lines(list: &Membership) -> BTreeMap<ServerId, String> {
     let line = |member: &config::Member| {
+        let mut member = member.clone();
+        // Java writes out all groups of an IPv6 address.
+        for address in &mut member.addresses {
+            address.host =
+                address.host.parse().map_or(address.host.clone(), |ip: IpAddr| ip.to_string());
+        }
         let text = member.to_string();
         text.split(';').next().unwrap_or_default().to_owned()
     };

@@ -2,14 +2,45 @@
 
 use std::io;
 use std::process::{Command, Stdio};
+use std::thread;
+use std::time::{Duration, Instant};
 
 use super::layout::Layout;
 use super::member::{Member, connect_string};
+use super::{Ensemble, POLL_INTERVAL};
 
-pub(super) fn add(layout: &Layout<'_>, members: &mut Vec<Member>) -> io::Result<()> {
-    // A new server is of no use without a leader.
-    run(members, &["status"])?;
-    let (prepared, line) = layout.prepare_next()?;
+const ELECTION_TIMEOUT: Duration = Duration::from_secs(30);
+
+/// Adds and removes servers until there are as many as the options say, if those have changed.
+pub(super) fn adjust(
+    options: &Ensemble,
+    layout: &Layout<'_>,
+    members: &mut Vec<Member>,
+) -> io::Result<()> {
+    if !layout.has_changed("counts") {
+        return Ok(());
+    }
+    for (of_observers, wanted) in [(false, options.servers), (true, options.observers)] {
+        let ids = layout.ids(of_observers)?;
+        for _ in ids.len()..wanted.into() {
+            add(layout, members, of_observers)?;
+        }
+        for id in ids.iter().skip(wanted.into()).rev() {
+            if let Some(at) = members.iter().position(|member| member.id() == *id) {
+                remove(members, at)?;
+            }
+        }
+    }
+    layout.record(&["counts"])
+}
+
+pub(super) fn add(
+    layout: &Layout<'_>,
+    members: &mut Vec<Member>,
+    as_observer: bool,
+) -> io::Result<()> {
+    wait_for_leader(members)?;
+    let (prepared, line) = layout.prepare_next(as_observer)?;
     let new = Member::start(layout, prepared)?;
     let added = run(members, &["member", "add", "--timeout=60s", &line]);
     let advice = |error| io::Error::other(format!("{error}; `remove {}` undoes it", new.id()));
@@ -20,9 +51,21 @@ pub(super) fn add(layout: &Layout<'_>, members: &mut Vec<Member>) -> io::Result<
 
 /// The files of the server stay.
 pub(super) fn remove(members: &mut Vec<Member>, at: usize) -> io::Result<()> {
+    wait_for_leader(members)?;
     let id = members[at].id().to_string();
     run(members, &["member", "remove", "--timeout=30s", &id])?;
     members.remove(at).stop();
+    Ok(())
+}
+
+fn wait_for_leader(members: &mut [Member]) -> io::Result<()> {
+    let began = Instant::now();
+    while !members.iter_mut().any(|member| member.status().role == "leader") {
+        if began.elapsed() > ELECTION_TIMEOUT {
+            return Err(io::Error::other("there is no leader; start the servers that are down"));
+        }
+        thread::sleep(POLL_INTERVAL);
+    }
     Ok(())
 }
 

@@ -1,18 +1,22 @@
-//! The files of a local ensemble. A configuration is written once, and then belongs to the user.
+//! The files of a local ensemble.
+//!
+//! Invariant: only the servers change the members of an existing ensemble. A list that was merely
+//! rewritten could let servers with old data elect a leader.
 
 use std::collections::BTreeMap;
-use std::fs;
+use std::fs::{self, File};
 use std::io;
 use std::net::TcpListener;
 use std::path::{Path, PathBuf};
 
-use config::{Config, Membership, Properties, SystemProperties, parse_properties};
-use diagnosis::edit::{self, Change};
+use config::{Config, Properties, SystemProperties, parse_properties};
+use diagnosis::edit;
 
 use super::Ensemble;
+use super::config_file::{ConfigFile, at, set};
 
 /// The options of the last start, and its directory.
-const LAST_START: &str = "last-start.txt";
+const LAST_START: &str = "last-start.properties";
 /// Added wherever they are missing.
 const DEFAULTS: [(&str, &str); 7] = [
     ("tickTime", "2000"),
@@ -31,6 +35,8 @@ type ServerList = BTreeMap<u16, String>;
 pub(super) struct Layout<'a> {
     options: &'a Ensemble,
     dir: PathBuf,
+    last_start: Properties,
+    _lock: File,
 }
 
 /// A server that is ready to start.
@@ -43,49 +49,84 @@ pub(super) struct Prepared {
 }
 
 impl<'a> Layout<'a> {
-    pub fn new(options: &'a Ensemble) -> io::Result<Self> {
+    pub fn open(options: &'a Ensemble) -> io::Result<Self> {
         fs::create_dir_all(&options.dir).map_err(at(&options.dir))?;
-        Ok(Layout { options, dir: fs::canonicalize(&options.dir)? })
+        let dir = fs::canonicalize(&options.dir)?;
+        let lock = File::create(dir.join("ensemble.lock")).map_err(at(&dir))?;
+        if matches!(lock.try_lock(), Err(fs::TryLockError::WouldBlock)) {
+            let text = "another ensemble runs in this directory; quit it, or pass another --dir";
+            return Err(at(&dir)(io::Error::other(text)));
+        }
+        let last_start = fs::read(dir.join(LAST_START)).unwrap_or_default();
+        let last_start = parse_properties(&last_start).unwrap_or_default();
+        Ok(Layout { options, dir, last_start, _lock: lock })
     }
 
-    /// Prepares the members of the last run. Other options than then replace the members and ports.
+    /// Prepares the members of the last run, or those of a new ensemble.
     pub fn prepare_all(&self) -> io::Result<Vec<Prepared>> {
-        let Ensemble { servers, observers, client_port, quorum_port, election_port, .. } =
-            self.options;
-        let options = format!(
-            "--servers {servers} --observers {observers} --client-port {client_port} \
-             --quorum-port {quorum_port} --election-port {election_port} --admin-port {}",
-            self.options.admin_port
-        );
-        let record = self.dir.join(LAST_START);
-        let last = fs::read_to_string(&record).unwrap_or_default();
-        let (last_options, last_dir) = last.trim_end().split_once('\n').unwrap_or_default();
-        self.follow_move(Path::new(last_dir))?;
-        let kept = if last_options == options { self.server_list()? } else { ServerList::new() };
-        let mut list = kept.clone();
-        for id in (1..=servers + observers).filter(|_| kept.is_empty()) {
-            list.insert(id, self.line(id, id > *servers)?);
-            // The files are rewritten only if they can be used then.
-            self.ports(id)?.into_iter().try_for_each(|port| check_port(port).map(drop))?;
+        self.follow_move()?;
+        let (mut list, has_new_ports) = (self.server_list()?, self.has_changed("ports"));
+        if list.is_empty() {
+            let Ensemble { servers, observers, .. } = *self.options;
+            for id in 1..=servers + observers {
+                list.insert(id, self.line(id, id > servers)?);
+                fs::create_dir_all(self.data_dir(id)).map_err(at(&self.dir))?;
+            }
         }
         // A server that was added from outside runs elsewhere.
-        let own = list.keys().filter(|id| {
-            kept.is_empty() || self.data_dir(**id).exists() || self.config(**id).exists()
-        });
-        let prepared =
-            own.map(|id| self.prepare(*id, &list, kept.is_empty())).collect::<Result<_, _>>()?;
-        fs::write(&record, format!("{options}\n{}\n", self.dir.display())).map_err(at(&record))?;
-        Ok(prepared)
+        let is_own = |id: &u16| self.data_dir(*id).exists() || self.config(*id).exists();
+        let own: Vec<u16> = list.keys().copied().filter(is_own).collect();
+        for &id in own.iter().filter(|_| has_new_ports) {
+            self.check_ports(id)?;
+            list.insert(id, self.line(id, is_observer(&list[&id]))?);
+        }
+        for id in self.configured_ids()?.into_iter().filter(|id| !own.contains(id)) {
+            // Its old list must not be taken for the newest.
+            fs::rename(self.config(id), self.config(id).with_extension("cfg.removed"))?;
+        }
+        let prepared = own.iter().map(|id| self.prepare(*id, &list, has_new_ports));
+        let prepared = prepared.collect::<io::Result<_>>()?;
+        self.record(&["dir", "ports"]).map(|()| prepared)
     }
 
-    /// Prepares one more server, as an observer, and returns its `server.N` line as a voter.
-    pub fn prepare_next(&self) -> io::Result<(Prepared, String)> {
+    /// Prepares one more server, which begins as an observer. Returns its final `server.N` line too.
+    pub fn prepare_next(&self, stays_observer: bool) -> io::Result<(Prepared, String)> {
         let mut list = self.server_list()?;
-        let id =
-            self.configured_ids()?.into_iter().chain(list.keys().copied()).max().unwrap_or(0) + 1;
-        self.ports(id)?.into_iter().try_for_each(|port| check_port(port).map(drop))?;
+        let is_free = |id: &u16| !list.contains_key(id) && !self.data_dir(*id).exists();
+        let id = (1..=255).find(is_free).ok_or_else(|| io::Error::other("all ids are used"))?;
+        self.check_ports(id)?;
         list.insert(id, self.line(id, true)?);
-        Ok((self.prepare(id, &list, true)?, format!("server.{id}={}", self.line(id, false)?)))
+        let line = format!("server.{id}={}", self.line(id, stays_observer)?);
+        Ok((self.prepare(id, &list, true)?, line))
+    }
+
+    /// The ids of the voters, or of the observers.
+    pub fn ids(&self, of_observers: bool) -> io::Result<Vec<u16>> {
+        let list = self.server_list()?.into_iter();
+        Ok(list.filter(|(_, line)| is_observer(line) == of_observers).map(|(id, _)| id).collect())
+    }
+
+    /// Whether `dir`, `ports` or `counts` differ from the last start.
+    pub fn has_changed(&self, key: &str) -> bool {
+        self.last_start.find(key).is_none_or(|last| last.value != self.option(key))
+    }
+
+    /// Notes that these options have taken effect.
+    pub fn record(&self, keys: &[&str]) -> io::Result<()> {
+        let path = self.dir.join(LAST_START);
+        let changes: Vec<_> = keys.iter().map(|key| set(key, self.option(key))).collect();
+        let text = edit::changed(fs::read(&path).unwrap_or_default(), &changes)?;
+        fs::write(&path, text).map_err(at(&path))
+    }
+
+    fn option(&self, key: &str) -> String {
+        let Ensemble { servers, observers, client_port, quorum_port, election_port, .. } =
+            self.options;
+        match key {
+            "dir" => self.dir.display().to_string(),
+            "ports" => format!("{client_port} {quorum_port} {election_port}"),
+            _ => format!("{servers} {observers}"),
+        }
     }
 
     pub fn config(&self, id: u16) -> PathBuf {
@@ -128,17 +169,18 @@ impl<'a> Layout<'a> {
         Ok(ids.filter(|id| (1..=255).contains(id)).collect())
     }
 
+    fn check_ports(&self, id: u16) -> io::Result<()> {
+        self.ports(id)?.into_iter().try_for_each(|port| check_port(port).map(drop))
+    }
+
     /// The newest list that one of the servers has.
     fn server_list(&self) -> io::Result<ServerList> {
-        let mut lists: Vec<(Membership, _)> = Vec::new();
+        let mut lists = Vec::new();
         for id in self.configured_ids()? {
-            let (config, settings) = (self.config(id), self.settings(id)?);
-            let dynamic = settings.find("dynamicConfigFile").map(|it| PathBuf::from(&it.value));
-            let path = dynamic.as_ref().unwrap_or(&config);
-            let list = config::read_members(&fs::read(path).map_err(at(path))?);
-            let mut list = list.map_err(|error| at(path)(io::Error::other(error)))?;
-            list.version = config::config_version_of_name(path).unwrap_or(list.version);
-            lists.push((list, fs::metadata(path)?.modified()?));
+            let modified = fs::metadata(self.config(id))?.modified()?;
+            lists.extend(
+                ConfigFile::read(self.config(id))?.server_list()?.map(|list| (list, modified)),
+            );
         }
         let newest = lists.into_iter().max_by_key(|(list, modified)| (list.version, *modified));
         let members = newest.into_iter().flat_map(|(list, _)| list.members.into_values());
@@ -146,65 +188,68 @@ impl<'a> Layout<'a> {
     }
 
     /// A copy of the directory must not use the files of the original.
-    fn follow_move(&self, last_dir: &Path) -> io::Result<()> {
-        if last_dir == self.dir || last_dir.as_os_str().is_empty() {
-            return Ok(());
-        }
-        for id in self.configured_ids()? {
+    fn follow_move(&self) -> io::Result<()> {
+        for id in self.configured_ids()?.into_iter().filter(|_| self.has_changed("dir")) {
+            let file = ConfigFile::read(self.config(id))?;
+            let data_dir = file
+                .value("dataDir")
+                .map(Path::new)
+                .filter(|dir| dir.ends_with(format!("data{id}")));
+            let recorded = self.last_start.find("dir").map(|dir| Path::new(&dir.value));
+            let Some(last_dir) = recorded.or(data_dir.and_then(Path::parent)) else { continue };
             let moved = |entry: &config::Entry| {
-                let below = Path::new(&entry.value).strip_prefix(last_dir).ok()?;
-                Some((entry.key.clone(), Some(self.dir.join(below).display().to_string())))
+                let below = Path::new(&entry.value)
+                    .strip_prefix(last_dir)
+                    .ok()
+                    .filter(|_| last_dir.is_absolute())?;
+                Some(set(&entry.key, self.dir.join(below).display()))
             };
-            self.change(id, self.settings(id)?.iter().filter_map(moved).collect())?;
+            file.change(file.settings.iter().filter_map(moved).collect())?;
         }
         Ok(())
     }
 
-    fn prepare(&self, id: u16, list: &ServerList, replaces_list: bool) -> io::Result<Prepared> {
-        let (path, data) = (self.config(id), self.data_dir(id));
+    fn prepare(&self, id: u16, list: &ServerList, has_new_ports: bool) -> io::Result<Prepared> {
+        let (file, data) = (ConfigFile::read(self.config(id))?, self.data_dir(id));
         fs::create_dir_all(&data).map_err(at(&data))?;
         if !data.join("myid").exists() {
             fs::write(data.join("myid"), format!("{id}\n")).map_err(at(&data))?;
         }
-        let settings = self.settings(id)?;
-        let defaults = DEFAULTS.iter().filter(|(key, _)| settings.find(key).is_none());
-        let mut changes: Vec<_> = defaults.map(|(key, value)| set(key, value)).collect();
-        if replaces_list || !path.exists() {
+        let mut changes = Vec::from(DEFAULTS.map(|(key, value)| set(key, value)));
+        changes.push(set("dataDir", data.display()));
+        changes.retain(|(key, _)| file.value(key).is_none());
+        let is_listed = file
+            .server_list()?
+            .is_some_and(|own| own.members.keys().any(|it| it.0 == i64::from(id)));
+        if has_new_ports || !is_listed {
+            let mut lines = vec![set("clientPortAddress", "127.0.0.1")];
+            lines.extend(list[&id].rsplit(':').next().map(|port| set("clientPort", port)));
+            lines.extend(is_observer(&list[&id]).then(|| set("peerType", "observer")));
+            lines.extend(list.iter().map(|(id, line)| set(&format!("server.{id}"), line)));
             let is_replaced = |key: &str| {
-                key.starts_with("server.") || ["dynamicConfigFile", "peerType"].contains(&key)
+                key.starts_with("server.")
+                    || ["dynamicConfigFile", "peerType"].contains(&key)
+                    // Earlier releases wrote it at each start.
+                    || key == "admin.serverPort" && file.value("reconfigEnabled").is_none()
             };
-            let lines = list.iter().map(|(id, line)| set(&format!("server.{id}"), line));
-            let role = list[&id].contains(":observer").then(|| set("peerType", "observer"));
-            let lines: Vec<_> = role.into_iter().chain(lines).collect();
-            let old = settings
-                .iter()
-                .filter(|it| is_replaced(&it.key) && lines.iter().all(|(key, _)| *key != it.key));
-            changes.extend(old.map(|entry| (entry.key.clone(), None)));
-            let is_usual =
-                |dir: &config::Entry| Path::new(&dir.value).ends_with(format!("data{id}"));
-            if settings.find("dataDir").is_none_or(is_usual) {
-                changes.push(set("dataDir", data.display()));
-            }
-            let wanted = self
-                .options
-                .admin_port
-                .checked_add(id - 1)
-                .filter(|_| self.options.admin_port != 0);
-            changes.extend([
-                set("clientPort", self.ports(id)?[0]),
-                set("clientPortAddress", "127.0.0.1"),
-                set("admin.serverPort", wanted.unwrap_or(0)),
-            ]);
+            let old = file.settings.iter().map(|entry| &entry.key).filter(|key| is_replaced(key));
+            changes.extend(
+                old.filter(|key| lines.iter().all(|it| it.0 != **key))
+                    .map(|key| (key.clone(), None)),
+            );
             changes.extend(lines);
             // A change of members that was proposed and not finished.
-            let _ = fs::remove_file(path.with_extension("cfg.dynamic.next"));
+            let _ = fs::remove_file(file.path.with_extension("cfg.dynamic.next"));
         }
-        self.change(id, changes)?;
-        self.reserve_ports(id)
+        file.change(changes)?;
+        self.reserve_ports(
+            id,
+            file.value("admin.serverPort").is_some() && file.value("reconfigEnabled").is_some(),
+        )
     }
 
     /// Loads the configuration as its server will.
-    fn reserve_ports(&self, id: u16) -> io::Result<Prepared> {
+    fn reserve_ports(&self, id: u16, names_admin_port: bool) -> io::Result<Prepared> {
         let config = Config::from_file(self.config(id), &SystemProperties::default());
         let config = config.map_err(io::Error::other)?;
         let client = config.listeners.plain.as_ref().or(config.listeners.secure.as_ref());
@@ -214,47 +259,21 @@ impl<'a> Layout<'a> {
         let ports = own.into_iter().flat_map(|own| [own.quorum_port, own.election_port]);
         let mut reserved =
             ports.chain([client_port]).map(check_port).collect::<Result<Vec<_>, _>>()?;
-        let mut admin_port = None;
-        if config.admin.enabled {
+        let mut admin_port = u16::try_from(config.admin.port).ok().filter(|_| config.admin.enabled);
+        if let Some(port) = admin_port.as_mut().filter(|_| !names_admin_port) {
             // Port 8080 is popular, and must not keep the ensemble from starting.
-            let wanted = u16::try_from(config.admin.port).unwrap_or(0);
+            let first = self.options.admin_port;
+            let wanted = first.checked_add(id - 1).filter(|_| first != 0).unwrap_or(0);
             let listener = check_port(wanted).or_else(|_| check_port(0))?;
-            let port = *admin_port.insert(listener.local_addr()?.port());
-            self.change(id, vec![set("admin.serverPort", port)])?;
+            *port = listener.local_addr()?.port();
             reserved.push(listener);
         }
         Ok(Prepared { id, client_port, admin_port, _reserved: reserved })
     }
-
-    /// Empty without a file.
-    fn settings(&self, id: u16) -> io::Result<Properties> {
-        let path = self.config(id);
-        let bytes = if path.exists() { fs::read(&path).map_err(at(&path))? } else { Vec::new() };
-        parse_properties(&bytes).map_err(|error| at(&path)(io::Error::other(error)))
-    }
-
-    /// Leaves a file alone that has these values.
-    fn change(&self, id: u16, mut changes: Vec<Change>) -> io::Result<()> {
-        let (path, settings) = (self.config(id), self.settings(id)?);
-        changes.retain(|(key, value)| settings.find(key).map(|it| &it.value) != value.as_ref());
-        if changes.is_empty() {
-            return Ok(());
-        }
-        let heading = format!("# Server {id} of an ensemble on one machine.\n").into_bytes();
-        let text = if path.exists() { fs::read(&path)? } else { heading };
-        let temporary = path.with_extension("cfg.new");
-        let written = fs::write(&temporary, edit::changed(text, &changes)?);
-        written.and_then(|()| fs::rename(&temporary, &path)).map_err(at(&path))
-    }
 }
 
-fn set(key: &str, value: impl ToString) -> Change {
-    (key.to_owned(), Some(value.to_string()))
-}
-
-/// Adds the file to an error.
-fn at(path: &Path) -> impl Fn(io::Error) -> io::Error {
-    move |error| io::Error::other(format!("{}: {error}", path.display()))
+fn is_observer(line: &str) -> bool {
+    line.contains(":observer")
 }
 
 /// Checks in advance, because a server would report a port conflict only in its log.

@@ -14,6 +14,7 @@ const STATUS_TIMEOUT: Duration = Duration::from_millis(500);
 pub(super) struct Member {
     id: u16,
     port: u16,
+    pub(super) admin_port: Option<u16>,
     command: Command,
     process: Option<Child>,
 }
@@ -29,20 +30,21 @@ pub(super) struct Status {
 
 impl Member {
     pub(super) fn start(layout: &Layout<'_>, prepared: Prepared) -> io::Result<Self> {
-        let Prepared { id, client_port: port, .. } = prepared;
+        let Prepared { id, client_port: port, admin_port, .. } = prepared;
         // Its ports become free.
         drop(prepared);
         let log = File::create(layout.log(id))?;
         let mut command = Command::new(std::env::current_exe()?);
         command
             .arg("server")
+            .args(admin_port.map(|port| format!("-Dzookeeper.admin.serverPort={port}")))
             .arg(layout.config(id))
             .env(EXIT_WITH_PARENT, "1")
             .stdout(log.try_clone()?)
             .stderr(log);
         system::make_stoppable(&mut command);
         let process = Some(command.spawn()?);
-        Ok(Member { id, port, command, process })
+        Ok(Member { id, port, admin_port, command, process })
     }
 
     pub(super) fn id(&self) -> u16 {

@@ -1,6 +1,7 @@
 //! `oxkeeper ensemble`: an interactive local ensemble for experiments.
 
 mod changes;
+mod config_file;
 mod console;
 mod layout;
 mod member;
@@ -37,8 +38,8 @@ Examples:
   oxkeeper ensemble --servers 5 --observers 1
 
 While it runs, type kill 2 and watch the others elect a leader, then start 2.
-Edits of DIR/zooN.cfg and changes of members are kept. Other options than at the last start
-replace the members and their ports.";
+Edits of DIR/zooN.cfg and changes of members are kept. Another --servers or --observers than at
+the last start adds or removes members.";
 
 /// Run several servers on this machine as one ensemble and watch them
 #[derive(Debug, Args)]
@@ -82,13 +83,16 @@ impl Ensemble {
     }
 
     fn run_servers(&self) -> io::Result<()> {
-        let layout = Layout::new(self)?;
+        let layout = Layout::open(self)?;
         let prepared = layout.prepare_all()?;
-        let admin_ports = prepared.iter().filter_map(|server| server.admin_port);
-        let consoles: Vec<_> =
-            admin_ports.map(|port| format!("http://127.0.0.1:{port}/console/")).collect();
         let start = |server| Member::start(&layout, server);
         let mut members = prepared.into_iter().map(start).collect::<io::Result<Vec<_>>>()?;
+        if let Err(error) = changes::adjust(self, &layout, &mut members) {
+            logging::print_error(&format!("cannot change the number of servers: {error}"));
+        }
+        let admin_ports = members.iter().filter_map(|member| member.admin_port);
+        let consoles: Vec<_> =
+            admin_ports.map(|port| format!("http://127.0.0.1:{port}/console/")).collect();
         logging::print(&format!(
             "Started {} servers; configurations, data and logs are in {}\n\
              Connect with: oxkeeper cli -server {}\nConsole: {}\n{HELP}\n\n",
@@ -165,7 +169,7 @@ fn execute(
         "" | "status" => {}
         "quit" | "exit" => return Ok(false),
         "add" if number.is_empty() => {
-            if let Err(error) = changes::add(layout, members) {
+            if let Err(error) = changes::add(layout, members, false) {
                 console.print(&format!("cannot add a server: {error}"));
             }
         }
