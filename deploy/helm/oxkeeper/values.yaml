@@ -1,8 +1,19 @@
+# The values that charts share; see docs/kubernetes.md. These are known:
+#   imageRegistry: registry.example     replaces the registry of image.repository
+#   imagePullSecrets: [NAME]            in addition to image.pullSecrets
+#   storageClass, defaultStorageClass   if persistence.storageClass is empty
+#   compatibility:
+#     openshift:
+#       adaptSecurityContext: auto      auto, force or disabled (default): whether OpenShift chooses user and groups
+global: {}
+
 # No image is published: build it, push it to your registry, and name it here.
 image:
   repository: ""
-  # Default: the chart's appVersion.
+  # Default: the chart's appVersion, unless there is a digest.
   tag: ""
+  # sha256:... It decides which image runs, whatever the tag.
+  digest: ""
   pullPolicy: IfNotPresent
   pullSecrets: []
 
@@ -12,7 +23,7 @@ replicaCount: 3
 fullnameOverride: ""
 clusterDomain: cluster.local
 
-# More keys for zoo.cfg; see docs/configuration.md.
+# More keys for zoo.cfg, dotted or nested; see docs/configuration.md. null removes a default.
 config:
   tickTime: 2000
   initLimit: 10
@@ -39,7 +50,7 @@ tls:
 
 persistence:
   size: 8Gi
-  # Default: the cluster's.
+  # Default: that of `global`, or else the cluster's. "-" asks for a volume without a class.
   storageClass: ""
 
 # The memory limit also limits the tree; see docs/limits.md.
@@ -47,7 +58,7 @@ resources:
   requests: {cpu: 100m, memory: 1Gi}
   limits: {memory: 1Gi}
 
-# Servers on different nodes: preferred or required. `affinity` replaces it.
+# Servers on different nodes: preferred or required. `affinity` replaces preferred, and adds to required.
 antiAffinity: preferred
 affinity: {}
 topologySpreadConstraints: []
@@ -63,6 +74,7 @@ podSecurityContext:
   fsGroupChangePolicy: OnRootMismatch
   seccompProfile: {type: RuntimeDefault}
 
+# These five apply to the servers only.
 podLabels: {}
 podAnnotations: {}
 extraEnv: []
@@ -92,15 +104,21 @@ memberJobs:
 backup:
   enabled: false
   schedule: "*/15 * * * *"
-  # s3://BUCKET/PREFIX, or a directory below /backup on existingClaim.
+  # s3://BUCKET/PREFIX, or a directory below /backup on existingClaim, or a directory on one of extraVolumeMounts.
   to: ""
   existingClaim: ""
+  # A job that runs longer is stopped, because no other starts meanwhile. 0: no limit.
+  activeDeadlineSeconds: 3600
   keep: 7d
   # Lets a much shorter `keep` remove most of the backup. Set it for one run.
   confirmKeep: false
   # A secret with AWS_ACCESS_KEY_ID and the other variables; see docs/backup.md.
   existingSecret: ""
   serviceAccountName: ""
+  # For example a private CA, and AWS_CA_BUNDLE with its path.
+  extraEnv: []
+  extraVolumes: []
+  extraVolumeMounts: []
   podAnnotations: {}
   resources:
     requests: {cpu: 100m, memory: 256Mi}

@@ -50,38 +50,33 @@ server.{{ add1 $ordinal }}={{ $host }}:2888:3888;2181
 {{- if or (not .Values.tls.existingSecret) .Values.tls.allowPlaintext }}true{{ end -}}
 {{- end }}
 
-{{/* Lines for zoo.cfg. `--set config.a.b=1` arrives as nested maps, and a number in a file as a float. */}}
-{{- define "oxkeeper.entries" -}}
-{{- range $key, $value := .entries }}
-{{- $key = printf "%s%s" $.prefix $key }}
-{{- if kindIs "map" $value }}
-{{- include "oxkeeper.entries" (dict "prefix" (printf "%s." $key) "entries" $value) }}
-{{- else if not (kindIs "invalid" $value) }}
-{{- $text := kindIs "string" $value | ternary $value (toJson $value) }}
-{{- if regexMatch "^(server\\..*|data(Log)?Dir|clientPort.*|dynamicConfigFile|reconfigEnabled|standaloneEnabled|admin\\.(enableServer|serverPort|serverAddress|forceHttps))$" $key }}
-{{- fail (printf "config.%s is set by the chart; remove it" $key) }}
-{{- else if regexMatch "(^|[^,\\s])\\s" $text }}
-{{- fail (printf "config.%s has a blank; pass it in extraEnv as ZOO_CFG_%s" $key $key) }}
-{{- end }}
-{{ $key }}={{ $text }}
-{{- end }}
-{{- end }}
+{{/* `affinity` replaces the default, but not antiAffinity=required. */}}
+{{- define "oxkeeper.affinity" -}}
+{{- $term := dict "topologyKey" "kubernetes.io/hostname" "labelSelector" (dict "matchLabels" (include "oxkeeper.serverLabels" . | fromYaml)) -}}
+{{- $affinity := .Values.affinity | default dict | deepCopy -}}
+{{- if eq (toString .Values.antiAffinity) "required" -}}
+  {{- $anti := $affinity.podAntiAffinity | default dict -}}
+  {{- $terms := append ($anti.requiredDuringSchedulingIgnoredDuringExecution | default list) $term -}}
+  {{- $_ := set $affinity "podAntiAffinity" (set $anti "requiredDuringSchedulingIgnoredDuringExecution" $terms) -}}
+{{- else if not $affinity -}}
+  {{- $terms := list (dict "weight" 100 "podAffinityTerm" $term) -}}
+  {{- $affinity = dict "podAntiAffinity" (dict "preferredDuringSchedulingIgnoredDuringExecution" $terms) -}}
+{{- end -}}
+{{- toJson $affinity -}}
 {{- end }}
 
 {{/* What the pods of servers and jobs have in common. */}}
 {{- define "oxkeeper.pod" -}}
 automountServiceAccountToken: false
 enableServiceLinks: false
-securityContext: {{ toJson .Values.podSecurityContext }}
-imagePullSecrets: {{ toJson .Values.image.pullSecrets }}
+securityContext: {{ include "oxkeeper.podSecurityContext" . }}
+imagePullSecrets: {{ include "oxkeeper.pullSecrets" . }}
 nodeSelector: {{ toJson .Values.nodeSelector }}
 tolerations: {{ toJson .Values.tolerations }}
 {{- end }}
 
 {{- define "oxkeeper.container" -}}
-{{- $repository := required "image.repository is required: no image is published. Build and push it as docs/containers.md describes" .Values.image.repository -}}
-{{- $tag := .Values.image.tag | default .Chart.AppVersion -}}
-image: {{ printf "%s:%s" $repository (toJson $tag | trimAll "\"") | quote }}
+image: {{ include "oxkeeper.image" . | quote }}
 imagePullPolicy: {{ .Values.image.pullPolicy }}
 terminationMessagePolicy: FallbackToLogsOnError
 securityContext:

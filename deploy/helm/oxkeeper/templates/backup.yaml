@@ -1,18 +1,31 @@
 {{- if .Values.backup.enabled }}
 {{- $backup := .Values.backup }}
-{{- if not (or (hasPrefix "s3://" $backup.to) (and $backup.to $backup.existingClaim)) }}
-{{- fail "backup.to must be s3://BUCKET/PREFIX, or a directory below /backup together with backup.existingClaim" }}
+{{- $to := $backup.to | default "" }}
+{{- $mounts := list }}
+{{- if $backup.existingClaim }}
+{{- $mounts = list (dict "name" "backup" "mountPath" "/backup") }}
+{{- end }}
+{{- $mounts = concat $mounts ($backup.extraVolumeMounts | default list) }}
+{{- $isKept := hasPrefix "s3://" $to }}
+{{- range $mounts }}
+{{- $isKept = or $isKept (and (not .readOnly) (hasPrefix (print (clean .mountPath) "/") (print (clean $to) "/"))) }}
+{{- end }}
+{{- if not $isKept }}
+{{- fail "backup.to must be s3://BUCKET/PREFIX, a directory below /backup together with backup.existingClaim, or a directory on a writable mount of backup.extraVolumeMounts" }}
 {{- end }}
 apiVersion: batch/v1
 kind: CronJob
 metadata:
   {{- include "oxkeeper.metadata" (list . "-backup") | nindent 2 }}
 spec:
-  schedule: {{ quote $backup.schedule }}
+  schedule: {{ required "backup.schedule is required" $backup.schedule | quote }}
   concurrencyPolicy: Forbid
   jobTemplate:
     spec:
       backoffLimit: 2
+      {{- with $backup.activeDeadlineSeconds }}
+      activeDeadlineSeconds: {{ int64 . }}
+      {{- end }}
       template:
         metadata:
           labels:
@@ -39,19 +52,25 @@ spec:
                 {{- end }}
               env:
                 {{- include "oxkeeper.jobEnv" . | nindent 16 }}
+                {{- range $backup.extraEnv }}
+                - {{ toJson . }}
+                {{- end }}
               {{- with $backup.existingSecret }}
               envFrom: [{secretRef: {name: {{ quote . }}}}]
               {{- end }}
               resources: {{ toJson $backup.resources }}
               volumeMounts:
                 - {name: tmp, mountPath: /tmp}
-                {{- if $backup.existingClaim }}
-                - {name: backup, mountPath: /backup}
+                {{- range $mounts }}
+                - {{ toJson . }}
                 {{- end }}
           volumes:
             - {name: tmp, emptyDir: {}}
             {{- with $backup.existingClaim }}
             - name: backup
               persistentVolumeClaim: {claimName: {{ quote . }}}
+            {{- end }}
+            {{- range $backup.extraVolumes }}
+            - {{ toJson . }}
             {{- end }}
 {{- end }}

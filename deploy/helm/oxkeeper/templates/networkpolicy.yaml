@@ -1,4 +1,5 @@
 {{- if .Values.networkPolicy.enabled }}
+{{- $ports := include "oxkeeper.ports" . | fromJson }}
 apiVersion: networking.k8s.io/v1
 kind: NetworkPolicy
 metadata:
@@ -27,12 +28,12 @@ spec:
         - port: 2181
         {{- end }}
         {{- if .Values.tls.existingSecret }}
-        - port: 2281
+        - port: {{ $ports.tls }}
         {{- end }}
       {{- with .Values.networkPolicy.clientsFrom }}
       from: {{ toJson . }}
       {{- end }}
-    - ports: [{port: 7000}]
+    - ports: [{port: {{ $ports.metrics }}}]
       {{- with .Values.networkPolicy.metricsFrom }}
       from: {{ toJson . }}
       {{- end }}

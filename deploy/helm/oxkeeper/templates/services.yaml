@@ -1,3 +1,4 @@
+{{- $ports := include "oxkeeper.ports" . | fromJson -}}
 apiVersion: v1
 kind: Service
 metadata:
@@ -12,7 +13,7 @@ spec:
     - {name: quorum, port: 2888}
     - {name: election, port: 3888}
     - {name: admin, port: 8080}
-    - {name: metrics, port: 7000}
+    - {name: metrics, port: {{ $ports.metrics }}}
 ---
 apiVersion: v1
 kind: Service
@@ -28,5 +29,5 @@ spec:
     - {name: client, port: 2181}
     {{- end }}
     {{- if .Values.tls.existingSecret }}
-    - {name: client-tls, port: 2281}
+    - {name: client-tls, port: {{ $ports.tls }}}
     {{- end }}

@@ -1,5 +1,16 @@
 {{- $name := include "oxkeeper.name" . }}
 {{- $tls := .Values.tls }}
+{{- $ports := include "oxkeeper.ports" . | fromJson }}
+{{- $labels := include "oxkeeper.serverLabels" . | fromYaml }}
+{{- range $key, $value := .Values.podLabels }}
+{{- if and (hasKey $labels $key) (ne $value (get $labels $key)) }}
+{{- fail (printf "podLabels: the chart selects its pods by %s; remove it" $key) }}
+{{- end }}
+{{- $_ := set $labels $key $value }}
+{{- end }}
+{{- if eq (toString .Values.enabled) "false" }}
+{{- fail "enabled=false needs a parent chart whose dependency names it as its condition; add that, or remove the value" }}
+{{- end }}
 apiVersion: apps/v1
 kind: StatefulSet
 metadata:
@@ -16,10 +27,7 @@ spec:
   template:
     metadata:
       labels:
-        {{- include "oxkeeper.serverLabels" . | nindent 8 }}
-        {{- with .Values.podLabels }}
-        {{- toYaml . | nindent 8 }}
-        {{- end }}
+        {{- toYaml $labels | nindent 8 }}
       annotations: {{ toJson .Values.podAnnotations }}
     spec:
       {{- include "oxkeeper.pod" . | nindent 6 }}
@@ -27,18 +35,7 @@ spec:
       priorityClassName: {{ quote . }}
       {{- end }}
       topologySpreadConstraints: {{ toJson .Values.topologySpreadConstraints }}
-      {{- $term := dict "topologyKey" "kubernetes.io/hostname" "labelSelector" (dict "matchLabels" (include "oxkeeper.serverLabels" . | fromYaml)) }}
-      {{- if .Values.affinity }}
-      affinity: {{ toJson .Values.affinity }}
-      {{- else }}
-      affinity:
-        podAntiAffinity:
-          {{- if eq .Values.antiAffinity "required" }}
-          requiredDuringSchedulingIgnoredDuringExecution: [{{ toJson $term }}]
-          {{- else }}
-          preferredDuringSchedulingIgnoredDuringExecution: [{weight: 100, podAffinityTerm: {{ toJson $term }}}]
-          {{- end }}
-      {{- end }}
+      affinity: {{ include "oxkeeper.affinity" . }}
       containers:
         - name: server
           {{- include "oxkeeper.container" . | nindent 10 }}
@@ -73,44 +70,22 @@ spec:
               value: digest:super:$(ZOO_SUPER_PASSWORD)
             - name: ZOO_CFG_EXTRA
               value: |
-                reconfigEnabled=true
-                standaloneEnabled=false
-                quorumListenOnAllIPs=true
-                oxkeeper.bootstrapNeedsAllVoters=true
-                oxkeeper.console={{ .Values.console | default "off" }}
-                {{- if $tls.existingSecret }}
-                secureClientPort=2281
-                serverCnxnFactory=org.apache.zookeeper.server.NettyServerCnxnFactory
-                ssl.keyStore.location=/tmp/keystore.pem
-                ssl.trustStore.location=/tls/ca.crt
-                ssl.trustStore.type=PEM
-                ssl.clientAuth={{ $tls.clientAuth }}
-                client.certReload=true
-                sslQuorum=true
-                ssl.quorum.keyStore.location=/tmp/keystore.pem
-                ssl.quorum.trustStore.location=/tls/ca.crt
-                ssl.quorum.trustStore.type=PEM
-                sslQuorumReloadCertFiles=true
-                oxkeeper.ssl.quorum.sharedCertificate=true
-                {{- if and (not $tls.allowPlaintext) (eq $tls.clientAuth "need") }}
-                # The servers ask each other's plaintext port for its status, so it stays open.
-                enforce.auth.enabled=true
-                enforce.auth.schemes=x509
+                {{- /* Kubernetes reads $$ as $. */}}
+                {{- range $key, $text := include "oxkeeper.settings" . | fromJson }}
+                {{ $key }}={{ replace "$$" "$$$$" $text }}
                 {{- end }}
-                {{- end }}
-                {{- include "oxkeeper.entries" (dict "prefix" "" "entries" .Values.config) | trim | nindent 16 }}
             {{- range .Values.extraEnv }}
             - {{ toJson . }}
             {{- end }}
           ports:
             - {name: client, containerPort: 2181}
             {{- if $tls.existingSecret }}
-            - {name: client-tls, containerPort: 2281}
+            - {name: client-tls, containerPort: {{ $ports.tls }}}
             {{- end }}
             - {name: quorum, containerPort: 2888}
             - {name: election, containerPort: 3888}
             - {name: admin, containerPort: 8080}
-            - {name: metrics, containerPort: 7000}
+            - {name: metrics, containerPort: {{ $ports.metrics }}}
           # It succeeds while data is loaded and without a quorum, which a restart would not help.
           livenessProbe:
             httpGet: {path: /livez, port: admin}
@@ -141,6 +116,9 @@ spec:
           secret: {secretName: {{ quote $tls.existingSecret }}}
         {{- end }}
         {{- range .Values.extraVolumes }}
+        {{- if eq .name "data" }}
+        {{- fail "extraVolumes: the claim of each pod would replace the volume named data; rename it" }}
+        {{- end }}
         - {{ toJson . }}
         {{- end }}
   volumeClaimTemplates:
@@ -149,8 +127,8 @@ spec:
       metadata: {name: data}
       spec:
         accessModes: [ReadWriteOnce]
-        {{- with .Values.persistence.storageClass }}
-        storageClassName: {{ quote . }}
+        {{- with include "oxkeeper.storageClass" . }}
+        storageClassName: {{ eq . "-" | ternary "" . | quote }}
         {{- end }}
         resources:
           requests: {storage: {{ quote .Values.persistence.size }}}
