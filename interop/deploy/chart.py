@@ -17,6 +17,7 @@ import urllib.error
 import urllib.request
 from collections.abc import Callable
 
+import chart_values
 from api_server import RealCluster
 from certificates import Certificates
 from container import print_logs
@@ -26,26 +27,14 @@ from network import run, wait_until
 from node import HTTP, Node, Object, project
 from peers import ox_binary
 from release import Release, under_load
-from simulated import SimulatedCluster, render
+from simulated import SimulatedCluster
 
 IS_FULL = "--full" in sys.argv
 BACKUP = {"enabled": True, "to": "/backup/zk", "existingClaim": "backup"}
 
 
-def invalid_values(_: Release) -> None:
-    cases: list[tuple[Object, str]] = [
-        ({"image": {}}, "image.repository is required"),
-        ({"replicas": 5}, "replicas"),
-        ({"config": {"reconfigEnabled": False}}, "is set by the chart"),
-        ({"backup": {"enabled": True}}, "backup.to must be"),
-    ]
-    for values, reason in cases:
-        try:
-            render(values)
-        except RuntimeError as error:
-            assert reason in str(error), error
-        else:
-            raise AssertionError(f"{values} was accepted")
+def rendered_values(_: Release) -> None:
+    chart_values.check_all()
 
 
 def life_cycle(release: Release) -> None:
@@ -251,7 +240,7 @@ def tls(release: Release) -> None:
         wait_until("the renewed certificate is used", lambda: keys.presented_by(pod.address) == renewed["tls.crt"])
 
 
-SHORT_TESTS: list[Callable[[Release], None]] = [invalid_values, life_cycle]
+SHORT_TESTS: list[Callable[[Release], None]] = [rendered_values, life_cycle]
 ALL_TESTS = [*SHORT_TESTS, first_start_in_any_order, scaling_with_faults, repeated_changes, addresses_exchanged]
 ALL_TESTS += [volumes_of_another_ensemble, restore, tls, tls_turned_on]
 
