@@ -100,11 +100,6 @@ impl Charset {
         Self::all().find(|it| it.names.iter().any(|known| letters(known) == letters(name)))
     }
 
-    /// Java's name for it.
-    pub fn name(self) -> &'static str {
-        self.names[0]
-    }
-
     /// As `String.getBytes`: a character that it lacks becomes a question mark.
     pub fn encode(self, text: &str) -> Vec<u8> {
         let (mut bytes, mut encoder) = (Vec::with_capacity(text.len()), self.table.new_encoder());

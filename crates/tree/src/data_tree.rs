@@ -6,7 +6,6 @@ use smallvec::SmallVec;
 
 use crate::acl::{AclTable, OPEN};
 use crate::arena::Arena;
-use crate::charset::Charset;
 use crate::children::{ChildLists, Siblings};
 use crate::digest::{DigestMismatch, Digests, NodeDigest};
 use crate::index::Index;
@@ -235,6 +234,11 @@ impl DataTree {
         self.digests.differs()
     }
 
+    /// The result of the latest digest comparison; `None` before the first.
+    pub fn digest_matches(&self) -> Option<bool> {
+        self.digests.is_compared.then(|| !self.digests.differs())
+    }
+
     /// The loaded snapshot's digest while the zxid it belongs to was not reached.
     pub fn awaited_snapshot_digest(&self) -> Option<ZxidDigest> {
         self.digests.awaited()
@@ -243,11 +247,6 @@ impl DataTree {
     /// The nodes with a digest whose path is not all ASCII.
     pub fn non_ascii_path_count(&self) -> usize {
         self.digests.non_ascii_paths
-    }
-
-    /// The encoding, other than UTF-8, in which a Java server has hashed paths of this tree.
-    pub fn java_path_encoding(&self) -> Option<Charset> {
-        self.digests.other_encoding()
     }
 
     /// The number of digest mismatches.

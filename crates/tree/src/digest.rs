@@ -154,6 +154,7 @@ pub(crate) struct Digests {
     first_mismatch: Option<DigestMismatch>,
     /// Whether the latest comparison failed.
     differs: bool,
+    pub(crate) is_compared: bool,
     /// The nodes whose digest depends on the encoding of their path.
     pub(crate) non_ascii_paths: usize,
     /// The encoding that has explained a stated digest, and what `sum` gains in it.
@@ -173,6 +174,7 @@ impl Digests {
             mismatches: 0,
             first_mismatch: None,
             differs: false,
+            is_compared: false,
             non_ascii_paths: 0,
             other_encoding: None,
             searched_epoch: None,
@@ -273,12 +275,9 @@ impl Digests {
         self.searched_epoch = found.is_none().then_some(zxid.epoch());
     }
 
-    pub(crate) fn other_encoding(&self) -> Option<Charset> {
-        self.other_encoding.map(|(charset, _)| charset)
-    }
-
     fn check(&mut self, zxid: Zxid, expected: i64) {
         let actual = self.sum;
+        self.is_compared = true;
         self.differs = !self.matches(expected);
         self.searched_epoch.take_if(|_| !self.differs);
         if self.differs {
