@@ -257,17 +257,38 @@ impl Peer {
     fn expire(&mut self, session: SessionId, tree: &DataTree) {
         if let Some(timeout_ms) = self.sessions.open_timeout_ms(session) {
             self.notices.push(Notice::SessionExpired { session, timeout_ms });
-            if self.sessions.is_local(session) {
-                if let Some(conn) = self.sessions.remove(session) {
-                    self.close(conn, CloseReason::Expired);
-                }
-                return;
-            }
-            self.propose(
-                tree,
-                Submission::by_server(session, Prepared::Request(Request::CloseSession)),
-            );
-            self.sessions.set_closing(session);
+            self.end_session(session, tree);
         }
+    }
+
+    /// Whether writes can be decided: alone, as a leader, or through one.
+    pub fn has_leader(&self) -> bool {
+        !matches!(self.authority(), Authority::ReadOnly | Authority::Nobody)
+    }
+
+    /// To its client this is an expiry.
+    pub(crate) fn close_session(&mut self, session: SessionId, tree: &DataTree) {
+        match self.authority() {
+            _ if self.sessions.open_timeout_ms(session).is_none() => {}
+            Authority::Another if !self.sessions.is_local(session) => self.forward_close(session),
+            Authority::Alone | Authority::Leader | Authority::Another => {
+                self.end_session(session, tree)
+            }
+            Authority::ReadOnly | Authority::Nobody => {}
+        }
+    }
+
+    fn end_session(&mut self, session: SessionId, tree: &DataTree) {
+        if self.sessions.is_local(session) {
+            if let Some(conn) = self.sessions.remove(session) {
+                self.close(conn, CloseReason::Expired);
+            }
+            return;
+        }
+        self.propose(
+            tree,
+            Submission::by_server(session, Prepared::Request(Request::CloseSession)),
+        );
+        self.sessions.set_closing(session);
     }
 }

@@ -86,6 +86,8 @@ pub enum Input {
     },
     /// An operator changes the server list.
     Reconfigure(Box<crate::Reconfigure>),
+    /// An operator ends a session. Without a leader nothing happens.
+    CloseSession(SessionId),
     /// A snapshot is requested now.
     SnapshotWanted,
     /// The answer to [`IoItem::ReportActive`].

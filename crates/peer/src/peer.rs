@@ -175,6 +175,7 @@ impl Peer {
             Input::SnapshotWritten { zxid, bytes } => self.snapshot_written(zxid, bytes),
             Input::SnapshotWanted => self.snapshots.wanted = true,
             Input::Reconfigure(request) => self.reconfigure(*request, tree),
+            Input::CloseSession(session) => self.close_session(session, tree),
             Input::Member(input) => self.handle_member_input(input, tree),
             Input::Drained => self.drained(tree),
             Input::Reloaded(restored) => self.reloaded(*restored),
@@ -183,6 +184,11 @@ impl Peer {
             Input::SnapshotUnreadable { zxid } => self.replace_files_upto(zxid),
             Input::Timeout => self.member_timeout(tree),
         }
+    }
+
+    /// Whether a session exists here, also if it is being closed.
+    pub fn has_session(&self, session: SessionId) -> bool {
+        self.sessions.contains(session)
     }
 
     /// Whether [`Peer::apply`] has work.

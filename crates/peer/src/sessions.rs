@@ -371,6 +371,10 @@ impl Sessions {
         }
     }
 
+    pub(crate) fn contains(&self, id: SessionId) -> bool {
+        self.by_id.contains_key(&id)
+    }
+
     /// The timeout of a session that is known and not closing.
     pub(crate) fn open_timeout_ms(&self, id: SessionId) -> Option<i32> {
         self.by_id.get(&id).filter(|session| !session.closing).map(|session| session.timeout_ms)

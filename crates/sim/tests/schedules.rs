@@ -139,6 +139,7 @@ schedules! {
     reconfig_rumored
     reconfig_undecided
     reconfig_zombies
+    session_closed_by_operator
     slow_disk
     transfer_keeps_clients
     transfer_leaving

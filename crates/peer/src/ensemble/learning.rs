@@ -176,6 +176,20 @@ impl Peer {
         }
     }
 
+    /// The sessions that reconnect here, and about which the leader has not answered yet.
+    pub fn pending_revalidations(&self) -> usize {
+        match self.ensemble.as_deref() {
+            Some(Ensemble { role: Role::Learning(learning), .. }) => learning.revalidating.len(),
+            _ => 0,
+        }
+    }
+
+    /// Asks the leader to close a session. No client waits for the result.
+    pub(crate) fn forward_close(&mut self, session: SessionId) {
+        let request = ForwardedRequest::new(session, 0, OpCode::CloseSession.code(), &[], None);
+        self.feed(member::Input::Learner(learner::Input::Forward(request)));
+    }
+
     /// A client wants a session; the leader decides.
     pub(crate) fn learn_connect(&mut self, connect: &Connect, timeout_ms: i32) {
         let now_ms = self.now.monotonic_ms;

@@ -101,6 +101,9 @@ impl Parser<'_> {
             ["transfer", at, "leaving"] => {
                 Step::Transfer { at: self.server(at)?, target: None, is_leaving: true }
             }
+            ["close", "client", client, "at", id] => {
+                Step::CloseSession { client: self.client(client)?, at: self.server(id)? }
+            }
             ["snapshot", id] => Step::Snapshot(self.server(id)?),
             ["client", client, "at", id] => {
                 Step::Move { client: self.client(client)?, to: self.server(id)? }

@@ -39,6 +39,8 @@ pub(crate) enum Step {
     /// `transfer 3 to 1` asks server 3 for a leader transfer. `transfer 3 leaving` is what SIGTERM
     /// does before the server stops.
     Transfer { at: ServerId, target: Option<ServerId>, is_leaving: bool },
+    /// `close client 0 at 3`: an operator asks that server to close the session of the client.
+    CloseSession { client: usize, at: ServerId },
     /// `client 0 at 3`: from now on it connects there and nowhere else.
     Move { client: usize, to: ServerId },
     /// `client 0 create /a /b` asks for one after the other and waits for each answer.

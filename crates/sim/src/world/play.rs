@@ -118,6 +118,9 @@ impl World {
             Step::Transfer { at, target, is_leaving } => {
                 self.request_transfer(*at, *target, *is_leaving)
             }
+            Step::CloseSession { client, at } => {
+                self.feed(*at, Input::CloseSession(self.clients[*client].session))
+            }
             Step::Snapshot(id) => self.feed(*id, Input::SnapshotWanted),
             Step::Move { client, to } => self.move_client(*client, *to),
             Step::Send(client, actions) => {
