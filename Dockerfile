@@ -12,7 +12,8 @@ COPY --from=build /image /
 LABEL org.opencontainers.image.title=Oxkeeper
 ENV PATH=/usr/local/bin:/opt/oxkeeper/bin:/usr/bin:/bin
 # The user of the official image and of Confluent's. A number, so that Kubernetes can see that it is not root.
-USER 1000:1000
+# Without a group, it gets both of its groups.
+USER 1000
 WORKDIR /opt/oxkeeper
 # Those images declare these too. Compose hands an anonymous volume on only to an image that declares it.
 VOLUME /data /datalog /var/lib/zookeeper/data /var/lib/zookeeper/log

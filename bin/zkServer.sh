@@ -94,6 +94,11 @@ SERVER_COMMAND=(
   "${PROPERTY_FLAGS[@]}" "${JMX_FLAGS[@]}"
   "$ZOOCFG"
 )
+# In the container image the variables count too, as in the images that it replaces.
+if [ -e "$ZOOKEEPER_PREFIX/lib/container" ] && [ -z "$2" ] &&
+  [ "$ZOOCFGDIR" -ef "${ZOO_CONF_DIR:-/conf}" ] && [ "${ZOOCFG##*/}" = zoo.cfg ]; then
+  SERVER_COMMAND[${#SERVER_COMMAND[@]} - 1]=--from-env
+fi
 
 note() {
   printf 'oxkeeper: %s\n' "$*" >&2

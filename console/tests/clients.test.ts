@@ -24,6 +24,18 @@ test("shows a session of another server with its identity, ephemerals and watche
   await cluster.stop(holder);
 });
 
+test("closes a session, which frees its lock", async ({ page, cluster }) => {
+  const holder = cluster.background("lock", "--auth", "digest:stuck:secret", "/stuck", "--", "sleep", "600");
+  const status = () => cluster.run(["lock", "--status", "/stuck"]).catch(String);
+  await expect.poll(status).toContain("holder");
+  await page.goto(cluster.url("clients", { sort: "ephemerals" }));
+  await row(card(page, "Sessions"), "digest:stuck").getByRole("link").click();
+  await button(page.getByRole("dialog"), "Close the session").click();
+  await confirm(page, "Close it");
+  expect(await status()).not.toContain("holder");
+  await cluster.stop(holder);
+});
+
 test("finds the busiest path, and sets, changes and removes its limit", async ({ page, cluster }) => {
   await cluster.create("/busy");
   await cluster.run(["limit", "set", "--path", "/busy", "--reads", "50"]);

@@ -32,6 +32,8 @@ for file in "$distribution"/{bin/*,lib/oxkeeper,LICENSE,THIRD-PARTY.txt}; do
   add "$file" "/opt/oxkeeper/${file#"$distribution"/}"
 done
 link /opt/oxkeeper/lib/oxkeeper /usr/local/bin/oxkeeper
+# It tells zkServer.sh to read the variables.
+: >opt/oxkeeper/lib/container
 link /conf /opt/oxkeeper/conf
 link /logs /opt/oxkeeper/logs
 add "$here/entrypoint.sh" /docker-entrypoint.sh
@@ -63,18 +65,26 @@ add "$certificates" "$certificates"
 # For the variable TZ.
 tar -C / --exclude=right --exclude=posix --exclude=localtime -c usr/share/zoneinfo | tar -x --no-same-owner
 printf '%s\n' root:x:0:0::/:/bin/bash zookeeper:x:1000:1000::/tmp:/bin/bash >etc/passwd
-printf '%s\n' root:x:0: zookeeper:x:1000: >etc/group
+# Group 0 may write the volumes of Bitnami's image.
+printf '%s\n' root:x:0:zookeeper zookeeper:x:1000: >etc/group
 printf '%s\n' 'passwd: files' 'group: files' 'hosts: files dns' >etc/nsswitch.conf
 
 # A new volume gets the mode of its mount point, and the container may run as any user.
 install -d -m 777 conf data datalog logs bitnami{,/zookeeper} var/lib/zookeeper{,/data,/log}
 install -d -m 1777 tmp
 
-# The paths that compose files for Bitnami's and Confluent's images name.
+# The paths that compose files for the other images name.
 link /opt/oxkeeper/bin /opt/bitnami/zookeeper/bin
 link /usr/local/bin/healthcheck /opt/bitnami/scripts/zookeeper/healthcheck.sh
-for path in /entrypoint.sh /opt/bitnami/scripts/zookeeper/{entrypoint,run}.sh /etc/confluent/docker/run; do
+for path in /{entrypoint,run}.sh /opt/bitnami/scripts/zookeeper/{entrypoint,setup,run}.sh \
+  /etc/confluent/docker/{run,configure,ensure,launch}; do
   link /docker-entrypoint.sh "$path"
 done
+link /conf/zoo.cfg /etc/kafka/zookeeper.properties
+for name in zookeeper-3.4.{10..14} apache-zookeeper-{3.5.{5..10},3.{6,7,8,9}.{0..9}}-bin; do
+  link /opt/oxkeeper "/$name"
+done
+add "$here/curl.sh" /usr/local/bin/curl
+add "$here/zookeeper-server-start.sh" /usr/local/bin/zookeeper-server-start
 add "$here/cub.sh" /usr/local/bin/cub
 add "$here/zookeeper-shell.sh" /usr/local/bin/zookeeper-shell

@@ -28,6 +28,7 @@ class Spec:
     user: tuple[int, int]
     cwd: str = "/"
     is_read_only: bool = False
+    groups: list[str] = field(default_factory=list)
     mounts: dict[str, pathlib.Path] = field(default_factory=dict)
 
 
@@ -61,7 +62,10 @@ class Container:
         self._user = [f"--setuid={spec.user[0]}", f"--setgid={spec.user[1]}"]
         last = ["exec", "setpriv", "--no-new-privs", f"--bounding-set={CAPABILITIES}", "env", "-i"]
         last += [f"{name}={value}" for name, value in self._env.items()]
-        last += [program("unshare"), f"--root={root}", f"--wd={spec.cwd}", *self._user, *spec.args]
+        # unshare cannot set further groups.
+        with_groups = ["setpriv", f"--reuid={spec.user[0]}", f"--regid={spec.user[1]}", "--groups", ",".join(spec.groups)]
+        last += [program("unshare"), f"--root={root}", f"--wd={spec.cwd}"]
+        last += [*(with_groups if spec.groups else self._user), *spec.args]
         command = ["nsenter", f"--net=/run/netns/{spec.namespace}", "unshare", "--mount", "--uts", "--pid", "--fork"]
         command += ["sh", "-ec", "\n".join(map(shlex.join, [*steps, last]))]
         self._log = own / "log"

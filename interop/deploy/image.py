@@ -42,10 +42,14 @@ class Engine:
         anonymous = {at: self.volume(f"{os.urandom(32).hex()}/_data", at) for at in self.config["Volumes"]}
         namespace, address = self.network.attach(name)
         self.network.publish(name, address)
-        uid, gid = (user or self.config["User"]).split(":")
+        # Without a group, the user gets those that the image lists it in.
+        uid, _, gid = (user or self.config["User"]).partition(":")
+        listed = [line.split(":") for line in (root / "etc/group").read_text().splitlines()]
+        groups = [] if gid else [it[2] for it in listed if "zookeeper" in it[3].split(",")]
         args = self.config["Entrypoint"] + (command.split() or self.config["Cmd"])
         env = dict(entry.split("=", 1) for entry in self.config["Env"]) | env
-        spec = Spec(root, name, namespace, args, env, (int(uid), int(gid)), self.config["WorkingDir"])
+        spec = Spec(root, name, namespace, args, env, (int(uid), int(gid or uid)), self.config["WorkingDir"])
+        spec.groups = groups
         spec.mounts = anonymous | mounts
         return Container(spec, self.folder)
 
@@ -122,10 +126,44 @@ def bitnami_and_confluent(engine: Engine) -> None:
     stop(server)
 
 
+def data_of_bitnami_opens_without_a_user(engine: Engine) -> None:
+    volume = engine.volume("old-bitnami", "/bitnami")
+    env = {"ALLOW_ANONYMOUS_LOGIN": "yes"}
+    old = engine.start("old", env, {"/bitnami": volume}, user="1001:0")
+    engine.wait_healthy(old)
+    expect(old, "zkCli.sh create /kept value")
+    stop(old)
+    # As that image leaves it.
+    run("chown", "-R", "1001:0", volume)
+    run("chmod", "-R", "go-w", volume)
+    run("chmod", "775", volume, volume / "zookeeper", volume / "zookeeper/data")
+    for user in ("", "1001:0"):
+        server = engine.start("new", env, {"/bitnami": volume}, user=user)
+        engine.wait_healthy(server)
+        expect(server, "zkCli.sh get /kept && zkCli.sh set /kept value", "value")
+        stop(server)
+
+
+def a_healthy_container_warns_of_nothing(engine: Engine) -> None:
+    server = engine.start("plain", {"ZOO_CFG_EXTRA": "jute.maxbuffer=3000000"}, {})
+    engine.wait_healthy(server)
+    expect(server, "curl -sf http://localhost:8080/commands/ruok", '"error" : null')
+    expect(server, "head -c 2000000 /dev/zero | JVMFLAGS=-Djute.maxbuffer=3000000 oxkeeper create /large --file -")
+    expect(server, "zkServer.sh status 2>&1 | grep -ci 'error\\|warn' | grep -x 0")
+    assert "binding to port" in server.log(), server.log()
+    stop(server)
+
+
 def main() -> None:
     with tempfile.TemporaryDirectory() as temporary:
         engine = Engine(sys.argv[1], pathlib.Path(temporary))
-        for test in (our_compose_file, official_with_a_directory_of_root, bitnami_and_confluent):
+        for test in (
+            our_compose_file,
+            official_with_a_directory_of_root,
+            bitnami_and_confluent,
+            data_of_bitnami_opens_without_a_user,
+            a_healthy_container_warns_of_nothing,
+        ):
             try:
                 test(engine)
             except BaseException:

@@ -356,6 +356,11 @@ export const en = {
     noLoad: "No requests in the last seconds",
     missing: (id: number) => `The clients of server ${id} are unknown, and missing from the lists and sums.`,
     firstRows: (number: number) => `Only the first ${number} are shown.`,
+    close: "Close the session",
+    closeNow: "Close it",
+    closeEffect:
+      "Its ephemeral nodes are deleted, so its locks pass to others. Its client sees an expired session, and may open a new one.",
+    closed: (session: string) => `Session ${session} is closed.`,
     notListed:
       "This session is not among the listed ones. It may have ended, or be on a server that does not report its clients.",
     owns: (number: number) => `It owns ${counted(number, "ephemeral node")}.`,

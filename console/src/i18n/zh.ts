@@ -304,6 +304,11 @@ export const zh: Messages = {
     noLoad: "最近几秒没有请求",
     missing: (id) => `服务器 ${id} 的客户端未知，未计入列表和总数。`,
     firstRows: (number) => `仅显示前 ${number} 个。`,
+    close: "关闭会话",
+    closeNow: "关闭它",
+    closeEffect:
+      "它的临时节点将被删除，它持有的锁会转给其他客户端。其客户端会看到会话过期，并可能建立新会话。",
+    closed: (session) => `会话 ${session} 已关闭。`,
     notListed: "此会话不在列表中。它可能已结束，或连接在不报告客户端的服务器上。",
     owns: (number) => `它拥有 ${count(number)} 个临时节点。`,
   },

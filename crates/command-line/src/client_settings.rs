@@ -110,7 +110,7 @@ fn login(settings: &SystemProperties) -> Result<Option<Identity>, String> {
         format!("Cannot set up SASL: {why}; -Dzookeeper.sasl.client=false connects without it")
     };
     let Some((path, logins)) = login_config(settings).map_err(|error| refused(&error))? else {
-        return Ok(None);
+        return container_login().map_err(|why| refused(&why));
     };
     let section = settings.value("zookeeper.sasl.clientconfig").unwrap_or("Client");
     if logins.section(section).is_none() {
@@ -136,6 +136,12 @@ fn login(settings: &SystemProperties) -> Result<Option<Identity>, String> {
     let credentials = Credentials::of_section(&logins, section);
     let credentials = credentials.map_err(|error| refused(&format!("{}: {error}", path.display())));
     credentials.map(|credentials| Some(credentials.into()))
+}
+
+/// The user that Bitnami's image gives its own shell.
+fn container_login() -> Result<Option<Identity>, config::Error> {
+    let login = config::environment::Variables::of_process().client_login()?;
+    Ok(login.map(|(user, password)| Credentials { user, password }.into()))
 }
 
 /// The Kerberos principal of the servers.

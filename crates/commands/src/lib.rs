@@ -18,6 +18,7 @@ mod nodes;
 mod process;
 mod register;
 mod retry;
+mod session;
 mod status;
 mod top;
 
@@ -65,6 +66,8 @@ pub enum Command {
     Top(top::Args),
     /// Limit the requests, connections, watches and ephemerals of a path, identity or address
     Limit(limit::Args),
+    /// List the sessions of an ensemble, or close one
+    Session(session::Args),
     /// Print the changes of a subtree, or follow them
     Changes(changes::Args),
     /// Show the versions of a node and their differences
@@ -107,6 +110,7 @@ impl Command {
             Command::Id(args) => run!("id", args, FAILURE),
             Command::Top(args) => run!("top", args, FAILURE),
             Command::Limit(args) => run!("limit", args, FAILURE),
+            Command::Session(args) => run!("session", args, FAILURE),
             Command::Changes(args) => run!("changes", args, FAILURE),
             Command::History(args) => run!("history", args, FAILURE),
             Command::Member(args) => run!("member", args, FAILURE),

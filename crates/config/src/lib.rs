@@ -48,6 +48,7 @@ pub use ensemble::{Ensemble, MultiAddress, QuorumSasl, QuorumTls};
 pub use error::Error;
 pub use exit_code::ExitCode;
 pub use jaas_file::{LoginFileError, login_config, path_of_url};
+pub use jvm_options::split_argument_file;
 pub use krb5_conf::Krb5Conf;
 pub use load::config_version_of_name;
 pub use membership::read_members;

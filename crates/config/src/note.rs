@@ -71,6 +71,13 @@ pub enum Note {
         /// The path as written.
         path: String,
     },
+    /// An authentication provider of the site.
+    UnloadableClass {
+        /// Its full name.
+        class: String,
+        /// Where it was written.
+        origin: Origin,
+    },
     /// Something about the list of servers.
     Ensemble(String),
     /// Something else worth a warning.
@@ -128,6 +135,11 @@ impl fmt::Display for Note {
             Self::RelativePath { path } => {
                 write!(f, "{path} is relative. Prepend ./ to indicate that you're sure!")
             }
+            Self::UnloadableClass { class, origin } => write!(
+                f,
+                "{origin}: Problems loading {class}: Oxkeeper cannot load Java classes, so its scheme \
+                 is not available"
+            ),
             Self::Ensemble(text) | Self::Other(text) => f.write_str(text),
         }
     }

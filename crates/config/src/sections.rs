@@ -326,11 +326,10 @@ fn extra_providers(settings: Settings<'_>, notes: &mut Vec<Note>) -> Vec<AuthPro
             Some("EnsembleAuthenticationProvider") => AuthProvider::Ensemble,
             Some("KeyAuthenticationProvider") => AuthProvider::Key,
             _ => {
-                notes.push(Note::Other(format!(
-                    "{}: Problems loading {class}: Oxkeeper cannot load Java classes, so its \
-                     scheme is not available",
-                    property.origin
-                )));
+                notes.push(Note::UnloadableClass {
+                    class: class.to_owned(),
+                    origin: property.origin.clone(),
+                });
                 continue;
             }
         };

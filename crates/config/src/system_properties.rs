@@ -29,6 +29,8 @@ pub struct SystemProperties {
     /// Properties of the Java platform: not settings, but files may refer to them.
     jvm: BTreeMap<String, Property>,
     ignored: Vec<Note>,
+    /// What follows each `-javaagent:`.
+    agents: Vec<String>,
     /// The first options that could not be read, and why.
     unreadable: Option<(Origin, String)>,
 }
@@ -55,7 +57,7 @@ impl SystemProperties {
     }
 
     /// As [`Self::from_process`], for other variables than this process's.
-    pub(crate) fn of_server(variable: impl Fn(&str) -> Option<String>, options: &[String]) -> Self {
+    pub fn of_server(variable: impl Fn(&str) -> Option<String>, options: &[String]) -> Self {
         Self::read(variable, &["SERVER_JVMFLAGS", "JVMFLAGS"], options.iter().map(String::as_str))
     }
 
@@ -137,6 +139,11 @@ impl SystemProperties {
         self.properties.insert(name.into(), Property { value: value.into(), origin });
     }
 
+    /// The jar and argument of each `-javaagent` flag. The argument may hold a secret.
+    pub fn agents(&self) -> &[String] {
+        &self.agents
+    }
+
     /// Flags that only a JVM has a use for.
     pub fn ignored(&self) -> &[Note] {
         &self.ignored
@@ -172,6 +179,10 @@ impl SystemProperties {
         while let Some(word) = words.next() {
             if let Some(definition) = word.strip_prefix("-D") {
                 self.define(definition, origin);
+            } else if let Some(agent) = word.strip_prefix("-javaagent:") {
+                if !self.agents.iter().any(|known| known == agent) {
+                    self.agents.push(agent.to_owned());
+                }
             } else if !word.is_empty() {
                 self.ignore(&secrets::hide_in_text(word), origin);
                 if takes_an_argument(word) {

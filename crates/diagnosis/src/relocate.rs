@@ -25,7 +25,7 @@ pub fn apply(path: &Path, key: &str, to: &Path, from: Option<&Path>) -> io::Resu
     if !KEYS.contains(&key) || !to.is_absolute() {
         return refuse("--move takes dataDir=DIR or dataLogDir=DIR with an absolute path".into());
     }
-    let config = ConfigFile::find(path)?;
+    let config = ConfigFile::find(path, &config::SystemProperties::from_process([]))?;
     let Some(directory) = config.directory(key) else {
         return refuse(format!("{key} is not set in {}", path.display()));
     };

@@ -34,6 +34,8 @@ pub struct Ports {
     pub http: Option<Port>,
     /// The admin port, if it accepts HTTPS.
     pub https: Option<Port>,
+    /// Whether its tree had the last digest that a leader or a file stated; `None` without one.
+    pub has_equal_digest: Option<bool>,
 }
 
 impl Ports {
@@ -60,6 +62,7 @@ impl Ports {
             secure_client: port("secureClient"),
             http: port("http"),
             https: port("https"),
+            has_equal_digest: value("digest").map(|it| it == "equal"),
         })
     }
 }
@@ -74,6 +77,8 @@ impl fmt::Display for Ports {
                 write!(f, " {name}={}:{number}", host.as_deref().unwrap_or_default())?;
             }
         }
+        let digest = self.has_equal_digest.map(|it| if it { "equal" } else { "differs" });
+        digest.map_or(Ok(()), |digest| write!(f, " digest={digest}"))?;
         writeln!(f)
     }
 }
@@ -87,6 +92,7 @@ mod tests {
         let ports = Ports {
             process: "1f".into(),
             id: Some(2),
+            has_equal_digest: Some(false),
             client: Some(Port { host: None, number: 2181 }),
             https: Some(Port { host: Some("::1".into()), number: 8080 }),
             ..Ports::default()

@@ -12,7 +12,7 @@ use crate::examples;
 use crate::purge::Purge;
 use crate::shell::Shell;
 use crate::start_report::AwaitStart;
-use crate::system;
+use crate::system::{self, migrate};
 use crate::tool::Tool;
 use crate::version::Show;
 use crate::{help, word};
@@ -60,6 +60,7 @@ pub(crate) enum Command {
     #[command(after_help = examples::SNAPSHOT_SUMMARY)]
     SnapshotSummary(Tool),
     Doctor(doctor::Args),
+    Migrate(migrate::Command),
     AcceptDataLoss(AcceptDataLoss),
     /// Benchmark a server
     #[command(after_help = examples::BENCH)]
@@ -67,6 +68,8 @@ pub(crate) enum Command {
     Completions(Completions),
     #[command(hide = true)]
     AwaitStart(AwaitStart),
+    #[command(hide = true)]
+    WriteConfig,
     /// Without a subcommand, the arguments are those of `server`
     #[command(external_subcommand)]
     Start(Vec<String>),

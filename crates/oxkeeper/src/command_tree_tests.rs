@@ -10,7 +10,7 @@ use crate::cli::Cli;
 
 /// These reach no server. The shell has Java's syntax, and takes the shared options itself.
 const OTHERS: &str = "server ensemble cli version purge txnlog snapshot snapshot-compare \
-                      snapshot-summary accept-data-loss completions await-start help";
+                      snapshot-summary accept-data-loss completions await-start write-config help";
 /// Numbers that are no amounts, and `bench --timeout-ms`, which has its unit in its name.
 const PLAIN_NUMBERS: &str = "id epoch pid version admin_port timeout_ms";
 

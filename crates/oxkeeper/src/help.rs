@@ -7,7 +7,7 @@ use clap::Command;
 const GROUPS: [(&str, &str); 7] = [
     ("Nodes", "get set create ls rm stat watch cli"),
     ("Coordination", "lock elect register discover config id"),
-    ("Servers", "server ensemble status member doctor top limit 4lw bench"),
+    ("Servers", "server ensemble status member migrate doctor top limit session 4lw bench"),
     ("History and backup", "changes history undelete backup restore"),
     ("Data files", "purge txnlog snapshot snapshot-compare snapshot-summary accept-data-loss"),
     ("Settings", "context completions"),

@@ -54,8 +54,10 @@ fn main() -> ExitCode {
         Some(Command::SnapshotCompare(tool)) => tool.run(toolkit::snapshot_compare),
         Some(Command::SnapshotSummary(tool)) => tool.run(toolkit::snapshot_summary),
         Some(Command::Doctor(args)) => doctor::main(&args).into(),
+        Some(Command::Migrate(migrate)) => migrate.run(),
         Some(Command::AcceptDataLoss(accept)) => accept.run(),
         Some(Command::AwaitStart(start)) => start.run(),
+        Some(Command::WriteConfig) => serve::write_config(),
         Some(Command::Bench(bench)) => bench.run().into(),
     }
 }

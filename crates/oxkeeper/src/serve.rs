@@ -22,7 +22,6 @@ use crate::start_report;
 use crate::system::{self, PerfData};
 use crate::version::version;
 
-/// Where a server without any configuration keeps its data.
 const FROM_ENV: &str = "--from-env";
 
 const BIND_POLL_INTERVAL: Duration = Duration::from_millis(20);
@@ -106,6 +105,17 @@ fn apply_environment(args: &[String]) -> Result<(Vec<String>, Vec<String>), conf
     args.extend(given);
     args.push(prepared.file.display().to_string());
     Ok((args, prepared.warnings))
+}
+
+/// `oxkeeper write-config`, which the entry point of the image runs before another command.
+pub(crate) fn write_config() -> ExitCode {
+    match environment::write_public_file(&Variables::of_process(), &host_name(), Path::new("/")) {
+        Ok(()) => ExitCode::SUCCESS,
+        Err(error) => {
+            eprintln!("oxkeeper: {error}");
+            ExitCode::from(error.exit_code().code())
+        }
+    }
 }
 
 fn host_name() -> String {
@@ -358,6 +368,13 @@ impl Banner {
         let console = admin.map(|admin| self.console_url(admin));
         if let Some(url) = &console {
             info!("The console is at {url} ({})", self.console.name());
+        }
+        // Test containers wait for Java's line, and connect at once.
+        for address in server.address().into_iter().chain(server.secure_address()) {
+            match address.ip().is_unspecified() {
+                true => info!("binding to port 0.0.0.0/0.0.0.0:{}", address.port()),
+                false => info!("binding to port {}", net::java_address(address)),
+            }
         }
         if let Some(address) = server.secure_address() {
             info!("{} clients with TLS on {address}, data in {}", self.activity, self.data_dir);

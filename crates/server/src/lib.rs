@@ -43,5 +43,5 @@ pub use observe::audit::{AUDIT_TARGET, audit_failed_start};
 pub use observe::dropped_lines::count_dropped_line;
 pub use observe::log_level::{LEVELS, LogLevel, control_log_level};
 pub use persistence::Accepted;
-pub use settings::digest_id;
+pub use settings::{digest_id, memory_limit};
 pub use start::{Server, StartError, accept_data_loss};

@@ -83,7 +83,7 @@ pub(crate) fn reserved_memory_bytes(limit: Option<usize>) -> usize {
 }
 
 /// `oxkeeper.memoryLimit` in bytes.
-pub(crate) fn memory_limit(config: &Config) -> Option<usize> {
+pub fn memory_limit(config: &Config) -> Option<usize> {
     let bytes = match config.limits.memory? {
         Size::Bytes(bytes) => bytes,
         Size::Percent(percent) => memory_max_bytes()? / 100 * u64::from(percent),

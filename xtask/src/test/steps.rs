@@ -92,6 +92,10 @@ const TESTS: &[Step] = &[
         .long("interop/recipes/run.sh --full"),
     servers("change feed and watch replay", "interop/history/run.sh")
         .long("interop/history/run.sh --full"),
+    servers("migration, one host", "interop/migrate/run.sh host"),
+    servers("migration under load", "interop/migrate/run.sh cycles")
+        .long("interop/migrate/run.sh cycles --full"),
+    servers("JMX exporter", "interop/migrate/run.sh jmx"),
     servers("dashboard and alert rules", "interop/monitoring/run.sh"),
     servers("ClickHouse", "interop/clickhouse/run.sh"),
     servers("web console", "interop/console/run.sh"),

@@ -24,11 +24,12 @@ const MAY_IMPORT: &[(&str, &str)] = &[
     ("tenancy", ""),
     ("tls", ""),
     ("queues", ""),
+    ("jmx-exporter", ""),
     ("credentials", "net sasl kerberos"),
     ("quorum-net", "credentials net queues zab membership sasl"),
     (
         "server",
-        "quorum-net credentials net queues tenancy tls config history persistence storage peer zab membership tree sasl kerberos",
+        "quorum-net credentials net queues jmx-exporter tenancy tls config history persistence storage peer zab membership tree sasl kerberos",
     ),
     // Client libraries.
     ("client", "credentials net tls sasl kerberos"),
@@ -50,6 +51,7 @@ const MAY_IMPORT: &[(&str, &str)] = &[
         "commands",
         "backup tenancy-client command-line subtree admin-client recipes client net tenancy config",
     ),
+    ("migrate", "diagnosis command-line client server jmx-exporter net tls config membership"),
     ("doctor", "diagnosis command-line net tls config"),
     (
         "console-api",
@@ -57,7 +59,7 @@ const MAY_IMPORT: &[(&str, &str)] = &[
     ),
     (
         "oxkeeper",
-        "console-api doctor commands shell toolkit bench diagnosis command-line server net config storage",
+        "console-api migrate doctor commands shell toolkit bench diagnosis command-line server net config storage",
     ),
     // Tests and development.
     ("sim", "persistence storage peer zab membership tree"),

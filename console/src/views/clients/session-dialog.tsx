@@ -1,6 +1,9 @@
-import { get } from "../../api/http";
-import { useQuery } from "../../api/query";
+import { useState } from "preact/hooks";
+import { call, get } from "../../api/http";
+import { useAction, useQuery } from "../../api/query";
 import type { ClientSession } from "../../api/types";
+import { ActionButton } from "../../components/action-button";
+import { announce } from "../../components/announcement";
 import { Facts } from "../../components/controls";
 import { Dialog } from "../../components/dialog";
 import { Loaded } from "../../components/states";
@@ -31,6 +34,29 @@ export function SessionDialog({ session, listed, onClose }: Props) {
   const query = useQuery([session], (signal) =>
     get<{ ephemerals: string[]; ephemeral_count: number }>("client", { session }, signal),
   );
+  const [isClosing, setClosing] = useState(false);
+  const action = useAction();
+  const work = async () => {
+    await call("POST", "close-session", { query: { session } });
+    announce(t.clients.closed(session));
+    onClose();
+  };
+  if (isClosing) {
+    return (
+      <Dialog
+        key="close"
+        title={t.clients.close}
+        onClose={onClose}
+        submit={{ label: t.clients.closeNow, action, work, danger: true }}
+      >
+        <p>
+          <Name text={session} />
+        </p>
+        {query.data && <p>{t.clients.owns(query.data.ephemeral_count)}</p>}
+        <p>{t.clients.closeEffect}</p>
+      </Dialog>
+    );
+  }
   return (
     <Dialog title={t.columns.session} onClose={onClose}>
       <p>
@@ -69,6 +95,11 @@ export function SessionDialog({ session, listed, onClose }: Props) {
           </>
         )}
       </Loaded>
+      <p>
+        <ActionButton right="administer" onClick={() => setClosing(true)}>
+          {t.clients.close}
+        </ActionButton>
+      </p>
     </Dialog>
   );
 }

@@ -4,16 +4,26 @@ use std::fs::{self, OpenOptions};
 use std::io::{self, Write};
 use std::path::{Path, PathBuf};
 
-use super::removed;
+use super::edits::{self, Edits};
 use super::settings::Entries;
+use super::{GENERATED, removed};
 use crate::static_file::is_member_key;
 use crate::{Error, ServerId, escape_non_ascii, parse_properties, read_members, text};
 
-const HEADER: &str = "# Written by oxkeeper server --from-env at each start.\n";
-
 /// Whether the operator has put a file there, as opposed to an earlier start.
 pub(super) fn is_provided(path: &Path) -> bool {
-    path.exists() && !fs::read(path).is_ok_and(|bytes| bytes.starts_with(HEADER.as_bytes()))
+    if !fs::read(path).is_ok_and(|bytes| text::decode(&bytes).contains(GENERATED)) {
+        return path.exists();
+    }
+    // Earlier releases kept no record, but wrote the same file into the data directory.
+    let comparable = |path: &Path| {
+        let mut settings = edits::settings_of(path).ok()??;
+        let is_dynamic = settings.get("reconfigEnabled").is_some_and(|it| it == "true");
+        settings.retain(|key, _| !(is_dynamic && edits::is_about_members(key)));
+        Some(settings)
+    };
+    let original = data_dir_of(path).and_then(|dir| comparable(&dir.join("conf/zoo.cfg")));
+    !edits::record_of(path).exists() && original != comparable(path)
 }
 
 pub(super) fn data_dir_of(file: &Path) -> Option<PathBuf> {
@@ -41,36 +51,29 @@ pub(super) fn write_jaas(data_dir: &Path, text: &str) -> Result<String, Error> {
     Ok(format!("-Djava.security.auth.login.config={}", path.display()))
 }
 
-pub(super) fn write_config(
-    data_dir: &Path,
-    conf_dir: &Path,
-    mut entries: Entries,
-    id: i64,
-    warnings: &mut Vec<String>,
-) -> Result<PathBuf, Error> {
-    let path = data_dir.join("conf/zoo.cfg");
-    if entries.is_true("reconfigEnabled") && entries.get("dynamicConfigFile").is_none() {
-        keep_dynamic_list(&path, &mut entries, id, warnings)?;
-    }
+/// Writes `entries`, which have the `edits` applied, and the record of what they are without.
+pub(super) fn write_config(path: &Path, entries: &Entries, edits: &Edits) -> Result<(), Error> {
     let escape = |text: &str| {
         escape_non_ascii(&text.replace('\\', "\\\\").replace('\n', "\\n").replace('\r', "\\r"))
     };
-    let lines =
-        entries.list.iter().map(|(key, value)| format!("{}={}\n", escape(key), escape(value)));
-    let text: String = [HEADER.to_owned()].into_iter().chain(lines).collect();
-    write(&path, &text, false)?;
-    // Health checks run `zkServer.sh status`, which looks there. It may be read-only.
-    if conf_dir.is_dir()
-        && !same_file::is_same_file(conf_dir, data_dir.join("conf")).unwrap_or(true)
-    {
-        let _ = fs::write(conf_dir.join("zoo.cfg"), text);
-    }
-    Ok(path)
+    let lines = |entries: &Entries| -> String {
+        entries
+            .list
+            .iter()
+            .map(|(key, value)| format!("{}={}\n", escape(key), escape(value)))
+            .collect()
+    };
+    let mut generated = Entries { list: entries.list.clone(), ..Entries::default() };
+    edits.undo(&mut generated);
+    let comments: String = edits.comments.iter().map(|line| format!("{line}\n")).collect();
+    let text = format!("{GENERATED} at each start. Edits are kept.\n{comments}{}", lines(entries));
+    write(path, &text, false)?;
+    write(&edits::record_of(path), &lines(&generated), false)
 }
 
 /// The list that reconfigurations have left wins, unless this server is not in it: then it needs
 /// the variables to find the ensemble and join again.
-fn keep_dynamic_list(
+pub(super) fn keep_dynamic_list(
     path: &Path,
     entries: &mut Entries,
     id: i64,

@@ -1,9 +1,9 @@
 //! The three images, as far as their defaults differ.
 
-use std::fs;
 use std::path::{Path, PathBuf};
 
 use super::Variables;
+use super::volumes::{Volumes, has_data};
 
 /// The image that a container was set up for.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
@@ -15,19 +15,10 @@ pub(super) enum Image {
 
 const ALL: [Image; 3] = [Image::Official, Image::Bitnami, Image::Confluent];
 
-/// The mount point in a line of `mountinfo`, unless it is one of the anonymous volumes that the
-/// engine creates for our own image.
-fn chosen_mount_point(line: &str) -> Option<&str> {
-    let mut fields = line.split(' ').skip(3);
-    let volume = fields.next()?.strip_suffix("/_data").and_then(|path| path.rsplit('/').next());
-    let is_random = |name: &str| name.len() == 64 && name.bytes().all(|it| it.is_ascii_hexdigit());
-    fields.next().filter(|_| !volume.is_some_and(is_random))
-}
-
 impl Image {
     /// Data and volumes count before variables: compose files often mix the variables of several
     /// images, and a wrong guess would start with an empty tree.
-    pub(super) fn detect(variables: &Variables, root: &Path) -> Self {
+    pub(super) fn detect(variables: &Variables, volumes: &Volumes, root: &Path) -> Self {
         let named = Image::of_variables(variables);
         if variables.has("ZOO_DATA_DIR") {
             return named;
@@ -41,18 +32,15 @@ impl Image {
         } else {
             named
         };
-        let mounts = fs::read_to_string(root.join("proc/self/mountinfo")).unwrap_or_default();
         let is_mounted = |image: &Image| {
-            let points = mounts.lines().filter_map(chosen_mount_point);
-            let dir = image.data_dir(Path::new("/"));
-            points.filter(|point| point.starts_with(image.volume())).any(|it| dir.starts_with(it))
+            volumes.is_chosen_for(&root.join(image.volume()), &image.data_dir(root))
         };
         let candidates = || [named].into_iter().chain(ALL);
-        let with_data = candidates().find(|image| image.has_data(root));
+        let with_data = candidates().find(|image| has_data(&image.data_dir(root)));
         with_data.or_else(|| candidates().find(is_mounted)).unwrap_or(named)
     }
 
-    fn of_variables(variables: &Variables) -> Self {
+    pub(super) fn of_variables(variables: &Variables) -> Self {
         let has = |names: &[&str]| names.iter().any(|name| variables.has(name));
         let servers = variables.peek("ZOO_SERVERS");
         let bitnami = [
@@ -75,14 +63,10 @@ impl Image {
 
     fn volume(self) -> &'static str {
         match self {
-            Image::Official => "/data",
-            Image::Bitnami => "/bitnami",
-            Image::Confluent => "/var/lib/zookeeper",
+            Image::Official => "data",
+            Image::Bitnami => "bitnami",
+            Image::Confluent => "var/lib/zookeeper",
         }
-    }
-
-    pub(super) fn has_data(self, root: &Path) -> bool {
-        self.data_dir(root).join("version-2").is_dir()
     }
 
     pub(super) fn data_dir(self, root: &Path) -> PathBuf {

@@ -150,6 +150,17 @@ pub(super) fn check_variables(entries: &Entries) -> Result<(), Error> {
     Ok(())
 }
 
+/// Stops the start if an edit has removed a line that a variable closes something with.
+pub(super) fn check_present(entries: &Entries) -> Result<(), Error> {
+    let is_removed = |it: &&Restriction| {
+        it.variable != "ZOO_SUPER_PASSWORD"
+            && entries.get(it.key).is_none()
+            && !it.is_default_enough()
+    };
+    let removed = entries.restrictions.iter().find(is_removed);
+    removed.map_or(Ok(()), |it| Err(it.refuse("that line was removed from zoo.cfg")))
+}
+
 /// The options that add the restrictions to a mounted file. They cannot override its lines.
 pub(super) fn options_for(file: &Path, entries: &Entries) -> Result<Vec<String>, Error> {
     let mut options = Vec::new();

@@ -166,10 +166,36 @@ fn is_protective(variables: &Variables, name: &str) -> bool {
         && variables.peek(name).and_then(parse_flag) != Some(false)
 }
 
-pub(super) fn refuse_if_protective(variables: &Variables, name: &str) -> Result<(), Error> {
+/// Whether the kind of protection that a name speaks of is in force anyway.
+fn is_in_force(name: &str, entries: &Entries) -> bool {
+    let has = |words: &[&str]| name.split('_').any(|word| words.contains(&word));
+    let (is_tls, is_quorum) = (has(&["SSL", "TLS", "SECURE"]), has(&["QUORUM"]));
+    // These may ask for more than what is in force.
+    let is_stricter = name.contains("AUTH") && is_tls
+        || ["VERIF", "CRL", "OCSP", "ONLY", "ADMIN", "PROTOCOL", "CIPHER"]
+            .iter()
+            .any(|it| name.contains(it));
+    !is_stricter
+        && match (is_tls, is_quorum) {
+            (true, true) => entries.is_true("sslQuorum"),
+            (true, false) => entries.get("secureClientPort").is_some(),
+            (false, true) => entries.is_true("quorum.auth.serverRequireSasl"),
+            (false, false) => entries.is_true(REQUIRE_SASL),
+        }
+}
+
+pub(super) fn refuse_if_protective(
+    variables: &Variables,
+    entries: &Entries,
+    name: &str,
+) -> Result<(), Error> {
     let reason = "it is unknown and seems to ask for authentication or TLS, so it is not ignored. \
                   Correct its name, or remove it";
-    if is_protective(variables, name) { Err(invalid(name, reason)) } else { Ok(()) }
+    if is_protective(variables, name) && !is_in_force(name, entries) {
+        Err(invalid(name, reason))
+    } else {
+        Ok(())
+    }
 }
 
 /// A mounted file wins over the variables, which must not turn protection off unnoticed.

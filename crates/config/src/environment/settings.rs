@@ -7,7 +7,7 @@ use super::restrictions::{Restriction, refuse_if_mistyped};
 use super::variables::unquote;
 use super::{Variables, invalid, shown};
 use crate::static_file::is_member_key;
-use crate::{Error, keys, secrets};
+use crate::{Error, SystemProperties, keys, secrets};
 
 const NUMBERS: [(&str, &str); 15] = [
     ("ZOO_TICK_TIME", "tickTime"),
@@ -65,7 +65,7 @@ impl Entries {
         entries.set("dataDir", image.data_dir(root).display());
         image.data_log_dir(root).iter().for_each(|dir| entries.set("dataLogDir", dir.display()));
         image.defaults().iter().for_each(|(key, value)| entries.set(key, value));
-        entries.read_confluent(variables, image.has_data(root))?;
+        entries.read_confluent(variables)?;
         for (name, key) in NUMBERS {
             let Some(value) = variables.get(name)? else { continue };
             let is_interval = crate::parse_purge_interval(&value).is_some();
@@ -105,17 +105,15 @@ impl Entries {
         Ok(entries)
     }
 
-    /// Confluent's names are the keys in capitals. Its image has fixed directories, so they win
-    /// once they have data.
-    fn read_confluent(&mut self, variables: &Variables, has_data: bool) -> Result<(), Error> {
+    /// Confluent's names are the keys in capitals.
+    fn read_confluent(&mut self, variables: &Variables) -> Result<(), Error> {
         for name in variables.names() {
             let key_of = |name: &str| name.strip_prefix("ZOOKEEPER_").and_then(find_key);
             let stem = name.strip_suffix("_FILE").filter(|_| key_of(name).is_none());
             let name = stem.unwrap_or(name);
             let Some(key) = key_of(name) else { continue };
-            let is_dir = matches!(key.as_str(), "dataDir" | "dataLogDir");
             // Installations export these for their scripts.
-            if matches!(name, "ZOOKEEPER_VERSION" | "ZOOKEEPER_LOG_DIR") || is_dir && has_data {
+            if matches!(name, "ZOOKEEPER_VERSION" | "ZOOKEEPER_LOG_DIR") {
                 continue;
             }
             variables
@@ -159,6 +157,14 @@ impl Entries {
         Ok(())
     }
 
+    pub(super) fn set_or_remove(&mut self, key: &str, value: Option<&str>) {
+        match value {
+            Some(value) if self.get(key) == Some(value) => {}
+            Some(value) => self.set(key, value),
+            None => self.list.retain(|(known, _)| known != key),
+        }
+    }
+
     pub(super) fn set_default(&mut self, key: &str, value: impl std::fmt::Display) {
         if self.get(key).is_none() {
             self.set(key, value);
@@ -168,6 +174,13 @@ impl Entries {
     /// The log level applies to a mounted file too.
     pub(super) fn take_log_level(&mut self) -> Vec<String> {
         self.take_as_options(|key| key == LOG_LEVEL)
+    }
+
+    /// Settings such as `jute.maxbuffer`, which no file can hold. A `-D` flag wins over them.
+    pub(super) fn take_bare_properties(&mut self, flags: &SystemProperties) -> Vec<String> {
+        let taken = self.list.extract_if(.., |(key, _)| is_bare_property(key));
+        let new = taken.filter(|(key, _)| flags.value(key).is_none());
+        new.map(|(key, value)| format!("-D{key}={value}")).collect()
     }
 
     /// Passwords stay out of the file, and so out of backups of the volume. That includes those of
@@ -211,9 +224,17 @@ pub(super) fn pairs(variables: &Variables, name: &str) -> Result<Vec<(String, St
     Ok(pairs)
 }
 
+fn is_bare_property(key: &str) -> bool {
+    !key.starts_with("zookeeper.")
+        && keys::by_key(key).is_none()
+        && keys::by_property(key).is_some()
+}
+
 /// The key that is spelled like `name`, apart from case and punctuation.
 fn find_key(name: &str) -> Option<String> {
-    if let Some(provider) = name.strip_prefix("AUTH_PROVIDER_") {
+    if let Some(provider) =
+        name.strip_prefix("AUTH_PROVIDER_").or(name.strip_prefix("AUTHPROVIDER_"))
+    {
         return Some(format!("authProvider.{}", provider.to_ascii_lowercase()));
     }
     let letters = |text: &str| -> String {
@@ -221,8 +242,10 @@ fn find_key(name: &str) -> Option<String> {
     };
     // Confluent's spelling of OCSP.
     let wanted = letters(name).replace("ocps", "ocsp");
-    if wanted == "jutemaxbuffer" {
-        return Some("jute.maxbuffer".to_owned());
-    }
-    keys::all().filter_map(|spec| spec.key).find(|key| letters(key) == wanted).map(str::to_owned)
+    let bare = keys::all().filter_map(|spec| spec.property).filter(|name| is_bare_property(name));
+    keys::all()
+        .filter_map(|spec| spec.key)
+        .chain(bare)
+        .find(|key| letters(key) == wanted)
+        .map(str::to_owned)
 }

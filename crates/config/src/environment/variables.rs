@@ -9,10 +9,13 @@ use super::{invalid, shown};
 use crate::{Error, secrets, text};
 
 /// Variables of the scripts, and of images for things that a native program does not have.
-const WITHOUT_SETTING: [&str; 24] = [
+const WITHOUT_SETTING: &[&str] = &[
+    "ZOOKEEPER_CLIENT_CNXN_SOCKET",
     "ZOOKEEPER_HOME",
+    "ZOOKEEPER_JAAS_LOGIN_RENEW",
     "ZOOKEEPER_LOG4J_LOGGERS",
     "ZOOKEEPER_PREFIX",
+    "ZOOKEEPER_SERVER_CNXN_SOCKET",
     "ZOOKEEPER_TOOLS_LOG4J_LOGLEVEL",
     "ZOOKEEPER_VERSION",
     "ZOO_BASE_DIR",
@@ -20,6 +23,7 @@ const WITHOUT_SETTING: [&str; 24] = [
     "ZOO_CLIENT_PASSWORD",
     "ZOO_CLIENT_PASSWORD_FILE",
     "ZOO_CLIENT_USER",
+    "ZOO_CLIENT_USER_FILE",
     "ZOO_DAEMON_GROUP",
     "ZOO_DAEMON_USER",
     "ZOO_DATADIR",
@@ -80,6 +84,30 @@ impl Variables {
                 && !WITHOUT_SETTING.contains(&name.as_str())
         };
         self.values.keys().filter(is_unread).map(|name| name.escape_debug().to_string()).collect()
+    }
+
+    /// The SASL user and password for the shell of a container with Bitnami's variables.
+    ///
+    /// # Errors
+    /// When a file that holds one of them cannot be read.
+    pub fn client_login(&self) -> Result<Option<(String, String)>, Error> {
+        if !self.has("ZOO_CLIENT_USER") || self.flag("ZOO_ENABLE_AUTH")? != Some(true) {
+            return Ok(None);
+        }
+        Ok(self.get("ZOO_CLIENT_USER")?.zip(self.get("ZOO_CLIENT_PASSWORD")?))
+    }
+
+    /// Whether one that was asked for could be a line of `zoo.cfg`.
+    pub(super) fn has_settings(&self) -> bool {
+        let is_other = |name: &str| {
+            name.ends_with("_ID")
+                || name.ends_with("_DIR")
+                || name.contains("LEVEL")
+                || name.contains("SUPER")
+        };
+        self.read.borrow().iter().any(|name| {
+            name.starts_with("ZOO") && !is_other(name) && self.values.contains_key(name)
+        })
     }
 
     pub(super) fn has(&self, name: &str) -> bool {

@@ -4,7 +4,7 @@ use testkit::poll::wait_until_async;
 
 use crate::Fixture;
 
-const CHANGES: [&str; 8] = [
+const CHANGES: [&str; 9] = [
     "POST /api/node?path=/a",
     "PUT /api/node?path=/",
     "PUT /api/acl?path=/",
@@ -13,6 +13,7 @@ const CHANGES: [&str; 8] = [
     "POST /api/undelete?path=/a",
     "PUT /api/limits",
     "POST /api/transfer-leader",
+    "POST /api/close-session?session=0x1",
 ];
 
 #[tokio::test]

@@ -170,9 +170,11 @@ pub(super) fn alone(evidence: &Evidence) -> Vec<Problem> {
         let id = config.my_id().filter(|id| !id.is_empty());
         // Many container images give a standalone server the id 1.
         let is_first = id.as_ref().is_none_or(|id| id == "1");
+        let is_generated = config.text.starts_with(config::environment::GENERATED);
         let weight = if is_first { Severity::Hint } else { Severity::Risk };
         let what = match (listed, id) {
             _ if config.is_member() => continue,
+            _ if is_first && is_generated => continue,
             (0, Some(id)) => format!(
                 "myid is {id}, but the file has no server.N lines, so the server runs standalone"
             ),
@@ -180,7 +182,7 @@ pub(super) fn alone(evidence: &Evidence) -> Vec<Problem> {
             _ => "the file has only one server.N line, so the server runs standalone".to_owned(),
         };
         let found_here = Problem::new(weight, config.path.display(), what, show_file(&config.path));
-        found.push(found_here.fix(ADD_LINES));
+        found.push(found_here.fix(if is_generated { "Set ZOO_SERVERS." } else { ADD_LINES }));
     }
     let alone = evidence.servers.iter().filter(|server| server.mode() == Some("standalone"));
     let alone: Vec<_> = alone.collect();

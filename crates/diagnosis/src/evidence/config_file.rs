@@ -43,9 +43,8 @@ pub struct ConfigFile {
 
 impl ConfigFile {
     /// Reads a file and looks for its installation and its server.
-    pub(crate) fn find(path: &Path) -> io::Result<Self> {
-        let (properties, process) = (SystemProperties::from_process([]), ServerProcess::find(path));
-        Self::read(path, &properties, &Installation::find(Some(path)), process)
+    pub(crate) fn find(path: &Path, properties: &SystemProperties) -> io::Result<Self> {
+        Self::read(path, properties, &Installation::find(Some(path)), ServerProcess::find(path))
     }
 
     pub(super) fn read(

@@ -24,6 +24,8 @@ pub struct Contents {
     pub nodes: usize,
     /// Bytes of their paths and data.
     pub data_bytes: u64,
+    /// What the tree takes in a server.
+    pub memory_bytes: usize,
     /// Ephemeral nodes of sessions that do not exist.
     pub orphans: Vec<String>,
     /// Quotas whose recorded usage is wrong.
@@ -51,6 +53,7 @@ impl Contents {
             digest: tree.digest(),
             nodes: tree.node_count(),
             data_bytes: u64::try_from(tree.approximate_data_size()).unwrap_or(0),
+            memory_bytes: tree.memory_max_bytes(),
             quota_drifts,
             digest_mismatch: tree.first_digest_mismatch(),
             acls_lost: tree.acls_lost(),

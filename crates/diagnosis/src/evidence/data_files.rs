@@ -85,7 +85,12 @@ pub struct PidFile {
 
 impl DataFiles {
     /// Inspects the directories. The only write is an fsync probe that leaves no file behind.
-    pub(super) fn read(dirs: DataDirs, available_bytes: Option<u64>, until: Instant) -> Self {
+    pub(super) fn read(
+        dirs: DataDirs,
+        available_bytes: Option<u64>,
+        may_write: bool,
+        until: Instant,
+    ) -> Self {
         let dirs = dirs.deduplicated(&OsVfs);
         let limits = Limits::new(READ_MAX_BYTES);
         let snapshots = storage::snapshots(&OsVfs, &dirs.snap_dir()).unwrap_or_default();
@@ -95,7 +100,7 @@ impl DataFiles {
         if dirs.data_log_dir != dirs.data_dir {
             list(&dirs.data_log_dir, FOLDERS_MAX, &mut files);
         }
-        let disk = Disk::measure(&dirs.data_log_dir, until);
+        let disk = Disk::measure(&dirs.data_log_dir, may_write, until);
         let is_new = !dirs.snap_dir().exists() && !dirs.log_dir().exists();
         let history = match reason_not_to_replay(&snapshots, &files, available_bytes) {
             _ if is_new => History::None,

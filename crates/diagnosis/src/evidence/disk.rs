@@ -32,9 +32,13 @@ pub struct SyncTimes {
 
 impl Disk {
     /// Reads the free space and measures fsync with a temporary file.
-    pub(super) fn measure(dir: &Path, until: Instant) -> Self {
+    pub(super) fn measure(dir: &Path, may_write: bool, until: Instant) -> Self {
         let FreeSpace { free_bytes, free_files } = system::free_space(dir);
-        Disk { free_bytes, free_files, sync: measure_sync(dir, until).ok() }
+        Disk {
+            free_bytes,
+            free_files,
+            sync: may_write.then(|| measure_sync(dir, until).ok()).flatten(),
+        }
     }
 }
 

@@ -30,7 +30,7 @@ use std::path::PathBuf;
 use std::sync::Arc;
 use std::time::{Duration, Instant};
 
-use config::{Member, Membership, PeerAddress, ServerId};
+use config::{Member, Membership, PeerAddress, ServerId, SystemProperties};
 use net::is_wildcard;
 use storage::DataDirs;
 use tls::rustls::ClientConfig;
@@ -121,6 +121,8 @@ pub struct Evidence {
     pub tls: Option<Arc<ClientConfig>>,
     /// Whether the short diagnosis has looked at the other members.
     pub(crate) has_probed_network: bool,
+    /// Whether the fsync probe is left out, which writes a temporary file.
+    pub(crate) is_read_only: bool,
 }
 
 /// A local port that a configuration listens on.
@@ -170,12 +172,34 @@ impl Evidence {
 
     /// The same, with the caller's own keys for the TLS ports.
     pub fn gather_with(request: &Request, tls: Option<Arc<ClientConfig>>) -> io::Result<Self> {
+        let evidence = Evidence { tls, ..Evidence::default() };
+        evidence.gather_all(request, request, &SystemProperties::from_process([]))
+    }
+
+    /// For a server with these flags, without any write. A probe of the network gets `probe_timeout`, however long the
+    /// data may take.
+    pub fn gather_as(
+        request: &Request,
+        properties: &SystemProperties,
+        probe_timeout: Duration,
+    ) -> io::Result<Self> {
+        let probes = Request { time: probe_timeout * TIMEOUT_DIVISOR, ..request.clone() };
+        Evidence { is_read_only: true, ..Evidence::default() }
+            .gather_all(request, &probes, properties)
+    }
+
+    fn gather_all(
+        self,
+        request: &Request,
+        probes: &Request,
+        properties: &SystemProperties,
+    ) -> io::Result<Self> {
         let (machine, system) = (system::machine(&request.system), request.system.clone());
-        let mut evidence = Evidence { machine, system, tls, ..Evidence::default() };
+        let mut evidence = Evidence { machine, system, ..self };
         for target in &request.targets {
             if let Target::Config(path) = target {
                 let named = |error| io::Error::other(format!("{}: {error}", path.display()));
-                evidence.configs.push(ConfigFile::find(path).map_err(named)?);
+                evidence.configs.push(ConfigFile::find(path, properties).map_err(named)?);
             }
         }
         let first = evidence.configs.first().map(|config| config.path.as_path());
@@ -184,24 +208,24 @@ impl Evidence {
         let start = Instant::now();
         let (soon, end) = (start + request.time * 2 / 3, start + request.time);
         // Which ports are asked depends on which hosts are this machine.
-        evidence.run_jobs(evidence.host_jobs(), start + request.time / 3);
+        evidence.run_jobs(evidence.host_jobs(), start + probes.time / 3);
         let mut jobs = evidence.data_jobs(request, start + request.time / 2);
-        jobs.extend(evidence.own_port_jobs(request.timeout()));
-        jobs.extend(evidence.server_jobs(request));
+        jobs.extend(evidence.own_port_jobs(probes.timeout()));
+        jobs.extend(evidence.server_jobs(probes));
         let had_list = evidence.list().is_some();
         if had_list {
-            jobs.extend(evidence.member_jobs(request));
+            jobs.extend(evidence.member_jobs(probes));
         }
         // A second round needs time left, or its servers would be reported as unresponsive.
         evidence.run_jobs(jobs, if had_list { end } else { soon });
         if !had_list && evidence.list().is_some() {
             // The servers have reported the other members.
-            let mut jobs = evidence.member_jobs(request);
+            let mut jobs = evidence.member_jobs(probes);
             jobs.extend(evidence.host_jobs());
             evidence.run_jobs(jobs, end);
         }
         evidence.stale_lists = evidence.configs.iter().flat_map(revocation_lists::stale).collect();
-        evidence.examine_certificates(request, end);
+        evidence.examine_certificates(probes, end);
         Ok(evidence)
     }
 
@@ -313,7 +337,8 @@ impl Evidence {
         let available_bytes = self.machine.available_bytes.map(|available| available / share);
         let job = |dirs: DataDirs| {
             let name = format!("the files in {}", dirs.data_dir.display());
-            let read = move || DataFiles::read(dirs, available_bytes, until);
+            let may_write = !self.is_read_only;
+            let read = move || DataFiles::read(dirs, available_bytes, may_write, until);
             Job::new(name, move || Fact::Data(Box::new(read())))
         };
         all.into_iter().map(job).collect()

@@ -41,7 +41,10 @@ impl Vfs for OverlayVfs {
         if self.removed().contains(path) {
             return Err(ErrorKind::NotFound.into());
         }
-        Ok(Box::new(DiscardWrites(OsVfs.open(path, OpenMode::Read)?)))
+        let file = OsVfs.open(path, OpenMode::Read)?;
+        let is_log = path.file_name().is_some_and(|it| it.to_string_lossy().starts_with("log."));
+        let end = if is_log { end_of_data(&*file)? } else { u64::MAX };
+        Ok(Box::new(DiscardWrites { file, end }))
     }
 
     fn list(&self, dir: &Path) -> io::Result<Vec<Entry>> {
@@ -108,17 +111,40 @@ impl Vfs for OverlayVfs {
 }
 
 /// A read-only file that discards writes.
-struct DiscardWrites(Box<dyn VfsFile>);
+struct DiscardWrites {
+    file: Box<dyn VfsFile>,
+    /// Later bytes read as zeros. A live server fills its log in place, and records behind the zeros
+    /// of an earlier read would look like damage.
+    end: u64,
+}
+
+/// The offset after the last byte that is not zero.
+fn end_of_data(file: &dyn VfsFile) -> io::Result<u64> {
+    let mut block = vec![0; 64 << 10];
+    for mut range in file.data_ranges(0)?.into_iter().rev() {
+        while !range.is_empty() {
+            let start = range.end.saturating_sub(block.len() as u64).max(range.start);
+            let len = file.read_at(&mut block[..(range.end - start) as usize], start)?;
+            if let Some(last) = block[..len].iter().rposition(|byte| *byte != 0) {
+                return Ok(start + last as u64 + 1);
+            }
+            range.end = start;
+        }
+    }
+    Ok(0)
+}
 
 impl fmt::Debug for DiscardWrites {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        self.0.fmt(f)
+        self.file.fmt(f)
     }
 }
 
 impl VfsFile for DiscardWrites {
     fn read_at(&self, buf: &mut [u8], offset: u64) -> io::Result<usize> {
-        self.0.read_at(buf, offset)
+        let len = self.file.read_at(buf, offset)?;
+        buf[self.end.saturating_sub(offset).min(len as u64) as usize..len].fill(0);
+        Ok(len)
     }
 
     fn write_all_at(&mut self, _bytes: &[u8], _offset: u64) -> io::Result<()> {
@@ -138,14 +164,31 @@ impl VfsFile for DiscardWrites {
     }
 
     fn len(&self) -> io::Result<u64> {
-        self.0.len()
+        self.file.len()
     }
 
     fn data_ranges(&self, offset: u64) -> io::Result<Vec<Range<u64>>> {
-        self.0.data_ranges(offset)
+        self.file.data_ranges(offset)
     }
 
     fn uncache(&self, part: Range<u64>) {
-        self.0.uncache(part);
+        self.file.uncache(part);
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn a_log_is_read_as_it_was_when_it_was_opened() {
+        let dir = tempfile::tempdir().unwrap();
+        let path = dir.path().join("log.1");
+        std::fs::write(&path, [&b"a\0b"[..], &[0; 200_000]].concat()).unwrap();
+        let file = OverlayVfs::default().open(&path, OpenMode::Read).unwrap();
+        std::fs::write(&path, b"a\0bcd").unwrap();
+        let mut bytes = [9; 5];
+        assert_eq!(file.read_at(&mut bytes, 0).unwrap(), 5);
+        assert_eq!(&bytes, b"a\0b\0\0");
     }
 }

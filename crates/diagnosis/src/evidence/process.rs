@@ -1,7 +1,7 @@
 use std::path::{Path, PathBuf};
 use std::{env, fmt, fs};
 
-use crate::system::{is_same_file, path_in_process, server_processes, working_dir};
+use crate::system::{is_same_file, path_in_process, server_processes, user_of, working_dir};
 
 /// The running server of a configuration.
 #[derive(Debug, Clone, PartialEq, Eq)]
@@ -26,7 +26,15 @@ impl ServerProcess {
             is_same_file(&its_config, config)
                 || own_data.as_ref().zip(its_data()).is_some_and(|(a, b)| is_same_file(a, &b))
         };
-        let (pid, _) = server_processes().into_iter().find(is_it)?;
+        let servers = server_processes();
+        // One that is configured by variables names no file, but has its data open.
+        let by_files = || {
+            let is_unnamed = |argument: &str| argument.starts_with('-');
+            servers.iter().find(|(_, argument)| is_unnamed(argument))?;
+            let user = user_of(own_data.as_ref()?)?;
+            servers.iter().find(|(pid, argument)| *pid == user.pid && is_unnamed(argument))
+        };
+        let &(pid, _) = servers.iter().find(|server| is_it(server)).or_else(by_files)?;
         Some(ServerProcess { pid, cwd: working_dir(pid) })
     }
 }

@@ -5,5 +5,6 @@
 mod platform;
 
 pub(crate) use platform::{
-    PerfData, StopSignals, exit_with_parent, is_running, load, make_stoppable, request_stop,
+    PerfData, StopSignals, exit_with_parent, is_running, load, make_stoppable, migrate,
+    request_stop,
 };

@@ -8,6 +8,7 @@ use tokio::signal::unix::{Signal, SignalKind, signal};
 use tracing::info;
 
 pub(crate) use ::bench as load;
+pub(crate) use ::migrate;
 pub(crate) use perf_data::PerfData;
 
 /// The signals that stop this process.

@@ -99,3 +99,20 @@ pub(crate) mod load {
         }
     }
 }
+
+pub(crate) mod migrate {
+    /// Replace this host's Apache ZooKeeper server: on Linux only
+    #[derive(Debug, clap::Args)]
+    #[command(disable_help_flag = true)]
+    pub(crate) struct Command {
+        #[arg(allow_hyphen_values = true, trailing_var_arg = true, hide = true)]
+        _words: Vec<String>,
+    }
+
+    impl Command {
+        pub(crate) fn run(self) -> std::process::ExitCode {
+            eprintln!("oxkeeper migrate: it runs on Linux only; see docs/migrate.md for the steps");
+            std::process::ExitCode::FAILURE
+        }
+    }
+}

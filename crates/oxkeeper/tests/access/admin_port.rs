@@ -27,7 +27,8 @@ const ADMINISTRATORS: &str = "GET /load, GET /top_paths, GET /api/client, GET /a
     GET /api/doctor, PUT /log_level, POST /members/reconfig, POST /members/transfer-leader, \
     POST /api/transfer-leader, PUT /api/limits, POST /commands/shed_connections, \
     GET /backup/status, GET /backup/snapshot, GET /backup/log, GET /commands/snapshot, \
-    POST /backup/report, POST /commands/restore, POST /api/undelete";
+    POST /backup/report, POST /commands/restore, POST /api/undelete, GET /sessions, \
+    GET /api/sessions, POST /sessions/close, POST /api/close-session";
 
 #[derive(Clone, Copy)]
 enum Audience {

@@ -14,6 +14,7 @@ const OFFLINE: [&str; 6] =
 const SAMPLES: &[(&str, &str)] = &[
     (" 0x1a:2", " $(created /app)"),
     (" 0x100000a2f", " $(created /app)"),
+    (" 0x1000a3f20001", " $(session)"),
     (" /backup/zk", " $PWD/backup/zk"),
     (" s3://bucket/zk", " $PWD/backup/bucket"),
     (" /var/lib/", " $PWD/lib/"),
@@ -60,6 +61,12 @@ const BEFORE: &[(&str, &str)] = &[
         "--owner",
         "oxkeeper create -p /locks/a; coproc oxkeeper cli; echo create -e /locks/a/lock-0001 >&${COPROC[1]}
         timeout 100 sh -c 'until oxkeeper stat /locks/a/lock-0001; do sleep 0.1; done'",
+    ),
+    (
+        "session close",
+        "coproc oxkeeper cli; echo create -e /held >&${COPROC[1]}
+        timeout 100 sh -c 'until oxkeeper stat /held; do sleep 0.1; done'
+        session() { oxkeeper stat /held | sed -n 's/^ephemeral.*: //Ip'; }",
     ),
     ("undelete", "oxkeeper rm -r /app"),
     ("undelete --admin zk1:8080 /app", "ANSWER=y"),
@@ -184,7 +191,8 @@ fn examples(is_offline: bool) -> Vec<Example> {
     let mut examples = Vec::new();
     collect(&[], &mut examples);
     assert!(examples.len() > 100, "{}", examples.len());
-    examples.retain(|example| example.is_offline() == is_offline);
+    // Those of `migrate` need Java; see interop/migrate/host.py.
+    examples.retain(|example| example.is_offline() == is_offline && example.verb() != "migrate");
     examples
 }
 

@@ -5,7 +5,7 @@ use std::net::TcpStream;
 use std::path::{Path, PathBuf};
 use std::sync::atomic::{AtomicI64, Ordering::Relaxed};
 use std::sync::{Arc, MutexGuard, OnceLock, RwLockReadGuard, mpsc};
-use std::time::Duration;
+use std::time::{Duration, Instant};
 
 use config::Config;
 use peer::auth::Rules;
@@ -35,6 +35,7 @@ use crate::status::{State, Status};
 
 /// How long another thread may take to answer a query.
 const QUERY_TIMEOUT: Duration = Duration::from_secs(5);
+const POLL_INTERVAL: Duration = Duration::from_millis(2);
 /// Lets a waiting thread take the lock between two steps of a listing.
 const STEP_PAUSE: Duration = Duration::from_micros(100);
 /// Java's `ZooTrace` starts with client requests, server packets, sessions and warnings.
@@ -254,6 +255,22 @@ impl ServerHandle {
         // The caller may have timed out.
         self.core.inspect(move |peer| drop(reply.send(query(peer))));
         result.recv_timeout(QUERY_TIMEOUT).ok()
+    }
+
+    /// Asks the core until it has an answer.
+    pub(super) fn poll_core<T: Send + 'static>(
+        &self,
+        timeout: Duration,
+        query: impl Fn(&Peer) -> Option<T> + Copy + Send + 'static,
+    ) -> Option<T> {
+        let deadline = Instant::now() + timeout;
+        loop {
+            let found = self.query_core(query).flatten();
+            if found.is_some() || Instant::now() >= deadline {
+                return found;
+            }
+            std::thread::sleep(POLL_INTERVAL);
+        }
     }
 
     /// For the secure client ports of the other members.

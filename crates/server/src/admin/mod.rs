@@ -15,6 +15,8 @@
 //! | `/changes` | [`changes`]: the change feed |
 //! | `/log_level` | [`diagnostics::log_level`]: GET, or PUT to change it |
 //! | `/members/...` | [`members`]: the server list, leader transfer, reconfiguration |
+//! | `/sessions/...` | [`sessions`]: lists sessions, and closes one |
+//! | any, on the port of `-javaagent` | [`jmx`]: the page of the JMX exporter |
 //! | `/backup/...` | [`backup`]: snapshots and transactions for `oxkeeper backup` and `undelete` |
 //! | `/`, `/console/`, `/api/...` | [`console`]: the web console and its API |
 
@@ -28,9 +30,11 @@ mod diagnostics;
 mod four_letter;
 mod handle;
 mod http;
+mod jmx;
 mod members;
 mod metrics;
 mod router;
+mod sessions;
 mod version;
 
 pub use authorization::access::{Access, MemberPort};

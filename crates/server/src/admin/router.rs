@@ -2,17 +2,20 @@
 
 use std::sync::Arc;
 
-use axum::Router;
+use axum::extract::State;
 use axum::middleware::from_fn_with_state;
+use axum::{Extension, Router};
 use config::Config;
 
+use super::authorization::access::Access;
 use super::authorization::gate::{self, Gate};
 use super::authorization::routes::Requirement::{self, Authenticated, Client, Public};
 use super::authorization::routes::{Declaration, Routes};
 use super::commands::dispatch;
 use super::context::Admin;
 use super::diagnostics::{health, load, log_level, ports, top_paths};
-use super::{backup, changes, commands, console, members, metrics};
+use super::jmx::Exporter;
+use super::{backup, changes, commands, console, members, metrics, sessions};
 use crate::access::Capability::{Observe, Operate};
 
 /// All routes and commands of an admin port with this configuration, with `api` among them.
@@ -45,6 +48,8 @@ fn routes(config: &Config, api: Routes) -> Routes<Arc<Admin>> {
             members::changes::transfer_leader,
         )
         .route(&format!("GET {}", tenancy::query::ROUTE), observe("load"), load::get)
+        .route("GET /sessions", sessions::LIST, sessions::list)
+        .route("POST /sessions/close", sessions::CLOSE, sessions::close)
         .route("GET /top_paths", observe("topPaths"), top_paths::top)
         .route("GET /changes", Client, changes::get)
         .merge(metrics_routes())
@@ -68,6 +73,18 @@ pub(super) fn router(admin: Arc<Admin>, api: Routes) -> Router {
 /// The router of the Prometheus provider's own port.
 pub(super) fn metrics_router(admin: Arc<Admin>) -> Router {
     guarded(&admin, metrics_routes()).with_state(admin)
+}
+
+/// The router of the JMX exporter's port. The agent answers at every path.
+pub(super) fn jmx_router(admin: Arc<Admin>, exporter: Arc<Exporter>) -> Router {
+    let page = move |State(admin): State<Arc<Admin>>, Extension(access): Extension<Access>| async move {
+        exporter.answer(&admin, &access).await
+    };
+    let routes = Routes::default()
+        .route("GET /-/healthy", Public, async || "Exporter is Healthy.")
+        .route("GET /", Public, page.clone())
+        .route("GET /{*path}", Public, page);
+    guarded(&admin, routes).with_state(admin)
 }
 
 fn guarded(admin: &Arc<Admin>, routes: Routes<Arc<Admin>>) -> Router<Arc<Admin>> {

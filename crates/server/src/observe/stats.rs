@@ -12,6 +12,8 @@ pub(crate) struct ServerStats {
     pub(crate) response_sizes: BufferStats,
     /// Log syncs that exceeded `fsync.warningthresholdms`.
     pub(crate) slow_syncs: AtomicU64,
+    /// How long the last log sync took
+    pub(crate) last_sync_ms: AtomicI64,
     /// How often this data directory was repaired from a leader.
     pub(crate) data_repairs: AtomicU64,
     /// Requests between their arrival and their reply.
@@ -34,6 +36,7 @@ impl ServerStats {
             latency: Summary::new(),
             response_sizes: BufferStats::new(),
             slow_syncs: AtomicU64::new(0),
+            last_sync_ms: AtomicI64::new(0),
             data_repairs: AtomicU64::new(0),
             in_process: AtomicI64::new(0),
             large_request_bytes: AtomicI64::new(0),

@@ -204,6 +204,7 @@ impl LogThread {
         let sync_ms = stats.sync_time.as_millis() as i64;
         self.shared.metrics.basic(Basic::Fsynctime).add(sync_ms);
         self.shared.metrics.basic(Basic::SyncProcessorBatchSize).add(stats.records as i64);
+        self.shared.stats.last_sync_ms.store(sync_ms, Relaxed);
         if sync_ms as u64 > self.shared.config.storage.fsync_warning_threshold_ms {
             self.shared.stats.slow_syncs.fetch_add(1, Relaxed);
             warn!(

@@ -150,6 +150,18 @@ impl Server {
         })
     }
 
+    /// Loads the key stores and logins as a start would, without a port or the data directory.
+    ///
+    /// # Errors
+    /// What would stop the start.
+    pub fn check(config: &Config) -> Result<(), StartError> {
+        let rules = settings::rules(config);
+        check_schemes(&rules)?;
+        ClientSasl::new(config, &rules)?;
+        config.is_distributed().then(|| Topology::new(config)).transpose()?;
+        Ok(ClientTls::new(config).map(drop)?)
+    }
+
     /// Whether a member may still fail because it cannot bind its election port.
     pub fn is_binding(&self) -> bool {
         self.is_binding.as_ref().is_some_and(|is_binding| is_binding.load(Ordering::Relaxed))

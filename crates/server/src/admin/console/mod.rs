@@ -40,6 +40,8 @@ pub(super) fn routes(config: &Config, client_routes: Routes) -> Routes<Arc<Admin
     let routes = assets::routes(has_free_root)
         .route("GET /api/session", SignIn, sessions::own)
         .route("GET /api/client", Requirement::Capability(Observe, "session"), sessions::other)
+        .route("GET /api/sessions", super::sessions::LIST, super::sessions::list)
+        .route("POST /api/close-session", super::sessions::CLOSE, super::sessions::close)
         .route("GET /api/ensemble", Client, overview::get)
         .route("GET /api/changes", Client, changes)
         .route(

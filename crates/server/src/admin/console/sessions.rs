@@ -5,10 +5,7 @@ use std::sync::Arc;
 
 use axum::Extension;
 use axum::extract::{Query, State};
-use axum::http::StatusCode;
 use axum::response::Response;
-use proto::SessionId;
-use serde::Deserialize;
 use serde_json::json;
 
 use super::mode::ConsoleMode;
@@ -16,15 +13,10 @@ use crate::access::Capability;
 use crate::admin::authorization::access::Access;
 use crate::admin::changes;
 use crate::admin::context::Admin;
-use crate::admin::http::route_error::{RouteError, json_response};
+use crate::admin::http::route_error::json_response;
+use crate::admin::sessions::SessionQuery;
 
 const EPHEMERALS_MAX: usize = 1000;
-
-#[derive(Deserialize)]
-#[serde(deny_unknown_fields)]
-pub(super) struct ClientQuery {
-    session: String,
-}
 
 pub(super) async fn own(
     State(admin): State<Arc<Admin>>,
@@ -56,15 +48,11 @@ pub(super) async fn own(
 pub(super) async fn other(
     State(admin): State<Arc<Admin>>,
     Extension(access): Extension<Access>,
-    Query(query): Query<ClientQuery>,
+    Query(query): Query<SessionQuery>,
 ) -> Response {
     let (server, caller) = (admin.server.clone(), access.clone());
     admin.commands.answer(&caller, move || {
-        let hex = query.session.strip_prefix("0x");
-        let id = hex.and_then(|hex| u64::from_str_radix(hex, 16).ok()).ok_or_else(|| {
-            RouteError::new(StatusCode::BAD_REQUEST, "session must be in hex, such as 0x1a2b")
-        })?;
-        let (session, tree) = (SessionId(id.cast_signed()), server.tree());
+        let (session, tree) = (query.id()?, server.tree());
         let mut paths = BTreeSet::new();
         tree.each_ephemeral(session, |path, _| {
             if paths.len() == EPHEMERALS_MAX {

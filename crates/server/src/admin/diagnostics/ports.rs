@@ -33,6 +33,11 @@ pub(in crate::admin) fn line(server: &ServerHandle) -> String {
         client: port(server.client_port(), plain),
         secure_client: port(server.secure_client_port(), secure),
         http: admin.clone().filter(|_| !config.admin.force_https),
+        has_equal_digest: server
+            .status()
+            .is_serving()
+            .then(|| server.tree().digest_matches())
+            .flatten(),
         https: admin.filter(|_| config.admin.force_https || config.admin.port_unification),
     };
     ports.to_string()

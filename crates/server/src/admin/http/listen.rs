@@ -29,7 +29,8 @@ use crate::access::Origin;
 use crate::admin::authorization::routes::Routes;
 use crate::admin::context::{Admin, Caller};
 use crate::admin::handle::ServerHandle;
-use crate::admin::router::{metrics_router, router};
+use crate::admin::jmx::Exporter;
+use crate::admin::router::{jmx_router, metrics_router, router};
 use crate::observe::metrics::Counter;
 use crate::settings::memory_limit;
 use crate::system::descriptors_max;
@@ -70,7 +71,11 @@ impl AdminServer {
         let address = admin.as_ref().map(|port| port.listener.address);
         let metrics_addresses: Vec<SocketAddr> =
             metrics.iter().map(|port| port.listener.address).collect();
-        if address.is_none() && metrics.is_empty() {
+        let open =
+            |exporter: Arc<Exporter>| Some((ports::jmx_exporter(&exporter.agent)?, exporter));
+        let exporters: Vec<_> =
+            Exporter::all(server.config()).into_iter().filter_map(open).collect();
+        if address.is_none() && metrics.is_empty() && exporters.is_empty() {
             return AdminServer::default();
         }
         if let Some(address) = address {
@@ -82,7 +87,11 @@ impl AdminServer {
         let body = move || {
             let admin = admin.map(|port| (port, router(state.clone(), api)));
             let metrics = metrics.into_iter().map(|port| (port, metrics_router(state.clone())));
-            if let Err(error) = run(&server, admin.into_iter().chain(metrics), stopped) {
+            let exporters =
+                exporters.into_iter().map(|(port, it)| (port, jmx_router(state.clone(), it)));
+            if let Err(error) =
+                run(&server, admin.into_iter().chain(metrics).chain(exporters), stopped)
+            {
                 error!("AdminServer failed: {error}");
             }
         };

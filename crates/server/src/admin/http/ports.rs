@@ -1,6 +1,7 @@
 //! Opens the configured HTTP ports. Failures are logged and do not stop the server.
 
 use config::{Config, MetricsProvider};
+use jmx_exporter::Agent;
 use net::{ListenError, Listener};
 use tls::{ClientAuth, Family, Settings};
 use tracing::{error, info, warn};
@@ -113,6 +114,16 @@ fn metrics_port(
             None
         }
     }
+}
+
+/// Opens the port that `-javaagent` names.
+pub(super) fn jmx_exporter(Agent { host, port, .. }: &Agent) -> Option<Port> {
+    let listener = listen(host, &port.to_string()).inspect_err(|error| {
+        error!("The port of the JMX exporter stays closed: {error}. Correct -javaagent");
+    });
+    let listener = listener.ok()?;
+    info!("Serving the metrics of the JMX exporter on {}", listener.address);
+    Some(Port { listener, transport: Transport::Plain })
 }
 
 fn listen(host: &str, port: &str) -> Result<Listener, String> {

@@ -3,8 +3,7 @@
 use std::net::IpAddr;
 use std::sync::Arc;
 use std::sync::atomic::{AtomicU64, Ordering::Relaxed};
-use std::thread;
-use std::time::{Duration, Instant};
+use std::time::Duration;
 
 use axum::Extension;
 use axum::extract::rejection::QueryRejection;
@@ -26,7 +25,6 @@ use crate::admin::context::Admin;
 use crate::admin::handle::ServerHandle;
 use crate::admin::http::route_error::RouteError;
 
-const POLL_INTERVAL: Duration = Duration::from_millis(2);
 const CHANGE_TIMEOUT: Duration = Duration::from_secs(15);
 /// A little more than the leader's own limits.
 const STOP_TIMEOUT: Duration = Duration::from_secs(2);
@@ -107,7 +105,7 @@ fn change_list(
     }
     let token = LAST_TOKEN.fetch_add(1, Relaxed);
     server.post(Input::Reconfigure(Box::new(Reconfigure { token, change, ids: ids.into() })));
-    match poll(server, CHANGE_TIMEOUT, move |peer| peer.reconfigure_outcome(token)) {
+    match server.poll_core(CHANGE_TIMEOUT, move |peer| peer.reconfigure_outcome(token)) {
         Some(ErrorCode::Ok) => Ok(json!({})),
         code => Err(refusal(code.unwrap_or(ErrorCode::ConnectionLoss))),
     }
@@ -186,22 +184,6 @@ fn refusal(code: ErrorCode) -> RouteError {
     RouteError::new(status, text).with("code", code.name())
 }
 
-/// Asks the core until it has an answer.
-fn poll<T: Send + 'static>(
-    server: &ServerHandle,
-    timeout: Duration,
-    query: impl Fn(&Peer) -> Option<T> + Copy + Send + 'static,
-) -> Option<T> {
-    let deadline = Instant::now() + timeout;
-    loop {
-        let found = server.query_core(query).flatten();
-        if found.is_some() || Instant::now() >= deadline {
-            return found;
-        }
-        thread::sleep(POLL_INTERVAL);
-    }
-}
-
 /// The established leader and its epoch.
 fn leader_of(peer: &Peer, me: ServerId) -> Option<(ServerId, u32)> {
     let member = peer.member().filter(|member| member.zab_state() == ZabState::Broadcast)?;
@@ -224,7 +206,7 @@ fn transfer(server: &ServerHandle, target: Option<ServerId>) -> Result<Value, Ro
         return Ok(json!({ "leader": previous.0, "previous": previous.0 }));
     }
     server.post(Input::Member(member::Input::Transfer { target, is_leaving: false }));
-    let outcome = poll(server, CHANGE_TIMEOUT, move |peer| {
+    let outcome = server.poll_core(CHANGE_TIMEOUT, move |peer| {
         let next = leader_of(peer, me).filter(|(_, now)| *now > epoch);
         next.map(|(leader, _)| Ok(leader)).or_else(|| peer.member()?.transfer_failure().map(Err))
     });
@@ -244,7 +226,7 @@ impl ServerHandle {
             return;
         }
         self.post(Input::Member(member::Input::Transfer { target: None, is_leaving: true }));
-        let failure = poll(self, STOP_TIMEOUT, |peer| {
+        let failure = self.poll_core(STOP_TIMEOUT, |peer| {
             let member = peer.member()?;
             (!member.is_transferring()).then(|| member.leader().and(member.transfer_failure()))
         });

@@ -4,4 +4,4 @@ pub(super) mod changes;
 pub(super) mod counters;
 pub(super) mod list;
 pub(super) mod tls;
-mod view;
+pub(super) mod view;

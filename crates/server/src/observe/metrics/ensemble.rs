@@ -20,6 +20,7 @@ pub(super) struct Role {
     /// The number of its [`ServerState`].
     state: AtomicU8,
     looking_since_ms: AtomicI64,
+    last_election_ms: AtomicI64,
     unavailable_since_ms: AtomicI64,
     /// When this learner sent ACKEPOCH, which starts its synchronization.
     epoch_acked_ms: AtomicI64,
@@ -30,6 +31,7 @@ impl Default for Role {
         Role {
             state: AtomicU8::new(ServerState::Looking as u8),
             looking_since_ms: AtomicI64::new(NEVER),
+            last_election_ms: AtomicI64::new(0),
             unavailable_since_ms: AtomicI64::new(NEVER),
             epoch_acked_ms: AtomicI64::new(NEVER),
         }
@@ -48,6 +50,10 @@ impl Metrics {
         let _ = since.compare_exchange(NEVER, now_ms, Relaxed, Relaxed);
     }
 
+    pub(crate) fn last_election_ms(&self) -> i64 {
+        self.role.last_election_ms.load(Relaxed)
+    }
+
     /// Updates the ensemble metrics for an output of the peer.
     pub(crate) fn member_output(&self, output: &Output, clock: &Clock) {
         match output {
@@ -55,6 +61,7 @@ impl Metrics {
             Output::Lead | Output::Follow { .. } => {
                 self.proposal_sizes.reset();
                 if let Some(took_ms) = since(&self.role.looking_since_ms, clock) {
+                    self.role.last_election_ms.store(took_ms, Relaxed);
                     self.basic(Basic::ElectionTime).add(took_ms);
                 }
             }

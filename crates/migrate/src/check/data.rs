@@ -1,0 +1,175 @@
+//! Findings in the files: whether they load, fit into the memory, and can be written.
+
+use std::fs;
+use std::path::PathBuf;
+use std::time::Duration;
+
+use config::{Config, Source};
+use diagnosis::evidence::{Evidence, History, Request};
+use diagnosis::{Report, Target};
+
+use super::{Finding, change, stop};
+use crate::launch::{Launch, Need};
+use crate::site::Site;
+
+/// The doctor's checks whose findings would keep the new server from starting or joining.
+const STOPPING: [&str; 10] = [
+    "certificate-host",
+    "myid-missing",
+    "myid-wrong",
+    "dirs-mixed-up",
+    "log-damaged",
+    "log-gap",
+    "snapshot-missing",
+    "logs-missing",
+    "digest-wrong",
+    "acl-lost",
+];
+const NOTEWORTHY: [&str; 6] = [
+    "certificate-ends",
+    "snapshot-damaged",
+    "lists-differ",
+    "disk-full",
+    "ephemeral-orphaned",
+    "trees-differ",
+];
+const NAMED_FILES_MAX: usize = 3;
+const MIB: usize = 1 << 20;
+
+/// Replays the snapshot and the logs as a server would, without writing.
+pub(super) fn load(site: &Site, config: &Config, java: &Launch, time: Duration) -> Vec<Finding> {
+    let targets = vec![Target::Config(site.config_file.clone())];
+    // The replay gets half of the time.
+    let request = Request { targets, admin_port: 0, time: 2 * time, system: "/".into() };
+    let gather = || Evidence::gather_as(&request, &config.properties, Duration::from_secs(3));
+    // Java may have written a snapshot or purged a file meanwhile.
+    let is_refused =
+        |it: &Evidence| it.data.iter().any(|it| matches!(it.history, History::Refused(_)));
+    let evidence = match gather().and_then(|it| if is_refused(&it) { gather() } else { Ok(it) }) {
+        Ok(evidence) => evidence,
+        Err(error) => return vec![stop("data", error, "make it readable, and check again")],
+    };
+    let of_doctor = Report::new(&evidence).findings.into_iter().filter_map(|finding| {
+        let stops = STOPPING.contains(&finding.check);
+        let fix = finding.fix.clone().unwrap_or(finding.next.clone());
+        (stops || NOTEWORTHY.contains(&finding.check)).then(|| Finding {
+            stops,
+            ..stop(finding.check, format!("{}: {}", finding.place, finding.what), fix)
+        })
+    });
+    let mut found: Vec<_> = of_doctor.collect();
+    found.extend(evidence.unchecked_certificates.iter().map(|what| {
+        change(
+            "certificate-host",
+            format!("not checked: {what}"),
+            "run this check on that host too",
+        )
+    }));
+    match evidence.data.first().map(|data| &data.history) {
+        Some(History::Recovered(_, contents)) => {
+            found.extend(memory(config, java, contents.memory_bytes))
+        }
+        Some(History::None) => {}
+        Some(History::Refused(_)) if found.iter().any(|it| it.stops && it.topic != STOPPING[0]) => {
+        }
+        Some(History::Refused(why)) => found.push(stop("data", why, "see `oxkeeper doctor`")),
+        Some(History::Unknown(why)) => found.push(stop(
+            "data",
+            format!("it was not loaded: {}", why.replace("--seconds", "--timeout")),
+            "check again with more time or free memory",
+        )),
+        None => found.push(stop("data", "it was not loaded in time", "raise --timeout")),
+    }
+    found
+}
+
+fn memory(config: &Config, java: &Launch, tree_bytes: usize) -> Option<Finding> {
+    let limit = server::memory_limit(config)?;
+    let (tree, limit_mib) = (tree_bytes.div_ceil(MIB), limit / MIB);
+    let fix = "set oxkeeper.memoryLimit in zoo.cfg, which Java ignores";
+    if tree_bytes >= limit / 10 * 9 {
+        let what = format!(
+            "the tree takes {tree} MiB of the limit of {limit_mib} MiB, so writes that add data would be refused"
+        );
+        return Some(stop("memory limit", what, fix));
+    }
+    let heap = java
+        .arguments
+        .iter()
+        .rev()
+        .filter_map(|it| it.to_str())
+        .find(|it| it.starts_with("-Xmx"))?;
+    Some(change(
+        "memory limit",
+        format!(
+            "{heap} has no effect. The tree takes {tree} MiB, and the limit is {limit_mib} MiB"
+        ),
+        format!("for another limit, {fix}"),
+    ))
+}
+
+/// Java may have opened its files before they changed their owner.
+pub(super) fn owners(config: &Config, own: &Launch) -> Vec<Finding> {
+    let mut needs = vec![(own.program.clone(), Need::Run)];
+    if let Source::File(file) = &config.source {
+        needs.push((file.clone(), Need::Read));
+    }
+    for dir in [&config.data_dir, &config.data_log_dir] {
+        let files = fs::read_dir(dir.join("version-2")).into_iter().flatten().flatten();
+        let need = |path: PathBuf| {
+            let is_snapshot = path
+                .file_name()
+                .is_some_and(|name| name.to_string_lossy().starts_with("snapshot."));
+            (path, if is_snapshot { Need::Read } else { Need::Write })
+        };
+        let own_files =
+            ["", "version-2", "oxkeeper.lock", "oxkeeper.state"].map(|name| dir.join(name));
+        needs.extend(own_files.into_iter().chain(files.map(|file| file.path())).map(need));
+    }
+    let names_file = |name: &str| {
+        [".location", ".passwordPath", "login.config"].iter().any(|end| name.ends_with(end))
+    };
+    let named = config.properties.iter().filter(|(name, _)| names_file(name));
+    needs.extend(named.map(|(_, property)| (PathBuf::from(&property.value), Need::Read)));
+    needs.push((config.data_dir.join("myid"), Need::Read));
+    needs.sort_by(|a, b| a.0.cmp(&b.0));
+    needs.dedup();
+    let denied = match own.denied(needs) {
+        Ok(denied) => denied,
+        Err(error) => {
+            return vec![stop(
+                "file owners",
+                format!("cannot act as the server's user: {error}"),
+                "run this as root or as that user",
+            )];
+        }
+    };
+    let (uid, gid) = (own.user.uid, own.user.gid);
+    let finding = |(need, verb, fix): (Need, &str, String)| {
+        let paths: Vec<_> =
+            denied.iter().filter(|it| it.1 == need).map(|it| it.0.display().to_string()).collect();
+        let more = paths
+            .len()
+            .checked_sub(NAMED_FILES_MAX)
+            .filter(|more| *more > 0)
+            .map(|more| format!(" and {more} more"));
+        let named = paths[..paths.len().min(NAMED_FILES_MAX)].join(", ");
+        (!paths.is_empty()).then(|| {
+            stop(
+                "file owners",
+                format!("user {uid} cannot {verb} {named}{}", more.unwrap_or_default()),
+                fix,
+            )
+        })
+    };
+    let chown = format!("give them to that user: chown {uid}:{gid} FILE");
+    let install = "install Oxkeeper where that user can reach it, such as /opt".to_owned();
+    [
+        (Need::Run, "run", install),
+        (Need::Read, "read", chown.clone()),
+        (Need::Write, "write", chown),
+    ]
+    .into_iter()
+    .filter_map(finding)
+    .collect()
+}

@@ -1,0 +1,114 @@
+//! Findings in the configuration and the flags.
+
+use std::path::Path;
+
+use config::{Config, Note, SystemProperties};
+use jmx_exporter::{Agent, Rules};
+use server::Server;
+
+use super::{Finding, change, stop};
+use crate::launch::Launch;
+
+pub(super) fn agents(properties: &SystemProperties) -> Vec<Finding> {
+    let judge = |option: &String| {
+        let jar = option.split('=').next().unwrap_or_default();
+        let Some(agent) = Agent::parse(option) else {
+            return change(
+                "agent",
+                format!("the Java agent {jar} will have no effect"),
+                "use the metrics of the admin port, or remove the flag",
+            );
+        };
+        match agent.and_then(|agent| Ok((Rules::read(&agent.rule_file)?, agent.port))) {
+            Ok((rules, port)) => {
+                let skipped: String = rules.skipped.iter().map(|why| format!("; {why}")).collect();
+                let what = format!(
+                    "port {port} of {jar} keeps ZooKeeper's series, but loses those of the JVM, such as jvm_*{skipped}"
+                );
+                change("agent", what, "remove alerts on the heap and the garbage collector")
+            }
+            Err(why) => stop(
+                "agent",
+                format!("the port of {jar} would stay closed: {why}"),
+                "correct that, or remove the flag and restart Java",
+            ),
+        }
+    };
+    properties.agents().iter().map(judge).collect()
+}
+
+pub(super) fn all(config: &Config, java: &Launch) -> Vec<Finding> {
+    let mut found = Vec::new();
+    for note in config.notes.iter().filter(|note| !note.is_info()) {
+        found.push(match note {
+            Note::UnloadableClass { .. } => stop("plug-in", note, "move its clients to the scheme digest, sasl, x509 or ip, change their ACLs, and remove the setting"),
+            _ => change("setting", note, "correct or remove it"),
+        });
+    }
+    if let Err(error) = Server::check(config) {
+        found.push(stop(
+            "key store or login",
+            error,
+            "correct it as the message says, and check again",
+        ));
+    }
+    let property = |name| config.properties.lookup(name);
+    if let Some(port) = property("com.sun.management.jmxremote.port") {
+        let fix = "use /metrics on the admin port, or the JMX exporter as -javaagent; `oxkeeper session close` ends a session";
+        found.push(change("JMX", format!("nothing will listen on the JMX port {port}"), fix));
+    }
+    if config.admin.enabled && property("zookeeper.admin.serverAddress").is_none() {
+        let what = format!("the admin port {} will listen on 127.0.0.1 only", config.admin.port);
+        found.push(change("admin port", what, "set admin.serverAddress if other machines use it"));
+    }
+    found.extend(locale(config, java));
+    found
+}
+
+/// A JVM before release 18 hashes passwords and paths in its locale's encoding.
+fn locale(config: &Config, java: &Launch) -> Option<Finding> {
+    let release = java_release(&java.program);
+    let of_locale = || {
+        let name = ["LC_ALL", "LC_CTYPE", "LANG"]
+            .iter()
+            .find_map(|name| java.variable(name).filter(|it| !it.is_empty()));
+        name.as_deref()
+            .and_then(|name| name.split(['.', '@']).nth(1))
+            .unwrap_or("US-ASCII")
+            .to_owned()
+    };
+    let encoding = match config.properties.lookup("file.encoding") {
+        None if release >= Some(18) => return None,
+        None | Some("COMPAT") => of_locale(),
+        Some(named) => named.to_owned(),
+    };
+    let java = release.map_or("Java".to_owned(), |release| format!("Java {release}"));
+    let what = format!(
+        "{java} uses the encoding {encoding}, and Oxkeeper UTF-8. A digest password outside ASCII gets another hash. \
+         With paths outside ASCII, Java logs harmless digest mismatches while Oxkeeper leads, and after a rollback"
+    );
+    (!encoding.replace('-', "").eq_ignore_ascii_case("utf8")).then(|| {
+        change(
+            "locale",
+            what,
+            "none is needed, except to set the ACLs of such a password again after the swap",
+        )
+    })
+}
+
+/// From the file `release` of its installation.
+fn java_release(program: &Path) -> Option<u32> {
+    let text = program
+        .ancestors()
+        .skip(2)
+        .take(2)
+        .find_map(|home| std::fs::read_to_string(home.join("release")).ok())?;
+    let version = text.lines().find_map(|line| line.strip_prefix("JAVA_VERSION=\""))?;
+    version
+        .strip_prefix("1.")
+        .unwrap_or(version)
+        .split(|c: char| !c.is_ascii_digit())
+        .next()?
+        .parse()
+        .ok()
+}

@@ -1,0 +1,215 @@
+//! Starts a server as another one ran: with its user, directory, variables and limits.
+//!
+//! Files are opened by a child that has changed its user, so root writes nothing that the server's
+//! user could have redirected.
+
+use std::ffi::OsString;
+use std::fs::{self, OpenOptions};
+use std::io::{self, Write};
+use std::os::unix::ffi::OsStrExt;
+use std::os::unix::process::CommandExt;
+use std::path::PathBuf;
+use std::process::{Child, Command, Stdio};
+
+use command_line::{Failure, Outcome, write_stdout};
+use config::SystemProperties;
+use nix::unistd::{self, Gid, Uid};
+use rustix::fs::{Access, Mode, access};
+use rustix::process::{Resource, Rlimit, getrlimit, setrlimit, umask};
+use serde::{Deserialize, Serialize};
+
+use crate::process::is_main_class;
+
+/// Java's scripts have put their contents on the command line already.
+const SCRIPT_VARIABLES: [&str; 2] = ["JVMFLAGS=", "SERVER_JVMFLAGS="];
+
+#[derive(Clone, Serialize, Deserialize)]
+pub(crate) struct Launch {
+    pub program: PathBuf,
+    /// With the name of the program.
+    pub arguments: Vec<OsString>,
+    /// Each is `NAME=VALUE`.
+    pub variables: Vec<OsString>,
+    pub directory: PathBuf,
+    pub user: User,
+    pub umask: Option<u32>,
+    pub open_files_max: Option<u64>,
+    pub output: Option<PathBuf>,
+    pub pid_file: Option<PathBuf>,
+}
+
+#[derive(Clone, Serialize, Deserialize)]
+pub(crate) struct User {
+    pub uid: u32,
+    pub gid: u32,
+    pub groups: Vec<u32>,
+}
+
+#[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Deserialize)]
+pub(crate) enum Need {
+    Read,
+    Write,
+    Run,
+}
+
+/// What the child is to do.
+#[derive(Serialize, Deserialize)]
+enum Job {
+    Start(Launch),
+    /// Prints the needs that the user's permissions do not meet.
+    Probe(User, Vec<(PathBuf, Need)>),
+}
+
+impl Launch {
+    /// The flags of the JVM, and the arguments of the server.
+    fn split(&self) -> (&[OsString], &[OsString]) {
+        let words = self.arguments.get(1..).unwrap_or_default();
+        words
+            .iter()
+            .position(is_main_class)
+            .map_or((words, &[]), |at| (&words[..at], &words[at + 1..]))
+    }
+
+    /// The same server, run by this program.
+    pub fn for_oxkeeper(&self) -> io::Result<Launch> {
+        let (flags, rest) = self.split();
+        let has_effect = |flag: &&OsString| {
+            ["-D", "-javaagent:", "-XX:VMOptionsFile="]
+                .iter()
+                .any(|it| flag.as_bytes().starts_with(it.as_bytes()))
+        };
+        // The server takes a word without a hyphen for its configuration.
+        let files = flags.iter().filter_map(|flag| {
+            fs::read_to_string(self.directory.join(flag.to_str()?.strip_prefix('@')?)).ok()
+        });
+        let from_files: Vec<OsString> = files
+            .filter_map(|text| config::split_argument_file(&text))
+            .flatten()
+            .map(Into::into)
+            .collect();
+        let program = std::env::current_exe()?;
+        let mut arguments = vec![program.clone().into(), "server".into(), "--main-class".into()];
+        // Supervisors look for the class in the process list.
+        arguments.extend(self.arguments.iter().find(|word| is_main_class(word)).cloned());
+        arguments.extend(from_files.iter().chain(flags).filter(has_effect).chain(rest).cloned());
+        Ok(Launch {
+            program,
+            arguments,
+            variables: self.without_script_variables(),
+            ..self.clone()
+        })
+    }
+
+    fn without_script_variables(&self) -> Vec<OsString> {
+        let is_kept = |it: &&OsString| {
+            !SCRIPT_VARIABLES.iter().any(|name| it.as_bytes().starts_with(name.as_bytes()))
+        };
+        self.variables.iter().filter(is_kept).cloned().collect()
+    }
+
+    pub fn variable(&self, name: &str) -> Option<String> {
+        let value = |it: &OsString| {
+            Some(it.to_string_lossy().strip_prefix(name)?.strip_prefix('=')?.to_owned())
+        };
+        self.variables.iter().find_map(value)
+    }
+
+    /// The properties that Oxkeeper has when it is started so.
+    pub fn properties(&self) -> SystemProperties {
+        let words = self.arguments.iter().map(|word| word.to_string_lossy().into_owned());
+        let flags: Vec<_> =
+            words.filter(|word| word.starts_with('-') && word != "--main-class").collect();
+        SystemProperties::of_server(|name| self.variable(name), &flags)
+    }
+
+    /// The child outlives this command.
+    pub fn start(&self) -> io::Result<Child> {
+        spawn(&Job::Start(self.clone()))
+    }
+
+    pub fn denied(&self, needs: Vec<(PathBuf, Need)>) -> io::Result<Vec<(PathBuf, Need)>> {
+        let done = spawn(&Job::Probe(self.user.clone(), needs))?.wait_with_output()?;
+        serde_json::from_slice(&done.stdout)
+            .map_err(|_| io::Error::other(String::from_utf8_lossy(&done.stderr).trim().to_owned()))
+    }
+
+    fn exec(&self) -> io::Result<()> {
+        // The JVM has raised its soft limit to the hard one.
+        let current = getrlimit(Resource::Nofile);
+        if let Some(limit) = self.open_files_max {
+            let wanted =
+                Rlimit { current: Some(limit), maximum: current.maximum.map(|it| it.max(limit)) };
+            // Without the right to raise it, the server gets that of this command.
+            let _ = setrlimit(Resource::Nofile, wanted);
+        }
+        self.user.assume()?;
+        unistd::setsid()?;
+        self.umask.into_iter().for_each(|mask| _ = umask(Mode::from_bits_truncate(mask)));
+        let mut command = Command::new(&self.program);
+        command
+            .arg0(&self.arguments[0])
+            .args(&self.arguments[1..])
+            .current_dir(&self.directory)
+            .env_clear();
+        for variable in &self.variables {
+            let mut parts = variable
+                .as_bytes()
+                .splitn(2, |byte| *byte == b'=')
+                .map(std::ffi::OsStr::from_bytes);
+            command.envs(parts.next().zip(parts.next()));
+        }
+        // A full disk must not keep a server from starting again.
+        let append = |path| OpenOptions::new().create(true).append(true).open(path).ok();
+        let output = || self.output.as_ref().and_then(append).map_or(Stdio::null(), Stdio::from);
+        let _ = self.pid_file.as_ref().map(|path| fs::write(path, std::process::id().to_string()));
+        Err(command.stdin(Stdio::null()).stdout(output()).stderr(output()).exec())
+    }
+}
+
+impl User {
+    fn assume(&self) -> io::Result<()> {
+        if unistd::geteuid().is_root() {
+            // Root may lack the right to set them, as in a user namespace.
+            let groups: Vec<_> = self.groups.iter().copied().map(Gid::from_raw).collect();
+            if unistd::getgroups()? != groups {
+                unistd::setgroups(&groups)?;
+            }
+            unistd::setgid(Gid::from_raw(self.gid))?;
+        }
+        Ok(unistd::setuid(Uid::from_raw(self.uid))?)
+    }
+}
+
+fn spawn(job: &Job) -> io::Result<Child> {
+    let mut command = Command::new(std::env::current_exe()?);
+    command
+        .args(["migrate", "launch"])
+        .stdin(Stdio::piped())
+        .stdout(Stdio::piped())
+        .stderr(Stdio::piped());
+    let mut child = command.spawn()?;
+    // Secrets stay out of the process list.
+    child.stdin.take().map_or(Ok(()), |mut input| input.write_all(&serde_json::to_vec(job)?))?;
+    Ok(child)
+}
+
+pub(crate) fn run_child() -> Outcome {
+    let failed = |error: io::Error| Failure::new(error.to_string());
+    match serde_json::from_reader(io::stdin().lock()).map_err(|error| failed(error.into()))? {
+        Job::Start(launch) => launch.exec().map_err(failed)?,
+        Job::Probe(user, mut needs) => {
+            user.assume().map_err(failed)?;
+            needs.retain(|(path, need)| {
+                let mode = match need {
+                    Need::Read => Access::READ_OK,
+                    Need::Write => Access::READ_OK | Access::WRITE_OK,
+                    Need::Run => Access::EXEC_OK,
+                };
+                // A file may have been purged meanwhile.
+                access(path, mode).is_err_and(|error| error != rustix::io::Errno::NOENT)
+            });
+            write_stdout(serde_json::to_vec(&needs).map_err(|error| failed(error.into()))?)?;
+        }
+    }
+    Ok(0)
+}

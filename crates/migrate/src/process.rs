@@ -1,0 +1,167 @@
+//! The running servers of this host, as `/proc` shows them.
+
+use std::ffi::OsString;
+use std::fs;
+use std::io;
+use std::os::unix::ffi::OsStringExt;
+use std::path::{Path, PathBuf};
+
+use crate::launch::{Launch, User};
+
+/// Besides systemd, the parents that start a server again when it exits.
+const SUPERVISORS: [&str; 5] =
+    ["supervisord", "runsv", "s6-supervise", "supervise", "supervise-daemo"];
+
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+pub(crate) enum Kind {
+    Java,
+    Oxkeeper,
+}
+
+impl Kind {
+    pub fn name(self) -> &'static str {
+        if self == Kind::Java { "Java" } else { "Oxkeeper" }
+    }
+
+    pub fn other(self) -> Self {
+        if self == Kind::Java { Kind::Oxkeeper } else { Kind::Java }
+    }
+}
+
+#[derive(Debug, Clone)]
+pub(crate) struct Process {
+    pub pid: u32,
+    pub kind: Kind,
+    pub arguments: Vec<OsString>,
+    /// Tells it from a later process with the same pid.
+    started: String,
+}
+
+pub(crate) fn is_main_class(word: &OsString) -> bool {
+    word.to_str().is_some_and(|word| {
+        word.starts_with("org.apache.zookeeper.server.") && word.ends_with("Main")
+    })
+}
+
+impl Process {
+    pub fn all() -> Vec<Self> {
+        let entries = fs::read_dir("/proc").into_iter().flatten().flatten();
+        entries.filter_map(|entry| Self::of(entry.file_name().to_str()?.parse().ok()?)).collect()
+    }
+
+    fn of(pid: u32) -> Option<Self> {
+        let arguments = words(&fs::read(format!("/proc/{pid}/cmdline")).ok()?);
+        let program = Path::new(arguments.first()?).file_name()?;
+        let second = arguments.get(1)?.to_string_lossy();
+        let kind = match program.to_str()? {
+            "java" if arguments.iter().any(is_main_class) => Kind::Java,
+            name if name.starts_with("oxkeeper")
+                && (second == "server" || second.ends_with(".cfg")) =>
+            {
+                Kind::Oxkeeper
+            }
+            _ => return None,
+        };
+        Some(Process { pid, kind, arguments, started: stat(pid)?.get(19)?.clone() })
+    }
+
+    /// Until its last thread has ended, it may still write.
+    pub fn is_running(&self) -> bool {
+        let has_threads = || fs::read_dir(self.file("task")).is_ok_and(|tasks| tasks.count() > 1);
+        stat(self.pid).is_some_and(|stat| {
+            stat.get(19) == Some(&self.started) && (stat[0] != "Z" || has_threads())
+        })
+    }
+
+    fn file(&self, name: &str) -> PathBuf {
+        Path::new("/proc").join(self.pid.to_string()).join(name)
+    }
+
+    /// A path as this process means it.
+    pub fn resolve(&self, path: impl AsRef<Path>) -> PathBuf {
+        fs::read_link(self.file("cwd")).unwrap_or_default().join(path)
+    }
+
+    /// Its last argument, if it is the same file for this command, as it is not in a container.
+    pub fn config(&self) -> Option<PathBuf> {
+        let path = self.resolve(self.arguments.last()?);
+        let own_view = self.file("root").join(path.strip_prefix("/").ok()?);
+        (path.is_file() && same_file::is_same_file(&path, own_view).unwrap_or(true)).then_some(path)
+    }
+
+    /// Whether loopback addresses mean the same to it as to this command.
+    pub fn shares_network(&self) -> bool {
+        fs::read_link(self.file("ns/net"))
+            .map_or(true, |own| fs::read_link("/proc/self/ns/net").is_ok_and(|it| it == own))
+    }
+
+    /// What starts the same server again.
+    pub fn launch(&self) -> io::Result<Launch> {
+        let status = fs::read_to_string(self.file("status"))?;
+        let field = |text: &str, name: &str| -> Vec<String> {
+            let line = text.lines().find_map(|line| line.strip_prefix(name));
+            line.unwrap_or_default().split_whitespace().map(str::to_owned).collect()
+        };
+        let ids = |name| {
+            field(&status, name).iter().filter_map(|id| id.parse().ok()).collect::<Vec<u32>>()
+        };
+        let id = |name| {
+            ids(name).first().copied().ok_or_else(|| io::Error::other("its user is unknown"))
+        };
+        let files = field(&fs::read_to_string(self.file("limits"))?, "Max open files");
+        // After an upgrade of the JDK the program of a running server is gone.
+        let named = || which(&self.arguments[0]).map(|path| self.resolve(path));
+        let program =
+            Some(fs::read_link(self.file("exe"))?).filter(|path| path.exists()).or_else(named);
+        Ok(Launch {
+            program: program.ok_or_else(|| io::Error::other("its program no longer exists"))?,
+            arguments: self.arguments.clone(),
+            variables: words(&fs::read(self.file("environ"))?),
+            directory: fs::read_link(self.file("cwd"))?,
+            user: User { uid: id("Uid:")?, gid: id("Gid:")?, groups: ids("Groups:") },
+            umask: field(&status, "Umask:").first().and_then(|it| u32::from_str_radix(it, 8).ok()),
+            open_files_max: files.first().and_then(|limit| limit.parse().ok()),
+            output: fs::read_link(self.file("fd/1")).ok().filter(|path| path.is_file()),
+            pid_file: None,
+        })
+    }
+
+    /// What would start it again, or take its end for a failure.
+    pub fn supervisor(&self) -> Option<String> {
+        let groups = fs::read_to_string(self.file("cgroup")).unwrap_or_default();
+        let unit = groups
+            .lines()
+            .filter_map(|line| line.rsplit('/').next())
+            .find(|it| it.ends_with(".service"));
+        let parent = stat(self.pid)?.get(1)?.clone();
+        let parent = fs::read_to_string(format!("/proc/{parent}/comm")).unwrap_or_default();
+        let variables = words(&fs::read(self.file("environ")).unwrap_or_default());
+        let is_main_process =
+            variables.iter().any(|it| *it == *format!("SYSTEMD_EXEC_PID={}", self.pid));
+        // A daemon that a script has started is systemd's child too, in the unit of cron or sshd.
+        let is_own = |unit: &&str| {
+            is_main_process || ["zoo", "zk", "kafka"].iter().any(|it| unit.contains(it))
+        };
+        let other =
+            SUPERVISORS.iter().find(|name| parent.trim() == **name).map(|name| (*name).to_owned());
+        let container = (self.pid == 1).then(|| "a container engine".to_owned());
+        unit.filter(is_own).map(|unit| format!("systemd ({unit})")).or(other).or(container)
+    }
+}
+
+/// The fields after the name of the program.
+fn stat(pid: u32) -> Option<Vec<String>> {
+    let text = fs::read_to_string(format!("/proc/{pid}/stat")).ok()?;
+    Some(text.rsplit_once(") ")?.1.split(' ').map(str::to_owned).collect())
+}
+
+fn words(bytes: &[u8]) -> Vec<OsString> {
+    let Some(bytes) = bytes.strip_suffix(b"\0") else { return Vec::new() };
+    bytes.split(|byte| *byte == 0).map(|word| OsString::from_vec(word.to_vec())).collect()
+}
+
+fn which(program: &OsString) -> Option<PathBuf> {
+    std::env::split_paths(&std::env::var_os("PATH")?)
+        .map(|dir| dir.join(program))
+        .find(|path| path.is_file())
+}

@@ -1,0 +1,88 @@
+//! Whether the other servers keep a quorum while this one is down.
+
+use std::collections::BTreeSet;
+
+use client::Server;
+use command_line::{Failure, parse_servers};
+use config::{Config, Member, ServerId, SystemProperties};
+use futures_util::future::join_all;
+use membership::Configuration;
+use net::Srvr;
+
+use crate::process::Process;
+use crate::site::Site;
+
+/// What the other voters are doing.
+pub(crate) struct Others {
+    pub has_quorum: bool,
+    /// For a plan or a refusal.
+    pub summary: String,
+}
+
+pub(crate) async fn ask_others(site: &Site, config: &Config) -> Result<Others, Failure> {
+    let (list, me) = (&config.ensemble.membership, config.ensemble.my_id);
+    let others: Vec<&Member> = list.voters().filter(|voter| Some(voter.id) != me).collect();
+    if !config.is_distributed() || others.is_empty() {
+        let summary = "it is the only server, so its clients wait until it serves again".to_owned();
+        return Ok(Others { has_quorum: true, summary });
+    }
+    let mut servers: Vec<Server> =
+        others.iter().flat_map(|it| client_addresses(it, config)).collect();
+    if !site.target.is_default() && site.target.has_servers() {
+        servers.extend(parse_servers(site.target.name())?);
+    }
+    let serving: BTreeSet<_> = join_all(servers.iter().map(|it| serving_id(site, config, it)))
+        .await
+        .into_iter()
+        .flatten()
+        .collect();
+    let is_up = |id: ServerId| Some(id) != me && serving.contains(&(id.0 & 0xff));
+    let rules =
+        Configuration::new(list.clone()).map_err(|error| Failure::invalid(error.to_string()))?;
+    let down: Vec<_> =
+        others.iter().filter(|it| !is_up(it.id)).map(|it| it.id.to_string()).collect();
+    let mut summary =
+        format!("{} of the {} other voters are serving", others.len() - down.len(), others.len());
+    if !down.is_empty() {
+        summary += &format!("; server {} is down or cannot be asked", down.join(", "));
+    }
+    Ok(Others { has_quorum: rules.verifier().is_quorum(is_up), summary })
+}
+
+/// By the list, by the configuration of a server on this host, or else at this server's port.
+fn client_addresses(member: &Member, config: &Config) -> Vec<Server> {
+    let local = Process::all().into_iter().filter(Process::shares_network).filter_map(|process| {
+        let other = Config::from_file(process.config()?, &SystemProperties::default()).ok()?;
+        let listed = other.ensemble.membership.members.get(&member.id)?;
+        let is_it = other.ensemble.my_id == Some(member.id) && listed.addresses == member.addresses;
+        other.listeners.plain.or(other.listeners.secure).filter(|_| is_it)
+    });
+    let own = config.listeners.plain.as_ref().or(config.listeners.secure.as_ref());
+    let guess = own.map(|own| config::ListenAddress { host: None, port: own.port });
+    let address = member.client.clone().or_else(|| local.into_iter().next()).or(guess);
+    let server = |peer: &config::PeerAddress| {
+        let address = address.as_ref()?;
+        let bound = address.host.clone().filter(|host| {
+            !net::is_wildcard(host) && (!net::is_loopback(host) || net::is_loopback(&peer.host))
+        });
+        Some(Server { host: bound.unwrap_or(peer.host.clone()), port: address.port })
+    };
+    member.addresses.iter().filter_map(server).collect()
+}
+
+/// The low byte of the id of a voter that serves there. Java tells it only in its session ids.
+async fn serving_id(site: &Site, config: &Config, server: &Server) -> Option<i64> {
+    for is_secure in [false, true].into_iter().filter(|it| !it || config.listeners.secure.is_some())
+    {
+        let port = site.port(server, is_secure, config).ok()?;
+        let Ok(srvr) = port.ask(server, "srvr").await else { continue };
+        Srvr(&srvr).mode().filter(|mode| matches!(*mode, "leader" | "follower"))?;
+        let connection = port.open(command_line::Output { is_quiet: true, ..site.output }).ok()?;
+        let id = connection.run_once(async |client| Ok(client.session().id.0 >> 56 & 0xff)).await;
+        // A server that requires a login may end the session at once, but has given its id.
+        return id.ok().or(Some(connection.source.client().session().id.0)
+            .filter(|id| *id != 0)
+            .map(|id| id >> 56 & 0xff));
+    }
+    None
+}

@@ -1,0 +1,116 @@
+//! What `swap` notes before it stops Java, for a later run and for `rollback`.
+
+use std::fs::{self, OpenOptions};
+use std::io::{self, ErrorKind, Write};
+use std::os::unix::fs::{MetadataExt, OpenOptionsExt};
+use std::path::{Path, PathBuf};
+
+use command_line::Failure;
+use serde::{Deserialize, Serialize};
+
+use crate::launch::Launch;
+use crate::process::Kind;
+
+const NAME: &str = "oxkeeper.migration";
+const VERSION: u32 = 1;
+
+/// Lines for `sh`. Without them, a server gets SIGTERM and is started directly.
+#[derive(Debug, Clone, Default, clap::Args, Serialize, Deserialize)]
+#[command(next_help_heading = "Under a supervisor")]
+pub(crate) struct Commands {
+    /// Such as: systemctl disable --now zookeeper
+    #[arg(long, value_name = "COMMAND")]
+    stop_java: Option<String>,
+    /// Such as: systemctl enable --now oxkeeper
+    #[arg(long, value_name = "COMMAND")]
+    start_oxkeeper: Option<String>,
+    /// Such as: systemctl disable --now oxkeeper
+    #[arg(long, value_name = "COMMAND")]
+    stop_oxkeeper: Option<String>,
+    /// Such as: systemctl enable --now zookeeper
+    #[arg(long, value_name = "COMMAND")]
+    start_java: Option<String>,
+}
+
+impl Commands {
+    pub fn start(&self, kind: Kind) -> Option<&str> {
+        if kind == Kind::Java { &self.start_java } else { &self.start_oxkeeper }.as_deref()
+    }
+
+    pub fn stop(&self, kind: Kind) -> Option<&str> {
+        if kind == Kind::Java { &self.stop_java } else { &self.stop_oxkeeper }.as_deref()
+    }
+
+    pub fn are_complete(&self) -> bool {
+        [Kind::Java, Kind::Oxkeeper].iter().all(|it| self.start(*it).and(self.stop(*it)).is_some())
+    }
+
+    pub fn or(self, earlier: Commands) -> Self {
+        Commands {
+            stop_java: self.stop_java.or(earlier.stop_java),
+            start_oxkeeper: self.start_oxkeeper.or(earlier.start_oxkeeper),
+            stop_oxkeeper: self.stop_oxkeeper.or(earlier.stop_oxkeeper),
+            start_java: self.start_java.or(earlier.start_java),
+        }
+    }
+}
+
+#[derive(Clone, Serialize, Deserialize)]
+pub(crate) struct Record {
+    version: u32,
+    pub java: Launch,
+    pub commands: Commands,
+}
+
+impl Record {
+    pub fn new(java: Launch, commands: Commands) -> Self {
+        Record { version: VERSION, java, commands }
+    }
+
+    fn path(data_dir: &Path) -> PathBuf {
+        data_dir.join(NAME)
+    }
+
+    /// Its commands are run, so a file that another user could have written is refused.
+    pub fn read(data_dir: &Path) -> Result<Option<Self>, Failure> {
+        let path = Self::path(data_dir);
+        let read = || -> io::Result<Record> {
+            let flags = nix::libc::O_NOFOLLOW | nix::libc::O_NONBLOCK;
+            let file = OpenOptions::new().read(true).custom_flags(flags).open(&path)?;
+            let meta = file.metadata()?;
+            if meta.uid() != nix::unistd::geteuid().as_raw() || meta.mode() & 0o022 != 0 {
+                let text = format!(
+                    "it belongs to user {}, or others may write it; run this as the user who ran the swap",
+                    meta.uid()
+                );
+                return Err(io::Error::other(text));
+            }
+            let record = serde_json::from_reader(io::BufReader::new(file)).ok();
+            record.filter(|it: &Record| it.version == VERSION).ok_or_else(|| {
+                io::Error::other(
+                    "it is damaged or of a later release; remove it, and pass --start-java",
+                )
+            })
+        };
+        match read() {
+            Err(error) if error.kind() == ErrorKind::NotFound => Ok(None),
+            record => record.map(Some).map_err(|error| Failure::file("use", &path, &error)),
+        }
+    }
+
+    /// Only its owner can read it, because Java's flags and variables may hold passwords.
+    pub fn write(&self, data_dir: &Path) -> Result<(), Failure> {
+        let path = Self::path(data_dir);
+        let write = || -> io::Result<()> {
+            let temporary = path.with_extension("migration.new");
+            let _ = fs::remove_file(&temporary);
+            let mut file =
+                OpenOptions::new().write(true).create_new(true).mode(0o600).open(&temporary)?;
+            file.write_all(&serde_json::to_vec(self)?)?;
+            file.sync_all()?;
+            fs::rename(temporary, &path)?;
+            fs::File::open(data_dir)?.sync_all()
+        };
+        write().map_err(|error| Failure::file("write", &path, &error))
+    }
+}

@@ -1,0 +1,173 @@
+//! `oxkeeper migrate swap` and `rollback`: what is found, and the plan.
+
+mod steps;
+mod verify;
+
+use std::fs::{File, TryLockError};
+use std::time::Duration;
+
+use command_line::prompt::confirm;
+use command_line::{Failure, Outcome};
+use config::Config;
+use serde_json::json;
+
+use crate::launch::Launch;
+use crate::process::{Kind, Process};
+use crate::record::{Commands, Record};
+use crate::site::Site;
+use crate::{SwitchOptions, check, quorum};
+
+const POLL_INTERVAL: Duration = Duration::from_millis(100);
+
+struct Switch<'a> {
+    site: &'a Site,
+    config: Config,
+    commands: Commands,
+    /// `None` if no swap has noted it.
+    java: Option<Launch>,
+    oxkeeper: Launch,
+}
+
+pub(crate) async fn run(site: &Site, options: &SwitchOptions, wanted: Kind) -> Outcome {
+    let (output, file, earlier) = (site.output, site.config_file.display(), wanted.other());
+    // The server locks the data directory.
+    let lock = File::open(&site.config_file)
+        .map_err(|error| Failure::file("open", &site.config_file, &error))?;
+    if matches!(lock.try_lock(), Err(TryLockError::WouldBlock)) {
+        return Err(Failure::new(format!(
+            "another `oxkeeper migrate` is working on {file}; wait for it"
+        )));
+    }
+    let switch = Switch::new(site, options)?;
+    let (old, new) = (site.running(earlier), site.running(wanted));
+    if old.is_some() && new.is_some() {
+        return Err(Failure::new(format!(
+            "Java and Oxkeeper both run on {}; stop one of them",
+            site.data_dir.display()
+        )));
+    }
+    let timeout = options.options.timeout;
+    if new.is_some() && !site.is_unfinished() {
+        let state = switch.verify(wanted, &mut None, timeout).await?;
+        return report(site, wanted, &format!("already, and {state}"), false);
+    }
+    let plan = switch.plan(options, wanted, old.as_ref(), new.is_some()).await?;
+    if options.dry_run {
+        return output
+            .result(plan.join("\n"), &json!({ "plan": plan, "changed": false }))
+            .map(|()| 0);
+    }
+    plan.iter().for_each(|step| output.note(step));
+    if !options.yes {
+        confirm(&format!("this replaces {} by {} for {file}", earlier.name(), wanted.name()))
+            .await?;
+        // The answer may have taken long.
+        if old.is_some() {
+            switch.require_quorum(options).await?;
+        }
+    }
+    if let Some(java) = &switch.java {
+        Record::new(java.clone(), switch.commands.clone()).write(&site.data_dir)?;
+    }
+    site.remember();
+    site.set_unfinished(true);
+    let outcome = switch.replace(wanted, timeout).await;
+    site.set_unfinished(false);
+    report(site, wanted, &format!("now, and {}", outcome?), true)
+}
+
+fn report(site: &Site, kind: Kind, state: &str, is_changed: bool) -> Outcome {
+    let mut text = format!("{} runs {} {state}.", kind.name(), site.config_file.display());
+    if kind == Kind::Oxkeeper && is_changed {
+        text += "\nWhatever starts Java at boot must start Oxkeeper from now on. `oxkeeper migrate rollback` goes back.";
+    }
+    let json = json!({ "config": site.config_file, "running": kind.name().to_lowercase(), "changed": is_changed });
+    site.output.result(text, &json).map(|()| 0)
+}
+
+impl<'a> Switch<'a> {
+    fn new(site: &'a Site, options: &SwitchOptions) -> Result<Self, Failure> {
+        let launch = |kind| site.running(kind).map(|process| site.launch_of(&process)).transpose();
+        let (running_java, running_own) = (launch(Kind::Java)?, launch(Kind::Oxkeeper)?);
+        // A new swap replaces what an earlier one has noted.
+        let record =
+            if running_java.is_some() && !site.is_unfinished() { None } else { site.record()? };
+        let (noted_java, noted_commands) = record.map(|it| (it.java, it.commands)).unzip();
+        let java = noted_java.or(running_java);
+        let derived = java.as_ref().map(Launch::for_oxkeeper).transpose();
+        let derived = derived.map_err(|error| Failure::new(error.to_string()))?;
+        let oxkeeper = running_own.or(derived).ok_or_else(|| {
+            Failure::new(format!("no server runs with {}, and no swap was begun. Start it, and run this as root or as its user", site.config_file.display()))
+        })?;
+        let commands = options.commands.clone().or(noted_commands.unwrap_or_default());
+        Ok(Switch { site, config: site.load(&oxkeeper)?, commands, java, oxkeeper })
+    }
+
+    /// Refuses what could not be undone, or would stop the ensemble.
+    async fn plan(
+        &self,
+        options: &SwitchOptions,
+        wanted: Kind,
+        old: Option<&Process>,
+        is_started: bool,
+    ) -> Result<Vec<String>, Failure> {
+        let (new_name, old_name) = (wanted.name(), wanted.other().name());
+        if self.java.is_none() && self.commands.start(Kind::Java).is_none() {
+            return Err(Failure::invalid(
+                "no swap has noted how Java is started; pass --start-java COMMAND",
+            ));
+        }
+        let mut plan = Vec::new();
+        if let Some(old) = old {
+            if let Some(name) = old.supervisor().filter(|_| !self.commands.are_complete()) {
+                return Err(Failure::invalid(format!(
+                    "{name} runs the server; pass --stop-java, --start-oxkeeper, --stop-oxkeeper and --start-java"
+                )));
+            }
+            if let Some(java) = self.java.as_ref().filter(|_| wanted == Kind::Oxkeeper) {
+                let findings = check::findings(self.site, old, java, &options.options).await?;
+                let stops: Vec<_> = findings
+                    .iter()
+                    .filter(|it| it.stops)
+                    .map(|it| format!("{}: {} (fix: {})", it.topic, it.what, it.fix))
+                    .collect();
+                if !stops.is_empty() {
+                    return Err(Failure::new(format!(
+                        "nothing was changed, because of {}",
+                        stops.join("; ")
+                    )));
+                }
+                plan.extend(findings.iter().map(|it| format!("note: {}", it.what)));
+            }
+            plan.push(format!("note: {}", self.require_quorum(options).await?));
+            let how = self.commands.stop(old.kind).unwrap_or("SIGTERM");
+            plan.push(format!("plan: stop {old_name}, process {}: {how}", old.pid));
+        }
+        let direct = format!(
+            "as user {}, with the flags and variables that Java had",
+            self.oxkeeper.user.uid
+        );
+        plan.extend((!is_started).then(|| {
+            format!("plan: start {new_name}: {}", self.commands.start(wanted).unwrap_or(&direct))
+        }));
+        plan.push(format!(
+            "plan: wait until it has caught up{}",
+            if wanted == Kind::Oxkeeper { " with an equal digest" } else { "" }
+        ));
+        plan.push(format!("plan: if a step fails, start {old_name} again"));
+        Ok(plan)
+    }
+
+    async fn require_quorum(&self, options: &SwitchOptions) -> Result<String, Failure> {
+        let others = quorum::ask_others(self.site, &self.config).await?;
+        if others.has_quorum || options.options.allow_downtime {
+            return Ok(others.summary);
+        }
+        let text = format!(
+            "nothing was changed, because there is no quorum without this server: {}. Start the others, name \
+             their client ports with --servers, or pass --allow-downtime",
+            others.summary
+        );
+        Err(Failure::new(text).named("no_quorum"))
+    }
+}

@@ -1,0 +1,139 @@
+//! The attributes of `ZooKeeperServerMXBean`, and those that each role adds.
+
+use std::sync::atomic::Ordering::Relaxed;
+
+use config::Config;
+use jmx_exporter::Value;
+use storage::directory_size;
+use storage::vfs::OsVfs;
+use zab::ServerState;
+
+use super::beans::{Attributes, start_time};
+use crate::admin::handle::ServerHandle;
+use crate::admin::members::view::MemberView;
+
+/// Attributes for parts that this server does not have: the property of each, and Java's default.
+pub(super) const WITHOUT_EFFECT: [(&str, &str, i64); 5] = [
+    ("CommitProcMaxCommitBatchSize", "commitProcessor.maxCommitBatchSize", 1),
+    ("CommitProcMaxReadBatchSize", "commitProcessor.maxReadBatchSize", -1),
+    ("MaxConcurrentDiffSyncs", "leader.maxConcurrentDiffSyncs", 100),
+    ("MaxConcurrentSnapSyncs", "leader.maxConcurrentSnapSyncs", 10),
+    ("ObserverMasterPacketSizeLimit", "observerMaster.sizeLimit", 32 << 20),
+];
+
+pub(super) fn setting(config: &Config, key: &str, default: i64) -> Value {
+    let value = config.properties.value(&format!("zookeeper.{key}"));
+    value.and_then(config::decode_long).unwrap_or(default).into()
+}
+
+/// What the server's bean and that of its replica both have.
+pub(super) fn limits(config: &Config) -> Attributes {
+    vec![
+        ("MaxClientCnxnsPerHost", config.listeners.max_client_cnxns.unwrap_or(0).into()),
+        ("MaxCnxns", config.listeners.max_cnxns.unwrap_or(0).into()),
+        ("MaxSessionTimeout", config.max_session_timeout_ms.into()),
+        ("MinSessionTimeout", config.min_session_timeout_ms.into()),
+        ("TickTime", config.tick_time_ms.into()),
+    ]
+}
+
+pub(super) fn attributes(server: &ServerHandle, view: Option<&MemberView>) -> Attributes {
+    let config = server.config();
+    let mut all = [statistics(server), settings(config), limits(config)].concat();
+    // The commit processor, then what a leader has, then what a follower has.
+    let unused = match view.map(|view| view.state) {
+        Some(ServerState::Following) => 5,
+        Some(ServerState::Leading) => 4,
+        _ => 2,
+    };
+    let unused = WITHOUT_EFFECT.iter().take(unused);
+    all.extend(unused.map(|(name, key, default)| (*name, setting(config, key, *default))));
+    all.extend(view.into_iter().flat_map(|view| of_role(server, view)));
+    all
+}
+
+fn statistics(server: &ServerHandle) -> Attributes {
+    let (stats, sizes) = (server.stats(), &server.stats().response_sizes);
+    let secure = server.config().listeners.secure.as_ref();
+    vec![
+        ("AuthFailedCount", stats.failed_tls_handshakes.load(Relaxed).into()),
+        ("AvgRequestLatency", stats.latency.average().into()),
+        ("ClientPort", server.client_port().to_string().into()),
+        ("DataDirSize", directory_size(&OsVfs, server.snap_dir()).into()),
+        ("FsyncThresholdExceedCount", stats.slow_syncs.load(Relaxed).into()),
+        ("LastClientResponseSize", sizes.last().into()),
+        ("LogDirSize", directory_size(&OsVfs, server.log_dir()).into()),
+        ("MaxClientResponseSize", sizes.max().into()),
+        ("MaxRequestLatency", stats.latency.max().into()),
+        ("MinClientResponseSize", sizes.min().into()),
+        ("MinRequestLatency", stats.latency.min().into()),
+        ("NonMTLSLocalConnCount", stats.plain_local.load(Relaxed).into()),
+        ("NonMTLSRemoteConnCount", stats.plain_remote.load(Relaxed).into()),
+        ("NumAliveConnections", server.connection_count().into()),
+        ("OutstandingRequests", stats.in_process.load(Relaxed).max(0).into()),
+        ("PacketsReceived", stats.packets_received.load(Relaxed).into()),
+        ("PacketsSent", stats.packets_sent.load(Relaxed).into()),
+        ("SecureClientAddress", secure.map(ToString::to_string).unwrap_or_default().into()),
+        ("SecureClientPort", secure.map(|it| it.port.to_string()).unwrap_or_default().into()),
+        start_time(server),
+        ("TxnLogElapsedSyncTime", stats.last_sync_ms.load(Relaxed).into()),
+        ("Version", server.version().full().into()),
+    ]
+}
+
+fn settings(config: &Config) -> Attributes {
+    let (connections, requests) = (&config.connection_throttle, &config.request_throttle);
+    let (storage, limits) = (&config.storage, &config.limits);
+    vec![
+        ("ConnectionDecreaseRatio", connections.decrease_ratio.into()),
+        ("ConnectionDropDecrease", connections.drop_decrease.into()),
+        ("ConnectionDropIncrease", connections.drop_increase.into()),
+        ("ConnectionFreezeTime", connections.freeze_time_ms.into()),
+        ("ConnectionMaxTokens", connections.tokens.into()),
+        ("ConnectionTokenFillCount", connections.fill_count.into()),
+        ("ConnectionTokenFillTime", connections.fill_time_ms.into()),
+        ("FlushDelay", storage.flush_delay_ms.into()),
+        ("JuteMaxBufferSize", limits.jute_max_buffer_bytes.into()),
+        ("LargeRequestMaxBytes", limits.large_request_max_bytes.into()),
+        (
+            "LargeRequestThreshold",
+            limits.large_request_threshold_bytes.map_or(-1, i64::from).into(),
+        ),
+        ("MaxBatchSize", storage.max_batch_size.unwrap_or(0).into()),
+        ("MaxWriteQueuePollTime", storage.max_write_queue_poll_time_ms.into()),
+        ("RequestStaleConnectionCheck", requests.stale_connection_check.into()),
+        ("RequestStaleLatencyCheck", requests.stale_latency_check.into()),
+        ("RequestThrottleDropStale", requests.drop_stale.into()),
+        ("RequestThrottleLimit", requests.max_requests.unwrap_or(0).into()),
+        ("RequestThrottleStallTime", requests.stall_time_ms.into()),
+        // Replies are made from the tree, which is no slower than Java's cache.
+        ("ResponseCachingEnabled", false.into()),
+        ("ThrottledOpWaitTime", requests.throttled_op_wait_time_ms.unwrap_or(0).into()),
+    ]
+}
+
+fn of_role(server: &ServerHandle, view: &MemberView) -> Attributes {
+    let zxid: Value = server.tree().last_processed().to_string().into();
+    let election = ("ElectionTimeTaken", server.metrics().last_election_ms().into());
+    let members = server.status().members();
+    let master = members.members.get(&proto::ServerId(server.status().learner_master()));
+    let master = master.and_then(|member| member.addresses.first());
+    let master: Value =
+        master.map(|it| format!("{}:{}", it.host, it.quorum_port)).unwrap_or_default().into();
+    let revalidations = server.query_core(|peer| peer.pending_revalidations() as u64).unwrap_or(0);
+    let learner =
+        [("PendingRevalidationCount", revalidations.into()), ("QuorumAddress", master.clone())];
+    let sizes = &server.metrics().proposal_sizes;
+    match view.state {
+        ServerState::Leading => vec![
+            ("CurrentZxid", zxid),
+            election,
+            ("LastProposalSize", sizes.last().into()),
+            ("MaxProposalSize", sizes.max().into()),
+            ("MinProposalSize", sizes.min().into()),
+        ],
+        ServerState::Following => [[election, ("LastQueuedZxid", zxid)], learner].concat(),
+        ServerState::Observing => [&[("LearnerMaster", master)][..], &learner].concat(),
+        ServerState::Looking => Vec::new(),
+    }
+}
