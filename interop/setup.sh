@@ -11,6 +11,7 @@
 #   ccli   the command line of the C client library (cli_mt)
 #   apache Apache ZooKeeper's own tests, and what makes them run against another server
 #   kerberos  MIT's Kerberos server and programs, and Python's module for its library
+#   migration  earlier releases of Apache ZooKeeper, and Prometheus's JMX exporter
 #   hosts  ip and strace, which stage other hosts and file systems
 #   s3     SeaweedFS, the S3 server that backups are tested against
 #   prometheus  Prometheus and promtool
@@ -189,6 +190,21 @@ setup_curator() {
   echo "curator $(basename "$dir"/curator/lib/curator-recipes-*-tests.jar .jar): $dir/curator"
 }
 
+# They run with the other libraries of the java peer.
+setup_migration() {
+  local artifact artifacts=(org.apache.zookeeper:zookeeper{,-jute}:{3.5.10,3.6.4,3.7.2,3.8.4})
+  artifacts+=(io.prometheus.jmx:jmx_prometheus_javaagent:{0.20.0,1.0.1})
+  if ! is_done migration "${artifacts[*]}"; then
+    rm -rf "$dir/migration"
+    for artifact in "${artifacts[@]}"; do
+      mvn -q -B -f "$here/pom.xml" dependency:copy -Dartifact="$artifact" -DoutputDirectory="$dir/migration" >>"$log" 2>&1 ||
+        { miss migration "Maven could not fetch $artifact"; return; }
+    done
+    echo "${artifacts[*]}" >"$dir/migration/stamp"
+  fi
+  echo "migration  ZooKeeper 3.5 to 3.8, and the JMX exporter: $dir/migration"
+}
+
 # Unpacked, not installed: an installed Kerberos server would be started with the machine.
 setup_kerberos() {
   local stamp=krb5-2 kerberos=$dir/kerberos deb program
@@ -321,12 +337,12 @@ setup_windows() {
 }
 
 : >"$log"
-[ $# -gt 0 ] || set -- java kazoo ccli apache kerberos hosts s3 prometheus chromium deploy
+[ $# -gt 0 ] || set -- java kazoo ccli apache kerberos migration hosts s3 prometheus chromium deploy
 for peer in "$@"; do
   case $peer in
-    java | kazoo | ccli | apache | curator | kerberos | hosts | s3 | prometheus | chromium | deploy | kubernetes | windows) "setup_$peer" ;;
+    java | kazoo | ccli | apache | curator | kerberos | migration | hosts | s3 | prometheus | chromium | deploy | kubernetes | windows) "setup_$peer" ;;
     *)
-      echo "setup: unknown peer '$peer'; known are java, kazoo, ccli, apache, curator, kerberos, hosts, s3, prometheus, chromium, deploy, kubernetes and windows" >&2
+      echo "setup: unknown peer '$peer'; known are java, kazoo, ccli, apache, curator, kerberos, migration, hosts, s3, prometheus, chromium, deploy, kubernetes and windows" >&2
       exit 2
       ;;
   esac

@@ -1,0 +1,118 @@
+"""`oxkeeper migrate` on one server: its examples, its findings, another user and a supervisor."""
+
+import json
+import os
+import pathlib
+import shutil
+import subprocess
+
+from daemons import Daemon, kill, workspace
+
+import peers
+from ensembles import TIMEOUT_S, expect
+
+NOBODY = 65534
+
+
+def shell(line: str) -> str:
+    done = subprocess.run(["bash", "-c", line], capture_output=True, text=True, timeout=TIMEOUT_S)
+    expect(done.returncode == 0, f"{line}: {done.stdout}{done.stderr}")
+    return done.stdout
+
+
+def files(folder: pathlib.Path) -> dict[pathlib.Path, int]:
+    return {path: path.stat().st_mtime_ns for path in folder.rglob("*") if path.name != "server.out"}
+
+
+def started(server: Daemon, command: str) -> Daemon:
+    server.start(command)
+    server.wait_until_serving()
+    return server
+
+
+def the_examples_work(folder: pathlib.Path) -> None:
+    server = Daemon(folder)
+    started(server, server.java_command(flags=["-Djute.maxbuffer=3000000"]))
+    program = peers.ox_binary()
+    lines = [line.split("   ")[0] for line in shell(f"{program} migrate --help").splitlines()]
+    examples = [line.replace("oxkeeper", str(program), 1) for line in lines if line.startswith("  oxkeeper ")]
+    before = files(folder)
+    for example, kind in zip(examples, ("java", "ox", "java"), strict=True):
+        expect("swap" not in example or files(folder) == before, "the check has written")
+        shell(f'script -qec "{example}" /dev/null <<< y')
+        server.expect_kind(kind)
+        expect(b"-Djute.maxbuffer=3000000" in pathlib.Path(f"/proc/{server.pid()}/cmdline").read_bytes(), "a flag is lost")
+    server.migrate("rollback", text="already")
+
+
+def what_would_stop_is_found_and_nothing_is_swapped(folder: pathlib.Path) -> None:
+    server = Daemon(folder)
+    flags = ["-Dfile.encoding=GBK", "-Dcom.sun.management.jmxremote.port=9999"]
+    flags += ["-Dcom.sun.management.jmxremote.authenticate=false", "-Dcom.sun.management.jmxremote.ssl=false"]
+    started(server, server.java_command("3.5", flags))
+    pid, settings = server.pid(), server.config.read_text()
+
+    def topics(code: int) -> dict[str, bool]:
+        findings = json.loads(server.migrate("check", "--json", code=code))["findings"]
+        expect(all(finding["fix"] for finding in findings), str(findings))
+        return {finding["topic"]: finding["stops"] for finding in findings}
+
+    found = topics(0)
+    expect(found == dict.fromkeys(("locale", "JMX", "version", "memory limit"), False), str(found))
+    key_store = "secureClientPort=2281\nssl.keyStore.location=/missing.jks\n"
+    key_store += "serverCnxnFactory=org.apache.zookeeper.server.NettyServerCnxnFactory"
+    for line, topic in (("authProvider.1=com.example.Ldap", "plug-in"), (key_store, "key store or login")):
+        server.config.write_text(f"{settings}{line}\n")
+        expect(topics(1).get(topic, False), f"{line}: {topics(1)}")
+        server.migrate("swap", code=1, text="nothing was changed")
+    expect(server.pid() == pid, "Java was restarted")
+
+
+def the_server_keeps_its_user(folder: pathlib.Path) -> None:
+    # Other users cannot always reach the checkout.
+    shutil.copytree(peers.peer_dir("java"), folder / "java")
+    program = shutil.copy(peers.ox_binary(), folder / "oxkeeper")
+    server = Daemon(folder)
+    start = server.java_command().replace(str(peers.peer_dir("java")), str(folder / "java"))
+    shell(f"touch {server.pid_file} {server.data}/server.out; chown -R {NOBODY} {server.data}")
+    started(server, start.replace("setsid", f"setsid setpriv --reuid {NOBODY} --regid {NOBODY} --clear-groups"))
+    epoch = server.data / "version-2/currentEpoch"
+    epoch.write_text("0")
+    expect("cannot write" in shell(f"! {program} migrate check"), "the file of root is not named")
+    epoch.unlink()
+    for action, kind in (("swap", "ox"), ("rollback", "java")):
+        shell(f"{program} migrate {action} --yes")
+        server.expect_kind(kind)
+        expect(os.stat(f"/proc/{server.pid()}/stat").st_uid == NOBODY, f"{kind} runs as another user")
+
+
+def a_supervisor_must_keep_the_flags(folder: pathlib.Path) -> None:
+    server = Daemon(folder)
+    flag = "-Dzookeeper.DigestAuthenticationProvider.superDigest=super:lK75jTNcA+U9vtVEw5vB51mj/w4="
+    java, stop = server.java_command(flags=[flag]), f"kill $(cat {server.pid_file})"
+    started(server, java)
+    options = ["--stop-java", stop, "--stop-oxkeeper", stop, "--start-java", java, "--start-oxkeeper"]
+    program = [str(peers.ox_binary()), "server"]
+    server.migrate("swap", *options, server.detached([*program, str(server.config)]), code=1, text="superDigest")
+    server.expect_kind("java")
+    server.migrate("swap", *options, server.detached([*program, flag, str(server.config)]))
+    server.expect_kind("ox")
+    kill(server.pid_file)
+    server.migrate("rollback")
+    server.expect_kind("java")
+
+
+def main() -> None:
+    for test in (
+        the_examples_work,
+        what_would_stop_is_found_and_nothing_is_swapped,
+        the_server_keeps_its_user,
+        a_supervisor_must_keep_the_flags,
+    ):
+        with workspace() as folder:
+            test(folder)
+        print(f"migrate: {test.__name__} ok")
+
+
+if __name__ == "__main__":
+    main()
