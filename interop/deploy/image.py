@@ -134,14 +134,17 @@ def data_of_bitnami_opens_without_a_user(engine: Engine) -> None:
     expect(old, "zkCli.sh create /kept value")
     stop(old)
     # As that image leaves it.
+    run("rm", "-r", volume / "zookeeper/data/conf", *volume.rglob("oxkeeper.*"))
     run("chown", "-R", "1001:0", volume)
     run("chmod", "-R", "go-w", volume)
     run("chmod", "775", volume, volume / "zookeeper", volume / "zookeeper/data")
-    for user in ("", "1001:0"):
-        server = engine.start("new", env, {"/bitnami": volume}, user=user)
-        engine.wait_healthy(server)
-        expect(server, "zkCli.sh get /kept && zkCli.sh set /kept value", "value")
-        stop(server)
+    server = engine.start("new", env, {"/bitnami": volume})
+    engine.wait_healthy(server)
+    expect(server, "zkCli.sh get /kept && zkCli.sh set /kept other", "value")
+    stop(server)
+    again = engine.start("again", {}, {"/bitnami": volume}, user="1001:0", command="sleep 600")
+    expect(again, "cd /bitnami/zookeeper/data/version-2 && for file in . log.*; do [ -w $file ] || exit 1; done")
+    again.stop(SIGKILL, 60)
 
 
 def a_healthy_container_warns_of_nothing(engine: Engine) -> None:

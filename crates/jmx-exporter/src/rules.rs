@@ -4,7 +4,8 @@ use std::fs;
 use std::path::Path;
 
 use fancy_regex::Regex;
-use saphyr::{LoadableYamlNode, Yaml};
+use saphyr::{ScanError, Yaml, YamlLoader};
+use saphyr_parser::Parser;
 
 use crate::object_name::ObjectName;
 use crate::{Bean, Error, pattern};
@@ -65,7 +66,7 @@ impl Rules {
     /// # Errors
     /// As [`Rules::read`].
     pub fn parse(text: &str) -> Result<Self, String> {
-        let documents = Yaml::load_from_str(text.trim_start_matches('\u{feff}'));
+        let documents = load(text.trim_start_matches('\u{feff}'));
         let documents = documents.map_err(|error| format!("it is not YAML: {error}"))?;
         let empty = Yaml::Mapping(Default::default());
         let file = documents
@@ -150,6 +151,15 @@ impl Rule {
 }
 
 /// With the merge key `<<` of YAML 1.1, which the agent reads.
+/// As in the agent, the last of equal keys counts.
+fn load(text: &str) -> Result<Vec<Yaml<'_>>, ScanError> {
+    let mut loader = YamlLoader::default();
+    loader.allow_duplicate_keys(true);
+    Parser::new_from_str(text).load(&mut loader, true)?;
+    loader.error().cloned().map_or(Ok(()), Err)?;
+    Ok(loader.into_documents())
+}
+
 fn get<'a, 'b>(map: &'a Yaml<'b>, key: &str) -> Option<&'a Yaml<'b>> {
     let merged = || {
         let base = map.as_mapping_get("<<")?;

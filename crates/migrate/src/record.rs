@@ -114,3 +114,24 @@ impl Record {
         write().map_err(|error| Failure::file("write", &path, &error))
     }
 }
+
+#[cfg(test)]
+mod tests {
+    use std::os::unix::fs::PermissionsExt;
+
+    use super::*;
+
+    #[test]
+    fn format_1_opens_unless_others_may_write_it() {
+        let dir = tempfile::tempdir().unwrap();
+        let path = Record::path(dir.path());
+        let fixture = include_bytes!("../tests/fixtures/oxkeeper.migration.1");
+        fs::write(&path, fixture).unwrap();
+        fs::set_permissions(&path, fs::Permissions::from_mode(0o660)).unwrap();
+        assert!(Record::read(dir.path()).is_err());
+        fs::set_permissions(&path, fs::Permissions::from_mode(0o600)).unwrap();
+        let record = Record::read(dir.path()).unwrap().unwrap();
+        assert_eq!(record.java.arguments, ["java", "-Da=b"]);
+        assert_eq!(record.commands.start(Kind::Java), Some("zkServer.sh start"));
+    }
+}

@@ -45,6 +45,9 @@ impl Edits {
         let is_dynamic = now.contains_key("dynamicConfigFile");
         let keys =
             generated.keys().chain(now.keys()).filter(|key| !(is_dynamic && is_about_members(key)));
+        // A file without it is a fragment, whose missing lines say nothing.
+        let is_whole = now.contains_key("dataDir");
+        let keys = keys.filter(|key| is_whole || now.contains_key(*key));
         let pairs =
             keys.map(|key| (key.clone(), (generated.get(key).cloned(), now.get(key).cloned())));
         let text = text::decode(&fs::read(config).unwrap_or_default());

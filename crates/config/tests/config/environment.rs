@@ -11,7 +11,7 @@ const LIST: &str = "server.1=zk-0.zk:2888:3888;2181 server.2=zk-1.zk:2888:3888;2
                     server.3=zk-2.zk:2888:3888;2181";
 
 /// The configuration and the warnings on the host `zk-1`, or the error.
-fn start(root: &Server, variables: &[(&str, &str)]) -> Result<(Config, Vec<String>), String> {
+pub fn start(root: &Server, variables: &[(&str, &str)]) -> Result<(Config, Vec<String>), String> {
     let variables = variables.iter().map(|(name, value)| (name.to_string(), value.to_string()));
     let prepared = prepare(&Variables::new(variables), "zk-1", &root.path(""));
     let prepared = prepared.map_err(|error| error.to_string())?;

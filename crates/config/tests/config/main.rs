@@ -3,6 +3,7 @@
 mod common;
 mod ensembles;
 mod environment;
+mod volumes_and_edits;
 mod every_key;
 mod never_panics;
 mod notes;

@@ -259,3 +259,30 @@ fn most_voters_are_removed_only_with_consent() {
     }
     assert_eq!(cluster.json(1, &["apply", &one, "--yes", SUPER])["voters"], json!([1]));
 }
+
+#[test]
+fn a_session_is_closed_through_any_server_by_an_administrator() {
+    let cluster = Cluster::start_with(false, "oxkeeper.admin.superUserOnly=true");
+    let session = |via: usize, arguments: &[&str]| {
+        let admin = format!("--admin=127.0.0.1:{}", cluster.ports[via - 1][3]);
+        texts(&oxkeeper(&["session", &admin]).args(arguments).output().unwrap())
+    };
+    for (via, own) in [(1, 1), (2, 2), (3, 3), (1, 2), (2, 3), (3, 1)] {
+        let (mut holder, mut other) = (cluster.client(own), cluster.client(via));
+        holder.create("/lock", b"", 1).unwrap();
+        // A write brings its server up to date.
+        other.create("/step-", b"", 2).unwrap();
+        let id = format!("{:#x}", other.exists("/lock", false).unwrap().unwrap().ephemeral_owner);
+        let (_, list, _) = session(via, &["list", SUPER]);
+        assert!(list.contains(&format!("{id} timeout=40000ms ephemerals=1")), "{list}");
+
+        let refused = cluster.http(via, &format!("POST /sessions/close?session={id}"), "");
+        assert!(refused.contains("403"), "{refused}");
+        let (code, _, err) = session(via, &["close", &id, SUPER]);
+        assert_eq!(code, 0, "{err}");
+        assert!(other.exists("/lock", false).unwrap().is_none());
+        holder.wait_closed().unwrap();
+        let (code, _, err) = session(via, &["close", &id, SUPER]);
+        assert!(code == 1 && err.contains("there is no session"), "{err}");
+    }
+}

@@ -1,0 +1,56 @@
+//! A container's data stays on its volume, and edits of a generated `zoo.cfg` count.
+
+use std::fs;
+
+use crate::common::Server;
+use crate::environment::start;
+
+fn with_volumes(points: &[&str]) -> Server {
+    let root = Server::new();
+    points.iter().for_each(|at| fs::create_dir_all(root.path(at)).unwrap());
+    let line = |at: &&str| format!("9 8 8:1 /docker/volumes/named/_data /{at} rw - ext4\n");
+    root.write("proc/self/mountinfo", &points.iter().map(line).collect::<String>());
+    root
+}
+
+#[test]
+fn a_variable_that_the_image_ignores_does_not_move_data_off_the_volume() {
+    let root = with_volumes(&["var/lib/zookeeper/data", "var/lib/zookeeper/log"]);
+    let scratch = root.path("scratch").display().to_string();
+    let variables = [("ZOOKEEPER_CLIENT_PORT", "2181"), ("ZOOKEEPER_DATA_DIR", &scratch)];
+    let (config, warnings) = start(&root, &variables).unwrap();
+    assert_eq!(config.data_dir, root.path("var/lib/zookeeper/data"));
+    assert!(warnings.concat().contains("ZOOKEEPER_DATA_DIR has no effect"), "{warnings:?}");
+}
+
+#[test]
+fn an_empty_tree_is_not_served_beside_a_volume_with_data() {
+    let root = with_volumes(&["mnt/zookeeper"]);
+    let (_, warnings) = start(&root, &[]).unwrap();
+    assert!(warnings.concat().contains("is not on a mounted volume"), "{warnings:?}");
+    root.write("mnt/zookeeper/data/version-2/snapshot.0", "");
+    let error = start(&root, &[]).unwrap_err();
+    assert!(error.contains("mnt/zookeeper/data"), "{error}");
+}
+
+#[test]
+fn edits_outlast_starts_and_the_other_lines_follow_the_variables() {
+    for file in ["conf/zoo.cfg", "data/conf/zoo.cfg"] {
+        let root = Server::new();
+        fs::create_dir_all(root.path("conf")).unwrap();
+        start(&root, &[("ZOO_TICK_TIME", "1000")]).unwrap();
+        let text = fs::read_to_string(root.path(file)).unwrap();
+        root.write(file, &format!("{text}maxSessionTimeout=77000\n"));
+        for tick in [1000, 1500, 1700] {
+            let (config, _) = start(&root, &[("ZOO_TICK_TIME", &tick.to_string())]).unwrap();
+            assert_eq!((config.tick_time_ms, config.max_session_timeout_ms), (tick, 77000), "{file}");
+        }
+    }
+}
+
+#[test]
+fn a_property_can_be_given_as_a_key() {
+    let variables = [("ZOO_CFG_EXTRA", "jute.maxbuffer=3000000")];
+    let (config, warnings) = start(&Server::new(), &variables).unwrap();
+    assert_eq!((config.limits.jute_max_buffer_bytes, warnings), (3_000_000, vec![]));
+}
