@@ -58,12 +58,13 @@ class Container:
             steps.append(["mount", "--bind", str(source), str(point)])
         if spec.is_read_only:
             steps.append(["mount", "-o", "remount,bind,ro", root])
-        self._env = {"HOSTNAME": spec.hostname, **spec.env}
+        self.env = {"HOSTNAME": spec.hostname, **spec.env}
         self._user = [f"--setuid={spec.user[0]}", f"--setgid={spec.user[1]}"]
         last = ["exec", "setpriv", "--no-new-privs", f"--bounding-set={CAPABILITIES}", "env", "-i"]
-        last += [f"{name}={value}" for name, value in self._env.items()]
+        last += [f"{name}={value}" for name, value in self.env.items()]
         # unshare cannot set further groups.
-        with_groups = ["setpriv", f"--reuid={spec.user[0]}", f"--regid={spec.user[1]}", "--groups", ",".join(spec.groups)]
+        with_groups = ["setpriv", f"--reuid={spec.user[0]}", f"--regid={spec.user[1]}"]
+        with_groups += ["--groups", ",".join(spec.groups)]
         last += [program("unshare"), f"--root={root}", f"--wd={spec.cwd}"]
         last += [*(with_groups if spec.groups else self._user), *spec.args]
         command = ["nsenter", f"--net=/run/netns/{spec.namespace}", "unshare", "--mount", "--uts", "--pid", "--fork"]
@@ -90,7 +91,7 @@ class Container:
         assert pid, f"{self.name} has exited:\n{self.log()}"
         command = [program("nsenter"), f"--target={pid}", "--net", "--mount", "--uts", "--pid", "--root", "--wd"]
         command += [*self._user, *args]
-        done = subprocess.run(command, env=self._env, input="", capture_output=True, text=True, timeout=120)
+        done = subprocess.run(command, env=self.env, input="", capture_output=True, text=True, timeout=120)
         return done.returncode, done.stdout + done.stderr
 
     def stop(self, how: signal.Signals, timeout: float) -> int:

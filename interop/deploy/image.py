@@ -147,6 +147,17 @@ def data_of_bitnami_opens_without_a_user(engine: Engine) -> None:
     again.stop(SIGKILL, 60)
 
 
+def a_user_that_openshift_assigns(engine: Engine) -> None:
+    mounts = {at: engine.volume(f"assigned{at}", at) for at in ("/data", "/datalog", "/conf")}
+    for volume in mounts.values():
+        run("chown", "0:0", volume)
+        run("chmod", "2775", volume)
+    server = engine.start("assigned", {}, mounts, user="1000650000:0")
+    engine.wait_healthy(server)
+    expect(server, "zkCli.sh create /a && zkServer.sh status", "standalone")
+    stop(server)
+
+
 def a_healthy_container_warns_of_nothing(engine: Engine) -> None:
     server = engine.start("plain", {"ZOO_CFG_EXTRA": "jute.maxbuffer=3000000"}, {})
     engine.wait_healthy(server)
@@ -165,6 +176,7 @@ def main() -> None:
             official_with_a_directory_of_root,
             bitnami_and_confluent,
             data_of_bitnami_opens_without_a_user,
+            a_user_that_openshift_assigns,
             a_healthy_container_warns_of_nothing,
         ):
             try:

@@ -4,6 +4,7 @@ import contextlib
 import json
 import shutil
 import time
+import urllib.request
 from collections.abc import Iterator
 from signal import SIGKILL
 from typing import Any
@@ -48,8 +49,12 @@ class Release:
     def members(self, pod: str) -> Object:
         """Empty if the pod does not answer."""
         try:
-            address = self.node.pods[pod].address
-            return json.load(HTTP.open(f"http://{address}:8080/members", timeout=30)) if address else {}
+            address, container = self.node.pods[pod].address, self.node.pods[pod].container
+            if not (address and container):
+                return {}
+            login = {"Authorization": f"digest super:{container.env['ZOO_SUPER_PASSWORD']}"}
+            request = urllib.request.Request(f"http://{address}:8080/members", headers=login)
+            return json.load(HTTP.open(request, timeout=30))
         except (KeyError, OSError):
             return {}
 

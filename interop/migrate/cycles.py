@@ -7,7 +7,6 @@ gets 20 cycles.
 
 import logging
 import re
-import signal
 import subprocess
 import sys
 import threading
@@ -65,14 +64,12 @@ class Writer(threading.Thread):
         expect(reader.get(f"{self.path}/alive")[1].ephemeralOwner == self.session, "the session has changed")
 
 
-def interrupt(server: Daemon, step: str, how: signal.Signals) -> tuple[int, str]:
-    """Signals a swap when it has announced the step."""
-    with subprocess.Popen(server.migrate_command("swap"), stdout=subprocess.DEVNULL, stderr=subprocess.PIPE, text=True) as swap:
+def kill_swap(server: Daemon, step: str) -> None:
+    command = server.migrate_command("swap")
+    with subprocess.Popen(command, stdout=subprocess.DEVNULL, stderr=subprocess.PIPE, text=True) as swap:
         assert swap.stderr
         expect(any(step in line for line in swap.stderr), f"the swap has ended before {step}")
-        swap.send_signal(how)
-        output = swap.stderr.read()
-        return swap.wait(), output
+        swap.kill()
 
 
 def start_fails(server: Daemon) -> None:
@@ -89,17 +86,18 @@ def never_catches_up(server: Daemon) -> None:
 
 
 def interrupted(server: Daemon) -> None:
-    code, output = interrupt(server, "stopping Java", signal.SIGINT)
-    expect(code == 1 and "Java runs again" in output, output)
+    """The stop command sends the signal, and ends later."""
+    stop = f"kill -INT $PPID; sleep 1; kill {server.pid()}"
+    server.migrate("swap", "--stop-java", stop, code=1, text="interrupted. Java runs again")
     server.expect_kind("java")
 
 
 def killed_while_stopping(server: Daemon) -> None:
-    interrupt(server, "stopping Java", signal.SIGKILL)
+    kill_swap(server, "stopping Java")
 
 
 def killed_while_starting(server: Daemon) -> None:
-    interrupt(server, "starting Oxkeeper", signal.SIGKILL)
+    kill_swap(server, "starting Oxkeeper")
 
 
 FAILURES = (start_fails, never_catches_up, interrupted, killed_while_stopping, killed_while_starting)

@@ -41,7 +41,7 @@ def the_examples_work(folder: pathlib.Path) -> None:
         expect("swap" not in example or files(folder) == before, "the check has written")
         shell(f'script -qec "{example}" /dev/null <<< y')
         server.expect_kind(kind)
-        expect(b"-Djute.maxbuffer=3000000" in pathlib.Path(f"/proc/{server.pid()}/cmdline").read_bytes(), "a flag is lost")
+        shell(f"grep -qa jute.maxbuffer=3000000 /proc/{server.pid()}/cmdline")
     server.migrate("rollback", text="already")
 
 
@@ -93,13 +93,59 @@ def a_supervisor_must_keep_the_flags(folder: pathlib.Path) -> None:
     started(server, java)
     options = ["--stop-java", stop, "--stop-oxkeeper", stop, "--start-java", java, "--start-oxkeeper"]
     program = [str(peers.ox_binary()), "server"]
-    server.migrate("swap", *options, server.detached([*program, str(server.config)]), code=1, text="superDigest")
-    server.expect_kind("java")
+    other = server.data / "other.cfg"
+    other.write_text(server.config.read_text().replace("snapCount", "#"))
+    for words in ([server.config], [f"{flag}x", server.config], [flag, other]):
+        lost = "snapCount" if other in words else "superDigest"
+        server.migrate("swap", *options, server.detached([*program, *map(str, words)]), code=1, text=lost)
+        server.expect_kind("java")
     server.migrate("swap", *options, server.detached([*program, flag, str(server.config)]))
     server.expect_kind("ox")
     kill(server.pid_file)
     server.migrate("rollback")
     server.expect_kind("java")
+
+
+def the_running_server_counts(folder: pathlib.Path) -> None:
+    server, flag = Daemon(folder), "-Dzookeeper.extendedTypesEnabled=true"
+    started(server, server.java_command())
+    server.migrate("swap", "--start-oxkeeper", "false", "--start-java", "false", code=1, text="WITHOUT ITS SUPERVISOR")
+    server.migrate("swap")
+    kill(server.pid_file)
+    started(server, server.detached([str(peers.ox_binary()), "server", flag, str(server.config)]))
+    server.migrate("rollback", code=1, text="would lose zookeeper.extendedTypesEnabled")
+
+    # As after a swap that was killed.
+    kill(server.pid_file)
+    (server.data / "oxkeeper.migration.unfinished").touch()
+    started(server, server.java_command(flags=[flag]))
+    server.migrate("swap")
+    shell(f"grep -qa extendedTypesEnabled /proc/{server.pid()}/cmdline")
+    server.migrate("rollback")
+
+    settings = server.config.read_text()
+    copy = shutil.copy(server.config, folder / "zoo.cfg.bak")
+    expect("name that file" in shell(f"! {peers.ox_binary()} migrate check {copy} 2>&1"), "a copy is judged")
+    (folder / "empty").mkdir()
+    server.config.write_text(f"{settings}dataDir={folder}/empty\n")
+    server.migrate("swap", code=1, text="the files end earlier")
+    kill(server.pid_file)
+    server.config.write_text(f"{settings}authProvider.1=com.example.Ldap\n")
+    server.migrate("swap", code=1, text="plug-in")
+
+
+def the_way_back_must_be_open(folder: pathlib.Path) -> None:
+    shutil.copytree(peers.peer_dir("java"), folder / "java")
+    shell(f"mkdir {folder}/log && mount -t tmpfs -o size=4m tmpfs {folder}/log")
+    server = Daemon(folder, f"dataLogDir={folder}/log\n")
+    started(server, server.java_command().replace(str(peers.peer_dir("java")), str(folder / "java")))
+    server.migrate("check")
+    shell(f"! cat /dev/zero >{folder}/log/filler")
+    server.migrate("check", code=1, text="no room")
+    (folder / "log/filler").unlink()
+    (folder / "java").rename(folder / "moved")
+    server.migrate("check", code=1, text="class path")
+    shell(f"umount --lazy {folder}/log")
 
 
 def main() -> None:
@@ -108,6 +154,8 @@ def main() -> None:
         what_would_stop_is_found_and_nothing_is_swapped,
         the_server_keeps_its_user,
         a_supervisor_must_keep_the_flags,
+        the_running_server_counts,
+        the_way_back_must_be_open,
     ):
         with workspace() as folder:
             test(folder)

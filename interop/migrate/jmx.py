@@ -18,6 +18,7 @@ from ensembles import TIMEOUT_S, expect, wait_until
 
 AGENTS = ("0.20.0", "1.0.1")
 RULE_FILES = sorted((pathlib.Path(__file__).parent / "rules").glob("*.yml"))
+LABEL = re.compile(r'(\w+)="((?:[^"\\]|\\.)*)"')
 ELECTION_RULE = "rules: [{pattern: LeaderElection, name: zookeeper_election, value: 1}]"
 
 Series = tuple[str, tuple[tuple[str, str], ...]]
@@ -28,7 +29,7 @@ def scrape(port: int) -> set[Series]:
     page = opener.open(f"http://127.0.0.1:{port}/metrics", timeout=TIMEOUT_S).read().decode()
     page = re.sub(r"0x[0-9a-f]{6,}", "SESSION", re.sub(r"(?<=_port)\d+", "PORT", page))
     lines = [line for line in page.splitlines() if re.match(r"(?i)\w*zookeeper", line)]
-    return {(re.split("[{ ]", line)[0], tuple(sorted(re.findall(r'(\w+)="((?:[^"\\]|\\.)*)"', line)))) for line in lines}
+    return {(re.split("[{ ]", line)[0], tuple(sorted(LABEL.findall(line)))) for line in lines}
 
 
 def start(server: Daemon, kind: str, agent: str, rules: pathlib.Path) -> int:

@@ -100,6 +100,8 @@ impl Rules {
         for (name, attributes) in entries(get(file, "excludeObjectNameAttributes")) {
             rules.excluded_attributes.push((ObjectName::parse(&name)?, texts(attributes)));
         }
+        let remote = ["hostPort", "jmxUrl"].into_iter().filter(|key| get(file, key).is_some());
+        rules.skipped.extend(remote.map(|key| format!("{key} has no effect: there is no JMX")));
         let Some(list) = get(file, "rules") else {
             return Ok(Rules { list: vec![Rule::default()], ..rules });
         };
@@ -132,9 +134,11 @@ impl Rule {
             pattern: field("pattern").as_deref().map(pattern::compile).transpose()?,
             name: field("name"),
             value: field("value").filter(|value| !value.is_empty()),
-            factor: field("valueFactor").and_then(|factor| factor.parse().ok()),
+            factor: field("valueFactor")
+                .map(|it| it.parse().map_err(|_| format!("valueFactor {it:?} is no number")))
+                .transpose()?,
             help: field("help"),
-            kind: match field("type").as_deref() {
+            kind: match field("type").map(|it| it.to_uppercase()).as_deref() {
                 Some("GAUGE") => Kind::Gauge,
                 Some("COUNTER") => Kind::Counter,
                 _ => Kind::Untyped,

@@ -5,12 +5,15 @@ use std::fs;
 use std::io;
 use std::os::unix::ffi::OsStringExt;
 use std::path::{Path, PathBuf};
+use std::time::Duration;
 
 use crate::launch::{Launch, User};
 
 /// Besides systemd, the parents that start a server again when it exits.
 const SUPERVISORS: [&str; 5] =
     ["supervisord", "runsv", "s6-supervise", "supervise", "supervise-daemo"];
+/// The unit of times in `/proc`.
+const TICKS_PER_SECOND: f64 = 100.0;
 
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub(crate) enum Kind {
@@ -95,6 +98,34 @@ impl Process {
             .map_or(true, |own| fs::read_link("/proc/self/ns/net").is_ok_and(|it| it == own))
     }
 
+    pub fn open_files(&self) -> Vec<PathBuf> {
+        let entries = fs::read_dir(self.file("fd")).into_iter().flatten().flatten();
+        entries.filter_map(|entry| fs::read_link(entry.path()).ok()).collect()
+    }
+
+    /// How long it has run at least.
+    pub fn age(&self) -> Option<Duration> {
+        let uptime = fs::read_to_string("/proc/uptime").ok()?;
+        let uptime: f64 = uptime.split(' ').next()?.parse().ok()?;
+        let started = self.started.parse::<f64>().ok()? / TICKS_PER_SECOND;
+        Duration::try_from_secs_f64(uptime - started - 1.0).ok()
+    }
+
+    /// The pid of a shell that waits for it.
+    pub fn parent_shell(&self) -> Option<String> {
+        let (pid, name) = self.parent()?;
+        (pid != "1" && ["sh", "bash", "dash", "zsh", "ksh"].contains(&&*name)
+            || name.ends_with(".sh"))
+        .then_some(pid)
+    }
+
+    /// Its pid and name.
+    fn parent(&self) -> Option<(String, String)> {
+        let pid = stat(self.pid)?.get(1)?.clone();
+        let name = fs::read_to_string(format!("/proc/{pid}/comm")).unwrap_or_default();
+        Some((pid, name.trim().to_owned()))
+    }
+
     /// What starts the same server again.
     pub fn launch(&self) -> io::Result<Launch> {
         let status = fs::read_to_string(self.file("status"))?;
@@ -133,8 +164,7 @@ impl Process {
             .lines()
             .filter_map(|line| line.rsplit('/').next())
             .find(|it| it.ends_with(".service"));
-        let parent = stat(self.pid)?.get(1)?.clone();
-        let parent = fs::read_to_string(format!("/proc/{parent}/comm")).unwrap_or_default();
+        let (_, parent) = self.parent()?;
         let variables = words(&fs::read(self.file("environ")).unwrap_or_default());
         let is_main_process =
             variables.iter().any(|it| *it == *format!("SYSTEMD_EXEC_PID={}", self.pid));
@@ -142,8 +172,7 @@ impl Process {
         let is_own = |unit: &&str| {
             is_main_process || ["zoo", "zk", "kafka"].iter().any(|it| unit.contains(it))
         };
-        let other =
-            SUPERVISORS.iter().find(|name| parent.trim() == **name).map(|name| (*name).to_owned());
+        let other = SUPERVISORS.iter().find(|name| parent == **name).map(|name| (*name).to_owned());
         let container = (self.pid == 1).then(|| "a container engine".to_owned());
         unit.filter(is_own).map(|unit| format!("systemd ({unit})")).or(other).or(container)
     }

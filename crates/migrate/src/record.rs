@@ -14,7 +14,7 @@ use crate::process::Kind;
 const NAME: &str = "oxkeeper.migration";
 const VERSION: u32 = 1;
 
-/// Lines for `sh`. Without them, a server gets SIGTERM and is started directly.
+/// Lines for `sh`. Without them, or if they are empty, a server gets SIGTERM and is started directly.
 #[derive(Debug, Clone, Default, clap::Args, Serialize, Deserialize)]
 #[command(next_help_heading = "Under a supervisor")]
 pub(crate) struct Commands {
@@ -34,11 +34,15 @@ pub(crate) struct Commands {
 
 impl Commands {
     pub fn start(&self, kind: Kind) -> Option<&str> {
-        if kind == Kind::Java { &self.start_java } else { &self.start_oxkeeper }.as_deref()
+        if kind == Kind::Java { &self.start_java } else { &self.start_oxkeeper }
+            .as_deref()
+            .filter(|it| !it.is_empty())
     }
 
     pub fn stop(&self, kind: Kind) -> Option<&str> {
-        if kind == Kind::Java { &self.stop_java } else { &self.stop_oxkeeper }.as_deref()
+        if kind == Kind::Java { &self.stop_java } else { &self.stop_oxkeeper }
+            .as_deref()
+            .filter(|it| !it.is_empty())
     }
 
     pub fn are_complete(&self) -> bool {

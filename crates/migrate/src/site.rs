@@ -26,7 +26,7 @@ pub(crate) struct Site {
     pub output: Output,
 }
 
-/// The configuration of the last swap or rollback, for a run that finds no server.
+/// The configuration and the `dataDir` of the last swap or rollback, for a run that finds no server.
 fn last_site_file() -> Option<PathBuf> {
     Some(state_dir()?.join("last-migration"))
 }
@@ -44,7 +44,8 @@ impl Site {
         output: Output,
     ) -> Result<Self, Failure> {
         let running: Vec<_> = Process::all().into_iter().filter(Process::shares_network).collect();
-        let last = || last_site_file().and_then(|file| fs::read_to_string(file).ok());
+        let last: Option<(PathBuf, PathBuf)> =
+            last_site_file().and_then(|file| serde_json::from_slice(&fs::read(file).ok()?).ok());
         let config_file = match (named, &running[..]) {
             (Some(path), _) => {
                 let path = if path.is_dir() { path.join("zoo.cfg") } else { path.to_owned() };
@@ -52,12 +53,13 @@ impl Site {
             }
             (None, [only]) => only.config().ok_or_else(|| {
                 Failure::new(format!(
-                    "the configuration of process {} cannot be read. Run this as root or as its user. In \
-                     a container, replace the image instead",
+                    "process {} has no zoo.cfg that this user can read. Run this as root or as its user. A \
+                     server that was given a port and a directory needs a zoo.cfg first. In a container, \
+                     replace the image instead",
                     only.pid
                 ))
             })?,
-            (None, []) => last().map(PathBuf::from).ok_or_else(|| Failure::new("no ZooKeeper server runs on this host; start it, or name its zoo.cfg"))?,
+            (None, []) => last.clone().map(|(file, _)| file).ok_or_else(|| Failure::new("no ZooKeeper server runs on this host; start it, or name its zoo.cfg"))?,
             (None, several) => {
                 let name = |it: &Process| it.config().map_or(format!("process {}", it.pid), |path| path.display().to_string());
                 let names = several.iter().map(name).collect::<Vec<_>>().join(", ");
@@ -69,21 +71,33 @@ impl Site {
                 .is_some_and(|own| same_file::is_same_file(own, &config_file).unwrap_or(false))
         };
         let process = running.iter().find(has_file);
-        let data_dir = data_dir_of(&config_file, process).ok_or_else(|| {
+        // A relative one means nothing without a process.
+        let noted = last.filter(|(file, _)| *file == config_file && process.is_none());
+        let data_dir = data_dir_of(&config_file, process).or(noted.map(|(_, dir)| dir)).ok_or_else(|| {
             Failure::new(format!(
                 "{} names no dataDir that exists. If that is a relative path, run this in the server's directory",
                 config_file.display()
             ))
         })?;
         let start_dir = std::env::current_dir().unwrap_or("/".into());
-        Ok(Site { config_file, data_dir, start_dir, target: target.resolve()?, output })
+        let site = Site { config_file, data_dir, start_dir, target: target.resolve()?, output };
+        let is_other =
+            |own: &PathBuf| !same_file::is_same_file(own, &site.config_file).unwrap_or(true);
+        match site.running(Kind::Java).and_then(|java| java.config()).filter(is_other) {
+            Some(own) => Err(Failure::invalid(format!(
+                "Java runs this dataDir with {}; name that file",
+                own.display()
+            ))),
+            None => Ok(site),
+        }
     }
 
     pub fn remember(&self) {
         let Some(file) = last_site_file() else { return };
         // Without it, a run after an interruption asks for the configuration.
         let _ = file.parent().map(fs::create_dir_all);
-        let _ = fs::write(file, self.config_file.as_os_str().as_encoded_bytes());
+        let _ =
+            serde_json::to_vec(&(&self.config_file, &self.data_dir)).map(|it| fs::write(file, it));
     }
 
     /// Whether a swap or rollback has begun and not ended.

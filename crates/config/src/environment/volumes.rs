@@ -1,7 +1,7 @@
 //! Where the container's volumes are, and whether the data is on them.
 
 use std::fs;
-use std::path::{Path, PathBuf};
+use std::path::{Component, Path, PathBuf};
 
 use super::image::Image;
 use super::settings::Entries;
@@ -10,6 +10,12 @@ use crate::Error;
 
 /// Where the images keep data, as seen from a volume.
 const PLACES: [&str; 5] = ["", "data", "log", "datalog", "zookeeper/data"];
+
+/// Words in the names of volumes that hold other things, or copies.
+const OTHER_USES: [&str; 19] = [
+    "conf", "config", "configs", "etc", "secret", "secrets", "cert", "certs", "ssl", "tls", "logs",
+    "backup", "backups", "jmx", "proc", "sys", "dev", "run", "scripts",
+];
 
 pub(super) struct Volumes {
     /// Each mount point, and whether somebody has chosen it.
@@ -40,21 +46,20 @@ impl Volumes {
 
     /// Whether the innermost volume of a directory is a chosen one; `None` outside of all.
     fn holds(&self, dir: &Path) -> Option<bool> {
+        let dir = resolved(dir);
         let around = self.points.iter().filter(|(point, _)| dir.starts_with(point));
         around.max_by_key(|(point, _)| point.as_os_str().len()).map(|(_, is_chosen)| *is_chosen)
     }
 
-    /// The chosen volumes whose names suggest that they are for the data.
+    /// The chosen volumes that may be meant for the data.
     fn for_data(&self, root: &Path) -> impl Iterator<Item = &Path> {
         let is_for_data = move |point: &&Path| {
             let name = point.strip_prefix(root).unwrap_or(point).to_string_lossy();
-            let has = |words: &[&str]| words.iter().any(|word| name.contains(word));
+            let mut words = name.split(|c: char| !c.is_ascii_alphanumeric());
             point.is_dir()
-                && has(&["data", "zookeeper", "bitnami"])
-                && !has(&[
-                    "conf", "etc", "secret", "cert", "ssl", "tls", "logs", "var/log", "backup",
-                    "jmx",
-                ])
+                && !words.any(|word| OTHER_USES.contains(&word))
+                && name != "tmp"
+                && !name.starts_with("var/log")
         };
         self.points
             .iter()
@@ -103,7 +108,8 @@ impl Volumes {
         for ((key, dir), prefix) in dirs.into_iter().zip(["snapshot.", "log."]) {
             let places =
                 self.for_data(root).flat_map(|volume| PLACES.map(|place| volume.join(place)));
-            let mut others = places.filter(|place| dirs.iter().all(|(_, own)| own != place));
+            let mut others =
+                places.filter(|place| dirs.iter().all(|(_, own)| resolved(own) != *place));
             if let Some(other) =
                 others.find(|place| has_file(place, prefix)).filter(|_| !has_data(dir))
             {
@@ -119,7 +125,13 @@ impl Volumes {
             }
             let is_outside =
                 self.holds(dir) != Some(true) && (key == "dataDir" || dir != dirs[0].1);
-            if let Some(volume) = self.for_data(root).next().filter(|_| is_outside) {
+            let is_unused = |volume: &&Path| {
+                let name = volume.strip_prefix(root).unwrap_or(volume).to_string_lossy();
+                let mut files = fs::read_dir(volume).into_iter().flatten().flatten();
+                ["data", "zookeeper", "zk", "bitnami"].iter().any(|word| name.contains(word))
+                    || files.all(|file| file.file_name() == "lost+found")
+            };
+            if let Some(volume) = self.for_data(root).find(is_unused).filter(|_| is_outside) {
                 warnings.push(format!(
                     "{key} {} is not on a mounted volume such as {}, so its data is lost with the \
                      container. Mount a volume there",
@@ -130,6 +142,19 @@ impl Volumes {
         }
         Ok(warnings)
     }
+}
+
+/// Absolute, and without `..` or links, also if it does not exist yet.
+fn resolved(dir: &Path) -> PathBuf {
+    let mut path = PathBuf::new();
+    for part in std::path::absolute(dir).unwrap_or_default().components() {
+        match part {
+            Component::ParentDir => _ = path.pop(),
+            part => path.push(part),
+        }
+        path = path.canonicalize().unwrap_or(path);
+    }
+    path
 }
 
 pub(super) fn has_data(dir: &Path) -> bool {

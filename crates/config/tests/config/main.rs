@@ -3,7 +3,6 @@
 mod common;
 mod ensembles;
 mod environment;
-mod volumes_and_edits;
 mod every_key;
 mod never_panics;
 mod notes;
@@ -13,3 +12,4 @@ mod secrets;
 mod security;
 mod untidy;
 mod values;
+mod volumes_and_edits;

@@ -7,7 +7,7 @@ use crate::environment::start;
 
 fn with_volumes(points: &[&str]) -> Server {
     let root = Server::new();
-    points.iter().for_each(|at| fs::create_dir_all(root.path(at)).unwrap());
+    points.iter().chain(&["proc/self"]).for_each(|at| fs::create_dir_all(root.path(at)).unwrap());
     let line = |at: &&str| format!("9 8 8:1 /docker/volumes/named/_data /{at} rw - ext4\n");
     root.write("proc/self/mountinfo", &points.iter().map(line).collect::<String>());
     root
@@ -25,12 +25,18 @@ fn a_variable_that_the_image_ignores_does_not_move_data_off_the_volume() {
 
 #[test]
 fn an_empty_tree_is_not_served_beside_a_volume_with_data() {
-    let root = with_volumes(&["mnt/zookeeper"]);
-    let (_, warnings) = start(&root, &[]).unwrap();
-    assert!(warnings.concat().contains("is not on a mounted volume"), "{warnings:?}");
-    root.write("mnt/zookeeper/data/version-2/snapshot.0", "");
-    let error = start(&root, &[]).unwrap_err();
-    assert!(error.contains("mnt/zookeeper/data"), "{error}");
+    for volume in ["mnt/zookeeper", "mnt/storage", "var/lib/confluent/zk"] {
+        let root = with_volumes(&[volume]);
+        let outside = root.path(&format!("{volume}/../other")).display().to_string();
+        for variables in [&[][..], &[("ZOO_DATA_DIR", &*outside)]] {
+            let (_, warnings) = start(&root, variables).unwrap();
+            assert!(warnings.concat().contains("dataDir /"), "{volume}: {warnings:?}");
+        }
+        fs::create_dir_all(root.path(&format!("{volume}/data/version-2"))).unwrap();
+        root.write(&format!("{volume}/data/version-2/snapshot.0"), "");
+        let error = start(&root, &[]).unwrap_err();
+        assert!(error.contains(&format!("{volume}/data")), "{error}");
+    }
 }
 
 #[test]
@@ -43,7 +49,11 @@ fn edits_outlast_starts_and_the_other_lines_follow_the_variables() {
         root.write(file, &format!("{text}maxSessionTimeout=77000\n"));
         for tick in [1000, 1500, 1700] {
             let (config, _) = start(&root, &[("ZOO_TICK_TIME", &tick.to_string())]).unwrap();
-            assert_eq!((config.tick_time_ms, config.max_session_timeout_ms), (tick, 77000), "{file}");
+            assert_eq!(
+                (config.tick_time_ms, config.max_session_timeout_ms),
+                (tick, 77000),
+                "{file}"
+            );
         }
     }
 }

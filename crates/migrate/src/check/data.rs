@@ -11,9 +11,10 @@ use diagnosis::{Report, Target};
 use super::{Finding, change, stop};
 use crate::launch::{Launch, Need};
 use crate::site::Site;
+use crate::switch::names_file;
 
 /// The doctor's checks whose findings would keep the new server from starting or joining.
-const STOPPING: [&str; 10] = [
+const STOPPING: [&str; 9] = [
     "certificate-host",
     "myid-missing",
     "myid-wrong",
@@ -21,7 +22,6 @@ const STOPPING: [&str; 10] = [
     "log-damaged",
     "log-gap",
     "snapshot-missing",
-    "logs-missing",
     "digest-wrong",
     "acl-lost",
 ];
@@ -37,15 +37,26 @@ const NAMED_FILES_MAX: usize = 3;
 const MIB: usize = 1 << 20;
 
 /// Replays the snapshot and the logs as a server would, without writing.
-pub(super) fn load(site: &Site, config: &Config, java: &Launch, time: Duration) -> Vec<Finding> {
+pub(super) fn load(
+    site: &Site,
+    config: &Config,
+    java: &Launch,
+    served: Option<i64>,
+    time: Duration,
+) -> Vec<Finding> {
     let targets = vec![Target::Config(site.config_file.clone())];
     // The replay gets half of the time.
     let request = Request { targets, admin_port: 0, time: 2 * time, system: "/".into() };
     let gather = || Evidence::gather_as(&request, &config.properties, Duration::from_secs(3));
+    let is_behind = |end: i64| served.is_some_and(|served| end < served);
     // Java may have written a snapshot or purged a file meanwhile.
-    let is_refused =
-        |it: &Evidence| it.data.iter().any(|it| matches!(it.history, History::Refused(_)));
-    let evidence = match gather().and_then(|it| if is_refused(&it) { gather() } else { Ok(it) }) {
+    let is_doubtful = |it: &Evidence| {
+        it.data.iter().any(|it| match &it.history {
+            History::Recovered(_, contents) => is_behind(contents.last_zxid.0),
+            history => matches!(history, History::Refused(_)),
+        })
+    };
+    let evidence = match gather().and_then(|it| if is_doubtful(&it) { gather() } else { Ok(it) }) {
         Ok(evidence) => evidence,
         Err(error) => return vec![stop("data", error, "make it readable, and check again")],
     };
@@ -65,7 +76,16 @@ pub(super) fn load(site: &Site, config: &Config, java: &Launch, time: Duration) 
             "run this check on that host too",
         )
     }));
+    let behind = || {
+        let what =
+            format!("Java has applied {:#x}, but the files end earlier", served.unwrap_or(0));
+        stop("data", what, "see whether dataDir or dataLogDir has changed since Java started")
+    };
     match evidence.data.first().map(|data| &data.history) {
+        Some(History::Recovered(_, contents)) if is_behind(contents.last_zxid.0) => {
+            found.push(behind())
+        }
+        Some(History::None) if is_behind(0) => found.push(behind()),
         Some(History::Recovered(_, contents)) => {
             found.extend(memory(config, java, contents.memory_bytes))
         }
@@ -81,6 +101,20 @@ pub(super) fn load(site: &Site, config: &Config, java: &Launch, time: Duration) 
         None => found.push(stop("data", "it was not loaded in time", "raise --timeout")),
     }
     found
+}
+
+/// Java may be writing into a log that it has, but any new server needs a new one.
+pub(super) fn space(config: &Config) -> Option<Finding> {
+    let needed = config.storage.preallocate_bytes.max(MIB as u64);
+    let is_full = |dir: &&PathBuf| {
+        rustix::fs::statvfs(*dir).is_ok_and(|it| {
+            it.f_blocks > 0 && it.f_bavail * it.f_frsize < needed
+                || it.f_files > 0 && it.f_favail < 8
+        })
+    };
+    let dir = [&config.data_log_dir, &config.data_dir].into_iter().find(is_full)?;
+    let what = format!("{} has no room for a new file of {} MiB", dir.display(), needed >> 20);
+    Some(stop("disk", what, "free space or inodes there; `oxkeeper purge` removes old files"))
 }
 
 fn memory(config: &Config, java: &Launch, tree_bytes: usize) -> Option<Finding> {
@@ -126,9 +160,6 @@ pub(super) fn owners(config: &Config, own: &Launch) -> Vec<Finding> {
             ["", "version-2", "oxkeeper.lock", "oxkeeper.state"].map(|name| dir.join(name));
         needs.extend(own_files.into_iter().chain(files.map(|file| file.path())).map(need));
     }
-    let names_file = |name: &str| {
-        [".location", ".passwordPath", "login.config"].iter().any(|end| name.ends_with(end))
-    };
     let named = config.properties.iter().filter(|(name, _)| names_file(name));
     needs.extend(named.map(|(_, property)| (PathBuf::from(&property.value), Need::Read)));
     needs.push((config.data_dir.join("myid"), Need::Read));

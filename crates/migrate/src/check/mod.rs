@@ -1,6 +1,7 @@
 //! `oxkeeper migrate check`: what would stop or change. It writes no file.
 
 mod data;
+mod java;
 mod settings;
 
 use command_line::{Failure, Outcome, escape_controls, exit_code};
@@ -54,7 +55,7 @@ pub(crate) async fn run(site: &Site, options: &Options) -> Outcome {
         let text = format!("Oxkeeper runs {file} already, as process {}.", own.pid);
         return site.output.result(text, &json!({ "config": site.config_file, "can_swap": true, "swapped": true, "findings": [] })).map(|()| 0);
     };
-    let findings = findings(site, &java, &site.launch_of(&java)?, options).await?;
+    let findings = findings(site, Some(&java), &site.launch_of(&java)?, options).await?;
     let stops = findings.iter().filter(|finding| finding.stops).count();
     let verdict = match stops {
         0 => "This host can be swapped: oxkeeper migrate swap".to_owned(),
@@ -67,29 +68,27 @@ pub(crate) async fn run(site: &Site, options: &Options) -> Outcome {
     Ok(if stops == 0 { 0 } else { exit_code::FAILURE })
 }
 
-/// Those that stop the swap come first.
+/// Those that stop the swap come first. `process` is `None` if Java is down.
 pub(crate) async fn findings(
     site: &Site,
-    process: &Process,
+    process: Option<&Process>,
     java: &Launch,
     options: &Options,
 ) -> Result<Vec<Finding>, Failure> {
     let own = java.for_oxkeeper().map_err(|error| Failure::new(error.to_string()))?;
     let loaded = site.load(&own);
     let mut found = settings::agents(&own.properties());
-    found.extend(process.supervisor().map(|name| {
-        change(
-            "supervisor",
-            format!("{name} runs the server"),
-            "pass --stop-java, --start-oxkeeper, --stop-oxkeeper and --start-java to swap",
-        )
-    }));
     match loaded {
         Ok(config) => {
             found.extend(settings::all(&config, java));
             found.extend(data::owners(&config, &own));
-            found.extend(data::load(site, &config, java, options.timeout));
-            found.extend(ensemble(site, &config, options).await?);
+            found.extend(data::space(&config));
+            let mut served = None;
+            if let Some(process) = process {
+                found.extend(java::all(site, &config, process, java));
+                served = ensemble(site, &config, options, &mut found).await?;
+            }
+            found.extend(data::load(site, &config, java, served, options.timeout));
         }
         Err(failure) => found.push(stop(
             "configuration",
@@ -101,13 +100,14 @@ pub(crate) async fn findings(
     Ok(found)
 }
 
+/// Returns the last transaction that the server has applied, if its files must have it.
 async fn ensemble(
     site: &Site,
     config: &Config,
     options: &Options,
-) -> Result<Vec<Finding>, Failure> {
+    found: &mut Vec<Finding>,
+) -> Result<Option<i64>, Failure> {
     let (server, port) = site.own_port(config)?;
-    let mut found = Vec::new();
     let srvr = match port.ask(&server, "srvr").await {
         Ok(srvr) => srvr,
         Err(why) => {
@@ -136,7 +136,10 @@ async fn ensemble(
             "start the others, name their client ports with --servers, or pass --allow-downtime";
         found.push(Finding { stops: !options.allow_downtime, ..stop("quorum", what, fix) });
     }
-    Ok(found)
+    // An observer may keep no log, and the start of an epoch is no transaction.
+    Ok(Srvr(&srvr)
+        .zxid()
+        .filter(|zxid| *zxid as u32 != 0 && Srvr(&srvr).mode() != Some("observer")))
 }
 
 fn release(version: &str, config: &Config) -> Option<Finding> {

@@ -1,9 +1,12 @@
 //! `oxkeeper migrate swap` and `rollback`: what is found, and the plan.
 
+mod settings;
 mod steps;
 mod verify;
 
+use std::cell::Cell;
 use std::fs::{File, TryLockError};
+use std::path::PathBuf;
 use std::time::Duration;
 
 use command_line::prompt::confirm;
@@ -11,6 +14,8 @@ use command_line::{Failure, Outcome};
 use config::Config;
 use serde_json::json;
 
+use self::settings::Settings;
+pub(crate) use self::settings::names_file;
 use crate::launch::Launch;
 use crate::process::{Kind, Process};
 use crate::record::{Commands, Record};
@@ -26,6 +31,12 @@ struct Switch<'a> {
     /// `None` if no swap has noted it.
     java: Option<Launch>,
     oxkeeper: Launch,
+    wanted: Kind,
+    /// The configuration of the server that is replaced.
+    earlier_file: PathBuf,
+    /// The commands that are kept if these fail.
+    noted_commands: Commands,
+    is_interrupted: Cell<bool>,
 }
 
 pub(crate) async fn run(site: &Site, options: &SwitchOptions, wanted: Kind) -> Outcome {
@@ -38,7 +49,7 @@ pub(crate) async fn run(site: &Site, options: &SwitchOptions, wanted: Kind) -> O
             "another `oxkeeper migrate` is working on {file}; wait for it"
         )));
     }
-    let switch = Switch::new(site, options)?;
+    let switch = Switch::new(site, options, wanted)?;
     let (old, new) = (site.running(earlier), site.running(wanted));
     if old.is_some() && new.is_some() {
         return Err(Failure::new(format!(
@@ -66,12 +77,14 @@ pub(crate) async fn run(site: &Site, options: &SwitchOptions, wanted: Kind) -> O
             switch.require_quorum(options).await?;
         }
     }
-    if let Some(java) = &switch.java {
-        Record::new(java.clone(), switch.commands.clone()).write(&site.data_dir)?;
-    }
+    switch.record(&switch.commands)?;
     site.remember();
     site.set_unfinished(true);
     let outcome = switch.replace(wanted, timeout).await;
+    if outcome.is_err() {
+        // The cause of the failure matters more than one of this.
+        let _ = switch.record(&switch.noted_commands);
+    }
     site.set_unfinished(false);
     report(site, wanted, &format!("now, and {}", outcome?), true)
 }
@@ -85,22 +98,59 @@ fn report(site: &Site, kind: Kind, state: &str, is_changed: bool) -> Outcome {
     site.output.result(text, &json).map(|()| 0)
 }
 
+fn notes_or_refusal(findings: &[check::Finding]) -> Result<Vec<String>, Failure> {
+    let stops = findings.iter().filter(|it| it.stops);
+    let stops: Vec<_> =
+        stops.map(|it| format!("{}: {} (fix: {})", it.topic, it.what, it.fix)).collect();
+    match stops.is_empty() {
+        true => Ok(findings.iter().map(|it| format!("note: {}", it.what)).collect()),
+        false => Err(Failure::new(format!("nothing was changed, because of {}", stops.join("; ")))),
+    }
+}
+
 impl<'a> Switch<'a> {
-    fn new(site: &'a Site, options: &SwitchOptions) -> Result<Self, Failure> {
+    fn new(site: &'a Site, options: &SwitchOptions, wanted: Kind) -> Result<Self, Failure> {
         let launch = |kind| site.running(kind).map(|process| site.launch_of(&process)).transpose();
         let (running_java, running_own) = (launch(Kind::Java)?, launch(Kind::Oxkeeper)?);
         // A new swap replaces what an earlier one has noted.
         let record =
             if running_java.is_some() && !site.is_unfinished() { None } else { site.record()? };
         let (noted_java, noted_commands) = record.map(|it| (it.java, it.commands)).unzip();
-        let java = noted_java.or(running_java);
+        let java = running_java.or(noted_java);
         let derived = java.as_ref().map(Launch::for_oxkeeper).transpose();
         let derived = derived.map_err(|error| Failure::new(error.to_string()))?;
         let oxkeeper = running_own.or(derived).ok_or_else(|| {
             Failure::new(format!("no server runs with {}, and no swap was begun. Start it, and run this as root or as its user", site.config_file.display()))
         })?;
-        let commands = options.commands.clone().or(noted_commands.unwrap_or_default());
-        Ok(Switch { site, config: site.load(&oxkeeper)?, commands, java, oxkeeper })
+        let noted_commands = noted_commands.unwrap_or_default();
+        let commands = options.commands.clone().or(noted_commands.clone());
+        let config = site.load(&oxkeeper)?;
+        let earlier_file = site.running(wanted.other()).and_then(|process| process.config());
+        let earlier_file = earlier_file.unwrap_or(site.config_file.clone());
+        let is_interrupted = Cell::new(false);
+        Ok(Switch {
+            site,
+            config,
+            commands,
+            java,
+            oxkeeper,
+            wanted,
+            earlier_file,
+            noted_commands,
+            is_interrupted,
+        })
+    }
+
+    /// Those of the server that is replaced. They are read anew, because a server may rewrite its file.
+    fn settings(&self) -> Settings {
+        let launch =
+            if self.wanted == Kind::Java { Some(&self.oxkeeper) } else { self.java.as_ref() };
+        launch.map(|launch| Settings::of(&self.earlier_file, launch)).unwrap_or_default()
+    }
+
+    fn record(&self, commands: &Commands) -> Result<(), Failure> {
+        let Some(java) = self.java.clone() else { return Ok(()) };
+        Record::new(java, commands.clone()).write(&self.site.data_dir)
     }
 
     /// Refuses what could not be undone, or would stop the ensemble.
@@ -118,27 +168,29 @@ impl<'a> Switch<'a> {
             ));
         }
         let mut plan = Vec::new();
-        if let Some(old) = old {
-            if let Some(name) = old.supervisor().filter(|_| !self.commands.are_complete()) {
-                return Err(Failure::invalid(format!(
-                    "{name} runs the server; pass --stop-java, --start-oxkeeper, --stop-oxkeeper and --start-java"
-                )));
-            }
-            if let Some(java) = self.java.as_ref().filter(|_| wanted == Kind::Oxkeeper) {
+        if let Some(name) =
+            old.and_then(Process::supervisor).filter(|_| !self.commands.are_complete())
+        {
+            return Err(Failure::invalid(format!(
+                "{name} runs the server; pass --stop-java, --start-oxkeeper, --stop-oxkeeper and --start-java"
+            )));
+        }
+        match self.java.as_ref().filter(|_| !is_started) {
+            Some(java) if wanted == Kind::Oxkeeper => {
                 let findings = check::findings(self.site, old, java, &options.options).await?;
-                let stops: Vec<_> = findings
-                    .iter()
-                    .filter(|it| it.stops)
-                    .map(|it| format!("{}: {} (fix: {})", it.topic, it.what, it.fix))
-                    .collect();
-                if !stops.is_empty() {
+                plan.extend(notes_or_refusal(&findings)?);
+            }
+            Some(java) if self.commands.start(wanted).is_none() => {
+                let file = java.directory.join(java.arguments.last().cloned().unwrap_or_default());
+                if let Some(lost) = self.settings().lost_in(&Settings::of(&file, java)) {
                     return Err(Failure::new(format!(
-                        "nothing was changed, because of {}",
-                        stops.join("; ")
+                        "nothing was changed, because Java would lose {lost}; pass --start-java with a command that has them"
                     )));
                 }
-                plan.extend(findings.iter().map(|it| format!("note: {}", it.what)));
             }
+            _ => {}
+        }
+        if let Some(old) = old {
             plan.push(format!("note: {}", self.require_quorum(options).await?));
             let how = self.commands.stop(old.kind).unwrap_or("SIGTERM");
             plan.push(format!("plan: stop {old_name}, process {}: {how}", old.pid));

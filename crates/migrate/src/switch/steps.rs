@@ -3,6 +3,7 @@
 use std::io::Seek;
 use std::os::unix::process::CommandExt;
 use std::path::Path;
+use std::pin::pin;
 use std::process::{Child, Command, Stdio};
 use std::time::{Duration, Instant};
 
@@ -33,14 +34,24 @@ impl Switch<'_> {
             listen(SignalKind::hangup())?,
         );
         let mut child = None;
-        let cause = tokio::select! {
-            state = self.bring_up(wanted, &mut child, timeout) => match state {
-                Ok(state) => return Ok(state),
-                Err(failure) => failure.message,
-            },
-            _ = term.recv() => "interrupted".to_owned(),
-            _ = interrupt.recv() => "interrupted".to_owned(),
-            _ = hangup.recv() => "interrupted".to_owned(),
+        let state = {
+            let mut work = pin!(self.bring_up(wanted, &mut child, timeout));
+            let signal = async {
+                tokio::select! { _ = term.recv() => {}, _ = interrupt.recv() => {}, _ = hangup.recv() => {} }
+            };
+            tokio::select! {
+                biased;
+                // A command of the operator must end first, or it would undo the way back.
+                () = signal => {
+                    self.is_interrupted.set(true);
+                    work.await
+                }
+                state = &mut work => state,
+            }
+        };
+        let cause = match state {
+            Ok(state) => return Ok(state),
+            Err(failure) => failure.message,
         };
         let earlier = wanted.other();
         self.site.output.note(&format!("{cause}; going back to {}", earlier.name()));
@@ -48,13 +59,22 @@ impl Switch<'_> {
         if let Some(mut child) = child.take().filter(|_| self.site.running(wanted).is_none()) {
             let _ = (child.kill(), child.wait());
         }
-        let result =
-            match self.bring_up(earlier, &mut child, timeout.max(RESTORE_TIMEOUT_MIN)).await {
-                Ok(state) => format!("{} runs again, and {state}", earlier.name()),
-                Err(failure) => {
-                    format!("{} DOES NOT SERVE EITHER: {}", earlier.name(), failure.message)
-                }
-            };
+        let timeout = timeout.max(RESTORE_TIMEOUT_MIN);
+        let mut state = self.bring_up(earlier, &mut child, timeout).await;
+        if let Err(failure) = &state
+            && self.commands.start(earlier).is_some()
+            && [wanted, earlier].iter().all(|kind| self.site.running(*kind).is_none())
+        {
+            self.site.output.note(&format!("{}; starting it as it ran before", failure.message));
+            let direct = self.start(earlier, None, &mut child, timeout).await;
+            state = direct.map(|state| format!("{state}, WITHOUT ITS SUPERVISOR"));
+        }
+        let result = match state {
+            Ok(state) => format!("{} runs again, and {state}", earlier.name()),
+            Err(failure) => {
+                format!("{} DOES NOT SERVE EITHER: {}", earlier.name(), failure.message)
+            }
+        };
         Err(Failure::new(format!("{cause}. {result}")))
     }
 
@@ -73,9 +93,28 @@ impl Switch<'_> {
                 state => return state,
             }
         }
+        self.require_no_signal(kind)?;
+        self.start(kind, self.commands.start(kind), child, timeout).await
+    }
+
+    /// Only the way back goes on after one.
+    pub(super) fn require_no_signal(&self, kind: Kind) -> Result<(), Failure> {
+        match kind == self.wanted && self.is_interrupted.get() {
+            true => Err(Failure::new("interrupted")),
+            false => Ok(()),
+        }
+    }
+
+    async fn start(
+        &self,
+        kind: Kind,
+        line: Option<&str>,
+        child: &mut Option<Child>,
+        timeout: Duration,
+    ) -> Result<String, Failure> {
         self.site.output.note(&format!("starting {}", kind.name()));
         let launch = if kind == Kind::Java { self.java.as_ref() } else { Some(&self.oxkeeper) };
-        match (self.commands.start(kind), launch) {
+        match (line, launch) {
             (Some(line), _) => shell(line, &self.site.start_dir, timeout).await?,
             (None, launch) => {
                 let started = launch.map(Launch::start).transpose();

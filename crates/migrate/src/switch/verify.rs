@@ -5,11 +5,10 @@ use std::process::Child;
 use std::time::{Duration, Instant};
 
 use command_line::{Failure, Output};
-use config::{Config, keys};
 use net::Srvr;
 use tokio::time::sleep;
 
-use super::{POLL_INTERVAL, Switch};
+use super::{POLL_INTERVAL, Settings, Switch};
 use crate::process::{Kind, Process};
 
 /// How long a supervisor may take to start a process.
@@ -26,6 +25,7 @@ impl Switch<'_> {
         let (name, began) = (kind.name(), Instant::now());
         let (mut process, mut problem) = (None::<Process>, "has not started".to_owned());
         while began.elapsed() < timeout {
+            self.require_no_signal(kind)?;
             process = process.or_else(|| self.site.running(kind));
             let has_exited =
                 child.as_mut().is_some_and(|child| !matches!(child.try_wait(), Ok(None)));
@@ -44,14 +44,15 @@ impl Switch<'_> {
                 )));
             }
             if let Some(process) = &process {
+                self.require_same_settings(process)?;
                 match self.state(kind).await {
-                    Ok(state) => return self.require_same_flags(process).map(|()| state),
+                    Ok(state) => return Ok(state),
                     Err(why) => problem = why,
                 }
             }
             sleep(POLL_INTERVAL).await;
         }
-        Err(Failure::new(format!("after {} s, {name} {problem}", timeout.as_secs())))
+        Err(Failure::new(format!("after {timeout:?}, {name} {problem}")))
     }
 
     /// The error completes a sentence that begins with the server.
@@ -81,38 +82,22 @@ impl Switch<'_> {
         }
     }
 
-    /// A supervisor's unit that lacks Java's flags could drop a demand to log in.
-    fn require_same_flags(&self, process: &Process) -> Result<(), Failure> {
-        let Some(java) = self
-            .java
-            .as_ref()
-            .filter(|_| process.kind == Kind::Oxkeeper && self.site.is_unfinished())
-        else {
+    /// A supervisor's unit may lack flags, or name another `zoo.cfg`.
+    fn require_same_settings(&self, process: &Process) -> Result<(), Failure> {
+        if process.kind != self.wanted || !self.site.is_unfinished() {
+            return Ok(());
+        }
+        // A process that is exiting has neither.
+        let (Some(file), Ok(launch)) = (process.config(), process.launch()) else { return Ok(()) };
+        let Some(lost) = self.settings().lost_in(&Settings::of(&file, &launch)) else {
             return Ok(());
         };
-        let (before, launch) = (java.properties(), self.site.launch_of(process)?);
-        let now =
-            process.config().and_then(|file| Config::from_file(file, &launch.properties()).ok());
-        let now = now.map_or(launch.properties(), |config| config.properties);
-        let counts = |name: &&str| {
-            let is_setting = keys::by_property(name).is_some_and(|it| {
-                matches!(it.status, keys::Status::Standalone | keys::Status::Member)
-            });
-            is_setting && !["log.", "logger", "console."].iter().any(|part| name.contains(part))
-        };
-        let lost: Vec<_> = before
-            .iter()
-            .map(|(name, _)| name)
-            .filter(counts)
-            .filter(|name| now.value(name).is_none())
-            .collect();
-        match lost.is_empty() {
-            true => Ok(()),
-            false => Err(Failure::new(format!(
-                "Oxkeeper was started without Java's flags {}; add them to its SERVER_JVMFLAGS",
-                lost.join(", ")
-            ))),
-        }
+        Err(Failure::new(format!(
+            "{} was started without {lost} as {} had them; correct {} or its SERVER_JVMFLAGS",
+            process.kind.name(),
+            process.kind.other().name(),
+            file.display()
+        )))
     }
 
     /// Why a server has exited, as far as it has said so.

@@ -1,0 +1,69 @@
+//! Findings in the running Java server: whether its files still describe it, and can start it again.
+
+use std::fs;
+use std::path::{Path, PathBuf};
+
+use config::Config;
+
+use super::{Finding, change, stop};
+use crate::launch::Launch;
+use crate::process::Process;
+use crate::site::Site;
+
+pub(super) fn all(site: &Site, config: &Config, process: &Process, java: &Launch) -> Vec<Finding> {
+    let (open, mut found) = (process.open_files(), Vec::new());
+    let restart = "restart Java, and check again";
+    let is_foreign = |dir: &&Path| {
+        dir.ends_with("version-2")
+            && [&config.data_dir, &config.data_log_dir]
+                .iter()
+                .all(|own| !same_file::is_same_file(dir, own.join("version-2")).unwrap_or(false))
+    };
+    if let Some(dir) = open.iter().filter_map(|file| file.parent()).find(is_foreign) {
+        let what = format!("Java writes to {}, which zoo.cfg no longer names", dir.display());
+        found.push(stop("data", what, "correct dataDir and dataLogDir"));
+    }
+    let edited = fs::metadata(&site.config_file).and_then(|file| file.modified()).ok();
+    if edited.and_then(|time| time.elapsed().ok()).zip(process.age()).is_some_and(|(a, b)| a < b) {
+        let what = "zoo.cfg was changed after Java had started, and the swap applies that";
+        found.push(change("configuration", what, format!("if in doubt, {restart}")));
+    }
+    let class_path = class_path(java);
+    if open.iter().any(|file| is_server_jar(file))
+        && class_path.is_some_and(|files| !files.iter().any(|it| is_server_jar(it) && it.exists()))
+    {
+        let what = "ZooKeeper's jar has left Java's class path, so Java could not be started again";
+        found.push(stop("rollback", what, restart));
+    }
+    let commands = "pass --stop-java, --start-oxkeeper, --stop-oxkeeper and --start-java to swap";
+    if let Some(name) = process.supervisor() {
+        found.push(change("supervisor", format!("{name} runs the server"), commands));
+    } else if let Some(shell) = process.parent_shell() {
+        let what = format!("the shell with pid {shell} has started Java, and may start it again");
+        found.push(change("supervisor", what, format!("if it is a loop, {commands}")));
+    }
+    found
+}
+
+fn is_server_jar(path: &Path) -> bool {
+    let name = path.file_name().unwrap_or_default().to_string_lossy();
+    name.starts_with("zookeeper") && name.contains(".jar") && !name.contains("jute")
+}
+
+/// With wildcards expanded; `None` if neither a flag nor a variable names it.
+fn class_path(java: &Launch) -> Option<Vec<PathBuf>> {
+    let flag = java
+        .arguments
+        .windows(2)
+        .rfind(|pair| ["-cp", "-classpath", "--class-path"].iter().any(|name| pair[0] == *name));
+    let text = flag.map(|pair| pair[1].to_string_lossy().into_owned());
+    let expand = |entry: &str| match entry.strip_suffix('*') {
+        Some(dir) => {
+            let files = fs::read_dir(java.directory.join(dir)).into_iter().flatten().flatten();
+            files.map(|file| file.path()).collect()
+        }
+        // Debian's jars are links with other names.
+        None => Vec::from_iter(java.directory.join(entry).canonicalize()),
+    };
+    Some(text.or(java.variable("CLASSPATH"))?.split(':').flat_map(expand).collect())
+}
