@@ -154,7 +154,9 @@ def run(version: str, cycles: int) -> None:
             writer.join()
             writer.client.stop()
         writes = sum(len(writer.acknowledged) for writer in writers)
+        logs = "".join((server.data / "server.out").read_text(errors="replace") for server in servers)
         print(f"ZooKeeper {version}: {cycles} cycles, {writes} acknowledged writes and 3 sessions, none lost")
+        print(*(line for line in logs.splitlines() if "Damaged data" in line), sep="\n")
 
 
 def main() -> None:

@@ -79,7 +79,7 @@ impl View {
 
     fn lines<'a>(&mut self, lists: &'a [List], height: usize) -> Vec<Line<'a>> {
         let section = |list: &'a List, first: usize, count: usize| {
-            let rows = list.rows.iter().skip(first).take(count).map(|row| Line::raw(row));
+            let rows = list.rows.iter().skip(first).take(count).map(Line::raw);
             [Line::raw(&list.heading).bold()].into_iter().chain(rows)
         };
         if let Some(list) = self.only.map(|at| &lists[at]) {
@@ -93,14 +93,14 @@ impl View {
 }
 
 /// How many rows each list gets of `height` lines. They take turns, and the first row needs a heading.
-fn share_rows(lists: &[List], mut height: usize) -> Vec<usize> {
-    let mut counts = vec![0; lists.len()];
+fn share_rows(lists: &[List], height: usize) -> Vec<usize> {
+    let (mut counts, mut free) = (vec![0; lists.len()], height);
     for round in 0..height {
         for (list, count) in lists.iter().zip(&mut counts) {
             let lines = if *count == 0 { 2 } else { 1 };
-            if round < list.rows.len() && lines <= height {
+            if round < list.rows.len() && lines <= free {
                 *count += 1;
-                height -= lines;
+                free -= lines;
             }
         }
     }

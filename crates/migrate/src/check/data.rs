@@ -60,14 +60,18 @@ pub(super) fn load(
         Ok(evidence) => evidence,
         Err(error) => return vec![stop("data", error, "make it readable, and check again")],
     };
-    let of_doctor = Report::new(&evidence).findings.into_iter().filter_map(|finding| {
-        let stops = STOPPING.contains(&finding.check);
-        let fix = finding.fix.clone().unwrap_or(finding.next.clone());
-        (stops || NOTEWORTHY.contains(&finding.check)).then(|| Finding {
-            stops,
-            ..stop(finding.check, format!("{}: {}", finding.place, finding.what), fix)
-        })
-    });
+    let is_copied =
+        config.is_distributed() && evidence.data.iter().any(|it| it.history.repeats_transactions());
+    let findings = Report::new(&evidence).findings.into_iter();
+    let of_doctor =
+        findings.filter(|it| !(is_copied && it.check == "log-gap")).filter_map(|finding| {
+            let stops = STOPPING.contains(&finding.check);
+            let fix = finding.fix.clone().unwrap_or(finding.next.clone());
+            (stops || NOTEWORTHY.contains(&finding.check)).then(|| Finding {
+                stops,
+                ..stop(finding.check, format!("{}: {}", finding.place, finding.what), fix)
+            })
+        });
     let mut found: Vec<_> = of_doctor.collect();
     found.extend(evidence.unchecked_certificates.iter().map(|what| {
         change(
@@ -90,6 +94,11 @@ pub(super) fn load(
             found.extend(memory(config, java, contents.memory_bytes))
         }
         Some(History::None) => {}
+        Some(History::Refused(_)) if is_copied => found.push(change(
+            "data",
+            "Java has logged some transactions twice. Oxkeeper will call that log damaged, set it aside, and copy the leader's tree",
+            "none is needed while the others have a quorum",
+        )),
         Some(History::Refused(_)) if found.iter().any(|it| it.stops && it.topic != STOPPING[0]) => {
         }
         Some(History::Refused(why)) => found.push(stop("data", why, "see `oxkeeper doctor`")),

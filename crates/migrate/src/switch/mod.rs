@@ -7,7 +7,7 @@ mod verify;
 use std::cell::Cell;
 use std::fs::{File, TryLockError};
 use std::path::PathBuf;
-use std::time::Duration;
+use std::time::{Duration, Instant};
 
 use command_line::prompt::confirm;
 use command_line::{Failure, Outcome};
@@ -23,6 +23,7 @@ use crate::site::Site;
 use crate::{SwitchOptions, check, quorum};
 
 const POLL_INTERVAL: Duration = Duration::from_millis(100);
+const EXIT_TIMEOUT: Duration = Duration::from_secs(10);
 
 struct Switch<'a> {
     site: &'a Site,
@@ -48,6 +49,12 @@ pub(crate) async fn run(site: &Site, options: &SwitchOptions, wanted: Kind) -> O
         return Err(Failure::new(format!(
             "another `oxkeeper migrate` is working on {file}; wait for it"
         )));
+    }
+    // An interrupted run may have told it to stop.
+    let (stopping, began) =
+        (site.running(earlier).filter(|_| site.is_unfinished()), Instant::now());
+    while stopping.as_ref().is_some_and(Process::is_running) && began.elapsed() < EXIT_TIMEOUT {
+        tokio::time::sleep(POLL_INTERVAL).await;
     }
     let switch = Switch::new(site, options, wanted)?;
     let (old, new) = (site.running(earlier), site.running(wanted));
