@@ -136,10 +136,10 @@ async fn ensemble(
             "start the others, name their client ports with --servers, or pass --allow-downtime";
         found.push(Finding { stops: !options.allow_downtime, ..stop("quorum", what, fix) });
     }
-    // An observer may keep no log, and the start of an epoch is no transaction.
-    Ok(Srvr(&srvr)
-        .zxid()
-        .filter(|zxid| *zxid as u32 != 0 && Srvr(&srvr).mode() != Some("observer")))
+    // A member's log may be behind its tree, and it gets the rest from the leader. The start of an
+    // epoch is no transaction.
+    let is_alone = config.ensemble.membership.members.len() <= 1;
+    Ok(Srvr(&srvr).zxid().filter(|zxid| is_alone && *zxid as u32 != 0))
 }
 
 fn release(version: &str, config: &Config) -> Option<Finding> {
