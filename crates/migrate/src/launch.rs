@@ -14,7 +14,7 @@ use std::process::{Child, Command, Stdio};
 use command_line::{Failure, Outcome, write_stdout};
 use config::SystemProperties;
 use nix::unistd::{self, Gid, Uid};
-use rustix::fs::{Access, Mode, access};
+use rustix::fs::{Access, Mode, RawMode, access};
 use rustix::process::{Resource, Rlimit, getrlimit, setrlimit, umask};
 use serde::{Deserialize, Serialize};
 
@@ -32,7 +32,7 @@ pub(crate) struct Launch {
     pub variables: Vec<OsString>,
     pub directory: PathBuf,
     pub user: User,
-    pub umask: Option<u32>,
+    pub umask: Option<RawMode>,
     pub open_files_max: Option<u64>,
     pub output: Option<PathBuf>,
     pub pid_file: Option<PathBuf>,
@@ -170,9 +170,12 @@ impl User {
     fn assume(&self) -> io::Result<()> {
         if unistd::geteuid().is_root() {
             // Root may lack the right to set them, as in a user namespace.
-            let groups: Vec<_> = self.groups.iter().copied().map(Gid::from_raw).collect();
-            if unistd::getgroups()? != groups {
-                unistd::setgroups(&groups)?;
+            #[cfg(target_os = "linux")]
+            {
+                let groups: Vec<_> = self.groups.iter().copied().map(Gid::from_raw).collect();
+                if unistd::getgroups()? != groups {
+                    unistd::setgroups(&groups)?;
+                }
             }
             unistd::setgid(Gid::from_raw(self.gid))?;
         }

@@ -7,6 +7,8 @@ use std::os::unix::ffi::OsStringExt;
 use std::path::{Path, PathBuf};
 use std::time::Duration;
 
+use rustix::fs::RawMode;
+
 use crate::launch::{Launch, User};
 
 /// Besides systemd, the parents that start a server again when it exits.
@@ -150,7 +152,9 @@ impl Process {
             variables: words(&fs::read(self.file("environ"))?),
             directory: fs::read_link(self.file("cwd"))?,
             user: User { uid: id("Uid:")?, gid: id("Gid:")?, groups: ids("Groups:") },
-            umask: field(&status, "Umask:").first().and_then(|it| u32::from_str_radix(it, 8).ok()),
+            umask: field(&status, "Umask:")
+                .first()
+                .and_then(|it| RawMode::from_str_radix(it, 8).ok()),
             open_files_max: files.first().and_then(|limit| limit.parse().ok()),
             output: fs::read_link(self.file("fd/1")).ok().filter(|path| path.is_file()),
             pid_file: None,
