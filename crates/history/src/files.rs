@@ -257,7 +257,8 @@ impl LogFiles {
                 && let Some(record) =
                     reader.next()?.filter(|it| it.zxid <= upto && is_older(it.txn))
             {
-                last = Some(record.zxid);
+                // Java may have logged some twice.
+                last = last.max(Some(record.zxid));
             }
             if last.is_some() {
                 return Ok(last);

@@ -98,9 +98,6 @@ fn note_text(note: &Note) -> String {
         Note::RemovedStaged { path } => {
             format!("removed {}: it was being written when the server stopped", path.display())
         }
-        Note::ToleratedGap { path, offset, before, found } => {
-            format!("{}: {found} at offset {offset} follows {before}", path.display())
-        }
         Note::IgnoredCopy { path } => format!(
             "ignoring {}: no server writes that name, so it is taken for a copy. Move it to another \
              directory: Apache ZooKeeper would read it, and purges and repairs remove it",

@@ -126,8 +126,6 @@ fn a_missing_log_is_a_hole_and_refused() {
     vfs.remove(&dirs().log_dir().join("log.4")).unwrap();
     let error = load(&vfs).unwrap_err();
     assert!(matches!(error, RecoveryError::Gap { before: Zxid(3), found: Zxid(7), .. }));
-    let options = RecoveryOptions { tolerate_gaps: true, ..RecoveryOptions::default() };
-    assert_eq!(load_with(&vfs, &options).unwrap().0.txns_replayed, 6);
 }
 
 #[test]

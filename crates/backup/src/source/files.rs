@@ -168,8 +168,13 @@ fn read_headers(log: &Path, mut each: impl FnMut(TxnHeader)) -> storage::Result<
         Err(storage::Error::ShortHeader { .. }) => return Ok(()),
         reader => reader?,
     };
+    let mut highest = None;
     while let Some(record) = reader.next()? {
-        TxnHeader::decode(&mut Reader::new(record.txn)).into_iter().for_each(&mut each);
+        // Java may have logged some twice.
+        if highest < Some(record.zxid) {
+            highest = Some(record.zxid);
+            TxnHeader::decode(&mut Reader::new(record.txn)).into_iter().for_each(&mut each);
+        }
     }
     Ok(())
 }

@@ -31,11 +31,6 @@ pub enum History {
 }
 
 impl History {
-    /// Whether a log has transactions twice, as a Java follower writes them when it synchronizes again.
-    pub fn repeats_transactions(&self) -> bool {
-        matches!(self, History::Refused(RecoveryError::Gap { before, found, .. }) if found <= before)
-    }
-
     /// Recovers as a server does, without changing a file.
     pub(super) fn recover(dirs: &DataDirs, limits: Limits, until: Instant) -> Self {
         let vfs: Arc<dyn Vfs> = Arc::new(OverlayVfs::default());

@@ -42,6 +42,10 @@ impl RecentTxns {
     }
 
     fn add(&mut self, header: &TxnHeader, latest_ms: i64) {
+        // Java may have logged it twice, which says nothing about the clock.
+        if self.txns.contains_key(&header.zxid) {
+            return;
+        }
         let back_ms = latest_ms.saturating_sub(header.time_ms);
         // The start of an epoch and some old transactions have no time.
         if header.time_ms > 0 && back_ms > self.clock_back.map_or(0, |(_, ms)| ms) {

@@ -5,6 +5,7 @@ use jute::Limits;
 use proto::Zxid;
 
 use super::reader::{LogReader, LogRecord, Tail};
+use super::repeats::Repeats;
 use crate::names::{self, NamedFile};
 use crate::vfs::Vfs;
 use crate::{Error, Result};
@@ -18,7 +19,8 @@ pub struct TornTail {
     pub offset: u64,
 }
 
-/// The records of all logs of a directory, in the order of the files.
+/// The records of all logs of a directory, in the order of the files. Of a transaction that
+/// Java has logged twice, only the first copy comes.
 ///
 /// The chain is read-only. What a crash left at the very end is reported ([`LogChain::torn`],
 /// [`LogChain::unfinished`]); the same anywhere else is [`Error::DamagedLog`].
@@ -28,6 +30,7 @@ pub struct LogChain<'a> {
     limits: Limits,
     files: VecDeque<NamedFile>,
     reader: Option<LogReader>,
+    repeats: Repeats<'a>,
     unfinished: Vec<PathBuf>,
     torn: Option<TornTail>,
 }
@@ -48,7 +51,8 @@ impl<'a> LogChain<'a> {
         }
         let first = files.iter().rposition(|file| file.zxid <= after.next()).unwrap_or(0);
         files.drain(..first);
-        Ok(LogChain { vfs, limits, files, reader: None, unfinished, torn: None })
+        let repeats = Repeats::new(vfs, after, limits);
+        Ok(LogChain { vfs, limits, files, reader: None, repeats, unfinished, torn: None })
     }
 
     /// The next record and its file; `None` at the end of the history.
@@ -79,10 +83,14 @@ impl<'a> LogChain<'a> {
     }
 
     fn has_record(&mut self) -> Result<bool> {
-        match &mut self.reader {
-            Some(reader) => reader.peek(),
-            None => Ok(false),
+        let Some(reader) = &mut self.reader else { return Ok(false) };
+        while let Some((path, record)) = reader.peek()? {
+            if !self.repeats.is_repeat(path, record)? {
+                return Ok(true);
+            }
+            reader.take()?;
         }
+        Ok(false)
     }
 
     fn open_file(&self, file: &NamedFile) -> Result<LogReader> {
@@ -96,6 +104,7 @@ impl<'a> LogChain<'a> {
     }
 
     fn close(&mut self, reader: &LogReader) -> Result<()> {
+        self.repeats.finish_log(reader.path());
         let Some(Tail::Torn { offset }) = reader.tail() else { return Ok(()) };
         let path = reader.path().to_path_buf();
         if !self.files.is_empty() {

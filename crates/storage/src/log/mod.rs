@@ -3,6 +3,7 @@
 mod chain;
 mod format;
 mod reader;
+mod repeats;
 mod tail;
 mod truncate;
 mod writer;

@@ -110,23 +110,28 @@ impl LogReader {
 
     /// As [`LogReader::next`], with the file's path.
     pub(super) fn take(&mut self) -> Result<Option<(&Path, LogRecord<'_>)>> {
-        if !self.peek()? {
+        if !self.has_record()? {
             return Ok(None);
         }
         let frame_len = std::mem::take(&mut self.frame_len);
-        let offset = self.offset;
-        let frame = &self.buf[self.unread.start..][..frame_len];
+        let (start, offset) = (self.unread.start, self.offset);
         self.unread.start += frame_len;
         self.offset += frame_len as u64;
-        let payload = &frame[FRAME_HEAD..frame_len - 1];
-        let txn = if self.marked { format::split_mark(payload).0 } else { payload };
-        let zxid = format::zxid_in(txn);
-        self.last_zxid = zxid;
-        Ok(Some((&self.path, LogRecord { offset, zxid, txn })))
+        let record = record_in(&self.buf[start..][..frame_len], offset, self.marked);
+        self.last_zxid = record.zxid;
+        Ok(Some((&self.path, record)))
     }
 
-    /// Whether there is a next record.
-    pub(super) fn peek(&mut self) -> Result<bool> {
+    /// What [`LogReader::take`] will return.
+    pub(super) fn peek(&mut self) -> Result<Option<(&Path, LogRecord<'_>)>> {
+        if !self.has_record()? {
+            return Ok(None);
+        }
+        let frame = &self.buf[self.unread.start..][..self.frame_len];
+        Ok(Some((&self.path, record_in(frame, self.offset, self.marked))))
+    }
+
+    fn has_record(&mut self) -> Result<bool> {
         if self.frame_len == 0 && self.tail.is_none() {
             match self.intact_frame()? {
                 Some(frame_len) => self.frame_len = frame_len,
@@ -195,6 +200,12 @@ impl LogReader {
             reason,
         })
     }
+}
+
+fn record_in(frame: &[u8], offset: u64, marked: bool) -> LogRecord<'_> {
+    let payload = &frame[FRAME_HEAD..frame.len() - 1];
+    let txn = if marked { format::split_mark(payload).0 } else { payload };
+    LogRecord { offset, zxid: format::zxid_in(txn), txn }
 }
 
 /// A file of fewer bytes than a header: cut short, or something else altogether.

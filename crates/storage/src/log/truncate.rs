@@ -35,17 +35,19 @@ pub fn truncate(
         return Err(Error::NothingToTruncate { dir: log_dir.to_path_buf(), zxid });
     }
     let snapshots = snapshot::valid_snapshots(vfs, snap_dir)?;
-    if !snapshots.iter().any(|snapshot| snapshot.zxid <= zxid) {
+    let Some(snapshot) = snapshots.iter().rfind(|snapshot| snapshot.zxid <= zxid) else {
         return Err(Error::NoSnapshotBelow { dir: snap_dir.to_path_buf(), zxid });
-    }
-    let cut_at = find_cut(vfs, log_dir, zxid, limits)?;
+    };
+    let cut_at = find_cut(vfs, log_dir, snapshot.zxid, zxid, limits)?;
     let mut done = Truncated::default();
     let mut newer = names::snapshots(vfs, snap_dir)?;
     newer.retain(|snapshot| snapshot.zxid > zxid);
     planted!(SnapshotOfUncommitted => newer.clear());
     remove_all(vfs, snap_dir, newer.into_iter().rev(), &mut done)?;
-    // A log named after a zxid beyond the cut holds nothing before it.
-    let beyond = logs.into_iter().rev().filter(|log| log.zxid > zxid);
+    // A log named after a zxid beyond the cut, or one after the cut, adds nothing before it.
+    let last_kept = logs.iter().find(|log| cut_at.as_ref().is_some_and(|it| it.0 == log.path));
+    let kept_upto = last_kept.map_or(zxid, |log| log.zxid.min(zxid));
+    let beyond = logs.into_iter().rev().filter(|log| log.zxid > kept_upto);
     remove_all(vfs, log_dir, beyond, &mut done)?;
     if let Some((path, len)) = cut_at
         && !done.removed.contains(&path)
@@ -56,14 +58,16 @@ pub fn truncate(
     Ok(done)
 }
 
-/// The log with the first record beyond `zxid`, and where that record starts.
+/// The log with the first record beyond `zxid`, and where that record starts. Java's logs may
+/// overlap, so the search begins where recovery will: at the snapshot.
 fn find_cut(
     vfs: &dyn Vfs,
     dir: &Path,
+    snapshot: Zxid,
     zxid: Zxid,
     limits: Limits,
 ) -> Result<Option<(PathBuf, u64)>> {
-    let mut chain = LogChain::open(vfs, dir, zxid, limits)?;
+    let mut chain = LogChain::open(vfs, dir, snapshot, limits)?;
     while let Some((path, record)) = chain.next()? {
         if record.zxid > zxid {
             return Ok(Some((path.to_path_buf(), record.offset)));

@@ -12,8 +12,6 @@ pub struct RecoveryOptions {
     pub trust_empty: bool,
     /// `zookeeper.db.autocreate`: no files at all mean an empty tree, not a lost one.
     pub db_autocreate: bool,
-    /// Take logs with missing or misplaced transactions as Java does, with a note.
-    pub tolerate_gaps: bool,
     /// `zookeeper.testingonly.initialZxid`: an epoch may begin after this counter.
     pub initial_counter: u32,
     /// How snapshots are written: `snapshot.0` for an empty tree, and one from a leader.
@@ -30,7 +28,6 @@ impl Default for RecoveryOptions {
             limits: Limits::default(),
             trust_empty: false,
             db_autocreate: true,
-            tolerate_gaps: false,
             initial_counter: 0,
             snapshot: SnapshotOptions::default(),
             digest_enabled: true,

@@ -39,17 +39,6 @@ pub enum Note {
         /// The file.
         path: PathBuf,
     },
-    /// Transactions are missing or misplaced in a log; they were tolerated on request.
-    ToleratedGap {
-        /// The log.
-        path: PathBuf,
-        /// Where in it.
-        offset: u64,
-        /// The transaction before.
-        before: Zxid,
-        /// The transaction found.
-        found: Zxid,
-    },
     /// A file is named like a log or a snapshot with a suffix that no server writes.
     IgnoredCopy {
         /// The file.

@@ -5,7 +5,7 @@ use std::path::{Path, PathBuf};
 use jute::{Limits, Reader};
 use proto::{TxnRecord, Zxid, planted};
 
-use super::{Note, PROGRESS_EVERY, Progress, Recovery, RecoveryError};
+use super::{PROGRESS_EVERY, Progress, Recovery, RecoveryError};
 use crate::log::{self, LogChain, LogRecord};
 
 impl Recovery<'_> {
@@ -26,10 +26,7 @@ impl Recovery<'_> {
             if skips_end || !replayed.continues(record.zxid, self.options.initial_counter) {
                 let (before, found) = (replayed.last, record.zxid);
                 let (path, offset) = (path.to_path_buf(), record.offset);
-                if !self.options.tolerate_gaps {
-                    return Err(RecoveryError::Gap { path, offset, before, found });
-                }
-                self.notes.push(Note::ToleratedGap { path, offset, before, found });
+                return Err(RecoveryError::Gap { path, offset, before, found });
             }
             let txn = decode(self.options.limits, path, record)?;
             self.sink.txn(txn, record.txn.len());

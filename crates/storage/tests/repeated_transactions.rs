@@ -1,0 +1,125 @@
+//! Java 3.5 to 3.8 log transactions again when a follower's synchronization fails and is repeated.
+
+mod common;
+
+use std::sync::Arc;
+
+use common::*;
+use proto::Zxid;
+use storage::log::{LogOptions, LogWriter};
+use storage::vfs::{MemVfs, Vfs};
+use storage::{RecoveryError, RecoveryOptions, entries, truncate};
+
+const EPOCH_2: i64 = 2 << 32;
+const HEADER_LEN: usize = 16;
+
+/// Writes a log with these records in this order, which our own writer refuses to do.
+fn put_log(files: &MemVfs, records: &[Vec<u8>]) {
+    let zxid_in = |txn: &[u8]| i64::from_be_bytes(txn[12..20].try_into().unwrap());
+    let mut bytes = Vec::new();
+    for txn in records {
+        let (scratch, vfs) = mem();
+        let options = LogOptions { force_sync: false, ..SMALL_LOG };
+        let mut writer = LogWriter::open(vfs, &dirs().log_dir(), options);
+        writer.append(Zxid(zxid_in(txn)), txn).unwrap();
+        writer.commit().unwrap();
+        let mut log = scratch.read(writer.current_file().unwrap()).unwrap();
+        log.truncate(log.iter().rposition(|byte| *byte != 0).unwrap() + 1);
+        let from = if bytes.is_empty() { 0 } else { HEADER_LEN };
+        bytes.extend_from_slice(&log[from..]);
+    }
+    files.put(dirs().log_dir().join(format!("log.{:x}", zxid_in(&records[0]))), &bytes);
+}
+
+fn directory(snapshot: i64, logs: &[&[i64]]) -> Arc<dyn Vfs> {
+    let (files, vfs) = mem();
+    write_snapshot(&vfs, &dirs().snap_dir(), snapshot).unwrap();
+    for zxids in logs {
+        put_log(&files, &zxids.iter().map(|zxid| txn_bytes(*zxid, b"x")).collect::<Vec<_>>());
+    }
+    vfs
+}
+
+const REPEATS: [&[&[i64]]; 7] = [
+    &[&[1, 2, 3, 4, 5, 3, 4, 5, 6]],
+    &[&[1, 2, 3, 3, 4, 5, 2, 3, 2, 3, 4, 5, 6]],
+    &[&[1, 2, 3, 4, 5], &[3, 4, 5, 6]],
+    &[&[1, 2, 3], &[4, 5, 2, 3, 4, 5, 6]],
+    &[&[1, 2, 3, 4, 5, 6, 3, 4]],
+    &[&[1, 2, 3, 4, 5, 6], &[4]],
+    &[&[1, 2, 3, 4, 2, 5, 6]],
+];
+
+#[test]
+fn each_transaction_is_recovered_once() {
+    for logs in REPEATS {
+        for snapshot in 0..=2 {
+            let (recovered, seen) = load(&directory(snapshot, logs)).unwrap();
+            assert_eq!(seen.zxids(), [1, 2, 3, 4, 5, 6], "{logs:?} after {snapshot}");
+            assert!(seen.skipped.is_sorted_by(|a, b| a < b), "{:?}", seen.skipped);
+            assert_eq!(recovered.last_zxid, Zxid(6));
+        }
+    }
+}
+
+#[test]
+fn a_repeat_may_span_epochs_and_begin_before_the_snapshot() {
+    let log = [4, 5, EPOCH_2 + 1, 2, 3, 4, 5, EPOCH_2 + 1, EPOCH_2 + 2];
+    let (_, seen) = load(&directory(3, &[&[1, 2, 3], &log])).unwrap();
+    assert_eq!(seen.zxids(), [1, 2, 3, 4, 5, EPOCH_2 + 1, EPOCH_2 + 2]);
+    assert_eq!(seen.skipped, [0; 0]);
+}
+
+#[test]
+fn a_follower_gets_each_transaction_once() {
+    for logs in REPEATS {
+        let (vfs, mut sent) = (directory(0, logs), Vec::new());
+        let mut each = |zxid: Zxid, _: &[u8]| {
+            sent.push(zxid.0);
+            Ok(())
+        };
+        entries(&*vfs, &dirs(), Zxid(1), &[Zxid(6)], &RecoveryOptions::default(), &mut each)
+            .unwrap();
+        assert_eq!(sent, [2, 3, 4, 5, 6], "{logs:?}");
+    }
+}
+
+#[test]
+fn truncation_removes_every_copy() {
+    for logs in REPEATS {
+        for to in 1..=5 {
+            let vfs = directory(0, logs);
+            truncate(&vfs, &dirs(), Zxid(to), &RecoveryOptions::default()).unwrap();
+            assert_eq!(load(&vfs).unwrap().1.zxids(), Vec::from_iter(1..=to), "{logs:?}");
+        }
+    }
+}
+
+#[test]
+fn another_transaction_with_the_same_zxid_is_refused() {
+    let (files, vfs) = mem();
+    load(&vfs).unwrap();
+    let mut other = record(2, b"x");
+    other.header.cxid += 1;
+    let mut bytes = Vec::new();
+    other.encode(&mut bytes);
+    put_log(&files, &[txn_bytes(1, b"x"), txn_bytes(2, b"x"), bytes]);
+    let error = load(&vfs).unwrap_err();
+    assert!(matches!(error, RecoveryError::Gap { before: Zxid(2), found: Zxid(2), .. }), "{error}");
+}
+
+#[test]
+fn an_earlier_zxid_that_is_no_repeat_is_refused() {
+    let error = load(&directory(0, &[&[1, 2, EPOCH_2 + 1, 3]])).unwrap_err();
+    assert!(matches!(error, RecoveryError::Gap { found: Zxid(3), .. }), "{error}");
+}
+
+/// The new leader did not send 3 again, so it was never committed.
+#[test]
+fn a_transaction_that_the_next_epoch_dropped_is_refused() {
+    let logs: [&[i64]; 2] = [&[1, 2, 3, 2, EPOCH_2 + 1], &[1, 2, 3, EPOCH_2 + 1, 2, EPOCH_2 + 1]];
+    for log in logs {
+        let error = load(&directory(0, &[log])).unwrap_err().to_string();
+        assert!(error.contains("without 0x3"), "{error}");
+    }
+}
