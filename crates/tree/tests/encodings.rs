@@ -84,3 +84,38 @@ fn the_bytes_are_javas() {
     assert_eq!(encode("GBK", "/订€镕"), b"/\xb6\xa9\xa2\xe3\xe9\x46");
     assert_eq!(encode("GB2312", "/订€镕"), b"/\xb6\xa9??");
 }
+
+/// The checksums are of `String.getBytes` in Java 17, for the same text.
+#[test]
+fn every_character_of_a_path_has_javas_bytes() {
+    let text: String = ('\u{a0}'..='\u{d7ff}').chain('\u{f900}'..='\u{ffef}').collect();
+    for (name, checksum) in [
+        ("US-ASCII", 0x19f3_adc1),
+        ("GBK", 0x5f02_020b),
+        ("x-mswin-936", 0x0cc7_b4a8),
+        ("GB2312", 0xd910_c8f3),
+        ("GB18030", 0xbc51_6b20),
+        ("ISO-8859-1", 0x1c03_d9da),
+        ("windows-1252", 0x7148_ff4a),
+        ("ISO-8859-15", 0xbefc_3411),
+        ("ISO-8859-2", 0xe7a9_ac37),
+        ("ISO-8859-5", 0x83d4_9a7a),
+        ("windows-1250", 0x6c3e_fa8f),
+        ("windows-1251", 0xab77_fb9b),
+        ("KOI8-R", 0x56c6_898e),
+        ("Big5", 0x383e_abd8),
+        ("MS950", 0xcbce_f359),
+        ("windows-31j", 0x3c51_f425),
+        ("Shift_JIS", 0x1c20_8919),
+        ("EUC-JP", 0x3ef5_fcdb),
+        ("EUC-JP-LINUX", 0x2728_d98e),
+        ("EUC-KR", 0x56ba_7228),
+        ("x-windows-949", 0x4ef3_a048),
+    ] {
+        assert_eq!(
+            crc32fast::hash(&Charset::named(name).unwrap().encode(&text)),
+            checksum,
+            "{name}"
+        );
+    }
+}

@@ -1,6 +1,10 @@
 //! The encodings in which Java may have hashed a path. Before release 18 that is the locale's.
 
+mod variant;
+
 use encoding_rs::{self as tables, EncoderResult, Encoding};
+
+use variant::Variant;
 
 /// An encoding other than UTF-8, as Java implements it.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
@@ -11,20 +15,7 @@ pub struct Charset {
     variant: Variant,
 }
 
-/// How Java's encoding differs from the web's.
-#[derive(Debug, Clone, Copy, PartialEq, Eq)]
-enum Variant {
-    Same,
-    /// Only characters up to this one.
-    UpTo(char),
-    /// Only characters whose bytes are all in the upper half, as in EUC.
-    Euc,
-    Ms936,
-    Gbk,
-    Gb2312,
-}
-
-static ALL: [Charset; 18] = [
+static ALL: [Charset; 21] = [
     charset(
         &["US-ASCII", "ANSI_X3.4-1968", "ASCII"],
         &tables::WINDOWS_1252_INIT,
@@ -42,10 +33,13 @@ static ALL: [Charset; 18] = [
     charset(&["windows-1250", "CP1250"], &tables::WINDOWS_1250_INIT, Variant::Same),
     charset(&["windows-1251", "CP1251"], &tables::WINDOWS_1251_INIT, Variant::Same),
     charset(&["KOI8-R"], &tables::KOI8_R_INIT, Variant::Same),
-    charset(&["Big5", "MS950"], &tables::BIG5_INIT, Variant::Same),
-    charset(&["windows-31j", "MS932", "Shift_JIS", "SJIS"], &tables::SHIFT_JIS_INIT, Variant::Same),
-    charset(&["EUC-JP", "EUC-JP-LINUX"], &tables::EUC_JP_INIT, Variant::Same),
-    charset(&["EUC-KR"], &tables::EUC_KR_INIT, Variant::Euc),
+    charset(&["Big5"], &tables::BIG5_INIT, Variant::Big5),
+    charset(&["x-windows-950", "MS950"], &tables::BIG5_INIT, Variant::Ms950),
+    charset(&["windows-31j", "MS932"], &tables::SHIFT_JIS_INIT, Variant::Ms932),
+    charset(&["Shift_JIS", "SJIS"], &tables::SHIFT_JIS_INIT, Variant::ShiftJis),
+    charset(&["EUC-JP"], &tables::EUC_JP_INIT, Variant::EucJp),
+    charset(&["x-euc-jp-linux", "EUC-JP-LINUX"], &tables::EUC_JP_INIT, Variant::EucJpLinux),
+    charset(&["EUC-KR"], &tables::EUC_KR_INIT, Variant::EucKr),
     charset(&["x-windows-949", "MS949"], &tables::EUC_KR_INIT, Variant::Same),
 ];
 
@@ -55,37 +49,6 @@ const fn charset(
     variant: Variant,
 ) -> Charset {
     Charset { names, table, variant }
-}
-
-impl Variant {
-    /// Java's bytes for a character, from the web's.
-    fn correct(self, c: char, web: Option<&[u8]>) -> Option<&[u8]> {
-        match (self, c, web) {
-            (Variant::UpTo(last), ..) if c > last => None,
-            (Variant::Gbk, '\u{20ac}', _) => Some(b"\xa2\xe3"),
-            (Variant::Gbk, '\u{2641}', _) => Some(b"\xa8\x92"),
-            (Variant::Gbk, '\u{2295}', _) => None,
-            (Variant::Gb2312, '\u{2015}', _) => Some(b"\xa1\xaa"),
-            (Variant::Gb2312, '\u{30fb}', _) => Some(b"\xa1\xa4"),
-            (Variant::Gb2312, '\u{b7}' | '\u{2014}' | '\u{2170}'..='\u{2179}', _)
-            | (Variant::Gb2312, _, Some([0xa6, 0xd9..=0xff] | [0xa8, 0xbb..=0xc0])) => None,
-            (Variant::Euc | Variant::Gb2312, ..) => {
-                web.filter(|web| web.iter().all(|byte| *byte > 0xa0))
-            }
-            // What GB18030 has added.
-            (
-                Variant::Gbk | Variant::Ms936,
-                _,
-                Some(
-                    [0xa6, 0xd9..=0xdf | 0xec | 0xed | 0xf3]
-                    | [0xa8, 0xbc | 0xbf]
-                    | [0xa9, 0x89..=0x95]
-                    | [0xfe, 0x50..=0xff],
-                ),
-            ) => None,
-            _ => web,
-        }
-    }
 }
 
 impl Charset {
@@ -112,9 +75,15 @@ impl Charset {
             }
             let (result, _, len) =
                 encoder.encode_from_utf8_without_replacement(source, &mut room, false);
-            let web = (result == EncoderResult::InputEmpty).then_some(&room[..len]);
-            bytes.extend_from_slice(self.variant.correct(c, web).unwrap_or(b"?"));
+            let web = (result == EncoderResult::InputEmpty).then(|| code(&room[..len]));
+            let java = self.variant.correct(c, web).unwrap_or(b'?'.into());
+            bytes.extend(java.to_be_bytes().into_iter().skip_while(|byte| *byte == 0));
         }
         bytes
     }
+}
+
+/// The bytes of one character as a number.
+fn code(bytes: &[u8]) -> u32 {
+    bytes.iter().fold(0, |code, byte| code << 8 | u32::from(*byte))
 }
