@@ -98,6 +98,9 @@ fn note_text(note: &Note) -> String {
         Note::RemovedStaged { path } => {
             format!("removed {}: it was being written when the server stopped", path.display())
         }
+        Note::SkippedRepeats { count } => format!(
+            "skipped {count} transactions that Apache ZooKeeper has logged twice; no data is lost"
+        ),
         Note::IgnoredCopy { path } => format!(
             "ignoring {}: no server writes that name, so it is taken for a copy. Move it to another \
              directory: Apache ZooKeeper would read it, and purges and repairs remove it",

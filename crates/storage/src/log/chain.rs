@@ -31,6 +31,7 @@ pub struct LogChain<'a> {
     files: VecDeque<NamedFile>,
     reader: Option<LogReader>,
     repeats: Repeats<'a>,
+    skipped_repeats: u64,
     unfinished: Vec<PathBuf>,
     torn: Option<TornTail>,
 }
@@ -52,7 +53,16 @@ impl<'a> LogChain<'a> {
         let first = files.iter().rposition(|file| file.zxid <= after.next()).unwrap_or(0);
         files.drain(..first);
         let repeats = Repeats::new(vfs, after, limits);
-        Ok(LogChain { vfs, limits, files, reader: None, repeats, unfinished, torn: None })
+        Ok(LogChain {
+            vfs,
+            limits,
+            files,
+            reader: None,
+            repeats,
+            skipped_repeats: 0,
+            unfinished,
+            torn: None,
+        })
     }
 
     /// The next record and its file; `None` at the end of the history.
@@ -82,6 +92,11 @@ impl<'a> LogChain<'a> {
         &self.unfinished
     }
 
+    /// How many records so far were second copies.
+    pub fn skipped_repeats(&self) -> u64 {
+        self.skipped_repeats
+    }
+
     fn has_record(&mut self) -> Result<bool> {
         let Some(reader) = &mut self.reader else { return Ok(false) };
         while let Some((path, record)) = reader.peek()? {
@@ -89,6 +104,7 @@ impl<'a> LogChain<'a> {
                 return Ok(true);
             }
             reader.take()?;
+            self.skipped_repeats += 1;
         }
         Ok(false)
     }

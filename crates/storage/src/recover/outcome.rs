@@ -39,6 +39,11 @@ pub enum Note {
         /// The file.
         path: PathBuf,
     },
+    /// Java had logged transactions twice; each was replayed once.
+    SkippedRepeats {
+        /// The second copies.
+        count: u64,
+    },
     /// A file is named like a log or a snapshot with a suffix that no server writes.
     IgnoredCopy {
         /// The file.

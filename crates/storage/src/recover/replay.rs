@@ -5,7 +5,7 @@ use std::path::{Path, PathBuf};
 use jute::{Limits, Reader};
 use proto::{TxnRecord, Zxid, planted};
 
-use super::{PROGRESS_EVERY, Progress, Recovery, RecoveryError};
+use super::{Note, PROGRESS_EVERY, Progress, Recovery, RecoveryError};
 use crate::log::{self, LogChain, LogRecord};
 
 impl Recovery<'_> {
@@ -37,6 +37,9 @@ impl Recovery<'_> {
             if replayed.txns.is_multiple_of(PROGRESS_EVERY) {
                 self.sink.progress(Progress::Replay { path, txns: replayed.txns });
             }
+        }
+        if let count @ 1.. = chain.skipped_repeats() {
+            self.notes.push(Note::SkippedRepeats { count });
         }
         (replayed.torn, replayed.unfinished) = (chain.torn().cloned(), chain.unfinished().to_vec());
         Ok(replayed)
