@@ -155,8 +155,10 @@ def run(version: str, cycles: int) -> None:
             writer.client.stop()
         writes = sum(len(writer.acknowledged) for writer in writers)
         logs = "".join((server.data / "server.out").read_text(errors="replace") for server in servers)
+        damage = [line for line in logs.splitlines() if "Damaged data" in line]
+        assert not damage, damage
         print(f"ZooKeeper {version}: {cycles} cycles, {writes} acknowledged writes and 3 sessions, none lost")
-        print(*(line for line in logs.splitlines() if "Damaged data" in line), sep="\n")
+        print(f"{logs.count('has logged twice')} starts found transactions that Java had logged twice")
 
 
 def main() -> None:

@@ -29,4 +29,5 @@ pub use checks::{CHECKS, Check};
 pub use finding::{Finding, Severity};
 pub use repair::Repair;
 pub use report::{EXIT_CANNOT_DIAGNOSE, Report};
+pub use system::{FreeSpace, free_space};
 pub use target::Target;

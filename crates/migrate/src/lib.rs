@@ -21,6 +21,8 @@ use crate::process::Kind;
 use crate::record::Commands;
 use crate::site::Site;
 
+const SUPERVISOR_OPTIONS: &str = "--stop-java, --start-oxkeeper, --stop-oxkeeper and --start-java";
+
 const EXAMPLES: &str = "\
 Examples:
   oxkeeper migrate check              while Java serves: what would stop or change on this host

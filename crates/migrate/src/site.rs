@@ -189,3 +189,7 @@ impl Site {
         self.port(&server, listeners.plain.is_none(), config).map(|port| (server, port))
     }
 }
+
+pub(crate) fn names_file(name: &str) -> bool {
+    [".location", ".passwordPath", "login.config"].iter().any(|end| name.ends_with(end))
+}

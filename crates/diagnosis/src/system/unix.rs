@@ -68,11 +68,13 @@ pub(crate) fn owner_and_mode(meta: &Metadata) -> (u32, u32) {
     (meta.uid(), meta.mode())
 }
 
-pub(crate) fn free_space(dir: &Path) -> FreeSpace {
+/// Of the file system that holds `dir`.
+pub fn free_space(dir: &Path) -> FreeSpace {
     let free_space = rustix::fs::statvfs(dir).ok();
     FreeSpace {
         free_bytes: free_space
             .as_ref()
+            .filter(|free_space| free_space.f_blocks > 0)
             .map(|free_space| free_space.f_bavail.saturating_mul(free_space.f_frsize)),
         free_files: free_space
             .filter(|free_space| free_space.f_files > 0)

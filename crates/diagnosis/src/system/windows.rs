@@ -72,7 +72,8 @@ pub(crate) fn owner_and_mode(meta: &Metadata) -> (u32, u32) {
     (0, if meta.permissions().readonly() { 0o444 } else { 0o666 })
 }
 
-pub(crate) fn free_space(dir: &Path) -> FreeSpace {
+/// Of the file system that holds `dir`.
+pub fn free_space(dir: &Path) -> FreeSpace {
     let dir = std::path::absolute(dir).unwrap_or_default();
     let disks = Disks::new_with_refreshed_list();
     let disks = disks.as_ref().map_or(&[][..], |disks| disks).iter();

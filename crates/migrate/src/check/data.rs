@@ -6,25 +6,17 @@ use std::time::Duration;
 
 use config::{Config, Source};
 use diagnosis::evidence::{Evidence, History, Request};
-use diagnosis::{Report, Target};
+use diagnosis::{FreeSpace, Report, Target, free_space};
 
 use super::{Finding, change, stop};
 use crate::launch::{Launch, Need};
-use crate::site::Site;
-use crate::switch::names_file;
+use crate::site::{Site, names_file};
 
-/// The doctor's checks whose findings would keep the new server from starting or joining.
-const STOPPING: [&str; 9] = [
-    "certificate-host",
-    "myid-missing",
-    "myid-wrong",
-    "dirs-mixed-up",
-    "log-damaged",
-    "log-gap",
-    "snapshot-missing",
-    "digest-wrong",
-    "acl-lost",
-];
+/// The doctor's checks that find data which a server would refuse.
+const DAMAGE: [&str; 6] =
+    ["dirs-mixed-up", "log-damaged", "log-gap", "snapshot-missing", "digest-wrong", "acl-lost"];
+/// Its other checks whose findings would keep the new server from starting or joining.
+const STOPPING: [&str; 3] = ["certificate-host", "myid-missing", "myid-wrong"];
 const NOTEWORTHY: [&str; 6] = [
     "certificate-ends",
     "snapshot-damaged",
@@ -44,82 +36,86 @@ pub(super) fn load(
     served: Option<i64>,
     time: Duration,
 ) -> Vec<Finding> {
-    let targets = vec![Target::Config(site.config_file.clone())];
-    // The replay gets half of the time.
-    let request = Request { targets, admin_port: 0, time: 2 * time, system: "/".into() };
-    let gather = || Evidence::gather_as(&request, &config.properties, Duration::from_secs(3));
-    let is_behind = |end: i64| served.is_some_and(|served| end < served);
-    // Java may have written a snapshot or purged a file meanwhile.
-    let is_doubtful = |it: &Evidence| {
-        it.data.iter().any(|it| match &it.history {
-            History::Recovered(_, contents) => is_behind(contents.last_zxid.0),
-            history => matches!(history, History::Refused(_)),
-        })
-    };
-    let evidence = match gather().and_then(|it| if is_doubtful(&it) { gather() } else { Ok(it) }) {
+    let evidence = match gather(site, config, served, time) {
         Ok(evidence) => evidence,
         Err(error) => return vec![stop("data", error, "make it readable, and check again")],
     };
-    let is_copied =
-        config.is_distributed() && evidence.data.iter().any(|it| it.history.repeats_transactions());
-    let findings = Report::new(&evidence).findings.into_iter();
-    let of_doctor =
-        findings.filter(|it| !(is_copied && it.check == "log-gap")).filter_map(|finding| {
-            let stops = STOPPING.contains(&finding.check);
-            let fix = finding.fix.clone().unwrap_or(finding.next.clone());
-            (stops || NOTEWORTHY.contains(&finding.check)).then(|| Finding {
-                stops,
-                ..stop(finding.check, format!("{}: {}", finding.place, finding.what), fix)
-            })
-        });
-    let mut found: Vec<_> = of_doctor.collect();
-    found.extend(evidence.unchecked_certificates.iter().map(|what| {
+    let mut found = of_doctor(&evidence);
+    let is_explained = found.iter().any(|it| DAMAGE.contains(&it.topic));
+    let history = evidence.data.first().map(|data| &data.history);
+    found.extend(match history {
+        Some(history) if is_behind(history, served) => Some(stop(
+            "data",
+            format!("Java has applied {:#x}, but the files end earlier", served.unwrap_or(0)),
+            "see whether dataDir or dataLogDir has changed since Java started",
+        )),
+        Some(History::Recovered(_, contents)) => memory(config, java, contents.memory_bytes),
+        Some(History::None) => None,
+        Some(History::Refused(_)) if is_explained => None,
+        Some(History::Refused(why)) => Some(stop("data", why, "see `oxkeeper doctor`")),
+        Some(History::Unknown(why)) => Some(stop(
+            "data",
+            format!("it was not loaded: {}", why.replace("--seconds", "--timeout")),
+            "check again with more time or free memory",
+        )),
+        None => Some(stop("data", "it was not loaded in time", "raise --timeout")),
+    });
+    found
+}
+
+fn gather(
+    site: &Site,
+    config: &Config,
+    served: Option<i64>,
+    time: Duration,
+) -> Result<Evidence, String> {
+    let targets = vec![Target::Config(site.config_file.clone())];
+    // The replay gets half of the time.
+    let request = Request { targets, admin_port: 0, time: 2 * time, system: "/".into() };
+    let once = || {
+        let evidence = Evidence::gather_as(&request, &config.properties, Duration::from_secs(3));
+        evidence.map_err(|error| error.to_string())
+    };
+    let evidence = once()?;
+    // Java may have written a snapshot or purged a file meanwhile.
+    let is_doubtful = |it: &History| matches!(it, History::Refused(_)) || is_behind(it, served);
+    if evidence.data.iter().any(|it| is_doubtful(&it.history)) { once() } else { Ok(evidence) }
+}
+
+/// Whether the files end before the zxid that Java has applied.
+fn is_behind(history: &History, served: Option<i64>) -> bool {
+    match history {
+        History::Recovered(_, contents) => served > Some(contents.last_zxid.0),
+        History::None => served > Some(0),
+        History::Refused(_) | History::Unknown(_) => false,
+    }
+}
+
+fn of_doctor(evidence: &Evidence) -> Vec<Finding> {
+    let reported = Report::new(evidence).findings.into_iter().filter_map(|finding| {
+        let stops = DAMAGE.contains(&finding.check) || STOPPING.contains(&finding.check);
+        let fix = finding.fix.clone().unwrap_or(finding.next.clone());
+        (stops || NOTEWORTHY.contains(&finding.check)).then(|| Finding {
+            stops,
+            ..stop(finding.check, format!("{}: {}", finding.place, finding.what), fix)
+        })
+    });
+    let unchecked = evidence.unchecked_certificates.iter().map(|what| {
         change(
             "certificate-host",
             format!("not checked: {what}"),
             "run this check on that host too",
         )
-    }));
-    let behind = || {
-        let what =
-            format!("Java has applied {:#x}, but the files end earlier", served.unwrap_or(0));
-        stop("data", what, "see whether dataDir or dataLogDir has changed since Java started")
-    };
-    match evidence.data.first().map(|data| &data.history) {
-        Some(History::Recovered(_, contents)) if is_behind(contents.last_zxid.0) => {
-            found.push(behind())
-        }
-        Some(History::None) if is_behind(0) => found.push(behind()),
-        Some(History::Recovered(_, contents)) => {
-            found.extend(memory(config, java, contents.memory_bytes))
-        }
-        Some(History::None) => {}
-        Some(History::Refused(_)) if is_copied => found.push(change(
-            "data",
-            "Java has logged some transactions twice. Oxkeeper will call that log damaged, set it aside, and copy the leader's tree",
-            "none is needed while the others have a quorum",
-        )),
-        Some(History::Refused(_)) if found.iter().any(|it| it.stops && it.topic != STOPPING[0]) => {
-        }
-        Some(History::Refused(why)) => found.push(stop("data", why, "see `oxkeeper doctor`")),
-        Some(History::Unknown(why)) => found.push(stop(
-            "data",
-            format!("it was not loaded: {}", why.replace("--seconds", "--timeout")),
-            "check again with more time or free memory",
-        )),
-        None => found.push(stop("data", "it was not loaded in time", "raise --timeout")),
-    }
-    found
+    });
+    reported.chain(unchecked).collect()
 }
 
 /// Java may be writing into a log that it has, but any new server needs a new one.
 pub(super) fn space(config: &Config) -> Option<Finding> {
     let needed = config.storage.preallocate_bytes.max(MIB as u64);
     let is_full = |dir: &&PathBuf| {
-        rustix::fs::statvfs(*dir).is_ok_and(|it| {
-            it.f_blocks > 0 && it.f_bavail * it.f_frsize < needed
-                || it.f_files > 0 && it.f_favail < 8
-        })
+        let FreeSpace { free_bytes, free_files } = free_space(dir);
+        free_bytes.is_some_and(|it| it < needed) || free_files.is_some_and(|it| it < 8)
     };
     let dir = [&config.data_log_dir, &config.data_dir].into_iter().find(is_full)?;
     let what = format!("{} has no room for a new file of {} MiB", dir.display(), needed >> 20);

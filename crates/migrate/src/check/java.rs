@@ -6,6 +6,7 @@ use std::path::{Path, PathBuf};
 use config::Config;
 
 use super::{Finding, change, stop};
+use crate::SUPERVISOR_OPTIONS;
 use crate::launch::Launch;
 use crate::process::Process;
 use crate::site::Site;
@@ -35,7 +36,7 @@ pub(super) fn all(site: &Site, config: &Config, process: &Process, java: &Launch
         let what = "ZooKeeper's jar has left Java's class path, so Java could not be started again";
         found.push(stop("rollback", what, restart));
     }
-    let commands = "pass --stop-java, --start-oxkeeper, --stop-oxkeeper and --start-java to swap";
+    let commands = format!("pass {SUPERVISOR_OPTIONS} to swap");
     if let Some(name) = process.supervisor() {
         found.push(change("supervisor", format!("{name} runs the server"), commands));
     } else if let Some(shell) = process.parent_shell() {

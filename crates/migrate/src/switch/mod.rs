@@ -15,7 +15,7 @@ use config::Config;
 use serde_json::json;
 
 use self::settings::Settings;
-pub(crate) use self::settings::names_file;
+use crate::SUPERVISOR_OPTIONS;
 use crate::launch::Launch;
 use crate::process::{Kind, Process};
 use crate::record::{Commands, Record};
@@ -179,7 +179,7 @@ impl<'a> Switch<'a> {
             old.and_then(Process::supervisor).filter(|_| !self.commands.are_complete())
         {
             return Err(Failure::invalid(format!(
-                "{name} runs the server; pass --stop-java, --start-oxkeeper, --stop-oxkeeper and --start-java"
+                "{name} runs the server; pass {SUPERVISOR_OPTIONS}"
             )));
         }
         match self.java.as_ref().filter(|_| !is_started) {

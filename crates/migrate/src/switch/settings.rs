@@ -8,6 +8,7 @@ use config::keys;
 use jmx_exporter::Agent;
 
 use crate::launch::Launch;
+use crate::site::names_file;
 
 /// By the names of their properties.
 #[derive(Default)]
@@ -51,8 +52,4 @@ fn counts(name: &str) -> bool {
         && !["server.", "group.", "weight.", "dynamicConfigFile"]
             .iter()
             .any(|it| name.starts_with(it))
-}
-
-pub(crate) fn names_file(name: &str) -> bool {
-    [".location", ".passwordPath", "login.config"].iter().any(|end| name.ends_with(end))
 }
