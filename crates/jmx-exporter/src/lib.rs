@@ -10,7 +10,7 @@ mod rules;
 
 pub use agent::{Agent, Naming};
 pub use bean::{Bean, Value};
-pub use page::Page;
+pub use page::{OWN_NAMES, Page};
 pub use rules::Rules;
 
 /// Why an agent's port cannot be served.

@@ -12,6 +12,9 @@ use crate::{Bean, Naming, Rules, Value};
 /// Endings that version 1 of the agent keeps for the types of series that have them.
 const RESERVED_ENDINGS: [&str; 4] = ["_total", "_created", "_bucket", "_info"];
 
+/// The series that the exporter adds itself.
+pub const OWN_NAMES: [&str; 2] = ["jmx_scrape_error", "jmx_scrape_duration_seconds"];
+
 type Labels = BTreeMap<String, String>;
 
 /// One scrape.
@@ -19,6 +22,8 @@ pub struct Page<'a> {
     rules: &'a Rules,
     naming: Naming,
     families: BTreeMap<String, Family>,
+    /// Whose patterns have backtracked too much. They are not tried again in this scrape.
+    failed_rules: BTreeSet<usize>,
 }
 
 struct Family {
@@ -36,7 +41,12 @@ struct Sample {
 
 impl<'a> Page<'a> {
     pub fn new(rules: &'a Rules, naming: Naming) -> Self {
-        Page { rules, naming, families: BTreeMap::new() }
+        Page { rules, naming, families: BTreeMap::new(), failed_rules: BTreeSet::new() }
+    }
+
+    /// The places in the list of those rules that could not be applied, from 0.
+    pub fn failed_rules(&self) -> &BTreeSet<usize> {
+        &self.failed_rules
     }
 
     /// The first rule that matches decides about each attribute.
@@ -52,7 +62,10 @@ impl<'a> Page<'a> {
             bean.attributes.iter().filter(|it| !rules.excludes_attribute(bean, it.0))
         {
             let shown = value.text();
-            for rule in &rules.list {
+            for (at, rule) in rules.list.iter().enumerate() {
+                if self.failed_rules.contains(&at) {
+                    continue;
+                }
                 let attribute = if rule.has_snake_case {
                     snake_case(attribute)
                 } else {
@@ -62,11 +75,14 @@ impl<'a> Page<'a> {
                     "{name}{attribute}: {}",
                     if rule.is_cached { "<cache>" } else { &shown }
                 );
-                let groups = match &rule.pattern {
-                    // Much faster than a search for groups that finds none.
-                    Some(pattern) if !pattern.is_match(&text).unwrap_or(false) => continue,
-                    pattern => pattern.as_ref().and_then(|it| it.captures(text.as_str()).ok()?),
-                };
+                // Much faster than a search for groups that finds none.
+                let is_match = rule.pattern.as_ref().map_or(Ok(true), |it| it.is_match(&text));
+                self.failed_rules.extend(is_match.is_err().then_some(at));
+                if !is_match.unwrap_or(false) {
+                    continue;
+                }
+                let groups =
+                    rule.pattern.as_ref().and_then(|it| it.captures(text.as_str()).ok()?);
                 let source = text.rsplit_once(':').map_or("", |(source, _)| source);
                 self.record(rule, groups.as_ref(), bean, (&attribute, value), source);
                 break;
@@ -113,15 +129,17 @@ impl<'a> Page<'a> {
         {
             name.truncate(stem.len());
         }
-        let family =
-            self.families.entry(Some(name).filter(|it| !it.is_empty())?).or_insert_with(|| {
-                let help = rule.help.as_ref().map(|help| expand(help, groups));
-                Family {
-                    kind: rule.kind,
-                    help: help.unwrap_or(format!("{}:{attribute}", bean.domain)),
-                    samples: Vec::new(),
-                }
-            });
+        if name.is_empty() || OWN_NAMES.contains(&&*name) {
+            return None;
+        }
+        let family = self.families.entry(name).or_insert_with(|| {
+            let help = rule.help.as_ref().map(|help| expand(help, groups));
+            Family {
+                kind: rule.kind,
+                help: help.unwrap_or(format!("{}:{attribute}", bean.domain)),
+                samples: Vec::new(),
+            }
+        });
         if self.naming == Naming::Version1 && family.kind != rule.kind {
             family.kind = Kind::Untyped;
         }
@@ -186,4 +204,32 @@ fn snake_case(name: &str) -> String {
         follows_capital = c.is_ascii_uppercase();
     }
     out
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    fn scrape(rules: &str) -> (Vec<usize>, String) {
+        let rules = Rules::parse(rules).unwrap();
+        let mut page = Page::new(&rules, Naming::Version1);
+        page.add(&Bean {
+            domain: "org.apache.ZooKeeperService",
+            properties: vec![("name0".to_owned(), "a".repeat(40))],
+            attributes: vec![("Count", Value::Whole(7))],
+        });
+        (page.failed_rules().iter().copied().collect(), page.into_text())
+    }
+
+    #[test]
+    fn no_rule_takes_the_name_of_an_own_series() {
+        assert_eq!(scrape("rules: [{pattern: Count, name: jmx_scrape_error}]").1, "");
+    }
+
+    #[test]
+    fn a_pattern_that_backtracks_too_much_is_reported_and_the_others_apply() {
+        let (failed, text) = scrape(r"rules: [{pattern: '(a+)+\1b'}, {pattern: Count, name: n}]");
+        assert_eq!(failed, [0]);
+        assert!(text.ends_with("n 7.0\n"), "{text}");
+    }
 }

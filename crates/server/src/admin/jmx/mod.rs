@@ -11,7 +11,7 @@ use axum::http::StatusCode;
 use axum::http::header::CONTENT_TYPE;
 use axum::response::{IntoResponse, Response};
 use config::Config;
-use jmx_exporter::{Agent, Naming, Page, Rules};
+use jmx_exporter::{Agent, Naming, OWN_NAMES, Page, Rules};
 use tracing::{error, info, warn};
 
 use super::authorization::access::Access;
@@ -70,12 +70,14 @@ impl Exporter {
         let (began, rules) = (Instant::now(), self.current_rules());
         let mut page = Page::new(&rules, self.naming);
         beans::each(server, &mut |bean| page.add(&bean));
-        let own = [
-            ("jmx_scrape_error", 0.0),
-            ("jmx_scrape_duration_seconds", began.elapsed().as_secs_f64()),
-        ];
-        let own = own.map(|(name, value)| (name, Reading::Gauge(Number::Real(value))));
-        page.into_text() + &prometheus::page(own.into(), true)
+        let failed = page.failed_rules().first();
+        if let Some(at) = failed {
+            let file = self.agent.rule_file.display();
+            warn!("{file}: rule {} is left out, because its pattern backtracks too much", at + 1);
+        }
+        let values = [f64::from(failed.is_some()), began.elapsed().as_secs_f64()];
+        let own = OWN_NAMES.into_iter().zip(values.map(|it| Reading::Gauge(Number::Real(it))));
+        page.into_text() + &prometheus::page(own.collect(), true)
     }
 
     fn current_rules(&self) -> Arc<Rules> {
