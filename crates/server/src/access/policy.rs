@@ -103,13 +103,16 @@ impl Policy {
         capability: Capability,
         root: Option<&AclList>,
     ) -> Result<Grant, Denial> {
-        let grant = self.administrator(caller, root).map_err(|denial| {
+        let has_wrong_password = || {
             let digest = caller.ids.iter().rfind(|id| id.scheme() == "digest");
-            match digest.and_then(|id| self.is_right_password(id.text(), root)) {
-                Some(false) if denial != Denial::Loading => Denial::WrongPassword,
-                _ => denial,
-            }
-        })?;
+            digest.and_then(|id| self.is_right_password(id.text(), root)) == Some(false)
+        };
+        let grant = match self.administrator(caller, root) {
+            Err(Denial::Loading) => Err(Denial::Loading),
+            // A password that seems to work here would fail from any other machine.
+            Ok(Grant::OwnMachine) | Err(_) if has_wrong_password() => Err(Denial::WrongPassword),
+            outcome => outcome,
+        }?;
         match capability {
             Capability::Backup if self.is_backup_disabled => {
                 Err(Denial::Disabled { setting: "admin.snapshot.enabled" })
@@ -295,6 +298,13 @@ mod tests {
         assert_eq!(check(&policy(), &root, &["digest eve:x"], Proxy), Ok(Grant::RootAcl));
         assert_eq!(check(&policy(), &root, &["digest bob:x"], Local), Err(Denial::NotNamed));
         assert_eq!(check(&policy(), &root, &["digest eve:y"], Local), Err(Denial::WrongPassword));
+    }
+
+    #[test]
+    fn a_wrong_password_is_refused_on_the_own_machine_too() {
+        let outcome = |id| check(&policy(), OPEN, &[id], Local);
+        assert_eq!(outcome("digest super:wrong"), Err(Denial::WrongPassword));
+        assert_eq!(outcome("digest app:any"), Ok(Grant::OwnMachine));
     }
 
     #[test]
