@@ -71,9 +71,14 @@ pub struct Args {
     pub json_file: Option<PathBuf>,
 }
 
-/// Schemes with their credentials.
+/// How each session logs in.
 #[derive(Clone, Default)]
-pub struct Logins(pub Vec<(String, String)>);
+pub struct Logins {
+    /// Schemes with their credentials.
+    pub schemes: Vec<(String, String)>,
+    /// For SASL.
+    pub identity: Option<credentials::Identity>,
+}
 
 impl std::fmt::Debug for Logins {
     fn fmt(&self, f: &mut std::fmt::Formatter<'_>) -> std::fmt::Result {

@@ -32,9 +32,7 @@ impl Command {
         }
         let target = self.target.resolve()?;
         let port = command_line::block_on(target.client_port(output))?;
-        if port.settings.login().is_ok_and(|login| login.is_some()) {
-            output.note("the benchmark has no SASL, so its sessions have only the login of --auth");
-        }
+        let identity = port.settings.login().map_err(Failure::invalid)?;
         // Java's settings alone have never turned TLS on here.
         let tls = port.tls.clone().filter(|_| target.asks_for_tls());
         let port = ClientPort { tls, ..port };
@@ -46,7 +44,7 @@ impl Command {
             target.session_timeout.map(|it| it.as_millis().try_into().unwrap_or(i32::MAX));
         Ok(Args {
             servers: parse_servers(&port.servers)?.iter().map(ToString::to_string).collect(),
-            logins: Logins(port.logins),
+            logins: Logins { schemes: port.logins, identity },
             tls: port.tls,
             root: format!("{}{}", target.chroot(), self.load.root),
             timeout_ms: timeout_ms.unwrap_or(self.load.timeout_ms),

@@ -1,13 +1,16 @@
 //! Blocking parts of the protocol: the handshake and pipelined housekeeping.
 
+use std::fmt::Display;
 use std::io::{self, Read, Write};
 use std::net::TcpStream;
 use std::time::Duration;
 
+use credentials::Identity;
 use jute::{Put, Reader};
 use proto::{
     ConnectRequest, ConnectResponse, ErrorCode, OpCode, ReplyHeader, RequestHeader, SessionId, Zxid,
 };
+use sasl::Service;
 
 use crate::Error;
 use crate::args::Logins;
@@ -34,7 +37,10 @@ pub fn open(endpoint: &Endpoint, timeout_ms: i32, logins: &Logins) -> Result<Str
     if greeting.timeout_ms <= 0 {
         return Err(Error::SessionRefused { server });
     }
-    for (scheme, credentials) in &logins.0 {
+    if let Some(identity) = &logins.identity {
+        log_in_with_sasl(&mut stream, identity, &endpoint.host).map_err(connection_error)?;
+    }
+    for (scheme, credentials) in &logins.schemes {
         if log_in(&mut stream, scheme, credentials).map_err(connection_error)? != 0 {
             return Err(connection_error(io::Error::other("it refuses the credentials of --auth")));
         }
@@ -53,6 +59,30 @@ fn log_in(stream: &mut Stream, scheme: &str, credentials: &str) -> io::Result<i3
     set_length(&mut out, at);
     send(stream, &out)?;
     read_reply(stream)
+}
+
+fn log_in_with_sasl(stream: &mut Stream, identity: &Identity, host: &str) -> io::Result<()> {
+    let failed = |why: &dyn Display| io::Error::other(format!("SASL authentication failed: {why}"));
+    let mut client = identity.begin(Service::CLIENTS, host).map_err(|error| failed(&error))?;
+    let mut next = Some(client.first());
+    while let Some(token) = next {
+        let mut out = Vec::new();
+        let at = begin_frame(&mut out, 1, OpCode::Sasl);
+        out.put_buffer(Some(&token));
+        set_length(&mut out, at);
+        send(stream, &out)?;
+        let frame = read_frame(stream)?;
+        let mut reader = Reader::new(&frame);
+        if ReplyHeader::decode(&mut reader).map_err(|error| failed(&error))?.err != 0 {
+            return Err(failed(&"the server rejected the login; see its log"));
+        }
+        let answer = reader.buffer().map_err(|error| failed(&error))?;
+        if answer.is_none() && !client.is_done() {
+            return Err(failed(&"SASL is not enabled on the server"));
+        }
+        next = client.answer(answer.unwrap_or_default()).map_err(|error| failed(&error))?;
+    }
+    Ok(())
 }
 
 fn shake_hands(stream: &mut Stream, timeout_ms: i32) -> io::Result<ConnectResponse> {
