@@ -1,5 +1,6 @@
 //! One bounded step through a subtree, which a later request can continue.
 
+use std::collections::BTreeMap;
 use std::time::{Duration, Instant};
 
 use client::{Data, ErrorCode, PageCursor, Pending, Stat, Zxid};
@@ -43,6 +44,8 @@ struct Place {
     page: (i64, i32),
     /// The child of that page that was visited last.
     after: Option<String>,
+    /// Its czxid, which tells it from a later node of the same name.
+    created: Option<i64>,
 }
 
 /// Lists children page by page, within the caller's share of the memory.
@@ -50,6 +53,8 @@ struct Pages<'a> {
     caller: &'a Caller,
     with_data: bool,
     unreadable: u32,
+    /// The path and czxid of the node that was read last at each depth.
+    last_read: BTreeMap<usize, (String, Zxid)>,
 }
 
 struct Listing {
@@ -58,6 +63,9 @@ struct Listing {
     next: Option<PageCursor>,
     /// The child of `next` at which an earlier step has ended.
     visited: Option<String>,
+    created: Option<i64>,
+    /// A child with a later czxid is not the one that `page` lists.
+    listed_upto: Zxid,
     names_memory: Reservation,
     _memory: Reservation,
 }
@@ -74,7 +82,7 @@ impl<'a> Step<'a> {
         cursor: Option<&str>,
         with_data: bool,
     ) -> Result<Self> {
-        let pages = Pages { caller, with_data, unreadable: 0 };
+        let pages = Pages { caller, with_data, unreadable: 0, last_read: BTreeMap::new() };
         let traversal = match decode_cursor::<Vec<Place>>(cursor)? {
             None => Traversal::new(pages, top),
             Some(places) => {
@@ -116,11 +124,8 @@ impl<'a> Step<'a> {
 
     /// Adds `visited`, `unreadable` and `next` to an answer.
     pub fn finish(self, mut answer: Value) -> Value {
-        let place = |level: &Level<Pages<'_>>| {
-            let PageCursor { czxid, offset } = level.listing.page;
-            Place { page: (czxid.0, offset), after: level.last.clone() }
-        };
-        let places: Vec<_> = self.traversal.levels().iter().map(place).collect();
+        let place = |(depth, level)| self.traversal.reader.place(level, depth);
+        let places: Vec<_> = (1..).zip(self.traversal.levels()).map(place).collect();
         answer["next"] = json!((!places.is_empty()).then(|| encode_cursor(&places)));
         answer["visited"] = self.visited.into();
         answer["unreadable"] = self.traversal.reader.unreadable.into();
@@ -129,12 +134,25 @@ impl<'a> Step<'a> {
 }
 
 impl Pages<'_> {
+    /// Goes on at the czxid of the last child, which works also if that child is deleted.
+    fn place(&self, level: &Level<Self>, depth: usize) -> Place {
+        let Listing { page, created, listed_upto, .. } = level.listing;
+        let path = level.last.as_ref().map(|name| subtree::path::join(&level.parent, name));
+        let read = self.last_read.get(&depth).filter(|it| Some(&it.0) == path.as_ref());
+        let created = read.filter(|it| it.1 <= listed_upto).map(|it| it.1.0).or(created);
+        let page = (page.czxid.0, page.offset);
+        let page = created.map_or(page, |czxid| page.max((czxid, 0)));
+        Place { page, after: level.last.clone(), created }
+    }
+
     fn listing(&self, parent: &str, place: &Place) -> Result<Listing> {
         let page = PageCursor { czxid: Zxid(place.page.0), offset: place.page.1 };
         Ok(Listing {
             page,
             next: Some(page),
             visited: place.after.clone(),
+            created: place.created,
+            listed_upto: Zxid::ZERO,
             names_memory: self.caller.memory.empty(),
             _memory: self.caller.memory.reserve(2 * size_of::<Level<Self>>() + parent.len())?,
         })
@@ -174,7 +192,10 @@ impl Reader for Pages<'_> {
             Read::Data(node) => node.await.map(|(data, stat)| (Some(data), stat)),
         };
         let (data, children) = match reply {
-            Ok((data, stat)) => (data, stat.num_children),
+            Ok((data, stat)) => {
+                self.last_read.insert(depth, (path.to_owned(), stat.czxid));
+                (data, stat.num_children)
+            }
             Err(error) if depth > 0 && error.code() == ErrorCode::NoNode => return Ok(None),
             Err(error) if depth > 0 && is_hidden(&error) => {
                 self.unreadable += 1;
@@ -186,7 +207,8 @@ impl Reader for Pages<'_> {
         Ok(Some((Node { path: path.to_owned(), children, data }, listing)))
     }
 
-    /// If the last visited child is gone, its whole page is visited again, so that none is missed.
+    /// If the last visited child is gone, those of the same transaction are visited again, so that
+    /// none is missed.
     async fn more_names(&self, parent: &str, listing: &mut Listing) -> Result<Option<Vec<String>>> {
         let Some(cursor) = listing.next else { return Ok(None) };
         let mut page = match self.caller.client.children_page(parent, cursor, PAGE).await {
@@ -196,8 +218,12 @@ impl Reader for Pages<'_> {
             page => page?,
         };
         listing.names_memory.resize(names_bytes(&page.children))?;
-        (listing.page, listing.next) = (cursor, page.next);
-        let last = listing.visited.take();
+        (listing.page, listing.next, listing.listed_upto) = (cursor, page.next, page.stat.pzxid);
+        let mut last = listing.visited.take();
+        if let Some((name, czxid)) = last.as_ref().zip(listing.created.take()) {
+            let now = self.caller.client.exists(&subtree::path::join(parent, name)).await;
+            last.take_if(|_| now.is_ok_and(|now| now.is_some_and(|it| it.czxid.0 != czxid)));
+        }
         let visited = page.children.iter().position(|name| Some(name) == last.as_ref());
         Ok(Some(page.children.split_off(visited.map_or(0, |at| at + 1))))
     }

@@ -120,10 +120,14 @@ async fn pages_and_searches_have_each_node_once() {
     assert_eq!(column(&found, "path"), json!(["/many/n0700/n0003"]));
     assert!(str_of(&found[0]["excerpt"]).ends_with("éa NEEDLE here"));
 
-    let first = http.get("/api/search?path=/few&name=n0&limit=1").await;
-    client.delete(str_of(&first["matches"][0]["path"]), None).await.unwrap();
-    let rest = format!("/api/search?path=/few&name=n0&cursor={}", str_of(&first["next"]));
-    assert_eq!(list(&http.get(&rest).await["matches"]).len(), 29);
+    for (limit, is_replaced, left) in [(5, false, 25), (4, true, 26)] {
+        let first = http.get(&format!("/api/search?path=/few&name=n0&limit={limit}")).await;
+        let last = str_of(&first["matches"][limit - 1]["path"]).to_owned();
+        client.delete(&last, None).await.unwrap();
+        create_all(&client, is_replaced.then_some(last)).await;
+        let rest = format!("/api/search?path=/few&name=n0&cursor={}", str_of(&first["next"]));
+        assert_eq!(list(&http.get(&rest).await["matches"]).len(), left);
+    }
 
     let deleted = http.ok("DELETE /api/node?path=/many&version=-1&recursive=true", "").await;
     assert_eq!(deleted["deleted"], 1531);
