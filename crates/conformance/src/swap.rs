@@ -7,8 +7,7 @@ use std::collections::BTreeMap;
 use std::fs;
 use std::net::SocketAddr;
 use std::path::{Path, PathBuf};
-use std::thread;
-use std::time::{Duration, Instant};
+use std::time::Duration;
 
 use proto::Zxid;
 
@@ -390,15 +389,8 @@ fn tear_snapshot(data_dir: &Path, zxid: Zxid) -> Result<(), Error> {
 }
 
 /// Asks again and again for as long as a server may take to expire or sweep something.
-fn wait_until(mut is_so: impl FnMut() -> Result<bool, Error>) -> Result<bool, Error> {
-    let deadline = Instant::now() + EXPIRY_TIMEOUT;
-    while Instant::now() < deadline {
-        if is_so()? {
-            return Ok(true);
-        }
-        thread::sleep(Duration::from_millis(50));
-    }
-    Ok(false)
+fn wait_until(is_so: impl FnMut() -> Result<bool, Error>) -> Result<bool, Error> {
+    testkit::poll::try_holds_within(EXPIRY_TIMEOUT, is_so)
 }
 
 const SWEEP_NEVER_MS: u32 = 3_600_000;

@@ -3,7 +3,6 @@
 mod common;
 
 use std::process::{Command, Output, Stdio};
-use std::time::Duration;
 
 use common::Ensemble;
 use testkit::faults::Faults;
@@ -53,15 +52,12 @@ fn an_ensemble_is_healthy() {
     let server = |at| format!("127.0.0.1:{}", ensemble.client_port + at);
     let servers: Vec<String> = (0..3).map(server).collect();
     // The last follower may still be synchronizing.
-    let mut found = faults(&[&servers.join(",")]);
-    for _ in 0..60 {
-        if found.is_empty() {
-            return;
-        }
-        std::thread::sleep(Duration::from_millis(500));
+    let mut found = Vec::new();
+    let is_healthy = testkit::poll::holds_within(testkit::poll::TIMEOUT, || {
         found = faults(&[&servers.join(",")]);
-    }
-    panic!("{found:?}");
+        found.is_empty()
+    });
+    assert!(is_healthy, "{found:?}");
 }
 
 #[test]

@@ -298,15 +298,13 @@ fn every_command_has_an_example_in_its_help() {
 
 /// The text of a file once `wanted` is in it.
 fn file_with(path: &Path, wanted: &str) -> String {
-    let end = Instant::now() + Duration::from_secs(30);
-    loop {
-        let text = std::fs::read_to_string(path).unwrap_or_default();
-        if text.contains(wanted) {
-            return text;
-        }
-        assert!(Instant::now() < end, "no {wanted} in {}: {text}", path.display());
-        std::thread::sleep(Duration::from_millis(10));
-    }
+    let mut text = String::new();
+    let is_there = testkit::poll::holds_within(testkit::poll::TIMEOUT, || {
+        text = std::fs::read_to_string(path).unwrap_or_default();
+        text.contains(wanted)
+    });
+    assert!(is_there, "no {wanted} in {}: {text}", path.display());
+    text
 }
 
 #[test]

@@ -19,6 +19,20 @@ pub fn holds_within(timeout: Duration, mut condition: impl FnMut() -> bool) -> b
     true
 }
 
+/// As [`holds_within`], for a question that can fail.
+///
+/// # Errors
+/// The first error of the condition.
+pub fn try_holds_within<E>(
+    timeout: Duration,
+    mut condition: impl FnMut() -> Result<bool, E>,
+) -> Result<bool, E> {
+    let mut failure = None;
+    let holds =
+        holds_within(timeout, || condition().map_err(|error| failure = Some(error)) != Ok(false));
+    failure.map_or(Ok(holds), Err)
+}
+
 /// Panics with `what` unless the condition comes true within [`TIMEOUT`].
 #[track_caller]
 pub fn wait_until(what: &str, condition: impl FnMut() -> bool) {

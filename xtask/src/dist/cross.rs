@@ -7,7 +7,7 @@ use std::env;
 use std::fs::File;
 use std::path::{Path, PathBuf};
 use std::process::{Command, Stdio};
-use std::time::{Duration, Instant};
+use std::time::Duration;
 
 use anyhow::{Context, Result, ensure};
 use tempfile::TempDir;
@@ -109,14 +109,14 @@ pub fn check_emulated(program: &Path, processor: &str) -> Result<()> {
     let server = emulated().arg("server").arg(config).stdout(Stdio::null()).spawn();
     let mut server =
         server.with_context(|| format!("cannot run qemu-{processor} (of qemu-user)"))?;
-    let deadline = Instant::now() + EMULATED_START_TIMEOUT;
     let serves = || {
         four_letter_word(address, "srvr", Duration::from_secs(5))
             .is_ok_and(|text| text.contains("Mode"))
     };
-    while !serves() && Instant::now() < deadline && matches!(server.try_wait(), Ok(None)) {
-        std::thread::sleep(Duration::from_millis(100));
-    }
+    // The shell below reports a server that has not started.
+    let _ = testkit::poll::holds_within(EMULATED_START_TIMEOUT, || {
+        serves() || !matches!(server.try_wait(), Ok(None))
+    });
     let created = done(
         emulated().args(["cli", "-server", &address.to_string(), "create", "/checked"]),
         "the emulated shell",

@@ -61,13 +61,14 @@ impl Etcd {
     }
 
     fn follower(&self) -> Result<SocketAddr> {
-        let deadline = Instant::now() + START_TIMEOUT;
-        while Instant::now() < deadline {
+        let mut found = None;
+        let has_follower = testkit::poll::holds_within(START_TIMEOUT, || {
             let mut addresses = self.servers.iter().map(|(_, address)| *address);
-            if let Some(address) = addresses.find(|it| is_follower(*it).unwrap_or(false)) {
-                return Ok(address);
-            }
-            thread::sleep(Duration::from_millis(100));
+            found = addresses.find(|it| is_follower(*it).unwrap_or(false));
+            found.is_some()
+        });
+        if let Some(address) = found.filter(|_| has_follower) {
+            return Ok(address);
         }
         bail!("etcd has no leader:\n{}", fs::read_to_string(self.dir.path().join("0.log"))?)
     }

@@ -1,6 +1,5 @@
 use std::net::SocketAddr;
-use std::thread;
-use std::time::{Duration, Instant};
+use std::time::Duration;
 
 use proto::{ConnectResponse, ErrorCode, OpCode, SessionId, Zxid, session};
 
@@ -367,15 +366,12 @@ impl Side {
     }
 
     fn await_zxid_above(&mut self, before: Zxid) -> Result<Zxid, Error> {
-        let start = Instant::now();
-        while start.elapsed() < EXPIRY_TIMEOUT {
-            let now = self.servers[0].1.ping()?;
-            if now > before {
-                return Ok(now);
-            }
-            thread::sleep(Duration::from_millis(20));
-        }
-        Err(Error::Silent(EXPIRY_TIMEOUT))
+        let mut now = before;
+        let has_moved = testkit::poll::try_holds_within(EXPIRY_TIMEOUT, || {
+            now = self.servers[0].1.ping()?;
+            Ok::<_, Error>(now > before)
+        })?;
+        has_moved.then_some(now).ok_or(Error::Silent(EXPIRY_TIMEOUT))
     }
 }
 

@@ -1,7 +1,6 @@
 //! A full disk: no write is acknowledged that is not durable, and the server recovers.
 
-use std::thread;
-use std::time::{Duration, Instant};
+use std::time::Duration;
 
 use testkit::client::{Client, Error, Hello};
 use testkit::java::{ServerKind, ServerOptions, skip};
@@ -10,8 +9,6 @@ use testkit::process;
 const NODES: usize = 100;
 /// How long a write may be unanswered until it counts as not confirmed.
 const SILENCE: Duration = Duration::from_secs(2);
-/// The server tries again every second.
-const TIMEOUT: Duration = Duration::from_secs(30);
 
 #[test]
 fn a_full_disk_confirms_no_write_and_loses_none() {
@@ -37,11 +34,9 @@ fn a_full_disk_confirms_no_write_and_loses_none() {
     assert!(reader.exists("/late", false).unwrap().is_none(), "it is not confirmed, and not shown");
 
     server.set_disk_space(true).unwrap();
-    let begun = Instant::now();
-    while reader.exists("/late", false).unwrap().is_none() {
-        assert!(begun.elapsed() < TIMEOUT, "there is room again, and nothing is written");
-        thread::sleep(Duration::from_millis(50));
-    }
+    testkit::poll::wait_until("the write is logged", || {
+        reader.exists("/late", false).unwrap().is_some()
+    });
     reader.create("/later", b"", 0).unwrap();
 
     server.kill();

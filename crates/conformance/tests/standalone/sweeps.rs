@@ -2,7 +2,7 @@
 //! script records on each server which nodes exist when, and both records must match.
 
 use std::thread;
-use std::time::{Duration, Instant};
+use std::time::Duration;
 
 use proto::OpCode;
 use testkit::client::{Body, Client, Error, Hello, request};
@@ -104,10 +104,9 @@ impl Script<'_> {
 
     /// Waits until the node is gone and notes the events until then.
     fn await_gone(&mut self, path: &str) -> Result<(), Error> {
-        let start = Instant::now();
-        while start.elapsed() < TIMEOUT && self.client.exists(path, false)?.is_some() {
-            thread::sleep(Duration::from_millis(20));
-        }
+        testkit::poll::try_holds_within(TIMEOUT, || {
+            self.client.exists(path, false).map(|it| it.is_none())
+        })?;
         let events = self.client.events();
         let events = events.iter().map(|event| (event.event.kind, &event.event.path));
         self.lines.push(format!("{path} gone, events {:?}", events.collect::<Vec<_>>()));

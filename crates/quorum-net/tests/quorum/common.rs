@@ -110,13 +110,12 @@ pub fn listen(endpoint: &HostPort) -> TcpListener {
 
 /// A connection to `endpoint`, tried until somebody listens there.
 pub fn connect(endpoint: &HostPort) -> TcpStream {
-    let socket = loop {
-        match TcpStream::connect(loopback(endpoint.port)) {
-            Ok(socket) => break socket,
-            Err(_) => std::thread::sleep(Duration::from_millis(5)),
-        }
-    };
-    with_timeouts(socket)
+    let mut socket = None;
+    testkit::poll::wait_until("the port is open", || {
+        socket = TcpStream::connect(loopback(endpoint.port)).ok();
+        socket.is_some()
+    });
+    with_timeouts(socket.unwrap())
 }
 
 pub fn accept(listener: &TcpListener) -> TcpStream {

@@ -28,16 +28,10 @@ async fn waiters_are_served_in_order_and_watch_only_their_predecessor() {
         waiters.spawn(async move { (number, mutex.acquire().await.unwrap()) });
         await_children(&client, "/a/b/lock", number + 2).await;
     }
-    let watches = soon(async {
-        loop {
-            let watches = server.four_letter_word("wchp").unwrap();
-            if watches.matches("0x").count() >= 4 {
-                break watches;
-            }
-            sleep(Duration::from_millis(10)).await;
-        }
-    });
-    let watches = watches.await;
+    let watches = || server.four_letter_word("wchp").unwrap();
+    testkit::poll::wait_until_async("all watch", async || watches().matches("0x").count() >= 4)
+        .await;
+    let watches = watches();
     assert_eq!((watches.matches("-lock-").count(), watches.matches("0x").count()), (4, 4));
     let mut token = first.token();
     drop(first);

@@ -12,7 +12,7 @@ use std::time::Duration;
 use oxkeeper_client::{Client, ErrorCode, Options};
 use testkit::java::{ServerKind, ServerOptions};
 use testkit::process::ServerProcess;
-use tokio::time::{sleep, timeout};
+use tokio::time::timeout;
 
 /// Only a failing test waits this long.
 const TIMEOUT: Duration = Duration::from_secs(60);
@@ -38,12 +38,8 @@ async fn children(client: &Client, path: &str) -> Vec<String> {
 }
 
 async fn await_children(client: &Client, path: &str, count: usize) {
-    soon(async {
-        while children(client, path).await.len() != count {
-            sleep(Duration::from_millis(10)).await;
-        }
-    })
-    .await;
+    let has_count = async || children(client, path).await.len() == count;
+    testkit::poll::wait_until_async("the children are there", has_count).await;
 }
 
 /// Ends a client's session from outside, as an expiry does.
