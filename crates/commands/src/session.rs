@@ -5,7 +5,7 @@ use std::io::{IsTerminal, stdin};
 
 use admin_client::{AdminClient, Error, Method, Url};
 use command_line::prompt::confirm;
-use command_line::{Failure, Outcome, Output, TargetArgs, escape_controls};
+use command_line::{Failure, Outcome, Output, Target, TargetArgs, escape_controls, parse_servers};
 use futures_util::future::join_all;
 use serde::{Deserialize, Serialize};
 use serde_json::{Value, json};
@@ -63,7 +63,10 @@ impl Args {
     pub(crate) async fn run(&self, output: Output) -> Outcome {
         let target = self.target.resolve()?;
         let admin = target.admin().await?.or_by_address();
-        let sessions = list(&admin, output).await?;
+        let sessions = match list(&admin, output).await {
+            Err(failure) => return Err(unsupported(&target, output).await.unwrap_or(failure)),
+            Ok(sessions) => sessions,
+        };
         let Action::Close { id, yes } = &self.action else {
             let print = |(_, it): &(&Url, Session)| output.result(it.line(), &json!(it));
             return sessions.values().try_for_each(print).map(|()| 0);
@@ -127,6 +130,18 @@ async fn list<'a>(
     }
     errors.iter().for_each(|error| output.note(&error.to_string()));
     Ok(sessions)
+}
+
+/// The cause of a failure, if the server does not have this command.
+async fn unsupported(target: &Target, output: Output) -> Option<Failure> {
+    let port = target.client_port(output).await.ok()?;
+    let server = parse_servers(&port.servers).ok()?.into_iter().next()?;
+    port.ask_ports(&server).await.ok()?.is_none().then(|| {
+        Failure::new(format!(
+            "{server} is Apache ZooKeeper or an older Oxkeeper, which lack this command; name \
+             another server, or list its connections with `oxkeeper 4lw cons`"
+        ))
+    })
 }
 
 /// In the servers' notation. Java's JSON has signed decimal ids.

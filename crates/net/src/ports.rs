@@ -26,6 +26,8 @@ pub struct Ports {
     pub process: String,
     /// Its `myid`.
     pub id: Option<i64>,
+    /// Whether it was started as an observer.
+    pub is_observer: bool,
     /// `clientPort`
     pub client: Option<Port>,
     /// `secureClientPort`
@@ -58,6 +60,7 @@ impl Ports {
         Some(Ports {
             process: value("process")?.to_owned(),
             id: value("id").and_then(|id| id.parse().ok()),
+            is_observer: value("role") == Some("observer"),
             client: port("client"),
             secure_client: port("secureClient"),
             http: port("http"),
@@ -71,6 +74,7 @@ impl fmt::Display for Ports {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         write!(f, "{LABEL} process={}", self.process)?;
         self.id.map_or(Ok(()), |id| write!(f, " id={id}"))?;
+        f.write_str(if self.is_observer { " role=observer" } else { "" })?;
         let ports = [&self.client, &self.secure_client, &self.http, &self.https];
         for (name, port) in ["client", "secureClient", "http", "https"].into_iter().zip(ports) {
             if let Some(Port { host, number }) = port {
@@ -92,6 +96,7 @@ mod tests {
         let ports = Ports {
             process: "1f".into(),
             id: Some(2),
+            is_observer: true,
             has_equal_digest: Some(false),
             client: Some(Port { host: None, number: 2181 }),
             https: Some(Port { host: Some("::1".into()), number: 8080 }),

@@ -7,6 +7,7 @@ use std::process::ExitCode;
 use std::thread;
 use std::time::Duration;
 
+use command_line::Output;
 use config::environment::{self, Variables};
 use config::{Config, ExitCode as Code, Source, SystemProperties, preflight};
 use server::{ConsoleMode, Failure, Server};
@@ -33,16 +34,12 @@ pub(crate) const EXIT_WITH_PARENT: &str = "OXKEEPER_ENDS_WITH_PARENT";
 pub(crate) fn run(args: &[String]) -> ExitCode {
     let args = &match server_options::normalize(args) {
         Ok(args) => args,
-        Err(problem) => {
-            eprintln!("oxkeeper: {problem}");
-            return ExitCode::from(Code::InvalidInvocation.code());
-        }
+        Err(problem) => return refuse_arguments(args, problem),
     };
     if let Some(arg) =
         args.iter().find(|arg| is_unknown_option(arg) && !server_options::is_option(arg))
     {
-        eprintln!("oxkeeper: unknown option {arg}; see oxkeeper server --help");
-        return ExitCode::from(Code::InvalidInvocation.code());
+        return refuse_arguments(args, format!("unknown option {arg}; see oxkeeper server --help"));
     }
     let log = logging::init();
     if std::env::var_os(EXIT_WITH_PARENT).is_some()
@@ -175,6 +172,15 @@ fn start_and_serve(
             report_fatal(&failure, None, Code::Unexpected)
         }
     })
+}
+
+fn refuse_arguments(args: &[String], problem: String) -> ExitCode {
+    match args.iter().any(|arg| arg == "--json") {
+        true => Output { name: "server", is_json: true, is_quiet: false }
+            .failure(&command_line::Failure::invalid(problem)),
+        false => eprintln!("oxkeeper: {problem}"),
+    }
+    ExitCode::from(Code::InvalidInvocation.code())
 }
 
 /// The running server, or the exit code after the error was reported.

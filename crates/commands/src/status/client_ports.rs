@@ -12,6 +12,7 @@ use crate::member::list::{List, Member};
 struct Seen {
     server: Server,
     id: Option<i64>,
+    is_observer: bool,
     srvr: Result<String, String>,
 }
 
@@ -28,8 +29,9 @@ pub(super) async fn list(port: &ClientPort, output: Output) -> Result<List, Fail
     let in_quorum = seen.iter().find(|it| it.is_in_quorum());
     let Some(serving) = in_quorum.map(|it| it.server.clone()) else {
         let standalone = seen.iter().all(|it| matches!(it.role(), "standalone" | "unreachable"));
-        let members =
-            seen.iter().map(|it| it.member(it.id.unwrap_or(0), it.server.to_string(), true));
+        let members = seen
+            .iter()
+            .map(|it| it.member(it.id.unwrap_or(0), it.server.to_string(), !it.is_observer));
         // A standalone server is no member of the others' ensemble.
         let members = members.filter(|member| standalone || member.role != "standalone");
         return Ok(with_lag(List { standalone, members: members.collect(), ..List::default() }));
@@ -107,7 +109,8 @@ async fn ask_all(port: &ClientPort, servers: Vec<Server>) -> Vec<Seen> {
             .map(Srvr)
             .is_ok_and(|it| it.version().is_some_and(|it| !it.contains("oxkeeper")));
         let ports = if srvr.is_err() || is_java { Ok(None) } else { port.ask_ports(&server).await };
-        Seen { id: ports.ok().flatten().and_then(|ports| ports.id), server, srvr }
+        let ports = ports.ok().flatten().unwrap_or_default();
+        Seen { id: ports.id, is_observer: ports.is_observer, server, srvr }
     };
     join_all(servers.into_iter().map(ask)).await
 }

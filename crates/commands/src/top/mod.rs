@@ -12,7 +12,7 @@ use std::pin::pin;
 use std::time::Duration;
 
 use command_line::{Failure, Outcome, Output, TargetArgs, positive_duration, znode_path};
-use ratatui::crossterm::event::Event;
+use ratatui::crossterm::event::{Event, KeyCode, KeyEvent, KeyModifiers};
 use tenancy::query::{Query, ROWS_MAX, Sort, WINDOW_MAX_S};
 use tenancy_client::load::{Answer, summary};
 use tokio::time::sleep;
@@ -21,6 +21,8 @@ use self::ensemble::Ensemble;
 use self::screen::Screen;
 use self::view::View;
 use crate::process::until_terminated;
+
+const SUSPEND: KeyEvent = KeyEvent::new(KeyCode::Char('z'), KeyModifiers::CONTROL);
 
 const EXAMPLES: &str = "\
 Examples:
@@ -112,6 +114,9 @@ impl Args {
                 let goes_on = tokio::select! {
                     fresh = &mut next => break Some(fresh),
                     event = screen.event() => match event {
+                        Some(Event::Key(key)) if key == SUSPEND => {
+                            screen.suspend().map(|()| true).map_err(failed)?
+                        }
                         Some(Event::Key(key)) if key.is_press() => view.press(key),
                         event => event.is_some(),
                     },

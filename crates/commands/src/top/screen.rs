@@ -35,12 +35,7 @@ impl Screen {
         let (sender, events) = unbounded_channel();
         let terminal = ManuallyDrop::new(Terminal::new(CrosstermBackend::new(stdout()))?);
         let screen = Screen { terminal, events, is_closed: Arc::default() };
-        terminal::enable_raw_mode()?;
-        execute!(
-            stdout(),
-            terminal::EnterAlternateScreen,
-            terminal::Clear(terminal::ClearType::All)
-        )?;
+        enter()?;
         let is_closed = screen.is_closed.clone();
         thread::Builder::new().name("input".to_owned()).spawn(move || -> io::Result<()> {
             while !is_closed.load(Ordering::Relaxed) {
@@ -51,6 +46,17 @@ impl Screen {
             Ok(())
         })?;
         Ok(screen)
+    }
+
+    /// Does what Ctrl-Z does outside raw mode, and returns when the shell continues this job.
+    pub fn suspend(&mut self) -> io::Result<()> {
+        leave();
+        #[cfg(unix)]
+        rustix::process::kill_current_process_group(rustix::process::Signal::TSTP)?;
+        enter()?;
+        // A new terminal draws all cells again.
+        self.terminal = ManuallyDrop::new(Terminal::new(CrosstermBackend::new(stdout()))?);
+        Ok(())
     }
 
     /// A key or a new size; `None` when the terminal is gone. Cancel safe.
@@ -72,8 +78,17 @@ impl Screen {
 impl Drop for Screen {
     fn drop(&mut self) {
         self.is_closed.store(true, Ordering::Relaxed);
-        // A terminal that is gone needs no restoring.
-        let _ = execute!(stdout(), terminal::LeaveAlternateScreen, cursor::Show);
-        let _ = terminal::disable_raw_mode();
+        leave();
     }
+}
+
+fn enter() -> io::Result<()> {
+    terminal::enable_raw_mode()?;
+    execute!(stdout(), terminal::EnterAlternateScreen, terminal::Clear(terminal::ClearType::All))
+}
+
+fn leave() {
+    // A terminal that is gone needs no restoring.
+    let _ = execute!(stdout(), terminal::LeaveAlternateScreen, cursor::Show);
+    let _ = terminal::disable_raw_mode();
 }

@@ -219,6 +219,49 @@ fn status_exits_with_0_only_with_a_quorum() {
 }
 
 #[test]
+fn status_knows_an_observer_without_a_quorum() {
+    let Some(host) = Host::new() else { return };
+    host.write("observer/myid", "3");
+    let list = "server.1=127.0.0.1:2881:3881 server.2=127.0.0.1:2882:3882 \
+                server.3=127.0.0.1:2883:3883:observer";
+    host.configure(&format!("dataDir={} admin.enableServer=false {list}", host.path("observer")));
+    let _server = host.start("", "");
+    let status = || host.try_run("./oxkeeper status --json");
+    eventually(|| status().is_err_and(|output| output.contains(r#""voter":false"#)));
+}
+
+#[test]
+fn the_benchmark_logs_in_with_sasl() {
+    let Some(host) = Host::new() else { return };
+    let module = "org.apache.zookeeper.server.auth.DigestLoginModule required";
+    let sections = [
+        format!("Server {{ {module} user_bob=right; }};"),
+        format!("Client {{ {module} username=bob password=right; }};"),
+        format!("Wrong {{ {module} username=bob password=wrong; }};"),
+    ];
+    host.write("jaas.conf", &sections.join("\n"));
+    let jaas = format!("-Djava.security.auth.login.config={}", host.path("jaas.conf"));
+    host.configure(
+        "authProvider.1=org.apache.zookeeper.server.auth.SASLAuthenticationProvider \
+         sessionRequireClientSASLAuth=true",
+    );
+    let mut server = host.start("", &jaas);
+    server.wait_until(|_| host.serves("127.0.0.1"));
+    let bench = "./oxkeeper bench --connections 2 --keys 1 --warmup 0 --duration 50ms";
+    host.run(&format!("{bench} {jaas}"));
+    assert!(host.try_run(bench).is_err());
+    let refused = host.try_run(&format!("{bench} {jaas} -Dzookeeper.sasl.clientconfig=Wrong"));
+    assert!(refused.unwrap_err().contains("SASL authentication failed"));
+}
+
+#[test]
+fn a_wrong_option_of_the_server_is_a_json_error_on_request() {
+    let Some(host) = Host::new() else { return };
+    let output = host.try_run("./oxkeeper server --port x --json").unwrap_err();
+    assert!(output.contains(r#""code":"#) && output.contains("must be a number"), "{output}");
+}
+
+#[test]
 fn a_server_without_a_configuration_takes_its_ports_and_directory() {
     let Some(host) = Host::new() else { return };
     host.write("launch", "exec $1 server -Dx=y --port 3181 --admin-port=9080 --data-dir 'my data'");

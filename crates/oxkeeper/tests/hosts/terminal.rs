@@ -4,11 +4,12 @@ use super::host::Host;
 
 /// Types keys into a terminal of 80 by 12, and checks the screen's size and the terminal's mode.
 const USER: &str = r#"
-import fcntl, os, pty, re, struct, subprocess, sys, termios
+import fcntl, os, pty, re, signal, struct, subprocess, sys, termios
 main, terminal = pty.openpty()
 fcntl.ioctl(terminal, termios.TIOCSWINSZ, struct.pack("4H", 12, 80, 0, 0))
 before = termios.tcgetattr(terminal)
-top = subprocess.Popen(["./oxkeeper", "top"], stdin=terminal, stdout=terminal, env={"TERM": "xterm"})
+top = subprocess.Popen(["./oxkeeper", "top"], stdin=terminal, stdout=terminal, env={"TERM": "xterm"},
+                       preexec_fn=os.setpgrp)
 seen = b""
 def wait_for(text):
     global seen
@@ -18,6 +19,12 @@ wait_for(b"q:quit")
 os.write(main, b"w")
 wait_for(b"\x1b[7mw:writes")
 assert max(int(row) for row in re.findall(rb"\x1b\[(\d+);\d+H", seen)) == 12 and b"\n" not in seen
+os.write(main, b"\x1a")
+assert os.WIFSTOPPED(os.waitpid(top.pid, os.WUNTRACED)[1]) and termios.tcgetattr(terminal) == before
+wait_for(b"\x1b[?1049l")
+seen = b""
+top.send_signal(signal.SIGCONT)
+wait_for(b"q:quit")
 os.write(main, b"q") if sys.argv[1] == "key" else top.terminate()
 wait_for(b"\x1b[?1049l")
 assert top.wait() == 0 and termios.tcgetattr(terminal) == before

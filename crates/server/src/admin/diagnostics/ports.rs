@@ -30,6 +30,7 @@ pub(in crate::admin) fn line(server: &ServerHandle) -> String {
     let ports = Ports {
         process: format!("{:016x}", PROCESS_ID.unwrap_or_else(|| std::process::id().into())),
         id: config.ensemble.my_id.map(|id| id.0),
+        is_observer: config.ensemble.role == config::Role::Observer,
         client: port(server.client_port(), plain),
         secure_client: port(server.secure_client_port(), secure),
         http: admin.clone().filter(|_| !config.admin.force_https),
