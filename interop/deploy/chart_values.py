@@ -110,6 +110,9 @@ def ports_follow_settings() -> None:
     text = Rendered("{tls: {existingSecret: a}, config: {secureClientPort: 3181, metricsProvider.httpPort: 9141}}").text
     assert "2281" not in text and "7000" not in text, text
     assert text.count("ort: 3181") == text.count("ort: 9141") == 3, text
+    variables = {"ZOOKEEPER_SECURE_CLIENT_PORT": "3181", "ZOO_CFG_metricsProvider_httpPort": "9141"}
+    text = Rendered(json.dumps({"extraEnv": [{"name": name, "value": it} for name, it in variables.items()]})).text
+    assert text.count("ort: 3181") == text.count("ort: 9141") == 3, text
 
 
 def images() -> None:
@@ -211,6 +214,7 @@ def every_value_renders() -> None:
         "extraVolumeMounts": [{"name": "other", "mountPath": "/other"}],
         "type": "NodePort",
         "to": "s3://other",
+        "keep": "1d",
     } | dict.fromkeys(("clientsFrom", "metricsFrom", "adminFrom"), peers)
     base = "{tls: {existingSecret: keys}, backup: {enabled: true, to: 's3://bucket/zk'}}"
     unchanged = Rendered(base).text
@@ -222,7 +226,25 @@ def every_value_renders() -> None:
         assert Rendered(base, flag).text != unchanged, f"{flag} has no effect"
 
 
+def harmless_values() -> None:
+    Rendered("""
+      extraVolumeMounts: [{name: log, mountPath: /log}]
+      extraVolumes: [{name: log, hostPath: {path: /log}}]
+      extraEnv:
+        - {name: ZOO_DATA_DIR, value: /data/data}
+        - {name: ZOO_DATA_LOG_DIR, value: /log/zk}
+        - {name: ZOO_PORT_NUMBER, value: "2181"}
+        - {name: ZOO_ENABLE_ADMIN_SERVER, value: "yes"}""")
+    for keep in ("1w 2days", "1.5h", "604800", ""):
+        Rendered(f"backup: {{keep: '{keep}'}}", BACKUP)
+    assert Rendered(f"image: {{repository: 'a:1@sha256', tag: {DIGEST[7:]}}}").images() == {f"a:1@{DIGEST}"}
+    assert 'name: "no"' in Rendered("fullnameOverride: 'no'").text
+    rendered = Rendered("config: {zookeeper.forceSync: no, zookeeper.tickTime: 5, 4lw.commands.whitelist: []}")
+    expect_settings(rendered, {"forceSync": "no", "tickTime": "5", "4lw.commands.whitelist": "srvr"})
+
+
 def refusals() -> None:
+    scratch = "extraVolumes: [{name: a, emptyDir: {}}], extraVolumeMounts: [{name: a, mountPath: %s}]"
     for values, reason in [
         ("image: {repository: ''}", "image.repository is required"),
         ("image: {repository: 'ox:1'}", "move it to image.tag"),
@@ -261,6 +283,30 @@ def refusals() -> None:
         ("backup: {enabled: true}", "backup.to must be"),
         ("backup: {enabled: true, to: /backup/../tmp, existingClaim: a}", "backup.to must be"),
         ("backup: {enabled: true, to: /ab, extraVolumeMounts: [{name: a, mountPath: /a}]}", "backup.to must be"),
+        (f"backup: {{enabled: true, to: /a, {scratch % '/a'}}}", "outlasts the pod"),
+        (f"{{{scratch % '/data/version-2'}}}", "would hide the data"),
+        (f"{{{scratch % '/a'}, extraEnv: [{{name: ZOO_DATA_LOG_DIR, value: /a}}]}}", "outlasts the pod"),
+        ("extraEnv: [{name: ZOO_CFG_dataDir, value: /data/../tmp}]", "outlasts the pod"),
+        ("extraEnv: [{name: ZOO_DATA_LOG_DIR, value: ''}]", "outlasts the pod"),
+        ("extraEnv: [{name: ZOO_ENABLE_ADMIN_SERVER, value: 'no'}]", "would break the probes"),
+        ("extraEnv: [{name: JVMFLAGS, value: -Dzookeeper.admin.serverPort=1}]", "would break the probes"),
+        ("extraEnv: [{name: ZOOKEEPER_CLIENT_PORT, value: '2182'}]", "would break the probes"),
+        ("extraEnv: [{name: ZOO_MY_ID, value: '1'}]", "the same id"),
+        ("{auth: {existingSecret: ''}, extraEnv: [{name: ZOO_SUPER_PASSWORD, value: a}]}", "the jobs would not get"),
+        ("config: {oxkeeper.admin.superUserOnly: no}", "would break"),
+        ("config: {zookeeper.admin.serverPort: 1}", "is set by the chart"),
+        ("config: {jute.maxbuffer: 10Mi}", "without a unit"),
+        ("config: {metricsProvider.httpPort: 8080}", "must differ"),
+        ("config: {ssl.keyStore.password: 'a, b'}", "has a blank"),
+        ("{config: {admin.snapshot.enabled: no}, backup: {enabled: true, to: 's3://a'}}", "would break backups"),
+        ("backup: {enabled: true, to: 's3://a', keep: '7'}", "backup.keep must be"),
+        ("backup: {enabled: true, to: 's3://a', keep: 7D}", "backup.keep must be"),
+        ("networkPolicy: {enabled: null}", "enabled"),
+        ("tls: null", "missing property 'tls'"),
+        ("resources: {limits: {memory: 512m}}", "/limits/memory"),
+        ("podSecurityContext: {runAsUser: 0}", "runAsNonRoot=false"),
+        (f"image: {{tag: '{DIGEST}'}}", "move it to image.digest"),
+        ("global: {imageRegistry: 'https://a'}", "remove the scheme"),
     ]:
         try:
             Rendered(values)
@@ -272,7 +318,7 @@ def refusals() -> None:
 
 def check_all() -> None:
     checks = [every_value_renders, refusals, defaults_give_way, spellings, ports_follow_settings, images]
-    checks += [storage_classes, assigned_user, backup_job, required_anti_affinity, subchart]
+    checks += [storage_classes, assigned_user, backup_job, required_anti_affinity, subchart, harmless_values]
     with ThreadPoolExecutor(2) as pool:
         for result in [pool.submit(check) for check in checks]:
             result.result()

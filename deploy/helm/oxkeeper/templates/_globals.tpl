@@ -48,7 +48,11 @@ down, so a subchart skips what it does not know. A chart that is installed by it
 {{- define "oxkeeper.image" -}}
 {{- $image := .Values.image -}}
 {{- $name := required "image.repository is required: no image is published. Build and push it as docs/containers.md describes" $image.repository -}}
-{{- if regexMatch `:[^/]*$` $name -}}
+{{- if contains "://" (print $name (include "oxkeeper.globals" . | fromJson).imageRegistry) -}}
+  {{- fail "image.repository and global.imageRegistry are not URLs; remove the scheme" -}}
+{{- else if regexMatch `^sha\d+:` (toString $image.tag) -}}
+  {{- fail "image.tag is a digest; move it to image.digest" -}}
+{{- else if and (regexMatch `:[^/]*$` $name) (not (hasSuffix "@sha256" $name)) -}}
   {{- fail "image.repository has a tag or a digest; move it to image.tag or image.digest" -}}
 {{- end -}}
 {{- with get (include "oxkeeper.globals" . | fromJson) "imageRegistry" | trimSuffix "/" -}}
@@ -96,6 +100,9 @@ down, so a subchart skips what it does not know. A chart that is installed by it
 {{- end -}}
 {{- if and (get $global "compatibility.omitEmptySeLinuxOptions") (not $context.seLinuxOptions) -}}
   {{- $context = omit $context "seLinuxOptions" -}}
+{{- end -}}
+{{- if and $context.runAsNonRoot (eq (toString $context.runAsUser) "0") -}}
+  {{- fail "podSecurityContext.runAsUser=0 also needs podSecurityContext.runAsNonRoot=false" -}}
 {{- end -}}
 {{- toJson $context -}}
 {{- end }}

@@ -17,7 +17,7 @@ app.kubernetes.io/component: server
 {{/* The argument is a list: the root context, and the suffix of the name. */}}
 {{- define "oxkeeper.metadata" -}}
 {{- $root := first . -}}
-name: {{ include "oxkeeper.name" $root }}{{ last . }}
+name: {{ print (include "oxkeeper.name" $root) (last .) | quote }}
 namespace: {{ $root.Release.Namespace | quote }}
 labels:
   {{- include "oxkeeper.releaseLabels" $root | nindent 2 }}
@@ -94,4 +94,24 @@ securityContext:
   value: digest:super:$(PASSWORD)
 - name: OXKEEPER_ADMIN
   value: {{ include "oxkeeper.hosts" . | quote }}
+{{- end }}
+
+{{/* Not empty if files in a directory outlast the pod. The argument is a list: the directory, the mounts, the volumes. */}}
+{{- define "oxkeeper.isKept" -}}
+{{- $directory := print (clean (first .)) "/" -}}
+{{- $innermost := dict "mountPath" "" "readOnly" true -}}
+{{- range index . 1 -}}
+  {{- if and (hasPrefix (print (clean .mountPath) "/") $directory) (ge (len .mountPath) (len $innermost.mountPath)) -}}
+    {{- $innermost = . -}}
+  {{- end -}}
+{{- end -}}
+{{- $isKept := not $innermost.readOnly -}}
+{{- range last . -}}
+  {{- if eq .name (toString $innermost.name) -}}
+    {{- /* A volume without a source is an emptyDir. */ -}}
+    {{- $source := omit . "name" "emptyDir" "ephemeral" "secret" "configMap" "projected" "downwardAPI" "image" -}}
+    {{- $isKept = and $isKept $source (not (first (values $source) | default dict).readOnly) -}}
+  {{- end -}}
+{{- end -}}
+{{- if $isKept }}true{{ end -}}
 {{- end }}

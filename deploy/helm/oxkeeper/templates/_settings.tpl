@@ -70,7 +70,10 @@ enforce.auth.schemes=x509
     {{- fail "with config.ssl.clientAuth, clients would still need a certificate; set tls.clientAuth instead" -}}
   {{- end -}}
 {{- end -}}
-{{- include "oxkeeper.applyExtraEnv" (dict "env" .Values.extraEnv "settings" $settings "defaults" $defaults) -}}
+{{- include "oxkeeper.applyExtraEnv" (dict "root" . "env" .Values.extraEnv "settings" $settings "defaults" $defaults) -}}
+{{- range $key, $text := $settings -}}
+  {{- include "oxkeeper.checkSetting" (dict "root" $ "source" (print "config." $key) "key" $key "text" $text) -}}
+{{- end -}}
 {{- toJson $settings -}}
 {{- end }}
 
@@ -84,6 +87,8 @@ nested maps, which Helm does not merge with the key `a.b`.
   {{- if kindIs "map" $value -}}
     {{- include "oxkeeper.flatten" (dict "prefix" (print $key ".") "entries" $value "defaults" $.defaults "into" $.into) -}}
   {{- else -}}
+    {{- /* The name of the key's property. */ -}}
+    {{- $key = trimPrefix "zookeeper." $key -}}
     {{- $text := $value -}}
     {{- if not (kindIs "invalid" $value) -}}
       {{- $text = include "oxkeeper.settingText" (list $key $value) -}}
@@ -113,7 +118,7 @@ nested maps, which Helm does not merge with the key `a.b`.
   {{- $items = append $items (kindIs "string" . | ternary . (toJson .) | trim) -}}
 {{- end -}}
 {{- $text := join "," $items -}}
-{{- if not (contains "=" $text) -}}
+{{- if not (or (contains "=" $text) (regexMatch `(?i)password$` $key)) -}}
   {{- $text = regexReplaceAll `,\s+` $text "," -}}
 {{- end -}}
 {{- if regexMatch `[\pZ\p{Cc}]` $text -}}
@@ -129,7 +134,10 @@ nested maps, which Helm does not merge with the key `a.b`.
     {{- fail (printf "config.%s cannot be %s; docs/configuration.md lists its values" $key $text) -}}
   {{- end -}}
   {{- $flag | empty | ternary $text "off" -}}
-{{- else if regexMatch `(?i)password$|superUser|letAnySaslUserDoX|ensembleAuthName` $key -}}
+{{- else if and (eq $key "4lw.commands.whitelist") (not $text) -}}
+  {{- /* No list turns srvr off. */ -}}
+  srvr
+{{- else if regexMatch `(?i)password$|(^|\.)superUser($|\.)|letAnySaslUserDoX|ensembleAuthName` $key -}}
   {{- $text -}}
 {{- else -}}
   {{- $flag | default $text -}}
@@ -155,17 +163,24 @@ ZOO_CFG_EXTRA wins over other variables and over -D properties. So a default tha
   "ZOO_STANDALONE_ENABLED" "standaloneEnabled" "ZOO_RECONFIG_ENABLED" "reconfigEnabled" "ZOO_PEER_TYPE" "peerType"
   "ZOO_LISTEN_ALLIPS_ENABLED" "quorumListenOnAllIPs" "ZOO_FIPS_MODE" "fips-mode"
   "ZOO_LOG_LEVEL" "console.threshold" "ZOOKEEPER_LOG4J_ROOT_LOGLEVEL" "console.threshold"
-  "ZOO_PROMETHEUS_METRICS_PORT_NUMBER" "metricsProvider.httpPort" -}}
+  "ZOO_PROMETHEUS_METRICS_PORT_NUMBER" "metricsProvider.httpPort"
+  "ZOO_DATA_DIR" "dataDir" "ZOO_DATA_LOG_DIR" "dataLogDir" "ZOO_PORT" "clientPort" "ZOO_PORT_NUMBER" "clientPort"
+  "ZOO_ADMINSERVER_ENABLED" "admin.enableServer" "ZOO_ENABLE_ADMIN_SERVER" "admin.enableServer"
+  "ZOO_ADMIN_SERVER_PORT_NUMBER" "admin.serverPort" "ZOO_ADMIN_SERVER_ADDRESS" "admin.serverAddress" -}}
 {{- range $variable := .env -}}
   {{- $name := trimSuffix "_FILE" $variable.name -}}
   {{- $assigned := dict -}}
   {{- if eq $name "ZOO_CFG_EXTRA" -}}
     {{- fail (printf "extraEnv: %s would replace all settings of the chart; move its entries to config" $variable.name) -}}
+  {{- else if and (regexMatch `^ZOO(_MY|_SERVER|KEEPER_SERVER)_ID$` $name) $variable.value (gt (int $.root.Values.replicaCount) 1) -}}
+    {{- fail (printf "extraEnv: %s would give all servers the same id; remove it" $variable.name) -}}
+  {{- else if and (eq $name "ZOO_SUPER_PASSWORD") (not $.root.Values.auth.existingSecret) -}}
+    {{- fail (printf "extraEnv: the jobs would not get %s; put the password in the secret that auth.existingSecret names" $variable.name) -}}
   {{- else if hasKey $named $name -}}
     {{- $_ := set $assigned (get $named $name) $variable.value -}}
   {{- else if regexMatch `^ZOO(KEEPER|_CFG)_` $name -}}
     {{- $letters := regexReplaceAll `^zoo(keeper|_cfg)_|[^a-z0-9]` (lower $name) "" -}}
-    {{- $_ := set $assigned (get $keys $letters) $variable.value -}}
+    {{- $_ := set $assigned (get $keys $letters | default $letters) $variable.value -}}
   {{- else if regexMatch `^((SERVER_)?JVMFLAGS|KAFKA_OPTS|EXTRA_ARGS|JAVA_TOOL_OPTIONS|(JDK)?_JAVA_OPTIONS)$` $name -}}
     {{- range regexFindAll `-D[^\s=]+=[^\s"']*` ($variable.value | default "") -1 -}}
       {{- $pair := trimPrefix "-D" . | trimPrefix "zookeeper." | splitn "=" 2 -}}
@@ -176,6 +191,9 @@ ZOO_CFG_EXTRA wins over other variables and over -D properties. So a default tha
     {{- end -}}
   {{- end -}}
   {{- range $key, $value := $assigned -}}
+    {{- if and (eq $name $variable.name) (or $value (and (regexMatch `^ZOO_DATA` $name) (not $variable.valueFrom))) -}}
+      {{- include "oxkeeper.checkSetting" (dict "root" $.root "source" (print "extraEnv: " $name) "key" $key "text" ($value | default "")) -}}
+    {{- end -}}
     {{- if and (hasKey $.settings $key) (or $value $variable.valueFrom) -}}
       {{- $text := get $.settings $key -}}
       {{- $same := get (dict "true" (list "yes" "on" "1") "false" (list "no" "off" "0")) $text | default list -}}
@@ -189,13 +207,45 @@ ZOO_CFG_EXTRA wins over other variables and over -D properties. So a default tha
 {{- end -}}
 {{- end }}
 
-{{/* The ports that the settings can move, as JSON. */}}
-{{- define "oxkeeper.ports" -}}
-{{- $settings := include "oxkeeper.settings" . | fromJson -}}
-{{- $metrics := "7000" -}}
-{{- range .Values.extraEnv -}}
-  {{- if and (eq .name "ZOO_PROMETHEUS_METRICS_PORT_NUMBER") .value }}{{ $metrics = .value }}{{ end -}}
+{{/* Refuses a setting that loses data, or breaks the probes or the jobs. `source` names it in the message. */}}
+{{- define "oxkeeper.checkSetting" -}}
+{{- $letters := regexReplaceAll `[^a-z0-9]` (lower .key) "" -}}
+{{- $on := list "true" "yes" "on" "1" -}}
+{{- $needed := dict "clientport" (list "2181") "adminserverport" (list "8080") "adminenableserver" $on
+  "adminserveraddress" (list "0.0.0.0" "::" "[::]") "adminforcehttps" (list "false" "no" "off" "0")
+  "oxkeeperadminsuperuseronly" $on "digestauthenticationproviderdigestalg" (list "sha1") -}}
+{{- $reason := "the probes and the jobs" -}}
+{{- if and .root.Values.backup.enabled (has $letters (list "adminsnapshotenabled" "digestauthenticationproviderenabled")) -}}
+  {{- $_ := set $needed $letters $on -}}
+  {{- $reason = "backups" -}}
 {{- end -}}
-{{- $metrics = get $settings "metricsProvider.httpPort" | default $metrics -}}
-{{- toJson (dict "metrics" (atoi $metrics | default 7000) "tls" (get $settings "secureClientPort" | atoi | default 2281)) -}}
+{{- if and (hasKey $needed $letters) (not (has (lower .text | trim) (get $needed $letters))) -}}
+  {{- fail (printf "%s would break %s, which need the value %s; remove it" .source $reason (first (get $needed $letters))) -}}
+{{- else if has $letters (list "datadir" "datalogdir") -}}
+  {{- $mounts := prepend (.root.Values.extraVolumeMounts | default list) (dict "name" "data" "mountPath" "/data") -}}
+  {{- if not (include "oxkeeper.isKept" (list .text $mounts .root.Values.extraVolumes)) -}}
+    {{- fail (printf "%s is not on a volume that outlasts the pod; remove it, or name a directory below /data" .source) -}}
+  {{- end -}}
+{{- else if and (eq .key "jute.maxbuffer") (not (regexMatch `^(\d+|0[xX][0-9a-fA-F]+|\$\(.+\))$` .text)) -}}
+  {{- fail (printf "%s: jute.maxbuffer must be a number of bytes without a unit, such as 10485760" .source) -}}
+{{- end -}}
+{{- end }}
+
+{{/* The ports that the settings can move, as JSON. `tls` is empty without a TLS listener. */}}
+{{- define "oxkeeper.ports" -}}
+{{- $ports := dict "metricsproviderhttpport" "7000" "secureclientport" "" -}}
+{{- range .Values.extraEnv -}}
+  {{- $name := .name | replace "ZOO_PROMETHEUS_METRICS_PORT_NUMBER" "ZOO_CFG_metricsProvider.httpPort" -}}
+  {{- if and (regexMatch `^ZOO(KEEPER|_CFG)_` $name) .value -}}
+    {{- $_ := set $ports (regexReplaceAll `^zoo(keeper|_cfg)_|[^a-z0-9]` (lower $name) "") .value -}}
+  {{- end -}}
+{{- end -}}
+{{- $settings := include "oxkeeper.settings" . | fromJson -}}
+{{- $metrics := get $settings "metricsProvider.httpPort" | default $ports.metricsproviderhttpport | atoi | default 7000 -}}
+{{- $tls := get $settings "secureClientPort" | default $ports.secureclientport | atoi | default (.Values.tls.existingSecret | empty | ternary 0 2281) -}}
+{{- $all := list 2181 2888 3888 8080 $metrics $tls -}}
+{{- if ne (len $all) (len (uniq $all)) -}}
+  {{- fail "metricsProvider.httpPort and secureClientPort must differ from each other, and from 2181, 2888, 3888 and 8080" -}}
+{{- end -}}
+{{- toJson (dict "metrics" $metrics "tls" $tls) -}}
 {{- end }}

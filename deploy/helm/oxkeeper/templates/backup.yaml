@@ -6,12 +6,15 @@
 {{- $mounts = list (dict "name" "backup" "mountPath" "/backup") }}
 {{- end }}
 {{- $mounts = concat $mounts ($backup.extraVolumeMounts | default list) }}
-{{- $isKept := hasPrefix "s3://" $to }}
-{{- range $mounts }}
-{{- $isKept = or $isKept (and (not .readOnly) (hasPrefix (print (clean .mountPath) "/") (print (clean $to) "/"))) }}
+{{- if not (or (hasPrefix "s3://" $to) (include "oxkeeper.isKept" (list $to $mounts $backup.extraVolumes))) }}
+{{- fail "backup.to must be s3://BUCKET/PREFIX, a directory below /backup together with backup.existingClaim, or a directory on a writable mount of backup.extraVolumeMounts that outlasts the pod" }}
 {{- end }}
-{{- if not $isKept }}
-{{- fail "backup.to must be s3://BUCKET/PREFIX, a directory below /backup together with backup.existingClaim, or a directory on a writable mount of backup.extraVolumeMounts" }}
+{{- with $backup.keep | default "" | trim }}
+{{- $unit := `nanos|nsec|ns|usec|[uµ]s|millis|msec|ms|s(ec(ond)?s?)?|m(in(ute)?s?)?|h((ou)?rs?)?|d(ays?)?|w((ee)?ks?)?|M|months?|y((ea)?rs?)?` }}
+{{- $isPeriod := and (regexMatch (printf `^([\d.]+ *(%s) *)+$` $unit) .) (regexMatch `[1-9]` .) }}
+{{- if not (or $isPeriod (ge (float64 .) 3600.0)) }}
+{{- fail "backup.keep must be a period with a unit, such as 7d or 12h, or empty to keep everything" }}
+{{- end }}
 {{- end }}
 apiVersion: batch/v1
 kind: CronJob

@@ -27,7 +27,7 @@ spec:
         {{- if include "oxkeeper.plaintext" . }}
         - port: 2181
         {{- end }}
-        {{- if .Values.tls.existingSecret }}
+        {{- if $ports.tls }}
         - port: {{ $ports.tls }}
         {{- end }}
       {{- with .Values.networkPolicy.clientsFrom }}

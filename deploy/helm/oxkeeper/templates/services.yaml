@@ -28,6 +28,6 @@ spec:
     {{- if include "oxkeeper.plaintext" . }}
     - {name: client, port: 2181}
     {{- end }}
-    {{- if .Values.tls.existingSecret }}
+    {{- if $ports.tls }}
     - {name: client-tls, port: {{ $ports.tls }}}
     {{- end }}

@@ -8,6 +8,15 @@
 {{- end }}
 {{- $_ := set $labels $key $value }}
 {{- end }}
+{{- range .Values.extraVolumes }}
+{{- if eq .name "data" }}
+{{- fail "extraVolumes: the claim of each pod would replace the volume named data; rename it" }}
+{{- end }}
+{{- end }}
+{{- $mounts := prepend (.Values.extraVolumeMounts | default list) (dict "name" "data" "mountPath" "/data") }}
+{{- if not (include "oxkeeper.isKept" (list "/data/version-2" $mounts .Values.extraVolumes)) }}
+{{- fail "extraVolumeMounts would hide the data behind a volume that is read-only or does not outlast the pod; choose another mountPath" }}
+{{- end }}
 {{- if eq (toString .Values.enabled) "false" }}
 {{- fail "enabled=false needs a parent chart whose dependency names it as its condition; add that, or remove the value" }}
 {{- end }}
@@ -79,7 +88,7 @@ spec:
             {{- end }}
           ports:
             - {name: client, containerPort: 2181}
-            {{- if $tls.existingSecret }}
+            {{- if $ports.tls }}
             - {name: client-tls, containerPort: {{ $ports.tls }}}
             {{- end }}
             - {name: quorum, containerPort: 2888}
@@ -116,9 +125,6 @@ spec:
           secret: {secretName: {{ quote $tls.existingSecret }}}
         {{- end }}
         {{- range .Values.extraVolumes }}
-        {{- if eq .name "data" }}
-        {{- fail "extraVolumes: the claim of each pod would replace the volume named data; rename it" }}
-        {{- end }}
         - {{ toJson . }}
         {{- end }}
   volumeClaimTemplates:
