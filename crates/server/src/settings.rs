@@ -228,7 +228,6 @@ fn recovery(config: &Config, limits: Limits) -> RecoveryOptions {
         digest_enabled: config.tree.digest,
         last_zxid_enabled: config.storage.serialize_last_processed_zxid,
         initial_counter: initial_counter(config),
-        ..RecoveryOptions::default()
     }
 }
 

@@ -44,7 +44,7 @@ const MAY_IMPORT: &[(&str, &str)] = &[
     ("backup", "command-line subtree admin-client client history storage tree"),
     ("diagnosis", "admin-client net tls config storage tree"),
     // Programs.
-    ("bench", "command-line client net tls"),
+    ("bench", "command-line client credentials net sasl tls"),
     ("toolkit", "commons-cli config storage tree"),
     ("shell", "command-line subtree commons-cli recipes client net tls config storage"),
     (
