@@ -1,7 +1,7 @@
 use std::io::ErrorKind;
 
 use proto::Zxid;
-use storage::log::LogReader;
+use storage::log::{LogReader, first_log};
 
 use crate::{Error, LogFiles};
 
@@ -107,7 +107,7 @@ impl LogCursor {
         let logs = self.files.logs()?;
         let at = match self.log {
             Some(current) => logs.partition_point(|log| log.zxid <= current),
-            None => logs.iter().rposition(|log| log.zxid <= self.position.next()).unwrap_or(0),
+            None => first_log(&*self.files.vfs, &logs, self.position, self.files.limits),
         };
         let Some(log) = logs.get(at) else { return Ok(false) };
         self.log = Some(log.zxid);

@@ -10,7 +10,7 @@ use proto::Zxid;
 use crate::names::zxid_of;
 use crate::snapshot::{SnapshotReader, valid_snapshots};
 use crate::vfs::Vfs;
-use crate::{DataDirs, Error, NamedFile, Result, logs};
+use crate::{DataDirs, Error, NamedFile, Result, log, logs};
 
 /// A purge keeps at least this many snapshots, as in Java.
 pub const RETAIN_MIN: usize = 3;
@@ -46,7 +46,7 @@ pub fn purge(
     limits: Limits,
 ) -> Result<Vec<Removed>> {
     match oldest_kept(vfs, dirs, retain, limits)? {
-        Some(snapshot) => remove_before(vfs, dirs, snapshot.zxid),
+        Some(snapshot) => remove_before(vfs, dirs, snapshot.zxid, limits),
         None => Ok(Vec::new()),
     }
 }
@@ -70,10 +70,17 @@ pub fn oldest_kept(
 }
 
 /// The second step of [`purge`]: removes what the snapshot at `limit` does not need.
-pub fn remove_before(vfs: &dyn Vfs, dirs: &DataDirs, limit: Zxid) -> Result<Vec<Removed>> {
+pub fn remove_before(
+    vfs: &dyn Vfs,
+    dirs: &DataDirs,
+    limit: Zxid,
+    limits: Limits,
+) -> Result<Vec<Removed>> {
     let (snap_dir, log_dir) = (dirs.snap_dir(), dirs.log_dir());
     // The log that starts at or before the limit may reach beyond it.
-    let spanning = logs(vfs, &log_dir)?.into_iter().rfind(|log| log.zxid <= limit);
+    let mut older = logs(vfs, &log_dir)?;
+    older.retain(|log| log.zxid <= limit);
+    let spanning = older.get(log::first_log(vfs, &older, limit, limits));
     let first_log = spanning.map_or(limit, |log| log.zxid);
     // Snapshots first: as long as one is there, so are the logs after it.
     let snapshots = remove_below(vfs, &snap_dir, "snapshot", limit)?;

@@ -5,28 +5,33 @@ mod common;
 use std::sync::Arc;
 
 use common::*;
+use jute::Limits;
 use proto::Zxid;
-use storage::log::{LogOptions, LogWriter};
+use storage::log::LogWriter;
 use storage::vfs::{MemVfs, Vfs};
-use storage::{RecoveryError, RecoveryOptions, entries, truncate};
+use storage::{RecoveryError, RecoveryOptions, entries, remove_before, truncate};
 
 const EPOCH_2: i64 = 2 << 32;
-const HEADER_LEN: usize = 16;
+const JAVA_HEADER: &[u8] = b"ZKLG\0\0\0\x02\0\0\0\0\0\0\0\0";
 
-/// Writes a log with these records in this order, which our own writer refuses to do.
+fn adler32(bytes: &[u8]) -> u64 {
+    let add = |(a, b), byte: &u8| {
+        let a = (a + u64::from(*byte)) % 65_521;
+        (a, (b + a) % 65_521)
+    };
+    let (a, b) = bytes.iter().fold((1, 0), add);
+    b << 16 | a
+}
+
+/// Writes a log as Java does, with these records in this order.
 fn put_log(files: &MemVfs, records: &[Vec<u8>]) {
     let zxid_in = |txn: &[u8]| i64::from_be_bytes(txn[12..20].try_into().unwrap());
-    let mut bytes = Vec::new();
+    let mut bytes = JAVA_HEADER.to_vec();
     for txn in records {
-        let (scratch, vfs) = mem();
-        let options = LogOptions { force_sync: false, ..SMALL_LOG };
-        let mut writer = LogWriter::open(vfs, &dirs().log_dir(), options);
-        writer.append(Zxid(zxid_in(txn)), txn).unwrap();
-        writer.commit().unwrap();
-        let mut log = scratch.read(writer.current_file().unwrap()).unwrap();
-        log.truncate(log.iter().rposition(|byte| *byte != 0).unwrap() + 1);
-        let from = if bytes.is_empty() { 0 } else { HEADER_LEN };
-        bytes.extend_from_slice(&log[from..]);
+        bytes.extend(adler32(txn).to_be_bytes());
+        bytes.extend((txn.len() as i32).to_be_bytes());
+        bytes.extend(txn);
+        bytes.push(b'B');
     }
     files.put(dirs().log_dir().join(format!("log.{:x}", zxid_in(&records[0]))), &bytes);
 }
@@ -60,6 +65,33 @@ fn each_transaction_is_recovered_once() {
             assert_eq!(recovered.last_zxid, Zxid(6));
         }
     }
+}
+
+const LOGS_OF_REPEATS: [&[&[i64]]; 3] = [
+    &[&[1, 2, 3, 4, 5, 6, 7], &[2, 3]],
+    &[&[1, 2, 3, 4, 5, 6], &[2, 3], &[7]],
+    &[&[1, 2, 3, 4, 5, 6, 7], &[2], &[3, 4, 5]],
+];
+
+#[test]
+fn a_log_of_repeats_does_not_hide_the_end_of_an_earlier_one() {
+    for logs in LOGS_OF_REPEATS {
+        let vfs = directory(4, logs);
+        assert_eq!(load(&vfs).unwrap().0.last_zxid, Zxid(7), "{logs:?}");
+        remove_before(&*vfs, &dirs(), Zxid(4), Limits::default()).unwrap();
+        assert_eq!(load(&vfs).unwrap().0.last_zxid, Zxid(7), "{logs:?} after a purge");
+        truncate(&vfs, &dirs(), Zxid(5), &RecoveryOptions::default()).unwrap();
+        assert_eq!(load(&vfs).unwrap().0.last_zxid, Zxid(5), "{logs:?} after a truncation");
+    }
+}
+
+#[test]
+fn our_next_epoch_may_follow_a_repeat_that_was_cut_short() {
+    let vfs = directory(0, &[&[1, 2, 3, 2]]);
+    let mut writer = LogWriter::open(vfs.clone(), &dirs().log_dir(), SMALL_LOG);
+    writer.append(Zxid(EPOCH_2 + 1), &txn_bytes(EPOCH_2 + 1, b"x")).unwrap();
+    writer.commit().unwrap();
+    assert_eq!(load(&vfs).unwrap().1.zxids(), [1, 2, 3, EPOCH_2 + 1]);
 }
 
 #[test]
@@ -106,6 +138,7 @@ fn another_transaction_with_the_same_zxid_is_refused() {
     put_log(&files, &[txn_bytes(1, b"x"), txn_bytes(2, b"x"), bytes]);
     let error = load(&vfs).unwrap_err();
     assert!(matches!(error, RecoveryError::Gap { before: Zxid(2), found: Zxid(2), .. }), "{error}");
+    assert!(error.to_string().contains("the same zxid"), "{error}");
 }
 
 #[test]

@@ -8,7 +8,7 @@ use std::time::Duration;
 use command_line::{Output, time_text};
 use jute::Reader;
 use proto::{TxnHeader, Zxid};
-use storage::log::{LogChain, LogReader};
+use storage::log::{LogChain, LogReader, first_log};
 use storage::snapshot::{SnapshotReader, valid_snapshots};
 use storage::vfs::{OsVfs, Vfs};
 use storage::{EpochStore, NamedFile, State, StateFile};
@@ -71,7 +71,7 @@ impl Files {
                 snap_dir.display()
             )
         };
-        let (end, damage) = log_end(&logs);
+        let (end, damage) = log_end(without_final_repeats(&logs));
         let last = end.map_or(newest, |end| end.zxid.max(newest));
         let first = logs.iter().find_map(|log| first_header(&log.path));
         // The name of a snapshot that is cut off still tells how far the history reached.
@@ -135,6 +135,17 @@ impl Files {
 fn first_header(log: &Path) -> Option<TxnHeader> {
     let mut reader = LogReader::open(&OsVfs, log, LIMITS).ok()?;
     TxnHeader::decode(&mut Reader::new(reader.next().ok()??.txn)).ok()
+}
+
+/// Java's last logs may hold nothing but second copies.
+fn without_final_repeats(logs: &[NamedFile]) -> &[NamedFile] {
+    let Some(last) = logs.iter().rposition(|log| first_header(&log.path).is_some()) else {
+        return logs;
+    };
+    match first_log(&OsVfs, &logs[..=last], logs[last].zxid, LIMITS) {
+        furthest if furthest < last => &logs[..=furthest],
+        _ => logs,
+    }
 }
 
 /// The last record that can be read, and the damage after it. A torn tail is no damage.

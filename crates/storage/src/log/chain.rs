@@ -4,6 +4,7 @@ use std::path::{Path, PathBuf};
 use jute::Limits;
 use proto::Zxid;
 
+use super::first_log;
 use super::reader::{LogReader, LogRecord, Tail};
 use super::repeats::Repeats;
 use crate::names::{self, NamedFile};
@@ -37,8 +38,8 @@ pub struct LogChain<'a> {
 }
 
 impl<'a> LogChain<'a> {
-    /// Starts with the log that may hold the record after `after`: the greatest one named at or
-    /// below it (`FileTxnLog.getLogFiles`). Records up to `after` come as well.
+    /// Starts with the log that may hold the record after `after`. Records up to `after` come as
+    /// well.
     pub fn open(vfs: &'a dyn Vfs, dir: &Path, after: Zxid, limits: Limits) -> Result<Self> {
         let mut files: VecDeque<_> = names::logs(vfs, dir)?.into();
         let mut unfinished = Vec::new();
@@ -50,7 +51,7 @@ impl<'a> LogChain<'a> {
             }
             files.pop_back();
         }
-        let first = files.iter().rposition(|file| file.zxid <= after.next()).unwrap_or(0);
+        let first = first_log(vfs, files.make_contiguous(), after, limits);
         files.drain(..first);
         let repeats = Repeats::new(vfs, after, limits);
         Ok(LogChain {
@@ -73,7 +74,11 @@ impl<'a> LogChain<'a> {
                 self.close(&reader)?;
             }
             let Some(file) = self.files.pop_front() else { return Ok(None) };
-            self.reader = Some(self.open_file(&file)?);
+            let reader = self.open_file(&file)?;
+            if reader.is_own() {
+                self.repeats.begin_own_log();
+            }
+            self.reader = Some(reader);
         }
         // Just seen to be there.
         match &mut self.reader {

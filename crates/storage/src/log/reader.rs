@@ -141,6 +141,11 @@ impl LogReader {
         Ok(self.frame_len > 0)
     }
 
+    /// Whether Oxkeeper wrote this log, and not Java.
+    pub(super) fn is_own(&self) -> bool {
+        self.marked
+    }
+
     /// What follows the last record, once [`LogReader::next`] has returned `None`.
     pub fn tail(&self) -> Option<Tail> {
         self.tail

@@ -51,6 +51,11 @@ impl<'a> Repeats<'a> {
         self.finished.extend(self.highest.map(|highest| (path.to_path_buf(), highest)));
     }
 
+    /// Oxkeeper goes on from the highest zxid, wherever the last repeat ended.
+    pub(super) fn begin_own_log(&mut self) {
+        self.repeated = None;
+    }
+
     /// Whether the record was seen before. Any other that is out of order is left to the caller.
     pub(super) fn is_repeat(&mut self, path: &Path, record: LogRecord<'_>) -> Result<bool> {
         if let Some(previous) = self.repeated.take()

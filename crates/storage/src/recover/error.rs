@@ -51,9 +51,14 @@ pub enum RecoveryError {
     },
     /// Transactions are missing between two records, or between the snapshot and the logs.
     #[error(
-        "the history has a hole: {found} at offset {offset} of {} follows {before}; a log was \
-         deleted or shortened; restore this directory from another server or a backup",
-        path.display()
+        "the history has a hole: {found} at offset {offset} of {} follows {before}; {}; restore \
+         this directory from another server or a backup",
+        path.display(),
+        if found <= before {
+            "it is out of order, or another transaction has the same zxid"
+        } else {
+            "a log was deleted or shortened"
+        }
     )]
     Gap {
         /// The log with the later transaction.

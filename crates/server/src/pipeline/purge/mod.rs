@@ -197,7 +197,7 @@ fn purge(
         if !is_unchanged(&kept) || oldest_read().is_some_and(|zxid| zxid < kept.zxid) {
             return Ok(None);
         }
-        storage::remove_before(&OsVfs, dirs, kept.zxid).map(Some)
+        storage::remove_before(&OsVfs, dirs, kept.zxid, settings::limits(config)).map(Some)
     };
     match run() {
         Ok(None) => return false,
