@@ -43,8 +43,16 @@ impl Leader {
     /// the epoch, so that it takes precedence over the file of a joining server (ZOOKEEPER-1783).
     pub(super) fn version_first_config(&mut self) {
         let version = self.epoch.start().0;
-        let first = self.view().filter(|view| view.last_seen().version() == 0);
-        if let Some(dated) = first.map(|view| view.committed().with_version(version)) {
+        // An earlier leader's version may be older than one that was in force and reached no disk.
+        let is_unused = |view: &View| {
+            let seen = view.last_seen().version();
+            self.own.last == Zxid::ZERO
+                && view.committed().version() == 0
+                && Zxid(seen).counter() == 0
+                && seen < version
+        };
+        let first = self.view().filter(|view| view.last_seen().version() == 0 || is_unused(view));
+        if let Some(dated) = first.map(|view| view.last_seen().with_version(version)) {
             self.see_config(dated);
         }
     }
