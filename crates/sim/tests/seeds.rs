@@ -26,6 +26,14 @@ fn seeds_run_without_violation() {
 }
 
 #[test]
+fn seeds_that_once_failed_run_without_violation() {
+    for seed in [4_801_817, 4_815_555] {
+        let violation = sim::run(seed).violation;
+        assert!(violation.is_none(), "seed {seed}: {violation:?}");
+    }
+}
+
+#[test]
 fn the_strict_check_fails_without_linearizable_reads_and_passes_with_them() {
     let broken = |seed| Some((seed, sim::run_strict(seed, false).violation?));
     let found: Vec<_> = (0..SEEDS).filter_map(broken).take(5).collect();

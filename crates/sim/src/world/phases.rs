@@ -7,6 +7,7 @@ use peer::ConnId;
 use proto::{ServerId, Zxid};
 use tree::{DataTree, WatchListing, WatcherId};
 use zab::ServerState;
+use zab::member::INQUIRY_BACKOFF_MS;
 
 use super::World;
 use super::event::Event;
@@ -223,6 +224,10 @@ impl World {
             format!("{elections} elections without a fault: {roles}")
         });
         if self.invariants.violation.is_none() && !used_up && !self.knobs.partial_links {
+            // With short ticks, the time so far is less than the pause between two comparisons.
+            if !self.diverged.is_empty() {
+                self.run_until(self.now_ms + INQUIRY_BACKOFF_MS + timeout_ms, |_| false);
+            }
             self.has_converged();
         }
         self.clients_are_idle = false;

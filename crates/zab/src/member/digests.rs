@@ -15,7 +15,7 @@ use crate::learner;
 /// How long a server waits for the digests of the others. It accepts no clients meanwhile.
 const INQUIRY_MS: i64 = 1000;
 /// The time between two inquiries: after a mismatch, every transaction is likely to have one.
-const INQUIRY_BACKOFF_MS: i64 = 5000;
+pub const INQUIRY_BACKOFF_MS: i64 = 5000;
 /// Java servers cannot be asked, and raise false alarms. This is the minimum interval between
 /// repairs on their evidence alone.
 const UNPROVEN_REPAIR_BACKOFF_MS: i64 = 24 * 3_600_000;

@@ -31,6 +31,6 @@ mod transfer;
 mod voter_status;
 
 pub use crate::integrity::Recovered;
-pub use digests::Digests;
+pub use digests::{Digests, INQUIRY_BACKOFF_MS};
 pub use io::{Input, Notice, Output, Settings};
 pub use machine::Member;
