@@ -124,7 +124,8 @@ impl Restriction {
                 let allowed = values::comma_list(&self.value);
                 // No whitelist turns srvr off.
                 let is_allowed = |item: &String| allowed.contains(item) || item == "srvr";
-                !other.is_empty() && values::comma_list(other).iter().all(is_allowed)
+                other == self.value
+                    || (!other.is_empty() && values::comma_list(other).iter().all(is_allowed))
             }
         }
     }

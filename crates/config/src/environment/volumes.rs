@@ -20,6 +20,8 @@ const OTHER_USES: [&str; 19] = [
 pub(super) struct Volumes {
     /// Each mount point, and whether somebody has chosen it.
     points: Vec<(PathBuf, bool)>,
+    /// Those whose files are lost when the container stops.
+    in_memory: Vec<PathBuf>,
 }
 
 impl Volumes {
@@ -34,7 +36,11 @@ impl Volumes {
             let point = fields.next()?.strip_prefix('/').filter(|point| !point.is_empty())?;
             Some((root.join(point.replace("\\040", " ")), !volume.is_some_and(is_random)))
         };
-        Volumes { points: mounts.lines().filter_map(point).collect() }
+        let is_tmpfs = |line: &&str| line.contains(" - tmpfs ");
+        Volumes {
+            points: mounts.lines().filter_map(point).collect(),
+            in_memory: mounts.lines().filter(is_tmpfs).filter_map(point).map(|it| it.0).collect(),
+        }
     }
 
     /// Whether somebody has mounted a volume at `top` or below it, which holds `dir`.
@@ -46,9 +52,17 @@ impl Volumes {
 
     /// Whether the innermost volume of a directory is a chosen one; `None` outside of all.
     fn holds(&self, dir: &Path) -> Option<bool> {
+        self.innermost(dir).map(|(_, is_chosen)| *is_chosen)
+    }
+
+    fn is_in_memory(&self, dir: &Path) -> bool {
+        self.innermost(dir).is_some_and(|(point, _)| self.in_memory.contains(point))
+    }
+
+    fn innermost(&self, dir: &Path) -> Option<&(PathBuf, bool)> {
         let dir = resolved(dir);
         let around = self.points.iter().filter(|(point, _)| dir.starts_with(point));
-        around.max_by_key(|(point, _)| point.as_os_str().len()).map(|(_, is_chosen)| *is_chosen)
+        around.max_by_key(|(point, _)| point.as_os_str().len())
     }
 
     /// The chosen volumes that may be meant for the data.
@@ -91,7 +105,10 @@ impl Volumes {
                 (false, false) => self.holds(&fixed) > self.holds(Path::new(named)),
                 (is_used, is_named_used) => is_used && !(is_named_used && name == "ZOO_DATA_DIR"),
             };
-            if is_better && entries.get(key) == Some(named) && Path::new(named) != fixed {
+            if let Some(other) = entries.get(key).filter(|dir| Path::new(dir) != Path::new(named)) {
+                warnings
+                    .push(format!("{name} has no effect: another variable sets {key} to {other}"));
+            } else if is_better && Path::new(named) != fixed {
                 warnings.push(format!(
                     "{name} has no effect, as in the image that it is meant for: {key} is {}",
                     fixed.display()
@@ -123,15 +140,16 @@ impl Volumes {
                     ),
                 ));
             }
-            let is_outside =
-                self.holds(dir) != Some(true) && (key == "dataDir" || dir != dirs[0].1);
+            let is_outside = (self.holds(dir) != Some(true) || self.is_in_memory(dir))
+                && (key == "dataDir" || dir != dirs[0].1);
             let is_unused = |volume: &&Path| {
                 let name = volume.strip_prefix(root).unwrap_or(volume).to_string_lossy();
                 let mut files = fs::read_dir(volume).into_iter().flatten().flatten();
                 ["data", "zookeeper", "zk", "bitnami"].iter().any(|word| name.contains(word))
                     || files.all(|file| file.file_name() == "lost+found")
             };
-            if let Some(volume) = self.for_data(root).find(is_unused).filter(|_| is_outside) {
+            let mut lasting = self.for_data(root).filter(|volume| !self.is_in_memory(volume));
+            if let Some(volume) = lasting.find(is_unused).filter(|_| is_outside) {
                 warnings.push(format!(
                     "{key} {} is not on a mounted volume such as {}, so its data is lost with the \
                      container. Mount a volume there",

@@ -40,6 +40,33 @@ fn an_empty_tree_is_not_served_beside_a_volume_with_data() {
 }
 
 #[test]
+fn data_in_memory_beside_an_unused_volume_is_reported() {
+    let root = with_volumes(&["data"]);
+    let mounts = fs::read_to_string(root.path("proc/self/mountinfo")).unwrap();
+    root.write("proc/self/mountinfo", &format!("{mounts}10 8 0:9 / /fast rw - tmpfs tmpfs rw\n"));
+    let fast = root.path("fast").display().to_string();
+    let (_, warnings) = start(&root, &[("ZOO_DATA_DIR", &fast)]).unwrap();
+    assert!(warnings.concat().contains(&format!("dataDir {fast} is not on")), "{warnings:?}");
+}
+
+#[test]
+fn a_directory_that_loses_to_another_variable_is_reported() {
+    let root = Server::new();
+    let [first, second] = ["a", "b"].map(|name| root.path(name).display().to_string());
+    let variables = [("ZOOKEEPER_DATA_DIR", &*first), ("ZOO_DATA_DIR", &*second)];
+    let (config, warnings) = start(&root, &variables).unwrap();
+    assert_eq!(config.data_dir, root.path("b"));
+    assert!(warnings.concat().contains("ZOOKEEPER_DATA_DIR has no effect"), "{warnings:?}");
+}
+
+#[test]
+fn an_empty_whitelist_is_accepted() {
+    let variables = [("ZOO_CFG_EXTRA", "4lw.commands.whitelist=")];
+    let (config, _) = start(&Server::new(), &variables).unwrap();
+    assert!(config.file_text.contains("4lw.commands.whitelist=\n"), "{}", config.file_text);
+}
+
+#[test]
 fn edits_outlast_starts_and_the_other_lines_follow_the_variables() {
     for file in ["conf/zoo.cfg", "data/conf/zoo.cfg"] {
         let root = Server::new();
