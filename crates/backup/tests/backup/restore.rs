@@ -166,6 +166,28 @@ fn a_missing_log_in_a_data_directory_is_noticed() {
 }
 
 #[test]
+fn a_last_log_of_repeated_transactions_does_not_shorten_a_restore() {
+    let mut shell = Shell::new();
+    let mut server = shell.start("data", ServerOptions::new());
+    let mut client = connect(server.client_addr());
+    let repeated = create(&mut client, "/a");
+    create(&mut client, "/b /c");
+    server.kill();
+    let (vfs, dir) = (storage::vfs::OsVfs, shell.path("data/version-2"));
+    let log = storage::logs(&vfs, &dir).unwrap().pop().unwrap().path;
+    let mut reader = storage::log::LogReader::open(&vfs, &log, jute::Limits::default()).unwrap();
+    let start = std::iter::from_fn(|| reader.next().unwrap().map(|it| (it.zxid, it.offset)))
+        .find(|(zxid, _)| *zxid == repeated)
+        .unwrap()
+        .1;
+    let bytes = fs::read(&log).unwrap();
+    // Java's header has a dbid of zero.
+    let copy = [&bytes[..8], &[0; 8], &bytes[start as usize..reader.offset() as usize]].concat();
+    fs::write(dir.join(format!("log.{:x}", repeated.0)), copy).unwrap();
+    assert!(shell.restored("--from data").contains_key("/c"));
+}
+
+#[test]
 fn a_subtree_is_restored_online_below_a_chroot() {
     let mut shell = Shell::new();
     let server = shell.start("data", ServerOptions::new());
