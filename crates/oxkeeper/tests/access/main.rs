@@ -16,7 +16,7 @@ use site::{Login, Place, Setup, Site};
 fn is_administrator(setup: Setup, login: Login, place: Place) -> bool {
     let is_super = login == Login::Super;
     match setup {
-        Setup::OpenRoot => is_super || place == Place::Local,
+        Setup::OpenRoot => is_super || (place == Place::Local && login != Login::WrongPassword),
         Setup::ClosedRoot => is_super || login == Login::Named,
         Setup::RequiredSasl | Setup::ImageWithPassword => is_super,
         Setup::Image => place == Place::Local,

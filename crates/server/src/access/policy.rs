@@ -109,6 +109,7 @@ impl Policy {
         };
         let grant = match self.administrator(caller, root) {
             Err(Denial::Loading) => Err(Denial::Loading),
+            Ok(grant) if self.trusts_open_root => Ok(grant),
             // A password that seems to work here would fail from any other machine.
             Ok(Grant::OwnMachine) | Err(_) if has_wrong_password() => Err(Denial::WrongPassword),
             outcome => outcome,
