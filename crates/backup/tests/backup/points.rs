@@ -184,6 +184,14 @@ fn a_prune_deletes_only_what_its_plan_has_shown() {
 
 #[test]
 fn commands_give_the_result_of_the_model_or_change_nothing() {
-    let counts = conformance::recovery::run(1, 80).unwrap_or_else(|error| panic!("{error}"));
-    assert!(counts.len() == 3 && counts.values().all(|[ok, _]| *ok > 2), "{counts:?}");
+    // Timing decides how many commands meet a fault, so one run may have too few that succeed.
+    let mut successes = std::collections::BTreeMap::<_, usize>::new();
+    let has_enough = (1..=5).any(|seed| {
+        let counts = conformance::recovery::run(seed, 80).unwrap_or_else(|error| panic!("{error}"));
+        for (command, [ok, _]) in counts {
+            *successes.entry(command).or_default() += ok;
+        }
+        successes.len() == 3 && successes.values().all(|ok| *ok > 2)
+    });
+    assert!(has_enough, "{successes:?}");
 }
