@@ -43,6 +43,8 @@ pub(crate) enum Step {
     CloseSession { client: usize, at: ServerId },
     /// `client 0 at 3`: from now on it connects there and nowhere else.
     Move { client: usize, to: ServerId },
+    /// `client 0 silently at 3`: the same, but its old server is not told.
+    MoveSilently { client: usize, to: ServerId },
     /// `client 0 create /a /b` asks for one after the other and waits for each answer.
     Client(usize, Vec<ClientAction>),
     /// `client 0 send create /a /b` only asks, one at once after the other.
@@ -71,6 +73,8 @@ pub(crate) enum ClientAction {
     Own(String),
     /// `read /a`
     Read(String),
+    /// `watch /a` sets a watch with `exists`.
+    Watch(String),
     /// `sync`
     Sync,
     /// `close` ends the session.

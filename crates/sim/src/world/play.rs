@@ -8,7 +8,7 @@ use zab::Defect;
 use super::World;
 use super::event::Event;
 use super::reconfig;
-use crate::client::ClientRequest;
+use crate::client::{ClientRequest, WatchKind};
 use crate::rng::Rng;
 use crate::schedule::{ClientAction, Fact, Failure, Line, Step};
 use crate::{Knobs, Report};
@@ -123,6 +123,10 @@ impl World {
             }
             Step::Snapshot(id) => self.feed(*id, Input::SnapshotWanted),
             Step::Move { client, to } => self.move_client(*client, *to),
+            Step::MoveSilently { client, to } => {
+                self.clients[*client].home = Some(*to);
+                self.clients[*client].disconnect();
+            }
             Step::Send(client, actions) => {
                 actions.iter().try_for_each(|action| self.send_on(*client, action))?;
             }
@@ -181,6 +185,13 @@ impl World {
                 body.put_string(Some(path));
                 body.put_bool(false);
                 ClientRequest::plain(OpCode::GetData, body)
+            }
+            ClientAction::Watch(path) => {
+                let mut body = Vec::new();
+                body.put_string(Some(path));
+                body.put_bool(true);
+                let watch = Some(WatchKind::Exist(path.clone()));
+                ClientRequest { watch, ..ClientRequest::plain(OpCode::Exists, body) }
             }
             ClientAction::Sync => ClientRequest::sync(),
             ClientAction::Close => {
