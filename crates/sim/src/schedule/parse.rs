@@ -91,6 +91,7 @@ impl Parser<'_> {
                 let both_ways = |other: ServerId| [(id, other), (other, id)];
                 Step::Cut(self.servers(others)?.into_iter().flat_map(both_ways).collect())
             }
+            ["resend", way] => self.one_way(way).map(|(from, to)| Step::Resend(from, to))?,
             ["heal"] => Step::Heal,
             ["hold", at @ ..] => Step::Hold(self.point(at)?),
             ["release"] => Step::Release(None),

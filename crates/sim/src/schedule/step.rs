@@ -27,6 +27,8 @@ pub(crate) enum Step {
     AcceptLoss(ServerId),
     /// `cut 5 1 2`: nothing passes between 5 and the others. `cut 1>2`: nothing from 1 to 2.
     Cut(Vec<(ServerId, ServerId)>),
+    /// `resend 1>3`: the last vote arrives again, as on a new connection.
+    Resend(ServerId, ServerId),
     /// `heal`: everything passes again, also what waited.
     Heal,
     /// `hold log 1`, `hold epoch 1`, `hold ACK 1>3` or another type of packet: whatever comes to

@@ -109,6 +109,11 @@ impl World {
                 self.machine(*id).disk.accept_data_loss()?;
             }
             Step::Cut(pairs) => self.network.blocked.extend(pairs.iter().copied()),
+            Step::Resend(from, to) => {
+                let vote = self.network.last_votes.get(&(*from, *to)).ok_or("it has sent none")?;
+                self.network.votes.insert((*from, *to), vote.clone());
+                self.vote_arrives(*from, *to);
+            }
             Step::Heal => {
                 let blocked: Vec<_> = self.network.blocked.iter().copied().collect();
                 self.heal(&blocked);
