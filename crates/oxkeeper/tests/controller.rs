@@ -119,31 +119,35 @@ fn each_command_injects_its_fault() {
 }
 
 #[test]
-fn an_ensemble_elects_another_leader_on_command() {
+fn an_ensemble_holds_an_election_on_command() {
     let port = || free_port().unwrap();
     let line = |id| format!("server.{id}=127.0.0.1:{}:{}\n", port(), port());
     let lines = format!("initLimit=10\nsyncLimit=5\n{}{}{}", line(1), line(2), line(3));
     let servers = [1, 2, 3].map(|id| Controlled::start_as(id, &lines));
-    let leader = leader_of(&servers, None);
+    let (leader, epoch) = leader_after(&servers, 0);
     servers[leader].execute("ELECTNEWLEADER");
-    leader_of(&servers, Some(leader));
+    // The former leader may win again, if it is back before the others have decided.
+    leader_after(&servers, epoch);
 }
 
-/// Waits until one of them leads that is not `former`.
-fn leader_of(servers: &[Controlled], former: Option<usize>) -> usize {
-    let timeout = Duration::from_secs(30);
-    let deadline = Instant::now() + timeout;
+/// Waits until one of them leads an epoch after `former`. Returns it and that epoch.
+fn leader_after(servers: &[Controlled], former: u32) -> (usize, u32) {
+    let deadline = Instant::now() + Duration::from_secs(30);
     while Instant::now() < deadline {
-        let leads = |server: &Controlled| {
-            let answer = four_letter_word(server.clients, "srvr", timeout);
-            answer.is_ok_and(|text| text.contains("Mode: leader"))
+        let led_epoch = |(at, server): (usize, &Controlled)| {
+            let answer = four_letter_word(server.clients, "srvr", Duration::from_secs(30)).ok()?;
+            answer.contains("Mode: leader").then_some(())?;
+            // Only a transaction shows the epoch.
+            let mut client = Client::connect(server.clients, &Hello::default()).ok()?;
+            let epoch = client.ping().ok()?.epoch();
+            (epoch > former).then_some((at, epoch))
         };
-        match servers.iter().position(leads) {
-            Some(leader) if former != Some(leader) => return leader,
-            _ => std::thread::sleep(Duration::from_millis(50)),
+        match servers.iter().enumerate().find_map(led_epoch) {
+            Some(found) => return found,
+            None => std::thread::sleep(Duration::from_millis(50)),
         }
     }
-    panic!("no server but {former:?} leads");
+    panic!("no server leads an epoch after {former}");
 }
 
 #[test]

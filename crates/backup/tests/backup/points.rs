@@ -185,7 +185,7 @@ fn a_prune_deletes_only_what_its_plan_has_shown() {
 #[test]
 fn commands_give_the_result_of_the_model_or_change_nothing() {
     // Timing decides how many commands meet a fault, so one run may have too few that succeed.
-    let mut successes = std::collections::BTreeMap::<_, usize>::new();
+    let mut successes = BTreeMap::<_, usize>::new();
     let has_enough = (1..=5).any(|seed| {
         let counts = conformance::recovery::run(seed, 80).unwrap_or_else(|error| panic!("{error}"));
         for (command, [ok, _]) in counts {

@@ -170,11 +170,16 @@ fn a_last_log_of_repeated_transactions_does_not_shorten_a_restore() {
     let mut shell = Shell::new();
     let mut server = shell.start("data", ServerOptions::new());
     let mut client = connect(server.client_addr());
+    // The snapshot at the start may begin a log after the session's creation. The copy is named
+    // after its record, and must not replace that log.
+    create(&mut client, "/first");
     let repeated = create(&mut client, "/a");
     create(&mut client, "/b /c");
     server.kill();
     let (vfs, dir) = (storage::vfs::OsVfs, shell.path("data/version-2"));
-    let log = storage::logs(&vfs, &dir).unwrap().pop().unwrap().path;
+    let log = storage::logs(&vfs, &dir).unwrap().pop().unwrap();
+    assert!(log.zxid < repeated, "{} begins too late", log.name());
+    let log = log.path;
     let mut reader = storage::log::LogReader::open(&vfs, &log, jute::Limits::default()).unwrap();
     let start = std::iter::from_fn(|| reader.next().unwrap().map(|it| (it.zxid, it.offset)))
         .find(|(zxid, _)| *zxid == repeated)
