@@ -8,7 +8,9 @@ use std::time::{Duration, Instant};
 use proto::OpCode;
 use tempfile::TempDir;
 use testkit::client::{Client, Hello, request};
-use testkit::process::{four_letter_word, free_port};
+use testkit::ensemble::{Mode, status};
+use testkit::poll::holds_within;
+use testkit::process::free_port;
 
 struct Controlled {
     child: Child,
@@ -132,22 +134,20 @@ fn an_ensemble_holds_an_election_on_command() {
 
 /// Waits until one of them leads an epoch after `former`. Returns it and that epoch.
 fn leader_after(servers: &[Controlled], former: u32) -> (usize, u32) {
-    let deadline = Instant::now() + Duration::from_secs(30);
-    while Instant::now() < deadline {
-        let led_epoch = |(at, server): (usize, &Controlled)| {
-            let answer = four_letter_word(server.clients, "srvr", Duration::from_secs(30)).ok()?;
-            answer.contains("Mode: leader").then_some(())?;
-            // Only a transaction shows the epoch.
-            let mut client = Client::connect(server.clients, &Hello::default()).ok()?;
-            let epoch = client.ping().ok()?.epoch();
-            (epoch > former).then_some((at, epoch))
-        };
-        match servers.iter().enumerate().find_map(led_epoch) {
-            Some(found) => return found,
-            None => std::thread::sleep(Duration::from_millis(50)),
-        }
-    }
-    panic!("no server leads an epoch after {former}");
+    let led_epoch = |(at, server): (usize, &Controlled)| {
+        status(server.clients).filter(|mode| *mode == Mode::Leader)?;
+        // Only a transaction shows the epoch.
+        let mut client = Client::connect(server.clients, &Hello::default()).ok()?;
+        let epoch = client.ping().ok()?.epoch();
+        (epoch > former).then_some((at, epoch))
+    };
+    let mut found = None;
+    let has_leader = holds_within(Duration::from_secs(30), || {
+        found = servers.iter().enumerate().find_map(led_epoch);
+        found.is_some()
+    });
+    assert!(has_leader, "no server leads an epoch after {former}");
+    found.unwrap()
 }
 
 #[test]
