@@ -2,7 +2,7 @@ use std::collections::{BTreeMap, BTreeSet, VecDeque};
 
 use foldhash::fast::FixedState;
 use hashbrown::HashMap;
-use proto::{ErrorCode, SessionId};
+use proto::{ErrorCode, SessionId, Zxid};
 use zab::leader::LearnerId;
 
 use crate::ConnId;
@@ -59,6 +59,8 @@ struct Session {
     timeout_ms: i32,
     expires_ms: i64,
     conn: Option<ConnId>,
+    /// The end of the history when it last reconnected. A later record of a move is another's.
+    connected_at: Zxid,
     /// The server through which its requests may come; `None` before the first request.
     owner: Option<Owner>,
     closing: bool,
@@ -181,6 +183,7 @@ impl Sessions {
             timeout_ms,
             expires_ms,
             conn,
+            connected_at: Zxid::ZERO,
             owner,
             closing: false,
             is_local: false,
@@ -302,7 +305,7 @@ impl Sessions {
         }
     }
 
-    /// As [`Sessions::begin_role`], after a leader transfer: connected sessions stay connected.
+    /// As [`Sessions::begin_role`], with kept clients: connected sessions stay connected.
     pub(crate) fn begin_role_connected(&mut self, now_ms: i64) {
         self.by_expiry.clear();
         self.by_id
@@ -315,9 +318,29 @@ impl Sessions {
         }
     }
 
-    /// Whether the session has a connection to this server.
-    pub(crate) fn is_connected(&self, id: SessionId) -> bool {
-        self.by_id.get(&id).is_some_and(|session| session.conn.is_some())
+    /// The connections that have a session, with its timeout in ms, in no order.
+    pub(crate) fn connections(&self) -> impl Iterator<Item = (ConnId, i32)> {
+        self.by_id.values().filter_map(|session| Some((session.conn?, session.timeout_ms)))
+    }
+
+    /// Takes the session's connection from it. Where it is now is unknown.
+    pub(crate) fn detach(&mut self, id: SessionId) -> Option<ConnId> {
+        let session = self.by_id.get_mut(&id)?;
+        let conn = session.conn.take()?;
+        session.owner = None;
+        self.by_conn.remove(&conn);
+        Some(conn)
+    }
+
+    pub(crate) fn set_connected_at(&mut self, id: SessionId, zxid: Zxid) {
+        if let Some(session) = self.by_id.get_mut(&id) {
+            session.connected_at = zxid;
+        }
+    }
+
+    /// The end of the history when the session last reconnected.
+    pub(crate) fn connected_at(&self, id: SessionId) -> Option<Zxid> {
+        self.by_id.get(&id).map(|session| session.connected_at)
     }
 
     /// The sessions with a known owner, by id; `None` is this server.
