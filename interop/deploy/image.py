@@ -161,6 +161,8 @@ def a_user_that_openshift_assigns(engine: Engine) -> None:
 def a_healthy_container_warns_of_nothing(engine: Engine) -> None:
     server = engine.start("plain", {"ZOO_CFG_EXTRA": "jute.maxbuffer=3000000"}, {})
     engine.wait_healthy(server)
+    # The health check passes once the port is bound, which is before the data is loaded.
+    engine.wait_healthy(server, ["CMD", "zkServer.sh", "status"])
     expect(server, "curl -sf http://localhost:8080/commands/ruok", '"error" : null')
     expect(server, "head -c 2000000 /dev/zero | JVMFLAGS=-Djute.maxbuffer=3000000 oxkeeper create /large --file -")
     expect(server, "zkServer.sh status 2>&1 | grep -ci 'error\\|warn' | grep -x 0")

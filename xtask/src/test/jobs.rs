@@ -14,6 +14,8 @@ use super::priority;
 const JOB_TIMEOUT: &str = "2400";
 /// The exit code of `timeout` when a job took longer.
 const HUNG: i32 = 124;
+/// How much of a failed job's output the summary repeats.
+const LAST_LINES: usize = 12;
 
 /// One program, which runs many tests.
 #[derive(Debug, Clone, PartialEq, Eq)]
@@ -79,6 +81,8 @@ pub(super) struct Finished {
     pub(super) job: Job,
     pub(super) outcome: Outcome,
     failed_tests: Vec<String>,
+    /// The end of the output of a failed job that names no tests.
+    last_lines: Vec<String>,
     took: Duration,
 }
 
@@ -137,11 +141,10 @@ fn run_one(job: &Job) -> Finished {
     // A closed pipe must not end the run before its servers are stopped.
     let _ = writeln!(out, "\n== {}, {:.1} s", job.name, took.as_secs_f64());
     let _ = out.write_all(&text);
-    let failed_tests = match outcome {
-        Outcome::Failed => failed_tests(&String::from_utf8_lossy(&text)),
-        _ => Vec::new(),
-    };
-    Finished { job: job.clone(), outcome, failed_tests, took }
+    let text = if outcome.is_failure() { String::from_utf8_lossy(&text) } else { "".into() };
+    let failed_tests = failed_tests(&text);
+    let last_lines = if failed_tests.is_empty() { last_lines(&text) } else { Vec::new() };
+    Finished { job: job.clone(), outcome, failed_tests, last_lines, took }
 }
 
 fn command(job: &Job) -> Command {
@@ -161,6 +164,11 @@ fn failed_tests(output: &str) -> Vec<String> {
     list.lines().map_while(|line| line.strip_prefix("    ")).map(str::to_owned).collect()
 }
 
+fn last_lines(output: &str) -> Vec<String> {
+    let skipped = output.lines().count().saturating_sub(LAST_LINES);
+    output.lines().skip(skipped).map(str::to_owned).collect()
+}
+
 impl fmt::Display for Finished {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         let word = match self.outcome {
@@ -171,7 +179,8 @@ impl fmt::Display for Finished {
             Outcome::Skipped => "Skipped",
         };
         write!(f, "{word}: {}, {:.0} s", self.job.name, self.took.as_secs_f64())?;
-        self.failed_tests.iter().try_for_each(|test| write!(f, "\n    {test}"))
+        let mut lines = self.failed_tests.iter().chain(&self.last_lines);
+        lines.try_for_each(|line| write!(f, "\n    {line}"))
     }
 }
 
@@ -213,6 +222,12 @@ mod tests {
         let script =
             r#"test "$*" = "--exact a::b c" || ! printf '\nfailures:\n    a::b\n    c\n\n    d'"#;
         assert_eq!(outcomes(&[script], 1, |job| job.rerun = Rerun::FailedTests), [Flaky]);
+    }
+
+    #[test]
+    fn the_summary_repeats_the_end_of_a_failed_job() {
+        let lines: String = (1..=20).map(|number| format!("{number}\n")).collect();
+        assert_eq!(last_lines(&lines).join(" "), "9 10 11 12 13 14 15 16 17 18 19 20");
     }
 
     #[test]
