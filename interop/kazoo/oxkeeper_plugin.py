@@ -11,6 +11,7 @@ every server>.
 
 import os
 import subprocess
+import threading
 import types
 
 import pytest
@@ -62,6 +63,38 @@ def pytest_runtest_makereport(item, call):
     if report.failed and harness.CLUSTER is not None:
         report.sections.append(("server output", "".join(harness.CLUSTER.get_logs())))
     return report
+
+
+class _WakeEvent(threading.Event):
+    """An event that the main thread still sees after another thread has cleared it."""
+
+    def __init__(self) -> None:
+        super().__init__()
+        self._was_set = threading.Event()
+
+    def set(self) -> None:
+        self._was_set.set()
+        super().set()
+
+    def wait(self, timeout: float | None = None) -> bool:
+        is_main = threading.current_thread() is threading.main_thread()
+        return self._was_set.wait(timeout) if is_main else super().wait(timeout)
+
+
+@pytest.fixture(autouse=True)
+def _close_race_in_semaphore_test(request: pytest.FixtureRequest, monkeypatch: pytest.MonkeyPatch) -> None:
+    """That test waits for an event of the semaphore, and hangs if the semaphore clears it first."""
+    from kazoo.recipe.lock import Semaphore
+
+    if not request.node.nodeid.endswith("test_lock.py::TestSemaphore::test_handle_session_loss"):
+        return
+    original = Semaphore.__init__
+
+    def init(semaphore: Semaphore, *args: object, **kwargs: object) -> None:
+        original(semaphore, *args, **kwargs)
+        semaphore.wake_event = _WakeEvent()
+
+    monkeypatch.setattr(Semaphore, "__init__", init)
 
 
 def _patch_harness():

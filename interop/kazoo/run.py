@@ -96,7 +96,8 @@ def run(args, only, environment=os.environ):
         if only:
             command += [f"kazoo/tests/{name}" for name in only]
         else:
-            command += ["-n", str(args.workers), "--dist", "loadscope", "kazoo/tests"]
+            # After replacing a worker, xdist can wait for ever.
+            command += ["-n", str(args.workers), "--max-worker-restart=0", "--dist", "loadscope", "kazoo/tests"]
             command += [f"--deselect=kazoo/tests/{name}" for name in read_list(LISTS[args.servers][1])]
             if args.tests:
                 command += ["-k", args.tests]
