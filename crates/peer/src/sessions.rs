@@ -88,6 +88,16 @@ pub(crate) enum Due {
     Expire(SessionId),
 }
 
+impl Session {
+    /// Starts its timeout anew, for a new role.
+    fn restart(&mut self, now_ms: i64, tick_ms: i64) {
+        // Another server may have kept its connection, which then has the timeout in the log.
+        self.timeout_ms = self.timeout_ms.max(self.committed_timeout_ms.unwrap_or(0));
+        self.closing = false;
+        self.expires_ms = round_up(now_ms + i64::from(self.timeout_ms), tick_ms);
+    }
+}
+
 impl Sessions {
     pub(crate) fn new(first: SessionId, tick_ms: i64) -> Self {
         Sessions {
@@ -299,8 +309,7 @@ impl Sessions {
         for (id, session) in &mut self.by_id {
             session.conn = None;
             session.owner = None;
-            session.closing = false;
-            session.expires_ms = round_up(now_ms + i64::from(session.timeout_ms), tick_ms);
+            session.restart(now_ms, tick_ms);
             self.by_expiry.entry(session.expires_ms).or_default().insert(*id);
         }
     }
@@ -312,8 +321,7 @@ impl Sessions {
             .retain(|_, it| it.committed_timeout_ms.is_some() || it.is_local || it.conn.is_some());
         for (id, session) in &mut self.by_id {
             session.owner = session.conn.map(|_| Owner::Here);
-            session.closing = false;
-            session.expires_ms = round_up(now_ms + i64::from(session.timeout_ms), self.tick_ms);
+            session.restart(now_ms, self.tick_ms);
             self.by_expiry.entry(session.expires_ms).or_default().insert(*id);
         }
     }
@@ -321,6 +329,16 @@ impl Sessions {
     /// The connections that have a session, with its timeout in ms, in no order.
     pub(crate) fn connections(&self) -> impl Iterator<Item = (ConnId, i32)> {
         self.by_id.values().filter_map(|session| Some((session.conn?, session.timeout_ms)))
+    }
+
+    /// The connected sessions that got another timeout when they reconnected, or may have.
+    pub(crate) fn connected_with_changed_timeout(&self) -> BTreeSet<SessionId> {
+        let is_changed = |it: &Session| match it.committed_timeout_ms {
+            Some(timeout_ms) => timeout_ms != it.timeout_ms,
+            None => it.connected_at != Zxid::ZERO,
+        };
+        let changed = self.by_id.iter().filter(|(_, it)| it.conn.is_some() && is_changed(it));
+        changed.map(|(id, _)| *id).collect()
     }
 
     /// Takes the session's connection from it. Where it is now is unknown.
@@ -536,6 +554,17 @@ mod tests {
         assert_eq!(sessions.poll_due(30, false), Some(Due::Expire(SessionId(1))));
         assert_eq!(sessions.poll_due(30, false), None, "looked at again a tick later");
         assert_eq!(sessions.next_expiry_ms(), Some(40));
+    }
+
+    #[test]
+    fn a_new_role_gives_a_session_at_least_the_timeout_in_the_log() {
+        let (mut sessions, id) = (sessions(), SessionId(1));
+        sessions.commit(id, 100, 0);
+        sessions.reopen(id, 20, CONN, 0);
+        assert_eq!(sessions.connected_with_changed_timeout(), [id].into());
+        sessions.disconnect(id, CONN, 0);
+        sessions.begin_role_connected(0);
+        assert_eq!(sessions.next_expiry_ms(), Some(110));
     }
 
     #[test]

@@ -189,6 +189,19 @@ fn a_tls_connection_is_kept() {
     assert_counted(&ensemble, 1, "kept_election");
 }
 
+#[test]
+fn a_session_with_a_changed_timeout_reconnects_to_tell_the_next_leader() {
+    let mut ensemble = start_led_by_second(&options([Ox; 3]));
+    let first = ensemble.connect(3, &Hello::default()).unwrap();
+    let longer = Hello { timeout_ms: LONG_TIMEOUT_MS, ..Hello::resume(first.greeting()) };
+    let mut client = ensemble.connect(1, &longer).unwrap();
+    // Its reply shows that server 1 has applied the session's creation.
+    client.create("/a", b"", 0).unwrap();
+    ensemble.kill(2);
+    client.wait_closed().unwrap();
+    assert_counted(&ensemble, 1, "not_kept_timeout_changed");
+}
+
 #[track_caller]
 fn assert_disconnects(options: &EnsembleOptions, reason: &str) {
     let mut ensemble = start_led_by_second(options);

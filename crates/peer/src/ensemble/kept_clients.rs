@@ -7,7 +7,7 @@
 //! it had been disconnected.
 //!
 //! Invariant: a connection is kept only if the next leader has a later epoch, the tree was only
-//! appended to, and the session has not moved.
+//! appended to, and the session has neither moved nor changed its timeout.
 
 use std::collections::BTreeSet;
 
@@ -35,6 +35,10 @@ pub enum NotKept {
     OwnRole,
     /// No leader was found in time.
     Timeout,
+    /// The server begins read-only mode.
+    ReadOnly,
+    /// The session has another timeout than the one in the log, by which the next leader goes.
+    TimeoutChanged,
     /// The leader is the same, and may still commit what it was sent.
     SameLeader,
     /// The tree is replaced, by a snapshot or by a repair.
@@ -179,6 +183,9 @@ impl Peer {
     }
 
     fn begin_pause(&mut self, mut pause: Pause) {
+        for session in self.sessions.connected_with_changed_timeout() {
+            self.close_kept_session(session, NotKept::TimeoutChanged);
+        }
         let reconnects = self.learning().map(|it| it.take_reconnects()).unwrap_or_default();
         let deadline = |(conn, timeout_ms)| (pause.deadline_ms(timeout_ms), conn);
         pause.deadlines = self.sessions.connections().map(deadline).collect();

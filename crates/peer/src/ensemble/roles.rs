@@ -157,7 +157,7 @@ impl Peer {
         if self.next_read_only_ms().is_none_or(|due_ms| now_ms < due_ms) {
             return;
         }
-        self.close_kept_clients(NotKept::Timeout);
+        self.close_kept_clients(NotKept::ReadOnly);
         if let Some(ensemble) = &mut self.ensemble {
             ensemble.read_only.due_ms = None;
             ensemble.read_only.is_on = true;

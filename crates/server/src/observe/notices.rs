@@ -105,7 +105,9 @@ pub(crate) fn report(notice: &Notice, metrics: &Metrics, status: &Status) {
             metrics.count(counter, *count as i64);
             match reason {
                 // There is one notice for each session.
-                NotKept::SessionMoved => debug!("Closing a client connection: {why}"),
+                NotKept::SessionMoved | NotKept::TimeoutChanged => {
+                    debug!("Closing a client connection: {why}")
+                }
                 _ => info!("Closing {count} client connections: {why}"),
             }
         }
@@ -132,6 +134,11 @@ fn not_kept(reason: NotKept) -> (Counter, &'static str) {
         NotKept::Timeout => (
             Counter::ConnectionsNotKeptTimeout,
             "no leader was found within a third of the session timeout",
+        ),
+        NotKept::ReadOnly => (Counter::ConnectionsNotKeptReadOnly, "read-only mode begins"),
+        NotKept::TimeoutChanged => (
+            Counter::ConnectionsNotKeptTimeoutChanged,
+            "the session got another timeout when it reconnected",
         ),
         NotKept::SameLeader => {
             (Counter::ConnectionsNotKeptSameLeader, "this server came back to the same leader")

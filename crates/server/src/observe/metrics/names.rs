@@ -117,6 +117,8 @@ names! {
         ConnectionsNotKeptUnsupportedLeader = "connections_not_kept_unsupported_leader",
         ConnectionsNotKeptOwnRole = "connections_not_kept_own_role",
         ConnectionsNotKeptTimeout = "connections_not_kept_timeout",
+        ConnectionsNotKeptReadOnly = "connections_not_kept_read_only",
+        ConnectionsNotKeptTimeoutChanged = "connections_not_kept_timeout_changed",
         ConnectionsNotKeptSameLeader = "connections_not_kept_same_leader",
         ConnectionsNotKeptSnapshot = "connections_not_kept_snapshot",
         ConnectionsNotKeptReconfigured = "connections_not_kept_reconfigured",
