@@ -125,15 +125,14 @@ fn row(spec: &KeySpec) -> String {
         code(spec.key.unwrap_or_default()),
         escape(spec.default),
         escape(unit),
-        escape(&allowed(spec)),
+        escape(&allowed(spec.style)),
         escape(spec.effect),
         escape(&acts(spec.status)),
     )
 }
 
-fn allowed(spec: &KeySpec) -> String {
-    match spec.style {
-        _ if spec.stays_on() => "false; anything else is true".to_owned(),
+fn allowed(style: Style) -> String {
+    match style {
         Style::StrictInt => "32-bit number, or no start".to_owned(),
         Style::StrictLong => "64-bit number, or no start".to_owned(),
         Style::StrictBool => "true or false, or no start".to_owned(),

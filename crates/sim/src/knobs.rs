@@ -32,10 +32,6 @@ pub struct Knobs {
     pub sliced_output: bool,
     /// Whether operators ask for leader transfers.
     pub transfers: bool,
-    /// `oxkeeper.keepClients`.
-    pub keep_clients: bool,
-    /// `oxkeeper.bootstrapNeedsAllVoters`.
-    pub needs_all_voters: bool,
     /// `oxkeeper.linearizableReads`.
     pub linearizable_reads: LinearizableReads,
     /// The reads that must see every acknowledged write; the same, except to show the check fail.
@@ -132,8 +128,6 @@ impl Knobs {
             oracle: false,
             sliced_output: false,
             transfers: false,
-            keep_clients: true,
-            needs_all_voters: false,
             linearizable_reads: LinearizableReads::Off,
             strict_reads: LinearizableReads::Off,
             clients: rng.one_of(&[1, 2, 4]),
@@ -192,8 +186,6 @@ impl Knobs {
             oracle: false,
             sliced_output: false,
             transfers: false,
-            keep_clients: true,
-            needs_all_voters: false,
             linearizable_reads: LinearizableReads::Off,
             strict_reads: LinearizableReads::Off,
             clients: 1,

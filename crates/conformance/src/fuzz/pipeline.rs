@@ -295,7 +295,6 @@ impl World {
                 }
                 IoItem::Events { .. }
                 | IoItem::ReportActivity { .. }
-                | IoItem::Pause(_)
                 | IoItem::ReportActive
                 | IoItem::ReadBarrier { .. } => {}
                 IoItem::Close { conn, .. } => self.closed(*conn),

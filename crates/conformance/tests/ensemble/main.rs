@@ -8,7 +8,6 @@ mod failover;
 mod faults;
 mod foreign_peers;
 mod four_letter_words;
-mod kept_clients;
 mod large_sync;
 mod linearizable;
 mod load;

@@ -6,19 +6,15 @@
 //!
 //! Invariant: the tree holds only what is committed, apart from what was found on the disk at the
 //! start, which no client sees before a leader has confirmed it. Invariant: nothing of a role
-//! outlives it but committed and undecided transactions, and the clients that are kept.
+//! outlives it but committed and undecided transactions, and idle clients in a leader transfer.
 
 mod digests;
 mod disk;
-mod kept_clients;
 mod leading;
 mod learning;
 mod observer_master;
 mod reconfigure;
-mod resume;
 mod roles;
-mod session_moves;
-mod session_queues;
 mod touched_sessions;
 mod transfer;
 
@@ -32,14 +28,11 @@ use zab::wire::ConfigText;
 use zab::{ServerState, Timeline, member};
 
 use crate::Output;
-use kept_clients::KeptClients;
-pub use kept_clients::NotKept;
 use leading::Leading;
 use learning::Learning;
 use reconfigure::Changes;
 pub use reconfigure::Reconfigure;
-pub(crate) use session_moves::{Destination, SessionMove};
-use session_queues::SessionQueues;
+use transfer::HeldClients;
 
 /// The ensemble settings of a member.
 #[derive(Debug, Clone)]
@@ -83,8 +76,7 @@ pub(crate) struct Ensemble {
     /// See [`crate::Restored::is_mismatch_inherited`].
     is_mismatch_inherited: bool,
     read_only: ReadOnly,
-    queues: SessionQueues,
-    kept: KeptClients,
+    held: HeldClients,
     changes: Changes,
 }
 
@@ -114,7 +106,6 @@ impl Ensemble {
         now_ms: i64,
     ) -> Self {
         let EnsembleSettings { me, member, quorums, config, recovered, .. } = settings;
-        let kept = KeptClients::new(member.limits.keeps_clients);
         let member = match settings.view {
             Some(view) => Member::dynamic(me, member, view),
             None => Member::new(me, member, quorums, config),
@@ -134,8 +125,7 @@ impl Ensemble {
             is_reloading: false,
             is_mismatch_inherited,
             read_only: ReadOnly { after_ms, due_ms, is_on: false },
-            queues: SessionQueues::default(),
-            kept,
+            held: HeldClients::default(),
             changes: Changes::default(),
         }
     }

@@ -82,7 +82,6 @@ impl Outputs {
                     self.log.push(LogMessage::Checkpoint { committed });
                 }
                 Output::Serve(state) => self.serve(state, peer, shared),
-                Output::RefuseNewClients => shared.status.set_state(State::Electing),
                 Output::CloseClients => {
                     shared.status.set_state(State::Electing);
                     self.clients.disconnect_all();

@@ -73,8 +73,6 @@ pub(crate) struct IoThread<'a> {
     pub(super) rescheduled: Vec<ConnId>,
     /// The rotation of [`IoThread::pump_rescheduled`].
     pub(in crate::clients) turn: usize,
-    /// See [`peer::IoItem::Pause`].
-    pub(super) is_paused: bool,
     is_stopping: bool,
 }
 
@@ -133,7 +131,6 @@ impl<'a> IoThread<'a> {
             dirty: Vec::new(),
             rescheduled: Vec::new(),
             turn: 0,
-            is_paused: false,
             is_stopping: false,
         })
     }
