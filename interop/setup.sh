@@ -10,6 +10,7 @@
 #   kazoo  a Python environment with kazoo and its test tools, and kazoo's source release
 #   ccli   the command line of the C client library (cli_mt)
 #   apache Apache ZooKeeper's own tests, and what makes them run against another server
+#   failover  the client programs of `cargo xtask failover`, with Curator and the C client library
 #   kerberos  MIT's Kerberos server and programs, and Python's module for its library
 #   migration  earlier releases of Apache ZooKeeper, and Prometheus's JMX exporter
 #   hosts  ip and strace, which stage other hosts and file systems
@@ -190,6 +191,37 @@ setup_curator() {
   echo "curator $(basename "$dir"/curator/lib/curator-recipes-*-tests.jar .jar): $dir/curator"
 }
 
+# Needs the java peer.
+setup_failover() {
+  local stamp out=$dir/failover pom=$here/recipes/pom.xml
+  stamp=$(stamp_of "$pom" "$here/pom.xml" "$here"/failover/*.java "$here/failover/c_client.c")
+  if ! is_done failover "$stamp"; then
+    { have javac && have mvn && have cc; } || apt_install default-jdk-headless maven gcc libc6-dev ||
+      { miss failover "install a Java development kit, Maven and a C compiler"; return; }
+    rm -rf "$out"
+    mkdir -p "$out"
+    mvn -q -B -f "$pom" dependency:copy-dependencies -DoutputDirectory="$out/lib" >>"$log" 2>&1 ||
+      { miss failover "Maven could not fetch Apache Curator"; return; }
+    javac -nowarn -proc:none -cp "$out/lib/*:$dir/java/lib/*" -d "$out/classes" "$here"/failover/*.java >>"$log" 2>&1 ||
+      { miss failover "javac could not compile interop/failover"; return; }
+    download_c_library || { [ "$(id -u)" = 0 ] && apt-get update >>"$log" 2>&1 && download_c_library; } ||
+      { miss failover "apt-get could not download and unpack libzookeeper-mt-dev"; return; }
+    cc -Wall -DTHREADED -I "$out/usr/include" -o "$out/c_client" "$here/failover/c_client.c" \
+      "$out/libzookeeper_mt.so.2" -Wl,-rpath,'$ORIGIN' >>"$log" 2>&1 ||
+      { miss failover "cc could not compile interop/failover/c_client.c"; return; }
+    echo "$stamp" >"$out/stamp"
+  fi
+  echo "failover $(basename "$out"/lib/curator-recipes-*.jar .jar), $(basename "$out"/libzookeeper-mt2_*.deb .deb): $out"
+}
+
+download_c_library() {
+  (
+    cd "$dir/failover" && apt-get download libzookeeper-mt2 libzookeeper-mt-dev &&
+      dpkg-deb -x libzookeeper-mt2_*.deb . && dpkg-deb -x libzookeeper-mt-dev_*.deb . &&
+      cp usr/lib/*/libzookeeper_mt.so.2 .
+  ) >>"$log" 2>&1
+}
+
 # They run with the other libraries of the java peer.
 setup_migration() {
   local artifact artifacts=(org.apache.zookeeper:zookeeper{,-jute}:{3.5.10,3.6.4,3.7.2,3.8.4})
@@ -337,12 +369,12 @@ setup_windows() {
 }
 
 : >"$log"
-[ $# -gt 0 ] || set -- java kazoo ccli apache kerberos migration hosts s3 prometheus chromium deploy
+[ $# -gt 0 ] || set -- java kazoo ccli apache failover kerberos migration hosts s3 prometheus chromium deploy
 for peer in "$@"; do
   case $peer in
-    java | kazoo | ccli | apache | curator | kerberos | migration | hosts | s3 | prometheus | chromium | deploy | kubernetes | windows) "setup_$peer" ;;
+    java | kazoo | ccli | apache | curator | failover | kerberos | migration | hosts | s3 | prometheus | chromium | deploy | kubernetes | windows) "setup_$peer" ;;
     *)
-      echo "setup: unknown peer '$peer'; known are java, kazoo, ccli, apache, curator, kerberos, migration, hosts, s3, prometheus, chromium, deploy, kubernetes and windows" >&2
+      echo "setup: unknown peer '$peer'; known are java, kazoo, ccli, apache, curator, failover, kerberos, migration, hosts, s3, prometheus, chromium, deploy, kubernetes and windows" >&2
       exit 2
       ;;
   esac

@@ -125,14 +125,15 @@ fn row(spec: &KeySpec) -> String {
         code(spec.key.unwrap_or_default()),
         escape(spec.default),
         escape(unit),
-        escape(&allowed(spec.style)),
+        escape(&allowed(spec)),
         escape(spec.effect),
         escape(&acts(spec.status)),
     )
 }
 
-fn allowed(style: Style) -> String {
-    match style {
+fn allowed(spec: &KeySpec) -> String {
+    match spec.style {
+        _ if spec.stays_on() => "false; anything else is true".to_owned(),
         Style::StrictInt => "32-bit number, or no start".to_owned(),
         Style::StrictLong => "64-bit number, or no start".to_owned(),
         Style::StrictBool => "true or false, or no start".to_owned(),

@@ -8,6 +8,7 @@ mod console;
 mod differential;
 mod dist;
 mod docs;
+mod failover;
 mod faults;
 mod install;
 mod linearizable;
@@ -59,6 +60,11 @@ enum Command {
     Dist(dist::Args),
     /// Writes the generated pages of the documentation.
     Docs(docs::Args),
+    /// Checks that Curator, the C client and kazoo do not notice the leader's failure.
+    Failover(failover::Args),
+    /// Holds idle sessions with watches; a step of `failover --benchmark`.
+    #[command(hide = true)]
+    IdleSessions(failover::idle_sessions::Args),
     /// Kills, pauses, wipes and partitions ensemble members under load, and checks every reply.
     #[command(alias = "proof")]
     Faults(faults::Args),
@@ -93,6 +99,8 @@ fn main() -> Result<ExitCode> {
         Command::Differential(args) => differential::run(&args),
         Command::Dist(args) => dist::run(&args),
         Command::Docs(args) => docs::run(&args),
+        Command::Failover(args) => failover::run(&args),
+        Command::IdleSessions(args) => failover::idle_sessions::run(&args),
         Command::Faults(args) => faults::run(&args),
         Command::PgoWorkload(args) => pgo::workload::run(&args),
         Command::Recovery(args) => backup::recover(&args),

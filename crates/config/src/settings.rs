@@ -180,7 +180,7 @@ fn note_of_unknown(name: &str, property: &Property) -> Option<Note> {
 fn note_of_value(spec: &KeySpec, name: &str, property: &Property) -> Option<Note> {
     let text = property.value.as_str();
     let exact;
-    let stays_on = spec.style == Style::BoolTrue && spec.name().ends_with("ostnameVerification");
+    let stays_on = spec.stays_on();
     let (fits, allowed) = match spec.style {
         // Java compares these with one spelling only.
         Style::ExactWord(word) => {

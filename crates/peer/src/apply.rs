@@ -1,7 +1,9 @@
 //! Applying what is committed, and the replies that come of it.
 
 use jute::{Put, Reader};
-use proto::{ConnectResponse, ErrorCode, Id, MultiHeader, OpCode, Request, Txn, TxnRecord, Zxid};
+use proto::{
+    ConnectResponse, ErrorCode, Id, MultiHeader, OpCode, Request, Txn, TxnRecord, Zxid, planted,
+};
 use tree::{Applied, DataTree, Event, Watches};
 
 use crate::io::IoItem;
@@ -53,8 +55,12 @@ impl Peer {
         self.recorder.record(record, tree);
         let ttl_count = tree.ttl_count();
         let mismatches = tree.digest_mismatches();
+        let event_count = self.fan_out.events.len();
         let applied =
             tree.apply(header, &record.txn, record.digest, watches, &mut self.fan_out.events);
+        planted!(EventMissed => if self.paused_epoch().is_some() {
+            self.fan_out.events.truncate(event_count);
+        });
         if tree.digest_mismatches() > mismatches {
             let count = tree.digest_mismatches();
             self.notices.push(Notice::DigestMismatch { zxid: header.zxid, count });

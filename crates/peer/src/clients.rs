@@ -5,13 +5,14 @@ use std::sync::Arc;
 use jute::Reader;
 use proto::{ErrorCode, OpCode, Request, RequestError, SessionId, Txn, Zxid};
 use tree::DataTree;
+use zab::Epoch;
 
-use crate::ensemble::Role;
+use crate::ensemble::{Destination, Role, SessionMove};
 use crate::io::IoItem;
 use crate::pending::{Origin, Pending};
 use crate::propose::{Prepared, Submission};
 use crate::sessions::{Due, Owner};
-use crate::{CloseReason, ConnId, Connect, Forwarded, LocalSessions, Notice, Peer};
+use crate::{CloseReason, ConnId, Connect, Forwarded, LocalSessions, Notice, Peer, Settings};
 
 /// The server that orders client requests.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
@@ -53,10 +54,7 @@ impl Peer {
         if seen > tree.last_processed() && !self.is_past(seen) {
             return self.close(connect.conn, CloseReason::ClientAhead);
         }
-        let timeout_ms = connect
-            .timeout_ms
-            .max(self.settings.session_timeout_min_ms)
-            .min(self.settings.session_timeout_max_ms);
+        let timeout_ms = self.negotiate_timeout(connect);
         let is_new = connect.session == SessionId(0);
         if is_new && !self.memory.admits_session(tree, self.memory()) {
             return self.close(connect.conn, CloseReason::OutOfMemory);
@@ -64,19 +62,22 @@ impl Peer {
         if is_new && self.opens_local_sessions(authority) {
             return self.open_local(connect, timeout_ms);
         }
-        if authority == Authority::Another && !self.sessions.is_local(connect.session) {
-            return self.learn_connect(connect, timeout_ms);
-        }
         let now_ms = self.now.monotonic_ms;
         let mut origin = Origin::of_connect(connect);
         if is_new {
             origin.session = self.sessions.open(timeout_ms, connect.conn, now_ms);
-            let what = Prepared::Txn(Txn::CreateSession { timeout_ms });
-            return self.propose(tree, Submission::of(&origin, &[], what));
+            return self.create_session(origin, timeout_ms, tree);
         }
         let password = connect.password.as_deref();
         if !proto::session::password_matches(connect.session, password) {
             return self.refuse_session(&origin);
+        }
+        if authority == Authority::Another && !self.sessions.is_local(connect.session) {
+            return self.forward_reconnect(connect, timeout_ms);
+        }
+        if authority == Authority::Leader && self.logs_move_of(connect.session) {
+            let to = Destination::Client(origin);
+            return self.move_session(connect.session, SessionMove { to, timeout_ms }, tree);
         }
         match self.sessions.reopen(connect.session, timeout_ms, connect.conn, now_ms) {
             Some(Some(old)) => self.close(old, CloseReason::Reconnected),
@@ -93,14 +94,32 @@ impl Peer {
         self.session_reply(&origin, true, timeout_ms);
     }
 
+    pub(crate) fn negotiate_timeout(&self, connect: &Connect) -> i32 {
+        let Settings { session_timeout_min_ms, session_timeout_max_ms, .. } = self.settings;
+        connect.timeout_ms.max(session_timeout_min_ms).min(session_timeout_max_ms)
+    }
+
+    /// Makes the transaction for a global session that has its id.
+    pub(crate) fn create_session(&mut self, origin: Origin, timeout_ms: i32, tree: &DataTree) {
+        if self.authority() == Authority::Another {
+            return self.forward_create_session(origin, timeout_ms);
+        }
+        let what = Prepared::Txn(Txn::CreateSession { timeout_ms });
+        self.propose(tree, Submission::of(&origin, &[], what));
+    }
+
+    /// The epoch that this server leads or follows.
+    pub(crate) fn current_epoch(&self) -> Option<Epoch> {
+        let member = self.member()?;
+        let led = member.leader().and_then(|leader| leader.established());
+        led.or(member.learner().map(|(learner, _)| learner.epoch()))
+    }
+
     /// Whether `zxid` is from an earlier epoch, whose commits are all here. A read-only server may
     /// have shown the client a later zxid, and the client would be refused until the next
     /// transaction.
     fn is_past(&self, zxid: Zxid) -> bool {
-        let Some(member) = self.member() else { return false };
-        let led = member.leader().and_then(|leader| leader.established());
-        let epoch = led.or(member.learner().map(|(learner, _)| learner.epoch()));
-        epoch.is_some_and(|epoch| zxid < epoch.start())
+        self.current_epoch().is_some_and(|epoch| zxid < epoch.start())
     }
 
     fn opens_local_sessions(&self, authority: Authority) -> bool {
@@ -129,6 +148,10 @@ impl Peer {
     pub(crate) fn client_request(&mut self, request: Forwarded, body: &[u8], tree: &DataTree) {
         let authority = self.authority();
         match authority {
+            // Its connection is being closed, and an earlier request of it may have been dropped.
+            Authority::Leader | Authority::Another if self.sessions.of(request.conn).is_none() => {
+                self.reply(&Origin::of(&request), true, |_| tree.last_processed());
+            }
             Authority::Leader => self.lead_client(request, body, tree),
             _ if !self.passes_local_session_check(authority, &request, body, tree) => {}
             Authority::Alone => self.request(request, body, tree),

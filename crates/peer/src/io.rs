@@ -250,6 +250,8 @@ pub enum Output {
     },
     /// Clients may connect now. While it is looking for a leader, a server answers reads only.
     Serve(ServerState),
+    /// There is no leader: accept no new clients until [`Output::Serve`]. The others stay connected.
+    RefuseNewClients,
     /// Close all client connections without waiting for answers, and accept no new ones.
     CloseClients,
     /// The role is over: close its links, finish what was handed to the disk, drop a snapshot that
@@ -413,6 +415,20 @@ pub enum Notice {
         /// The change.
         zxid: Zxid,
     },
+    /// Clients have stayed connected through a change of leader.
+    ConnectionsKept {
+        /// How many.
+        count: usize,
+        /// Whether the old leader had handed over.
+        is_transfer: bool,
+    },
+    /// Clients were disconnected in a change of leader.
+    ConnectionsNotKept {
+        /// How many.
+        count: usize,
+        /// Why.
+        reason: crate::NotKept,
+    },
     /// A client named a session that is gone, or gave a wrong password.
     SessionRefused {
         /// The connection.
@@ -508,6 +524,8 @@ pub enum IoItem {
     },
     /// Report with [`Input::Active`] which connections have sent something since the last time.
     ReportActive,
+    /// While true, nothing is sent to clients that have or want a session: there is no leader.
+    Pause(bool),
     /// The answer to [`Input::ReadBarrier`], and to the thread's earlier ones.
     ReadBarrier {
         /// Its number.

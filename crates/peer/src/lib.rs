@@ -55,7 +55,7 @@ mod snapshot_policy;
 
 pub use batch_capacity::take_with_capacity;
 pub use clickhouse::{Effects, reads_features};
-pub use ensemble::{EnsembleSettings, Reconfigure};
+pub use ensemble::{EnsembleSettings, NotKept, Reconfigure};
 pub use fan_out::EventCursor;
 pub use fence::{Fence, Route};
 pub use frame::Frame;

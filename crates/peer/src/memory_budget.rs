@@ -76,11 +76,13 @@ pub struct PeerMemory {
     pub sessions: usize,
     /// Watch events that some connection has yet to send.
     pub events: usize,
+    /// Requests that wait for the next leader.
+    pub held: usize,
 }
 
 impl PeerMemory {
-    pub(crate) fn new(session_count: usize, events: usize) -> Self {
-        PeerMemory { sessions: session_count * SESSION_BYTES, events }
+    pub(crate) fn new(session_count: usize, events: usize, held: usize) -> Self {
+        PeerMemory { sessions: session_count * SESSION_BYTES, events, held }
     }
 }
 
@@ -128,7 +130,7 @@ impl MemoryBudget {
     }
 
     fn used_bytes(&self, tree: &DataTree, own: PeerMemory, limit_bytes: usize) -> usize {
-        let others = self.driver_bytes + own.sessions + own.events;
+        let others = self.driver_bytes + own.sessions + own.events + own.held;
         let nodes = tree.memory_bytes() + first_change_bytes(tree, limit_bytes);
         (nodes + tree.snapshot_bytes() + others).saturating_add_signed(self.proposed_bytes as isize)
     }

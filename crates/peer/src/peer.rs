@@ -143,12 +143,12 @@ impl Peer {
         self.now = now;
         self.applied = tree.last_processed();
         self.snapshots.now_ms = now.monotonic_ms;
-        if let Some(input) = self.hold_during_transfer(input) {
+        if let Some(input) = self.hold(input) {
             self.dispatch(input, tree);
         }
         self.run_timers(tree);
         self.drain_member_outputs(tree);
-        self.advance_transfer(tree);
+        self.advance_leader_change(tree);
         self.advance_read_barriers(tree);
         // A mismatch is asked about again after the backoff, even if no more writes come.
         self.verify_tree(tree);
@@ -207,7 +207,7 @@ impl Peer {
     pub fn apply(&mut self, tree: &mut DataTree, watches: &mut Watches) {
         self.apply_slice(tree, watches);
         self.distribute_events();
-        self.advance_transfer(tree);
+        self.advance_leader_change(tree);
         self.advance_read_barriers(tree);
     }
 
@@ -229,7 +229,7 @@ impl Peer {
             match next {
                 Pending::Txn { record, origin } => {
                     self.read_barriers.on_commit(&record);
-                    let origin = origin.or_else(|| self.answered_here(&record));
+                    let origin = origin.or_else(|| self.answered_here(&record, tree, watches));
                     self.apply_txn(&record, origin, tree, watches);
                     self.answer_queued(record.header.client_id, tree, watches);
                 }
@@ -275,7 +275,7 @@ impl Peer {
     /// When [`Input::Timeout`] is due, on the monotonic clock.
     pub fn poll_timeout(&self) -> Option<i64> {
         let member = self.member().and_then(Member::poll_timeout);
-        [member, self.next_timer_ms(), self.checkpoints.due_ms(), self.clients_kept_until_ms()]
+        [member, self.next_timer_ms(), self.checkpoints.due_ms(), self.next_pause_timer_ms()]
             .into_iter()
             .flatten()
             .min()
@@ -288,7 +288,7 @@ impl Peer {
 
     /// The memory that the peer holds.
     pub fn memory(&self) -> PeerMemory {
-        PeerMemory::new(self.sessions.len(), self.fan_out.memory_bytes())
+        PeerMemory::new(self.sessions.len(), self.fan_out.memory_bytes(), self.held_bytes())
     }
 
     /// The sessions, by id.

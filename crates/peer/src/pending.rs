@@ -65,6 +65,12 @@ impl Origin {
         }
     }
 
+    /// The request again, without its body.
+    pub(crate) fn request(&self, ids: Arc<[Id]>) -> Forwarded {
+        let Origin { conn, session, xid, op, received_us, has_read_features, .. } = *self;
+        Forwarded { conn, session, xid, op, ids, has_read_features, received_us, body: 0..0 }
+    }
+
     /// A handshake is answered as a request for a session.
     pub(crate) fn of_connect(connect: &Connect) -> Self {
         Origin {

@@ -55,6 +55,12 @@ pub enum Defect {
     SyncUnconfirmed = 40,
     /// A leader confirms a read barrier without asking anybody.
     ReadBarrierUnconfirmed = 41,
+    /// A server that keeps its clients forwards a committed request again.
+    ForwardedTwice = 42,
+    /// A change that arrives by synchronization fires no watch.
+    EventMissed = 43,
+    /// A server keeps a connection whose session has moved.
+    MoveIgnored = 44,
 }
 
 impl Defect {
@@ -62,7 +68,7 @@ impl Defect {
     pub const ENABLED: bool = cfg!(feature = "planted");
 
     /// All of them.
-    pub const ALL: [Defect; 16] = [
+    pub const ALL: [Defect; 19] = [
         Defect::NewLeaderAckedEarly,
         Defect::EpochBeforeHistory,
         Defect::ProposalAckedEarly,
@@ -79,6 +85,9 @@ impl Defect {
         Defect::VoteWithoutEpoch,
         Defect::SyncUnconfirmed,
         Defect::ReadBarrierUnconfirmed,
+        Defect::ForwardedTwice,
+        Defect::EventMissed,
+        Defect::MoveIgnored,
     ];
 
     /// Puts it in, instead of the one before.

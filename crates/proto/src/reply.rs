@@ -12,6 +12,8 @@ pub mod xid {
     pub const AUTH: i32 = -4;
     /// setWatches and setWatches2.
     pub const SET_WATCHES: i32 = -8;
+    /// Only in the log: the record of a reconnect, which is Oxkeeper's own.
+    pub const SESSION_MOVE: i32 = -16;
 }
 
 /// The header of every reply and event (16 bytes).

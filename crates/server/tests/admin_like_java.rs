@@ -46,6 +46,8 @@ const COMMANDS: [&str; 25] = [
 const ADDITIONS: &[&str] = &[
     "monitor.audit_records_dropped",
     "monitor.clickhouse_",
+    "monitor.connections_kept_",
+    "monitor.connections_not_kept_",
     "monitor.current_epoch",
     "monitor.data_dir_free_bytes",
     "monitor.data_dir_total_bytes",

@@ -13,7 +13,7 @@ use peer::{ConnId, Frame, read};
 use proto::clickhouse::Dialect;
 use proto::{
     CreateKind, ErrorCode, Id, MultiHeader, OpCode, ReplyHeader, Request, SessionId, Txn,
-    TxnRecord, Zxid,
+    TxnRecord, Zxid, xid,
 };
 use tree::{Applied, DataTree, Watches};
 
@@ -38,6 +38,8 @@ pub(crate) struct HistoryChecker<'a> {
     ids: BTreeMap<u64, &'a [Id]>,
     /// Writes by session and number.
     writes: BTreeMap<(SessionId, i32), usize>,
+    /// The zxid of the first write that succeeded on each connection of a session.
+    answered: BTreeMap<(SessionId, u64), Zxid>,
     /// Answered reads by the state they saw.
     reads: BTreeMap<Zxid, Vec<usize>>,
     /// The frames that a connection must have received, without answers to writes.
@@ -92,12 +94,15 @@ pub(crate) fn frames(mut output: &[u8]) -> impl Iterator<Item = &[u8]> {
 
 impl<'a> HistoryChecker<'a> {
     fn new(history: &'a History, has_local_sessions: bool, has_memory_limit: bool) -> Self {
-        let mut writes = BTreeMap::new();
+        let (mut writes, mut answered) = (BTreeMap::new(), BTreeMap::new());
         let mut reads: BTreeMap<Zxid, Vec<usize>> = BTreeMap::new();
         let decided = |call: &Call| !history.undecided.contains(&call.conn);
         for (number, call) in history.calls.iter().enumerate() {
             if call.is_write() && decided(call) {
                 writes.insert((call.session, call.xid), number);
+                if let Some(answer) = call.answer.as_ref().filter(|answer| answer.err == 0) {
+                    answered.entry((call.session, call.conn)).or_insert(answer.zxid);
+                }
             }
         }
         for heard in history.heard.values().flatten() {
@@ -119,6 +124,7 @@ impl<'a> HistoryChecker<'a> {
             event_acls: EventAcls::default(),
             ids: history.calls.iter().map(|call| (call.conn, &*call.ids)).collect(),
             writes,
+            answered,
             reads,
             expected: BTreeMap::new(),
             sessions: BTreeSet::new(),
@@ -150,15 +156,40 @@ impl<'a> HistoryChecker<'a> {
             }
         }
         self.session(record)?;
-        if record.header.cxid == 0 || is_read_barrier(&record.txn) {
+        if matches!(record.header.cxid, 0 | xid::SESSION_MOVE) || is_read_barrier(&record.txn) {
             return Ok(());
         }
         match self.writes.remove(&(session, record.header.cxid)) {
-            Some(number) => check_write(&self.history.calls[number], record, &applied),
+            Some(number) => {
+                self.order(&self.history.calls[number], record)?;
+                check_write(&self.history.calls[number], record, &applied)
+            }
             None => {
                 let what = format!("{zxid} of {session} is nobody's, or done twice: {record:?}");
                 Err(("C7 at most once", what))
             }
+        }
+    }
+
+    /// A write takes effect after all earlier ones of its connection, and before those of its
+    /// session's later connections.
+    fn order(&self, call: &Call, record: &TxnRecord) -> Verdict {
+        let zxid = record.header.zxid;
+        if has_failed(&record.txn) {
+            return Ok(());
+        }
+        let earlier = self.writes.range((call.session, 0)..(call.session, call.xid)).next_back();
+        let skipped = earlier.map(|(_, number)| &self.history.calls[*number]);
+        if let Some(skipped) = skipped.filter(|it| it.conn == call.conn && it.answer.is_none()) {
+            return Err(("K3 no gap", format!("{zxid} is {call}, without {skipped}")));
+        }
+        let mut later =
+            self.answered.range((call.session, call.conn + 1)..=(call.session, u64::MAX));
+        match later.find(|(_, seen)| **seen < zxid) {
+            Some(((_, conn), seen)) => {
+                Err(("K4 no stale write", format!("{zxid} is {call}, after {seen} on {conn}")))
+            }
+            None => Ok(()),
         }
     }
 

@@ -32,6 +32,10 @@ pub struct Knobs {
     pub sliced_output: bool,
     /// Whether operators ask for leader transfers.
     pub transfers: bool,
+    /// `oxkeeper.keepClients`.
+    pub keep_clients: bool,
+    /// `oxkeeper.bootstrapNeedsAllVoters`.
+    pub needs_all_voters: bool,
     /// `oxkeeper.linearizableReads`.
     pub linearizable_reads: LinearizableReads,
     /// The reads that must see every acknowledged write; the same, except to show the check fail.
@@ -128,6 +132,8 @@ impl Knobs {
             oracle: false,
             sliced_output: false,
             transfers: false,
+            keep_clients: true,
+            needs_all_voters: false,
             linearizable_reads: LinearizableReads::Off,
             strict_reads: LinearizableReads::Off,
             clients: rng.one_of(&[1, 2, 4]),
@@ -186,6 +192,8 @@ impl Knobs {
             oracle: false,
             sliced_output: false,
             transfers: false,
+            keep_clients: true,
+            needs_all_voters: false,
             linearizable_reads: LinearizableReads::Off,
             strict_reads: LinearizableReads::Off,
             clients: 1,

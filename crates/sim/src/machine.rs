@@ -33,6 +33,8 @@ pub(crate) struct Server {
     pub(crate) watches: Watches,
     /// Whether clients are accepted.
     pub(crate) is_serving: bool,
+    /// Since when nothing is sent to clients, on the clock of the world.
+    pub(crate) paused_since_ms: Option<i64>,
     /// Whether it waits for its disk between two roles.
     pub(crate) is_draining: bool,
     /// Whether learners are accepted.
@@ -68,6 +70,8 @@ pub(crate) struct ServerConn {
     /// Those that have arrived since, and are still in the socket.
     pub(crate) unread: VecDeque<Vec<u8>>,
     pub(crate) output: SendQueue,
+    /// Frames that wait for the end of a pause; `None` closes the connection.
+    pub(crate) withheld: Vec<Option<Vec<u8>>>,
     /// The start of a frame whose rest is in `output`.
     pub(crate) partly_sent: Vec<u8>,
     /// When something last came, on the machine's monotonic clock.

@@ -78,6 +78,8 @@ pub(crate) struct Network {
     pub(crate) blocked: BTreeSet<(ServerId, ServerId)>,
     /// The newest notification between two servers.
     pub(crate) votes: BTreeMap<(ServerId, ServerId), Vec<u8>>,
+    /// The last of them that was sent, which a new connection may repeat.
+    pub(crate) last_votes: BTreeMap<(ServerId, ServerId), Vec<u8>>,
 }
 
 impl Network {

@@ -23,6 +23,8 @@ pub struct Report {
     pub faults: u32,
     /// How many servers were crashed.
     pub crashes: u64,
+    /// Connections that were kept through an election.
+    pub kept: usize,
     /// How often learners were synchronized by DIFF, TRUNC and SNAP.
     pub syncs: [u64; 3],
     /// The first rule that was broken.

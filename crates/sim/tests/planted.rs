@@ -94,6 +94,16 @@ fn votes_compared_without_their_epoch() {
 }
 
 #[test]
+fn a_request_of_a_kept_client_forwarded_twice() {
+    is_found(Defect::ForwardedTwice);
+}
+
+#[test]
+fn an_event_that_a_kept_client_misses() {
+    is_found(Defect::EventMissed);
+}
+
+#[test]
 fn a_failing_seed_is_made_smaller() {
     let _alone = ALONE.lock().unwrap_or_else(PoisonError::into_inner);
     Defect::WriterNotFenced.plant();

@@ -6,7 +6,7 @@ use std::path::Path;
 
 use sim::Defect;
 
-const BUGS: [(Defect, &[&str]); 13] = [
+const BUGS: [(Defect, &[&str]); 16] = [
     (Defect::NewLeaderAckedEarly, &["zk3911", "zk4646"]),
     (Defect::EpochBeforeHistory, &["zk4643", "zk4785"]),
     (Defect::WriterNotFenced, &["zk4712"]),
@@ -18,6 +18,9 @@ const BUGS: [(Defect, &[&str]); 13] = [
     (Defect::SnapshotInPlace, &["zk2310"]),
     (Defect::NewLeaderBeforeSnapshot, &["zk3104"]),
     (Defect::VoteWithoutEpoch, &["zk1419"]),
+    (Defect::ForwardedTwice, &["keep_killed"]),
+    (Defect::EventMissed, &["keep_killed"]),
+    (Defect::MoveIgnored, &["keep_moved"]),
     (Defect::SyncUnconfirmed, &["zk1675"]),
     (
         Defect::ReadBarrierUnconfirmed,

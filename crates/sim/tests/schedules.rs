@@ -102,6 +102,7 @@ schedules! {
     diverged_tie
     empty_first_start
     empty_majority
+    empty_needs_all_voters
     empty_not_new
     epoch_crash_accepted_kill
     epoch_crash_accepted_power
@@ -112,6 +113,17 @@ schedules! {
     heartbeat_deaf_leader
     heartbeat_silent_leader
     heartbeat_slow_disks
+    keep_disabled
+    keep_java_leader
+    keep_killed
+    keep_minority
+    keep_moved
+    keep_observer_master
+    keep_same_leader
+    keep_second_failure
+    keep_sessions
+    keep_snapshot
+    keep_truncated
     linearizable_deposed
     linearizable_java_leader
     linearizable_lagging
@@ -122,6 +134,7 @@ schedules! {
     linearizable_transfer
     local_late
     local_sync
+    old_votes
     oracle_alone
     oracle_denies
     partial_bridge

@@ -34,6 +34,12 @@ fn seeds_that_once_failed_run_without_violation() {
 }
 
 #[test]
+fn seeds_keep_connections_through_elections() {
+    let kept: usize = (0..20).map(|seed| sim::run(seed).kept).sum();
+    assert!(kept >= 10, "{kept}");
+}
+
+#[test]
 fn the_strict_check_fails_without_linearizable_reads_and_passes_with_them() {
     let broken = |seed| Some((seed, sim::run_strict(seed, false).violation?));
     let found: Vec<_> = (0..SEEDS).filter_map(broken).take(5).collect();

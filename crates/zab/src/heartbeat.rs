@@ -47,6 +47,10 @@ impl FailureDetector {
         (own_ms > 0 && peer_ms > 0).then_some(FailureDetector { timeout_ms, silent_ms: 0 })
     }
 
+    pub(crate) fn timeout_ms(&self) -> i64 {
+        self.timeout_ms
+    }
+
     pub(crate) fn heard(&mut self) {
         self.silent_ms = 0;
     }

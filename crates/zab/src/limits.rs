@@ -27,6 +27,9 @@ pub struct Limits {
     pub backlog_max_bytes: usize,
     /// Always synchronize by snapshot (`zookeeper.forceSnapshotSync`).
     pub force_snapshot: bool,
+    /// Whether clients stay connected through an election (`oxkeeper.keepClients`). As a leader the
+    /// server then logs each reconnect of a session.
+    pub keeps_clients: bool,
 }
 
 impl Limits {
@@ -61,6 +64,7 @@ impl Default for Limits {
             diff_syncs_max: 100,
             backlog_max_bytes: 8 << 20,
             force_snapshot: false,
+            keeps_clients: false,
         }
     }
 }

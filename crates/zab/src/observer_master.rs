@@ -16,6 +16,7 @@ use crate::history::History;
 use crate::leader::{Closed, Input, Item, LearnerId, LearnerView, Output};
 use crate::wire::{
     ConfigText, Extension, FromLeader, FromLearner, LearnerInfo, PROTOCOL_VERSION, ProposedTxn,
+    Upstream,
 };
 use crate::{Epoch, Limits, PeerMisbehaved, SyncPlan};
 
@@ -27,6 +28,7 @@ pub struct ObserverMaster {
     me: ServerId,
     limits: Limits,
     epoch: Epoch,
+    upstream: Upstream,
     config: ConfigText,
     /// What the leader has proposed and not committed, in order.
     proposed: VecDeque<ProposedTxn>,
@@ -68,6 +70,7 @@ impl ObserverMaster {
             me,
             limits,
             epoch: Epoch::ZERO,
+            upstream: Upstream::default(),
             config,
             proposed: VecDeque::new(),
             committed: Zxid::ZERO,
@@ -78,8 +81,8 @@ impl ObserverMaster {
     }
 
     /// This server serves in `epoch`, and observers may come.
-    pub fn open(&mut self, now_ms: i64, epoch: Epoch) {
-        self.epoch = epoch;
+    pub fn open(&mut self, now_ms: i64, epoch: Epoch, upstream: Upstream) {
+        (self.epoch, self.upstream) = (epoch, upstream);
         self.next_ping_ms = Some(now_ms + self.limits.tick_ms / 2);
     }
 
@@ -274,6 +277,7 @@ impl ObserverMaster {
             supports_transfer: false,
             // This server can make a barrier under any leader.
             supports_read_barrier: true,
+            upstream: self.upstream,
         });
         self.send_packet(observer, FromLeader::LeaderInfo { epoch, protocol_version, extension });
         Ok(())

@@ -16,6 +16,9 @@ use testkit::{extensions, io_threads};
 use jobs::{Finished, Job, Outcome, Queue};
 use steps::Level;
 
+/// The exit code of an interop test that did not run because a peer is missing.
+pub const PEER_MISSING: u8 = 2;
+
 /// Prefixes of the names of long jobs. They start first, so that none runs alone at the end.
 const LONGEST: &[&str] = &[
     "conformance: ensemble",

@@ -4,10 +4,8 @@ use std::path::Path;
 
 use testkit::java::workspace_root;
 
+use super::PEER_MISSING;
 use super::jobs::{Job, Queue, Rerun};
-
-/// The exit code of an interop script that did not run because a peer is missing.
-const PEER_MISSING: i32 = 2;
 
 /// How much a run covers; each level includes those before it.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
@@ -92,6 +90,8 @@ const TESTS: &[Step] = &[
         .long("interop/recipes/run.sh --full"),
     servers("change feed and watch replay", "interop/history/run.sh")
         .long("interop/history/run.sh --full"),
+    servers("failover with real clients", "xtask failover --rounds 3 --heartbeat-timeout-ms 4000")
+        .long("xtask failover --rounds 18 --heartbeat-timeout-ms 4000"),
     servers("migration, one host", "interop/migrate/run.sh host"),
     servers("migration under load", "interop/migrate/run.sh cycles")
         .long("interop/migrate/run.sh cycles --full"),
@@ -161,13 +161,14 @@ impl Step {
             "xtask" => xtask.to_owned(),
             script => workspace_root().join(script),
         };
+        let is_interop = command.starts_with("interop/") || command.starts_with("xtask failover");
         Job {
             name: self.name.to_owned(),
             program,
             args: words.map(str::to_owned).collect(),
             env: Vec::new(),
             folder: workspace_root(),
-            skip_code: command.starts_with("interop/").then_some(PEER_MISSING),
+            skip_code: is_interop.then_some(PEER_MISSING.into()),
             queue: self.queue,
             rerun: self.rerun,
         }

@@ -427,6 +427,14 @@ pub(super) static KEYS: &[KeySpec] = &[
     )
     .older("oxkeeper.heartbeatTimeoutMs"),
     prop!(
+        "oxkeeper.keepClients",
+        ("true", "-"),
+        BoolTrue,
+        MEMBER,
+        "Clients stay connected while a failed leader is replaced; with false they are disconnected, as in Java"
+    )
+    .older("oxkeeper.keepClients"),
+    prop!(
         "oxkeeper.linearizableReads",
         ("false", "-"),
         List,

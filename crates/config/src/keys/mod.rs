@@ -129,6 +129,12 @@ impl KeySpec {
         self.key.or(self.property).unwrap_or_default()
     }
 
+    /// Whether it is on by default, and only `false` turns it off.
+    pub fn stays_on(&self) -> bool {
+        self.style == Style::BoolTrue
+            && ["ostnameVerification", "keepClients"].iter().any(|end| self.name().ends_with(end))
+    }
+
     /// Whether the value is a secret that must not be printed.
     pub fn is_secret(&self) -> bool {
         crate::secrets::is_secret(self.name())

@@ -34,6 +34,15 @@ pub const EXPLAINED: &[Explained] = &[
         applies: |_| false,
     },
     Explained {
+        name: "A reconnect takes a zxid",
+        reason: "The leader of an ensemble logs that a session has reconnected, as a failed \
+                 request that changes nothing. Servers need that to \
+                 [keep their clients](ensembles.md#clients-during-a-failover) safely; \
+                 `oxkeeper.keepClients=false` turns it off.",
+        // The differential test skips that zxid.
+        applies: |_| false,
+    },
+    Explained {
         name: "Events for a changed server list",
         reason: "Java writes a new list to `/zookeeper/config` when it adopts it and \
                  again when it applies the transaction, so a persistent watch fires \
@@ -254,6 +263,12 @@ pub const FOR_OPERATORS: &[(&str, &str)] = &[
     (
         "A silent Oxkeeper peer counts as failed after 1.4 seconds",
         "Java waits for `syncLimit`. `oxkeeper.heartbeatTimeoutMs=0` restores that.",
+    ),
+    (
+        "Clients stay connected through an election",
+        "Java closes all client connections first. Oxkeeper \
+         [pauses](ensembles.md#clients-during-a-failover) them; `oxkeeper.keepClients=false` \
+         restores Java's behaviour.",
     ),
     (
         "A new leader without followers gives up after two seconds",

@@ -9,7 +9,7 @@ use super::profile::Profile;
 use super::render::Seen;
 use super::report::{Difference, Report};
 use super::side::{Outcome, Side};
-use super::step::{Request, Step, op_name};
+use super::step::{Request, SessionChoice, Step, op_name};
 use super::subject::{Role, Subject};
 use super::{Error, Options, dump};
 use testkit::client;
@@ -139,6 +139,7 @@ impl<'a> Round<'a> {
             return Ok(None);
         }
         if lines[0] == lines[1] {
+            self.skip_reconnect_record(step)?;
             return Ok(Some(outcome));
         }
         if let Some(explained) = explain(step) {
@@ -181,6 +182,23 @@ impl<'a> Round<'a> {
             }
             _ => None,
         }
+    }
+
+    /// An Oxkeeper leader logs a reconnect, which takes one zxid more than in Java.
+    fn skip_reconnect_record(&mut self, step: &Step) -> Result<(), Error> {
+        let is_reconnect = matches!(step, Step::Connect(_, it) if it.who == SessionChoice::Own);
+        if !is_reconnect || self.role == Role::Standalone {
+            return Ok(());
+        }
+        let mut zxids = [0; 2];
+        for (index, zxid) in zxids.iter_mut().enumerate() {
+            self.sides[index].settle().map_err(|error| self.lost(index, error))?;
+            *zxid = self.sides[index].zxid().map_err(|error| self.lost(index, error))?;
+        }
+        if zxids[1] == zxids[0] + 1 {
+            self.sides[1].realign(zxids[0]).map_err(|error| self.lost(1, error))?;
+        }
+        Ok(())
     }
 
     /// After an intended difference the second server may have used more or fewer zxids.

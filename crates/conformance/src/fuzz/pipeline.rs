@@ -295,6 +295,7 @@ impl World {
                 }
                 IoItem::Events { .. }
                 | IoItem::ReportActivity { .. }
+                | IoItem::Pause(_)
                 | IoItem::ReportActive
                 | IoItem::ReadBarrier { .. } => {}
                 IoItem::Close { conn, .. } => self.closed(*conn),

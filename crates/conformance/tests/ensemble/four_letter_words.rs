@@ -45,6 +45,8 @@ const ADDITIONS: &[&str] = &[
     "zk_non_ascii_path_count",
     "zk_data_needs_repair",
     "zk_clickhouse_",
+    "zk_connections_kept_",
+    "zk_connections_not_kept_",
     "zk_tenant_",
     "zk_memory_",
     "zk_data_dir_free_bytes",

@@ -8,6 +8,7 @@ mod failover;
 mod faults;
 mod foreign_peers;
 mod four_letter_words;
+mod kept_clients;
 mod large_sync;
 mod linearizable;
 mod load;

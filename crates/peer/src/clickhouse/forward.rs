@@ -20,6 +20,12 @@ pub(crate) fn wrap(op: OpCode, body: &[u8]) -> Vec<u8> {
     wrapped
 }
 
+/// The body that [`wrap`] was given.
+pub(crate) fn unwrap(wrapped: &[u8]) -> &[u8] {
+    let mut reader = Reader::new(wrapped);
+    MultiHeader::decode(&mut reader).map_or(&[], |_| reader.remaining())
+}
+
 /// Reads what a learner has forwarded. Only a wrapped request may use the dialect: Java forwards
 /// any multi, but could not answer one of these.
 pub(crate) fn decode_forwarded<'a>(

@@ -13,7 +13,7 @@ mod writes;
 use proto::clickhouse::ANY_STAT;
 use proto::{ErrorCode, Stat};
 
-pub(crate) use self::forward::{decode_forwarded, wrap};
+pub(crate) use self::forward::{decode_forwarded, unwrap, wrap};
 pub use self::nodes::reads_features;
 pub(crate) use self::nodes::{is_reserved, tree_for};
 pub use self::replies::Effects;

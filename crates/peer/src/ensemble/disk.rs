@@ -6,17 +6,13 @@ use zab::disk::{DiskCommand, Durable};
 use zab::member;
 use zab::wire::ProposedTxn;
 
-use super::Role;
+use super::{NotKept, Role};
 use crate::pending::Pending;
 use crate::{Output, Peer, Restored, StorageCommand};
 
 impl Peer {
     /// Forwards a command. Appends gather in the batch that the log gets anyway.
     pub(super) fn disk(&mut self, command: DiskCommand, tree: &DataTree) {
-        // Both may replace the tree.
-        if matches!(command, DiskCommand::Truncate { .. } | DiskCommand::InstallSnapshot { .. }) {
-            self.close_kept_clients();
-        }
         let command = match command {
             DiskCommand::Append(txn) => return self.append(txn),
             DiskCommand::PersistAcceptedEpoch(epoch) => StorageCommand::AcceptedEpoch(epoch),
@@ -29,6 +25,9 @@ impl Peer {
                 return self.emit_after_log(Output::PersistView(view));
             }
         };
+        if command.replaces_tree() || matches!(command, StorageCommand::BeginRepair(_)) {
+            self.close_kept_clients(NotKept::Snapshot);
+        }
         if let Some(ensemble) = &mut self.ensemble {
             ensemble.is_reloading |= command.replaces_tree();
         }

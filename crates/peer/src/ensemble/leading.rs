@@ -9,6 +9,7 @@ use zab::leader::{self, LearnerId};
 use zab::member;
 use zab::wire::{ForwardedRequest, decode_touched};
 
+use super::session_moves::{Destination, SessionMove, SessionMoves};
 use super::{Ensemble, Role};
 use crate::clickhouse::decode_forwarded;
 use crate::clients::Authority;
@@ -29,6 +30,7 @@ pub(crate) struct Leading {
     /// and a Java learner matches them by order alone.
     gates: BTreeMap<Source, Gate>,
     syncs: BTreeMap<u64, Sync>,
+    pub(super) moves: SessionMoves,
     last_token: u64,
 }
 
@@ -50,6 +52,7 @@ struct Gate {
 enum Held {
     Client(Forwarded, Box<[u8]>),
     Learner(LearnerId, ForwardedRequest),
+    Answer(ConnId, Pending),
 }
 
 #[derive(Debug)]
@@ -65,9 +68,10 @@ impl Leading {
         self.gates.get(&source).is_none_or(|gate| is_sync && gate.held.is_empty())
     }
 
-    /// Whether no sync of this server's clients is in progress.
+    /// Whether no reconnect is in progress, and no sync of this server's clients.
     pub(super) fn is_idle(&self) -> bool {
-        self.gates.keys().all(|source| matches!(source, Source::Learner(_)))
+        self.moves.is_empty()
+            && self.gates.keys().all(|source| matches!(source, Source::Learner(_)))
     }
 
     fn hold(&mut self, source: Source, request: Held) {
@@ -116,6 +120,15 @@ impl Peer {
             self.feed(member::Input::Leader(leader::Input::Sync { token }));
         } else if self.passes_local_session_check(Authority::Leader, &request, body, tree) {
             self.request(request, body, tree);
+        }
+    }
+
+    /// An answer that keeps its place among the requests of the connection.
+    pub(super) fn answer_after_syncs(&mut self, conn: ConnId, answer: Pending) {
+        let source = Source::Client(conn);
+        match self.leading().filter(|leading| !leading.admits(source, false)) {
+            Some(leading) => leading.hold(source, Held::Answer(conn, answer)),
+            None => self.pending.push_back(answer),
         }
     }
 
@@ -190,12 +203,23 @@ impl Peer {
             match request {
                 Held::Client(request, body) => self.lead_client(request, &body, tree),
                 Held::Learner(learner, request) => self.forwarded(learner, request, tree),
+                Held::Answer(conn, answer) => self.answer_after_syncs(conn, answer),
             }
         }
     }
 
     /// Revalidates a session that reconnects at a learner.
-    pub(super) fn revalidate(&mut self, learner: LearnerId, session: SessionId, timeout_ms: i32) {
+    pub(super) fn revalidate(
+        &mut self,
+        learner: LearnerId,
+        session: SessionId,
+        timeout_ms: i32,
+        tree: &DataTree,
+    ) {
+        if self.logs_move_of(session) {
+            let to = Destination::Learner(learner);
+            return self.move_session(session, SessionMove { to, timeout_ms }, tree);
+        }
         let now_ms = self.now.monotonic_ms;
         // A local session cannot move.
         let moved = (!self.sessions.is_local(session))

@@ -6,12 +6,13 @@ use std::sync::Arc;
 use foldhash::fast::FixedState;
 use hashbrown::HashMap;
 use jute::Reader;
-use proto::{ErrorCode, Id, OpCode, Request, SessionId, Txn, TxnRecord, Zxid};
+use proto::{ErrorCode, Id, OpCode, Request, SessionId, TxnRecord, Zxid, planted};
 use tree::{DataTree, Watches};
 use zab::leader::{self, LearnerId};
 use zab::wire::{ForwardedRequest, Payload, Touched, encode_touched};
 use zab::{learner, member};
 
+use super::session_queues::{Asked, SessionQueues, Waiting};
 use super::touched_sessions::TouchedSessions;
 use super::{Ensemble, Role};
 use crate::eager_acl;
@@ -27,10 +28,6 @@ pub(crate) struct Learning {
     pub(super) is_serving: bool,
     /// Transactions that were read and are not yet given to the disk.
     pub(super) received: VecDeque<TxnRecord>,
-    /// Requests in the order of their session, from the first that waits for the leader on.
-    waiting: HashMap<SessionId, VecDeque<Waiting>, FixedState>,
-    /// Requests to answer as soon as the tree is available.
-    due: VecDeque<Pending>,
     /// Syncs that the leader has not answered, in their order.
     pub(super) syncs: VecDeque<SyncOrigin>,
     /// Answered syncs of clients, and what has to be applied before the reply.
@@ -53,30 +50,8 @@ pub(super) enum SyncOrigin {
 /// Where a session reconnects.
 #[derive(Debug)]
 pub(super) enum RevalidateOrigin {
-    Client(Origin),
+    Client(Connect),
     Observer(LearnerId),
-}
-
-/// A queued request.
-#[derive(Debug)]
-enum Waiting {
-    /// Forwarded to the leader.
-    Leader(Asked),
-    /// The leader is asked to upgrade the local session.
-    Upgrade,
-    /// Queued behind a forwarded request.
-    Here(Pending),
-}
-
-/// A request that was forwarded to the leader.
-#[derive(Debug)]
-struct Asked {
-    origin: Origin,
-    /// The body of a sync, which its reply repeats.
-    body: Box<[u8]>,
-    /// The last zxid received before forwarding. The result is newer: an older transaction with
-    /// this xid belongs to an earlier connection of the session, perhaps to another server.
-    behind: Zxid,
 }
 
 impl Learning {
@@ -85,8 +60,6 @@ impl Learning {
             may_serve: false,
             is_serving: false,
             received: VecDeque::new(),
-            waiting: HashMap::default(),
-            due: VecDeque::new(),
             syncs: VecDeque::new(),
             synced: VecDeque::new(),
             revalidating: HashMap::default(),
@@ -102,69 +75,20 @@ impl Learning {
         self.received.pop_front_if(|record| record.header.zxid == zxid)
     }
 
-    /// Whether no request waits for the leader or for the tree.
+    /// Whether no sync or reconnect waits for the leader.
     pub(super) fn is_idle(&self) -> bool {
-        self.waiting.is_empty()
-            && self.due.is_empty()
-            && self.syncs.is_empty()
-            && self.revalidating.is_empty()
+        self.syncs.is_empty() && self.revalidating.is_empty()
     }
 
-    /// Queues a local request behind the session's forwarded ones.
-    fn push(&mut self, session: SessionId, pending: Pending) {
-        match self.waiting.get_mut(&session) {
-            Some(queue) => queue.push_back(Waiting::Here(pending)),
-            None => self.due.push_back(pending),
-        }
-    }
-
-    /// The request that the transaction answers. Those before it are lost: the leader has dropped
-    /// them, and `lost` gets them.
-    fn answered(&mut self, record: &TxnRecord, lost: &mut Vec<Origin>) -> Option<Origin> {
-        let queue = self.waiting.get_mut(&record.header.client_id)?;
-        let is_it = |waiting: &Waiting| match waiting {
-            Waiting::Leader(asked) => asked.is_answered_by(record),
-            Waiting::Upgrade => matches!(record.txn, Txn::CreateSession { .. }),
-            Waiting::Here(_) => false,
+    /// Takes the reconnects of this server's clients that the leader has not answered.
+    pub(super) fn take_reconnects(&mut self) -> Vec<Connect> {
+        let mut sessions: Vec<_> = self.revalidating.drain().collect();
+        sessions.sort_unstable_by_key(|(session, _)| *session);
+        let connect = |(origin, _)| match origin {
+            RevalidateOrigin::Client(connect) => Some(connect),
+            RevalidateOrigin::Observer(_) => None,
         };
-        let at = queue.iter().position(is_it)?;
-        for waiting in queue.drain(..at) {
-            match waiting {
-                Waiting::Leader(asked) => lost.push(asked.origin),
-                Waiting::Upgrade => {}
-                Waiting::Here(pending) => self.due.push_back(pending),
-            }
-        }
-        match queue.pop_front() {
-            Some(Waiting::Leader(asked)) => Some(asked.origin),
-            _ => None,
-        }
-    }
-
-    /// What may be answered now that a request of the session was.
-    fn release(&mut self, session: SessionId) {
-        let Some(queue) = self.waiting.get_mut(&session) else { return };
-        while let Some(Waiting::Here(_)) = queue.front() {
-            if let Some(Waiting::Here(pending)) = queue.pop_front() {
-                self.due.push_back(pending);
-            }
-        }
-        if queue.is_empty() {
-            self.waiting.remove(&session);
-        }
-    }
-}
-
-impl Asked {
-    /// Whether a transaction is the result of the request.
-    fn is_answered_by(&self, record: &TxnRecord) -> bool {
-        let fits = match record.txn {
-            Txn::CreateSession { .. } => self.origin.op == OpCode::CreateSession,
-            // The closeSession of an expired session has the xid 0, too.
-            Txn::CloseSession { .. } => self.origin.op == OpCode::CloseSession,
-            _ => self.origin.op != OpCode::Sync,
-        };
-        fits && self.origin.xid == record.header.cxid && record.header.zxid > self.behind
+        sessions.into_iter().flat_map(|(_, asked)| asked).filter_map(connect).collect()
     }
 }
 
@@ -190,20 +114,20 @@ impl Peer {
         self.feed(member::Input::Learner(learner::Input::Forward(request)));
     }
 
-    /// A client wants a session; the leader decides.
-    pub(crate) fn learn_connect(&mut self, connect: &Connect, timeout_ms: i32) {
-        let now_ms = self.now.monotonic_ms;
-        let mut origin = Origin::of_connect(connect);
-        if connect.session == SessionId(0) {
-            origin.session = self.sessions.open(timeout_ms, connect.conn, now_ms);
-            self.touch_here(origin.session);
-            let body = timeout_ms.to_be_bytes();
-            return self.forward_to_leader(origin, &body, None);
-        }
-        if !proto::session::password_matches(connect.session, connect.password.as_deref()) {
-            return self.refuse_session(&origin);
-        }
-        self.request_revalidation(connect.session, timeout_ms, RevalidateOrigin::Client(origin));
+    fn queues(&mut self) -> Option<&mut SessionQueues> {
+        self.ensemble.as_mut().map(|ensemble| &mut ensemble.queues)
+    }
+
+    /// Asks the leader to create a session.
+    pub(crate) fn forward_create_session(&mut self, origin: Origin, timeout_ms: i32) {
+        self.touch_here(origin.session);
+        self.forward_to_leader(origin, &timeout_ms.to_be_bytes(), None);
+    }
+
+    /// Asks the leader whether a session may reconnect here.
+    pub(crate) fn forward_reconnect(&mut self, connect: &Connect, timeout_ms: i32) {
+        let origin = RevalidateOrigin::Client(connect.clone());
+        self.request_revalidation(connect.session, timeout_ms, origin);
     }
 
     pub(super) fn request_revalidation(
@@ -226,10 +150,10 @@ impl Peer {
             learning.revalidating.remove(&session);
         }
         match origin {
-            RevalidateOrigin::Client(origin) if valid => {
-                self.revalidated_here(&origin, session, timeout_ms)
+            RevalidateOrigin::Client(connect) if valid => {
+                self.revalidated_here(&Origin::of_connect(&connect), session, timeout_ms)
             }
-            RevalidateOrigin::Client(origin) => self.refuse_session(&origin),
+            RevalidateOrigin::Client(connect) => self.refuse_session(&Origin::of_connect(&connect)),
             RevalidateOrigin::Observer(observer) => {
                 self.revalidated_for_observer(observer, session, timeout_ms, valid)
             }
@@ -245,6 +169,7 @@ impl Peer {
         if let Some(Some(old)) = self.sessions.reopen(session, timeout_ms, origin.conn, now_ms) {
             self.close(old, CloseReason::Reconnected);
         }
+        self.sessions.set_connected_at(session, self.last_proposed());
         self.touch_here(session);
         self.session_reply(origin, true, timeout_ms);
     }
@@ -278,8 +203,8 @@ impl Peer {
         let decoded = decoded.map_err(|_| ErrorCode::MarshallingError)?;
         origin.plan = self.plans.add(&decoded);
         // The session's requests in flight may change its permissions.
-        let waits = |learning: &mut Learning| learning.waiting.contains_key(&request.session);
-        if self.settings.eager_acl_check && !self.learning().is_some_and(waits) {
+        let waits = |queues: &mut SessionQueues| queues.waits(request.session);
+        if self.settings.eager_acl_check && !self.queues().is_some_and(waits) {
             let budget_bytes = self.settings.limits.record_max_bytes();
             return eager_acl::check(&decoded, tree, &self.rules, &request.ids, budget_bytes);
         }
@@ -287,49 +212,53 @@ impl Peer {
     }
 
     fn forward_to_leader(&mut self, origin: Origin, body: &[u8], ids: Option<&Arc<[Id]>>) {
-        let Some(behind) = self.ensemble.as_ref().map(|ensemble| ensemble.last()) else { return };
-        let Some(learning) = self.learning() else { return };
-        let queue = learning.waiting.entry(origin.session).or_default();
-        let is_sync = origin.op == OpCode::Sync;
-        let kept = if is_sync { body.into() } else { [].into() };
-        queue.push_back(Waiting::Leader(Asked { origin, body: kept, behind }));
-        if is_sync {
-            learning.syncs.push_back(SyncOrigin::Client(origin.session));
-        }
+        let Some(ensemble) = self.ensemble.as_deref_mut() else { return };
+        let behind = ensemble.last();
+        let Role::Learning(learning) = &mut ensemble.role else { return };
         let Origin { session, xid, op, .. } = origin;
+        if op == OpCode::Sync {
+            learning.syncs.push_back(SyncOrigin::Client(session));
+        }
         let wrapped = origin.plan.map(|_| crate::clickhouse::wrap(op, body));
         let (op, body) = wrapped.as_deref().map_or((op, body), |body| (OpCode::Multi, body));
         let request = ForwardedRequest::new(session, xid, op.code(), body, ids.cloned());
+        let asked = Asked { origin, request: request.clone(), behind };
+        ensemble.queues.push_forwarded(session, Waiting::Leader(asked));
         self.feed(member::Input::Learner(learner::Input::Forward(request)));
     }
 
     /// An answer that keeps its place among the session's requests.
     pub(crate) fn answer_after_waiting(&mut self, session: SessionId, answer: Pending) {
-        if let Some(learning) = self.learning() {
-            learning.push(session, answer);
+        if let Some(queues) = self.queues() {
+            queues.push_local(session, answer);
         }
     }
 
     /// Asks the leader to upgrade a local session.
     pub(crate) fn request_upgrade(&mut self, session: SessionId, timeout_ms: i32) {
-        let Some(learning) = self.learning() else { return };
-        learning.waiting.entry(session).or_default().push_back(Waiting::Upgrade);
-        learning.touched.insert(session);
+        let Some(queues) = self.queues() else { return };
+        queues.push_forwarded(session, Waiting::Upgrade);
+        self.touch_here(session);
         let op = OpCode::CreateSession.code();
         let request = ForwardedRequest::new(session, 0, op, &timeout_ms.to_be_bytes(), None);
         self.feed(member::Input::Learner(learner::Input::Forward(request)));
     }
 
-    /// The request that a transaction answers, if it came from here.
-    pub(crate) fn answered_here(&mut self, record: &TxnRecord) -> Option<Origin> {
+    /// The request that a transaction answers, if it was forwarded from here. Earlier requests of its
+    /// session are answered now.
+    pub(crate) fn answered_here(
+        &mut self,
+        record: &TxnRecord,
+        tree: &DataTree,
+        watches: &mut Watches,
+    ) -> Option<Origin> {
         self.ensemble.as_mut()?.changes.applied(record);
-        let mut lost = Vec::new();
-        let origin = self.learning()?.answered(record, &mut lost);
-        for origin in lost {
-            // The outcome of the request is unknown.
-            let pending = Pending::Refusal { origin, err: ErrorCode::ConnectionLoss };
-            self.learning()?.due.push_back(pending);
-        }
+        self.note_session_move(record, tree);
+        planted!(ForwardedTwice => if self.paused_epoch().is_some() {
+            return None;
+        });
+        let origin = self.queues()?.answered(record);
+        self.answer_released(tree, watches);
         origin
     }
 
@@ -355,19 +284,27 @@ impl Peer {
 
     /// Whether something waits only for the tree.
     pub(crate) fn has_due(&self, applied: Zxid) -> bool {
-        match self.ensemble.as_deref() {
-            Some(Ensemble { role: Role::Learning(learning), .. }) => {
-                !learning.due.is_empty()
-                    || learning.synced.front().is_some_and(|(upto, _)| *upto <= applied)
-            }
-            _ => false,
-        }
+        self.ensemble.as_deref().is_some_and(|Ensemble { role, queues, .. }| {
+            let is_synced = |it: &Learning| it.synced.front().is_some_and(|(at, _)| *at <= applied);
+            !queues.due.is_empty() || matches!(role, Role::Learning(it) if is_synced(it))
+        })
     }
 
     /// Answers what waited for the transactions applied so far.
     pub(crate) fn answer_due(&mut self, tree: &DataTree, watches: &mut Watches) {
-        self.release_synced(tree.last_processed());
-        while let Some(pending) = self.learning().and_then(|learning| learning.due.pop_front()) {
+        if let Some(Ensemble { role: Role::Learning(learning), queues, .. }) =
+            self.ensemble.as_deref_mut()
+        {
+            let is_applied = |(upto, _): &mut (Zxid, SessionId)| *upto <= tree.last_processed();
+            while let Some((_, session)) = learning.synced.pop_front_if(is_applied) {
+                queues.synced(session);
+            }
+        }
+        self.answer_released(tree, watches);
+    }
+
+    fn answer_released(&mut self, tree: &DataTree, watches: &mut Watches) {
+        while let Some(pending) = self.queues().and_then(|queues| queues.due.pop_front()) {
             self.answer_in_turn(pending, tree, watches);
         }
     }
@@ -379,27 +316,9 @@ impl Peer {
         tree: &DataTree,
         watches: &mut Watches,
     ) {
-        if let Some(learning) = self.learning() {
-            learning.release(session);
+        if let Some(queues) = self.queues() {
+            queues.release(session);
             self.answer_due(tree, watches);
-        }
-    }
-
-    fn release_synced(&mut self, applied: Zxid) {
-        let Some(learning) = self.learning() else { return };
-        while let Some((_, session)) = learning.synced.pop_front_if(|(upto, _)| *upto <= applied) {
-            let Some(queue) = learning.waiting.get_mut(&session) else { continue };
-            let is_sync = |waiting: &Waiting| match waiting {
-                Waiting::Leader(asked) => asked.origin.op == OpCode::Sync,
-                Waiting::Upgrade | Waiting::Here(_) => false,
-            };
-            let Some(at) = queue.iter().position(is_sync) else { continue };
-            if let Some(Waiting::Leader(Asked { origin, body, .. })) = queue.remove(at) {
-                let reply = Pending::Read { origin, ids: [].into(), body };
-                // Behind a write whose transaction is still to be applied it keeps its place.
-                queue.insert(at, Waiting::Here(reply));
-            }
-            learning.release(session);
         }
     }
 

@@ -6,15 +6,19 @@
 //!
 //! Invariant: the tree holds only what is committed, apart from what was found on the disk at the
 //! start, which no client sees before a leader has confirmed it. Invariant: nothing of a role
-//! outlives it but committed and undecided transactions, and idle clients in a leader transfer.
+//! outlives it but committed and undecided transactions, and the clients that are kept.
 
 mod digests;
 mod disk;
+mod kept_clients;
 mod leading;
 mod learning;
 mod observer_master;
 mod reconfigure;
+mod resume;
 mod roles;
+mod session_moves;
+mod session_queues;
 mod touched_sessions;
 mod transfer;
 
@@ -28,11 +32,14 @@ use zab::wire::ConfigText;
 use zab::{ServerState, Timeline, member};
 
 use crate::Output;
+use kept_clients::KeptClients;
+pub use kept_clients::NotKept;
 use leading::Leading;
 use learning::Learning;
 use reconfigure::Changes;
 pub use reconfigure::Reconfigure;
-use transfer::HeldClients;
+pub(crate) use session_moves::{Destination, SessionMove};
+use session_queues::SessionQueues;
 
 /// The ensemble settings of a member.
 #[derive(Debug, Clone)]
@@ -76,7 +83,8 @@ pub(crate) struct Ensemble {
     /// See [`crate::Restored::is_mismatch_inherited`].
     is_mismatch_inherited: bool,
     read_only: ReadOnly,
-    held: HeldClients,
+    queues: SessionQueues,
+    kept: KeptClients,
     changes: Changes,
 }
 
@@ -106,6 +114,7 @@ impl Ensemble {
         now_ms: i64,
     ) -> Self {
         let EnsembleSettings { me, member, quorums, config, recovered, .. } = settings;
+        let kept = KeptClients::new(member.limits.keeps_clients);
         let member = match settings.view {
             Some(view) => Member::dynamic(me, member, view),
             None => Member::new(me, member, quorums, config),
@@ -125,7 +134,8 @@ impl Ensemble {
             is_reloading: false,
             is_mismatch_inherited,
             read_only: ReadOnly { after_ms, due_ms, is_on: false },
-            held: HeldClients::default(),
+            queues: SessionQueues::default(),
+            kept,
             changes: Changes::default(),
         }
     }

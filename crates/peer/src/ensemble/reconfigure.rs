@@ -69,6 +69,13 @@ impl Peer {
         outcomes.iter().find(|(known, _)| *known == token).map(|(_, code)| *code)
     }
 
+    /// Ends a request for which there is no leader.
+    pub(super) fn fail_reconfigure(&mut self, request: &Reconfigure) {
+        if let Some(ensemble) = &mut self.ensemble {
+            ensemble.changes.finish(request.token, ErrorCode::ConnectionLoss);
+        }
+    }
+
     pub(crate) fn reconfigure(&mut self, request: Reconfigure, tree: &DataTree) {
         let Reconfigure { token, change, ids } = request;
         let Some(ensemble) = &mut self.ensemble else { return };

@@ -10,7 +10,7 @@ use zab::{Epoch, ServerState, leader, learner, member};
 
 use super::leading::Leading;
 use super::learning::Learning;
-use super::{Ensemble, ReadOnly, Role};
+use super::{Ensemble, NotKept, ReadOnly, Role};
 use crate::linearizable::Waiter;
 use crate::outstanding::Outstanding;
 use crate::pending::Pending;
@@ -95,6 +95,9 @@ impl Peer {
             Out::Notify { to, notification } => self.emit(Output::Notify { to, notification }),
             Out::Reconnect => self.emit(Output::Reconnect),
             Out::Lead => {
+                if self.member().is_some_and(|member| !member.leads_with_clients()) {
+                    self.close_kept_clients(NotKept::OwnRole);
+                }
                 self.begin_role(Role::Leading(Leading::default()));
                 self.emit(Output::Lead);
             }
@@ -123,7 +126,7 @@ impl Peer {
     }
 
     fn begin_role(&mut self, role: Role) {
-        match self.clients_kept_until_ms() {
+        match self.paused_epoch() {
             Some(_) => self.sessions.begin_role_connected(self.now.monotonic_ms),
             None => self.sessions.begin_role(self.now.monotonic_ms),
         }
@@ -143,29 +146,28 @@ impl Peer {
 
     /// When [`Peer::try_read_only`] is due.
     pub(crate) fn next_read_only_ms(&self) -> Option<i64> {
-        let has_tree = |ensemble: &&Ensemble| {
-            !ensemble.is_reloading
-                && ensemble.member.is_trusted()
-                && ensemble.held.kept_until_ms.is_none()
-        };
+        let has_tree =
+            |ensemble: &&Ensemble| !ensemble.is_reloading && ensemble.member.is_trusted();
         self.ensemble.as_deref().filter(has_tree)?.read_only.due_ms
     }
 
     /// Serves reads if there has been no leader for long.
     pub(crate) fn try_read_only(&mut self) {
         let now_ms = self.now.monotonic_ms;
-        if self.next_read_only_ms().is_some_and(|due_ms| due_ms <= now_ms)
-            && let Some(ensemble) = &mut self.ensemble
-        {
+        if self.next_read_only_ms().is_none_or(|due_ms| now_ms < due_ms) {
+            return;
+        }
+        self.close_kept_clients(NotKept::ReadOnly);
+        if let Some(ensemble) = &mut self.ensemble {
             ensemble.read_only.due_ms = None;
             ensemble.read_only.is_on = true;
             ensemble.wants.push_back(Output::Serve(ServerState::Looking));
         }
     }
 
-    /// Only transactions outlive a role, and idle clients if it was handed over.
+    /// Only transactions outlive a role, and the clients that are kept.
     fn end_role(&mut self) {
-        let keeps_clients = self.keeps_clients_for_next_role();
+        self.pause_clients();
         self.pending.retain_mut(|pending| match pending {
             Pending::Txn { origin, .. } => {
                 *origin = None;
@@ -174,7 +176,6 @@ impl Peer {
             _ => false,
         });
         self.outstanding = Outstanding::new(self.settings.digest);
-        self.plans = Default::default();
         self.memory.forget_proposed();
         self.read_barriers.role_ended();
         if let Some(ensemble) = &mut self.ensemble {
@@ -185,16 +186,12 @@ impl Peer {
             *is_on = false;
             *due_ms = after_ms.map(|after_ms| self.now.monotonic_ms + after_ms);
         }
-        if !keeps_clients {
-            self.sessions.begin_role(self.now.monotonic_ms);
-            self.emit_after_log(Output::CloseClients);
-        }
         self.emit_after_log(Output::Drain);
     }
 
     fn role_ends(&mut self, is_handed_over: bool, notice: Notice) {
         if let Some(ensemble) = &mut self.ensemble {
-            ensemble.held.is_handed_over = is_handed_over;
+            ensemble.kept.is_handed_over = is_handed_over;
         }
         self.notices.push(notice);
     }
@@ -228,7 +225,7 @@ impl Peer {
             }
             Out::Request(learner, request) => self.forwarded(learner, request, tree),
             Out::Revalidate { learner, session, timeout_ms } => {
-                self.revalidate(learner, session, timeout_ms);
+                self.revalidate(learner, session, timeout_ms, tree);
             }
             Out::Alone(is_alone) => self.notices.push(Notice::DecidesAlone(is_alone)),
             Out::Touched(_, sessions) => self.touched(&sessions),
@@ -260,7 +257,7 @@ impl Peer {
             Out::Disk(command) => self.disk(command, tree),
             // The driver stages the snapshot as it arrives.
             Out::ReceiveSnapshot { zxid } => {
-                self.close_kept_clients();
+                self.close_kept_clients(NotKept::Snapshot);
                 if let Some(ensemble) = &mut self.ensemble {
                     ensemble.staged = Some(ensemble.timeline.restarted(zxid, 0));
                 }
@@ -329,10 +326,11 @@ impl Peer {
     pub(crate) fn begin_serving(&mut self, tree: &mut DataTree, watches: &mut Watches) {
         let state = self.state();
         if self.member().is_some_and(|member| !has_config(tree, member.config())) {
-            self.close_kept_clients();
+            self.close_kept_clients(NotKept::Reconfigured);
         }
+        self.check_kept_clients();
         let Some(ensemble) = &mut self.ensemble else { return };
-        if ensemble.held.kept_until_ms.take().is_none() {
+        if ensemble.kept.pause.is_none() {
             set_config(ensemble.member.config(), self.now.wall_ms, tree, watches);
         }
         ensemble.wants.push_back(Output::Serve(state));
@@ -344,9 +342,11 @@ impl Peer {
                 for (learner, request) in std::mem::take(&mut leading.early) {
                     self.forwarded(learner, request, tree);
                 }
-                self.drain_member_outputs(tree);
+                self.log_early_moves(tree);
             }
         }
+        self.resume_clients(tree);
+        self.drain_member_outputs(tree);
     }
 }
 

@@ -169,7 +169,7 @@ impl World {
                     self.sent.push(Sent::Close { conn: conn.0, reason });
                 }
                 IoItem::ReportActivity { conn } => self.sent.push(Sent::Ask { conn: conn.0 }),
-                IoItem::ReportActive | IoItem::ReadBarrier { .. } => {
+                IoItem::ReportActive | IoItem::ReadBarrier { .. } | IoItem::Pause(_) => {
                     unreachable!("a standalone server knows by itself")
                 }
             }

@@ -319,6 +319,8 @@ pub(super) fn member_settings(config: &Config) -> member::Settings {
             force_snapshot: config.properties.is_true("zookeeper.forceSnapshotSync"),
             heartbeat_timeout_ms: heartbeat_timeout_ms(config),
             initial_counter: initial_counter(config),
+            keeps_clients: own_setting(config, "oxkeeper.keepClients")
+                .is_none_or(|value| !value.eq_ignore_ascii_case("false")),
             ..defaults.limits
         },
         ..defaults

@@ -1,7 +1,7 @@
 //! The log lines and counters for what the peer reports: roles, repairs, sessions and quotas.
 
 use config::Membership;
-use peer::Notice;
+use peer::{NotKept, Notice};
 use proto::ServerId;
 use tracing::{debug, error, info, warn};
 use zab::integrity::Integrity;
@@ -92,11 +92,65 @@ pub(crate) fn report(notice: &Notice, metrics: &Metrics, status: &Status) {
             "Ignoring the ensemble's membership change at {zxid}: set reconfigEnabled=true here \
              as on the others, and restart it"
         ),
+        Notice::ConnectionsKept { count, is_transfer } => {
+            let counter = match is_transfer {
+                true => Counter::ConnectionsKeptTransfer,
+                false => Counter::ConnectionsKeptElection,
+            };
+            metrics.count(counter, *count as i64);
+            info!("Kept {count} client connections through the change of leader");
+        }
+        Notice::ConnectionsNotKept { count, reason } => {
+            let (counter, why) = not_kept(*reason);
+            metrics.count(counter, *count as i64);
+            match reason {
+                // There is one notice for each session.
+                NotKept::SessionMoved | NotKept::TimeoutChanged => {
+                    debug!("Closing a client connection: {why}")
+                }
+                _ => info!("Closing {count} client connections: {why}"),
+            }
+        }
         Notice::SessionRefused { conn, session } => {
             debug!(
                 "Connection {:x} cannot resume session {session}: expired or wrong password",
                 conn.0
             );
+        }
+    }
+}
+
+fn not_kept(reason: NotKept) -> (Counter, &'static str) {
+    match reason {
+        NotKept::Disabled => (Counter::ConnectionsNotKeptDisabled, "oxkeeper.keepClients is false"),
+        NotKept::UnsupportedLeader => (
+            Counter::ConnectionsNotKeptUnsupportedLeader,
+            "the leader was a Java server, an older release, or had oxkeeper.keepClients=false",
+        ),
+        NotKept::OwnRole => (
+            Counter::ConnectionsNotKeptOwnRole,
+            "this server was the leader, stops, or leads without clients",
+        ),
+        NotKept::Timeout => (
+            Counter::ConnectionsNotKeptTimeout,
+            "no leader was found within a third of the session timeout",
+        ),
+        NotKept::ReadOnly => (Counter::ConnectionsNotKeptReadOnly, "read-only mode begins"),
+        NotKept::TimeoutChanged => (
+            Counter::ConnectionsNotKeptTimeoutChanged,
+            "the session got another timeout when it reconnected",
+        ),
+        NotKept::SameLeader => {
+            (Counter::ConnectionsNotKeptSameLeader, "this server came back to the same leader")
+        }
+        NotKept::Snapshot => {
+            (Counter::ConnectionsNotKeptSnapshot, "the tree was replaced by a snapshot or a repair")
+        }
+        NotKept::Reconfigured => {
+            (Counter::ConnectionsNotKeptReconfigured, "the server list changed")
+        }
+        NotKept::SessionMoved => {
+            (Counter::ConnectionsNotKeptSessionMoved, "the session had reconnected elsewhere")
         }
     }
 }

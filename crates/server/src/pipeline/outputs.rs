@@ -82,6 +82,7 @@ impl Outputs {
                     self.log.push(LogMessage::Checkpoint { committed });
                 }
                 Output::Serve(state) => self.serve(state, peer, shared),
+                Output::RefuseNewClients => shared.status.set_state(State::Electing),
                 Output::CloseClients => {
                     shared.status.set_state(State::Electing);
                     self.clients.disconnect_all();

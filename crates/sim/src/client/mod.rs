@@ -37,6 +37,9 @@ pub(crate) struct Client {
     /// Its connection.
     pub(crate) conn: Option<u64>,
     pub(crate) is_up: bool,
+    /// How many handshakes have succeeded, and how many events came.
+    pub(crate) connections: usize,
+    pub(crate) events: usize,
     /// It has asked to close the session, whatever comes of it.
     pub(crate) is_leaving: bool,
     /// Requests of this connection without an answer, in order.
@@ -77,6 +80,8 @@ impl Client {
             last_xid: 0,
             conn: None,
             is_up: false,
+            connections: 0,
+            events: 0,
             is_leaving: false,
             waiting: VecDeque::new(),
             watching: ClientWatches::default(),
@@ -113,6 +118,7 @@ impl Client {
         self.password = Some(password.into());
         self.timeout_ms = timeout_ms.into();
         self.is_up = true;
+        self.connections += 1;
     }
 
     /// The session is over: a new one begins with nothing but what was seen.

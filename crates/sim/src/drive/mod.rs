@@ -14,7 +14,7 @@ mod work;
 use std::sync::Arc;
 
 use membership::View;
-use persistence::{Disk, Files, SnapshotJob};
+use persistence::{Disk, Files, MemberOptions, SnapshotJob};
 use proto::EphemeralRules;
 use storage::log::LogOptions;
 use storage::snapshot::SnapshotOptions;
@@ -40,6 +40,7 @@ const STEP_NODES: usize = 8;
 pub(crate) struct Drive {
     vfs: MemVfs,
     files: Files,
+    options: MemberOptions,
     capacity_bytes: Option<u64>,
     /// The server's handle, while a server runs.
     disk: Option<Disk>,
@@ -72,6 +73,7 @@ impl Drive {
             force_sync: true,
         };
         let mut drive = Drive::empty(dirs, log, knobs.autocreate);
+        drive.options.needs_all_voters = knobs.needs_all_voters;
         match knobs.autocreate {
             // It is indistinguishable from a server that has lost its disk.
             true => drive.record = Record::lost(),
@@ -98,6 +100,7 @@ impl Drive {
                 feed: persistence::feed_directly,
             },
             vfs,
+            options: MemberOptions::default(),
             capacity_bytes: None,
             disk: None,
             log: WorkQueue::default(),

@@ -1,6 +1,6 @@
 //! Recovery at startup, compared with what was durable.
 
-use persistence::{Loaded, MemberOptions, OpenError, Opened};
+use persistence::{Loaded, OpenError, Opened};
 use proto::Zxid;
 use storage::log::LogChain;
 use zab::integrity::Recovered;
@@ -55,7 +55,7 @@ impl Drive {
     }
 
     fn open(&self) -> Result<Opened, OpenError> {
-        self.files.open_member(MemberOptions::default())
+        self.files.open_member(self.options)
     }
 
     fn logged(&self, after: Zxid) -> storage::Result<Vec<Entry>> {

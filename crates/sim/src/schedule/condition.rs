@@ -29,6 +29,10 @@ pub(crate) enum Fact {
     Held(Point),
     /// `client 0 connected`: it has a session and a server.
     Connected(usize),
+    /// `client 0 has connected 2 times`, with a session.
+    Connections(usize, usize),
+    /// `client 0 has heard 1 events`
+    Events(usize, usize),
     /// `client 0 answered`: its last request was, with success.
     Answered(usize),
     /// `client 0 refused`: its last request was answered with an error.

@@ -47,6 +47,8 @@ fn set(knobs: &mut Knobs, knob: &str, value: &str) -> Option<()> {
             knobs.strict_reads = LinearizableReads::All;
         }
         "strict_reads" if value == "true" => knobs.strict_reads = LinearizableReads::All,
+        "keep_clients" => knobs.keep_clients = value.parse().ok()?,
+        "needs_all_voters" => knobs.needs_all_voters = value.parse().ok()?,
         "oracle" => knobs.oracle = value.parse().ok()?,
         "autocreate" => knobs.autocreate = value.parse().ok()?,
         "tick_ms" => knobs.tick_ms = value.parse().ok()?,
@@ -89,6 +91,7 @@ impl Parser<'_> {
                 let both_ways = |other: ServerId| [(id, other), (other, id)];
                 Step::Cut(self.servers(others)?.into_iter().flat_map(both_ways).collect())
             }
+            ["resend", way] => self.one_way(way).map(|(from, to)| Step::Resend(from, to))?,
             ["heal"] => Step::Heal,
             ["hold", at @ ..] => Step::Hold(self.point(at)?),
             ["release"] => Step::Release(None),
@@ -107,6 +110,9 @@ impl Parser<'_> {
             ["snapshot", id] => Step::Snapshot(self.server(id)?),
             ["client", client, "at", id] => {
                 Step::Move { client: self.client(client)?, to: self.server(id)? }
+            }
+            ["client", client, "silently", "at", id] => {
+                Step::MoveSilently { client: self.client(client)?, to: self.server(id)? }
             }
             ["client", client, "send", what @ ..] => {
                 Step::Send(self.client(client)?, self.actions(what)?)
@@ -129,6 +135,12 @@ impl Parser<'_> {
         let fact = match words {
             ["held", at @ ..] => Fact::Held(self.point(at)?),
             ["client", client, "connected"] => Fact::Connected(self.client(client)?),
+            ["client", client, "has", "connected", count, "times"] => {
+                Fact::Connections(self.client(client)?, count.parse().ok()?)
+            }
+            ["client", client, "has", "heard", count, "events"] => {
+                Fact::Events(self.client(client)?, count.parse().ok()?)
+            }
             ["client", client, "refused"] => Fact::Refused(self.client(client)?),
             ["client", client, "answered"] => Fact::Answered(self.client(client)?),
             [id, "leads"] => Fact::Leads(self.server(id)?, None),
@@ -181,6 +193,7 @@ impl Parser<'_> {
             }
             ["own", path] => vec![ClientAction::Own((*path).to_owned())],
             ["read", path] => vec![ClientAction::Read((*path).to_owned())],
+            ["watch", path] => vec![ClientAction::Watch((*path).to_owned())],
             ["sync"] => vec![ClientAction::Sync],
             ["close"] => vec![ClientAction::Close],
             ["list", ids @ ..] if self.0.reconfig => vec![ClientAction::List(self.servers(ids)?)],

@@ -27,6 +27,8 @@ pub(crate) enum Step {
     AcceptLoss(ServerId),
     /// `cut 5 1 2`: nothing passes between 5 and the others. `cut 1>2`: nothing from 1 to 2.
     Cut(Vec<(ServerId, ServerId)>),
+    /// `resend 1>3`: the last vote arrives again, as on a new connection.
+    Resend(ServerId, ServerId),
     /// `heal`: everything passes again, also what waited.
     Heal,
     /// `hold log 1`, `hold epoch 1`, `hold ACK 1>3` or another type of packet: whatever comes to
@@ -43,6 +45,8 @@ pub(crate) enum Step {
     CloseSession { client: usize, at: ServerId },
     /// `client 0 at 3`: from now on it connects there and nowhere else.
     Move { client: usize, to: ServerId },
+    /// `client 0 silently at 3`: the same, but its old server is not told.
+    MoveSilently { client: usize, to: ServerId },
     /// `client 0 create /a /b` asks for one after the other and waits for each answer.
     Client(usize, Vec<ClientAction>),
     /// `client 0 send create /a /b` only asks, one at once after the other.
@@ -71,6 +75,8 @@ pub(crate) enum ClientAction {
     Own(String),
     /// `read /a`
     Read(String),
+    /// `watch /a` sets a watch with `exists`.
+    Watch(String),
     /// `sync`
     Sync,
     /// `close` ends the session.

@@ -167,7 +167,7 @@ impl World {
                 }
                 if close {
                     self.send_output(id, conn, usize::MAX);
-                    self.close_client_conn(id, conn);
+                    self.send_to_client(id, conn, None);
                 }
                 return rest;
             }
@@ -175,10 +175,12 @@ impl World {
                 let (frame, rest) = bytes.split_at(len);
                 if let Some(server_conn) = self.server_conn(id, conn) {
                     server_conn.session = session;
-                    self.send_wire(conn.0, 1, Some(frame.to_vec()));
+                    self.send_to_client(id, conn, Some(frame.to_vec()));
                     if session.is_none() {
-                        self.close_client_conn(id, conn);
+                        self.send_to_client(id, conn, None);
                     }
+                } else {
+                    self.feed_later(0, id, Input::Closed { conn, last_seen_ms: 0 });
                 }
                 return rest;
             }
@@ -201,6 +203,7 @@ impl World {
                 }
             }
             IoItem::ReportActive => self.report_active(id),
+            IoItem::Pause(is_paused) => self.set_paused(id, is_paused),
             IoItem::ReadBarrier { number, is_confirmed } => {
                 self.barrier_ended(id, number, is_confirmed)
             }
@@ -244,7 +247,7 @@ impl World {
         }
     }
 
-    fn close_client_conn(&mut self, id: ServerId, conn: ConnId) {
+    pub(super) fn close_client_conn(&mut self, id: ServerId, conn: ConnId) {
         let Some(server) = &mut self.machine(id).server else { return };
         let Some(server_conn) = server.client_conns.remove(&conn) else { return };
         server.watches.remove_watcher(conn.watcher());

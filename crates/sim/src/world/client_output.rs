@@ -52,7 +52,7 @@ impl World {
         }
         if whole > 0 {
             let frames = sent.drain(..whole).collect();
-            self.send_wire(conn.0, 1, Some(frames));
+            self.send_to_client(id, conn, Some(frames));
         }
     }
 }

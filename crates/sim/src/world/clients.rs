@@ -205,6 +205,7 @@ impl World {
             if let Ok(event) = WatcherEvent::decode(&mut reader)
                 && let Some(kind) = EventKind::from_code(event.kind)
             {
+                it.events += 1;
                 it.watching.fired(kind, &event.path);
                 self.note(format_args!("client {client} hears {kind:?} {}", event.path));
             }

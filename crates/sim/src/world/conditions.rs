@@ -37,6 +37,8 @@ impl World {
             }),
             Fact::Held(point) => self.holds.has_reached(*point),
             Fact::Connected(client) => self.clients[*client].is_up,
+            Fact::Connections(client, count) => self.clients[*client].connections == *count,
+            Fact::Events(client, count) => self.clients[*client].events == *count,
             Fact::Answered(client) => self.last_err(*client) == Some(0),
             Fact::Refused(client) => self.last_err(*client).is_some_and(|err| err != 0),
         }

@@ -62,6 +62,7 @@ impl World {
             tree,
             watches: Watches::with_seed(1),
             is_serving: false,
+            paused_since_ms: None,
             is_draining: true,
             is_listening: false,
             is_observer_master: false,
@@ -138,6 +139,7 @@ impl World {
             backlog_max_bytes: self.knobs.backlog_max_bytes,
             force_snapshot: self.knobs.force_snapshot,
             epoch_wait_max_ms: self.knobs.epoch_wait_max_ms,
+            keeps_clients: self.knobs.keep_clients && !(self.knobs.java_like && id == ServerId(1)),
             ..Limits::default()
         };
         EnsembleSettings {

@@ -27,6 +27,7 @@ impl World {
         self.check_vote(from, notification);
         let mut bytes = Vec::new();
         notification.encode(&mut bytes);
+        self.network.last_votes.insert((from, to), bytes.clone());
         let is_first = self.network.votes.insert((from, to), bytes).is_none();
         let overtakes = is_first || self.rng.chance(100);
         let delay_ms = if overtakes { self.delay() } else { self.knobs.delay_max_ms };

@@ -10,6 +10,7 @@ mod faults;
 mod files;
 mod holds;
 mod joiners;
+mod kept_clients;
 mod lifecycle;
 mod linearizable;
 mod links;
@@ -71,6 +72,8 @@ pub(crate) struct World {
     /// Whether clients only keep their sessions alive.
     clients_are_idle: bool,
     crashes: u64,
+    /// Connections that were kept through an election.
+    kept: usize,
     syncs: [u64; 3],
     /// What was committed when a leader sent UPTODATE on a link.
     uptodate: BTreeMap<u64, Zxid>,
@@ -158,6 +161,7 @@ impl World {
             _ => LinearizableReads::Off,
         };
         knobs.strict_reads = knobs.linearizable_reads.clone();
+        knobs.keep_clients = more.chance(900);
         World::with(seed, rng, knobs, keep_trace)
     }
 
@@ -191,6 +195,7 @@ impl World {
             without: BTreeSet::new(),
             clients_are_idle: false,
             crashes: 0,
+            kept: 0,
             syncs: [0; 3],
             uptodate: BTreeMap::new(),
             left_down: Vec::new(),
@@ -248,6 +253,7 @@ impl World {
             epochs: self.invariants.established.len(),
             faults: self.faults,
             crashes: self.crashes,
+            kept: self.kept,
             syncs: self.syncs,
             violation: self.invariants.violation,
             knobs: self.knobs,

@@ -49,6 +49,11 @@ impl World {
             }
             Output::ToLeader(message) => self.send_to_leader(id, &message),
             Output::Serve(state) => self.serve(id, state),
+            Output::RefuseNewClients => {
+                if let Some(server) = &mut self.machine(id).server {
+                    server.is_serving = false;
+                }
+            }
             Output::CloseClients => self.close_client_conns(id),
             Output::Drain => self.drain(id),
             Output::Notice(notice) => self.notice(id, &notice),
@@ -95,6 +100,7 @@ impl World {
             Notice::FollowingEnded(learner::Ended::Misbehaved(misbehaved)) => {
                 self.misbehaved(id, misbehaved);
             }
+            Notice::ConnectionsKept { count, is_transfer: false } => self.kept += count,
             Notice::UnreadableTxn { zxid, reason } => {
                 self.violated("Z19 message", format!("server {id} cannot read {zxid}: {reason}"));
             }

@@ -8,7 +8,7 @@ use zab::Defect;
 use super::World;
 use super::event::Event;
 use super::reconfig;
-use crate::client::ClientRequest;
+use crate::client::{ClientRequest, WatchKind};
 use crate::rng::Rng;
 use crate::schedule::{ClientAction, Fact, Failure, Line, Step};
 use crate::{Knobs, Report};
@@ -109,6 +109,11 @@ impl World {
                 self.machine(*id).disk.accept_data_loss()?;
             }
             Step::Cut(pairs) => self.network.blocked.extend(pairs.iter().copied()),
+            Step::Resend(from, to) => {
+                let vote = self.network.last_votes.get(&(*from, *to)).ok_or("it has sent none")?;
+                self.network.votes.insert((*from, *to), vote.clone());
+                self.vote_arrives(*from, *to);
+            }
             Step::Heal => {
                 let blocked: Vec<_> = self.network.blocked.iter().copied().collect();
                 self.heal(&blocked);
@@ -123,6 +128,10 @@ impl World {
             }
             Step::Snapshot(id) => self.feed(*id, Input::SnapshotWanted),
             Step::Move { client, to } => self.move_client(*client, *to),
+            Step::MoveSilently { client, to } => {
+                self.clients[*client].home = Some(*to);
+                self.clients[*client].disconnect();
+            }
             Step::Send(client, actions) => {
                 actions.iter().try_for_each(|action| self.send_on(*client, action))?;
             }
@@ -181,6 +190,13 @@ impl World {
                 body.put_string(Some(path));
                 body.put_bool(false);
                 ClientRequest::plain(OpCode::GetData, body)
+            }
+            ClientAction::Watch(path) => {
+                let mut body = Vec::new();
+                body.put_string(Some(path));
+                body.put_bool(true);
+                let watch = Some(WatchKind::Exist(path.clone()));
+                ClientRequest { watch, ..ClientRequest::plain(OpCode::Exists, body) }
             }
             ClientAction::Sync => ClientRequest::sync(),
             ClientAction::Close => {

@@ -148,6 +148,7 @@ impl World {
         }
         self.arm(id);
         self.check(id);
+        self.check_pause(id);
     }
 
     /// As [`World::feed`], as something that happens later.

@@ -10,7 +10,7 @@ use crate::disk::DiskCommand;
 use crate::election::HistoryEnd;
 use crate::heartbeat::FailureDetector;
 use crate::history::History;
-use crate::wire::{CUMULATIVE_ACKS_VERSION, Extension, FromLeader, LearnerInfo};
+use crate::wire::{CUMULATIVE_ACKS_VERSION, Extension, FromLeader, LearnerInfo, Upstream};
 use crate::{Epoch, PeerMisbehaved};
 
 impl Leader {
@@ -133,6 +133,7 @@ impl Leader {
             ensemble: self.ensemble,
             supports_transfer: true,
             supports_read_barrier: true,
+            upstream: Upstream { logs_session_moves: self.limits.keeps_clients, detection_ms: 0 },
         });
         let (epoch, protocol_version) = (self.epoch, CUMULATIVE_ACKS_VERSION);
         self.send_packet(learner, FromLeader::LeaderInfo { epoch, protocol_version, extension });

@@ -11,6 +11,7 @@ use crate::integrity::EnsembleId;
 use crate::unacked::Unacked;
 use crate::wire::{
     CUMULATIVE_ACKS_VERSION, Extension, ForwardedRequest, FromLeader, FromLearner, LearnerInfo,
+    Upstream,
 };
 use crate::{Epoch, Limits, PeerMisbehaved, ZabState};
 use membership::Configuration;
@@ -42,6 +43,7 @@ pub struct Learner {
     /// The ensemble that the leader has named.
     leaders_ensemble: Option<EnsembleId>,
     has_read_barriers: bool,
+    upstream: Upstream,
     /// Set if the leader sends heartbeats, and wants them.
     heartbeats: Option<(HeartbeatTimer, FailureDetector)>,
     /// A committed transaction of the old history that the leader's has not shown yet.
@@ -70,6 +72,8 @@ pub struct Learner {
     pub(super) leader_committed: Zxid,
     pub(super) applied: Zxid,
     pub(super) last_heard_ms: i64,
+    /// The last packet, which may be a heartbeat.
+    last_packet_ms: i64,
     /// Since when a leader that was not reached yet is [down](Input::LeaderIsDown).
     down_since_ms: Option<i64>,
     pub(super) was_established: bool,
@@ -133,6 +137,7 @@ impl Learner {
             extension: None,
             leaders_ensemble: None,
             has_read_barriers: false,
+            upstream: Upstream::default(),
             heartbeats: None,
             unmatched: None,
             phase: Phase::Connecting,
@@ -149,6 +154,7 @@ impl Learner {
             leader_committed: Zxid::ZERO,
             applied: Zxid::ZERO,
             last_heard_ms: now_ms,
+            last_packet_ms: now_ms,
             down_since_ms: None,
             was_established: false,
             is_dynamic: false,
@@ -173,6 +179,7 @@ impl Learner {
             ensemble,
             supports_transfer: true,
             supports_read_barrier: true,
+            upstream: Upstream::default(),
         });
         self
     }
@@ -203,10 +210,10 @@ impl Learner {
             Input::LeaderIsDown(_) => self.down_since_ms = None,
             // A heartbeat shows that the leader runs, not that it makes progress: it does not reset
             // syncLimit.
-            Input::Packet(FromLeader::Heartbeat) => self.reset_failure_detector(),
+            Input::Packet(FromLeader::Heartbeat) => self.packet_arrived(now_ms),
             Input::Packet(packet) => {
                 self.last_heard_ms = now_ms;
-                self.reset_failure_detector();
+                self.packet_arrived(now_ms);
                 if let Err(misbehaved) = self.receive(packet) {
                     self.end(Ended::Misbehaved(misbehaved));
                 } else if let Some(zxid) = self.unwritten.overdue(now_ms, self.limits.sync_ms()) {
@@ -272,7 +279,23 @@ impl Learner {
         self.has_read_barriers
     }
 
-    fn reset_failure_detector(&mut self) {
+    /// What the leader, or the observer master, has announced.
+    pub fn upstream(&self) -> Upstream {
+        self.upstream
+    }
+
+    /// How long it takes to notice that the leader is silent, ms.
+    pub fn detection_ms(&self) -> i64 {
+        self.heartbeats.map_or(self.limits.sync_ms(), |(_, leader)| leader.timeout_ms())
+    }
+
+    /// The last time at which the leader was certainly reachable.
+    pub fn contact_ms(&self) -> i64 {
+        self.last_packet_ms.saturating_sub(self.upstream.detection_ms)
+    }
+
+    fn packet_arrived(&mut self, now_ms: i64) {
+        self.last_packet_ms = now_ms;
         if let Some((_, leader)) = &mut self.heartbeats {
             leader.heard();
         }
@@ -377,6 +400,7 @@ impl Learner {
         }
         self.leaders_ensemble = leader.ensemble;
         self.has_read_barriers = leader.supports_read_barrier;
+        self.upstream = leader.upstream;
         if leader.supports_transfer {
             self.transfer = TransferStep::None;
         }

@@ -130,3 +130,14 @@ pub enum Notice {
     /// No majority agrees on a digest, so this server keeps its own tree.
     DigestUnresolved,
 }
+
+/// What decides whether the clients of a role can stay connected.
+#[derive(Debug, Clone, Copy, Default)]
+pub struct EndedRole {
+    /// Its epoch.
+    pub epoch: crate::Epoch,
+    /// The last time at which its leader was certainly reachable.
+    pub contact_ms: i64,
+    /// See [`crate::wire::Upstream::logs_session_moves`].
+    pub logs_session_moves: bool,
+}

@@ -7,7 +7,7 @@ use super::digests::Verification;
 use super::participation::Participation;
 use super::status_exchange::Probe;
 use super::voter_status::{Report, VoterReports};
-use super::{Input, Notice, Output, Recovered, Settings};
+use super::{EndedRole, Input, Notice, Output, Recovered, Settings};
 use crate::disk::{DiskCommand, Durable};
 use crate::election::{self, Election, Vote};
 use crate::history::History;
@@ -41,6 +41,7 @@ pub struct Member {
     pub(super) without_id: BTreeSet<ServerId>,
     pub(super) election: Election,
     pub(super) role: Role,
+    ended_role: EndedRole,
     /// When the present role or search began.
     pub(super) role_began_ms: i64,
     /// What the disk has; of the history, what it had between the last two roles.
@@ -93,6 +94,7 @@ impl Member {
             without_id: BTreeSet::new(),
             election,
             role: Role::Draining,
+            ended_role: EndedRole::default(),
             role_began_ms: 0,
             recovered: Recovered { integrity: Integrity::Uninitialized, ..Recovered::default() },
             has_started: false,
@@ -189,6 +191,11 @@ impl Member {
             Role::Learning { leader, learner, .. } => Some((learner, *leader)),
             _ => None,
         }
+    }
+
+    /// The last role that has ended.
+    pub fn ended_role(&self) -> EndedRole {
+        self.ended_role
     }
 
     /// The epoch of its history.
@@ -530,6 +537,18 @@ impl Member {
             Role::Leading(leader) => (self.me, leader.was_established()),
             Role::Learning { leader, learner, .. } => (*leader, learner.was_established()),
             Role::Draining | Role::Looking => return,
+        };
+        self.ended_role = match &role {
+            Role::Learning { learner, .. } => EndedRole {
+                epoch: learner.epoch(),
+                contact_ms: learner.contact_ms(),
+                logs_session_moves: learner.upstream().logs_session_moves,
+            },
+            _ => EndedRole {
+                epoch: self.current_epoch(),
+                contact_ms: now_ms,
+                logs_session_moves: self.settings.limits.keeps_clients,
+            },
         };
         if !established {
             let attempt = match now_ms - self.role_began_ms >= self.settings.limits.init_ms() {

@@ -32,5 +32,5 @@ mod voter_status;
 
 pub use crate::integrity::Recovered;
 pub use digests::{Digests, INQUIRY_BACKOFF_MS};
-pub use io::{Input, Notice, Output, Settings};
+pub use io::{EndedRole, Input, Notice, Output, Settings};
 pub use machine::Member;

@@ -5,7 +5,7 @@ use super::machine::{Member, Role};
 use crate::history::History;
 use crate::learner;
 use crate::observer_master::ObserverMaster;
-use crate::wire::FromLeader;
+use crate::wire::{FromLeader, Upstream};
 
 impl Member {
     /// The observer master, while this server is a follower that has one.
@@ -42,7 +42,8 @@ impl Member {
     /// Clients are served from now on, and observers, too.
     pub(super) fn open_observer_master(&mut self, now_ms: i64) {
         if let Role::Learning { learner, observers: Some(observers), .. } = &mut self.role {
-            observers.open(now_ms, learner.epoch());
+            let upstream = Upstream { detection_ms: learner.detection_ms(), ..learner.upstream() };
+            observers.open(now_ms, learner.epoch(), upstream);
             self.outputs.push_back(Output::ListenForObservers);
         }
     }

@@ -41,9 +41,14 @@ impl Member {
         self.transfer_failure
     }
 
-    /// Whether clients may stay connected during a transfer.
-    pub fn may_keep_clients(&self) -> bool {
-        !self.is_leaving && !self.settings.is_leader_without_clients
+    /// Whether this server stops after its role.
+    pub fn is_leaving(&self) -> bool {
+        self.is_leaving
+    }
+
+    /// Whether it serves clients while it leads.
+    pub fn leads_with_clients(&self) -> bool {
+        !self.settings.is_leader_without_clients
     }
 
     /// The client port that another Oxkeeper server has announced.

@@ -23,6 +23,17 @@ pub struct Extension {
     pub supports_transfer: bool,
     /// Whether it knows READBARRIER. Earlier releases end before this field.
     pub supports_read_barrier: bool,
+    /// Only from a leader or an observer master. Earlier releases end before this field.
+    pub upstream: Upstream,
+}
+
+/// What a learner has to know about the way to its leader, to keep its clients when that fails.
+#[derive(Debug, Clone, Copy, PartialEq, Eq, Default)]
+pub struct Upstream {
+    /// Whether the leader logs each reconnect of a session before it accepts it.
+    pub logs_session_moves: bool,
+    /// How long an observer master may go on after it has lost the leader, ms; 0 from a leader.
+    pub detection_ms: i64,
 }
 
 impl Extension {
@@ -32,6 +43,8 @@ impl Extension {
         put_ensemble(self.ensemble, out);
         out.put_bool(self.supports_transfer);
         out.put_bool(self.supports_read_barrier);
+        out.put_bool(self.upstream.logs_session_moves);
+        out.put_i64(self.upstream.detection_ms);
     }
 
     pub(super) fn decode(r: &mut Reader<'_>) -> Option<Self> {
@@ -41,8 +54,13 @@ impl Extension {
             ensemble: ensemble(r)?,
             supports_transfer: r.bool().unwrap_or(false),
             supports_read_barrier: r.bool().unwrap_or(false),
+            upstream: upstream(r).unwrap_or_default(),
         })
     }
+}
+
+fn upstream(r: &mut Reader<'_>) -> Option<Upstream> {
+    Some(Upstream { logs_session_moves: r.bool().ok()?, detection_ms: r.i64().ok()?.max(0) })
 }
 
 /// The status that a server sends with each vote.
@@ -197,14 +215,17 @@ mod tests {
             ensemble: ENSEMBLE,
             supports_transfer: true,
             supports_read_barrier: true,
+            upstream: Upstream { logs_session_moves: true, detection_ms: 1400 },
         };
         let mut bytes = Vec::new();
         extension.encode(&mut bytes);
         assert_eq!(Extension::decode(&mut Reader::new(&bytes)), Some(extension));
         let without = |len: usize| Extension::decode(&mut Reader::new(&bytes[..bytes.len() - len]));
-        let earlier = Extension { supports_read_barrier: false, ..extension };
-        assert_eq!(without(1), Some(earlier));
-        assert_eq!(without(2), Some(Extension { supports_transfer: false, ..earlier }));
+        let earlier = Extension { upstream: Upstream::default(), ..extension };
+        assert_eq!(without(9), Some(earlier));
+        let earlier = Extension { supports_read_barrier: false, ..earlier };
+        assert_eq!(without(10), Some(earlier));
+        assert_eq!(without(11), Some(Extension { supports_transfer: false, ..earlier }));
         bytes[0] ^= 1;
         assert_eq!(Extension::decode(&mut Reader::new(&bytes)), None);
     }

@@ -19,7 +19,7 @@ pub(super) fn read(server: &ServerHandle, readings: &mut Readings) {
         ("memory_snapshot_bytes", snapshot),
         ("memory_watches_bytes", server.watches().memory_bytes()),
         ("memory_sessions_bytes", own.sessions),
-        ("memory_connections_bytes", connections.connections + usage.requests()),
+        ("memory_connections_bytes", connections.connections + usage.requests() + own.held),
         ("memory_unsent_bytes", connections.unsent + own.events),
         ("memory_reserved_bytes", usage.reserved() + first_changes),
     ];

@@ -92,6 +92,8 @@ pub(in crate::clients) struct Conn {
     pub(in crate::clients) is_dirty: bool,
     /// The socket's send buffer is full.
     pub(in crate::clients) is_blocked: bool,
+    /// Its output waits for the next leader.
+    pub(in crate::clients) is_paused: bool,
     /// To be closed once `out` is flushed; nothing is read any more.
     pub(in crate::clients) is_closing: bool,
     /// The bytes of watch events that were copied into `out`.
@@ -159,6 +161,7 @@ impl Conn {
             is_queued: false,
             is_dirty: false,
             is_blocked: false,
+            is_paused: false,
             is_closing: false,
             unsent_event_bytes: 0,
             in_flight: InFlight::default(),

@@ -93,7 +93,7 @@ impl IoThread<'_> {
             is_any_blocked |= conn.is_blocked;
             let is_stalled = conn.is_blocked && now_ms - conn.last_sent_ms >= STALLED_MS;
             let shared = if is_stalled { conn.out.shared_bytes() } else { 0 };
-            let unsent = if conn.is_blocked { conn.memory.unsent } else { 0 };
+            let unsent = if conn.is_blocked || conn.is_paused { conn.memory.unsent } else { 0 };
             stalled_bytes += shared;
             let bytes = conn.inbound.capacity() + unsent + shared;
             if bytes >= CLOSED_MIN_BYTES {

@@ -51,6 +51,7 @@ impl IoThread<'_> {
                 IoItem::Close { conn, reason } => self.close_by_core(conn, reason),
                 IoItem::ReportActivity { conn } => self.report(conn),
                 IoItem::ReportActive => self.report_active(),
+                IoItem::Pause(is_paused) => self.set_paused(is_paused),
                 IoItem::ReadBarrier { number, is_confirmed } => {
                     self.barrier_ended(number, is_confirmed)
                 }
@@ -114,7 +115,10 @@ impl IoThread<'_> {
         timeout_ms: i32,
         received_us: i64,
     ) {
-        let Some(conn) = self.conns.get_mut(&id) else { return };
+        let Some(conn) = self.conns.get_mut(&id) else {
+            // The core may have given it the session only after it had learned of the close.
+            return self.core.post(Input::Closed { conn: id, last_seen_ms: received_us / 1000 });
+        };
         conn.out.buffer().extend_from_slice(frame);
         conn.stats.sent += 1;
         self.handler.local_stats.packets_sent += 1;

@@ -57,14 +57,24 @@ impl IoThread<'_> {
         }
     }
 
+    /// Withholds the output of clients, or sends what was withheld.
+    pub(super) fn set_paused(&mut self, is_paused: bool) {
+        self.is_paused = is_paused;
+        if !is_paused {
+            let paused = self.conns.values().filter(|conn| conn.is_paused).map(|conn| conn.id);
+            paused.collect::<Vec<_>>().into_iter().for_each(|id| self.mark_dirty(id));
+        }
+    }
+
     /// Sends for one turn.
     fn flush(&mut self, id: ConnId) {
         let now_ms = self.now_ms();
         let Some(conn) = self.conns.get_mut(&id) else { return };
-        if conn.is_blocked {
+        conn.is_paused = self.is_paused && matches!(conn.phase, Phase::Connecting | Phase::Ready);
+        if conn.is_blocked || conn.is_paused {
             return self.memory.update(conn);
         }
-        let was_paused = conn.is_slow_reader();
+        let was_slow = conn.is_slow_reader();
         let turn_bytes = TURN_BYTES + std::mem::take(&mut conn.extra_send_bytes);
         conn.out.refill(turn_bytes, &self.shared.rules, |bytes| {
             conn.stats.sent += 1;
@@ -84,7 +94,7 @@ impl IoThread<'_> {
         }
         conn.unsent_event_bytes = conn.unsent_event_bytes.min(conn.out.owned_bytes());
         self.memory.update(conn);
-        let resumes = was_paused && !conn.is_slow_reader();
+        let resumes = was_slow && !conn.is_slow_reader();
         match flushed {
             Ok(Flushed::All) if !conn.out.has_queue() => {
                 if conn.is_closing {

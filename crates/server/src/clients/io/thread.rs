@@ -73,6 +73,8 @@ pub(crate) struct IoThread<'a> {
     pub(super) rescheduled: Vec<ConnId>,
     /// The rotation of [`IoThread::pump_rescheduled`].
     pub(in crate::clients) turn: usize,
+    /// See [`peer::IoItem::Pause`].
+    pub(super) is_paused: bool,
     is_stopping: bool,
 }
 
@@ -131,6 +133,7 @@ impl<'a> IoThread<'a> {
             dirty: Vec::new(),
             rescheduled: Vec::new(),
             turn: 0,
+            is_paused: false,
             is_stopping: false,
         })
     }

@@ -1,0 +1,159 @@
+//! The requests of each session that wait for the leader, and those behind them.
+//!
+//! The queues outlive a role while its clients are kept, so transactions that arrive by
+//! synchronization answer their requests as any others do.
+
+use std::collections::VecDeque;
+
+use foldhash::fast::FixedState;
+use hashbrown::HashMap;
+use proto::{ErrorCode, OpCode, SessionId, Txn, TxnRecord, Zxid};
+use zab::wire::ForwardedRequest;
+
+use crate::pending::{Origin, Pending};
+
+/// The unanswered requests of a learner's clients.
+#[derive(Debug, Default)]
+pub(super) struct SessionQueues {
+    /// Requests in the order of their session, from the first that waits for the leader on.
+    waiting: HashMap<SessionId, VecDeque<Waiting>, FixedState>,
+    /// Requests to answer as soon as the tree is available.
+    pub(super) due: VecDeque<Pending>,
+}
+
+/// A queued request.
+#[derive(Debug)]
+pub(super) enum Waiting {
+    /// Forwarded to the leader.
+    Leader(Asked),
+    /// The leader is asked to upgrade the local session.
+    Upgrade,
+    /// Queued behind a forwarded request.
+    Here(Pending),
+}
+
+/// A request that was forwarded to the leader.
+#[derive(Debug)]
+pub(super) struct Asked {
+    pub(super) origin: Origin,
+    /// Kept for the next leader, in case this one does not commit it.
+    pub(super) request: ForwardedRequest,
+    /// The last zxid received before forwarding. The result is newer: an older transaction with
+    /// this xid belongs to an earlier connection of the session, perhaps to another server.
+    pub(super) behind: Zxid,
+}
+
+impl SessionQueues {
+    /// Whether no request waits for the leader or for the tree.
+    pub(super) fn is_empty(&self) -> bool {
+        self.waiting.is_empty() && self.due.is_empty()
+    }
+
+    /// Whether a request of the session waits for the leader.
+    pub(super) fn waits(&self, session: SessionId) -> bool {
+        self.waiting.contains_key(&session)
+    }
+
+    pub(super) fn push_forwarded(&mut self, session: SessionId, forwarded: Waiting) {
+        self.waiting.entry(session).or_default().push_back(forwarded);
+    }
+
+    /// Queues a local request behind the session's forwarded ones.
+    pub(super) fn push_local(&mut self, session: SessionId, pending: Pending) {
+        match self.waiting.get_mut(&session) {
+            Some(queue) => queue.push_back(Waiting::Here(pending)),
+            None => self.due.push_back(pending),
+        }
+    }
+
+    /// The request that the transaction answers. Those before it become due.
+    pub(super) fn answered(&mut self, record: &TxnRecord) -> Option<Origin> {
+        let queue = self.waiting.get_mut(&record.header.client_id)?;
+        let is_it = |waiting: &Waiting| match waiting {
+            Waiting::Leader(asked) => asked.is_answered_by(record),
+            Waiting::Upgrade => matches!(record.txn, Txn::CreateSession { .. }),
+            Waiting::Here(_) => false,
+        };
+        let at = queue.iter().position(is_it)?;
+        self.due.extend(queue.drain(..at).filter_map(|waiting| match waiting {
+            // The later write has committed after all that was acknowledged before the sync.
+            Waiting::Leader(asked) if asked.is_sync() => Some(asked.sync_reply()),
+            // The leader has dropped it.
+            Waiting::Leader(Asked { origin, .. }) => {
+                Some(Pending::Refusal { origin, err: ErrorCode::ConnectionLoss })
+            }
+            Waiting::Upgrade => None,
+            Waiting::Here(pending) => Some(pending),
+        }));
+        match queue.pop_front() {
+            Some(Waiting::Leader(asked)) => Some(asked.origin),
+            _ => None,
+        }
+    }
+
+    /// The oldest sync of the session is done.
+    pub(super) fn synced(&mut self, session: SessionId) {
+        let Some(queue) = self.waiting.get_mut(&session) else { return };
+        for waiting in queue {
+            if let Waiting::Leader(asked) = waiting
+                && asked.is_sync()
+            {
+                // Behind a write whose transaction is still to be applied it keeps its place.
+                *waiting = Waiting::Here(asked.sync_reply());
+                break;
+            }
+        }
+        self.release(session);
+    }
+
+    /// What may be answered now that a request of the session was.
+    pub(super) fn release(&mut self, session: SessionId) {
+        let Some(queue) = self.waiting.get_mut(&session) else { return };
+        while let Some(Waiting::Here(pending)) =
+            queue.pop_front_if(|waiting| matches!(waiting, Waiting::Here(_)))
+        {
+            self.due.push_back(pending);
+        }
+        if queue.is_empty() {
+            self.waiting.remove(&session);
+        }
+    }
+
+    /// Takes all that waits for the leader, by session.
+    pub(super) fn take_waiting(&mut self) -> Vec<(SessionId, VecDeque<Waiting>)> {
+        let mut queues: Vec<_> = self.waiting.drain().collect();
+        queues.sort_unstable_by_key(|(session, _)| *session);
+        queues
+    }
+
+    /// Takes time in proportion to the number of requests.
+    pub(super) fn memory_bytes(&self) -> usize {
+        let body_bytes = |waiting: &Waiting| match waiting {
+            Waiting::Leader(asked) => asked.request.body().len(),
+            Waiting::Here(Pending::Read { body, .. }) => body.len(),
+            Waiting::Upgrade | Waiting::Here(_) => 0,
+        };
+        self.waiting.values().flatten().map(|it| size_of::<Waiting>() + body_bytes(it)).sum()
+    }
+}
+
+impl Asked {
+    fn is_sync(&self) -> bool {
+        self.origin.op == OpCode::Sync
+    }
+
+    fn sync_reply(&self) -> Pending {
+        Pending::Read { origin: self.origin, ids: [].into(), body: self.request.body().into() }
+    }
+
+    /// Whether a transaction is the result of the request.
+    fn is_answered_by(&self, record: &TxnRecord) -> bool {
+        let fits = match record.txn {
+            Txn::CreateSession { .. } => self.origin.op == OpCode::CreateSession,
+            // The closeSession of an expired session has the xid 0, too.
+            Txn::CloseSession { .. } => self.origin.op == OpCode::CloseSession,
+            _ => !self.is_sync(),
+        };
+        fits && self.origin.xid == record.header.cxid && record.header.zxid > self.behind
+    }
+}
