@@ -72,6 +72,10 @@ impl Peer {
         if !proto::session::password_matches(connect.session, password) {
             return self.refuse_session(&origin);
         }
+        // Not a refusal: that would tell the client that its session has expired.
+        if !self.admits_reconnect(connect.session) {
+            return self.close(connect.conn, CloseReason::TooManyReconnects);
+        }
         if authority == Authority::Another && !self.sessions.is_local(connect.session) {
             return self.forward_reconnect(connect, timeout_ms);
         }

@@ -542,6 +542,8 @@ pub enum CloseReason {
     ClientAhead,
     /// The session came back over another connection.
     Reconnected,
+    /// Too many earlier reconnects of the session wait for the leader.
+    TooManyReconnects,
     /// The session expired.
     Expired,
     /// This server has no leader, or is none.

@@ -7,8 +7,8 @@ use jute::{Limits, Put, Reader};
 use membership::quorum::{Quorums, Verifier};
 use peer::auth::Rules;
 use peer::{
-    ConnId, Connect, EnsembleSettings, Forwarded, Input, IoItem, LocalSessions, Now, Output, Peer,
-    RequestBatch, Restored, Settings, StorageCommand,
+    CloseReason, ConnId, Connect, EnsembleSettings, Forwarded, Input, IoItem, LocalSessions, Now,
+    Output, Peer, RequestBatch, Restored, Settings, StorageCommand,
 };
 use proto::{
     Acl, AclList, CreateKind, CreateMode, CreateTxn, Data, ErrorCode, Id, MultiHeader, OpCode,
@@ -28,6 +28,7 @@ struct Follower {
     /// xid and result of every reply.
     replies: Vec<(i32, ErrorCode)>,
     session: SessionId,
+    closed: Vec<(ConnId, CloseReason)>,
     to_leader: Vec<FromLearner>,
 }
 
@@ -64,6 +65,7 @@ impl Follower {
             watches: Watches::new(),
             replies: Vec::new(),
             session: SessionId(0),
+            closed: Vec::new(),
             to_leader: Vec::new(),
         };
         follower.round([Input::Drained]);
@@ -93,10 +95,14 @@ impl Follower {
     }
 
     fn dial(&mut self, conn: ConnId) {
+        self.dial_as(conn, SessionId(0));
+    }
+
+    fn dial_as(&mut self, conn: ConnId, session: SessionId) {
         self.round([Input::Connect(Connect {
             conn,
-            session: SessionId(0),
-            password: Some([0; 16].into()),
+            session,
+            password: Some(proto::session::password(session).into()),
             timeout_ms: 10_000,
             last_zxid_seen: Zxid(0),
             with_read_only: true,
@@ -177,6 +183,7 @@ impl Follower {
                     self.session = session.unwrap();
                     bytes = &bytes[*len..];
                 }
+                IoItem::Close { conn, reason } => self.closed.push((*conn, *reason)),
                 _ => {}
             }
         }
@@ -381,4 +388,21 @@ fn no_read_is_answered_without_a_leader_while_the_tree_is_replaced() {
     }
     assert!(!serves_after(1000, Input::Timeout));
     assert!(serves_after(1000, Input::Reloaded(Box::default())));
+}
+
+#[test]
+fn few_reconnects_of_a_session_wait_for_the_leader() {
+    let mut follower = Follower::serving(Settings::default());
+    follower.connect();
+    let session = follower.session;
+    for conn in 2..=10 {
+        follower.dial_as(ConnId(conn), session);
+    }
+    follower.dial_as(ConnId(11), SessionId(7));
+    assert_eq!(follower.closed, [(ConnId(10), CloseReason::TooManyReconnects)]);
+
+    follower.hear([FromLeader::Revalidate { session, valid: true }]);
+    follower.closed.clear();
+    follower.dial_as(ConnId(12), session);
+    assert_eq!(follower.closed, []);
 }

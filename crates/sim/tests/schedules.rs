@@ -114,6 +114,8 @@ schedules! {
     heartbeat_silent_leader
     heartbeat_slow_disks
     keep_disabled
+    keep_held_at_leader
+    keep_held_from_follower
     keep_java_leader
     keep_killed
     keep_minority

@@ -52,6 +52,7 @@ struct Gate {
 enum Held {
     Client(Forwarded, Box<[u8]>),
     Learner(LearnerId, ForwardedRequest),
+    Revalidate { learner: LearnerId, session: SessionId, timeout_ms: i32 },
     Answer(ConnId, Pending),
 }
 
@@ -72,6 +73,12 @@ impl Leading {
     pub(super) fn is_idle(&self) -> bool {
         self.moves.is_empty()
             && self.gates.keys().all(|source| matches!(source, Source::Learner(_)))
+    }
+
+    /// How many reconnects of a session to this server are unanswered.
+    pub(super) fn reconnects(&self, session: SessionId) -> usize {
+        let is_here = |it: &&SessionMove| matches!(it.to, Destination::Client(_));
+        self.moves.get(&session).map_or(0, |queue| queue.iter().filter(is_here).count())
     }
 
     fn hold(&mut self, source: Source, request: Held) {
@@ -201,8 +208,12 @@ impl Peer {
         }
         for request in held {
             match request {
-                Held::Client(request, body) => self.lead_client(request, &body, tree),
+                // Its session may have left the connection since.
+                Held::Client(request, body) => self.client_request(request, &body, tree),
                 Held::Learner(learner, request) => self.forwarded(learner, request, tree),
+                Held::Revalidate { learner, session, timeout_ms } => {
+                    self.revalidate(learner, session, timeout_ms, tree);
+                }
                 Held::Answer(conn, answer) => self.answer_after_syncs(conn, answer),
             }
         }
@@ -216,6 +227,11 @@ impl Peer {
         timeout_ms: i32,
         tree: &DataTree,
     ) {
+        // If it overtook held requests, those of the session's earlier connection would be accepted.
+        let source = Source::Learner(learner);
+        if let Some(leading) = self.leading().filter(|leading| !leading.admits(source, false)) {
+            return leading.hold(source, Held::Revalidate { learner, session, timeout_ms });
+        }
         if self.logs_move_of(session) {
             let to = Destination::Learner(learner);
             return self.move_session(session, SessionMove { to, timeout_ms }, tree);

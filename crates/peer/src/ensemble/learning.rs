@@ -80,6 +80,12 @@ impl Learning {
         self.syncs.is_empty() && self.revalidating.is_empty()
     }
 
+    /// How many reconnects of a session to this server are unanswered.
+    pub(super) fn reconnects(&self, session: SessionId) -> usize {
+        let is_here = |it: &&(_, i32)| matches!(it.0, RevalidateOrigin::Client(_));
+        self.revalidating.get(&session).map_or(0, |asked| asked.iter().filter(is_here).count())
+    }
+
     /// Takes the reconnects of this server's clients that the leader has not answered.
     pub(super) fn take_reconnects(&mut self) -> Vec<Connect> {
         let mut sessions: Vec<_> = self.revalidating.drain().collect();

@@ -16,10 +16,15 @@ use tree::DataTree;
 use zab::leader::{self, Leader, LearnerId};
 use zab::member::{self, Member};
 
+use super::Role;
 use super::kept_clients::NotKept;
 use crate::pending::Origin;
 use crate::propose::{Prepared, Submission};
 use crate::{CloseReason, Peer};
+
+/// How many reconnects of one session may wait at a server. They are logged one after the other, so a
+/// longer queue would only delay the last, which is the one that counts.
+const RECONNECTS_MAX: usize = 8;
 
 /// The reconnects that a leader has not answered. The first of each session is being logged.
 pub(super) type SessionMoves = BTreeMap<SessionId, VecDeque<SessionMove>>;
@@ -48,6 +53,16 @@ impl Peer {
     pub(crate) fn logs_move_of(&self, session: SessionId) -> bool {
         let ensemble = self.ensemble.as_ref();
         ensemble.is_some_and(|it| it.kept.is_enabled) && !self.sessions.is_local(session)
+    }
+
+    /// Whether another reconnect of the session may wait for the leader.
+    pub(crate) fn admits_reconnect(&self, session: SessionId) -> bool {
+        let waiting = match self.ensemble.as_ref().map(|ensemble| &ensemble.role) {
+            Some(Role::Leading(leading)) => leading.reconnects(session),
+            Some(Role::Learning(learning)) => learning.reconnects(session),
+            Some(Role::Idle) | None => 0,
+        };
+        waiting < RECONNECTS_MAX
     }
 
     /// Accepts a reconnect once it is logged, or refuses it.

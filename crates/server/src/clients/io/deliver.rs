@@ -194,6 +194,10 @@ impl IoThread<'_> {
             CloseReason::Reconnected => {
                 debug!("Session {session} reconnected; closing its old connection from {address}");
             }
+            CloseReason::TooManyReconnects => debug!(
+                "Closing the connection from {address}: earlier reconnects of its session still \
+                 wait for the leader"
+            ),
             CloseReason::Expired => info!("Expiring session {session} of {address}"),
             CloseReason::OutOfMemory => {
                 self.shared.metrics.count(Counter::MemoryClosedConnections, 1);
