@@ -10,6 +10,7 @@ every server>.
 """
 
 import os
+import select
 import subprocess
 import threading
 import types
@@ -95,6 +96,23 @@ def _close_race_in_semaphore_test(request: pytest.FixtureRequest, monkeypatch: p
         semaphore.wake_event = _WakeEvent()
 
     monkeypatch.setattr(Semaphore, "__init__", init)
+
+
+@pytest.fixture(autouse=True)
+def _close_race_in_refused_login_tests(request: pytest.FixtureRequest, monkeypatch: pytest.MonkeyPatch) -> None:
+    """Those tests expect start() to report the refusal. It does so only if its request was queued first."""
+    from kazoo.protocol.connection import ConnectionHandler
+
+    if not request.node.name.endswith(("invalid_sasl_auth", "invalid_gssapi_auth")):
+        return
+    original = ConnectionHandler._authenticate_with_sasl
+
+    def authenticate(connection: ConnectionHandler, host: str, timeout: float) -> None:
+        # kazoo writes to this socket when it has queued a request.
+        select.select([connection._read_sock], [], [], timeout)
+        original(connection, host, timeout)
+
+    monkeypatch.setattr(ConnectionHandler, "_authenticate_with_sasl", authenticate)
 
 
 def _patch_harness():

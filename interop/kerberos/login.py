@@ -5,7 +5,6 @@
 
 import logging
 import sys
-import threading
 
 import kazoo.client
 import kazoo.exceptions
@@ -17,14 +16,18 @@ PATIENCE_S = 20
 def main(port, service, *options):
     sasl = {"mechanism": "GSSAPI", "service": service, **dict(option.split("=") for option in options)}
     client = kazoo.client.KazooClient(f"localhost:{port}", sasl_options=sasl)
-    # start() reports a timeout if the login is refused before its thread has woken up.
-    had_session = threading.Event()
-    client.add_listener(lambda _state: had_session.set())
+    created = client.handler.async_result()
+
+    # Only a request that is queued before the login is told of its refusal, so the listener sends it.
+    def create(_state):
+        acl = [kazoo.security.make_acl("auth", "", all=True)]
+        created.set(client.create_async("/kazoo", b"data", acl=acl))
+        return True
+
+    client.add_listener(create)
     try:
         client.start_async()
-        if not had_session.wait(PATIENCE_S):
-            raise client.handler.timeout_exception("no session")
-        client.create("/kazoo", b"data", acl=[kazoo.security.make_acl("auth", "", all=True)])
+        created.get(timeout=PATIENCE_S).get()
         acl, _ = client.get_acls("/kazoo")
         print("ids in the ACL:", ", ".join(f"{entry.id.scheme}:{entry.id.id}" for entry in acl))
         print("read back:", client.get("/kazoo")[0].decode())
