@@ -61,6 +61,8 @@ struct Session {
     conn: Option<ConnId>,
     /// The end of the history when it last reconnected. A later record of a move is another's.
     connected_at: Zxid,
+    /// How often it has reconnected.
+    moves: u64,
     /// The server through which its requests may come; `None` before the first request.
     owner: Option<Owner>,
     closing: bool,
@@ -194,6 +196,7 @@ impl Sessions {
             expires_ms,
             conn,
             connected_at: Zxid::ZERO,
+            moves: 0,
             owner,
             closing: false,
             is_local: false,
@@ -279,6 +282,7 @@ impl Sessions {
         let session = self.by_id.get_mut(&id).filter(|session| !session.closing)?;
         session.timeout_ms = timeout_ms;
         session.owner = Some(owner);
+        session.moves += 1;
         let old = std::mem::replace(&mut session.conn, conn);
         if let Some(old) = old {
             self.by_conn.remove(&old);
@@ -359,6 +363,11 @@ impl Sessions {
     /// The end of the history when the session last reconnected.
     pub(crate) fn connected_at(&self, id: SessionId) -> Option<Zxid> {
         self.by_id.get(&id).map(|session| session.connected_at)
+    }
+
+    /// How often the session has reconnected, as far as this server knows.
+    pub(crate) fn moves(&self, id: SessionId) -> u64 {
+        self.by_id.get(&id).map_or(0, |session| session.moves)
     }
 
     /// The sessions with a known owner, by id; `None` is this server.

@@ -120,7 +120,10 @@ schedules! {
     keep_killed
     keep_minority
     keep_moved
+    keep_moved_to_master
+    keep_moved_to_master_java
     keep_observer_master
+    keep_reconnect_overtakes
     keep_same_leader
     keep_second_failure
     keep_sessions

@@ -107,6 +107,28 @@ fn a_server_without_a_quorum_answers_nothing_and_closes_by_the_session_timeout()
 }
 
 #[test]
+fn watches_restored_during_an_election_miss_no_event() {
+    let options = options([Ox; 3]).config("oxkeeper.watchReplay", true);
+    let mut ensemble = start_led_by_second(&options);
+    ensemble.kill(3);
+    let mut client = connect(&ensemble, 1);
+    client.create("/a", b"", 0).unwrap();
+    let seen = client.last_zxid();
+    client.set_data("/a", b"missed", -1).unwrap();
+    ensemble.kill(2);
+    ensemble.wait_until("server 1 has noticed", |all| all.mode(1).is_none()).unwrap();
+    let persistent = [vec![], vec![], vec![], vec!["/a".to_owned()], vec![]];
+    client.send(OpCode::SetWatches2, &request::set_watches(seen.0, &persistent)).unwrap();
+    client.send(OpCode::Exists, &request::path_watch(Some("/a"), false)).unwrap();
+    ensemble.start(3).unwrap();
+    match client.receive_reply() {
+        Ok(_) => assert_eq!(client.events().len(), 1),
+        // The election has taken longer than a replay may, and a real client would ask again.
+        Err(error) => assert!(matches!(error, Error::Closed), "{error:?}"),
+    }
+}
+
+#[test]
 fn what_a_client_sends_during_an_election_is_bounded() {
     const COUNT: usize = 1500;
     let mut ensemble = start_led_by_second(&options([Ox; 3]));

@@ -9,7 +9,7 @@ use zab::leader::{self, LearnerId};
 use zab::member;
 use zab::wire::{ForwardedRequest, decode_touched};
 
-use super::session_moves::{Destination, SessionMove, SessionMoves};
+use super::session_moves::{Destination, SessionMove, SessionMoves, refusal_of};
 use super::{Ensemble, Role};
 use crate::clickhouse::decode_forwarded;
 use crate::clients::Authority;
@@ -48,12 +48,12 @@ struct Gate {
     held: VecDeque<Held>,
 }
 
+/// A request has the [`crate::sessions::Sessions::moves`] of its session when it arrived.
 #[derive(Debug)]
 enum Held {
-    Client(Forwarded, Box<[u8]>),
-    Learner(LearnerId, ForwardedRequest),
-    Revalidate { learner: LearnerId, session: SessionId, timeout_ms: i32 },
-    Answer(ConnId, Pending),
+    Client(Forwarded, Box<[u8]>, u64),
+    Learner(LearnerId, ForwardedRequest, u64),
+    Answer(Pending),
 }
 
 #[derive(Debug)]
@@ -61,6 +61,16 @@ struct Sync {
     source: Source,
     /// The client's request, if it is one of ours.
     client: Option<(Origin, Box<[u8]>)>,
+}
+
+impl Held {
+    fn is_sync(&self) -> bool {
+        match self {
+            Held::Client(request, ..) => request.op == OpCode::Sync,
+            Held::Learner(_, request, _) => request.op() == OpCode::Sync.code(),
+            Held::Answer(_) => false,
+        }
+    }
 }
 
 impl Leading {
@@ -116,17 +126,28 @@ impl Peer {
 
     /// A request of one of the leader's own clients.
     pub(crate) fn lead_client(&mut self, request: Forwarded, body: &[u8], tree: &DataTree) {
-        let source = Source::Client(request.conn);
-        let is_sync = request.op == OpCode::Sync;
-        let Some(leading) = self.leading() else { return };
-        if !leading.admits(source, is_sync) {
-            leading.hold(source, Held::Client(request, body.into()));
-        } else if is_sync {
+        let (source, session) = (Source::Client(request.conn), request.session);
+        if self.leading().is_some_and(|it| it.admits(source, request.op == OpCode::Sync)) {
+            return self.start_own(request, body, tree);
+        }
+        let held = Held::Client(request, body.into(), self.sessions.moves(session));
+        if let Some(leading) = self.leading() {
+            leading.hold(source, held);
+        }
+    }
+
+    fn start_own(&mut self, request: Forwarded, body: &[u8], tree: &DataTree) {
+        if request.op == OpCode::Sync {
             let client = Some((Origin::of(&request), body.into()));
-            let token = leading.begin_sync(Sync { source, client });
-            self.feed(member::Input::Leader(leader::Input::Sync { token }));
+            self.start_sync(Sync { source: Source::Client(request.conn), client });
         } else if self.passes_local_session_check(Authority::Leader, &request, body, tree) {
             self.request(request, body, tree);
+        }
+    }
+
+    fn start_sync(&mut self, sync: Sync) {
+        if let Some(token) = self.leading().map(|leading| leading.begin_sync(sync)) {
+            self.feed(member::Input::Leader(leader::Input::Sync { token }));
         }
     }
 
@@ -134,7 +155,7 @@ impl Peer {
     pub(super) fn answer_after_syncs(&mut self, conn: ConnId, answer: Pending) {
         let source = Source::Client(conn);
         match self.leading().filter(|leading| !leading.admits(source, false)) {
-            Some(leading) => leading.hold(source, Held::Answer(conn, answer)),
+            Some(leading) => leading.hold(source, Held::Answer(answer)),
             None => self.pending.push_back(answer),
         }
     }
@@ -152,10 +173,12 @@ impl Peer {
         if !leading.is_serving {
             leading.early.push((learner, request));
         } else if !leading.admits(source, is_sync) {
-            leading.hold(source, Held::Learner(learner, request));
+            let moves = self.sessions.moves(request.session());
+            if let Some(leading) = self.leading() {
+                leading.hold(source, Held::Learner(learner, request, moves));
+            }
         } else if is_sync {
-            let token = leading.begin_sync(Sync { source, client: None });
-            self.feed(member::Input::Leader(leader::Input::Sync { token }));
+            self.start_sync(Sync { source, client: None });
         } else {
             self.order(learner, &request, tree);
         }
@@ -175,6 +198,7 @@ impl Peer {
                 }
                 Err(_) => Prepared::Refused(ErrorCode::MarshallingError),
             },
+            Some(OpCode::Error) => Prepared::Refused(ErrorCode::SessionMoved),
             Some(op) => match decode_forwarded(self.settings.dialect, op, &mut reader) {
                 Ok(decoded) => Prepared::Request(decoded),
                 Err(_) => Prepared::Refused(ErrorCode::MarshallingError),
@@ -193,7 +217,8 @@ impl Peer {
 
     /// A quorum has confirmed that this server leads, after everything before the sync.
     pub(super) fn synced(&mut self, token: u64, tree: &DataTree) {
-        let Some((sync, held)) = self.leading().and_then(|leading| leading.end_sync(token)) else {
+        let Some((sync, mut held)) = self.leading().and_then(|leading| leading.end_sync(token))
+        else {
             return;
         };
         match (sync.client, sync.source) {
@@ -206,16 +231,34 @@ impl Peer {
             }
             (None, Source::Client(_)) => {}
         }
-        for request in held {
-            match request {
-                // Its session may have left the connection since.
-                Held::Client(request, body) => self.client_request(request, &body, tree),
-                Held::Learner(learner, request) => self.forwarded(learner, request, tree),
-                Held::Revalidate { learner, session, timeout_ms } => {
-                    self.revalidate(learner, session, timeout_ms, tree);
-                }
-                Held::Answer(conn, answer) => self.answer_after_syncs(conn, answer),
+        while let Some(next) = held.pop_front() {
+            let Some(leading) = self.leading() else { return };
+            if !leading.admits(sync.source, next.is_sync()) {
+                held.push_front(next);
+                leading.gates.entry(sync.source).or_default().held = held;
+                return;
             }
+            self.release(next, tree);
+        }
+    }
+
+    /// A write must not follow a reconnect that overtook it, even if the session is back where it was.
+    fn release(&mut self, held: Held, tree: &DataTree) {
+        let is_sync = held.is_sync();
+        match held {
+            Held::Client(request, _, moves) if moves < self.sessions.moves(request.session) => {
+                self.reply(&Origin::of(&request), true, |_| tree.last_processed());
+            }
+            Held::Client(request, body, _) => self.start_own(request, &body, tree),
+            Held::Learner(learner, ..) if is_sync => {
+                self.start_sync(Sync { source: Source::Learner(learner), client: None });
+            }
+            Held::Learner(learner, request, moves) => {
+                let is_stale = moves < self.sessions.moves(request.session())
+                    && request.op() != OpCode::CreateSession.code();
+                self.order(learner, &if is_stale { refusal_of(&request) } else { request }, tree);
+            }
+            Held::Answer(answer) => self.pending.push_back(answer),
         }
     }
 
@@ -227,11 +270,6 @@ impl Peer {
         timeout_ms: i32,
         tree: &DataTree,
     ) {
-        // If it overtook held requests, those of the session's earlier connection would be accepted.
-        let source = Source::Learner(learner);
-        if let Some(leading) = self.leading().filter(|leading| !leading.admits(source, false)) {
-            return leading.hold(source, Held::Revalidate { learner, session, timeout_ms });
-        }
         if self.logs_move_of(session) {
             let to = Destination::Learner(learner);
             return self.move_session(session, SessionMove { to, timeout_ms }, tree);

@@ -86,6 +86,13 @@ impl Learning {
         self.revalidating.get(&session).map_or(0, |asked| asked.iter().filter(is_here).count())
     }
 
+    /// Whether the session is reconnecting at this server or at another of its observers.
+    pub(super) fn is_leaving(&self, session: SessionId, observer: LearnerId) -> bool {
+        let mut asked = self.revalidating.get(&session).into_iter().flatten();
+        asked
+            .any(|(origin, _)| !matches!(origin, RevalidateOrigin::Observer(at) if *at == observer))
+    }
+
     /// Takes the reconnects of this server's clients that the leader has not answered.
     pub(super) fn take_reconnects(&mut self) -> Vec<Connect> {
         let mut sessions: Vec<_> = self.revalidating.drain().collect();

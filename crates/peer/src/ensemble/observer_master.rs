@@ -1,13 +1,16 @@
 //! Forwards the requests of observers that are attached to this follower.
 
-use proto::{OpCode, SessionId};
+use proto::{ErrorCode, OpCode, SessionId};
 use tree::DataTree;
-use zab::leader::{self, LearnerId};
+use zab::leader::{self, Closed, LearnerId};
+use zab::member::Member;
 use zab::wire::{ForwardedRequest, decode_touched};
 use zab::{learner, member};
 
 use super::learning::{RevalidateOrigin, SyncOrigin};
-use crate::{CloseReason, Peer};
+use super::session_moves::refusal_of;
+use crate::sessions::Owner;
+use crate::{CloseReason, Output, Peer};
 
 impl Peer {
     /// Decisions that need a leader are forwarded to it.
@@ -25,11 +28,31 @@ impl Peer {
 
     /// The transaction of the request reaches the observer as all others do.
     fn forward_for_observer(&mut self, observer: LearnerId, request: ForwardedRequest) {
+        let session = request.session();
+        let has_left =
+            self.sessions.check(session, Owner::Learner(observer)) == Err(ErrorCode::SessionMoved);
         let Some(learning) = self.learning() else { return };
-        if request.op() == OpCode::Sync.code() {
-            learning.syncs.push_back(SyncOrigin::Observer(observer));
+        match OpCode::from_code(request.op()) {
+            Some(OpCode::Sync) => learning.syncs.push_back(SyncOrigin::Observer(observer)),
+            // A leader takes these from any server.
+            Some(OpCode::CreateSession | OpCode::CloseSession) => {}
+            _ if has_left || learning.is_leaving(session, observer) => {
+                return self.refuse_for_observer(observer, &request);
+            }
+            _ => {}
         }
         self.feed(member::Input::Learner(learner::Input::Forward(request)));
+    }
+
+    /// The leader cannot see a session move between this server and its observers, and would accept
+    /// a write of the old connection. The observer waits for a transaction, which only a leader makes.
+    fn refuse_for_observer(&mut self, observer: LearnerId, request: &ForwardedRequest) {
+        let learner = self.member().and_then(Member::learner);
+        if learner.is_some_and(|(learner, _)| learner.upstream().refuses_on_request) {
+            return self.feed(member::Input::Learner(learner::Input::Forward(refusal_of(request))));
+        }
+        self.feed(member::Input::Leader(leader::Input::Disconnected(observer)));
+        self.emit(Output::CloseLearner(observer, Closed::SessionMoved));
     }
 
     /// The leader's answer about a session that reconnects at an observer.

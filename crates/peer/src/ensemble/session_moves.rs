@@ -11,10 +11,11 @@
 
 use std::collections::{BTreeMap, VecDeque};
 
-use proto::{ErrorCode, SessionId, Txn, TxnRecord, planted, xid};
+use proto::{ErrorCode, OpCode, SessionId, Txn, TxnRecord, planted, xid};
 use tree::DataTree;
 use zab::leader::{self, Leader, LearnerId};
 use zab::member::{self, Member};
+use zab::wire::ForwardedRequest;
 
 use super::Role;
 use super::kept_clients::NotKept;
@@ -23,7 +24,7 @@ use crate::propose::{Prepared, Submission};
 use crate::{CloseReason, Peer};
 
 /// How many reconnects of one session may wait at a server. They are logged one after the other, so a
-/// longer queue would only delay the last, which is the one that counts.
+/// long queue would delay its client's next attempt.
 const RECONNECTS_MAX: usize = 8;
 
 /// The reconnects that a leader has not answered. The first of each session is being logged.
@@ -41,6 +42,11 @@ pub(crate) struct SessionMove {
 pub(crate) enum Destination {
     Client(Origin),
     Learner(LearnerId),
+}
+
+/// Takes the place of a request whose session has moved. A leader answers it with SESSIONMOVED.
+pub(super) fn refusal_of(request: &ForwardedRequest) -> ForwardedRequest {
+    ForwardedRequest::new(request.session(), request.cxid(), OpCode::Error.code(), &[], None)
 }
 
 fn is_move(record: &TxnRecord) -> bool {

@@ -133,7 +133,11 @@ impl Leader {
             ensemble: self.ensemble,
             supports_transfer: true,
             supports_read_barrier: true,
-            upstream: Upstream { logs_session_moves: self.limits.keeps_clients, detection_ms: 0 },
+            upstream: Upstream {
+                logs_session_moves: self.limits.keeps_clients,
+                detection_ms: 0,
+                refuses_on_request: true,
+            },
         });
         let (epoch, protocol_version) = (self.epoch, CUMULATIVE_ACKS_VERSION);
         self.send_packet(learner, FromLeader::LeaderInfo { epoch, protocol_version, extension });

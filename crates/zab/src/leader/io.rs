@@ -186,6 +186,11 @@ pub enum Closed {
     /// The limit of concurrent observer syncs is reached; the observer will retry.
     #[error("too many observers are being synchronized")]
     TooManySyncs,
+    /// An observer master cannot have one request of an observer refused.
+    #[error(
+        "it has sent a write of a session that has moved, which a Java or older leader would accept"
+    )]
+    SessionMoved,
     /// The same server connected again.
     #[error("the same server connected again")]
     Replaced,

@@ -27,13 +27,15 @@ pub struct Extension {
     pub upstream: Upstream,
 }
 
-/// What a learner has to know about the way to its leader, to keep its clients when that fails.
+/// What a learner has to know about the way to its leader.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Default)]
 pub struct Upstream {
     /// Whether the leader logs each reconnect of a session before it accepts it.
     pub logs_session_moves: bool,
     /// How long an observer master may go on after it has lost the leader, ms; 0 from a leader.
     pub detection_ms: i64,
+    /// Whether the leader answers a REQUEST with the opcode `error` by SESSIONMOVED.
+    pub refuses_on_request: bool,
 }
 
 impl Extension {
@@ -45,6 +47,7 @@ impl Extension {
         out.put_bool(self.supports_read_barrier);
         out.put_bool(self.upstream.logs_session_moves);
         out.put_i64(self.upstream.detection_ms);
+        out.put_bool(self.upstream.refuses_on_request);
     }
 
     pub(super) fn decode(r: &mut Reader<'_>) -> Option<Self> {
@@ -60,7 +63,11 @@ impl Extension {
 }
 
 fn upstream(r: &mut Reader<'_>) -> Option<Upstream> {
-    Some(Upstream { logs_session_moves: r.bool().ok()?, detection_ms: r.i64().ok()?.max(0) })
+    Some(Upstream {
+        logs_session_moves: r.bool().ok()?,
+        detection_ms: r.i64().ok()?.max(0),
+        refuses_on_request: r.bool().ok()?,
+    })
 }
 
 /// The status that a server sends with each vote.
@@ -215,17 +222,21 @@ mod tests {
             ensemble: ENSEMBLE,
             supports_transfer: true,
             supports_read_barrier: true,
-            upstream: Upstream { logs_session_moves: true, detection_ms: 1400 },
+            upstream: Upstream {
+                logs_session_moves: true,
+                detection_ms: 1400,
+                refuses_on_request: true,
+            },
         };
         let mut bytes = Vec::new();
         extension.encode(&mut bytes);
         assert_eq!(Extension::decode(&mut Reader::new(&bytes)), Some(extension));
         let without = |len: usize| Extension::decode(&mut Reader::new(&bytes[..bytes.len() - len]));
         let earlier = Extension { upstream: Upstream::default(), ..extension };
-        assert_eq!(without(9), Some(earlier));
-        let earlier = Extension { supports_read_barrier: false, ..earlier };
         assert_eq!(without(10), Some(earlier));
-        assert_eq!(without(11), Some(Extension { supports_transfer: false, ..earlier }));
+        let earlier = Extension { supports_read_barrier: false, ..earlier };
+        assert_eq!(without(11), Some(earlier));
+        assert_eq!(without(12), Some(Extension { supports_transfer: false, ..earlier }));
         bytes[0] ^= 1;
         assert_eq!(Extension::decode(&mut Reader::new(&bytes)), None);
     }

@@ -34,6 +34,8 @@ pub(crate) enum IoMessage {
     Word { conn: ConnId, answer: Vec<u8> },
     /// The missed events of a connection, and the replies to its setWatches.
     Replayed(crate::clients::watch_replay::Replayed),
+    /// A change of the leader has ended the replay for this connection.
+    ReplayInterrupted(ConnId),
     /// Describe all connections.
     Describe(Sender<Vec<ConnInfo>>),
     /// Publish the accounted load, and name the clients.

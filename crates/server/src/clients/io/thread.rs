@@ -17,6 +17,7 @@ use super::buffer_memory::BufferMemory;
 use super::inbox::{IoMessage, WAKE};
 use super::quorum_conns::QuorumConns;
 use super::turns::{Background, Turn};
+use crate::clients::connection::close_cause::CloseCause;
 use crate::clients::connection::expiry::Expiry;
 use crate::clients::connection::info::ConnInfo;
 use crate::clients::connection::state::{Conn, Phase};
@@ -241,6 +242,7 @@ impl<'a> IoThread<'a> {
                     let _ = to.send(self.describe());
                 }
                 IoMessage::DescribeLoad(to) => drop(to.send(self.describe_load())),
+                IoMessage::ReplayInterrupted(id) => self.close_for(id, &CloseCause::NotServing),
                 IoMessage::LimitsChanged => self.limits_changed(),
                 IoMessage::ResetStats { are_secure } => {
                     let conns = self.conns.values_mut();

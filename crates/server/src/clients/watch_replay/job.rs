@@ -3,6 +3,7 @@
 use std::fmt::Display;
 use std::sync::atomic::{AtomicBool, Ordering::SeqCst};
 use std::sync::{Arc, Mutex, OnceLock, PoisonError};
+use std::thread;
 use std::time::{Duration, Instant};
 
 use history::Error;
@@ -27,6 +28,8 @@ const PASS_MAX_BYTES: usize = 128 << 20;
 const DURATION_MAX: Duration = Duration::from_secs(10);
 /// How long to wait for a log that lags behind the tree.
 const LOG_WAIT: Duration = Duration::from_millis(50);
+/// How often a replay looks whether an election has ended.
+const LEADER_POLL: Duration = Duration::from_millis(5);
 
 /// The setWatches requests of one connection.
 pub(super) struct Job {
@@ -100,13 +103,16 @@ pub(super) struct Replayer<'a> {
 impl Replayer<'_> {
     /// Answers every job, with its events if the history has them.
     pub(super) fn replay(&self, jobs: Vec<Arc<Job>>) {
+        while self.is_between_leaders() && !jobs.iter().all(|job| job.is_overdue()) {
+            thread::sleep(LEADER_POLL);
+        }
         let decoded: Vec<_> = jobs.iter().map(|job| job.decode(self.shared)).collect();
         let mut all = Vec::new();
         for (job, batches) in jobs.iter().zip(&decoded) {
             match job.position(self.shared) {
                 None => self.answer(job, None, &self.shared.tree()),
                 Some(Zxid::ZERO) => self.skip(job, &"the client has seen no zxid"),
-                Some(position) if position > self.shared.history.applied().unwrap_or_default() => {
+                Some(position) if self.shared.history.applied().is_ok_and(|it| it < position) => {
                     self.skip(job, &"the client is ahead of this server");
                 }
                 Some(position) => {
@@ -121,8 +127,31 @@ impl Replayer<'_> {
         }
     }
 
+    fn is_between_leaders(&self) -> bool {
+        let Shared { history, status, .. } = self.shared;
+        history.applied().is_err() && !status.is_read_only() && !status.is_stopping()
+    }
+
+    /// Closes the connection, so that its client asks again.
+    fn interrupt(&self, job: &Job) {
+        let _answering = job.answering.lock().unwrap_or_else(PoisonError::into_inner);
+        if !job.is_answered.swap(true, SeqCst) {
+            self.clients.send(job.conn.io(), IoMessage::ReplayInterrupted(job.conn));
+        }
+    }
+
+    fn fail(&self, job: &Job, error: &Error) {
+        match error {
+            Error::NotServing if !self.shared.status.is_read_only() => self.interrupt(job),
+            _ => self.skip(job, error),
+        }
+    }
+
     /// Answers as without the setting.
     pub(super) fn skip(&self, job: &Job, why: &dyn Display) {
+        if self.is_between_leaders() {
+            return self.interrupt(job);
+        }
         debug!("Missed watch events are not replayed for connection {:#x}: {why}", job.conn.0);
         self.answer(job, None, &self.shared.tree());
     }
@@ -132,7 +161,7 @@ impl Replayer<'_> {
         while let Err((failed, error)) = self.read(all) {
             let usable = if let Error::Purged { oldest, .. } = error { oldest } else { failed };
             for running in all.extract_if(.., |it| it.position <= failed || it.position < usable) {
-                self.skip(running.job, &error);
+                self.fail(running.job, &error);
             }
         }
     }
@@ -180,18 +209,21 @@ impl Replayer<'_> {
         let reader = history.changes(running.position, "/");
         let tree = self.shared.tree();
         let limit = tree.last_processed();
-        if let Ok(mut reader) = reader {
+        let position = reader.and_then(|mut reader| {
             let mut add = |changes: &mut dyn Iterator<Item = &peer::changes::Change>| {
                 changes.for_each(|change| running.missed.add(change));
             };
-            while history.is_in_memory(reader.position())
-                && reader.read(limit, &mut add) == Ok(true)
-            {}
-            if reader.position() == limit {
-                return self.answer(running.job, Some(running), &tree);
+            while history.is_in_memory(reader.position()) && reader.read(limit, &mut add)? {}
+            Ok(reader.position())
+        });
+        let job = running.job;
+        match position {
+            Ok(position) => self.answer(job, (position == limit).then_some(running), &tree),
+            Err(error) => {
+                drop(tree);
+                self.fail(job, &error);
             }
         }
-        self.answer(running.job, None, &tree);
     }
 
     /// Sets the watches. The outcome is queued before `tree` is unlocked, and so before any event.
