@@ -286,14 +286,20 @@ fn find_leader(context: &LinkContext) -> Result<(Stream, HostPort), String> {
         return Err(STOPPED.to_owned());
     }
     let deadline = Instant::now() + settings.connect_timeout;
+    // The backoff may have taken half of initLimit, and the leader must still get its turn.
+    let masters_deadline = Instant::now() + settings.connect_timeout / 4;
     let is_wanted = || !context.shutdown.is_triggered();
     let mut attempt = 1;
     let mut pause = FIRST_BACKOFF;
     let options = ConnectOptions { keep_alive: settings.keep_alive, tls: settings.tls.as_deref() };
     loop {
-        let timeout = deadline.saturating_duration_since(Instant::now());
-        let asks_masters = attempt <= MASTER_ATTEMPTS && !settings.masters.is_empty();
-        let addresses = if asks_masters { &settings.masters } else { &settings.addresses };
+        let now = Instant::now();
+        let asks_masters =
+            attempt <= MASTER_ATTEMPTS && now < masters_deadline && !settings.masters.is_empty();
+        let (addresses, timeout) = match asks_masters {
+            true => (&settings.masters, masters_deadline - now),
+            false => (&settings.addresses, deadline.saturating_duration_since(now)),
+        };
         match connect(addresses, options, timeout, &is_wanted) {
             Ok(found) => return Ok(found),
             Err(error) if attempt >= settings.attempts || Instant::now() >= deadline => {

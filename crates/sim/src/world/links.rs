@@ -21,6 +21,7 @@ use crate::network::{Channel, Link, Message};
 
 /// How often a learner tries to connect.
 const ATTEMPTS_MAX: u32 = 5;
+const ATTEMPT_PAUSE_MS: i64 = 100;
 
 impl World {
     pub(super) fn notify(&mut self, from: ServerId, to: ServerId, notification: &Notification) {
@@ -306,7 +307,8 @@ impl World {
         let Some(to) = self.listener_for(from, leader, attempt) else {
             if attempt < ATTEMPTS_MAX {
                 let attempt = attempt + 1;
-                return self.schedule(100, Event::Connect { from, role, leader, attempt });
+                return self
+                    .schedule(ATTEMPT_PAUSE_MS, Event::Connect { from, role, leader, attempt });
             }
             return self.learn(from, learner::Input::Disconnected);
         };
@@ -330,7 +332,11 @@ impl World {
         // A voter that is being repaired observes too, but only the leader will do for it.
         let member = self.machines[&from].member();
         let observes = observes && member.is_some_and(Member::is_configured_observer);
-        let asks_followers = self.knobs.observer_masters && observes && attempt < ATTEMPTS_MAX;
+        let init_ms =
+            zab::Limits { tick_ms: self.knobs.tick_ms, ..zab::Limits::default() }.init_ms();
+        let is_early =
+            attempt < ATTEMPTS_MAX && i64::from(attempt) * ATTEMPT_PAUSE_MS < init_ms / 4;
+        let asks_followers = self.knobs.observer_masters && observes && is_early;
         let server = |id: &ServerId| self.machines[id].server.as_ref();
         let accepts = |id: &ServerId| match asks_followers {
             true => server(id).is_some_and(|server| server.is_observer_master),
