@@ -20,11 +20,5 @@ install() {
   echo "$stamp" >"$dir/stamp"
 }
 
-case ${1:-} in
-  kafka | hbase) install "$1" ;;
-  kafka-access)
-    install kafka
-    PYTHONPATH=$here/.. exec python3 -B "$here/kafka_access.py"
-    ;;
-esac
+case ${1:-} in kafka | hbase) install "$1" ;; esac
 PYTHONPATH=$here/.. exec python3 -B "$here/run.py" "$@"

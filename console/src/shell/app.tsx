@@ -11,7 +11,6 @@ import { useStore } from "../lib/store";
 import { language, theme } from "../preferences";
 import { href, type Parameters, type Route, route, type View } from "../router";
 import { SessionContext } from "../session";
-import { AccessView } from "../views/access/view";
 import { ClientsView } from "../views/clients/view";
 import { EnsembleView } from "../views/ensemble/view";
 import { HistoryView } from "../views/history/view";
@@ -31,7 +30,6 @@ const COMPONENTS: Record<View, ComponentType<{ parameters: Parameters }>> = {
   history: HistoryView,
   clients: ClientsView,
   locks: LocksView,
-  access: AccessView,
 };
 
 export function App() {

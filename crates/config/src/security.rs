@@ -14,8 +14,9 @@ pub fn check(read: &StaticFile, properties: &SystemProperties) -> Result<(), Err
         return Err(Error::Options { origin: origin.clone(), reason: reason.to_owned() });
     }
     let settings = Settings(properties);
-    let client_tls = read.has_client_tls() || settings.bool("zookeeper.client.portUnification");
-    let quorum_tls = read.ssl_quorum == Some(true) || read.port_unification == Some(true);
+    let client_tls =
+        read.secure_client_port.is_some() || settings.bool("zookeeper.client.portUnification");
+    let quorum_tls = read.ssl_quorum || read.port_unification;
     if client_tls {
         check_tls_provider(settings)?;
         check_revocation(settings, "ssl.crl")?;

@@ -4,7 +4,6 @@ use std::collections::BTreeMap;
 use std::path::{Path, PathBuf};
 use std::time::Duration;
 
-use crate::tls_dir::TlsMode;
 use crate::{Error, Note, Origin, Properties, Role, SystemProperties, keys, suggest, values};
 
 /// The explicit keys of the file, with `None` or the default for unset ones. Other keys become
@@ -36,11 +35,9 @@ pub struct StaticFile {
     pub reconfig_enabled: bool,
     pub local_sessions: bool,
     pub local_sessions_upgrading: bool,
-    pub ssl_quorum: Option<bool>,
-    pub port_unification: Option<bool>,
-    pub ssl_quorum_reload: Option<bool>,
-    /// Set with the defaults of `oxkeeper.tls.dir`.
-    pub tls_mode: Option<TlsMode>,
+    pub ssl_quorum: bool,
+    pub port_unification: bool,
+    pub ssl_quorum_reload: bool,
     pub quorum_sasl: bool,
     pub quorum_sasl_server_required: bool,
     pub quorum_sasl_learner_required: bool,
@@ -84,10 +81,9 @@ impl Default for StaticFile {
             reconfig_enabled: false,
             local_sessions: false,
             local_sessions_upgrading: false,
-            ssl_quorum: None,
-            port_unification: None,
-            ssl_quorum_reload: None,
-            tls_mode: None,
+            ssl_quorum: false,
+            port_unification: false,
+            ssl_quorum_reload: false,
             quorum_sasl: false,
             quorum_sasl_server_required: false,
             quorum_sasl_learner_required: false,
@@ -159,11 +155,6 @@ impl StaticFile {
         Ok(read)
     }
 
-    /// Whether a client port serves TLS because of `secureClientPort` or `oxkeeper.tls.dir`.
-    pub fn has_client_tls(&self) -> bool {
-        self.secure_client_port.is_some() || self.tls_mode.is_some()
-    }
-
     /// Stores an explicit key. False if it is not one.
     fn take(&mut self, setting: &Setting<'_>) -> Result<bool, Error> {
         match setting.key {
@@ -222,9 +213,9 @@ impl StaticFile {
             "reconfigEnabled" => self.reconfig_enabled = setting.bool()?,
             "localSessionsEnabled" => self.local_sessions = setting.bool()?,
             "localSessionsUpgradingEnabled" => self.local_sessions_upgrading = setting.bool()?,
-            "sslQuorum" => self.ssl_quorum = Some(setting.bool()?),
-            "portUnification" => self.port_unification = Some(setting.bool()?),
-            "sslQuorumReloadCertFiles" => self.ssl_quorum_reload = Some(setting.bool()?),
+            "sslQuorum" => self.ssl_quorum = setting.bool()?,
+            "portUnification" => self.port_unification = setting.bool()?,
+            "sslQuorumReloadCertFiles" => self.ssl_quorum_reload = setting.bool()?,
             "quorum.auth.enableSasl" => self.quorum_sasl = setting.bool()?,
             "quorum.auth.serverRequireSasl" => self.quorum_sasl_server_required = setting.bool()?,
             "quorum.auth.learnerRequireSasl" => {

@@ -4,14 +4,13 @@ use std::fmt::Write as _;
 
 use clap::Command;
 
-const GROUPS: [(&str, &str); 8] = [
+const GROUPS: [(&str, &str); 7] = [
     ("Nodes", "get set create ls rm stat watch cli"),
     ("Coordination", "lock elect register discover config id"),
     ("Servers", "server ensemble status member migrate doctor top limit session 4lw bench"),
-    ("Security", "user role access"),
     ("History and backup", "changes history undelete backup restore"),
     ("Data files", "purge txnlog snapshot snapshot-compare snapshot-summary accept-data-loss"),
-    ("Settings", "context tls completions"),
+    ("Settings", "context completions"),
     ("About", "version"),
 ];
 
@@ -25,7 +24,7 @@ Examples:
   oxkeeper lock /a -- ./job.sh          run a command while holding a lock
   oxkeeper backup --to /backup/zk       back up a server; `oxkeeper restore` reads it
 
-Commands that reach a server take --servers, --admin, --auth, --tls-dir and --context,
+Commands that reach a server take --servers, --admin, --auth, --cacert, --cert, --key and --context,
 before or after the verb. `oxkeeper COMMAND --help` has the rest.";
 
 pub(crate) fn grouped(command: Command) -> Command {

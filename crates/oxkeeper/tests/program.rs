@@ -1,7 +1,6 @@
 //! The command line: arguments, output and exit codes.
 
 mod blocked_output;
-mod certificates;
 #[cfg(target_os = "linux")]
 mod hosts;
 mod members;

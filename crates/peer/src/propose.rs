@@ -107,8 +107,9 @@ impl Peer {
         what: Prepared<'_>,
     ) -> (Txn, MemoryGrowth) {
         let own_memory = self.memory();
+        let member = self.ensemble.as_ref().map(|ensemble| &ensemble.member);
         let mut prep = Prep {
-            member: self.ensemble.as_ref().map(|ensemble| &ensemble.member),
+            leader: member.and_then(Member::leader),
             tree,
             outstanding: &mut self.outstanding,
             sessions: &self.sessions,

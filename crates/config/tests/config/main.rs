@@ -10,7 +10,6 @@ mod preflight;
 mod refused;
 mod secrets;
 mod security;
-mod tls_dir;
 mod untidy;
 mod values;
 mod volumes_and_edits;

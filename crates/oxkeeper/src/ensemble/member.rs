@@ -1,10 +1,8 @@
 use std::fs::File;
 use std::io;
-use std::path::{Path, PathBuf};
 use std::process::{Child, Command};
 use std::time::Duration;
 
-use super::certificates::SETTING;
 use super::layout::{Layout, Prepared};
 use crate::serve::EXIT_WITH_PARENT;
 use crate::{logging, system};
@@ -16,10 +14,7 @@ const STATUS_TIMEOUT: Duration = Duration::from_millis(500);
 pub(super) struct Member {
     id: u16,
     port: u16,
-    admin_port: Option<u16>,
-    is_https: bool,
-    /// A client's certificate, if the client port requires TLS.
-    tls_dir: Option<PathBuf>,
+    pub(super) admin_port: Option<u16>,
     command: Command,
     process: Option<Child>,
 }
@@ -35,8 +30,7 @@ pub(super) struct Status {
 
 impl Member {
     pub(super) fn start(layout: &Layout<'_>, prepared: Prepared) -> io::Result<Self> {
-        let Prepared { id, client_port: port, admin_port, is_https, is_secure, .. } = prepared;
-        let tls_dir = is_secure.then(|| layout.certificates().client()).filter(|dir| dir.exists());
+        let Prepared { id, client_port: port, admin_port, .. } = prepared;
         // Its ports become free.
         drop(prepared);
         let log = File::create(layout.log(id))?;
@@ -50,7 +44,7 @@ impl Member {
             .stderr(log);
         system::make_stoppable(&mut command);
         let process = Some(command.spawn()?);
-        Ok(Member { id, port, admin_port, is_https, tls_dir, command, process })
+        Ok(Member { id, port, admin_port, command, process })
     }
 
     pub(super) fn id(&self) -> u16 {
@@ -59,11 +53,6 @@ impl Member {
 
     fn address(&self) -> String {
         format!("127.0.0.1:{}", self.port)
-    }
-
-    pub(super) fn console_url(&self) -> Option<String> {
-        let scheme = if self.is_https { "https" } else { "http" };
-        self.admin_port.map(|port| format!("{scheme}://127.0.0.1:{port}/console/"))
     }
 
     /// False if it is already running.
@@ -123,7 +112,7 @@ impl Member {
         if !self.is_running() {
             return with_role("down");
         }
-        let Some(answer) = self.ask_srvr() else {
+        let Ok(answer) = net::ask_word("127.0.0.1", port, "srvr", STATUS_TIMEOUT) else {
             return with_role("starting");
         };
         let srvr = net::Srvr(&answer);
@@ -135,20 +124,6 @@ impl Member {
             None => with_role("looking"),
         }
     }
-
-    fn ask_srvr(&self) -> Option<String> {
-        let Some(dir) = &self.tls_dir else {
-            return net::ask_word("127.0.0.1", self.port, "srvr", STATUS_TIMEOUT).ok();
-        };
-        let flag = format!("-Dzookeeper.{SETTING}={}", dir.display());
-        let tls = command_line::tls_for_words(&[flag]).ok()?;
-        net::ask_word_tls("127.0.0.1", self.port, "srvr", STATUS_TIMEOUT, tls).ok()
-    }
-}
-
-/// What a client of these servers passes as `--tls-dir`.
-pub(super) fn tls_dir(members: &[Member]) -> Option<&Path> {
-    members.iter().find_map(|member| member.tls_dir.as_deref())
 }
 
 pub(super) fn connect_string(members: &[Member]) -> String {

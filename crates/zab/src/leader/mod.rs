@@ -11,7 +11,6 @@
 //!
 //! Source: `Leader`, `LearnerHandler`.
 
-mod access_control;
 mod broadcast;
 mod catch_up;
 mod coalesce;

@@ -16,7 +16,6 @@
 //!
 //! Source: `QuorumPeer.run`.
 
-mod access_control;
 mod backoff;
 mod configuration;
 mod digests;
