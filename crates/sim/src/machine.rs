@@ -54,8 +54,6 @@ pub(crate) struct Server {
     pub(crate) leaving: BTreeMap<ConnId, u32>,
     /// When active connections were last reported.
     pub(crate) reported_ms: i64,
-    /// See [`peer::Restored::is_mismatch_inherited`].
-    pub(crate) is_mismatch_inherited: bool,
     /// When its timer was last set.
     pub(crate) timer_ms: Option<i64>,
 }

@@ -4,8 +4,6 @@ use std::collections::BTreeSet;
 
 use proto::{Data, OpCode, ServerId, SessionId, Txn, TxnHeader};
 use tree::Watches;
-use zab::ServerState;
-use zab::integrity::Integrity;
 
 use super::World;
 use crate::drive::Damage;
@@ -124,33 +122,6 @@ impl World {
         server.tree.apply(&header, &txn, None, &mut Watches::with_seed(1), &mut Vec::new());
         self.diverged.insert(id);
         self.has_wrong_digests = true;
-    }
-
-    /// Does what `docs/troubleshooting.md` asks of an operator when there is no leader because a right
-    /// tree has only a diverged leader's digests in its log. False in every other situation.
-    pub(super) fn accept_unprovable_tree(&mut self) -> bool {
-        let members = || self.machines.values().filter_map(|machine| machine.member());
-        let is_unprovable = |id: &ServerId| {
-            let machine = &self.machines[id];
-            machine
-                .member()
-                .is_some_and(|it| it.integrity() == Integrity::Intact && !it.is_trusted())
-                && machine.server.as_ref().is_some_and(|server| !server.is_mismatch_inherited)
-                && !self.diverged.contains(id)
-        };
-        let is_stuck =
-            self.has_wrong_digests && members().all(|it| it.state() == ServerState::Looking);
-        let Some(id) = self.ids().into_iter().find(is_unprovable).filter(|_| is_stuck) else {
-            return false;
-        };
-        self.note(format_args!("an operator accepts the tree of {id}"));
-        self.crash(id, false, 0);
-        self.invariants.forget_disk(id);
-        if let Err(why) = self.machine(id).disk.accept_data_loss() {
-            self.violated("L1 progress after faults", why);
-        }
-        self.start(id);
-        true
     }
 
     /// A server has read its tree from files. A wrong one may have been in them, or in a snapshot

@@ -54,7 +54,6 @@ impl World {
         let (settings, ensemble) = (self.settings(id), self.ensemble(id, recovered));
         // Any client may reconfigure.
         let rules = Arc::new(Rules { skip_acl: self.knobs.reconfig, ..rules() });
-        let is_mismatch_inherited = restored.is_mismatch_inherited;
         let peer = Peer::in_ensemble(settings, ensemble, rules, restored, first_session, now);
         let machine = self.machine(id);
         machine.incarnation += 1;
@@ -74,7 +73,6 @@ impl World {
             barriers: Default::default(),
             leaving: Default::default(),
             reported_ms: 0,
-            is_mismatch_inherited,
             timer_ms: None,
         }));
         let incarnation = machine.incarnation;

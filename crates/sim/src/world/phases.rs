@@ -145,9 +145,6 @@ impl World {
             world.invariants.committed.len() > before && world.all_serve(before, &mut served)
         };
         let mut done = self.run_until(until_ms, is_done);
-        if !done && self.accept_unprovable_tree() {
-            done = self.run_until(self.now_ms + timeout_ms, is_done);
-        }
         // On a slow disk every such epoch can be shorter than an observer's synchronization.
         if !done && !at_once && self.invariants.committed.len() > before {
             self.clients_are_idle = true;
