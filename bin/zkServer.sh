@@ -358,13 +358,15 @@ last_error() {
 }
 
 status() {
-  local isSSL=false mode problems
+  local isSSL=false mode problems tlsDir
   problems="$(diagnose 2>&1)"
   [ -z "$problems" ] || printf '%s\n' "$problems" >&2
   clientPortAddress="$(config_get clientPortAddress)"
   clientPortAddress="${clientPortAddress:-localhost}"
   clientPort="$(config_get clientPort)"
   [[ "$clientPort" =~ ^[0-9]+$ ]] || find_listed_client_port
+  tlsDir="$(config_get oxkeeper.tls.dir)"
+  [ -z "$tlsDir" ] || export OXKEEPER_TLS_DIR="${OXKEEPER_TLS_DIR:-$tlsDir}"
   if [ -z "$clientPort" ]; then
     echo "Client port not found. Looking for secureClientPort in the static config."
     clientPort="$(config_get secureClientPort)"
@@ -375,6 +377,9 @@ status() {
     isSSL=true
     clientPortAddress="$(config_get secureClientPortAddress)"
     clientPortAddress="${clientPortAddress:-localhost}"
+  elif [ -n "$tlsDir" ] && [ -z "$(config_get secureClientPort)" ]; then
+    # In the other modes, clientPort also accepts plain text.
+    [[ "$(config_get oxkeeper.tls.mode)" =~ ^[AaPp] ]] || isSSL=true
   fi
   echo "Client port found: $clientPort. Client address: $clientPortAddress. Client SSL: $isSSL."
   # The last word is given for TLS only.

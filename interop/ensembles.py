@@ -7,7 +7,7 @@ import subprocess
 import sys
 import tempfile
 import time
-from collections.abc import Callable, Iterator
+from collections.abc import Callable, Iterator, Sequence
 from typing import Any
 
 import peers
@@ -32,8 +32,9 @@ def expect(condition: bool, failure: str) -> None:
 class Ensemble:
     """Its servers are named by their client ports."""
 
-    def __init__(self, kind: str, folder: pathlib.Path, settings: str) -> None:
-        self.kind, self.folder = kind, folder
+    def __init__(self, kind: str, folder: pathlib.Path, settings: str, properties: Sequence[str] = ()) -> None:
+        self.kind, self.folder, self.properties = kind, folder, list(properties)
+        self.shell_options: list[str] = []
         first = peers.free_ports(12)
         self.ports = [first, first + 1, first + 2]
         self.servers = ",".join(f"127.0.0.1:{port}" for port in self.ports)
@@ -52,7 +53,7 @@ class Ensemble:
             )
 
     def start(self, port: int) -> None:
-        args, env = peers.server_command(self.kind, self.folder / str(port) / "zoo.cfg")
+        args, env = peers.server_command(self.kind, self.folder / str(port) / "zoo.cfg", self.properties)
         with open(self.folder / str(port) / "server.out", "ab") as log:
             self.processes[port] = subprocess.Popen(args, env=env, stdout=log, stderr=log)
 
@@ -78,7 +79,7 @@ class Ensemble:
 
     def shell(self, *command: str) -> dict[str, Any]:
         """The JSON output of a shell command; empty if it fails."""
-        args = [str(peers.ox_binary()), "cli", "--json", "-server", self.servers, *command]
+        args = [str(peers.ox_binary()), *self.shell_options, "cli", "--json", "-server", self.servers, *command]
         done = subprocess.run(args, capture_output=True, text=True, timeout=TIMEOUT_S)
         return json.loads(done.stdout) if done.returncode == 0 else {}
 
@@ -89,9 +90,9 @@ class Ensemble:
 
 
 @contextlib.contextmanager
-def ensemble(kind: str = "ox", settings: str = "") -> Iterator[Ensemble]:
+def ensemble(kind: str = "ox", settings: str = "", properties: Sequence[str] = ()) -> Iterator[Ensemble]:
     with tempfile.TemporaryDirectory(prefix="ensemble-") as folder:
-        servers = Ensemble(kind, pathlib.Path(folder), settings)
+        servers = Ensemble(kind, pathlib.Path(folder), settings, properties)
         try:
             for port in servers.ports:
                 servers.start(port)

@@ -1,7 +1,7 @@
 // The view and its parameters are in the fragment, so that the console works below any path prefix.
 import { Store } from "./lib/store";
 
-export const VIEWS = ["ensemble", "tree", "history", "clients", "locks"] as const;
+export const VIEWS = ["ensemble", "tree", "history", "clients", "locks", "access"] as const;
 export type View = (typeof VIEWS)[number];
 export type Parameters = Record<string, string | undefined>;
 

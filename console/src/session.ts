@@ -12,7 +12,7 @@ export function useSession(): Session {
   return session;
 }
 
-export type Right = "write" | "administer";
+export type Right = "write" | "operate" | "restore";
 
 /** Why the user cannot do such a thing, if so. The server decides in any case. */
 export function useRestriction(right: Right): string | undefined {
@@ -20,5 +20,5 @@ export function useRestriction(right: Right): string | undefined {
   if (session.mode !== "read-write") return t.errors.read_only.join(t.sentenceGap);
   // Without a quorum the server does not know the user's rights.
   if (right === "write" || !session.serving) return undefined;
-  return session.administrator ? undefined : t.errors.not_administrator.join(t.sentenceGap);
+  return session.capabilities.includes(right) ? undefined : t.errors.not_administrator.join(t.sentenceGap);
 }

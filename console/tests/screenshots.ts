@@ -16,6 +16,7 @@ const VIEWS: [string, string, Record<string, string>][] = [
   ["versions", "history", { path: CONFIG, tab: "versions" }],
   ["clients", "clients", {}],
   ["locks", "locks", {}],
+  ["access", "access", { user: "billing", path: CONFIG }],
 ];
 
 async function shoot(page: Page, name: string): Promise<void> {
@@ -35,6 +36,8 @@ async function populate(cluster: Cluster): Promise<void> {
   await cluster.shell(["deleteall", "/app/old"]);
   await cluster.create("/secrets", "", ["ip:10.0.0.1:cdrwa"]);
   await cluster.run(["limit", "set", "--path", "/queue", "--reads", "120", "--writes", "40"]);
+  await cluster.run(["role", "grant", "billing", "--path", "/app/billing", "--permissions", "cdrw"]);
+  await cluster.run(["user", "add", "billing", "--role", "billing", "--password-stdin"], "secret\n");
   for (const { id, client } of cluster.servers) {
     const session = ["--servers", client, "--auth", `digest:worker-${id}:secret`];
     cluster.background("lock", ...session, "/locks/report", "--", "sleep", "600");
@@ -93,6 +96,8 @@ test("every view and state", async ({ page, launch }) => {
     ["tree", "/app", "Import"],
     ["history", "/app/old", "Undelete this subtree"],
     ["clients", "", "Set a limit"],
+    ["access", "", "Add a user"],
+    ["access", "", "Add a role"],
     ["ensemble", "", "Transfer the leader"],
   ];
   for (const [view, path, name] of dialogs) {

@@ -50,6 +50,7 @@ test.describe("on a Chinese phone in the dark", () => {
       节点树: "修改时间",
       历史: "实时",
       客户端: "负载排行",
+      访问控制: "受保护的路径",
       锁与服务: "已检查",
     };
     for (const [view, content] of Object.entries(views)) {

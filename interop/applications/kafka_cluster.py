@@ -2,9 +2,11 @@
 
 import json
 import subprocess
+from collections.abc import Sequence
 
 import peers
 from application import SESSION_TIMEOUT_MS, Application
+from ensembles import TIMEOUT_S
 
 
 class Kafka(Application):
@@ -12,6 +14,7 @@ class Kafka(Application):
     elected_path = "/kafka/controller"
     workers_path = "/kafka/brokers/ids"
     workers = 3
+    broker_flags: Sequence[str] = ()
 
     def start(self) -> None:
         first = peers.free_ports(self.workers)
@@ -23,7 +26,18 @@ class Kafka(Application):
                 f"zookeeper.connect={self.ensemble.servers}/kafka\nzookeeper.session.timeout.ms={SESSION_TIMEOUT_MS}\n"
                 "auto.create.topics.enable=false\nlog.cleaner.enable=false\n"
             )
-            self.java(f"broker-{number}", ["kafka.Kafka", str(config)])
+            self._start_broker(number)
+
+    def _start_broker(self, number: int) -> None:
+        config = self.folder / f"broker-{number}.properties"
+        self.java(f"broker-{number}", [*self.broker_flags, "kafka.Kafka", str(config)])
+
+    def restart_broker(self, number: int) -> None:
+        """Stops it cleanly, which ends its session."""
+        broker = self.processes[f"broker-{number}"]
+        broker.terminate()
+        broker.wait(TIMEOUT_S)
+        self._start_broker(number)
 
     def start_load(self) -> subprocess.Popen[str]:
         return self.java("load", ["KafkaLoad", ",".join(self.brokers)], is_piped=True)

@@ -20,5 +20,11 @@ install() {
   echo "$stamp" >"$dir/stamp"
 }
 
-case ${1:-} in kafka | hbase) install "$1" ;; esac
+case ${1:-} in
+  kafka | hbase) install "$1" ;;
+  kafka-access)
+    install kafka
+    PYTHONPATH=$here/.. exec python3 -B "$here/kafka_access.py"
+    ;;
+esac
 PYTHONPATH=$here/.. exec python3 -B "$here/run.py" "$@"

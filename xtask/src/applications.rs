@@ -5,7 +5,7 @@ use std::process::{Command, ExitCode};
 use anyhow::{Context, Result};
 use testkit::java::workspace_root;
 
-const APPLICATIONS: [&str; 2] = ["kafka", "hbase"];
+const APPLICATIONS: [&str; 3] = ["kafka", "kafka-access", "hbase"];
 
 /// Options of `cargo xtask applications`.
 #[derive(Debug, clap::Args)]

@@ -8,8 +8,10 @@ export interface Session {
   identities: string[];
   sign_in_required: boolean;
   administrator: boolean;
+  capabilities: string[];
 
   may_transfer: boolean;
+  may_administer: boolean;
   history: boolean;
 }
 
@@ -244,4 +246,86 @@ export interface Service {
 export interface Recipes extends Step {
   locks: Lock[];
   services: Service[];
+}
+
+export type AccessMode = "disabled" | "dry-run" | "enabled";
+
+export const CAPABILITIES = ["observe", "operate", "backup", "restore"] as const;
+export type Capability = (typeof CAPABILITIES)[number];
+
+export const LOGIN_KINDS = ["sasl", "certificates", "addresses"] as const;
+export type LoginKind = (typeof LOGIN_KINDS)[number];
+
+/** What a user has besides passwords. */
+export type UserItems = Record<"roles" | LoginKind, string[]>;
+
+export interface User extends UserItems {
+  name: string;
+  /** The newest last. */
+  passwords: { expires_ms: number | null; is_expired: boolean }[];
+}
+
+export interface Grant {
+  path: string;
+  /** Letters of `cdrwa`, or `none`. */
+  permissions: string;
+}
+
+export interface AccessRole {
+  name: string;
+  grants: Grant[];
+  capabilities: Capability[];
+  users: string[];
+}
+
+export interface Access {
+  mode: AccessMode;
+  protected_paths: string[];
+  administrators: string[];
+  has_super_user: boolean;
+  users: User[];
+  roles: AccessRole[];
+}
+
+export type AccessChange =
+  | { action: "enable" | "dry_run" | "disable" }
+  | { action: "remove_user" | "remove_role"; name: string }
+  | { action: "add_user"; name: string; password?: string; expires_in_ms?: number; items: UserItems }
+  | { action: "set_password"; name: string; password: string; expires_in_ms?: number; keep_old_ms?: number }
+  | { action: "grant_user"; name: string; items: UserItems }
+  | { action: "revoke_user"; name: string; items: UserItems; passwords: boolean; old_passwords: boolean }
+  | {
+      action: "grant_role" | "revoke_role";
+      name: string;
+      path?: string;
+      permissions?: string;
+      capabilities: Capability[];
+    };
+
+export interface Refusal {
+  address: string;
+  identities: string[];
+  /** A permission, a capability, or `login`. */
+  action: string;
+  path: string | null;
+  count: number;
+}
+
+export interface ServerRefusals {
+  id: number;
+  refusals: Refusal[];
+  unlisted_refusals: number;
+  error: string | null;
+}
+
+export interface Explanation {
+  user: string | null;
+  path: string;
+  is_enabled: boolean;
+  can_log_in: boolean;
+  protected_by: string | null;
+  grants: (Grant & { role: string })[];
+  /** Null if the node does not exist. */
+  acl: string[] | null;
+  permissions: string;
 }

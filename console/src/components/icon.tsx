@@ -5,6 +5,7 @@ const PATHS = {
   history: "M12 3a9 9 0 1 0 0 18a9 9 0 0 0 0-18M12 7v5l3.5 2",
   clients: "M3 4h18v12H3zM8 20h8M12 16v4",
   locks: "M5 11h14v10H5zM8 11V7a4 4 0 0 1 8 0v4",
+  access: "M12 3l8 3v6c0 4.5-3.2 7.8-8 9c-4.8-1.2-8-4.5-8-9V6zM9 12l2 2l4-4",
   chevron: "M9 6l6 6l-6 6",
   search: "M10.5 4a6.5 6.5 0 1 0 0 13a6.5 6.5 0 0 0 0-13M15.5 15.5L21 21",
   light:

@@ -11,6 +11,7 @@ import { useStore } from "../lib/store";
 import { language, theme } from "../preferences";
 import { href, type Parameters, type Route, route, type View } from "../router";
 import { SessionContext } from "../session";
+import { AccessView } from "../views/access/view";
 import { ClientsView } from "../views/clients/view";
 import { EnsembleView } from "../views/ensemble/view";
 import { HistoryView } from "../views/history/view";
@@ -30,6 +31,7 @@ const COMPONENTS: Record<View, ComponentType<{ parameters: Parameters }>> = {
   history: HistoryView,
   clients: ClientsView,
   locks: LocksView,
+  access: AccessView,
 };
 
 export function App() {

@@ -119,7 +119,7 @@ impl ClientPort {
         let text = match self.tls {
             Some(_) => "this port does not use TLS; name the secure port, or pass --tls=false",
             None => {
-                "this port uses TLS; pass --cacert, and --cert if it needs a client certificate"
+                "this port uses TLS; pass --cacert, and --cert if it needs a client certificate, or --tls-dir"
             }
         };
         let differs = |speaks_tls: &bool| *speaks_tls != self.tls.is_some();

@@ -162,7 +162,9 @@ fn service(settings: &SystemProperties) -> String {
 /// When a store is not there or cannot be used.
 pub fn tls_for_words(words: &[String]) -> Result<Arc<ClientConfig>, tls::Error> {
     let settings = SystemProperties::from_client_process(words.iter().map(String::as_str));
-    let mut settings = Settings::read(Family::Clients, |name| settings.value(name))?;
+    let dir = std::env::var(addressing::TLS_DIR_VARIABLE).ok();
+    let dir = |name: &str| dir.as_deref().filter(|_| name == tls::folder::PROPERTY);
+    let mut settings = Settings::read(Family::Clients, |name| settings.value(name).or(dir(name)))?;
     settings.checks_server_names = false;
     tls::client_config(&settings)
 }

@@ -149,8 +149,9 @@ fn with_absolute_paths(mut settings: Settings) -> Result<Settings, Failure> {
         let found = std::fs::metadata(&file).and_then(|_| path::absolute(&file));
         found.map_err(|error| Failure::file("read", &file, &error))
     };
-    let Settings { password_file, cacert, cert, key, client_configuration, .. } = &mut settings;
-    for file in [password_file, cacert, cert, key] {
+    let Settings { password_file, tls_dir, cacert, cert, key, client_configuration, .. } =
+        &mut settings;
+    for file in [password_file, tls_dir, cacert, cert, key] {
         *file = file.take().map(absolute).transpose()?;
     }
     let file = client_configuration.take().map(|file| absolute(file.into())).transpose()?;

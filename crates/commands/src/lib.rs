@@ -1,6 +1,7 @@
 //! The subcommands of `oxkeeper` that talk to an ensemble, one module each. Those on top of the
 //! client and `oxkeeper-recipes` work with any ZooKeeper-compatible server.
 
+mod access;
 mod backup;
 mod changes;
 mod compat;
@@ -20,6 +21,7 @@ mod register;
 mod retry;
 mod session;
 mod status;
+mod tls;
 mod top;
 
 use std::process::ExitCode;
@@ -50,6 +52,8 @@ pub enum Command {
     Status(status::Args),
     /// Keep the address, login and TLS options of an ensemble under a name
     Context(context::Args),
+    /// Create and renew certificates for servers and clients
+    Tls(tls::Args),
     /// Run a command while holding a lock, or show who holds it
     Lock(lock::Args),
     /// Run a command while being the leader, or follow an election
@@ -68,6 +72,12 @@ pub enum Command {
     Limit(limit::Args),
     /// List the sessions of an ensemble, or close one
     Session(session::Args),
+    /// Add, change or remove users and their passwords
+    User(access::UserArgs),
+    /// Grant permissions on subtrees, and capabilities, to roles
+    Role(access::RoleArgs),
+    /// Enable or disable users and roles, or explain what a user may do
+    Access(access::AccessArgs),
     /// Print the changes of a subtree, or follow them
     Changes(changes::Args),
     /// Show the versions of a node and their differences
@@ -111,9 +121,15 @@ impl Command {
             Command::Top(args) => run!("top", args, FAILURE),
             Command::Limit(args) => run!("limit", args, FAILURE),
             Command::Session(args) => run!("session", args, FAILURE),
+            Command::User(args) => run!("user", args, FAILURE),
+            Command::Role(args) => run!("role", args, FAILURE),
+            Command::Access(args) => run!("access", args, FAILURE),
             Command::Changes(args) => run!("changes", args, FAILURE),
             Command::History(args) => run!("history", args, FAILURE),
             Command::Member(args) => run!("member", args, FAILURE),
+            Command::Tls(args) => {
+                execute("tls", args.json, FAILURE, async |output| args.run(output).await)
+            }
             Command::Context(args) => {
                 execute_blocking("context", args.target.json, |out| args.run(out))
             }

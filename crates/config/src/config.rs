@@ -99,6 +99,8 @@ pub struct Listeners {
     pub plain: Option<ListenAddress>,
     /// The TLS listener, if there is one.
     pub secure: Option<ListenAddress>,
+    /// Whether `secure` is `clientPort`, which `oxkeeper.tls.dir` has restricted to TLS.
+    pub is_client_port_secure: bool,
     /// Connections the system queues before accept; `None` for its default.
     pub backlog: Option<u32>,
     /// Connections one source address may hold on a listener; `None` for no cap.

@@ -33,6 +33,7 @@ mod static_file;
 mod suggest;
 mod system_properties;
 pub mod text;
+mod tls_dir;
 mod values;
 
 pub use ::membership::{

@@ -11,7 +11,7 @@ use crate::static_file::StaticFile;
 use crate::{
     Config, Ensemble, Error, ListenAddress, Membership, MultiAddress, Note, Origin, Properties,
     Quorum, QuorumSasl, QuorumTls, Role, ServerId, Source, SystemProperties, preflight,
-    properties_file, sections, security, text, values,
+    properties_file, sections, security, text, tls_dir, values,
 };
 
 impl Config {
@@ -28,7 +28,8 @@ impl Config {
             key: entry.key.clone(),
             origin: Origin::File { path: path.to_owned(), line: entry.line },
         }));
-        let read = StaticFile::read(path, &file, &mut properties, &mut notes)?;
+        let mut read = StaticFile::read(path, &file, &mut properties, &mut notes)?;
+        tls_dir::apply(&mut read, &mut properties, &mut notes)?;
         let ensemble = ensemble(path, &file, &read, &properties, &mut notes)?;
         let listed = ensemble
             .my_id
@@ -36,7 +37,13 @@ impl Config {
             .and_then(|member| member.client.clone());
         let mut config = Self::assemble(Source::File(path.to_owned()), read, properties, notes)?;
         // The list decides; it was checked against the file's own key.
-        config.listeners.plain = listed.or(config.listeners.plain);
+        let listeners = &mut config.listeners;
+        let own = if listeners.is_client_port_secure {
+            &mut listeners.secure
+        } else {
+            &mut listeners.plain
+        };
+        *own = listed.or(own.take());
         config.ensemble = ensemble;
         config.file_text = text::decode_keeping_endings(&bytes);
         Ok(config)
@@ -72,7 +79,7 @@ impl Config {
             max_client_cnxns: rest.get(1).map_or(Ok(0), |text| number(text, "maxcnxns"))?,
             ..StaticFile::with_tick(tick_time_ms)
         };
-        Self::assemble(Source::Arguments, read, properties.clone(), Vec::new())
+        Self::without_file(Source::Arguments, read, properties.clone())
     }
 
     /// A first run without any configuration: port 2181 on the loopback address and
@@ -104,7 +111,17 @@ impl Config {
         if properties.value("zookeeper.admin.serverAddress").is_none() {
             properties.set("zookeeper.admin.serverAddress", LOOPBACK, Origin::BuiltIn);
         }
-        Self::assemble(Source::Embedded, read, properties, Vec::new())
+        Self::without_file(Source::Embedded, read, properties)
+    }
+
+    fn without_file(
+        source: Source,
+        mut read: StaticFile,
+        mut properties: SystemProperties,
+    ) -> Result<Self, Error> {
+        let mut notes = Vec::new();
+        tls_dir::apply(&mut read, &mut properties, &mut notes)?;
+        Self::assemble(source, read, properties, notes)
     }
 
     fn assemble(
@@ -114,7 +131,8 @@ impl Config {
         mut notes: Vec<Note>,
     ) -> Result<Self, Error> {
         let metrics = sections::metrics(&source, &read)?;
-        if read.secure_client_port.is_some() {
+        if read.has_client_tls() {
+            sections::default_to_netty(&mut properties);
             sections::register_tls_provider(&source, &mut properties)?;
         }
         security::check(&read, &properties)?;
@@ -128,7 +146,7 @@ impl Config {
         let settings = Settings(&properties);
         notes.extend(sections::check_console_threshold(settings));
         let auth = sections::auth(settings, &mut notes)?;
-        sections::check_classes(settings, read.secure_client_port.is_some())?;
+        sections::check_classes(settings, read.has_client_tls())?;
         Ok(Self {
             file_text: String::new(),
             data_dir,
@@ -233,9 +251,9 @@ fn between_servers(read: &StaticFile, settings: Settings<'_>) -> Result<Ensemble
             reachability_check_timeout_ms: timeout_ms,
         },
         tls: QuorumTls {
-            enabled: read.ssl_quorum,
-            port_unification: read.port_unification,
-            reload_cert_files: read.ssl_quorum_reload,
+            enabled: read.ssl_quorum.unwrap_or(false),
+            port_unification: read.port_unification.unwrap_or(false),
+            reload_cert_files: read.ssl_quorum_reload.unwrap_or(false),
         },
         sasl: QuorumSasl {
             enabled: read.quorum_sasl,

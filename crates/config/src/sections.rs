@@ -18,9 +18,16 @@ pub fn listeners(read: &StaticFile, settings: Settings<'_>, notes: &mut Vec<Note
     let address = |port: Option<u16>, host: &Option<String>| {
         port.map(|port| ListenAddress { host: host.clone(), port })
     };
+    let client = address(read.client_port, &read.client_port_address);
+    let is_client_port_secure = crate::tls_dir::secures_client_port(read, settings);
+    let (plain, secure) = match is_client_port_secure {
+        true => (None, client),
+        false => (client, address(read.secure_client_port, &read.secure_client_port_address)),
+    };
     Listeners {
-        plain: address(read.client_port, &read.client_port_address),
-        secure: address(read.secure_client_port, &read.secure_client_port_address),
+        plain,
+        secure,
+        is_client_port_secure,
         // Java gives a backlog below 1 to the system too, which then uses its default.
         backlog: u32::try_from(read.backlog).ok().filter(|backlog| *backlog > 0),
         max_client_cnxns: u32::try_from(read.max_client_cnxns).ok().filter(|max| *max > 0),
@@ -471,11 +478,19 @@ pub fn register_tls_provider(
     Ok(())
 }
 
+const FACTORY: &str = "zookeeper.serverCnxnFactory";
+const NETTY: &str = "org.apache.zookeeper.server.NettyServerCnxnFactory";
+
+/// Java serves TLS only with this class, so a TLS port implies it.
+pub fn default_to_netty(properties: &mut SystemProperties) {
+    if properties.value(FACTORY).is_none() {
+        properties.set(FACTORY, NETTY, Origin::BuiltIn);
+    }
+}
+
 /// Java classes that a start depends on, and numbers that Java refuses late.
 pub fn check_classes(settings: Settings<'_>, secure_port: bool) -> Result<(), Error> {
-    const FACTORY: &str = "zookeeper.serverCnxnFactory";
     const NIO: &str = "org.apache.zookeeper.server.NIOServerCnxnFactory";
-    const NETTY: &str = "org.apache.zookeeper.server.NettyServerCnxnFactory";
     const WATCHES: &str = "zookeeper.watchManagerName";
     const WATCH_MANAGERS: [&str; 2] = [
         "org.apache.zookeeper.server.watch.WatchManager",
@@ -489,15 +504,11 @@ pub fn check_classes(settings: Settings<'_>, secure_port: bool) -> Result<(), Er
         return Err(settings.unusable(FACTORY, reason));
     }
     if secure_port && factory == NIO {
-        return Err(Error::Unusable {
-            origin: Origin::BuiltIn,
-            key: FACTORY.to_owned(),
-            value: factory.to_owned(),
-            reason: format!(
-                "SSL isn't supported in NIOServerCnxn. With secureClientPort, set \
-                 serverCnxnFactory={NETTY}"
-            ),
-        });
+        let reason = format!(
+            "SSL isn't supported in NIOServerCnxn. With secureClientPort or oxkeeper.tls.dir, \
+             remove this setting, or set serverCnxnFactory={NETTY}"
+        );
+        return Err(settings.unusable(FACTORY, reason));
     }
     if let Some(class) = settings.text(WATCHES).filter(|class| !WATCH_MANAGERS.contains(class)) {
         let reason = format!(

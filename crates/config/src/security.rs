@@ -14,9 +14,8 @@ pub fn check(read: &StaticFile, properties: &SystemProperties) -> Result<(), Err
         return Err(Error::Options { origin: origin.clone(), reason: reason.to_owned() });
     }
     let settings = Settings(properties);
-    let client_tls =
-        read.secure_client_port.is_some() || settings.bool("zookeeper.client.portUnification");
-    let quorum_tls = read.ssl_quorum || read.port_unification;
+    let client_tls = read.has_client_tls() || settings.bool("zookeeper.client.portUnification");
+    let quorum_tls = read.ssl_quorum == Some(true) || read.port_unification == Some(true);
     if client_tls {
         check_tls_provider(settings)?;
         check_revocation(settings, "ssl.crl")?;

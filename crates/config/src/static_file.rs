@@ -4,6 +4,7 @@ use std::collections::BTreeMap;
 use std::path::{Path, PathBuf};
 use std::time::Duration;
 
+use crate::tls_dir::TlsMode;
 use crate::{Error, Note, Origin, Properties, Role, SystemProperties, keys, suggest, values};
 
 /// The explicit keys of the file, with `None` or the default for unset ones. Other keys become
@@ -35,9 +36,11 @@ pub struct StaticFile {
     pub reconfig_enabled: bool,
     pub local_sessions: bool,
     pub local_sessions_upgrading: bool,
-    pub ssl_quorum: bool,
-    pub port_unification: bool,
-    pub ssl_quorum_reload: bool,
+    pub ssl_quorum: Option<bool>,
+    pub port_unification: Option<bool>,
+    pub ssl_quorum_reload: Option<bool>,
+    /// Set with the defaults of `oxkeeper.tls.dir`.
+    pub tls_mode: Option<TlsMode>,
     pub quorum_sasl: bool,
     pub quorum_sasl_server_required: bool,
     pub quorum_sasl_learner_required: bool,
@@ -81,9 +84,10 @@ impl Default for StaticFile {
             reconfig_enabled: false,
             local_sessions: false,
             local_sessions_upgrading: false,
-            ssl_quorum: false,
-            port_unification: false,
-            ssl_quorum_reload: false,
+            ssl_quorum: None,
+            port_unification: None,
+            ssl_quorum_reload: None,
+            tls_mode: None,
             quorum_sasl: false,
             quorum_sasl_server_required: false,
             quorum_sasl_learner_required: false,
@@ -155,6 +159,11 @@ impl StaticFile {
         Ok(read)
     }
 
+    /// Whether a client port serves TLS because of `secureClientPort` or `oxkeeper.tls.dir`.
+    pub fn has_client_tls(&self) -> bool {
+        self.secure_client_port.is_some() || self.tls_mode.is_some()
+    }
+
     /// Stores an explicit key. False if it is not one.
     fn take(&mut self, setting: &Setting<'_>) -> Result<bool, Error> {
         match setting.key {
@@ -213,9 +222,9 @@ impl StaticFile {
             "reconfigEnabled" => self.reconfig_enabled = setting.bool()?,
             "localSessionsEnabled" => self.local_sessions = setting.bool()?,
             "localSessionsUpgradingEnabled" => self.local_sessions_upgrading = setting.bool()?,
-            "sslQuorum" => self.ssl_quorum = setting.bool()?,
-            "portUnification" => self.port_unification = setting.bool()?,
-            "sslQuorumReloadCertFiles" => self.ssl_quorum_reload = setting.bool()?,
+            "sslQuorum" => self.ssl_quorum = Some(setting.bool()?),
+            "portUnification" => self.port_unification = Some(setting.bool()?),
+            "sslQuorumReloadCertFiles" => self.ssl_quorum_reload = Some(setting.bool()?),
             "quorum.auth.enableSasl" => self.quorum_sasl = setting.bool()?,
             "quorum.auth.serverRequireSasl" => self.quorum_sasl_server_required = setting.bool()?,
             "quorum.auth.learnerRequireSasl" => {

@@ -21,12 +21,13 @@ mod sessions;
 mod step;
 mod transfer;
 mod undelete;
+mod users;
 
 use std::sync::Arc;
 
 use axum::extract::DefaultBodyLimit;
 use axum::middleware::from_fn;
-use server::Capability::{Observe, Operate, Restore};
+use server::Capability::{Administer, Observe, Operate, Restore};
 use server::Requirement::{Capability, Client};
 use server::Routes;
 
@@ -58,6 +59,10 @@ pub fn routes() -> Routes {
         .route("GET /api/clients", Capability(Observe, "clients"), clients::list)
         .route("GET /api/limits", Client, limits::list)
         .route("PUT /api/limits", Capability(Operate, "limits"), limits::replace)
+        .route("GET /api/access", Capability(Administer, "access"), users::list)
+        .route("POST /api/access", Capability(Administer, "access"), users::change)
+        .route("GET /api/access/explain", Capability(Administer, "access"), users::explain)
+        .route("GET /api/access/refusals", Capability(Administer, "access"), users::refusals)
         .route("GET /api/recipes", Client, locks::find)
         .route("GET /api/doctor", Capability(Observe, "doctor"), diagnosis::get)
         .map(|router| {

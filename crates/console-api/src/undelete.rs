@@ -40,7 +40,7 @@ pub(crate) async fn undelete(caller: Caller, Query(query): Query<Parameters>) ->
             partial: query.partial,
             dry_run: query.dry_run,
             overwrite: query.overwrite,
-            may_read: &|acl| caller.access.may_read(acl),
+            may_read: &|path, acl| caller.access.may_read(path, acl),
             memory: &caller.memory,
         };
         Ok(json_response(&undelete.run(history, snap_dir, &caller.client)?))

@@ -45,7 +45,7 @@ pub struct Revocations<'a> {
     memory: Reservation,
 }
 
-type MayRead<'a> = Box<dyn Fn(&AclList) -> bool + 'a>;
+type MayRead<'a> = Box<dyn Fn(&str, &AclList) -> bool + 'a>;
 
 struct Transactions {
     history: Arc<History>,
@@ -60,10 +60,10 @@ impl<'a> Revocations<'a> {
         history: &Arc<History>,
         position: Zxid,
         top: &'a str,
-        may_read: impl Fn(&AclList) -> bool + 'a,
+        may_read: impl Fn(&str, &AclList) -> bool + 'a,
         account: &Account,
     ) -> Result<Self, Error> {
-        let is_bound = !may_read(&AclList::from(vec![Acl::default()]));
+        let is_bound = !may_read(top, &AclList::from(vec![Acl::default()]));
         let (history, period) = (history.clone(), history.begin(position)?);
         let mut revocations = Revocations {
             transactions: Transactions { history, period, account: account.clone() },
@@ -109,7 +109,7 @@ impl<'a> Revocations<'a> {
         self.transactions.scan(after, upto, is_set_acl, |zxid, txn| {
             if let Txn::SetAcl { path, acl, .. } = txn
                 && (is_within(path, self.top) || is_within(self.top, path))
-                && !may_read(acl)
+                && !may_read(path, acl)
             {
                 self.memory.cover((self.denials.len() + 1) * DENIAL_BYTES)?;
                 self.denials.insert((self.hasher.hash_one(&**path), zxid), Zxid::ZERO);

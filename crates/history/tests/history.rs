@@ -204,7 +204,7 @@ fn a_gap_may_hide_a_revocation_from_all_whom_acls_bind() {
     server.snapshot(Zxid::new(2, 0), Zxid::new(1, 9), Zxid::new(2, 0));
     server.write(&zxids(2, 1..=2));
     let after = |reads_all| {
-        let may_read = move |acl: &AclList| reads_all || acl.is_open();
+        let may_read = move |_: &str, acl: &AclList| reads_all || acl.is_open();
         Revocations::after(&server.history, Zxid::ZERO, "/", may_read, &Account::default()).err()
     };
     let purged = Error::Purged { position: Zxid::new(1, 3), oldest: Zxid::new(2, 0) };

@@ -9,7 +9,7 @@ use command_line::{Moment, TargetArgs};
 use crate::cli::Cli;
 
 /// These reach no server. The shell has Java's syntax, and takes the shared options itself.
-const OTHERS: &str = "server ensemble cli version purge txnlog snapshot snapshot-compare \
+const OTHERS: &str = "server ensemble tls cli version purge txnlog snapshot snapshot-compare \
                       snapshot-summary accept-data-loss completions await-start write-config help";
 /// Numbers that are no amounts, and `bench --timeout-ms`, which has its unit in its name.
 const PLAIN_NUMBERS: &str = "id epoch pid version admin_port timeout_ms";

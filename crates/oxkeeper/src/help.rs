@@ -4,13 +4,14 @@ use std::fmt::Write as _;
 
 use clap::Command;
 
-const GROUPS: [(&str, &str); 7] = [
+const GROUPS: [(&str, &str); 8] = [
     ("Nodes", "get set create ls rm stat watch cli"),
     ("Coordination", "lock elect register discover config id"),
     ("Servers", "server ensemble status member migrate doctor top limit session 4lw bench"),
+    ("Security", "user role access"),
     ("History and backup", "changes history undelete backup restore"),
     ("Data files", "purge txnlog snapshot snapshot-compare snapshot-summary accept-data-loss"),
-    ("Settings", "context completions"),
+    ("Settings", "context tls completions"),
     ("About", "version"),
 ];
 
@@ -24,7 +25,7 @@ Examples:
   oxkeeper lock /a -- ./job.sh          run a command while holding a lock
   oxkeeper backup --to /backup/zk       back up a server; `oxkeeper restore` reads it
 
-Commands that reach a server take --servers, --admin, --auth, --cacert, --cert, --key and --context,
+Commands that reach a server take --servers, --admin, --auth, --tls-dir and --context,
 before or after the verb. `oxkeeper COMMAND --help` has the rest.";
 
 pub(crate) fn grouped(command: Command) -> Command {

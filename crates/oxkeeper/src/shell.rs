@@ -17,7 +17,7 @@ Options and commands are those of Apache's zkCli.sh:
   -waitforconnection   -client-configuration file
 
 It also takes the options and variables of the other commands; see `oxkeeper get --help`:
-  --servers --admin --auth --password-file --cacert --cert --key --tls --context";
+  --servers --admin --auth --password-file --tls-dir --cacert --cert --key --tls --context";
 
 /// The shell for any ZooKeeper-compatible server.
 #[derive(Debug, Args)]

@@ -34,3 +34,23 @@ fn a_newcomer_watches_an_election() {
     assert_ne!(first, second);
     assert!(ensemble.quit().success());
 }
+
+#[test]
+fn with_tls_only_the_printed_command_connects() {
+    let ensemble = Ensemble::start_with(&["--tls"]);
+    let mut lines = std::iter::from_fn(|| ensemble.lines.recv_timeout(TIMEOUT).ok());
+    let advice = lines.find_map(|it| Some(it.strip_prefix("Connect with: oxkeeper ")?.to_owned()));
+    let advice = advice.expect("a command is printed");
+    leader(&ensemble, None);
+    let run = |line: &str| {
+        let mut command = std::process::Command::new(env!("CARGO_BIN_EXE_oxkeeper"));
+        command.args(line.split(' ')).output().expect("oxkeeper runs")
+    };
+    let listed = run(&format!("{advice} ls /"));
+    assert!(String::from_utf8_lossy(&listed.stdout).contains("[zookeeper]"), "{listed:?}");
+    let as_administrator = advice.replace("cli -server", "session list --servers");
+    // Each server that is asked must serve.
+    testkit::poll::wait_until("the client administers", || run(&as_administrator).status.success());
+    let plain = run(&format!("4lw srvr --servers 127.0.0.1:{}", ensemble.client_port));
+    assert!(String::from_utf8_lossy(&plain.stderr).contains("this port uses TLS"), "{plain:?}");
+}

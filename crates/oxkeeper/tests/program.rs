@@ -1,6 +1,7 @@
 //! The command line: arguments, output and exit codes.
 
 mod blocked_output;
+mod certificates;
 #[cfg(target_os = "linux")]
 mod hosts;
 mod members;

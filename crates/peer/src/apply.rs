@@ -68,6 +68,7 @@ impl Peer {
         if tree.ttl_count() != ttl_count {
             self.notices.push(Notice::TtlNodes(tree.ttl_count() as i64 - ttl_count as i64));
         }
+        self.note_access_change(&record.txn, tree);
         self.outstanding.applied(header.zxid);
         self.memory.applied(header.zxid);
         self.apply_to_sessions(record, origin.as_ref());
@@ -219,7 +220,7 @@ impl Peer {
             true => ConnectResponse {
                 timeout_ms,
                 session_id: origin.session,
-                password: proto::session::password(origin.session),
+                password: self.session_password(origin.session),
                 read_only,
             },
             false => ConnectResponse::refused(read_only),

@@ -68,8 +68,11 @@ impl Peer {
             origin.session = self.sessions.open(timeout_ms, connect.conn, now_ms);
             return self.create_session(origin, timeout_ms, tree);
         }
-        let password = connect.password.as_deref();
-        if !proto::session::password_matches(connect.session, password) {
+        if authority == Authority::Another && self.may_lack_session_key(connect.session) {
+            return self.close(connect.conn, CloseReason::NotServing);
+        }
+        let password = self.session_password(connect.session);
+        if !proto::session::is_same_password(&password, connect.password.as_deref()) {
             return self.refuse_session(&origin);
         }
         // Not a refusal: that would tell the client that its session has expired.

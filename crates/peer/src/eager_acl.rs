@@ -20,14 +20,15 @@ pub(crate) fn check(
     ids: &[Id],
     mut budget_bytes: usize,
 ) -> Result<(), ErrorCode> {
-    let (guard, wanted) = match request {
+    let (path, wanted) = match request {
+        _ if crate::access_node::is_written_by(request) => (None, 0),
         Request::Create(CreateRequest {
             op: OpCode::Create | OpCode::Create2, path, acl, ..
         }) => {
             rules.fix_up(acl.as_ref(), ids, &mut budget_bytes)?;
-            (path.as_deref().and_then(path::parent), perms::CREATE)
+            (path.as_deref(), perms::CREATE)
         }
-        Request::Delete { path, .. } => (path.as_deref().and_then(path::parent), perms::DELETE),
+        Request::Delete { path, .. } => (path.as_deref(), perms::DELETE),
         Request::SetData { path, .. } => (path.as_deref(), perms::WRITE),
         Request::SetAcl { path, acl, .. } => {
             rules.fix_up(acl.as_ref(), ids, &mut budget_bytes)?;
@@ -35,8 +36,12 @@ pub(crate) fn check(
         }
         _ => (None, 0),
     };
-    match guard.and_then(|guard| tree.find(guard)) {
-        Some(node) => rules.check(tree.node(node).acl(), wanted, ids),
-        None => Ok(()),
+    let Some(path) = path else { return Ok(()) };
+    let acl_of = |path| tree.find(path).map(|node| tree.node(node).acl());
+    match wanted {
+        perms::CREATE | perms::DELETE => path::parent(path)
+            .and_then(acl_of)
+            .map_or(Ok(()), |acl| rules.check_child(path, acl, wanted, ids)),
+        _ => acl_of(path).map_or(Ok(()), |acl| rules.check(path, acl, wanted, ids)),
     }
 }

@@ -86,6 +86,7 @@ struct EventBatch {
 #[derive(Debug)]
 struct Encoded {
     frame: Range<usize>,
+    path: Arc<str>,
     acl: AclList,
 }
 
@@ -119,7 +120,11 @@ impl EventBatch {
     }
 
     fn memory_bytes(&self) -> usize {
-        self.frames.capacity() + size_of_val(&*self.events) + size_of_val(&*self.lists)
+        // The paths take less than their frames.
+        self.frames.capacity()
+            + self.frames.len()
+            + size_of_val(&*self.events)
+            + size_of_val(&*self.lists)
     }
 }
 
@@ -142,7 +147,8 @@ fn cursors(events: &[Event], live_bytes: &Arc<AtomicUsize>) -> Vec<(ConnId, Even
     for (number, event) in (0..).zip(events) {
         let start = batch.frames.len();
         Frame::event(&mut batch.frames, event.zxid, event.kind, &event.path);
-        batch.events.push(Encoded { frame: start..batch.frames.len(), acl: event.acl.clone() });
+        let (path, acl) = (event.path.clone(), event.acl.clone());
+        batch.events.push(Encoded { frame: start..batch.frames.len(), path, acl });
         for recipients in &event.recipients {
             match recipients {
                 Recipients::One(watcher) => lists.push((*watcher, batch.add_list(&[number]))),
@@ -217,15 +223,16 @@ impl EventCursor {
             }
             let event = &batch.events[number as usize];
             let acl = event.acl.entries();
+            let depends_on_path = rules.access.is_active() || rbac::is_node(event.path.as_bytes());
             let may_read = match checked {
-                Some((known, may_read)) if std::ptr::eq(known, acl) => may_read,
+                Some((known, may_read)) if std::ptr::eq(known, acl) && !depends_on_path => may_read,
                 _ => {
                     // Long lists count towards the budget, although they are not sent.
                     taken_bytes += (acl.len() + ids.len()).saturating_sub(16) * 16;
-                    rules.may_read(&event.acl, ids)
+                    rules.may_read(&event.path, &event.acl, ids)
                 }
             };
-            checked = Some((acl, may_read));
+            checked = (!depends_on_path).then_some((acl, may_read));
             taken_bytes += event.frame.len();
             if may_read {
                 send(&batch.frames[event.frame.clone()]);

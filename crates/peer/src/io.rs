@@ -380,6 +380,13 @@ pub enum Notice {
     },
     /// A transaction has changed the number of TTL nodes by this much.
     TtlNodes(i64),
+    /// The node of users and roles has changed, and cannot be used.
+    AccessNodeUnusable(crate::auth::UnusableNode),
+    /// Access control was not enabled, because these members are absent or do not have it.
+    AccessControlUnsupported {
+        /// Their ids.
+        servers: Vec<ServerId>,
+    },
     /// A container or TTL node is to be deleted.
     ContainerSwept {
         /// Its path.

@@ -17,6 +17,7 @@
 //!          Output::ToIo ◄── apply ◄── zab::Proposals ◄── Input::LogDurable
 //! ```
 
+mod access_node;
 mod apply;
 pub mod auth;
 mod batch_capacity;

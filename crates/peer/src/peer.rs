@@ -35,6 +35,9 @@ const APPLY_SLICE: usize = 128;
 pub struct Peer {
     pub(crate) settings: Settings,
     pub(crate) rules: Arc<Rules>,
+    /// The table of users and roles that was last looked at, and its next expiry on the wall clock.
+    pub(crate) access_generation: u64,
+    pub(crate) access_expiry_ms: Option<i64>,
     pub(crate) sessions: Sessions,
     pub(crate) expiry_grace: ExpiryGrace,
     pub(crate) containers: ContainerManager,
@@ -90,6 +93,8 @@ impl Peer {
             is_checkpoint_due: false,
             sessions,
             rules,
+            access_generation: 0,
+            access_expiry_ms: None,
             pending: VecDeque::new(),
             read_barriers: ReadBarriers::default(),
             plans: Default::default(),
@@ -143,6 +148,7 @@ impl Peer {
         self.now = now;
         self.applied = tree.last_processed();
         self.snapshots.now_ms = now.monotonic_ms;
+        self.update_access_control();
         if let Some(input) = self.hold(input) {
             self.dispatch(input, tree);
         }
@@ -184,6 +190,11 @@ impl Peer {
             Input::SnapshotUnreadable { zxid } => self.replace_files_upto(zxid),
             Input::Timeout => self.member_timeout(tree),
         }
+    }
+
+    /// The rules that it was made with.
+    pub fn rules(&self) -> &Rules {
+        &self.rules
     }
 
     /// Whether a session exists here, also if it is being closed.
@@ -238,6 +249,8 @@ impl Peer {
         }
         self.answer_due(tree, watches);
         self.verify_tree(tree);
+        self.leave_leader_without_access_control();
+        self.drain_member_outputs(tree);
         if self.may_begin_serving() {
             self.begin_serving(tree, watches);
         }
@@ -275,10 +288,16 @@ impl Peer {
     /// When [`Input::Timeout`] is due, on the monotonic clock.
     pub fn poll_timeout(&self) -> Option<i64> {
         let member = self.member().and_then(Member::poll_timeout);
-        [member, self.next_timer_ms(), self.checkpoints.due_ms(), self.next_pause_timer_ms()]
-            .into_iter()
-            .flatten()
-            .min()
+        [
+            member,
+            self.next_timer_ms(),
+            self.checkpoints.due_ms(),
+            self.next_pause_timer_ms(),
+            self.next_access_timer_ms(),
+        ]
+        .into_iter()
+        .flatten()
+        .min()
     }
 
     /// Reports the memory that the driver holds, which counts towards the memory limit.

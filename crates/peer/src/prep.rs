@@ -14,8 +14,9 @@ use proto::{
     perms,
 };
 use tree::{DataTree, data_bytes};
-use zab::leader::Leader;
+use zab::member::Member;
 
+use crate::access_node::is_marked_create;
 use crate::auth::{self, Rules};
 use crate::clickhouse::{self, RemovalBudget};
 use crate::memory_budget::{MemoryBudget, MemoryGrowth, PeerMemory, Write};
@@ -48,8 +49,8 @@ pub(crate) struct Prep<'a> {
     pub(crate) own_memory: PeerMemory,
     /// What the request adds to the tree so far.
     pub(crate) growth: MemoryGrowth,
-    /// The leader of an ensemble; none in a standalone server.
-    pub(crate) leader: Option<&'a Leader>,
+    /// None in a standalone server.
+    pub(crate) member: Option<&'a Member>,
 }
 
 impl Prep<'_> {
@@ -106,10 +107,16 @@ impl Prep<'_> {
         let path = some(&create.path)?;
         let parent_path = cut_parent(path)?;
         self.check_not_virtual(path)?;
-        let acl = self.rules.fix_up(create.acl.as_ref(), self.ids, &mut self.acl_budget_bytes)?;
+        let acl = match is_marked_create(path, create.acl.as_ref()) {
+            true => rbac::node_acl(),
+            false => {
+                self.rules.fix_up(create.acl.as_ref(), self.ids, &mut self.acl_budget_bytes)?
+            }
+        };
         let parent = self.state(parent_path)?;
-        self.rules.check(&parent.acl, perms::CREATE, self.ids)?;
+        let is_access_node = rbac::is_node(path.as_bytes());
         let path = full_name(path, mode, parent.stat.cversion);
+        self.rules.check_child(&path, &parent.acl, perms::CREATE, self.ids)?;
         if !is_valid(&path) {
             return Err(ErrorCode::BadArguments);
         }
@@ -118,6 +125,9 @@ impl Prep<'_> {
         }
         if self.is_session_ephemeral(&parent)? {
             return Err(ErrorCode::NoChildrenForEphemerals);
+        }
+        if is_access_node {
+            self.check_access_create(create, mode)?;
         }
         let data = Data::from(create.data);
         self.check_quota(&path, Growth { bytes: data.len() as i64, count: 1 })?;
@@ -190,8 +200,11 @@ impl Prep<'_> {
         let parent_path = cut_deletable_parent(path)?;
         self.check_not_virtual(path)?;
         let parent = self.state(parent_path)?;
-        self.rules.check(&parent.acl, perms::DELETE, self.ids)?;
+        self.rules.check_child(path, &parent.acl, perms::DELETE, self.ids)?;
         let node = self.state(path)?;
+        if path == rbac::NODE {
+            self.check_access_delete(&node)?;
+        }
         next_version(node.stat.version, expected)?;
         if node.child_count > 0 {
             return Err(ErrorCode::NotEmpty);
@@ -246,7 +259,11 @@ impl Prep<'_> {
         let path = valid(path)?;
         self.check_not_virtual(path)?;
         let mut node = self.state(path)?;
-        self.rules.check(&node.acl, perms::WRITE, self.ids)?;
+        self.rules.check(path, &node.acl, perms::WRITE, self.ids)?;
+        if path == rbac::NODE {
+            next_version(node.stat.version, expected)?;
+            self.check_access_update(&node, data)?;
+        }
         let data = Data::from(data);
         let bytes = data.len() as i64 - node.data.len() as i64;
         self.check_quota(path, Growth { bytes, count: 0 })?;
@@ -276,7 +293,10 @@ impl Prep<'_> {
         self.check_not_virtual(path)?;
         let acl = self.rules.fix_up(acl, self.ids, &mut self.acl_budget_bytes)?;
         let mut node = self.state(path)?;
-        self.rules.check(&node.acl, perms::ADMIN, self.ids)?;
+        self.rules.check(path, &node.acl, perms::ADMIN, self.ids)?;
+        if path == rbac::NODE {
+            return Err(ErrorCode::BadArguments);
+        }
         let version = next_version(node.stat.aversion, expected)?;
         self.growth.add_acl(self.tree.acl_bytes(&acl));
         node.stat.aversion = version;
@@ -295,7 +315,7 @@ impl Prep<'_> {
         let path = valid(path)?;
         self.check_not_virtual(path)?;
         let node = self.state(path)?;
-        self.rules.check(&node.acl, perms::READ, self.ids)?;
+        self.rules.check(path, &node.acl, perms::READ, self.ids)?;
         let version = next_version(node.stat.version, expected)?;
         Ok(Txn::Check { path: path.into(), version })
     }
@@ -358,14 +378,14 @@ impl Prep<'_> {
     fn reconfig(&mut self, wish: &Reconfig<'_>) -> Result<Txn, ErrorCode> {
         let rules = self.settings.reconfig.ok_or(ErrorCode::ReconfigDisabled)?;
         self.check_session(false)?;
-        let leader = self.leader.ok_or(ErrorCode::Unimplemented)?;
+        let leader = self.member.and_then(Member::leader).ok_or(ErrorCode::Unimplemented)?;
         let view = leader.view().ok_or(ErrorCode::Unimplemented)?;
         let next = change(view, wish, self.zxid, rules)?;
         if !leader.has_synced_quorum(&next) {
             return Err(ErrorCode::NewConfigNoQuorum);
         }
         let mut node = self.state(path::CONFIG)?;
-        self.rules.check(&node.acl, perms::WRITE, self.ids)?;
+        self.rules.check(path::CONFIG, &node.acl, perms::WRITE, self.ids)?;
         // This version is unused: the configuration's version is in its text.
         let version = -1;
         let data = Data::from(Some(next.text().as_str().as_bytes()));

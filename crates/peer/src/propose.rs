@@ -107,9 +107,8 @@ impl Peer {
         what: Prepared<'_>,
     ) -> (Txn, MemoryGrowth) {
         let own_memory = self.memory();
-        let member = self.ensemble.as_ref().map(|ensemble| &ensemble.member);
         let mut prep = Prep {
-            leader: member.and_then(Member::leader),
+            member: self.ensemble.as_ref().map(|ensemble| &ensemble.member),
             tree,
             outstanding: &mut self.outstanding,
             sessions: &self.sessions,

@@ -159,7 +159,9 @@ fn set_watches(
     }
     let mut events = Vec::new();
     watches.set_watches(tree, request, client.conn.watcher(), &mut events);
-    for event in events.iter().filter(|event| client.rules.may_read(&event.acl, client.ids)) {
+    for event in
+        events.iter().filter(|event| client.rules.may_read(&event.path, &event.acl, client.ids))
+    {
         Frame::event(out, event.zxid, event.kind, &event.path);
     }
     Ok(())
@@ -295,7 +297,7 @@ impl<'a> Read<'a> {
         }
         let node = self.tree.find(path).map(|id| self.tree.node(id));
         if let Some(node) = &node {
-            self.client.rules.check(node.acl(), perms::READ, self.client.ids)?;
+            self.client.rules.check(path, node.acl(), perms::READ, self.client.ids)?;
         }
         // The watch is set on a node that is not there, too.
         if watch {
@@ -341,15 +343,15 @@ impl<'a> Read<'a> {
 
     pub(crate) fn readable_id(&self, path: &str, wanted: i32) -> Result<NodeId, ErrorCode> {
         let id = self.tree.find(path).ok_or(ErrorCode::NoNode)?;
-        self.client.rules.check(self.tree.node(id).acl(), wanted, self.client.ids)?;
+        self.client.rules.check(path, self.tree.node(id).acl(), wanted, self.client.ids)?;
         Ok(id)
     }
 
     fn acl(&self, path: &str, out: &mut Vec<u8>) -> Result<(), ErrorCode> {
         let node = self.readable(path, perms::READ | perms::ADMIN)?;
-        match self.client.rules.check(node.acl(), perms::ADMIN, self.client.ids) {
-            Ok(()) => node.acl().encode(out),
-            Err(_) => masked(node.acl()).encode(out),
+        match self.client.rules.allows(path, node.acl(), perms::ADMIN, self.client.ids) {
+            true => node.acl().encode(out),
+            false => masked(node.acl()).encode(out),
         }
         node.stat().encode(out);
         Ok(())
@@ -447,7 +449,7 @@ pub(crate) fn put_multi_error(code: i32, out: &mut Vec<u8>) {
 }
 
 /// The list without the secrets of digest ids: what follows the first colon becomes `x`.
-fn masked(acl: &AclList) -> AclList {
+pub fn masked(acl: &AclList) -> AclList {
     let mask = |entry: &Acl| match (entry.id.scheme(), entry.id.text().split_once(':')) {
         ("digest", Some((user, _))) => {
             Acl { perms: entry.perms, id: Id::new("digest", &format!("{user}:x")) }

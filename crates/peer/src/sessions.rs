@@ -2,7 +2,7 @@ use std::collections::{BTreeMap, BTreeSet, VecDeque};
 
 use foldhash::fast::FixedState;
 use hashbrown::HashMap;
-use proto::{ErrorCode, SessionId, Zxid};
+use proto::{ErrorCode, SessionId, Zxid, session};
 use zab::leader::LearnerId;
 
 use crate::ConnId;
@@ -40,6 +40,7 @@ pub(crate) struct Sessions {
     by_conn: HashMap<ConnId, SessionId, FixedState>,
     by_expiry: BTreeMap<i64, BTreeSet<SessionId>>,
     next_id: SessionId,
+    uses_secret_passwords: bool,
     tick_ms: i64,
     ended: Ended,
 }
@@ -107,6 +108,7 @@ impl Sessions {
             by_conn: HashMap::with_hasher(FixedState::default()),
             by_expiry: BTreeMap::new(),
             next_id: first,
+            uses_secret_passwords: false,
             tick_ms: tick_ms.max(1),
             ended: Ended::default(),
         }
@@ -119,12 +121,18 @@ impl Sessions {
 
     /// An id that no other session has.
     pub(crate) fn allocate_id(&mut self) -> SessionId {
-        while self.next_id.0 == 0 || self.by_id.contains_key(&self.next_id) {
+        loop {
+            let id = session::with_secret_password(self.next_id, self.uses_secret_passwords);
             self.next_id.0 = self.next_id.0.wrapping_add(1);
+            if id.0 != 0 && !self.by_id.contains_key(&id) {
+                return id;
+            }
         }
-        let id = self.next_id;
-        self.next_id.0 = self.next_id.0.wrapping_add(1);
-        id
+    }
+
+    /// Whether new sessions get a password that needs a key.
+    pub(crate) fn use_secret_passwords(&mut self, is_secret: bool) {
+        self.uses_secret_passwords = is_secret;
     }
 
     /// Allocates the next id and tracks it.

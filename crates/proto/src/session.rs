@@ -4,6 +4,10 @@ use crate::{ServerId, SessionId};
 
 /// XORed into the session id to seed the password generator (`ZooKeeperServer.superSecret`).
 const PASSWORD_SECRET: i64 = 0xB341_5C00;
+/// The two highest bits of the clock in a session id. They are 01 only in ids from the wall clock of
+/// the years 2013 to 2022, or from a Java host that has been up for over eight years.
+const SECRET_MASK: i64 = 0b11 << 54;
+const SECRET_BITS: i64 = 0b01 << 54;
 
 /// The first session id of a tracker that starts now (`SessionTrackerImpl.initializeNextSessionId`).
 ///
@@ -27,13 +31,30 @@ pub fn password(session: SessionId) -> [u8; 16] {
     bytes
 }
 
-/// Whether `given` is the password of `session`, compared in constant time.
+/// Whether `given` is the derived password of `session`.
 pub fn password_matches(session: SessionId, given: Option<&[u8]>) -> bool {
-    let Some(given) = given else { return false };
-    if session.0 == 0 || given.len() != 16 {
-        return false;
+    session.0 != 0 && is_same_password(&password(session), given)
+}
+
+/// Compares in constant time.
+pub fn is_same_password(known: &[u8; 16], given: Option<&[u8]>) -> bool {
+    let given = given.filter(|given| given.len() == known.len());
+    given.is_some_and(|it| known.iter().zip(it).fold(0, |diff, (a, b)| diff | (a ^ b)) == 0)
+}
+
+/// Whether the session began under access control, so that its password needs a key. Java's logs and
+/// snapshots have no room for that fact, so two bits of the id hold it.
+pub fn has_secret_password(session: SessionId) -> bool {
+    session.0 & SECRET_MASK == SECRET_BITS
+}
+
+/// The nearest id for which [`has_secret_password`] is `is_secret`.
+pub fn with_secret_password(session: SessionId, is_secret: bool) -> SessionId {
+    match (is_secret, has_secret_password(session)) {
+        (true, _) => SessionId(session.0 & !SECRET_MASK | SECRET_BITS),
+        (false, true) => SessionId(session.0 & !SECRET_MASK),
+        (false, false) => session,
     }
-    password(session).iter().zip(given).fold(0, |diff, (a, b)| diff | (a ^ b)) == 0
 }
 
 /// The 48-bit generator of `java.util.Random`.

@@ -32,7 +32,6 @@ mod start;
 mod status;
 mod system;
 
-pub use access::Capability;
 pub use admin::{
     Access, ConsoleMode, Declaration, MemberPort, Requirement, RouteError, Routes, Slot, Slots,
     Version, admin_routes, counted, json_response,
@@ -43,5 +42,6 @@ pub use observe::audit::{AUDIT_TARGET, audit_failed_start};
 pub use observe::dropped_lines::count_dropped_line;
 pub use observe::log_level::{LEVELS, LogLevel, control_log_level};
 pub use persistence::Accepted;
+pub use rbac::Capability;
 pub use settings::{digest_id, memory_limit};
 pub use start::{Server, StartError, accept_data_loss};

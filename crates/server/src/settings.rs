@@ -7,7 +7,7 @@ use config::{AuthProvider, Compression, Config, DigestAlgorithm, Size};
 use history::{History, LogFiles};
 use jute::Limits;
 use membership::ChangeRules;
-use peer::auth::{Algorithm, Digest, Ensemble, Rules, Sasl, X509};
+use peer::auth::{AccessControl, Algorithm, Digest, Ensemble, Rules, Sasl, X509};
 use peer::{LinearizableReads, LocalSessions, Settings};
 use persistence::{Feed, Files};
 use proto::clickhouse::Dialect;
@@ -123,7 +123,22 @@ pub(crate) fn rules(config: &Config) -> Rules {
         x509: has_x509.then(|| X509 { super_user: auth.x509_super_user.clone() }),
         sasl: has_sasl.then(|| Sasl { anybody: auth.any_sasl_user_id.clone() }),
         enforced_schemes: auth.enforced_schemes.clone().unwrap_or_default(),
+        has_super_user: has_super_user(config),
+        access: AccessControl::default(),
     }
+}
+
+pub(crate) fn has_super_user(config: &Config) -> bool {
+    let auth = &config.auth;
+    let has = |provider| auth.extra_providers.contains(&provider);
+    // No login matches a password that was put in the place of its digest.
+    let hash_len = peer::auth::digest_id(algorithm(auth.digest_algorithm), ":").len() - 1;
+    let is_digest =
+        |text: &str| text.split_once(':').is_some_and(|(_, hash)| hash.len() == hash_len);
+    (auth.digest_enabled && auth.super_digest.as_deref().is_some_and(is_digest))
+        || (has(AuthProvider::X509)
+            && auth.x509_super_user.as_ref().is_some_and(|it| !it.is_empty()))
+        || auth.sasl_super_users.iter().any(|name| !name.is_empty())
 }
 
 pub(crate) fn tree(config: &Config, hash_seed: u64) -> Options {

@@ -8,7 +8,7 @@ use peer::auth::Rules;
 use proto::clickhouse::Dialect;
 use tree::{DataTree, Watches};
 
-use crate::access::{AccessLog, PasswordThrottle, Policy};
+use crate::access::{AccessLog, PasswordChecks, PasswordThrottle, Policy};
 use crate::clock::Clock;
 use crate::observe::disk::DiskStatus;
 use crate::observe::memory::MemoryUsage;
@@ -29,6 +29,7 @@ pub(crate) struct Shared {
     pub(crate) policy: Policy,
     pub(crate) access_log: AccessLog,
     pub(crate) passwords: PasswordThrottle,
+    pub(crate) password_checks: PasswordChecks,
     pub(crate) limits: Limits,
     pub(crate) dialect: Dialect,
     pub(crate) status: Arc<Status>,
@@ -51,6 +52,7 @@ impl Shared {
             policy: Policy::new(&config, &rules),
             access_log: AccessLog::new(rules.clone(), config.audit.enabled),
             passwords: PasswordThrottle::default(),
+            password_checks: PasswordChecks::default(),
             rules,
             limits: settings::limits(&config),
             dialect: settings::dialect(&config),
@@ -75,6 +77,15 @@ impl Shared {
 
     pub(crate) fn tree_mut(&self) -> RwLockWriteGuard<'_, DataTree> {
         self.tree.write().expect("the core applied whole transactions")
+    }
+
+    /// Installs a tree with its users and roles. The old one is freed outside the lock.
+    pub(crate) fn swap_tree(&self, other: &mut DataTree) {
+        let mut tree = self.tree_mut();
+        std::mem::swap(&mut *tree, other);
+        if let Err(why) = self.rules.access.load(&tree, crate::clock::wall_ms()) {
+            tracing::error!("{why}");
+        }
     }
 
     pub(crate) fn watches(&self) -> MutexGuard<'_, Watches> {

@@ -159,3 +159,17 @@ fn an_invalid_sasl_configuration_prevents_startup() {
     let forbidden = why(LOGINS, "-Dzookeeper.fips-mode=true");
     assert!(forbidden.contains("forbids DIGEST-MD5"), "{forbidden}");
 }
+
+#[test]
+fn users_follow_the_file_and_open_connections_keep_their_identity() {
+    let flags = "-Dzookeeper.SASLAuthenticationProvider.superPassword=other";
+    let (server, folder) = start(&[PROVIDER], flags);
+    let logs_in = |user, password| server.connect().log_in(user, password).unwrap().is_in;
+    let mut bob = server.connect();
+    assert!(bob.log_in("bob", "bobsecret").unwrap().is_in);
+    bob.create_with_acl("/bob", b"", &sasl("bob"), 0).unwrap();
+    fs::write(folder.path().join("jaas.conf"), LOGINS.replace("user_bob", "user_ann")).unwrap();
+    testkit::poll::wait_until("bob is removed", || !logs_in("bob", "bobsecret"));
+    assert!(logs_in("ann", "bobsecret") && logs_in("super", "other"));
+    assert!(bob.get_data("/bob", false).is_ok());
+}

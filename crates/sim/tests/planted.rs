@@ -111,8 +111,8 @@ fn a_failing_seed_is_made_smaller() {
         let report = sim::run_without(seed, without);
         report.violation.map(|broken| (broken.rule, report.faults as usize))
     };
-    // One that breaks late has something to leave out.
-    let is_late = |(_, faults): &(_, usize)| *faults >= 8;
+    // One that breaks late has something to leave out, and few enough faults for 100 runs.
+    let is_late = |(_, faults): &(_, usize)| (8..=25).contains(faults);
     let all = |seed| Some((seed, rule(&BTreeSet::new(), seed).filter(is_late)?));
     let (seed, (broken, faults)) = (0..SEEDS).find_map(all).expect("the bug is found");
     let without = sim::shrink(seed, 100).expect("it is found again");

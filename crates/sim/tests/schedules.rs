@@ -82,6 +82,9 @@ macro_rules! schedules {
 }
 
 schedules! {
+    access_java_candidate
+    access_java_follower
+    access_java_leader
     client_ahead
     damage_current_epoch
     damage_epoch_end

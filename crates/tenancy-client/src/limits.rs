@@ -82,7 +82,11 @@ async fn write(client: &Client, document: &Document, version: Option<i32>) -> Re
 
 /// Everybody reads, and administrators write. Java servers know no other protection.
 async fn node_acl(client: &Client) -> Result<AclList, Error> {
-    let (root, _) = client.acl("/").await?;
+    let root = match client.acl("/").await {
+        // A role may have the capability `operate`, and no grant on the root.
+        Err(error) if error.code() == ErrorCode::NoAuth => AclList::empty(),
+        result => result?.0,
+    };
     if root.is_open() {
         return Ok(root);
     }

@@ -33,11 +33,12 @@ impl Tenant {
         let identity = match text.split_once(':') {
             None => Some(text.to_owned()),
             Some(("digest", rest)) => rest.split(':').next().map(|user| format!("digest:{user}")),
-            Some(("sasl" | "x509", _)) => Some(text.to_owned()),
+            Some(("sasl" | "x509" | "user", _)) => Some(text.to_owned()),
             Some(("ip", address)) => return Tenant::address(address),
             Some(_) => None,
         };
-        let expected = "expected digest:USER, sasl:NAME, x509:SUBJECT, or a name without a scheme";
+        let expected =
+            "expected user:NAME, digest:USER, sasl:NAME, x509:SUBJECT, or a name without a scheme";
         let identity = identity.filter(|it| !it.is_empty() && !it.ends_with(':'));
         identity.map(Tenant::Identity).ok_or_else(|| expected.to_owned())
     }

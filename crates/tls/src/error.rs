@@ -57,10 +57,10 @@ pub enum Problem {
         /// The I/O error.
         source: io::Error,
     },
-    /// Neither `.type` nor the file name gives the format.
+    /// It is not PEM, and neither `.type` nor the file name gives the format.
     #[error(
-        "Unable to auto-detect store file type from file name; end it in .jks, .pem or .p12, or set \
-         the type"
+        "Unable to auto-detect store file type from file name, and it is not PEM; end it in .jks or \
+         .p12, or set the type"
     )]
     UnknownType,
     /// `BCFKS`.

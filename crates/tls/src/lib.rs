@@ -5,6 +5,7 @@
 //! | --- | --- |
 //! | [`Settings`] | reads the `ssl.*` properties for clients, servers and metrics |
 //! | [`StoreFile`] | loads keys and certificates from PEM, PKCS12 and JKS files |
+//! | [`folder`] | names the files of `oxkeeper.tls.dir` |
 //! | [`server_config`], [`client_config`] | build the `rustls` configurations |
 //! | [`Validator`] | validates certificate chains as Java's PKIX validator does |
 //! | [`QuorumHostCheck`] | verifies host names between servers |
@@ -18,6 +19,7 @@ mod certificate_names;
 mod client;
 mod client_verifier;
 mod error;
+pub mod folder;
 mod hostname;
 mod key_manager;
 mod pkix;

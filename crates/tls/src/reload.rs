@@ -33,6 +33,13 @@ struct Fingerprint {
 #[error("Cannot reload the TLS files; keeping the old keys and certificates: {0}")]
 pub struct ReloadError(String);
 
+impl ReloadError {
+    /// The loader's own error.
+    pub fn cause(&self) -> &str {
+        &self.0
+    }
+}
+
 impl<T> Reloadable<T> {
     /// Calls `load`, which reads `paths`, for the first time.
     ///

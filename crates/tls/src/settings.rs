@@ -1,9 +1,9 @@
-use std::path::PathBuf;
+use std::path::{Path, PathBuf};
 use std::time::Duration;
 
 use crate::protocol::{Suites, Versions};
 use crate::store::JVM_TRUST_STORE;
-use crate::{ClientHostnameCheck, Error, Password, StoreFile, StoreKind};
+use crate::{ClientHostnameCheck, Error, Password, StoreFile, StoreKind, folder};
 
 /// Whether SHA-1 signatures and RSA keys of 1024 to 2047 bits are accepted, as by Java 17.
 pub(crate) const LEGACY_SETTING: &str = "oxkeeper.ssl.allowLegacyCertificates";
@@ -88,12 +88,14 @@ impl Settings {
         let suites = reader.text("ciphersuites");
         let suites = Suites::parse(suites)
             .map_err(|reason| reader.error("ciphersuites", suites.unwrap_or_default(), reason))?;
+        let dir = value(folder::PROPERTY).filter(|dir| !dir.is_empty()).map(Path::new);
         Ok(Settings {
             family,
-            key_store: reader.store("keyStore")?,
+            key_store: reader.store("keyStore")?.or_else(|| dir.map(folder::key_store)),
             // Java's client port has no such fallback: its x509 provider refuses everybody.
             trust_store: reader
                 .store("trustStore")?
+                .or_else(|| dir.map(folder::trust_store))
                 .or_else(|| reader.default_trust_store().filter(|_| family == Family::Servers)),
             default_trust_store: reader.default_trust_store(),
             allows_legacy: reader.allows_legacy()?,
@@ -327,6 +329,19 @@ mod tests {
         assert_eq!(store.password, Password::File("file".into()));
         assert_eq!(settings.trust_store, None);
         assert_eq!(settings.client_auth, ClientAuth::Need);
+    }
+
+    #[test]
+    fn a_named_store_takes_the_place_of_that_in_the_folder() {
+        let value = |name: &str| match name {
+            folder::PROPERTY => Some("dir"),
+            "zookeeper.ssl.quorum.trustStore.location" => Some("own.jks"),
+            _ => None,
+        };
+        let files = |family| Settings::read(family, value).unwrap().files();
+        let wanted = |trusted| ["dir/tls.crt", "dir/tls.key", trusted].map(PathBuf::from);
+        assert_eq!(files(Family::Servers), wanted("own.jks"));
+        assert_eq!(files(Family::Clients), wanted("dir/ca.crt"));
     }
 
     #[test]

@@ -32,6 +32,18 @@ fn convert(keys: &Keys, from: &str, to: &str, store_type: &str) {
 }
 
 #[test]
+fn pem_is_recognized_under_any_name_and_type() {
+    let Some(keys) = Keys::for_test("pem_is_recognized") else { return };
+    let own = store(&keys, "server.pem", &[]).identity().unwrap();
+    let text = fs::read_to_string(keys.path("server.pem")).unwrap();
+    let cases: [(&str, More<'_>); 3] = [("a.crt", &[]), ("a.jks", &[]), ("a", &[("type", "JKS")])];
+    for (file, more) in cases {
+        keys.write(file, &format!("\u{feff}Bag Attributes\n{text}").replace('\n', "\r\n")).unwrap();
+        assert_eq!(store(&keys, file, more).identity().unwrap().chain, own.chain, "{file}");
+    }
+}
+
+#[test]
 fn a_key_is_found_in_every_format() {
     let Some(keys) = Keys::for_test("a_key_is_found_in_every_format") else { return };
     let own = store(&keys, "server.pem", &[]).identity().unwrap();
@@ -151,6 +163,7 @@ fn a_mistake_is_named_with_the_next_step() {
         ["ec", "-in", "server.key", "-aes128", "-passout", "pass:changeit", "-out", "old.pem"];
     keys.openssl(&legacy).unwrap();
     let jks = fs::read(keys.path("server.jks")).unwrap();
+    fs::write(keys.path("unnamed"), &jks).unwrap();
     fs::write(keys.path("cut.jks"), &jks[..jks.len() / 2]).unwrap();
     fs::write(keys.path("cut.p12"), &fs::read(keys.path("server.p12")).unwrap()[..100]).unwrap();
 
@@ -166,7 +179,7 @@ fn a_mistake_is_named_with_the_next_step() {
         ("ca.pem", &[], "there is no private key in it"),
         ("server.key", &[("type", "PEM")], "there is no certificate in it"),
         ("old.pem", &[], "openssl pkcs8 -topk8"),
-        ("server.crt", &[], "file type from file name; end it in .jks, .pem or .p12"),
+        ("unnamed", &[], "file type from file name, and it is not PEM; end it in .jks or .p12"),
         ("server.jks", &[("type", "BCFKS")], "keytool -importkeystore -deststoretype PKCS12"),
         ("cut.jks", &[], "wrong password"),
         ("cut.p12", &[], "it is damaged or not a PKCS12 store"),

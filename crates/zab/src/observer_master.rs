@@ -44,6 +44,7 @@ struct Observer {
     stage: Stage,
     /// `None` until the observer has identified itself.
     server: Option<ServerId>,
+    has_access_control: bool,
     backlog: Backlog,
 }
 
@@ -124,6 +125,13 @@ impl ObserverMaster {
         }
     }
 
+    /// Disconnects the observers that would not enforce users and roles.
+    pub(crate) fn close_without_access_control(&mut self) {
+        for observer in self.those(|it| it.server.is_some() && !it.has_access_control) {
+            self.close(observer, Closed::NoAccessControl);
+        }
+    }
+
     /// Sets the configuration that is sent to observers from now on.
     pub fn configure(&mut self, config: ConfigText) {
         self.config = config;
@@ -133,7 +141,12 @@ impl ObserverMaster {
     pub fn handle(&mut self, input: Input, history: &dyn History) {
         match input {
             Input::Connected(observer) => {
-                let new = Observer { stage: Stage::New, server: None, backlog: Backlog::default() };
+                let new = Observer {
+                    stage: Stage::New,
+                    server: None,
+                    has_access_control: false,
+                    backlog: Backlog::default(),
+                };
                 self.observers.insert(observer, new);
             }
             Input::Disconnected(observer) => {
@@ -268,6 +281,7 @@ impl ObserverMaster {
         }
         if let Some(known) = self.observers.get_mut(&observer) {
             known.server = Some(server);
+            known.has_access_control = info.extension.is_some_and(|it| it.has_access_control);
         }
         self.enter(observer, Stage::SentLeaderInfo);
         let (epoch, protocol_version) = (self.epoch, PROTOCOL_VERSION);
@@ -278,6 +292,7 @@ impl ObserverMaster {
             // This server can make a barrier under any leader.
             supports_read_barrier: true,
             upstream: self.upstream,
+            has_access_control: true,
         });
         self.send_packet(observer, FromLeader::LeaderInfo { epoch, protocol_version, extension });
         Ok(())

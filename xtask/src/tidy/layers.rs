@@ -13,7 +13,8 @@ const MAY_IMPORT: &[(&str, &str)] = &[
     ("tree", ""),
     ("membership", ""),
     ("zab", "membership"),
-    ("peer", "zab membership tree"),
+    ("rbac", ""),
+    ("peer", "zab membership tree rbac"),
     // Files.
     ("storage", "tree"),
     ("persistence", "storage peer zab membership tree"),
@@ -29,7 +30,7 @@ const MAY_IMPORT: &[(&str, &str)] = &[
     ("quorum-net", "credentials net queues zab membership sasl"),
     (
         "server",
-        "quorum-net credentials net queues jmx-exporter tenancy tls config history persistence storage peer zab membership tree sasl kerberos",
+        "quorum-net credentials net queues jmx-exporter tenancy tls config history persistence storage peer zab membership tree sasl kerberos rbac",
     ),
     // Client libraries.
     ("client", "credentials net tls sasl kerberos"),
@@ -41,6 +42,7 @@ const MAY_IMPORT: &[(&str, &str)] = &[
     ("subtree", "client"),
     ("command-line", "admin-client recipes client net tenancy tls config"),
     ("tenancy-client", "command-line client tenancy"),
+    ("rbac-client", "command-line subtree client tenancy rbac"),
     ("backup", "command-line subtree admin-client client history storage tree"),
     ("diagnosis", "admin-client net tls config storage tree"),
     // Programs.
@@ -49,20 +51,20 @@ const MAY_IMPORT: &[(&str, &str)] = &[
     ("shell", "command-line subtree commons-cli recipes client net tls config storage"),
     (
         "commands",
-        "backup tenancy-client command-line subtree admin-client recipes client net tenancy config",
+        "backup tenancy-client rbac-client command-line subtree admin-client recipes client net tenancy tls config rbac",
     ),
     ("migrate", "diagnosis command-line client server jmx-exporter net tls config membership"),
     ("doctor", "diagnosis command-line net tls config"),
     (
         "console-api",
-        "backup diagnosis tenancy-client command-line subtree recipes client server tenancy config history",
+        "backup diagnosis tenancy-client rbac-client command-line subtree recipes client server tenancy config history",
     ),
     (
         "oxkeeper",
         "console-api migrate doctor commands shell toolkit bench diagnosis command-line server net config storage",
     ),
     // Tests and development.
-    ("sim", "persistence storage peer zab membership tree"),
+    ("sim", "persistence storage peer zab membership tree rbac"),
     ("testkit", "net zab membership sasl"),
     ("conformance", "testkit net tls config storage peer zab membership tree sasl kerberos"),
     ("xtask", "conformance testkit sim bench config storage"),
@@ -76,7 +78,7 @@ const WIRE: [&str; 2] = ["jute", "proto"];
 
 /// The crates below the sans-IO line.
 pub const SANS_IO: &[&str] =
-    &["jute", "proto", "tree", "membership", "zab", "kerberos", "sasl", "peer"];
+    &["jute", "proto", "tree", "membership", "zab", "kerberos", "sasl", "rbac", "peer"];
 
 /// Crates that reach for a clock, socket, file, thread or random source, or know JSON.
 const EFFECTS: &[&str] = &[

@@ -61,10 +61,10 @@ export function LimitsCard({
       kind: "actions",
       cell: (limit) => (
         <>
-          <ActionButton right="administer" onClick={() => onEdit(tenantOf(limit))}>
+          <ActionButton right="operate" onClick={() => onEdit(tenantOf(limit))}>
             {t.limits.edit}
           </ActionButton>
-          <ActionButton right="administer" class="danger" onClick={() => setRemoving(tenantOf(limit))}>
+          <ActionButton right="operate" class="danger" onClick={() => setRemoving(tenantOf(limit))}>
             {t.limits.remove}
           </ActionButton>
         </>
@@ -79,7 +79,7 @@ export function LimitsCard({
     <Card
       title={t.limits.title}
       actions={
-        <ActionButton right="administer" onClick={() => onEdit({ kind: "path", name: "" })}>
+        <ActionButton right="operate" onClick={() => onEdit({ kind: "path", name: "" })}>
           {t.limits.set}
         </ActionButton>
       }

@@ -96,7 +96,7 @@ export function SessionDialog({ session, listed, onClose }: Props) {
         )}
       </Loaded>
       <p>
-        <ActionButton right="administer" onClick={() => setClosing(true)}>
+        <ActionButton right="operate" onClick={() => setClosing(true)}>
           {t.clients.close}
         </ActionButton>
       </p>

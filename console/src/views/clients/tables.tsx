@@ -82,7 +82,7 @@ export function Busiest({
       title: t.columns.actions,
       kind: "actions",
       cell: (row) => (
-        <ActionButton right="administer" onClick={() => onLimit({ kind, name: name(row) })}>
+        <ActionButton right="operate" onClick={() => onLimit({ kind, name: name(row) })}>
           {t.limits.limit}
         </ActionButton>
       ),

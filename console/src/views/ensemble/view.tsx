@@ -38,7 +38,7 @@ export function EnsembleView() {
   const candidates = members.filter(({ role, voter }) => role === "follower" && voter);
   const transfer = (
     <ActionButton
-      right="administer"
+      right="operate"
       unavailable={candidates.length === 0 && t.ensemble.noCandidate}
       onClick={() => setTransferring(true)}
     >

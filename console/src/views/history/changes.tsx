@@ -74,7 +74,7 @@ export function Changes({ path, onUndelete }: { path: string; onUndelete: (path:
       cell: (change) => (
         <>
           {change.type === "delete" && !change.cause && (
-            <ActionButton right="administer" onClick={() => onUndelete(change.path)}>
+            <ActionButton right="restore" onClick={() => onUndelete(change.path)}>
               {t.undelete.title}
             </ActionButton>
           )}

@@ -30,7 +30,7 @@ export function HistoryView({ parameters }: { parameters: Parameters }) {
           path={path}
           onSubmit={(path) => navigate("history", { path, tab })}
         />
-        <ActionButton right="administer" onClick={() => setUndeleting(path)}>
+        <ActionButton right="restore" onClick={() => setUndeleting(path)}>
           {t.undelete.subtree}
         </ActionButton>
       </div>

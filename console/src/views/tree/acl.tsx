@@ -9,7 +9,7 @@ import { Name } from "../../components/text";
 import { t } from "../../i18n";
 import { type NodeDialogProps, useVersionedWrite } from "./versioned";
 
-const PERMISSIONS = ["r", "w", "c", "d", "a"] as const;
+export const PERMISSIONS = ["r", "w", "c", "d", "a"] as const;
 
 /** Entries have the form `scheme:id:permissions`, and an id can contain colons. */
 export function AclList({ acl }: { acl: string[] }) {

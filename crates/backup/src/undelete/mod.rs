@@ -29,8 +29,8 @@ pub struct Undelete<'a> {
     pub dry_run: bool,
     pub overwrite: bool,
     pub partial: bool,
-    /// Whether the caller may read a node with this ACL.
-    pub may_read: &'a dyn Fn(&AclList) -> bool,
+    /// Whether the caller may read the node at this path, with this ACL.
+    pub may_read: &'a dyn Fn(&str, &AclList) -> bool,
     /// Counts all that the undelete holds.
     pub memory: &'a Account,
 }
@@ -101,7 +101,9 @@ impl Undelete<'_> {
         let mut revocations = revocations.map_err(history_failure)?;
         let mut ancestors = Vec::new();
         for (path, acl) in subtree.acls() {
-            if (self.may_read)(acl) && !revocations.hides(path, at).map_err(history_failure)? {
+            if (self.may_read)(path, acl)
+                && !revocations.hides(path, at).map_err(history_failure)?
+            {
                 continue;
             }
             if path.len() >= self.path.len() {

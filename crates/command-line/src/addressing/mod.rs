@@ -16,6 +16,7 @@ use client::Server;
 pub use self::args::TargetArgs;
 pub use self::contexts::Contexts;
 pub use self::settings::Settings;
+pub(crate) use self::settings::TLS_DIR_VARIABLE;
 use crate::client_port::ClientPort;
 use crate::client_settings::ClientSettings;
 use crate::connection::Connection;
@@ -55,7 +56,13 @@ pub struct Target {
 impl Target {
     fn new(layers: &[(Source, Settings)], timeout: Option<Duration>) -> Result<Self, Failure> {
         let mut settings = Settings::default();
-        layers.iter().for_each(|(_, layer)| settings.complete(layer));
+        for (_, layer) in layers {
+            // A folder that is overridden need not exist.
+            match settings.cacert.is_some() && settings.cert.is_some() {
+                true => settings.complete(layer),
+                false => settings.complete(&layer.with_files_of_tls_dir()?),
+            }
+        }
         if settings.key.is_some() && settings.cert.is_none() {
             return Err(Failure::invalid("--key needs --cert"));
         }

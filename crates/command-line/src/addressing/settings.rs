@@ -5,9 +5,11 @@ use std::{env, fmt, fs};
 
 use clap::builder::BoolishValueParser;
 use serde::{Deserialize, Serialize};
+use tls::folder;
 
 use crate::failure::Failure;
 
+pub(crate) const TLS_DIR_VARIABLE: &str = "OXKEEPER_TLS_DIR";
 /// Far above any password; it stops an endless file.
 const PASSWORD_MAX_BYTES: u64 = 64 << 10;
 
@@ -26,6 +28,11 @@ pub struct Settings {
     /// A file with the password for --auth digest:USER [env: OXKEEPER_PASSWORD_FILE]
     #[arg(long, global = true, value_name = "FILE")]
     pub password_file: Option<PathBuf>,
+    /// Use TLS with this folder's ca.crt, and its tls.crt and tls.key [env: OXKEEPER_TLS_DIR]
+    #[arg(long, global = true, value_name = "DIR")]
+    // Earlier releases refuse a context with this field.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub tls_dir: Option<PathBuf>,
     /// Use TLS, and trust these PEM certificates [env: OXKEEPER_CACERT]
     #[arg(long, global = true, value_name = "FILE")]
     pub cacert: Option<PathBuf>,
@@ -35,7 +42,7 @@ pub struct Settings {
     /// The PEM private key of --cert [env: OXKEEPER_KEY]
     #[arg(long, global = true, value_name = "FILE")]
     pub key: Option<PathBuf>,
-    /// Whether the client port uses TLS [env: OXKEEPER_TLS] [default: with --cacert or --cert]
+    /// Whether the client port uses TLS [env: OXKEEPER_TLS] [default: with TLS files]
     #[arg(long, global = true, value_name = "BOOL", value_parser = BoolishValueParser::new())]
     #[arg(num_args = 0..=1, require_equals = true, default_missing_value = "true")]
     pub tls: Option<bool>,
@@ -77,6 +84,7 @@ impl Settings {
             admin: variable("OXKEEPER_ADMIN")?,
             auth: Vec::from_iter(variable("OXKEEPER_AUTH")?),
             password_file: file("OXKEEPER_PASSWORD_FILE"),
+            tls_dir: file(TLS_DIR_VARIABLE),
             cacert: file("OXKEEPER_CACERT"),
             cert: file("OXKEEPER_CERT"),
             key: file("OXKEEPER_KEY"),
@@ -120,6 +128,27 @@ impl Settings {
         super::Target::new(&[(super::Source::Context, self.clone())], None)?
             .full_path("/")
             .map(drop)
+    }
+
+    /// Takes the TLS files that it lacks from its folder. A server may ask for no certificate, so
+    /// `ca.crt` is enough.
+    pub(super) fn with_files_of_tls_dir(&self) -> Result<Settings, Failure> {
+        let mut settings = self.clone();
+        let Some(dir) = &self.tls_dir else { return Ok(settings) };
+        let file = |name| Some(dir.join(name)).filter(|it| !matches!(it.try_exists(), Ok(false)));
+        settings.cacert = settings.cacert.or_else(|| file(folder::AUTHORITY));
+        if settings.cacert.is_none() {
+            return Err(Failure::invalid(format!(
+                "there is no {}; --tls-dir and {TLS_DIR_VARIABLE} name a folder with ca.crt, \
+                 tls.crt and tls.key",
+                dir.join(folder::AUTHORITY).display()
+            )));
+        }
+        if settings.cert.is_none() && file(folder::CERTIFICATE).or(file(folder::KEY)).is_some() {
+            settings.cert = Some(dir.join(folder::CERTIFICATE));
+            settings.key = settings.key.or_else(|| Some(dir.join(folder::KEY)));
+        }
+        Ok(settings)
     }
 
     /// Takes the login and the TLS options that it lacks from `other`, but no address.

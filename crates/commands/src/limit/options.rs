@@ -10,7 +10,7 @@ pub(super) struct TenantArgs {
     /// A node and everything below it, whoever uses it
     #[arg(long)]
     path: Option<String>,
-    /// Clients that authenticate as digest:USER, sasl:NAME or x509:SUBJECT; NAME for any scheme
+    /// Clients that authenticate as user:NAME, digest:USER, sasl:NAME or x509:SUBJECT; NAME for any scheme
     #[arg(long)]
     identity: Option<String>,
     /// Clients from an IP address, or all of a network together, such as 10.1.0.0/16

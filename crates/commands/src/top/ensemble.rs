@@ -3,7 +3,7 @@
 use std::collections::BTreeMap;
 
 use admin_client::{AdminClient, Url};
-use client::Server;
+use client::{Client, Server};
 use command_line::{
     CLEANUP_TIMEOUT, ClientPort, Connection, Failure, Output, Target, parse_servers,
 };
@@ -18,7 +18,7 @@ use super::source::Source;
 const PORT_UNKNOWN: &str = "its client port is not in the server list; name it in --servers";
 
 /// The servers that the user has named, and the others that they know of.
-pub(super) struct Ensemble {
+pub(crate) struct Ensemble {
     port: ClientPort,
     output: Output,
     admin: Option<AdminClient>,
@@ -30,19 +30,23 @@ pub(super) struct Ensemble {
 
 impl Ensemble {
     pub async fn new(target: &Target, output: Output) -> Result<Self, Failure> {
-        let (admin, port, named) = if target.prefers_admin() {
-            // The other members are asked at their client ports, if those can be reached.
-            let port = target.clone().for_history().client_port(output).await;
-            let port = port.or_else(|_| target.client_port_at("", false))?;
-            (Some(target.admin().await?), port, Vec::new())
-        } else {
-            let port = target.client_port(output).await?;
-            let named = parse_servers(&port.servers)?.iter().map(Server::to_string).collect();
-            (None, port, named)
-        };
-        let mut ensemble = Ensemble { port, output, admin, named, connections: BTreeMap::new() };
+        if !target.prefers_admin() {
+            return Ensemble::at(target.client_port(output).await?, output);
+        }
+        // The other members are asked at their client ports, if those can be reached.
+        let port = target.clone().for_history().client_port(output).await;
+        let port = port.or_else(|_| target.client_port_at("", false))?;
+        let admin = Some(target.admin().await?);
+        Ok(Ensemble { port, output, admin, named: Vec::new(), connections: BTreeMap::new() })
+    }
+
+    /// Uses client ports only.
+    pub fn at(port: ClientPort, output: Output) -> Result<Self, Failure> {
+        let named = parse_servers(&port.servers)?.iter().map(Server::to_string).collect();
+        let mut ensemble =
+            Ensemble { port, output, admin: None, named, connections: BTreeMap::new() };
         for address in ensemble.named.clone() {
-            ensemble.client_port(&address)?;
+            ensemble.client(&address)?;
         }
         Ok(ensemble)
     }
@@ -98,11 +102,16 @@ impl Ensemble {
     }
 
     fn client_port(&mut self, address: &str) -> Result<Source, Failure> {
+        self.client(address).map(Source::ClientPort)
+    }
+
+    /// The session with the server at `address`.
+    pub fn client(&mut self, address: &str) -> Result<Client, Failure> {
         if !self.connections.contains_key(address) {
             let connection = self.port.at(address).open_for_administration(self.output)?;
             self.connections.insert(address.to_owned(), connection);
         }
-        Ok(Source::ClientPort(self.connections[address].source.client()))
+        Ok(self.connections[address].source.client())
     }
 }
 

@@ -17,7 +17,7 @@ use tenancy::query::{Query, ROWS_MAX, Sort, WINDOW_MAX_S};
 use tenancy_client::load::{Answer, summary};
 use tokio::time::sleep;
 
-use self::ensemble::Ensemble;
+pub(crate) use self::ensemble::Ensemble;
 use self::screen::Screen;
 use self::view::View;
 use crate::process::until_terminated;

@@ -49,6 +49,7 @@ const KEYS: &[(&str, Kind)] = &[
     ("portUnification", OFF),
     ("client.portUnification", OFF),
     ("sslQuorum", ON),
+    ("oxkeeper.tls.mode", Kind::Levels(&["require", "prefer", "allow"])),
     ("ssl.clientAuth", CLIENT_AUTH),
     ("ssl.quorum.clientAuth", CLIENT_AUTH),
     ("ssl.hostnameVerification", ON),

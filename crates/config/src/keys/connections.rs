@@ -76,7 +76,7 @@ pub(super) static KEYS: &[KeySpec] = &[
         ("org.apache.zookeeper.server.NIOServerCnxnFactory", "class"),
         Class,
         STANDALONE,
-        "Java transport of the client listeners; as in Java, TLS requires Netty's"
+        "Java transport of the client listeners; with a TLS port, Netty's is the default and is required"
     ),
     prop!(
         "netty.advancedFlowControl.enabled",

@@ -39,7 +39,7 @@ pub(super) static KEYS: &[KeySpec] = &[
         ("", "port"),
         StrictInt,
         STANDALONE,
-        "Port of the TLS client listener; requires the Netty factory",
+        "Port of the TLS client listener",
     ),
     file(
         "secureClientPortAddress",

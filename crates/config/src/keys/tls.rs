@@ -5,6 +5,21 @@ use super::{JVM_ONLY, KeySpec, MEMBER, STANDALONE, Status, bare, prop};
 
 pub(super) static KEYS: &[KeySpec] = &[
     prop!(
+        "oxkeeper.tls.dir",
+        ("", "path"),
+        Path,
+        STANDALONE,
+        "Folder with tls.crt, tls.key and ca.crt; turns on TLS for all ports. Not a Java setting"
+    ),
+    prop!(
+        "oxkeeper.tls.mode",
+        ("require", "-"),
+        OneOf(&["require", "prefer", "allow"]),
+        STANDALONE,
+        "With allow and prefer, the ports also accept plain text; with allow, servers connect \
+         without TLS. Not a Java setting"
+    ),
+    prop!(
         "fips-mode",
         ("true", "-"),
         BoolTrue,
@@ -17,7 +32,7 @@ pub(super) static KEYS: &[KeySpec] = &[
         ("false", "-"),
         Bool,
         STANDALONE,
-        "clientPort also accepts TLS; requires the Netty factory"
+        "clientPort also accepts TLS; requires the Netty factory, secureClientPort or oxkeeper.tls.dir"
     ),
     prop!(
         "client.certReload",

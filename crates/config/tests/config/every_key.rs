@@ -82,18 +82,13 @@ fn good_value(spec: &KeySpec) -> String {
 fn required_lines(spec: &KeySpec) -> &'static str {
     match spec.name() {
         "clientPortAddress" => "clientPort=2181\n",
-        "secureClientPort" => NETTY,
-        "secureClientPortAddress" => concat!(
-            "serverCnxnFactory=org.apache.zookeeper.server.NettyServerCnxnFactory\n",
-            "secureClientPort=2281\n"
-        ),
+        "secureClientPortAddress" => "secureClientPort=2281\n",
+        "oxkeeper.tls.mode" => "oxkeeper.tls.dir=/tls\n",
         "group.N" => "weight.7=1\n",
         "weight.N" => "server.1=a:1:2\ngroup.2=1\n",
         _ => "",
     }
 }
-
-const NETTY: &str = "serverCnxnFactory=org.apache.zookeeper.server.NettyServerCnxnFactory\n";
 
 /// The lines of a file with this setting in the last one.
 fn file_with(spec: &KeySpec, key: &str, value: &str) -> String {
@@ -138,7 +133,8 @@ fn every_property_is_accepted_as_a_definition() {
     for spec in keys::all() {
         for property in [spec.property, spec.older_property].into_iter().flatten().map(concrete) {
             let word = format!("-D{property}={}", good_value(spec));
-            let config = loaded(Server::new().load_with(&[&word]));
+            let lines = if spec.name() == "oxkeeper.tls.mode" { required_lines(spec) } else { "" };
+            let config = loaded(Server::new().load_raw(&format!("dataDir=%\n{lines}"), &[&word]));
             has_note_of_status(&config, spec, &property);
             assert!(config.properties.value(&property).is_some(), "{property}");
         }

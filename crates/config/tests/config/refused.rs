@@ -102,7 +102,14 @@ fn classes_and_numbers_that_java_fails_on_later() {
     let code = ExitCode::Unexpected;
     check_raw("dataDir=%\nserverCnxnFactory=X", &["Couldn't instantiate X"], code);
     check_raw("dataDir=%\nwatchManagerName=X", &["Couldn't instantiate X"], code);
-    check_raw("dataDir=%\nsecureClientPort=1", &["SSL isn't supported in NIOServerCnxn"], code);
+    for tls in ["secureClientPort=1", "oxkeeper.tls.dir=/tls"] {
+        let nio = "serverCnxnFactory=org.apache.zookeeper.server.NIOServerCnxnFactory";
+        check_raw(
+            &format!("dataDir=%\n{tls}\n{nio}"),
+            &["line 3", "SSL isn't supported in NIOServerCnxn"],
+            code,
+        );
+    }
     check_raw(
         "dataDir=%\naudit.enable=true\naudit.impl.class=X",
         &["Couldn't instantiate X"],

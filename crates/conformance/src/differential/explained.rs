@@ -313,6 +313,16 @@ pub const FOR_OPERATORS: &[(&str, &str)] = &[
         "Java opens `secureClientPort` anyway and rejects every client.",
     ),
     (
+        "TLS needs fewer settings",
+        "Java does not start with `secureClientPort` unless `serverCnxnFactory` names Netty's \
+         class, and reads PEM only by file extension or type. Oxkeeper implies the class, and \
+         recognizes PEM by its content.",
+    ),
+    (
+        "JAAS users are reloaded",
+        "Java reads the users of the `Server` section once. Oxkeeper follows the file.",
+    ),
+    (
         "Revocation lists come from the trust store",
         "With `ssl.crl=true`, Java downloads them from the addresses in the \
          certificates. Oxkeeper reads them from the PEM trust store, after the \

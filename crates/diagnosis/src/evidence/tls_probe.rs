@@ -73,7 +73,8 @@ impl ClientTls {
         let loaded = evidence.configs.iter().filter_map(|config| config.loaded.as_ref().ok());
         let all = std::iter::once(&client).chain(loaded.map(|config| &config.properties));
         let has_keys = |properties: &&SystemProperties| {
-            properties.value("zookeeper.ssl.trustStore.location").is_some()
+            let names = ["zookeeper.ssl.trustStore.location", tls::folder::PROPERTY];
+            names.iter().any(|name| properties.value(name).is_some())
         };
         let missing = "no trust store is configured".to_owned();
         ClientTls(all.into_iter().find(has_keys).map_or(Err(missing), |properties| {

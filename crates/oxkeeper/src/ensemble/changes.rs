@@ -6,7 +6,7 @@ use std::thread;
 use std::time::{Duration, Instant};
 
 use super::layout::Layout;
-use super::member::{Member, connect_string};
+use super::member::{Member, connect_string, tls_dir};
 use super::{Ensemble, POLL_INTERVAL};
 
 const ELECTION_TIMEOUT: Duration = Duration::from_secs(30);
@@ -73,6 +73,9 @@ fn wait_for_leader(members: &mut [Member]) -> io::Result<()> {
 fn run(members: &[Member], args: &[&str]) -> io::Result<()> {
     let mut command = Command::new(std::env::current_exe()?);
     command.args(args).args(["--servers", &connect_string(members)]);
+    if let Some(dir) = tls_dir(members) {
+        command.arg("--tls-dir").arg(dir);
+    }
     match command.stdin(Stdio::null()).stdout(Stdio::null()).status()?.success() {
         true => Ok(()),
         false => Err(io::Error::other(format!("`oxkeeper {}` has failed", args.join(" ")))),

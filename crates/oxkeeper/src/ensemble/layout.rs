@@ -13,6 +13,7 @@ use config::{Config, Properties, SystemProperties, parse_properties};
 use diagnosis::edit;
 
 use super::Ensemble;
+use super::certificates::{Certificates, SETTING, SUPER_USER};
 use super::config_file::{ConfigFile, at, set};
 
 /// The options of the last start, and its directory.
@@ -44,6 +45,9 @@ pub(super) struct Prepared {
     pub id: u16,
     pub client_port: u16,
     pub admin_port: Option<u16>,
+    /// Whether the client port requires TLS.
+    pub is_secure: bool,
+    pub is_https: bool,
     /// Keeps the next server from choosing the same ports.
     _reserved: Vec<TcpListener>,
 }
@@ -65,6 +69,9 @@ impl<'a> Layout<'a> {
     /// Prepares the members of the last run, or those of a new ensemble.
     pub fn prepare_all(&self) -> io::Result<Vec<Prepared>> {
         self.follow_move()?;
+        if self.options.tls {
+            self.certificates().create_or_renew()?;
+        }
         let (mut list, has_new_ports) = (self.server_list()?, self.has_changed("ports"));
         if list.is_empty() {
             let Ensemble { servers, observers, .. } = *self.options;
@@ -135,6 +142,25 @@ impl<'a> Layout<'a> {
 
     pub fn log(&self, id: u16) -> PathBuf {
         self.dir.join(format!("server{id}.log"))
+    }
+
+    pub fn certificates(&self) -> Certificates {
+        Certificates(self.dir.join("tls"))
+    }
+
+    /// A new server must fit the others, whatever the options of this start.
+    fn tls_settings(&self) -> io::Result<Vec<edit::Change>> {
+        if self.options.tls {
+            let dir = self.certificates().server();
+            return Ok(vec![set(SETTING, dir.display()), set(SUPER_USER.0, SUPER_USER.1)]);
+        }
+        let files = self.configured_ids()?.into_iter().map(|id| ConfigFile::read(self.config(id)));
+        let files = files.collect::<io::Result<Vec<_>>>()?;
+        let Some(other) = files.iter().find(|file| file.value(SETTING).is_some()) else {
+            return Ok(Vec::new());
+        };
+        let keys = [SETTING, "oxkeeper.tls.mode", SUPER_USER.0].into_iter();
+        Ok(keys.filter_map(|key| Some(set(key, other.value(key)?))).collect())
     }
 
     fn data_dir(&self, id: u16) -> PathBuf {
@@ -217,6 +243,9 @@ impl<'a> Layout<'a> {
         }
         let mut changes = Vec::from(DEFAULTS.map(|(key, value)| set(key, value)));
         changes.push(set("dataDir", data.display()));
+        if self.options.tls || !file.path.exists() {
+            changes.extend(self.tls_settings()?);
+        }
         changes.retain(|(key, _)| file.value(key).is_none());
         let is_listed = file
             .server_list()?
@@ -268,7 +297,8 @@ impl<'a> Layout<'a> {
             *port = listener.local_addr()?.port();
             reserved.push(listener);
         }
-        Ok(Prepared { id, client_port, admin_port, _reserved: reserved })
+        let (is_secure, is_https) = (config.listeners.plain.is_none(), config.admin.force_https);
+        Ok(Prepared { id, client_port, admin_port, is_secure, is_https, _reserved: reserved })
     }
 }
 

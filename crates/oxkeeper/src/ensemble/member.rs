@@ -1,8 +1,10 @@
 use std::fs::File;
 use std::io;
+use std::path::{Path, PathBuf};
 use std::process::{Child, Command};
 use std::time::Duration;
 
+use super::certificates::SETTING;
 use super::layout::{Layout, Prepared};
 use crate::serve::EXIT_WITH_PARENT;
 use crate::{logging, system};
@@ -14,7 +16,10 @@ const STATUS_TIMEOUT: Duration = Duration::from_millis(500);
 pub(super) struct Member {
     id: u16,
     port: u16,
-    pub(super) admin_port: Option<u16>,
+    admin_port: Option<u16>,
+    is_https: bool,
+    /// A client's certificate, if the client port requires TLS.
+    tls_dir: Option<PathBuf>,
     command: Command,
     process: Option<Child>,
 }
@@ -30,7 +35,8 @@ pub(super) struct Status {
 
 impl Member {
     pub(super) fn start(layout: &Layout<'_>, prepared: Prepared) -> io::Result<Self> {
-        let Prepared { id, client_port: port, admin_port, .. } = prepared;
+        let Prepared { id, client_port: port, admin_port, is_https, is_secure, .. } = prepared;
+        let tls_dir = is_secure.then(|| layout.certificates().client()).filter(|dir| dir.exists());
         // Its ports become free.
         drop(prepared);
         let log = File::create(layout.log(id))?;
@@ -44,7 +50,7 @@ impl Member {
             .stderr(log);
         system::make_stoppable(&mut command);
         let process = Some(command.spawn()?);
-        Ok(Member { id, port, admin_port, command, process })
+        Ok(Member { id, port, admin_port, is_https, tls_dir, command, process })
     }
 
     pub(super) fn id(&self) -> u16 {
@@ -53,6 +59,11 @@ impl Member {
 
     fn address(&self) -> String {
         format!("127.0.0.1:{}", self.port)
+    }
+
+    pub(super) fn console_url(&self) -> Option<String> {
+        let scheme = if self.is_https { "https" } else { "http" };
+        self.admin_port.map(|port| format!("{scheme}://127.0.0.1:{port}/console/"))
     }
 
     /// False if it is already running.
@@ -112,7 +123,7 @@ impl Member {
         if !self.is_running() {
             return with_role("down");
         }
-        let Ok(answer) = net::ask_word("127.0.0.1", port, "srvr", STATUS_TIMEOUT) else {
+        let Some(answer) = self.ask_srvr() else {
             return with_role("starting");
         };
         let srvr = net::Srvr(&answer);
@@ -124,6 +135,20 @@ impl Member {
             None => with_role("looking"),
         }
     }
+
+    fn ask_srvr(&self) -> Option<String> {
+        let Some(dir) = &self.tls_dir else {
+            return net::ask_word("127.0.0.1", self.port, "srvr", STATUS_TIMEOUT).ok();
+        };
+        let flag = format!("-Dzookeeper.{SETTING}={}", dir.display());
+        let tls = command_line::tls_for_words(&[flag]).ok()?;
+        net::ask_word_tls("127.0.0.1", self.port, "srvr", STATUS_TIMEOUT, tls).ok()
+    }
+}
+
+/// What a client of these servers passes as `--tls-dir`.
+pub(super) fn tls_dir(members: &[Member]) -> Option<&Path> {
+    members.iter().find_map(|member| member.tls_dir.as_deref())
 }
 
 pub(super) fn connect_string(members: &[Member]) -> String {

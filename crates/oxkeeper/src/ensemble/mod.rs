@@ -1,5 +1,6 @@
 //! `oxkeeper ensemble`: an interactive local ensemble for experiments.
 
+mod certificates;
 mod changes;
 mod config_file;
 mod console;
@@ -18,7 +19,7 @@ use clap::Args;
 use crate::logging;
 use console::Console;
 use layout::Layout;
-use member::{Member, connect_string};
+use member::{Member, connect_string, tls_dir};
 
 /// How often the status table is refreshed.
 const POLL_INTERVAL: Duration = Duration::from_millis(300);
@@ -36,6 +37,7 @@ const EXAMPLES: &str = "\
 Examples:
   oxkeeper ensemble                          three servers on ports 2181 to 2183
   oxkeeper ensemble --servers 5 --observers 1
+  oxkeeper ensemble --tls --dir secure       with certificates, and TLS on all ports
 
 While it runs, type kill 2 and watch the others elect a leader, then start 2.
 Edits of DIR/zooN.cfg and changes of members are kept. Another --servers or --observers than at
@@ -67,6 +69,9 @@ pub(crate) struct Ensemble {
     /// is taken, a free port is chosen
     #[arg(long, default_value_t = 8080, value_name = "PORT")]
     pub(super) admin_port: u16,
+    /// Create certificates in DIR/tls, and require TLS on all ports. Later starts keep it
+    #[arg(long)]
+    pub(super) tls: bool,
 }
 
 impl Ensemble {
@@ -90,15 +95,15 @@ impl Ensemble {
         if let Err(error) = changes::adjust(self, &layout, &mut members) {
             logging::print_error(&format!("cannot change the number of servers: {error}"));
         }
-        let admin_ports = members.iter().filter_map(|member| member.admin_port);
-        let consoles: Vec<_> =
-            admin_ports.map(|port| format!("http://127.0.0.1:{port}/console/")).collect();
+        let consoles: Vec<_> = members.iter().filter_map(Member::console_url).collect();
+        let tls = tls_dir(&members).map(|dir| format!(" --tls-dir {}", dir.display()));
         logging::print(&format!(
             "Started {} servers; configurations, data and logs are in {}\n\
-             Connect with: oxkeeper cli -server {}\nConsole: {}\n{HELP}\n\n",
+             Connect with: oxkeeper cli -server {}{}\nConsole: {}\n{HELP}\n\n",
             members.len(),
             self.dir.display(),
             connect_string(&members),
+            tls.unwrap_or_default(),
             consoles.join(" "),
         ));
         let result = watch(&layout, &mut members, &events()?);

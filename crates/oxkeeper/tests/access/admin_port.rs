@@ -28,7 +28,8 @@ const ADMINISTRATORS: &str = "GET /load, GET /top_paths, GET /api/client, GET /a
     POST /api/transfer-leader, PUT /api/limits, POST /commands/shed_connections, \
     GET /backup/status, GET /backup/snapshot, GET /backup/log, GET /commands/snapshot, \
     POST /backup/report, POST /commands/restore, POST /api/undelete, GET /sessions, \
-    GET /api/sessions, POST /sessions/close, POST /api/close-session";
+    GET /api/sessions, POST /sessions/close, POST /api/close-session, GET /api/access, \
+    POST /api/access, GET /api/access/explain, GET /api/access/refusals";
 
 #[derive(Clone, Copy)]
 enum Audience {
@@ -80,13 +81,17 @@ pub fn check(site: &Site, login: Login, place: Place, is_administrator: bool) ->
     faults
 }
 
-#[test]
-fn every_route_of_the_router_is_declared_and_in_the_table() {
+pub fn routes() -> server::Routes<impl Sized> {
     let folder = tempfile::tempdir().unwrap();
     let file = folder.path().join("zoo.cfg");
     std::fs::write(&file, "dataDir=data\nclientPort=2181\n").unwrap();
     let config = Config::from_file(&file, &SystemProperties::new(None, None, [])).unwrap();
-    let routes = server::admin_routes(&config, console_api::routes());
+    server::admin_routes(&config, console_api::routes())
+}
+
+#[test]
+fn every_route_of_the_router_is_declared_and_in_the_table() {
+    let routes = routes();
     let declared = routes.declarations();
     let lines = BTreeSet::from_iter(declared.iter().map(|it| format!("{} {}", it.method, it.path)));
     assert_eq!(lines, table().into_iter().map(|(line, _)| line).collect());

@@ -28,10 +28,12 @@ pub fn populate(site: &Site) {
     let mut administrator = site.client(Login::Super, Place::Local);
     administrator.create("/vault", b"", 0).unwrap();
     administrator.create(PROTECTED, b"", 0).unwrap();
-    for path in [PROTECTED, "/vault", "/zookeeper"] {
+    // A role protects nodes that are open to all.
+    let open_count = if site.setup == Setup::Roles { 2 } else { 0 };
+    for path in [PROTECTED, "/vault", "/zookeeper"].into_iter().skip(open_count) {
         set_acl(&mut owner, path, &[own()]);
     }
-    let acl = owner.get_acl(PROTECTED).unwrap().0;
+    let acl = owner.get_acl("/zookeeper").unwrap().0;
     let create =
         request::create(Some(LIMITS), Some(br#"{"version":1,"limits":[]}"#), Some(&acl), 0);
     administrator.call(OpCode::Create, &create).unwrap();
@@ -65,11 +67,32 @@ pub fn check(site: &Site, login: Login, place: Place, is_administrator: bool) ->
     for (op, path, (effect, body)) in requests {
         let expected = match (effect, path) {
             (Effect::Nothing, _) => true,
+            (_, PROTECTED) if op == OpCode::SetAcl && site.setup == Setup::Roles => {
+                passes_acl || is_administrator
+            }
             (_, PROTECTED) => passes_acl,
             (Effect::Writes, _) => is_administrator,
             (Effect::Reads, _) => passes_acl || (is_administrator && op != OpCode::MultiRead),
         };
         expect(op, path, &body, expected);
+    }
+    let status = request::path_watch(Some(rbac::STATUS_NODE), false);
+    expect(OpCode::GetData, rbac::STATUS_NODE, &status, is_administrator);
+    for op in (-20..1000).filter_map(OpCode::from_code).filter(|_| site.setup == Setup::Roles) {
+        match body(op, rbac::NODE) {
+            Some((Effect::Reads, body)) => {
+                expect(
+                    op,
+                    rbac::NODE,
+                    &body,
+                    is_super || (is_administrator && op != OpCode::MultiRead),
+                );
+            }
+            Some((Effect::Writes, body)) if !is_administrator => {
+                expect(op, rbac::NODE, &body, false)
+            }
+            _ => {}
+        }
     }
     for path in ["/zookeeper/load", "/zookeeper/load?owner=/vault/node"] {
         expect(OpCode::GetData, path, &request::path_watch(Some(path), false), is_administrator);
@@ -79,7 +102,8 @@ pub fn check(site: &Site, login: Login, place: Place, is_administrator: bool) ->
     let both = request::multi(&[check(LIMITS), check(PROTECTED)]);
     expect(OpCode::Multi, "with both", &both, is_administrator && passes_acl);
     let reconfig = request::reconfig(None, Some("1"), None, -1);
-    expect(OpCode::Reconfig, "", &reconfig, site.setup != Setup::ImageWithPassword || is_super);
+    let is_open = !matches!(site.setup, Setup::ImageWithPassword | Setup::Roles);
+    expect(OpCode::Reconfig, "", &reconfig, is_open || is_administrator);
     faults
 }
 

@@ -4,11 +4,14 @@
 
 mod admin_port;
 mod client_port;
+mod command;
 mod logging;
+mod members;
 #[path = "../common/namespaces.rs"]
 mod namespaces;
 mod site;
 mod slots;
+mod users;
 
 use site::{Login, Place, Setup, Site};
 
@@ -17,7 +20,7 @@ fn is_administrator(setup: Setup, login: Login, place: Place) -> bool {
     let is_super = login == Login::Super;
     match setup {
         Setup::OpenRoot => is_super || (place == Place::Local && login != Login::WrongPassword),
-        Setup::ClosedRoot => is_super || login == Login::Named,
+        Setup::ClosedRoot | Setup::Roles => is_super || login == Login::Named,
         Setup::RequiredSasl | Setup::ImageWithPassword => is_super,
         Setup::Image => place == Place::Local,
         Setup::TrustedOpenRoot => true,
@@ -49,6 +52,11 @@ fn with_an_open_root() {
 #[test]
 fn with_a_closed_root() {
     check_table(Setup::ClosedRoot);
+}
+
+#[test]
+fn with_users_and_roles() {
+    check_table(Setup::Roles);
 }
 
 #[test]

@@ -24,7 +24,7 @@ const NETWORK: &str =
     "ip link set lo up; for n in 1 2 3 4; do ip address add 192.0.2.$n dev lo; done
     ip route replace local 192.0.2.1 dev lo src 192.0.2.2 table local
     ip route replace local 192.0.2.3 dev lo src 192.0.2.4 table local; echo ready; exec cat";
-const SUPER_DIGEST: &str = "super:lK75jTNcA+U9vtVEw5vB51mj/w4=";
+pub const SUPER_DIGEST: &str = "super:lK75jTNcA+U9vtVEw5vB51mj/w4=";
 const JAAS: &str = r#"Server { org.apache.zookeeper.server.auth.DigestLoginModule required
     user_super="secret" user_alice="pw" user_ops="pw"; };"#;
 
@@ -34,6 +34,8 @@ pub enum Setup {
     /// [`Login::Named`] has all permissions on `/`.
     ClosedRoot,
     RequiredSasl,
+    /// Access control, under which [`Login::Named`] has all capabilities.
+    Roles,
     /// `--from-env`, which has no super user.
     Image,
     ImageWithPassword,
@@ -112,6 +114,15 @@ impl Site {
         });
         if setup == Setup::ClosedRoot {
             site.close_root();
+        }
+        if setup == Setup::Roles {
+            crate::command::as_super(&[
+                "role grant vault --path /vault --permissions all",
+                "role grant admin --capability all",
+                "user add alice --role vault --password-stdin < pw",
+                "user add ops --role admin --password-stdin < pw",
+                "access enable --yes",
+            ]);
         }
         Some(site)
     }
@@ -221,7 +232,7 @@ fn command(setup: Setup, settings: &[&str], folder: &TempDir) -> Command {
             lines.push("sessionRequireClientSASLAuth=true");
         }
         Setup::TrustedOpenRoot => lines.push("oxkeeper.admin.openRoot=true"),
-        Setup::OpenRoot | Setup::ClosedRoot => {}
+        Setup::OpenRoot | Setup::ClosedRoot | Setup::Roles => {}
     }
     let text = format!(
         "dataDir={}\nclientPort=2181\nadmin.serverAddress=0.0.0.0\n\

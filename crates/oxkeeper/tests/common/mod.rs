@@ -3,6 +3,7 @@
 
 use std::io::{BufRead, BufReader, Write};
 use std::process::{Child, ChildStdin, Command, ExitStatus, Stdio};
+use std::sync::atomic::{AtomicU16, Ordering};
 use std::sync::mpsc::{Receiver, channel};
 use std::thread;
 use std::time::Duration;
@@ -26,13 +27,20 @@ pub struct Ensemble {
 impl Ensemble {
     /// Starts it, trying port ranges until one is free.
     pub fn start() -> Self {
-        // Above the range that `free_port` hands out.
-        let first = 31_100 + std::process::id() as u16 % 800;
-        let mut ports = (0..20).map(|attempt| first + attempt * 40);
-        ports.find_map(Ensemble::try_start).expect("some ports are free")
+        Ensemble::start_with(&[])
     }
 
-    fn try_start(port: u16) -> Option<Self> {
+    pub fn start_with(options: &[&str]) -> Self {
+        // Above the range that `free_port` hands out.
+        let first = 31_100 + std::process::id() as u16 % 800;
+        // Two tests must not find the same ports free.
+        static STARTED: AtomicU16 = AtomicU16::new(0);
+        let first = first + STARTED.fetch_add(1, Ordering::Relaxed) % 2 * 4;
+        let mut ports = (0..20).map(|attempt| first + attempt * 40);
+        ports.find_map(|port| Ensemble::try_start(port, options)).expect("some ports are free")
+    }
+
+    fn try_start(port: u16, options: &[&str]) -> Option<Self> {
         let folder = tempfile::tempdir().expect("a folder");
         let mut process = Command::new(env!("CARGO_BIN_EXE_oxkeeper"))
             .args(["ensemble", "--dir"])
@@ -41,6 +49,7 @@ impl Ensemble {
             .args(["--quorum-port", &(port + 10).to_string()])
             .args(["--election-port", &(port + 20).to_string()])
             .args(["--admin-port", "0"])
+            .args(options)
             .stdin(Stdio::piped())
             .stdout(Stdio::piped())
             .stderr(Stdio::null())

@@ -94,6 +94,7 @@ const RUNNING: &[(&str, &str)] = &[
     ("--follow --keep", "oxkeeper backup verify backup/bucket"),
     ("server --port 2182", "oxkeeper ls --admin localhost:8081"),
     ("ensemble --servers 5", "oxkeeper status | grep '5 of 5'"),
+    ("ensemble --tls", "oxkeeper status --tls-dir secure/tls/client | grep '3 of 3'"),
     ("oxkeeper ensemble", "oxkeeper status | grep '3 of 3'"),
 ];
 

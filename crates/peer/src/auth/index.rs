@@ -7,6 +7,7 @@ use proto::{Acl, Id};
 
 use super::Rules;
 use super::ip::Networks;
+use super::permissions::{Caller, digest_user, is_everybody};
 use super::sasl::SUPER_USER;
 
 /// Of a longer id only the end is hashed, which in the digest scheme is itself a hash.
@@ -18,6 +19,10 @@ pub(super) struct AclIndex {
     /// What all entries of the sasl scheme grant together.
     all_sasl: i32,
     networks: Networks,
+    /// Those with the prefix length 0.
+    all_addresses: Networks,
+    /// An entry for each user of the digest scheme and what all of them grant, sorted by that name.
+    digest_users: Vec<(u32, i32)>,
     /// One for each other id, sorted by hash and then by id.
     users: Vec<User>,
 }
@@ -33,14 +38,18 @@ impl AclIndex {
     pub(super) fn new(entries: &[Acl]) -> Self {
         let (mut anyone, mut all_sasl) = (0, 0);
         let (mut networks, mut users) = (Networks::default(), Vec::new());
+        let (mut all_addresses, mut digest_users) = (Networks::default(), Vec::new());
         for (entry, Acl { perms, id }) in (0..).zip(entries) {
             match id.scheme() {
                 _ if id.is_anyone() => anyone |= perms,
+                "ip" if is_everybody(id) => all_addresses.grant(id.text(), *perms),
                 "ip" => networks.grant(id.text(), *perms),
                 _ => users.push(User { hash: hash(id.text()), entry, perms: *perms }),
             }
-            if id.scheme() == "sasl" {
-                all_sasl |= perms;
+            match id.scheme() {
+                "sasl" => all_sasl |= perms,
+                "digest" => digest_users.push((entry, *perms)),
+                _ => {}
             }
         }
         users.sort_unstable_by_key(|user| user.key(entries));
@@ -52,11 +61,16 @@ impl AclIndex {
             is_same
         });
         users.shrink_to_fit();
-        AclIndex { anyone, all_sasl, networks, users }
+        let name = |entry: u32| digest_user(&entries[entry as usize].id);
+        digest_users.sort_unstable_by_key(|(entry, _)| name(*entry));
+        let of_one = |all: &[(u32, i32)]| (all[0].0, all.iter().fold(0, |sum, it| sum | it.1));
+        let digest_users =
+            digest_users.chunk_by(|a, b| name(a.0) == name(b.0)).map(of_one).collect();
+        AclIndex { anyone, all_sasl, networks, all_addresses, digest_users, users }
     }
 
-    /// Whether `ids` have any of the bits `wanted` in `entries`, the list that was indexed.
-    pub(super) fn grants(&self, entries: &[Acl], wanted: i32, ids: &[Id], rules: &Rules) -> bool {
+    /// Whether `entries`, the list that was indexed, admit the caller.
+    pub(super) fn grants(&self, entries: &[Acl], caller: Caller<'_>, rules: &Rules) -> bool {
         let user = |scheme: &str, text: &str| {
             let key = (hash(text), scheme, text);
             let order =
@@ -64,7 +78,10 @@ impl AclIndex {
             self.users.binary_search_by(order).map_or(0, |at| self.users[at].perms)
         };
         let granted = |id: &Id| match (id.scheme(), &rules.sasl) {
-            ("ip", _) => self.networks.granted(id.text()),
+            ("ip", _) => {
+                self.networks.granted(id.text())
+                    | self.all_addresses.granted(id.text()) & caller.public
+            }
             ("sasl", Some(_)) if id.text() == SUPER_USER => self.all_sasl,
             ("sasl", Some(sasl)) => {
                 let anybody = sasl.anybody.as_deref();
@@ -73,7 +90,14 @@ impl AclIndex {
             (scheme, _) if rules.is_user(scheme) => user(scheme, id.text()),
             _ => 0,
         };
-        self.anyone & wanted != 0 || ids.iter().any(|id| granted(id) & wanted != 0)
+        let by_name = |user: &str| {
+            let name = |(entry, _): &(u32, i32)| digest_user(&entries[*entry as usize].id);
+            self.digest_users
+                .binary_search_by_key(&user, name)
+                .map_or(0, |at| self.digest_users[at].1)
+        };
+        let mut named = caller.plain_ids().map(granted).chain(caller.password_users().map(by_name));
+        self.anyone & caller.public != 0 || named.any(|perms| perms & caller.wanted != 0)
     }
 }
 
@@ -112,6 +136,7 @@ mod tests {
         fn the_index_grants_what_a_scan_grants(
             entries in prop::collection::vec((0..5, ids()), 0..24),
             ids in prop::collection::vec(ids(), 0..6),
+            granted in prop_oneof![Just(31), 0..32],
             schemes in any::<[bool; 4]>(),
         ) {
             let rules = Rules {
@@ -124,8 +149,8 @@ mod tests {
             let entries: Vec<Acl> = entries.collect();
             let index = AclIndex::new(&entries);
             for wanted in [1, 2, 4, 8, 16, 17] {
-                let scanned = rules.scan(&entries, wanted, &ids);
-                prop_assert_eq!(index.grants(&entries, wanted, &ids, &rules), scanned);
+                let caller = Caller { ids: &ids, wanted, public: wanted & granted, table: None };
+                prop_assert_eq!(index.grants(&entries, caller, &rules), rules.scan(&entries, caller));
             }
         }
     }
@@ -136,8 +161,8 @@ mod tests {
         let user = |n| Id::new("digest", &format!("{n}:h"));
         let acl = AclList::from(Vec::from_iter((0..35_000).map(|n| Acl { perms: 1, id: user(n) })));
         let ids: Vec<Id> = (34_999..50_000).rev().map(user).collect();
-        assert!(rules.may_read(&acl.clone(), &ids));
+        assert!(rules.may_read("/", &acl.clone(), &ids));
         assert!(acl.index::<AclIndex>(|_| panic!("the check has built no index")).is_some());
-        assert!(!rules.may_read(&acl, &ids[..15_000]));
+        assert!(!rules.may_read("/", &acl, &ids[..15_000]));
     }
 }

@@ -23,6 +23,11 @@ pub(super) fn is_valid(text: &str) -> bool {
     parse(text).is_some()
 }
 
+/// Whether the network is all of IPv4 or of IPv6.
+pub(super) fn is_every_address(network: &str) -> bool {
+    parse(network).is_some_and(|(_, bits)| bits == 0)
+}
+
 /// Whether the connection's address lies in the network that the ACL names.
 pub(super) fn matches(address: &str, network: &str) -> bool {
     let (Some((net, bits)), Some(addr)) = (parse(network), bytes(address)) else { return false };
@@ -43,7 +48,9 @@ impl Networks {
 
     /// The permissions of all networks that contain the address.
     pub(super) fn granted(&self, address: &str) -> i32 {
-        let Some(address) = bytes(address) else { return 0 };
+        let Some(address) = (!self.0.is_empty()).then(|| bytes(address)).flatten() else {
+            return 0;
+        };
         let same_family = self.0.range((address.len(), 0)..(address.len() + 1, 0));
         same_family
             .filter_map(|((_, bits), networks)| networks.get(&prefix(&address, *bits)))

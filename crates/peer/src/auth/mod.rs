@@ -1,19 +1,23 @@
 //! Authentication schemes, ACL evaluation, and the validation of incoming ACLs.
 
+mod access_control;
 mod digest;
+mod identities;
 mod index;
 mod ip;
+mod permissions;
 mod sasl;
 mod x509;
 
 use std::collections::BTreeSet;
 use std::net::IpAddr;
 
-use proto::{Acl, AclList, ErrorCode, Id, perms};
+use proto::{Acl, AclList, ErrorCode, Id};
 
-use index::AclIndex;
-
+pub use access_control::{AccessControl, Refusal, Refusals, UnusableNode};
 pub use digest::{Algorithm, digest_id};
+pub use identities::identities;
+pub use permissions::is_everybody;
 pub use sasl::{Sasl, is_valid as is_sasl_name};
 pub use x509::X509;
 
@@ -21,10 +25,8 @@ pub use x509::X509;
 pub const IDS_MAX: usize = 256;
 /// The limit of the parts of a multi times the identities of its client.
 const MULTI_CHECKS_MAX: usize = 1_000_000;
-/// A longer ACL is checked through an index.
-const SCANNED_ENTRIES_MAX: usize = 8;
 
-/// The rules of one server, fixed at start and shared by all threads.
+/// The rules of one server, shared by all threads. All but `access` are fixed at start.
 #[derive(Debug, Clone, Default)]
 pub struct Rules {
     /// `zookeeper.skipACL`: nothing is checked.
@@ -40,6 +42,10 @@ pub struct Rules {
     pub sasl: Option<Sasl>,
     /// Schemes of which a connection needs one before any request (`enforce.auth.schemes`).
     pub enforced_schemes: Vec<String>,
+    /// Whether some login makes a client the super user.
+    pub has_super_user: bool,
+    /// The users and roles.
+    pub access: AccessControl,
 }
 
 /// The digest scheme's settings.
@@ -97,25 +103,6 @@ impl Rules {
             || ids.iter().any(|id| self.enforced_schemes.iter().any(|s| s == id.scheme()))
     }
 
-    /// Whether `ids` have any of the bits `wanted` in `acl` (`ZooKeeperServer.checkACL`).
-    pub fn check(&self, acl: &AclList, wanted: i32, ids: &[Id]) -> Result<(), ErrorCode> {
-        let entries = acl.entries();
-        if self.skip_acl || entries.is_empty() || acl.is_open() || is_super(ids) {
-            return Ok(());
-        }
-        let index = (entries.len() > SCANNED_ENTRIES_MAX).then(|| acl.index(AclIndex::new));
-        let is_granted = match index.flatten() {
-            Some(index) => index.grants(entries, wanted, ids, self),
-            None => self.scan(entries, wanted, ids),
-        };
-        if is_granted { Ok(()) } else { Err(ErrorCode::NoAuth) }
-    }
-
-    /// Whether an event about a node with this ACL may be shown.
-    pub fn may_read(&self, acl: &AclList, ids: &[Id]) -> bool {
-        self.check(acl, perms::READ, ids).is_ok()
-    }
-
     /// Checks and completes an ACL that a client wants to store
     /// (`PrepRequestProcessor.fixupACL`): no duplicates, `auth` replaced by the caller's
     /// identities, every other scheme known and its id valid.
@@ -146,6 +133,7 @@ impl Rules {
     pub fn user_name<'a>(&self, id: &'a Id) -> &'a str {
         match id.scheme() {
             "digest" if self.digest.is_some() => id.text().split(':').next().unwrap_or_default(),
+            rbac::USER_SCHEME => permissions::digest_user(id),
             "ip" => id.text(),
             "x509" if self.x509.is_some() => id.text(),
             "sasl" if self.sasl.is_some() => id.text(),
@@ -205,22 +193,6 @@ impl Rules {
             "x509" => self.x509.is_some(),
             "sasl" => self.sasl.is_some(),
             _ => false,
-        }
-    }
-
-    fn scan(&self, entries: &[Acl], wanted: i32, ids: &[Id]) -> bool {
-        entries.iter().any(|entry| entry.perms & wanted != 0 && self.matches(&entry.id, ids))
-    }
-
-    fn matches(&self, wanted: &Id, ids: &[Id]) -> bool {
-        if wanted.is_anyone() {
-            return true;
-        }
-        let mut same_scheme = ids.iter().filter(|id| id.scheme() == wanted.scheme());
-        match (wanted.scheme(), &self.sasl) {
-            ("ip", _) => same_scheme.any(|id| ip::matches(id.text(), wanted.text())),
-            ("sasl", Some(sasl)) => same_scheme.any(|id| sasl.matches(id.text(), wanted.text())),
-            (scheme, _) => self.is_user(scheme) && same_scheme.any(|id| id.text() == wanted.text()),
         }
     }
 }
@@ -286,6 +258,8 @@ fn is_super(ids: &[Id]) -> bool {
 
 #[cfg(test)]
 mod tests {
+    use proto::perms;
+
     use super::*;
 
     fn rules() -> Rules {
@@ -303,10 +277,10 @@ mod tests {
     #[test]
     fn any_of_the_wanted_bits_is_enough() {
         let list = acl(perms::READ, "world", "anyone");
-        assert_eq!(rules().check(&list, perms::READ | perms::ADMIN, &[]), Ok(()));
-        assert_eq!(rules().check(&list, perms::WRITE, &[]), Err(ErrorCode::NoAuth));
-        assert_eq!(rules().check(&list, perms::WRITE, &[Id::new("super", "")]), Ok(()));
-        assert_eq!(rules().check(&AclList::empty(), perms::WRITE, &[]), Ok(()));
+        assert_eq!(rules().check("/", &list, perms::READ | perms::ADMIN, &[]), Ok(()));
+        assert_eq!(rules().check("/", &list, perms::WRITE, &[]), Err(ErrorCode::NoAuth));
+        assert_eq!(rules().check("/", &list, perms::WRITE, &[Id::new("super", "")]), Ok(()));
+        assert_eq!(rules().check("/", &AclList::empty(), perms::WRITE, &[]), Ok(()));
     }
 
     #[test]
@@ -396,7 +370,7 @@ mod tests {
         let ids = [Id::new("sasl", "bob")];
         let bobs = acl(31, "sasl", "bob");
         assert_eq!(fix_up(Some(&bobs), &ids), Err(ErrorCode::InvalidAcl));
-        assert_eq!(rules().check(&bobs, perms::READ, &ids), Err(ErrorCode::NoAuth));
+        assert_eq!(rules().check("/", &bobs, perms::READ, &ids), Err(ErrorCode::NoAuth));
 
         let sasl = Sasl { anybody: Some("any".to_owned()) };
         let rules = Rules { sasl: Some(sasl), ..Rules::default() };
@@ -405,10 +379,10 @@ mod tests {
             rules.fix_up(Some(&acl(31, "sasl", "a@b@c")), &ids, &mut 1000),
             Err(ErrorCode::InvalidAcl)
         );
-        let may_read = |acl: &AclList, user| rules.may_read(acl, &[Id::new("sasl", user)]);
+        let may_read = |acl: &AclList, user| rules.may_read("/", acl, &[Id::new("sasl", user)]);
         assert!(may_read(&bobs, "bob") && !may_read(&bobs, "eve") && may_read(&bobs, "super"));
         assert!(may_read(&acl(1, "sasl", "any"), "eve"));
-        assert!(!rules.may_read(&acl(1, "sasl", "any"), &[Id::new("digest", "any")]));
+        assert!(!rules.may_read("/", &acl(1, "sasl", "any"), &[Id::new("digest", "any")]));
     }
 
     #[test]

@@ -96,15 +96,24 @@ impl Change {
     /// Whether a caller who knows the path `top` could list its way down to the node and read it,
     /// at the time of the change.
     pub fn was_readable(&self, top: &str, rules: &Rules, ids: &[Id]) -> bool {
+        if rules.access.is_active() || rbac::is_node(self.path.as_bytes()) {
+            let mut on_the_way = path_prefixes(&self.path).filter(|node| node.len() >= top.len());
+            return on_the_way.all(|node| self.may_read(node, rules, ids));
+        }
         let mut on_the_way = self.restrictions.iter().filter(|it| it.path_len >= top.len());
-        on_the_way.all(|it| rules.may_read(&it.acl, ids))
+        on_the_way.all(|it| rules.acl_allows(&it.acl, perms::READ, ids))
+    }
+
+    /// Whether the caller could read `node`, which is the changed node or an ancestor.
+    pub fn may_read(&self, node: &str, rules: &Rules, ids: &[Id]) -> bool {
+        rules.may_read(node, self.acl_of(node).unwrap_or(&AclList::open()), ids)
     }
 
     /// As [`Change::was_readable`], for the current ACLs of those nodes that still exist.
     pub fn is_still_readable(&self, top: &str, tree: &DataTree, rules: &Rules, ids: &[Id]) -> bool {
         lineage(tree, &self.path).all(|(path_len, node)| {
             path_len < top.len()
-                || rules.may_read(node.acl(), ids)
+                || rules.may_read(&self.path[..path_len], node.acl(), ids)
                 || node.persisted().czxid > self.header.zxid
         })
     }
@@ -146,11 +155,11 @@ pub fn resolve(record: &TxnRecord, before: &impl Nodes, changes: &mut Vec<Change
     }
 }
 
-/// Whether everyone may read a node with this ACL.
+/// Whether everyone may read a node with this ACL. Where roles decide, other entries would matter.
 pub fn is_public(acl: &AclList) -> bool {
     acl.is_open()
         || acl.entries().is_empty()
-        || acl.entries().iter().any(|it| it.perms & perms::READ != 0 && it.id.is_anyone())
+        || matches!(acl.entries(), [only] if only.perms & perms::READ != 0 && only.id.is_anyone())
 }
 
 /// Whether `path` is `top` or lies below it.

@@ -196,6 +196,6 @@ impl<'a> MissedEvents<'a> {
     }
 
     fn may_read(&self, change: &Change, node: &str) -> bool {
-        change.acl_of(node).is_none_or(|acl| self.rules.may_read(acl, self.ids))
+        change.may_read(node, self.rules, self.ids)
     }
 }

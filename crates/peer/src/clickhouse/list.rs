@@ -61,13 +61,19 @@ impl Read<'_> {
                 }
                 self.visited += 1;
                 let node = tree.node(id);
+                let check = || {
+                    // Building a path is slow, and only roles and their own node depend on it.
+                    let has_effect = client.rules.access.is_active() || node.name() == "access";
+                    let path = if has_effect { tree.path(id) } else { String::new() };
+                    client.rules.check(&path, node.acl(), perms::READ, client.ids)
+                };
                 if list.is_recursive {
-                    if !client.rules.may_read(node.acl(), client.ids) {
+                    if check().is_err() {
                         continue;
                     }
                     parents.extend((node.child_count() > 0).then_some(id));
                 } else if shows_children {
-                    client.rules.check(node.acl(), perms::READ, client.ids)?;
+                    check()?;
                 }
                 let is_ephemeral = node.ephemeral_type() == EphemeralType::Session;
                 if list.filter == ListFilter::All

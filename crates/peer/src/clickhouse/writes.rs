@@ -112,7 +112,7 @@ impl Prep<'_> {
         let above = above.ok_or(ErrorCode::BadArguments)?;
         self.check_not_virtual(top)?;
         if let Ok(above) = self.state(above) {
-            self.rules.check(&above.acl, perms::DELETE, self.ids)?;
+            self.rules.check_child(top, &above.acl, perms::DELETE, self.ids)?;
         }
         if !self.outstanding.exists(self.tree, top) {
             parts.push(no_change());
@@ -127,7 +127,7 @@ impl Prep<'_> {
         // On this error ClickHouse removes the nodes in batches.
         let paths = paths.filter(|_| auth::admits_multi(removed, self.ids));
         for path in paths.ok_or(ErrorCode::NotEmpty)?.iter().rev() {
-            self.rules.check(&self.state(path)?.acl, perms::DELETE, self.ids)?;
+            self.rules.check(path, &self.state(path)?.acl, perms::DELETE, self.ids)?;
             parts.push(self.delete(&Some(Cow::Borrowed(path)), -1)?);
         }
         Ok(())
@@ -139,7 +139,7 @@ impl Prep<'_> {
         }
         self.check_not_virtual(path)?;
         let Ok(node) = self.state(path) else { return Ok(None) };
-        self.rules.check(&node.acl, perms::READ, self.ids)?;
+        self.rules.check(path, &node.acl, perms::READ, self.ids)?;
         Ok(Some(node))
     }
 

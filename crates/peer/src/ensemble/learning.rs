@@ -113,6 +113,11 @@ impl Peer {
         }
     }
 
+    /// Whether this server follows a leader, and has received all that was committed when it joined.
+    pub(crate) fn is_synchronized_learner(&mut self) -> bool {
+        self.learning().is_some_and(|learning| learning.may_serve)
+    }
+
     /// The sessions that reconnect here, and about which the leader has not answered yet.
     pub fn pending_revalidations(&self) -> usize {
         match self.ensemble.as_deref() {
@@ -215,6 +220,10 @@ impl Peer {
         let decoded = Request::decode_in(self.settings.dialect, request.op, &mut reader);
         let decoded = decoded.map_err(|_| ErrorCode::MarshallingError)?;
         origin.plan = self.plans.add(&decoded);
+        // That leader would store it unchecked.
+        if crate::access_node::is_written_by(&decoded) && !self.leader_has_access_control() {
+            return Err(ErrorCode::Unimplemented);
+        }
         // The session's requests in flight may change its permissions.
         let waits = |queues: &mut SessionQueues| queues.waits(request.session);
         if self.settings.eager_acl_check && !self.queues().is_some_and(waits) {

@@ -1,5 +1,6 @@
 //! Why a caller is refused, and what to do about it.
 
+use rbac::Capability;
 use thiserror::Error;
 
 const SUPER_USER: &str = "authenticate as the super user \
@@ -25,12 +26,25 @@ pub(crate) enum Denial {
          with all permissions"
     )]
     NotNamed,
+    #[error(
+        "access control is enabled, and this needs {}; log in as a user whose roles have that, or \
+         {SUPER_USER}",
+        needed(*.0)
+    )]
+    NoRole(Capability),
     #[error("the password is wrong; correct it, or {SUPER_USER}")]
     WrongPassword,
     #[error("the server is loading its data, so the ACL of / is unknown; retry, or {SUPER_USER}")]
     Loading,
     #[error("it is disabled on this server; set {setting}=true")]
     Disabled { setting: &'static str },
+}
+
+fn needed(capability: Capability) -> String {
+    match capability {
+        Capability::Administer => "all four capabilities".to_owned(),
+        one => format!("the capability {one}"),
+    }
 }
 
 impl Denial {

@@ -11,7 +11,8 @@ use peer::auth::Rules;
 use proto::{Id, SessionId};
 use tracing::{info, warn};
 
-use super::policy::{Capability, Grant};
+use super::Capability;
+use super::policy::Grant;
 use super::principal::Principal;
 use crate::observe::audit::{self, Entry, Outcome};
 
@@ -60,6 +61,16 @@ impl AccessLog {
 
     /// Logs a use. [`AccessLog::audit`] follows when its outcome is known.
     pub(crate) fn granted(&self, attempt: Attempt<'_>, grant: Grant) {
+        let (access, Attempt { caller, capability, .. }) = (&self.rules.access, attempt);
+        // Reading the record needs that capability, and must not add to it.
+        let is_dry_run =
+            access.is_active() && !access.is_enabled() && capability != Capability::Administer;
+        if is_dry_run
+            && grant != Grant::SuperUser
+            && !caller.has_role_with(capability, &access.table())
+        {
+            self.rules.record_refusal(caller.ids, capability.name(), None);
+        }
         let line = format!("Admin access granted: {}, {grant}", self.describe(attempt));
         let note = match attempt.capability {
             Capability::Observe => self.limit(attempt.caller.address, &line),
@@ -90,7 +101,8 @@ impl AccessLog {
 
     fn describe(&self, attempt: Attempt<'_>) -> String {
         let Attempt { caller, capability, operation, .. } = attempt;
-        let is_user = |id: &&Id| !matches!(id.scheme(), "ip" | "super");
+        let is_user =
+            |id: &&Id| !matches!(id.scheme(), "ip" | "super") && !audit::repeats_digest(id);
         let name = |id: &Id| format!("{}:{}", id.scheme(), self.rules.user_name(id));
         let users = Vec::from_iter(caller.ids.iter().filter(is_user).map(name)).join(",");
         let user =

@@ -5,6 +5,7 @@
 
 use std::collections::VecDeque;
 use std::hash::BuildHasher;
+use std::net::IpAddr;
 use std::sync::{Mutex, PoisonError};
 
 use foldhash::fast::RandomState;
@@ -70,7 +71,29 @@ impl PasswordThrottle {
         is_right: bool,
         now_us: i64,
     ) -> Result<i64, TooManyAttempts> {
-        let (source, address) = (caller.source(), caller.address);
+        self.attempt_from(caller.source(), caller.address, digest, is_right, now_us)
+    }
+
+    /// The same for a stored user, whose attempts are counted apart.
+    pub(crate) fn attempt_of_user(
+        &self,
+        caller: Principal<'_>,
+        digest: &str,
+        is_right: bool,
+        now_us: i64,
+    ) -> Result<i64, TooManyAttempts> {
+        let source = caller.source().of_user(digest.split(':').next().unwrap_or_default());
+        self.attempt_from(source, caller.address, digest, is_right, now_us)
+    }
+
+    fn attempt_from(
+        &self,
+        source: Source,
+        address: IpAddr,
+        digest: &str,
+        is_right: bool,
+        now_us: i64,
+    ) -> Result<i64, TooManyAttempts> {
         let ready_us = self.read(source, now_us, |failures| failures.next_us.max(now_us));
         if ready_us - now_us > WAIT_MAX_US {
             if self.log.should_log("refused", address) {
@@ -165,7 +188,7 @@ mod tests {
     const OTHER: Principal<'_> = caller(0xc000_0203);
 
     const fn caller(address: u32) -> Principal<'static> {
-        let address = std::net::IpAddr::V4(Ipv4Addr::from_bits(address));
+        let address = IpAddr::V4(Ipv4Addr::from_bits(address));
         Principal { ids: &[], address, origin: Origin::Remote }
     }
 

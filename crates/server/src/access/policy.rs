@@ -5,46 +5,24 @@ use std::sync::{Arc, Mutex, PoisonError};
 
 use config::Config;
 use peer::auth::Rules;
-use proto::{AclList, Id};
+use proto::AclList;
 use tls::{ClientAuth, Family};
 use tracing::warn;
 
+use super::Capability;
 use super::denial::Denial;
 use super::principal::{Origin, Principal};
 use super::root_acl::{RootAcl, has_all_permissions};
-use crate::settings::own_setting;
+use crate::settings::{has_super_user, own_setting};
 
 const SUPER_USER_ONLY: &str = "oxkeeper.admin.superUserOnly";
 const OPEN_ROOT: &str = "oxkeeper.admin.openRoot";
-
-/// What an administrator may do.
-#[derive(Debug, Clone, Copy, PartialEq, Eq)]
-pub enum Capability {
-    /// See the load, sessions and the doctor's findings.
-    Observe,
-    /// Change limits, members, the leader and the log level, and shed connections.
-    Operate,
-    /// Download all data, whatever its ACLs.
-    Backup,
-    /// Replace the tree, or bring back deleted nodes.
-    Restore,
-}
-
-impl fmt::Display for Capability {
-    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        f.write_str(match self {
-            Capability::Observe => "observe",
-            Capability::Operate => "operate",
-            Capability::Backup => "backup",
-            Capability::Restore => "restore",
-        })
-    }
-}
 
 /// Why a caller has a capability.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Hash)]
 pub(crate) enum Grant {
     SuperUser,
+    Role,
     RootAcl,
     OwnMachine,
     OpenRoot,
@@ -54,6 +32,7 @@ impl fmt::Display for Grant {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         f.write_str(match self {
             Grant::SuperUser => "the super user",
+            Grant::Role => "by a role",
             Grant::RootAcl => "named in the ACL of /",
             Grant::OwnMachine => "on the server's own machine",
             Grant::OpenRoot => "admitted by oxkeeper.admin.openRoot",
@@ -107,7 +86,8 @@ impl Policy {
             let digest = caller.ids.iter().rfind(|id| id.scheme() == "digest");
             digest.and_then(|id| self.is_right_password(id.text(), root)) == Some(false)
         };
-        let grant = match self.administrator(caller, root) {
+        let grant = match self.administrator(caller, capability, root) {
+            outcome if self.rules.access.is_enabled() => outcome,
             Err(Denial::Loading) => Err(Denial::Loading),
             Ok(grant) if self.trusts_open_root => Ok(grant),
             // A password that seems to work here would fail from any other machine.
@@ -128,18 +108,23 @@ impl Policy {
     fn administrator(
         &self,
         caller: Principal<'_>,
+        capability: Capability,
         root: Option<&AclList>,
     ) -> Result<Grant, Denial> {
         if caller.is_super_user() {
             return Ok(Grant::SuperUser);
         }
         self.authenticate(caller)?;
+        // Nothing else counts: anybody may have named itself in the ACL of an open root.
+        if self.rules.access.is_enabled() {
+            let has_role = caller.has_role_with(capability, &self.rules.access.table());
+            return has_role.then_some(Grant::Role).ok_or(Denial::NoRole(capability));
+        }
         if self.is_super_user_only {
             return Err(Denial::SuperUserOnly);
         }
         let root = self.root_acl(root.ok_or(Denial::Loading)?);
-        let is_callers = |id: &&Id| id.scheme() != "ip" || caller.origin != Origin::Proxy;
-        if caller.ids.iter().filter(is_callers).any(|id| root.names(&self.rules, id)) {
+        if caller.own_ids().any(|id| root.names(&self.rules, id)) {
             return Ok(Grant::RootAcl);
         }
         let admits_local = (root.is_open || self.skips_acls) && !self.requires_authentication();
@@ -214,11 +199,7 @@ fn read_switches(config: &Config) -> (bool, bool) {
     if is_super_user_only && is(SUPER_USER_ONLY, "true") == Some(false) {
         warn!("{SUPER_USER_ONLY} must be true or false, so true is used");
     }
-    let auth = &config.auth;
-    let has_super_user = auth.super_digest.is_some()
-        || auth.x509_super_user.is_some()
-        || !auth.sasl_super_users.is_empty();
-    if is_super_user_only && !has_super_user {
+    if is_super_user_only && !has_super_user(config) {
         warn!(
             "Nobody can administer this server: {SUPER_USER_ONLY} is set, but there is no super \
              user. Set DigestAuthenticationProvider.superDigest"
@@ -240,6 +221,7 @@ fn read_switches(config: &Config) -> (bool, bool) {
 mod tests {
     use peer::auth::Digest;
     use proto::Acl;
+    use proto::Id;
 
     use super::Origin::{Local, Proxy, Remote};
     use super::*;

@@ -1,8 +1,11 @@
 //! What is known about a caller.
 
+use std::hash::BuildHasher;
 use std::net::{IpAddr, Ipv6Addr};
 
+use foldhash::fast::FixedState;
 use proto::Id;
+use rbac::{Capability, Table};
 
 /// A caller on either port.
 #[derive(Debug, Clone, Copy)]
@@ -15,6 +18,15 @@ pub(crate) struct Principal<'a> {
 impl Principal<'_> {
     pub(crate) fn is_super_user(&self) -> bool {
         self.ids.iter().any(|id| id.scheme() == "super")
+    }
+
+    /// Without the address of a proxy.
+    pub(crate) fn own_ids(&self) -> impl Iterator<Item = &Id> {
+        self.ids.iter().filter(|id| id.scheme() != "ip" || self.origin != Origin::Proxy)
+    }
+
+    pub(crate) fn has_role_with(&self, capability: Capability, table: &Table) -> bool {
+        self.own_ids().any(|id| table.has_capability(std::slice::from_ref(id), capability))
     }
 
     pub(crate) fn source(&self) -> Source {
@@ -55,6 +67,15 @@ pub(crate) struct Source {
     pub(crate) network: IpAddr,
     /// The callers behind a proxy must not use up what the proxy's own machine may do.
     is_proxied: bool,
+    /// The hash of a stored user's name, or 0.
+    user: u64,
+}
+
+impl Source {
+    /// Wrong passwords for one user must not keep out the other applications at an address.
+    pub(crate) fn of_user(self, name: &str) -> Self {
+        Source { user: FixedState::default().hash_one(name), ..self }
+    }
 }
 
 impl From<IpAddr> for Source {
@@ -63,7 +84,7 @@ impl From<IpAddr> for Source {
             IpAddr::V6(v6) => Ipv6Addr::from_bits(v6.to_bits() >> 64 << 64).into(),
             v4 => v4,
         };
-        Source { network, is_proxied: false }
+        Source { network, is_proxied: false, user: 0 }
     }
 }
 

@@ -2,7 +2,7 @@
 
 use std::slice;
 
-use peer::auth::Rules;
+use peer::auth::{Rules, is_everybody};
 use proto::{AclList, Id, perms};
 
 const EACH_PERMISSION: [i32; 5] =
@@ -40,11 +40,5 @@ impl RootAcl {
 }
 
 pub(super) fn has_all_permissions(rules: &Rules, acl: &AclList, ids: &[Id]) -> bool {
-    EACH_PERMISSION.into_iter().all(|permission| rules.check(acl, permission, ids).is_ok())
-}
-
-/// `ip:0.0.0.0/0` is another way to write `world:anyone`.
-fn is_everybody(id: &Id) -> bool {
-    let has_no_prefix = || id.text().split_once('/').is_some_and(|(_, bits)| bits.parse() == Ok(0));
-    id.is_anyone() || (id.scheme() == "ip" && has_no_prefix())
+    EACH_PERMISSION.into_iter().all(|permission| rules.acl_allows(acl, permission, ids))
 }

@@ -101,6 +101,10 @@ impl ServerHandle {
         &self.shared.clock
     }
 
+    pub(super) fn password_checks(&self) -> &crate::access::PasswordChecks {
+        &self.shared.password_checks
+    }
+
     pub(super) fn rules(&self) -> &Rules {
         &self.shared.rules
     }

@@ -33,7 +33,7 @@ pub(crate) struct Clients {
     pub(super) tenants: Tenants,
     pub(crate) watch_replay: Option<WatchReplay>,
     pub(crate) tls: Option<ClientTls>,
-    pub(super) sasl: Option<ClientSasl>,
+    pub(crate) sasl: Option<ClientSasl>,
     /// The plaintext port; -1 for none, as Java shows it.
     pub(crate) port: AtomicI32,
 }
@@ -99,6 +99,10 @@ impl ClientSink for Clients {
     fn close_for_watches(&self, conn: peer::ConnId, bytes: usize) {
         self.inboxes[usize::from(conn.io())].queue.push(IoMessage::CloseForWatches { conn, bytes });
         self.wake(conn.io());
+    }
+
+    fn users_changed(&self) {
+        self.broadcast(|| IoMessage::UsersChanged);
     }
 
     fn are_limits_outdated(&self, tree: &DataTree) -> bool {

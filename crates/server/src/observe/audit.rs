@@ -81,8 +81,13 @@ impl fmt::Display for Entry<'_> {
 
 /// The `user` of a line: the newest identity first, so that the user precedes the IP address.
 pub(crate) fn user(rules: &Rules, ids: &[Id]) -> String {
-    let names = ids.iter().rev().map(|id| rules.user_name(id));
+    let names = ids.iter().rev().filter(|id| !repeats_digest(id)).map(|id| rules.user_name(id));
     names.filter(|name| !name.trim().is_empty()).collect::<Vec<_>>().join(",")
+}
+
+/// Whether it is the identity of a user's password, which has the name of the `digest` beside it.
+pub(crate) fn repeats_digest(id: &Id) -> bool {
+    id.scheme() == rbac::USER_SCHEME && id.text().contains(':')
 }
 
 /// Audits the start of the server.

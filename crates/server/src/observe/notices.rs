@@ -67,6 +67,12 @@ pub(crate) fn report(notice: &Notice, metrics: &Metrics, status: &Status) {
         Notice::WatchesTriggered(changes) => metrics.watches_triggered(changes),
         Notice::TtlNodes(added @ 0..) => metrics.count(Counter::TtlNodeCreatedCount, *added),
         Notice::TtlNodes(added) => metrics.count(Counter::TtlNodeDeletedCount, -added),
+        Notice::AccessNodeUnusable(why) => error!("{why}"),
+        Notice::AccessControlUnsupported { servers } => warn!(
+            "Access control was not enabled: these members are not connected, or are Apache \
+             ZooKeeper or an older Oxkeeper: {}",
+            Vec::from_iter(servers.iter().map(ToString::to_string)).join(", ")
+        ),
         Notice::ContainerSwept { path } => {
             info!("Attempting to delete candidate container: {path}");
         }

@@ -11,6 +11,7 @@ use queues::{Combiner, Turn};
 
 use super::messages::CoreMessage;
 use super::outputs::Outputs;
+use crate::access::report;
 use crate::shared::Shared;
 
 /// A batch of more requests or transactions goes to the core thread: working in parallel with it
@@ -123,12 +124,21 @@ pub(crate) struct Core {
     messages: Vec<CoreMessage>,
     outputs: Outputs,
     evicted_ms: i64,
+    /// The users and roles that the I/O threads were told of, and their generation.
+    users: (Arc<rbac::Table>, u64),
 }
 
 impl Core {
     pub(crate) fn new(peer: Peer, shared: Arc<Shared>, outputs: Outputs) -> Self {
         shared.history.publish(peer.commit_state(&shared.tree()), std::iter::empty());
-        Core { peer, shared, messages: Vec::new(), outputs, evicted_ms: 0 }
+        Core {
+            peer,
+            shared,
+            messages: Vec::new(),
+            outputs,
+            evicted_ms: 0,
+            users: Default::default(),
+        }
     }
 
     fn round(&mut self) {
@@ -143,6 +153,17 @@ impl Core {
         if self.shared.memory.are_watches_crowded() {
             self.evict_watchers();
         }
+        if self.shared.rules.access.generation() != self.users.1 {
+            self.announce_users();
+        }
+    }
+
+    fn announce_users(&mut self) {
+        let access = &self.shared.rules.access;
+        let (generation, table) = (access.generation(), access.table());
+        report::log_change(&self.users.0, &table);
+        self.users = (table, generation);
+        self.outputs.clients.users_changed();
     }
 
     fn evict_watchers(&mut self) {

@@ -43,18 +43,15 @@ pub(crate) fn standalone_peer(
 /// Frees the tree before another is loaded, so that memory for one is enough.
 pub(crate) fn free_tree(shared: &Shared) {
     let empty = DataTree::new(shared.tree().options());
-    replace_tree(shared, empty);
-}
-
-fn replace_tree(shared: &Shared, tree: DataTree) {
-    let old = std::mem::replace(&mut *shared.tree_mut(), tree);
+    // Its users and roles stay in force meanwhile.
+    let old = std::mem::replace(&mut *shared.tree_mut(), empty);
     // Freeing is slow, so it happens outside the lock.
     drop(old);
 }
 
 /// Installs a tree that was loaded in `took`. Returns the state that the peer needs.
 pub(crate) fn share(shared: &Shared, loaded: Loaded, took: Duration) -> Restored {
-    let Loaded { tree, restored, recovered } = loaded;
+    let Loaded { mut tree, restored, recovered } = loaded;
     let (took_ms, txns) = (took.as_millis() as i64, recovered.txns_replayed);
     info!(
         "loaded {} nodes and {} sessions up to {} in {took_ms} ms, {txns} transactions of them from \
@@ -65,7 +62,7 @@ pub(crate) fn share(shared: &Shared, loaded: Loaded, took: Duration) -> Restored
     );
     let metrics = &shared.metrics;
     metrics.count(Counter::DigestMismatchesCount, tree.digest_mismatches() as i64);
-    replace_tree(shared, tree);
+    shared.swap_tree(&mut tree);
     metrics.basic(Basic::Dbinittime).add(took_ms);
     metrics.basic(Basic::StartupSnapLoadTime).add(took_ms);
     if txns > 0 {

@@ -100,7 +100,7 @@ impl Restore<'_> {
         let sessions = std::mem::take(&mut uploaded.sessions);
         let restored = Restored { sessions, last_zxid: zxid, ..Restored::default() };
         *peer = standalone_peer(shared, self.io_threads, restored, seed);
-        std::mem::swap(&mut *shared.tree_mut(), &mut uploaded.tree);
+        shared.swap_tree(&mut uploaded.tree);
         *shared.watches() = Watches::with_seed(seed);
         // Feeds and backups must not wait for the next request to learn of it.
         shared.history.publish(peer.commit_state(&shared.tree()), std::iter::empty());

@@ -18,6 +18,9 @@ pub(crate) trait ClientSink: Send + Sync {
     /// Closes a connection whose watches hold `bytes`, to make room for others.
     fn close_for_watches(&self, conn: ConnId, bytes: usize);
 
+    /// Users or roles have changed.
+    fn users_changed(&self);
+
     /// Whether the tree has other limits of tenants than those in force.
     fn are_limits_outdated(&self, tree: &DataTree) -> bool;
 

@@ -11,7 +11,7 @@ use storage::{DataDirs, DirsError, DirsLock};
 
 use super::error::StartError;
 use super::system::spawn;
-use crate::clients::{Clients, serve_load_reports, tls, watch_replay};
+use crate::clients::{Clients, IoMessage, serve_load_reports, tls, watch_replay};
 use crate::failure::{FailureSink, guarded};
 use crate::pipeline::{CoreHandle, PurgeThread, purge_if_full};
 use crate::shared::Shared;
@@ -69,6 +69,15 @@ pub(super) fn spawn_load_reports(
     spawn("load reports", move || serve_load_reports(&shared, &clients)).map(drop)
 }
 
+pub(super) fn spawn_password_checks(
+    shared: &Arc<Shared>,
+    clients: &Arc<Clients>,
+) -> Result<(), StartError> {
+    let (shared, clients) = (shared.clone(), clients.clone());
+    let checked = move || clients.broadcast(|| IoMessage::PasswordChecked);
+    spawn("passwords", move || shared.password_checks.run(&shared.status, checked)).map(drop)
+}
+
 pub(super) fn spawn_tls_reload(shared: &Shared, clients: &Arc<Clients>) -> Result<(), StartError> {
     let Some(tls) = &clients.tls else { return Ok(()) };
     shared.metrics.certificates.register("client", tls.keys.clone(), |keys| keys.expiry_s);
@@ -77,6 +86,16 @@ pub(super) fn spawn_tls_reload(shared: &Shared, clients: &Arc<Clients>) -> Resul
     }
     let (status, clients) = (shared.status.clone(), clients.clone());
     spawn("key watch", move || clients.tls.iter().for_each(|tls| tls.watch(&status))).map(drop)
+}
+
+pub(super) fn spawn_user_reload(shared: &Shared, clients: &Arc<Clients>) -> Result<(), StartError> {
+    if clients.sasl.as_ref().is_none_or(|sasl| sasl.users.is_none()) {
+        return Ok(());
+    }
+    let (status, clients) = (shared.status.clone(), clients.clone());
+    let refresh = move || clients.sasl.iter().flat_map(|it| &it.users).for_each(|it| it.refresh());
+    spawn("JAAS watch", move || status.repeat_until_stopped(tls::reload::CHECK_INTERVAL, refresh))
+        .map(drop)
 }
 
 pub(super) fn spawn_watch_replay(

@@ -133,7 +133,9 @@ impl Server {
         background::spawn_purge(&shared, &core, files)?;
         background::spawn_path_report(&shared, &clients)?;
         background::spawn_load_reports(&shared, &clients)?;
+        background::spawn_password_checks(&shared, &clients)?;
         background::spawn_tls_reload(&shared, &clients)?;
+        background::spawn_user_reload(&shared, &clients)?;
         background::spawn_watch_replay(&shared, &clients, &failures)?;
         audit::started(&shared.config);
         Ok(Server {

@@ -107,6 +107,9 @@ impl Parser<'_> {
             ["close", "client", client, "at", id] => {
                 Step::CloseSession { client: self.client(client)?, at: self.server(id)? }
             }
+            ["access", how @ ("enable" | "disable")] => {
+                Step::Access { is_enabled: *how == "enable" }
+            }
             ["snapshot", id] => Step::Snapshot(self.server(id)?),
             ["client", client, "at", id] => {
                 Step::Move { client: self.client(client)?, to: self.server(id)? }

@@ -36,6 +36,8 @@ pub(crate) enum Step {
     Hold(Point),
     /// `release POINT`, or `release` for all of them.
     Release(Option<Point>),
+    /// `access enable` or `access disable`, on all servers but one like Java's.
+    Access { is_enabled: bool },
     /// `snapshot 3`: an operator wants one.
     Snapshot(ServerId),
     /// `transfer 3 to 1` asks server 3 for a leader transfer. `transfer 3 leaving` is what SIGTERM

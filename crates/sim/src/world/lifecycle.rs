@@ -54,6 +54,7 @@ impl World {
         let (settings, ensemble) = (self.settings(id), self.ensemble(id, recovered));
         // Any client may reconfigure.
         let rules = Arc::new(Rules { skip_acl: self.knobs.reconfig, ..rules() });
+        self.install_access_control(id, &rules);
         let peer = Peer::in_ensemble(settings, ensemble, rules, restored, first_session, now);
         let machine = self.machine(id);
         machine.incarnation += 1;

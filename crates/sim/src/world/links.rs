@@ -48,7 +48,8 @@ impl World {
             return;
         }
         match Notification::decode(&bytes) {
-            Ok(notification) => {
+            Ok(mut notification) => {
+                self.hide_access_control(from, &mut notification);
                 let Notification { state, leader, zxid, round, peer_epoch, .. } = &notification;
                 self.note(format_args!(
                     "{to} hears from {from}: {state:?} {leader} {peer_epoch} {zxid} round {round}"

@@ -1,5 +1,6 @@
 //! The simulated world: machines, network, clients and the event queue.
 
+mod access_control;
 mod client_conns;
 mod client_output;
 mod clients;
@@ -79,6 +80,8 @@ pub(crate) struct World {
     uptodate: BTreeMap<u64, Zxid>,
     /// Servers that do not start by themselves.
     left_down: Vec<ServerId>,
+    /// `None` until a schedule switches access control.
+    is_access_enabled: Option<bool>,
     /// What a schedule holds back.
     holds: Holds,
     /// The oracle's last grant.
@@ -199,6 +202,7 @@ impl World {
             syncs: [0; 3],
             uptodate: BTreeMap::new(),
             left_down: Vec::new(),
+            is_access_enabled: None,
             holds: Holds::default(),
             grant: None,
             diverged: BTreeSet::new(),

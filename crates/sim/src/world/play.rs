@@ -126,6 +126,7 @@ impl World {
             Step::CloseSession { client, at } => {
                 self.feed(*at, Input::CloseSession(self.clients[*client].session))
             }
+            Step::Access { is_enabled } => self.set_access_control(*is_enabled),
             Step::Snapshot(id) => self.feed(*id, Input::SnapshotWanted),
             Step::Move { client, to } => self.move_client(*client, *to),
             Step::MoveSilently { client, to } => {

@@ -12,7 +12,7 @@ use std::path::{Path, PathBuf};
 use rustls::pki_types::{CertificateDer, CertificateRevocationListDer, PrivateKeyDer};
 
 pub(crate) use self::pem::is_truncated as is_truncated_pem;
-use crate::{Error, Problem, Settings, Validator};
+use crate::{Error, Problem, Settings, Validator, folder};
 
 /// The property that names the JVM's default trust store.
 pub(crate) const JVM_TRUST_STORE: &str = "javax.net.ssl.trustStore";
@@ -58,7 +58,7 @@ pub struct StoreFile {
     pub path: PathBuf,
     /// The private key of a PEM store, if it has a file of its own.
     pub key_path: Option<PathBuf>,
-    /// The `.type` setting; without it, the file extension decides.
+    /// The `.type` setting; without it, the file extension decides. PEM is recognized by its content.
     pub kind: Option<StoreKind>,
     /// The password of a store.
     pub password: Password,
@@ -163,11 +163,8 @@ impl StoreFile {
 
     /// An error about this store.
     pub(crate) fn error(&self, problem: Problem) -> Error {
-        let ending = if self.name == JVM_TRUST_STORE || self.name.starts_with("--") {
-            ""
-        } else {
-            ".location"
-        };
+        let is_whole = [JVM_TRUST_STORE, folder::SETTING].contains(&&*self.name);
+        let ending = if is_whole || self.name.starts_with("--") { "" } else { ".location" };
         let name = format!("{}{ending}", self.name);
         Error::Store { path: self.path.display().to_string(), name, problem }
     }
@@ -176,8 +173,8 @@ impl StoreFile {
         &self,
         read: impl Fn(StoreKind, &[u8], &str) -> Result<T, Problem>,
     ) -> Result<T, Error> {
-        let result = self.kind().and_then(|kind| {
-            let (mut bytes, password) = (read_file(&self.path)?, self.password.text()?);
+        let result = read_file(&self.path).and_then(|mut bytes| {
+            let (kind, password) = (self.kind(&bytes)?, self.password.text()?);
             if let Some(key) = &self.key_path {
                 bytes.push(b'\n');
                 bytes.extend(read_file(key)?);
@@ -192,7 +189,10 @@ impl StoreFile {
         result.map_err(|problem| self.error(problem))
     }
 
-    fn kind(&self) -> Result<StoreKind, Problem> {
+    fn kind(&self, bytes: &[u8]) -> Result<StoreKind, Problem> {
+        if pem::is_pem(bytes) {
+            return Ok(StoreKind::Pem);
+        }
         if let Some(kind) = self.kind {
             return Ok(kind);
         }

@@ -51,6 +51,13 @@ pub fn trusted(bytes: &[u8]) -> Result<Trusted, Problem> {
     Ok(trusted)
 }
 
+/// Whether a file is PEM. The binary formats begin with JKS's magic number or a long DER sequence,
+/// which is not UTF-8, and may have any text within.
+pub fn is_pem(bytes: &[u8]) -> bool {
+    let is_binary = super::jks::is_jks(bytes) || matches!(bytes, [0x30, 0x80..=0x84, ..]);
+    !is_binary && bytes.windows(BEGIN.len()).any(|window| window == BEGIN.as_bytes())
+}
+
 /// Whether the text ends within a section or within the line that begins one.
 pub fn is_truncated(bytes: &[u8]) -> bool {
     let text = String::from_utf8_lossy(bytes);

@@ -102,3 +102,42 @@ fn the_expiry_is_that_of_the_first_certificate_of_the_chain_to_expire() {
     issue(&("short", "mid", "ec2", &[], "-days 2"));
     assert_eq!([days_left("long.pem"), days_left("short.pem")], [5.0, 2.0]);
 }
+
+/// The kubelet writes a new folder, and renames a link to it over `..data`.
+#[cfg(unix)]
+#[test]
+fn a_mounted_secret_is_followed_through_its_links_with_any_key_format() {
+    use std::os::unix::fs::symlink;
+    use tls::{Family, Settings, folder};
+
+    let Some(keys) = Keys::for_test("a_mounted_secret_is_followed") else { return };
+    let dir = keys.path("secret");
+    let names = [folder::KEY, folder::CERTIFICATE, folder::AUTHORITY];
+    let mount = |version: &str, generate: &str, label: &str| {
+        keys.openssl(&generate.split(' ').collect::<Vec<_>>()).unwrap();
+        let subject = format!("/CN={version}");
+        keys.openssl(&["req", "-x509", "-key", "k", "-subj", &subject, "-out", "c"]).unwrap();
+        let (key, ca) = (read(&keys, "k"), read(&keys, "ca.pem"));
+        assert!(key.contains(&format!("BEGIN {label}-")), "{key}");
+        fs::create_dir_all(dir.join(version)).unwrap();
+        for (name, text) in names.iter().zip([key, read(&keys, "c") + &ca, ca]) {
+            fs::write(dir.join(version).join(name), text).unwrap();
+        }
+        symlink(version, dir.join("..data_tmp")).unwrap();
+        fs::rename(dir.join("..data_tmp"), dir.join("..data")).unwrap();
+    };
+    mount("pkcs1", "genrsa -traditional -out k 2048", "RSA PRIVATE KEY");
+    names.iter().for_each(|name| symlink(format!("..data/{name}"), dir.join(name)).unwrap());
+    let value = |name: &str| dir.to_str().filter(|_| name == folder::PROPERTY);
+    let settings = Settings::read(Family::Metrics, value).unwrap();
+    assert_eq!(settings.key_store.as_ref().unwrap().identity().unwrap().chain.len(), 2);
+    let loaded = ServerKeys::reloadable(settings).unwrap();
+    for (version, generate, label) in [
+        ("sec1", "ecparam -genkey -name prime256v1 -out k", "EC PRIVATE KEY"),
+        ("pkcs8", "genpkey -algorithm ed25519 -out k", "PRIVATE KEY"),
+    ] {
+        mount(version, generate, label);
+        assert!(loaded.refresh().unwrap());
+        assert_eq!(subject(&loaded.current().certificates[0]).unwrap(), format!("CN={version}"));
+    }
+}

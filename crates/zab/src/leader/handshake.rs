@@ -137,7 +137,9 @@ impl Leader {
                 logs_session_moves: self.limits.keeps_clients,
                 detection_ms: 0,
                 refuses_on_request: true,
+                has_access_control: true,
             },
+            has_access_control: true,
         });
         let (epoch, protocol_version) = (self.epoch, CUMULATIVE_ACKS_VERSION);
         self.send_packet(learner, FromLeader::LeaderInfo { epoch, protocol_version, extension });

@@ -191,6 +191,12 @@ pub enum Closed {
         "it has sent a write of a session that has moved, which a Java or older leader would accept"
     )]
     SessionMoved,
+    /// The learner would let in those whom users and roles keep out.
+    #[error(
+        "access control is enabled, and it is Apache ZooKeeper or an older Oxkeeper, which would let \
+         everybody in; upgrade it, or run oxkeeper access disable"
+    )]
+    NoAccessControl,
     /// The same server connected again.
     #[error("the same server connected again")]
     Replaced,

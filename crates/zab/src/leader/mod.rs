@@ -11,6 +11,7 @@
 //!
 //! Source: `Leader`, `LearnerHandler`.
 
+mod access_control;
 mod broadcast;
 mod catch_up;
 mod coalesce;

@@ -166,6 +166,12 @@ pub enum Ended {
     /// A new configuration changed this server's role or its leader.
     #[error("the new server list gives it another role or another leader")]
     Reconfigured,
+    /// The leader would let in those whom users and roles keep out.
+    #[error(
+        "access control is enabled, and the leader is Apache ZooKeeper or an older Oxkeeper, which \
+         lets everybody in; stop or upgrade it"
+    )]
+    NoAccessControl,
     /// The leader has named its successor.
     #[error("server {0} takes over")]
     Transferred(ServerId),

@@ -180,6 +180,7 @@ impl Learner {
             supports_transfer: true,
             supports_read_barrier: true,
             upstream: Upstream::default(),
+            has_access_control: true,
         });
         self
     }

@@ -63,6 +63,13 @@ pub enum Input {
         /// Whether this server is about to stop. It takes no further role then.
         is_leaving: bool,
     },
+    /// While it is enabled, servers without access control are neither elected nor served.
+    AccessControl {
+        /// What the tree says.
+        is_enabled: bool,
+    },
+    /// Access control is still enabled after synchronizing with a leader that does not have it.
+    LeaveLeaderWithoutAccessControl,
     /// [`super::Member::poll_timeout`] has passed.
     Timeout,
 }

@@ -36,6 +36,10 @@ pub struct Member {
     pub(super) transfer_failure: Option<TransferError>,
     /// See [`Input::Transfer`].
     pub(super) is_leaving: bool,
+    /// See [`Input::AccessControl`].
+    pub(super) needs_access_control: bool,
+    /// A leader without access control that it has left, and until when it stays away.
+    pub(super) left_leader: Option<(ServerId, i64)>,
     pub(super) client_ports: BTreeMap<ServerId, u16>,
     /// The voters and observers that last reported no ensemble id.
     pub(super) without_id: BTreeSet<ServerId>,
@@ -90,6 +94,8 @@ impl Member {
             successor: None,
             transfer_failure: None,
             is_leaving: false,
+            needs_access_control: false,
+            left_leader: None,
             client_ports: BTreeMap::new(),
             without_id: BTreeSet::new(),
             election,
@@ -147,8 +153,11 @@ impl Member {
             Input::Transfer { target, is_leaving } => {
                 self.transfer(now_ms, target, is_leaving, history)
             }
+            Input::AccessControl { is_enabled } => self.needs_access_control = is_enabled,
+            Input::LeaveLeaderWithoutAccessControl => self.leave_leader(now_ms),
             Input::Timeout => self.timeout(now_ms, history),
         }
+        self.enforce_access_control(now_ms);
         self.collect(now_ms, history);
         self.probe_if_due(now_ms, history);
     }

@@ -16,6 +16,7 @@
 //!
 //! Source: `QuorumPeer.run`.
 
+mod access_control;
 mod backoff;
 mod configuration;
 mod digests;

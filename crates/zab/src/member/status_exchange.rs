@@ -38,8 +38,9 @@ impl Member {
         let report = Report::of(&notification);
         let ensemble = self.own_ensemble();
         let is_foreign = |report: &Report| EnsembleId::conflict(report.ensemble(), ensemble);
-        let is_ignored =
-            is_foreign(&report) || self.peers.last(notification.leader).is_some_and(is_foreign);
+        let is_ignored = self.is_barred(now_ms, from, &notification)
+            || is_foreign(&report)
+            || self.peers.last(notification.leader).is_some_and(is_foreign);
         let (wants_reply, is_isolated) =
             report.status.as_ref().map_or((false, false), |s| (s.wants_reply, s.is_isolated));
         let client_port = report.status.as_ref().map_or(0, |status| status.client_port);
@@ -133,6 +134,7 @@ impl Member {
             digests: self.verification.digests.recent.clone(),
             client_port: self.settings.client_port,
             is_id_lost: self.recovered.is_id_lost,
+            has_access_control: true,
         }
     }
 

@@ -25,6 +25,8 @@ pub struct Extension {
     pub supports_read_barrier: bool,
     /// Only from a leader or an observer master. Earlier releases end before this field.
     pub upstream: Upstream,
+    /// Whether the sender enforces users and roles. Earlier releases end before this field.
+    pub has_access_control: bool,
 }
 
 /// What a learner has to know about the way to its leader.
@@ -36,6 +38,8 @@ pub struct Upstream {
     pub detection_ms: i64,
     /// Whether the leader answers a REQUEST with the opcode `error` by SESSIONMOVED.
     pub refuses_on_request: bool,
+    /// Whether the leader enforces users and roles.
+    pub has_access_control: bool,
 }
 
 impl Extension {
@@ -48,6 +52,8 @@ impl Extension {
         out.put_bool(self.upstream.logs_session_moves);
         out.put_i64(self.upstream.detection_ms);
         out.put_bool(self.upstream.refuses_on_request);
+        out.put_bool(self.upstream.has_access_control);
+        out.put_bool(self.has_access_control);
     }
 
     pub(super) fn decode(r: &mut Reader<'_>) -> Option<Self> {
@@ -58,6 +64,7 @@ impl Extension {
             supports_transfer: r.bool().unwrap_or(false),
             supports_read_barrier: r.bool().unwrap_or(false),
             upstream: upstream(r).unwrap_or_default(),
+            has_access_control: r.bool().unwrap_or(false),
         })
     }
 }
@@ -67,6 +74,7 @@ fn upstream(r: &mut Reader<'_>) -> Option<Upstream> {
         logs_session_moves: r.bool().ok()?,
         detection_ms: r.i64().ok()?.max(0),
         refuses_on_request: r.bool().ok()?,
+        has_access_control: r.bool().unwrap_or(false),
     })
 }
 
@@ -96,6 +104,8 @@ pub struct Status {
     pub client_port: u16,
     /// Whether it may have lost an ensemble id. Earlier releases end before this field.
     pub is_id_lost: bool,
+    /// See [`Extension::has_access_control`].
+    pub has_access_control: bool,
 }
 
 impl Status {
@@ -125,6 +135,7 @@ impl Status {
         }
         out.put_i32(self.client_port.into());
         out.put_bool(self.is_id_lost);
+        out.put_bool(self.has_access_control);
     }
 
     pub(super) fn decode(r: &mut Reader<'_>) -> Option<Self> {
@@ -149,6 +160,7 @@ impl Status {
             digests: digests(r)?,
             client_port: r.i32().ok().and_then(|port| port.try_into().ok()).unwrap_or(0),
             is_id_lost: r.bool().unwrap_or(false),
+            has_access_control: r.bool().unwrap_or(false),
         })
     }
 }
@@ -204,12 +216,13 @@ mod tests {
                 digests: vec![(Zxid::new(3, 8), -5); at],
                 client_port: 2181,
                 is_id_lost: at == 4,
+                has_access_control: at == 3,
             };
             let mut bytes = Vec::new();
             status.encode(&mut bytes);
             assert_eq!(Status::decode(&mut Reader::new(&bytes)), Some(status));
             assert!(
-                (0..bytes.len() - size_of::<i32>() - size_of::<bool>())
+                (0..bytes.len() - size_of::<i32>() - 2 * size_of::<bool>())
                     .all(|len| Status::decode(&mut Reader::new(&bytes[..len])).is_none())
             );
         }
@@ -226,17 +239,20 @@ mod tests {
                 logs_session_moves: true,
                 detection_ms: 1400,
                 refuses_on_request: true,
+                has_access_control: true,
             },
+            has_access_control: true,
         };
         let mut bytes = Vec::new();
         extension.encode(&mut bytes);
         assert_eq!(Extension::decode(&mut Reader::new(&bytes)), Some(extension));
         let without = |len: usize| Extension::decode(&mut Reader::new(&bytes[..bytes.len() - len]));
-        let earlier = Extension { upstream: Upstream::default(), ..extension };
-        assert_eq!(without(10), Some(earlier));
+        let earlier =
+            Extension { upstream: Upstream::default(), has_access_control: false, ..extension };
+        assert_eq!(without(12), Some(earlier));
         let earlier = Extension { supports_read_barrier: false, ..earlier };
-        assert_eq!(without(11), Some(earlier));
-        assert_eq!(without(12), Some(Extension { supports_transfer: false, ..earlier }));
+        assert_eq!(without(13), Some(earlier));
+        assert_eq!(without(14), Some(Extension { supports_transfer: false, ..earlier }));
         bytes[0] ^= 1;
         assert_eq!(Extension::decode(&mut Reader::new(&bytes)), None);
     }

@@ -4,13 +4,15 @@ use std::io;
 use std::net::{IpAddr, SocketAddr, TcpStream};
 use std::path::Path;
 use std::sync::Arc;
+use std::time::{Duration, Instant};
 
 use axum::http::HeaderMap;
 use axum::http::request::Parts;
 use config::Config;
 use history::{Account, History};
 use peer::auth::{Outcome, Rules};
-use proto::{AclList, Id, path};
+use proto::{AclList, Id, path, perms};
+use rbac::Login;
 use tenancy::query::Query;
 use tenancy::report::Report;
 use tls::rustls::ClientConfig;
@@ -18,7 +20,9 @@ use tree::NodeId;
 
 use super::credentials::{self, Credentials};
 use super::refusal::Refusal;
-use crate::access::{Attempt, Capability, Denial, Grant, Origin, Principal, TooManyAttempts};
+use crate::access::{
+    Attempt, Capability, Denial, Grant, Origin, PASSWORD_POLL, Principal, TooManyAttempts, Verdict,
+};
 use crate::admin::context::Caller;
 use crate::admin::handle::ServerHandle;
 use crate::admin::http::connections::{Connection, Pin};
@@ -29,6 +33,9 @@ use crate::admin::{changes, members};
 use crate::clients::HttpCaller;
 use crate::observe::memory;
 use crate::status::State;
+
+/// How long a request waits for the hashes of others from its address.
+const HASH_WAIT_MAX: Duration = Duration::from_secs(30);
 
 /// The caller of a route. It is among the extensions of each request.
 #[derive(Clone)]
@@ -101,12 +108,43 @@ impl Access {
         self.ids = [&self.ids, more].concat().into();
     }
 
+    /// Adds the identity of a user's password. Returns whether it is right, if that is enforced.
+    pub(super) async fn check_password(&mut self) -> Result<Option<bool>, TooManyAttempts> {
+        let login = self.digest.as_deref().filter(|_| !self.principal().is_super_user());
+        let Some(login) = login.and_then(Login::new) else { return Ok(None) };
+        let (server, began) = (self.server.clone(), Instant::now());
+        let (access, source) = (&server.rules().access, self.principal().source());
+        loop {
+            match server.password_checks().check(&access.table(), &login, source) {
+                Verdict::NoUser => return Ok(None),
+                Verdict::Pending if began.elapsed() > HASH_WAIT_MAX => return Err(TooManyAttempts),
+                Verdict::Pending => tokio::time::sleep(PASSWORD_POLL).await,
+                Verdict::Right(id) => {
+                    self.add_ids(&[id]);
+                    return Ok(access.is_enabled().then_some(true));
+                }
+                Verdict::Wrong => {
+                    server.rules().record_refusal(&self.ids, "login", None);
+                    return Ok(access.is_enabled().then_some(false));
+                }
+            }
+        }
+    }
+
     /// Counts a wrong password. Returns when the request may be answered, on the monotonic clock.
-    pub(super) fn count_password(&self) -> Result<i64, TooManyAttempts> {
+    pub(super) fn count_password(&self, is_right: Option<bool>) -> Result<i64, TooManyAttempts> {
         let now_us = self.server.clock().monotonic_us();
         let Some(digest) = self.ids.iter().find(|id| id.scheme() == "digest").map(Id::text) else {
             return Ok(now_us);
         };
+        if let Some(is_right) = is_right {
+            return self.server.passwords().attempt_of_user(
+                self.principal(),
+                digest,
+                is_right,
+                now_us,
+            );
+        }
         match self.server.policy().is_right_password(digest, self.root_acl().as_ref()) {
             Some(is_right) => {
                 self.server.passwords().attempt(self.principal(), digest, is_right, now_us)
@@ -116,7 +154,7 @@ impl Access {
     }
 
     pub(super) fn note_grant(&mut self) {
-        self.grant = self.authorize(Capability::Observe).ok();
+        self.grant = Capability::GRANTABLE.into_iter().find_map(|it| self.authorize(it).ok());
     }
 
     /// Requires the authentication that the server requires of clients.
@@ -200,16 +238,16 @@ impl Access {
         self.server.connect_as(HttpCaller { address, origin, ids })
     }
 
-    /// Whether this ACL lets the caller read.
-    pub fn may_read(&self, acl: &AclList) -> bool {
-        self.server.rules().may_read(acl, &self.ids)
+    /// Whether the caller may read the node at `path`, if it has this ACL.
+    pub fn may_read(&self, path: &str, acl: &AclList) -> bool {
+        self.server.rules().allows(path, acl, perms::READ, &self.ids)
     }
 
     /// For all that the caller's requests hold. Only administrators may take room from the writes
     /// of clients, and not if everybody is one.
     pub fn memory(&self) -> Account {
         let holder = match self.grant {
-            Some(Grant::SuperUser | Grant::RootAcl | Grant::OwnMachine) => {
+            Some(Grant::SuperUser | Grant::Role | Grant::RootAcl | Grant::OwnMachine) => {
                 memory::Holder::Administrator
             }
             Some(Grant::OpenRoot) | None => {

@@ -132,9 +132,15 @@ async fn admit(
         Err(_) if matches!(requirement, Requirement::Anyone | Requirement::Authenticated) => {}
         result => result?,
     }
-    let wait_us = access.count_password()? - server.clock().monotonic_us();
+    let is_right = access.check_password().await?;
+    let wait_us = access.count_password(is_right)? - server.clock().monotonic_us();
     if let Ok(wait_us @ 1..) = u64::try_from(wait_us) {
         tokio::time::sleep(Duration::from_micros(wait_us)).await;
+    }
+    if is_right == Some(false)
+        && !matches!(requirement, Requirement::Anyone | Requirement::Authenticated)
+    {
+        return Err(Refusal::Credentials("the password is wrong or has expired".to_owned()));
     }
     access.note_grant();
     match requirement {

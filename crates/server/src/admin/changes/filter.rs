@@ -2,7 +2,7 @@
 
 use history::{Account, Error, Position, Revocations};
 use peer::changes::{Change, path_prefixes};
-use proto::{AclList, Id, Zxid};
+use proto::{AclList, Id, Zxid, perms};
 
 use super::options::Options;
 use crate::admin::handle::ServerHandle;
@@ -26,7 +26,8 @@ impl<'a> Consumer<'a> {
     /// For the changes after the transaction `after`.
     pub(super) fn filter(self, after: Zxid) -> Result<Filter<'a>, Error> {
         let Consumer { server, ids, options, account } = self;
-        let may_read = move |acl: &AclList| server.rules().may_read(acl, ids);
+        let may_read =
+            move |path: &str, acl: &AclList| server.rules().allows(path, acl, perms::READ, ids);
         let revocations =
             Revocations::after(server.history(), after, &options.path, may_read, account)?;
         Ok(Filter { consumer: self, revocations })
@@ -34,8 +35,9 @@ impl<'a> Consumer<'a> {
 
     pub(super) fn is_path_forbidden(&self) -> bool {
         let tree = self.server.tree();
-        let node = tree.find(&self.options.path).map(|id| tree.node(id));
-        node.is_some_and(|node| !self.server.rules().may_read(node.acl(), self.ids))
+        let (path, open) = (&self.options.path, AclList::open());
+        let acl = tree.find(path).map_or(&open, |id| tree.node(id).acl());
+        !self.server.rules().may_read(path, acl, self.ids)
     }
 }
 

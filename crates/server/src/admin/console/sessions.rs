@@ -28,6 +28,7 @@ pub(super) async fn own(
     let identities = users.map(|id| format!("{}:{}", id.scheme(), server.rules().user_name(id)));
     let is_admitted = access.authenticate().is_ok();
     let is_administrator = access.authorize(Capability::Observe).is_ok();
+    let capabilities = Capability::GRANTABLE.into_iter().filter(|it| access.authorize(*it).is_ok());
     let has_actions = mode == ConsoleMode::ReadWrite && config.is_distributed();
     json_response(&json!({
         "mode": mode.name(),
@@ -41,6 +42,8 @@ pub(super) async fn own(
         "administrator": is_administrator,
         "open_root": is_administrator && access.is_root_open(),
         "may_transfer": has_actions && access.authorize(Capability::Operate).is_ok(),
+        "may_administer": access.authorize(Capability::Administer).is_ok(),
+        "capabilities": Vec::from_iter(capabilities.map(Capability::name)),
         "history": changes::require_enabled(server).is_ok(),
     }))
 }
@@ -59,8 +62,8 @@ pub(super) async fn other(
                 return;
             }
             // A name is known to those who may list its parent.
-            let parent = path.rsplit_once('/').and_then(|(parent, _)| tree.find(parent));
-            if parent.is_some_and(|parent| access.may_read(tree.node(parent).acl())) {
+            let parent = proto::path::parent(path).unwrap_or_default();
+            if tree.find(parent).is_some_and(|id| access.may_read(parent, tree.node(id).acl())) {
                 paths.insert(path.to_owned());
             }
         });

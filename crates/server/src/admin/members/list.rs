@@ -161,7 +161,10 @@ pub(in crate::admin) fn ports(server: &ServerHandle) -> Vec<MemberPort> {
         let (host, port) = client_address(server, member);
         let is_own = Some(member.id) == config.ensemble.my_id;
         let port = if is_own { own_port } else { port.or_else(|| usual_port(server, host)) };
-        let secure_port = usual_secure_port(server, host).filter(|_| port.is_none());
+        let (port, listed_secure_port) = by_protocol(server, port);
+        let secure_port = listed_secure_port
+            .or_else(|| usual_secure_port(server, host))
+            .filter(|_| port.is_none());
         let (secure_port, tls) =
             secure_port.and_then(|it| Some((it, server.member_tls().ok()?))).unzip();
         MemberPort {
@@ -194,8 +197,8 @@ fn ask(
     detail: Detail,
 ) -> Report {
     let (id, (host, port)) = (member.id, client_address(server, member));
-    let secure_port = usual_secure_port(server, host);
-    let answer = match (port.or_else(|| usual_port(server, host)), secure_port) {
+    let (plain_port, secure_port) = by_protocol(server, port.or_else(|| usual_port(server, host)));
+    let answer = match (plain_port, secure_port.or_else(|| usual_secure_port(server, host))) {
         (Some(port), _) => ask_srvr(|word| net::ask_word(host, port, word, ASK_TIMEOUT), detail),
         (None, Some(port)) => server.member_tls().and_then(|tls| {
             ask_srvr(|word| net::ask_word_tls(host, port, word, ASK_TIMEOUT, tls.clone()), detail)
@@ -224,6 +227,16 @@ fn ask(
         };
     }
     report
+}
+
+/// A member's `clientPort` as a plain port or as a TLS port. With `oxkeeper.tls.dir`, it accepts TLS
+/// from the moment that servers connect with TLS, and may accept nothing else.
+fn by_protocol(server: &ServerHandle, port: Option<u16>) -> (Option<u16>, Option<u16>) {
+    let config = server.config();
+    let prefers_tls = config.properties.value(tls::folder::PROPERTY).is_some()
+        && config.ensemble.tls.enabled
+        && config.properties.is_true("zookeeper.client.portUnification");
+    if config.listeners.is_client_port_secure || prefers_tls { (None, port) } else { (port, None) }
 }
 
 /// Servers on different hosts mostly use the same `clientPort`.

@@ -4,3 +4,5 @@ pub(crate) mod jaas;
 mod packets;
 mod sasl;
 pub(crate) mod sasl_config;
+mod user_reload;
+mod users;

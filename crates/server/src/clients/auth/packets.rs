@@ -3,9 +3,11 @@
 use jute::Reader;
 use peer::auth::{IDS_MAX, Outcome};
 use proto::{ErrorCode, Id, OpCode, Request, RequestHeader, Zxid};
+use rbac::{Login, Mode};
 use tracing::{debug, error, warn};
 use tree::{DataTree, NodeId};
 
+use crate::access::{PASSWORD_POLL, Verdict};
 use crate::clients::connection::close_cause::CloseCause;
 use crate::clients::connection::state::Conn;
 use crate::clients::requests::handler::{RequestHandler, Taken};
@@ -26,17 +28,15 @@ impl RequestHandler<'_> {
             _ => return Taken::Close(CloseCause::Unreadable("auth packet")),
         };
         let address = net::java_address(conn.address);
-        let outcome = match &*scheme {
+        let mut outcome = match &*scheme {
             // The TLS handshake has already authenticated the client.
             "x509" if conn.ids.iter().any(|id| id.scheme() == "x509") => {
                 Outcome::Accepted(Vec::new())
             }
             scheme => self.shared.rules.authenticate(scheme, auth, conn.ip()),
         };
-        if let Outcome::Accepted(ids) = &outcome
-            && let Some(digest) = ids.iter().find(|id| id.scheme() == "digest")
-            && let Some(taken) = self.throttle_password(conn, digest, tree)
-        {
+        let login = auth.filter(|_| scheme == "digest").and_then(Login::new);
+        if let Some(taken) = self.check_password(conn, login.as_ref(), &mut outcome, tree) {
             return taken;
         }
         self.count_ensemble_auth(&scheme, auth, &outcome);
@@ -54,6 +54,8 @@ impl RequestHandler<'_> {
                     conn.session_text()
                 );
                 conn.add_ids(ids);
+                conn.logins.extend(login.filter(|it| !conn.logins.contains(it)));
+                self.name_users(conn);
                 self.reply(conn, xid, Zxid::ZERO, ErrorCode::Ok);
                 Taken::Yes
             }
@@ -65,11 +67,50 @@ impl RequestHandler<'_> {
         }
     }
 
+    /// Adds the identity of a user's password to the outcome, or fails it. `None` lets it proceed.
+    fn check_password(
+        &mut self,
+        conn: &mut Conn,
+        login: Option<&Login>,
+        outcome: &mut Outcome,
+        tree: Option<&DataTree>,
+    ) -> Option<Taken> {
+        let Outcome::Accepted(ids) = outcome else { return None };
+        let digest = ids.iter().find(|id| id.scheme() == "digest")?.clone();
+        let (rules, table) = (&self.shared.rules, self.shared.rules.access.table());
+        // No user can lock the super user out by taking its name.
+        let verdict = match login.filter(|_| ids.iter().all(|id| id.scheme() != "super")) {
+            Some(login) => self.shared.password_checks.check(&table, login, conn.ip().into()),
+            None => Verdict::NoUser,
+        };
+        conn.awaits_hash = verdict == Verdict::Pending;
+        if conn.awaits_hash {
+            return Some(self.delay_until(conn, self.now_us + PASSWORD_POLL.as_micros() as i64));
+        }
+        let is_enforced = table.mode() == Mode::Enabled && verdict != Verdict::NoUser;
+        let is_right = is_enforced.then_some(verdict != Verdict::Wrong);
+        if let Some(taken) = self.throttle_password(conn, &digest, is_right, tree) {
+            return Some(taken);
+        }
+        match verdict {
+            Verdict::Right(id) => ids.push(id),
+            Verdict::Wrong => {
+                rules.record_refusal(&[&conn.ids, &ids[..]].concat(), "login", None);
+                if is_enforced {
+                    *outcome = Outcome::Failed;
+                }
+            }
+            Verdict::NoUser | Verdict::Pending => {}
+        }
+        None
+    }
+
     /// Holds the packet back after wrong passwords from this address. `None` lets it proceed.
     fn throttle_password(
         &mut self,
         conn: &mut Conn,
         digest: &Id,
+        is_right: Option<bool>,
         tree: Option<&DataTree>,
     ) -> Option<Taken> {
         let ready_us = match (conn.login_ready_us.take(), tree) {
@@ -77,13 +118,17 @@ impl RequestHandler<'_> {
             (None, None) => return Some(Taken::WantsTree),
             (None, Some(tree)) => {
                 let (shared, root) = (self.shared, tree.node(NodeId::ROOT).acl());
-                let is_right = shared.policy.is_right_password(digest.text(), Some(root))?;
-                match shared.passwords.attempt(
-                    conn.principal(),
-                    digest.text(),
-                    is_right,
-                    self.now_us,
-                ) {
+                let (caller, digest, now_us) = (conn.principal(), digest.text(), self.now_us);
+                let attempt = match is_right {
+                    Some(is_right) => {
+                        shared.passwords.attempt_of_user(caller, digest, is_right, now_us)
+                    }
+                    None => {
+                        let is_right = shared.policy.is_right_password(digest, Some(root))?;
+                        shared.passwords.attempt(caller, digest, is_right, now_us)
+                    }
+                };
+                match attempt {
                     Ok(ready_us) => ready_us,
                     // Clients retry after a disconnect, but give up after AUTHFAILED.
                     Err(_) => {

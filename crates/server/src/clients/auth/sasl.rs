@@ -3,7 +3,7 @@ use jute::{Put, Reader};
 use peer::Frame;
 use peer::auth::is_sasl_name;
 use proto::{ErrorCode, OpCode, Request, Zxid};
-use sasl::{Error, Service};
+use sasl::Error;
 use tracing::{debug, info, warn};
 
 use super::sasl_config::ClientSasl;
@@ -35,7 +35,10 @@ impl RequestHandler<'_> {
             }
         }
         match exchange(conn, client_token, login) {
-            Ok(token) => self.reply_token(conn, xid, ErrorCode::Ok, token.as_deref()),
+            Ok(token) => {
+                self.name_users(conn);
+                self.reply_token(conn, xid, ErrorCode::Ok, token.as_deref())
+            }
             Err(error) => {
                 let address = net::java_address(conn.address);
                 warn!("Client {address} failed to SASL authenticate: {error}");
@@ -75,7 +78,7 @@ fn exchange(
 ) -> Result<Option<Vec<u8>>, Error> {
     let exchange = match &mut conn.sasl {
         Some(exchange) => exchange,
-        none => none.insert(Box::new(login.authenticator.begin(Service::CLIENTS)?)),
+        none => none.insert(Box::new(login.begin()?)),
     };
     let (subject, token) = match exchange.answer(client_token)? {
         ServerStep::Challenge(token) => return Ok(Some(token)),

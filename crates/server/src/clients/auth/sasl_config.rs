@@ -3,21 +3,23 @@
 use std::sync::Arc;
 
 use config::{Config, Krb5Conf};
-use credentials::{Authenticator, Subject};
+use credentials::{Authenticator, ServerExchange, Subject};
 use peer::auth::Rules;
 use proto::{ErrorCode, Id};
-use sasl::AuthToLocal;
+use sasl::{AuthToLocal, Service};
 use tracing::{info, warn};
 
 use super::jaas::{FILE, Jaas, RULES, SaslError};
+use super::user_reload::{ReloadedUsers, SUPER_PASSWORD};
 
 const SECTION: &str = "zookeeper.sasl.serverconfig";
-const SUPER_PASSWORD: &str = "zookeeper.SASLAuthenticationProvider.superPassword";
 
 /// How clients authenticate with SASL, and what happens when they fail.
 #[derive(Debug)]
 pub(crate) struct ClientSasl {
     pub(crate) authenticator: Authenticator,
+    /// They replace the users that `authenticator` had at the start.
+    pub(crate) users: Option<ReloadedUsers>,
     /// Maps Kerberos principals to ACL ids.
     names: AuthToLocal,
     /// Ids that pass every check.
@@ -30,7 +32,7 @@ impl ClientSasl {
     /// `None` when there is no section for this server, as in Java.
     pub(crate) fn new(config: &Config, rules: &Rules) -> Result<Option<Self>, SaslError> {
         let is_enforced = rules.enforced_schemes.iter().any(|scheme| scheme == "sasl");
-        let Some((authenticator, names)) = authenticator_and_names(config)? else {
+        let Some((authenticator, users, names)) = authenticator_and_names(config)? else {
             if is_enforced {
                 warn!(
                     "Client SASL is required but not configured, so every client is rejected: \
@@ -45,7 +47,13 @@ impl ClientSasl {
             (false, false) => Some(ErrorCode::AuthFailed),
         };
         let super_users = config.auth.sasl_super_users.clone();
-        Ok(Some(ClientSasl { authenticator, names, super_users, refusal }))
+        Ok(Some(ClientSasl { authenticator, users, names, super_users, refusal }))
+    }
+
+    /// Starts an exchange with the users as they are now.
+    pub(crate) fn begin(&self) -> Result<ServerExchange, sasl::Error> {
+        let reloaded = self.users.as_ref().map(|users| Authenticator::Passwords(users.current()));
+        reloaded.as_ref().unwrap_or(&self.authenticator).begin(Service::CLIENTS)
     }
 
     /// The ACL id of an authenticated subject.
@@ -80,7 +88,7 @@ fn names(config: &Config, krb5: &Krb5Conf) -> Result<AuthToLocal, SaslError> {
 
 fn authenticator_and_names(
     config: &Config,
-) -> Result<Option<(Authenticator, AuthToLocal)>, SaslError> {
+) -> Result<Option<(Authenticator, Option<ReloadedUsers>, AuthToLocal)>, SaslError> {
     let properties = &config.properties;
     let asked = properties.value(SECTION);
     let section = asked.unwrap_or("Server");
@@ -94,6 +102,7 @@ fn authenticator_and_names(
         return Ok(None);
     }
     let mut authenticator = jaas.authenticator(section)?;
+    let mut reloaded = None;
     match &mut authenticator {
         Authenticator::Tickets(_) => info!("Client SASL enabled: Kerberos, JAAS section {section}"),
         Authenticator::Passwords(users) => {
@@ -101,7 +110,8 @@ fn authenticator_and_names(
                 Arc::make_mut(users).change_password("super", password);
             }
             info!("Client SASL enabled: DIGEST-MD5, {} users in {path}", users.count());
+            reloaded = ReloadedUsers::follow(&jaas.path, section, properties);
         }
     }
-    Ok(Some((authenticator, names(config, &jaas.krb5)?)))
+    Ok(Some((authenticator, reloaded, names(config, &jaas.krb5)?)))
 }

@@ -55,6 +55,7 @@ impl RequestHandler<'_> {
             self.shared.metrics.count(Counter::ConnectionRejected, 1);
             return Taken::Close(CloseCause::ConnectionThrottle);
         }
+        self.name_users(conn);
         if let Err(excess) = self.admit_connection(conn, &request) {
             return Taken::Close(CloseCause::TenantLimit(excess));
         }

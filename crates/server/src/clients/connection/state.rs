@@ -52,6 +52,12 @@ pub(in crate::clients) struct Conn {
     pub(in crate::clients) http_origin: Option<Origin>,
     /// When the next request, a login that has been held back, may be answered.
     pub(in crate::clients) login_ready_us: Option<i64>,
+    /// The next request is a login that waits for a password hash.
+    pub(in crate::clients) awaits_hash: bool,
+    /// Its requests wait while an earlier login is compared with a new password.
+    pub(in crate::clients) is_unverified: bool,
+    /// Its digest logins.
+    pub(in crate::clients) logins: Vec<rbac::Login>,
     /// The SASL exchange, once one has started.
     pub(in crate::clients) sasl: Option<Box<ServerExchange>>,
     /// See [`peer::read::Client::has_read_features`].
@@ -140,6 +146,9 @@ impl Conn {
             ids: Rules::initial_ids(address.ip().to_canonical()).into(),
             http_origin: None,
             login_ready_us: None,
+            awaits_hash: false,
+            is_unverified: false,
+            logins: Vec::new(),
             sasl: None,
             has_read_features: false,
             fence: Fence::default(),

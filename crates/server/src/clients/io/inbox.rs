@@ -42,6 +42,10 @@ pub(crate) enum IoMessage {
     DescribeLoad(Sender<Vec<(ConnId, Arc<ClientLabel>)>>),
     /// The limits of tenants have changed.
     LimitsChanged,
+    /// Users or roles have changed.
+    UsersChanged,
+    /// A login has been compared with a password.
+    PasswordChecked,
     /// Reset the counters of all connections, or of those on one kind of port (`crst`).
     ResetStats { are_secure: Option<bool> },
     /// Close one connection (`shed_connections`).

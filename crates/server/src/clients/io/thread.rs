@@ -54,6 +54,8 @@ pub(crate) struct IoThread<'a> {
     /// Closed connections, with the number of their requests that the core has yet to answer.
     pub(in crate::clients) closed_with_requests: HashMap<ConnId, u32, RandomState>,
     pub(in crate::clients) handler: RequestHandler<'a>,
+    /// Connections with an earlier login that is still to be compared with a password.
+    pub(in crate::clients) unchecked_logins: Vec<ConnId>,
     pub(in crate::clients) expiry: Expiry,
     /// When each new connection must have sent its handshake, earliest first.
     handshake_deadlines: VecDeque<(i64, ConnId)>,
@@ -121,6 +123,7 @@ impl<'a> IoThread<'a> {
                 tenants: ThreadTenants::default(),
                 linearizable: Linearizable::new(shared),
             },
+            unchecked_logins: Vec::new(),
             expiry: Expiry::new(sessionless_ms),
             handshake_deadlines: VecDeque::new(),
             background: Background::default(),
@@ -243,6 +246,8 @@ impl<'a> IoThread<'a> {
                 }
                 IoMessage::DescribeLoad(to) => drop(to.send(self.describe_load())),
                 IoMessage::ReplayInterrupted(id) => self.close_for(id, &CloseCause::NotServing),
+                IoMessage::UsersChanged => self.users_changed(),
+                IoMessage::PasswordChecked => self.passwords_checked(),
                 IoMessage::LimitsChanged => self.limits_changed(),
                 IoMessage::ResetStats { are_secure } => {
                     let conns = self.conns.values_mut();

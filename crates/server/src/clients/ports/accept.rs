@@ -24,7 +24,16 @@ const RETRY_MS: i64 = 100;
 impl IoThread<'_> {
     /// Moves the client port. If the new address cannot be bound, the old one stays.
     pub(in crate::clients) fn listen_at(&mut self, wanted: &ListenAddress) {
-        let Some(at) = self.acceptors.iter().position(Acceptor::is_plain) else { return };
+        let Some(at) = self.acceptors.iter().position(Acceptor::is_plain) else {
+            let listeners = &self.shared.config.listeners;
+            let own = listeners.secure.as_ref().filter(|_| listeners.is_client_port_secure);
+            if let Some(own) = own.filter(|own| own.port != wanted.port) {
+                error!(
+                    "The TLS client port stays at {own}; restart this server to move it to {wanted}"
+                );
+            }
+            return;
+        };
         let Ok(present) = self.acceptors[at].listener.local_addr() else { return };
         let is_there = match &wanted.host {
             None => present.ip().is_unspecified(),

@@ -12,6 +12,7 @@ use tree::{DataTree, Watches};
 
 use super::large_set_watches::may_be_large_set_watches;
 use super::linearizable::Linearizable;
+use crate::access::PASSWORD_POLL;
 use crate::clients::connection::close_cause::CloseCause;
 use crate::clients::connection::info::Answered;
 use crate::clients::connection::state::{Conn, Phase};
@@ -179,6 +180,9 @@ impl RequestHandler<'_> {
             Some(OpCode::Auth) => return self.auth(conn, header.xid, body, tree),
             Some(OpCode::Sasl) => return self.sasl(conn, header.xid, body),
             _ => {}
+        }
+        if conn.is_unverified {
+            return self.delay_until(conn, self.now_us + PASSWORD_POLL.as_micros() as i64);
         }
         // The admin port has made this check for its own connections.
         if !self.shared.rules.satisfies_enforcement(&conn.ids) && conn.http_origin.is_none() {

@@ -1,10 +1,11 @@
-//! The requests of the client port that need a capability: reading the load, and changing the
-//! limits. Node ACLs neither grant nor block them.
+//! The requests of the client port that need a capability: reading the load, changing the
+//! limits, and all about users and roles. Node ACLs neither grant nor block them.
 //!
 //! No limit applies to them, so an administrator can always undo one.
 //!
 //! The other special znodes are public. As in Java, their ACLs decide: `/zookeeper/quota`,
-//! `/zookeeper/config`, and with it the reconfig request, unless only the super user administers.
+//! `/zookeeper/config`, and with it the reconfig request, unless only the super user administers or
+//! access control is enabled.
 
 use std::sync::Arc;
 
@@ -19,7 +20,7 @@ use tree::{DataTree, NodeId};
 use super::admission::Asked;
 use super::delay::Wait;
 use super::report::ReportJob;
-use crate::access::{Attempt, Capability, Grant, super_id};
+use crate::access::{Attempt, Capability, Grant, report, super_id};
 use crate::clients::connection::state::Conn;
 use crate::clients::requests::handler::{RequestHandler, Taken};
 use crate::observe::audit::Outcome;
@@ -43,6 +44,15 @@ pub(super) enum AdminRequest {
     /// It changes who is an administrator.
     SetRootAcl,
     Reconfig,
+    /// A request for the node of users and roles. A multi gets no help: only the super user passes.
+    Users,
+    /// Of any other node.
+    SetAcl,
+    ChangeQuota,
+    /// A multi, whose ACLs apply.
+    ChangeQuotaAndOthers,
+    /// See [`report::report`].
+    AccessReport,
 }
 
 impl AdminRequest {
@@ -56,27 +66,33 @@ impl AdminRequest {
                 b"/" if op == OpCode::SetAcl => Some(Self::SetRootAcl),
                 path if path.starts_with(PARENT.as_bytes()) => Self::of_system_node(op, path),
                 _ => None,
-            },
+            }
+            .or((op == OpCode::SetAcl).then_some(Self::SetAcl)),
         }
     }
 
     fn of_multi(body: &[u8]) -> Option<Self> {
-        let (mut names_limits, mut names_others) = (false, false);
+        let (mut names_limits, mut names_others, mut names_quota) = (false, false, false);
         for_each_part(OpCode::Multi, body, |part| match is_limits(part.path) {
             true => names_limits = true,
-            false => names_others = true,
+            false => (names_others, names_quota) = (true, names_quota || is_quota(part.path)),
         });
-        names_limits.then_some(match names_others {
-            true => Self::ChangeLimitsAndOthers,
-            false => Self::ChangeLimits,
-        })
+        match (names_limits, names_others) {
+            (true, true) => Some(Self::ChangeLimitsAndOthers),
+            (true, false) => Some(Self::ChangeLimits),
+            (false, _) => names_quota.then_some(Self::ChangeQuotaAndOthers),
+        }
     }
 
     fn of_system_node(op: OpCode, path: &[u8]) -> Option<Self> {
         match op {
             OpCode::GetData if query::is_node(path) => Some(Self::ReadLoad),
             OpCode::SetAcl if path == PARENT.as_bytes() => Some(Self::SetParentAcl),
-            _ if op.path_access().is_none() || !is_limits(path) => None,
+            OpCode::GetData if report::is_report(path) => Some(Self::AccessReport),
+            _ if op.path_access().is_none() => None,
+            _ if rbac::is_node(path) => Some(Self::Users),
+            _ if op.is_write() && is_quota(path) => Some(Self::ChangeQuota),
+            _ if !is_limits(path) => None,
             _ if op.is_write() => Some(Self::ChangeLimits),
             _ => Some(Self::ReadLimits),
         }
@@ -89,8 +105,12 @@ impl AdminRequest {
                 (Capability::Operate, "limits", limits::NODE)
             }
             Self::SetParentAcl => (Capability::Operate, "setAcl", PARENT),
-            Self::SetRootAcl => (Capability::Operate, "setAcl", "/"),
+            Self::SetRootAcl | Self::SetAcl => (Capability::Operate, "setAcl", "/"),
+            Self::ChangeQuota | Self::ChangeQuotaAndOthers => {
+                (Capability::Operate, "quota", path::QUOTA)
+            }
             Self::Reconfig => (Capability::Operate, "reconfig", path::CONFIG),
+            Self::Users | Self::AccessReport => (Capability::Administer, "access", rbac::NODE),
         };
         let (caller, session) = (conn.principal(), conn.session);
         Attempt { caller, session, capability, operation, znode: Some(znode) }
@@ -112,8 +132,17 @@ impl RequestHandler<'_> {
         let within_limits = |this: &mut Self, conn: &mut Conn| {
             this.apply_limits(conn, request, Some(tree)).unwrap_or_else(|| proceed(this, conn))
         };
+        let is_enabled = self.shared.rules.access.is_enabled();
+        if is_enabled
+            && request.op == OpCode::SetAcl
+            && let Some(taken) = self.repair_acl(conn, proceed)
+        {
+            return taken;
+        }
         let is_ordinary = match kind {
-            AdminRequest::Reconfig => !policy.is_super_user_only(),
+            AdminRequest::SetAcl => true,
+            AdminRequest::ChangeQuota | AdminRequest::ChangeQuotaAndOthers => !is_enabled,
+            AdminRequest::Reconfig => !policy.is_super_user_only() && !is_enabled,
             AdminRequest::SetParentAcl => {
                 conn.fence.with_core() == 0 && tree.find(limits::NODE).is_none()
             }
@@ -146,7 +175,10 @@ impl RequestHandler<'_> {
         let taken = match kind {
             AdminRequest::ReadLoad => return self.serve_report(conn, request, tree, grant),
             AdminRequest::ReadLimits => return self.without_acls(conn, proceed),
-            AdminRequest::ChangeLimits => self.without_acls(conn, proceed),
+            AdminRequest::AccessReport => self.serve_access_report(conn, request, tree),
+            AdminRequest::ChangeLimits | AdminRequest::ChangeQuota | AdminRequest::Users => {
+                self.without_acls(conn, proceed)
+            }
             _ => within_limits(self, conn),
         };
         // A request that was held back comes again.
@@ -155,6 +187,23 @@ impl RequestHandler<'_> {
             log.audit(kind.attempt(conn), Outcome::Invoked);
         }
         taken
+    }
+
+    /// A stranger can close the open nodes above a granted path, so an administrator sets any ACL.
+    fn repair_acl(
+        &mut self,
+        conn: &mut Conn,
+        proceed: &dyn Fn(&mut Self, &mut Conn) -> Taken,
+    ) -> Option<Taken> {
+        let grant =
+            self.shared.policy.authorize(conn.principal(), Capability::Administer, None).ok()?;
+        let taken = self.without_acls(conn, proceed);
+        if matches!(taken, Taken::Yes) {
+            let attempt =
+                Attempt { operation: "setAcl", znode: None, ..AdminRequest::Users.attempt(conn) };
+            self.shared.access_log.granted(attempt, grant);
+        }
+        Some(taken)
     }
 
     /// Lets one request pass every ACL, on the leader too.
@@ -174,7 +223,8 @@ impl RequestHandler<'_> {
     fn warn_of_root_acl(&self, conn: &Conn, tree: &DataTree) {
         let root = tree.node(NodeId::ROOT).acl();
         let has_effect = !self.shared.policy.is_super_user_only()
-            && self.shared.rules.check(root, perms::ADMIN, &conn.ids).is_ok();
+            && !self.shared.rules.access.is_enabled()
+            && self.shared.rules.acl_allows(root, perms::ADMIN, &conn.ids);
         if has_effect && self.clients.tenants.refusal_log.should_log("root ACL", conn.ip()) {
             warn!(
                 "Session {} from {} is no administrator, but sets the ACL of /, which names the \
@@ -210,6 +260,30 @@ impl RequestHandler<'_> {
         let attempt = AdminRequest::ReadLoad.attempt(conn);
         self.shared.access_log.granted(attempt, grant);
         self.shared.access_log.audit(attempt, Outcome::Success);
+        self.reply_with_data(conn, request, tree, json)
+    }
+
+    fn serve_access_report(
+        &mut self,
+        conn: &mut Conn,
+        request: Asked<'_>,
+        tree: &DataTree,
+    ) -> Taken {
+        let path = String::from_utf8_lossy(first_path(request.body).unwrap_or_default());
+        match report::report(&path, &self.shared.rules, &self.shared.config, tree) {
+            Some(json) => self.reply_with_data(conn, request, tree, json.to_string().as_bytes()),
+            None => self.refuse_request(conn, request, tree, ErrorCode::BadArguments),
+        }
+    }
+
+    /// Answers a getData for a node that is not in the tree.
+    fn reply_with_data(
+        &mut self,
+        conn: &mut Conn,
+        request: Asked<'_>,
+        tree: &DataTree,
+        json: &[u8],
+    ) -> Taken {
         let (xid, zxid) = (request.xid, tree.last_processed());
         let mut frame = Frame::reply(conn.out.buffer(), xid, zxid, ErrorCode::Ok);
         frame.body().put_buffer(Some(json));
@@ -219,6 +293,10 @@ impl RequestHandler<'_> {
         self.answered(conn, request.op, xid, zxid, false, self.now_us);
         Taken::Yes
     }
+}
+
+fn is_quota(path: &[u8]) -> bool {
+    matches!(path.strip_prefix(path::QUOTA.as_bytes()), Some([] | [b'/', ..]))
 }
 
 /// The node or anything below it; a child would keep it from being deleted.

@@ -73,6 +73,15 @@ impl RequestHandler<'_> {
         }
     }
 
+    /// Follows identities that were replaced, and not only added.
+    pub(in crate::clients) fn identities_changed(&mut self, conn: &mut Conn) {
+        conn.tenant.label = None;
+        if let Some(table) = self.tenants.table.as_ref().filter(|_| conn.tenant.limits.is_some()) {
+            let (limits, who) = limits_of(conn);
+            limits.rebind(table, who);
+        }
+    }
+
     /// Answers with an error. The connection has nothing with the core, so replies stay in order.
     pub(super) fn refuse_request(
         &mut self,

@@ -168,7 +168,7 @@ impl RequestHandler<'_> {
             conn.last_seen_ms = now_ms;
         }
         // A client that is logging in takes any reply for that of its login.
-        let is_logging_in = conn.login_ready_us.is_some();
+        let is_logging_in = conn.login_ready_us.is_some() || conn.awaits_hash;
         if !is_logging_in && (may_hide_pings || now_ms - conn.last_sent_ms >= timeout_ms / 3) {
             self.send_ping_reply(conn);
         }

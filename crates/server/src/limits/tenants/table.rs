@@ -4,12 +4,12 @@ use std::sync::Arc;
 
 use foldhash::fast::RandomState;
 use hashbrown::HashMap;
+use peer::auth::identities;
 use proto::Id;
 use tenancy::Tenant;
 use tenancy::limits::{Limits, Resource};
 
 use super::limiter::Limiter;
-use crate::observe::load::identities;
 
 /// All limiters at one moment.
 #[derive(Debug, Default)]

@@ -13,7 +13,7 @@ mod recorder;
 mod top_table;
 mod usage;
 
-pub(crate) use client::{ClientLabel, identities};
+pub(crate) use client::ClientLabel;
 pub(crate) use history::{Interval, LoadHistory};
 pub(crate) use parts::{Part, first_path, for_each_part, from_path};
 pub(crate) use recorder::{Recorder, subtrees};

@@ -1,0 +1,226 @@
+//! `oxkeeper user`
+
+use std::io::{IsTerminal, Read, stdin};
+use std::time::Duration;
+
+use command_line::{Failure, Outcome, Output, TargetArgs, duration, time_text};
+use rbac_client::view::{PasswordView, UserView};
+use rbac_client::{Change, UserItems};
+
+use super::{change, note_if_unenforced, or_none, print, print_all, print_removed, read};
+
+/// Enough to tell that a password is too long.
+const INPUT_MAX_BYTES: u64 = 4096;
+
+const EXAMPLES: &str = "\
+Examples:
+  oxkeeper user add alice --role app --password-stdin < password.txt
+  oxkeeper user add kafka --role kafka --sasl kafka        or --certificate CN=kafka, --address 10.1.0.0/16
+  oxkeeper user password alice --keep-old 1h --password-stdin < new.txt
+  oxkeeper user grant alice --role backup
+  oxkeeper user revoke alice --role backup
+  oxkeeper user list
+
+A client logs in with `addauth digest USER:PASSWORD`, SASL or its certificate. It needs an administrator.";
+
+#[derive(Debug, clap::Args)]
+#[command(after_help = EXAMPLES)]
+pub struct Args {
+    #[command(subcommand)]
+    action: Action,
+    #[command(flatten)]
+    pub(crate) target: TargetArgs,
+}
+
+#[derive(Debug, clap::Subcommand)]
+enum Action {
+    /// Create a user
+    #[command(after_help = EXAMPLES)]
+    Add {
+        name: String,
+        /// Read a password from standard input
+        #[arg(long)]
+        password_stdin: bool,
+        /// How long the password lasts, such as 90d
+        #[arg(long, value_name = "DURATION", value_parser = period, requires = "password_stdin")]
+        expires: Option<Duration>,
+        #[command(flatten)]
+        items: Items,
+    },
+    /// Set a new password
+    #[command(after_help = EXAMPLES, alias = "passwd")]
+    Password {
+        name: String,
+        /// Read it from standard input
+        #[arg(long, required = true)]
+        password_stdin: bool,
+        /// How long it lasts, such as 90d
+        #[arg(long, value_name = "DURATION", value_parser = period)]
+        expires: Option<Duration>,
+        /// How long the earlier passwords go on working [default: they end at once]
+        #[arg(long, value_name = "DURATION", value_parser = period)]
+        keep_old: Option<Duration>,
+    },
+    /// Give a user further roles or ways to log in
+    #[command(after_help = EXAMPLES)]
+    Grant {
+        name: String,
+        #[command(flatten)]
+        items: Items,
+    },
+    /// Take roles or ways to log in from a user
+    #[command(after_help = EXAMPLES)]
+    Revoke {
+        name: String,
+        #[command(flatten)]
+        items: Items,
+        /// All passwords
+        #[arg(long)]
+        passwords: bool,
+        /// All passwords but the newest
+        #[arg(long, conflicts_with = "passwords")]
+        old_passwords: bool,
+    },
+    /// Print all users
+    #[command(after_help = EXAMPLES, alias = "ls")]
+    List,
+    /// Print one user
+    #[command(after_help = EXAMPLES)]
+    Show { name: String },
+    /// Delete a user
+    #[command(after_help = EXAMPLES, alias = "rm")]
+    Remove {
+        name: String,
+        /// Do not ask in a terminal
+        #[arg(long, short)]
+        yes: bool,
+    },
+}
+
+#[derive(Debug, clap::Args)]
+struct Items {
+    /// A role; several are separated by commas
+    #[arg(long, value_name = "ROLE", value_delimiter = ',')]
+    role: Vec<String>,
+    /// A SASL user or Kerberos principal, as in a sasl ACL
+    #[arg(long, value_name = "PRINCIPAL")]
+    sasl: Vec<String>,
+    /// The subject of a client certificate, as in an x509 ACL
+    #[arg(long, value_name = "SUBJECT")]
+    certificate: Vec<String>,
+    /// An IP address or a network
+    #[arg(long, value_name = "NETWORK", value_delimiter = ',')]
+    address: Vec<String>,
+}
+
+impl Items {
+    fn to_change(&self) -> UserItems {
+        UserItems {
+            roles: self.role.clone(),
+            sasl: self.sasl.clone(),
+            certificates: self.certificate.clone(),
+            addresses: self.address.clone(),
+        }
+    }
+
+    fn required(&self) -> Result<UserItems, Failure> {
+        let missing = || Failure::invalid("name a --role, --sasl, --certificate or --address");
+        Some(self.to_change()).filter(|items| *items != UserItems::default()).ok_or_else(missing)
+    }
+}
+
+impl Args {
+    pub(crate) async fn run(&self, output: Output) -> Outcome {
+        let target = self.target.resolve()?;
+        let ms = |duration: &Option<Duration>| duration.map(|it| it.as_millis() as u64);
+        let (name, wanted) = match &self.action {
+            Action::List => {
+                let users = read(&target, output).await?.users();
+                return print_all(&users, line, "no users", output).map(|()| 0);
+            }
+            Action::Show { name } => {
+                return show(&read(&target, output).await?.user(name)?, output);
+            }
+            Action::Remove { name, yes } => {
+                change(&target, Change::RemoveUser { name: name.clone() }, *yes, output).await?;
+                return print_removed("user", name, output).map(|()| 0);
+            }
+            Action::Add { name, password_stdin, expires, items } => {
+                let password = password_stdin.then(read_password).transpose()?;
+                let (expires_in_ms, items) = (ms(expires), items.to_change());
+                (name, Change::AddUser { name: name.clone(), password, expires_in_ms, items })
+            }
+            Action::Password { name, expires, keep_old, .. } => {
+                let (password, expires_in_ms, keep_old_ms) =
+                    (read_password()?, ms(expires), ms(keep_old));
+                (
+                    name,
+                    Change::SetPassword {
+                        name: name.clone(),
+                        password,
+                        expires_in_ms,
+                        keep_old_ms,
+                    },
+                )
+            }
+            Action::Grant { name, items } => {
+                (name, Change::GrantUser { name: name.clone(), items: items.required()? })
+            }
+            &Action::Revoke { ref name, ref items, passwords, old_passwords } => {
+                let items = if passwords || old_passwords {
+                    items.to_change()
+                } else {
+                    items.required()?
+                };
+                (name, Change::RevokeUser { name: name.clone(), items, passwords, old_passwords })
+            }
+        };
+        let stored = change(&target, wanted, false, output).await?;
+        note_if_unenforced(&stored, output);
+        show(&stored.user(name)?, output)
+    }
+}
+
+/// A bare number would be seconds, and end a password long before it is meant to.
+fn period(text: &str) -> Result<Duration, String> {
+    let has_unit = text.trim().parse::<f64>().ok().is_none_or(|number| number == 0.0);
+    let parsed = duration(text).ok().filter(|_| has_unit);
+    parsed.ok_or_else(|| "expected a duration with a unit, such as 30m, 1h or 90d".to_owned())
+}
+
+/// Without the line end and byte order mark that editors add.
+fn read_password() -> Result<String, Failure> {
+    if stdin().is_terminal() {
+        let text = "a terminal would show the password; pipe it in, as with: read -rs P; printf %s \
+                    \"$P\" | oxkeeper user ...";
+        return Err(Failure::invalid(text));
+    }
+    let mut text = String::new();
+    let read = stdin().take(INPUT_MAX_BYTES).read_to_string(&mut text);
+    read.map_err(|why| Failure::invalid(format!("cannot read the password as UTF-8: {why}")))?;
+    Ok(text.trim_start_matches('\u{feff}').trim_end_matches(['\r', '\n']).to_owned())
+}
+
+fn logins(user: &UserView) -> Vec<String> {
+    let password = |it: &PasswordView| match it.expires_ms.map(time_text) {
+        None => "password".to_owned(),
+        Some(time) if it.is_expired => format!("password expired at {time}"),
+        Some(time) => format!("password until {time}"),
+    };
+    let kinds =
+        [("sasl", &user.sasl), ("certificate", &user.certificates), ("address", &user.addresses)];
+    let others =
+        kinds.into_iter().flat_map(|(kind, all)| all.iter().map(move |it| format!("{kind} {it}")));
+    user.passwords.iter().map(password).chain(others).collect()
+}
+
+fn line(user: &UserView) -> String {
+    format!("{}: roles {}; logins {}", user.name, or_none(&user.roles), or_none(&logins(user)))
+}
+
+fn show(user: &UserView, output: Output) -> Outcome {
+    let mut lines =
+        vec![format!("User {}", user.name), format!("  roles: {}", or_none(&user.roles))];
+    lines.extend(logins(user).iter().map(|login| format!("  login: {login}")));
+    print(&lines, user, output).map(|()| 0)
+}

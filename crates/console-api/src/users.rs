@@ -1,0 +1,119 @@
+//! `/api/access`: users and roles, as `oxkeeper user`, `role` and `access` have them.
+
+use std::sync::Arc;
+use std::time::Duration;
+
+use axum::Extension;
+use axum::body::Bytes;
+use axum::extract::{Query, State};
+use axum::http::StatusCode;
+use client::Server;
+use command_line::Failure;
+use futures_util::future::join_all;
+use rbac_client::report::{self, ServerRefusals};
+use rbac_client::store::{self, Stored};
+use rbac_client::{Edit, Plan};
+use serde::Deserialize;
+use serde_json::json;
+use server::{Access, MemberPort, json_response};
+use tokio::time::timeout;
+
+use crate::Api;
+use crate::error::{Error, Result};
+use crate::jobs::on_thread;
+use crate::request::{Caller, NodePath, parse_body};
+
+/// A member that takes longer is marked, and the others are shown.
+const TIMEOUT: Duration = Duration::from_secs(3);
+/// Far above any change, and far below what a request to the leader may carry.
+const BODY_MAX_BYTES: usize = 64 << 10;
+
+#[derive(Deserialize)]
+#[serde(deny_unknown_fields)]
+pub(crate) struct ChangeQuery {
+    #[serde(default)]
+    confirm: bool,
+}
+
+#[derive(Deserialize)]
+#[serde(deny_unknown_fields)]
+pub(crate) struct ExplainQuery {
+    user: Option<String>,
+    path: NodePath,
+}
+
+pub(crate) async fn list(caller: Caller) -> Result {
+    respond(&store::read(&caller.client).await.map_err(to_error)?)
+}
+
+pub(crate) async fn change(
+    caller: Caller,
+    Query(query): Query<ChangeQuery>,
+    body: Bytes,
+) -> Result {
+    if body.len() > BODY_MAX_BYTES {
+        let text = format!("a change has at most {BODY_MAX_BYTES} bytes");
+        return Err(Error::new(StatusCode::PAYLOAD_TOO_LARGE, text));
+    }
+    let change = parse_body(&body)?;
+    let edit = on_thread(move || Edit::new(change).map_err(to_error)).await?;
+    let agree = |Plan { text, .. }| {
+        let refusal = Failure::new(text).named("needs_confirmation");
+        std::future::ready(if query.confirm { Ok(()) } else { Err(refusal) })
+    };
+    respond(&store::change(&caller.client, &edit, agree).await.map_err(to_error)?)
+}
+
+pub(crate) async fn explain(caller: Caller, Query(query): Query<ExplainQuery>) -> Result {
+    let document = store::read(&caller.client).await.map_err(to_error)?.document;
+    let user = query.user.as_deref().filter(|user| !user.is_empty());
+    let explained = report::explain(&caller.client, &document, user, &query.path);
+    Ok(json_response(&json!(explained.await.map_err(to_error)?)))
+}
+
+pub(crate) async fn refusals(
+    State(api): State<Arc<Api>>,
+    Extension(access): Extension<Access>,
+) -> Result {
+    let own = access.clone();
+    let members = on_thread(move || Ok(own.member_ports())).await?;
+    let servers = join_all(members.iter().map(|member| ask(&api, &access, member))).await;
+    Ok(json_response(&json!({ "servers": servers })))
+}
+
+async fn ask(api: &Api, access: &Access, member: &MemberPort) -> ServerRefusals {
+    let host = member.host.clone();
+    let address = member.port.map_or(host.clone(), |port| Server { host, port }.to_string());
+    let asking = async {
+        let client = match member.port {
+            _ if member.is_own => {
+                api.sessions.local(access).await.map_err(|_| "it is not serving")?
+            }
+            None => return Err("its client port is not in the server list".to_owned()),
+            Some(_) => {
+                api.sessions.remote(access, member, &address).map_err(|it| it.to_string())?
+            }
+        };
+        report::status(&client).await.map_err(|failure| failure.message)
+    };
+    let late = |_| Err(format!("no answer within {} s", TIMEOUT.as_secs()));
+    let status = timeout(TIMEOUT, asking).await.unwrap_or_else(late);
+    ServerRefusals::new(Some(member.id), address, status)
+}
+
+fn respond(stored: &Stored) -> Result {
+    let mut value = json!(stored.summary());
+    (value["users"], value["roles"]) = (json!(stored.users()), json!(stored.roles()));
+    Ok(json_response(&value))
+}
+
+fn to_error(failure: Failure) -> Error {
+    let Some(name) = failure.name.clone() else { return failure.into() };
+    let status = match &*name {
+        "bad_request" => StatusCode::BAD_REQUEST,
+        "no_permission" => StatusCode::FORBIDDEN,
+        "not_found" => StatusCode::NOT_FOUND,
+        _ => StatusCode::CONFLICT,
+    };
+    Error::new(status, failure.message).with("code", name)
+}

@@ -1,0 +1,40 @@
+//! The certificates of a local ensemble, made by `oxkeeper tls`.
+
+use std::io;
+use std::path::PathBuf;
+use std::process::{Command, Stdio};
+
+pub(super) const SETTING: &str = "oxkeeper.tls.dir";
+/// Once certificates are required, being on the server's machine makes nobody an administrator.
+pub(super) const SUPER_USER: (&str, &str) = ("X509AuthenticationProvider.superUser", "CN=client");
+
+/// The directory with the authority.
+pub(super) struct Certificates(pub PathBuf);
+
+impl Certificates {
+    /// All servers are on one host, so they share a certificate.
+    pub fn server(&self) -> PathBuf {
+        self.0.join("localhost")
+    }
+
+    pub fn client(&self) -> PathBuf {
+        self.0.join("client")
+    }
+
+    /// The command's errors are shown.
+    pub fn create_or_renew(&self) -> io::Result<()> {
+        let (verb, options): (_, &[&str]) = match self.0.exists() {
+            true => ("renew", &["--yes", "localhost", "client"]),
+            false => ("init", &["--hosts=localhost"]),
+        };
+        let mut command = Command::new(std::env::current_exe()?);
+        command.args(["tls", verb]).arg(&self.0).args(options);
+        match command.stdin(Stdio::null()).stdout(Stdio::null()).status()?.success() {
+            true => Ok(()),
+            false => Err(io::Error::other(format!(
+                "`oxkeeper tls {verb}` has failed; remove {} to get new certificates",
+                self.0.display()
+            ))),
+        }
+    }
+}

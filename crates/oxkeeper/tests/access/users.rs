@@ -1,0 +1,250 @@
+//! Users and roles on one server.
+
+use std::io::{BufRead, BufReader};
+
+use proto::{ErrorCode, OpCode, SessionId};
+use testkit::client::{Client, Hello, request};
+use testkit::http;
+
+use crate::command::{as_super, assert_fails, oxkeeper, try_as_super};
+use crate::site::{Login, Place, Setup, Site, own, set_acl};
+
+const APP: [&str; 2] = [
+    "role grant app --path /app --permissions cdrwa",
+    "user add alice --role app --password-stdin < pw\n",
+];
+const ENABLE: &str = "access enable --yes";
+
+fn can_read(client: &mut Client, path: &str) -> bool {
+    match client.get_data(path, false) {
+        Ok(_) => true,
+        Err(error) if error.code() == Some(ErrorCode::NoAuth) => false,
+        Err(error) => panic!("{path}: {error}"),
+    }
+}
+
+fn log_in(site: &Site, credentials: &str) -> Option<Client> {
+    let mut client = site.client(Login::Anonymous, Place::Local);
+    match client.auth("digest", credentials.as_bytes()) {
+        Ok(()) => Some(client),
+        Err(error) if error.code() == Some(ErrorCode::AuthFailed) => None,
+        Err(error) => panic!("{error}"),
+    }
+}
+
+#[test]
+fn changes_reach_open_connections_watches_and_feeds() {
+    let Some(site) = Site::start(Setup::OpenRoot, &[]) else { return };
+    let mut alice = site.client(Login::Ordinary, Place::Remote);
+    let mut stranger = site.client(Login::Anonymous, Place::Remote);
+    stranger.create("/app", b"", 0).unwrap();
+    for client in [&mut alice, &mut stranger] {
+        client.get_data("/app", true).unwrap();
+    }
+    let feed = site.send(Place::Remote, "GET /changes?follow=true&path=/ HTTP/1.1\r\n\r\n");
+    let mut feed = BufReader::new(feed).lines().map(Result::unwrap);
+    assert!(feed.next().unwrap().contains("200"));
+    as_super(&APP);
+    assert!(can_read(&mut stranger, "/app"));
+    as_super(&[ENABLE]);
+
+    site.wait_until("alice is known", || can_read(&mut alice, "/app"));
+    alice.set_data("/app", b"new", -1).unwrap();
+    assert_eq!(alice.events().len(), 1);
+    assert!(!can_read(&mut stranger, "/app") && stranger.events().is_empty());
+    assert_eq!(stranger.delete("/app", -1).unwrap_err().code(), Some(ErrorCode::NoAuth));
+    stranger.create("/apple", b"", 0).unwrap();
+    let first = feed.find(|line| line.contains("\"path\"")).unwrap();
+    assert!(first.contains("/apple"), "{first}");
+
+    as_super(&["user revoke alice --role app"]);
+    assert!(!can_read(&mut alice, "/app"));
+    assert_fails(try_as_super("role remove app"), "OPENS");
+    as_super(&["access disable --yes"]);
+    assert!(can_read(&mut stranger, "/app"));
+}
+
+#[test]
+fn a_password_is_rotated_and_digest_acls_go_on_matching() {
+    let Some(site) = Site::start(Setup::OpenRoot, &[]) else { return };
+    let mut old = site.client(Login::Ordinary, Place::Local);
+    old.create("/own", b"", 0).unwrap();
+    set_acl(&mut old, "/own", &[own()]);
+    as_super(&[APP[0], APP[1], ENABLE, "user password alice --keep-old 1h --password-stdin < new"]);
+    assert!(log_in(&site, "alice:typo").is_none() && log_in(&site, "alice:pw").is_some());
+    let mut new = log_in(&site, "alice:new").unwrap();
+    site.wait_until("both read", || can_read(&mut old, "/own") && can_read(&mut new, "/own"));
+
+    as_super(&["user password alice --keep-old 200ms --password-stdin < newer"]);
+    site.wait_until("both expire", || !can_read(&mut old, "/own") && !can_read(&mut new, "/own"));
+    assert!(log_in(&site, "alice:pw").is_none());
+    assert!(can_read(&mut log_in(&site, "alice:newer").unwrap(), "/own"));
+    assert_eq!(site.ask("GET /api/node?path=/own", Login::Ordinary, Place::Local).status, 401);
+
+    as_super(&["user remove alice"]);
+    assert!(log_in(&site, "alice:pw").is_none() && !can_read(&mut old, "/own"));
+}
+
+#[test]
+fn setting_the_same_password_keeps_its_logins() {
+    let Some(site) = Site::start(Setup::Roles, &[]) else { return };
+    let mut root = site.client(Login::Super, Place::Local);
+    let before = root.get_data(rbac::NODE, false).unwrap();
+    as_super(&["user password alice --password-stdin < pw"]);
+    assert_eq!(root.get_data(rbac::NODE, false).unwrap(), before);
+}
+
+#[test]
+fn a_stranger_cannot_shut_a_granted_path() {
+    let Some(site) = Site::start(Setup::Roles, &[]) else { return };
+    let mut stranger = log_in(&site, "stranger:any").unwrap();
+    let quota = stranger.create("/zookeeper/quota/vault", b"", 0);
+    assert_eq!(quota.unwrap_err().code(), Some(ErrorCode::NoAuth));
+    set_acl(&mut stranger, "/", &[own()]);
+    let mut administrator = site.client(Login::Named, Place::Remote);
+    set_acl(&mut administrator, "/", &request::open_acl());
+    administrator.create("/zookeeper/quota/vault", b"", 0).unwrap();
+    site.client(Login::Ordinary, Place::Remote).create("/vault", b"", 0).unwrap();
+}
+
+#[test]
+fn a_dry_run_refuses_nothing_and_names_the_clients() {
+    let Some(site) = Site::start(Setup::OpenRoot, &[]) else { return };
+    as_super(&[APP[0], APP[1], "access enable --dry-run --for 0s"]);
+    site.client(Login::Anonymous, Place::Remote).create("/app", b"", 0).unwrap();
+    assert!(can_read(&mut site.client(Login::Ordinary, Place::Elsewhere), "/app"));
+    assert!(can_read(&mut log_in(&site, "alice:typo").unwrap(), "/app"));
+    assert_eq!(site.ask("GET /backup/status", Login::Anonymous, Place::Local).status, 200);
+    let report = try_as_super("access status").unwrap();
+    let refused = report.split_once("Would have been refused:\n").unwrap().1;
+    let expected = [
+        "anonymous from 127.0.0.1: backup",
+        "anonymous from 192.0.2.2: create in /app",
+        "digest:alice from 127.0.0.1: read in /app",
+        "digest:alice from 127.0.0.1: wrong password",
+    ];
+    assert_eq!(refused, expected.map(|line| format!("  {line} (1 time)\n")).concat());
+}
+
+#[test]
+fn nobody_is_locked_out() {
+    let Some(_site) = Site::start(Setup::Image, &[]) else { return };
+    let as_admin = |line| oxkeeper(&format!("--auth digest:admin:pw {line}"));
+    APP.iter().for_each(|line| drop(oxkeeper(line).unwrap()));
+    assert_fails(oxkeeper(ENABLE), "nobody could disable");
+    oxkeeper("role grant admin --capability all").unwrap();
+    oxkeeper("user add mistyped --role admin --certificate CN=nobody").unwrap();
+    assert_fails(oxkeeper(ENABLE), "nobody could disable");
+    oxkeeper("user add admin --role admin --password-stdin < pw").unwrap();
+    assert_fails(oxkeeper("access enable"), "--yes");
+    oxkeeper(ENABLE).unwrap();
+    assert_fails(oxkeeper("user list"), "only an administrator");
+    for line in [
+        "user remove admin",
+        "role revoke admin --capability backup",
+        "user password admin --expires 1d --password-stdin < new",
+    ] {
+        assert_fails(as_admin(line), "nobody could disable");
+    }
+    assert!(as_admin("cli delete /zookeeper/access").is_err());
+    as_admin("access disable --yes").unwrap();
+}
+
+#[test]
+fn mistakes_are_named_and_change_nothing() {
+    let Some(_site) = Site::start(Setup::OpenRoot, &[]) else { return };
+    as_super(&APP);
+    let state = || [try_as_super("user list --json"), try_as_super("role list --json")];
+    let before = state();
+    for (line, part) in [
+        ("role grant app --path /b --permissions read", "letters of cdrwa"),
+        ("role grant app --path /app/* --permissions r", "no wildcards"),
+        ("role grant app --path app --permissions r", "invalid path"),
+        ("role grant app --capability admin", "none of observe"),
+        ("role revoke app --path /ap", "does not have a grant on /ap"),
+        ("user add bob --role ap --sasl bob", "did you mean app?"),
+        ("user add bob --role app", "needs a password"),
+        ("user add bob --password-stdin < \n", "one line"),
+        ("user add bob --password-stdin < a\nb", "one line"),
+        ("user add b:b --sasl bob", "cannot name a user"),
+        ("user add bob --address 10.0.0.0/33", "expected an IP address"),
+        ("user password alice --keep-old 1 --password-stdin < new", "with a unit"),
+        ("user add alice --sasl alice", "exists"),
+        ("access explain --user alicia /app", "did you mean alice?"),
+    ] {
+        assert_fails(try_as_super(line), part);
+    }
+    assert_eq!(state(), before);
+}
+
+#[test]
+fn a_new_session_cannot_be_taken_by_its_id() {
+    let Some(site) = Site::start(Setup::OpenRoot, &[]) else { return };
+    let earlier = site.client(Login::Anonymous, Place::Local);
+    as_super(&[APP[0], ENABLE]);
+    let later = site.client(Login::Anonymous, Place::Local);
+    let resumed = |hello: &Hello| {
+        let client = Client::connect_raw(Place::Remote.address(2181), hello).unwrap();
+        client.session_id() != SessionId(0)
+    };
+    let mut guessed = later.greeting().clone();
+    guessed.password = proto::session::password(guessed.session_id);
+    assert!(!resumed(&Hello::resume(&guessed)));
+    assert!(
+        resumed(&Hello::resume(earlier.greeting())) && resumed(&Hello::resume(later.greeting()))
+    );
+    as_super(&["access disable --yes"]);
+    assert!(resumed(&Hello::resume(later.greeting())) && !resumed(&Hello::resume(&guessed)));
+}
+
+#[test]
+fn each_route_needs_its_own_capability() {
+    let Some(site) = Site::start(Setup::OpenRoot, &[]) else { return };
+    let capabilities = ["observe", "operate", "backup", "restore"];
+    for name in capabilities {
+        let add = format!("user add {name} --role {name} --password-stdin < pw");
+        as_super(&[&format!("role grant {name} --capability {name}"), &add]);
+    }
+    as_super(&[ENABLE]);
+    for declared in crate::admin_port::routes().declarations() {
+        let server::Requirement::Capability(needed, _) = declared.requirement else { continue };
+        for name in capabilities {
+            let (address, login) = (Place::Remote.address(8080), format!("digest {name}:pw"));
+            let headers = [("Authorization", &*login)];
+            let answer =
+                http::ask(address, declared.method.as_str(), &declared.path, &headers, b"");
+            let is_admitted = !matches!(answer.status, 401 | 403);
+            assert_eq!(is_admitted, name == needed.name(), "{name}: {declared:?}\n{}", site.log());
+        }
+    }
+}
+
+#[test]
+fn an_address_names_a_user_for_grants_and_limits() {
+    let Some(site) = Site::start(Setup::OpenRoot, &[]) else { return };
+    let mut named = site.client(Login::Anonymous, Place::Remote);
+    as_super(&[APP[0], "user add hosts --role app --address 192.0.2.2", ENABLE]);
+    as_super(&["limit set --identity user:hosts --ephemerals 1"]);
+    named.create("/app", b"", 0).unwrap();
+    assert!(!can_read(&mut site.client(Login::Anonymous, Place::Elsewhere), "/app"));
+    named.create("/app/one", b"", 1).unwrap();
+    assert_eq!(named.create("/app/two", b"", 1).unwrap_err().code(), Some(ErrorCode::SystemError));
+    assert!(try_as_super("top --owner /app/one").unwrap().contains("user:hosts"));
+    let explained = try_as_super("access explain --user hosts /app/one").unwrap();
+    assert!(explained.starts_with("Permissions of hosts on /app/one: cdrwa"), "{explained}");
+}
+
+#[test]
+fn the_server_checks_what_is_written_to_the_node() {
+    let Some(site) = Site::start(Setup::OpenRoot, &[]) else { return };
+    let mut root = site.client(Login::Super, Place::Local);
+    let code = |result: Result<_, testkit::client::Error>| result.err().and_then(|it| it.code());
+    assert_eq!(code(root.create(rbac::NODE, b"", 0).map(drop)), Some(ErrorCode::BadArguments));
+    as_super(&APP);
+    let open = request::set_acl(Some(rbac::NODE), Some(&request::open_acl()), -1);
+    for result in
+        [root.set_data(rbac::NODE, b"{}", -1).map(drop), root.call(OpCode::SetAcl, &open).map(drop)]
+    {
+        assert_eq!(code(result), Some(ErrorCode::BadArguments));
+    }
+}

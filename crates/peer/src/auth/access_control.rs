@@ -1,0 +1,143 @@
+//! The users and roles that are in force on one server, shared by all its threads.
+//!
+//! Invariant: they change only while the tree is locked for writing, or when a password expires.
+
+use std::collections::BTreeMap;
+use std::sync::atomic::{AtomicBool, AtomicU64, Ordering::Relaxed};
+use std::sync::{Arc, Mutex, MutexGuard, PoisonError, RwLock, RwLockReadGuard};
+
+use proto::{SessionId, session};
+use rbac::{Document, Invalid, Mode, NODE, Table};
+use thiserror::Error;
+use tree::DataTree;
+
+/// Further kinds of refusal are only counted.
+const REFUSALS_MAX: usize = 500;
+
+/// A handle; its clones share the state.
+#[derive(Debug, Clone, Default)]
+pub struct AccessControl(Arc<State>);
+
+#[derive(Debug, Default)]
+struct State {
+    /// The mode of `table`, so that requests take no lock while it is disabled.
+    is_active: AtomicBool,
+    is_enabled: AtomicBool,
+    generation: AtomicU64,
+    table: RwLock<Arc<Table>>,
+    refusals: Mutex<Refusals>,
+}
+
+/// Something that users and roles have refused, or would have in a dry run.
+#[derive(Debug, Clone, PartialEq, Eq, PartialOrd, Ord)]
+pub struct Refusal {
+    pub address: String,
+    /// As `scheme:name`.
+    pub identities: Vec<Box<str>>,
+    /// A permission, a capability, or `login`.
+    pub action: &'static str,
+    /// For a permission, the granted path that protects the node.
+    pub path: Option<String>,
+}
+
+/// The refusals since the mode last changed.
+#[derive(Debug, Clone, Default)]
+pub struct Refusals {
+    pub counts: BTreeMap<Refusal, u64>,
+    /// Those for which `counts` had no room.
+    pub unlisted: u64,
+}
+
+/// Why the node in the tree is not in force.
+#[derive(Debug, Clone, PartialEq, Eq, Error)]
+pub enum UnusableNode {
+    /// It lacks [`rbac::node_acl`].
+    #[error("Ignoring {NODE}: it was not made by oxkeeper user or role, which will replace it")]
+    Foreign,
+    #[error(
+        "Cannot use {NODE}: {0}. Nodes that are open to all are refused to everybody but the super \
+         user; upgrade this server, or start afresh with: oxkeeper cli delete {NODE}"
+    )]
+    Unreadable(Invalid),
+}
+
+impl AccessControl {
+    /// Whether it is enabled or in a dry run.
+    #[inline]
+    pub fn is_active(&self) -> bool {
+        self.0.is_active.load(Relaxed)
+    }
+
+    pub fn is_enabled(&self) -> bool {
+        self.0.is_enabled.load(Relaxed)
+    }
+
+    /// Grows with each new table.
+    pub fn generation(&self) -> u64 {
+        self.0.generation.load(Relaxed)
+    }
+
+    pub fn table(&self) -> Arc<Table> {
+        self.read().clone()
+    }
+
+    pub(super) fn read(&self) -> RwLockReadGuard<'_, Arc<Table>> {
+        self.0.table.read().unwrap_or_else(PoisonError::into_inner)
+    }
+
+    /// Puts the tree's document in force. The driver calls it whenever it installs a tree.
+    ///
+    /// # Errors
+    /// What an operator has to know; a table is in force all the same.
+    pub fn load(&self, tree: &DataTree, wall_ms: i64) -> Result<(), UnusableNode> {
+        let (table, result) = match tree.find(NODE).map(|id| tree.node(id)) {
+            None => (Table::default(), Ok(())),
+            Some(node) if *node.acl() != rbac::node_acl() => {
+                (Table::default(), Err(UnusableNode::Foreign))
+            }
+            Some(node) => match Document::decode(node.data().bytes().unwrap_or_default()) {
+                Ok(document) => (Table::new(document, wall_ms), Ok(())),
+                Err(why) => (Table::closed(), Err(UnusableNode::Unreadable(why))),
+            },
+        };
+        self.install(table);
+        result
+    }
+
+    /// Replaces the table.
+    pub fn install(&self, table: Table) {
+        let mut current = self.0.table.write().unwrap_or_else(PoisonError::into_inner);
+        if table.mode() != current.mode() {
+            *self.lock_refusals() = Refusals::default();
+        }
+        self.0.is_active.store(table.mode() != Mode::Disabled, Relaxed);
+        self.0.is_enabled.store(table.mode() == Mode::Enabled, Relaxed);
+        *current = Arc::new(table);
+        self.0.generation.fetch_add(1, Relaxed);
+    }
+
+    /// The password of a session; `None` if it needs a key that is not here.
+    pub(crate) fn session_password(&self, id: SessionId) -> Option<[u8; 16]> {
+        match session::has_secret_password(id) {
+            true => self.read().document().session_key.as_ref().map(|key| key.password(id)),
+            false => Some(session::password(id)),
+        }
+    }
+
+    pub fn refusals(&self) -> Refusals {
+        self.lock_refusals().clone()
+    }
+
+    pub(super) fn record(&self, refusal: Refusal) {
+        let refusals = &mut *self.lock_refusals();
+        if refusals.counts.len() < REFUSALS_MAX || refusals.counts.contains_key(&refusal) {
+            *refusals.counts.entry(refusal).or_default() += 1;
+        } else {
+            refusals.unlisted += 1;
+        }
+    }
+
+    fn lock_refusals(&self) -> MutexGuard<'_, Refusals> {
+        self.0.refusals.lock().unwrap_or_else(PoisonError::into_inner)
+    }
+}

@@ -1,0 +1,175 @@
+//! A document at one moment, indexed for the lookups of every request.
+
+use std::net::IpAddr;
+
+use foldhash::fast::FixedState;
+use hashbrown::HashMap;
+use ipnet::IpNet;
+use proto::Id;
+use smallvec::SmallVec;
+
+use crate::{Alias, Capability, Document, Mode, Password, Role, USER_SCHEME};
+
+type Index<T> = HashMap<Box<str>, T, FixedState>;
+
+/// What a server knows of users and roles. Users and roles are numbered in the order of their names.
+#[derive(Debug, Default)]
+pub struct Table {
+    document: Document,
+    valid_until_ms: Option<i64>,
+    users: Vec<Member>,
+    by_name: Index<usize>,
+    /// By the text of the identity of each password that has not expired.
+    by_password: Index<usize>,
+    by_principal: Index<usize>,
+    by_subject: Index<usize>,
+    networks: Vec<(IpNet, usize)>,
+    /// The roles with a grant on a path, in order, and their permissions.
+    grants: Index<Vec<(usize, i32)>>,
+    /// Whether a granted path has this length, which saves most lookups.
+    is_granted_len: Vec<bool>,
+}
+
+#[derive(Debug)]
+struct Member {
+    name: Box<str>,
+    roles: Vec<usize>,
+    capability_bits: u8,
+    /// Those that have not expired.
+    passwords: Vec<Password>,
+}
+
+impl Table {
+    pub fn new(document: Document, wall_ms: i64) -> Self {
+        let mut table = Table::default();
+        for (number, role) in document.roles.values().enumerate() {
+            for (path, permissions) in &role.grants {
+                table.grants.entry((**path).into()).or_default().push((number, *permissions));
+                table.is_granted_len.resize(table.is_granted_len.len().max(path.len() + 1), false);
+                table.is_granted_len[path.len()] = true;
+            }
+        }
+        let role_names: Vec<&String> = document.roles.keys().collect();
+        for (name, user) in &document.users {
+            let passwords = user.passwords.iter().filter(|it| it.is_valid_at(wall_ms));
+            let roles = user.roles.iter().filter_map(|role| role_names.binary_search(&role).ok());
+            let member = Member {
+                name: (**name).into(),
+                roles: roles.collect(),
+                capability_bits: document.capability_bits(user),
+                passwords: passwords.cloned().collect(),
+            };
+            table.add(member, &user.aliases);
+        }
+        let passwords = table.users.iter().flat_map(|user| &user.passwords);
+        let valid_until_ms = passwords.filter_map(|password| password.expires_ms).min();
+        Table { document, valid_until_ms, ..table }
+    }
+
+    /// For a document that cannot be read: nobody has a grant, anywhere.
+    pub fn closed() -> Self {
+        let role = Role { grants: [("/".to_owned(), 0)].into(), ..Role::default() };
+        let roles = [("nobody".to_owned(), role)].into();
+        Table::new(Document { mode: Mode::Enabled, roles, ..Document::default() }, 0)
+    }
+
+    fn add<'a>(&mut self, member: Member, aliases: impl IntoIterator<Item = &'a Alias>) {
+        let number = self.users.len();
+        self.by_name.insert(member.name.clone(), number);
+        let ids = member.passwords.iter().map(|password| password.id(&member.name));
+        self.by_password.extend(ids.map(|id| (id.text().into(), number)));
+        for alias in aliases {
+            match alias {
+                Alias::Sasl(name) => _ = self.by_principal.insert((**name).into(), number),
+                Alias::Certificate(name) => _ = self.by_subject.insert((**name).into(), number),
+                Alias::Address(network) => self.networks.push((*network, number)),
+            }
+        }
+        self.users.push(member);
+    }
+
+    pub fn document(&self) -> &Document {
+        &self.document
+    }
+
+    pub fn mode(&self) -> Mode {
+        self.document.mode
+    }
+
+    /// When the next password expires, on the wall clock.
+    pub fn valid_until_ms(&self) -> Option<i64> {
+        self.valid_until_ms
+    }
+
+    /// The passwords that have not expired; `None` if no user has or had this name.
+    pub fn passwords(&self, user: &str) -> Option<&[Password]> {
+        let present = self.by_name.get(user).map(|number| &self.users[*number].passwords[..]);
+        present.or_else(|| self.document.removed.contains(user).then_some(&[]))
+    }
+
+    /// The user, if `id` stands for one of its present passwords.
+    pub fn password_user(&self, id: &Id) -> Option<&str> {
+        let number = self.by_password.get(id.text()).filter(|_| id.scheme() == USER_SCHEME)?;
+        Some(&self.users[*number].name)
+    }
+
+    /// The users that a connection with these identities is.
+    pub fn users(&self, ids: &[Id]) -> impl Iterator<Item = &str> {
+        self.members(ids).into_iter().map(|member| &*member.name)
+    }
+
+    /// Whether one of those users has the capability.
+    pub fn has_capability(&self, ids: &[Id], capability: Capability) -> bool {
+        let wanted = capability.bits();
+        self.members(ids).iter().any(|member| member.capability_bits & wanted == wanted)
+    }
+
+    /// What the roles of those users grant at `path`; `None` if no role has a grant at or above it.
+    pub fn granted(&self, path: &str, ids: &[Id]) -> Option<i32> {
+        let mut grants = self.grants_above(path).peekable();
+        grants.peek()?;
+        let members = self.members(ids);
+        let mut all = 0;
+        for (_, by_role) in grants {
+            for role in members.iter().flat_map(|member| &member.roles) {
+                let found = by_role.binary_search_by_key(role, |(role, _)| *role);
+                all |= found.map_or(0, |at| by_role[at].1);
+            }
+        }
+        Some(all)
+    }
+
+    /// The highest path at or above `path` that some role is granted.
+    pub fn protected_top<'a>(&self, path: &'a str) -> Option<&'a str> {
+        self.grants_above(path).next().map(|(top, _)| top)
+    }
+
+    /// From the root down. The empty path is the root, as in the tree.
+    fn grants_above<'p>(&self, path: &'p str) -> impl Iterator<Item = (&'p str, &[(usize, i32)])> {
+        let bytes = path.as_bytes();
+        let ends = (2..self.is_granted_len.len().min(path.len() + 1)).filter(move |end| {
+            self.is_granted_len[*end] && bytes.get(*end).is_none_or(|it| *it == b'/')
+        });
+        let root = self.is_granted_len.get(1).is_some_and(|it| *it).then_some("/");
+        let tops = root.into_iter().chain(ends.map(|end| &path[..end]));
+        tops.filter_map(|top| Some((top, &self.grants.get(top)?[..])))
+    }
+
+    fn members(&self, ids: &[Id]) -> SmallVec<[&Member; 2]> {
+        let mut numbers = SmallVec::<[usize; 2]>::new();
+        for id in ids {
+            match id.scheme() {
+                USER_SCHEME => numbers.extend(self.by_password.get(id.text()).copied()),
+                "sasl" => numbers.extend(self.by_principal.get(id.text()).copied()),
+                "x509" => numbers.extend(self.by_subject.get(id.text()).copied()),
+                "ip" if !self.networks.is_empty() => {
+                    let Ok(address) = id.text().parse::<IpAddr>() else { continue };
+                    let networks = self.networks.iter().filter(|(it, _)| it.contains(&address));
+                    numbers.extend(networks.map(|(_, number)| *number));
+                }
+                _ => {}
+            }
+        }
+        numbers.into_iter().map(|number| &self.users[number]).collect()
+    }
+}

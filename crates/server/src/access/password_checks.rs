@@ -1,0 +1,172 @@
+//! Compares logins with the stored passwords of users, on one thread, and remembers the results.
+//!
+//! Invariant: an address has one login of a user in the queue at a time, and gets no answer for that
+//! user meanwhile, not even a remembered one. So a guesser learns nothing from the timing.
+
+use std::collections::VecDeque;
+use std::sync::{Condvar, Mutex, MutexGuard, PoisonError};
+use std::time::Duration;
+
+use foldhash::fast::RandomState;
+use hashbrown::{HashMap, HashSet};
+use proto::Id;
+use rbac::{Login, Password, Table};
+
+use super::principal::Source;
+use crate::status::Status;
+
+/// The limit of each kind of remembered result.
+const RESULTS_MAX: usize = 20_000;
+/// Further addresses wait outside the queue.
+const QUEUE_MAX: usize = 1000;
+/// How often an idle thread checks whether the server stops.
+const IDLE_CHECK: Duration = Duration::from_secs(1);
+
+/// How often a caller asks again after [`Verdict::Pending`].
+pub(crate) const POLL_INTERVAL: Duration = Duration::from_millis(20);
+
+/// What a login is worth.
+#[derive(Debug, Clone, PartialEq, Eq)]
+pub(crate) enum Verdict {
+    /// There is no user of this name.
+    NoUser,
+    Pending,
+    /// With the identity that the connection gets.
+    Right(Id),
+    Wrong,
+}
+
+type Salt = [u8; 16];
+
+#[derive(Debug, Default)]
+pub(crate) struct PasswordChecks {
+    state: Mutex<State>,
+    queued: Condvar,
+}
+
+#[derive(Debug, Default)]
+struct State {
+    /// The first is being hashed.
+    queue: VecDeque<(Source, Login, Password)>,
+    busy: HashSet<Source, RandomState>,
+    /// A password has one right login, so all others are then known to be wrong.
+    right: HashMap<Salt, Login, RandomState>,
+    wrong: HashSet<(Salt, Login), RandomState>,
+}
+
+impl State {
+    fn result(&self, login: &Login, password: &Password) -> Option<bool> {
+        match self.right.get(&password.salt) {
+            Some(right) => Some(right == login),
+            None => self.wrong.contains(&(password.salt, login.clone())).then_some(false),
+        }
+    }
+
+    fn remember(&mut self, login: Login, password: &Password, is_right: bool) {
+        if self.right.len() >= RESULTS_MAX {
+            self.right.clear();
+        }
+        if self.wrong.len() >= RESULTS_MAX {
+            self.wrong.clear();
+        }
+        match is_right {
+            true => _ = self.right.insert(password.salt, login),
+            false => _ = self.wrong.insert((password.salt, login)),
+        }
+    }
+}
+
+impl PasswordChecks {
+    /// It never waits for a hash.
+    pub(crate) fn check(&self, table: &Table, login: &Login, source: Source) -> Verdict {
+        let Some(passwords) = table.passwords(login.user()) else { return Verdict::NoUser };
+        let (source, mut state) = (source.of_user(login.user()), self.lock());
+        if state.busy.contains(&source) {
+            return Verdict::Pending;
+        }
+        if let Some(password) = passwords.iter().find(|it| state.result(login, it).is_none()) {
+            if state.queue.len() < QUEUE_MAX {
+                state.queue.push_back((source, login.clone(), password.clone()));
+                state.busy.insert(source);
+                self.queued.notify_one();
+            }
+            return Verdict::Pending;
+        }
+        // The newest expires last.
+        let right = passwords.iter().rfind(|it| state.result(login, it) == Some(true));
+        right.map_or(Verdict::Wrong, |password| Verdict::Right(password.id(login.user())))
+    }
+
+    /// The body of the thread. It calls `checked` after each result.
+    pub(crate) fn run(&self, status: &Status, checked: impl Fn()) {
+        while !status.is_stopping() {
+            let waited =
+                self.queued.wait_timeout_while(self.lock(), IDLE_CHECK, |it| it.queue.is_empty());
+            drop(waited);
+            if self.hash_next() {
+                checked();
+            }
+        }
+    }
+
+    /// False if the queue is empty.
+    fn hash_next(&self) -> bool {
+        let state = self.lock();
+        let Some((source, login, password)) = state.queue.front().cloned() else { return false };
+        let known = state.result(&login, &password);
+        drop(state);
+        let is_right = known.unwrap_or_else(|| password.matches(&login));
+        let mut state = self.lock();
+        state.remember(login, &password, is_right);
+        state.queue.pop_front();
+        state.busy.remove(&source);
+        true
+    }
+
+    fn lock(&self) -> MutexGuard<'_, State> {
+        self.state.lock().unwrap_or_else(PoisonError::into_inner)
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use std::net::IpAddr;
+
+    use rbac::{Document, User};
+
+    use super::*;
+
+    fn login(text: &str) -> Login {
+        Login::new(text.as_bytes()).unwrap()
+    }
+
+    fn source(host: u8) -> Source {
+        IpAddr::from([192, 0, 2, host]).into()
+    }
+
+    fn table() -> Table {
+        let passwords = vec![Password::with_iterations(&login("alice:right"), [1; 16], 1, None)];
+        let users = [("alice".to_owned(), User { passwords, ..User::default() })].into();
+        Table::new(Document { users, ..Document::default() }, 0)
+    }
+
+    #[test]
+    fn ten_thousand_logins_and_all_later_guesses_cost_one_hash() {
+        let (checks, table) = (PasswordChecks::default(), table());
+        let check = |text| checks.check(&table, &login(text), source(1));
+        assert!((0..10_000).all(|_| check("alice:right") == Verdict::Pending));
+        assert_eq!(std::iter::from_fn(|| checks.hash_next().then_some(())).count(), 1);
+        assert!(matches!(check("alice:right"), Verdict::Right(_)));
+        assert_eq!([check("alice:wrong"), check("bob:any")], [Verdict::Wrong, Verdict::NoUser]);
+    }
+
+    #[test]
+    fn a_guesser_has_one_place_in_the_queue() {
+        let (checks, table) = (PasswordChecks::default(), table());
+        let check = |text: &str, host| checks.check(&table, &login(text), source(host));
+        (0..100).for_each(|number| _ = check(&format!("alice:{number}"), 1));
+        assert_eq!(check("alice:right", 2), Verdict::Pending);
+        assert!(checks.hash_next() && checks.hash_next() && !checks.hash_next());
+        assert!(matches!(check("alice:right", 2), Verdict::Right(_)));
+    }
+}

@@ -1,0 +1,73 @@
+//! Gives connections the identities of the users that they are, as users and passwords change.
+
+use peer::ConnId;
+use proto::Id;
+use rbac::{Mode, Table, USER_SCHEME};
+
+use crate::access::Verdict;
+use crate::clients::connection::state::Conn;
+use crate::clients::io::thread::IoThread;
+use crate::clients::requests::handler::RequestHandler;
+
+impl RequestHandler<'_> {
+    /// Follows a new identity of the connection.
+    pub(in crate::clients) fn name_users(&mut self, conn: &mut Conn) {
+        let table = self.shared.rules.access.table();
+        if !table.document().users.is_empty() {
+            self.set_user_ids(conn, &table, Vec::new());
+        }
+    }
+
+    /// Checks the earlier logins of a connection. False if one of them is still being hashed.
+    fn check_logins(&mut self, conn: &mut Conn, table: &Table) -> bool {
+        let (mut right, mut is_complete) = (Vec::new(), true);
+        let is_super_user = conn.ids.iter().any(|id| id.scheme() == "super");
+        for login in conn.logins.iter().filter(|_| !is_super_user) {
+            match self.shared.password_checks.check(table, login, conn.ip().into()) {
+                Verdict::Right(id) => right.push(id),
+                Verdict::Wrong => self.shared.rules.record_refusal(&conn.ids, "login", None),
+                Verdict::Pending => is_complete = false,
+                Verdict::NoUser => {}
+            }
+        }
+        self.set_user_ids(conn, table, right);
+        let is_user = conn.ids.iter().any(|id| table.password_user(id).is_some());
+        conn.is_unverified = !is_complete && !is_user && table.mode() == Mode::Enabled;
+        is_complete
+    }
+
+    /// Only the identity of a password gives rights. The others are for limits, `top` and logs.
+    fn set_user_ids(&mut self, conn: &mut Conn, table: &Table, right: Vec<Id>) {
+        let is_current = |id: &&Id| id.scheme() != USER_SCHEME || table.password_user(id).is_some();
+        let mut ids: Vec<Id> = conn.ids.iter().filter(is_current).cloned().collect();
+        ids.extend(right.into_iter().filter(|id| !conn.ids.contains(id)));
+        for user in table.users(&ids.clone()) {
+            let is_named =
+                |id: &Id| id.scheme() == USER_SCHEME && self.shared.rules.user_name(id) == user;
+            if !ids.iter().any(is_named) {
+                ids.push(Id::new(USER_SCHEME, user));
+            }
+        }
+        if *ids != *conn.ids {
+            conn.ids = ids.into();
+            self.identities_changed(conn);
+        }
+    }
+}
+
+impl IoThread<'_> {
+    /// Users or roles have changed.
+    pub(in crate::clients) fn users_changed(&mut self) {
+        self.unchecked_logins = self.conns.keys().copied().collect();
+        self.passwords_checked();
+    }
+
+    /// A password has been hashed, which some connections may wait for.
+    pub(in crate::clients) fn passwords_checked(&mut self) {
+        let table = self.shared.rules.access.table();
+        let is_pending = |id: &ConnId| {
+            self.conns.get_mut(id).is_some_and(|conn| !self.handler.check_logins(conn, &table))
+        };
+        self.unchecked_logins.retain(is_pending);
+    }
+}

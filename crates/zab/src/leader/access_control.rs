@@ -1,0 +1,34 @@
+//! Which learners enforce users and roles.
+
+use proto::ServerId;
+
+use super::Closed;
+use super::machine::Leader;
+use super::peer::{Identity, Peer};
+
+fn has_access_control(identity: &Identity) -> bool {
+    identity.extension.is_some_and(|extension| extension.has_access_control)
+}
+
+impl Leader {
+    pub(crate) fn has_access_control_at(&self, server: ServerId) -> bool {
+        self.identities().any(|it| it.server == server && has_access_control(&it))
+    }
+
+    /// Of those that are connected.
+    pub(crate) fn servers_without_access_control(&self) -> impl Iterator<Item = ServerId> {
+        self.identities().filter(|it| !has_access_control(it)).map(|it| it.server)
+    }
+
+    pub(crate) fn close_without_access_control(&mut self, now_ms: i64) {
+        let lacks_it = |peer: &Peer| peer.identity.is_some_and(|it| !has_access_control(&it));
+        for learner in self.learners(lacks_it) {
+            self.close(learner, Closed::NoAccessControl);
+            self.end_if_quorum_lost(now_ms);
+        }
+    }
+
+    fn identities(&self) -> impl Iterator<Item = Identity> {
+        self.peers.values().filter_map(|peer| peer.identity)
+    }
+}

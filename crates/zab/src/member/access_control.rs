@@ -1,0 +1,61 @@
+//! Keeps servers that do not enforce users and roles out of an ensemble that has them enabled.
+
+use membership::Configuration;
+use proto::ServerId;
+
+use super::machine::{Member, Role};
+use crate::wire::Notification;
+use crate::{ServerState, learner};
+
+impl Member {
+    /// The members that this leader does not know to have access control. It cannot see the observers
+    /// of an observer master, which refuses them itself.
+    pub fn without_access_control(&self) -> Vec<ServerId> {
+        let Some(leader) = self.leader() else { return Vec::new() };
+        let mut servers: Vec<ServerId> = self.quorums.voters().into_iter().collect();
+        if let Ok(config) = Configuration::read(&self.config)
+            && !self.settings.is_observer_master
+        {
+            servers.extend(config.list().observers().map(|observer| ServerId(observer.id.0)));
+        }
+        servers.retain(|server| *server != self.me && !leader.has_access_control_at(*server));
+        servers.extend(leader.servers_without_access_control());
+        servers.sort_unstable();
+        servers.dedup();
+        servers
+    }
+
+    pub(super) fn enforce_access_control(&mut self, now_ms: i64) {
+        match &mut self.role {
+            _ if !self.needs_access_control => {}
+            Role::Leading(leader) => leader.close_without_access_control(now_ms),
+            Role::Learning { observers: Some(observers), .. } => {
+                observers.close_without_access_control();
+            }
+            _ => {}
+        }
+    }
+
+    /// An established leader is followed once in a while: it may know that access control was
+    /// disabled.
+    pub(super) fn is_barred(
+        &self,
+        now_ms: i64,
+        from: ServerId,
+        notification: &Notification,
+    ) -> bool {
+        let was_left =
+            self.left_leader.is_some_and(|(id, until_ms)| id == from && now_ms < until_ms);
+        self.needs_access_control
+            && (notification.state == ServerState::Looking || was_left)
+            && !notification.status.as_ref().is_some_and(|status| status.has_access_control)
+    }
+
+    /// It stays away until that leader has lost its quorum, if the others leave too.
+    pub(super) fn leave_leader(&mut self, now_ms: i64) {
+        let Some((_, leader)) = self.learner() else { return };
+        let limits = self.settings.limits;
+        self.left_leader = Some((leader, now_ms + limits.init_ms() + limits.sync_ms()));
+        self.stop_following(now_ms, learner::Ended::NoAccessControl);
+    }
+}
