@@ -91,7 +91,10 @@ impl Failure {
 impl From<recipes::Error> for Failure {
     fn from(error: recipes::Error) -> Self {
         let advice = match error.code() {
-            Some(ErrorCode::NoAuth) => "; an ACL forbids this, pass credentials with --auth",
+            Some(ErrorCode::NoAuth) => {
+                "; an ACL or a missing role forbids this, pass credentials with --auth or see \
+                 oxkeeper access explain"
+            }
             Some(ErrorCode::AuthFailed) => {
                 "; check --auth (for example digest:user:password) and the SASL settings"
             }

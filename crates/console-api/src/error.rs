@@ -60,7 +60,7 @@ fn describe(code: ErrorCode) -> (StatusCode, &'static str, &'static str) {
     use ErrorCode::*;
     let (status, advice) = match code {
         NoNode => (StatusCode::NOT_FOUND, ""),
-        NoAuth => (StatusCode::FORBIDDEN, "; an ACL forbids this"),
+        NoAuth => (StatusCode::FORBIDDEN, "; an ACL or a missing role forbids this"),
         BadVersion => (StatusCode::CONFLICT, "; it has changed, read it again"),
         NodeExists | NotEmpty | NoChildrenForEphemerals => (StatusCode::CONFLICT, ""),
         BadArguments | MarshallingError => (StatusCode::BAD_REQUEST, ""),

@@ -130,7 +130,7 @@ impl Peer {
     /// Follows a new table, whoever has installed it, and the expiry of passwords.
     pub(crate) fn update_access_control(&mut self) {
         let access = &self.rules.access;
-        let is_due = self.access_expiry_ms.is_some_and(|at_ms| at_ms <= self.now.wall_ms);
+        let is_due = !self.access_validity.contains(self.now.wall_ms);
         if is_due && access.generation() == self.access_generation {
             access.install(Table::new(access.table().document().clone(), self.now.wall_ms));
         }
@@ -138,7 +138,7 @@ impl Peer {
             return;
         }
         self.access_generation = access.generation();
-        self.access_expiry_ms = access.table().valid_until_ms();
+        self.access_validity = access.table().validity();
         let is_enabled = access.is_enabled();
         self.sessions.use_secret_passwords(is_enabled);
         self.feed(member::Input::AccessControl { is_enabled });
@@ -146,7 +146,7 @@ impl Peer {
 
     /// When [`Peer::update_access_control`] is due.
     pub(crate) fn next_access_timer_ms(&self) -> Option<i64> {
-        let left_ms = self.access_expiry_ms?.saturating_sub(self.now.wall_ms);
+        let left_ms = self.access_validity.until_ms?.saturating_sub(self.now.wall_ms);
         Some(self.now.monotonic_ms + left_ms.clamp(0, EXPIRY_CHECK_MS))
     }
 

@@ -35,9 +35,9 @@ const APPLY_SLICE: usize = 128;
 pub struct Peer {
     pub(crate) settings: Settings,
     pub(crate) rules: Arc<Rules>,
-    /// The table of users and roles that was last looked at, and its next expiry on the wall clock.
+    /// The table of users and roles that was last looked at, and how long it holds.
     pub(crate) access_generation: u64,
-    pub(crate) access_expiry_ms: Option<i64>,
+    pub(crate) access_validity: rbac::Validity,
     pub(crate) sessions: Sessions,
     pub(crate) expiry_grace: ExpiryGrace,
     pub(crate) containers: ContainerManager,
@@ -94,7 +94,7 @@ impl Peer {
             sessions,
             rules,
             access_generation: 0,
-            access_expiry_ms: None,
+            access_validity: Default::default(),
             pending: VecDeque::new(),
             read_barriers: ReadBarriers::default(),
             plans: Default::default(),

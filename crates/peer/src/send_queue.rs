@@ -85,6 +85,15 @@ impl SendQueue {
         self.push(Part::Events(events, ids));
     }
 
+    /// Adds an identity that the connection turns out to have had at the time of the queued events.
+    pub fn add_event_id(&mut self, id: &Id) {
+        for part in &mut self.parts {
+            if let Part::Events(_, ids) = part {
+                *ids = ids.iter().chain([id]).cloned().collect();
+            }
+        }
+    }
+
     fn push(&mut self, part: Part) {
         self.end_tail();
         self.parts.push_back(part);

@@ -11,7 +11,7 @@ pub use capability::Capability;
 pub use document::{Alias, Document, Invalid, Mode, Role, SessionKey, User};
 pub use password::{Login, Password};
 use proto::{Acl, AclList, Id, perms};
-pub use table::Table;
+pub use table::{Table, Validity};
 
 /// The znode that holds the document.
 pub const NODE: &str = "/zookeeper/access";

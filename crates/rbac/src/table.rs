@@ -16,7 +16,7 @@ type Index<T> = HashMap<Box<str>, T, FixedState>;
 #[derive(Debug, Default)]
 pub struct Table {
     document: Document,
-    valid_until_ms: Option<i64>,
+    validity: Validity,
     users: Vec<Member>,
     by_name: Index<usize>,
     /// By the text of the identity of each password that has not expired.
@@ -28,6 +28,21 @@ pub struct Table {
     grants: Index<Vec<(usize, i32)>>,
     /// Whether a granted path has this length, which saves most lookups.
     is_granted_len: Vec<bool>,
+}
+
+/// The times on the wall clock between which a table has the right passwords.
+#[derive(Debug, Clone, Copy, Default)]
+pub struct Validity {
+    /// The last expiry that has passed.
+    from_ms: Option<i64>,
+    /// The next one.
+    pub until_ms: Option<i64>,
+}
+
+impl Validity {
+    pub fn contains(self, wall_ms: i64) -> bool {
+        self.from_ms.is_none_or(|ms| ms <= wall_ms) && self.until_ms.is_none_or(|ms| wall_ms < ms)
+    }
 }
 
 #[derive(Debug)]
@@ -61,9 +76,13 @@ impl Table {
             };
             table.add(member, &user.aliases);
         }
-        let passwords = table.users.iter().flat_map(|user| &user.passwords);
-        let valid_until_ms = passwords.filter_map(|password| password.expires_ms).min();
-        Table { document, valid_until_ms, ..table }
+        let passwords = document.users.values().flat_map(|user| &user.passwords);
+        let expiries = passwords.filter_map(|password| password.expires_ms);
+        let validity = Validity {
+            from_ms: expiries.clone().filter(|at_ms| *at_ms <= wall_ms).max(),
+            until_ms: expiries.filter(|at_ms| *at_ms > wall_ms).min(),
+        };
+        Table { document, validity, ..table }
     }
 
     /// For a document that cannot be read: nobody has a grant, anywhere.
@@ -96,9 +115,8 @@ impl Table {
         self.document.mode
     }
 
-    /// When the next password expires, on the wall clock.
-    pub fn valid_until_ms(&self) -> Option<i64> {
-        self.valid_until_ms
+    pub fn validity(&self) -> Validity {
+        self.validity
     }
 
     /// The passwords that have not expired; `None` if no user has or had this name.

@@ -40,7 +40,8 @@ impl Authority {
         set_validity(&mut params, expiry_s);
         let trusted = params.self_signed(&key).map_err(cannot_sign)?.pem().into_bytes();
         files::create(&dir.join(AUTHORITY_KEY), key.serialize_pem().as_bytes(), Access::Owner)?;
-        files::create(&dir.join(AUTHORITY), &trusted, Access::All)?;
+        files::create(&dir.join(AUTHORITY), &trusted, Access::All)
+            .inspect_err(|_| files::discard(&dir.join(AUTHORITY_KEY)))?;
         Ok(Authority { dir: dir.to_owned(), trusted, expiry_s, issuer: Issuer::new(params, key) })
     }
 

@@ -65,6 +65,11 @@ pub(super) fn create_folder(path: &Path, files: &[(&str, &[u8], Access)]) -> Res
     fs::rename(staged.path(), path).and_then(|()| sync_parent(path)).map_err(failed)
 }
 
+/// Removes what a failing command has created. If that fails too, the next `init` names the file.
+pub(super) fn discard(path: &Path) {
+    let _ = if path.is_dir() { fs::remove_dir_all(path) } else { fs::remove_file(path) };
+}
+
 fn staged(path: &Path, content: &[u8], access: Access) -> io::Result<NamedTempFile> {
     // It begins with mode 600.
     let mut file = Builder::new().prefix(".new-").tempfile_in(parent(path))?;

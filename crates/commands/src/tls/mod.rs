@@ -135,12 +135,7 @@ impl Args {
         }
         if !consent.dry_run {
             consent.ask(&steps, &dir).await?;
-            for (done, step) in steps.iter().enumerate() {
-                step.apply(&authority, expiry_s).map_err(|failure| {
-                    let progress = format!("{done} of {} certificates are written", steps.len());
-                    Failure { message: format!("{}; {progress}", failure.message), ..failure }
-                })?;
-            }
+            self.write(&authority, &steps, expiry_s)?;
         }
         // Only now, since a closed pipe ends the command.
         if matches!(self.action, Action::Init { .. }) {
@@ -148,6 +143,24 @@ impl Args {
         }
         steps.iter().try_for_each(|step| step.report(expiry_s, self.is_dry_run(), output))?;
         Ok(0)
+    }
+
+    /// A failed `init` leaves nothing, so that it can be run again.
+    fn write(&self, authority: &Authority, steps: &[Step], expiry_s: i64) -> Result<(), Failure> {
+        for (done, step) in steps.iter().enumerate() {
+            let Err(failure) = step.apply(authority, expiry_s) else { continue };
+            let progress = if matches!(self.action, Action::Init { .. }) {
+                let folders = steps[..done].iter().map(|step| &*step.holder.folder);
+                for name in folders.chain([AUTHORITY, AUTHORITY_KEY]) {
+                    files::discard(&authority.dir.join(name));
+                }
+                "nothing was created".to_owned()
+            } else {
+                format!("{done} of {} certificates are written", steps.len())
+            };
+            return Err(Failure { message: format!("{}; {progress}", failure.message), ..failure });
+        }
+        Ok(())
     }
 
     fn is_dry_run(&self) -> bool {

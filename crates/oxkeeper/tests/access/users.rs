@@ -3,6 +3,7 @@
 use std::io::{BufRead, BufReader};
 
 use proto::{ErrorCode, OpCode, SessionId};
+use testkit::client::request::Part;
 use testkit::client::{Client, Hello, request};
 use testkit::http;
 
@@ -83,6 +84,44 @@ fn a_password_is_rotated_and_digest_acls_go_on_matching() {
 
     as_super(&["user remove alice"]);
     assert!(log_in(&site, "alice:pw").is_none() && !can_read(&mut old, "/own"));
+}
+
+#[test]
+fn a_feed_ends_with_its_password() {
+    let Some(site) = Site::start(Setup::OpenRoot, &[]) else { return };
+    as_super(&[APP[0], APP[1], ENABLE]);
+    let request = "GET /changes?follow=true&progress=true&path=/app HTTP/1.1\r\n\
+                   Authorization: digest alice:pw\r\n\r\n";
+    let mut feed = BufReader::new(site.send(Place::Remote, request)).lines().map(Result::unwrap);
+    assert!(feed.next().unwrap().contains("200"));
+    as_super(&["user password alice --password-stdin < new"]);
+    let error = feed.filter(|it| it.contains("\"type\"")).take(20).find(|it| it.contains("error"));
+    assert!(error.unwrap().contains("password has changed"));
+}
+
+#[test]
+fn no_event_is_lost_while_an_earlier_login_is_checked() {
+    let Some(site) = Site::start(Setup::OpenRoot, &[]) else { return };
+    as_super(&[APP[0], ENABLE]);
+    let mut root = site.client(Login::Super, Place::Local);
+    let [mut alice, mut impostor] = ["alice:pw", "alice:no"].map(|it| log_in(&site, it).unwrap());
+    for client in [&mut alice, &mut impostor] {
+        assert_eq!(client.exists("/app", true).unwrap(), None);
+    }
+    let (stored, _) = root.get_data(rbac::NODE, false).unwrap();
+    let mut document = rbac::Document::decode(&stored).unwrap();
+    let user = document.users.entry("alice".to_owned()).or_default();
+    user.roles.insert("app".to_owned());
+    user.passwords.push(rbac::Password::new(
+        &rbac::Login::new(b"alice:pw").unwrap(),
+        [1; 16],
+        None,
+    ));
+    let add = request::set_data(Some(rbac::NODE), Some(&document.encode()), -1);
+    let create = request::create(Some("/app"), None, Some(&request::open_acl()), 0);
+    root.multi(&[Part::new(OpCode::SetData, add), Part::new(OpCode::Create, create)]).unwrap();
+    assert!(can_read(&mut alice, "/app") && !can_read(&mut impostor, "/app"));
+    assert_eq!((alice.events().len(), impostor.events().len()), (1, 0));
 }
 
 #[test]

@@ -81,3 +81,17 @@ fn snapshots_that_fail_are_not_repeated_with_every_write() {
     // One in ten seconds, for as long as the writes may take.
     assert!(count <= 15, "{count} logs");
 }
+
+#[test]
+fn tls_init_on_a_full_volume_can_be_run_again() {
+    let Some([host]) = cluster() else { return };
+    let init = format!("{HOME}/lib/oxkeeper tls init --hosts zk1,zk2,zk3 small 2>&1");
+    host.root("mkdir small; mount -t tmpfs -o nr_blocks=1 none small");
+    for blocks in [1, 2, 7] {
+        host.root(&format!("mount -o remount,nr_blocks={blocks} small"));
+        let refused = host.run_as("root", &init);
+        assert!(refused.stdout.contains("No space left on device"), "{refused:?}");
+        assert_eq!(host.root("ls -A small").trim(), "");
+    }
+    host.root(&format!("mount -o remount,nr_blocks=100 small; {init}"));
+}

@@ -435,3 +435,20 @@ fn a_small_multi_read_cannot_ask_for_all_memory() {
     world.sync();
     assert_eq!(world.errors(), [ErrorCode::Ok, ErrorCode::MarshallingError, ErrorCode::Ok]);
 }
+
+#[test]
+fn a_password_that_expired_by_a_wrong_clock_returns_with_the_right_one() {
+    let mut world = World::new();
+    let login = rbac::Login::new(b"alice:pw").unwrap();
+    let expiry_ms = Some(world.now.wall_ms + 60_000);
+    let mut document = rbac::Document::default();
+    document.users.entry("alice".to_owned()).or_default().passwords =
+        vec![rbac::Password::with_iterations(&login, [1; 16], 1, expiry_ms)];
+    let access = world.peer.rules().access.clone();
+    access.install(rbac::Table::new(document, world.now.wall_ms));
+    for (jump_ms, passwords) in [(0, 1), (3_600_000, 0), (-3_600_000, 1)] {
+        world.now.wall_ms += jump_ms;
+        world.input(Input::Timeout);
+        assert_eq!(access.table().passwords("alice").unwrap().len(), passwords);
+    }
+}

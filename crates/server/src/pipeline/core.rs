@@ -153,17 +153,8 @@ impl Core {
         if self.shared.memory.are_watches_crowded() {
             self.evict_watchers();
         }
-        if self.shared.rules.access.generation() != self.users.1 {
-            self.announce_users();
-        }
-    }
-
-    fn announce_users(&mut self) {
-        let access = &self.shared.rules.access;
-        let (generation, table) = (access.generation(), access.table());
-        report::log_change(&self.users.0, &table);
-        self.users = (table, generation);
-        self.outputs.clients.users_changed();
+        // Passwords expire, and trees are loaded, without a transaction.
+        announce_users(&mut self.users, &self.shared, &self.outputs);
     }
 
     fn evict_watchers(&mut self) {
@@ -220,6 +211,7 @@ impl Core {
         let mut watches = shared.watches();
         self.peer.record_applied(shared.history.is_recording());
         self.peer.apply(&mut tree, &mut watches);
+        announce_users(&mut self.users, shared, &self.outputs);
         shared.memory.update_tree(&tree);
         shared.memory.update_watches(&mut watches);
         shared.history.set_room(shared.memory.left());
@@ -233,5 +225,16 @@ impl Core {
 
     fn finish(self) {
         self.outputs.finish(self.peer.committed_upto());
+    }
+}
+
+/// Tells the log and the I/O threads if the table of users and roles is no longer the `known` one.
+fn announce_users(known: &mut (Arc<rbac::Table>, u64), shared: &Shared, outputs: &Outputs) {
+    let generation = shared.rules.access.generation();
+    if generation != known.1 {
+        let table = shared.rules.access.table();
+        report::log_change(&known.0, &table);
+        *known = (table, generation);
+        outputs.clients.users_changed();
     }
 }

@@ -162,6 +162,7 @@ impl Feed<'_> {
             let mut sent = Ok(());
             let has_read = reader.read(self.limit, &mut |changes| sent = self.send(changes))?;
             sent?;
+            self.check_login()?;
             self.begin()?;
             if self.rate.as_mut().is_some_and(|rate| rate.is_exceeded(reader.position())) {
                 reader = self.skip()?;
@@ -179,6 +180,15 @@ impl Feed<'_> {
                 self.out.flush()?;
                 reader.wait(IDLE_CHECK);
             }
+        }
+    }
+
+    /// Going on would move the consumer's position past changes that a new login shows.
+    fn check_login(&self) -> Result<(), RouteError> {
+        let text = "the user's password has changed or expired; resume with the present one";
+        match self.consumer.server.rules().has_outdated_login(self.consumer.ids) {
+            true => Err(RouteError::new(StatusCode::UNAUTHORIZED, text)),
+            false => Ok(()),
         }
     }
 
@@ -236,6 +246,7 @@ impl Feed<'_> {
         self.begin()?;
         for change in changes {
             if !self.filter.shows(self.start, change)? {
+                self.check_login()?;
                 continue;
             }
             if self.rate.as_mut().is_some_and(|rate| !rate.admits()) {

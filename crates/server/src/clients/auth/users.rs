@@ -1,6 +1,5 @@
 //! Gives connections the identities of the users that they are, as users and passwords change.
 
-use peer::ConnId;
 use proto::Id;
 use rbac::{Mode, Table, USER_SCHEME};
 
@@ -40,7 +39,10 @@ impl RequestHandler<'_> {
     fn set_user_ids(&mut self, conn: &mut Conn, table: &Table, right: Vec<Id>) {
         let is_current = |id: &&Id| id.scheme() != USER_SCHEME || table.password_user(id).is_some();
         let mut ids: Vec<Id> = conn.ids.iter().filter(is_current).cloned().collect();
-        ids.extend(right.into_iter().filter(|id| !conn.ids.contains(id)));
+        for id in right.into_iter().filter(|id| !conn.ids.contains(id)) {
+            conn.out.add_event_id(&id);
+            ids.push(id);
+        }
         for user in table.users(&ids.clone()) {
             let is_named =
                 |id: &Id| id.scheme() == USER_SCHEME && self.shared.rules.user_name(id) == user;
@@ -56,18 +58,27 @@ impl RequestHandler<'_> {
 }
 
 impl IoThread<'_> {
-    /// Users or roles have changed.
-    pub(in crate::clients) fn users_changed(&mut self) {
-        self.unchecked_logins = self.conns.keys().copied().collect();
-        self.passwords_checked();
+    /// Checks all connections again if users or roles have changed.
+    pub(in crate::clients) fn follow_users(&mut self) {
+        let generation = self.shared.rules.access.generation();
+        if std::mem::replace(&mut self.users_generation, generation) != generation {
+            self.unchecked_logins = self.conns.keys().copied().collect();
+            self.passwords_checked();
+        }
     }
 
     /// A password has been hashed, which some connections may wait for.
     pub(in crate::clients) fn passwords_checked(&mut self) {
         let table = self.shared.rules.access.table();
-        let is_pending = |id: &ConnId| {
-            self.conns.get_mut(id).is_some_and(|conn| !self.handler.check_logins(conn, &table))
-        };
-        self.unchecked_logins.retain(is_pending);
+        for id in std::mem::take(&mut self.unchecked_logins) {
+            let Some(conn) = self.conns.get_mut(&id) else { continue };
+            let was_unverified = conn.is_unverified;
+            if !self.handler.check_logins(conn, &table) {
+                self.unchecked_logins.push(id);
+            }
+            if was_unverified && !conn.is_unverified {
+                self.mark_dirty(id);
+            }
+        }
     }
 }

@@ -21,6 +21,8 @@ const EVENTS_BEHIND_BYTES: usize = 4 << 20;
 impl IoThread<'_> {
     /// Delivers a batch from the core, in order.
     pub(super) fn deliver(&mut self, batch: IoBatch) {
+        // Events are judged by the present users, whose announcement may be behind this batch.
+        self.follow_users();
         let mut rest = &batch.bytes[..];
         let mut frame = |len: usize| {
             let (frame, behind) = rest.split_at(len);
@@ -153,7 +155,7 @@ impl IoThread<'_> {
     fn events(&mut self, id: ConnId, mut events: EventCursor) {
         let Some(conn) = self.conns.get_mut(&id) else { return };
         let bytes = events.bytes();
-        if bytes <= COPIED_EVENTS_MAX_BYTES {
+        if bytes <= COPIED_EVENTS_MAX_BYTES && !conn.is_unverified {
             events.take(usize::MAX, (&self.shared.rules, &conn.ids), |frame| {
                 conn.out.buffer().extend_from_slice(frame);
                 conn.unsent_event_bytes += frame.len();

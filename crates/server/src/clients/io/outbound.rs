@@ -71,7 +71,9 @@ impl IoThread<'_> {
         let now_ms = self.now_ms();
         let Some(conn) = self.conns.get_mut(&id) else { return };
         conn.is_paused = self.is_paused && matches!(conn.phase, Phase::Connecting | Phase::Ready);
-        if conn.is_blocked || conn.is_paused {
+        // Which events it may see depends on the password that is being checked.
+        let awaits_password = conn.is_unverified && conn.out.has_queue();
+        if conn.is_blocked || conn.is_paused || awaits_password {
             return self.memory.update(conn);
         }
         let was_slow = conn.is_slow_reader();

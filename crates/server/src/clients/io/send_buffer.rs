@@ -44,6 +44,13 @@ impl SendBuffer {
         self.queue.get_or_insert_default().push_events(events, ids);
     }
 
+    /// See [`SendQueue::add_event_id`].
+    pub(in crate::clients) fn add_event_id(&mut self, id: &Id) {
+        if let Some(queue) = &mut self.queue {
+            queue.add_event_id(id);
+        }
+    }
+
     /// Fills `ready` up to about `bytes`. `on_event` gets the size of each event that is added.
     pub(super) fn refill(&mut self, bytes: usize, rules: &Rules, on_event: impl FnMut(usize)) {
         let Some(queue) = &mut self.queue else { return };

@@ -56,6 +56,8 @@ pub(crate) struct IoThread<'a> {
     pub(in crate::clients) handler: RequestHandler<'a>,
     /// Connections with an earlier login that is still to be compared with a password.
     pub(in crate::clients) unchecked_logins: Vec<ConnId>,
+    /// The table of users and roles that the connections were last compared with.
+    pub(in crate::clients) users_generation: u64,
     pub(in crate::clients) expiry: Expiry,
     /// When each new connection must have sent its handshake, earliest first.
     handshake_deadlines: VecDeque<(i64, ConnId)>,
@@ -124,6 +126,7 @@ impl<'a> IoThread<'a> {
                 linearizable: Linearizable::new(shared),
             },
             unchecked_logins: Vec::new(),
+            users_generation: 0,
             expiry: Expiry::new(sessionless_ms),
             handshake_deadlines: VecDeque::new(),
             background: Background::default(),
@@ -246,7 +249,7 @@ impl<'a> IoThread<'a> {
                 }
                 IoMessage::DescribeLoad(to) => drop(to.send(self.describe_load())),
                 IoMessage::ReplayInterrupted(id) => self.close_for(id, &CloseCause::NotServing),
-                IoMessage::UsersChanged => self.users_changed(),
+                IoMessage::UsersChanged => self.follow_users(),
                 IoMessage::PasswordChecked => self.passwords_checked(),
                 IoMessage::LimitsChanged => self.limits_changed(),
                 IoMessage::ResetStats { are_secure } => {
