@@ -69,6 +69,7 @@ impl Files {
                 integrity: Integrity::Intact,
                 ensemble: ensemble(state),
                 is_id_lost: store.is_id_lost(),
+                has_wrong_digests: false,
             };
             store.write_member(member, state)?;
         } else {

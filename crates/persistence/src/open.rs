@@ -176,7 +176,7 @@ impl Files {
         let (accepted, current) = (epoch(epochs.accepted), epoch(epochs.current));
         let position = Position { accepted, current, last, committed };
         let (ensemble, is_id_lost) = (store.written.and_then(ensemble), store.is_id_lost());
-        Ok(Recovered { position, integrity, ensemble, is_id_lost })
+        Ok(Recovered { position, integrity, ensemble, is_id_lost, has_wrong_digests: false })
     }
 
     /// What is still known of a history that cannot be used.
@@ -199,6 +199,7 @@ impl Files {
             integrity: Integrity::Damaged { had },
             ensemble: store.written.and_then(ensemble),
             is_id_lost: store.is_id_lost(),
+            has_wrong_digests: store.valid().is_some_and(|state| state.has_wrong_digests),
         }
     }
 

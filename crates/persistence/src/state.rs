@@ -130,6 +130,7 @@ impl StateStore {
         state.ensemble = member.ensemble.map_or(0, |id| id.value);
         state.is_confirmed = member.ensemble.is_some_and(|id| id.is_confirmed);
         state.is_id_lost = member.is_id_lost;
+        state.has_wrong_digests = member.has_wrong_digests;
         if self.epoch_files.current > Some(epochs.current) {
             self.write_current(epochs.current)?;
         }

@@ -102,6 +102,7 @@ schedules! {
     diverged_follower
     diverged_leader
     diverged_leader_restart
+    diverged_leader_snapshot
     diverged_tie
     empty_first_start
     empty_majority

@@ -32,6 +32,7 @@ const IS_CONFIRMED: i32 = 2;
 const IS_CLOSED: i32 = 4;
 const HAS_LOST: i32 = 8;
 const IS_ID_LOST: i32 = 16;
+const HAS_WRONG_DIGESTS: i32 = 32;
 
 /// Whether the history of a member could be relied on.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Default)]
@@ -99,6 +100,8 @@ pub struct State {
     pub is_closed: bool,
     /// Of a damaged history: its current epoch and exact end, if they are known.
     pub lost: Option<(i64, Zxid)>,
+    /// Of a damaged history: whether its last digests are those of a tree that was outvoted.
+    pub has_wrong_digests: bool,
     /// How often a damaged history was replaced by a leader's.
     pub repairs: u64,
     /// Where the latest epochs of the history end. Logs do not record it.
@@ -223,6 +226,7 @@ fn encode(sequence: i64, state: &State) -> Vec<u8> {
         flag(state.epochs.is_some(), HAS_EPOCHS)
             | flag(state.is_confirmed, IS_CONFIRMED)
             | flag(state.is_id_lost, IS_ID_LOST)
+            | flag(state.has_wrong_digests, HAS_WRONG_DIGESTS)
             | flag(state.is_closed, IS_CLOSED)
             | flag(state.lost.is_some(), HAS_LOST),
     );
@@ -265,6 +269,7 @@ fn decode(slot: &[u8]) -> Option<(i64, State)> {
         ensemble: ensemble as u64,
         is_confirmed: flags & IS_CONFIRMED != 0,
         is_id_lost: flags & IS_ID_LOST != 0,
+        has_wrong_digests: flags & HAS_WRONG_DIGESTS != 0,
         durable: Zxid(durable),
         committed: Zxid(committed),
         is_closed: flags & IS_CLOSED != 0,
@@ -295,6 +300,7 @@ mod tests {
             ensemble: u64::MAX - 7,
             is_confirmed: true,
             is_id_lost: true,
+            has_wrong_digests: true,
             durable: Zxid::new(3, counter),
             committed: Zxid::new(3, 1),
             is_closed: true,

@@ -111,6 +111,8 @@ pub struct RepairReason {
     pub cause: Cause,
     /// How far its history reaches.
     pub had: HistoryEnd,
+    /// See [`Recovered::has_wrong_digests`].
+    pub has_wrong_digests: bool,
 }
 
 /// What the disk of a member holds.
@@ -125,6 +127,9 @@ pub struct Recovered {
     pub ensemble: Option<EnsembleId>,
     /// Whether an ensemble id may have been lost with a damaged state file.
     pub is_id_lost: bool,
+    /// Whether the last digests in its log are those of a tree that was outvoted. Others have logged
+    /// them too, so a mismatch with them is no sign of damage.
+    pub has_wrong_digests: bool,
 }
 
 impl Recovered {
@@ -141,7 +146,7 @@ impl Recovered {
             Durable::CurrentEpoch(epoch) => {
                 self.position.accepted = self.position.accepted.max(epoch);
                 self.position.current = epoch;
-                self.integrity = Integrity::Intact;
+                (self.integrity, self.has_wrong_digests) = (Integrity::Intact, false);
             }
             Durable::EnsembleId(id) => (self.ensemble, self.is_id_lost) = (Some(id), false),
             Durable::RepairBegun(reason) => self.begin_repair(reason),
@@ -149,7 +154,8 @@ impl Recovered {
         }
     }
 
-    fn begin_repair(&mut self, RepairReason { cause, had }: RepairReason) {
+    fn begin_repair(&mut self, RepairReason { cause, had, has_wrong_digests }: RepairReason) {
+        self.has_wrong_digests = has_wrong_digests;
         self.integrity = match cause {
             Cause::MetHistory(_) => Integrity::Joining,
             Cause::Superseded(_) => {

@@ -11,6 +11,7 @@ use super::voter_status::{Present, Report};
 use super::{Notice, Output};
 use crate::integrity::{Cause, EnsembleId, Integrity};
 use crate::learner;
+use crate::wire::Status;
 
 /// How long a server waits for the digests of the others. It accepts no clients meanwhile.
 const INQUIRY_MS: i64 = 1000;
@@ -81,6 +82,8 @@ pub(super) struct Comparison {
     is_contradicted: bool,
     /// Whether a quorum has a mismatch, and none of it another tree than this server.
     is_common: bool,
+    /// Whether the digests of its last epoch come from a tree that was outvoted.
+    is_log_disproved: bool,
 }
 
 impl Comparison {
@@ -105,8 +108,17 @@ impl Comparison {
         };
         let has_mismatch =
             |report: &Report| report.status.as_ref().is_some_and(|s| s.digest_differs);
+        let disproves_log = |status: &Status| {
+            let Integrity::Damaged { had: Some(had) } = status.integrity else { return false };
+            status.has_wrong_digests
+                && !EnsembleId::conflict(status.ensemble, ensemble)
+                && own.recent.first().is_some_and(|(last, _)| last.epoch() == had.zxid.epoch())
+        };
         Comparison {
             majority,
+            is_log_disproved: present
+                .iter()
+                .any(|(_, report)| report.status.as_ref().is_some_and(disproves_log)),
             is_contradicted: present.iter().any(|(_, report)| contradicts(report)),
             is_common: present.is_quorum(|report| has_mismatch(report) && !contradicts(report)),
         }
@@ -188,9 +200,11 @@ impl Member {
     }
 
     /// All voters are present, none can confirm this server's tree, and there is no leader without
-    /// its history. It goes on with that tree if its log shows that a leader caused the mismatch.
+    /// its history. It goes on with that tree if its log, or a server that was outvoted, shows that a
+    /// leader caused the mismatch.
     pub(super) fn accept_inherited_mismatch(&mut self, now_ms: i64, comparison: Comparison) {
-        if self.verification.digests.is_inherited && !comparison.is_contradicted {
+        let is_inherited = self.verification.digests.is_inherited || comparison.is_log_disproved;
+        if is_inherited && !comparison.is_contradicted {
             self.verification.is_unverified = false;
             self.end_inquiry(now_ms, Notice::DigestUnresolved);
         }

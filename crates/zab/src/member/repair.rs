@@ -84,10 +84,17 @@ impl Member {
         }
     }
 
+    pub(super) fn repair_reason(&self, cause: Cause, had: HistoryEnd) -> RepairReason {
+        let is_logged_tree =
+            matches!(self.role, Role::Leading(_)) || !self.verification.digests.differs;
+        let has_wrong_digests = matches!(cause, Cause::Diverged(_)) && is_logged_tree;
+        RepairReason { cause, had, has_wrong_digests }
+    }
+
     /// Gives up role and vote, durably. The files stay until a leader's history replaces them.
     pub(super) fn begin_repair(&mut self, now_ms: i64, cause: Cause, history: &dyn History) {
-        let had = self.history_end(history);
-        self.outputs.push_back(Output::Disk(DiskCommand::BeginRepair(RepairReason { cause, had })));
+        let reason = self.repair_reason(cause, self.history_end(history));
+        self.outputs.push_back(Output::Disk(DiskCommand::BeginRepair(reason)));
         self.verification.reset();
         match self.role {
             Role::Leading(_) => {

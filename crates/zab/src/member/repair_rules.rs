@@ -11,7 +11,7 @@ use super::machine::{Member, Role};
 use super::voter_status::{Present, Report};
 use crate::disk::Durable;
 use crate::election::HistoryEnd;
-use crate::integrity::{Cause, EnsembleId, Integrity, Recovered, RepairReason};
+use crate::integrity::{Cause, EnsembleId, Integrity, Recovered};
 use crate::{ServerState, ZabState};
 
 impl Member {
@@ -134,7 +134,7 @@ impl Member {
     /// What the disk will hold once a repair has begun for this cause.
     fn state_after(&self, cause: Cause, had: HistoryEnd) -> Recovered {
         let mut state = self.recovered;
-        state.note(Durable::RepairBegun(RepairReason { cause, had }));
+        state.note(Durable::RepairBegun(self.repair_reason(cause, had)));
         state
     }
 }

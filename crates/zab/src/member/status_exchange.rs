@@ -135,6 +135,7 @@ impl Member {
             client_port: self.settings.client_port,
             is_id_lost: self.recovered.is_id_lost,
             has_access_control: true,
+            has_wrong_digests: self.recovered.has_wrong_digests,
         }
     }
 

@@ -106,6 +106,8 @@ pub struct Status {
     pub is_id_lost: bool,
     /// See [`Extension::has_access_control`].
     pub has_access_control: bool,
+    /// See [`crate::integrity::Recovered::has_wrong_digests`].
+    pub has_wrong_digests: bool,
 }
 
 impl Status {
@@ -136,6 +138,7 @@ impl Status {
         out.put_i32(self.client_port.into());
         out.put_bool(self.is_id_lost);
         out.put_bool(self.has_access_control);
+        out.put_bool(self.has_wrong_digests);
     }
 
     pub(super) fn decode(r: &mut Reader<'_>) -> Option<Self> {
@@ -161,6 +164,7 @@ impl Status {
             client_port: r.i32().ok().and_then(|port| port.try_into().ok()).unwrap_or(0),
             is_id_lost: r.bool().unwrap_or(false),
             has_access_control: r.bool().unwrap_or(false),
+            has_wrong_digests: r.bool().unwrap_or(false),
         })
     }
 }
@@ -217,12 +221,13 @@ mod tests {
                 client_port: 2181,
                 is_id_lost: at == 4,
                 has_access_control: at == 3,
+                has_wrong_digests: at == 2,
             };
             let mut bytes = Vec::new();
             status.encode(&mut bytes);
             assert_eq!(Status::decode(&mut Reader::new(&bytes)), Some(status));
             assert!(
-                (0..bytes.len() - size_of::<i32>() - 2 * size_of::<bool>())
+                (0..bytes.len() - size_of::<i32>() - 3 * size_of::<bool>())
                     .all(|len| Status::decode(&mut Reader::new(&bytes[..len])).is_none())
             );
         }
