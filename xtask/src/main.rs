@@ -13,6 +13,7 @@ mod faults;
 mod install;
 mod linearizable;
 mod macos;
+mod open_files;
 mod pgo;
 mod sim;
 mod test;

@@ -12,7 +12,6 @@ use std::thread;
 use anyhow::{Context, Result, anyhow, ensure};
 use proto::OpCode;
 use rustix::event::{PollFd, PollFlags, poll};
-use rustix::process::{Resource, Rlimit, getrlimit, setrlimit};
 use testkit::client::{Client, Hello, frame, put_frame, request};
 use testkit::ensemble::TIMEOUT;
 use testkit::poll::holds_within;
@@ -36,8 +35,7 @@ struct Session {
 }
 
 pub fn run(args: &Args) -> Result<ExitCode> {
-    let maximum = getrlimit(Resource::Nofile).maximum;
-    setrlimit(Resource::Nofile, Rlimit { current: maximum, maximum })?;
+    crate::open_files::raise_limit()?;
     let hello = Hello::with_timeout_ms(SESSION_TIMEOUT_MS);
     let shares = (0..THREADS).map(|index| (args.count + index) / THREADS);
     let groups = in_parallel(shares, |count| {

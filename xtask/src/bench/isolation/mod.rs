@@ -12,6 +12,7 @@ mod seed;
 mod server;
 mod sessions;
 mod tenant;
+mod users;
 mod wire;
 
 use std::time::{Duration, Instant};

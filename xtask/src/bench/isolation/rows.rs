@@ -4,7 +4,7 @@ use anyhow::Result;
 use clap::builder::PossibleValuesParser;
 
 use super::report::Outcome;
-use super::{Run, connections, large_tree, lists, memory, sessions, tenant};
+use super::{Run, connections, large_tree, lists, memory, sessions, tenant, users};
 
 pub struct Row {
     /// For `--rows`, and the key in the JSON file.
@@ -84,6 +84,20 @@ pub const ROWS: &[Row] = &[
         target: "the limit within 10 %; p99 at most 1.2 times the quiet one",
         java_lacks: Some("rate limits by path"),
         measure: tenant::over_the_limit,
+    },
+    Row {
+        name: "logins",
+        situation: "10,000 connections of ten users log in at once, before any password is hashed",
+        target: "100 ms",
+        java_lacks: Some("users and roles"),
+        measure: users::logins,
+    },
+    Row {
+        name: "grants",
+        situation: "A user reads below one of 1,000 granted paths",
+        target: "0.95 times the reads without access control",
+        java_lacks: Some("users and roles"),
+        measure: users::grants,
     },
     Row {
         name: "page",
