@@ -27,6 +27,8 @@ const IO_THREADS_MAX: usize = 64;
 pub(crate) const SHARED_MIN_BYTES: usize = 32 << 10;
 /// A standalone server's session ids contain server id 1, although it reports 0.
 const STANDALONE: ServerId = ServerId(1);
+pub(crate) const JAAS_FILE: &str = "java.security.auth.login.config";
+pub(crate) const JAAS_SECTION: &str = "zookeeper.sasl.serverconfig";
 
 pub(crate) fn peer(config: &Config, io_threads: u16, limits: Limits, seed: u64) -> Settings {
     let (tree, ensemble) = (&config.tree, &config.ensemble);
@@ -138,7 +140,21 @@ pub(crate) fn has_super_user(config: &Config) -> bool {
     (auth.digest_enabled && auth.super_digest.as_deref().is_some_and(is_digest))
         || (has(AuthProvider::X509)
             && auth.x509_super_user.as_ref().is_some_and(|it| !it.is_empty()))
-        || auth.sasl_super_users.iter().any(|name| !name.is_empty())
+        || auth.sasl_super_users.iter().any(|name| !name.is_empty() && may_use_sasl(config, name))
+}
+
+/// False if the JAAS file shows that nobody can log in under this name.
+fn may_use_sasl(config: &Config, name: &str) -> bool {
+    let properties = &config.properties;
+    let file = properties.value(JAAS_FILE).map(config::path_of_url);
+    // A pipe can be read only once.
+    if file.is_some_and(|path| path.exists() && !path.is_file()) {
+        return true;
+    }
+    let Ok(Some((_, sections))) = config::login_config(properties) else { return false };
+    let section = properties.value(JAAS_SECTION).unwrap_or("Server");
+    sasl::KerberosLogin::of_section(&sections, section).is_some()
+        || sasl::Users::of_section(&sections, section).is_ok_and(|it| it.password(name).is_some())
 }
 
 pub(crate) fn tree(config: &Config, hash_seed: u64) -> Options {

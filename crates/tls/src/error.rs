@@ -84,6 +84,12 @@ pub enum Problem {
     /// The key does not match the certificate.
     #[error("its private key does not match its first certificate; put the leaf certificate first")]
     KeyMismatch,
+    /// No client would accept it from a server.
+    #[error(
+        "it is a client's certificate, without the usage serverAuth; name this server's folder, or \
+         make one with oxkeeper tls issue --hosts"
+    )]
+    ClientCertificate,
     /// A short RSA key, which the settings forbid.
     #[error("its RSA key has fewer than 2048 bits; reissue it, or set {LEGACY_SETTING}=true")]
     LegacyKey,

@@ -6,7 +6,7 @@ use rustls::server::WebPkiClientVerifier;
 
 use crate::client_verifier::ClientVerifier;
 use crate::key_manager::KeyManager;
-use crate::{ClientAuth, Error, Reloadable, Settings};
+use crate::{ClientAuth, Error, Problem, Reloadable, Settings, folder};
 
 /// A listener's TLS configuration, and what it presents.
 #[derive(Debug)]
@@ -49,6 +49,10 @@ pub fn server_keys(settings: &Settings) -> Result<ServerKeys, Error> {
     let provider = settings.suites.provider();
     let key_manager = Arc::new(KeyManager::load(key_store, settings)?);
     let (certificates, expiry_s) = (key_manager.certificates(), key_manager.expiry_s());
+    // Java starts with any key store, so only a folder is checked.
+    if key_store.name == folder::SETTING && certificates.iter().any(is_only_for_clients) {
+        return Err(key_store.error(Problem::ClientCertificate));
+    }
     let verifier = match (settings.client_auth, &settings.trust_store) {
         (ClientAuth::None, _) => WebPkiClientVerifier::no_client_auth(),
         (_, None) => return Err(Error::NoTrustStore(format!("{prefix}trustStore.location"))),
@@ -63,4 +67,9 @@ pub fn server_keys(settings: &Settings) -> Result<ServerKeys, Error> {
         .with_client_cert_verifier(verifier)
         .with_cert_resolver(key_manager);
     Ok(ServerKeys { config: Arc::new(config), certificates, expiry_s })
+}
+
+fn is_only_for_clients(certificate: &CertificateDer<'_>) -> bool {
+    let Ok((_, parsed)) = x509_parser::parse_x509_certificate(certificate) else { return false };
+    matches!(parsed.extended_key_usage(), Ok(Some(it)) if !it.value.any && !it.value.server_auth)
 }

@@ -6,6 +6,7 @@ use proto::{ErrorCode, OpCode, SessionId};
 use testkit::client::request::Part;
 use testkit::client::{Client, Hello, request};
 use testkit::http;
+use testkit::java::{ServerKind, ServerOptions};
 
 use crate::command::{as_super, assert_fails, oxkeeper, try_as_super};
 use crate::site::{Login, Place, Setup, Site, own, set_acl};
@@ -102,10 +103,11 @@ fn a_feed_ends_with_its_password() {
 #[test]
 fn no_event_is_lost_while_an_earlier_login_is_checked() {
     let Some(site) = Site::start(Setup::OpenRoot, &[]) else { return };
-    as_super(&[APP[0], ENABLE]);
+    as_super(&[APP[0], "user add other --password-stdin < pw", ENABLE]);
     let mut root = site.client(Login::Super, Place::Local);
     let [mut alice, mut impostor] = ["alice:pw", "alice:no"].map(|it| log_in(&site, it).unwrap());
     for client in [&mut alice, &mut impostor] {
+        client.auth("digest", b"other:pw").unwrap();
         assert_eq!(client.exists("/app", true).unwrap(), None);
     }
     let (stored, _) = root.get_data(rbac::NODE, false).unwrap();
@@ -187,6 +189,27 @@ fn nobody_is_locked_out() {
     }
     assert!(as_admin("cli delete /zookeeper/access").is_err());
     as_admin("access disable --yes").unwrap();
+}
+
+#[test]
+fn a_super_user_who_cannot_log_in_does_not_count() {
+    let options = ServerOptions::new().property("zookeeper.superUser", "bob");
+    let jaas = tempfile::NamedTempFile::new().unwrap();
+    let with_file =
+        options.clone().property("java.security.auth.login.config", jaas.path().display());
+    for (options, user, counts) in
+        [(&options, "bob", false), (&with_file, "bobby", false), (&with_file, "bob", true)]
+    {
+        let module = "org.apache.zookeeper.server.auth.DigestLoginModule";
+        std::fs::write(&jaas, format!("Server {{ {module} required user_{user}=\"pw\"; }};"))
+            .unwrap();
+        let server = options.start(ServerKind::Ox).unwrap();
+        let result = oxkeeper(&format!("--servers {} {ENABLE}", server.client_addr()));
+        match counts {
+            true => drop(result.unwrap()),
+            false => assert_fails(result, "nobody could disable"),
+        }
+    }
 }
 
 #[test]

@@ -60,7 +60,10 @@ fn only_a_servers_certificate_serves_or_joins_the_quorum() {
     let dir = folder.path().join("certs");
     for (name, is_server) in [("zk1", true), ("app", false)] {
         let settings = settings(Family::Servers, &dir.join(name));
-        let own = &tls::server_keys(&settings).unwrap().certificates[0];
+        let refusal = tls::server_keys(&settings).err().map(|it| it.to_string());
+        assert_eq!(refusal.map(|it| it.contains("a client's")), (!is_server).then_some(true));
+        let pem = fs::read(dir.join(name).join("tls.crt")).unwrap();
+        let own = &tls::StoreKind::Pem.trusted(&pem, "").unwrap().certificates[0];
         let validator = settings.trust_store.as_ref().unwrap().validator(&settings).unwrap();
         validator.validate(own, &[], Use::Client, UnixTime::now()).unwrap();
         assert_eq!(validator.validate(own, &[], Use::Server, UnixTime::now()).is_ok(), is_server);

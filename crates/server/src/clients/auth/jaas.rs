@@ -9,7 +9,8 @@ use credentials::{Authenticator, Identity, Tickets};
 use sasl::{Credentials, KerberosLogin, LoginConfig, LoginError, RuleError, Users};
 use thiserror::Error;
 
-pub(super) const FILE: &str = "java.security.auth.login.config";
+use crate::settings::JAAS_FILE;
+
 pub(super) const RULES: &str = "zookeeper.security.auth_to_local";
 
 /// Why SASL cannot be set up as configured.
@@ -19,7 +20,7 @@ pub enum SaslError {
     #[error("{0}")]
     File(#[from] LoginFileError),
     /// A setting requires a JAAS file, but none is named.
-    #[error("{0}, but there is no JAAS file; set -D{FILE}=...")]
+    #[error("{0}, but there is no JAAS file; set -D{JAAS_FILE}=...")]
     NoFile(String),
     /// FIPS mode forbids DIGEST-MD5.
     #[error(

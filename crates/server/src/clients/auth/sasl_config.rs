@@ -9,10 +9,9 @@ use proto::{ErrorCode, Id};
 use sasl::{AuthToLocal, Service};
 use tracing::{info, warn};
 
-use super::jaas::{FILE, Jaas, RULES, SaslError};
+use super::jaas::{Jaas, RULES, SaslError};
 use super::user_reload::{ReloadedUsers, SUPER_PASSWORD};
-
-const SECTION: &str = "zookeeper.sasl.serverconfig";
+use crate::settings::{JAAS_FILE, JAAS_SECTION};
 
 /// How clients authenticate with SASL, and what happens when they fail.
 #[derive(Debug)]
@@ -36,7 +35,7 @@ impl ClientSasl {
             if is_enforced {
                 warn!(
                     "Client SASL is required but not configured, so every client is rejected: \
-                     name a JAAS file with -D{FILE}=..."
+                     name a JAAS file with -D{JAAS_FILE}=..."
                 );
             }
             return Ok(None);
@@ -90,10 +89,10 @@ fn authenticator_and_names(
     config: &Config,
 ) -> Result<Option<(Authenticator, Option<ReloadedUsers>, AuthToLocal)>, SaslError> {
     let properties = &config.properties;
-    let asked = properties.value(SECTION);
+    let asked = properties.value(JAAS_SECTION);
     let section = asked.unwrap_or("Server");
     let Some(jaas) = Jaas::read(config)? else {
-        let missing = asked.map(|section| SaslError::NoFile(format!("{SECTION}={section}")));
+        let missing = asked.map(|section| SaslError::NoFile(format!("{JAAS_SECTION}={section}")));
         return missing.map_or(Ok(None), Err);
     };
     let path = jaas.path.display();

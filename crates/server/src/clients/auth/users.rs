@@ -19,19 +19,23 @@ impl RequestHandler<'_> {
 
     /// Checks the earlier logins of a connection. False if one of them is still being hashed.
     fn check_logins(&mut self, conn: &mut Conn, table: &Table) -> bool {
-        let (mut right, mut is_complete) = (Vec::new(), true);
+        let (mut right, mut is_complete, mut may_gain_user) = (Vec::new(), true, false);
         let is_super_user = conn.ids.iter().any(|id| id.scheme() == "super");
         for login in conn.logins.iter().filter(|_| !is_super_user) {
             match self.shared.password_checks.check(table, login, conn.ip().into()) {
                 Verdict::Right(id) => right.push(id),
                 Verdict::Wrong => self.shared.rules.record_refusal(&conn.ids, "login", None),
-                Verdict::Pending => is_complete = false,
+                Verdict::Pending => {
+                    is_complete = false;
+                    // A user's further password does not hold up those who have an earlier one.
+                    may_gain_user |=
+                        conn.ids.iter().all(|id| table.password_user(id) != Some(login.user()));
+                }
                 Verdict::NoUser => {}
             }
         }
         self.set_user_ids(conn, table, right);
-        let is_user = conn.ids.iter().any(|id| table.password_user(id).is_some());
-        conn.is_unverified = !is_complete && !is_user && table.mode() == Mode::Enabled;
+        conn.is_unverified = may_gain_user && table.mode() == Mode::Enabled;
         is_complete
     }
 

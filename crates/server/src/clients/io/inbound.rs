@@ -32,7 +32,8 @@ impl IoThread<'_> {
             && !conn.is_queued
         {
             conn.is_queued = true;
-            match conn.is_heavy {
+            // Thousands may ask again and again whether their password has been checked.
+            match conn.is_heavy || conn.awaits_hash || conn.is_unverified {
                 true => self.background.receiving.push_back(id),
                 false => self.rescheduled.push(id),
             }
