@@ -193,11 +193,16 @@ impl UserItems {
 fn subject(text: &str) -> Result<String, Failure> {
     let subject = text.trim().trim_start_matches("subject=").replace(" = ", "=");
     let parts: Vec<_> = subject.split("\\,").map(|part| part.replace(", ", ",")).collect();
-    match subject.contains('=') && !subject.starts_with('/') {
+    // An identity has its attribute types in capitals or as numbers, so no other would ever match.
+    let is_attribute = |text: &str| {
+        let is_type = |it: &str| it.chars().all(|c| matches!(c, 'A'..='Z' | '0'..='9' | '.'));
+        text.split_once('=').is_some_and(|(key, _)| is_type(key))
+    };
+    match parts.concat().split(',').all(is_attribute) {
         true => Ok(parts.join("\\,")),
         false => Err(Failure::invalid(format!(
-            "{text:?} is no subject of a certificate, such as CN=app,O=Example; print it with: \
-             openssl x509 -noout -subject -nameopt RFC2253 -in FILE"
+            "{text:?} is no subject of a certificate, such as CN=app,O=Example; connect with \
+             that certificate and run: oxkeeper cli whoami"
         ))),
     }
 }

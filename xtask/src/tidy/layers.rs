@@ -43,7 +43,7 @@ const MAY_IMPORT: &[(&str, &str)] = &[
     ("command-line", "admin-client recipes client net tenancy tls config"),
     ("tenancy-client", "command-line client tenancy"),
     ("rbac-client", "command-line subtree client tenancy rbac"),
-    ("backup", "command-line subtree admin-client client history storage tree"),
+    ("backup", "command-line subtree admin-client client history storage tree rbac"),
     ("diagnosis", "admin-client net tls config storage tree"),
     // Programs.
     ("bench", "command-line client credentials net sasl tls"),

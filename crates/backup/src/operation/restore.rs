@@ -69,6 +69,13 @@ impl Restore {
         if known > 0 && matches!(self.at, Some(Moment::Age(_))) {
             output.note(&format!("warning: other members need the same moment: --at {zxid}"));
         }
+        if let Some(document) = users_and_roles(&state) {
+            output.note(&format!(
+                "users, passwords and roles are those of that moment: access control is {}, with {}",
+                document.mode.name(),
+                count(document.users.len(), "user")
+            ));
+        }
         let (nodes, sessions) = (state.tree.all_children_number(""), state.sessions.len());
         let text = format!(
             "{} {} and {} as of {} to {}.\nServers start at {start} (epoch {epoch}).",
@@ -159,6 +166,11 @@ impl Restore {
         let (zxid, span) = resolve(&archive, self.at, output)?;
         Ok((Box::new(archive), zxid, span))
     }
+}
+
+fn users_and_roles(state: &State) -> Option<rbac::Document> {
+    let node = state.tree.node(state.tree.find(rbac::NODE)?);
+    rbac::Document::decode(node.data().bytes().filter(|_| *node.acl() == rbac::node_acl())?).ok()
 }
 
 /// The transaction after `zxid`, if it is of another epoch and only its digest shows that it follows.

@@ -87,13 +87,16 @@ pub(crate) struct Restrictions<'a> {
 /// The refusal for a caller who may not read what would be restored.
 pub(crate) fn forbidden(what: &str) -> Error {
     let text = format!(
-        "an ACL of that time, or a later one, does not let you read {what}; sign in as a user who \
-         may, or as the super user"
+        "an ACL of that time, a later one, or a missing role does not let you read {what}; sign in \
+         as a user who may, or as the super user"
     );
     Failure { code: Some(ErrorCode::NoAuth), ..Failure::new(text) }.into()
 }
 
 pub(crate) fn check_path(path: &str) -> Result<()> {
+    if rbac::is_node(path.as_bytes()) {
+        refuse!("users and roles come back only with the whole tree; use restore --data-dir");
+    }
     if is_within(path, "/zookeeper") {
         refuse!("{path} belongs to the servers and cannot be restored; set quotas with `setquota`");
     }

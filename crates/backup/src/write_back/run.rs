@@ -63,7 +63,8 @@ pub(crate) fn restore(
     }));
     let warnings = warnings.map_err(|error| {
         let failure = Failure::from(error);
-        let message = format!("{}. Run the command again to finish", failure.message);
+        let how = if failure.code == Some(ErrorCode::NoAuth) { " with those rights" } else { "" };
+        let message = format!("{}. Run the command again{how} to finish", failure.message);
         Failure { message, ..failure }
     })?;
     let printed = report.print_end(Some(&warnings));

@@ -213,6 +213,17 @@ fn a_super_user_who_cannot_log_in_does_not_count() {
 }
 
 #[test]
+fn a_restore_says_which_users_it_brings_back() {
+    let folder = tempfile::tempdir().unwrap();
+    let server = ServerOptions::new().data_dir(folder.path()).start(ServerKind::Ox).unwrap();
+    oxkeeper(&format!("--servers {} user add bob --sasl bob", server.client_addr())).unwrap();
+    let mut restore = std::process::Command::new(env!("CARGO_BIN_EXE_oxkeeper"));
+    restore.args(["restore", "--from", ".", "--data-dir", "new", "--dry-run"]).current_dir(&folder);
+    let said = String::from_utf8(restore.output().unwrap().stderr).unwrap();
+    assert!(said.contains("access control is disabled, with 1 user"), "{said}");
+}
+
+#[test]
 fn mistakes_are_named_and_change_nothing() {
     let Some(_site) = Site::start(Setup::OpenRoot, &[]) else { return };
     as_super(&APP);
@@ -228,6 +239,8 @@ fn mistakes_are_named_and_change_nothing() {
         ("user add bob --role app", "needs a password"),
         ("user add bob --password-stdin < \n", "one line"),
         ("user add bob --password-stdin < a\nb", "one line"),
+        ("user add bob --certificate cn=bob", "no subject"),
+        ("user add bob --certificate CN=bob,emailAddress=b@example.org", "no subject"),
         ("user add b:b --sasl bob", "cannot name a user"),
         ("user add bob --address 10.0.0.0/33", "expected an IP address"),
         ("user password alice --keep-old 1 --password-stdin < new", "with a unit"),

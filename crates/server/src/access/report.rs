@@ -3,9 +3,9 @@
 use config::Config;
 use peer::auth::Rules;
 use proto::{AclList, Id, perms};
-use rbac::{ANONYMOUS, Alias, EXPLAIN_PREFIX, STATUS_NODE, Table};
+use rbac::{ANONYMOUS, Alias, EXPLAIN_PREFIX, Mode, STATUS_NODE, Table};
 use serde_json::{Value, json};
-use tracing::info;
+use tracing::{info, warn};
 use tree::DataTree;
 
 const PERMISSIONS: [i32; 5] =
@@ -78,6 +78,11 @@ fn ids_of(user: &str, table: &Table) -> Option<Vec<Id>> {
 pub(crate) fn log_change(earlier: &Table, table: &Table) {
     let (document, mode) = (table.document(), table.mode().name());
     let (users, roles) = (document.users.len(), document.roles.len());
+    if earlier.mode() == Mode::Enabled && table.mode() != Mode::Enabled {
+        warn!(
+            "Access control has ended, by a command or a restore: only node ACLs protect the data"
+        );
+    }
     if earlier.document() != document {
         info!("Access control: {mode}, {users} users, {roles} roles");
     }
