@@ -1,6 +1,7 @@
 //! One change of the users and roles, as a command or a request states it.
 
 use std::collections::BTreeMap;
+use std::net::IpAddr;
 
 use command_line::{Failure, closest_name, znode_path};
 use rbac::{Alias, Capability, Document, Login, Mode, Password, Role, SessionKey, User};
@@ -144,7 +145,8 @@ impl Edit {
             Change::RemoveUser { name } => {
                 find(&mut document.users, "user", name)?;
                 document.users.remove(name);
-                document.removed.extend((document.mode == Mode::Enabled).then(|| name.clone()));
+                let was_ever_enabled = document.session_key.is_some();
+                document.removed.extend(was_ever_enabled.then(|| name.clone()));
             }
             Change::GrantRole { name, path, permissions, capabilities } => {
                 let role = document.roles.entry(name.clone()).or_default();
@@ -177,15 +179,26 @@ impl Edit {
 
 impl UserItems {
     fn aliases(&self) -> Result<Vec<Alias>, Failure> {
-        let address = |text: &String| match Tenant::address(text) {
-            Ok(Tenant::Address(network)) => Ok(Alias::Address(network)),
-            other => {
-                Err(Failure::invalid(format!("{text:?}: {}", other.err().unwrap_or_default())))
-            }
-        };
         let principals = self.sasl.iter().map(|text| Ok(Alias::Sasl(text.clone())));
         let subjects = self.certificates.iter().map(|text| subject(text).map(Alias::Certificate));
-        principals.chain(subjects).chain(self.addresses.iter().map(address)).collect()
+        principals.chain(subjects).chain(self.addresses.iter().map(|text| address(text))).collect()
+    }
+}
+
+/// `10.1.2.3/2` is refused: a lost digit must not admit a quarter of all addresses.
+fn address(text: &str) -> Result<Alias, Failure> {
+    let network = match Tenant::address(text) {
+        Ok(Tenant::Address(network)) => network,
+        other => {
+            return Err(Failure::invalid(format!("{text:?}: {}", other.err().unwrap_or_default())));
+        }
+    };
+    let host = text.split('/').next().unwrap_or_default().trim_matches(['[', ']']);
+    match host.parse::<IpAddr>().is_ok_and(|host| host.to_canonical() != network.addr()) {
+        true => Err(Failure::invalid(format!(
+            "{text} would be all of {network}; write that, or {host} for one address"
+        ))),
+        false => Ok(Alias::Address(network)),
     }
 }
 

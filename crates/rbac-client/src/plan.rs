@@ -1,6 +1,6 @@
 //! What a change does to clients, where that may come as a surprise.
 
-use rbac::{Document, Mode, Table};
+use rbac::{Alias, Document, Mode, Table};
 
 use crate::Change;
 use crate::report::Status;
@@ -51,9 +51,21 @@ impl Plan {
                 let users = old.users.values().filter(|user| user.roles.contains(name)).count();
                 plan(format!("removing role {name}; users who lose it: {users}"), false)
             }
+            Change::AddUser { name, .. } | Change::GrantUser { name, .. }
+                if new.users[name].aliases.iter().any(is_every_address) =>
+            {
+                plan(
+                    format!("EVERY CLIENT is user {name} by its address, and has its roles"),
+                    false,
+                )
+            }
             _ => None,
         }
     }
+}
+
+fn is_every_address(alias: &Alias) -> bool {
+    matches!(alias, Alias::Address(network) if network.prefix_len() == 0)
 }
 
 fn enabling(document: &Document, status: &Status) -> String {

@@ -29,7 +29,8 @@ enum Node {
 }
 
 pub async fn read(client: &Client) -> Result<Stored, Failure> {
-    client.sync("/").await?;
+    // No limit applies to requests for this node.
+    client.sync(NODE).await.map_err(explain)?;
     let status = report::status(client).await?;
     let (acl, data) = (client.acl(NODE), client.get(NODE));
     let (document, node) = match (acl.await, data.await) {
@@ -105,8 +106,9 @@ fn is_conflict(error: &Error) -> bool {
 fn lock_out() -> Failure {
     let text = "nobody could disable access control again, so nothing was changed. That takes a super \
                 user in the leader's configuration, or a user with all capabilities who has a \
-                password that does not expire or is the caller: oxkeeper role grant admin \
-                --capability all, then oxkeeper user add admin --role admin --password-stdin";
+                password that does not expire, or whose principal, certificate or address the \
+                caller has: oxkeeper role grant admin --capability all, then oxkeeper user add \
+                admin --role admin --password-stdin";
     Failure::new(text).named("lock_out")
 }
 

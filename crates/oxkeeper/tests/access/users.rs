@@ -85,6 +85,8 @@ fn a_password_is_rotated_and_digest_acls_go_on_matching() {
 
     as_super(&["user remove alice"]);
     assert!(log_in(&site, "alice:pw").is_none() && !can_read(&mut old, "/own"));
+    as_super(&["access disable --yes", APP[1], "user remove alice", ENABLE]);
+    assert!(log_in(&site, "alice:pw").is_none());
 }
 
 #[test]
@@ -188,6 +190,7 @@ fn nobody_is_locked_out() {
         assert_fails(as_admin(line), "nobody could disable");
     }
     assert!(as_admin("cli delete /zookeeper/access").is_err());
+    as_admin("limit set --identity user:admin --connections 0").unwrap();
     as_admin("access disable --yes").unwrap();
 }
 
@@ -241,6 +244,7 @@ fn mistakes_are_named_and_change_nothing() {
         ("user add bob --password-stdin < a\nb", "one line"),
         ("user add bob --certificate cn=bob", "no subject"),
         ("user add bob --certificate CN=bob,emailAddress=b@example.org", "no subject"),
+        ("user add bob --address 10.1.2.3/2", "all of 0.0.0.0/2"),
         ("user add b:b --sasl bob", "cannot name a user"),
         ("user add bob --address 10.0.0.0/33", "expected an IP address"),
         ("user password alice --keep-old 1 --password-stdin < new", "with a unit"),
