@@ -63,6 +63,10 @@ fn values_of_one_kind_have_one_grammar() {
             let (good, bad): (&[&str], &[&str]) = match (kind, id) {
                 // A bare number was mostly meant as a count of backups.
                 ("DURATION", "keep") => (&["7200", "1.5h", "1m30s"], &["3", "5 parsecs"]),
+                // Other tools count days here; as seconds, credentials would end almost at once.
+                ("DURATION", "expires" | "keep_old" | "valid") => {
+                    (&["90d", "1.5h", "1h30m", "7200s"], &["90", "7200", "-1", "5 parsecs"])
+                }
                 ("DURATION", _) => {
                     (&["2", "1.5", "2s", "1500ms", "0m2s"], &["-1", "soon", "5 parsecs"])
                 }
