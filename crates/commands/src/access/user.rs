@@ -15,7 +15,8 @@ const INPUT_MAX_BYTES: u64 = 4096;
 const EXAMPLES: &str = "\
 Examples:
   oxkeeper user add alice --role app --password-stdin < password.txt
-  oxkeeper user add kafka --role kafka --sasl kafka        or --certificate CN=kafka, --address 10.1.0.0/16
+  oxkeeper user add kafka --role kafka --sasl kafka
+  oxkeeper user grant kafka --certificate CN=kafka --address 10.1.0.0/16
   oxkeeper user password alice --keep-old 1h --password-stdin < new.txt
   oxkeeper user grant alice --role backup
   oxkeeper user revoke alice --role backup

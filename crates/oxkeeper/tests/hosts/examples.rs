@@ -19,6 +19,7 @@ const SAMPLES: &[(&str, &str)] = &[
     (" s3://bucket/zk", " $PWD/backup/bucket"),
     (" /var/lib/", " $PWD/lib/"),
     (" /logs/", " $PWD/logs/"),
+    (" --for 1m", " --for 1s"),
     (" /etc/nginx/", " $PWD/etc/"),
 ];
 
@@ -34,6 +35,7 @@ printf '#!/bin/sh\ngrep -q progname && cat > /dev/null' > ncdu
 chmod +x *.sh scheduler web-server pg_isready ncdu bin/nginx
 echo 'listen 80' > nginx/site.conf
 echo 'workers = 4' > config.txt
+echo old > password.txt; echo new > new.txt
 echo 'ls /' > script.txt"#;
 
 /// Five machines on a bridge. The first is the test host.
@@ -50,6 +52,9 @@ done";
 
 /// What runs before the examples that contain the text. Every match counts.
 const BEFORE: &[(&str, &str)] = &[
+    ("oxkeeper access", "export OXKEEPER_AUTH=digest:super:secret"),
+    ("access disable", "ANSWER=y"),
+    ("user add alice", "for it in app kafka backup; do oxkeeper role grant $it --capability observe; done"),
     ("/app", "oxkeeper rm -rf /app; oxkeeper create -p /app/config v0"),
     ("create -p /app/config", "oxkeeper rm /app/config"),
     ("/app/secret", "oxkeeper create /app/secret s --auth digest:user:password --acl auth::cdrwa"),
