@@ -20,7 +20,7 @@ const BUGS: [(Defect, &[&str]); 16] = [
     (Defect::VoteWithoutEpoch, &["zk1419"]),
     (Defect::ForwardedTwice, &["keep_killed"]),
     (Defect::EventMissed, &["keep_killed"]),
-    (Defect::MoveIgnored, &["keep_moved"]),
+    (Defect::MoveIgnored, &["keep_moved_to_leader"]),
     (Defect::SyncUnconfirmed, &["zk1675"]),
     (
         Defect::ReadBarrierUnconfirmed,

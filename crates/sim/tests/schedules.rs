@@ -124,6 +124,7 @@ schedules! {
     keep_killed
     keep_minority
     keep_moved
+    keep_moved_to_leader
     keep_moved_to_master
     keep_moved_to_master_java
     keep_observer_master
