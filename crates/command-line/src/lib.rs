@@ -34,4 +34,6 @@ pub use progress::Progress;
 pub use runtime::block_on;
 pub use typo::closest_name;
 pub use usage::exit_with_usage;
-pub use values::{count, duration, positive_count, positive_duration, size, znode_path};
+pub use values::{
+    count, duration, duration_with_unit, positive_count, positive_duration, size, znode_path,
+};

@@ -44,8 +44,7 @@ fn is_changed_by(txn: &Txn) -> bool {
 }
 
 fn document_of(node: &NodeState) -> Option<Document> {
-    let data = node.data.bytes().filter(|_| node.acl == rbac::node_acl())?;
-    Document::decode(data).ok()
+    Document::of_node(&node.acl, &node.data, node.stat.mzxid)?.ok()
 }
 
 impl Prep<'_> {

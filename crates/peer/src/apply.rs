@@ -157,6 +157,7 @@ impl Peer {
             rules: &rules,
             limits: self.settings.limits,
             dialect: self.settings.dialect,
+            grant_cache: None,
             has_read_features: origin.has_read_features,
         };
         let (mut watches, min_bytes) = (watches, self.settings.shared_min_bytes);

@@ -13,7 +13,7 @@ use proto::{
 };
 use tree::{DataTree, NodeId, NodeRef, Watches};
 
-use crate::auth::Rules;
+use crate::auth::{GrantCache, Rules};
 use crate::reply_body::Sharing;
 use crate::{ConnId, Frame, OUT_OF_MEMORY, Splice};
 
@@ -59,6 +59,8 @@ pub struct Client<'a> {
     pub ids: &'a [Id],
     /// The server's rules.
     pub rules: &'a Rules,
+    /// For `ids`, while users and roles are active. It only affects speed.
+    pub grant_cache: Option<&'a GrantCache>,
     /// Bounds for the request's fields.
     pub limits: Limits,
     /// The server's dialect.
@@ -66,6 +68,17 @@ pub struct Client<'a> {
     /// Whether the connection has asked for the dialect, see [`crate::reads_features`]. Every
     /// multiRead is then answered as ClickHouse expects it, and sets watches.
     pub has_read_features: bool,
+}
+
+impl Client<'_> {
+    #[inline]
+    fn check(&self, path: &str, acl: &AclList, wanted: i32) -> Result<(), ErrorCode> {
+        let cache = self.grant_cache.filter(|_| wanted & perms::READ != 0 && acl.is_open());
+        match cache.is_some_and(|cache| cache.allows_read(&self.rules.access, path)) {
+            true => Ok(()),
+            false => self.rules.check(path, acl, wanted, self.ids),
+        }
+    }
 }
 
 /// The result of a read.
@@ -297,7 +310,7 @@ impl<'a> Read<'a> {
         }
         let node = self.tree.find(path).map(|id| self.tree.node(id));
         if let Some(node) = &node {
-            self.client.rules.check(path, node.acl(), perms::READ, self.client.ids)?;
+            self.client.check(path, node.acl(), perms::READ)?;
         }
         // The watch is set on a node that is not there, too.
         if watch {
@@ -343,7 +356,7 @@ impl<'a> Read<'a> {
 
     pub(crate) fn readable_id(&self, path: &str, wanted: i32) -> Result<NodeId, ErrorCode> {
         let id = self.tree.find(path).ok_or(ErrorCode::NoNode)?;
-        self.client.rules.check(path, self.tree.node(id).acl(), wanted, self.client.ids)?;
+        self.client.check(path, self.tree.node(id).acl(), wanted)?;
         Ok(id)
     }
 

@@ -186,4 +186,20 @@ proptest! {
         }
         prop_assert!(!rules.may_read(rbac::NODE, &acl, &ids));
     }
+
+    #[test]
+    fn the_cache_follows_new_tables_and_logins(cases in [cases(), cases()], path in select(&PATHS[..])) {
+        let (rules, mut cache) = (Rules::default(), peer::auth::GrantCache::default());
+        let logins = cases.each_ref().map(|case| std::sync::Arc::from(case.ids()));
+        for (case, order) in cases.iter().zip([[0, 1], [1, 0]]) {
+            let table = Case { mode: Mode::Enabled, ..case.clone() }.rules().access.table();
+            rules.access.install(Table::new(table.document().clone(), 0));
+            for ids in order.map(|at| &logins[at]) {
+                for path in [path].into_iter().chain(PATHS).chain([rbac::NODE, path]) {
+                    let is_allowed = cache.for_ids(ids).allows_read(&rules.access, path);
+                    prop_assert_eq!(is_allowed, rules.may_read(path, &AclList::open(), ids), "{}", path);
+                }
+            }
+        }
+    }
 }

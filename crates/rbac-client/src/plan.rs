@@ -31,8 +31,8 @@ impl Plan {
                 if let Some(paths) = only_protected_by(old, new) {
                     let text = format!(
                         "no role would have a grant on {paths} any more, which OPENS it to every \
-                         client that its ACLs admit, with the history of changed and deleted nodes. \
-                         To keep it closed, revoke the permissions and leave the path"
+                         client that its ACLs admit. To keep it closed, revoke the permissions \
+                         and leave the path"
                     );
                     return plan(text, true);
                 }
@@ -86,7 +86,7 @@ fn enabling(document: &Document, status: &Status) -> String {
 
 fn disabling(document: &Document) -> String {
     format!(
-        "disabling access control, which OPENS {} and its history to every client that its ACLs \
+        "disabling access control, which OPENS {} to every client that its ACLs \
          admit. Digest ACLs will match only the password that they were made with",
         list(document.granted_paths()).unwrap_or_else(|| "no path".to_owned())
     )

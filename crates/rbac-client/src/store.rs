@@ -5,7 +5,7 @@ use command_line::Failure;
 use rbac::{Document, NODE};
 
 use crate::report::{self, Status};
-use crate::{Edit, Plan};
+use crate::{Change, Edit, Plan};
 
 /// How often a change is tried while others change the node too.
 const ATTEMPTS: usize = 100;
@@ -38,12 +38,11 @@ pub async fn read(client: &Client) -> Result<Stored, Failure> {
             (Document::default(), Node::Missing)
         }
         (Err(error), _) | (_, Err(error)) => return Err(explain(error)),
-        (Ok((acl, _)), _) if acl != rbac::node_acl() => (Document::default(), Node::Foreign),
-        (_, Ok((data, stat))) => {
-            let document = Document::decode(data.bytes().unwrap_or_default());
-            let unreadable = |why| Failure::new(format!("cannot use {NODE}: {why}"));
-            (document.map_err(unreadable)?, Node::Version(stat.version))
-        }
+        (Ok((acl, _)), Ok((data, stat))) => match Document::of_node(&acl, &data, stat.mzxid) {
+            None => (Document::default(), Node::Foreign),
+            Some(Ok(document)) => (document, Node::Version(stat.version)),
+            Some(Err(why)) => return Err(Failure::new(format!("cannot use {NODE}: {why}"))),
+        },
     };
     Ok(Stored { document, status, node })
 }
@@ -62,6 +61,7 @@ pub async fn change<F: Future<Output = Result<(), Failure>>>(
         if document == old.document {
             return Ok(old);
         }
+        document.keep_history_closed(&old.document);
         let has_super_user = old.status.has_super_user;
         if document.mode == rbac::Mode::Enabled
             && !has_super_user
@@ -74,7 +74,7 @@ pub async fn change<F: Future<Output = Result<(), Failure>>>(
             agree(plan.clone()).await?;
             agreed = Some(plan);
         }
-        match write(client, &encode(&document)?, old.node).await {
+        match write(client, &encode(&document, &edit.change)?, old.node).await {
             Ok(()) => return Ok(Stored { document, ..old }),
             Err(error) if is_conflict(&error) => {}
             Err(error) => return Err(explain(error)),
@@ -83,11 +83,23 @@ pub async fn change<F: Future<Output = Result<(), Failure>>>(
     Err(Failure::new(format!("{NODE} keeps changing; try again")))
 }
 
-fn encode(document: &Document) -> Result<Vec<u8>, Failure> {
-    Some(document.encode()).filter(|bytes| bytes.len() <= DOCUMENT_MAX_BYTES).ok_or_else(|| {
-        let text = format!("users and roles would exceed {DOCUMENT_MAX_BYTES} bytes; remove some");
-        Failure::new(text).named("limit")
-    })
+fn encode(document: &Document, change: &Change) -> Result<Vec<u8>, Failure> {
+    // Ending a grant adds a few bytes, and no removal may fail for that.
+    let is_exempt = matches!(
+        change,
+        Change::Disable {}
+            | Change::RevokeRole { .. }
+            | Change::RemoveRole { .. }
+            | Change::RevokeUser { .. }
+            | Change::RemoveUser { .. }
+    );
+    Some(document.encode())
+        .filter(|bytes| is_exempt || bytes.len() <= DOCUMENT_MAX_BYTES)
+        .ok_or_else(|| {
+            let text =
+                format!("users and roles would exceed {DOCUMENT_MAX_BYTES} bytes; remove some");
+            Failure::new(text).named("limit")
+        })
 }
 
 async fn write(client: &Client, bytes: &[u8], node: Node) -> Result<(), Error> {

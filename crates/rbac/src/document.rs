@@ -9,7 +9,7 @@ use proto::{SessionId, path, perms};
 use sha2::Sha256;
 use thiserror::Error;
 
-use crate::{Capability, Password};
+use crate::{Capability, FormerGrants, Password};
 
 pub(crate) const NAME_MAX_BYTES: usize = 128;
 const TEXT_MAX_BYTES: usize = 1024;
@@ -29,6 +29,7 @@ pub struct Document {
     /// Users that were removed while access control was enabled. As ordinary digest names, their
     /// earlier passwords would match ACLs again.
     pub removed: BTreeSet<String>,
+    pub former: FormerGrants,
 }
 
 /// What servers do with the document.

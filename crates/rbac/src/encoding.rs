@@ -1,19 +1,24 @@
-//! The stored form of the document, format version 1, in ZooKeeper's encoding:
+//! The stored form of the document, in ZooKeeper's encoding:
 //!
 //! ```text
 //! document  int version, byte mode, buffer session key or null, vector role, vector user,
-//!           vector string removed user
+//!           vector string removed user, and in version 2: former
+//! former    long zxid of the last disabling, vector (string path, long zxid)
 //! role      string name, byte capabilities, vector (string path, int permissions)
 //! user      string name, vector string role, vector password, vector (byte kind, string alias)
 //! password  buffer salt, int iterations, buffer hash, long expiry in ms or -1
 //! ```
+//!
+//! Version 1 is written while there are no former grants. A zxid above the node's mzxid means that mzxid.
 
 use jute::{Put, Reader};
+use proto::{AclList, Data, Zxid};
 
 use crate::password::ITERATIONS_MAX;
-use crate::{Alias, Capability, Document, Invalid, Mode, Password, Role, SessionKey, User};
+use crate::{
+    Alias, Capability, Document, FormerGrants, Invalid, Mode, Password, Role, SessionKey, User,
+};
 
-const VERSION: i32 = 1;
 const MODES: [Mode; 3] = [Mode::Disabled, Mode::DryRun, Mode::Enabled];
 
 impl From<jute::Error> for Invalid {
@@ -25,7 +30,8 @@ impl From<jute::Error> for Invalid {
 impl Document {
     pub fn encode(&self) -> Vec<u8> {
         let mut out = Vec::new();
-        out.put_i32(VERSION);
+        let has_former = self.former != FormerGrants::default();
+        out.put_i32(if has_former { 2 } else { 1 });
         out.put_u8(MODES.iter().position(|mode| *mode == self.mode).unwrap_or_default() as u8);
         out.put_buffer(self.session_key.as_ref().map(|key| &key.0[..]));
         out.put_count(Some(self.roles.len()));
@@ -34,24 +40,37 @@ impl Document {
         self.users.iter().for_each(|(name, user)| put_user(name, user, &mut out));
         out.put_count(Some(self.removed.len()));
         self.removed.iter().for_each(|name| put_text(name, &mut out));
+        if has_former {
+            put_former(&self.former, &mut out);
+        }
         out
+    }
+
+    /// The document in the znode; `None` if the node lacks [`crate::node_acl`], and so is ignored.
+    pub fn of_node(acl: &AclList, data: &Data, mzxid: Zxid) -> Option<Result<Self, Invalid>> {
+        (*acl == crate::node_acl()).then(|| {
+            let mut document = Document::decode(data.bytes().unwrap_or_default())?;
+            document.former.written_at(mzxid);
+            Ok(document)
+        })
     }
 
     /// # Errors
     /// If the bytes are no valid document.
     pub fn decode(bytes: &[u8]) -> Result<Self, Invalid> {
         let r = &mut Reader::new(bytes);
-        match r.i32()? {
-            VERSION => {}
-            later @ 2..=1000 => return Err(Invalid::Version(later)),
+        let version = match r.i32()? {
+            known @ (1 | 2) => known,
+            later @ 3..=1000 => return Err(Invalid::Version(later)),
             _ => return Err(Invalid::Malformed),
-        }
+        };
         let document = Document {
             mode: *MODES.get(usize::from(r.u8()?)).ok_or(Invalid::Malformed)?,
             session_key: r.buffer()?.map(array).transpose()?.map(SessionKey),
             roles: collect(r, role)?,
             users: collect(r, user)?,
             removed: collect(r, text)?,
+            former: if version == 1 { FormerGrants::default() } else { former(r)? },
         };
         if !r.remaining().is_empty() {
             return Err(Invalid::Malformed);
@@ -62,6 +81,20 @@ impl Document {
 
 fn put_text(text: &str, out: &mut Vec<u8>) {
     out.put_buffer(Some(text.as_bytes()));
+}
+
+fn put_former(former: &FormerGrants, out: &mut Vec<u8>) {
+    out.put_i64(former.enabled_until.0);
+    out.put_count(Some(former.paths.len()));
+    for (path, until) in &former.paths {
+        put_text(path, out);
+        out.put_i64(until.0);
+    }
+}
+
+fn former(r: &mut Reader<'_>) -> Result<FormerGrants, Invalid> {
+    let enabled_until = Zxid(r.i64()?);
+    Ok(FormerGrants { enabled_until, paths: collect(r, |r| Ok((text(r)?, Zxid(r.i64()?))))? })
 }
 
 fn put_role(name: &str, role: &Role, out: &mut Vec<u8>) {
@@ -176,6 +209,7 @@ mod tests {
             users: [("alice".into(), alice)].into(),
             roles: [("app".into(), app)].into(),
             removed: ["bob".to_owned()].into(),
+            former: FormerGrants::default(),
         }
     }
 
@@ -187,12 +221,24 @@ mod tests {
     }
 
     #[test]
+    fn format_version_2_is_read_and_written() {
+        let mut stored = BASE64_STANDARD.decode(VERSION_1).unwrap();
+        stored[3] = 2;
+        stored.extend(b"\0\0\0\0\0\0\0\x09\0\0\0\x01\0\0\0\x02/a\0\0\0\0\0\0\0\x05");
+        let former =
+            FormerGrants { enabled_until: Zxid(9), paths: [("/a".into(), Zxid(5))].into() };
+        let document = Document { former, ..example() };
+        assert_eq!(document.encode(), stored);
+        assert_eq!(Document::decode(&stored), Ok(document));
+    }
+
+    #[test]
     fn a_cut_longer_or_later_document_is_refused() {
         let mut bytes = example().encode();
         assert!((0..bytes.len()).all(|len| Document::decode(&bytes[..len]).is_err()));
         bytes.push(0);
         assert_eq!(Document::decode(&bytes), Err(Invalid::Malformed));
-        bytes[3] = 2;
-        assert_eq!(Document::decode(&bytes), Err(Invalid::Version(2)));
+        bytes[3] = 3;
+        assert_eq!(Document::decode(&bytes), Err(Invalid::Version(3)));
     }
 }

@@ -4,14 +4,16 @@
 mod capability;
 mod document;
 mod encoding;
+mod former_grants;
 mod password;
 mod table;
 
 pub use capability::Capability;
 pub use document::{Alias, Document, Invalid, Mode, Role, SessionKey, User};
+pub use former_grants::FormerGrants;
 pub use password::{Login, Password};
 use proto::{Acl, AclList, Id, perms};
-pub use table::{Table, Validity};
+pub use table::{ReadAccess, Table, Validity};
 
 /// The znode that holds the document.
 pub const NODE: &str = "/zookeeper/access";

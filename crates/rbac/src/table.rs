@@ -5,7 +5,7 @@ use std::net::IpAddr;
 use foldhash::fast::FixedState;
 use hashbrown::HashMap;
 use ipnet::IpNet;
-use proto::Id;
+use proto::{Id, Zxid, path, perms};
 use smallvec::SmallVec;
 
 use crate::{Alias, Capability, Document, Mode, Password, Role, USER_SCHEME};
@@ -43,6 +43,15 @@ impl Validity {
     pub fn contains(self, wall_ms: i64) -> bool {
         self.from_ms.is_none_or(|ms| ms <= wall_ms) && self.until_ms.is_none_or(|ms| wall_ms < ms)
     }
+}
+
+/// See [`Table::read_access`].
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+pub enum ReadAccess<'a> {
+    Unprotected,
+    /// The highest path with such a grant.
+    GrantedAt(&'a str),
+    NoGrant,
 }
 
 #[derive(Debug)]
@@ -147,14 +156,29 @@ impl Table {
         let mut grants = self.grants_above(path).peekable();
         grants.peek()?;
         let members = self.members(ids);
-        let mut all = 0;
-        for (_, by_role) in grants {
-            for role in members.iter().flat_map(|member| &member.roles) {
-                let found = by_role.binary_search_by_key(role, |(role, _)| *role);
-                all |= found.map_or(0, |at| by_role[at].1);
-            }
+        let all = grants.fold(0, |all, (_, by_role)| all | permissions_of(&members, by_role));
+        // A grant on `/` must not hide the members from a dashboard.
+        let sees_members = path == path::CONFIG && self.has_capability(ids, Capability::Observe);
+        Some(if sees_members { all | perms::READ } else { all })
+    }
+
+    /// Whether a grant lets those users read at `path`.
+    pub fn read_access<'p>(&self, path: &'p str, ids: &[Id]) -> ReadAccess<'p> {
+        let mut grants = self.grants_above(path).peekable();
+        if grants.peek().is_none() {
+            return ReadAccess::Unprotected;
         }
-        Some(all)
+        let members = self.members(ids);
+        let found =
+            grants.find(|(_, by_role)| permissions_of(&members, by_role) & perms::READ != 0);
+        found.map_or(ReadAccess::NoGrant, |(top, _)| ReadAccess::GrantedAt(top))
+    }
+
+    /// Whether a grant that has ended was enforced at `path` after the transaction `zxid`.
+    pub fn was_protected(&self, path: &str, zxid: Zxid) -> bool {
+        let former = &self.document.former;
+        (zxid < former.enabled_until && self.protected_top(path).is_some())
+            || former.covers(path, zxid)
     }
 
     /// The highest path at or above `path` that some role is granted.
@@ -190,4 +214,10 @@ impl Table {
         }
         numbers.into_iter().map(|number| &self.users[number]).collect()
     }
+}
+
+fn permissions_of(members: &[&Member], by_role: &[(usize, i32)]) -> i32 {
+    let roles = members.iter().flat_map(|member| &member.roles);
+    let found = roles.filter_map(|role| by_role.binary_search_by_key(role, |(role, _)| *role).ok());
+    found.fold(0, |all, at| all | by_role[at].1)
 }

@@ -262,6 +262,7 @@ impl<'a> HistoryChecker<'a> {
                 rules: &self.rules,
                 limits: jute::Limits::default(),
                 dialect: Dialect::ZooKeeper,
+                grant_cache: None,
                 has_read_features: false,
             };
             let (mut watches, mut out) = (&mut self.watches, Vec::new());

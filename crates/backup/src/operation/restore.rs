@@ -170,7 +170,7 @@ impl Restore {
 
 fn users_and_roles(state: &State) -> Option<rbac::Document> {
     let node = state.tree.node(state.tree.find(rbac::NODE)?);
-    rbac::Document::decode(node.data().bytes().filter(|_| *node.acl() == rbac::node_acl())?).ok()
+    rbac::Document::of_node(node.acl(), node.data(), node.persisted().mzxid)?.ok()
 }
 
 /// The transaction after `zxid`, if it is of another epoch and only its digest shows that it follows.

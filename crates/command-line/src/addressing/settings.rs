@@ -22,7 +22,7 @@ pub struct Settings {
     /// Admin ports, separated by commas; by default the servers are asked [env: OXKEEPER_ADMIN]
     #[arg(long, global = true, value_name = "URL")]
     pub admin: Option<String>,
-    /// Credentials, such as digest:user:password; may be repeated [env: OXKEEPER_AUTH]
+    /// Credentials, such as digest:user:password; may be repeated, but the admin port gets only the first [env: OXKEEPER_AUTH]
     #[arg(long, global = true, value_name = "SCHEME:CREDENTIALS")]
     pub auth: Vec<String>,
     /// A file with the password for --auth digest:USER [env: OXKEEPER_PASSWORD_FILE]

@@ -3,7 +3,7 @@
 use std::io::{IsTerminal, Read, stdin};
 use std::time::Duration;
 
-use command_line::{Failure, Outcome, Output, TargetArgs, duration, time_text};
+use command_line::{Failure, Outcome, Output, TargetArgs, duration_with_unit, time_text};
 use rbac_client::view::{PasswordView, UserView};
 use rbac_client::{Change, UserItems};
 
@@ -29,6 +29,9 @@ A client logs in with `addauth digest USER:PASSWORD`, SASL or its certificate. I
 pub struct Args {
     #[command(subcommand)]
     action: Action,
+    /// Do not ask in a terminal
+    #[arg(long, short, global = true)]
+    yes: bool,
     #[command(flatten)]
     pub(crate) target: TargetArgs,
 }
@@ -43,7 +46,7 @@ enum Action {
         #[arg(long)]
         password_stdin: bool,
         /// How long the password lasts, such as 90d
-        #[arg(long, value_name = "DURATION", value_parser = period, requires = "password_stdin")]
+        #[arg(long, value_name = "DURATION", value_parser = duration_with_unit, requires = "password_stdin")]
         expires: Option<Duration>,
         #[command(flatten)]
         items: Items,
@@ -56,10 +59,10 @@ enum Action {
         #[arg(long, required = true)]
         password_stdin: bool,
         /// How long it lasts, such as 90d
-        #[arg(long, value_name = "DURATION", value_parser = period)]
+        #[arg(long, value_name = "DURATION", value_parser = duration_with_unit)]
         expires: Option<Duration>,
         /// How long the earlier passwords go on working [default: they end at once]
-        #[arg(long, value_name = "DURATION", value_parser = period)]
+        #[arg(long, value_name = "DURATION", value_parser = duration_with_unit)]
         keep_old: Option<Duration>,
     },
     /// Give a user further roles or ways to log in
@@ -90,12 +93,7 @@ enum Action {
     Show { name: String },
     /// Delete a user
     #[command(after_help = EXAMPLES, alias = "rm")]
-    Remove {
-        name: String,
-        /// Do not ask in a terminal
-        #[arg(long, short)]
-        yes: bool,
-    },
+    Remove { name: String },
 }
 
 #[derive(Debug, clap::Args)]
@@ -142,8 +140,9 @@ impl Args {
             Action::Show { name } => {
                 return show(&read(&target, output).await?.user(name)?, output);
             }
-            Action::Remove { name, yes } => {
-                change(&target, Change::RemoveUser { name: name.clone() }, *yes, output).await?;
+            Action::Remove { name } => {
+                change(&target, Change::RemoveUser { name: name.clone() }, self.yes, output)
+                    .await?;
                 return print_removed("user", name, output).map(|()| 0);
             }
             Action::Add { name, password_stdin, expires, items } => {
@@ -176,17 +175,10 @@ impl Args {
                 (name, Change::RevokeUser { name: name.clone(), items, passwords, old_passwords })
             }
         };
-        let stored = change(&target, wanted, false, output).await?;
+        let stored = change(&target, wanted, self.yes, output).await?;
         note_if_unenforced(&stored, output);
         show(&stored.user(name)?, output)
     }
-}
-
-/// A bare number would be seconds, and end a password long before it is meant to.
-fn period(text: &str) -> Result<Duration, String> {
-    let has_unit = text.trim().parse::<f64>().ok().is_none_or(|number| number == 0.0);
-    let parsed = duration(text).ok().filter(|_| has_unit);
-    parsed.ok_or_else(|| "expected a duration with a unit, such as 30m, 1h or 90d".to_owned())
 }
 
 /// Without the line end and byte order mark that editors add.

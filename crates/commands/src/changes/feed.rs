@@ -36,6 +36,7 @@ pub(crate) struct Change {
     container: bool,
     ttl: Option<i64>,
     error: String,
+    warning: Option<String>,
 }
 
 /// Keeps null apart from a missing field.
@@ -81,6 +82,8 @@ pub(crate) struct Feed<'a> {
     /// When a server last sent something.
     heard: Option<Instant>,
     is_interrupted: bool,
+    /// The last one that was shown.
+    warning: Option<String>,
     count: u64,
 }
 
@@ -107,6 +110,7 @@ impl<'a> Feed<'a> {
             output,
             heard: None,
             is_interrupted: false,
+            warning: None,
             count: 0,
         }
     }
@@ -176,9 +180,7 @@ impl<'a> Feed<'a> {
         if wants_all && !matches!(start, "0x0" | "0x100000000") {
             self.output.note(&format!("this server's history begins after {start}"));
         }
-        if let Some(warning) = header("oxkeeper-warning").filter(|_| self.heard.is_none()) {
-            self.output.note(&format!("{warning}. Pass credentials with --auth"));
-        }
+        self.note_warning(header("oxkeeper-warning"));
         if std::mem::take(&mut self.is_interrupted) {
             self.output.note(&format!("resumed at {}", server.origin().ascii_serialization()));
         }
@@ -203,7 +205,7 @@ impl<'a> Feed<'a> {
             let change: Change = serde_json::from_str(json).map_err(|error| malformed(&error))?;
             match change.kind.as_str() {
                 "error" => return Err(ended(&change.error)),
-                "progress" => {}
+                "progress" => self.note_warning(change.warning.as_deref()),
                 _ => {
                     printer.print(&change, json, text);
                     self.count += 1;
@@ -224,6 +226,13 @@ impl<'a> Feed<'a> {
             }
         }
         if self.follows { Err(ended("the server has closed it")) } else { Ok(()) }
+    }
+
+    fn note_warning(&mut self, warning: Option<&str>) {
+        if let Some(new) = warning.filter(|_| warning != self.warning.as_deref()) {
+            self.output.note(&format!("{new}. Pass credentials with --auth"));
+        }
+        self.warning = warning.map(str::to_owned);
     }
 
     fn note_interruption(&mut self, error: &Error) {

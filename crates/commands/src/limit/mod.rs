@@ -101,6 +101,13 @@ async fn set(
              ZooKeeper or an older Oxkeeper",
         );
     }
+    // Only an administrator can see the users.
+    if let Tenant::Identity(identity) = &tenant
+        && let Some(name) = identity.strip_prefix("user:")
+        && let Ok(Err(missing)) = rbac_client::store::read(client).await.map(|it| it.user(name))
+    {
+        output.note(&format!("the limits are stored, but {}", missing.message));
+    }
     print(&tenant, limits, output)
 }
 

@@ -11,7 +11,7 @@ use std::path::{self, Path, PathBuf};
 use std::time::Duration;
 
 use clap::{ArgGroup, Subcommand};
-use command_line::{Failure, Outcome, Output, closest_name, positive_duration, prompt, time_text};
+use command_line::{Failure, Outcome, Output, closest_name, duration_with_unit, prompt, time_text};
 use serde_json::json;
 use tls::folder::{AUTHORITY, CERTIFICATE};
 
@@ -268,7 +268,6 @@ fn renew(authority: &Authority, names: &[String]) -> Result<Vec<Step>, Failure> 
 /// Other tools count days and the other commands seconds, so a bare number is refused. So is `6m`,
 /// which is minutes.
 fn validity(text: &str) -> Result<Duration, String> {
-    let has_unit = text.trim().parse::<f64>().is_err();
-    let valid = positive_duration(text).ok().filter(|it| has_unit && it.as_secs() >= 3600);
+    let valid = duration_with_unit(text).ok().filter(|it| it.as_secs() >= 3600);
     valid.ok_or_else(|| "expected one hour to 136 years, with a unit, such as 90d or 2y".to_owned())
 }

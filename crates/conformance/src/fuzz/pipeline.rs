@@ -201,6 +201,7 @@ impl World {
     fn read(&mut self, number: u64, session: SessionId, xid: i32, op: OpCode, body: &[u8]) {
         let client = read::Client {
             dialect: Default::default(),
+            grant_cache: None,
             has_read_features: false,
             conn: ConnId(number),
             session,

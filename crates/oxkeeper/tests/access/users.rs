@@ -103,6 +103,60 @@ fn a_feed_ends_with_its_password() {
 }
 
 #[test]
+fn a_feed_warns_when_its_role_is_revoked() {
+    let Some(site) = Site::start(Setup::OpenRoot, &[]) else { return };
+    as_super(&[APP[0], APP[1], ENABLE]);
+    let request = "GET /changes?follow=true&progress=true&path=/app HTTP/1.1\r\n\
+                   Authorization: digest alice:pw\r\n\r\n";
+    let feed = BufReader::new(site.send(Place::Remote, request)).lines().map(Result::unwrap);
+    let mut progress = feed.filter(|line| line.contains("progress"));
+    assert!(!progress.next().unwrap().contains("warning"));
+    as_super(&["user revoke alice --role app --yes"]);
+    assert!(progress.take(10).any(|line| line.contains("no role lets")));
+}
+
+#[test]
+fn opening_a_path_does_not_reveal_its_history() {
+    let Some(site) = Site::start(Setup::OpenRoot, &[]) else { return };
+    as_super(&[APP[0], APP[1], "role grant old --path /old --permissions r", ENABLE]);
+    let mut root = site.client(Login::Super, Place::Local);
+    let mut create = |path: &str| drop(root.create(path, b"", 0).unwrap());
+    ["/app", "/app/secret", "/old", "/old/secret", "/open"].into_iter().for_each(&mut create);
+    as_super(&["role remove old --yes"]);
+    create("/old/later");
+    as_super(&["access disable --yes"]);
+    create("/app/later");
+    let seen = |login: &str| {
+        let changes = oxkeeper(&format!("{login}changes --since oldest")).unwrap();
+        ["/open", "/old/later", "/app/later", "/app/secret", "/old/secret"]
+            .map(|it| changes.contains(it))
+    };
+    assert_eq!(seen(""), [true, true, true, false, false]);
+    assert_eq!(seen("--auth digest:alice:pw "), [true, true, true, true, false]);
+    as_super(&["role remove app --yes"]);
+    assert_eq!(seen(""), [true, true, true, false, false]);
+    assert!(try_as_super("changes --since oldest").unwrap().contains("/old/secret"));
+}
+
+#[test]
+fn capabilities_count_on_the_system_nodes() {
+    let Some(site) = Site::start(Setup::OpenRoot, &[]) else { return };
+    as_super(&[
+        "role grant app --path / --permissions none --capability observe,operate",
+        APP[1],
+        ENABLE,
+    ]);
+    let may_read = |login| can_read(&mut site.client(login, Place::Remote), "/zookeeper/config");
+    assert!(may_read(Login::Ordinary) && !may_read(Login::Anonymous));
+    for (path, permissions) in [("/zookeeper/config", "r"), ("/zookeeper/quota", "cdwa")] {
+        let explained = try_as_super(&format!("access explain --user alice {path}")).unwrap();
+        assert!(explained.contains(&format!("{path}: {permissions}\n")), "{explained}");
+    }
+    assert_eq!(site.ask("GET /backup/status", Login::Ordinary, Place::Remote).status, 403);
+    assert!(try_as_super("access status").unwrap().contains("192.0.2.2: backup"));
+}
+
+#[test]
 fn no_event_is_lost_while_an_earlier_login_is_checked() {
     let Some(site) = Site::start(Setup::OpenRoot, &[]) else { return };
     as_super(&[APP[0], "user add other --password-stdin < pw", ENABLE]);

@@ -3,10 +3,11 @@
 //! Invariant: they change only while the tree is locked for writing, or when a password expires.
 
 use std::collections::BTreeMap;
-use std::sync::atomic::{AtomicBool, AtomicU64, Ordering::Relaxed};
+use std::sync::atomic::Ordering::{Acquire, Relaxed, Release};
+use std::sync::atomic::{AtomicBool, AtomicI64, AtomicU64};
 use std::sync::{Arc, Mutex, MutexGuard, PoisonError, RwLock, RwLockReadGuard};
 
-use proto::{SessionId, session};
+use proto::{SessionId, Zxid, session};
 use rbac::{Document, Invalid, Mode, NODE, Table};
 use thiserror::Error;
 use tree::DataTree;
@@ -23,6 +24,8 @@ struct State {
     /// The mode of `table`, so that requests take no lock while it is disabled.
     is_active: AtomicBool,
     is_enabled: AtomicBool,
+    /// See [`rbac::FormerGrants::last_zxid`]. Whoever has seen a mode also sees this.
+    last_opening: AtomicI64,
     generation: AtomicU64,
     table: RwLock<Arc<Table>>,
     refusals: Mutex<Refusals>,
@@ -65,11 +68,16 @@ impl AccessControl {
     /// Whether it is enabled or in a dry run.
     #[inline]
     pub fn is_active(&self) -> bool {
-        self.0.is_active.load(Relaxed)
+        self.0.is_active.load(Acquire)
     }
 
     pub fn is_enabled(&self) -> bool {
-        self.0.is_enabled.load(Relaxed)
+        self.0.is_enabled.load(Acquire)
+    }
+
+    /// Whether some grant has ended after the transaction `zxid`.
+    pub(crate) fn has_opened_since(&self, zxid: Zxid) -> bool {
+        zxid.0 < self.0.last_opening.load(Relaxed)
     }
 
     /// Grows with each new table.
@@ -92,13 +100,13 @@ impl AccessControl {
     pub fn load(&self, tree: &DataTree, wall_ms: i64) -> Result<(), UnusableNode> {
         let (table, result) = match tree.find(NODE).map(|id| tree.node(id)) {
             None => (Table::default(), Ok(())),
-            Some(node) if *node.acl() != rbac::node_acl() => {
-                (Table::default(), Err(UnusableNode::Foreign))
+            Some(node) => {
+                match Document::of_node(node.acl(), node.data(), node.persisted().mzxid) {
+                    None => (Table::default(), Err(UnusableNode::Foreign)),
+                    Some(Ok(document)) => (Table::new(document, wall_ms), Ok(())),
+                    Some(Err(why)) => (Table::closed(), Err(UnusableNode::Unreadable(why))),
+                }
             }
-            Some(node) => match Document::decode(node.data().bytes().unwrap_or_default()) {
-                Ok(document) => (Table::new(document, wall_ms), Ok(())),
-                Err(why) => (Table::closed(), Err(UnusableNode::Unreadable(why))),
-            },
         };
         self.install(table);
         result
@@ -110,8 +118,9 @@ impl AccessControl {
         if table.mode() != current.mode() {
             *self.lock_refusals() = Refusals::default();
         }
-        self.0.is_active.store(table.mode() != Mode::Disabled, Relaxed);
-        self.0.is_enabled.store(table.mode() == Mode::Enabled, Relaxed);
+        self.0.last_opening.store(table.document().former.last_zxid().0, Relaxed);
+        self.0.is_active.store(table.mode() != Mode::Disabled, Release);
+        self.0.is_enabled.store(table.mode() == Mode::Enabled, Release);
         *current = Arc::new(table);
         self.0.generation.fetch_add(1, Relaxed);
     }

@@ -2,6 +2,7 @@
 
 mod access_control;
 mod digest;
+mod grant_cache;
 mod identities;
 mod index;
 mod ip;
@@ -16,6 +17,7 @@ use proto::{Acl, AclList, ErrorCode, Id};
 
 pub use access_control::{AccessControl, Refusal, Refusals, UnusableNode};
 pub use digest::{Algorithm, digest_id};
+pub use grant_cache::GrantCache;
 pub use identities::identities;
 pub use permissions::is_everybody;
 pub use sasl::{Sasl, is_valid as is_sasl_name};

@@ -2,7 +2,7 @@
 //!
 //! Invariant: every request, event and feed is decided by [`Rules::check`] or [`Rules::check_child`].
 
-use proto::{Acl, AclList, ErrorCode, Id, path, perms};
+use proto::{Acl, AclList, ErrorCode, Id, Zxid, path, perms};
 use rbac::{Mode, Table};
 
 use super::access_control::Refusal;
@@ -74,6 +74,19 @@ impl Rules {
     /// Whether an event about the node may be shown.
     pub fn may_read(&self, path: &str, acl: &AclList, ids: &[Id]) -> bool {
         self.check(path, acl, perms::READ, ids).is_ok()
+    }
+
+    /// Whether a grant that has ended since `zxid` hides the change of that time from this caller.
+    pub fn hides_past(&self, path: &str, acl: &AclList, zxid: Zxid, ids: &[Id]) -> bool {
+        if !self.access.has_opened_since(zxid) || is_super(ids) {
+            return false;
+        }
+        let table = self.access.read();
+        let enforced = (table.mode() == Mode::Enabled).then_some(&**table);
+        let by_name = Caller { ids, wanted: perms::READ, public: 0, table: enforced };
+        table.was_protected(path, zxid)
+            && table.granted(path, ids).unwrap_or(0) & perms::READ == 0
+            && (self.is_unrestricted(acl) || !self.entries_allow(acl, by_name))
     }
 
     /// As [`Rules::check`], for something that the caller has not asked for: no refusal is recorded.

@@ -96,7 +96,10 @@ impl Change {
     /// Whether a caller who knows the path `top` could list its way down to the node and read it,
     /// at the time of the change.
     pub fn was_readable(&self, top: &str, rules: &Rules, ids: &[Id]) -> bool {
-        if rules.access.is_active() || rbac::is_node(self.path.as_bytes()) {
+        if rules.access.is_active()
+            || rules.access.has_opened_since(self.header.zxid)
+            || rbac::is_node(self.path.as_bytes())
+        {
             let mut on_the_way = path_prefixes(&self.path).filter(|node| node.len() >= top.len());
             return on_the_way.all(|node| self.may_read(node, rules, ids));
         }
@@ -106,7 +109,9 @@ impl Change {
 
     /// Whether the caller could read `node`, which is the changed node or an ancestor.
     pub fn may_read(&self, node: &str, rules: &Rules, ids: &[Id]) -> bool {
-        rules.may_read(node, self.acl_of(node).unwrap_or(&AclList::open()), ids)
+        let open = AclList::open();
+        let acl = self.acl_of(node).unwrap_or(&open);
+        rules.may_read(node, acl, ids) && !rules.hides_past(node, acl, self.header.zxid, ids)
     }
 
     /// As [`Change::was_readable`], for the current ACLs of those nodes that still exist.

@@ -27,8 +27,8 @@ pub(crate) enum Denial {
     )]
     NotNamed,
     #[error(
-        "access control is enabled, and this needs {}; log in as a user whose roles have that, or \
-         {SUPER_USER}",
+        "access control is enabled, and this needs {}; log in as a user whose roles have that, \
+         with its password or its certificate, or {SUPER_USER}",
         needed(*.0)
     )]
     NoRole(Capability),

@@ -82,6 +82,13 @@ impl AccessLog {
     }
 
     pub(crate) fn refused(&self, attempt: Attempt<'_>, reason: &dyn fmt::Display) {
+        let (access, Attempt { caller, capability, .. }) = (&self.rules.access, attempt);
+        if access.is_enabled()
+            && !caller.is_super_user()
+            && !caller.has_role_with(capability, &access.table())
+        {
+            self.rules.record_refusal(caller.ids, capability.name(), None);
+        }
         let reason = String::from_iter(reason.to_string().chars().take(REASON_MAX_CHARS));
         let line = format!("Admin access refused: {}: {reason}", self.describe(attempt));
         if let Some(note) = self.limit(attempt.caller.address, &line) {

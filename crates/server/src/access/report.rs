@@ -2,8 +2,9 @@
 
 use config::Config;
 use peer::auth::Rules;
-use proto::{AclList, Id, perms};
-use rbac::{ANONYMOUS, Alias, EXPLAIN_PREFIX, Mode, STATUS_NODE, Table};
+use peer::changes::is_within;
+use proto::{AclList, Id, path, perms};
+use rbac::{ANONYMOUS, Alias, Capability, EXPLAIN_PREFIX, Mode, STATUS_NODE, Table};
 use serde_json::{Value, json};
 use tracing::{info, warn};
 use tree::DataTree;
@@ -53,7 +54,11 @@ fn explain(user: &str, path: &str, rules: &Rules, tree: &DataTree) -> Option<Val
     let ids = if user == ANONYMOUS { Vec::new() } else { ids_of(user, &table)? };
     let stored = tree.find(path).map(|id| tree.node(id).acl());
     let acl = stored.cloned().unwrap_or_else(AclList::open);
-    let is_allowed = |bit: &i32| rules.allows_under(&table, path, &acl, *bit, &ids);
+    let has = |capability| table.has_capability(&ids, capability);
+    let is_allowed = |bit: &i32| {
+        by_capability(path, *bit, has)
+            .unwrap_or_else(|| rules.allows_under(&table, path, &acl, *bit, &ids))
+    };
     let entry = |it: &proto::Acl| json!({ "scheme": it.id.scheme(), "id": it.id.text(), "permissions": it.perms });
     let shown = |acl| Vec::from_iter(peer::read::masked(acl).entries().iter().map(entry));
     Some(json!({
@@ -62,6 +67,18 @@ fn explain(user: &str, path: &str, rules: &Rules, tree: &DataTree) -> Option<Val
         "acl": stored.map(shown),
         "permissions": PERMISSIONS.into_iter().filter(is_allowed).sum::<i32>(),
     }))
+}
+
+/// The decision where capabilities take the place of grants and ACLs.
+fn by_capability(path: &str, bit: i32, has: impl Fn(Capability) -> bool) -> Option<bool> {
+    let is_limits = is_within(path, tenancy::limits::NODE);
+    match bit {
+        _ if rbac::is_node(path.as_bytes()) => Some(has(Capability::Administer)),
+        perms::READ => (is_limits && has(Capability::Operate)).then_some(true),
+        _ if is_limits || is_within(path, path::QUOTA) => Some(has(Capability::Operate)),
+        perms::ADMIN => has(Capability::Administer).then_some(true),
+        _ => None,
+    }
 }
 
 /// As if the user had logged in in all its ways.

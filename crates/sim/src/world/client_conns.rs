@@ -148,6 +148,7 @@ impl World {
             rules: &rules,
             limits,
             dialect: Default::default(),
+            grant_cache: None,
             has_read_features: false,
         };
         let (mut watches, mut out) = (&mut server.watches, Vec::new());

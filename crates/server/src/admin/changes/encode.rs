@@ -53,11 +53,15 @@ impl<'a> Encoder<'a> {
         &self,
         position: Position,
         time_ms: Option<i64>,
+        warning: Option<&str>,
         out: &mut impl Write,
     ) -> io::Result<()> {
         let mut line = json!({ "type": "progress", "position": position.to_string() });
         if let Some(time_ms) = time_ms {
             line["time"] = time_ms.into();
+        }
+        if let Some(warning) = warning {
+            line["warning"] = warning.into();
         }
         match (self.options.is_event_stream, self.options.with_progress) {
             (true, true) => write!(out, "id: {position}\ndata: {line}\n\n"),

@@ -216,10 +216,11 @@ impl Feed<'_> {
         if !self.options.follows {
             headers.push(("oxkeeper-until", self.start.max(self.limit).to_string()));
         }
-        if self.consumer.is_path_forbidden() {
-            let text = "the node's ACL does not let this caller read it, so its changes are hidden";
-            headers.push(("oxkeeper-warning", text.to_owned()));
-        }
+        headers.extend(
+            self.consumer
+                .warning(self.start.start())
+                .map(|text| ("oxkeeper-warning", text.to_owned())),
+        );
         // Keeps nginx from buffering the stream.
         headers.push(("x-accel-buffering", "no".to_owned()));
         self.out.begin(self.encoder.content_type(), &headers);
@@ -239,7 +240,7 @@ impl Feed<'_> {
             self.reported = history.header(zxid);
         }
         let time_ms = self.reported.map(|header| header.time_ms);
-        Ok(self.encoder.progress(position, time_ms, self.out)?)
+        Ok(self.encoder.progress(position, time_ms, self.consumer.warning(zxid), self.out)?)
     }
 
     fn send(&mut self, changes: &mut dyn Iterator<Item = &Change>) -> Result<(), RouteError> {

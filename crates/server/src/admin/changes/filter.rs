@@ -33,11 +33,20 @@ impl<'a> Consumer<'a> {
         Ok(Filter { consumer: self, revocations })
     }
 
-    pub(super) fn is_path_forbidden(&self) -> bool {
+    /// Why the path's own changes after `position` are hidden, if they are.
+    pub(super) fn warning(&self, position: Zxid) -> Option<&'static str> {
         let tree = self.server.tree();
         let (path, open) = (&self.options.path, AclList::open());
         let acl = tree.find(path).map_or(&open, |id| tree.node(id).acl());
-        !self.server.rules().may_read(path, acl, self.ids)
+        let rules = self.server.rules();
+        if rules.allows(path, acl, perms::READ, self.ids) {
+            let text = "a grant has protected the node, so its changes up to that time are hidden";
+            rules.hides_past(path, acl, position, self.ids).then_some(text)
+        } else if rules.acl_allows(acl, perms::READ, self.ids) {
+            Some("no role lets this caller read the node, so its changes are hidden")
+        } else {
+            Some("the node's ACL does not let this caller read it, so its changes are hidden")
+        }
     }
 }
 

@@ -62,6 +62,7 @@ pub(in crate::clients) struct Conn {
     pub(in crate::clients) sasl: Option<Box<ServerExchange>>,
     /// See [`peer::read::Client::has_read_features`].
     pub(in crate::clients) has_read_features: bool,
+    pub(in crate::clients) grant_cache: Option<Box<peer::auth::GrantCache>>,
     pub(in crate::clients) fence: Fence,
     /// Invalidated whenever bytes are added to `inbound`.
     pub(in crate::clients) barrier: BarrierTicket,
@@ -151,6 +152,7 @@ impl Conn {
             logins: Vec::new(),
             sasl: None,
             has_read_features: false,
+            grant_cache: None,
             fence: Fence::default(),
             barrier: BarrierTicket::default(),
             inbound: Vec::new(),

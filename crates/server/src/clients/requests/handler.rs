@@ -266,6 +266,12 @@ impl RequestHandler<'_> {
             rules: &self.shared.rules,
             limits: self.shared.limits,
             dialect: self.shared.dialect,
+            grant_cache: self
+                .shared
+                .rules
+                .access
+                .is_active()
+                .then(|| conn.grant_cache.get_or_insert_default().for_ids(&conn.ids)),
             has_read_features: conn.has_read_features,
         };
         let out = conn.out.buffer();

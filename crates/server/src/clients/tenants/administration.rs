@@ -179,6 +179,7 @@ impl RequestHandler<'_> {
             AdminRequest::ChangeLimits | AdminRequest::ChangeQuota | AdminRequest::Users => {
                 self.without_acls(conn, proceed)
             }
+            AdminRequest::Reconfig if is_enabled => self.without_acls(conn, proceed),
             _ => within_limits(self, conn),
         };
         // A request that was held back comes again.

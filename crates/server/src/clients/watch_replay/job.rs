@@ -240,6 +240,7 @@ impl Replayer<'_> {
             rules,
             limits: *limits,
             dialect: Default::default(),
+            grant_cache: None,
             has_read_features: false,
         };
         let mut has_lost_watches = false;

@@ -1,0 +1,52 @@
+//! Remembers the grant under which a connection reads, so that its next read needs no lookup.
+
+use std::cell::RefCell;
+use std::sync::Arc;
+
+use proto::Id;
+use rbac::ReadAccess;
+
+use super::AccessControl;
+use crate::changes::is_within;
+
+/// The cache of one connection.
+#[derive(Debug, Default)]
+pub struct GrantCache {
+    ids: Arc<[Id]>,
+    /// The generation of a table, and a path at which it grants READ to `ids`.
+    last: RefCell<Option<(u64, String)>>,
+}
+
+impl GrantCache {
+    /// Empties the cache if the connection's identities have changed.
+    #[inline]
+    pub fn for_ids(&mut self, ids: &Arc<[Id]>) -> &Self {
+        if !Arc::ptr_eq(&self.ids, ids) {
+            *self = GrantCache { ids: ids.clone(), last: RefCell::default() };
+        }
+        self
+    }
+
+    /// Whether a node with the open ACL may be read. If not, [`super::Rules::check`] decides.
+    #[inline]
+    pub fn allows_read(&self, access: &AccessControl, path: &str) -> bool {
+        let is_known = |(generation, top): &(u64, String)| {
+            *generation == access.generation() && is_within(path, top)
+        };
+        let is_known = self.last.borrow().as_ref().is_some_and(is_known);
+        (is_known || self.look_up(access, path)) && !rbac::is_node(path.as_bytes())
+    }
+
+    fn look_up(&self, access: &AccessControl, path: &str) -> bool {
+        // The generation cannot change while the table is held.
+        let table = access.read();
+        let found = table.read_access(path, &self.ids);
+        if let ReadAccess::GrantedAt(granted) = found {
+            let mut last = self.last.borrow_mut();
+            let (generation, top) = last.get_or_insert_default();
+            *generation = access.generation();
+            granted.clone_into(top);
+        }
+        found != ReadAccess::NoGrant
+    }
+}
