@@ -24,21 +24,34 @@ pub struct Args {
     /// `None` for plain text.
     #[arg(skip)]
     pub tls: Option<Arc<ClientConfig>>,
-    /// What to do: set, create, get, list, mixed[:READ_PERCENT] or load (only makes the keys).
+    /// What to do: set, create, get, list, multi, mixed[:READ_PERCENT] or load (only makes the keys).
+    /// These check their answers, and have defaults of their own: keeper, registry, kafka,
+    /// large-values and tree.
     #[arg(long, default_value = "mixed:80")]
     pub workload: Workload,
     /// Connections, each with its own session.
     #[arg(long, default_value_t = 32, value_name = "COUNT", value_parser = count::<usize>)]
+    #[arg(default_value_ifs = by_workload(&[("registry", "500"), ("kafka", "1"), ("large-values", "51")]))]
     pub connections: usize,
     /// Requests in flight per connection.
     #[arg(long, default_value_t = 16, value_name = "COUNT", value_parser = count::<usize>)]
+    #[arg(default_value_ifs = by_workload(&[("keeper", "64"), ("registry", "1"), ("kafka", "10"), ("large-values", "1")]))]
     pub depth: usize,
+    /// Operations a second, whose latency counts from their intended time, or max. Several, with
+    /// commas, are measured in turn.
+    #[arg(long, default_value = "max", value_delimiter = ',')]
+    pub rate: Vec<Rate>,
     /// Data of a node.
     #[arg(long, default_value_t = 1024, value_name = "SIZE", value_parser = size::<usize>)]
+    #[arg(default_value_ifs = by_workload(&[("keeper", "256"), ("registry", "128"), ("kafka", "80"), ("multi", "100"), ("large-values", "1000000"), ("tree", "47")]))]
     pub size: usize,
-    /// Nodes that get, set and list work on.
+    /// Nodes to work on; for kafka, partitions.
     #[arg(long, default_value_t = 1000, value_name = "COUNT", value_parser = count::<usize>)]
+    #[arg(default_value_ifs = by_workload(&[("keeper", "100000"), ("kafka", "100000"), ("tree", "1000000")]))]
     pub keys: usize,
+    /// Keys in one folder, which is what a list returns.
+    #[arg(long, default_value_t = 100, value_name = "COUNT", value_parser = count::<usize>)]
+    pub children: usize,
     /// Time of load before measuring.
     #[arg(long, default_value = "2", value_name = "DURATION", value_parser = duration)]
     pub warmup: Duration,
@@ -71,6 +84,29 @@ pub struct Args {
     pub json_file: Option<PathBuf>,
 }
 
+/// The defaults of an option that depend on the workload.
+fn by_workload(
+    defaults: &[(&'static str, &'static str)],
+) -> Vec<(&'static str, &'static str, &'static str)> {
+    defaults.iter().map(|(workload, value)| ("workload", *workload, *value)).collect()
+}
+
+/// The operations a second of an open loop. Without it, each reply is followed by a new request.
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+pub struct Rate(pub Option<u64>);
+
+impl FromStr for Rate {
+    type Err = &'static str;
+
+    fn from_str(text: &str) -> Result<Self, Self::Err> {
+        match count(text.trim_end_matches("/s")) {
+            Ok(rate @ 1..=1_000_000_000) => Ok(Rate(Some(rate))),
+            _ if text == "max" => Ok(Rate(None)),
+            _ => Err("expected max, or 1 to 1000000000 operations a second, such as 500 or 20k"),
+        }
+    }
+}
+
 /// How each session logs in.
 #[derive(Clone, Default)]
 pub struct Logins {
@@ -95,7 +131,7 @@ pub enum Workload {
     Create,
     /// getData of a random key.
     Get,
-    /// getChildren2 of a node with 100 children.
+    /// getChildren2 of a folder of keys.
     List,
     /// getData in this share of cases (percent), else setData.
     Mixed {
@@ -104,47 +140,58 @@ pub enum Workload {
     },
     /// Makes the keys and nothing else.
     Load,
+    /// A multi of setData on ten random keys.
+    Multi,
+    /// ClickHouse's mix of get, set, create and list.
+    Keeper,
+    /// Service discovery with watches and ephemerals.
+    Registry,
+    /// Kafka's controller rewriting the states of partitions.
+    Kafka,
+    /// A large value that is rewritten, and read by its watchers.
+    LargeValues,
+    /// getData in a tree of [real shape](crate::real_shape).
+    Tree,
 }
+
+const NAMES: [(&str, Workload); 12] = [
+    ("set", Workload::Set),
+    ("create", Workload::Create),
+    ("get", Workload::Get),
+    ("list", Workload::List),
+    ("multi", Workload::Multi),
+    ("mixed", Workload::Mixed { read_percent: 80 }),
+    ("load", Workload::Load),
+    ("keeper", Workload::Keeper),
+    ("registry", Workload::Registry),
+    ("kafka", Workload::Kafka),
+    ("large-values", Workload::LargeValues),
+    ("tree", Workload::Tree),
+];
 
 impl FromStr for Workload {
     type Err = String;
 
     fn from_str(word: &str) -> Result<Self, String> {
         let (name, share) = word.split_once(':').map_or((word, None), |(a, b)| (a, Some(b)));
-        let workload = match name {
-            "set" => Workload::Set,
-            "create" => Workload::Create,
-            "get" => Workload::Get,
-            "list" => Workload::List,
-            "load" => Workload::Load,
-            "mixed" => {
-                let percent = share.map_or(Ok(80), |share| share.parse());
-                let percent = percent.ok().filter(|percent| *percent <= 100);
-                let percent = percent.ok_or("the share of reads is a number from 0 to 100")?;
-                return Ok(Workload::Mixed { read_percent: percent });
-            }
-            _ => {
-                return Err(
-                    "known are set, create, get, list, mixed[:READ_PERCENT] and load".into()
-                );
-            }
-        };
-        if share.is_some() {
-            return Err(format!("only mixed takes a share of reads, not {name}"));
+        match (NAMES.iter().find(|(known, _)| *known == name), share.map(str::parse)) {
+            (None, _) => Err(format!("known are {}", NAMES.map(|(name, _)| name).join(", "))),
+            (Some((_, workload)), None) => Ok(*workload),
+            _ if name != "mixed" => Err(format!("only mixed takes a share of reads, not {name}")),
+            (_, Some(Ok(read_percent @ 0..=100))) => Ok(Workload::Mixed { read_percent }),
+            _ => Err("the share of reads is a number from 0 to 100".to_owned()),
         }
-        Ok(workload)
     }
 }
 
 impl std::fmt::Display for Workload {
     fn fmt(&self, f: &mut std::fmt::Formatter<'_>) -> std::fmt::Result {
         match self {
-            Workload::Set => f.write_str("set"),
-            Workload::Create => f.write_str("create"),
-            Workload::Get => f.write_str("get"),
-            Workload::List => f.write_str("list"),
             Workload::Mixed { read_percent } => write!(f, "mixed:{read_percent}"),
-            Workload::Load => f.write_str("load"),
+            _ => NAMES
+                .iter()
+                .filter(|(_, it)| it == self)
+                .try_for_each(|(name, _)| f.write_str(name)),
         }
     }
 }
@@ -152,25 +199,42 @@ impl std::fmt::Display for Workload {
 impl Args {
     /// The defaults of the command line.
     pub fn new(servers: Vec<String>, workload: Workload) -> Self {
+        let command = <Args as clap::Args>::augment_args(clap::Command::new("bench"));
+        let matches = command.get_matches_from(["bench", "--workload", &workload.to_string()]);
         Args {
             servers,
-            logins: Logins::default(),
-            tls: None,
-            workload,
-            connections: 32,
-            depth: 16,
-            size: 1024,
-            keys: 1000,
-            warmup: Duration::from_secs(2),
-            duration: Duration::from_secs(5),
-            count: None,
-            pid: Vec::new(),
-            threads: 1,
-            root: "/bench".into(),
-            keep: false,
-            timeout_ms: 30_000,
-            json: false,
-            json_file: None,
+            ..clap::FromArgMatches::from_arg_matches(&matches).expect("the defaults are valid")
+        }
+    }
+
+    /// With 1 in place of a count of 0.
+    pub(crate) fn checked(&self) -> Result<Self, Error> {
+        let refuse = |text: &str| Err(Error::Options(text.to_owned()));
+        let mut args = self.clone();
+        for (option, count, max) in [
+            ("connections", &mut args.connections, 1_000_000),
+            ("depth", &mut args.depth, 1_000_000),
+            ("keys", &mut args.keys, 1_000_000_000),
+            ("children", &mut args.children, 1_000_000_000),
+            ("threads", &mut args.threads, 10_000),
+        ] {
+            if *count > max {
+                return refuse(&format!("--{option} can be at most {max}"));
+            }
+            *count = (*count).max(1);
+        }
+        match args.workload {
+            _ if args.size > 1 << 30 => refuse("--size can be at most 1 GiB"),
+            Workload::LargeValues if args.depth > 1 || args.threads > 1 => refuse(
+                "large-values has one write in flight and one thread; omit --depth and --threads",
+            ),
+            Workload::Tree if args.size != Args::new(Vec::new(), Workload::Tree).size => {
+                refuse("the values of tree have sizes of their own; omit --size")
+            }
+            Workload::Keeper | Workload::Kafka if args.keys > 10_000_000 => {
+                refuse("--keys can be at most 10000000 for this workload; tree makes larger trees")
+            }
+            _ => Ok(args),
         }
     }
 
@@ -201,7 +265,7 @@ mod tests {
 
     #[test]
     fn workloads_are_words() {
-        for word in ["set", "create", "get", "list", "load", "mixed:50"] {
+        for word in ["set", "create", "get", "list", "load", "mixed:50", "large-values"] {
             assert_eq!(word.parse::<Workload>().unwrap().to_string(), word);
         }
         assert_eq!("mixed".parse(), Ok(Workload::Mixed { read_percent: 80 }));

@@ -1,53 +1,43 @@
-use std::collections::VecDeque;
 use std::io::{self, Read, Write};
 use std::net::TcpStream;
 
-use proto::ReplyHeader;
-
+use crate::outbox::Outbox;
 use crate::stream::Stream;
 
-/// Read from the socket in one go.
-const CHUNK_BYTES: usize = 64 << 10;
-
-/// A reply's length, xid, zxid and code.
-const REPLY_HEAD_BYTES: usize = 4 + ReplyHeader::LEN;
+/// The input buffer doubles from the first size to the second while reads fill it.
+const INPUT_MIN_BYTES: usize = 4 << 10;
+const INPUT_GROWN_BYTES: usize = 128 << 10;
 
 /// No server sends a larger frame to this program.
 const FRAME_MAX_BYTES: usize = 64 << 20;
 
-/// One session with its requests in flight, never blocking.
+/// One session's socket and buffers, never blocking.
 #[derive(Debug)]
 pub struct Connection {
     stream: Stream,
     input: Vec<u8>,
     /// Bytes of `input` that hold received data.
     filled: usize,
-    output: Vec<u8>,
-    /// Bytes of `output` that were written.
+    pub outbox: Outbox,
+    /// Bytes of the outbox that were written.
     written: usize,
-    /// When the requests in flight were sent, ns since the worker's start, oldest first.
-    sent_ns: VecDeque<u64>,
-    /// The folder in which it creates.
-    pub folder: String,
-    /// How many requests it has made.
-    pub made: u64,
+    /// Set by each write.
+    pub has_sent: bool,
     /// Whether the socket accepts no more bytes now.
     pub blocked: bool,
 }
 
 impl Connection {
     /// A connection with a session.
-    pub fn new(stream: Stream, folder: String) -> io::Result<Self> {
+    pub fn new(stream: Stream) -> io::Result<Self> {
         stream.socket().set_nonblocking(true)?;
         Ok(Connection {
             stream,
-            input: vec![0; CHUNK_BYTES],
+            input: vec![0; INPUT_MIN_BYTES],
             filled: 0,
-            output: Vec::new(),
+            outbox: Outbox::default(),
             written: 0,
-            sent_ns: VecDeque::new(),
-            folder,
-            made: 0,
+            has_sent: false,
             blocked: false,
         })
     }
@@ -57,24 +47,11 @@ impl Connection {
         self.stream.socket()
     }
 
-    /// Gives the socket back, blocking again.
-    pub fn into_stream(self) -> io::Result<Stream> {
+    /// Gives the socket back, blocking again and with its requests sent.
+    pub fn into_stream(mut self) -> io::Result<Stream> {
+        self.write_output()?;
         self.stream.socket().set_nonblocking(false)?;
         Ok(self.stream)
-    }
-
-    /// Requests without a reply yet.
-    pub fn in_flight(&self) -> usize {
-        self.sent_ns.len()
-    }
-
-    /// Adds a request that `put` appends with the xid it is given.
-    pub fn push(&mut self, now_ns: u64, put: impl FnOnce(&mut Vec<u8>, i32, &str, u64)) {
-        // xids from 1 to 2^31-1, around and around.
-        let xid = (self.made % 0x7fff_ffff) as i32 + 1;
-        put(&mut self.output, xid, &self.folder, self.made);
-        self.made += 1;
-        self.sent_ns.push_back(now_ns);
     }
 
     /// Writes what the socket takes.
@@ -85,22 +62,25 @@ impl Connection {
     }
 
     fn write_output(&mut self) -> io::Result<()> {
-        while self.written < self.output.len() {
-            match self.stream.write(&self.output[self.written..]) {
+        while self.written < self.outbox.bytes.len() {
+            self.has_sent = true;
+            match self.stream.write(&self.outbox.bytes[self.written..]) {
                 Ok(0) => return Err(io::ErrorKind::WriteZero.into()),
                 Ok(count) => self.written += count,
                 Err(error) if error.kind() == io::ErrorKind::Interrupted => {}
                 Err(error) => return Err(error),
             }
         }
-        self.output.clear();
+        self.outbox.bytes.clear();
         self.written = 0;
         self.stream.flush()
     }
 
-    /// Reads from the socket, and calls `on_reply` with the code and the time of sending of every
-    /// whole reply.
-    pub fn receive(&mut self, mut on_reply: impl FnMut(i32, u64)) -> io::Result<()> {
+    /// Reads from the socket, and passes every whole frame to `on_frame`.
+    pub fn receive(
+        &mut self,
+        mut on_frame: impl FnMut(&[u8], &mut Outbox) -> io::Result<()>,
+    ) -> io::Result<()> {
         loop {
             self.filled += match self.stream.read(&mut self.input[self.filled..]) {
                 Ok(0) => return Err(io::ErrorKind::UnexpectedEof.into()),
@@ -109,43 +89,38 @@ impl Connection {
                 Err(error) if error.kind() == io::ErrorKind::Interrupted => continue,
                 Err(error) => return Err(error),
             };
-            let taken = self.take_replies(&mut on_reply)?;
-            self.input.copy_within(taken..self.filled, 0);
-            self.filled -= taken;
+            if self.filled == self.input.len() && self.filled < INPUT_GROWN_BYTES {
+                self.input.resize(2 * self.filled, 0);
+            }
+            let taken = self.take_frames(&mut on_frame)?;
+            if taken > 0 {
+                self.input.copy_within(taken..self.filled, 0);
+                self.filled -= taken;
+            }
             if !self.stream.has_buffered_input() {
                 return Ok(());
             }
         }
     }
 
-    /// Takes whole replies and returns how many bytes they have.
-    fn take_replies(&mut self, on_reply: &mut impl FnMut(i32, u64)) -> io::Result<usize> {
+    /// Takes whole frames and returns how many bytes they have.
+    fn take_frames(
+        &mut self,
+        on_frame: &mut impl FnMut(&[u8], &mut Outbox) -> io::Result<()>,
+    ) -> io::Result<usize> {
         let mut at = 0;
-        while self.filled - at >= REPLY_HEAD_BYTES {
-            let head = &self.input[at..at + REPLY_HEAD_BYTES];
-            let field = |at: usize| {
-                i32::from_be_bytes([head[at], head[at + 1], head[at + 2], head[at + 3]])
-            };
-            let length = field(0);
-            let size = usize::try_from(length).ok().filter(|size| *size <= FRAME_MAX_BYTES);
-            let size = 4 + size.ok_or_else(|| bad_frame(length))?;
-            if self.filled - at < size {
-                if self.input.len() < size {
-                    self.input.resize(size + CHUNK_BYTES, 0);
-                }
+        while let Some((length, rest)) = self.input[at..self.filled].split_first_chunk() {
+            let size = u32::from_be_bytes(*length) as usize;
+            if size > FRAME_MAX_BYTES {
+                return Err(io::Error::other(format!("an unexpected frame of {size} bytes")));
+            }
+            let Some(frame) = rest.get(..size) else {
+                self.input.resize(self.input.len().max(4 + size), 0);
                 break;
-            }
-            // Watch events have xid -1; this program watches nothing.
-            if field(4) >= 0 {
-                let sent_ns = self.sent_ns.pop_front().ok_or_else(|| bad_frame(length))?;
-                on_reply(field(16), sent_ns);
-            }
-            at += size;
+            };
+            on_frame(frame, &mut self.outbox)?;
+            at += 4 + size;
         }
         Ok(at)
     }
-}
-
-fn bad_frame(length: i32) -> io::Error {
-    io::Error::new(io::ErrorKind::InvalidData, format!("an unexpected frame of {length} bytes"))
 }

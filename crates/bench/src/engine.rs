@@ -1,26 +1,32 @@
-use std::collections::BTreeMap;
-use std::sync::atomic::{AtomicU8, AtomicU64, AtomicUsize, Ordering};
-use std::time::Instant;
+//! One thread of the load generator.
 
+use std::collections::VecDeque;
+use std::io;
+use std::sync::atomic::{AtomicU8, AtomicU64, AtomicUsize, Ordering};
+use std::time::{Duration, Instant};
+
+use jute::Reader;
+use proto::{ReplyHeader, xid};
 use rustix::event::Timespec;
 
 use crate::connection::Connection;
-use crate::nodes::Nodes;
+use crate::counts::Counts;
+use crate::outbox::Outbox;
 use crate::poller::Poller;
-use crate::stream::Endpoint;
-use crate::workload::Requests;
-use crate::{Args, Error, Histogram, wire};
+use crate::schedule::Schedule;
+use crate::stream::Stream;
+use crate::workloads::{Fault, Script};
+use crate::{Args, Error, Workload, wire};
 
 /// How long a worker waits for events before it looks at the phase again.
-const TICK: Timespec = Timespec { tv_sec: 0, tv_nsec: 20_000_000 };
+const TICK_NS: u64 = 20_000_000;
 
 /// How long requests in flight may take after the measurement.
 const DRAIN_NS: u64 = 3_000_000_000;
 
-/// What the poller reports of one connection.
+/// A connection that can be read or written.
 pub struct Ready {
     pub index: usize,
-    pub is_writable: bool,
     /// Also on errors and hangups, which a read reports.
     pub is_readable: bool,
 }
@@ -42,7 +48,7 @@ pub enum Phase {
 pub struct Shared {
     phase: AtomicU8,
     ops: AtomicU64,
-    /// Workers without any connection left.
+    /// Workers that have ended, which they do early without any connection left.
     pub workers_gone: AtomicUsize,
 }
 
@@ -66,168 +72,153 @@ impl Shared {
     }
 }
 
-/// What was measured.
-#[derive(Debug, Default, Clone)]
-pub struct Counts {
-    /// Times from sending to reply, of successes.
-    pub latency: Histogram,
-    /// Replies with an error code.
-    pub refused: BTreeMap<i32, u64>,
-    /// Connections that ended, by the system's words.
-    pub lost: BTreeMap<String, u64>,
-}
-
-impl Counts {
-    /// All replies.
-    pub fn ops(&self) -> u64 {
-        self.latency.count() + self.refused.values().sum::<u64>()
-    }
-
-    /// Adds another worker's counts.
-    pub fn merge(&mut self, other: &Counts) {
-        self.latency.merge(&other.latency);
-        for (code, count) in &other.refused {
-            *self.refused.entry(*code).or_default() += count;
-        }
-        for (text, count) in &other.lost {
-            *self.lost.entry(text.clone()).or_default() += count;
-        }
-    }
-}
-
 /// One thread with its connections.
-pub struct Worker {
+pub struct Worker<'a> {
     poller: Poller,
     connections: Vec<Option<Connection>>,
-    created: Vec<u64>,
-    requests: Requests,
+    open_count: usize,
+    operations: Operations<'a>,
     depth: usize,
+    /// Only this many sessions begin operations.
+    senders_max: usize,
+    /// `None` in a closed loop.
+    schedule: Option<Schedule>,
+    ping_interval: Duration,
+    pinged: Instant,
     start: Instant,
+}
+
+/// The operations in flight, and what their replies have shown.
+struct Operations<'a> {
+    script: Box<dyn Script + 'a>,
+    /// When each session's operations began, oldest first.
+    begun_ns: Vec<VecDeque<u64>>,
+    phase: Phase,
     counts: Counts,
 }
 
-impl Worker {
-    /// Opens all connections and deals them out.
-    pub fn all(
-        args: &Args,
-        servers: &[Endpoint],
-        nodes: &Nodes,
-        threads: usize,
-    ) -> Result<Vec<Worker>, Error> {
-        let mut workers = Vec::new();
-        let per_worker = args.connections.max(1).div_ceil(threads);
-        for index in 0..threads {
-            let first = index * per_worker;
-            let last = (first + per_worker).min(args.connections.max(1));
-            let mut connections = Vec::new();
-            for number in first..last {
-                let server = &servers[number % servers.len()];
-                let stream = wire::open(server, args.timeout_ms, &args.logins)?;
-                let connection = Connection::new(stream, nodes.creator(number));
-                let connection = connection
-                    .map_err(|source| Error::Connection { server: server.address, source })?;
-                connections.push(Some(connection));
-            }
-            workers.push(Worker::new(args, nodes, index as u64 + 1, connections)?);
-        }
-        Ok(workers)
-    }
-
-    fn new(
-        args: &Args,
-        nodes: &Nodes,
-        seed: u64,
-        connections: Vec<Option<Connection>>,
-    ) -> Result<Worker, Error> {
+impl<'a> Worker<'a> {
+    pub fn new(args: &Args, script: Box<dyn Script + 'a>) -> Result<Self, Error> {
         Ok(Worker {
-            poller: Poller::new(&connections).map_err(Error::Wait)?,
-            created: vec![0; connections.len()],
-            connections,
-            requests: Requests::new(args, nodes, seed),
-            depth: args.depth.max(1),
+            poller: Poller::new().map_err(Error::Wait)?,
+            connections: Vec::new(),
+            open_count: 0,
+            operations: Operations {
+                script,
+                begun_ns: Vec::new(),
+                phase: Phase::WarmUp,
+                counts: Counts::default(),
+            },
+            depth: args.depth,
+            senders_max: if args.workload == Workload::LargeValues { 1 } else { usize::MAX },
+            schedule: None,
+            ping_interval: Duration::MAX,
+            pinged: Instant::now(),
             start: Instant::now(),
-            counts: Counts::default(),
         })
     }
 
-    /// Loads the server until the phase says drain; returns what was measured and how many
-    /// requests each connection made.
-    pub fn run(mut self, shared: &Shared) -> (Counts, Vec<u64>) {
-        let now_ns = self.now_ns();
-        for index in 0..self.connections.len() {
-            self.refill(index, now_ns, self.depth);
+    /// Takes the next of its sessions.
+    pub fn add(&mut self, (stream, timeout): (Stream, Duration)) -> io::Result<()> {
+        let (index, mut connection) = (self.connections.len(), Connection::new(stream)?);
+        self.poller.add(index, connection.stream())?;
+        self.operations.script.open(index, &mut connection.outbox);
+        self.operations.begun_ns.push(VecDeque::new());
+        self.connections.push(Some(connection));
+        self.open_count += 1;
+        self.ping_interval = self.ping_interval.min(timeout / 4);
+        self.flush(index);
+        Ok(())
+    }
+
+    /// Pings the sessions that have been silent.
+    pub fn keep_alive(&mut self) {
+        if self.pinged.elapsed() < self.ping_interval {
+            return;
         }
-        let mut events = Vec::new();
-        let mut drain_until_ns = None;
-        loop {
-            events.clear();
-            self.poller.wait(&self.connections, &TICK, &mut events);
-            let phase = shared.phase();
-            for event in &events {
-                self.on_event(event, phase, shared);
+        self.pinged = Instant::now();
+        for index in 0..self.connections.len() {
+            if let Some(connection) = &mut self.connections[index]
+                && !std::mem::take(&mut connection.has_sent)
+            {
+                connection.outbox.ping();
+                self.flush(index);
             }
-            let in_flight = self.connections.iter().flatten().any(|c| c.in_flight() > 0);
-            if self.connections.iter().all(Option::is_none) {
-                shared.workers_gone.fetch_add(1, Ordering::Relaxed);
-                break;
-            }
-            if phase == Phase::Drain {
+        }
+    }
+
+    /// Loads the server until the phase says drain. `rate` is in operations a second for each session.
+    pub fn run(&mut self, shared: &Shared, rate: Option<f64>) -> Counts {
+        let sessions = self.connections.len();
+        let senders = sessions.min(self.senders_max);
+        self.schedule =
+            rate.map(|rate| Schedule::new(self.now_ns(), rate * sessions as f64, senders));
+        self.operations.phase = Phase::WarmUp;
+        (0..senders).for_each(|index| self.refill(index, self.now_ns()));
+        let (mut events, mut drain_until_ns) = (Vec::new(), None);
+        while self.open_count > 0 {
+            let timeout = Timespec { tv_sec: 0, tv_nsec: self.send_due() as _ };
+            self.poller.wait(&self.connections, &timeout, &mut events);
+            self.operations.phase = shared.phase();
+            let ops = self.operations.counts.ops;
+            events.drain(..).for_each(|event| self.on_event(&event));
+            shared.ops.fetch_add(self.operations.counts.ops - ops, Ordering::Relaxed);
+            self.keep_alive();
+            if self.operations.phase == Phase::Drain {
                 let now_ns = self.now_ns();
-                if !in_flight || now_ns > *drain_until_ns.get_or_insert(now_ns + DRAIN_NS) {
+                let is_idle = self.operations.begun_ns.iter().all(VecDeque::is_empty);
+                if is_idle || now_ns > *drain_until_ns.get_or_insert(now_ns + DRAIN_NS) {
                     break;
                 }
             }
         }
-        self.close()
+        shared.workers_gone.fetch_add(1, Ordering::Relaxed);
+        let in_flight: usize = self.operations.begun_ns.iter().map(VecDeque::len).sum();
+        let unanswered = in_flight as u64 + self.schedule.as_ref().map_or(0, Schedule::backlog);
+        Counts { unanswered, ..std::mem::take(&mut self.operations.counts) }
     }
 
-    fn on_event(&mut self, event: &Ready, phase: Phase, shared: &Shared) {
-        if event.is_writable {
-            self.flush(event.index);
-        }
-        if event.is_readable {
-            self.receive(event.index, phase, shared);
-        }
-    }
-
-    /// Takes replies and sends as many new requests.
-    fn receive(&mut self, index: usize, phase: Phase, shared: &Shared) {
+    /// Returns how long the worker may wait, ns.
+    fn send_due(&mut self) -> u64 {
         let now_ns = self.now_ns();
+        let is_running = self.operations.phase != Phase::Drain;
+        let Some(schedule) = self.schedule.as_mut().filter(|_| is_running) else { return TICK_NS };
+        let (sessions, next_ns) = (schedule.advance(now_ns), schedule.next_ns());
+        sessions.for_each(|index| self.refill(index, now_ns));
+        next_ns.saturating_sub(self.now_ns()).min(TICK_NS)
+    }
+
+    fn on_event(&mut self, event: &Ready) {
+        let (index, now_ns) = (event.index, self.now_ns());
         let Some(connection) = &mut self.connections[index] else { return };
-        let counts = &mut self.counts;
-        let mut replies = 0;
-        let result = connection.receive(|code, sent_ns| {
-            replies += 1;
-            if phase != Phase::Measure {
-                return;
+        if event.is_readable {
+            let on_frame = |frame: &[u8], out: &mut Outbox| {
+                self.operations.on_frame(index, frame, out, now_ns)
+            };
+            if let Err(error) = connection.receive(on_frame) {
+                return self.lose(index, &error);
             }
-            if code == 0 {
-                counts.latency.record(now_ns.saturating_sub(sent_ns));
-            } else {
-                *counts.refused.entry(code).or_default() += 1;
-            }
-        });
-        if let Err(error) = result {
-            self.lose(index, &error.to_string());
-            return;
         }
-        if phase == Phase::Measure {
-            shared.ops.fetch_add(replies as u64, Ordering::Relaxed);
-        }
-        if phase != Phase::Drain {
-            self.refill(index, now_ns, replies);
+        // The reply of a watcher may end an operation of the writer.
+        self.refill(index.min(self.senders_max - 1), now_ns);
+        if index >= self.senders_max {
+            self.flush(index);
         }
     }
 
-    fn refill(&mut self, index: usize, now_ns: u64, count: usize) {
+    /// Begins the operations that are due and have room.
+    fn refill(&mut self, index: usize, now_ns: u64) {
         let Some(connection) = &mut self.connections[index] else { return };
-        let requests = &mut self.requests;
-        for _ in 0..count {
-            connection.push(now_ns, |out, xid, folder, number| {
-                requests.put_next(out, xid, folder, number);
-            });
+        let Operations { script, begun_ns, phase, .. } = &mut self.operations;
+        while begun_ns[index].len() < self.depth {
+            let time_ns = match &mut self.schedule {
+                Some(schedule) => schedule.take(index),
+                None => (*phase != Phase::Drain).then_some(now_ns),
+            };
+            let Some(time_ns) = time_ns else { break };
+            script.begin(index, &mut connection.outbox);
+            begun_ns[index].push_back(time_ns);
         }
-        self.created[index] = connection.made;
         self.flush(index);
     }
 
@@ -236,33 +227,81 @@ impl Worker {
         let Some(connection) = &mut self.connections[index] else { return };
         let was_blocked = connection.blocked;
         if let Err(error) = connection.flush() {
-            self.lose(index, &error.to_string());
-            return;
+            return self.lose(index, &error);
         }
         if connection.blocked != was_blocked
             && let Err(error) =
                 self.poller.set_blocked(index, connection.stream(), connection.blocked)
         {
-            self.lose(index, &error.to_string());
+            self.lose(index, &error);
         }
     }
 
-    fn lose(&mut self, index: usize, why: &str) {
-        *self.counts.lost.entry(why.to_owned()).or_default() += 1;
+    fn lose(&mut self, index: usize, why: &io::Error) {
+        *self.operations.counts.lost.entry(why.to_string()).or_default() += 1;
+        self.operations.begun_ns[index].clear();
         // Closing the socket takes it out of the epoll set.
         self.connections[index] = None;
+        self.open_count -= 1;
     }
 
-    fn close(self) -> (Counts, Vec<u64>) {
-        for connection in self.connections.into_iter().flatten() {
-            if let Ok(stream) = connection.into_stream() {
-                wire::close(stream);
-            }
-        }
-        (self.counts, self.created)
+    /// Ends the sessions.
+    pub fn close(self) -> Box<dyn Script + 'a> {
+        wire::close(
+            self.connections.into_iter().flatten().flat_map(Connection::into_stream).collect(),
+        );
+        self.operations.script
     }
 
     fn now_ns(&self) -> u64 {
         self.start.elapsed().as_nanos() as u64
+    }
+}
+
+impl Operations<'_> {
+    fn on_frame(
+        &mut self,
+        session: usize,
+        frame: &[u8],
+        out: &mut Outbox,
+        now_ns: u64,
+    ) -> io::Result<()> {
+        let mut body = Reader::with_limits(
+            frame,
+            jute::Limits { max_buffer_bytes: frame.len(), extra_bytes: 0 },
+        );
+        let header = ReplyHeader::decode(&mut body).map_err(io::Error::other)?;
+        let is_measured = self.phase == Phase::Measure;
+        if header.xid == xid::NOTIFICATION {
+            self.counts.events += u64::from(is_measured);
+            // The type, the state and the length of the path come first.
+            let path = body.remaining().get(12..).unwrap_or_default();
+            self.script
+                .event(session, path, out)
+                .unwrap_or_else(|fault| self.counts.add_fault(fault));
+        }
+        if header.xid < 0 {
+            return Ok(());
+        }
+        let oldest = out.in_flight.pop_front().filter(|(xid, _)| *xid == header.xid);
+        let (_, sent) = oldest.ok_or_else(|| io::Error::other("a reply is out of order"))?;
+        let checked = match header.err {
+            0 => self.script.reply(session, sent, &mut body),
+            code => Err(Fault::Refused(code)),
+        };
+        let ended = checked.unwrap_or_else(|fault| {
+            if is_measured || matches!(fault, Fault::Wrong(_)) {
+                self.counts.add_fault(fault);
+            }
+            self.script.refused(session, sent).then_some(session)
+        });
+        if let Some(begun_ns) = ended.and_then(|session| self.begun_ns[session].pop_front()) {
+            self.counts.ops += u64::from(is_measured);
+            // A stall at the end of the measurement shows only in the replies after it.
+            if checked.is_ok() && self.phase != Phase::WarmUp {
+                self.counts.latency.record(now_ns.saturating_sub(begun_ns));
+            }
+        }
+        Ok(())
     }
 }

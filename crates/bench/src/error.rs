@@ -5,6 +5,9 @@ use std::path::PathBuf;
 /// Why a benchmark could not be run.
 #[derive(Debug, thiserror::Error)]
 pub enum Error {
+    /// The options do not fit together.
+    #[error("{0}")]
+    Options(String),
     /// A server's name has no address.
     #[error("server {server}: {source}; give host:port")]
     Resolve {

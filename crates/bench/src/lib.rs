@@ -1,100 +1,142 @@
 //! A load generator for any ZooKeeper-compatible server: `oxkeeper bench`.
 //!
-//! One thread drives many connections over a poller, keeps a fixed number of requests in flight on
-//! each, and costs less per request than any server does: requests are put together in one buffer
-//! per write, replies are parsed in place. It makes its nodes below a root, measures, and removes
-//! them. It ends by itself. Start at [`run`].
+//! One thread drives many connections over a poller, with a fixed number of requests in flight on
+//! each or at a fixed rate. Requests are put together in one buffer per write, and replies are
+//! parsed in place. It makes its nodes below a root, measures, and removes them. Start at [`run`].
 
 mod args;
 mod command;
 mod connection;
+mod counts;
 mod engine;
 mod error;
 mod histogram;
 mod nodes;
+mod outbox;
 #[cfg_attr(target_os = "linux", path = "poller/epoll.rs")]
 #[cfg_attr(not(target_os = "linux"), path = "poller/poll.rs")]
 mod poller;
+pub mod real_shape;
 mod report;
+mod schedule;
 mod stream;
 mod usage;
 mod wire;
-mod workload;
+mod workloads;
 
 use std::io::{self, ErrorKind, Write};
 use std::sync::atomic::Ordering;
 use std::thread;
 use std::time::{Duration, Instant};
 
-pub use args::{Args, Logins, Workload};
+pub use args::{Args, Logins, Rate, Workload};
 pub use command::Command;
 pub use error::Error;
 pub use histogram::Histogram;
 pub use report::{Latency, Report, ServerUsage};
 
-use engine::{Counts, Phase, Worker};
+use counts::Counts;
+use engine::{Phase, Worker};
 use nodes::Nodes;
 use usage::Usage;
 
-/// How often the clock is looked at while measuring with a count.
-const POLL: Duration = Duration::from_millis(5);
+/// How often the workers are looked at, with a count and without.
+const COUNT_POLL: Duration = Duration::from_millis(5);
+const POLL: Duration = Duration::from_millis(500);
+/// Sessions that are opened at once. Java's listen backlog is 50.
+const OPENING_MAX: usize = 40;
 
-/// Runs the benchmark of the command line and prints its result.
+/// Runs the benchmark of the command line and prints its results.
 fn main(args: &Args) -> Result<(), Error> {
-    let report = run(args)?;
-    let text = if args.json { report.to_json() } else { report.to_string() };
-    let printed = writeln!(io::stdout(), "{text}");
-    if let Some(path) = &args.json_file {
-        let file_error = |source| Error::File { path: path.clone(), source };
-        std::fs::write(path, report.to_json() + "\n").map_err(file_error)?;
+    let (mut json, mut errors, mut lost, mut printed) = (String::new(), 0, 0, Ok(()));
+    let ended = run_each(args, &mut |report| {
+        let text = if args.json { report.to_json() } else { report.to_string() };
+        printed = writeln!(io::stdout(), "{text}");
+        json += &(report.to_json() + "\n");
+        errors += report.errors.values().sum::<u64>();
+        lost += report.lost_connections.values().sum::<u64>();
+    });
+    if let Some(path) = args.json_file.as_ref().filter(|_| !json.is_empty()) {
+        std::fs::write(path, json).map_err(|source| Error::File { path: path.clone(), source })?;
     }
-    if let Err(error) = printed
-        && error.kind() != ErrorKind::BrokenPipe
-    {
-        return Err(Error::Output(error));
-    }
-    match (report.errors.values().sum(), report.lost_connections.values().sum()) {
-        (0, 0) => Ok(()),
-        (errors, lost) => Err(Error::Incomplete { errors, lost }),
+    ended?;
+    match printed {
+        Err(error) if error.kind() != ErrorKind::BrokenPipe => Err(Error::Output(error)),
+        _ if errors + lost > 0 => Err(Error::Incomplete { errors, lost }),
+        _ => Ok(()),
     }
 }
 
-/// Makes the nodes, measures, removes the nodes.
+/// Makes the nodes, measures, removes the nodes. Returns the report of the last rate.
 pub fn run(args: &Args) -> Result<Report, Error> {
-    let servers = args.endpoints()?;
-    let nodes = Nodes::new(args);
-    let prepare_start = Instant::now();
-    let owns_root = nodes.make(&servers[0])?;
-    let prepare_seconds = prepare_start.elapsed().as_secs_f64();
-    let mut report = Report::new(args, prepare_seconds);
-    let measured = match args.workload {
-        Workload::Load => {
-            report.server = ServerUsage::of(&args.pid, None, 0)?;
-            Ok(Vec::new())
-        }
-        _ => measure(args, &servers, &nodes, &mut report),
-    };
-    // What was made is removed also when measuring failed.
-    let removed = if args.keep { Ok(()) } else { nodes.remove(&servers[0], &measured, owns_root) };
-    measured?;
-    removed?;
-    Ok(report)
+    let mut last = Report::new(args, 0, 0.0);
+    run_each(args, &mut |report| last = report)?;
+    Ok(last)
 }
 
-/// Runs the workers through their phases and fills the report; returns how many nodes each
-/// connection created.
-fn measure(
+fn run_each(args: &Args, on_report: &mut dyn FnMut(Report)) -> Result<(), Error> {
+    let args = &args.checked()?;
+    let servers = args.endpoints()?;
+    let (mut nodes, start) = (Nodes::new(args, &servers[0]), Instant::now());
+    let made = nodes.make();
+    let empty = Report::new(args, nodes.layout.node_count(), start.elapsed().as_secs_f64());
+    let mut workers = Vec::new();
+    let measured = made.and_then(|()| {
+        if args.workload == Workload::Load {
+            on_report(Report { server: ServerUsage::of(&args.pid, None, 0)?, ..empty });
+            return Ok(());
+        }
+        connect(args, &servers, &*nodes.layout, &mut workers)?;
+        args.rate.iter().try_for_each(|rate| {
+            measure(args, &mut workers, *rate, empty.clone()).map(&mut *on_report)
+        })
+    });
+    // What was made is removed also after a failure.
+    let scripts = Vec::from_iter(workers.into_iter().map(Worker::close));
+    let created = scripts.iter().flat_map(|script| script.created());
+    measured.and(if args.keep { Ok(()) } else { nodes.remove(created) })
+}
+
+/// Opens all connections and deals them out.
+fn connect<'a>(
     args: &Args,
     servers: &[stream::Endpoint],
-    nodes: &Nodes,
-    report: &mut Report,
-) -> Result<Vec<u64>, Error> {
-    let shared = engine::Shared::default();
-    let threads = args.threads.clamp(1, args.connections.max(1));
-    let workers = Worker::all(args, servers, nodes, threads)?;
+    layout: &'a dyn workloads::Layout,
+    workers: &mut Vec<Worker<'a>>,
+) -> Result<(), Error> {
+    usage::raise_file_limit();
+    let (count, each) = (args.connections, args.connections.div_ceil(args.threads));
+    for first in (0..count).step_by(each) {
+        workers.push(Worker::new(args, layout.script(first..count.min(first + each)))?);
+    }
+    let server = |number: usize| &servers[number % servers.len()];
+    for first in (0..count).step_by(OPENING_MAX) {
+        let numbers = first..count.min(first + OPENING_MAX);
+        let opening =
+            numbers.clone().map(|number| wire::begin_open(server(number), args.timeout_ms));
+        for (number, stream) in numbers.zip(opening.collect::<Result<Vec<_>, _>>()?) {
+            let session = wire::finish_open(stream, server(number), &args.logins)?;
+            workers[number / each].add(session).map_err(Error::Wait)?;
+        }
+        workers.iter_mut().for_each(Worker::keep_alive);
+    }
+    Ok(())
+}
+
+/// Runs the workers through their phases and fills the report.
+fn measure(
+    args: &Args,
+    workers: &mut [Worker<'_>],
+    Rate(rate): Rate,
+    mut report: Report,
+) -> Result<Report, Error> {
+    let (shared, threads) = (engine::Shared::default(), workers.len());
+    let session_rate = rate.map(|rate| rate as f64 / args.connections as f64);
     thread::scope(|scope| {
-        let handles: Vec<_> =
-            workers.into_iter().map(|worker| scope.spawn(|| worker.run(&shared))).collect();
+        let handles: Vec<_> = workers
+            .iter_mut()
+            .map(|worker| scope.spawn(|| worker.run(&shared, session_rate)))
+            .collect();
         thread::sleep(args.warmup);
         let before = Usage::of_all(&args.pid);
         let own_before = Usage::of(std::process::id());
@@ -102,7 +144,7 @@ fn measure(
         shared.set_phase(Phase::Measure);
         while start.elapsed() < args.duration && !shared.is_done(args.count) {
             let left = args.duration.saturating_sub(start.elapsed());
-            thread::sleep(if args.count.is_some() { POLL.min(left) } else { left });
+            thread::sleep(left.min(if args.count.is_some() { COUNT_POLL } else { POLL }));
             if shared.workers_gone.load(Ordering::Relaxed) == threads {
                 break;
             }
@@ -112,15 +154,13 @@ fn measure(
         let own_after = Usage::of(std::process::id());
         let after = Usage::of_all(&args.pid);
         let mut counts = Counts::default();
-        let mut created = Vec::new();
         for handle in handles {
-            let (worker_counts, worker_created) = handle.join().map_err(|_| Error::WorkerDied)?;
-            counts.merge(&worker_counts);
-            created.extend(worker_created);
+            counts.merge(handle.join().map_err(|_| Error::WorkerDied)?);
         }
-        report.fill(elapsed, &counts);
-        report.client_cpu_us_per_op = usage::cpu_us_per_op(&own_before?, &own_after?, counts.ops());
-        report.server = ServerUsage::of(&args.pid, Some((before?, after?)), counts.ops())?;
-        Ok(created)
+        report.offered_per_second = rate;
+        report.client_cpu_us_per_op = usage::cpu_us_per_op(&own_before?, &own_after?, counts.ops);
+        report.server = ServerUsage::of(&args.pid, Some((before?, after?)), counts.ops)?;
+        report.fill(elapsed, counts);
+        Ok(report)
     })
 }

@@ -4,9 +4,9 @@ use std::time::Duration;
 
 use serde::{Deserialize, Serialize};
 
-use crate::engine::Counts;
+use crate::counts::Counts;
 use crate::usage::{Usage, cpu_us_per_op};
-use crate::{Args, Error, Histogram, wire};
+use crate::{Args, Error, Histogram};
 
 /// Latencies, microseconds.
 #[derive(Debug, Clone, Default, Serialize, Deserialize)]
@@ -80,8 +80,16 @@ pub struct Report {
     pub depth: usize,
     /// Bytes of data per node.
     pub size: usize,
-    /// Nodes that were made before.
+    /// As `--keys`.
     pub keys: usize,
+    /// Nodes that were made before.
+    pub nodes: usize,
+    /// The rate of an open loop.
+    pub offered_per_second: Option<u64>,
+    /// Operations that had not ended 3 s after the measurement. The latency lacks them.
+    pub unanswered: u64,
+    /// Watch events while measuring.
+    pub events: u64,
     /// How long making the nodes took.
     pub prepare_seconds: f64,
     /// How long was measured.
@@ -92,7 +100,7 @@ pub struct Report {
     pub ops_per_second: f64,
     /// Of successful operations.
     pub latency: Latency,
-    /// Error replies by code name.
+    /// Error replies by code name, and wrong answers.
     pub errors: BTreeMap<String, u64>,
     /// Connections that ended before their time, by reason.
     pub lost_connections: BTreeMap<String, u64>,
@@ -103,7 +111,7 @@ pub struct Report {
 }
 
 impl Report {
-    pub(crate) fn new(args: &Args, prepare_seconds: f64) -> Self {
+    pub(crate) fn new(args: &Args, nodes: usize, prepare_seconds: f64) -> Self {
         Report {
             workload: args.workload.to_string(),
             servers: args.servers.clone(),
@@ -111,6 +119,10 @@ impl Report {
             depth: args.depth,
             size: args.size,
             keys: args.keys,
+            nodes,
+            offered_per_second: None,
+            unanswered: 0,
+            events: 0,
             prepare_seconds,
             seconds: 0.0,
             ops: 0,
@@ -123,13 +135,13 @@ impl Report {
         }
     }
 
-    pub(crate) fn fill(&mut self, elapsed: Duration, counts: &Counts) {
+    pub(crate) fn fill(&mut self, elapsed: Duration, counts: Counts) {
         self.seconds = elapsed.as_secs_f64();
-        self.ops = counts.ops();
+        self.ops = counts.ops;
         self.ops_per_second = self.ops as f64 / self.seconds.max(f64::MIN_POSITIVE);
         self.latency = Latency::from(&counts.latency);
-        self.errors = counts.refused.iter().map(|(code, n)| (wire::name(*code), *n)).collect();
-        self.lost_connections = counts.lost.clone();
+        (self.events, self.unanswered) = (counts.events, counts.unanswered);
+        (self.errors, self.lost_connections) = (counts.errors, counts.lost);
     }
 
     /// The result as JSON.
@@ -142,6 +154,12 @@ impl fmt::Display for Report {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         let Report { workload, connections, depth, size, latency, .. } = self;
         writeln!(f, "{workload}, {connections} connections x {depth} in flight, {size} bytes")?;
+        if let Some(rate) = self.offered_per_second {
+            writeln!(
+                f,
+                "  offered     {rate} operations/s; latency counts from their intended time"
+            )?;
+        }
         if self.ops > 0 {
             writeln!(
                 f,
@@ -153,6 +171,12 @@ impl fmt::Display for Report {
                 "  latency     p50 {} us, p90 {} us, p99 {} us, p99.9 {} us, max {} us",
                 latency.p50_us, latency.p90_us, latency.p99_us, latency.p99_9_us, latency.max_us
             )?;
+        }
+        if self.events > 0 {
+            writeln!(f, "  events      {}", self.events)?;
+        }
+        if self.unanswered > 0 {
+            writeln!(f, "  unanswered  {} operations, which the latency lacks", self.unanswered)?;
         }
         if let Some(server) = &self.server {
             let mib = server.rss_bytes as f64 / 1_048_576.0;
@@ -168,7 +192,7 @@ impl fmt::Display for Report {
         write!(
             f,
             "  this        {:.2} us CPU per operation; {} nodes made in {:.2} s",
-            self.client_cpu_us_per_op, self.keys, self.prepare_seconds
+            self.client_cpu_us_per_op, self.nodes, self.prepare_seconds
         )
     }
 }

@@ -57,6 +57,13 @@ fn parse(stat: &str, status: &str) -> Option<Usage> {
     })
 }
 
+/// The usual soft limit of 1,024 would bound the connections. If it stays, connecting says so.
+pub fn raise_file_limit() {
+    use rustix::process::{Resource, Rlimit, getrlimit, setrlimit};
+    let maximum = getrlimit(Resource::Nofile).maximum;
+    let _ = setrlimit(Resource::Nofile, Rlimit { current: maximum, maximum });
+}
+
 #[cfg(test)]
 mod tests {
     use super::*;

@@ -25,15 +25,28 @@ const WINDOW: usize = 1000;
 /// Replies to housekeeping are small.
 const REPLY_MAX_BYTES: usize = 4 << 20;
 
-/// Connects and opens a session.
-pub fn open(endpoint: &Endpoint, timeout_ms: i32, logins: &Logins) -> Result<Stream, Error> {
+/// Connects and asks for a session.
+pub fn begin_open(endpoint: &Endpoint, timeout_ms: i32) -> Result<Stream, Error> {
     let server = endpoint.address;
     let connection_error = |source| Error::Connection { server, source };
     let socket = TcpStream::connect_timeout(&server, TIMEOUT).map_err(connection_error)?;
     socket.set_nodelay(true).map_err(connection_error)?;
+    socket.set_write_timeout(Some(TIMEOUT)).map_err(connection_error)?;
     socket.set_read_timeout(Some(TIMEOUT)).map_err(connection_error)?;
     let mut stream = Stream::new(socket, endpoint).map_err(connection_error)?;
-    let greeting = shake_hands(&mut stream, timeout_ms).map_err(connection_error)?;
+    ask_for_session(&mut stream, timeout_ms).map_err(connection_error)?;
+    Ok(stream)
+}
+
+/// Waits for the session, and logs in. Also returns the session's timeout.
+pub fn finish_open(
+    mut stream: Stream,
+    endpoint: &Endpoint,
+    logins: &Logins,
+) -> Result<(Stream, Duration), Error> {
+    let server = endpoint.address;
+    let connection_error = |source| Error::Connection { server, source };
+    let greeting = read_greeting(&mut stream).map_err(connection_error)?;
     if greeting.timeout_ms <= 0 {
         return Err(Error::SessionRefused { server });
     }
@@ -45,7 +58,7 @@ pub fn open(endpoint: &Endpoint, timeout_ms: i32, logins: &Logins) -> Result<Str
             return Err(connection_error(io::Error::other("it refuses the credentials of --auth")));
         }
     }
-    Ok(stream)
+    Ok((stream, Duration::from_millis(greeting.timeout_ms as u64)))
 }
 
 /// Returns the code of the reply.
@@ -85,7 +98,7 @@ fn log_in_with_sasl(stream: &mut Stream, identity: &Identity, host: &str) -> io:
     Ok(())
 }
 
-fn shake_hands(stream: &mut Stream, timeout_ms: i32) -> io::Result<ConnectResponse> {
+fn ask_for_session(stream: &mut Stream, timeout_ms: i32) -> io::Result<()> {
     let mut frame = vec![0; 4];
     ConnectRequest {
         protocol_version: 0,
@@ -97,7 +110,10 @@ fn shake_hands(stream: &mut Stream, timeout_ms: i32) -> io::Result<ConnectRespon
     }
     .encode(&mut frame);
     set_length(&mut frame, 0);
-    send(stream, &frame)?;
+    send(stream, &frame)
+}
+
+fn read_greeting(stream: &mut Stream) -> io::Result<ConnectResponse> {
     let reply = read_frame(stream)?;
     ConnectResponse::decode(&mut Reader::new(&reply))
         .map_err(|error| io::Error::new(io::ErrorKind::InvalidData, error))
@@ -117,12 +133,11 @@ pub fn set_length(out: &mut [u8], at: usize) {
     out[at..at + 4].copy_from_slice(&length.to_be_bytes());
 }
 
-/// One housekeeping request: its path and what follows the path in the body.
+/// One housekeeping request.
 pub struct Job {
     /// The node.
     pub path: String,
-    /// The rest of the body.
-    pub rest: Vec<u8>,
+    pub body: Vec<u8>,
 }
 
 /// Sends all jobs with many in flight. `accepted` are codes that count as done.
@@ -143,13 +158,14 @@ pub fn pipeline(
         let mut out = Vec::new();
         for (xid, job) in batch.iter().enumerate() {
             let at = begin_frame(&mut out, xid as i32 + 1, op);
-            out.put_string(Some(&job.path));
-            out.extend_from_slice(&job.rest);
+            out.extend_from_slice(&job.body);
             set_length(&mut out, at);
         }
         send(stream, &out).map_err(connection_error)?;
+        // Nothing follows the replies, so the buffer is empty at the end.
+        let mut replies = io::BufReader::new(&mut *stream);
         for job in &batch {
-            let err = read_reply(stream).map_err(connection_error)?;
+            let err = read_reply(&mut replies).map_err(connection_error)?;
             if err != 0 && !accepted.iter().any(|code| code.code() == err) {
                 return Err(Error::Node { server, what, path: job.path.clone(), code: name(err) });
             }
@@ -159,13 +175,20 @@ pub fn pipeline(
     Ok(succeeded)
 }
 
-/// Ends the session; a failure changes nothing any more.
-pub fn close(mut stream: Stream) {
+/// Ends the sessions, and waits until the server has closed their connections. A failure changes
+/// nothing any more.
+pub fn close(mut streams: Vec<Stream>) {
     let mut out = Vec::new();
     let at = begin_frame(&mut out, i32::MAX, OpCode::CloseSession);
     set_length(&mut out, at);
-    if send(&mut stream, &out).is_ok() {
-        let _ = read_reply(&mut stream);
+    for batch in streams.chunks_mut(WINDOW) {
+        batch.iter_mut().for_each(|stream| _ = send(stream, &out));
+        for stream in batch {
+            let ended = io::copy(stream, &mut io::sink());
+            if ended.is_err_and(|error| error.kind() == io::ErrorKind::WouldBlock) {
+                return;
+            }
+        }
     }
 }
 
@@ -178,7 +201,7 @@ fn send(stream: &mut Stream, bytes: &[u8]) -> io::Result<()> {
     stream.write_all(bytes).and_then(|()| stream.flush())
 }
 
-fn read_reply(stream: &mut Stream) -> io::Result<i32> {
+fn read_reply(stream: &mut impl Read) -> io::Result<i32> {
     let frame = read_frame(stream)?;
     let header = ReplyHeader::decode(&mut Reader::new(&frame));
     header
@@ -186,7 +209,7 @@ fn read_reply(stream: &mut Stream) -> io::Result<i32> {
         .map_err(|error| io::Error::new(io::ErrorKind::InvalidData, error))
 }
 
-fn read_frame(stream: &mut Stream) -> io::Result<Vec<u8>> {
+fn read_frame(stream: &mut impl Read) -> io::Result<Vec<u8>> {
     let mut length = [0; 4];
     read_all(stream, &mut length)?;
     let length = i32::from_be_bytes(length);
@@ -197,7 +220,7 @@ fn read_frame(stream: &mut Stream) -> io::Result<Vec<u8>> {
     Ok(frame)
 }
 
-fn read_all(stream: &mut Stream, bytes: &mut [u8]) -> io::Result<()> {
+fn read_all(stream: &mut impl Read, bytes: &mut [u8]) -> io::Result<()> {
     stream.read_exact(bytes).map_err(|error| match error.kind() {
         kind @ io::ErrorKind::UnexpectedEof => io::Error::new(
             kind,

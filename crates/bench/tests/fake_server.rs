@@ -45,6 +45,8 @@ fn serve(mut stream: TcpStream, answer: Answer) -> std::io::Result<()> {
                 put_greeting(&mut out);
             } else if !put_reply(&mut out, frame, answer) {
                 return Ok(());
+            } else if frame[4..8] == OpCode::CloseSession.code().to_be_bytes() {
+                return stream.write_all(&out);
             }
             at += 4 + size;
         }
@@ -122,4 +124,41 @@ fn a_failing_preparation_names_code_and_node() {
     let args = Args::new(vec![fake_server(answer).to_string()], Workload::Get);
     let error = bench::run(&args).unwrap_err().to_string();
     assert!(error.contains("NOAUTH") && error.contains("/bench"), "{error}");
+}
+
+#[test]
+fn a_success_without_the_right_answer_is_an_error() {
+    use Workload::{Kafka, Keeper, LargeValues, Multi, Registry, Tree};
+    for workload in [Keeper, Registry, Kafka, LargeValues, Tree, Multi] {
+        let args = Args::new(vec![fake_server(|_| Some(ErrorCode::Ok)).to_string()], workload);
+        let args =
+            Args { connections: 2, keys: 10, warmup: Duration::ZERO, count: Some(20), ..args };
+        let report = bench::run(&args).unwrap();
+        assert_eq!(
+            Vec::from_iter(report.errors.keys()),
+            ["wrong answer (a malformed reply)"],
+            "{report}"
+        );
+    }
+}
+
+#[test]
+fn an_open_loop_counts_the_wait_of_requests_that_a_slow_server_holds_back() {
+    let slow: Answer = |_| {
+        thread::sleep(Duration::from_millis(10));
+        Some(ErrorCode::Ok)
+    };
+    let args = Args {
+        connections: 1,
+        depth: 1,
+        keys: 1,
+        rate: vec![bench::Rate(Some(500))],
+        warmup: Duration::ZERO,
+        count: Some(20),
+        duration: Duration::from_secs(60),
+        ..Args::new(vec![fake_server(slow).to_string()], Workload::Get)
+    };
+    let report = bench::run(&args).unwrap();
+    // The 20th is due after 38 ms, and cannot be answered before 200 ms.
+    assert!(report.latency.max_us > 160_000.0, "{report}");
 }

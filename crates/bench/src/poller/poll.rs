@@ -12,8 +12,12 @@ use crate::engine::Ready;
 pub struct Poller;
 
 impl Poller {
-    pub fn new(_: &[Option<Connection>]) -> io::Result<Self> {
+    pub fn new() -> io::Result<Self> {
         Ok(Poller)
+    }
+
+    pub fn add(&self, _: usize, _: &TcpStream) -> io::Result<()> {
+        Ok(())
     }
 
     pub fn set_blocked(&self, _: usize, _: &TcpStream, _: bool) -> io::Result<()> {
@@ -29,9 +33,9 @@ impl Poller {
         let (indexes, mut sockets): (Vec<_>, Vec<_>) = open.unzip();
         // An interrupted wait is an empty one.
         let _ = poll(&mut sockets, Some(timeout));
-        ready.extend(indexes.into_iter().zip(&sockets).map(|(index, socket)| Ready {
+        let found = indexes.into_iter().zip(&sockets).filter(|(_, it)| !it.revents().is_empty());
+        ready.extend(found.map(|(index, socket)| Ready {
             index,
-            is_writable: socket.revents().contains(PollFlags::OUT),
             is_readable:
                 socket.revents().intersects(PollFlags::IN | PollFlags::ERR | PollFlags::HUP),
         }));
