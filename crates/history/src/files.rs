@@ -84,7 +84,7 @@ impl LogFiles {
                 let restriction =
                     restricted.map(|acl| Restriction { path_len: path.len(), acl: acl.clone() });
                 let memory = account.reserve(node.data.len() + acl_bytes(acl))?;
-                let (snapshot, data, stat) = (file.zxid, node.data, node.stat);
+                let (snapshot, data, stat) = (file.zxid, node.data.to_data(), node.stat);
                 found = Some(InitialVersion { snapshot, data, stat, restriction, memory });
             }
             Ok(())

@@ -44,7 +44,7 @@ fn is_changed_by(txn: &Txn) -> bool {
 }
 
 fn document_of(node: &NodeState) -> Option<Document> {
-    Document::of_node(&node.acl, &node.data, node.stat.mzxid)?.ok()
+    Document::of_node(&node.acl, (&node.access_data).into(), node.stat.mzxid)?.ok()
 }
 
 impl Prep<'_> {

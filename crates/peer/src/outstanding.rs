@@ -13,14 +13,16 @@ pub(crate) struct NodeState {
     pub(crate) stat: StatPersisted,
     pub(crate) child_count: i64,
     pub(crate) acl: AclList,
-    pub(crate) data: Data,
+    pub(crate) data_len: usize,
+    /// Null but for the node of users and roles: no other data is checked.
+    pub(crate) access_data: Data,
     digest: i64,
 }
 
 impl NodeState {
     /// A node that is about to be created.
-    pub(crate) fn new(stat: StatPersisted, acl: AclList, data: Data) -> Self {
-        NodeState { stat, child_count: 0, acl, data, digest: 0 }
+    pub(crate) fn new(stat: StatPersisted, acl: AclList) -> Self {
+        NodeState { stat, child_count: 0, acl, data_len: 0, access_data: Data::NULL, digest: 0 }
     }
 }
 
@@ -85,14 +87,13 @@ impl Outstanding {
             return change.state.clone();
         }
         let node = tree.node(tree.find(path)?);
-        let stat = node.persisted();
-        let digest = if self.with_digest { node.digest(path) } else { 0 };
         Some(NodeState {
-            stat,
+            stat: node.persisted(),
             child_count: node.child_count() as i64,
             acl: node.acl().clone(),
-            data: node.data().clone(),
-            digest,
+            data_len: node.data().len(),
+            access_data: if path == rbac::NODE { node.data().to_data() } else { Data::NULL },
+            digest: node.digest(),
         })
     }
 
@@ -145,7 +146,7 @@ impl Outstanding {
         Some(paths)
     }
 
-    /// `path` becomes `state` with the transaction `zxid`.
+    /// `path` becomes `state` and `data` with the transaction `zxid`.
     ///
     /// `state.digest` is the old one, as [`Outstanding::state`] gave it, or 0 for a new node.
     pub(crate) fn set(
@@ -154,9 +155,14 @@ impl Outstanding {
         zxid: Zxid,
         path: Arc<str>,
         mut state: NodeState,
+        data: &Data,
     ) {
+        state.data_len = data.len();
+        if *path == *rbac::NODE {
+            state.access_data = data.clone();
+        }
         if self.with_digest {
-            let digest = node_digest(key(&path), &state.data, &state.stat);
+            let digest = node_digest(key(&path), data, &state.stat);
             self.advance_digest(tree, digest.wrapping_sub(state.digest));
             state.digest = digest;
         }
@@ -234,8 +240,7 @@ impl Outstanding {
         tree.each_ephemeral(session, |path, id| {
             // A node that another session deleted and recreated belongs to that session.
             if !self.by_path.contains_key(path) {
-                let digest = if self.with_digest { tree.node(id).digest(path) } else { 0 };
-                nodes.push((Arc::from(path), digest));
+                nodes.push((Arc::from(path), tree.node(id).digest()));
             }
         });
         let proposed = self.owned.range((session.0, Arc::default())..);
@@ -344,7 +349,7 @@ mod tests {
         let give = |outstanding: &mut Outstanding, zxid, path: &str, owner| {
             let mut state = outstanding.state(&tree, "/").unwrap();
             state.stat.ephemeral_owner = owner;
-            outstanding.set(&tree, Zxid(zxid), path.into(), state);
+            outstanding.set(&tree, Zxid(zxid), path.into(), state, &Data::NULL);
         };
         let owned = |outstanding: &Outstanding| {
             [7, 8].map(|session| {

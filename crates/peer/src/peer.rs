@@ -225,7 +225,11 @@ impl Peer {
     fn apply_slice(&mut self, tree: &mut DataTree, watches: &mut Watches) {
         // A sync that is done comes before the transactions that follow it.
         self.answer_due(tree, watches);
-        let ready = self.pending.iter().take(APPLY_SLICE).take_while(|next| self.is_ready(next));
+        let mut cost = 0;
+        let ready = self.pending.iter().take_while(|next| {
+            cost += next.cost();
+            cost - next.cost() < APPLY_SLICE && self.is_ready(next)
+        });
         prefetch_for_apply(ready, tree);
         let mut left = APPLY_SLICE;
         while let Some(next) = self.pending.pop_front() {

@@ -1,10 +1,8 @@
 //! Tells the tree which nodes a batch is about, before the first of it is worked on; see
 //! [`DataTree::prefetch`].
 
-use std::hint::black_box;
-
 use jute::Reader;
-use proto::{OpCode, Txn};
+use proto::OpCode;
 use tree::DataTree;
 use zab::wire::FromLearner;
 use zab::{ServerState, leader, member};
@@ -25,19 +23,15 @@ impl Peer {
     }
 }
 
-/// Prefetches the nodes of the transactions that are applied next.
+/// Prefetches the nodes of the transactions and reads that come next.
 pub(crate) fn prefetch_for_apply<'a>(next: impl Iterator<Item = &'a Pending>, tree: &DataTree) {
-    tree.prefetch(next.filter_map(|pending| {
-        let Pending::Txn { record, .. } = pending else { return None };
-        let (path, data) = match &record.txn {
-            Txn::Create(create) => (&create.path, Some(&create.data)),
-            Txn::SetData { path, data, .. } => (path, Some(data)),
-            Txn::Delete { path } => (path, None),
-            _ => return None,
+    tree.prefetch(next.flat_map(|pending| {
+        let (txn, read) = match pending {
+            Pending::Txn { record, .. } => (Some(&record.txn), None),
+            Pending::Read { body, .. } => (None, Reader::new(body).buffer().ok().flatten()),
+            _ => (None, None),
         };
-        // Applying it will update the reference count of the data.
-        black_box(data.map(proto::Data::len));
-        Some(path.as_bytes())
+        txn.into_iter().flat_map(tree::prefetched_paths).chain(read)
     }));
 }
 

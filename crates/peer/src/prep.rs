@@ -27,6 +27,7 @@ use crate::{LocalSessions, Notice, Settings};
 
 /// Above the memory limit an ephemeral may still grow to this size.
 const SMALL_DATA_BYTES: usize = 1024;
+const PREFETCHED_PARTS: usize = 64;
 
 /// What the checks need, for one request.
 pub(crate) struct Prep<'a> {
@@ -85,16 +86,16 @@ impl Prep<'_> {
         sign: i64,
         (parent_path, siblings): (&str, i64),
         path: &str,
-        (data, acl): (&Data, &AclList),
+        (data_len, acl): (usize, &AclList),
         kind: EphemeralType,
     ) {
         let name_len = path.len() - parent_path.len() - 1;
         let has_owner = kind != EphemeralType::Void;
-        let bytes = self.tree.create_bytes(name_len, data.len(), acl, has_owner)
+        let bytes = self.tree.create_bytes(name_len, data_len, acl, has_owner)
             + self.tree.child_list_bytes(parent_path, siblings as usize, name_len);
         let temporary = match kind {
             EphemeralType::Session => bytes,
-            EphemeralType::Container => bytes + data_bytes(0) - data_bytes(data.len()),
+            EphemeralType::Container => bytes + data_bytes(0) - data_bytes(data_len),
             EphemeralType::Void | EphemeralType::Ttl(_) => 0,
         };
         self.growth.add(path, true, sign * temporary as i64);
@@ -138,7 +139,7 @@ impl Prep<'_> {
             _ if mode.is_ephemeral() => EphemeralType::Session,
             _ => EphemeralType::Void,
         };
-        self.count_node(1, (parent_path, parent.child_count), &path, (&data, &acl), lifetime);
+        self.count_node(1, (parent_path, parent.child_count), &path, (data.len(), &acl), lifetime);
         let txn = CreateTxn {
             kind,
             path: path.into(),
@@ -186,8 +187,8 @@ impl Prep<'_> {
             ephemeral_owner,
             ..StatPersisted::default()
         };
-        let node = NodeState::new(stat, txn.acl.clone(), txn.data.clone());
-        self.outstanding.set(self.tree, self.zxid, txn.path.clone(), node);
+        let node = NodeState::new(stat, txn.acl.clone());
+        self.outstanding.set(self.tree, self.zxid, txn.path.clone(), node, &txn.data);
     }
 
     pub(crate) fn delete(
@@ -212,7 +213,7 @@ impl Prep<'_> {
         let lifetime = self.settings.ephemeral.classify(node.stat.ephemeral_owner);
         let lifetime = lifetime.unwrap_or(EphemeralType::Session);
         // Other nodes may share its ACL.
-        let content = (&node.data, &AclList::open());
+        let content = (node.data_len, &AclList::open());
         self.count_node(-1, (parent_path, parent.child_count - 1), path, content, lifetime);
         let path: Arc<str> = path.into();
         self.note_delete(path.clone(), &node, parent_path, parent);
@@ -265,10 +266,10 @@ impl Prep<'_> {
             self.check_access_update(&node, data)?;
         }
         let data = Data::from(data);
-        let bytes = data.len() as i64 - node.data.len() as i64;
+        let bytes = data.len() as i64 - node.data_len as i64;
         self.check_quota(path, Growth { bytes, count: 0 })?;
         let version = next_version(node.stat.version, expected)?;
-        let grown = data_bytes(data.len()) as i64 - data_bytes(node.data.len()) as i64;
+        let grown = data_bytes(data.len()) as i64 - data_bytes(node.data_len) as i64;
         // A lock's holder may write a little into its node, but not make it large in small steps.
         let is_temporary = (grown < 0 || data.len() <= SMALL_DATA_BYTES)
             && self.is_session_ephemeral(&node) == Ok(true);
@@ -276,9 +277,8 @@ impl Prep<'_> {
         node.stat.version = version;
         node.stat.mtime_ms = self.wall_ms;
         node.stat.mzxid = self.zxid;
-        node.data = data.clone();
         let path: Arc<str> = path.into();
-        self.outstanding.set(self.tree, self.zxid, path.clone(), node);
+        self.outstanding.set(self.tree, self.zxid, path.clone(), node, &data);
         Ok(Txn::SetData { path, data, version })
     }
 
@@ -292,17 +292,18 @@ impl Prep<'_> {
         let path = valid(path)?;
         self.check_not_virtual(path)?;
         let acl = self.rules.fix_up(acl, self.ids, &mut self.acl_budget_bytes)?;
-        let mut node = self.state(path)?;
+        let node = self.state(path)?;
         self.rules.check(path, &node.acl, perms::ADMIN, self.ids)?;
         if path == rbac::NODE {
             return Err(ErrorCode::BadArguments);
         }
         let version = next_version(node.stat.aversion, expected)?;
         self.growth.add_acl(self.tree.acl_bytes(&acl));
-        node.stat.aversion = version;
-        node.acl = acl.clone();
         let path: Arc<str> = path.into();
-        self.outstanding.set(self.tree, self.zxid, path.clone(), node);
+        self.outstanding.change(self.tree, self.zxid, path.clone(), node, |node| {
+            node.stat.aversion = version;
+            node.acl = acl.clone();
+        });
         Ok(Txn::SetAcl { path, acl, version })
     }
 
@@ -332,6 +333,10 @@ impl Prep<'_> {
         let mut failure = None;
         let mut first_growing = None;
         for (at, part) in multi.parts.iter().enumerate() {
+            if at % PREFETCHED_PARTS == 0 {
+                let next = multi.parts[at..].iter().take(PREFETCHED_PARTS);
+                self.tree.prefetch(next.filter_map(|part| part.path().map(str::as_bytes)));
+            }
             match self.part(part, &mut txns) {
                 Ok(()) => first_growing = first_growing.or(self.growth.has_addition.then_some(at)),
                 Err(ErrorCode::MarshallingError) => return Err(ErrorCode::MarshallingError),
@@ -392,9 +397,8 @@ impl Prep<'_> {
         node.stat.version = version;
         node.stat.mtime_ms = self.wall_ms;
         node.stat.mzxid = self.zxid;
-        node.data = data.clone();
         let path: Arc<str> = path::CONFIG.into();
-        self.outstanding.set(self.tree, self.zxid, path.clone(), node);
+        self.outstanding.set(self.tree, self.zxid, path.clone(), node, &data);
         Ok(Txn::Reconfig { path, data, version })
     }
 
@@ -469,9 +473,9 @@ fn cut_deletable_parent(path: &str) -> Result<&str, ErrorCode> {
 }
 
 /// The name with the parent's counter behind it, ten digits wide, if the mode asks for it.
-fn full_name(path: &str, mode: CreateMode, parent_cversion: i32) -> String {
+fn full_name(path: &str, mode: CreateMode, parent_cversion: i32) -> Cow<'_, str> {
     debug_assert!(name(path).is_some(), "the parent was cut before");
-    if mode.is_sequential() { format!("{path}{parent_cversion:010}") } else { path.to_owned() }
+    if mode.is_sequential() { format!("{path}{parent_cversion:010}").into() } else { path.into() }
 }
 
 /// The operation decides what is created, not the flags: create with the container flag

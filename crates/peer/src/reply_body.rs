@@ -1,7 +1,7 @@
 //! Writes the large parts of a reply: copied if they are small, shared with the tree if not.
 
 use jute::Put;
-use proto::Data;
+use proto::DataRef;
 use tree::{DataTree, NodeId};
 
 use crate::{SharedBytes, Splice};
@@ -24,20 +24,21 @@ impl Sharing {
         Sharing { start, min_bytes, splices: Vec::new(), bytes: 0 }
     }
 
-    pub(crate) fn put_data(&mut self, data: &Data, out: &mut Vec<u8>) {
+    pub(crate) fn put_data(&mut self, data: DataRef<'_>, out: &mut Vec<u8>) {
         let len = data.len();
         if len < self.min_bytes && (len < SMALL_BYTES || out.len() - self.start < self.min_bytes) {
             return out.put_buffer(data.bytes());
         }
         out.put_count(Some(len));
-        self.share(SharedBytes::Data(data.clone()), out);
+        self.share(SharedBytes::Data(data.to_data()), out);
     }
 
     pub(crate) fn put_children(&mut self, tree: &DataTree, id: NodeId, out: &mut Vec<u8>) {
         let node = tree.node(id);
         out.put_count(Some(node.child_count()));
         let Some(children) = tree.shared_children(id) else {
-            return node.children().for_each(|name| out.put_string(Some(name)));
+            // Valid paths have no supplementary characters, so UTF-8 is Java's encoding.
+            return node.children_as_bytes().for_each(|name| out.put_buffer(Some(name)));
         };
         // Only the first chunks are looked at: each of them is a cache miss.
         let mut bytes = out.len() - self.start;

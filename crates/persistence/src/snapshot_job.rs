@@ -1,10 +1,10 @@
 use peer::Snapshot;
-use proto::{Data, StatPersisted, Zxid};
+use proto::Zxid;
 use storage::snapshot::{SnapshotTail, SnapshotWriter};
 use storage::{NamedFile, Result};
 use tree::{DataTree, SnapshotCursor};
 
-use crate::Files;
+use crate::{Files, NodeBatch};
 
 /// A snapshot being written from the tree to its file. Dropped before [`SnapshotJob::finish`], it
 /// leaves nothing behind.
@@ -12,21 +12,11 @@ pub struct SnapshotJob {
     writer: SnapshotWriter,
     tail: SnapshotTail,
     cursor: SnapshotCursor,
-    nodes: Vec<Node>,
-    /// The paths of `nodes`, concatenated.
-    paths: String,
+    /// Collected and not yet written.
+    nodes: NodeBatch,
     /// The last transaction in the tree at the previous step.
     last_processed: Zxid,
     is_complete: bool,
-}
-
-/// A node that was collected and is not written yet.
-#[derive(Debug)]
-struct Node {
-    path_len: usize,
-    data: Data,
-    acl_key: i64,
-    stat: StatPersisted,
 }
 
 impl SnapshotJob {
@@ -45,8 +35,7 @@ impl SnapshotJob {
                 last_zxid: files.recovery.last_zxid_enabled.then_some(plan.zxid),
             },
             cursor: SnapshotCursor::default(),
-            nodes: Vec::new(),
-            paths: String::new(),
+            nodes: NodeBatch::default(),
             last_processed: plan.zxid,
             is_complete: false,
         })
@@ -60,13 +49,7 @@ impl SnapshotJob {
             self.writer.note_log_write();
         }
         self.is_complete = tree.walk_snapshot(&mut self.cursor, count, &mut |node| {
-            self.paths.push_str(node.path);
-            self.nodes.push(Node {
-                path_len: node.path.len(),
-                data: node.data.clone(),
-                acl_key: node.acl_key,
-                stat: node.stat,
-            });
+            self.nodes.push(node.path, node.data, node.acl_key, node.stat);
         });
     }
 
@@ -75,13 +58,9 @@ impl SnapshotJob {
     /// # Errors
     /// When the file cannot be written.
     pub fn write(&mut self) -> Result<bool> {
-        let mut paths = &*self.paths;
-        for node in self.nodes.drain(..) {
-            let (path, rest) = paths.split_at(node.path_len);
-            paths = rest;
-            self.writer.node(path, node.data.bytes(), node.acl_key, &node.stat)?;
+        for node in self.nodes.take().iter() {
+            self.writer.node(&node.path, node.data.bytes(), node.acl_key, &node.stat)?;
         }
-        self.paths.clear();
         Ok(self.is_complete)
     }
 

@@ -27,7 +27,7 @@ mod txn;
 
 pub use acl::{Acl, AclList, Id, perms};
 pub use connect::{ConnectRequest, ConnectResponse};
-pub use data::Data;
+pub use data::{Data, DataRef};
 pub use ephemeral::{EphemeralRules, EphemeralType, InvalidOwner, TTL_MAX_MS};
 pub use error::ErrorCode;
 pub use ids::{ServerId, SessionId, Zxid};

@@ -10,15 +10,20 @@ pub fn is_valid(path: &str) -> bool {
         return true;
     }
     let Some(rest) = path.strip_prefix('/') else { return false };
-    rest.split('/').all(is_valid_name)
+    is_plain(path.as_bytes()) || rest.split('/').all(is_valid_name)
+}
+
+/// Printable ASCII in which no name is empty or begins with a dot. The loop has no branch, so that
+/// it is vectorized.
+fn is_plain(path: &[u8]) -> bool {
+    let is_odd = |(before, byte): (&u8, &u8)| {
+        (byte.wrapping_sub(0x20) >= 0x5f) | ((*before == b'/') & matches!(byte, b'/' | b'.'))
+    };
+    !path.iter().zip(&path[1..]).map(is_odd).fold(path.ends_with(b"/"), |any, it| any | it)
 }
 
 fn is_valid_name(name: &str) -> bool {
-    if matches!(name, "" | "." | "..") {
-        return false;
-    }
-    // Printable ASCII needs no decoding.
-    name.bytes().all(|b| (0x20..0x7f).contains(&b)) || name.chars().all(is_valid_char)
+    !matches!(name, "" | "." | "..") && name.chars().all(is_valid_char)
 }
 
 fn is_valid_char(c: char) -> bool {
@@ -29,13 +34,29 @@ fn is_valid_char(c: char) -> bool {
 /// The parent of `path` as Java cuts it, at the last slash: the parent of `/a` is the empty path.
 ///
 /// `None` when there is no slash.
+#[inline]
 pub fn parent(path: &str) -> Option<&str> {
-    path.rfind('/').map(|slash| &path[..slash])
+    last_slash(path.as_bytes()).map(|slash| &path[..slash])
 }
 
 /// The last component; `None` when there is no slash.
 pub fn name(path: &str) -> Option<&str> {
-    path.rfind('/').map(|slash| &path[slash + 1..])
+    last_slash(path.as_bytes()).map(|slash| &path[slash + 1..])
+}
+
+/// Where the last slash is. For the length of a name, `rfind` takes longer to set up than to search.
+#[inline]
+pub fn last_slash(mut path: &[u8]) -> Option<usize> {
+    const LOW_BITS: u64 = u64::from_ne_bytes([0x7f; 8]);
+    while let Some((before, word)) = path.split_last_chunk() {
+        let difference = u64::from_le_bytes(*word) ^ u64::from_ne_bytes([b'/'; 8]);
+        let zero_bytes = !(((difference & LOW_BITS) + LOW_BITS) | difference | LOW_BITS);
+        if zero_bytes != 0 {
+            return Some(before.len() + zero_bytes.ilog2() as usize / 8);
+        }
+        path = before;
+    }
+    path.iter().rposition(|byte| *byte == b'/')
 }
 
 /// Whether ZooKeeper itself owns the node, so that it cannot be deleted (`DataTree.isSpecialPath`).
@@ -64,6 +85,18 @@ mod tests {
             assert!(!is_valid(bad), "{bad:?}");
         }
         assert!(is_valid("/\u{ffef}"));
+    }
+
+    #[test]
+    fn the_fast_searches_agree_with_plain_ones() {
+        let odd = ["/", ".", "/.", "0", "\u{af}", "\u{1f}", "\u{7f}", "~", " ", ""];
+        for (first, second) in odd.iter().flat_map(|it| odd.map(|other| (it, other))) {
+            for (before, after) in (0..40).flat_map(|it| (0..20).map(move |other| (it, other))) {
+                let path = format!("/x{}{first}{second}{}", "a".repeat(before), "b".repeat(after));
+                assert_eq!(last_slash(path.as_bytes()), path.rfind('/'), "{path:?}");
+                assert_eq!(is_valid(&path), path[1..].split('/').all(is_valid_name), "{path:?}");
+            }
+        }
     }
 
     #[test]

@@ -38,11 +38,13 @@ pub async fn read(client: &Client) -> Result<Stored, Failure> {
             (Document::default(), Node::Missing)
         }
         (Err(error), _) | (_, Err(error)) => return Err(explain(error)),
-        (Ok((acl, _)), Ok((data, stat))) => match Document::of_node(&acl, &data, stat.mzxid) {
-            None => (Document::default(), Node::Foreign),
-            Some(Ok(document)) => (document, Node::Version(stat.version)),
-            Some(Err(why)) => return Err(Failure::new(format!("cannot use {NODE}: {why}"))),
-        },
+        (Ok((acl, _)), Ok((data, stat))) => {
+            match Document::of_node(&acl, (&data).into(), stat.mzxid) {
+                None => (Document::default(), Node::Foreign),
+                Some(Ok(document)) => (document, Node::Version(stat.version)),
+                Some(Err(why)) => return Err(Failure::new(format!("cannot use {NODE}: {why}"))),
+            }
+        }
     };
     Ok(Stored { document, status, node })
 }

@@ -12,7 +12,7 @@
 //! Version 1 is written while there are no former grants. A zxid above the node's mzxid means that mzxid.
 
 use jute::{Put, Reader};
-use proto::{AclList, Data, Zxid};
+use proto::{AclList, DataRef, Zxid};
 
 use crate::password::ITERATIONS_MAX;
 use crate::{
@@ -47,7 +47,7 @@ impl Document {
     }
 
     /// The document in the znode; `None` if the node lacks [`crate::node_acl`], and so is ignored.
-    pub fn of_node(acl: &AclList, data: &Data, mzxid: Zxid) -> Option<Result<Self, Invalid>> {
+    pub fn of_node(acl: &AclList, data: DataRef<'_>, mzxid: Zxid) -> Option<Result<Self, Invalid>> {
         (*acl == crate::node_acl()).then(|| {
             let mut document = Document::decode(data.bytes().unwrap_or_default())?;
             document.former.written_at(mzxid);

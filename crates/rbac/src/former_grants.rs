@@ -77,7 +77,7 @@ mod tests {
         let mut new =
             Document { mode, roles, session_key: Some(SessionKey([0; 32])), ..old.clone() };
         new.keep_history_closed(old);
-        Document::of_node(&node_acl(), &proto::Data::new(&new.encode()), Zxid(zxid))
+        Document::of_node(&node_acl(), proto::DataRef::Bytes(&new.encode()), Zxid(zxid))
             .unwrap()
             .unwrap()
     }

@@ -90,7 +90,7 @@ fn reload(tree: &mut DataTree, count: usize) {
     let mut loading = Duration::ZERO;
     tree.walk_snapshot(&mut SnapshotCursor::default(), usize::MAX, &mut |node| {
         let start = Instant::now();
-        let data = Data::new(node.data.bytes().unwrap_or_default());
+        let data = node.data.bytes().into();
         loader.node(node.path, data, node.acl_key, node.stat).expect("a tree");
         loading += start.elapsed();
     });

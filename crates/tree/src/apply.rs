@@ -7,9 +7,8 @@ use proto::{
 
 use crate::data_tree::{DataTree, NodeId, client_stat};
 use crate::digest;
-use crate::name::Name;
-use crate::node::{Ext, Node};
-use crate::prefetch::PREFETCH_NODES;
+use crate::node::Node;
+use crate::prefetch::{LONG_MULTI_PARTS, PREFETCH_NODES};
 use crate::quota::{self, StatsTrack};
 use crate::watch::{Event, Watches};
 
@@ -89,62 +88,52 @@ impl DataTree {
         let _ = step.set_data(&Arc::from(path::CONFIG), &data, -1);
     }
 
-    /// Changes a node's stat, and updates the digest and any running snapshot.
-    fn change_stat(&mut self, path: &str, id: NodeId, change: impl FnOnce(&mut Ext)) {
-        self.keep_for_snapshot(id.0);
-        let Some(digest) = self.digests.node(path) else { return change(self.ext_mut(id.0)) };
-        let (before, old) = (digest.of(&self.arena[id.0]), self.arena[id.0].persisted());
-        change(self.ext_mut(id.0));
-        let after = digest::with_stat(before, &old, &self.arena[id.0].persisted());
-        self.ext_mut(id.0).digest = after as u32;
-        let data_len = self.arena[id.0].data.len();
+    /// Changes a node's stat, and updates the digest.
+    fn change_stat(&mut self, path: &str, id: NodeId, change: impl FnOnce(&mut StatPersisted)) {
+        let old = self.arena[id.0].persisted();
+        let mut new = old;
+        change(&mut new);
+        self.edit(id.0, |node| node.set_acl_and_stat(node.acl(), &new));
+        let Some(digest) = self.digests.node(path) else { return };
+        let node = &mut self.arena[id.0];
+        let (before, data_len) = (node.digest.into(), node.data().len());
+        let after = digest::with_stat(before, &old, &new);
+        node.digest = after as u32;
         self.digests.subtract(digest, before, data_len);
         self.digests.add(digest, after, data_len);
     }
 
-    /// As [`Self::change_stat`], and replaces the data. Returns the old data.
-    fn change_data(
-        &mut self,
-        path: &str,
-        id: NodeId,
-        data: Data,
-        change: impl FnOnce(&mut Ext),
-    ) -> Data {
-        self.keep_for_snapshot(id.0);
-        let digest = self.digests.node(path);
-        if let Some(digest) = digest {
-            let node = &self.arena[id.0];
-            self.digests.subtract(digest, digest.of(node), node.data.len());
-        }
-        change(self.ext_mut(id.0));
-        let old = self.replace_data(id.0, data);
-        if let Some(digest) = digest {
+    /// Replaces data and stat, and updates the digest. Returns by how much the data has grown.
+    fn change_data(&mut self, path: &str, id: NodeId, data: &Data, stat: &StatPersisted) -> i64 {
+        let old_len = self.arena[id.0].data().len();
+        let grown = self.replace_data(id.0, data, stat);
+        if let Some(digest) = self.digests.node(path) {
             let node = &mut self.arena[id.0];
-            self.digests.add(digest, digest.recompute(node), node.data.len());
+            self.digests.subtract(digest, node.digest.into(), old_len);
+            self.digests.add(digest, digest.recompute(node), data.len());
         }
-        old
+        grown
     }
 
     /// Gives a node another ACL. The digest does not contain it.
     fn change_acl(&mut self, id: NodeId, acl: &AclList) {
-        self.keep_for_snapshot(id.0);
-        let new = self.acls.acquire(acl);
-        let old = std::mem::replace(&mut self.arena[id.0].acl, new);
+        let (old, new) = (self.arena[id.0].acl(), self.acls.acquire(acl));
+        self.edit(id.0, |node| node.set_acl_and_stat(new, &node.persisted()));
         self.acls.release(old);
     }
 
     /// Removes one node without children; returns it and its ACL.
     fn remove(&mut self, id: NodeId, path: &str) -> (Node, AclList) {
-        let acl = self.acls.list(self.arena[id.0].acl).clone();
+        let acl = self.acls.list(self.arena[id.0].acl()).clone();
         let node = self.detach(id.0, path);
-        self.acls.release(node.acl);
+        self.acls.release(node.acl());
         if let (Some(parent), Some(quota::LIMITS_NAME)) = (path::parent(path), path::name(path))
             && parent.starts_with("/zookeeper")
             && let Some(limited) = quota::limited_path(parent)
         {
             self.limits.remove(limited);
         }
-        self.count_quota(path, -1, -(node.data.len() as i64));
+        self.count_quota(path, -1, -(node.data().len() as i64));
         (node, acl)
     }
 
@@ -153,21 +142,24 @@ impl DataTree {
     fn count_quota(&mut self, path: &str, count: i64, bytes: i64) {
         let Some(limited) = self.limits.enclosing(path) else { return };
         let Some(stats) = self.find(&quota::stats_path(limited)) else { return };
-        let text = self.arena[stats.0].data.bytes().unwrap_or_default();
+        let text = self.arena[stats.0].data().bytes().unwrap_or_default();
         // If a client has overwritten the stats node, usage is not tracked.
         let Ok(mut usage) = StatsTrack::parse(text) else { return };
         usage.add(count, bytes);
-        self.keep_for_snapshot(stats.0);
-        self.replace_data(stats.0, Data::new(usage.to_string().as_bytes()));
+        self.store_usage(stats, &usage);
+    }
+
+    fn store_usage(&mut self, stats: NodeId, usage: &StatsTrack) {
+        let stat = self.arena[stats.0].persisted();
+        self.replace_data(stats.0, &Data::new(usage.to_string().as_bytes()), &stat);
     }
 
     /// Counts the usage below `limited` and puts it into the stats node, if there is one.
     pub(crate) fn recount_quota(&mut self, limited: &str) {
         let Some(stats) = self.find(&quota::stats_path(limited)) else { return };
         let (count, bytes) = self.find(limited).map_or((0, 0), |top| self.subtree_usage(top.0));
-        self.keep_for_snapshot(stats.0);
         let usage = StatsTrack::usage(count, bytes);
-        self.replace_data(stats.0, Data::new(usage.to_string().as_bytes()));
+        self.store_usage(stats, &usage);
     }
 }
 
@@ -186,7 +178,7 @@ impl Step<'_> {
         let failed = parts.iter().any(|part| matches!(part, Txn::Error { .. }));
         let mut after_error = false;
         for (at, part) in parts.iter().enumerate() {
-            if at % PREFETCH_NODES == 0 && parts.len() >= PREFETCH_NODES / 4 {
+            if at % PREFETCH_NODES == 0 && parts.len() >= LONG_MULTI_PARTS {
                 self.tree.prefetch_txns(parts[at..].iter().take(PREFETCH_NODES));
             }
             let applied = match part {
@@ -263,7 +255,7 @@ impl Step<'_> {
         let (parent_path, name) = split(path)?;
         let zxid = self.header.zxid;
         let tree = &mut *self.tree;
-        let parent = tree.find_parent(parent_path).ok_or(ErrorCode::NoNode)?;
+        let parent = tree.find(parent_path).ok_or(ErrorCode::NoNode)?;
         let existing = if path == "/" { Some(NodeId::ROOT) } else { tree.child(parent, name) };
         if let Some(existing) = existing {
             tree.change_acl(existing, &create.acl);
@@ -280,9 +272,9 @@ impl Step<'_> {
         };
         // Replay over a fuzzy snapshot must not roll the parent's cversion back.
         if is_later(cversion, old_cversion) {
-            tree.change_stat(parent_path, parent, |ext| {
-                ext.cversion = cversion;
-                ext.pzxid = zxid;
+            tree.change_stat(parent_path, parent, |stat| {
+                stat.cversion = cversion;
+                stat.pzxid = zxid;
             });
         }
         let stat = StatPersisted {
@@ -295,7 +287,7 @@ impl Step<'_> {
             ..StatPersisted::default()
         };
         let acl = tree.acls.acquire(&create.acl);
-        let node = Node::new(Name::new(name), create.data.clone(), acl, &stat);
+        let node = Node::new(name.as_bytes(), (&create.data).into(), acl, &stat);
         let id = tree.attach(parent.0, node, path);
         let stat = client_stat(&tree.arena[id], &tree.owners);
 
@@ -310,7 +302,7 @@ impl Step<'_> {
         }
         tree.count_quota(path, 1, create.data.len() as i64);
 
-        let parent_acl = tree.acls.list(tree.arena[parent.0].acl);
+        let parent_acl = tree.acls.list(tree.arena[parent.0].acl());
         self.watches.created(&create.path, zxid, &create.acl, parent_acl, self.events);
         Ok(stat)
     }
@@ -342,9 +334,9 @@ impl Step<'_> {
         };
         if is_later(new, old) {
             let zxid = self.header.zxid;
-            self.tree.change_stat(parent_path, parent, |ext| {
-                ext.cversion = new;
-                ext.pzxid = zxid;
+            self.tree.change_stat(parent_path, parent, |stat| {
+                stat.cversion = new;
+                stat.pzxid = zxid;
             });
         }
     }
@@ -355,15 +347,15 @@ impl Step<'_> {
             return Err(ErrorCode::BadArguments);
         }
         let zxid = self.header.zxid;
-        let parent = self.tree.find_parent(parent_path).ok_or(ErrorCode::NoNode)?;
+        let parent = self.tree.find(parent_path).ok_or(ErrorCode::NoNode)?;
         // Also when the node is gone: a fuzzy snapshot may have been without it already.
         if zxid > self.tree.arena[parent.0].pzxid() {
-            self.tree.change_stat(parent_path, parent, |ext| ext.pzxid = zxid);
+            self.tree.change_stat(parent_path, parent, |stat| stat.pzxid = zxid);
         }
         let id = self.tree.child(parent, name).ok_or(ErrorCode::NoNode)?;
         self.remove_descendants(id);
         let (_, acl) = self.tree.remove(id, path);
-        let parent_acl = self.tree.acls.list(self.tree.arena[parent.0].acl);
+        let parent_acl = self.tree.acls.list(self.tree.arena[parent.0].acl());
         self.watches.deleted(path, zxid, &acl, parent_acl, self.events);
         Ok(())
     }
@@ -386,16 +378,17 @@ impl Step<'_> {
         let time_ms = self.header.time_ms;
         let tree = &mut *self.tree;
         let id = tree.find(path).ok_or(ErrorCode::NoNode)?;
-        let old_data = tree.change_data(path, id, data.clone(), |ext| {
-            ext.mtime_ms = time_ms;
-            ext.mzxid = zxid;
-            ext.version = version;
-        });
+        let stat = StatPersisted {
+            mtime_ms: time_ms,
+            mzxid: zxid,
+            version,
+            ..tree.arena[id.0].persisted()
+        };
+        let grown = tree.change_data(path, id, data, &stat);
         let stat = client_stat(&tree.arena[id.0], &tree.owners);
-        let grown = data.len() as i64 - old_data.len() as i64;
         tree.count_quota(path, 0, grown);
         tree.data_size += grown;
-        let acl = tree.acls.list(tree.arena[id.0].acl);
+        let acl = tree.acls.list(tree.arena[id.0].acl());
         self.watches.data_changed(path, zxid, acl, self.events);
         Ok(stat)
     }
@@ -403,7 +396,7 @@ impl Step<'_> {
     fn set_acl(&mut self, path: &str, acl: &AclList, version: i32) -> Result<Stat, ErrorCode> {
         let tree = &mut *self.tree;
         let id = tree.find(path).ok_or(ErrorCode::NoNode)?;
-        tree.change_stat(path, id, |ext| ext.aversion = version);
+        tree.change_stat(path, id, |stat| stat.aversion = version);
         tree.change_acl(id, acl);
         Ok(client_stat(&tree.arena[id.0], &tree.owners))
     }

@@ -113,6 +113,7 @@ impl Arena {
 impl Index<u32> for Arena {
     type Output = Node;
 
+    #[inline]
     fn index(&self, id: u32) -> &Node {
         &self.chunks[(id >> CHUNK_BITS) as usize].nodes[id as usize % CHUNK_NODES]
     }

@@ -1,18 +1,17 @@
 use proto::{
-    AclList, Data, EphemeralRules, EphemeralType, SessionId, Stat, StatPersisted, Zxid, ZxidDigest,
-    path,
+    AclList, Data, DataRef, EphemeralRules, EphemeralType, SessionId, Stat, StatPersisted, Zxid,
+    ZxidDigest, path,
 };
 use smallvec::SmallVec;
 
 use crate::acl::{AclTable, OPEN};
 use crate::arena::Arena;
 use crate::children::{ChildLists, Siblings};
-use crate::digest::{DigestMismatch, Digests, NodeDigest};
+use crate::digest::{DigestMismatch, Digests};
 use crate::index::Index;
-use crate::name::Name;
-use crate::node::{Ext, NONE, Node};
+use crate::memory::NodeHeap;
+use crate::node::{NONE, Node};
 use crate::owners::{Owners, SweepCursor};
-use crate::path_cache::PathCache;
 use crate::quota::LimitedPaths;
 use crate::snapshot::Snapshot;
 use crate::subtree_counts::SubtreeCounts;
@@ -42,8 +41,6 @@ impl NodeId {
 pub struct DataTree {
     pub(crate) arena: Arena,
     pub(crate) index: Index,
-    /// Caches the lookup of parent paths.
-    pub(crate) path_cache: PathCache,
     pub(crate) child_lists: ChildLists,
     pub(crate) acls: AclTable,
     pub(crate) owners: Owners,
@@ -52,10 +49,7 @@ pub struct DataTree {
     pub(crate) digests: Digests,
     /// Bytes of paths and data, counted as Java counts them.
     pub(crate) data_size: i64,
-    /// The sum of [`Node::heap_bytes`].
-    pub(crate) node_heap_bytes: usize,
-    /// The nodes that have an [`Ext`].
-    pub(crate) ext_count: usize,
+    pub(crate) node_heap: NodeHeap,
     pub(crate) last_processed: Zxid,
     pub(crate) snapshot: Option<Snapshot>,
     pub(crate) acls_lost: usize,
@@ -74,7 +68,6 @@ impl DataTree {
         let mut tree = DataTree {
             arena: Arena::default(),
             index: Index::new(options.hash_seed),
-            path_cache: PathCache::new(options.hash_seed),
             child_lists: ChildLists::default(),
             acls: AclTable::new(options.hash_seed),
             owners: Owners::new(options.ephemeral),
@@ -83,17 +76,16 @@ impl DataTree {
             digests: Digests::new(options.digest),
             // Java counts the root twice, as "" and as "/".
             data_size: 1,
-            node_heap_bytes: 0,
-            ext_count: 0,
+            node_heap: NodeHeap::default(),
             last_processed: Zxid::ZERO,
             snapshot: None,
             acls_lost: 0,
             options,
         };
         let stat = StatPersisted::default();
-        let root = tree.arena.insert(Node::new(Name::new(""), Data::new(&[]), OPEN, &stat));
+        let root = tree.arena.insert(Node::new(b"", DataRef::Bytes(&[]), OPEN, &stat));
         assert_eq!(root, NodeId::ROOT.0);
-        tree.node_heap_bytes = tree.arena[root].heap_bytes();
+        tree.node_heap.add(&tree.arena[root]);
         tree.add_digest("", root);
         tree
     }
@@ -112,7 +104,7 @@ impl DataTree {
         if self.child(parent, name).is_none() {
             let acl = self.acls.acquire(acl);
             let stat = StatPersisted { aversion, ..StatPersisted::default() };
-            let node = Node::new(Name::new(name), Data::new(&[]), acl, &stat);
+            let node = Node::new(name.as_bytes(), DataRef::Bytes(&[]), acl, &stat);
             self.attach(parent.0, node, path);
         }
     }
@@ -128,25 +120,7 @@ impl DataTree {
         if path.is_empty() || path == "/" {
             return Some(NodeId::ROOT);
         }
-        let (above, name) = path.rsplit_once('/')?;
-        let parent = if above.is_empty() { NodeId::ROOT } else { self.find_cached(above)? };
-        self.child(parent, name)
-    }
-
-    /// Like [`DataTree::find`], and caches the result for later lookups below this node.
-    pub(crate) fn find_parent(&self, path: &str) -> Option<NodeId> {
-        if path.is_empty() || path == "/" {
-            return Some(NodeId::ROOT);
-        }
-        self.find_cached(path)
-    }
-
-    fn find_cached(&self, path: &str) -> Option<NodeId> {
-        let walk = || {
-            let mut names = path.strip_prefix('/')?.split('/');
-            names.try_fold(NodeId::ROOT, |parent, name| self.child(parent, name))
-        };
-        self.path_cache.find(&self.arena, path, || walk().map(|id| id.0)).map(NodeId)
+        self.index.find_path(&self.arena, path.as_bytes()).map(NodeId)
     }
 
     /// The child of `parent` with this name.
@@ -181,7 +155,7 @@ impl DataTree {
         let mut names = SmallVec::<[&str; 16]>::new();
         let mut node = &self.arena[id];
         while node.parent != NONE {
-            names.push(node.name.as_str());
+            names.push(node.name_str());
             node = &self.arena[node.parent];
         }
         path.reserve(names.iter().map(|name| 1 + name.len()).sum());
@@ -292,7 +266,7 @@ impl DataTree {
             }
             path.truncate(parent_len);
             path.push('/');
-            path.push_str(node.name.as_str());
+            path.push_str(node.name_str());
             visit(&path, NodeId(id));
         }
     }
@@ -378,10 +352,10 @@ impl DataTree {
     pub(crate) fn subtree_usage(&self, top: u32) -> (i64, i64) {
         let node = &self.arena[top];
         // Nodes count the bytes below them in 32 bits.
-        let bytes = if u32::try_from(self.node_heap_bytes).is_ok() {
-            node.data.len() + node.ext.as_ref().map_or(0, |ext| ext.descendant_bytes as usize)
+        let bytes = if u32::try_from(self.node_heap.bytes).is_ok() {
+            node.data().len() + node.full().map_or(0, |full| full.descendant_bytes as usize)
         } else {
-            self.subtree(top).map(|id| self.arena[id].data.len()).sum()
+            self.subtree(top).map(|id| self.arena[id].data().len()).sum()
         };
         (i64::from(node.descendants()) + 1, bytes as i64)
     }
@@ -401,12 +375,16 @@ impl DataTree {
     /// As [`DataTree::attach`], but leaves the index and the parent's list of children to the caller.
     pub(crate) fn link(&mut self, parent: u32, mut node: Node, path: &str) -> u32 {
         node.parent = parent;
-        self.ext_count += usize::from(node.ext.is_some());
-        self.node_heap_bytes += node.heap_bytes();
-        self.data_size += node_size(path, &node.data);
-        let (owner, bytes) = (node.owner(), node.data.len() as i64);
+        self.node_heap.add(&node);
+        self.data_size += node_size(path, node.data());
+        let (owner, bytes) = (node.owner(), node.data().len() as i64);
         let id = self.arena.insert(node);
-        let family = self.ext_mut(parent);
+        if self.arena[parent].child_count() == 0 {
+            let above = path::parent(path).filter(|_| parent != NodeId::ROOT.0).unwrap_or_default();
+            self.edit(parent, Node::unpack);
+            self.arena[parent].as_parent().path_hash = self.index.path_hash(above.as_bytes());
+        }
+        let family = self.arena[parent].as_parent();
         family.child_count += 1;
         if family.first_child == NONE {
             family.first_child = id;
@@ -434,15 +412,14 @@ impl DataTree {
         self.child_lists.remove(&self.arena, id);
         self.index.remove(&self.arena, id);
         let node = self.arena.remove(id);
-        self.ext_count -= usize::from(node.ext.is_some());
-        self.node_heap_bytes -= node.heap_bytes();
-        self.data_size -= node_size(path, &node.data);
+        self.node_heap.remove(&node);
+        self.data_size -= node_size(path, node.data());
         self.owners.remove(node.owner(), id);
         if let Some(counts) = self.counts_for(node.owner()) {
             counts.remove(path, 1);
         }
-        self.count_below(node.parent, -1, -(node.data.len() as i64));
-        let family = self.ext_mut(node.parent);
+        self.count_below(node.parent, -1, -(node.data().len() as i64));
+        let family = self.arena[node.parent].as_parent();
         family.child_count -= 1;
         let mut first = family.first_child;
         if first == id {
@@ -458,54 +435,49 @@ impl DataTree {
         node
     }
 
-    /// Gives a node other data and returns the old. The digest is left to the caller.
-    pub(crate) fn replace_data(&mut self, id: u32, data: Data) -> Data {
-        let node = &mut self.arena[id];
-        self.node_heap_bytes -= node.heap_bytes();
-        let old = std::mem::replace(&mut node.data, data);
-        self.node_heap_bytes += node.heap_bytes();
-        let (parent, grown) = (node.parent, node.data.len() as i64 - old.len() as i64);
+    /// Gives a node other data and returns by how much it has grown. The digest is left to the caller.
+    pub(crate) fn replace_data(&mut self, id: u32, data: &Data, stat: &StatPersisted) -> i64 {
+        let grown = data.len() as i64 - self.arena[id].data().len() as i64;
+        self.edit(id, |node| node.set_data(data, stat));
         if grown != 0 {
-            self.count_below(parent, 0, grown);
+            self.count_below(self.arena[id].parent, 0, grown);
         }
-        old
+        grown
     }
 
-    /// The extended fields of a node, which are allocated if it has none.
-    pub(crate) fn ext_mut(&mut self, id: u32) -> &mut Ext {
+    /// Changes the content of a node, with the memory figures and any running snapshot.
+    pub(crate) fn edit(&mut self, id: u32, edit: impl FnOnce(&mut Node)) {
+        self.keep_for_snapshot(id);
         let node = &mut self.arena[id];
-        if node.ext.is_none() {
-            self.node_heap_bytes += size_of::<Ext>();
-            self.ext_count += 1;
-        }
-        node.ext_mut()
+        self.node_heap.remove(node);
+        edit(node);
+        self.node_heap.add(node);
     }
 
     /// Adds to the totals of the node `id` and of all above it.
     fn count_below(&mut self, mut id: u32, nodes: i32, bytes: i64) {
         while id != NONE {
-            let ext = self.ext_mut(id);
-            ext.descendants = ext.descendants.wrapping_add_signed(nodes);
-            ext.descendant_bytes = ext.descendant_bytes.wrapping_add(bytes as u32);
-            id = self.arena[id].parent;
+            let node = &mut self.arena[id];
+            let totals = node.as_parent();
+            totals.descendants = totals.descendants.wrapping_add_signed(nodes);
+            totals.descendant_bytes = totals.descendant_bytes.wrapping_add(bytes as u32);
+            id = node.parent;
         }
     }
 
     /// Takes the root from a snapshot. It has no children yet.
     pub(crate) fn replace_root(&mut self, root: Node) {
         self.remove_digest("", NodeId::ROOT.0);
-        self.node_heap_bytes = root.heap_bytes();
-        self.ext_count = usize::from(root.ext.is_some());
         // Java counts the root twice.
-        self.data_size += 2 * root.data.len() as i64;
-        self.arena[NodeId::ROOT.0] = root;
+        self.data_size += 2 * root.data().len() as i64;
+        self.edit(NodeId::ROOT.0, |node| *node = root);
         self.add_digest("", NodeId::ROOT.0);
     }
 
     fn add_digest(&mut self, path: &str, id: u32) {
         if let Some(digest) = self.digests.node(path) {
             let node = &mut self.arena[id];
-            self.digests.add(digest, digest.recompute(node), node.data.len());
+            self.digests.add(digest, digest.recompute(node), node.data().len());
             self.digests.non_ascii_paths += usize::from(!path.is_ascii());
         }
     }
@@ -513,7 +485,7 @@ impl DataTree {
     fn remove_digest(&mut self, path: &str, id: u32) {
         if let Some(digest) = self.digests.node(path) {
             let node = &self.arena[id];
-            self.digests.subtract(digest, digest.of(node), node.data.len());
+            self.digests.subtract(digest, node.digest.into(), node.data().len());
             self.digests.non_ascii_paths -= usize::from(!path.is_ascii());
         }
     }
@@ -525,7 +497,7 @@ impl DataTree {
         }
         let paths = self.subtree(NodeId::ROOT.0).map(|id| (self.path(NodeId(id)), NodeId(id)));
         let nodes = paths.filter(|(path, _)| !path.is_ascii()).map(|(path, id)| {
-            let (digest, data_len) = (self.node(id).digest(&path), self.node(id).data().len());
+            let (digest, data_len) = (self.node(id).digest(), self.node(id).data().len());
             (path, digest, data_len)
         });
         let nodes: Vec<_> = nodes.collect();
@@ -539,7 +511,7 @@ fn java_len(text: &str) -> i64 {
 }
 
 /// Bytes that a node counts for: path and data.
-fn node_size(path: &str, data: &Data) -> i64 {
+fn node_size(path: &str, data: DataRef<'_>) -> i64 {
     java_len(path) + data.len() as i64
 }
 
@@ -553,17 +525,18 @@ pub struct NodeRef<'a> {
 impl<'a> NodeRef<'a> {
     /// The last component of the path; empty for the root.
     pub fn name(&self) -> &'a str {
-        self.node.name.as_str()
+        self.node.name_str()
     }
 
     /// The data.
-    pub fn data(&self) -> &'a Data {
-        &self.node.data
+    #[inline]
+    pub fn data(&self) -> DataRef<'a> {
+        self.node.data()
     }
 
     /// The ACL.
     pub fn acl(&self) -> &'a AclList {
-        self.tree.acls.list(self.node.acl)
+        self.tree.acls.list(self.node.acl())
     }
 
     /// The stat as clients see it: cversion counts changes, the owner is a session or 0.
@@ -576,9 +549,9 @@ impl<'a> NodeRef<'a> {
         self.node.persisted()
     }
 
-    /// The [`crate::node_digest`] of this node, whose path is `path`.
-    pub fn digest(&self, path: &str) -> i64 {
-        NodeDigest::new(path).map_or(0, |digest| digest.of(self.node))
+    /// The [`crate::node_digest`] of this node; 0 when digests are off.
+    pub fn digest(&self) -> i64 {
+        self.node.digest.into()
     }
 
     /// What the owner means.
@@ -593,12 +566,21 @@ impl<'a> NodeRef<'a> {
 
     /// The names of the children in the order of their creation.
     pub fn children(&self) -> impl Iterator<Item = &'a str> + use<'a> {
+        self.child_nodes().map(Node::name_str)
+    }
+
+    /// The same in UTF-8, which saves validating it.
+    pub fn children_as_bytes(&self) -> impl Iterator<Item = &'a [u8]> + use<'a> {
+        self.child_nodes().map(Node::name)
+    }
+
+    fn child_nodes(&self) -> impl Iterator<Item = &'a Node> + use<'a> {
         let arena = &self.tree.arena;
         let mut next = self.node.first_child();
         std::iter::from_fn(move || {
             let child = (next != NONE).then(|| &arena[next])?;
             next = child.next;
-            Some(child.name.as_str())
+            Some(child)
         })
     }
 }
@@ -606,5 +588,5 @@ impl<'a> NodeRef<'a> {
 pub(crate) fn client_stat(node: &Node, owners: &Owners) -> Stat {
     let stat = node.persisted();
     let is_ephemeral = owners.kind(stat.ephemeral_owner) == EphemeralType::Session;
-    stat.for_clients(is_ephemeral, node.data.len(), node.child_count() as usize)
+    stat.for_clients(is_ephemeral, node.data().len(), node.child_count() as usize)
 }

@@ -1,10 +1,10 @@
 use std::collections::VecDeque;
 
 use crc32fast::Hasher;
-use proto::{Data, StatPersisted, TxnDigest, Zxid, ZxidDigest};
+use proto::{Data, DataRef, StatPersisted, TxnDigest, Zxid, ZxidDigest};
 
 use crate::charset::Charset;
-use crate::node::{DIGEST_KEPT_ABOVE_BYTES, Node};
+use crate::node::Node;
 
 /// A digest is kept for every zxid divisible by this.
 const LOG_INTERVAL: i64 = 128;
@@ -28,7 +28,7 @@ pub struct DigestMismatch {
 /// A node's part of the tree digest (version 2 of `DigestCalculator`): CRC-32 over path, data and
 /// stat. Nodes below `/zookeeper` have none.
 pub fn node_digest(path: &str, data: &Data, stat: &StatPersisted) -> i64 {
-    NodeDigest::new(path).map_or(0, |digest| digest.compute(data, stat))
+    NodeDigest::new(path).map_or(0, |digest| digest.compute(data.into(), stat))
 }
 
 /// The [`node_digest`] of a node whose stat changes from `old` to `new`, given its `digest` before.
@@ -54,22 +54,10 @@ impl<'a> NodeDigest<'a> {
         (!path.starts_with("/zookeeper/")).then_some(NodeDigest { path })
     }
 
-    /// The digest of a node that did not change since [`NodeDigest::recompute`].
-    pub(crate) fn of(self, node: &Node) -> i64 {
-        match &node.ext {
-            Some(ext) if ext.digest != 0 || node.data.len() > DIGEST_KEPT_ABOVE_BYTES => {
-                i64::from(ext.digest)
-            }
-            _ => self.compute(&node.data, &node.persisted()),
-        }
-    }
-
-    /// The digest of a node that is new or changed. It is kept where that takes no extra memory.
+    /// Computes and stores the digest of a node that is new or changed.
     pub(crate) fn recompute(self, node: &mut Node) -> i64 {
-        let digest = self.compute(&node.data, &node.persisted());
-        if let Some(ext) = &mut node.ext {
-            ext.digest = digest as u32;
-        }
+        let digest = self.compute(node.data(), &node.persisted());
+        node.digest = digest as u32;
         digest
     }
 
@@ -87,7 +75,7 @@ impl<'a> NodeDigest<'a> {
     }
 
     /// A CRC-32, never negative.
-    fn compute(self, data: &Data, stat: &StatPersisted) -> i64 {
+    fn compute(self, data: DataRef<'_>, stat: &StatPersisted) -> i64 {
         let parts = [self.path.as_bytes(), data.bytes().unwrap_or_default(), &stat_bytes(stat)];
         let len: usize = parts.iter().map(|part| part.len()).sum();
         if len > GATHERED_MAX_BYTES {

@@ -2,14 +2,13 @@ use std::collections::BTreeSet;
 
 use foldhash::quality::FixedState;
 use hashbrown::HashMap;
-use proto::{AclList, Data, StatPersisted, Zxid, ZxidDigest, path};
+use proto::{AclList, DataRef, StatPersisted, Zxid, ZxidDigest, path};
 use thiserror::Error;
 
 use crate::acl::{self, OPEN};
 use crate::children::{ChildLists, Siblings};
 use crate::data_tree::{DataTree, NodeId, Options};
 use crate::index::IndexLoader;
-use crate::name::Name;
 use crate::node::Node;
 use crate::quota;
 
@@ -72,7 +71,7 @@ impl Loader {
     pub fn node(
         &mut self,
         path: &str,
-        data: Data,
+        data: DataRef<'_>,
         acl_key: i64,
         stat: StatPersisted,
     ) -> Result<(), LoadError> {
@@ -91,7 +90,7 @@ impl Loader {
         let parent =
             self.parent(parent_path).ok_or_else(|| LoadError::NoParent(path.to_owned()))?;
         let acl = self.use_acl(acl_key);
-        let node = Node::new(Name::new(name), data, acl, &stat);
+        let node = Node::new(name.as_bytes(), data, acl, &stat);
         let id = self.tree.link(parent, node, path);
         self.index.insert(&mut self.tree.index, &self.tree.arena, id);
         self.descend(name, id);
@@ -130,13 +129,18 @@ impl Loader {
         Ok(tree)
     }
 
-    fn root(&mut self, data: Data, acl_key: i64, stat: &StatPersisted) -> Result<(), LoadError> {
+    fn root(
+        &mut self,
+        data: DataRef<'_>,
+        acl_key: i64,
+        stat: &StatPersisted,
+    ) -> Result<(), LoadError> {
         if self.root_seen {
             return Err(LoadError::Duplicate(String::new()));
         }
         self.root_seen = true;
         let acl = self.use_acl(acl_key);
-        self.tree.replace_root(Node::new(Name::new(""), data, acl, stat));
+        self.tree.replace_root(Node::new(b"", data, acl, stat));
         Ok(())
     }
 
@@ -192,7 +196,7 @@ impl DataTree {
             .subtree(top.0)
             .filter(|id| {
                 let node = &self.arena[*id];
-                node.child_count() == 0 && node.name.as_str() == quota::LIMITS_NAME
+                node.child_count() == 0 && node.name_str() == quota::LIMITS_NAME
             })
             .map(|id| self.path(NodeId(id)))
             .collect();

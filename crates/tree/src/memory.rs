@@ -3,23 +3,54 @@
 use proto::AclList;
 
 use crate::data_tree::DataTree;
-use crate::name::Name;
-use crate::node::{Ext, Node};
+use crate::node::{Full, Node, PACKED_DATA_MAX_BYTES, PACKED_NAME_MAX_BYTES};
 
 const PAGE_BYTES: usize = 4096;
 /// The reference count and the length in front of shared bytes.
 const SHARED_HEADER_BYTES: usize = 16;
 /// An entry of the index at its average load.
-const INDEX_ENTRY_BYTES: usize = 14;
+const INDEX_ENTRY_BYTES: usize = 11;
+/// With the 16 that [`data_bytes`] adds: the head of a packed node, its modification and its ACL.
+const PACKED_FIELD_BYTES: usize = 14;
 /// An id in a B-tree whose nodes are a little more than half full.
 pub(crate) const OWNED_ID_BYTES: usize = 13;
+
+/// What all nodes have allocated outside their slots.
+#[derive(Default)]
+pub(crate) struct NodeHeap {
+    pub(crate) bytes: usize,
+    /// See [`DataTree::memory_max_bytes`].
+    max_bytes: usize,
+}
+
+impl NodeHeap {
+    pub(crate) fn add(&mut self, node: &Node) {
+        self.bytes += node.heap_bytes();
+        self.max_bytes +=
+            heap_max_bytes(node.name().len(), node.data().len(), node.full().is_some());
+    }
+
+    pub(crate) fn remove(&mut self, node: &Node) {
+        self.bytes -= node.heap_bytes();
+        self.max_bytes -=
+            heap_max_bytes(node.name().len(), node.data().len(), node.full().is_some());
+    }
+}
+
+/// A sum of parts, so that the growth by a write follows from the lengths of the data alone.
+fn heap_max_bytes(name_len: usize, data_len: usize, is_full: bool) -> usize {
+    let name_bytes = if name_len > PACKED_NAME_MAX_BYTES { allocated(name_len) } else { name_len };
+    let data_bytes =
+        if is_full { size_of::<Full>() + shared_bytes(data_len) } else { data_bytes(data_len) };
+    PACKED_FIELD_BYTES + name_bytes + data_bytes
+}
 
 impl DataTree {
     /// An estimate of the resident memory of the tree, without [`DataTree::snapshot_bytes`] and
     /// [`DataTree::reusable_bytes`]. It takes constant time.
     pub fn memory_bytes(&self) -> usize {
         self.arena.count() * size_of::<Node>()
-            + self.node_heap_bytes
+            + self.node_heap.bytes
             + self.index.memory_bytes()
             + self.child_lists.memory_bytes()
             + self.acls.memory_bytes()
@@ -31,8 +62,7 @@ impl DataTree {
     pub fn memory_max_bytes(&self) -> usize {
         let nodes = self.arena.count();
         nodes * (size_of::<Node>() + INDEX_ENTRY_BYTES)
-            + (nodes - self.ext_count) * size_of::<Ext>()
-            + self.node_heap_bytes
+            + self.node_heap.max_bytes
             + self.child_lists.memory_bytes()
             + self.acls.memory_bytes()
             + self.owners.memory_bytes()
@@ -59,10 +89,8 @@ impl DataTree {
     ) -> usize {
         size_of::<Node>()
             + INDEX_ENTRY_BYTES
-            + Name::heap_bytes_for(name_len)
-            + data_bytes(data_len)
+            + heap_max_bytes(name_len, data_len, name_len > PACKED_NAME_MAX_BYTES)
             + self.acl_bytes(acl)
-            + size_of::<Ext>()
             + if has_owner { OWNED_ID_BYTES } else { 0 }
     }
 
@@ -74,19 +102,24 @@ impl DataTree {
 
 /// The memory that a node's data of this length takes.
 pub fn data_bytes(len: usize) -> usize {
+    shared_bytes(len) + if len > PACKED_DATA_MAX_BYTES { size_of::<Full>() } else { 0 }
+}
+
+pub(crate) fn shared_bytes(len: usize) -> usize {
     allocated(SHARED_HEADER_BYTES + len)
 }
 
-/// The resident size of an allocation with mimalloc: multiples of 16 bytes up to 128, then four
-/// size classes for each doubling. Of a large block only the pages in use are resident.
+/// The resident size of an allocation. Of a large block only the pages in use are resident.
 pub(crate) fn allocated(bytes: usize) -> usize {
-    match bytes {
-        0 => 0,
-        1..=8 => 8,
-        9..=128 => bytes.next_multiple_of(16),
-        _ => {
-            let class = bytes.next_multiple_of(1 << ((bytes - 1).ilog2() - 2));
-            class.min(bytes.next_multiple_of(PAGE_BYTES) + PAGE_BYTES)
-        }
-    }
+    size_class(bytes).min(bytes.next_multiple_of(PAGE_BYTES) + PAGE_BYTES)
+}
+
+/// mimalloc has multiples of 16 bytes up to 128, then four size classes for each doubling.
+pub(crate) fn size_class(bytes: usize) -> usize {
+    let step: usize = match bytes {
+        0..=8 => 8,
+        9..=128 => 16,
+        _ => 1 << ((bytes - 1).ilog2() - 2),
+    };
+    (bytes + step - 1) & !(step - 1)
 }

@@ -1,7 +1,7 @@
 //! Prefetches nodes into the CPU cache.
 //!
-//! A lookup is a chain of dependent loads that may each miss the cache: table, entry, node,
-//! extended stat, data. Applied one by one, changes wait for every miss in turn. Here each step is
+//! A lookup is a chain of dependent loads that may each miss the cache: index, slot, content,
+//! data and parent. Served one by one, requests wait for every miss in turn. Here each step is
 //! loaded for many nodes in one short loop, so that the misses overlap.
 
 use std::hint::black_box;
@@ -9,11 +9,16 @@ use std::hint::black_box;
 use proto::Txn;
 use smallvec::SmallVec;
 
-use crate::data_tree::{DataTree, NodeId};
+use crate::data_tree::DataTree;
 use crate::index::IndexKey;
+use crate::node::Node;
 
 /// How many nodes of a long transaction are prefetched together.
 pub(crate) const PREFETCH_NODES: usize = 64;
+pub(crate) const LONG_MULTI_PARTS: usize = 16;
+
+/// A smaller tree stays in the cache, where prefetching would only double the lookups.
+const CACHED_NODES_MAX: usize = 512;
 
 /// Batches of up to 128 paths need no allocation.
 type Batch<T> = SmallVec<[T; 128]>;
@@ -21,34 +26,40 @@ type Batch<T> = SmallVec<[T; 128]>;
 impl DataTree {
     /// Prefetches the nodes at `paths`. The paths need not be valid: this only affects speed.
     pub fn prefetch<'a>(&self, paths: impl Iterator<Item = &'a [u8]>) {
+        if self.arena.count() < CACHED_NODES_MAX {
+            return;
+        }
         let paths: Batch<&[u8]> = paths.collect();
-        if paths.len() < 2 {
+        if paths.len() < 3 {
             return;
         }
         touch(&paths, |path| path.last().map_or(0, |byte| usize::from(*byte)));
-        let keys: Batch<IndexKey> = paths.iter().filter_map(|path| self.likely_key(path)).collect();
-        touch(&keys, |key| usize::from(self.index.neighbour(*key).is_some()));
-        touch(&keys, |key| self.index.neighbour(*key).map_or(0, |id| *id as usize));
-        let ids: Batch<u32> = keys.iter().filter_map(|key| self.index.guess(*key)).collect();
-        touch(&ids, |id| self.arena[*id].acl as usize);
-        touch(&ids, |id| self.arena[*id].child_count() as usize ^ self.arena[*id].data.len());
+        let keys: Batch<IndexKey> = paths.iter().filter_map(|it| self.index.path_key(it)).collect();
+        touch(&keys, |key| self.index.touch(*key));
+        let nodes: Batch<&Node> =
+            keys.iter().filter_map(|key| Some(&self.arena[self.index.guess(*key)?])).collect();
+        touch(&nodes, |node| node.touch_slot());
+        touch(&nodes, |node| node.touch_body() ^ self.arena[node.parent].touch_slot());
+        touch(&nodes, |node| node.data().len() ^ self.arena[node.parent].name().len());
     }
 
-    /// Prefetches the nodes that these transactions change. A multi does that when it is applied.
+    /// Prefetches the nodes that these transactions change.
     pub fn prefetch_txns<'a>(&self, txns: impl Iterator<Item = &'a Txn>) {
-        self.prefetch(txns.filter_map(|txn| match txn {
-            Txn::Create(create) => Some(create.path.as_bytes()),
-            Txn::Delete { path } | Txn::SetData { path, .. } => Some(path.as_bytes()),
-            _ => None,
-        }));
+        self.prefetch(txns.flat_map(prefetched_paths));
     }
+}
 
-    fn likely_key(&self, path: &[u8]) -> Option<IndexKey> {
-        let slash = path.iter().rposition(|byte| *byte == b'/')?;
-        let parent =
-            if slash == 0 { NodeId::ROOT.0 } else { self.path_cache.guess(&path[..slash]) };
-        Some(self.index.key(parent, &path[slash + 1..]))
-    }
+/// The paths to prefetch for a transaction. A long multi does that itself when it is applied.
+pub fn prefetched_paths(txn: &Txn) -> impl Iterator<Item = &[u8]> {
+    let parts = match txn {
+        Txn::Multi(parts) if parts.len() < LONG_MULTI_PARTS => parts,
+        other => std::slice::from_ref(other),
+    };
+    parts.iter().filter_map(|txn| match txn {
+        Txn::Create(create) => Some(create.path.as_bytes()),
+        Txn::Delete { path } | Txn::SetData { path, .. } => Some(path.as_bytes()),
+        _ => None,
+    })
 }
 
 /// Loads a value from each item, with no dependency between the loads.

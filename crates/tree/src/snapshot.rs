@@ -2,14 +2,12 @@ use std::sync::atomic::{AtomicU32, Ordering};
 
 use foldhash::fast::FixedState;
 use hashbrown::HashMap;
-use proto::{AclList, Data, StatPersisted, Zxid, ZxidDigest};
+use proto::{AclList, DataRef, StatPersisted, Zxid, ZxidDigest};
 
 use crate::acl;
 use crate::arena::{Arena, BitSet};
 use crate::data_tree::DataTree;
-use crate::memory::data_bytes;
-use crate::name::Name;
-use crate::node::NONE;
+use crate::node::{NONE, Node};
 
 /// Saved nodes are kept in one table for this many slots, which bounds the pause of a resize.
 const TABLE_SLOTS: u32 = 4096;
@@ -33,7 +31,7 @@ pub struct SnapshotNode<'a> {
     /// The path; empty for the root.
     pub path: &'a str,
     /// The data.
-    pub data: &'a Data,
+    pub data: DataRef<'a>,
     /// Which of [`SnapshotPlan::acls`]; -1 for the open one.
     pub acl_key: i64,
     /// The stat as it is stored.
@@ -74,18 +72,10 @@ pub(crate) struct Snapshot {
     used: BitSet,
     /// How many slots there were.
     slots: u32,
-    saved: Vec<HashMap<u32, Saved, FixedState>>,
+    saved: Vec<HashMap<u32, Node, FixedState>>,
     memory_bytes: usize,
     /// All slots below have been walked; their old content is not needed any more.
     walked: AtomicU32,
-}
-
-struct Saved {
-    parent: u32,
-    name: Name,
-    data: Data,
-    acl: u32,
-    stat: StatPersisted,
 }
 
 impl DataTree {
@@ -158,7 +148,7 @@ impl Snapshot {
         self.memory_bytes
     }
 
-    fn saved(&self, id: u32) -> Option<&Saved> {
+    fn saved(&self, id: u32) -> Option<&Node> {
         self.saved[(id / TABLE_SLOTS) as usize].get(&id)
     }
 
@@ -179,12 +169,14 @@ impl Snapshot {
         }
         let node = &arena[id];
         // Of a walked node only the name is needed, for the paths of its children.
-        let data = if walked { Data::NULL } else { node.data.clone() };
-        self.memory_bytes += Name::heap_bytes_for(node.name.as_bytes().len())
-            + data.bytes().map_or(0, |data| data_bytes(data.len()));
-        let (parent, name, acl) = (node.parent, node.name.clone(), node.acl);
+        let mut saved = match walked {
+            true => Node::new(node.name(), DataRef::NULL, acl::OPEN, &StatPersisted::default()),
+            false => node.clone(),
+        };
+        saved.parent = node.parent;
+        self.memory_bytes += saved.heap_bytes();
         let before = table.allocation_size();
-        table.insert(id, Saved { parent, name, data, acl, stat: node.persisted() });
+        table.insert(id, saved);
         self.memory_bytes += table.allocation_size() - before;
     }
 }
@@ -202,7 +194,7 @@ impl View<'_> {
         let mut id = cursor.next;
         while id != NONE && !cursor.done.contains(id) {
             cursor.chain.push(id);
-            id = self.parent_and_name(id).0;
+            id = self.node(id).parent;
         }
         while let Some(id) = cursor.chain.pop() {
             self.set_path(cursor, id);
@@ -212,14 +204,13 @@ impl View<'_> {
     }
 
     fn emit_one(&self, id: u32, path: &str, out: &mut dyn FnMut(SnapshotNode<'_>)) {
-        let (data, acl, stat) = match self.snapshot.saved(id) {
-            Some(saved) => (&saved.data, saved.acl, saved.stat),
-            None => {
-                let node = &self.arena[id];
-                (&node.data, node.acl, node.persisted())
-            }
-        };
-        out(SnapshotNode { path, data, acl_key: acl::key(acl), stat });
+        let node = self.node(id);
+        out(SnapshotNode {
+            path,
+            data: node.data(),
+            acl_key: acl::key(node.acl()),
+            stat: node.persisted(),
+        });
     }
 
     /// Makes the cursor's path that of `id`; siblings share the work.
@@ -258,12 +249,11 @@ impl View<'_> {
     }
 
     fn parent_and_name(&self, id: u32) -> (u32, &str) {
-        match self.snapshot.saved(id) {
-            Some(saved) => (saved.parent, saved.name.as_str()),
-            None => {
-                let node = &self.arena[id];
-                (node.parent, node.name.as_str())
-            }
-        }
+        let node = self.node(id);
+        (node.parent, node.name_str())
+    }
+
+    fn node(&self, id: u32) -> &Node {
+        self.snapshot.saved(id).unwrap_or_else(|| &self.arena[id])
     }
 }

@@ -16,7 +16,7 @@ fn java_digest(tree: &DataTree, charset: Charset) -> i64 {
         // With an empty path, the hashed bytes are the data alone.
         let bytes = [&charset.encode(&path), node.data().bytes().unwrap_or_default()].concat();
         sum += match path.is_ascii() {
-            true => node.digest(&path),
+            true => node.digest(),
             false => tree::node_digest("", &proto::Data::new(&bytes), &node.persisted()),
         };
     }

@@ -11,7 +11,7 @@ fn acl_of(name: &str) -> AclList {
 }
 
 fn node(loader: &mut Loader, path: &str, acl_key: i64) -> Result<(), LoadError> {
-    loader.node(path, Data::new(b"d"), acl_key, StatPersisted::default())
+    loader.node(path, (&Data::new(b"d")).into(), acl_key, StatPersisted::default())
 }
 
 #[test]
@@ -87,7 +87,7 @@ fn a_quiet_snapshots_digest_is_compared_at_once() {
         assert_eq!(plan.digest, ZxidDigest::EMPTY);
         let mut loader = Loader::new(options(), &[]);
         world.tree.walk_snapshot(&mut SnapshotCursor::default(), 99, &mut |node| {
-            loader.node(node.path, node.data.clone(), -1, node.stat).unwrap();
+            loader.node(node.path, node.data, -1, node.stat).unwrap();
         });
         let digest = Some(ZxidDigest { zxid: Zxid(5), version: 2, digest });
         let tree = loader.finish(Zxid(5), digest).unwrap();

@@ -162,7 +162,7 @@ impl Node {
         let node = tree.node(id);
         Node {
             path: path.to_owned(),
-            data: node.data().clone(),
+            data: node.data().to_data(),
             acl: node.acl().clone(),
             kind: node.ephemeral_type(),
             counter: node.persisted().cversion.cast_unsigned(),

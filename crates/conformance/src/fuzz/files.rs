@@ -86,7 +86,7 @@ pub(super) fn compression(byte: u8) -> Compression {
 fn load(loader: &mut Loader, node: &SnapshotNode<'_>) -> bool {
     // The loader calls the root by the empty path, as the file does.
     let path = if node.path == "/" { "" } else { &*node.path };
-    loader.node(path, node.data.clone(), node.acl_key, node.stat).is_ok()
+    loader.node(path, node.data, node.acl_key, node.stat).is_ok()
 }
 
 /// The snapshot that a leader streams. A learner can forward what it accepts, and the next learner

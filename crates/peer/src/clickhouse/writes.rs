@@ -145,6 +145,6 @@ impl Prep<'_> {
 
     fn client_stat(&self, node: &NodeState) -> Stat {
         let is_ephemeral = self.is_session_ephemeral(node) == Ok(true);
-        node.stat.for_clients(is_ephemeral, node.data.len(), node.child_count as usize)
+        node.stat.for_clients(is_ephemeral, node.data_len, node.child_count as usize)
     }
 }

@@ -159,7 +159,7 @@ impl Fuzzy {
         if let Some(id) = tree.find(&path) {
             let node = tree.node(id);
             self.to_walk.extend(node.children().map(|name| format!("{path}/{name}")));
-            self.nodes.push((path, node.data().clone(), node.acl().clone(), node.persisted()));
+            self.nodes.push((path, node.data().to_data(), node.acl().clone(), node.persisted()));
         }
         true
     }
@@ -169,7 +169,7 @@ impl Fuzzy {
         for (path, data, acl, stat) in self.nodes {
             let known = self.acls.iter().find(|(_, list)| *list == acl).map(|(key, _)| *key);
             let key = if acl.is_open() { -1 } else { known.unwrap_or(i64::MAX) };
-            loader.node(&path, data, key, stat).unwrap();
+            loader.node(&path, (&data).into(), key, stat).unwrap();
         }
         loader.finish(self.zxid, None).unwrap()
     }

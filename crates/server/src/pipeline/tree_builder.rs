@@ -3,12 +3,12 @@
 //! Decoding and building take about equal time, so this nearly halves the start-up time of a large
 //! tree.
 
-use std::borrow::Cow;
 use std::path::{Path, PathBuf};
 use std::sync::mpsc::{Receiver, SyncSender, sync_channel};
 use std::thread;
 
-use proto::{AclList, Data, SessionId, StatPersisted, TxnRecord, Zxid};
+use persistence::NodeBatch;
+use proto::{AclList, SessionId, TxnRecord, Zxid};
 use storage::snapshot::{SnapshotNode, SnapshotTail};
 use storage::{Progress, RecoverySink};
 
@@ -49,38 +49,12 @@ pub(crate) fn feed(
 /// A message from the reading thread to the building thread.
 enum Piece {
     Snapshot { zxid: Zxid, sessions: Vec<(SessionId, i32)>, acls: Vec<(i64, AclList)> },
-    Nodes(Nodes),
+    Nodes(NodeBatch),
     End(SnapshotTail),
     Skipped(Vec<(Zxid, usize)>),
     Txns(Vec<(TxnRecord, usize)>),
     NodesRead { path: PathBuf, nodes: u64 },
     TxnsReplayed { path: PathBuf, txns: u64 },
-}
-
-/// Nodes of a snapshot, with their paths concatenated.
-#[derive(Default)]
-struct Nodes {
-    paths: String,
-    nodes: Vec<Node>,
-}
-
-struct Node {
-    path_len: usize,
-    data: Data,
-    acl_key: i64,
-    stat: StatPersisted,
-}
-
-impl Nodes {
-    fn each(self, mut node: impl FnMut(SnapshotNode<'_>) -> Verdict) -> Verdict {
-        let mut paths = &*self.paths;
-        for Node { path_len, data, acl_key, stat } in self.nodes {
-            let (path, rest) = paths.split_at(path_len);
-            paths = rest;
-            node(SnapshotNode { path: Cow::Borrowed(path), data, acl_key, stat })?;
-        }
-        Ok(())
-    }
 }
 
 /// The building thread: passes incoming pieces to `sink`.
@@ -92,7 +66,7 @@ fn build(sink: &mut dyn RecoverySink, incoming: &Receiver<Piece>, verdicts: &Syn
                 verdict = sink.begin_snapshot(zxid, &sessions, &acls);
             }
             Piece::Nodes(nodes) if verdict.is_ok() => {
-                verdict = nodes.each(|node| sink.node(node));
+                verdict = nodes.iter().try_for_each(|node| sink.node(node));
             }
             Piece::Nodes(_) => {}
             Piece::End(tail) => {
@@ -128,7 +102,7 @@ fn build(sink: &mut dyn RecoverySink, incoming: &Receiver<Piece>, verdicts: &Syn
 struct Reading {
     pieces: SyncSender<Piece>,
     verdict: Receiver<Verdict>,
-    nodes: Nodes,
+    nodes: NodeBatch,
     skipped: Vec<(Zxid, usize)>,
     txns: Vec<(TxnRecord, usize)>,
     /// The size of the collected records.
@@ -138,18 +112,14 @@ struct Reading {
 impl Reading {
     fn new(pieces: SyncSender<Piece>, verdict: Receiver<Verdict>) -> Self {
         let (skipped, txns) = (Vec::new(), Vec::new());
-        Reading { pieces, verdict, nodes: Nodes::default(), skipped, txns, bytes: 0 }
+        Reading { pieces, verdict, nodes: NodeBatch::default(), skipped, txns, bytes: 0 }
     }
 
     /// Sends what was collected: nodes, then skipped transactions, then those to replay.
     fn hand_over(&mut self) {
         self.bytes = 0;
-        if !self.nodes.nodes.is_empty() {
-            let next = Nodes {
-                paths: String::with_capacity(self.nodes.paths.len()),
-                nodes: Vec::with_capacity(BATCH),
-            };
-            let nodes = std::mem::replace(&mut self.nodes, next);
+        if self.nodes.count() > 0 {
+            let nodes = self.nodes.take();
             self.send(Piece::Nodes(nodes));
         }
         if !self.skipped.is_empty() {
@@ -195,11 +165,8 @@ impl RecoverySink for Reading {
     }
 
     fn node(&mut self, node: SnapshotNode<'_>) -> Verdict {
-        let SnapshotNode { path, data, acl_key, stat } = node;
-        let bytes = path.len() + data.len();
-        self.nodes.paths.push_str(&path);
-        self.nodes.nodes.push(Node { path_len: path.len(), data, acl_key, stat });
-        self.collected(self.nodes.nodes.len(), bytes);
+        self.nodes.push(&node.path, node.data, node.acl_key, node.stat);
+        self.collected(self.nodes.count(), node.path.len() + node.data.len());
         Ok(())
     }
 
@@ -229,9 +196,10 @@ impl RecoverySink for Reading {
 
 #[cfg(test)]
 mod tests {
+    use std::borrow::Cow;
     use std::time::Duration;
 
-    use proto::{Txn, TxnHeader};
+    use proto::{DataRef, StatPersisted, Txn, TxnHeader};
 
     use super::*;
 
@@ -287,7 +255,7 @@ mod tests {
         sink.begin_snapshot(Zxid(7), &[(SessionId(1), 4000)], &acls)?;
         for number in 0..BATCH + 10 {
             let path = Cow::Owned(format!("/node{number}"));
-            let data = Data::new(&[0; 3]);
+            let data = DataRef::Bytes(&[0; 3]);
             sink.node(SnapshotNode { path, data, acl_key: 1, stat: StatPersisted::default() })?;
         }
         let path = Path::new("snapshot.7");

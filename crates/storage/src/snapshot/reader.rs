@@ -5,7 +5,7 @@ use std::ops::Range;
 use std::path::{Path, PathBuf};
 
 use jute::{Limits, Reader};
-use proto::{AclList, Data, SessionId, StatPersisted, Zxid};
+use proto::{AclList, DataRef, SessionId, StatPersisted, Zxid};
 use simd_adler32::Adler32;
 
 use super::compress::decompressor;
@@ -24,12 +24,12 @@ const TAIL_MAX: usize = 4096;
 pub(super) const ACL_LIST_MAX: usize = 64 << 20;
 
 /// One node of a snapshot.
-#[derive(Debug, Clone, PartialEq, Eq)]
+#[derive(Debug, Clone)]
 pub struct SnapshotNode<'a> {
     /// Its path; `/` for the root, which comes first.
     pub path: Cow<'a, str>,
     /// Its data.
-    pub data: Data,
+    pub data: DataRef<'a>,
     /// The key of its ACL in [`SnapshotReader::acls`]; -1 is world:anyone:all.
     pub acl_key: i64,
     /// Its stat.
@@ -260,7 +260,7 @@ fn decode_node(bytes: &[u8], length_max: usize) -> Result<SnapshotNode<'_>, jute
         Some(path) if !path.is_empty() => path,
         _ => Cow::Borrowed("/"),
     };
-    let data = Data::from(r.buffer()?);
+    let data = DataRef::from(r.buffer()?);
     Ok(SnapshotNode { path, data, acl_key: r.i64()?, stat: StatPersisted::decode(&mut r)? })
 }
 

@@ -120,7 +120,7 @@ impl RecoverySink for Seen {
     }
 
     fn node(&mut self, node: SnapshotNode<'_>) -> Result<(), String> {
-        self.nodes.push((node.path.into_owned(), node.data, node.acl_key, node.stat));
+        self.nodes.push((node.path.into_owned(), node.data.to_data(), node.acl_key, node.stat));
         Ok(())
     }
 

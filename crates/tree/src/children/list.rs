@@ -74,7 +74,7 @@ impl ChildList {
     /// Adds a child that is in the index.
     pub(super) fn insert(&mut self, siblings: Siblings<'_>, id: u32) {
         let node = &siblings.arena[id];
-        let (key, name) = (Key::of(node), node.name.as_bytes());
+        let (key, name) = (Key::of(node), node.name());
         if key > self.end || self.chunks.is_empty() {
             self.end = key;
             return self.push(key, name);
@@ -91,7 +91,7 @@ impl ChildList {
     pub(super) fn remove(&mut self, arena: &Arena, id: u32) {
         let node = &arena[id];
         let at = self.chunk_for(Key::of(node));
-        self.edit(at, |chunk| chunk.remove(node.name.as_bytes()));
+        self.edit(at, |chunk| chunk.remove(node.name()));
         if self.chunks[at].count == 0 {
             self.take_chunk(at);
         } else if self.fit_in_one(at) {

@@ -14,6 +14,7 @@ pub(crate) use self::list::Siblings;
 pub use self::page::{ChildrenPage, PageLimits};
 use crate::arena::Arena;
 use crate::data_tree::{DataTree, NodeId};
+use crate::node::Full;
 
 /// A node with more children, or with a child that has a longer name, gets a list.
 const LISTED_ABOVE: u32 = 1024;
@@ -40,14 +41,16 @@ impl DataTree {
     }
 
     /// About what a child takes in the list of its parent, which has `siblings` other children. For
-    /// the child that causes the list, that is all of it.
+    /// the child that causes the list, that is all of it, and a first child makes its parent larger.
     pub fn child_list_bytes(&self, parent: &str, siblings: usize, name_len: usize) -> usize {
         let entry_bytes = |name_len| size_of::<u32>() + name_len;
         if siblings > LISTED_ABOVE as usize {
             return entry_bytes(name_len);
         }
         if siblings < LISTED_ABOVE as usize && name_len <= LONG_NAME_BYTES {
-            return 0;
+            let is_unpacked =
+                || self.find(parent).is_none_or(|id| self.arena[id.0].full().is_some());
+            return if siblings > 0 || is_unpacked() { 0 } else { size_of::<Full>() };
         }
         let unlisted =
             self.find(parent).filter(|id| !self.child_lists.by_parent.contains_key(&id.0));
@@ -68,8 +71,7 @@ impl ChildLists {
     /// Whether the new child `id` is a reason for its parent to have a list.
     pub(crate) fn is_needed(arena: &Arena, id: u32) -> bool {
         let node = &arena[id];
-        arena[node.parent].child_count() > LISTED_ABOVE
-            || node.name.as_bytes().len() > LONG_NAME_BYTES
+        arena[node.parent].child_count() > LISTED_ABOVE || node.name().len() > LONG_NAME_BYTES
     }
 
     /// Makes the list of a node that has none.

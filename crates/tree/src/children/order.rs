@@ -32,7 +32,7 @@ impl Key {
     /// The position is a hash of the name plus the number that it ends with, so that sequential
     /// nodes keep their order.
     pub(super) fn of(node: &Node) -> Self {
-        let name = node.name.as_bytes();
+        let name = node.name();
         let digits = name.iter().rev().take(NUMBER_DIGITS).take_while(|b| b.is_ascii_digit());
         let (stem, digits) = name.split_at(name.len() - digits.count());
         let number = digits.iter().fold(0, |number, digit| number * 10 + u32::from(digit - b'0'));

@@ -153,7 +153,7 @@ pub fn dump(tree: &DataTree) -> Dump {
     while let Some(id) = rest.pop() {
         let node = tree.node(id);
         let path = if id == NodeId::ROOT { String::new() } else { tree.path(id) };
-        all.insert(path, (node.data().clone(), node.acl().clone(), node.persisted()));
+        all.insert(path, (node.data().to_data(), node.acl().clone(), node.persisted()));
         let children: Vec<&str> = node.children().collect();
         assert_eq!(children.len(), node.child_count());
         rest.extend(children.iter().map(|name| tree.child(id, name).expect("a listed child")));
@@ -196,7 +196,7 @@ pub fn walk(
         if let Some(parent) = proto::path::parent(node.path) {
             assert!(into.contains_key(parent), "{} came before its parent", node.path);
         }
-        let twice = into.insert(node.path.to_owned(), (node.data.clone(), acl, node.stat));
+        let twice = into.insert(node.path.to_owned(), (node.data.to_data(), acl, node.stat));
         assert!(twice.is_none(), "{} came twice", node.path);
     })
 }
@@ -206,7 +206,7 @@ pub fn reload(tree: &mut DataTree) -> DataTree {
     let plan = tree.begin_snapshot().expect("no snapshot is running");
     let mut loader = Loader::new(tree.options(), &plan.acls);
     tree.walk_snapshot(&mut SnapshotCursor::default(), usize::MAX, &mut |node| {
-        loader.node(node.path, node.data.clone(), node.acl_key, node.stat).expect(node.path);
+        loader.node(node.path, node.data, node.acl_key, node.stat).expect(node.path);
     });
     drop(tree.end_snapshot());
     loader.finish(plan.zxid, Some(plan.digest)).expect("a whole snapshot")

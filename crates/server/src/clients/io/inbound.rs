@@ -3,8 +3,11 @@
 use std::borrow::Cow;
 use std::io::{self, ErrorKind, Read};
 
+use jute::Reader;
 use mio::net::TcpStream;
+use net::{FrameHead, next_frame};
 use peer::ConnId;
+use proto::{OpCode, RequestHeader};
 use tracing::{debug, warn};
 
 use super::thread::{IoThread, SCRATCH_BYTES};
@@ -21,6 +24,8 @@ pub(in crate::clients) const KEPT_IN_SCRATCH_MAX: usize = SCRATCH_BYTES / 2;
 const INBOUND_KEPT_BYTES: usize = 256;
 /// The core runs early once this many requests are waiting for it.
 const CORE_BATCH: usize = 128;
+/// About what one turn serves.
+const PREFETCHED_READS: usize = 64;
 /// The rotation step of the polling order; a prime, so that no connection is always first.
 const ROTATION_STEP: usize = 7919;
 
@@ -124,7 +129,8 @@ impl IoThread<'_> {
             let Some(conn) = self.conns.get_mut(&id) else { return };
             match self.handler.advance(conn, &bytes, &mut at, tree.as_deref()) {
                 Step::WantsTree => {
-                    tree = Some(shared.tree());
+                    tree.insert(shared.tree())
+                        .prefetch(leading_reads(&bytes[at..]).take(PREFETCHED_READS));
                     // Deliver watch events before any reply that is read from this tree.
                     self.take_messages();
                     self.handler.turn.restart(&shared.clock);
@@ -189,6 +195,21 @@ impl IoThread<'_> {
             self.close(id);
         }
     }
+}
+
+/// The paths of the plain reads with which `frames` begin.
+fn leading_reads(mut frames: &[u8]) -> impl Iterator<Item = &[u8]> {
+    std::iter::from_fn(move || {
+        let Ok(FrameHead::Whole(frame)) = next_frame(frames, usize::MAX) else { return None };
+        frames = &frames[4 + frame.len()..];
+        let mut reader = Reader::new(frame);
+        match OpCode::from_code(RequestHeader::decode(&mut reader).ok()?.op)? {
+            OpCode::GetData | OpCode::Exists | OpCode::GetChildren | OpCode::GetChildren2 => {
+                reader.buffer().ok()?
+            }
+            _ => None,
+        }
+    })
 }
 
 /// The result of one read.
