@@ -4,7 +4,7 @@
 #
 #   interop/setup.sh [PEER...]
 #
-# No argument: all but the last three.
+# No argument: all but the last five.
 #
 #   java   Apache ZooKeeper 3.9.6, its server and zkCli, with the libraries they run with
 #   kazoo  a Python environment with kazoo and its test tools, and kazoo's source release
@@ -21,6 +21,8 @@
 #   kubernetes  the API server, its controllers and etcd
 #   curator  Apache Curator's own tests, and what makes them run against another server
 #   windows  what builds programs for Windows, and Wine, which runs them
+#   delay  wirefilter, which delays the packets between servers in benchmarks
+#   etcd   etcd 3.7, built with Go, which benchmarks compare with
 #
 # Everything goes to OXKEEPER_INTEROP_DIR (default: target/interop of this checkout).
 # Exit code: 0 when every requested peer is there, else 1 with one sentence per missing peer.
@@ -368,13 +370,33 @@ setup_windows() {
   echo "windows  $(WINEDEBUG=-all wine --version), $(x86_64-w64-mingw32-gcc --version | head -n 1)"
 }
 
+setup_delay() {
+  { have ip && have wirefilter && have vde_plug; } || apt_install iproute2 vde-wirefilter vdeplug ||
+    { miss delay "no ip, wirefilter or vde_plug command; install iproute2, vde-wirefilter and vdeplug"; return; }
+  echo "delay  $(command -v wirefilter)"
+}
+
+# `go install` refuses the module for its replace directives, so it is built as a dependency.
+setup_etcd() {
+  local module=go.etcd.io/etcd/server/v3 version=v3.7.4
+  if ! is_done etcd "$version"; then
+    have go || { miss etcd "no go command; install Go 1.26 or later"; return; }
+    rm -rf "$dir/etcd"
+    mkdir -p "$dir/etcd"
+    (cd "$dir/etcd" && go mod init peer && go get "$module@$version" && go build -o etcd "$module") >>"$log" 2>&1 ||
+      { miss etcd "Go could not build etcd $version"; return; }
+    echo "$version" >"$dir/etcd/stamp"
+  fi
+  echo "etcd   $version: $dir/etcd/etcd"
+}
+
 : >"$log"
 [ $# -gt 0 ] || set -- java kazoo ccli apache failover kerberos migration hosts s3 prometheus chromium deploy
 for peer in "$@"; do
   case $peer in
-    java | kazoo | ccli | apache | curator | failover | kerberos | migration | hosts | s3 | prometheus | chromium | deploy | kubernetes | windows) "setup_$peer" ;;
+    java | kazoo | ccli | apache | curator | failover | kerberos | migration | hosts | s3 | prometheus | chromium | deploy | kubernetes | windows | delay | etcd) "setup_$peer" ;;
     *)
-      echo "setup: unknown peer '$peer'; known are java, kazoo, ccli, apache, curator, failover, kerberos, migration, hosts, s3, prometheus, chromium, deploy, kubernetes and windows" >&2
+      echo "setup: unknown peer '$peer'; known are java, kazoo, ccli, apache, curator, failover, kerberos, migration, hosts, s3, prometheus, chromium, deploy, kubernetes, windows, delay and etcd" >&2
       exit 2
       ;;
   esac

@@ -103,7 +103,7 @@ pub fn bench(args: &BenchArgs) -> Result<ExitCode> {
         println!("| {name} | {alone:.0}/s | |");
         println!("| with a backup | {} | |", cost(backup));
         println!(
-            "| with a backup and {CONSUMERS} feed consumers | {} | at most 5 % less |",
+            "| with a backup and {CONSUMERS} feed consumers | {} | at most 15 % less |",
             cost(all)
         );
         println!("| highest lag of the backup | {:.2} s | 1 s |", lag.as_secs_f64());

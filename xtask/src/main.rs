@@ -8,6 +8,7 @@ mod console;
 mod differential;
 mod dist;
 mod docs;
+mod etcd;
 mod failover;
 mod faults;
 mod install;

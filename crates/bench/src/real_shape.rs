@@ -63,7 +63,7 @@ mod tests {
 
     #[test]
     fn the_tree_has_the_stated_statistics() {
-        const NODES: usize = 200_000;
+        const NODES: usize = 1_000_000;
         let mean = |of: fn(usize) -> usize| ((0..NODES).map(of).sum::<usize>() + NODES / 2) / NODES;
         let name_len = |number| {
             let mut path = String::new();

@@ -41,9 +41,12 @@ pub struct Recovery {
 
 /// Starts the servers with a production configuration.
 pub fn start(kind: ServerKind, options: &ServerOptions, members: u8) -> Result<Ensemble> {
+    Ok(voters(kind, options, members).start()?)
+}
+
+pub fn voters(kind: ServerKind, options: &ServerOptions, members: u8) -> EnsembleOptions {
     let server = options.clone().config("initLimit", 10).config("syncLimit", 5);
-    let voters = EnsembleOptions::voters((0..members).map(|_| kind)).server(server);
-    Ok(voters.alternate_io_threads(None).start()?)
+    EnsembleOptions::voters((0..members).map(|_| kind)).server(server).alternate_io_threads(None)
 }
 
 /// Kills, stops and starts members of an ensemble.

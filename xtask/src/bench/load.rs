@@ -1,11 +1,12 @@
 use std::fmt;
+use std::net::SocketAddr;
 use std::path::PathBuf;
 use std::process::{Child, Command, Stdio};
 use std::time::Duration;
 
 use ::bench::Report;
 use anyhow::{Context, Result, ensure};
-use serde::Serialize;
+use serde::{Deserialize, Serialize};
 use testkit::ensemble::Ensemble;
 use testkit::java::{ServerKind, ox_binary};
 use testkit::process::ServerProcess;
@@ -53,7 +54,7 @@ impl fmt::Display for Case {
 }
 
 /// The medians of one server's runs of a case.
-#[derive(Debug, Clone, Default, Serialize)]
+#[derive(Debug, Clone, Default, Serialize, Deserialize)]
 #[allow(missing_docs, reason = "the names say it")]
 pub struct Numbers {
     pub ops_per_second: f64,
@@ -80,19 +81,27 @@ pub struct CaseResult {
 }
 
 /// What is loaded: one server or several.
-#[derive(Debug, Clone)]
+#[derive(Debug, Clone, Default)]
 pub struct Target {
     connect_string: String,
     pids: Vec<u32>,
-    /// Of the members of an ensemble.
     data_dirs: Vec<PathBuf>,
+    /// Further options of `oxkeeper bench`.
+    options: Vec<String>,
 }
 
 impl Target {
     /// One server.
     pub fn of_server(server: &ServerProcess) -> Self {
         let pids = server.pid().into_iter().collect();
-        Target { connect_string: server.connect_string(), pids, data_dirs: Vec::new() }
+        let data_dirs = Vec::from_iter(Some(server.folder().join("data")).filter(|it| it.is_dir()));
+        Target { connect_string: server.connect_string(), pids, data_dirs, ..Target::default() }
+    }
+
+    /// The same servers at other ports, which need these options.
+    pub fn through(self, ports: &[SocketAddr], options: Vec<String>) -> Self {
+        let connect_string = Vec::from_iter(ports.iter().map(ToString::to_string)).join(",");
+        Target { connect_string, options, ..self }
     }
 
     /// All members that run.
@@ -101,12 +110,17 @@ impl Target {
         let data_dirs = awake.iter().map(|id| ensemble.data_dir(*id).to_owned()).collect();
         let addresses: Vec<String> =
             awake.into_iter().map(|id| ensemble.addr(id).to_string()).collect();
-        Target { connect_string: addresses.join(","), pids: ensemble.pids(), data_dirs }
+        Target {
+            connect_string: addresses.join(","),
+            pids: ensemble.pids(),
+            data_dirs,
+            ..Target::default()
+        }
     }
 
     /// Removes what `autopurge` would. The logs of all cases are tens of gigabytes otherwise, and a
     /// virtual disk stalls in the next run after that many writes.
-    fn purge(&self) -> Result<()> {
+    pub fn purge(&self) -> Result<()> {
         for dir in &self.data_dirs {
             let output =
                 Command::new(ox_binary()?).arg("purge").arg(dir).args(["-n", "3"]).output();
@@ -199,18 +213,26 @@ fn run(case: Case, target: &Target, run_up_seconds: f64, seconds: f64) -> Result
 
 /// Runs `oxkeeper bench`.
 pub fn generator(target: &Target, args: &[&str]) -> Result<Report> {
+    generator_at_rates(target, args)?.pop().context("oxkeeper bench printed no report")
+}
+
+/// The same with one report for each value of `--rate`.
+pub fn generator_at_rates(target: &Target, args: &[&str]) -> Result<Vec<Report>> {
     let pids = target.pids.iter().flat_map(|pid| ["--pid".to_owned(), pid.to_string()]);
     let output =
         command(target)?.args(pids).args(args).output().context("cannot run oxkeeper bench")?;
     let errors = String::from_utf8_lossy(&output.stderr);
     // A report with failed requests has exit code 1, and its errors are counted.
     ensure!(!output.stdout.is_empty(), "oxkeeper bench failed: {errors}");
-    serde_json::from_slice(&output.stdout).context("oxkeeper bench printed something else")
+    serde_json::Deserializer::from_slice(&output.stdout)
+        .into_iter()
+        .collect::<Result<_, _>>()
+        .context("oxkeeper bench printed something else")
 }
 
 fn command(target: &Target) -> Result<Command> {
     let mut command = Command::new(ox_binary()?);
-    command.args(["bench", "--json", "--servers", &target.connect_string]);
+    command.args(["bench", "--json", "--servers", &target.connect_string]).args(&target.options);
     Ok(command)
 }
 
@@ -238,7 +260,7 @@ impl Drop for Writers {
     }
 }
 
-fn numbers(reports: &[Report]) -> Numbers {
+pub fn numbers(reports: &[Report]) -> Numbers {
     let of = |field: fn(&Report) -> f64| median(reports.iter().map(field));
     let errors = |report: &Report| {
         report.errors.values().sum::<u64>() + report.lost_connections.values().sum::<u64>()

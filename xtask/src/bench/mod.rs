@@ -7,18 +7,20 @@ mod isolation;
 pub mod load;
 pub mod machine;
 pub mod ratio;
+mod results_file;
 mod start;
 mod stream;
+mod workloads;
 
 use std::path::{self, PathBuf};
-use std::process::ExitCode;
+use std::process::{Command, ExitCode};
 use std::time::Duration;
 
 use anyhow::{Result, ensure};
 use serde::Serialize;
 use testkit::java::{ServerKind, ServerOptions};
 
-use crate::{dist, pgo};
+use crate::{dist, open_files, pgo};
 use ensemble::Recovery;
 use load::{Case, CaseResult};
 use machine::Machine;
@@ -70,6 +72,8 @@ pub struct Args {
     dry: bool,
     #[command(flatten)]
     isolation: isolation::Args,
+    #[command(flatten)]
+    workloads: workloads::Args,
 }
 
 /// One of the two sides of a comparison.
@@ -178,11 +182,27 @@ pub struct Results {
 pub fn run(args: &Args) -> Result<ExitCode> {
     let sides = args.sides()?;
     let [other, ours] = &sides;
+    open_files::raise_limit()?;
     let needs_program = args.isolation.side != Some(ServerKind::Java);
     if needs_program && std::env::var_os("OXKEEPER_BIN").is_none() {
         let program = dist::release(!(args.no_pgo || args.quick))?;
         let mut again = pgo::xtask_with(&program, std::env::args_os().skip(1))?;
         return Ok(if again.status()?.success() { ExitCode::SUCCESS } else { ExitCode::FAILURE });
+    }
+    if cfg!(debug_assertions) && (args.isolation.isolation || args.workloads.workloads) {
+        // These generate load in this process.
+        let mut optimized = Command::new("cargo");
+        optimized
+            .args(["run", "--release", "--package", "xtask", "--"])
+            .args(std::env::args_os().skip(1));
+        return Ok(if optimized.status()?.success() {
+            ExitCode::SUCCESS
+        } else {
+            ExitCode::FAILURE
+        });
+    }
+    if args.workloads.workloads {
+        return workloads::run(args, &sides).map(|()| ExitCode::SUCCESS);
     }
     if args.isolation.isolation {
         isolation::run(args, &sides)?;

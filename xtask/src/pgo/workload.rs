@@ -20,6 +20,8 @@ use crate::bench::options;
 const WORKLOADS: [&str; 5] = ["get", "list", "set", "create", "mixed:80"];
 /// Connections, requests in flight on each, and bytes of data.
 const LOADS: [[&str; 3]; 3] = [["1", "1", "100"], ["100", "1", "1024"], ["32", "16", "300"]];
+/// These run with their own defaults.
+const REAL_WORKLOADS: [&str; 6] = ["keeper", "registry", "kafka", "large-values", "tree", "multi"];
 const WATCHERS: usize = 50;
 const EPHEMERAL_SEQUENTIAL: i32 = CreateMode::EphemeralSequential as i32;
 
@@ -40,6 +42,7 @@ struct Size {
     tree_nodes: &'static str,
     missed_writes: &'static str,
     member_changes: usize,
+    real_options: &'static [&'static str],
 }
 
 /// The tree is large enough for a snapshot and a log after it.
@@ -49,6 +52,7 @@ const FULL: Size = Size {
     tree_nodes: "250000",
     missed_writes: "20000",
     member_changes: 200,
+    real_options: &["--keys", "20000", "--rate", "max,max"],
 };
 const SMOKE: Size = Size {
     seconds: "0.03",
@@ -56,6 +60,7 @@ const SMOKE: Size = Size {
     tree_nodes: "1000",
     missed_writes: "200",
     member_changes: 2,
+    real_options: &["--keys", "50", "--connections", "3"],
 };
 
 /// Runs the workload on the program in `OXKEEPER_BIN`, with each count of I/O threads.
@@ -105,6 +110,10 @@ fn serve(target: &Target, server: SocketAddr, size: &Size) -> Result<()> {
             let time = ["--warmup", "0", "--duration", size.seconds, "--keys", size.keys];
             generator(target, &[&["--workload", workload], &load[..], &time[..]].concat())?;
         }
+    }
+    for workload in REAL_WORKLOADS {
+        let time = ["--warmup", "0", "--duration", size.seconds];
+        generator(target, &[&["--workload", workload], &time[..], size.real_options].concat())?;
     }
     watch_members(server, size.member_changes)?;
     generator(

@@ -1,7 +1,7 @@
 //! One member: its addresses, its files and its current process.
 
 use std::fs;
-use std::net::SocketAddr;
+use std::net::{IpAddr, SocketAddr};
 use std::path::{Path, PathBuf};
 use std::time::Duration;
 
@@ -61,7 +61,12 @@ pub(super) struct Member {
 }
 
 impl Member {
-    pub(super) fn new(id: MyId, description: &Description, folder: &Path) -> Result<Self, Error> {
+    pub(super) fn new(
+        id: MyId,
+        description: &Description,
+        peer_host: IpAddr,
+        folder: &Path,
+    ) -> Result<Self, Error> {
         let Description { kind, is_observer, extras } = description.clone();
         let member = Member {
             id,
@@ -69,8 +74,8 @@ impl Member {
             is_observer,
             extras,
             client: loopback(free_port()?),
-            quorum: loopback(free_port()?),
-            election: loopback(free_port()?),
+            quorum: SocketAddr::new(peer_host, free_port()?),
+            election: SocketAddr::new(peer_host, free_port()?),
             data_dir: folder.join(format!("server-{id}")),
             server: None,
             is_paused: false,

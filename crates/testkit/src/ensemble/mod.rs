@@ -19,6 +19,7 @@ mod running;
 
 use std::fmt::Display;
 use std::io;
+use std::net::{IpAddr, Ipv4Addr};
 use std::path::PathBuf;
 
 use crate::java::{ServerKind, ServerOptions};
@@ -72,6 +73,7 @@ pub struct EnsembleOptions {
     members: Vec<Description>,
     server: ServerOptions,
     has_links: bool,
+    peer_host: IpAddr,
     founders: Option<MyId>,
     io_thread_index: Option<usize>,
 }
@@ -99,6 +101,7 @@ impl EnsembleOptions {
             members: Vec::new(),
             server,
             has_links: false,
+            peer_host: Ipv4Addr::LOCALHOST.into(),
             founders: None,
             io_thread_index: Some(io_threads::index_of_test()),
         };
@@ -176,6 +179,13 @@ impl EnsembleOptions {
     #[must_use]
     pub fn with_links(mut self) -> Self {
         self.has_links = true;
+        self
+    }
+
+    /// The address of the quorum and election ports, in the caller's own network namespace.
+    #[must_use]
+    pub fn peer_host(mut self, address: IpAddr) -> Self {
+        self.peer_host = address;
         self
     }
 

@@ -47,7 +47,7 @@ impl Ensemble {
             .map_err(|source| Error::File { path: std::env::temp_dir(), source })?;
         let members = (1..)
             .zip(&options.members)
-            .map(|(id, description)| Member::new(id, description, folder.path()))
+            .map(|(id, description)| Member::new(id, description, options.peer_host, folder.path()))
             .collect::<Result<Vec<_>, _>>()?;
         let links = match options.has_links {
             true => Some(Links::new(members.iter().map(|m| (m.id, m.quorum, m.election)))?),

@@ -27,7 +27,7 @@ pub fn snapshot(run: &mut Run<'_>) -> Result<Outcome> {
 }
 
 /// Both servers answer when the file is complete.
-fn take_snapshot(admin: SocketAddr) -> Result<Duration> {
+pub fn take_snapshot(admin: SocketAddr) -> Result<Duration> {
     let start = Instant::now();
     let (path, login) = ("/commands/snapshot?streaming=false", format!("digest {SUPERUSER}"));
     let answer =

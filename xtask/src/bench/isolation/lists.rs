@@ -55,6 +55,24 @@ fn list_until(mut socket: TcpStream, end: Instant) -> Result<usize> {
     Ok(lists)
 }
 
+pub fn recursive(run: &mut Run<'_>) -> Result<Outcome> {
+    let options = server::options(run).property("zookeeper.oxkeeper.clickhouse", true);
+    let server = Server::start_with(run, options, Some(Shape::Real(run.count(1_000_000))))?;
+    let (mut socket, mut bytes) = (wire::connect(server.addr)?.into_stream(), Vec::new());
+    put_frame(
+        &mut bytes,
+        &frame(1, OpCode::ListRecursive.code(), &request::path_version(Some(ROOT), i32::MAX)),
+    );
+    let (waits, took) = Probe::start(run, server.addr)?.during(|| -> Result<_> {
+        let start = Instant::now();
+        socket.write_all(&bytes)?;
+        wire::skip_reply(&mut socket, &mut vec![0; wire::DISCARD_BYTES])?;
+        Ok(start.elapsed())
+    });
+    let took = waits.check(took)?;
+    Ok(waits.outcome().and(format!("the list takes {}", time(took))).figure("list_ms", ms(took)))
+}
+
 pub fn paged(run: &mut Run<'_>) -> Result<Outcome> {
     let children = run.count(1_000_000);
     let server = Server::start_with(run, server::options(run), Some(Shape::Flat(children)))?;

@@ -6,6 +6,7 @@ mod large_tree;
 mod lists;
 mod memory;
 mod probe;
+mod real_tree;
 mod report;
 mod rows;
 mod seed;
@@ -21,7 +22,7 @@ use anyhow::{Result, ensure};
 use testkit::java::{ServerKind, java_class_path, ox_binary};
 
 use super::machine::Machine;
-use super::{Side, command_line};
+use super::{Side, command_line, results_file};
 use report::{Measurement, Outcome, Report};
 use rows::{ROWS, Row};
 use server::Server;
@@ -100,7 +101,7 @@ pub fn run(args: &super::Args, [other, ours]: &[Side; 2]) -> Result<()> {
             ServerKind::Ox => drop(ox_binary()?),
         }
     }
-    let mut report = name.map_or_else(|| Ok(Report::default()), Report::read)?;
+    let mut report = name.map_or_else(|| Ok(Report::default()), results_file::read)?;
     let setting = format!("`{}`, {}", command_line(), Machine::this()?);
     for side in sides {
         let mut run = Run { side, scale, large: None };
@@ -111,7 +112,7 @@ pub fn run(args: &super::Args, [other, ours]: &[Side; 2]) -> Result<()> {
             let took = start.elapsed().as_secs_f64();
             eprintln!("{} {} ({took:.0} s): {}", side.name, row.name, outcome.summary);
             report.insert(row, &side.name, Measurement { outcome, scale, run: setting.clone() });
-            name.map_or(Ok(()), |name| report.write(name))?;
+            name.map_or(Ok(()), |name| results_file::write(name, &report, &report.markdown()))?;
         }
     }
     println!("{}", report.markdown());
@@ -139,6 +140,8 @@ mod tests {
         let ox = ox();
         for (name, figure, expected) in [
             ("fan-out", "events_received", 20.0),
+            ("event", "watchers", 10.0),
+            ("real-tree", "nodes", 10_000.0),
             ("acl", "identities", 30.0),
             ("restart", "nodes", 20_000.0),
         ] {

@@ -2,13 +2,9 @@
 
 use std::collections::BTreeMap;
 use std::fmt::Write as _;
-use std::path::PathBuf;
 use std::time::Duration;
-use std::{fs, io};
 
-use anyhow::{Context, Result};
 use serde::{Deserialize, Serialize};
-use testkit::java::workspace_root;
 
 use super::rows::{ROWS, Row};
 
@@ -67,24 +63,8 @@ pub struct Report {
 }
 
 impl Report {
-    /// The recorded results; none if there is no file.
-    pub fn read(name: &str) -> Result<Self> {
-        let path = path(name, "json");
-        match fs::read(&path) {
-            Err(error) if error.kind() == io::ErrorKind::NotFound => Ok(Report::default()),
-            read => serde_json::from_slice(&read?).with_context(|| {
-                format!("cannot add to {}; choose another --name", path.display())
-            }),
-        }
-    }
-
     pub fn insert(&mut self, row: &Row, server: &str, measurement: Measurement) {
         self.rows.entry(row.name.to_owned()).or_default().insert(server.to_owned(), measurement);
-    }
-
-    pub fn write(&self, name: &str) -> Result<()> {
-        fs::write(path(name, "json"), serde_json::to_string_pretty(self)? + "\n")?;
-        Ok(fs::write(path(name, "md"), self.markdown())?)
     }
 
     pub fn markdown(&self) -> String {
@@ -127,10 +107,6 @@ fn cell<'a>(measurement: &'a Measurement, runs: &mut Vec<&'a str>) -> String {
     });
     let size = if *scale < 1.0 { format!("at {scale} of the size: ") } else { String::new() };
     format!("{size}{} ({})", outcome.summary.replace('|', "\\|"), index + 1)
-}
-
-fn path(name: &str, extension: &str) -> PathBuf {
-    workspace_root().join("docs").join("benchmarks").join(format!("{name}.{extension}"))
 }
 
 pub fn ms(duration: Duration) -> f64 {

@@ -4,7 +4,7 @@ use anyhow::Result;
 use clap::builder::PossibleValuesParser;
 
 use super::report::Outcome;
-use super::{Run, connections, large_tree, lists, memory, sessions, tenant, users};
+use super::{Run, connections, large_tree, lists, memory, real_tree, sessions, tenant, users};
 
 pub struct Row {
     /// For `--rows`, and the key in the JSON file.
@@ -35,6 +35,27 @@ pub const ROWS: &[Row] = &[
         target: "100 ms",
         java_lacks: None,
         measure: sessions::large_parent,
+    },
+    Row {
+        name: "ephemerals",
+        situation: "A session with 1,000,000 ephemerals ends",
+        target: "100 ms",
+        java_lacks: None,
+        measure: sessions::many_ephemerals,
+    },
+    Row {
+        name: "event",
+        situation: "One event reaches 5,000 watchers",
+        target: "40 ms",
+        java_lacks: None,
+        measure: sessions::event,
+    },
+    Row {
+        name: "recursive-list",
+        situation: "A client lists 1,000,000 znodes of real shape recursively",
+        target: "100 ms",
+        java_lacks: Some("recursive list"),
+        measure: lists::recursive,
     },
     Row {
         name: "lists",
@@ -116,8 +137,22 @@ pub const ROWS: &[Row] = &[
     Row {
         name: "restart",
         situation: "A server with 10,000,000 znodes of 100 bytes restarts after `kill -9`",
-        target: "8 s, and no worse than linear",
+        target: "4 s, and no worse than linear",
         java_lacks: None,
         measure: large_tree::restart,
+    },
+    Row {
+        name: "real-tree",
+        situation: "5,000,000 znodes of real shape are loaded, and then each is set once",
+        target: "150 bytes a znode, then 170",
+        java_lacks: None,
+        measure: real_tree::memory,
+    },
+    Row {
+        name: "growth",
+        situation: "5,000,000 and 50,000,000 znodes of real shape",
+        target: "linear",
+        java_lacks: None,
+        measure: real_tree::growth,
     },
 ];

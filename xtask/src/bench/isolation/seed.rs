@@ -5,6 +5,7 @@ use std::path::Path;
 use std::sync::Arc;
 
 use anyhow::Result;
+use bench::real_shape;
 use proto::{StatPersisted, Zxid};
 use storage::snapshot::{SnapshotOptions, SnapshotTail, SnapshotWriter};
 use storage::vfs::OsVfs;
@@ -22,10 +23,12 @@ pub enum Shape {
     Flat(usize),
     /// This many znodes of 100 bytes, in folders below [`ROOT`].
     Folders(usize),
+    /// This many znodes of [`real_shape`] below [`ROOT`].
+    Real(usize),
 }
 
 pub fn write(data_dir: &Path, shape: Shape) -> Result<()> {
-    let (Shape::Flat(count) | Shape::Folders(count)) = shape;
+    let (Shape::Flat(count) | Shape::Folders(count) | Shape::Real(count)) = shape;
     let folder = data_dir.join("version-2");
     std::fs::create_dir_all(&folder)?;
     // Above the zxid of every node.
@@ -49,6 +52,18 @@ pub fn write(data_dir: &Path, shape: Shape) -> Result<()> {
                 path.clear();
                 write!(path, "{ROOT}/n{number:09}")?;
                 add(&path, b"", 0)?;
+            }
+        }
+        Shape::Real(_) => {
+            // The last is for the top.
+            let mut children = vec![0_u32; count + 1];
+            (0..count)
+                .for_each(|number| children[real_shape::parent(number).unwrap_or(count)] += 1);
+            add(ROOT, b"", children[count] as usize)?;
+            for (number, children) in (0..count).zip(children) {
+                ROOT.clone_into(&mut path);
+                real_shape::push_path(number, &mut path);
+                add(&path, real_shape::data(number), children as usize)?;
             }
         }
         Shape::Folders(_) => {

@@ -1,4 +1,4 @@
-//! Rows in which a session with many ephemerals ends.
+//! Rows in which a session with many ephemerals ends, or many sessions get an event.
 
 use std::io::Read as _;
 use std::net::TcpStream;
@@ -10,7 +10,7 @@ use proto::OpCode;
 use rustix::event::{PollFd, PollFlags, Timespec, poll};
 use testkit::client::{Client, request};
 
-use super::probe::Probe;
+use super::probe::{Probe, quantile};
 use super::report::{Outcome, mb, ms, time};
 use super::server::Server;
 use super::{Run, wire};
@@ -28,13 +28,7 @@ pub fn fan_out(run: &mut Run<'_>) -> Result<Outcome> {
     let server = Server::start(run)?;
     let (ephemerals, connections) = (run.count(10_000), run.count(500));
     let mut owner = owner(&server, ephemerals)?;
-    let watch = |_| {
-        let mut client = wire::connect(server.addr)?;
-        client
-            .call(OpCode::AddWatch, &request::path_version(Some(PARENT), PERSISTENT_RECURSIVE))?;
-        Ok(client.into_stream())
-    };
-    let watchers = (0..connections).map(watch).collect::<Result<Vec<_>>>()?;
+    let watchers = watchers(&server, connections)?;
     let mut probe = Probe::start(run, server.addr)?;
     let event_bytes = EVENT_OVERHEAD_BYTES + child(0).len();
     let before = server.usage()?;
@@ -66,6 +60,44 @@ pub fn large_parent(run: &mut Run<'_>) -> Result<Outcome> {
     let mut owner = owner(&server, run.count(15_000))?;
     // Only now, or each create would pay for it, too.
     owner.set_data(PARENT, &vec![b'x'; 1_000_000], -1)?;
+    end_session(run, &server, owner)
+}
+
+pub fn many_ephemerals(run: &mut Run<'_>) -> Result<Outcome> {
+    let server = Server::start(run)?;
+    end_session(run, &server, owner(&server, run.count(1_000_000))?)
+}
+
+pub fn event(run: &mut Run<'_>) -> Result<Outcome> {
+    let server = Server::start(run)?;
+    let mut writer = owner(&server, 0)?;
+    let mut watchers = watchers(&server, run.count(5000))?;
+    let mut event = [0; EVENT_OVERHEAD_BYTES + PARENT.len()];
+    let mut times = Vec::new();
+    for _ in 0..21 {
+        let start = Instant::now();
+        writer.set_data(PARENT, b"", -1)?;
+        watchers.iter_mut().try_for_each(|socket| socket.read_exact(&mut event))?;
+        times.push(start.elapsed());
+    }
+    times.sort_unstable();
+    let took = quantile(&times, 0.5);
+    Ok(Outcome::new(time(took))
+        .figure("watchers", watchers.len() as f64)
+        .figure("delivery_ms", ms(took)))
+}
+
+fn watchers(server: &Server, count: usize) -> Result<Vec<TcpStream>> {
+    let watch = |_| {
+        let mut client = wire::connect(server.addr)?;
+        client
+            .call(OpCode::AddWatch, &request::path_version(Some(PARENT), PERSISTENT_RECURSIVE))?;
+        Ok(client.into_stream())
+    };
+    (0..count).map(watch).collect()
+}
+
+fn end_session(run: &Run<'_>, server: &Server, owner: Client) -> Result<Outcome> {
     let mut probe = Probe::start(run, server.addr)?;
     let (waits, closed) = probe.during(|| -> Result<_> {
         let start = Instant::now();

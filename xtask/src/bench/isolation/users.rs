@@ -13,7 +13,6 @@ use super::report::{Outcome, time};
 use super::server::{self, SUPERUSER, Server};
 use super::{Run, wire};
 use crate::bench::ratio::Ratio;
-use crate::open_files;
 
 const CONNECTIONS: usize = 10_000;
 const USERS: usize = 10;
@@ -55,7 +54,6 @@ fn install(server: &Server, document: &Document) -> Result<Client> {
 }
 
 pub fn logins(run: &mut Run<'_>) -> Result<Outcome> {
-    open_files::raise_limit()?;
     let server = Server::start_with(run, server::options(run).config("maxClientCnxns", 0), None)?;
     install(&server, &document(USERS))?;
     let clients = (0..run.count(CONNECTIONS)).map(|_| wire::connect(server.addr));

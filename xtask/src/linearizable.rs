@@ -1,21 +1,17 @@
 //! `cargo xtask bench-linearizable`: ordinary and linearizable reads on a follower, beside etcd's.
 
-mod etcd;
-mod grpc;
-
 use std::path::PathBuf;
 use std::process::ExitCode;
 use std::time::Duration;
 
 use anyhow::{Result, ensure};
-use bench::{Latency, Workload};
+use bench::Workload;
 use conformance::faults::LINEARIZABLE_READS;
 use testkit::ensemble::{Ensemble, EnsembleOptions};
 use testkit::java::{ServerKind, ServerOptions};
 
-use etcd::Etcd;
+use crate::etcd::{Call, Etcd, KEYS, Load, Measured};
 
-const KEYS: usize = 1000;
 /// Connections, and requests in flight on each.
 const CASES: [(usize, usize); 4] = [(1, 1), (32, 1), (1, 128), (32, 16)];
 
@@ -40,24 +36,9 @@ pub struct Args {
     size: u16,
 }
 
-/// One run.
-#[derive(Debug, Clone, Copy)]
-struct Load {
-    connections: usize,
-    depth: usize,
-    warmup: Duration,
-    duration: Duration,
-    size: usize,
-}
-
-struct Measured {
-    reads_per_second: f64,
-    latency: Latency,
-}
-
 pub fn run(args: &Args) -> Result<ExitCode> {
     let size = usize::from(args.size);
-    let etcd = args.etcd.as_deref().map(|program| Etcd::start(program, size)).transpose()?;
+    let etcd = args.etcd.as_deref().map(|program| Etcd::start(program, 3, size)).transpose()?;
     let ensembles = [start(false)?, start(true)?];
     println!(
         "Reads of {size} bytes from {KEYS} keys at one follower of three servers; reads/s (median \
@@ -69,7 +50,9 @@ pub fn run(args: &Args) -> Result<ExitCode> {
         let load = Load { connections, depth, warmup: duration / 4, duration, size };
         compare("Oxkeeper", load, args.rounds, |on| measure(&ensembles[usize::from(on)], load))?;
         if let Some(etcd) = &etcd {
-            compare(&etcd.name, load, args.rounds, |on| etcd.measure(load, on))?;
+            compare(&etcd.name, load, args.rounds, |on| {
+                etcd.measure(&[etcd.follower()?], load, Call::Get { is_linearizable: on })
+            })?;
         }
     }
     Ok(ExitCode::SUCCESS)
@@ -94,17 +77,17 @@ fn compare(
         runs[1].push(measure(true)?);
     }
     let [ordinary, linearizable] = runs.map(|mut runs| {
-        runs.sort_by(|a, b| a.reads_per_second.total_cmp(&b.reads_per_second));
+        runs.sort_by(|a, b| a.per_second.total_cmp(&b.per_second));
         runs.swap_remove(runs.len() / 2)
     });
-    let cell = |it: &Measured| format!("{:.0} ({:.0})", it.reads_per_second, it.latency.p50_us);
+    let cell = |it: &Measured| format!("{:.0} ({:.0})", it.per_second, it.latency.p50_us);
     println!(
         "| {} × {} | {name} | {} | {} | {:.2} |",
         load.connections,
         load.depth,
         cell(&ordinary),
         cell(&linearizable),
-        linearizable.reads_per_second / ordinary.reads_per_second
+        linearizable.per_second / ordinary.per_second
     );
     Ok(())
 }
@@ -116,5 +99,5 @@ fn measure(ensemble: &Ensemble, load: Load) -> Result<Measured> {
     let args = bench::Args { connections, depth, warmup, duration, size, keys: KEYS, ..defaults };
     let report = bench::run(&args)?;
     ensure!(report.errors.is_empty() && report.lost_connections.is_empty(), "{report}");
-    Ok(Measured { reads_per_second: report.ops_per_second, latency: report.latency })
+    Ok(Measured { per_second: report.ops_per_second, latency: report.latency })
 }

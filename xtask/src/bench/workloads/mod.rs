@@ -1,0 +1,238 @@
+//! `cargo xtask bench --workloads`: the work of real sites, beside Java, etcd and the machine's
+//! limits. `docs/benchmarks/README.md` has the method.
+
+mod cases;
+mod chart;
+mod limits;
+mod page;
+mod setup;
+
+use std::process::Command;
+use std::time::Duration;
+
+use anyhow::{Result, ensure};
+use bench::Report;
+use clap::ValueEnum;
+use testkit::java::{ServerKind, interop_dir, workspace_root};
+
+use self::cases::{CASES, Case};
+use self::page::{Measured, Page, Point, Row};
+use self::setup::{Servers, Setup};
+use super::load::{generator_at_rates, numbers};
+use super::machine::Machine;
+use super::{Side, command_line, results_file};
+use crate::etcd::{self, Etcd};
+
+/// Names the setup for which this process runs in a namespace with a delay.
+const DELAYED_SETUP: &str = "OXKEEPER_BENCH_DELAYED";
+/// The offered loads, as shares of a server's own highest rate.
+const LOAD_SHARES: [f64; 4] = [0.2, 0.35, 0.7, 0.9];
+
+/// Options of `cargo xtask bench --workloads`.
+#[derive(Debug, Clone, clap::Args)]
+#[group(id = "workload_options")]
+pub struct Args {
+    /// Measure the workloads of real sites, with their latency under an offered load.
+    #[arg(long, conflicts_with_all = ["isolation", "servers", "load_only", "recovery_only", "stream_only"])]
+    pub workloads: bool,
+    /// With --workloads: only these arrangements. The others keep their recorded results.
+    #[arg(long, requires = "workloads", value_delimiter = ',')]
+    setups: Vec<Setup>,
+}
+
+struct Run<'a> {
+    setup: Setup,
+    sides: &'a [Side; 2],
+    servers: [Servers; 2],
+    rounds: usize,
+    duration: Duration,
+}
+
+/// Merges each row into `docs/benchmarks/NAME.{json,md}` as soon as it is measured.
+pub fn run(args: &super::Args, sides: &[Side; 2]) -> Result<()> {
+    let wanted = &args.workloads.setups;
+    let setups = if wanted.is_empty() { Setup::value_variants() } else { wanted };
+    let setups = Vec::from_iter(setups.iter().copied().filter(|it| !cases(args, *it).is_empty()));
+    ensure!(!setups.is_empty(), "no case of these setups has that in its name; check --only");
+    let delayed = std::env::var(DELAYED_SETUP).ok();
+    for setup in
+        setups.into_iter().filter(|it| delayed.as_ref().is_none_or(|name| *name == it.name()))
+    {
+        let Some(delay_ms) = setup.delay_ms().filter(|_| delayed.is_none()) else {
+            measure_setup(args, sides, setup)?;
+            continue;
+        };
+        install("delay")?;
+        let mut again = Command::new(workspace_root().join("interop/bench/delay.sh"));
+        again
+            .arg(delay_ms.to_string())
+            .arg(std::env::current_exe()?)
+            .args(std::env::args_os().skip(1));
+        ensure!(
+            again.env(DELAYED_SETUP, setup.name()).status()?.success(),
+            "the run with a delay failed"
+        );
+    }
+    Ok(())
+}
+
+fn cases(args: &super::Args, setup: Setup) -> Vec<&'static Case> {
+    let named =
+        CASES.iter().filter(|case| args.only.as_ref().is_none_or(|it| case.name.contains(it)));
+    named.filter(|case| case.targets.iter().any(|(it, _)| *it == setup)).collect()
+}
+
+fn install(peer: &str) -> Result<()> {
+    let output = Command::new(workspace_root().join("interop/setup.sh")).arg(peer).output()?;
+    ensure!(output.status.success(), "{}", String::from_utf8_lossy(&output.stderr));
+    Ok(())
+}
+
+fn measure_setup(args: &super::Args, sides: &[Side; 2], setup: Setup) -> Result<()> {
+    let is_for_the_record = sides[0].kind == ServerKind::Java && !args.quick;
+    let name =
+        args.name.as_deref().or(is_for_the_record.then_some("workloads")).filter(|_| !args.dry);
+    let mut page = name.map_or_else(|| Ok(Page::default()), results_file::read)?;
+    let description = format!("`{}`, {}", command_line(), Machine::this()?);
+    let run = Run {
+        setup,
+        sides,
+        servers: [setup.start(&sides[0])?, setup.start(&sides[1])?],
+        rounds: args.rounds.map_or(if args.quick { 2 } else { 4 }, usize::from),
+        duration: Duration::from_millis(if args.quick { 300 } else { 1000 }),
+    };
+    if sides[0].kind == ServerKind::Java {
+        // Until the JVM has compiled its code.
+        for options in ["--workload keeper --keys 1000", "--workload registry", "--workload multi"]
+        {
+            run.load(0, options, &vec!["max".to_owned(); 8])?;
+        }
+    }
+    for case in cases(args, setup) {
+        eprintln!("{}: {}", setup.name(), case.name);
+        page.insert(setup, case, run.measure(case, description.clone())?);
+        name.map_or(Ok(()), |name| page.write(name))?;
+    }
+    println!("{}", page.markdown(name.unwrap_or_default()));
+    Ok(())
+}
+
+impl Run<'_> {
+    fn measure(&self, case: &Case, run: String) -> Result<Row> {
+        // Making the nodes of a real workload takes long, so its runs follow each other.
+        let (turns, runs) = if case.has_curve { (1, self.rounds) } else { (self.rounds, 1) };
+        let mut reports = [Vec::new(), Vec::new()];
+        for (turn, side) in (0..turns).flat_map(|turn| [(turn, turn % 2), (turn, 1 - turn % 2)]) {
+            let uncounted = usize::from(turn == 0);
+            let all = self.load(side, case.options, &vec!["max".to_owned(); uncounted + runs])?;
+            reports[side].extend(all.into_iter().skip(uncounted));
+        }
+        let mut servers = [0, 1].map(|side| Measured {
+            name: self.sides[side].name.clone(),
+            highest: numbers(&reports[side]),
+            curve: Vec::new(),
+        });
+        let common_rate = whole(servers[0].highest.ops_per_second / 2.0);
+        for (side, server) in servers.iter_mut().enumerate().filter(|_| case.has_curve) {
+            let mut rates =
+                Vec::from(LOAD_SHARES.map(|it| whole(it * server.highest.ops_per_second)));
+            // The median of three is compared.
+            rates.extend([common_rate; 3]);
+            rates.sort_unstable();
+            let reports =
+                self.load(side, case.options, &Vec::from_iter(rates.iter().map(u64::to_string)))?;
+            server.highest.errors += numbers(&reports).errors;
+            server.curve = reports
+                .chunk_by(|a, b| a.offered_per_second == b.offered_per_second)
+                .map(Point::of)
+                .collect();
+        }
+        let like = &reports[1][0];
+        Ok(Row {
+            load: format!("{}x{}", like.connections, like.depth),
+            servers,
+            common_rate,
+            etcd: self.etcd(case, like)?,
+            echo: limits::echo(case, like, self.duration)?,
+            synced_writes: limits::synced_writes(case, like, self.setup.members(), self.duration)?,
+            run,
+        })
+    }
+
+    fn load(&self, side: usize, options: &str, rates: &[String]) -> Result<Vec<Report>> {
+        let (target, seconds) = (&self.servers[side].target, self.duration.as_secs_f64());
+        let options = format!(
+            "{options} --rate {} --warmup {} --duration {seconds}",
+            rates.join(","),
+            seconds / 4.0
+        );
+        let reports = generator_at_rates(target, &Vec::from_iter(options.split(' ')))?;
+        ensure!(reports.len() == rates.len(), "oxkeeper bench {options} has ended early");
+        for report in reports.iter().filter(|it| it.errors.len() + it.lost_connections.len() > 0) {
+            eprintln!("{}: {report}", self.sides[side].name);
+        }
+        target.purge().map(|()| reports)
+    }
+
+    fn etcd(&self, case: &Case, like: &Report) -> Result<Option<f64>> {
+        let is_wanted = self.setup <= Setup::Three && self.sides[0].kind == ServerKind::Java;
+        let Some(call) = case.etcd.filter(|_| is_wanted) else { return Ok(None) };
+        install("etcd")?;
+        let &Report { connections, depth, size, .. } = like;
+        let load = etcd::Load {
+            connections,
+            depth,
+            size,
+            warmup: self.duration,
+            duration: 2 * self.duration,
+        };
+        let etcd = Etcd::start(&interop_dir().join("etcd/etcd"), self.setup.members(), size)?;
+        Ok(Some(etcd.measure(&etcd.addresses(), load, call)?.per_second))
+    }
+}
+
+fn whole(rate: f64) -> u64 {
+    (rate.round() as u64).max(1)
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+    use crate::bench::load::generator;
+
+    #[test]
+    fn every_workload_gets_right_answers_and_leaves_nothing_behind() {
+        let options = crate::bench::options();
+        let mut ensemble = crate::bench::ensemble::start(ServerKind::Ox, &options, 3).unwrap();
+        let target = crate::bench::load::Target::of_ensemble(&mut ensemble);
+        for (workload, count) in [
+            ("keeper --threads 2", 2000),
+            ("registry --depth 3", 2000),
+            ("kafka --rate max,5000", 500),
+            ("large-values", 3),
+            ("tree", 500),
+            ("multi", 20),
+        ] {
+            let options = format!(
+                "--workload {workload} --count {count} --connections 5 --keys 230 --warmup 0 --duration 60"
+            );
+            let report = generator(&target, &Vec::from_iter(options.split(' '))).unwrap();
+            assert!(
+                report.ops >= count && numbers(std::slice::from_ref(&report)).errors == 0,
+                "{report}"
+            );
+            assert_eq!(report.events > 0, matches!(&*report.workload, "registry" | "large-values"));
+            assert_eq!(ensemble.client(1).unwrap().exists("/bench", false).unwrap(), None);
+        }
+    }
+
+    #[test]
+    fn the_page_and_its_charts_follow_from_the_data() {
+        let page: Page = results_file::read("workloads").unwrap();
+        let stored = |name: &str, extension| {
+            std::fs::read_to_string(results_file::path(name, extension)).unwrap()
+        };
+        assert_eq!(stored("workloads", "md"), page.markdown("workloads"));
+        assert!(page.charts("workloads").all(|(name, svg)| stored(&name, "svg") == svg));
+    }
+}

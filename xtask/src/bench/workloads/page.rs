@@ -1,0 +1,140 @@
+//! The results of all runs so far, as JSON, Markdown and charts.
+
+use std::collections::BTreeMap;
+use std::fmt::Write;
+
+use anyhow::Result;
+use bench::Report;
+use serde::{Deserialize, Serialize};
+
+use super::cases::{CASES, Case};
+use super::chart;
+use super::setup::Setup;
+use crate::bench::load::{Numbers, numbers};
+use crate::bench::ratio::Ratio;
+use crate::bench::results_file;
+
+/// By the name of the case.
+type Rows = BTreeMap<String, Row>;
+
+#[derive(Debug, Default, Serialize, Deserialize)]
+pub struct Page(BTreeMap<Setup, Rows>);
+
+/// Rates are operations a second.
+#[derive(Debug, Serialize, Deserialize)]
+pub struct Row {
+    /// Connections, and requests in flight on each.
+    pub load: String,
+    /// The baseline, then Oxkeeper.
+    pub servers: [Measured; 2],
+    /// Half of the baseline's highest rate.
+    pub common_rate: u64,
+    pub etcd: Option<f64>,
+    pub echo: f64,
+    pub synced_writes: Option<f64>,
+    /// Command, date, commit and hardware.
+    pub run: String,
+}
+
+#[derive(Debug, Serialize, Deserialize)]
+pub struct Measured {
+    pub name: String,
+    /// In a closed loop.
+    pub highest: Numbers,
+    pub curve: Vec<Point>,
+}
+
+/// The medians of the runs at one offered load.
+#[derive(Debug, Serialize, Deserialize)]
+pub struct Point {
+    pub offered: u64,
+    pub p50_us: f64,
+    pub p99_us: f64,
+    pub unanswered: u64,
+}
+
+impl Point {
+    pub fn of(reports: &[Report]) -> Self {
+        let Numbers { p50_us, p99_us, .. } = numbers(reports);
+        let unanswered = reports.iter().map(|report| report.unanswered).sum();
+        Point { offered: reports[0].offered_per_second.unwrap_or(0), p50_us, p99_us, unanswered }
+    }
+}
+
+impl Page {
+    pub fn insert(&mut self, setup: Setup, case: &Case, row: Row) {
+        self.0.entry(setup).or_default().insert(case.name.to_owned(), row);
+    }
+
+    pub fn write(&self, name: &str) -> Result<()> {
+        for (name, svg) in self.charts(name) {
+            std::fs::write(results_file::path(&name, "svg"), svg)?;
+        }
+        results_file::write(name, self, &self.markdown(name))
+    }
+
+    /// The name of each file, and its content.
+    pub fn charts(&self, name: &str) -> impl Iterator<Item = (String, String)> {
+        self.0.iter().filter_map(move |(setup, rows)| {
+            let curves = in_order(rows).filter(|(case, _)| case.has_curve);
+            let panels = Vec::from_iter(curves.map(|(case, row)| (case.name, &row.servers)));
+            (!panels.is_empty()).then(|| (format!("{name}-{}", setup.name()), chart::svg(&panels)))
+        })
+    }
+
+    pub fn markdown(&self, name: &str) -> String {
+        let mut out = "# Workloads\n\nRates are operations a second. [The method](README.md#workloads) explains the columns.\n".to_owned();
+        let mut runs: Vec<&str> = Vec::new();
+        // Writing to a string cannot fail.
+        for (setup, rows) in &self.0 {
+            let other = rows.values().next().map_or("", |row| &row.servers[0].name);
+            let _ = write!(
+                out,
+                "\n## {}\n\n| case | {other} | ox | ratio | target | p99 of {other}; of ox, ms | \
+                 etcd | echo server | synced writes | errors | run |\n| --- |{}\n",
+                setup.title(),
+                " --: |".repeat(10)
+            );
+            for (case, row) in in_order(rows) {
+                let number = runs.iter().position(|it| *it == row.run).unwrap_or(runs.len());
+                runs.extend((number == runs.len()).then_some(&*row.run));
+                let _ =
+                    writeln!(out, "| {} | {} |", cells(*setup, case, row).join(" | "), number + 1);
+            }
+            if in_order(rows).any(|(case, _)| case.has_curve) {
+                let _ =
+                    write!(out, "\n![Latency against offered load]({name}-{}.svg)\n", setup.name());
+            }
+        }
+        out += "\n## Runs\n\n";
+        (1..).zip(runs).for_each(|(number, run)| _ = writeln!(out, "{number}. {run}"));
+        out
+    }
+}
+
+fn in_order(rows: &Rows) -> impl Iterator<Item = (&'static Case, &Row)> {
+    CASES.iter().filter_map(|case| Some((case, rows.get(case.name)?)))
+}
+
+fn cells(setup: Setup, case: &Case, row: &Row) -> [String; 10] {
+    let [other, ours] = row.servers.each_ref().map(|server| &server.highest);
+    let rate = |rate: f64| format!("{rate:.*}", usize::from(rate < 100.0));
+    let target = case.targets.iter().find(|(it, _)| *it == setup).and_then(|(_, target)| *target);
+    let points =
+        row.servers.iter().flat_map(|it| &it.curve).filter(|it| it.offered == row.common_rate);
+    let p99 = |it: &Point| {
+        format!("{}{:.1}", if it.unanswered > 0 { "over " } else { "" }, it.p99_us / 1000.0)
+    };
+    [
+        format!("{} {}", case.name, row.load),
+        rate(other.ops_per_second),
+        rate(ours.ops_per_second),
+        Ratio::of(other.runs.iter().copied().zip(ours.runs.iter().copied())).to_string(),
+        target.map(|it| it.to_string()).unwrap_or_default(),
+        Vec::from_iter(points.map(p99)).join("; "),
+        row.etcd.map(rate).unwrap_or_default(),
+        rate(row.echo),
+        row.synced_writes.map(rate).unwrap_or_default(),
+        format!("{}; {}", other.errors, ours.errors),
+    ]
+}
