@@ -124,5 +124,6 @@ fn change_bytes(change: &Change) -> usize {
         + size_of::<Restriction>() * change.restrictions.capacity()
         + change.path.len()
         + change.data().map_or(0, Data::len)
+        + change.encoded_bytes().unwrap_or(0)
         + new_acl.map_or(0, acl_bytes)
 }

@@ -83,8 +83,17 @@ impl<'a> Revocations<'a> {
     /// Whether the node that had `path` at `zxid` has been closed to the caller at any time since,
     /// up to this moment. The zxids of successive calls must not decrease.
     pub fn hides(&mut self, path: &str, zxid: Zxid) -> Result<bool, Error> {
+        self.hides_any([path], zxid)
+    }
+
+    /// The same for any of several nodes.
+    pub fn hides_any<'p>(
+        &mut self,
+        paths: impl IntoIterator<Item = &'p str>,
+        zxid: Zxid,
+    ) -> Result<bool, Error> {
         self.position = self.position.max(zxid);
-        if self.last_denial <= self.position {
+        if !self.denials.is_empty() && self.last_denial <= self.position {
             self.denials.clear();
             self.memory.shrink_to(0);
         }
@@ -92,12 +101,17 @@ impl<'a> Revocations<'a> {
         if self.denials.is_empty() {
             return Ok(false);
         }
-        let later = denials_after(self.hasher.hash_one(path), zxid);
-        let Some((&denial, _)) = self.denials.range(later).next() else { return Ok(false) };
-        if denial.1 > self.dated {
-            self.find_creations()?;
+        for path in paths {
+            let later = denials_after(self.hasher.hash_one(path), zxid);
+            let Some((&denial, _)) = self.denials.range(later).next() else { continue };
+            if denial.1 > self.dated {
+                self.find_creations()?;
+            }
+            if self.denials[&denial] <= zxid {
+                return Ok(true);
+            }
         }
-        Ok(self.denials[&denial] <= zxid)
+        Ok(false)
     }
 
     fn find_denials(&mut self) -> Result<(), Error> {

@@ -12,6 +12,7 @@ use crate::index::Index;
 use crate::memory::NodeHeap;
 use crate::node::{NONE, Node};
 use crate::owners::{Owners, SweepCursor};
+use crate::paths::Paths;
 use crate::quota::LimitedPaths;
 use crate::snapshot::Snapshot;
 use crate::subtree_counts::SubtreeCounts;
@@ -151,7 +152,7 @@ impl DataTree {
     }
 
     /// Appends the path of a node; that of the root is empty.
-    fn push_path(&self, id: u32, path: &mut String) {
+    pub(crate) fn push_path(&self, id: u32, path: &mut String) {
         let mut names = SmallVec::<[&str; 16]>::new();
         let mut node = &self.arena[id];
         while node.parent != NONE {
@@ -254,21 +255,8 @@ impl DataTree {
 
     /// Visits a session's ephemerals in an order that differs between servers.
     pub fn each_ephemeral(&self, session: SessionId, mut visit: impl FnMut(&str, NodeId)) {
-        // Siblings often follow each other, and share the path of their parent.
-        let (mut path, mut parent, mut parent_len) = (String::new(), NONE, 0);
-        for id in self.owners.ephemerals(session) {
-            let node = &self.arena[id];
-            if node.parent != parent {
-                parent = node.parent;
-                path.clear();
-                self.push_path(parent, &mut path);
-                parent_len = path.len();
-            }
-            path.truncate(parent_len);
-            path.push('/');
-            path.push_str(node.name_str());
-            visit(&path, NodeId(id));
-        }
+        let mut paths = Paths::new(self);
+        self.owners.ephemerals(session).map(NodeId).for_each(|id| visit(paths.get(id), id));
     }
 
     /// The sessions that have ephemerals or had some.
@@ -526,6 +514,11 @@ impl<'a> NodeRef<'a> {
     /// The last component of the path; empty for the root.
     pub fn name(&self) -> &'a str {
         self.node.name_str()
+    }
+
+    /// `None` for the root.
+    pub fn parent(&self) -> Option<Self> {
+        (self.node.parent != NONE).then(|| self.tree.node(NodeId(self.node.parent)))
     }
 
     /// The data.

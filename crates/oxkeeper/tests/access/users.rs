@@ -127,7 +127,7 @@ fn opening_a_path_does_not_reveal_its_history() {
     as_super(&["access disable --yes"]);
     create("/app/later");
     let seen = |login: &str| {
-        let changes = oxkeeper(&format!("{login}changes --since oldest")).unwrap();
+        let changes = oxkeeper(&format!("{login}changes / --since oldest")).unwrap();
         ["/open", "/old/later", "/app/later", "/app/secret", "/old/secret"]
             .map(|it| changes.contains(it))
     };
@@ -135,7 +135,7 @@ fn opening_a_path_does_not_reveal_its_history() {
     assert_eq!(seen("--auth digest:alice:pw "), [true, true, true, true, false]);
     as_super(&["role remove app --yes"]);
     assert_eq!(seen(""), [true, true, true, false, false]);
-    assert!(try_as_super("changes --since oldest").unwrap().contains("/old/secret"));
+    assert!(try_as_super("changes / --since oldest").unwrap().contains("/old/secret"));
 }
 
 #[test]

@@ -9,7 +9,7 @@ mod replay;
 mod tests;
 
 use std::collections::{BTreeMap, BTreeSet};
-use std::sync::Arc;
+use std::sync::{Arc, OnceLock};
 
 use proto::{AclList, CreateKind, Data, Id, SessionId, Txn, TxnHeader, TxnRecord, path, perms};
 use tree::{DataTree, NodeId, NodeRef};
@@ -35,6 +35,8 @@ pub struct Change {
     /// Those of the node and its ancestors that not everyone could read, the root first. The ACLs
     /// are those after the change; of a deleted node, its last.
     pub restrictions: Vec<Restriction>,
+    /// Its line in a feed, without the data. The first consumer makes it for all.
+    pub encoded: OnceLock<Box<[u8]>>,
 }
 
 /// What happened to a node.
@@ -88,6 +90,11 @@ impl Change {
         }
     }
 
+    /// About the memory of [`Change::encoded`]; `None` if the path is too long to keep it twice.
+    pub fn encoded_bytes(&self) -> Option<usize> {
+        (self.path.len() <= 512).then_some(160 + self.path.len())
+    }
+
     /// The ACL of `node`, which is the changed node or an ancestor, unless everyone could read it.
     pub fn acl_of(&self, node: &str) -> Option<&AclList> {
         self.restrictions.iter().find(|it| it.path_len == node.len()).map(|it| &it.acl)
@@ -126,6 +133,12 @@ impl Change {
 
 impl Nodes for DataTree {
     fn restrictions(&self, path: &str) -> Vec<Restriction> {
+        // Going up takes one lookup, and going down one for each level.
+        let mut upwards =
+            self.find(path).map(|id| std::iter::successors(Some(self.node(id)), NodeRef::parent));
+        if upwards.as_mut().is_some_and(|nodes| nodes.all(|node| node.acl().is_open())) {
+            return Vec::new();
+        }
         let restricted = lineage(self, path).filter(|(_, node)| !is_public(node.acl()));
         restricted
             .map(|(path_len, node)| Restriction { path_len, acl: node.acl().clone() })
@@ -266,6 +279,14 @@ impl<N: Nodes> Resolver<'_, N> {
     ) {
         let (header, index) = (self.header, (self.changes.len() - self.first) as u32);
         let path = path.clone();
-        self.changes.push(Change { header, index, is_last: false, kind, path, restrictions });
+        self.changes.push(Change {
+            header,
+            index,
+            is_last: false,
+            kind,
+            path,
+            restrictions,
+            encoded: OnceLock::new(),
+        });
     }
 }

@@ -56,6 +56,7 @@ impl Recorder {
             size_of::<Change>()
                 + size_of::<Restriction>() * change.restrictions.capacity()
                 + change.data().map_or(0, Data::len)
+                + change.encoded_bytes().unwrap_or(0)
         };
         batch.bytes += batch.changes[first..].iter().map(change_bytes).sum::<usize>();
         batch.bytes += size_of::<TxnRecord>() + heap_bytes(&record.txn);

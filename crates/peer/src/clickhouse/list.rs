@@ -7,7 +7,7 @@ use foldhash::quality::FixedState;
 use jute::Put;
 use proto::clickhouse::{ListFilter, ListRequest};
 use proto::{EphemeralType, ErrorCode, OpCode, perms};
-use tree::NodeId;
+use tree::{NodeId, Paths};
 
 use crate::read::{Read, WatchAccess};
 
@@ -54,6 +54,7 @@ impl Read<'_> {
         let shows_children = list.with_stat || list.with_data || list.filter != ListFilter::All;
         let (tree, client) = (self.tree, self.client);
         let (mut nodes, mut parents) = (Vec::new(), VecDeque::from([top]));
+        let (mut paths, access_node) = (Paths::new(tree), tree.find(rbac::NODE));
         while let Some(parent) = parents.pop_front() {
             for id in tree.child_ids(parent) {
                 if nodes.len() > list.limit as usize && !list.shuffle {
@@ -61,11 +62,11 @@ impl Read<'_> {
                 }
                 self.visited += 1;
                 let node = tree.node(id);
-                let check = || {
+                let mut check = || {
                     // Building a path is slow, and only roles and their own node depend on it.
-                    let has_effect = client.rules.access.is_active() || node.name() == "access";
-                    let path = if has_effect { tree.path(id) } else { String::new() };
-                    client.rules.check(&path, node.acl(), perms::READ, client.ids)
+                    let has_effect = client.rules.access.is_active() || Some(id) == access_node;
+                    let path = if has_effect { paths.get(id) } else { "" };
+                    client.rules.check(path, node.acl(), perms::READ, client.ids)
                 };
                 if list.is_recursive {
                     if check().is_err() {
@@ -75,9 +76,9 @@ impl Read<'_> {
                 } else if shows_children {
                     check()?;
                 }
-                let is_ephemeral = node.ephemeral_type() == EphemeralType::Session;
+                let is_ephemeral = || node.ephemeral_type() == EphemeralType::Session;
                 if list.filter == ListFilter::All
-                    || is_ephemeral == (list.filter == ListFilter::Ephemeral)
+                    || is_ephemeral() == (list.filter == ListFilter::Ephemeral)
                 {
                     nodes.push(id);
                 }
@@ -105,9 +106,10 @@ impl Read<'_> {
             _ => list.path.len() + 1,
         };
         out.put_count(Some(nodes.len()));
+        let mut paths = Paths::new(self.tree);
         for id in nodes {
             match list.is_recursive {
-                true => out.put_string(self.tree.path(*id).get(prefix_len..)),
+                true => out.put_string(paths.get(*id).get(prefix_len..)),
                 false => out.put_string(Some(self.tree.node(*id).name())),
             }
             self.check_reply_size(out)?;

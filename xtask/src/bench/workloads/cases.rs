@@ -96,7 +96,8 @@ pub const CASES: &[Case] = &[
     REGISTRY,
     Case {
         name: "large registry",
-        options: "--workload registry --connections 20000",
+        // A server also fits its own files into a limit of 20,000.
+        options: "--workload registry --connections 19500",
         targets: &[(One, Some(5.0))],
         ..REGISTRY
     },

@@ -1,5 +1,5 @@
-//! The lines of a feed. They are written by hand, because every consumer encodes every change.
-//! No line is held whole: escaping can make a value six times as long.
+//! The lines of a feed. Consumers share the encoded fields of a change. Its data is never held
+//! encoded: escaping can make a value six times as long.
 
 use std::io::{self, Write};
 
@@ -100,28 +100,44 @@ impl<'a> Encoder<'a> {
         position: Position,
         out: &mut impl Write,
     ) -> io::Result<()> {
-        let header = &change.header;
         if self.options.is_event_stream {
             write!(out, "id: {position}\ndata: ")?;
         }
-        put_hex(out, "{\"zxid\":", header.zxid.0)?;
-        out.write_all(b",\"time\":")?;
-        to_writer(&mut *out, &header.time_ms)?;
-        out.write_all(b",\"type\":\"")?;
-        out.write_all(name.as_bytes())?;
-        out.write_all(b"\",\"path\":")?;
-        to_writer(&mut *out, &*change.path)?;
-        put_hex(out, ",\"session\":", header.client_id.0)?;
-        match position == header.zxid.into() {
-            true => put_hex(out, ",\"position\":", header.zxid.0)?,
-            false => write!(out, ",\"position\":\"{position}\"")?,
+        match change.encoded_bytes() {
+            None => put_fields(out, name, change, position)?,
+            Some(capacity) => out.write_all(change.encoded.get_or_init(|| {
+                let mut fields = Vec::with_capacity(capacity);
+                put_fields(&mut fields, name, change, position).expect("a vector takes all bytes");
+                fields.into()
+            }))?,
         }
-        put_details(out, &change.kind)?;
         if let Some(data) = change.data().filter(|_| self.options.with_data) {
             put_data(out, data.bytes())?;
         }
         out.write_all(if self.options.is_event_stream { b"}\n\n" } else { b"}\n" })
     }
+}
+
+fn put_fields(
+    out: &mut impl Write,
+    name: &str,
+    change: &Change,
+    position: Position,
+) -> io::Result<()> {
+    let header = &change.header;
+    put_hex(out, "{\"zxid\":", header.zxid.0)?;
+    out.write_all(b",\"time\":")?;
+    to_writer(&mut *out, &header.time_ms)?;
+    out.write_all(b",\"type\":\"")?;
+    out.write_all(name.as_bytes())?;
+    out.write_all(b"\",\"path\":")?;
+    to_writer(&mut *out, &*change.path)?;
+    put_hex(out, ",\"session\":", header.client_id.0)?;
+    match position == header.zxid.into() {
+        true => put_hex(out, ",\"position\":", header.zxid.0)?,
+        false => write!(out, ",\"position\":\"{position}\"")?,
+    }
+    put_details(out, &change.kind)
 }
 
 fn put_details(out: &mut impl Write, kind: &ChangeKind) -> io::Result<()> {

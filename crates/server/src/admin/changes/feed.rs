@@ -151,6 +151,7 @@ fn initial(consumer: Consumer<'_>, oldest: Zxid) -> Result<Option<Initial>, Erro
         kind: ChangeKind::SetData { data: node.data, version: node.stat.version },
         path: path.into(),
         restrictions: node.restriction.into_iter().collect(),
+        encoded: Default::default(),
     };
     Ok(Some(Initial { write, snapshot: node.snapshot, _memory: node.memory }))
 }

@@ -71,11 +71,7 @@ impl Filter<'_> {
         if !change.was_readable(&options.path, server.rules(), ids) {
             return Ok(false);
         }
-        for node in path_prefixes(&change.path).filter(|node| node.len() >= options.path.len()) {
-            if self.revocations.hides(node, change.header.zxid)? {
-                return Ok(false);
-            }
-        }
-        Ok(true)
+        let nodes = path_prefixes(&change.path).filter(|node| node.len() >= options.path.len());
+        Ok(!self.revocations.hides_any(nodes, change.header.zxid)?)
     }
 }
