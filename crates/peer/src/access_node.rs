@@ -71,10 +71,10 @@ impl Prep<'_> {
         self.check_document(document_of(node), data)
     }
 
-    /// A careless recursive delete must not open the ensemble.
+    /// A careless recursive delete must not open the ensemble, or its history.
     pub(crate) fn check_access_delete(&self, node: &NodeState) -> Result<(), ErrorCode> {
-        let is_enabled = document_of(node).is_some_and(|it| it.mode == Mode::Enabled);
-        if is_enabled { Err(ErrorCode::BadArguments) } else { Ok(()) }
+        let protects = |it: Document| it.mode == Mode::Enabled || !it.former.is_empty();
+        if document_of(node).is_some_and(protects) { Err(ErrorCode::BadArguments) } else { Ok(()) }
     }
 
     /// INVALIDACL means a lock-out, and UNIMPLEMENTED a member without access control.

@@ -86,6 +86,11 @@ impl Edit {
     /// It blocks while a password is hashed.
     pub fn new(change: Change) -> Result<Self, Failure> {
         let password = match &change {
+            Change::AddUser { expires_in_ms: Some(0), .. }
+            | Change::SetPassword { expires_in_ms: Some(0), .. } => {
+                let text = "the password would expire at once; for one that lasts, give no expiry";
+                return Err(Failure::invalid(text));
+            }
             Change::AddUser { name, password: Some(password), .. }
             | Change::SetPassword { name, password, .. } => Some(hash(name, password)?),
             _ => None,
@@ -351,6 +356,9 @@ fn revoke_role(
 
 fn node(path: &str) -> Result<String, Failure> {
     let path = path.strip_suffix('/').filter(|path| !path.is_empty()).unwrap_or(path);
+    if path.ends_with(char::is_whitespace) {
+        return Err(Failure::invalid(format!("{path:?} ends with a blank; remove it")));
+    }
     if path.contains('*') {
         let text = format!("{path}: a grant has no wildcards, and covers all nodes below its path");
         return Err(Failure::invalid(text));

@@ -87,7 +87,8 @@ fn enabling(document: &Document, status: &Status) -> String {
 fn disabling(document: &Document) -> String {
     format!(
         "disabling access control, which OPENS {} to every client that its ACLs \
-         admit. Digest ACLs will match only the password that they were made with",
+         admit. Digest ACLs will match only the password that they were made with, and the ACL of / \
+         will name the administrators again, who can read backups and all history",
         list(document.granted_paths()).unwrap_or_else(|| "no path".to_owned())
     )
 }

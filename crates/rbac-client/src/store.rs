@@ -5,7 +5,7 @@ use command_line::Failure;
 use rbac::{Document, NODE};
 
 use crate::report::{self, Status};
-use crate::{Change, Edit, Plan};
+use crate::{Edit, Plan};
 
 /// How often a change is tried while others change the node too.
 const ATTEMPTS: usize = 100;
@@ -76,7 +76,7 @@ pub async fn change<F: Future<Output = Result<(), Failure>>>(
             agree(plan.clone()).await?;
             agreed = Some(plan);
         }
-        match write(client, &encode(&document, &edit.change)?, old.node).await {
+        match write(client, &encode(&document)?, old.node).await {
             Ok(()) => return Ok(Stored { document, ..old }),
             Err(error) if is_conflict(&error) => {}
             Err(error) => return Err(explain(error)),
@@ -85,23 +85,12 @@ pub async fn change<F: Future<Output = Result<(), Failure>>>(
     Err(Failure::new(format!("{NODE} keeps changing; try again")))
 }
 
-fn encode(document: &Document, change: &Change) -> Result<Vec<u8>, Failure> {
-    // Ending a grant adds a few bytes, and no removal may fail for that.
-    let is_exempt = matches!(
-        change,
-        Change::Disable {}
-            | Change::RevokeRole { .. }
-            | Change::RemoveRole { .. }
-            | Change::RevokeUser { .. }
-            | Change::RemoveUser { .. }
-    );
-    Some(document.encode())
-        .filter(|bytes| is_exempt || bytes.len() <= DOCUMENT_MAX_BYTES)
-        .ok_or_else(|| {
-            let text =
-                format!("users and roles would exceed {DOCUMENT_MAX_BYTES} bytes; remove some");
-            Failure::new(text).named("limit")
-        })
+fn encode(document: &Document) -> Result<Vec<u8>, Failure> {
+    let max_bytes = DOCUMENT_MAX_BYTES + document.former.encoded_bytes();
+    Some(document.encode()).filter(|bytes| bytes.len() <= max_bytes).ok_or_else(|| {
+        let text = format!("users and roles would exceed {DOCUMENT_MAX_BYTES} bytes; remove some");
+        Failure::new(text).named("limit")
+    })
 }
 
 async fn write(client: &Client, bytes: &[u8], node: Node) -> Result<(), Error> {

@@ -2,8 +2,8 @@
 //!
 //! ```text
 //! document  int version, byte mode, buffer session key or null, vector role, vector user,
-//!           vector string removed user, and in version 2: former
-//! former    long zxid of the last disabling, vector (string path, long zxid)
+//!           vector string removed user, and in version 2: vector former
+//! former    string path, long zxid until which it was protected, vector string role with READ
 //! role      string name, byte capabilities, vector (string path, int permissions)
 //! user      string name, vector string role, vector password, vector (byte kind, string alias)
 //! password  buffer salt, int iterations, buffer hash, long expiry in ms or -1
@@ -14,6 +14,7 @@
 use jute::{Put, Reader};
 use proto::{AclList, DataRef, Zxid};
 
+use crate::former_grants::FormerGrant;
 use crate::password::ITERATIONS_MAX;
 use crate::{
     Alias, Capability, Document, FormerGrants, Invalid, Mode, Password, Role, SessionKey, User,
@@ -30,7 +31,7 @@ impl From<jute::Error> for Invalid {
 impl Document {
     pub fn encode(&self) -> Vec<u8> {
         let mut out = Vec::new();
-        let has_former = self.former != FormerGrants::default();
+        let has_former = !self.former.is_empty();
         out.put_i32(if has_former { 2 } else { 1 });
         out.put_u8(MODES.iter().position(|mode| *mode == self.mode).unwrap_or_default() as u8);
         out.put_buffer(self.session_key.as_ref().map(|key| &key.0[..]));
@@ -84,17 +85,20 @@ fn put_text(text: &str, out: &mut Vec<u8>) {
 }
 
 fn put_former(former: &FormerGrants, out: &mut Vec<u8>) {
-    out.put_i64(former.enabled_until.0);
-    out.put_count(Some(former.paths.len()));
-    for (path, until) in &former.paths {
+    out.put_count(Some(former.0.len()));
+    for (path, grant) in &former.0 {
         put_text(path, out);
-        out.put_i64(until.0);
+        out.put_i64(grant.until.0);
+        out.put_count(Some(grant.readers.len()));
+        grant.readers.iter().for_each(|role| put_text(role, out));
     }
 }
 
 fn former(r: &mut Reader<'_>) -> Result<FormerGrants, Invalid> {
-    let enabled_until = Zxid(r.i64()?);
-    Ok(FormerGrants { enabled_until, paths: collect(r, |r| Ok((text(r)?, Zxid(r.i64()?))))? })
+    collect(r, |r| {
+        Ok((text(r)?, FormerGrant { until: Zxid(r.i64()?), readers: collect(r, text)? }))
+    })
+    .map(FormerGrants)
 }
 
 fn put_role(name: &str, role: &Role, out: &mut Vec<u8>) {
@@ -224,9 +228,9 @@ mod tests {
     fn format_version_2_is_read_and_written() {
         let mut stored = BASE64_STANDARD.decode(VERSION_1).unwrap();
         stored[3] = 2;
-        stored.extend(b"\0\0\0\0\0\0\0\x09\0\0\0\x01\0\0\0\x02/a\0\0\0\0\0\0\0\x05");
-        let former =
-            FormerGrants { enabled_until: Zxid(9), paths: [("/a".into(), Zxid(5))].into() };
+        stored.extend(b"\0\0\0\x01\0\0\0\x02/a\0\0\0\0\0\0\0\x05\0\0\0\x01\0\0\0\x03app");
+        let grant = FormerGrant { until: Zxid(5), readers: ["app".into()].into() };
+        let former = FormerGrants([("/a".into(), grant)].into());
         let document = Document { former, ..example() };
         assert_eq!(document.encode(), stored);
         assert_eq!(Document::decode(&stored), Ok(document));

@@ -157,8 +157,8 @@ impl Table {
         grants.peek()?;
         let members = self.members(ids);
         let all = grants.fold(0, |all, (_, by_role)| all | permissions_of(&members, by_role));
-        // A grant on `/` must not hide the members from a dashboard.
-        let sees_members = path == path::CONFIG && self.has_capability(ids, Capability::Observe);
+        // A grant on `/` must not hide the members from those who look after them.
+        let sees_members = path == path::CONFIG && members.iter().any(|it| it.capability_bits != 0);
         Some(if sees_members { all | perms::READ } else { all })
     }
 
@@ -174,11 +174,14 @@ impl Table {
         found.map_or(ReadAccess::NoGrant, |(top, _)| ReadAccess::GrantedAt(top))
     }
 
-    /// Whether a grant that has ended was enforced at `path` after the transaction `zxid`.
-    pub fn was_protected(&self, path: &str, zxid: Zxid) -> bool {
-        let former = &self.document.former;
-        (zxid < former.enabled_until && self.protected_top(path).is_some())
-            || former.covers(path, zxid)
+    /// Whether a grant that has ended was enforced at `path` after the transaction `zxid`, and those
+    /// users have no role that had READ there at its end, or has it now.
+    pub fn closes_past(&self, path: &str, zxid: Zxid, ids: &[Id]) -> bool {
+        let mut ended = self.document.former.covering(path, zxid).peekable();
+        let roles = || self.users(ids).flat_map(|user| &self.document.users[user].roles);
+        ended.peek().is_some()
+            && !ended.any(|grant| roles().any(|role| grant.readers.contains(role)))
+            && self.granted(path, ids).unwrap_or(0) & perms::READ == 0
     }
 
     /// The highest path at or above `path` that some role is granted.

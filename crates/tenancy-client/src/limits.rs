@@ -102,7 +102,8 @@ fn is_conflict(error: &Error) -> bool {
 fn explain(error: Error) -> Failure {
     let message = match error.code() {
         ErrorCode::NoAuth => {
-            "only an administrator may change limits; pass --auth for the super user or an \
+            "only an administrator may change limits, or read protected ones; pass --auth for the \
+             super user, for a user with the capability operate or, without access control, for an \
              identity that the ACL of / names with all permissions. The server's log has the \
              exact reason"
         }

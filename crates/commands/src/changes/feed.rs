@@ -230,7 +230,7 @@ impl<'a> Feed<'a> {
 
     fn note_warning(&mut self, warning: Option<&str>) {
         if let Some(new) = warning.filter(|_| warning != self.warning.as_deref()) {
-            self.output.note(&format!("{new}. Pass credentials with --auth"));
+            self.output.note(&format!("{new}. Pass credentials with --auth that may read it"));
         }
         self.warning = warning.map(str::to_owned);
     }

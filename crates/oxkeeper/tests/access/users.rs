@@ -134,6 +134,7 @@ fn opening_a_path_does_not_reveal_its_history() {
     assert_eq!(seen(""), [true, true, true, false, false]);
     assert_eq!(seen("--auth digest:alice:pw "), [true, true, true, true, false]);
     as_super(&["role remove app --yes"]);
+    assert!(try_as_super("cli delete /zookeeper/access").is_err());
     assert_eq!(seen(""), [true, true, true, false, false]);
     assert!(try_as_super("changes / --since oldest").unwrap().contains("/old/secret"));
 }
@@ -302,6 +303,7 @@ fn mistakes_are_named_and_change_nothing() {
         ("user add b:b --sasl bob", "cannot name a user"),
         ("user add bob --address 10.0.0.0/33", "expected an IP address"),
         ("user password alice --keep-old 1 --password-stdin < new", "with a unit"),
+        ("user password alice --expires 0 --password-stdin < new", "at once"),
         ("user add alice --sasl alice", "exists"),
         ("access explain --user alicia /app", "did you mean alice?"),
     ] {

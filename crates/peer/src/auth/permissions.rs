@@ -84,8 +84,7 @@ impl Rules {
         let table = self.access.read();
         let enforced = (table.mode() == Mode::Enabled).then_some(&**table);
         let by_name = Caller { ids, wanted: perms::READ, public: 0, table: enforced };
-        table.was_protected(path, zxid)
-            && table.granted(path, ids).unwrap_or(0) & perms::READ == 0
+        table.closes_past(path, zxid, ids)
             && (self.is_unrestricted(acl) || !self.entries_allow(acl, by_name))
     }
 

@@ -83,7 +83,9 @@ impl AccessLog {
 
     pub(crate) fn refused(&self, attempt: Attempt<'_>, reason: &dyn fmt::Display) {
         let (access, Attempt { caller, capability, .. }) = (&self.rules.access, attempt);
+        // On the client port, commands also ask for things that they can do without.
         if access.is_enabled()
+            && attempt.session.is_none()
             && !caller.is_super_user()
             && !caller.has_role_with(capability, &access.table())
         {

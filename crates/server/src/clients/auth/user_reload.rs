@@ -6,7 +6,7 @@ use std::sync::Arc;
 use config::{SystemProperties, login_config};
 use sasl::{KerberosLogin, Users};
 use tls::Reloadable;
-use tracing::{error, info};
+use tracing::{error, info, warn};
 
 pub(super) const SUPER_PASSWORD: &str = "zookeeper.SASLAuthenticationProvider.superPassword";
 
@@ -38,6 +38,10 @@ impl ReloadedUsers {
     /// Checks the file once, and logs a change.
     pub(crate) fn refresh(&self) {
         match self.0.refresh() {
+            Ok(true) if self.current().count() == 0 => warn!(
+                "Reloaded the JAAS file: 0 users, so no DIGEST-MD5 login works. A user is written \
+                 as user_NAME=\"PASSWORD\""
+            ),
             Ok(true) => info!("Reloaded the JAAS file: {} users", self.current().count()),
             Ok(false) => {}
             Err(error) => error!(
