@@ -1,11 +1,14 @@
 use std::collections::{BTreeSet, VecDeque};
+use std::hash::BuildHasher;
 use std::sync::Arc;
 
 use foldhash::fast::FixedState;
-use hashbrown::HashMap;
-use hashbrown::hash_map::Entry;
+use hashbrown::HashTable;
 use proto::{AclList, Data, SessionId, StatPersisted, Zxid, path};
 use tree::{DataTree, node_digest, node_digest_with_stat};
+
+/// A queue that a large transaction has grown beyond this is freed when it is empty.
+const KEPT_CAPACITY: usize = 1 << 15;
 
 /// A node as it will be once everything proposed is applied (`ChangeRecord`).
 #[derive(Debug, Clone)]
@@ -32,24 +35,37 @@ impl NodeState {
 /// of the tree that it will leave behind.
 #[derive(Debug)]
 pub(crate) struct Outstanding {
-    /// `None` is a node that will be gone.
-    by_path: HashMap<Arc<str>, Change, FixedState>,
-    order: VecDeque<(Zxid, Arc<str>)>,
-    /// The ephemeral nodes of `by_path`, by owner.
+    changes: Changes,
+    /// The changed nodes that will be ephemeral, by owner.
     owned: BTreeSet<(i64, Arc<str>)>,
-    /// The nodes of `by_path` that will exist. It is kept from the first recursive removal on, until
+    /// The changed nodes that will exist. It is kept from the first recursive removal on, until
     /// nothing is outstanding.
     sorted: Option<BTreeSet<Arc<str>>>,
     /// The digest after everything proposed; meaningless while nothing is outstanding.
     digest: i64,
     with_digest: bool,
-    undo: Undo,
+    /// The state before the transaction that is being prepared.
+    undo: Option<Undo>,
 }
 
-#[derive(Debug, Clone)]
+/// Changes in their order, numbered, and the latest of each path.
+#[derive(Debug, Default)]
+struct Changes {
+    queue: VecDeque<Change>,
+    /// The number of the first in the queue.
+    first: usize,
+    latest: HashTable<usize>,
+}
+
+#[derive(Debug)]
 struct Change {
     zxid: Zxid,
+    path: Arc<str>,
+    hash: u64,
+    /// `None` is a node that will be gone.
     state: Option<NodeState>,
+    /// The change of the same path that was the latest before it.
+    replaced: Option<usize>,
 }
 
 impl Change {
@@ -58,32 +74,70 @@ impl Change {
     }
 }
 
-/// The undo log of the transaction being prepared, for rollback on failure.
-#[derive(Debug, Default)]
+impl Changes {
+    fn hash(path: &str) -> u64 {
+        FixedState::default().hash_one(path)
+    }
+
+    fn at(&self, number: usize) -> &Change {
+        &self.queue[number - self.first]
+    }
+
+    fn get(&self, path: &str) -> Option<&Change> {
+        let found = self.latest.find(Self::hash(path), |it| *self.at(*it).path == *path);
+        found.map(|number| self.at(*number))
+    }
+
+    /// Returns the number of the change.
+    fn push(&mut self, zxid: Zxid, path: Arc<str>, state: Option<NodeState>) -> usize {
+        let (hash, number) = (Self::hash(&path), self.first + self.queue.len());
+        let at = |number: &usize| &self.queue[number - self.first];
+        let entry = self.latest.entry(hash, |it| at(it).path == path, |it| at(it).hash);
+        let before = std::mem::replace(entry.or_insert(number).into_mut(), number);
+        self.queue.push_back(Change {
+            zxid,
+            path,
+            hash,
+            state,
+            replaced: (before != number).then_some(before),
+        });
+        number
+    }
+
+    /// Lets `by` take the place of a change in `latest`. False if it was not there.
+    fn unlist(&mut self, number: usize, by: Option<usize>) -> bool {
+        match (self.latest.find_entry(self.at(number).hash, |it| *it == number), by) {
+            (Err(_), _) => return false,
+            (Ok(entry), Some(by)) => *entry.into_mut() = by,
+            (Ok(entry), None) => _ = entry.remove(),
+        }
+        true
+    }
+}
+
+#[derive(Debug)]
 struct Undo {
-    is_active: bool,
-    before: Vec<(Arc<str>, Option<Change>)>,
-    order_len: usize,
+    /// The number of the transaction's first change.
+    first: usize,
     digest: i64,
 }
 
 impl Outstanding {
     pub(crate) fn new(with_digest: bool) -> Self {
         Outstanding {
-            by_path: HashMap::with_hasher(FixedState::default()),
-            order: VecDeque::new(),
+            changes: Changes::default(),
             owned: BTreeSet::new(),
             sorted: None,
             digest: 0,
             with_digest,
-            undo: Undo::default(),
+            undo: None,
         }
     }
 
     /// The node at `path`, with everything proposed; `None` when it is not or will not be there.
     pub(crate) fn state(&self, tree: &DataTree, path: &str) -> Option<NodeState> {
         let path = key(path);
-        if let Some(change) = self.by_path.get(path) {
+        if let Some(change) = self.changes.get(path) {
             return change.state.clone();
         }
         let node = tree.node(tree.find(path)?);
@@ -99,7 +153,7 @@ impl Outstanding {
 
     /// Whether there will be a node at `path`.
     pub(crate) fn exists(&self, tree: &DataTree, path: &str) -> bool {
-        match self.by_path.get(key(path)) {
+        match self.changes.get(key(path)) {
             Some(change) => change.state.is_some(),
             None => tree.find(path).is_some(),
         }
@@ -116,10 +170,10 @@ impl Outstanding {
         let mut paths = Vec::new();
         let mut add = |path: Arc<str>| admits(&path).then(|| paths.push(path));
         add(top.into())?;
-        let by_path = &self.by_path;
+        let changes = &self.changes;
         let sorted = self.sorted.get_or_insert_with(|| {
-            let existing = by_path.iter().filter(|(_, change)| change.state.is_some());
-            existing.map(|(path, _)| path.clone()).collect()
+            let latest = changes.latest.iter().map(|number| changes.at(*number));
+            latest.filter(|it| it.state.is_some()).map(|it| it.path.clone()).collect()
         });
         // '0' follows '/'.
         let below = Arc::from(format!("{top}/"))..Arc::from(format!("{top}0"));
@@ -127,7 +181,7 @@ impl Outstanding {
         // The rest is in the tree, unless a proposal has deleted or replaced an ancestor.
         let is_kept = |id, path: &str| {
             let czxid = |change: &Change| change.state.as_ref().map(|state| state.stat.czxid);
-            by_path.get(path).is_none_or(|it| czxid(it) == Some(tree.node(id).persisted().czxid))
+            changes.get(path).is_none_or(|it| czxid(it) == Some(tree.node(id).persisted().czxid))
         };
         let mut parents = Vec::from_iter(tree.find(top).map(|id| (id, Arc::<str>::from(top))));
         while let Some((parent, parent_path)) = parents.pop() {
@@ -136,7 +190,7 @@ impl Outstanding {
             }
             for id in tree.child_ids(parent) {
                 let path = Arc::<str>::from(format!("{parent_path}/{}", tree.node(id).name()));
-                if !by_path.contains_key(&path) {
+                if changes.get(&path).is_none() {
                     add(path.clone())?;
                 }
                 parents.extend((tree.node(id).child_count() > 0).then_some((id, path)));
@@ -166,7 +220,7 @@ impl Outstanding {
             self.advance_digest(tree, digest.wrapping_sub(state.digest));
             state.digest = digest;
         }
-        self.insert(path, Change { zxid, state: Some(state) });
+        self.insert(zxid, path, Some(state));
     }
 
     /// As [`Outstanding::set`] for a change that leaves the data alone, which is then not read.
@@ -185,7 +239,7 @@ impl Outstanding {
             self.advance_digest(tree, digest.wrapping_sub(state.digest));
             state.digest = digest;
         }
-        self.insert(path, Change { zxid, state: Some(state) });
+        self.insert(zxid, path, Some(state));
     }
 
     /// The nodes of `session`, proposed ones included, go with the transaction `zxid`. Returns their
@@ -198,7 +252,7 @@ impl Outstanding {
         session: SessionId,
     ) -> Vec<Arc<str>> {
         let nodes = self.ephemerals(tree, session);
-        self.by_path.reserve(nodes.len());
+        self.changes.queue.reserve(nodes.len() + 1);
         for siblings in nodes.chunk_by(|one, other| path::parent(&one.0) == path::parent(&other.0))
         {
             let Some(parent_path) = path::parent(&siblings[0].0) else { continue };
@@ -209,7 +263,7 @@ impl Outstanding {
             });
             for (path, digest) in siblings {
                 self.advance_digest(tree, -digest);
-                self.insert(path.clone(), Change { zxid, state: None });
+                self.insert(zxid, path.clone(), None);
             }
         }
         nodes.into_iter().map(|(path, _)| path).collect()
@@ -226,12 +280,12 @@ impl Outstanding {
         if self.with_digest {
             self.advance_digest(tree, 0_i64.wrapping_sub(state.digest));
         }
-        self.insert(path, Change { zxid, state: None });
+        self.insert(zxid, path, None);
     }
 
     /// The digest after everything proposed.
     pub(crate) fn digest(&self, tree: &DataTree) -> i64 {
-        if self.order.is_empty() { tree.digest() } else { self.digest }
+        if self.changes.queue.is_empty() { tree.digest() } else { self.digest }
     }
 
     /// The nodes that `session` will own, sorted, with their digests.
@@ -239,7 +293,7 @@ impl Outstanding {
         let mut nodes = Vec::new();
         tree.each_ephemeral(session, |path, id| {
             // A node that another session deleted and recreated belongs to that session.
-            if !self.by_path.contains_key(path) {
+            if self.changes.get(path).is_none() {
                 nodes.push((Arc::from(path), tree.node(id).digest()));
             }
         });
@@ -253,78 +307,67 @@ impl Outstanding {
 
     /// Starts recording changes for rollback.
     pub(crate) fn begin(&mut self, tree: &DataTree) {
-        self.undo.before.clear();
-        self.undo.is_active = true;
-        self.undo.order_len = self.order.len();
-        self.undo.digest = self.digest(tree);
+        let first = self.changes.first + self.changes.queue.len();
+        self.undo = Some(Undo { first, digest: self.digest(tree) });
     }
 
     /// The changes since [`Outstanding::begin`] stay.
     pub(crate) fn keep(&mut self) {
-        self.undo.is_active = false;
-        self.undo.before.clear();
+        self.undo = None;
     }
 
     /// Rolls back everything since [`Outstanding::begin`].
     pub(crate) fn roll_back(&mut self) {
-        if !std::mem::take(&mut self.undo.is_active) {
-            return;
+        let Some(undo) = self.undo.take() else { return };
+        for number in (undo.first..self.changes.first + self.changes.queue.len()).rev() {
+            let replaced = self.changes.at(number).replaced;
+            self.changes.unlist(number, replaced);
+            self.update_sets(Some(number), replaced);
+            self.changes.queue.pop_back();
         }
-        while let Some((path, before)) = self.undo.before.pop() {
-            self.replace(&path, before);
-        }
-        self.order.truncate(self.undo.order_len);
-        self.digest = self.undo.digest;
+        self.digest = undo.digest;
     }
 
     /// Everything up to `zxid` is in the tree now.
     pub(crate) fn applied(&mut self, zxid: Zxid) {
-        while let Some((changed, path)) = self.order.pop_front_if(|(changed, _)| *changed <= zxid) {
-            if let Entry::Occupied(change) = self.by_path.entry(path)
-                && change.get().zxid == changed
-            {
-                let (path, change) = change.remove_entry();
-                if let Some(sorted) = &mut self.sorted {
-                    sorted.remove(&path);
-                }
-                if let Some(owner) = change.owner() {
-                    self.owned.remove(&(owner, path));
-                }
+        while self.changes.queue.front().is_some_and(|change| change.zxid <= zxid) {
+            if self.changes.unlist(self.changes.first, None) {
+                self.update_sets(Some(self.changes.first), None);
+            }
+            self.changes.queue.pop_front();
+            self.changes.first += 1;
+        }
+        if self.changes.queue.is_empty() {
+            self.sorted = None;
+            if self.changes.queue.capacity() > KEPT_CAPACITY {
+                self.changes = Changes::default();
             }
         }
-        if self.order.is_empty() {
-            self.sorted = None;
-        }
     }
 
-    fn insert(&mut self, path: Arc<str>, change: Change) {
+    fn insert(&mut self, zxid: Zxid, path: Arc<str>, state: Option<NodeState>) {
         let path = if &*path == "/" { "".into() } else { path };
-        self.order.push_back((change.zxid, path.clone()));
-        let before = self.replace(&path, Some(change));
-        if self.undo.is_active {
-            self.undo.before.push((path, before));
-        }
+        let number = self.changes.push(zxid, path, state);
+        self.update_sets(self.changes.at(number).replaced, Some(number));
     }
 
-    fn replace(&mut self, path: &Arc<str>, change: Option<Change>) -> Option<Change> {
-        let owner = change.as_ref().and_then(Change::owner);
-        if let Some(sorted) = &mut self.sorted {
-            match change.as_ref().is_some_and(|change| change.state.is_some()) {
-                true => sorted.insert(path.clone()),
-                false => sorted.remove(path),
-            };
+    /// Follows the latest change of a path from `old` to `new`.
+    fn update_sets(&mut self, old: Option<usize>, new: Option<usize>) {
+        if let Some(old) = old.map(|number| self.changes.at(number)) {
+            if let Some(owner) = old.owner() {
+                self.owned.remove(&(owner, old.path.clone()));
+            }
+            if let Some(sorted) = &mut self.sorted {
+                sorted.remove(&old.path);
+            }
         }
-        let before = match change {
-            Some(change) => self.by_path.insert(path.clone(), change),
-            None => self.by_path.remove(path),
-        };
-        if let Some(owner) = before.as_ref().and_then(Change::owner) {
-            self.owned.remove(&(owner, path.clone()));
+        if let Some(new) = new.map(|number| self.changes.at(number)).filter(|it| it.state.is_some())
+        {
+            self.owned.extend(new.owner().map(|owner| (owner, new.path.clone())));
+            if let Some(sorted) = &mut self.sorted {
+                sorted.insert(new.path.clone());
+            }
         }
-        if let Some(owner) = owner {
-            self.owned.insert((owner, path.clone()));
-        }
-        before
     }
 
     fn advance_digest(&mut self, tree: &DataTree, by: i64) {

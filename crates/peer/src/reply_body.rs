@@ -37,6 +37,8 @@ impl Sharing {
         let node = tree.node(id);
         out.put_count(Some(node.child_count()));
         let Some(children) = tree.shared_children(id) else {
+            // This pass also lets the cache misses of the names overlap.
+            out.reserve(node.children_as_bytes().map(|name| 4 + name.len()).sum());
             // Valid paths have no supplementary characters, so UTF-8 is Java's encoding.
             return node.children_as_bytes().for_each(|name| out.put_buffer(Some(name)));
         };

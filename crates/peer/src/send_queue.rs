@@ -44,6 +44,16 @@ enum Part {
     Events(EventCursor, Arc<[Id]>),
 }
 
+impl Part {
+    fn bytes(&self) -> Option<&[u8]> {
+        match self {
+            Part::Owned(bytes) => Some(bytes),
+            Part::Shared(shared) => Some(shared.bytes()),
+            Part::Events(..) => None,
+        }
+    }
+}
+
 /// Replies and events in the order in which they must be sent. The driver takes them in slices, so
 /// that a large one delays no other connection.
 #[derive(Debug, Default)]
@@ -119,29 +129,52 @@ impl SendQueue {
         while left > 0
             && let Some(part) = self.parts.front_mut()
         {
-            let (bytes, counter) = match part {
-                Part::Owned(bytes) => (&bytes[..], &mut self.owned_bytes),
-                Part::Shared(shared) => (shared.bytes(), &mut self.shared_bytes),
-                Part::Events(events, ids) => {
-                    left = left.saturating_sub(events.take(left, (rules, ids), |frame| {
-                        out.extend_from_slice(frame);
-                        on_event(frame.len());
-                    }));
-                    if events.is_empty() {
-                        self.event_bytes -= events.retained_bytes();
-                        self.largest_event_bytes = self.largest_event_bytes.min(self.event_bytes);
-                        self.parts.pop_front();
-                    }
-                    continue;
-                }
+            let Part::Events(events, ids) = part else {
+                let bytes = self.leading_bytes().next().unwrap_or_default();
+                let count = left.min(bytes.len());
+                out.extend_from_slice(&bytes[..count]);
+                self.skip(count);
+                left -= count;
+                continue;
             };
-            let count = left.min(bytes.len() - self.taken);
-            out.extend_from_slice(&bytes[self.taken..][..count]);
-            (left, *counter, self.taken) = (left - count, *counter - count, self.taken + count);
-            if self.taken == bytes.len() {
-                self.taken = 0;
+            left = left.saturating_sub(events.take(left, (rules, ids), |frame| {
+                out.extend_from_slice(frame);
+                on_event(frame.len());
+            }));
+            if events.is_empty() {
+                self.event_bytes -= events.retained_bytes();
+                self.largest_event_bytes = self.largest_event_bytes.min(self.event_bytes);
                 self.parts.pop_front();
             }
+        }
+    }
+
+    /// The bytes before the first event, for a driver that sends them without a copy.
+    pub fn leading_bytes(&mut self) -> impl Iterator<Item = &[u8]> {
+        self.end_tail();
+        let mut taken = self.taken;
+        self.parts
+            .iter()
+            .map_while(Part::bytes)
+            .map(move |bytes| &bytes[std::mem::take(&mut taken)..])
+    }
+
+    /// Drops so many of [`SendQueue::leading_bytes`].
+    pub fn skip(&mut self, mut count: usize) {
+        while let Some(part) = self.parts.front()
+            && let Some(bytes) = part.bytes()
+        {
+            let skipped = count.min(bytes.len() - self.taken);
+            match part {
+                Part::Owned(_) => self.owned_bytes -= skipped,
+                _ => self.shared_bytes -= skipped,
+            }
+            (count, self.taken) = (count - skipped, self.taken + skipped);
+            if self.taken < bytes.len() {
+                return;
+            }
+            self.taken = 0;
+            self.parts.pop_front();
         }
     }
 
@@ -188,6 +221,9 @@ mod tests {
             queue.take(slice_bytes, &Rules::default(), &mut out, |_| {});
             assert_eq!(out.len(), slice_bytes.min(7));
             queue.buffer().extend(b"h");
+            let direct: Vec<u8> = queue.leading_bytes().flatten().take(4).copied().collect();
+            queue.skip(direct.len());
+            out.extend(direct);
             while !queue.is_empty() {
                 queue.take(slice_bytes, &Rules::default(), &mut out, |_| {});
             }

@@ -30,14 +30,10 @@ pub struct Files {
 
 /// Lets `read` read the files into `sink`, there and then or through another thread, and returns
 /// when `sink` has got everything.
-pub type Feed =
-    fn(sink: &mut (dyn RecoverySink + Send), read: &mut dyn FnMut(&mut dyn RecoverySink));
+pub type Feed = fn(sink: &mut dyn crate::TreeSink, read: &mut dyn FnMut(&mut dyn RecoverySink));
 
 /// The feed without another thread.
-pub fn feed_directly(
-    sink: &mut (dyn RecoverySink + Send),
-    read: &mut dyn FnMut(&mut dyn RecoverySink),
-) {
+pub fn feed_directly(sink: &mut dyn crate::TreeSink, read: &mut dyn FnMut(&mut dyn RecoverySink)) {
     read(sink);
 }
 

@@ -5,10 +5,16 @@ use proto::{AclList, OpCode, SessionId, Txn, TxnHeader, TxnRecord, Zxid};
 use storage::snapshot::{SnapshotNode, SnapshotTail};
 use storage::{Progress, RecoverySink};
 use tracing::{info, warn};
-use tree::{DataTree, Loader, Options, Watches};
+use tree::{DataTree, Loader, Options, PreparedNode, Watches};
 use zab::Timeline;
 
 use crate::Scope;
+
+/// A sink whose nodes another thread may prepare.
+pub trait TreeSink: RecoverySink + Send {
+    /// In place of [`RecoverySink::node`].
+    fn prepared_node(&mut self, path: &str, node: PreparedNode) -> Result<(), String>;
+}
 
 /// Builds the tree and the sessions from what recovery reads.
 pub(crate) struct Rebuild {
@@ -104,6 +110,16 @@ impl Rebuild {
     }
 }
 
+impl TreeSink for Rebuild {
+    fn prepared_node(&mut self, path: &str, node: PreparedNode) -> Result<(), String> {
+        let Some((_, loader)) = &mut self.loader else {
+            return Err("a node came before its snapshot".to_owned());
+        };
+        let path = if path == "/" { "" } else { path };
+        loader.prepared_node(path, node).map_err(|error| error.to_string())
+    }
+}
+
 impl RecoverySink for Rebuild {
     fn begin_snapshot(
         &mut self,
@@ -120,11 +136,10 @@ impl RecoverySink for Rebuild {
     }
 
     fn node(&mut self, node: SnapshotNode<'_>) -> Result<(), String> {
-        let Some((_, loader)) = &mut self.loader else {
-            return Err("a node came before its snapshot".to_owned());
-        };
-        let path = if node.path == "/" { "" } else { &*node.path };
-        loader.node(path, node.data, node.acl_key, node.stat).map_err(|error| error.to_string())
+        self.prepared_node(
+            &node.path,
+            PreparedNode::new(&node.path, node.data, node.acl_key, &node.stat),
+        )
     }
 
     fn end_snapshot(&mut self, tail: &SnapshotTail) -> Result<(), String> {

@@ -1,10 +1,12 @@
+use std::ops::Range;
+
 use peer::Snapshot;
-use proto::Zxid;
+use proto::{Data, DataRef, StatPersisted, Zxid};
 use storage::snapshot::{SnapshotTail, SnapshotWriter};
 use storage::{NamedFile, Result};
 use tree::{DataTree, SnapshotCursor};
 
-use crate::{Files, NodeBatch};
+use crate::Files;
 
 /// A snapshot being written from the tree to its file. Dropped before [`SnapshotJob::finish`], it
 /// leaves nothing behind.
@@ -12,11 +14,28 @@ pub struct SnapshotJob {
     writer: SnapshotWriter,
     tail: SnapshotTail,
     cursor: SnapshotCursor,
-    /// Collected and not yet written.
-    nodes: NodeBatch,
+    nodes: Vec<Node>,
+    /// The paths of `nodes`, and the data that the tree cannot share, concatenated.
+    paths: String,
+    copied: Vec<u8>,
     /// The last transaction in the tree at the previous step.
     last_processed: Zxid,
     is_complete: bool,
+}
+
+/// A node that was collected and is not written yet.
+#[derive(Debug)]
+struct Node {
+    path_len: usize,
+    data: Content,
+    acl_key: i64,
+    stat: StatPersisted,
+}
+
+#[derive(Debug)]
+enum Content {
+    Copied(Range<usize>),
+    Shared(Data),
 }
 
 impl SnapshotJob {
@@ -35,7 +54,9 @@ impl SnapshotJob {
                 last_zxid: files.recovery.last_zxid_enabled.then_some(plan.zxid),
             },
             cursor: SnapshotCursor::default(),
-            nodes: NodeBatch::default(),
+            nodes: Vec::new(),
+            paths: String::new(),
+            copied: Vec::new(),
             last_processed: plan.zxid,
             is_complete: false,
         })
@@ -49,7 +70,20 @@ impl SnapshotJob {
             self.writer.note_log_write();
         }
         self.is_complete = tree.walk_snapshot(&mut self.cursor, count, &mut |node| {
-            self.nodes.push(node.path, node.data, node.acl_key, node.stat);
+            self.paths.push_str(node.path);
+            let data = match node.data {
+                DataRef::Shared(data) => Content::Shared(data.clone()),
+                DataRef::Bytes(bytes) => {
+                    self.copied.extend_from_slice(bytes);
+                    Content::Copied(self.copied.len() - bytes.len()..self.copied.len())
+                }
+            };
+            self.nodes.push(Node {
+                path_len: node.path.len(),
+                data,
+                acl_key: node.acl_key,
+                stat: node.stat,
+            });
         });
     }
 
@@ -58,9 +92,18 @@ impl SnapshotJob {
     /// # Errors
     /// When the file cannot be written.
     pub fn write(&mut self) -> Result<bool> {
-        for node in self.nodes.take().iter() {
-            self.writer.node(&node.path, node.data.bytes(), node.acl_key, &node.stat)?;
+        let mut paths = &*self.paths;
+        for node in self.nodes.drain(..) {
+            let (path, rest) = paths.split_at(node.path_len);
+            paths = rest;
+            let data = match &node.data {
+                Content::Copied(range) => Some(&self.copied[range.clone()]),
+                Content::Shared(data) => data.bytes(),
+            };
+            self.writer.node(path, data, node.acl_key, &node.stat)?;
         }
+        self.paths.clear();
+        self.copied.clear();
         Ok(self.is_complete)
     }
 

@@ -110,7 +110,8 @@ impl DataTree {
         if let Some(digest) = self.digests.node(path) {
             let node = &mut self.arena[id.0];
             self.digests.subtract(digest, node.digest.into(), old_len);
-            self.digests.add(digest, digest.recompute(node), data.len());
+            node.digest = digest.compute(data.into(), stat) as u32;
+            self.digests.add(digest, node.digest.into(), data.len());
         }
         grown
     }
@@ -118,7 +119,7 @@ impl DataTree {
     /// Gives a node another ACL. The digest does not contain it.
     fn change_acl(&mut self, id: NodeId, acl: &AclList) {
         let (old, new) = (self.arena[id.0].acl(), self.acls.acquire(acl));
-        self.edit(id.0, |node| node.set_acl_and_stat(new, &node.persisted()));
+        self.edit(id.0, |node| node.set_acl(new));
         self.acls.release(old);
     }
 
@@ -287,7 +288,7 @@ impl Step<'_> {
             ..StatPersisted::default()
         };
         let acl = tree.acls.acquire(&create.acl);
-        let node = Node::new(name.as_bytes(), (&create.data).into(), acl, &stat);
+        let node = tree.new_node(path, (&create.data).into(), acl, &stat);
         let id = tree.attach(parent.0, node, path);
         let stat = client_stat(&tree.arena[id], &tree.owners);
 

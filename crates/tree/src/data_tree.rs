@@ -84,7 +84,7 @@ impl DataTree {
             options,
         };
         let stat = StatPersisted::default();
-        let root = tree.arena.insert(Node::new(b"", DataRef::Bytes(&[]), OPEN, &stat));
+        let root = tree.arena.insert(tree.new_node("", DataRef::Bytes(&[]), OPEN, &stat));
         assert_eq!(root, NodeId::ROOT.0);
         tree.node_heap.add(&tree.arena[root]);
         tree.add_digest("", root);
@@ -105,7 +105,7 @@ impl DataTree {
         if self.child(parent, name).is_none() {
             let acl = self.acls.acquire(acl);
             let stat = StatPersisted { aversion, ..StatPersisted::default() };
-            let node = Node::new(name.as_bytes(), DataRef::Bytes(&[]), acl, &stat);
+            let node = self.new_node(path, DataRef::Bytes(&[]), acl, &stat);
             self.attach(parent.0, node, path);
         }
     }
@@ -352,6 +352,17 @@ impl DataTree {
         Siblings { arena: &self.arena, index: &self.index, parent }
     }
 
+    /// A node with its digest, to be attached.
+    pub(crate) fn new_node(
+        &self,
+        path: &str,
+        data: DataRef<'_>,
+        acl: u32,
+        stat: &StatPersisted,
+    ) -> Node {
+        Node::at(path, data, acl, stat, self.options.digest)
+    }
+
     /// Adds `node` as the last child of `parent`. The name is not taken.
     pub(crate) fn attach(&mut self, parent: u32, node: Node, path: &str) -> u32 {
         let id = self.link(parent, node, path);
@@ -464,8 +475,8 @@ impl DataTree {
 
     fn add_digest(&mut self, path: &str, id: u32) {
         if let Some(digest) = self.digests.node(path) {
-            let node = &mut self.arena[id];
-            self.digests.add(digest, digest.recompute(node), node.data().len());
+            let node = &self.arena[id];
+            self.digests.add(digest, node.digest.into(), node.data().len());
             self.digests.non_ascii_paths += usize::from(!path.is_ascii());
         }
     }

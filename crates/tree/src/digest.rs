@@ -4,7 +4,6 @@ use crc32fast::Hasher;
 use proto::{Data, DataRef, StatPersisted, TxnDigest, Zxid, ZxidDigest};
 
 use crate::charset::Charset;
-use crate::node::Node;
 
 /// A digest is kept for every zxid divisible by this.
 const LOG_INTERVAL: i64 = 128;
@@ -54,13 +53,6 @@ impl<'a> NodeDigest<'a> {
         (!path.starts_with("/zookeeper/")).then_some(NodeDigest { path })
     }
 
-    /// Computes and stores the digest of a node that is new or changed.
-    pub(crate) fn recompute(self, node: &mut Node) -> i64 {
-        let digest = self.compute(node.data(), &node.persisted());
-        node.digest = digest as u32;
-        digest
-    }
-
     /// What `digest`, of a node with so much data, gains if its path is in another encoding.
     fn gain_in(self, charset: Charset, digest: i64, data_len: usize) -> i64 {
         if self.path.is_ascii() {
@@ -75,7 +67,7 @@ impl<'a> NodeDigest<'a> {
     }
 
     /// A CRC-32, never negative.
-    fn compute(self, data: DataRef<'_>, stat: &StatPersisted) -> i64 {
+    pub(crate) fn compute(self, data: DataRef<'_>, stat: &StatPersisted) -> i64 {
         let parts = [self.path.as_bytes(), data.bytes().unwrap_or_default(), &stat_bytes(stat)];
         let len: usize = parts.iter().map(|part| part.len()).sum();
         if len > GATHERED_MAX_BYTES {

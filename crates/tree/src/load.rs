@@ -29,6 +29,27 @@ pub enum LoadError {
     NoRoot,
 }
 
+/// A snapshot's node with its memory and its digest, which take about half of the time of loading
+/// it and can be made on another thread.
+pub struct PreparedNode {
+    node: Node,
+    acl_key: i64,
+}
+
+impl PreparedNode {
+    /// See [`Loader::node`].
+    pub fn new(path: &str, data: DataRef<'_>, acl_key: i64, stat: &StatPersisted) -> Self {
+        // Any other ACL has the same size, so it can be filled in later.
+        let acl = if acl_key == acl::key(OPEN) { OPEN } else { OPEN + 1 };
+        PreparedNode { node: Node::at(path, data, acl, stat, true), acl_key }
+    }
+
+    /// The length of its data.
+    pub fn data_len(&self) -> usize {
+        self.node.data().len()
+    }
+}
+
 /// Builds a tree from a snapshot, record by record.
 pub struct Loader {
     tree: DataTree,
@@ -75,8 +96,13 @@ impl Loader {
         acl_key: i64,
         stat: StatPersisted,
     ) -> Result<(), LoadError> {
+        self.prepared_node(path, PreparedNode::new(path, data, acl_key, &stat))
+    }
+
+    /// As [`Loader::node`].
+    pub fn prepared_node(&mut self, path: &str, prepared: PreparedNode) -> Result<(), LoadError> {
         if path.is_empty() {
-            return self.root(data, acl_key, &stat);
+            return self.root(prepared);
         }
         if !self.root_seen {
             return Err(LoadError::NoParent(path.to_owned()));
@@ -89,8 +115,7 @@ impl Loader {
         }
         let parent =
             self.parent(parent_path).ok_or_else(|| LoadError::NoParent(path.to_owned()))?;
-        let acl = self.use_acl(acl_key);
-        let node = Node::new(name.as_bytes(), data, acl, &stat);
+        let node = self.complete(prepared);
         let id = self.tree.link(parent, node, path);
         self.index.insert(&mut self.tree.index, &self.tree.arena, id);
         self.descend(name, id);
@@ -129,19 +154,24 @@ impl Loader {
         Ok(tree)
     }
 
-    fn root(
-        &mut self,
-        data: DataRef<'_>,
-        acl_key: i64,
-        stat: &StatPersisted,
-    ) -> Result<(), LoadError> {
+    fn root(&mut self, prepared: PreparedNode) -> Result<(), LoadError> {
         if self.root_seen {
             return Err(LoadError::Duplicate(String::new()));
         }
         self.root_seen = true;
-        let acl = self.use_acl(acl_key);
-        self.tree.replace_root(Node::new(b"", data, acl, stat));
+        let root = self.complete(prepared);
+        self.tree.replace_root(root);
         Ok(())
+    }
+
+    fn complete(&mut self, PreparedNode { mut node, acl_key }: PreparedNode) -> Node {
+        if acl_key != acl::key(OPEN) {
+            node.set_acl(self.use_acl(acl_key));
+        }
+        if !self.tree.options().digest {
+            node.digest = 0;
+        }
+        node
     }
 
     /// Finds the node at `path` and makes it the last of the ancestors.
@@ -168,9 +198,6 @@ impl Loader {
     }
 
     fn use_acl(&mut self, key: i64) -> u32 {
-        if key == acl::key(OPEN) {
-            return OPEN;
-        }
         match self.acls.get(&key) {
             Some(&id) => self.tree.acls.acquire_again(id),
             None => {

@@ -18,7 +18,7 @@ pub(crate) const PREFETCH_NODES: usize = 64;
 pub(crate) const LONG_MULTI_PARTS: usize = 16;
 
 /// A smaller tree stays in the cache, where prefetching would only double the lookups.
-const CACHED_NODES_MAX: usize = 512;
+const CACHED_NODES_MAX: usize = 4096;
 
 /// Batches of up to 128 paths need no allocation.
 type Batch<T> = SmallVec<[T; 128]>;

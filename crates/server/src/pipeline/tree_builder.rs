@@ -7,10 +7,11 @@ use std::path::{Path, PathBuf};
 use std::sync::mpsc::{Receiver, SyncSender, sync_channel};
 use std::thread;
 
-use persistence::NodeBatch;
+use persistence::TreeSink;
 use proto::{AclList, SessionId, TxnRecord, Zxid};
 use storage::snapshot::{SnapshotNode, SnapshotTail};
 use storage::{Progress, RecoverySink};
+use tree::PreparedNode;
 
 /// The batch size: large enough to amortize the hand-over, small enough to keep both threads busy.
 const BATCH: usize = 1024;
@@ -24,10 +25,7 @@ const BATCHES_WAITING: usize = 4;
 type Verdict = Result<(), String>;
 
 /// A [`persistence::Feed`] that runs `sink` on its own thread, or inline if none can be started.
-pub(crate) fn feed(
-    sink: &mut (dyn RecoverySink + Send),
-    read: &mut dyn FnMut(&mut dyn RecoverySink),
-) {
+pub(crate) fn feed(sink: &mut dyn TreeSink, read: &mut dyn FnMut(&mut dyn RecoverySink)) {
     let fed = thread::scope(|scope| {
         let (pieces, incoming) = sync_channel(BATCHES_WAITING);
         let (verdicts, verdict) = sync_channel(1);
@@ -49,7 +47,7 @@ pub(crate) fn feed(
 /// A message from the reading thread to the building thread.
 enum Piece {
     Snapshot { zxid: Zxid, sessions: Vec<(SessionId, i32)>, acls: Vec<(i64, AclList)> },
-    Nodes(NodeBatch),
+    Nodes(Nodes),
     End(SnapshotTail),
     Skipped(Vec<(Zxid, usize)>),
     Txns(Vec<(TxnRecord, usize)>),
@@ -57,8 +55,28 @@ enum Piece {
     TxnsReplayed { path: PathBuf, txns: u64 },
 }
 
+/// Nodes of a snapshot, with their paths concatenated.
+#[derive(Default)]
+struct Nodes {
+    paths: String,
+    /// Each with the length of its path.
+    nodes: Vec<(usize, PreparedNode)>,
+}
+
+impl Nodes {
+    fn pass_to(self, sink: &mut dyn TreeSink) -> Verdict {
+        let mut paths = &*self.paths;
+        for (path_len, node) in self.nodes {
+            let (path, rest) = paths.split_at(path_len);
+            paths = rest;
+            sink.prepared_node(path, node)?;
+        }
+        Ok(())
+    }
+}
+
 /// The building thread: passes incoming pieces to `sink`.
-fn build(sink: &mut dyn RecoverySink, incoming: &Receiver<Piece>, verdicts: &SyncSender<Verdict>) {
+fn build(sink: &mut dyn TreeSink, incoming: &Receiver<Piece>, verdicts: &SyncSender<Verdict>) {
     let mut verdict = Ok(());
     for piece in incoming {
         match piece {
@@ -66,7 +84,7 @@ fn build(sink: &mut dyn RecoverySink, incoming: &Receiver<Piece>, verdicts: &Syn
                 verdict = sink.begin_snapshot(zxid, &sessions, &acls);
             }
             Piece::Nodes(nodes) if verdict.is_ok() => {
-                verdict = nodes.iter().try_for_each(|node| sink.node(node));
+                verdict = nodes.pass_to(sink);
             }
             Piece::Nodes(_) => {}
             Piece::End(tail) => {
@@ -102,7 +120,7 @@ fn build(sink: &mut dyn RecoverySink, incoming: &Receiver<Piece>, verdicts: &Syn
 struct Reading {
     pieces: SyncSender<Piece>,
     verdict: Receiver<Verdict>,
-    nodes: NodeBatch,
+    nodes: Nodes,
     skipped: Vec<(Zxid, usize)>,
     txns: Vec<(TxnRecord, usize)>,
     /// The size of the collected records.
@@ -112,14 +130,18 @@ struct Reading {
 impl Reading {
     fn new(pieces: SyncSender<Piece>, verdict: Receiver<Verdict>) -> Self {
         let (skipped, txns) = (Vec::new(), Vec::new());
-        Reading { pieces, verdict, nodes: NodeBatch::default(), skipped, txns, bytes: 0 }
+        Reading { pieces, verdict, nodes: Nodes::default(), skipped, txns, bytes: 0 }
     }
 
     /// Sends what was collected: nodes, then skipped transactions, then those to replay.
     fn hand_over(&mut self) {
         self.bytes = 0;
-        if self.nodes.count() > 0 {
-            let nodes = self.nodes.take();
+        if !self.nodes.nodes.is_empty() {
+            let next = Nodes {
+                paths: String::with_capacity(self.nodes.paths.len()),
+                nodes: Vec::with_capacity(BATCH),
+            };
+            let nodes = std::mem::replace(&mut self.nodes, next);
             self.send(Piece::Nodes(nodes));
         }
         if !self.skipped.is_empty() {
@@ -165,8 +187,11 @@ impl RecoverySink for Reading {
     }
 
     fn node(&mut self, node: SnapshotNode<'_>) -> Verdict {
-        self.nodes.push(&node.path, node.data, node.acl_key, node.stat);
-        self.collected(self.nodes.count(), node.path.len() + node.data.len());
+        let SnapshotNode { path, data, acl_key, stat } = node;
+        let bytes = path.len() + data.len();
+        self.nodes.paths.push_str(&path);
+        self.nodes.nodes.push((path.len(), PreparedNode::new(&path, data, acl_key, &stat)));
+        self.collected(self.nodes.nodes.len(), bytes);
         Ok(())
     }
 
@@ -210,6 +235,16 @@ mod tests {
         seen: Vec<String>,
     }
 
+    impl TreeSink for Sink {
+        fn prepared_node(&mut self, path: &str, node: PreparedNode) -> Verdict {
+            if self.refused.as_deref() == Some(path) {
+                return Err(format!("{path} is refused"));
+            }
+            self.seen.push(format!("{path}={}", node.data_len()));
+            Ok(())
+        }
+    }
+
     impl RecoverySink for Sink {
         fn begin_snapshot(
             &mut self,
@@ -222,11 +257,10 @@ mod tests {
         }
 
         fn node(&mut self, node: SnapshotNode<'_>) -> Verdict {
-            if self.refused.as_deref() == Some(&*node.path) {
-                return Err(format!("{} is refused", node.path));
-            }
-            self.seen.push(format!("{}={}", node.path, node.data.len()));
-            Ok(())
+            self.prepared_node(
+                &node.path,
+                PreparedNode::new(&node.path, node.data, node.acl_key, &node.stat),
+            )
         }
 
         fn end_snapshot(&mut self, _tail: &SnapshotTail) -> Verdict {

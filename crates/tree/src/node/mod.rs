@@ -6,9 +6,10 @@ mod packed;
 use proto::{Data, DataRef, StatPersisted, Zxid};
 
 use self::name::Name;
-pub use self::packed::PACKED_DATA_MAX_BYTES;
-pub(crate) use self::packed::PACKED_NAME_MAX_BYTES;
 use self::packed::Packed;
+pub(crate) use self::packed::{PACKED_DATA_MAX_BYTES, PACKED_NAME_MAX_BYTES};
+use crate::acl::OPEN;
+use crate::digest::NodeDigest;
 use crate::memory::{allocated, shared_bytes};
 
 /// No node: the end of a list.
@@ -68,6 +69,23 @@ impl Node {
     pub(crate) fn new(name: &[u8], data: DataRef<'_>, acl: u32, stat: &StatPersisted) -> Self {
         let (body, czxid, ctime_ms) = (Body::new(name, data, acl, stat), stat.czxid, stat.ctime_ms);
         Node { parent: NONE, next: NONE, prev: NONE, digest: 0, body, czxid, ctime_ms }
+    }
+
+    /// The node for `path`.
+    pub(crate) fn at(
+        path: &str,
+        data: DataRef<'_>,
+        acl: u32,
+        stat: &StatPersisted,
+        with_digest: bool,
+    ) -> Self {
+        let digest = NodeDigest::new(path)
+            .filter(|_| with_digest)
+            .map_or(0, |it| it.compute(data, stat) as u32);
+        Node {
+            digest,
+            ..Node::new(proto::path::name(path).unwrap_or_default().as_bytes(), data, acl, stat)
+        }
     }
 
     /// An unused slot, part of the free list. It has no content to read.
@@ -136,6 +154,13 @@ impl Node {
                 full.set_stat(stat);
             }
             _ => self.body = Body::new(self.name(), data, acl, stat),
+        }
+    }
+
+    pub(crate) fn set_acl(&mut self, acl: u32) {
+        match &mut self.body {
+            Body::Packed(packed) if packed.acl() != OPEN => packed.replace_acl(acl),
+            _ => self.set_acl_and_stat(acl, &self.persisted()),
         }
     }
 
@@ -277,7 +302,6 @@ mod tests {
     use proptest::test_runner::{Config, RngSeed};
 
     use super::*;
-    use crate::acl::OPEN;
 
     fn contents() -> impl Strategy<Value = (Data, u32, StatPersisted)> {
         let len = prop::option::weighted(0.9, select(&[0, 1, 8, 20, 28, 512, 513][..]));
@@ -317,6 +341,10 @@ mod tests {
                     1 => {
                         (_, acl, stat) = new;
                         node.set_acl_and_stat(acl, &stat);
+                    }
+                    2 => {
+                        acl = new.1;
+                        node.set_acl(acl);
                     }
                     _ => {
                         (data, _, stat) = new;

@@ -12,7 +12,7 @@ use proto::{DataRef, StatPersisted, Zxid};
 use crate::acl::OPEN;
 
 /// Longer data is shared with transactions, replies and snapshots instead of copied.
-pub const PACKED_DATA_MAX_BYTES: usize = 512;
+pub(crate) const PACKED_DATA_MAX_BYTES: usize = 512;
 pub(crate) const PACKED_NAME_MAX_BYTES: usize = u8::MAX as usize;
 
 const HEAD_BYTES: usize = 2;
@@ -78,6 +78,11 @@ impl Packed {
     #[inline]
     pub(super) fn acl(&self) -> u32 {
         self.0.last_chunk().filter(|_| self.has(HAS_ACL)).map_or(OPEN, |it| u32::from_ne_bytes(*it))
+    }
+
+    /// For a node whose ACL is not the open one, and so is stored.
+    pub(super) fn replace_acl(&mut self, acl: u32) {
+        *self.0.last_chunk_mut().expect("the ACL is stored") = acl.to_ne_bytes();
     }
 
     /// Fills in what differs from the stat of a new node.

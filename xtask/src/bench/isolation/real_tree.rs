@@ -86,10 +86,14 @@ fn catch_up(run: &Run<'_>, nodes: usize) -> Result<Duration> {
 fn start(ensemble: &mut Ensemble, id: u8) -> Result<Duration> {
     let began = Instant::now();
     ensemble.start(id)?;
-    testkit::poll::holds_within(CATCH_UP_TIMEOUT, || {
+    let has_ended = testkit::poll::holds_within(CATCH_UP_TIMEOUT, || {
         ensemble.mode(id).is_some() || !ensemble.awake().contains(&id)
     });
-    ensure!(ensemble.mode(id).is_some(), "server {id} does not serve\n{}", ensemble.output(id));
+    ensure!(
+        has_ended && ensemble.mode(id).is_some(),
+        "server {id} does not serve\n{}",
+        ensemble.output(id)
+    );
     Ok(began.elapsed())
 }
 

@@ -78,17 +78,20 @@ impl IoThread<'_> {
         }
         let was_slow = conn.is_slow_reader();
         let turn_bytes = TURN_BYTES + std::mem::take(&mut conn.extra_send_bytes);
-        conn.out.refill(turn_bytes, &self.shared.rules, |bytes| {
-            conn.stats.sent += 1;
-            self.handler.local_stats.event(bytes);
-        });
         // A refill may end with a frame that goes a little beyond the turn.
         let limit = turn_bytes + TURN_BYTES / 8;
         let mut socket = LimitedWriter { socket: &conn.socket, left: limit };
-        let flushed = match &mut conn.tls {
-            None => conn.out.ready.flush(&mut socket),
-            Some(tls) => tls.flush(&mut conn.out.ready, &mut socket),
-        };
+        let direct = conn.tls.is_none().then(|| conn.out.write_shared(turn_bytes, &mut socket));
+        let flushed = direct.flatten().unwrap_or_else(|| {
+            conn.out.refill(turn_bytes, &self.shared.rules, |bytes| {
+                conn.stats.sent += 1;
+                self.handler.local_stats.event(bytes);
+            });
+            match &mut conn.tls {
+                None => conn.out.ready.flush(&mut socket),
+                Some(tls) => tls.flush(&mut conn.out.ready, &mut socket),
+            }
+        });
         let left = socket.left;
         if left < limit {
             (conn.last_sent_ms, conn.last_io_ms) = (now_ms, now_ms);

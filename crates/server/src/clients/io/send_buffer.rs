@@ -3,7 +3,7 @@
 use std::io::{self, ErrorKind, IoSlice, Write};
 use std::sync::Arc;
 
-use net::Outbound;
+use net::{Flushed, Outbound};
 use peer::auth::Rules;
 use peer::{EventCursor, SendQueue, Splice};
 use proto::Id;
@@ -49,6 +49,39 @@ impl SendBuffer {
         if let Some(queue) = &mut self.queue {
             queue.add_event_id(id);
         }
+    }
+
+    /// Writes up to `max_bytes` of a large reply without copying it into `ready`. `None` if something
+    /// else comes first.
+    pub(super) fn write_shared(
+        &mut self,
+        max_bytes: usize,
+        socket: &mut impl Write,
+    ) -> Option<io::Result<Flushed>> {
+        let queue =
+            self.queue.as_mut().filter(|it| it.shared_bytes() > 0 && self.ready.is_empty())?;
+        let (mut slices, mut left, has_events) = (Vec::new(), max_bytes, queue.event_bytes() > 0);
+        for bytes in queue.leading_bytes() {
+            slices.push(IoSlice::new(&bytes[..bytes.len().min(left)]));
+            left = left.saturating_sub(bytes.len());
+            if left == 0 {
+                break;
+            }
+        }
+        // Short runs between events are gathered instead, so that a turn sends as much as ever.
+        if slices.is_empty() || (left > 0 && has_events) {
+            return None;
+        }
+        match socket.write_vectored(&slices) {
+            Ok(count) => queue.skip(count),
+            Err(error) if error.kind() == ErrorKind::WouldBlock => {
+                return Some(Ok(Flushed::Blocked));
+            }
+            Err(error) if error.kind() == ErrorKind::Interrupted => {}
+            Err(error) => return Some(Err(error)),
+        }
+        self.queue.take_if(|queue| queue.is_empty());
+        Some(Ok(Flushed::All))
     }
 
     /// Fills `ready` up to about `bytes`. `on_event` gets the size of each event that is added.
@@ -119,7 +152,7 @@ impl<W: Write> Write for LimitedWriter<W> {
         self.limited(|socket| socket.write(bytes))
     }
 
-    /// Only TLS writes this way, and never more than its own small buffer.
+    /// TLS writes no more than its own small buffer this way, and a shared reply one turn.
     fn write_vectored(&mut self, slices: &[IoSlice<'_>]) -> io::Result<usize> {
         self.limited(|socket| socket.write_vectored(slices))
     }
