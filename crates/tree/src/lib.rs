@@ -7,8 +7,8 @@
 //! Invariant: no clock, no randomness, no I/O. The same transactions give the same tree, events
 //! and order of both on every server; no hash-map order can be seen.
 //!
-//! Invariant: paths are not stored. A node has its name and its parent, an index finds a parent's
-//! child by name, and paths are built on demand.
+//! Invariant: paths are not stored. A node has its name and its parent, an index finds it by
+//! a hash of its path, and paths are built on demand.
 //!
 //! Invariant: a snapshot is one version of the tree ([`DataTree::begin_snapshot`]), however many
 //! transactions are applied while it is written.
