@@ -131,6 +131,10 @@ impl<'a> Worker<'a> {
         Ok(())
     }
 
+    pub fn has_connections(&self) -> bool {
+        self.open_count > 0
+    }
+
     /// Pings the sessions that have been silent.
     pub fn keep_alive(&mut self) {
         if self.pinged.elapsed() < self.ping_interval {
@@ -290,10 +294,12 @@ impl Operations<'_> {
             code => Err(Fault::Refused(code)),
         };
         let ended = checked.unwrap_or_else(|fault| {
-            if is_measured || matches!(fault, Fault::Wrong(_)) {
+            let ends = self.script.refused(session, sent);
+            // A failure outside an operation spoils all that follow.
+            if is_measured || !ends || matches!(fault, Fault::Wrong(_)) {
                 self.counts.add_fault(fault);
             }
-            self.script.refused(session, sent).then_some(session)
+            ends.then_some(session)
         });
         if let Some(begun_ns) = ended.and_then(|session| self.begun_ns[session].pop_front()) {
             self.counts.ops += u64::from(is_measured);

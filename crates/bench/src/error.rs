@@ -42,6 +42,14 @@ pub enum Error {
         /// The code's name.
         code: String,
     },
+    /// The nodes of the run could not be removed.
+    #[error("{cause}. {folder} is left behind; remove it with: oxkeeper cli deleteall {folder}")]
+    LeftBehind {
+        /// The run's folder.
+        folder: String,
+        /// Why.
+        cause: Box<Error>,
+    },
     /// The epoll instance failed.
     #[error("waiting for connections: {0}")]
     Wait(#[source] io::Error),

@@ -50,9 +50,14 @@ const OPENING_MAX: usize = 40;
 fn main(args: &Args) -> Result<(), Error> {
     let (mut json, mut errors, mut lost, mut printed) = (String::new(), 0, 0, Ok(()));
     let ended = run_each(args, &mut |report| {
-        let text = if args.json { report.to_json() } else { report.to_string() };
+        let value = if args.rate.len() > 1 {
+            serde_json::json!(report).to_string()
+        } else {
+            report.to_json()
+        };
+        let text = if args.json { value.clone() } else { report.to_string() };
         printed = writeln!(io::stdout(), "{text}");
-        json += &(report.to_json() + "\n");
+        json += &(value + "\n");
         errors += report.errors.values().sum::<u64>();
         lost += report.lost_connections.values().sum::<u64>();
     });
@@ -77,6 +82,7 @@ pub fn run(args: &Args) -> Result<Report, Error> {
 fn run_each(args: &Args, on_report: &mut dyn FnMut(Report)) -> Result<(), Error> {
     let args = &args.checked()?;
     let servers = args.endpoints()?;
+    Usage::of_all(&args.pid)?;
     let (mut nodes, start) = (Nodes::new(args, &servers[0]), Instant::now());
     let made = nodes.make();
     let empty = Report::new(args, nodes.layout.node_count(), start.elapsed().as_secs_f64());
@@ -87,9 +93,13 @@ fn run_each(args: &Args, on_report: &mut dyn FnMut(Report)) -> Result<(), Error>
             return Ok(());
         }
         connect(args, &servers, &*nodes.layout, &mut workers)?;
-        args.rate.iter().try_for_each(|rate| {
-            measure(args, &mut workers, *rate, empty.clone()).map(&mut *on_report)
-        })
+        for rate in &args.rate {
+            on_report(measure(args, &mut workers, *rate, empty.clone())?);
+            if !workers.iter().any(Worker::has_connections) {
+                break;
+            }
+        }
+        Ok(())
     });
     // What was made is removed also after a failure.
     let scripts = Vec::from_iter(workers.into_iter().map(Worker::close));
@@ -159,7 +169,10 @@ fn measure(
         }
         report.offered_per_second = rate;
         report.client_cpu_us_per_op = usage::cpu_us_per_op(&own_before?, &own_after?, counts.ops);
-        report.server = ServerUsage::of(&args.pid, Some((before?, after?)), counts.ops)?;
+        // A server may have died.
+        if let (Ok(before), Ok(after)) = (before, after) {
+            report.server = ServerUsage::of(&args.pid, Some((before, after)), counts.ops)?;
+        }
         report.fill(elapsed, counts);
         Ok(report)
     })

@@ -51,6 +51,11 @@ impl<'a> Nodes<'a> {
         if self.made == 0 {
             return Ok(());
         }
+        self.delete_all(created)
+            .map_err(|cause| Error::LeftBehind { folder: self.folder.clone(), cause: cause.into() })
+    }
+
+    fn delete_all(&self, created: impl Iterator<Item = String>) -> Result<(), Error> {
         let mut stream = self.connect()?;
         let made = (0..self.made).rev().map(|number| self.layout.node(number).0);
         delete(

@@ -198,7 +198,7 @@ pub fn name(code: i32) -> String {
 }
 
 fn send(stream: &mut Stream, bytes: &[u8]) -> io::Result<()> {
-    stream.write_all(bytes).and_then(|()| stream.flush())
+    stream.write_all(bytes).and_then(|()| stream.flush()).map_err(explain_close)
 }
 
 fn read_reply(stream: &mut impl Read) -> io::Result<i32> {
@@ -221,11 +221,15 @@ fn read_frame(stream: &mut impl Read) -> io::Result<Vec<u8>> {
 }
 
 fn read_all(stream: &mut impl Read, bytes: &mut [u8]) -> io::Result<()> {
-    stream.read_exact(bytes).map_err(|error| match error.kind() {
-        kind @ io::ErrorKind::UnexpectedEof => io::Error::new(
-            kind,
-            "the server closed it: it may have no leader, or too many connections; its log says why",
-        ),
+    stream.read_exact(bytes).map_err(explain_close)
+}
+
+fn explain_close(error: io::Error) -> io::Error {
+    use io::ErrorKind::{BrokenPipe, ConnectionReset, UnexpectedEof};
+    let text = "the server closed it: it may have no leader, or too many connections (lower \
+                --connections, or raise its maxClientCnxns); its log says why";
+    match error.kind() {
+        kind @ (UnexpectedEof | ConnectionReset | BrokenPipe) => io::Error::new(kind, text),
         _ => error,
-    })
+    }
 }

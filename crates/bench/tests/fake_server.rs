@@ -162,3 +162,11 @@ fn an_open_loop_counts_the_wait_of_requests_that_a_slow_server_holds_back() {
     // The 20th is due after 38 ms, and cannot be answered before 200 ms.
     assert!(report.latency.max_us > 160_000.0, "{report}");
 }
+
+#[test]
+fn a_watcher_that_is_refused_during_the_warm_up_is_reported() {
+    let report = run(Workload::LargeValues, |op| {
+        Some(if op == OpCode::GetData { ErrorCode::NoAuth } else { ErrorCode::Ok })
+    });
+    assert!(report.errors.contains_key("NOAUTH"), "{report}");
+}
