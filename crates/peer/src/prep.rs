@@ -13,7 +13,7 @@ use proto::{
     MultiRequest, OpCode, Reconfig, Request, SessionId, StatPersisted, SubRequest, Txn, Zxid, path,
     perms,
 };
-use tree::{DataTree, data_bytes};
+use tree::{DataTree, content_bytes};
 use zab::member::Member;
 
 use crate::access_node::is_marked_create;
@@ -95,7 +95,9 @@ impl Prep<'_> {
             + self.tree.child_list_bytes(parent_path, siblings as usize, name_len);
         let temporary = match kind {
             EphemeralType::Session => bytes,
-            EphemeralType::Container => bytes + data_bytes(0) - data_bytes(data_len),
+            EphemeralType::Container => {
+                bytes + content_bytes(name_len, 0) - content_bytes(name_len, data_len)
+            }
             EphemeralType::Void | EphemeralType::Ttl(_) => 0,
         };
         self.growth.add(path, true, sign * temporary as i64);
@@ -269,7 +271,9 @@ impl Prep<'_> {
         let bytes = data.len() as i64 - node.data_len as i64;
         self.check_quota(path, Growth { bytes, count: 0 })?;
         let version = next_version(node.stat.version, expected)?;
-        let grown = data_bytes(data.len()) as i64 - data_bytes(node.data_len) as i64;
+        let name_len = name(path).map_or(0, str::len);
+        let grown = content_bytes(name_len, data.len()) as i64
+            - content_bytes(name_len, node.data_len) as i64;
         // A lock's holder may write a little into its node, but not make it large in small steps.
         let is_temporary = (grown < 0 || data.len() <= SMALL_DATA_BYTES)
             && self.is_session_ephemeral(&node) == Ok(true);

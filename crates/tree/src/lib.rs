@@ -39,7 +39,7 @@ pub use children::{ChildrenPage, PageLimits, SharedChildren};
 pub use data_tree::{DataTree, NodeId, NodeRef, Options};
 pub use digest::{DigestMismatch, node_digest, node_digest_with_stat};
 pub use load::{LoadError, Loader, PreparedNode};
-pub use memory::data_bytes;
+pub use memory::content_bytes;
 pub use owners::SweepCursor;
 pub use paths::Paths;
 pub use prefetch::prefetched_paths;

@@ -3,15 +3,15 @@
 use proto::AclList;
 
 use crate::data_tree::DataTree;
-use crate::node::{Full, Node, PACKED_DATA_MAX_BYTES, PACKED_NAME_MAX_BYTES};
+use crate::node::{
+    Full, Node, PACKED_DATA_MAX_BYTES, PACKED_FIELDS_MAX_BYTES, PACKED_NAME_MAX_BYTES,
+};
 
 const PAGE_BYTES: usize = 4096;
 /// The reference count and the length in front of shared bytes.
 const SHARED_HEADER_BYTES: usize = 16;
 /// An entry of the index at its average load.
 const INDEX_ENTRY_BYTES: usize = 11;
-/// With the 16 that [`data_bytes`] adds: the head of a packed node, its modification and its ACL.
-const PACKED_FIELD_BYTES: usize = 14;
 /// An id in a B-tree whose nodes are a little more than half full.
 pub(crate) const OWNED_ID_BYTES: usize = 13;
 
@@ -26,23 +26,23 @@ pub(crate) struct NodeHeap {
 impl NodeHeap {
     pub(crate) fn add(&mut self, node: &Node) {
         self.bytes += node.heap_bytes();
-        self.max_bytes +=
-            heap_max_bytes(node.name().len(), node.data().len(), node.full().is_some());
+        self.max_bytes += heap_max_bytes(node);
     }
 
     pub(crate) fn remove(&mut self, node: &Node) {
         self.bytes -= node.heap_bytes();
-        self.max_bytes -=
-            heap_max_bytes(node.name().len(), node.data().len(), node.full().is_some());
+        self.max_bytes -= heap_max_bytes(node);
     }
 }
 
-/// A sum of parts, so that the growth by a write follows from the lengths of the data alone.
-fn heap_max_bytes(name_len: usize, data_len: usize, is_full: bool) -> usize {
-    let name_bytes = if name_len > PACKED_NAME_MAX_BYTES { allocated(name_len) } else { name_len };
-    let data_bytes =
-        if is_full { size_of::<Full>() + shared_bytes(data_len) } else { data_bytes(data_len) };
-    PACKED_FIELD_BYTES + name_bytes + data_bytes
+fn heap_max_bytes(node: &Node) -> usize {
+    let (name_len, data_len) = (node.name().len(), node.data().len());
+    let is_unpacked = node.full().is_some() && is_small(name_len, data_len);
+    content_bytes(name_len, data_len) + if is_unpacked { size_of::<Full>() } else { 0 }
+}
+
+fn is_small(name_len: usize, data_len: usize) -> bool {
+    name_len <= PACKED_NAME_MAX_BYTES && data_len <= PACKED_DATA_MAX_BYTES
 }
 
 impl DataTree {
@@ -89,7 +89,7 @@ impl DataTree {
     ) -> usize {
         size_of::<Node>()
             + INDEX_ENTRY_BYTES
-            + heap_max_bytes(name_len, data_len, name_len > PACKED_NAME_MAX_BYTES)
+            + content_bytes(name_len, data_len)
             + self.acl_bytes(acl)
             + if has_owner { OWNED_ID_BYTES } else { 0 }
     }
@@ -100,9 +100,12 @@ impl DataTree {
     }
 }
 
-/// The memory that a node's data of this length takes.
-pub fn data_bytes(len: usize) -> usize {
-    shared_bytes(len) + if len > PACKED_DATA_MAX_BYTES { size_of::<Full>() } else { 0 }
+/// The most that a leaf with such a name and data takes outside its slot.
+pub fn content_bytes(name_len: usize, data_len: usize) -> usize {
+    match is_small(name_len, data_len) {
+        true => allocated(PACKED_FIELDS_MAX_BYTES + name_len + data_len),
+        false => size_of::<Full>() + allocated(name_len) + shared_bytes(data_len),
+    }
 }
 
 pub(crate) fn shared_bytes(len: usize) -> usize {

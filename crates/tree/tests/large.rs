@@ -281,3 +281,19 @@ fn a_deep_tree_needs_no_deep_stack() {
     let thread = std::thread::Builder::new().stack_size(64 * DEPTH).spawn(use_deep_tree);
     thread.unwrap().join().unwrap();
 }
+
+#[test]
+fn the_first_change_of_a_node_fits_into_what_was_set_aside() {
+    for len in 0..600 {
+        let (mut world, data) = (World::new(), "d".repeat(len));
+        let figures = |world: &World| [world.tree.memory_bytes(), world.tree.memory_max_bytes()];
+        let empty = figures(&world);
+        world.done(&Txn::Create(create_of(PLAIN, "/node-00001", &data)));
+        let created = figures(&world);
+        world.done(&set_data("/node-00001", &data, 1));
+        let changed = figures(&world);
+        // The index may have taken a new table of 64 bytes.
+        assert!(changed[0] - empty[0] <= created[1] - empty[1] + 64, "{len}");
+        assert!(len < 128 || changed == created, "{len}");
+    }
+}

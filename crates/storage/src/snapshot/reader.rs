@@ -332,12 +332,20 @@ impl Input {
     }
 
     /// The next `n` bytes without consuming them.
+    #[inline]
     fn peek(&mut self, n: usize) -> Result<&[u8]> {
-        if self.unread.len() < n && self.available(n)?.len() < n {
-            let missing = n - self.unread.len();
-            return Err(self.damaged(format!("it ends {missing} bytes too early")));
+        if self.unread.len() < n {
+            self.fill(n)?;
         }
         Ok(&self.buf[self.unread.start..][..n])
+    }
+
+    #[cold]
+    fn fill(&mut self, n: usize) -> Result<()> {
+        match n.saturating_sub(self.available(n)?.len()) {
+            0 => Ok(()),
+            missing => Err(self.damaged(format!("it ends {missing} bytes too early"))),
+        }
     }
 
     fn array<const N: usize>(&mut self) -> Result<[u8; N]> {

@@ -14,7 +14,6 @@ pub(crate) use self::list::Siblings;
 pub use self::page::{ChildrenPage, PageLimits};
 use crate::arena::Arena;
 use crate::data_tree::{DataTree, NodeId};
-use crate::node::Full;
 
 /// A node with more children, or with a child that has a longer name, gets a list.
 const LISTED_ABOVE: u32 = 1024;
@@ -41,16 +40,14 @@ impl DataTree {
     }
 
     /// About what a child takes in the list of its parent, which has `siblings` other children. For
-    /// the child that causes the list, that is all of it, and a first child makes its parent larger.
+    /// the child that causes the list, that is all of it.
     pub fn child_list_bytes(&self, parent: &str, siblings: usize, name_len: usize) -> usize {
         let entry_bytes = |name_len| size_of::<u32>() + name_len;
         if siblings > LISTED_ABOVE as usize {
             return entry_bytes(name_len);
         }
         if siblings < LISTED_ABOVE as usize && name_len <= LONG_NAME_BYTES {
-            let is_unpacked =
-                || self.find(parent).is_none_or(|id| self.arena[id.0].full().is_some());
-            return if siblings > 0 || is_unpacked() { 0 } else { size_of::<Full>() };
+            return 0;
         }
         let unlisted =
             self.find(parent).filter(|id| !self.child_lists.by_parent.contains_key(&id.0));

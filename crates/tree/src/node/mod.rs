@@ -7,7 +7,9 @@ use proto::{Data, DataRef, StatPersisted, Zxid};
 
 use self::name::Name;
 use self::packed::Packed;
-pub(crate) use self::packed::{PACKED_DATA_MAX_BYTES, PACKED_NAME_MAX_BYTES};
+pub(crate) use self::packed::{
+    PACKED_DATA_MAX_BYTES, PACKED_FIELDS_MAX_BYTES, PACKED_NAME_MAX_BYTES,
+};
 use crate::acl::OPEN;
 use crate::digest::NodeDigest;
 use crate::memory::{allocated, shared_bytes};

@@ -15,8 +15,13 @@ use crate::acl::OPEN;
 pub(crate) const PACKED_DATA_MAX_BYTES: usize = 512;
 pub(crate) const PACKED_NAME_MAX_BYTES: usize = u8::MAX as usize;
 
+pub(crate) const PACKED_FIELDS_MAX_BYTES: usize = HEAD_BYTES + 36;
+/// With more name and data, the first group is there from the start. The first change would otherwise
+/// move the node, and leave a large hole.
+const GROWING_MAX_BYTES: usize = 126;
+
 const HEAD_BYTES: usize = 2;
-const IS_MODIFIED: u8 = 1;
+const HAS_MODIFICATION: u8 = 1;
 const HAS_OWNER: u8 = 2;
 const HAS_ACL: u8 = 4;
 const IS_NULL: u8 = 8;
@@ -33,7 +38,7 @@ impl Packed {
     }
 
     pub(super) fn new(name: &[u8], data: DataRef<'_>, acl: u32, stat: &StatPersisted) -> Self {
-        let (flags, data) = (flags(data, acl, stat), data.bytes().unwrap_or_default());
+        let (flags, data) = (flags(name, data, acl, stat), data.bytes().unwrap_or_default());
         let len = HEAD_BYTES + name.len() + data.len() + tail_len(flags);
         let mut bytes = Vec::with_capacity(len);
         bytes.extend_from_slice(&[flags, name.len() as u8]);
@@ -45,7 +50,7 @@ impl Packed {
 
     /// Keeps the allocation if the length stays.
     pub(super) fn set(&mut self, data: DataRef<'_>, acl: u32, stat: &StatPersisted) {
-        let (flags, start) = (flags(data, acl, stat), HEAD_BYTES + self.name().len());
+        let (flags, start) = (flags(self.name(), data, acl, stat), HEAD_BYTES + self.name().len());
         if start + data.len() + tail_len(flags) != self.0.len() {
             *self = Packed::new(self.name(), data, acl, stat);
             return;
@@ -89,7 +94,7 @@ impl Packed {
     #[inline]
     pub(super) fn read_stat(&self, stat: &mut StatPersisted) {
         let tail = &mut &self.0[self.0.len() - tail_len(self.0[0])..];
-        if self.has(IS_MODIFIED) {
+        if self.has(HAS_MODIFICATION) {
             stat.mzxid = Zxid(i64::from_ne_bytes(take(tail)));
             stat.mtime_ms = i64::from_ne_bytes(take(tail));
             stat.version = i32::from_ne_bytes(take(tail));
@@ -108,12 +113,11 @@ impl Packed {
     }
 }
 
-fn flags(data: DataRef<'_>, acl: u32, stat: &StatPersisted) -> u8 {
+fn flags(name: &[u8], data: DataRef<'_>, acl: u32, stat: &StatPersisted) -> u8 {
     let only_if = |holds, flag| if holds { flag } else { 0 };
-    only_if(
-        (stat.mzxid, stat.mtime_ms, stat.version) != (stat.czxid, stat.ctime_ms, 0),
-        IS_MODIFIED,
-    ) | only_if(stat.ephemeral_owner != 0, HAS_OWNER)
+    let is_modified = (stat.mzxid, stat.mtime_ms, stat.version) != (stat.czxid, stat.ctime_ms, 0);
+    only_if(is_modified || name.len() + data.len() > GROWING_MAX_BYTES, HAS_MODIFICATION)
+        | only_if(stat.ephemeral_owner != 0, HAS_OWNER)
         | only_if((acl, stat.aversion) != (OPEN, 0), HAS_ACL)
         | only_if(data.bytes().is_none(), IS_NULL)
 }
@@ -121,11 +125,11 @@ fn flags(data: DataRef<'_>, acl: u32, stat: &StatPersisted) -> u8 {
 #[inline]
 fn tail_len(flags: u8) -> usize {
     let only_if = |flag, bytes| if flags & flag != 0 { bytes } else { 0 };
-    only_if(IS_MODIFIED, 20) + only_if(HAS_OWNER, 8) + only_if(HAS_ACL, 8)
+    only_if(HAS_MODIFICATION, 20) + only_if(HAS_OWNER, 8) + only_if(HAS_ACL, 8)
 }
 
 fn put_tail(bytes: &mut Vec<u8>, flags: u8, acl: u32, stat: &StatPersisted) {
-    if flags & IS_MODIFIED != 0 {
+    if flags & HAS_MODIFICATION != 0 {
         bytes.extend_from_slice(&stat.mzxid.0.to_ne_bytes());
         bytes.extend_from_slice(&stat.mtime_ms.to_ne_bytes());
         bytes.extend_from_slice(&stat.version.to_ne_bytes());
