@@ -96,8 +96,8 @@ pub const CASES: &[Case] = &[
     REGISTRY,
     Case {
         name: "large registry",
-        // A server also fits its own files into a limit of 20,000.
-        options: "--workload registry --connections 19500",
+        // For a limit of 20,000 open files, of which Oxkeeper keeps 2,048 for itself.
+        options: "--workload registry --connections 17500",
         targets: &[(One, Some(5.0))],
         ..REGISTRY
     },
