@@ -29,7 +29,10 @@ async fn quotas_and_the_memory_limit_apply_and_a_removal_frees_them() {
     for number in 0..30 {
         results.push(keeper.create_if_not_exists(&format!("/full/{number}"), &data).await);
     }
-    assert_eq!(code(results.pop().unwrap()), ErrorCode::SystemError);
+    // The connection's buffer counts at times, so the last node that fits may follow a refusal.
+    let refusals = Vec::from_iter(results.into_iter().filter(Result::is_err).map(code));
+    assert!(refusals.len() >= 12, "{refusals:?}");
+    assert!(refusals.iter().all(|code| *code == ErrorCode::SystemError), "{refusals:?}");
     keeper.create_if_not_exists("/full/0", &data).await.unwrap();
     let remove = Change::RemoveRecursive { path: "/full", limit: 100 };
     let create = Change::CreateIfNotExists { path: "/full", node: (&data).into() };
