@@ -19,14 +19,20 @@ pub(super) struct Backoff {
 
 impl Backoff {
     /// Counts an attempt and returns the delay before it. The delay is part of `init_limit_ms`,
-    /// and leaves half of that to connect.
-    pub(super) fn next_ms(&mut self, leader: ServerId, init_limit_ms: i64) -> i64 {
+    /// and leaves half of that to connect. A new leader may give up after `epoch_wait_ms` already.
+    pub(super) fn next_ms(
+        &mut self,
+        leader: ServerId,
+        init_limit_ms: i64,
+        epoch_wait_ms: Option<i64>,
+    ) -> i64 {
         if self.leader.replace(leader) != Some(leader) {
             self.attempts = 0;
         }
         let doublings = self.attempts.checked_sub(IMMEDIATE_ATTEMPTS);
         self.attempts = self.attempts.saturating_add(1);
-        let max_ms = (init_limit_ms / 2).clamp(0, BACKOFF_MAX_MS);
+        let epoch_wait_ms = epoch_wait_ms.unwrap_or(i64::MAX).max(2 * BACKOFF_MIN_MS);
+        let max_ms = (init_limit_ms.min(epoch_wait_ms) / 2).clamp(0, BACKOFF_MAX_MS);
         doublings.map_or(0, |doublings| max_ms.min(BACKOFF_MIN_MS << doublings.min(10)))
     }
 }
@@ -39,7 +45,7 @@ mod tests {
     fn the_delay_doubles_for_each_leader_separately() {
         let mut backoff = Backoff::default();
         for leader in [1, 2] {
-            let delays = [(); 10].map(|()| backoff.next_ms(ServerId(leader), 20_000));
+            let delays = [(); 10].map(|()| backoff.next_ms(ServerId(leader), 20_000, None));
             assert_eq!(delays, [0, 0, 50, 100, 200, 400, 800, 1600, 2000, 2000]);
         }
     }
@@ -47,6 +53,14 @@ mod tests {
     #[test]
     fn the_delay_leaves_time_to_connect() {
         let mut backoff = Backoff::default();
-        assert_eq!((0..20).map(|_| backoff.next_ms(ServerId(1), 1000)).max(), Some(500));
+        assert_eq!((0..20).map(|_| backoff.next_ms(ServerId(1), 1000, None)).max(), Some(500));
+    }
+
+    #[test]
+    fn the_delay_ends_before_a_new_leader_gives_up() {
+        let mut backoff = Backoff::default();
+        let longest =
+            |wait_ms| (0..20).map(|_| backoff.next_ms(ServerId(1), 20_000, Some(wait_ms))).max();
+        assert_eq!([600, 0].map(longest), [Some(300), Some(BACKOFF_MIN_MS)]);
     }
 }

@@ -413,7 +413,7 @@ impl Member {
         let feeds = self.settings.is_observer_master && learner.kind() == Kind::Follower;
         let observers =
             feeds.then(|| Box::new(ObserverMaster::new(self.me, limits, self.config.clone())));
-        let backoff_ms = self.backoff.next_ms(leader, limits.init_ms());
+        let backoff_ms = self.backoff.next_ms(leader, limits.init_ms(), limits.epoch_wait_max_ms);
         self.outputs.push_back(Output::Follow { leader, backoff_ms });
         self.role = Role::Learning { leader, learner: Box::new(learner), observers };
         self.update_leader_liveness(now_ms);
