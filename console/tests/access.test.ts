@@ -27,7 +27,8 @@ test("a role and a user are added, and access control is enabled after its plan"
   await expect(button(dialog, "Add")).toBeDisabled();
   await dialog.getByLabel("Repeat the password").fill(ALICE.password);
   await confirm(page, "Add");
-  await expect(fact(card(page, "Explain"), "Permissions")).toHaveText("read");
+  // With all capabilities, she may also set any ACL.
+  await expect(fact(card(page, "Explain"), "Permissions")).toHaveText("readadmin");
   expect(await page.evaluate(() => sessionStorage.length)).toBe(0);
 
   await button(page, "Enable").click();
