@@ -96,7 +96,9 @@ impl Prep<'_> {
         let temporary = match kind {
             EphemeralType::Session => bytes,
             EphemeralType::Container => {
-                bytes + content_bytes(name_len, 0) - content_bytes(name_len, data_len)
+                // Its data counts as persistent, also where it fits into the rounding.
+                let added = content_bytes(name_len, data_len) - content_bytes(name_len, 0);
+                bytes - added.max(data_len.min(1))
             }
             EphemeralType::Void | EphemeralType::Ttl(_) => 0,
         };
