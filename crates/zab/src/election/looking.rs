@@ -22,6 +22,8 @@ pub(super) struct Looking {
     excluded: BTreeSet<ServerId>,
     /// The servers notified of the current round, see [`Looking::may_send_round_to`].
     sent_round: BTreeSet<ServerId>,
+    /// Whether it has begun a round because of a vote for a history that it lacks.
+    has_voided_round: bool,
     /// Votes of this round.
     received: BTreeMap<ServerId, Ballot>,
     /// Votes of servers that have a leader, from any round.
@@ -66,6 +68,7 @@ impl Looking {
             proposal: own,
             excluded,
             sent_round: BTreeSet::new(),
+            has_voided_round: false,
             received: BTreeMap::new(),
             settled: BTreeMap::new(),
             interval_ms: 0,
@@ -129,12 +132,19 @@ impl Looking {
         {
             return Step::Quiet;
         }
+        // The sender keeps such a vote for the whole round. One new round is enough, and more
+        // could go on without end.
+        if self.overstates_own_history(&vote) && !self.has_voided_round {
+            self.has_voided_round = true;
+            self.begin_round(vote.round.saturating_add(1));
+            return Step::Broadcast;
+        }
         let mut step = Step::Quiet;
         if vote.round > self.own.round {
             self.begin_round(vote.round);
             step = Step::Broadcast;
         }
-        if self.is_better(quorums, &vote) {
+        if self.is_better(quorums, &vote) && !self.overstates_own_history(&vote) {
             self.proposal = vote;
             step = Step::Broadcast;
         }
@@ -143,6 +153,12 @@ impl Looking {
         }
         self.received.insert(from, ballot);
         step
+    }
+
+    /// Whether `vote` is for this server as it was before a restart with an older data directory.
+    fn overstates_own_history(&self, vote: &Vote) -> bool {
+        let is_candidate = self.own.leader == self.me;
+        is_candidate && vote.leader == self.me && vote.history_end > self.own.history_end
     }
 
     fn take_settled(&mut self, quorums: &Quorums, from: ServerId, ballot: Ballot) -> Step {

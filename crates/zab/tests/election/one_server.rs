@@ -74,6 +74,21 @@ fn nobody_leads_in_a_round_that_is_over() {
 }
 
 #[test]
+fn a_server_never_votes_for_itself_with_a_history_that_it_lacks() {
+    let mut election = server_1();
+    for round in [18, 19] {
+        let old = Notification { zxid: Zxid(9), ..vote(ServerState::Looking, 1, round) };
+        let got = [tell(&mut election, 2, old.clone()), tell(&mut election, 3, old)].concat();
+        for output in &got {
+            if let Output::Send { notification, .. } = output {
+                assert_eq!(notification.zxid, Zxid(5));
+            }
+        }
+        assert_eq!((election.round(), decided(&got)), (19, None));
+    }
+}
+
+#[test]
 fn a_vote_of_an_older_round_is_answered_and_not_counted() {
     let mut election = server_1();
     election.handle(1, Input::Stop);
