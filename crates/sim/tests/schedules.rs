@@ -159,6 +159,7 @@ schedules! {
     reconfig_empty_joiners
     reconfig_empty_stale
     reconfig_empty_unheard
+    reconfig_newleader
     reconfig_rumored
     reconfig_undecided
     reconfig_zombies

@@ -5,7 +5,8 @@ use crate::integrity::{EnsembleId, RepairReason};
 use crate::wire::ProposedTxn;
 use membership::View;
 
-/// A command for the disk. Log commands are executed in order; epochs may overtake them.
+/// A command for the disk. Log commands are executed in order. Epochs may overtake them, except
+/// as [`DiskCommand::PersistView`] says.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub enum DiskCommand {
     /// Write the `acceptedEpoch` file: the promise not to follow an older leader.
@@ -24,8 +25,8 @@ pub enum DiskCommand {
         /// The last one to keep.
         to: Zxid,
     },
-    /// Write this view to the configuration files before any later append. There is no completion
-    /// event: later log entries become durable only after it.
+    /// Write this view to the configuration files before any later append or `currentEpoch`:
+    /// acknowledging either may commit it. There is no completion event.
     PersistView(View),
     /// Atomically replace the history with the received snapshot and the entries appended to it.
     InstallSnapshot {

@@ -159,7 +159,12 @@ impl Drive {
     }
 
     pub(crate) fn start_epoch(&mut self) -> bool {
-        self.epochs.start()
+        let is_current_epoch =
+            |work: &Work| matches!(work.what, What::DiskCommand(StorageCommand::CurrentEpoch(_)));
+        let mut log = self.log.active.iter().chain(&self.log.waiting);
+        let waits_for_view = self.epochs.waiting.front().is_some_and(is_current_epoch)
+            && log.any(|work| matches!(work.what, What::PersistView(_)));
+        !waits_for_view && self.epochs.start()
     }
 
     /// Whether what is being done replaces the tree.
