@@ -216,7 +216,11 @@ impl World {
         // A client may have asked for another leader before it became quiet.
         let asked_for = self.lists.len() - lists;
         // A leader's divergence shows only when a write touches the node.
-        let repaired = usize::from(diverged_leader.is_some_and(|id| !self.diverged.contains(&id)));
+        let was_outvoted = |id: ServerId| {
+            let member = self.machines[&id].member();
+            !self.diverged.contains(&id) || member.is_some_and(|it| !it.integrity().may_vote())
+        };
+        let repaired = usize::from(diverged_leader.is_some_and(was_outvoted));
         let expected = asked_for + repaired;
         let elections = (self.invariants.established.len() - epochs).saturating_sub(expected);
         let roles = self.roles();
