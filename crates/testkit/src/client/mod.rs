@@ -296,7 +296,11 @@ impl Client {
     /// Asks and waits for the answer, whatever its result code.
     pub fn ask(&mut self, op: OpCode, body: &[u8]) -> Result<Reply, Error> {
         let want = self.send(op, body)?;
-        let reply = self.receive_reply()?;
+        let mut reply = self.receive_reply()?;
+        // Oxkeeper keeps a client with a delayed request alive by ping replies of its own.
+        while reply.header.xid == xid::PING && want != xid::PING {
+            reply = self.receive_reply()?;
+        }
         let got = reply.header.xid;
         if got == want { Ok(reply) } else { Err(Error::WrongXid { want, got }) }
     }
