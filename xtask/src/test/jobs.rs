@@ -37,6 +37,9 @@ pub(super) struct Job {
 pub(super) enum Queue {
     /// Tests with sockets and timeouts: several at a time.
     Servers,
+    /// Upstream tests that allow a server only fractions of a second: one at a time, before
+    /// [`Queue::Servers`].
+    ShortTimeouts,
     /// Deterministic tests that only compute: one at a time, at idle priority.
     Compute,
     /// Jobs that hold Cargo's build lock: one at a time, at idle priority.
@@ -96,11 +99,13 @@ pub(super) fn run(jobs: &[Job], parallel: usize) -> Vec<Finished> {
             scope.spawn(|| queue(Queue::Compute).map(run_one).collect::<Vec<_>>()),
             scope.spawn(|| queue(Queue::Build).chain(queue(Queue::Install)).map(run_one).collect()),
         ];
+        let mut all: Vec<Finished> = queue(Queue::ShortTimeouts).map(run_one).collect();
         for _ in 0..parallel {
             workers
                 .push(scope.spawn(|| std::iter::from_fn(next_server_job).map(run_one).collect()));
         }
-        workers.into_iter().flat_map(|worker| worker.join().expect("no worker panics")).collect()
+        all.extend(workers.into_iter().flat_map(|worker| worker.join().expect("no worker panics")));
+        all
     });
     all.iter_mut().filter(|finished| finished.outcome == Outcome::Failed).for_each(diagnose);
     all
@@ -150,7 +155,7 @@ fn run_one(job: &Job) -> Finished {
 fn command(job: &Job) -> Command {
     // `timeout` also kills the servers that a hung job has started.
     let mut command = match job.queue {
-        Queue::Servers | Queue::Install => Command::new("timeout"),
+        Queue::Servers | Queue::ShortTimeouts | Queue::Install => Command::new("timeout"),
         Queue::Compute | Queue::Build => priority::idle("timeout"),
     };
     command.args(["--kill-after=10", JOB_TIMEOUT]).arg(&job.program).args(&job.args);

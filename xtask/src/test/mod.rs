@@ -23,7 +23,6 @@ pub const PEER_MISSING: u8 = 2;
 const LONGEST: &[&str] = &[
     "conformance: ensemble",
     "conformance: standalone",
-    "kazoo",
     "Apache",
     "oxkeeper: scripts",
     "differential",
@@ -129,9 +128,10 @@ impl Args {
     }
 
     fn for_each_io_thread_count(&self, job: Job) -> Vec<Job> {
+        let has_servers = matches!(job.queue, Queue::Servers | Queue::ShortTimeouts);
         let counts = match self.io_threads.or_else(io_threads::forced) {
             // Two runs of the distribution check would share their output folder.
-            _ if job.queue != Queue::Servers || job.name == "distribution" => return vec![job],
+            _ if !has_servers || job.name == "distribution" => return vec![job],
             Some(count) => vec![count],
             None if self.long => io_threads::COUNTS.to_vec(),
             None => return vec![job],

@@ -52,6 +52,10 @@ impl Step {
         Step { level: Level::Quick, ..self }
     }
 
+    const fn short_timeouts(self) -> Step {
+        Step { queue: Queue::ShortTimeouts, ..self }
+    }
+
     const fn only_long(self) -> Step {
         Step { level: Level::Long, ..self }
     }
@@ -102,8 +106,8 @@ const TESTS: &[Step] = &[
     servers("C client", "interop/ccli/run.sh ox"),
     servers("Kerberos", "interop/kerberos/run.sh ox --quiet"),
     // Three servers run all of these tests, too.
-    upstream("kazoo suite", "interop/kazoo/run.sh ox").only_long(),
-    upstream("kazoo suite, three servers", "interop/kazoo/run.sh ox --servers 3"),
+    upstream("kazoo suite", "interop/kazoo/run.sh ox").short_timeouts().only_long(),
+    upstream("kazoo suite, three servers", "interop/kazoo/run.sh ox --servers 3").short_timeouts(),
     upstream("Apache suite", "interop/apache/run.sh ox --quick").long("interop/apache/run.sh ox"),
     Step { queue: Queue::Install, ..build("cargo install", "xtask check-install") }.only_long(),
 ];
