@@ -237,6 +237,11 @@ impl<'a> Present<'a> {
             self.quorums.may_lead(candidate).then_some((history_end, report.is_intact(), candidate))
         });
         let (best, _, candidate) = histories.max()?;
+        // An old vote for a history that is lost since then hides what its sender has.
+        let of_candidate = self.get(candidate).filter(|report| report.status.is_some());
+        if of_candidate.is_some_and(|report| report.history(candidate) < Some((candidate, best))) {
+            return None;
+        }
         let had_more = |report: &Report| match report.integrity() {
             Integrity::Damaged { had } => had.is_none_or(|had| had > best),
             _ => false,
@@ -252,5 +257,30 @@ impl<'a> Present<'a> {
         let is_at_risk = self.iter().any(|(_, report)| had_more(report))
             && (has_oracle || in_proposed || self.is_quorum(may_have_had_more));
         (!is_at_risk).then_some((candidate, best))
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use membership::quorum::Verifier;
+
+    use super::*;
+
+    #[test]
+    fn a_java_vote_for_a_lost_history_is_not_the_best_history() {
+        let quorums = Quorums::new(Verifier::majority((1..=3).map(ServerId)).unwrap());
+        let end = HistoryEnd { peer_epoch: 1, zxid: Zxid(9) };
+        let state = ServerState::Looking;
+        for integrity in [Integrity::Joining, Integrity::Damaged { had: Some(end) }] {
+            let status = Some(Status { integrity, ..Status::default() });
+            let empty = Report { state, vote: None, status };
+            let best_if_java_votes_for = |candidate| {
+                let java = Report { state, vote: Some((ServerId(candidate), end)), status: None };
+                let reports = (1..).map(ServerId).zip([&empty, &empty, &java]).collect();
+                Present { quorums: &quorums, reports }.best_history(false)
+            };
+            assert_eq!(best_if_java_votes_for(1), None);
+            assert_eq!(best_if_java_votes_for(3), Some((ServerId(3), end)));
+        }
     }
 }
