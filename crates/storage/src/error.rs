@@ -135,8 +135,8 @@ impl Error {
         }
     }
 
-    /// As [`Error::io`] for a write at `offset`.
-    pub(crate) fn write(
+    /// Names the place of a failed write at `offset`, and recognizes a full disk.
+    pub fn write(
         action: &'static str,
         path: &Path,
         offset: u64,

@@ -26,7 +26,8 @@ pub enum DiskCommand {
         to: Zxid,
     },
     /// Write this view to the configuration files before any later append or `currentEpoch`:
-    /// acknowledging either may commit it. There is no completion event.
+    /// acknowledging either may commit it. There is no completion event. As in Java, a server
+    /// goes on without it if the files are not writable at all.
     PersistView(View),
     /// Atomically replace the history with the received snapshot and the entries appended to it.
     InstallSnapshot {

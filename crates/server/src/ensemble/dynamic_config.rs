@@ -51,16 +51,22 @@ impl DynamicConfigFiles {
         }
     }
 
-    /// Writes the view. As in Java, a failure is logged and the server keeps running.
-    pub(crate) fn keep(&mut self, view: &View) {
-        if let Err(error) = self.write(view) {
-            error!(
-                "Cannot write the dynamic configuration next to {} ({error}): this server keeps \
-                 running, but would restart with a stale membership. Make the directory writable \
-                 and repeat the reconfig",
-                self.main.display()
-            );
+    /// Writes the view. It fails only if a pending list finds the disk full, and must then be repeated.
+    /// As in Java, any other failure is logged and the server keeps running.
+    pub(crate) fn keep(&mut self, view: &View) -> Result<(), storage::Error> {
+        let Err(error) = self.write(view) else { return Ok(()) };
+        let cause = error.to_string();
+        let error = storage::Error::write("write", &self.beside(".dynamic.next"), 0)(error);
+        if error.is_disk_full() && view.pending().is_some() {
+            return Err(error);
         }
+        error!(
+            "Cannot write the dynamic configuration next to {} ({cause}): this server keeps \
+             running, but would restart with a stale membership. Make the directory writable \
+             and repeat the reconfig",
+            self.main.display()
+        );
+        Ok(())
     }
 
     fn write(&mut self, view: &View) -> io::Result<()> {
@@ -254,6 +260,18 @@ mod tests {
             i64::from_str_radix(version.expect("a whole file"), 16).expect("a version")
         });
         (committed_version, next.filter(|next| *next > committed_version))
+    }
+
+    #[test]
+    fn a_pending_list_is_not_dropped_on_a_full_disk() {
+        let vfs = start();
+        let mut files = files(&vfs, 0);
+        let view = View::new(configuration("a:1:2", 0), Some(configuration("a:3:4", 9)));
+        vfs.set_capacity(Some(0));
+        assert!(files.keep(&view).is_err_and(|error| error.is_disk_full()));
+        vfs.set_capacity(None);
+        files.keep(&view).expect("written");
+        assert_eq!(found(&vfs), (0, Some(9)));
     }
 
     #[test]

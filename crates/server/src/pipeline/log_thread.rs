@@ -33,8 +33,11 @@ pub(crate) struct MemberLog {
     /// How far learners may read the log.
     pub(crate) durable: Arc<DurableZxid>,
     /// Writes the dynamic configuration files, in order with the log.
-    pub(crate) write_view: Box<dyn FnMut(&View) + Send>,
+    pub(crate) write_view: WriteView,
 }
+
+/// Fails if the disk is full.
+type WriteView = Box<dyn FnMut(&View) -> Result<(), storage::Error> + Send>;
 
 /// The thread that writes the transaction log, with group commit: everything that queues up during
 /// one fsync is the next batch.
@@ -140,9 +143,7 @@ impl LogThread {
                 }
                 LogMessage::Checkpoint { committed } => self.disk.checkpoint(committed),
                 LogMessage::PersistView(view) => {
-                    if let Some(member) = &mut self.member {
-                        (member.write_view)(&view);
-                    }
+                    self.write_view(&view)?;
                     self.shared.status.end_writing_view();
                 }
                 LogMessage::Drain => {
@@ -269,6 +270,24 @@ impl LogThread {
                 result => return result,
             }
         }
+    }
+
+    /// Holds the log and the epochs back until the disk has space: acknowledging them may commit
+    /// the pending server list.
+    fn write_view(&mut self, view: &View) -> Result<(), ExecuteError> {
+        let Some(member) = &mut self.member else { return Ok(()) };
+        let mut is_first = true;
+        while let Err(error) = (member.write_view)(view) {
+            if self.shared.status.is_stopping() {
+                return Err(ExecuteError::DiskFull(error));
+            }
+            if std::mem::take(&mut is_first) {
+                error!("Disk full: this server logs no writes until space is freed: {error}");
+            }
+            self.shared.disk.report_full();
+            std::thread::sleep(RETRY);
+        }
+        Ok(())
     }
 
     fn count(&self, queued: usize, started: Instant) {

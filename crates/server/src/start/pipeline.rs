@@ -111,8 +111,9 @@ impl PipelineBuilder {
         let links = Links::start(shared.clone(), clients, topology, history, failures)
             .map_err(|source| StartError::System { what: "the election port", source })?;
         let mut config_files = DynamicConfigFiles::of(&shared.config);
-        let write_view =
-            Box::new(move |view: &_| config_files.iter_mut().for_each(|files| files.keep(view)));
+        let write_view = Box::new(move |view: &_| {
+            config_files.iter_mut().try_for_each(|files| files.keep(view))
+        });
         let member = MemberLog { durable, write_view };
         let pipeline = self.spawn(peer, log, disk, Some(member), Some(Arc::new(links)))?;
         self.core.post(Input::Drained);
