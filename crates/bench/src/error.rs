@@ -35,7 +35,7 @@ pub enum Error {
     Node {
         /// The server.
         server: SocketAddr,
-        /// `create` or `delete`.
+        /// The request, such as `create`.
         what: &'static str,
         /// The node.
         path: String,
@@ -43,8 +43,12 @@ pub enum Error {
         code: String,
     },
     /// The nodes of the run could not be removed.
-    #[error("{cause}. {folder} is left behind; remove it with: oxkeeper cli deleteall {folder}")]
+    #[error(
+        "{cause}. {folder} is left behind; remove it with: oxkeeper cli -server {server} deleteall {folder}"
+    )]
     LeftBehind {
+        /// The server.
+        server: SocketAddr,
         /// The run's folder.
         folder: String,
         /// Why.
@@ -73,7 +77,11 @@ pub enum Error {
     #[error("cannot write to standard output: {0}")]
     Output(#[source] io::Error),
     /// The report includes failures.
-    #[error("{errors} requests failed and {lost} connections were lost during the measurement")]
+    #[error(
+        "{errors} requests failed and {lost} connections were lost during the measurement. \
+             The server's log has the cause, such as a request above jute.maxbuffer, the memory \
+             limit or a tenant limit"
+    )]
     Incomplete {
         /// Requests that were answered with an error.
         errors: u64,

@@ -3,6 +3,7 @@
 use std::iter::once;
 use std::time::UNIX_EPOCH;
 
+use jute::Put;
 use proto::{CreateMode, ErrorCode, OpCode};
 
 use crate::outbox::{put_create, put_path_and_version};
@@ -35,8 +36,11 @@ impl<'a> Nodes<'a> {
     pub fn make(&mut self) -> Result<(), Error> {
         let mut stream = self.connect()?;
         for parent in parents(self.root) {
-            self.owns_root =
-                create(&mut stream, once((parent, Vec::new())), &[ErrorCode::NodeExists])? == 1;
+            // An existing node gets NOAUTH too, if the caller may not create below its parent.
+            if !exists(&mut stream, &parent)? {
+                let node = once((parent, Vec::new()));
+                self.owns_root = create(&mut stream, node, &[ErrorCode::NodeExists])? == 1;
+            }
         }
         create(&mut stream, once((self.folder.clone(), Vec::new())), &[])?;
         let numbers = (0..self.layout.node_count()).inspect(|_| self.made += 1);
@@ -51,8 +55,11 @@ impl<'a> Nodes<'a> {
         if self.made == 0 {
             return Ok(());
         }
-        self.delete_all(created)
-            .map_err(|cause| Error::LeftBehind { folder: self.folder.clone(), cause: cause.into() })
+        self.delete_all(created).map_err(|cause| Error::LeftBehind {
+            server: self.server.address,
+            folder: self.folder.clone(),
+            cause: cause.into(),
+        })
     }
 
     fn delete_all(&self, created: impl Iterator<Item = String>) -> Result<(), Error> {
@@ -77,6 +84,19 @@ impl<'a> Nodes<'a> {
     fn connect(&self) -> Result<Stream, Error> {
         let stream = wire::begin_open(self.server, self.args.timeout_ms)?;
         Ok(wire::finish_open(stream, self.server, &self.args.logins)?.0)
+    }
+}
+
+fn exists(stream: &mut Stream, path: &str) -> Result<bool, Error> {
+    let mut body = Vec::new();
+    body.put_string(Some(path));
+    body.put_bool(false);
+    let job = once(Job { path: path.to_owned(), body });
+    match wire::pipeline(stream, OpCode::Exists, "lookup", job, &[ErrorCode::NoNode]) {
+        Ok(found) => Ok(found == 1),
+        // The caller may not read it. If it is missing all the same, the next create says so.
+        Err(Error::Node { .. }) => Ok(true),
+        Err(error) => Err(error),
     }
 }
 

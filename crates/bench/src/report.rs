@@ -166,6 +166,8 @@ impl fmt::Display for Report {
                 "  throughput  {:.0} operations/s ({} in {:.2} s)",
                 self.ops_per_second, self.ops, self.seconds
             )?;
+        }
+        if latency.max_us > 0.0 {
             writeln!(
                 f,
                 "  latency     p50 {} us, p90 {} us, p99 {} us, p99.9 {} us, max {} us",

@@ -383,3 +383,17 @@ fn the_server_checks_what_is_written_to_the_node() {
         assert_eq!(code(result), Some(ErrorCode::BadArguments));
     }
 }
+
+#[test]
+fn a_user_benchmarks_its_subtree_below_a_protected_parent() {
+    let Some(site) = Site::start(Setup::OpenRoot, &[]) else { return };
+    let mut root = site.client(Login::Super, Place::Local);
+    for path in ["/t", "/t/a"] {
+        root.create(path, b"", 0).unwrap();
+    }
+    let own = "role grant app --path /t/a --permissions cdrw";
+    as_super(&["role grant other --path /t --permissions r", own, APP[1], ENABLE]);
+    let bench = "--auth digest:alice:pw bench --workload load --keys 3 --root";
+    oxkeeper(&format!("{bench} /t/a/bench")).unwrap();
+    assert_fails(oxkeeper(&format!("{bench} /t/b")), "NOAUTH");
+}
