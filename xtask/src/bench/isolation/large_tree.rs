@@ -16,7 +16,7 @@ use super::{Run, wire};
 const NODES: usize = 10_000_000;
 /// What a restart replays from the log: half of `snapCount`'s default.
 const LOGGED_WRITES: usize = 50_000;
-const SNAPSHOT_TIMEOUT: Duration = Duration::from_secs(180);
+const SNAPSHOT_TIMEOUT: Duration = Duration::from_secs(600);
 
 pub fn snapshot(run: &mut Run<'_>) -> Result<Outcome> {
     let server = Server::start_with_admin(run, Shape::Folders(run.count(NODES)))?;

@@ -25,6 +25,8 @@ use crate::etcd::{self, Etcd};
 
 /// Names the setup for which this process runs in a namespace with a delay.
 const DELAYED_SETUP: &str = "OXKEEPER_BENCH_DELAYED";
+/// By side. A JVM needs longer to reach its speed in a new case.
+const UNCOUNTED_RUNS: [usize; 2] = [3, 1];
 /// The offered loads, as shares of a server's own highest rate.
 const LOAD_SHARES: [f64; 4] = [0.2, 0.35, 0.7, 0.9];
 
@@ -33,10 +35,12 @@ const LOAD_SHARES: [f64; 4] = [0.2, 0.35, 0.7, 0.9];
 #[group(id = "workload_options")]
 pub struct Args {
     /// Measure the workloads of real sites, with their latency under an offered load.
-    #[arg(long, conflicts_with_all = ["isolation", "servers", "load_only", "recovery_only", "stream_only"])]
+    #[arg(long, conflicts_with_all = [
+        "isolation", "rows", "side", "scale", "servers", "load_only", "recovery_only", "stream_only",
+    ])]
     pub workloads: bool,
     /// With --workloads: only these arrangements. The others keep their recorded results.
-    #[arg(long, requires = "workloads", value_delimiter = ',')]
+    #[arg(long, requires = "workloads", conflicts_with = "isolation", value_delimiter = ',')]
     setups: Vec<Setup>,
 }
 
@@ -123,7 +127,7 @@ impl Run<'_> {
         let (turns, runs) = if case.has_curve { (1, self.rounds) } else { (self.rounds, 1) };
         let mut reports = [Vec::new(), Vec::new()];
         for (turn, side) in (0..turns).flat_map(|turn| [(turn, turn % 2), (turn, 1 - turn % 2)]) {
-            let uncounted = usize::from(turn == 0);
+            let uncounted = if turn == 0 { UNCOUNTED_RUNS[side] } else { 0 };
             let all = self.load(side, case.options, &vec!["max".to_owned(); uncounted + runs])?;
             reports[side].extend(all.into_iter().skip(uncounted));
         }
