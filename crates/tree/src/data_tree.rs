@@ -11,7 +11,7 @@ use crate::digest::{DigestMismatch, Digests};
 use crate::index::Index;
 use crate::memory::NodeHeap;
 use crate::node::{NONE, Node};
-use crate::owners::{Owners, SweepCursor};
+use crate::owners::{EphemeralCursor, Owners, SweepCursor};
 use crate::paths::Paths;
 use crate::quota::LimitedPaths;
 use crate::snapshot::Snapshot;
@@ -257,6 +257,14 @@ impl DataTree {
     pub fn each_ephemeral(&self, session: SessionId, mut visit: impl FnMut(&str, NodeId)) {
         let mut paths = Paths::new(self);
         self.owners.ephemerals(session).map(NodeId).for_each(|id| visit(paths.get(id), id));
+    }
+
+    /// The parent of each ephemeral, with a cursor behind it that stays valid when the tree changes.
+    pub fn ephemeral_parents(
+        &self,
+        from: EphemeralCursor,
+    ) -> impl Iterator<Item = (NodeId, EphemeralCursor)> {
+        self.owners.all_ephemerals(from).map(|(id, next)| (NodeId(self.arena[id].parent), next))
     }
 
     /// The sessions that have ephemerals or had some.

@@ -40,7 +40,7 @@ pub use data_tree::{DataTree, NodeId, NodeRef, Options};
 pub use digest::{DigestMismatch, node_digest, node_digest_with_stat};
 pub use load::{LoadError, Loader, PreparedNode};
 pub use memory::content_bytes;
-pub use owners::SweepCursor;
+pub use owners::{EphemeralCursor, SweepCursor};
 pub use paths::Paths;
 pub use prefetch::prefetched_paths;
 pub use proto::ZxidDigest;

@@ -14,6 +14,19 @@ pub struct SweepCursor {
     ttl: u32,
 }
 
+/// How far a scan of all ephemerals has come; the default is its beginning.
+#[derive(Debug, Clone, Copy)]
+pub struct EphemeralCursor {
+    session: SessionId,
+    node: u32,
+}
+
+impl Default for EphemeralCursor {
+    fn default() -> Self {
+        EphemeralCursor { session: SessionId(i64::MIN), node: 0 }
+    }
+}
+
 /// The nodes that are deleted automatically: ephemerals, containers and TTL nodes.
 pub(crate) struct Owners {
     rules: EphemeralRules,
@@ -85,6 +98,16 @@ impl Owners {
 
     pub(crate) fn ephemerals(&self, session: SessionId) -> impl Iterator<Item = u32> {
         self.sessions.get(&session).into_iter().flatten().copied()
+    }
+
+    pub(crate) fn all_ephemerals(
+        &self,
+        from: EphemeralCursor,
+    ) -> impl Iterator<Item = (u32, EphemeralCursor)> {
+        self.sessions.range(from.session..).flat_map(move |(&session, nodes)| {
+            let first = if session == from.session { from.node } else { 0 };
+            nodes.range(first..).map(move |&id| (id, EphemeralCursor { session, node: id + 1 }))
+        })
     }
 
     pub(crate) fn ephemeral_count_of(&self, session: SessionId) -> usize {

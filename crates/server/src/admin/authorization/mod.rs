@@ -2,6 +2,8 @@
 
 pub(super) mod access;
 pub(super) mod credentials;
+mod ephemerals;
 pub(super) mod gate;
+mod prediction;
 pub(super) mod refusal;
 pub(super) mod routes;
