@@ -35,6 +35,18 @@ impl Error {
         Error::new(StatusCode::SERVICE_UNAVAILABLE, text)
     }
 
+    /// For a change that is refused before it begins.
+    pub fn lacks_permission(path: &str, need: &str) -> Self {
+        let text = format!("{path}: {need}. Nothing was changed; sign in as a user who has that");
+        Error::new(StatusCode::FORBIDDEN, text).with("path", path)
+    }
+
+    /// For a change of many nodes that has stopped in this `state`.
+    pub fn part_way(error: &client::Error, state: &str) -> Self {
+        let (_, _, advice) = describe(error.code());
+        Error::from(error.clone()).with("error", format!("{error}{advice}. {state}"))
+    }
+
     pub fn with(self, field: &str, value: impl Into<Value>) -> Self {
         match value.into() {
             Value::String(text) => Error(self.0.with(field, abridged(text))),
@@ -46,6 +58,11 @@ impl Error {
         let (status, name, advice) = describe(code);
         Error::new(status, format!("{text}{advice}")).with("code", name)
     }
+}
+
+/// Whether the write may have taken effect all the same.
+pub(crate) fn is_outcome_unknown(error: &client::Error) -> bool {
+    describe(error.code()).0.is_server_error()
 }
 
 fn abridged(text: String) -> String {

@@ -3,6 +3,8 @@
 //! Unlike the shell's export, it keeps no reply from one chunk to the next. A reader that stalls
 //! therefore holds little memory, and gets nothing that an ACL has hidden meanwhile.
 
+use std::sync::Arc;
+
 use axum::body::Bytes;
 use client::{AclList, Data, ErrorCode, PageCursor, Pending, Stat};
 use history::{Reservation, acl_bytes};
@@ -21,7 +23,7 @@ pub(crate) struct Export(Traversal<Lines>);
 
 /// Reads each node as a line of the export, within the caller's share of the memory.
 struct Lines {
-    caller: Caller,
+    caller: Arc<Caller>,
     root: String,
 }
 
@@ -38,8 +40,13 @@ struct Listing {
 }
 
 impl Export {
-    pub fn new(caller: Caller, root: &str) -> Self {
+    pub fn new(caller: Arc<Caller>, root: &str) -> Self {
         Export(Traversal::new(Lines { caller, root: root.to_owned() }, root))
+    }
+
+    /// The next node, with the memory that its record takes.
+    pub async fn next_node(&mut self) -> Result<Option<(Record, Stat, Reservation)>> {
+        self.0.next().await
     }
 
     /// Whole lines of about `bytes`; none at the end.
@@ -51,7 +58,7 @@ impl Export {
         }
         let (mut lines, mut memory) = (Vec::new(), traversal.reader.caller.memory.empty());
         while lines.len() < bytes
-            && let Some((record, _copies)) = traversal.next().await?
+            && let Some((record, _, _copies)) = traversal.next().await?
         {
             append_line(&mut lines, &record.to_json(), &mut memory)?;
         }
@@ -77,7 +84,7 @@ impl Lines {
 
 impl Reader for Lines {
     type Request = Read;
-    type Node = (Record, Reservation);
+    type Node = (Record, Stat, Reservation);
     type Listing = Listing;
     type Error = Error;
 
@@ -111,7 +118,7 @@ impl Reader for Lines {
         let level =
             (stat.num_children > 0).then(|| memory.reserve(size_of::<Level<Self>>() + path.len()));
         let listing = level.transpose()?.map(|memory| Listing { is_read: false, memory });
-        Ok(Some(((self.record(path, data, acl, &stat), copies), listing)))
+        Ok(Some(((self.record(path, data, acl, &stat), stat, copies), listing)))
     }
 
     async fn more_names(&self, parent: &str, listing: &mut Listing) -> Result<Option<Vec<String>>> {

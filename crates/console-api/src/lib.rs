@@ -2,10 +2,13 @@
 //! behind the server's guards, and call the code of the commands.
 //!
 //! Invariant: nodes are read and written only through the caller's own client session
-//! ([`sessions`]), so no rule of the client port is repeated here.
+//! ([`sessions`]), so no rule of the client port is repeated here. The server only tells where
+//! ephemerals are, and which changes it would refuse.
 
+mod acl;
 mod children;
 mod clients;
+mod copy;
 mod delete;
 mod diagnosis;
 mod error;
@@ -15,6 +18,7 @@ mod limits;
 mod locks;
 mod memory;
 mod node;
+mod recipe_search;
 mod request;
 mod search;
 mod sessions;
@@ -50,7 +54,9 @@ pub fn routes() -> Routes {
         .route("POST /api/node", Client, node::create)
         .route("PUT /api/node", Client, node::set)
         .route("DELETE /api/node", Client, delete::delete)
-        .route("PUT /api/acl", Client, node::set_acl)
+        .route("PUT /api/acl", Client, acl::set)
+        .route("POST /api/copy", Client, copy::copy_subtree)
+        .route("POST /api/move", Client, copy::move_subtree)
         .route("GET /api/count", Client, node::count)
         .route("GET /api/search", Client, search::search)
         .route("GET /api/export", Client, transfer::export)
@@ -63,7 +69,7 @@ pub fn routes() -> Routes {
         .route("POST /api/access", Capability(Administer, "access"), users::change)
         .route("GET /api/access/explain", Capability(Administer, "access"), users::explain)
         .route("GET /api/access/refusals", Capability(Administer, "access"), users::refusals)
-        .route("GET /api/recipes", Client, locks::find)
+        .route("GET /api/recipes", Client, recipe_search::find)
         .route("GET /api/doctor", Capability(Observe, "doctor"), diagnosis::get)
         .map(|router| {
             router

@@ -1,26 +1,23 @@
-//! `GET /api/recipes`: finds locks, semaphores, elections and services by their layout.
+//! Recognizes locks, semaphores, elections and services by their layout.
 
-use axum::extract::Query;
-use client::{ErrorCode, PageCursor, Stat};
+use client::{ErrorCode, PageCursor, SessionId, Stat};
 use history::Reservation;
 use recipes::{Contender, Instance, LockKind};
-use serde::Deserialize;
 use serde_json::{Value, json};
-use server::json_response;
 
 use crate::children::is_hidden;
 use crate::error::Result;
 use crate::memory::{parsed_bytes, requests_bytes};
 use crate::node::ephemeral_owner;
-use crate::request::{Caller, NodePath};
-use crate::step::Step;
+use crate::request::Caller;
 
-/// A step ends when it has found this many.
-const FOUND_MAX: usize = 100;
+/// The two children of a semaphore.
+pub(crate) const PERMITS: &str = "leases";
+pub(crate) const WAITERS: &str = "locks";
 /// The most instances of a service, and the names by which a lock is recognized.
 const PAGE: u32 = 200;
 /// A longer queue is only counted.
-const CONTENDERS_MAX: u32 = 2000;
+pub(crate) const CONTENDERS_MAX: u32 = 2000;
 /// A node is a service if one of its first children is an instance.
 const PROBED_CHILDREN: usize = 3;
 const INSTANCE_MAX_BYTES: i32 = 16 << 10;
@@ -28,42 +25,43 @@ const IDENTITY_MAX_BYTES: usize = 256;
 /// A contender as it is read and in the answer, without its path.
 const CONTENDER_BYTES: usize = 2048;
 
-#[derive(Deserialize)]
-#[serde(deny_unknown_fields)]
-pub(crate) struct Parameters {
-    #[serde(default)]
-    path: NodePath,
-    cursor: Option<String>,
+/// An entry of the answer.
+pub(crate) enum Recipe {
+    Lock(Value),
+    Service(Value),
 }
 
-pub(crate) async fn find(caller: Caller, Query(query): Query<Parameters>) -> Result {
-    let (client, _slot) = (&caller.client, caller.api.jobs.searches.acquire(&caller.access).await);
-    let mut step = Step::new(&caller, &query.path, query.cursor.as_deref(), false)?;
-    let (mut locks, mut services) = (Vec::new(), Vec::new());
-    while locks.len() + services.len() < FOUND_MAX
-        && let Some(node) = step.next().await?
-    {
-        if node.children == 0 {
-            continue;
-        }
-        let page = client.children_page(&node.path, PageCursor::default(), PAGE).await;
-        let Some(page) = if_readable(page)? else { continue };
-        if let Some(lock) = lock(&caller, &node.path, &page.children).await? {
-            // Its two children are parts of it, and no locks of their own.
-            if lock["kind"] == "semaphore" {
-                step.skip_children();
-            }
-            locks.push(step.keep(lock)?);
-        } else if let Some(service) = service(&caller, &node.path, &page.children).await? {
-            services.push(step.keep(json!({
-                "path": node.path,
-                "name": node.path.rsplit('/').next(),
-                "total": node.children,
-                "instances": service,
-            }))?);
-        }
+impl Recipe {
+    pub fn is_semaphore(&self) -> bool {
+        matches!(self, Recipe::Lock(lock) if lock["kind"] == "semaphore")
     }
-    Ok(json_response(&step.finish(json!({ "locks": locks, "services": services }))))
+
+    /// Whether it lists an ephemeral.
+    pub fn has_session(&self) -> bool {
+        let members = match self {
+            Recipe::Lock(lock) => &lock["contenders"],
+            Recipe::Service(service) => &service["instances"],
+        };
+        let none = SessionId(0).to_string();
+        let members = members.as_array().into_iter().flatten();
+        members.filter_map(|it| it["session"].as_str()).any(|session| session != none)
+    }
+}
+
+pub(crate) async fn recognize(caller: &Caller, path: &str) -> Result<Option<Recipe>> {
+    let page = caller.client.children_page(path, PageCursor::default(), PAGE).await;
+    let Some(page) = if_readable(page)? else { return Ok(None) };
+    if let Some(lock) = lock(caller, path, &page.children).await? {
+        return Ok(Some(Recipe::Lock(lock)));
+    }
+    Ok(service(caller, path, &page.children).await?.map(|instances| {
+        Recipe::Service(json!({
+            "path": path,
+            "name": subtree::path::name(path),
+            "total": page.stat.num_children,
+            "instances": instances,
+        }))
+    }))
 }
 
 /// `None` for a node that is gone or cannot be read.
@@ -76,7 +74,7 @@ fn if_readable<T>(result: Result<T, client::Error>) -> Result<Option<T>> {
 
 async fn lock(caller: &Caller, path: &str, names: &[String]) -> Result<Option<Value>> {
     let named = names.iter().find_map(|name| LockKind::of_node(name));
-    let has_permits = names.iter().any(|name| name == "leases");
+    let has_permits = names.iter().any(|name| name == PERMITS);
     if named.is_none() && !has_permits {
         return Ok(None);
     }
@@ -84,7 +82,7 @@ async fn lock(caller: &Caller, path: &str, names: &[String]) -> Result<Option<Va
     let (client, mut memory) = (&caller.client, caller.memory.empty());
     let (mut size, mut fits) = (0, true);
     let parts =
-        ["leases", "locks"].iter().filter(|_| has_permits).map(|it| subtree::path::join(path, it));
+        [PERMITS, WAITERS].iter().filter(|_| has_permits).map(|it| subtree::path::join(path, it));
     for queue in parts.chain([path.to_owned()]).collect::<Vec<_>>() {
         let page = client.children_page(&queue, PageCursor::default(), CONTENDERS_MAX + 1).await;
         let Some(page) = if_readable(page)? else { continue };

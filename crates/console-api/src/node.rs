@@ -55,13 +55,6 @@ struct Set {
     version: i32,
 }
 
-#[derive(Deserialize)]
-#[serde(deny_unknown_fields)]
-struct SetAcl {
-    acl: Vec<String>,
-    version: i32,
-}
-
 pub(crate) async fn get(caller: Caller, Query(PathQuery { path }): Query<PathQuery>) -> Result {
     let (content, acl) = (caller.client.get(&path), caller.client.acl(&path));
     let (acl, stat) = acl.await?;
@@ -140,17 +133,6 @@ pub(crate) async fn set(
     Ok(json_response(&json!({ "stat": stat_json(&stat) })))
 }
 
-pub(crate) async fn set_acl(
-    caller: Caller,
-    Query(PathQuery { path }): Query<PathQuery>,
-    body: Bytes,
-) -> Result {
-    let SetAcl { acl, version } = parse_body(&body)?;
-    caller.check_size(&path, None, &acl)?;
-    let stat = caller.client.set_acl(&path, &parse_acl(&acl)?, Some(version)).await?;
-    Ok(json_response(&json!({ "stat": stat_json(&stat) })))
-}
-
 /// The stat of a node that must exist.
 pub(crate) async fn stat(client: &Client, path: &str) -> Result<Stat, client::Error> {
     client.exists(path).await?.ok_or_else(|| client::Error::new(ErrorCode::NoNode).at(path))
@@ -161,7 +143,7 @@ pub(crate) fn ephemeral_owner(stat: &Stat) -> Option<String> {
     (Kind::of(owner) == Kind::Ephemeral).then(|| SessionId(owner).to_string())
 }
 
-fn stat_json(stat: &Stat) -> Value {
+pub(crate) fn stat_json(stat: &Stat) -> Value {
     json!({
         "czxid": stat.czxid.to_string(),
         "mzxid": stat.mzxid.to_string(),
@@ -182,7 +164,7 @@ fn parse_data(value: &Value) -> Result<Option<Vec<u8>>> {
     subtree::parse_data(value).ok_or_else(|| Error::bad_request(expected))
 }
 
-fn parse_acl(entries: &[String]) -> Result<AclList> {
+pub(crate) fn parse_acl(entries: &[String]) -> Result<AclList> {
     let expected = "acl must have entries of the form scheme:id:perms, such as world:anyone:cdrwa";
     let acl = subtree::parse_acl(entries).filter(|_| !entries.is_empty());
     acl.ok_or_else(|| Error::bad_request(expected))

@@ -102,11 +102,22 @@ impl<'a> Step<'a> {
 
     /// `None` at the end of the subtree or of this step.
     pub async fn next(&mut self) -> Result<Option<Node>> {
-        let is_late = self.visited > 0 && self.began.elapsed() >= TIME_MAX;
-        if is_late || self.visited >= NODES_MAX || self.kept_bytes >= KEPT_MAX_BYTES {
+        if self.visited > 0 && self.is_over() {
             return Ok(None);
         }
         Ok(self.traversal.next().await?.inspect(|_| self.visited += 1))
+    }
+
+    /// Whether this step has reached one of its limits.
+    pub fn is_over(&self) -> bool {
+        self.began.elapsed() >= TIME_MAX
+            || self.visited >= NODES_MAX
+            || self.kept_bytes >= KEPT_MAX_BYTES
+    }
+
+    /// After work that every step repeats, and that must not use up its time.
+    pub fn restart_clock(&mut self) {
+        self.began = Instant::now();
     }
 
     /// Counts a part of the answer.

@@ -79,7 +79,7 @@ pub(crate) async fn export(caller: Caller, Query(PathQuery { path }): Query<Path
         return Err(Error::new(StatusCode::PAYLOAD_TOO_LARGE, text).with("path", &*path));
     }
     let slot = caller.api.jobs.export(&caller.access)?;
-    let mut export = Export::new(caller, &path);
+    let mut export = Export::new(caller.into(), &path);
     let first = export.next_chunk(FIRST_CHUNK_BYTES).await?;
     let rest = stream::try_unfold((export, slot), async |(mut export, slot)| {
         let chunk = export.next_chunk(CHUNK_BYTES).await;

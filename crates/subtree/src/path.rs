@@ -39,6 +39,20 @@ pub fn walk_order(left: &str, right: &str) -> Ordering {
     left.split('/').cmp(right.split('/'))
 }
 
+/// The order of names in which 2 comes before 10. Only equal names compare as equal.
+pub fn natural_order(left: &str, right: &str) -> Ordering {
+    natural_key(left).cmp(natural_key(right)).then_with(|| left.cmp(right))
+}
+
+/// Numbers compare by length and then by digits, so none can overflow.
+fn natural_key(name: &str) -> impl Iterator<Item = (u8, usize, &[u8])> {
+    let parts = name.as_bytes().chunk_by(|a, b| a.is_ascii_digit() && b.is_ascii_digit());
+    parts.map(|part| {
+        let rest = &part[part.iter().take_while(|byte| **byte == b'0').count()..];
+        (if part[0].is_ascii_digit() { b'0' } else { part[0] }, rest.len(), rest)
+    })
+}
+
 #[cfg(test)]
 mod tests {
     use super::*;

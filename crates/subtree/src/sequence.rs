@@ -14,7 +14,7 @@ use crate::record::{Kind, Record};
 /// The most that the counter of one node is advanced by, unless `-n` says otherwise.
 pub const DEFAULT_LIMIT: u32 = 1_000_000;
 /// Created and deleted in the same transaction, so no client can read it.
-const PLACEHOLDER: &str = "oxkeeper-import-sequence";
+pub const PLACEHOLDER: &str = "oxkeeper-import-sequence";
 /// Well below the default of `jute.maxbuffer`.
 const TRANSACTION_BYTES: usize = 128 << 10;
 const IN_FLIGHT_MAX: usize = 8;
@@ -202,13 +202,12 @@ impl fmt::Display for NotRestored {
 pub fn advance(client: &Client, parent: &str, missing: i64) -> (Pending<Vec<OpResult>>, i64) {
     let path = &join(parent, PLACEHOLDER);
     let steps = missing.min((TRANSACTION_BYTES / (2 * path.len() + 80)).max(1) as i64);
-    let step = |_| {
-        [
-            Op::Create { path, node: CreateMode::Persistent.into() },
-            Op::Delete { path, version: None },
-        ]
-    };
-    (client.multi(&(0..steps).flat_map(step).collect::<Vec<_>>()), steps)
+    (client.multi(&(0..steps).flat_map(|_| step(path)).collect::<Vec<_>>()), steps)
+}
+
+/// Advances the counter of the parent of `path`, a [`PLACEHOLDER`], by one.
+pub fn step(path: &str) -> [Op<'_>; 2] {
+    [Op::Create { path, node: CreateMode::Persistent.into() }, Op::Delete { path, version: None }]
 }
 
 /// The sequence number that a name ends in.

@@ -9,6 +9,7 @@ mod memory;
 mod protection;
 #[cfg(target_os = "linux")]
 mod secure_members;
+mod subtrees;
 mod tree;
 
 use std::time::Duration;

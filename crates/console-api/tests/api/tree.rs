@@ -2,7 +2,7 @@
 
 use std::process::Command;
 
-use client::CreateMode;
+use client::{CreateMode, Op};
 use serde_json::{Value, json};
 use testkit::java::ox_binary;
 
@@ -49,6 +49,8 @@ async fn bad_input_is_refused_and_the_session_goes_on() {
         ("GET /api/children?limit=0", ""),
         ("GET /api/children?cursor=x", ""),
         ("GET /api/children?pat=/", ""),
+        ("GET /api/children?order=size", ""),
+        ("GET /api/recipes?cursor=x", ""),
         ("GET /api/search", ""),
         ("GET /api/client?session=7", ""),
         ("GET /api/changes?last=1&follow=true", ""),
@@ -177,4 +179,37 @@ async fn an_import_that_cannot_restore_a_counter_fails() {
         json!({ "acl": ["world:anyone:cdrwa"], "data": null, "path": "", "sequence": i32::MAX });
     let error = http.refuses("POST /api/import?path=/queue", record, "409 conflict").await;
     assert!(error["created"] == 1 && str_of(&error["warnings"][0]).contains("/queue"), "{error}");
+}
+
+#[tokio::test]
+async fn children_are_filtered_and_in_natural_order() {
+    let fixture = Fixture::writable();
+    let (http, client) = (&fixture.http, fixture.client().await);
+    let (long, longer) = ("9".repeat(50), "1".repeat(51));
+    let names = ["-", "0", "00", "02", "2", "2a", "02b", "10", &long, &longer, "A2", "A10", "é"];
+    create_all(&client, ["/few", "/many"].map(String::from)).await;
+    create_all(&client, names.iter().rev().map(|name| format!("/few/{name}"))).await;
+    let listed = async |query: &str| {
+        let target = format!("/api/children?limit=2&{query}");
+        let order = http.get(&target).await["order"].clone();
+        json!([order, column(&http.all(&target, "children").await, "name")])
+    };
+    assert_eq!(listed("path=/few&order=natural").await, json!(["natural", names]));
+    assert_eq!(listed("path=/few&filter=a").await, json!(["name", ["2a", "A10", "A2"]]));
+
+    let name = |number: usize| format!("{number}{}", if number % 4000 == 7 { "x" } else { "" });
+    for thousand in (0..20).rev() {
+        let paths =
+            Vec::from_iter((0..1000).map(|it| format!("/many/{}", name(1000 * thousand + it))));
+        let ops = Vec::from_iter(paths.iter().map(|path| Op::Create { path, node: "".into() }));
+        client.multi(&ops).await.unwrap();
+    }
+    let query = "path=/many&order=natural&filter=X";
+    let mut matches = [7, 4007, 8007, 12_007, 16_007].map(name);
+    assert_eq!(listed(query).await, json!(["natural", matches]));
+    client.create("/many/more", "").await.unwrap();
+    matches.reverse();
+    assert_eq!(listed(query).await, json!(["creation", matches]));
+    let page = http.get(&format!("/api/children?limit=1&{query}")).await;
+    assert_eq!(column(list(&page["children"]), "name"), json!(matches[..1]));
 }

@@ -19,6 +19,7 @@ const READ_ONLY_COMMANDS: &str = "configuration connections dirs dump environmen
 const CLIENTS: &str = "GET /log_level, GET /members, GET /changes, GET /api/ensemble, \
     GET /api/changes, GET /api/children, GET /api/node, POST /api/node, PUT /api/node, \
     DELETE /api/node, PUT /api/acl, GET /api/count, GET /api/search, GET /api/export, \
+    POST /api/copy, POST /api/move, \
     POST /api/import, GET /api/limits, GET /api/recipes, GET /api/{*rest}, POST /api/{*rest}, \
     PUT /api/{*rest}, DELETE /api/{*rest}, GET /commands/connection_stat_reset, \
     GET /commands/observer_connection_stat_reset, GET /commands/set_trace_mask, \

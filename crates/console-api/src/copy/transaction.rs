@@ -1,0 +1,87 @@
+//! The parts of the transactions of a copy or move, and their sizes.
+
+use client::{Acl, CreateMode, NewNode, Op};
+use subtree::path::join;
+use subtree::sequence;
+
+use super::plan::Node;
+
+/// What an operation has besides its path, data and ACL, in a request and in the log.
+const OP_BYTES: usize = 48;
+const ACL_ENTRY_BYTES: usize = 12;
+/// Created and deleted in the same transaction, so no client can read it.
+const CHECK_PREFIX: &str = "oxkeeper-move-check-";
+
+pub(super) enum Part<'a> {
+    Create(&'a Node),
+    /// Advances a sequence counter with this placeholder.
+    Advance(String),
+    /// Fails with NONODE unless a sequential child gets the expected name.
+    CheckCounter {
+        prefix: String,
+        expected: String,
+    },
+    Delete(&'a Node),
+}
+
+impl<'a> Part<'a> {
+    /// The counter is advanced before any child exists that could have the placeholder's name.
+    pub fn creating(node: &'a Node) -> impl Iterator<Item = Self> + Send {
+        let steps = (0..node.steps).map(|_| Part::Advance(node.placeholder()));
+        [Part::Create(node)].into_iter().chain(steps)
+    }
+
+    /// Fails if `parent` has got a child since it had this counter. A version check cannot see
+    /// that a child was deleted and created again.
+    pub fn check_counter(parent: &str, counter: i32) -> Self {
+        let prefix = join(parent, CHECK_PREFIX);
+        Part::CheckCounter { expected: format!("{prefix}{counter:010}"), prefix }
+    }
+
+    pub fn bytes(&self) -> usize {
+        match self {
+            Part::Create(node) => {
+                let entry = |it: &Acl| ACL_ENTRY_BYTES + it.id.scheme().len() + it.id.text().len();
+                let acl: usize = node.acl.entries().iter().map(entry).sum();
+                OP_BYTES + node.target.len() + node.data_len() + acl
+            }
+            Part::Advance(path) | Part::CheckCounter { expected: path, .. } => {
+                2 * (OP_BYTES + path.len())
+            }
+            Part::Delete(node) => OP_BYTES + node.source.len(),
+        }
+    }
+
+    pub fn ops(&self) -> Vec<Op<'_>> {
+        match self {
+            Part::Create(Node { target, data, acl, .. }) => {
+                let node = NewNode::from(CreateMode::Persistent).acl(acl.clone());
+                let node = data.as_deref().into_iter().fold(node, NewNode::data);
+                vec![Op::Create { path: target, node }]
+            }
+            Part::Advance(path) => sequence::step(path).into(),
+            Part::CheckCounter { prefix, expected } => vec![
+                Op::Create { path: prefix, node: CreateMode::PersistentSequential.into() },
+                Op::Delete { path: expected, version: None },
+            ],
+            Part::Delete(node) => {
+                vec![Op::Delete { path: &node.source, version: Some(node.stat.version) }]
+            }
+        }
+    }
+}
+
+/// The size of a move as one transaction, if that is at most `max`.
+pub(super) fn move_bytes(nodes: &[Node], max: usize) -> Option<usize> {
+    let inner = nodes.iter().filter(|it| it.stat.num_children > 0).map(|it| it.source.as_str());
+    let parents = inner.chain(nodes.first().map(Node::source_parent));
+    let checks = parents.map(|parent| Part::check_counter(parent, 0));
+    let changes = nodes.iter().flat_map(|it| Part::creating(it).chain([Part::Delete(it)]));
+    let add = |sum, part: Part<'_>| Some(sum + part.bytes()).filter(|sum| *sum <= max);
+    checks.chain(changes).try_fold(OP_BYTES, add)
+}
+
+/// The most that deleting a node adds to a transaction.
+pub(super) fn deletion_bytes(node: &Node) -> usize {
+    Part::Delete(node).bytes() + Part::check_counter(node.source_parent(), 0).bytes()
+}
