@@ -94,6 +94,9 @@ impl Peer {
                 self.sessions.commit(session, *timeout_ms, self.now.monotonic_ms);
             }
             Txn::CloseSession { .. } => {
+                if let Some(left) = self.sessions.replace_left(session, None) {
+                    self.close(left, CloseReason::Expired);
+                }
                 let conn = self.sessions.end(session, self.now.monotonic_ms);
                 // The client that asked is answered first and then closed.
                 let asked = origin.map(|origin| origin.conn);

@@ -549,6 +549,9 @@ pub enum CloseReason {
     ClientAhead,
     /// The session came back over another connection.
     Reconnected,
+    /// The session came back at another server. The driver may wait for the next request before it
+    /// closes the connection: as with Java, that request then fails.
+    Moved,
     /// Too many earlier reconnects of the session wait for the leader.
     TooManyReconnects,
     /// The session expired.

@@ -60,6 +60,8 @@ struct Session {
     timeout_ms: i32,
     expires_ms: i64,
     conn: Option<ConnId>,
+    /// The connection that it has left for another server, which may still be open.
+    left: Option<ConnId>,
     /// The end of the history when it last reconnected. A later record of a move is another's.
     connected_at: Zxid,
     /// How often it has reconnected.
@@ -205,6 +207,7 @@ impl Sessions {
             conn,
             connected_at: Zxid::ZERO,
             moves: 0,
+            left: None,
             owner,
             closing: false,
             is_local: false,
@@ -360,6 +363,11 @@ impl Sessions {
         session.owner = None;
         self.by_conn.remove(&conn);
         Some(conn)
+    }
+
+    /// Sets the connection that the session has left, and returns the one before.
+    pub(crate) fn replace_left(&mut self, id: SessionId, conn: Option<ConnId>) -> Option<ConnId> {
+        std::mem::replace(&mut self.by_id.get_mut(&id)?.left, conn)
     }
 
     pub(crate) fn set_connected_at(&mut self, id: SessionId, zxid: Zxid) {

@@ -62,6 +62,23 @@ fn a_session_goes_round(kinds: [ServerKind; 3]) {
     assert_eq!(event.event.kind, EventKind::NodeDataChanged as i32);
 }
 
+/// A client that found its connection closed would reconnect, and take the session back.
+#[test]
+fn a_connection_that_a_session_has_left_stays_open_until_the_session_ends() {
+    let ensemble = EnsembleOptions::voters([Ox; 3]).start().unwrap();
+    for (from, to) in [(1, 2), (2, 3), (3, 1)] {
+        let mut left = ensemble.client(from).unwrap();
+        let moved = ensemble.connect(to, &Hello::resume(left.greeting())).unwrap();
+        synced(&ensemble, from);
+        left.set_timeout(Duration::from_millis(100)).unwrap();
+        assert!(!matches!(left.receive(), Err(Error::Closed)), "from {from}");
+        moved.close_session().unwrap();
+        synced(&ensemble, from);
+        left.set_timeout(Duration::from_secs(5)).unwrap();
+        left.wait_closed().unwrap();
+    }
+}
+
 #[test]
 fn a_session_moves_between_our_servers() {
     a_session_goes_round([Ox, Ox, Ox]);

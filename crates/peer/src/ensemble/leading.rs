@@ -16,7 +16,7 @@ use crate::clients::Authority;
 use crate::pending::{Origin, Pending};
 use crate::propose::{Prepared, Submission};
 use crate::sessions::Owner;
-use crate::{CloseReason, ConnId, Forwarded, Peer};
+use crate::{ConnId, Forwarded, Peer};
 
 /// A leader's state besides its proposals.
 #[derive(Debug, Default)]
@@ -280,7 +280,7 @@ impl Peer {
             .then(|| self.sessions.reopen_at(session, timeout_ms, learner, now_ms))
             .flatten();
         if let Some(Some(old)) = moved {
-            self.close(old, CloseReason::Reconnected);
+            self.close_moved(session, old);
         }
         let valid = moved.is_some();
         self.feed(member::Input::Leader(leader::Input::Revalidated { learner, session, valid }));

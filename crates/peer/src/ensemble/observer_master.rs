@@ -10,7 +10,7 @@ use zab::{learner, member};
 use super::learning::{RevalidateOrigin, SyncOrigin};
 use super::session_moves::refusal_of;
 use crate::sessions::Owner;
-use crate::{CloseReason, Output, Peer};
+use crate::{Output, Peer};
 
 impl Peer {
     /// Decisions that need a leader are forwarded to it.
@@ -67,7 +67,7 @@ impl Peer {
             let now_ms = self.now.monotonic_ms;
             let moved = self.sessions.reopen_at(session, timeout_ms, observer, now_ms);
             if let Some(Some(old)) = moved {
-                self.close(old, CloseReason::Reconnected);
+                self.close_moved(session, old);
             }
             self.touch_here(session);
         }

@@ -21,7 +21,7 @@ use super::Role;
 use super::kept_clients::NotKept;
 use crate::pending::Origin;
 use crate::propose::{Prepared, Submission};
-use crate::{CloseReason, Peer};
+use crate::{CloseReason, ConnId, Peer};
 
 /// How many reconnects of one session may wait at a server. They are logged one after the other, so a
 /// long queue would delay its client's next attempt.
@@ -106,8 +106,10 @@ impl Peer {
                 self.answer_move(session, false);
                 continue;
             };
-            if let Some(old) = old {
-                self.close(old, CloseReason::Reconnected);
+            match (old, to) {
+                (Some(old), Destination::Client(_)) => self.close(old, CloseReason::Reconnected),
+                (Some(old), Destination::Learner(_)) => self.close_moved(session, old),
+                (None, _) => {}
             }
             let what = Prepared::Refused(ErrorCode::SessionMoved);
             let cxid = xid::SESSION_MOVE;
@@ -161,8 +163,19 @@ impl Peer {
             && self.leader_logs_moves()
             && let Some(conn) = self.sessions.detach(session)
         {
-            self.close(conn, CloseReason::Reconnected);
+            match self.learning().is_some_and(|it| it.reconnects(session) > 0) {
+                true => self.close(conn, CloseReason::Reconnected),
+                false => self.close_moved(session, conn),
+            }
         }
+    }
+
+    /// Closes the connection that a session has left for another server.
+    pub(super) fn close_moved(&mut self, session: SessionId, conn: ConnId) {
+        if let Some(earlier) = self.sessions.replace_left(session, Some(conn)) {
+            self.close(earlier, CloseReason::Reconnected);
+        }
+        self.close(conn, CloseReason::Moved);
     }
 
     /// Whether the server that this one follows has announced the invariant above.

@@ -41,6 +41,8 @@ pub(in crate::clients) struct Conn {
     pub(in crate::clients) session: Option<SessionId>,
     /// The handshake resumes an existing session.
     pub(in crate::clients) renews: bool,
+    /// The session has moved to another server, so the next input closes the connection.
+    pub(in crate::clients) has_moved: bool,
     /// The idle timeout; `nio.sessionlessCnxnTimeout` until there is a session.
     pub(in crate::clients) timeout_ms: i32,
     /// When something was last received or sent.
@@ -141,6 +143,7 @@ impl Conn {
             phase: Phase::New,
             session: None,
             renews: false,
+            has_moved: false,
             timeout_ms,
             last_io_ms: now_ms,
             last_seen_ms: now_ms,

@@ -193,7 +193,13 @@ impl IoThread<'_> {
                 "Refusing session request for client {address} as it has seen a later zxid than \
                  ours, client must try another server"
             ),
-            CloseReason::Reconnected => {
+            // A client that noticed the close would reconnect, and take the session back.
+            CloseReason::Moved if conn.fence.with_core() == 0 && !has_pending_input(conn) => {
+                conn.has_moved = true;
+                self.handler.release_limits(conn);
+                return self.remove_watches(id);
+            }
+            CloseReason::Reconnected | CloseReason::Moved => {
                 debug!("Session {session} reconnected; closing its old connection from {address}");
             }
             CloseReason::TooManyReconnects => debug!(

@@ -68,6 +68,9 @@ impl IoThread<'_> {
             return;
         }
         let Some(conn) = self.conns.get_mut(&id) else { return };
+        if conn.has_moved {
+            return self.close(id);
+        }
         if conn.phase == Phase::Word || !self.handler.may_read(conn) {
             return;
         }

@@ -426,7 +426,7 @@ impl<'a> IoThread<'a> {
         let info = |conn: &Conn| {
             conn.info(self.expiry.round_up(conn.last_io_ms + i64::from(conn.timeout_ms)))
         };
-        self.conns.values().map(|conn| info(conn)).collect()
+        self.conns.values().filter(|conn| !conn.has_moved).map(|conn| info(conn)).collect()
     }
 
     pub(in crate::clients) fn now_ms(&self) -> i64 {

@@ -169,7 +169,8 @@ impl IoThread<'_> {
     /// Brings the server's history up to date, and lists the connections that have a session.
     pub(in crate::clients) fn describe_load(&mut self) -> Vec<(ConnId, Arc<ClientLabel>)> {
         self.publish_load();
-        let conns = self.conns.values_mut().filter(|conn| conn.session.is_some());
+        let conns =
+            self.conns.values_mut().filter(|conn| conn.session.is_some() && !conn.has_moved);
         conns.map(|conn| (conn.id, label(conn, &self.shared.rules).clone())).collect()
     }
 

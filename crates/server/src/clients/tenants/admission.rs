@@ -73,6 +73,11 @@ impl RequestHandler<'_> {
         }
     }
 
+    /// For a connection whose session counts at another server.
+    pub(in crate::clients) fn release_limits(&self, conn: &mut Conn) {
+        conn.tenant.limits = None;
+    }
+
     /// Follows identities that were replaced, and not only added.
     pub(in crate::clients) fn identities_changed(&mut self, conn: &mut Conn) {
         conn.tenant.label = None;
@@ -167,7 +172,7 @@ impl IoThread<'_> {
         tenants.table = self.clients.tenants.limits.table();
         for conn in self.conns.values_mut() {
             match (&tenants.table, conn.phase) {
-                (Some(table), Phase::Connecting | Phase::Ready) => {
+                (Some(table), Phase::Connecting | Phase::Ready) if !conn.has_moved => {
                     let (limits, who) = limits_of(conn);
                     limits.rebind(table, who);
                 }
