@@ -25,7 +25,7 @@ mod write_back;
 mod writer;
 
 pub use error::Error;
-pub use operation::{RemoteUndelete, Restore, back_up, list, verify};
+pub use operation::{RemoteUndelete, Restore, StoredChanges, back_up, list, verify};
 pub use undelete::{Undelete, deletion_id};
 pub use write_back::WriteOptions;
 pub use writer::Options as BackupOptions;

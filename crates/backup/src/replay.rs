@@ -213,7 +213,7 @@ impl State {
     }
 
     pub fn apply(&mut self, source: &dyn Source, record: TxnRecord) {
-        let TxnRecord { header, mut txn, digest } = record;
+        let TxnRecord { header, mut txn, digest, .. } = record;
         let (before, has_differed) = (self.zxid, self.tree.digest_differs());
         (self.zxid, self.time_ms, self.txns) = (header.zxid, Some(header.time_ms), self.txns + 1);
         match &mut txn {

@@ -3,11 +3,12 @@
 use std::fmt::Write as _;
 use std::time::Duration;
 
-use command_line::{Failure, Outcome, Output, TargetArgs, escape_controls, znode_path};
+use command_line::{Failure, Output, TargetArgs, escape_controls, znode_path};
 use serde_json::{Value, json};
 use similar::TextDiff;
 
-use crate::changes::feed::{Change, Feed, Printer};
+use crate::changes::feed::{Change, Printer};
+use crate::changes::source::{Selection, SourceArgs};
 
 /// After this time a difference is still right, but no longer the shortest.
 const DIFF_TIMEOUT: Duration = Duration::from_secs(1);
@@ -25,24 +26,29 @@ pub struct Args {
     #[arg(value_parser = znode_path)]
     path: String,
     #[command(flatten)]
+    source: SourceArgs,
+    #[command(flatten)]
     pub(crate) target: TargetArgs,
 }
 
 impl Args {
-    pub(crate) async fn run(&self, output: Output) -> Outcome {
-        let target = self.target.resolve()?.for_history();
-        let flags = [("data", "true"), ("recursive", "false"), ("initial", "true")];
-        let mut query = vec![("path", target.full_path(&self.path)?)];
-        query.extend(flags.map(|(name, value)| (name, value.to_owned())));
-        let feed = Feed::new(target.admin().await?, &query, None, false, output);
-        match feed.print(&mut Versions { is_json: output.is_json, previous: String::new() }).await?
-        {
-            0 => Err(Failure::new(format!(
-                "the server's history has no version of {} that you may read. Check the path, or \
-                 pass credentials with --auth",
-                self.path
+    pub(crate) fn run(&self, output: Output) -> Result<(), Failure> {
+        let path = &self.path;
+        let wanted = Selection { path, is_one_node: true, with_data: true, ..Selection::default() };
+        let mut versions = Versions { is_json: output.is_json, previous: String::new() };
+        match (
+            self.source.print(&self.target, &wanted, &mut versions, output)?,
+            self.source.stored(),
+        ) {
+            (0, Some(from)) => Err(Failure::new(format!(
+                "{from} has no change of {path} after its oldest snapshot. Check the path; only a \
+                 backup with --follow has all changes"
             ))),
-            _ => Ok(0),
+            (0, None) => Err(Failure::new(format!(
+                "the server's history has no version of {path} that you may read. Check the path, or \
+                 pass credentials with --auth"
+            ))),
+            _ => Ok(()),
         }
     }
 }

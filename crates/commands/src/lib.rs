@@ -9,6 +9,7 @@ mod config;
 mod context;
 mod discover;
 mod elect;
+mod events;
 mod guarded;
 mod history;
 mod id;
@@ -66,8 +67,10 @@ pub enum Command {
     Config(config::Args),
     /// Generate unique, increasing numbers
     Id(id::Args),
-    /// Show the busiest clients and paths of an ensemble, or the owner of an ephemeral node
+    /// Show the busiest clients and paths of an ensemble, slow requests, or an ephemeral's owner
     Top(top::Args),
+    /// Print the timeline of an ensemble: elections, lost members, limits, administrators' actions
+    Events(events::Args),
     /// Limit the requests, connections, watches and ephemerals of a path, identity or address
     Limit(limit::Args),
     /// List the sessions of an ensemble, or close one
@@ -119,13 +122,18 @@ impl Command {
             Command::Config(args) => run!("config", args, FAILURE),
             Command::Id(args) => run!("id", args, FAILURE),
             Command::Top(args) => run!("top", args, FAILURE),
+            Command::Events(args) => run!("events", args, FAILURE),
             Command::Limit(args) => run!("limit", args, FAILURE),
             Command::Session(args) => run!("session", args, FAILURE),
             Command::User(args) => run!("user", args, FAILURE),
             Command::Role(args) => run!("role", args, FAILURE),
             Command::Access(args) => run!("access", args, FAILURE),
-            Command::Changes(args) => run!("changes", args, FAILURE),
-            Command::History(args) => run!("history", args, FAILURE),
+            Command::Changes(args) => {
+                execute_blocking("changes", args.target.json, |out| args.run(out))
+            }
+            Command::History(args) => {
+                execute_blocking("history", args.target.json, |out| args.run(out))
+            }
             Command::Member(args) => run!("member", args, FAILURE),
             Command::Tls(args) => {
                 execute("tls", args.json, FAILURE, async |output| args.run(output).await)

@@ -13,12 +13,14 @@ mod delete;
 mod diagnosis;
 mod error;
 mod export;
+mod incidents;
 mod jobs;
 mod limits;
 mod locks;
 mod memory;
 mod node;
 mod recipe_search;
+mod reports;
 mod request;
 mod search;
 mod sessions;
@@ -63,6 +65,9 @@ pub fn routes() -> Routes {
         .route("POST /api/import", Client, transfer::import)
         .route("POST /api/undelete", Capability(Restore, "undelete"), undelete::undelete)
         .route("GET /api/clients", Capability(Observe, "clients"), clients::list)
+        .route("GET /api/events", Capability(Observe, "events"), incidents::events)
+        .route("GET /api/slow", Capability(Observe, "slowRequests"), incidents::slow)
+        .route("PUT /api/slow", Capability(Operate, "slowThreshold"), incidents::set_threshold)
         .route("GET /api/limits", Client, limits::list)
         .route("PUT /api/limits", Capability(Operate, "limits"), limits::replace)
         .route("GET /api/access", Capability(Administer, "access"), users::list)

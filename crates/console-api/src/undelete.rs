@@ -3,7 +3,7 @@
 use axum::extract::Query;
 use backup::Undelete;
 use serde::Deserialize;
-use server::json_response;
+use server::{Action, json_response};
 
 use crate::error::Result;
 use crate::jobs::on_thread;
@@ -43,7 +43,14 @@ pub(crate) async fn undelete(caller: Caller, Query(query): Query<Parameters>) ->
             may_read: &|path, acl| caller.access.may_read(path, acl),
             memory: &caller.memory,
         };
-        Ok(json_response(&undelete.run(history, snap_dir, &caller.client)?))
+        let mut response = json_response(&undelete.run(history, snap_dir, &caller.client)?);
+        let is_change = !query.list && !query.dry_run;
+        response.extensions_mut().insert(if is_change {
+            Action::Done(query.path.to_string())
+        } else {
+            Action::None
+        });
+        Ok(response)
     })
     .await
 }

@@ -18,12 +18,13 @@ const TAIL_BYTES: u64 = 256 << 10;
 const LOGS_MAX: usize = 6;
 
 /// Writes the support bundle: configurations and logs with secrets redacted, server responses, file
-/// listings and the report. It contains no node data.
-pub fn write(path: &Path, evidence: &Evidence, report: &Report) -> io::Result<()> {
+/// listings, the events and the report. It contains no node data.
+pub fn write(path: &Path, evidence: &Evidence, report: &Report, events: &str) -> io::Result<()> {
     let file = private_file().write(true).create(true).truncate(true).open(path)?;
     let mut bundle = Bundle(Builder::new(GzEncoder::new(file, Compression::default())));
     bundle.add("report.txt", &report.to_string())?;
     bundle.add("report.json", &report.to_json())?;
+    bundle.add("events.txt", events)?;
     for (at, config) in evidence.configs.iter().enumerate() {
         let text = config::secrets::hide_in_file(&config.text);
         bundle.add(&format!("config/{at}-{}", name(&config.path)), &text)?;

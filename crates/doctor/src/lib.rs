@@ -1,6 +1,7 @@
 //! `oxkeeper doctor`: the options and the output around the crate `diagnosis`.
 
 mod named;
+mod timeline;
 
 use std::fmt::Display;
 use std::io::{self, BufRead, Write};
@@ -188,7 +189,8 @@ fn examine(args: &Args) -> io::Result<u8> {
         return Err(io::Error::other(format!("cannot write to standard output: {error}")));
     }
     if let Some(path) = &args.bundle {
-        bundle::write(path, &evidence, &report)?;
+        let events = timeline::text(&args.target, &evidence.servers, args.output());
+        bundle::write(path, &evidence, &report, &events)?;
         eprintln!("{} is written; review it before you share it", path.display());
     }
     let has_failed = args.fix && !repair(&mut report, args.yes);

@@ -123,6 +123,7 @@ fn change_bytes(change: &Change) -> usize {
     2 * size_of::<Change>()
         + size_of::<Restriction>() * change.restrictions.capacity()
         + change.path.len()
+        + change.writer.as_ref().map_or(0, proto::Writer::encoded_len)
         + change.data().map_or(0, Data::len)
         + change.encoded_bytes().unwrap_or(0)
         + new_acl.map_or(0, acl_bytes)

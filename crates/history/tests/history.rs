@@ -28,7 +28,7 @@ fn record(zxid: Zxid) -> TxnRecord {
     let txn = Txn::SetData { path: "/a".into(), data: Data::new(b"x"), version: 1 };
     let (time_ms, op) = (1000 * i64::from(zxid.counter()), txn.op().code());
     let header = TxnHeader { client_id: SessionId(1), cxid: 0, zxid, time_ms, op };
-    TxnRecord { header, txn, digest: None }
+    TxnRecord { header, txn, digest: None, writer: None }
 }
 
 fn zxids(epoch: u32, counters: std::ops::RangeInclusive<u32>) -> Vec<Zxid> {

@@ -174,3 +174,22 @@ proptest! {
         prop_assert_eq!(quorums.reached(&positions), naive);
     }
 }
+
+proptest! {
+    #[test]
+    fn tolerated_failures_are_those_of_the_worst_case(
+        places in proptest::collection::vec((0..4i64, 0..4i64), 1..8),
+        up in 0..128u32,
+    ) {
+        let voters = Vec::from_iter(0..places.len() as i64);
+        let of = |id| Vec::from_iter(voters.iter().copied().filter(|it| places[*it as usize].0 == id));
+        let weights = Vec::from_iter(voters.iter().map(|it| (*it, places[*it as usize].1)));
+        let grouped = groups(&voters, &[0, 1, 2, 3].map(|id| group(id, &of(id))), &weights);
+        let within = |set: u32| move |server: ServerId| set >> server.0 & 1 == 1;
+        for verifier in [majority(&voters), grouped.unwrap()] {
+            let fatal = (0..128u32).filter(|failed| !verifier.is_quorum(within(up & !failed)));
+            let fewest = fatal.map(u32::count_ones).min().unwrap() as usize;
+            prop_assert_eq!(verifier.tolerated_failures(within(up)), fewest.checked_sub(1));
+        }
+    }
+}

@@ -6,7 +6,7 @@ use tree::{DataTree, EndedSnapshot, Watches};
 use zab::member::Member;
 use zab::{Proposals, ReplayLimits, ServerState, Timeline};
 
-use crate::auth::Rules;
+use crate::auth::{Rules, Writers};
 use crate::changes::Recorder;
 use crate::checkpoint::Checkpoints;
 use crate::container_manager::ContainerManager;
@@ -60,6 +60,7 @@ pub struct Peer {
     pub(crate) fan_out: FanOut,
     pub(crate) memory: MemoryBudget,
     pub(crate) recorder: Recorder,
+    pub(crate) writers: Writers,
     pub(crate) notices: Vec<Notice>,
     /// The time of the last input.
     pub(crate) now: Now,
@@ -105,6 +106,7 @@ impl Peer {
             fan_out: FanOut::default(),
             memory: MemoryBudget::new(&settings),
             recorder: Recorder::default(),
+            writers: Writers::new(settings.seed),
             notices: Vec::new(),
             now,
             applied: restored.last_zxid,

@@ -78,7 +78,9 @@ impl Peer {
         }
         let time_ms = self.now.wall_ms;
         let header = TxnHeader { client_id: session, cxid, zxid, time_ms, op: txn.op().code() };
-        let mut record = TxnRecord { header, txn, digest: self.digest(tree) };
+        let has_writer = self.settings.records_writers && txn.may_have_writer();
+        let writer = has_writer.then(|| self.writers.of(ids, &self.rules)).flatten();
+        let mut record = TxnRecord { header, txn, digest: self.digest(tree), writer };
         if matches!(record.txn, Txn::Error { .. }) {
             record.digest = None;
         }
@@ -152,7 +154,12 @@ impl Peer {
     /// that no server could read back is refused with `too_large` instead.
     fn log(&mut self, tree: &DataTree, record: &mut TxnRecord, too_large: ErrorCode) -> bool {
         let mut len = self.log.draft(record);
-        if len > self.settings.limits.record_max_bytes() {
+        let max_bytes = self.settings.limits.record_max_bytes();
+        // The writer never makes a request fail that Java accepts.
+        if len > max_bytes && record.writer.take().is_some() {
+            len = self.log.draft(record);
+        }
+        if len > max_bytes {
             self.shrink(tree, record, too_large);
             len = self.log.draft(record);
         }

@@ -370,6 +370,11 @@ impl Sessions {
         std::mem::replace(&mut self.by_id.get_mut(&id)?.left, conn)
     }
 
+    /// Takes all connections that sessions have left, in order.
+    pub(crate) fn take_left(&mut self) -> BTreeSet<ConnId> {
+        self.by_id.values_mut().filter_map(|session| session.left.take()).collect()
+    }
+
     pub(crate) fn set_connected_at(&mut self, id: SessionId, zxid: Zxid) {
         if let Some(session) = self.by_id.get_mut(&id) {
             session.connected_at = zxid;

@@ -36,6 +36,8 @@ pub struct Settings {
     pub snap_size_bytes: Option<u64>,
     /// `zookeeper.digest.enabled`.
     pub digest: bool,
+    /// `oxkeeper.recordWriters`.
+    pub records_writers: bool,
     /// `zookeeper.closeSessionTxn.enabled`.
     pub close_session_txn: bool,
     /// `zookeeper.enforceQuota`.
@@ -81,6 +83,7 @@ impl Default for Settings {
             snap_count: 100_000,
             snap_size_bytes: Some(4_294_967_296),
             digest: true,
+            records_writers: true,
             close_session_txn: true,
             enforce_quota: false,
             local_sessions: LocalSessions::Off,

@@ -213,7 +213,7 @@ fn proposal(session: SessionId, cxid: i32, counter: u32, txn: Txn) -> FromLeader
     let (zxid, op) = (Zxid::new(1, counter), txn.op().code());
     let header = TxnHeader { client_id: session, cxid, zxid, time_ms: 0, op };
     let mut record = Vec::new();
-    TxnRecord { header, txn, digest: None }.encode(&mut record);
+    TxnRecord { header, txn, digest: None, writer: None }.encode(&mut record);
     FromLeader::Proposal(ProposedTxn { zxid, record: record.into() })
 }
 

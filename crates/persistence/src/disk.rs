@@ -89,6 +89,11 @@ impl Disk {
         self.state.state().repairs
     }
 
+    /// What is wrong with the data, until it is repaired.
+    pub fn damage(&self) -> Option<&str> {
+        self.damage.as_deref()
+    }
+
     /// Adds a transaction to the next batch.
     ///
     /// # Errors

@@ -48,7 +48,7 @@ fn zk3144_an_ephemeral_node_needs_a_session() {
     let header = TxnHeader { client_id: SESSION, cxid: 0, zxid: Zxid(6), time_ms: 0, op };
     let mut record = Vec::new();
     let txn = Txn::CreateSession { timeout_ms: 9000 };
-    TxnRecord { header, txn, digest: None }.encode(&mut record);
+    TxnRecord { header, txn, digest: None, writer: None }.encode(&mut record);
     let mut disk = files.open_standalone().unwrap().disk;
     disk.append(Zxid(6), &record).unwrap();
     disk.commit().unwrap();

@@ -43,7 +43,8 @@ fn error_txn(zxid: Zxid) -> Vec<u8> {
     let op = OpCode::Error.code();
     let header = TxnHeader { client_id: SessionId(1), cxid: 1, zxid, time_ms: 0, op };
     let mut bytes = Vec::new();
-    TxnRecord { header, txn: Txn::Error { code: -101 }, digest: None }.encode(&mut bytes);
+    TxnRecord { header, txn: Txn::Error { code: -101 }, digest: None, writer: None }
+        .encode(&mut bytes);
     bytes
 }
 
@@ -278,7 +279,7 @@ fn a_digest_that_does_not_fit_is_reported_and_no_reason_not_to_start() {
         let txn = Txn::SetData { path: "/".into(), data: Data::new(b"new"), version: 1 };
         let digest = Some(TxnDigest { version: TxnDigest::VERSION, tree_digest });
         let mut bytes = Vec::new();
-        TxnRecord { header, txn, digest }.encode(&mut bytes);
+        TxnRecord { header, txn, digest, writer: None }.encode(&mut bytes);
         disk.append(zxid, &bytes).unwrap();
     }
     disk.commit().unwrap();

@@ -24,6 +24,7 @@ mod request;
 pub mod session;
 mod stat;
 mod txn;
+mod writer;
 
 pub use acl::{Acl, AclList, Id, perms};
 pub use connect::{ConnectRequest, ConnectResponse};
@@ -43,3 +44,4 @@ pub use request::{
 };
 pub use stat::{Stat, StatPersisted};
 pub use txn::{CreateKind, CreateTxn, Txn, TxnDigest, TxnError, TxnHeader, TxnRecord, ZxidDigest};
+pub use writer::Writer;

@@ -18,6 +18,8 @@ pub struct MultiHeader {
 }
 
 impl MultiHeader {
+    /// Length on the wire.
+    pub const LEN: usize = 9;
     /// The header that ends a multi.
     pub const END: MultiHeader = MultiHeader { op: -1, done: true, err: -1 };
 

@@ -3,7 +3,7 @@ use std::sync::Arc;
 use jute::{Put, Reader};
 use thiserror::Error;
 
-use crate::{AclList, Data, OpCode, SessionId, Zxid};
+use crate::{AclList, Data, OpCode, SessionId, Writer, Zxid};
 
 /// The header of every transaction in the log and in proposals.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
@@ -59,6 +59,8 @@ impl TxnDigest {
     pub const LEN: usize = 12;
     /// The version that 3.6 to 3.9 compute.
     pub const VERSION: i32 = 2;
+    /// Stands before a [`Writer`] if there is no digest. No release compares this version.
+    const PLACEHOLDER: TxnDigest = TxnDigest { version: 0, tree_digest: 0 };
 }
 
 /// The digest of the whole tree after the transaction `zxid`, as a snapshot records it, too.
@@ -179,22 +181,27 @@ pub struct TxnRecord {
     pub header: TxnHeader,
     /// What changes.
     pub txn: Txn,
-    /// The tree's digest afterwards, when the writer computed it.
+    /// The tree's digest afterwards, when the leader computed it.
     pub digest: Option<TxnDigest>,
+    /// Who asked for it, when the leader recorded that. Only if [`Txn::may_have_writer`].
+    pub writer: Option<Writer>,
 }
 
 impl TxnRecord {
-    /// Appends header, body and digest.
+    /// Appends header, body, digest and writer.
     pub fn encode(&self, out: &mut Vec<u8>) {
         self.header.encode(out);
         self.txn.encode(out);
-        if let Some(digest) = self.digest {
+        if let Some(digest) = self.digest.or(self.writer.as_ref().map(|_| TxnDigest::PLACEHOLDER)) {
             out.put_i32(digest.version);
             out.put_i64(digest.tree_digest);
         }
+        if let Some(writer) = &self.writer {
+            writer.encode(out);
+        }
     }
 
-    /// Reads header, body and, if it is there, the digest (`SerializeUtils.deserializeTxn`).
+    /// Reads header, body and, if they are there, digest and writer (`SerializeUtils.deserializeTxn`).
     pub fn decode(r: &mut Reader<'_>) -> Result<Self, TxnError> {
         let header = TxnHeader::decode(r)?;
         let txn = Txn::decode_tolerant(header.op, r)?;
@@ -203,11 +210,18 @@ impl TxnRecord {
                 Ok(TxnDigest { version: r.i32()?, tree_digest: r.i64()? })
             })
             .transpose()?;
-        Ok(TxnRecord { header, txn, digest })
+        let writer = digest.filter(|_| txn.may_have_writer()).and_then(|_| Writer::decode(r));
+        let digest = digest.filter(|digest| *digest != TxnDigest::PLACEHOLDER);
+        Ok(TxnRecord { header, txn, digest, writer })
     }
 }
 
 impl Txn {
+    /// False for what changes no node, and for the end of a session, whose forms differ only in length.
+    pub fn may_have_writer(&self) -> bool {
+        !matches!(self, Txn::CreateSession { .. } | Txn::CloseSession { .. } | Txn::Error { .. })
+    }
+
     /// The number of its kind.
     pub fn op(&self) -> OpCode {
         match self {

@@ -80,7 +80,9 @@ fn record() -> impl Strategy<Value = TxnRecord> {
             time_ms: n[2],
             op: txn.op().code(),
         };
-        TxnRecord { header, txn, digest }
+        let has_writer = txn.may_have_writer() && cxid % 2 == 0;
+        let writer = proto::Writer::new("::1", &["x509:CN=Zoë, O=a"]).filter(|_| has_writer);
+        TxnRecord { header, txn, digest, writer }
     })
 }
 
@@ -127,7 +129,8 @@ fn a_close_session_without_paths_is_read_with_and_without_a_digest() {
         op: OpCode::CloseSession.code(),
     };
     for digest in [None, Some(TxnDigest { version: 2, tree_digest: 5 })] {
-        let record = TxnRecord { header, txn: Txn::CloseSession { paths: None }, digest };
+        let record =
+            TxnRecord { header, txn: Txn::CloseSession { paths: None }, digest, writer: None };
         let mut bytes = Vec::new();
         record.encode(&mut bytes);
         assert_eq!(TxnRecord::decode(&mut Reader::new(&bytes)), Ok(record));
@@ -153,7 +156,7 @@ fn a_create_of_an_old_release_has_no_parent_cversion() {
         })
     };
     let mut bytes = Vec::new();
-    TxnRecord { header, txn: txn(7), digest: None }.encode(&mut bytes);
+    TxnRecord { header, txn: txn(7), digest: None, writer: None }.encode(&mut bytes);
     bytes.truncate(bytes.len() - 4);
     let got = TxnRecord::decode(&mut Reader::new(&bytes)).unwrap();
     assert_eq!(got.txn, txn(-1));

@@ -27,6 +27,12 @@ impl Clock {
         Now { monotonic_ms: self.monotonic_ms(), wall_ms: wall_ms() }
     }
 
+    /// When the server started, by the wall clock as it is set now.
+    pub(crate) fn wall_start_ms(&self) -> i64 {
+        let now = SystemTime::now().duration_since(UNIX_EPOCH).unwrap_or_default();
+        now.saturating_sub(self.start.elapsed()).as_millis() as i64
+    }
+
     /// The moment at which [`Clock::monotonic_ms`] is `at_ms`.
     pub(crate) fn instant(&self, at_ms: i64) -> Instant {
         self.start + std::time::Duration::from_millis(at_ms.max(0) as u64)

@@ -41,6 +41,8 @@ pub(crate) fn peer(config: &Config, io_threads: u16, limits: Limits, seed: u64) 
         snap_count: u64::from(config.storage.snap_count),
         snap_size_bytes: config.storage.snap_size_limit_bytes,
         digest: tree.digest,
+        records_writers: own_setting(config, "oxkeeper.recordWriters")
+            .is_none_or(|value| !value.eq_ignore_ascii_case("false")),
         close_session_txn: tree.close_session_txn,
         enforce_quota: tree.enforce_quota,
         local_sessions: match (ensemble.local_sessions, ensemble.local_sessions_upgrading) {
@@ -242,6 +244,11 @@ pub(crate) fn limits(config: &Config) -> Limits {
 pub(crate) fn own_setting<'a>(config: &'a Config, name: &str) -> Option<&'a str> {
     let properties = &config.properties;
     properties.value(&format!("zookeeper.{name}")).or_else(|| properties.value(name)).map(str::trim)
+}
+
+/// `None` if it is not set, or no number.
+pub(crate) fn slow_threshold_ms(config: &Config) -> Option<i64> {
+    config.properties.value("zookeeper.request.warningthresholdms")?.trim().parse().ok()
 }
 
 /// Java reads a decimal number and joins it to the epoch.

@@ -11,8 +11,10 @@ use tree::{DataTree, Watches};
 use crate::access::{AccessLog, PasswordChecks, PasswordThrottle, Policy};
 use crate::clock::Clock;
 use crate::observe::disk::DiskStatus;
+use crate::observe::events::Events;
 use crate::observe::memory::MemoryUsage;
 use crate::observe::metrics::Metrics;
+use crate::observe::slow_requests::SlowRequests;
 use crate::observe::snapshot_status::SnapshotStatus;
 use crate::observe::stats::ServerStats;
 use crate::settings;
@@ -34,6 +36,8 @@ pub(crate) struct Shared {
     pub(crate) dialect: Dialect,
     pub(crate) status: Arc<Status>,
     pub(crate) metrics: Metrics,
+    pub(crate) events: Arc<Events>,
+    pub(crate) slow_requests: SlowRequests,
     pub(crate) memory: MemoryUsage,
     pub(crate) disk: DiskStatus,
     pub(crate) stats: ServerStats,
@@ -47,10 +51,13 @@ impl Shared {
     /// Starts with an empty tree; `seed` is for its hash tables.
     pub(crate) fn new(config: Config, clock: Clock, rules: Rules, seed: u64) -> Self {
         let (rules, disk) = (Arc::new(rules), DiskStatus::default());
+        let events = Arc::new(Events::new(clock));
         Shared {
             clock,
             policy: Policy::new(&config, &rules),
-            access_log: AccessLog::new(rules.clone(), config.audit.enabled),
+            access_log: AccessLog::new(rules.clone(), events.clone(), config.audit.enabled),
+            events,
+            slow_requests: SlowRequests::new(settings::slow_threshold_ms(&config)),
             passwords: PasswordThrottle::default(),
             password_checks: PasswordChecks::default(),
             rules,

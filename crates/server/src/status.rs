@@ -33,6 +33,8 @@ pub(crate) struct Status {
     leader_serves: bool,
     /// The server that this learner is connected to: the leader or an observer master.
     learner_master: AtomicI64,
+    /// The last server that this one has tried to follow; -1 for none.
+    leader: AtomicI64,
     members: RwLock<Arc<Membership>>,
     /// Changes of the server list from before it first served that are not in its files yet.
     unwritten_views: AtomicUsize,
@@ -48,6 +50,7 @@ impl Status {
             role: AtomicU8::new(0),
             leader_serves: config.properties.value("zookeeper.leaderServes") != Some("no"),
             learner_master: AtomicI64::new(-1),
+            leader: AtomicI64::new(-1),
             members: RwLock::new(Arc::new(config.ensemble.membership.clone())),
             unwritten_views: AtomicUsize::new(0),
             wait_reason: RwLock::new(None),
@@ -137,6 +140,14 @@ impl Status {
     /// -1 if this server was never connected (`observer_master_id`).
     pub(crate) fn learner_master(&self) -> i64 {
         self.learner_master.load(Ordering::Relaxed)
+    }
+
+    pub(crate) fn set_leader(&self, server: ServerId) {
+        self.leader.store(server.0, Ordering::Relaxed);
+    }
+
+    pub(crate) fn leader(&self) -> Option<ServerId> {
+        Some(ServerId(self.leader.load(Ordering::Relaxed))).filter(|id| id.0 >= 0)
     }
 
     /// The committed membership.

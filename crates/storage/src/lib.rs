@@ -56,6 +56,7 @@
 //! #     },
 //! #     txn: proto::Txn::Error { code: -101 },
 //! #     digest: None,
+//! #     writer: None,
 //! # }
 //! # .encode(&mut txn);
 //! log.append(zxid, &txn)?; // txn: what TxnRecord::encode wrote

@@ -9,6 +9,8 @@ use tenancy::query::{Query, Sort};
 use tenancy::report::{Load, Report};
 use tokio::time::{sleep, timeout};
 
+use crate::incidents::{by_own_clock, now_ms};
+
 /// How often a connection attempt is checked for a failure.
 const CONNECT_POLL: Duration = Duration::from_millis(100);
 
@@ -16,14 +18,27 @@ const CONNECT_POLL: Duration = Duration::from_millis(100);
 #[derive(Debug, thiserror::Error)]
 pub enum LoadError {
     #[error(
-        "only an administrator may see the load; pass --auth for the super user or an identity \
+        "only an administrator may do this; pass --auth for the super user or an identity \
          that the ACL of / names with all permissions. The server's log has the exact reason"
     )]
     NotAdministrator,
     #[error("it has no accounting: Apache ZooKeeper or an older Oxkeeper")]
     Unsupported,
+    #[error("it does not have this report: an older Oxkeeper")]
+    Outdated,
     #[error("{0}")]
     Other(String),
+}
+
+impl From<client::Error> for LoadError {
+    fn from(error: client::Error) -> Self {
+        match error.code() {
+            ErrorCode::NoNode => LoadError::Unsupported,
+            ErrorCode::BadArguments => LoadError::Outdated,
+            ErrorCode::NoAuth => LoadError::NotAdministrator,
+            _ => LoadError::Other(error.to_string()),
+        }
+    }
 }
 
 /// What one server has said.
@@ -64,17 +79,22 @@ pub fn summary(answers: &[Answer], sort: Sort, rows: usize) -> (Load, Value) {
 /// The report of the server that `client` connects to, or why there is none.
 pub async fn ask(client: &Client, query: &Query) -> Result<Report, LoadError> {
     connect(client).await.map_err(LoadError::Other)?;
-    let (data, stat) = client.get(&query.to_node()).await.map_err(|error| match error.code() {
-        ErrorCode::NoNode => LoadError::Unsupported,
-        ErrorCode::NoAuth => LoadError::NotAdministrator,
-        _ => LoadError::Other(error.to_string()),
-    })?;
+    let asked_ms = now_ms();
+    let (data, stat) = client.get(&query.to_node()).await?;
     // Anybody may have created a real node of this name.
     if stat.czxid.0 != 0 {
         return Err(LoadError::Unsupported);
     }
     serde_json::from_slice(data.bytes().unwrap_or_default())
+        .map(|report| by_own_clock(report, asked_ms))
         .map_err(|error| LoadError::Other(format!("its report cannot be read: {error}")))
+}
+
+/// Sets the threshold of slow requests on the server that `client` connects to.
+pub async fn set_threshold(client: &Client, threshold_ms: u32) -> Result<(), LoadError> {
+    connect(client).await.map_err(LoadError::Other)?;
+    client.set(tenancy::slow::THRESHOLD_NODE, threshold_ms.to_string().as_bytes(), None).await?;
+    Ok(())
 }
 
 /// Gives up after the first failed attempt; the client goes on trying for the next round.

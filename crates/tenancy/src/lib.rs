@@ -1,9 +1,11 @@
-//! The formats that servers share with `oxkeeper limit` and `oxkeeper top`: the stored [`limits`],
-//! and the [`report`] of a server's load with its [`query`].
+//! The formats that servers share with `oxkeeper limit`, `top` and `events`: the stored [`limits`],
+//! and the [`report`] of a server's load, [`slow`] requests or [`events`], with its [`query`].
 
+pub mod events;
 pub mod limits;
 pub mod query;
 pub mod report;
+pub mod slow;
 mod tenant;
 
 pub use tenant::Tenant;

@@ -12,6 +12,7 @@ pub const NODE: &str = "/zookeeper/load";
 pub const WINDOW_MAX_S: u32 = 10;
 /// Keeps a report below the 1 MB that clients accept.
 pub const ROWS_MAX: usize = 200;
+const SEARCH_MAX_BYTES: usize = 256;
 
 /// What a report is to contain.
 #[derive(Debug, Clone, PartialEq, Eq)]
@@ -24,6 +25,19 @@ pub struct Query {
     pub sort: Sort,
     /// Instead of the lists, the owner of this ephemeral node.
     pub owner: Option<String>,
+    /// Only the rows that contain this text.
+    pub search: Option<String>,
+    /// What is reported.
+    pub topic: Topic,
+}
+
+/// The values of the parameter `report`.
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+#[allow(missing_docs, reason = "the names are those of a report's fields")]
+pub enum Topic {
+    Load,
+    Slow,
+    Events,
 }
 
 /// The figure that rows are ordered by, highest first.
@@ -64,7 +78,14 @@ impl fmt::Display for Sort {
 
 impl Default for Query {
     fn default() -> Self {
-        Query { window_s: 2, rows: 20, sort: Sort::Requests, owner: None }
+        Query {
+            window_s: 2,
+            rows: 20,
+            sort: Sort::Requests,
+            owner: None,
+            search: None,
+            topic: Topic::Load,
+        }
     }
 }
 
@@ -82,7 +103,22 @@ impl Query {
                 "rows" => query.rows = number(ROWS_MAX)?,
                 "sort" => query.sort = value.parse().map_err(|why| format!("sort: {why}"))?,
                 "owner" => query.owner = Some(value.to_owned()),
-                _ => return Err("the parameters are window, rows, sort and owner".to_owned()),
+                "search" if value.len() > SEARCH_MAX_BYTES => {
+                    return Err(format!("search must have at most {SEARCH_MAX_BYTES} bytes"));
+                }
+                "search" => query.search = Some(value.to_owned()).filter(|it| !it.is_empty()),
+                "report" => {
+                    query.topic = match value {
+                        "load" => Topic::Load,
+                        "slow" => Topic::Slow,
+                        "events" => Topic::Events,
+                        _ => return Err("report must be load, slow or events".to_owned()),
+                    }
+                }
+                _ => {
+                    return Err("the parameters are window, rows, sort, search, owner and report"
+                        .to_owned());
+                }
             }
         }
         Ok(query)
@@ -90,31 +126,40 @@ impl Query {
 
     /// The inverse of [`Query::parse`].
     pub fn pairs(&self) -> Vec<(&'static str, String)> {
-        match &self.owner {
-            Some(path) => vec![("owner", path.clone())],
-            None => vec![
-                ("window", self.window_s.to_string()),
-                ("rows", self.rows.to_string()),
-                ("sort", self.sort.to_string()),
-            ],
-        }
+        let mut pairs = match (&self.owner, self.topic) {
+            (Some(path), _) => return vec![("owner", path.clone())],
+            (None, Topic::Load) => {
+                vec![("window", self.window_s.to_string()), ("sort", self.sort.to_string())]
+            }
+            (None, Topic::Slow) => vec![("report", "slow".to_owned())],
+            (None, Topic::Events) => vec![("report", "events".to_owned())],
+        };
+        pairs.push(("rows", self.rows.to_string()));
+        pairs.extend(self.search.clone().map(|text| ("search", text)));
+        pairs
     }
 
-    /// Parses a path that [`is_node`]. The value of `owner` is all the rest, without escapes.
+    /// Parses a path that [`is_node`]. The value of `owner` is all the rest, without escapes; the
+    /// others are encoded as in a URL.
     pub fn from_node(path: &str) -> Result<Self, String> {
         let parameters = path.split_once('?').map_or("", |(_, parameters)| parameters);
         if let Some(owner) = parameters.strip_prefix("owner=") {
             return Query::parse([("owner", owner)]);
         }
-        let pairs = parameters.split('&').filter(|pair| !pair.is_empty());
-        Query::parse(pairs.map(|pair| pair.split_once('=').unwrap_or((pair, ""))))
+        let pairs = Vec::from_iter(form_urlencoded::parse(parameters.as_bytes()));
+        Query::parse(pairs.iter().map(|(name, value)| (&**name, &**value)))
     }
 
     /// The inverse of [`Query::from_node`].
     pub fn to_node(&self) -> String {
-        let pairs = self.pairs().into_iter().map(|(name, value)| format!("{name}={value}"));
-        // Clients refuse a path that ends with a slash. The root may be named by the empty path.
-        format!("{NODE}?{}", pairs.collect::<Vec<_>>().join("&").trim_end_matches('/'))
+        match &self.owner {
+            // Clients refuse a path that ends with a slash. The root may be named by the empty path.
+            Some(path) => format!("{NODE}?owner={}", path.trim_end_matches('/')),
+            None => format!(
+                "{NODE}?{}",
+                form_urlencoded::Serializer::new(String::new()).extend_pairs(self.pairs()).finish()
+            ),
+        }
     }
 }
 
@@ -129,9 +174,10 @@ mod tests {
 
     #[test]
     fn a_query_survives_as_a_path() {
-        let lists = Query { window_s: 7, rows: 3, sort: Sort::Watches, owner: None };
+        let search = Some("/a/ &b=%".to_owned());
+        let lists = Query { window_s: 7, rows: 3, sort: Sort::Watches, search, ..Query::default() };
         let owner = Query { owner: Some("/a?b&rows=1".to_owned()), ..Query::default() };
-        for query in [lists, owner] {
+        for query in [lists, owner, Query { topic: Topic::Slow, ..Query::default() }] {
             assert!(is_node(query.to_node().as_bytes()));
             assert_eq!(Query::from_node(&query.to_node()), Ok(query));
         }

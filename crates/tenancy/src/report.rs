@@ -4,7 +4,9 @@ use std::collections::BTreeMap;
 
 use serde::{Deserialize, Serialize};
 
+use crate::events::Event;
 use crate::query::Sort;
+use crate::slow::SlowReport;
 
 /// The answer of one server.
 #[derive(Debug, Clone, PartialEq, Default, Serialize, Deserialize)]
@@ -23,6 +25,18 @@ pub struct Report {
     /// If the query asks for it, and the node exists.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub owner: Option<Owner>,
+    /// If the query asks for them.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub slow: Option<SlowReport>,
+    /// If the query asks for them; the oldest first.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub events: Option<Vec<Event>>,
+    /// The server's clock, in ms since 1970.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub time: Option<i64>,
+    /// How far that clock is ahead of the receiver's, who has corrected all times by this.
+    #[serde(skip)]
+    pub clock_ahead_ms: i64,
 }
 
 /// A server of the ensemble, as far as the configuration describes it.
@@ -138,6 +152,19 @@ impl Load {
         self.addresses.extend(other.addresses);
         self.identities.extend(other.identities);
         self.paths.extend(other.paths);
+    }
+
+    /// Keeps the rows that contain `text`, in any case.
+    pub fn search(&mut self, text: &str) {
+        let text = text.to_lowercase();
+        let has = |field: &String| field.to_lowercase().contains(&text);
+        self.sessions.retain(|SessionRow { client, .. }| {
+            let endpoint = format!("{}:{}", client.address, client.port);
+            has(&client.session) || has(&endpoint) || client.identities.iter().any(has)
+        });
+        self.addresses.retain(|row| has(&row.address));
+        self.identities.retain(|row| has(&row.identity));
+        self.paths.retain(|row| has(&row.path));
     }
 
     /// Sums the rows with the same key, sorts each list and keeps its first `rows`.

@@ -137,7 +137,7 @@ fn record(zxid: i64, txn: Txn) -> Vec<u8> {
     };
     let digest = Some(TxnDigest { version: 2, tree_digest: zxid });
     let mut bytes = Vec::new();
-    TxnRecord { header, txn, digest }.encode(&mut bytes);
+    TxnRecord { header, txn, digest, writer: None }.encode(&mut bytes);
     bytes
 }
 

@@ -41,9 +41,9 @@ const MAY_IMPORT: &[(&str, &str)] = &[
     ("commons-cli", ""),
     ("subtree", "client"),
     ("command-line", "admin-client recipes client net tenancy tls config"),
-    ("tenancy-client", "command-line client tenancy"),
+    ("tenancy-client", "command-line admin-client client tenancy"),
     ("rbac-client", "command-line subtree client tenancy rbac"),
-    ("backup", "command-line subtree admin-client client history storage tree rbac"),
+    ("backup", "command-line subtree admin-client client history storage peer tree rbac"),
     ("diagnosis", "admin-client net tls config storage tree"),
     // Programs.
     ("bench", "command-line client credentials net sasl tls"),
@@ -54,7 +54,7 @@ const MAY_IMPORT: &[(&str, &str)] = &[
         "backup tenancy-client rbac-client command-line subtree admin-client recipes client net tenancy tls config rbac",
     ),
     ("migrate", "diagnosis command-line client server jmx-exporter net tls config membership"),
-    ("doctor", "diagnosis command-line net tls config"),
+    ("doctor", "diagnosis tenancy-client command-line net tls config"),
     (
         "console-api",
         "backup diagnosis tenancy-client rbac-client command-line subtree recipes client server tenancy config history",

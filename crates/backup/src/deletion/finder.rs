@@ -3,7 +3,7 @@
 use std::collections::{BTreeMap, BTreeSet, HashMap, HashSet};
 use std::sync::Arc;
 
-use proto::{CreateKind, ErrorCode, SessionId, Txn, TxnHeader, Zxid, path};
+use proto::{CreateKind, ErrorCode, SessionId, Txn, TxnHeader, TxnRecord, Writer, Zxid, path};
 use subtree::path::is_within;
 
 use super::{Deletion, PAUSE_MAX_MS};
@@ -71,7 +71,8 @@ impl<'a> Finder<'a> {
         self.series_bytes + self.ephemerals.bytes + self.sessions.len() * ENTRY_BYTES
     }
 
-    pub fn observe(&mut self, header: &TxnHeader, txn: &Txn) {
+    pub fn observe(&mut self, record: &TxnRecord) {
+        let TxnRecord { header, txn, .. } = record;
         let session = header.client_id;
         self.start_ms.get_or_insert(header.time_ms);
         let parts = match txn {
@@ -84,12 +85,12 @@ impl<'a> Finder<'a> {
                 self.ephemerals.remove_all_of(session);
             }
             Txn::DeleteContainer { path } if **path == *self.root => {
-                self.cleanup = Some(self.begin(header, path, 1).deletion);
+                self.cleanup = Some(self.begin(record, path, 1).deletion);
             }
             _ if parts.iter().any(|part| matches!(part, Txn::Error { .. })) => {
                 self.observe_error(session, parts);
             }
-            _ => self.observe_writes(header, parts, matches!(txn, Txn::Multi(_))),
+            _ => self.observe_writes(record, parts, matches!(txn, Txn::Multi(_))),
         }
         match txn {
             Txn::CloseSession { .. } => self.sessions.remove(&session),
@@ -134,8 +135,8 @@ impl<'a> Finder<'a> {
                 || (series.is_batched && parts.len() > 1 && has(ErrorCode::NoNode)));
     }
 
-    fn observe_writes(&mut self, header: &TxnHeader, parts: &[Txn], is_batch: bool) {
-        let session = header.client_id;
+    fn observe_writes(&mut self, record: &TxnRecord, parts: &[Txn], is_batch: bool) {
+        let (header, session) = (&record.header, record.header.client_id);
         let (deleted, has_write) = self.deleted_in(session, parts);
         let is_over = |series: &Series| {
             let begins_batches = is_batch && !series.is_batched && !series.deletion.is_bulk;
@@ -146,7 +147,7 @@ impl<'a> Finder<'a> {
             self.end(session);
         }
         let Some(first) = deleted.first() else { return };
-        let mut series = self.open.remove(&session).unwrap_or_else(|| self.begin(header, first, 0));
+        let mut series = self.open.remove(&session).unwrap_or_else(|| self.begin(record, first, 0));
         let deletion = &mut series.deletion;
         for path in &deleted {
             deletion.is_bulk |= *path != series.last_path && is_within(&series.last_path, path);
@@ -200,8 +201,9 @@ impl<'a> Finder<'a> {
         (deleted, has_write)
     }
 
-    fn begin(&mut self, header: &TxnHeader, path: &Arc<str>, nodes: usize) -> Series {
-        let TxnHeader { client_id: session, zxid, time_ms, .. } = *header;
+    fn begin(&mut self, record: &TxnRecord, path: &Arc<str>, nodes: usize) -> Series {
+        let TxnHeader { client_id: session, zxid, time_ms, .. } = record.header;
+        self.series_bytes += record.writer.as_ref().map_or(0, Writer::encoded_len);
         self.series_bytes += 2 * (size_of::<Series>() + path.len());
         let is_near_start = self.start_ms.is_some_and(|ms| time_ms - ms < START_DISTANCE_MAX_MS);
         let deletion = Deletion {
@@ -211,6 +213,7 @@ impl<'a> Finder<'a> {
             time_ms,
             end_ms: time_ms,
             sessions: vec![session],
+            writer: record.writer.clone(),
             nodes,
             top: Some(path.clone()),
             is_complete: false,

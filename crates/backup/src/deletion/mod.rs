@@ -11,7 +11,7 @@ use std::ops::ControlFlow;
 use std::sync::Arc;
 
 use command_line::{Output, Progress, escape_controls, time_text};
-use proto::{SessionId, Zxid};
+use proto::{SessionId, Writer, Zxid};
 use serde_json::{Value, json};
 
 use crate::error::Result;
@@ -33,6 +33,8 @@ pub(crate) struct Deletion {
     end_ms: i64,
     /// More than one if a failed attempt was repeated.
     pub sessions: Vec<SessionId>,
+    /// Who began it, if that was recorded.
+    writer: Option<Writer>,
     /// Without ephemerals.
     nodes: usize,
     /// The deepest path that all of them are at or below. Callers of the API may not see it.
@@ -96,7 +98,7 @@ pub(crate) fn find(
         let mut finder = Finder::new(root, span.snapshots[first]);
         source.scan(span.snapshots[first], &mut |header, txn| {
             progress.add(1);
-            finder.observe(header, &decode(source, header, txn)?.txn);
+            finder.observe(&decode(source, header, txn)?);
             source.hold(finder.memory_bytes())?;
             Ok(ControlFlow::Continue(()))
         })?;
@@ -122,7 +124,12 @@ impl Deletion {
         let (nodes, time) = (count(self.nodes, "node"), time_text(self.time_ms));
         let top = self.top.as_ref().map(|top| format!(", in {}", escape_controls(top)));
         let (session, top) = (self.sessions[0], top.unwrap_or_default());
-        format!("{nodes} deleted by session {session} at {time}{top}")
+        let writer = self.writer.as_ref().map(|writer| {
+            let user =
+                writer.user().map_or("anonymous".to_owned(), |user| format!("user {user:?}"));
+            format!(" ({user} from {})", escape_controls(writer.address()))
+        });
+        format!("{nodes} deleted by session {session}{} at {time}{top}", writer.unwrap_or_default())
     }
 
     /// A line of a list to pick from.
@@ -131,10 +138,16 @@ impl Deletion {
     }
 
     pub fn to_json(&self) -> Value {
-        json!({
+        let mut json = json!({
             "id": self.first.to_string(), "before": self.before.to_string(),
             "time": time_text(self.time_ms), "session": self.sessions[0].to_string(),
             "nodes": self.nodes, "complete": self.is_complete, "path": self.top.as_deref(),
-        })
+        });
+        if let Some(writer) = &self.writer {
+            json["user"] = writer.user().into();
+            json["address"] = writer.address().into();
+            json["identities"] = writer.identities().collect();
+        }
+        json
     }
 }

@@ -23,7 +23,8 @@ fn check(script: &str) -> Vec<Deletion> {
                 let (txn, client_id) = (txn(word), SessionId(session));
                 (zxid, time_ms) = (zxid.next(), time_ms + 1);
                 let op = txn.op().code();
-                finder.observe(&TxnHeader { client_id, cxid: 0, zxid, time_ms, op }, &txn);
+                let header = TxnHeader { client_id, cxid: 0, zxid, time_ms, op };
+                finder.observe(&proto::TxnRecord { header, txn, digest: None, writer: None });
             }
         }
     }

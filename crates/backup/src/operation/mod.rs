@@ -1,12 +1,14 @@
 //! The steps of each operation, with what it prints and asks.
 
 mod backup;
+mod changes;
 mod restore;
 mod undelete;
 
 use command_line::{ClientPort, Connection, Output, Target};
 
 pub use self::backup::{back_up, list, verify};
+pub use self::changes::StoredChanges;
 pub use self::restore::Restore;
 pub(crate) use self::restore::{extract, origin};
 pub use self::undelete::RemoteUndelete;

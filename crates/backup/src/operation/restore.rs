@@ -139,11 +139,7 @@ impl Restore {
 
     /// The source, checked, and where `--at` is in it.
     fn open_source(&self, output: Output) -> Result<(Box<dyn Source>, Zxid, Span)> {
-        let is_data_dir = |dir: &&Path| {
-            !dir.join(manifest::NAME).exists()
-                && (Files::is_data_dir(dir) || self.from_log_dir.is_some())
-        };
-        if let Some(dir) = store::local_path(&self.from).map(Path::new).filter(is_data_dir) {
+        if let Some(dir) = as_data_dir(&self.from, self.from_log_dir.as_deref()) {
             let files = Files::open(dir, self.from_log_dir.as_deref(), output)?;
             if self.at.is_none() {
                 files.check_end()?;
@@ -166,6 +162,14 @@ impl Restore {
         let (zxid, span) = resolve(&archive, self.at, output)?;
         Ok((Box::new(archive), zxid, span))
     }
+}
+
+/// `None` if `from` names a backup.
+pub(super) fn as_data_dir<'a>(from: &'a str, log_dir: Option<&Path>) -> Option<&'a Path> {
+    let is_data_dir = |dir: &&Path| {
+        !dir.join(manifest::NAME).exists() && (Files::is_data_dir(dir) || log_dir.is_some())
+    };
+    store::local_path(from).map(Path::new).filter(is_data_dir)
 }
 
 fn users_and_roles(state: &State) -> Option<rbac::Document> {

@@ -124,6 +124,13 @@ impl Target {
         self
     }
 
+    /// The same login for other client ports.
+    #[must_use]
+    pub fn at(&self, servers: &str) -> Self {
+        let servers = Some(Address { text: servers.to_owned(), source: Source::Option });
+        Target { servers, admin: None, overridden_admin: None, ..self.clone() }
+    }
+
     /// Whether the client port is named, and not learned from the admin port.
     pub fn has_servers(&self) -> bool {
         self.servers.is_some()

@@ -6,8 +6,7 @@ use command_line::{Failure, Output, Target};
 use rbac::Mode;
 use rbac_client::report::{self, Refusal, ServerRefusals};
 use tenancy::query::Query;
-
-use crate::top::Ensemble;
+use tenancy_client::ensemble::Ensemble;
 
 #[derive(Default)]
 pub(super) struct Refusals {

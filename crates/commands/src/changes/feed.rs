@@ -4,7 +4,7 @@ use std::io::{self, IsTerminal};
 use std::time::{Duration, Instant, UNIX_EPOCH};
 
 use admin_client::{AdminClient, Error, Lines, Method, Response, StatusCode, Url};
-use command_line::{Failure, Output, write_stdout};
+use command_line::{Failure, Output, escape_controls, write_stdout};
 use serde::{Deserialize, Deserializer};
 use serde_json::Value;
 
@@ -31,6 +31,8 @@ pub(crate) struct Change {
     /// `None` if it was not asked for, or the change wrote none.
     #[serde(deserialize_with = "present")]
     pub data: Option<Value>,
+    address: Option<String>,
+    identities: Vec<String>,
     cause: Option<String>,
     ephemeral: bool,
     container: bool,
@@ -59,8 +61,23 @@ impl Change {
             self.container.then(|| " container".to_owned()),
             self.ttl.map(|ttl_ms| format!(" ttl={ttl_ms}ms")),
             self.cause.as_ref().map(|cause| format!(" cause={cause}")),
+            Some(self.users()),
+            self.address.as_ref().map(|address| format!(" address={}", escape_controls(address))),
         ];
         fields.into_iter().flatten().collect()
+    }
+
+    /// A client chooses its names, so one that could pass for another field is quoted.
+    fn users(&self) -> String {
+        let mut names = Vec::new();
+        for (_, name) in self.identities.iter().filter_map(|identity| identity.split_once(':')) {
+            let is_plain = name.chars().all(|it| it.is_alphanumeric() || "-_.@/".contains(it));
+            let name = if is_plain { format!(" user={name}") } else { format!(" user={name:?}") };
+            if !names.contains(&name) {
+                names.push(name);
+            }
+        }
+        names.concat()
     }
 }
 

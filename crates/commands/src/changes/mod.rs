@@ -2,12 +2,14 @@
 
 pub(crate) mod feed;
 mod since;
+pub(crate) mod source;
 
 use std::fmt::Write as _;
 
-use command_line::{Outcome, Output, TargetArgs, escape_controls, znode_path};
+use command_line::{Failure, Output, TargetArgs, escape_controls, znode_path};
 
-use self::feed::{Change, Feed, Printer};
+use self::feed::{Change, Printer};
+use self::source::{Selection, SourceArgs};
 
 const EXAMPLES: &str = "\
 Examples:
@@ -29,23 +31,33 @@ pub struct Args {
     #[arg(long, value_name = "MOMENT", value_parser = since::parse)]
     since: Option<String>,
     /// Keep running and print new changes; reconnect when a server fails
-    #[arg(long, short)]
+    #[arg(long, short, conflicts_with = "from")]
     follow: bool,
     /// Include the data that was written
     #[arg(long)]
     data: bool,
+    /// Only the changes by this user, identity or address; for administrators
+    #[arg(long, value_name = "WRITER")]
+    by: Option<String>,
+    #[command(flatten)]
+    source: SourceArgs,
     #[command(flatten)]
     pub(crate) target: TargetArgs,
 }
 
 impl Args {
-    pub(crate) async fn run(&self, output: Output) -> Outcome {
-        let target = self.target.resolve()?.for_history();
-        let query = [("path", target.full_path(&self.path)?), ("data", self.data.to_string())];
-        let feed =
-            Feed::new(target.admin().await?, &query, self.since.clone(), self.follow, output);
-        feed.print(&mut Lines { is_json: output.is_json }).await?;
-        Ok(0)
+    pub(crate) fn run(&self, output: Output) -> Result<(), Failure> {
+        let wanted = Selection {
+            path: &self.path,
+            is_one_node: false,
+            since: self.since.as_deref(),
+            user: self.by.as_deref(),
+            follows: self.follow,
+            with_data: self.data,
+        };
+        self.source
+            .print(&self.target, &wanted, &mut Lines { is_json: output.is_json }, output)
+            .map(drop)
     }
 }
 

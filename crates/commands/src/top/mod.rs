@@ -1,9 +1,8 @@
 //! `oxkeeper top`
 
-mod ensemble;
 mod owner;
 mod screen;
-mod source;
+mod slow;
 mod table;
 mod view;
 
@@ -13,11 +12,12 @@ use std::time::Duration;
 
 use command_line::{Failure, Outcome, Output, TargetArgs, positive_duration, znode_path};
 use ratatui::crossterm::event::{Event, KeyCode, KeyEvent, KeyModifiers};
-use tenancy::query::{Query, ROWS_MAX, Sort, WINDOW_MAX_S};
+use tenancy::query::{Query, ROWS_MAX, Sort, Topic, WINDOW_MAX_S};
+use tenancy_client::ensemble::{Ensemble, require_one};
+use tenancy_client::incidents::slow_json;
 use tenancy_client::load::{Answer, summary};
 use tokio::time::sleep;
 
-pub(crate) use self::ensemble::Ensemble;
 use self::screen::Screen;
 use self::view::View;
 use crate::process::until_terminated;
@@ -30,6 +30,8 @@ Examples:
   oxkeeper top --admin http://zk1:8080      the same, starting from an admin port
   oxkeeper top --sort bytes --json          one JSON object
   oxkeeper top --owner /locks/a/lock-0001   the session, address and identity behind a node
+  oxkeeper top --slow                       the slowest recent requests, and where their time went
+  oxkeeper top --slow --threshold 20ms      the same, and from now on keep those above 20 ms
 
 The other servers of the ensemble are asked too. It needs an administrator.
 In a terminal, the letters in the first line sort, Tab shows one list at a time, and q ends it.";
@@ -43,6 +45,12 @@ pub struct Args {
     /// The same as --owner
     #[arg(value_parser = znode_path, conflicts_with_all = ["owner", "watch"])]
     path: Option<String>,
+    /// Show the slowest requests of the last 15 minutes instead
+    #[arg(long, conflicts_with_all = ["owner", "path", "sort", "window"])]
+    slow: bool,
+    /// First set what counts as slow, for the log too, on every server until its restart
+    #[arg(long, value_name = "DURATION", value_parser = slow::threshold_ms, requires = "slow")]
+    threshold: Option<u32>,
     /// Order by requests, reads, writes, bytes, watches or ephemerals
     #[arg(long, default_value = "requests", value_name = "FIGURE")]
     sort: Sort,
@@ -99,17 +107,17 @@ impl Args {
     async fn show(&self, ensemble: &mut Ensemble) -> Result<Infallible, Failure> {
         let mut answers = self.ask_first(ensemble).await?;
         let failed = |error| Failure::new(format!("cannot use the terminal: {error}; pass --once"));
-        let (mut screen, mut view) = (Screen::open().map_err(failed)?, View::new(self.sort));
+        let (mut screen, mut view) =
+            (Screen::open().map_err(failed)?, View::new(Some(self.sort).filter(|_| !self.slow)));
         let mut pause = self.interval;
         loop {
-            let (query, delay) = (self.query(view.sort), pause);
+            let (query, delay) = (self.query(view.sort.unwrap_or(self.sort)), pause);
             let mut next = pin!(async {
                 sleep(delay).await;
                 ensemble.ask(&query).await
             });
             let fresh = loop {
-                let (load, _) = summary(&answers, view.sort, ROWS_MAX);
-                let lists = table::lists(&answers, &load, self.rows.unwrap_or(ROWS_MAX));
+                let lists = self.lists(&answers, query.sort, self.rows.unwrap_or(ROWS_MAX));
                 screen.draw(|frame| view.draw(frame, &lists)).map_err(failed)?;
                 let goes_on = tokio::select! {
                     fresh = &mut next => break Some(fresh),
@@ -125,7 +133,7 @@ impl Args {
                     return Err(Failure::new("").with_exit_code(0));
                 }
                 // The servers have chosen their rows by the earlier order.
-                if view.sort != query.sort {
+                if view.sort.is_some_and(|sort| sort != query.sort) {
                     break None;
                 }
             };
@@ -135,20 +143,32 @@ impl Args {
     }
 
     async fn ask_first(&self, ensemble: &mut Ensemble) -> Result<Vec<Answer>, Failure> {
+        if let Some(threshold_ms) = self.threshold {
+            let answers = ensemble.set_threshold(threshold_ms, &self.query(self.sort)).await;
+            return slow::require_all(&answers).map(|()| answers);
+        }
         let answers = ensemble.ask(&self.query(self.sort)).await;
-        ensemble::require_one(&answers).map(|()| answers)
+        require_one(&answers).map(|()| answers)
     }
 
     /// It asks for all rows, because the sum of low rows may be a high one.
     fn query(&self, sort: Sort) -> Query {
-        Query { window_s: self.window, rows: ROWS_MAX, sort, owner: None }
+        let topic = if self.slow { Topic::Slow } else { Topic::Load };
+        Query { window_s: self.window, rows: ROWS_MAX, sort, topic, ..Query::default() }
+    }
+
+    fn lists(&self, answers: &[Answer], sort: Sort, rows: usize) -> Vec<table::List> {
+        match self.slow {
+            true => slow::lists(answers, rows).into(),
+            false => table::lists(answers, &summary(answers, sort, ROWS_MAX).0, rows).into(),
+        }
     }
 
     fn print(&self, answers: &[Answer], output: Output) -> Result<(), Failure> {
         let rows = self.rows.unwrap_or(20);
-        let (load, json) =
-            summary(answers, self.sort, if output.is_json { rows } else { ROWS_MAX });
-        output.result(table::render(answers, &load, rows), &json)
+        let json =
+            if self.slow { slow_json(answers, rows) } else { summary(answers, self.sort, rows).1 };
+        output.result(table::render(&self.lists(answers, self.sort, rows)), &json)
     }
 }
 

@@ -4,9 +4,9 @@ use command_line::{Failure, Output, escape_controls};
 use serde_json::json;
 use tenancy::query::Query;
 use tenancy::report::Owner;
+use tenancy_client::ensemble::{Ensemble, require_one};
 use tenancy_client::load::Answer;
 
-use super::ensemble::{Ensemble, require_one};
 use super::table::endpoint;
 
 pub(super) async fn print(

@@ -9,7 +9,7 @@ use tenancy_client::load::Answer;
 const HEADINGS: [&str; 8] =
     ["READ/s", "WRITE/s", "IN B/s", "OUT B/s", "LIMIT/s", "CONNS", "WATCHES", "EPHEM"];
 
-/// One list: of servers, sessions, addresses, identities or subtrees.
+/// One list: of servers, sessions, addresses, identities, subtrees or slow requests.
 pub(super) struct List {
     pub name: &'static str,
     pub heading: String,
@@ -17,8 +17,8 @@ pub(super) struct List {
 }
 
 /// An empty list is left out.
-pub(super) fn render(answers: &[Answer], load: &Load, rows: usize) -> String {
-    let lists = lists(answers, load, rows).into_iter().filter(|list| !list.rows.is_empty());
+pub(super) fn render(lists: &[List]) -> String {
+    let lists = lists.iter().filter(|list| !list.rows.is_empty());
     let lists = lists.map(|list| format!("{}\n{}", list.heading, list.rows.join("\n")));
     lists.collect::<Vec<_>>().join("\n\n")
 }
@@ -86,7 +86,7 @@ fn cells(figures: &Figures) -> [Option<f64>; 8] {
 }
 
 /// At most five characters.
-fn number(value: f64) -> String {
+pub(super) fn number(value: f64) -> String {
     match value {
         ..10.0 if value.fract() != 0.0 => format!("{value:.1}"),
         ..99_999.5 => format!("{value:.0}"),

@@ -18,11 +18,11 @@ const SORT_KEYS: [(char, Sort); 6] = [
     ('a', Sort::Watches),
     ('e', Sort::Ephemerals),
 ];
-const LISTS: usize = 5;
 const SCROLL_COLUMNS: u16 = 16;
 
 pub(super) struct View {
-    pub sort: Sort,
+    /// `None` for slow requests, which have one order.
+    pub sort: Option<Sort>,
     /// The list that has the whole screen.
     only: Option<usize>,
     /// Of that list.
@@ -31,7 +31,7 @@ pub(super) struct View {
 }
 
 impl View {
-    pub fn new(sort: Sort) -> Self {
+    pub fn new(sort: Option<Sort>) -> Self {
         View { sort, only: None, first_row: 0, first_column: 0 }
     }
 
@@ -44,10 +44,10 @@ impl View {
             KeyCode::Char('q' | 'Q') | KeyCode::Esc => return false,
             KeyCode::Char(typed) => {
                 let chosen = SORT_KEYS.iter().find(|(key, _)| key.eq_ignore_ascii_case(&typed));
-                self.sort = chosen.map_or(self.sort, |(_, sort)| *sort);
+                self.sort = self.sort.map(|sort| chosen.map_or(sort, |(_, sort)| *sort));
             }
             KeyCode::Tab => {
-                self.only = Some(self.only.map_or(0, |at| at + 1)).filter(|at| *at < LISTS);
+                self.only = Some(self.only.map_or(0, |at| at + 1));
                 self.first_row = 0;
             }
             KeyCode::Up => self.first_row = self.first_row.saturating_sub(1),
@@ -59,7 +59,8 @@ impl View {
         true
     }
 
-    pub fn draw(&mut self, frame: &mut Frame<'_>, lists: &[List; LISTS]) {
+    pub fn draw(&mut self, frame: &mut Frame<'_>, lists: &[List]) {
+        self.only = self.only.filter(|at| *at < lists.len());
         let parts = [Constraint::Length(1), Constraint::Fill(1), Constraint::Length(1)];
         let [top, body, bottom] = Layout::vertical(parts).areas(frame.area());
         let lines = self.lines(lists, usize::from(body.height));
@@ -69,9 +70,13 @@ impl View {
         frame.render_widget(Paragraph::new(lines).scroll((0, self.first_column)), body);
         let choices = SORT_KEYS.iter().flat_map(|(key, sort)| {
             let choice = Span::from(format!("{key}:{sort}"));
-            [" ".into(), if *sort == self.sort { choice.reversed() } else { choice }]
+            [" ".into(), if Some(*sort) == self.sort { choice.reversed() } else { choice }]
         });
-        frame.render_widget(Line::from_iter(["Sort".into()].into_iter().chain(choices)), top);
+        match self.sort {
+            Some(_) => frame
+                .render_widget(Line::from_iter(["Sort".into()].into_iter().chain(choices)), top),
+            None => frame.render_widget("The slowest requests, in ms", top),
+        }
         let next = lists.get(self.only.map_or(0, |at| at + 1));
         let next = next.map_or("all lists".to_owned(), |list| format!("only {}", list.name));
         frame.render_widget(format!("q:quit  Tab:{next}  arrows:scroll"), bottom);
@@ -133,7 +138,7 @@ mod tests {
 
     #[test]
     fn the_lists_share_the_height() {
-        let mut view = View::new(Sort::Requests);
+        let mut view = View::new(Some(Sort::Requests));
         assert_eq!(first_words(&mut view, 16), "Sort A A0 A1 A2 B B0 B1 B2 D D0 E E0 E1 E2 q:quit");
         assert_eq!(first_words(&mut view, 6), "Sort A A0 B B0 q:quit");
         for size in 0..3 {
@@ -143,10 +148,10 @@ mod tests {
 
     #[test]
     fn keys_sort_select_scroll_and_quit() {
-        let mut view = View::new(Sort::Requests);
+        let mut view = View::new(Some(Sort::Requests));
         let keys = [KeyCode::Char('W'), KeyCode::Char('x'), KeyCode::Tab, KeyCode::Tab];
         assert!(keys.into_iter().chain([KeyCode::Down; 300]).all(|key| view.press(key.into())));
-        assert_eq!(view.sort, Sort::Writes);
+        assert_eq!(view.sort, Some(Sort::Writes));
         assert_eq!(first_words(&mut view, 5), "Sort B B198 B199 q:quit");
         assert!((0..9).all(|_| view.press(KeyCode::Right.into())));
         assert!(screen(&mut view, 80, 5)[2].ends_with("end"));

@@ -284,6 +284,14 @@ pub(super) static KEYS: &[KeySpec] = &[
     )
     .older("oxkeeper.changeFeed"),
     prop!(
+        "oxkeeper.recordWriters",
+        ("true", "-"),
+        BoolTrue,
+        STANDALONE,
+        "The log has the address and the user of each write that this server orders"
+    )
+    .older("oxkeeper.recordWriters"),
+    prop!(
         "oxkeeper.console",
         ("read-only", "-"),
         OneOf(&["off", "read-only", "read-write"]),

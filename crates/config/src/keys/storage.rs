@@ -50,10 +50,10 @@ pub(super) static KEYS: &[KeySpec] = &[
     .older("fsync.warningthresholdms"),
     prop!(
         "request.warningthresholdms",
-        ("10000", "ms"),
+        ("1000", "ms"),
         Long,
         STANDALONE,
-        "A request that takes longer is logged; -1 for never. Not a Java setting"
+        "A request that takes longer is logged; -1 for never. If set, also the threshold of top --slow. Not a Java setting"
     ),
     prop!(
         "forceSync",

@@ -209,6 +209,7 @@ fn records() -> Vec<TxnRecord> {
         header: header(at as i64 + 1, txn.op()),
         txn,
         digest: (at % 2 == 0).then_some(TxnDigest { version: 2, tree_digest: 0x1234_5678 }),
+        writer: None,
     };
     txns.into_iter().enumerate().map(record).collect()
 }

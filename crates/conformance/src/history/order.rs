@@ -128,7 +128,9 @@ impl Order {
         for (client_id, cxid, zxid, txn) in records {
             let (cxid, zxid, op) = (*cxid, *zxid, txn.op().code());
             let header = proto::TxnHeader { client_id: *client_id, cxid, zxid, time_ms: 0, op };
-            order.records.insert(zxid, TxnRecord { header, txn: txn.clone(), digest: None });
+            order
+                .records
+                .insert(zxid, TxnRecord { header, txn: txn.clone(), digest: None, writer: None });
         }
         let mut findings = Vec::new();
         order.index(&mut findings);
@@ -157,10 +159,11 @@ fn are_equal(one: &TxnRecord, other: &TxnRecord) -> bool {
     };
     let both_failed =
         parts_if_failed(one).is_some() && parts_if_failed(one) == parts_if_failed(other);
-    match both_failed {
-        true => one.header == other.header && one.digest == other.digest,
-        false => one == other,
-    }
+    // Java does not keep the writer.
+    let writers = one.writer.as_ref().zip(other.writer.as_ref());
+    (one.header, one.digest) == (other.header, other.digest)
+        && (both_failed || one.txn == other.txn)
+        && writers.is_none_or(|(one, other)| one == other)
 }
 
 fn value(data: &Data) -> Option<u64> {

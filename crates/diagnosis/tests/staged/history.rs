@@ -107,5 +107,6 @@ fn record(zxid: i64, time_ms: i64) -> TxnRecord {
             parent_cversion: zxid as i32,
         }),
         digest: None,
+        writer: None,
     }
 }

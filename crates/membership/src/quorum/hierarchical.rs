@@ -57,6 +57,22 @@ impl Hierarchy {
         self.places.get(&server).map_or(0, |place| place.weight)
     }
 
+    /// The fewest: the heaviest servers of the groups that are easiest to lose.
+    pub(super) fn failures_to_lose_quorum(&self, up: &[ServerId]) -> usize {
+        let to_lose_group = |(group, total): (&i64, &i64)| {
+            let places = up.iter().filter_map(|server| self.places.get(server));
+            let mut weights =
+                Vec::from_iter(places.filter(|it| it.group == *group).map(|it| it.weight));
+            weights.sort_unstable();
+            (1..=weights.len())
+                .filter(|left| weights[..*left].iter().sum::<i64>() > total / 2)
+                .count()
+        };
+        let mut counts = Vec::from_iter(self.totals.iter().map(to_lose_group));
+        counts.sort_unstable();
+        counts.iter().take(self.totals.len().div_ceil(2)).sum()
+    }
+
     pub(super) fn is_quorum(&self, present: impl Iterator<Item = ServerId>) -> bool {
         let mut sums: BTreeMap<i64, i64> = BTreeMap::new();
         for place in present.filter_map(|server| self.places.get(&server)) {

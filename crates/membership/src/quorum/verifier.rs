@@ -92,6 +92,17 @@ impl Verifier {
         self.rule == Rule::Majority && self.voters.len() == 2 && self.is_voter(server)
     }
 
+    /// How many of the servers for which `is_up` holds may fail, whichever they are. `None` if they
+    /// are no quorum.
+    pub fn tolerated_failures(&self, is_up: impl Fn(ServerId) -> bool) -> Option<usize> {
+        let up = self.voters.iter().copied().filter(|voter| is_up(*voter));
+        let to_lose = match &self.rule {
+            Rule::Majority => up.count().saturating_sub(self.voters.len() / 2),
+            Rule::Hierarchical(hierarchy) => hierarchy.failures_to_lose_quorum(&Vec::from_iter(up)),
+        };
+        to_lose.checked_sub(1)
+    }
+
     /// Whether the servers for which `has` holds are enough.
     ///
     /// Only voters are asked, so an observer or an unknown server can never be counted.

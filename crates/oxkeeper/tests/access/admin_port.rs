@@ -23,14 +23,15 @@ const CLIENTS: &str = "GET /log_level, GET /members, GET /changes, GET /api/ense
     POST /api/import, GET /api/limits, GET /api/recipes, GET /api/{*rest}, POST /api/{*rest}, \
     PUT /api/{*rest}, DELETE /api/{*rest}, GET /commands/connection_stat_reset, \
     GET /commands/observer_connection_stat_reset, GET /commands/set_trace_mask, \
-    GET /commands/stat_reset";
+    GET /commands/stat_reset, GET /api/figures";
 const ADMINISTRATORS: &str = "GET /load, GET /top_paths, GET /api/client, GET /api/clients, \
     GET /api/doctor, PUT /log_level, POST /members/reconfig, POST /members/transfer-leader, \
     POST /api/transfer-leader, PUT /api/limits, POST /commands/shed_connections, \
     GET /backup/status, GET /backup/snapshot, GET /backup/log, GET /commands/snapshot, \
     POST /backup/report, POST /commands/restore, POST /api/undelete, GET /sessions, \
     GET /api/sessions, POST /sessions/close, POST /api/close-session, GET /api/access, \
-    POST /api/access, GET /api/access/explain, GET /api/access/refusals";
+    POST /api/access, GET /api/access/explain, GET /api/access/refusals, GET /api/events, \
+    GET /api/slow, PUT /api/slow, PUT /slow_threshold";
 
 #[derive(Clone, Copy)]
 enum Audience {

@@ -94,9 +94,21 @@ pub fn check(site: &Site, login: Login, place: Place, is_administrator: bool) ->
             _ => {}
         }
     }
-    for path in ["/zookeeper/load", "/zookeeper/load?owner=/vault/node"] {
+    for path in [
+        "/zookeeper/load",
+        "/zookeeper/load?owner=/vault/node",
+        "/zookeeper/load?report=slow",
+        "/zookeeper/load?report=events",
+    ] {
         expect(OpCode::GetData, path, &request::path_watch(Some(path), false), is_administrator);
     }
+    let threshold = "/zookeeper/load/slow-threshold";
+    expect(
+        OpCode::SetData,
+        threshold,
+        &request::set_data(Some(threshold), Some(b"500"), -1),
+        is_administrator,
+    );
     // An administrator's pass for the limits is none for another node of the same multi.
     let check = |path| Part::new(OpCode::Check, request::path_version(Some(path), -1));
     let both = request::multi(&[check(LIMITS), check(PROTECTED)]);

@@ -8,6 +8,7 @@ mod index;
 mod ip;
 mod permissions;
 mod sasl;
+mod writers;
 mod x509;
 
 use std::collections::BTreeSet;
@@ -21,6 +22,7 @@ pub use grant_cache::GrantCache;
 pub use identities::identities;
 pub use permissions::is_everybody;
 pub use sasl::{Sasl, is_valid as is_sasl_name};
+pub(crate) use writers::Writers;
 pub use x509::X509;
 
 /// The most identities of one connection. Every check and every forwarded write takes time for each.

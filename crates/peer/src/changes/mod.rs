@@ -11,7 +11,9 @@ mod tests;
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::{Arc, OnceLock};
 
-use proto::{AclList, CreateKind, Data, Id, SessionId, Txn, TxnHeader, TxnRecord, path, perms};
+use proto::{
+    AclList, CreateKind, Data, Id, SessionId, Txn, TxnHeader, TxnRecord, Writer, path, perms,
+};
 use tree::{DataTree, NodeId, NodeRef};
 
 pub(crate) use self::recording::Recorder;
@@ -24,6 +26,8 @@ use crate::auth::Rules;
 pub struct Change {
     /// The transaction.
     pub header: TxnHeader,
+    /// Who asked for it, if that was recorded. Only administrators may see it.
+    pub writer: Option<Writer>,
     /// How many changes of the transaction come before this one.
     pub index: u32,
     /// Whether it is the transaction's last change.
@@ -154,8 +158,7 @@ impl Nodes for DataTree {
 /// and a failed multi have none.
 pub fn resolve(record: &TxnRecord, before: &impl Nodes, changes: &mut Vec<Change>) {
     let first = changes.len();
-    let mut resolver =
-        Resolver { header: record.header, before, created: BTreeMap::new(), first, changes };
+    let mut resolver = Resolver { record, before, created: BTreeMap::new(), first, changes };
     match &record.txn {
         Txn::Multi(parts) if parts.iter().any(|part| matches!(part, Txn::Error { .. })) => {}
         Txn::Multi(parts) => {
@@ -207,7 +210,7 @@ fn lineage<'a>(tree: &'a DataTree, path: &'a str) -> impl Iterator<Item = (usize
 }
 
 struct Resolver<'a, N> {
-    header: TxnHeader,
+    record: &'a TxnRecord,
     before: &'a N,
     /// The nodes that earlier parts of a multi created, with the place of that change.
     created: BTreeMap<&'a str, usize>,
@@ -244,7 +247,7 @@ impl<N: Nodes> Resolver<'_, N> {
     /// As in the tree: the listed ephemerals, then those that an old log does not list.
     fn close_session(&mut self, listed: &[Arc<str>]) {
         let known: BTreeSet<&Arc<str>> = listed.iter().collect();
-        let owned = self.before.owned_by(self.header.client_id);
+        let owned = self.before.owned_by(self.record.header.client_id);
         for path in listed.iter().chain(owned.iter().filter(|path| !known.contains(path))) {
             self.push(ChangeKind::Delete(DeleteCause::SessionEnded), path);
         }
@@ -277,10 +280,11 @@ impl<N: Nodes> Resolver<'_, N> {
         path: &Arc<str>,
         restrictions: Vec<Restriction>,
     ) {
-        let (header, index) = (self.header, (self.changes.len() - self.first) as u32);
+        let (header, index) = (self.record.header, (self.changes.len() - self.first) as u32);
         let path = path.clone();
         self.changes.push(Change {
             header,
+            writer: self.record.writer.clone(),
             index,
             is_last: false,
             kind,

@@ -1,6 +1,6 @@
 //! The stream of applied transactions that a peer emits on request.
 
-use proto::{Data, Txn, TxnRecord, Zxid};
+use proto::{Data, Txn, TxnRecord, Writer, Zxid};
 use tree::DataTree;
 
 use super::{Change, Restriction, resolve};
@@ -60,6 +60,7 @@ impl Recorder {
         };
         batch.bytes += batch.changes[first..].iter().map(change_bytes).sum::<usize>();
         batch.bytes += size_of::<TxnRecord>() + heap_bytes(&record.txn);
+        batch.bytes += record.writer.as_ref().map_or(0, Writer::encoded_len);
         batch.records.push(record.clone());
     }
 }

@@ -40,7 +40,8 @@ impl World {
     fn apply(&mut self, txn: Txn) -> Vec<Change> {
         let (zxid, op) = (self.tree.last_processed().next(), txn.op().code());
         let header = TxnHeader { client_id: SESSION, cxid: 0, zxid, time_ms: 0, op };
-        let (record, mut changes) = (TxnRecord { header, txn, digest: None }, Vec::new());
+        let (record, mut changes) =
+            (TxnRecord { header, txn, digest: None, writer: None }, Vec::new());
         resolve(&record, &self.tree, &mut changes);
         self.tree.apply(&header, &record.txn, None, &mut self.watches, &mut self.events);
         changes

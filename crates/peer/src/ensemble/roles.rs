@@ -324,6 +324,9 @@ impl Peer {
 
     /// Starts to serve clients. Everything committed so far is applied.
     pub(crate) fn begin_serving(&mut self, tree: &mut DataTree, watches: &mut Watches) {
+        for conn in self.sessions.take_left() {
+            self.close(conn, crate::CloseReason::Reconnected);
+        }
         let state = self.state();
         if self.member().is_some_and(|member| !has_config(tree, member.config())) {
             self.close_kept_clients(NotKept::Reconfigured);

@@ -15,6 +15,7 @@ use super::Capability;
 use super::policy::Grant;
 use super::principal::Principal;
 use crate::observe::audit::{self, Entry, Outcome};
+use crate::observe::events::{EventType, Events, Level};
 
 /// Anybody can cause refusals, and dashboards poll, so those lines are limited in each window.
 const WINDOW: Duration = Duration::from_secs(60);
@@ -42,6 +43,7 @@ pub(crate) struct Attempt<'a> {
 #[derive(Debug)]
 pub(crate) struct AccessLog {
     rules: Arc<Rules>,
+    events: Arc<Events>,
     is_audited: bool,
     window: Mutex<Window>,
 }
@@ -55,8 +57,8 @@ struct Window {
 }
 
 impl AccessLog {
-    pub(crate) fn new(rules: Arc<Rules>, is_audited: bool) -> Self {
-        AccessLog { rules, is_audited, window: Mutex::default() }
+    pub(crate) fn new(rules: Arc<Rules>, events: Arc<Events>, is_audited: bool) -> Self {
+        AccessLog { rules, events, is_audited, window: Mutex::default() }
     }
 
     /// Logs a use. [`AccessLog::audit`] follows when its outcome is known.
@@ -79,6 +81,16 @@ impl AccessLog {
         if let Some(note) = note {
             info!("{line}{note}");
         }
+    }
+
+    /// Adds a use that changes something to the timeline.
+    pub(crate) fn changed(&self, attempt: Attempt<'_>, details: Option<&str>) {
+        let details = details.map(|details| format!(": {}", Quoted(details))).unwrap_or_default();
+        self.events.record(
+            EventType::Administration,
+            Level::Info,
+            self.describe(attempt) + &details,
+        );
     }
 
     pub(crate) fn refused(&self, attempt: Attempt<'_>, reason: &dyn fmt::Display) {
@@ -160,7 +172,11 @@ mod tests {
 
     #[test]
     fn neither_repeated_nor_invented_names_flood_the_log() {
-        let log = AccessLog::new(Arc::default(), false);
+        let log = AccessLog::new(
+            Arc::default(),
+            Arc::new(Events::new(crate::clock::Clock::start())),
+            false,
+        );
         let logged = |address: u8, line: &dyn Fn(u32) -> String| {
             (0..1000).filter_map(|n| log.limit([192, 0, 2, address].into(), &line(n))).count()
                 as u32

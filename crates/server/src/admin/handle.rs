@@ -17,6 +17,7 @@ use tls::rustls::ClientConfig;
 use tree::{DataTree, WatchListing, Watches};
 
 use super::backup::snapshots::BackupSnapshots;
+use super::figures::Figures;
 use super::members::tls::MemberTls;
 use super::version::Version;
 use crate::access::{AccessLog, PasswordThrottle, Policy};
@@ -24,9 +25,11 @@ use crate::clients::{Clients, ConnInfo, FourLetterRequest, HttpCaller, IoMessage
 use crate::clock::Clock;
 use crate::observe::backup_age::BackupAge;
 use crate::observe::disk::DiskStatus;
+use crate::observe::events::Events;
 use crate::observe::memory::MemoryUsage;
 use crate::observe::metrics::Metrics;
 use crate::observe::path_stats::PathStats;
+use crate::observe::slow_requests::SlowRequests;
 use crate::observe::snapshot_status::SnapshotFile;
 use crate::observe::stats::ServerStats;
 use crate::pipeline::{ClientSink, CoreHandle, Restore};
@@ -63,6 +66,7 @@ pub(crate) struct ServerHandle {
     member_tls: MemberTls,
     backup_snapshots: BackupSnapshots,
     backup_age: BackupAge,
+    figures: Figures,
 }
 
 impl ServerHandle {
@@ -83,6 +87,7 @@ impl ServerHandle {
             member_tls: MemberTls::default(),
             backup_snapshots: BackupSnapshots::default(),
             backup_age: BackupAge::default(),
+            figures: Figures::default(),
         }
     }
 }
@@ -127,6 +132,18 @@ impl ServerHandle {
 
     pub(super) fn metrics(&self) -> &Metrics {
         &self.shared.metrics
+    }
+
+    pub(super) fn events(&self) -> &Events {
+        &self.shared.events
+    }
+
+    pub(super) fn slow_requests(&self) -> &SlowRequests {
+        &self.shared.slow_requests
+    }
+
+    pub(super) fn figures(&self) -> &Figures {
+        &self.figures
     }
 
     pub(super) fn memory(&self) -> &MemoryUsage {

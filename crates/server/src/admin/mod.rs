@@ -11,7 +11,7 @@
 //! | `/livez`, `/readyz` | [`diagnostics::health`]: 200, or 503 with the reason |
 //! | `/ports` | [`diagnostics::ports`]: the other ports of this server |
 //! | `/metrics` | [`metrics`]: the page for Prometheus; with its provider also on a port of its own |
-//! | `/load` | [`diagnostics::load`]: the busiest clients and paths |
+//! | `/load`, `/slow_threshold` | [`diagnostics::load`]: the busiest clients, slow requests and events |
 //! | `/changes` | [`changes`]: the change feed |
 //! | `/log_level` | [`diagnostics::log_level`]: GET, or PUT to change it |
 //! | `/members/...` | [`members`]: the server list, leader transfer, reconfiguration |
@@ -27,6 +27,7 @@ mod commands;
 mod console;
 mod context;
 mod diagnostics;
+mod figures;
 mod four_letter;
 mod handle;
 mod http;
@@ -38,8 +39,10 @@ mod sessions;
 mod version;
 
 pub use authorization::access::{Access, MemberPort};
+pub use authorization::gate::Action;
 pub use authorization::routes::{Declaration, Requirement, Routes};
 pub use console::ConsoleMode;
+pub(crate) use figures::sample_figures;
 pub(crate) use four_letter::FourLetterThread;
 pub(crate) use handle::{ServerHandle, ServerInfo};
 pub(crate) use http::listen::AdminServer;

@@ -48,6 +48,11 @@ fn routes(config: &Config, api: Routes) -> Routes<Arc<Admin>> {
             members::changes::transfer_leader,
         )
         .route(&format!("GET {}", tenancy::query::ROUTE), observe("load"), load::get)
+        .route(
+            &format!("PUT {}", tenancy::slow::THRESHOLD_ROUTE),
+            operate("slowThreshold"),
+            load::put_threshold,
+        )
         .route("GET /sessions", sessions::LIST, sessions::list)
         .route("POST /sessions/close", sessions::CLOSE, sessions::close)
         .route("GET /top_paths", observe("topPaths"), top_paths::top)

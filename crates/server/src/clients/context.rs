@@ -16,6 +16,7 @@ use super::tenants::Tenants;
 use super::tls::config::ClientTls;
 use super::watch_replay::WatchReplay;
 use crate::limits::{ConnectionLimits, ConnectionThrottle};
+use crate::observe::metrics::CoreRound;
 use crate::observe::path_stats::PathStats;
 use crate::pipeline::ClientSink;
 use crate::shared::Shared;
@@ -84,8 +85,8 @@ impl Clients {
 }
 
 impl ClientSink for Clients {
-    fn push(&self, io: u16, batch: IoBatch) {
-        self.inboxes[usize::from(io)].queue.push(IoMessage::Batch(batch));
+    fn push(&self, io: u16, batch: IoBatch, round: CoreRound) {
+        self.inboxes[usize::from(io)].queue.push(IoMessage::Batch(batch, round));
     }
 
     fn wake(&self, io: u16) {

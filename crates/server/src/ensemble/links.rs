@@ -4,7 +4,7 @@ use std::sync::{Arc, Mutex, MutexGuard, PoisonError, RwLock};
 use std::thread;
 use std::time::{Duration, Instant};
 
-use membership::View;
+use membership::{Membership, View};
 use peer::{Input, Output};
 use proto::ServerId;
 use queues::Mailbox;
@@ -27,6 +27,7 @@ use super::topology::Topology;
 use super::topology::member_settings;
 use crate::clients::{self, Clients};
 use crate::failure::{Failure, FailureSink};
+use crate::observe::events::{EventType, Level};
 use crate::observe::metrics::Basic;
 use crate::pipeline::{CoreHandle, LogMessage, QuorumSink};
 use crate::shared::Shared;
@@ -104,7 +105,7 @@ impl Links {
         let (role, commands) = (Mutex::new(Role::None), Mailbox::default());
         let (topology, election) = (Mutex::new(topology), RwLock::new(Arc::new(election)));
         let heartbeats = HeartbeatRepeater::new(&member_settings(&shared.config).limits);
-        let names = Arc::default();
+        let names = Arc::new(LearnerNames::new(shared.events.clone()));
         Ok(Links {
             shared,
             core,
@@ -202,7 +203,11 @@ impl Links {
             let what = format!("cannot apply the new membership to the election port: {error}");
             self.failures.report(Failure::ElectionPort(what));
         }
+        let before = self.shared.status.members();
         self.shared.status.set_members(view.committed().list());
+        if let Some(change) = change_text(&before, &self.shared.status.members()) {
+            self.shared.events.record(EventType::Reconfiguration, Level::Info, change);
+        }
         clients::rebind(&self.clients, &self.shared.status.members(), me);
     }
 
@@ -255,6 +260,7 @@ impl Links {
 
     fn begin_following(&self, leader: ServerId, backoff: Duration) {
         let config = &self.shared.config;
+        self.shared.status.set_leader(leader);
         let mut role = self.role();
         let masters = self.topology().masters(config, leader);
         let settings = self.topology().leader_link(config, self.shared.limits, leader);
@@ -326,8 +332,12 @@ impl Links {
 
 impl QuorumSink for Links {
     fn send_to_learner(&self, to: LearnerId, items: Vec<Item>) {
-        if items.iter().any(|item| matches!(item, Item::Packet(FromLeader::Heartbeat))) {
-            self.heartbeats.sent(Receiver::Learner(to));
+        for item in &items {
+            match item {
+                Item::Packet(FromLeader::Heartbeat) => self.heartbeats.sent(Receiver::Learner(to)),
+                Item::Packet(FromLeader::UpToDate) => self.names.joined(to),
+                _ => {}
+            }
         }
         if let Some(port) = self.role().learners() {
             self.shared.metrics.to_learner(to, &items, &self.shared.clock);
@@ -354,10 +364,14 @@ impl QuorumSink for Links {
                 self.commands.push(Command::Follow { leader, backoff });
             }
             Output::ListenForObservers => self.commands.push(Command::ListenForObservers),
-            Output::Drain => self.commands.push(Command::Drain),
+            Output::Drain => {
+                self.names.dismiss_all();
+                self.commands.push(Command::Drain);
+            }
             Output::Reconfigured(view) => self.commands.push(Command::Reconfigure(Box::new(view))),
             Output::CloseLearner(learner, why) => {
                 warn!("Closing the connection from {}: {why}", self.names.of(learner));
+                self.names.lost(learner, &why);
                 if let Some(port) = self.role().learners() {
                     port.close(learner);
                 }
@@ -365,6 +379,16 @@ impl QuorumSink for Links {
             _ => {}
         }
     }
+}
+
+/// `None` if both lists have the same servers.
+fn change_text(before: &Membership, after: &Membership) -> Option<String> {
+    let line = |list: &Membership, id| list.members.get(id).map(ToString::to_string);
+    let changed = after.members.iter().filter(|(id, _)| line(before, *id) != line(after, *id));
+    let removed = before.members.keys().filter(|id| !after.members.contains_key(id));
+    let mut changes = Vec::from_iter(removed.map(|id| format!("server {id} is removed")));
+    changes.extend(changed.map(|(id, member)| format!("server.{id}={member}")));
+    (!changes.is_empty()).then(|| format!("The server list has changed: {}", changes.join(", ")))
 }
 
 fn open_election_port(

@@ -1,4 +1,4 @@
-//! The log lines and counters for what the peer reports: roles, repairs, sessions and quotas.
+//! The log lines, events and counters for what the peer reports: roles, repairs, sessions and quotas.
 
 use config::Membership;
 use peer::{NotKept, Notice};
@@ -8,17 +8,21 @@ use zab::integrity::Integrity;
 use zab::member;
 use zab::{Epoch, ServerState};
 
+use super::events::{EventType, Events, Level, log_event};
 use super::metrics::{Counter, KeyedCounter, Metrics, namespace};
 use crate::status::Status;
 
 /// Logs and counts a notice of the peer.
-pub(crate) fn report(notice: &Notice, metrics: &Metrics, status: &Status) {
+pub(crate) fn report(notice: &Notice, metrics: &Metrics, events: &Events, status: &Status) {
     match notice {
         Notice::DigestMismatch { zxid, count } => {
             metrics.count(Counter::DigestMismatchesCount, 1);
             // Later transactions will probably mismatch too, so back off exponentially.
             if count.is_power_of_two() {
-                error!(
+                log_event!(
+                    events,
+                    Repair,
+                    Error,
                     "digest mismatch on txn {zxid}, {count} so far: this server's data tree \
                      differs from the leader's. The servers compare their digests, and the one \
                      that differs from a quorum is repaired"
@@ -27,6 +31,7 @@ pub(crate) fn report(notice: &Notice, metrics: &Metrics, status: &Status) {
         }
         Notice::SessionExpired { session, timeout_ms } => {
             metrics.count(Counter::StaleSessionsExpired, 1);
+            events.session_expired();
             info!("Expiring session {session}, timeout of {timeout_ms}ms exceeded");
         }
         Notice::QuotaExceeded { prefix, what, current, limit, is_hard } => {
@@ -40,12 +45,19 @@ pub(crate) fn report(notice: &Notice, metrics: &Metrics, status: &Status) {
                 (false, "count") => "softCountLimit",
                 (false, _) => "softByteLimit",
             };
-            warn!("Quota exceeded: {prefix} [current {what}={current}, {limit_name}={limit}]");
+            let text = format!(
+                "Quota exceeded: {prefix} [current {what}={current}, {limit_name}={limit}]"
+            );
+            warn!("{text}");
+            events.count(EventType::Limit, limit_name, text);
         }
         Notice::MemoryLimitReached { used_bytes, limit_bytes, is_first } => {
             metrics.count(Counter::MemoryRefusedWrites, 1);
             if *is_first {
-                warn!(
+                log_event!(
+                    events,
+                    Limit,
+                    Warning,
                     "Memory limit reached: {} MiB of {} MiB (oxkeeper.memoryLimit) are in use. \
                      Writes that grow the tree fail with SystemError (-1); reads, deletes and locks \
                      go on. Delete znodes or raise the limit; `oxkeeper top` shows who writes",
@@ -54,7 +66,10 @@ pub(crate) fn report(notice: &Notice, metrics: &Metrics, status: &Status) {
                 );
             }
         }
-        Notice::MemoryAvailable { used_bytes, limit_bytes } => info!(
+        Notice::MemoryAvailable { used_bytes, limit_bytes } => log_event!(
+            events,
+            Limit,
+            Info,
             "Memory usage is back at {} MiB of {} MiB: all writes are accepted",
             used_bytes >> 20,
             limit_bytes >> 20
@@ -77,20 +92,42 @@ pub(crate) fn report(notice: &Notice, metrics: &Metrics, status: &Status) {
             info!("Attempting to delete candidate container: {path}");
         }
         Notice::Established { epoch, state, leader } => {
-            established(status, *state, *leader, *epoch)
+            established(events, status, *state, *leader, *epoch)
         }
-        Notice::Repair(notice) => repair(status, notice),
+        Notice::Repair(notice) => repair(events, status, notice),
         Notice::LeadingEnded(zab::leader::Ended::Transferred(to))
         | Notice::FollowingEnded(zab::learner::Ended::Transferred(to)) => {
-            info!("Leader transfer: {} takes over", server(&status.members(), *to));
+            log_event!(
+                events,
+                Election,
+                Info,
+                "Leader transfer: {} takes over",
+                server(&status.members(), *to)
+            );
         }
-        Notice::LeadingEnded(why) => warn!("Leader shutting down: {why}"),
-        Notice::DecidesAlone(true) => warn!(
+        Notice::LeadingEnded(why) => {
+            log_event!(events, Election, Warning, "Leader shutting down: {why}")
+        }
+        Notice::DecidesAlone(true) => log_event!(
+            events,
+            Role,
+            Warning,
             "The other voter is unreachable and the oracle allows this server to commit alone: \
              new writes are not replicated"
         ),
-        Notice::DecidesAlone(false) => info!("This server no longer commits alone"),
-        Notice::FollowingEnded(why) => warn!("Stopped following the leader: {why}"),
+        Notice::DecidesAlone(false) => {
+            log_event!(events, Role, Info, "This server no longer commits alone")
+        }
+        Notice::FollowingEnded(why) => {
+            warn!("Stopped following the leader: {why}");
+            let leader =
+                status.leader().map_or("the leader".to_owned(), |id| server(&status.members(), id));
+            events.record(
+                EventType::Election,
+                Level::Warning,
+                format_args!("Stopped following {leader}: {why}"),
+            );
+        }
         Notice::UnreadableTxn { zxid, reason } => warn!(
             "Cannot decode transaction {zxid} from the leader ({reason}); closing the connection"
         ),
@@ -161,7 +198,13 @@ fn not_kept(reason: NotKept) -> (Counter, &'static str) {
     }
 }
 
-fn established(status: &Status, state: ServerState, leader: ServerId, epoch: Epoch) {
+fn established(
+    events: &Events,
+    status: &Status,
+    state: ServerState,
+    leader: ServerId,
+    epoch: Epoch,
+) {
     status.set_wait_reason(None);
     let members = &status.members();
     let role = match state {
@@ -169,14 +212,26 @@ fn established(status: &Status, state: ServerState, leader: ServerId, epoch: Epo
         ServerState::Observing => "OBSERVING",
         _ => "FOLLOWING",
     };
-    info!("{role} {}, epoch {epoch}: the leader is established", server(members, leader));
+    log_event!(
+        events,
+        Role,
+        Info,
+        "{role} {}, epoch {epoch}: the leader is established",
+        server(members, leader)
+    );
 }
 
-fn repair(status: &Status, notice: &member::Notice) {
+fn repair(events: &Events, status: &Status, notice: &member::Notice) {
     let members = &status.members();
     match notice {
         member::Notice::Waiting { absent, abstaining, foreign } => {
-            warn!("{}", waiting_text(&|id| server(members, id), absent, abstaining, foreign));
+            log_event!(
+                events,
+                Election,
+                Warning,
+                "{}",
+                waiting_text(&|id| server(members, id), absent, abstaining, foreign)
+            );
             // The readiness probe is public, so it names no hosts.
             let by_id = |id| format!("server {id}");
             status.set_wait_reason(Some(waiting_text(&by_id, absent, abstaining, foreign)));
@@ -186,9 +241,17 @@ fn repair(status: &Status, notice: &member::Notice) {
             server(members, *candidate)
         ),
         member::Notice::DigestConfirmed => {
-            info!("A quorum of servers confirms the tree of this server: it needs no repair");
+            log_event!(
+                events,
+                Repair,
+                Info,
+                "A quorum of servers confirms the tree of this server: it needs no repair"
+            );
         }
-        member::Notice::DigestUnresolved => error!(
+        member::Notice::DigestUnresolved => log_event!(
+            events,
+            Repair,
+            Error,
             "Digest mismatch, and no majority agrees on a digest: this server keeps its own tree. \
              Start the voters that are down; `oxkeeper doctor` compares the servers"
         ),

@@ -9,22 +9,20 @@ use persistence::{Disk, Done, ExecuteError};
 use proto::Zxid;
 use queues::Mailbox;
 use storage::log::CommitStats;
-use tracing::{error, info, warn};
+use tracing::{error, warn};
 use zab::member;
 
 use super::core::CoreHandle;
 use super::durable::DurableZxid;
+use super::full_disk::FullDisk;
 use super::messages::LogMessage;
 use super::recovery;
 use crate::failure::{Failure, FailureSink};
 use crate::observe::audit::Deletions;
+use crate::observe::events::{EventType, Level, log_event};
 use crate::observe::metrics::{Advanced, Basic, Counter, share};
 use crate::shared::Shared;
 
-/// The retry interval on a full disk.
-const RETRY: Duration = Duration::from_secs(1);
-/// How often a full disk is logged again.
-const REMINDER_INTERVAL: Duration = Duration::from_secs(60);
 /// A backlog is written in batches of about this size, which bounds the log's write buffer.
 const BATCH_MAX_BYTES: usize = 16 << 20;
 
@@ -49,6 +47,7 @@ pub(crate) struct LogThread {
     member: Option<MemberLog>,
     failures: FailureSink,
     deletions: Deletions,
+    is_damaged: bool,
     /// The committed zxid of [`LogMessage::Stop`], once it has arrived.
     stopped_at: Option<Zxid>,
 }
@@ -71,12 +70,14 @@ impl LogThread {
             member,
             failures,
             deletions: Deletions::default(),
+            is_damaged: false,
             stopped_at: None,
         }
     }
 
     /// Runs until [`LogMessage::Stop`] or a fatal write error.
     pub(crate) fn run(mut self) {
+        self.note_repair();
         let mut messages = Vec::new();
         while self.stopped_at.is_none() {
             self.inbox.take(&mut messages, None);
@@ -204,10 +205,13 @@ impl LogThread {
         self.shared.disk.logged(stats.bytes);
         let sync_ms = stats.sync_time.as_millis() as i64;
         self.shared.metrics.basic(Basic::Fsynctime).add(sync_ms);
+        self.shared.metrics.latencies.add_sync(stats.sync_time);
         self.shared.metrics.basic(Basic::SyncProcessorBatchSize).add(stats.records as i64);
         self.shared.stats.last_sync_ms.store(sync_ms, Relaxed);
         if sync_ms as u64 > self.shared.config.storage.fsync_warning_threshold_ms {
             self.shared.stats.slow_syncs.fetch_add(1, Relaxed);
+            let message = format_args!("A sync of the transaction log took {sync_ms} ms");
+            self.shared.events.count(EventType::SlowSync, "log", message);
             warn!(
                 "fsync-ing the write ahead log took {sync_ms}ms which will adversely effect \
                  operation latency. See the ZooKeeper troubleshooting guide"
@@ -230,7 +234,7 @@ impl LogThread {
         }
         let started = Instant::now();
         let Done { durable, loaded } = self.run_retrying_disk_full(command)?;
-        self.shared.stats.data_repairs.store(self.disk.repairs(), Relaxed);
+        self.note_repair();
         if let Some(loaded) = loaded {
             let restored = recovery::share(&self.shared, loaded, started.elapsed());
             self.core.run(0, Input::Reloaded(Box::new(restored)));
@@ -249,7 +253,10 @@ impl LogThread {
 
     /// Retries a command until the disk has space. The protocol waits for its result meanwhile.
     fn run_retrying_disk_full(&mut self, command: StorageCommand) -> Result<Done, ExecuteError> {
-        let mut is_first = true;
+        let mut full = FullDisk::new(
+            &self.shared,
+            "this server cannot join the ensemble until space is freed",
+        );
         loop {
             let changes_history =
                 matches!(command, StorageCommand::Truncate { .. } | StorageCommand::Install { .. });
@@ -257,15 +264,8 @@ impl LogThread {
             let result = self.disk.execute(command);
             drop(no_purge);
             match result {
-                Err(ExecuteError::DiskFull(error)) if !self.shared.status.is_stopping() => {
-                    if std::mem::take(&mut is_first) {
-                        error!(
-                            "Disk full: this server cannot join the ensemble until space is \
-                             freed: {error}"
-                        );
-                    }
-                    self.shared.disk.report_full();
-                    std::thread::sleep(RETRY);
+                Err(ExecuteError::DiskFull(error)) => {
+                    full.wait(error).map_err(ExecuteError::DiskFull)?
                 }
                 result => return result,
             }
@@ -276,18 +276,28 @@ impl LogThread {
     /// the pending server list.
     fn write_view(&mut self, view: &View) -> Result<(), ExecuteError> {
         let Some(member) = &mut self.member else { return Ok(()) };
-        let mut is_first = true;
+        let mut full =
+            FullDisk::new(&self.shared, "this server logs no writes until space is freed");
         while let Err(error) = (member.write_view)(view) {
-            if self.shared.status.is_stopping() {
-                return Err(ExecuteError::DiskFull(error));
-            }
-            if std::mem::take(&mut is_first) {
-                error!("Disk full: this server logs no writes until space is freed: {error}");
-            }
-            self.shared.disk.report_full();
-            std::thread::sleep(RETRY);
+            full.wait(error).map_err(ExecuteError::DiskFull)?;
         }
         Ok(())
+    }
+
+    /// Records the beginning or the end of a repair.
+    fn note_repair(&mut self) {
+        let (events, damage) = (&self.shared.events, self.disk.damage());
+        let was_damaged = std::mem::replace(&mut self.is_damaged, damage.is_some());
+        if let Some(damage) = damage.filter(|_| !was_damaged) {
+            events.record(EventType::Repair, Level::Error, format_args!("Damaged data: {damage}"));
+        }
+        if self.shared.stats.data_repairs.swap(self.disk.repairs(), Relaxed) < self.disk.repairs() {
+            events.record(
+                EventType::Repair,
+                Level::Warning,
+                "Repaired: this server has the leader's history",
+            );
+        }
     }
 
     fn count(&self, queued: usize, started: Instant) {
@@ -302,33 +312,28 @@ impl LogThread {
     /// (fsyncgate).
     fn retry_while_disk_full(
         &mut self,
-        error: storage::Error,
+        mut error: storage::Error,
     ) -> Result<CommitStats, storage::Error> {
-        if !error.is_disk_full() {
-            return Err(error);
-        }
-        error!("Disk full: writes are blocked, reads are served: {error}");
-        self.shared.status.is_log_disk_full.store(true, Relaxed);
-        let mut reminded = Instant::now();
-        loop {
-            self.shared.disk.report_full();
-            std::thread::sleep(RETRY);
+        let mut full = FullDisk::new(&self.shared, "writes are blocked, reads are served");
+        while error.is_disk_full() {
+            self.shared.status.is_log_disk_full.store(true, Relaxed);
+            full.wait(error)?;
             match self.disk.retry_commit() {
                 Ok(stats) => {
                     self.shared.status.is_log_disk_full.store(false, Relaxed);
                     let upto = stats.upto.unwrap_or_default();
-                    info!("Disk space is available again: writes resumed, durable up to {upto}");
+                    log_event!(
+                        self.shared.events,
+                        Disk,
+                        Info,
+                        "Disk space is available again: writes resumed, durable up to {upto}"
+                    );
                     return Ok(stats);
                 }
-                Err(error) if !error.is_disk_full() => return Err(error),
-                Err(error) if self.shared.status.is_stopping() => return Err(error),
-                Err(error) if reminded.elapsed() > REMINDER_INTERVAL => {
-                    reminded = Instant::now();
-                    error!("Disk still full, writes are still blocked: {error}");
-                }
-                Err(_) => {}
+                Err(next) => error = next,
             }
         }
+        Err(error)
     }
 }
 

@@ -2,6 +2,7 @@
 
 mod core;
 mod durable;
+mod full_disk;
 pub(crate) mod history_id;
 mod log_thread;
 mod messages;

@@ -3,7 +3,6 @@ use std::sync::{Arc, mpsc};
 use peer::{Output, Peer, take_with_capacity};
 use proto::Zxid;
 use queues::Mailbox;
-use tracing::info;
 use zab::ServerState;
 use zab::leader::{Item, LearnerId};
 use zab::wire::FromLearner;
@@ -11,6 +10,7 @@ use zab::wire::FromLearner;
 use super::messages::LogMessage;
 use super::sinks::{ClientSink, QuorumSink};
 use super::snapshot_thread::SnapshotThread;
+use crate::observe::events::log_event;
 use crate::observe::notices;
 use crate::shared::Shared;
 use crate::status::State;
@@ -55,7 +55,7 @@ impl Outputs {
                     self.log.push(LogMessage::Append(batch));
                 }
                 Output::ToIo { io, batch } => {
-                    self.clients.push(io, batch);
+                    self.clients.push(io, batch, shared.metrics.pipeline.round(&shared.clock));
                     self.to_wake.push(io);
                 }
                 Output::Snapshot(snapshot) => {
@@ -65,7 +65,7 @@ impl Outputs {
                 }
                 Output::SnapshotEnded(ended) => self.snapshots.discard(ended),
                 Output::Notice(notice) => {
-                    notices::report(&notice, &shared.metrics, &shared.status);
+                    notices::report(&notice, &shared.metrics, &shared.events, &shared.status);
                 }
                 Output::ToLearner(learner, item) => self.queue_for_learner(learner, item),
                 Output::ToLeader(packet) => self.to_leader.push(packet),
@@ -107,7 +107,12 @@ impl Outputs {
     fn serve(&self, state: ServerState, peer: &Peer, shared: &Shared) {
         if state == ServerState::Looking {
             // Tools wait for the start of this message.
-            info!("Read-only server started: there is no leader, serving reads only");
+            log_event!(
+                shared.events,
+                Role,
+                Info,
+                "Read-only server started: there is no leader, serving reads only"
+            );
         } else if self.quorum.is_some() {
             let config = peer.member().map(|member| member.config().as_str());
             shared.metrics.config_written(config.map_or(0, str::len));

@@ -5,10 +5,12 @@ use tree::{DataTree, Watches};
 use zab::leader::{Item, LearnerId};
 use zab::wire::FromLearner;
 
+use crate::observe::metrics::CoreRound;
+
 /// The I/O threads.
 pub(crate) trait ClientSink: Send + Sync {
     /// Queues replies and events for an I/O thread without waking it.
-    fn push(&self, io: u16, batch: IoBatch);
+    fn push(&self, io: u16, batch: IoBatch, round: CoreRound);
 
     fn wake(&self, io: u16);
 

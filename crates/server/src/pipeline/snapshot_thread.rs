@@ -9,6 +9,7 @@ use persistence::{Files, SnapshotJob};
 use tracing::{debug, error};
 use tree::EndedSnapshot;
 
+use crate::observe::events::log_event;
 use crate::observe::metrics::Basic;
 use crate::observe::snapshot_status::SnapshotFile;
 use crate::shared::Shared;
@@ -103,7 +104,10 @@ impl Job {
             }
             Ok(None) => {}
             Err(error) => {
-                error!(
+                log_event!(
+                    self.shared.events,
+                    Disk,
+                    Error,
                     "Snapshot failed: {error}. No data is lost: the transaction logs are complete"
                 );
                 if error.is_disk_full() {

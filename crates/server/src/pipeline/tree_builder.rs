@@ -305,7 +305,7 @@ mod tests {
                 op: -1,
             };
             let txn = Txn::Error { code: -101 };
-            sink.txn(TxnRecord { header, txn, digest: None }, 40);
+            sink.txn(TxnRecord { header, txn, digest: None, writer: None }, 40);
         }
         Ok(())
     }

@@ -23,7 +23,9 @@ pub use self::accept_loss::accept_data_loss;
 pub use self::error::StartError;
 use self::pipeline::{Pipeline, PipelineBuilder};
 use self::system::{join, random_seed, spawn};
-use crate::admin::{AdminServer, FourLetterThread, Routes, ServerHandle, ServerInfo, Version};
+use crate::admin::{
+    AdminServer, FourLetterThread, Routes, ServerHandle, ServerInfo, Version, sample_figures,
+};
 use crate::clients::auth::sasl_config::ClientSasl;
 use crate::clients::tls::config::ClientTls;
 use crate::clients::{ClientPorts, Clients, IoMessage, IoThread};
@@ -31,6 +33,7 @@ use crate::clock::Clock;
 use crate::ensemble::Topology;
 use crate::failure::{Failure, FailureSink, guarded};
 use crate::observe::audit;
+use crate::observe::events::{EventType, Level};
 use crate::pipeline::{CoreHandle, recovery};
 use crate::settings;
 use crate::shared::Shared;
@@ -96,6 +99,11 @@ impl Server {
         let (address, secure_address) = (ports.plain(), ports.secure());
         let seed = random_seed()?;
         let shared = Arc::new(Shared::new(config, clock, rules, seed));
+        shared.events.record(
+            EventType::Start,
+            Level::Info,
+            format_args!("Started version {}; earlier events are not kept", version.full()),
+        );
         let port = |address: Option<SocketAddr>| address.map_or(-1, |it| i32::from(it.port()));
         let polls = polls(&shared.config).map_err(poll_error)?;
         let clients = Clients::new(&shared, &polls, port(address), tls, sasl, seed);
@@ -137,6 +145,8 @@ impl Server {
         background::spawn_tls_reload(&shared, &clients)?;
         background::spawn_user_reload(&shared, &clients)?;
         background::spawn_watch_replay(&shared, &clients, &failures)?;
+        let sampled = handle.clone();
+        spawn("figures", move || sample_figures(&sampled))?;
         audit::started(&shared.config);
         Ok(Server {
             shared,

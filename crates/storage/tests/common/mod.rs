@@ -47,6 +47,7 @@ pub fn record(zxid: i64, data: &[u8]) -> TxnRecord {
             parent_cversion: zxid as i32,
         }),
         digest: None,
+        writer: None,
     }
 }
 

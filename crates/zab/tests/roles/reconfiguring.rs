@@ -29,7 +29,7 @@ fn reconfig(next: &Configuration) -> ProposedTxn {
     let data = Data::new(next.text().as_str().as_bytes());
     let txn = Txn::Reconfig { path: "/zookeeper/config".into(), data, version: -1 };
     let mut record = Vec::new();
-    TxnRecord { header, txn, digest: None }.encode(&mut record);
+    TxnRecord { header, txn, digest: None, writer: None }.encode(&mut record);
     ProposedTxn { zxid, record: record.into() }
 }
 

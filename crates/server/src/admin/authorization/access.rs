@@ -19,6 +19,7 @@ use tls::rustls::ClientConfig;
 use tree::NodeId;
 
 use super::credentials::{self, Credentials};
+use super::gate::Action;
 use super::refusal::Refusal;
 use crate::access::{
     Attempt, Capability, Denial, Grant, Origin, PASSWORD_POLL, Principal, TooManyAttempts, Verdict,
@@ -263,7 +264,7 @@ impl Access {
     }
 
     /// For work that begins after a wait, during which the route's capability may have been lost.
-    fn require(&self, capability: Capability) -> Result<(), RouteError> {
+    pub(in crate::admin) fn require(&self, capability: Capability) -> Result<(), RouteError> {
         self.authorize(capability).map(drop).map_err(|it| Refusal::from(it).into_error(true))
     }
 
@@ -293,6 +294,16 @@ impl Access {
     /// The response.
     pub fn load_report(&self, query: &Query) -> Result<Report, RouteError> {
         self.require(Capability::Observe).map(|()| self.server.load_report(query))
+    }
+
+    /// Sets this server's threshold of slow requests, for an administrator.
+    ///
+    /// # Errors
+    /// The response.
+    pub fn set_slow_threshold(&self, threshold_ms: u32) -> Result<Action, RouteError> {
+        self.require(Capability::Operate)?;
+        self.server.slow_requests().set_threshold(threshold_ms);
+        Ok(Action::Done(format!("{threshold_ms} ms")))
     }
 
     /// The unfiltered history and the directory of its snapshots, for an administrator.

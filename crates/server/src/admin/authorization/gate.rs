@@ -31,6 +31,15 @@ pub(in crate::admin) struct Gate {
     pub(in crate::admin) declarations: Arc<[Declaration]>,
 }
 
+/// As an extension of a response: what the timeline says of the request, instead of its parameters.
+#[derive(Debug, Clone)]
+pub enum Action {
+    /// Nothing, as for a dry run.
+    None,
+    /// These details.
+    Done(String),
+}
+
 /// The layer of all routes.
 pub(in crate::admin) async fn guard(
     State(gate): State<Gate>,
@@ -83,6 +92,7 @@ pub(in crate::admin) async fn pass<F: Future<Output = Response>>(
     let admitted = admit(&mut access, requirement, is_change, &caller, &head.headers).await;
     head.extensions.insert(access.clone());
     let (account, is_read) = (access.memory(), head.method.is_safe());
+    let uri = head.uri.clone();
     let handle = async {
         let response = handler(Request::from_parts(head, body)).await;
         let is_public = requirement == Requirement::Public;
@@ -105,6 +115,16 @@ pub(in crate::admin) async fn pass<F: Future<Output = Response>>(
     let response = handle.await;
     audit.0 = if response.status().is_success() { Outcome::Success } else { Outcome::Failure };
     drop(audit);
+    let action = response.extensions().get::<Action>();
+    if is_change && response.status().is_success() {
+        match action {
+            Some(Action::None) => {}
+            Some(Action::Done(details)) => log.changed(attempt, Some(details)),
+            // A continuous backup repeats these.
+            None if matches!(operation, "backupStatus" | "backupLog" | "backupReport") => {}
+            None => log.changed(attempt, uri.query()),
+        }
+    }
     let check = move || recheck(&access, capability, operation);
     Ok(response.map(|body| with_guard(with_check(body, check), reserved)))
 }

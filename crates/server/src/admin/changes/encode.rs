@@ -1,14 +1,11 @@
-//! The lines of a feed. Consumers share the encoded fields of a change. Its data is never held
-//! encoded: escaping can make a value six times as long.
+//! The lines of a feed, plain or as server-sent events.
 
 use std::io::{self, Write};
 
-use base64::display::Base64Display;
-use base64::prelude::BASE64_STANDARD;
 use history::Position;
-use peer::changes::{Change, ChangeKind, DeleteCause};
-use proto::CreateKind;
-use serde_json::{json, to_writer};
+use history::json::Extras;
+use peer::changes::Change;
+use serde_json::json;
 
 use super::options::Options;
 use crate::admin::http::route_error::RouteError;
@@ -27,25 +24,17 @@ impl<'a> Encoder<'a> {
         if self.options.is_event_stream { "text/event-stream" } else { "application/x-ndjson" }
     }
 
-    pub(super) fn change(&self, change: &Change, out: &mut impl Write) -> io::Result<()> {
-        let name = match change.kind {
-            ChangeKind::Create { .. } => "create",
-            ChangeKind::SetData { .. } => "setData",
-            ChangeKind::Reconfig { .. } => "reconfig",
-            ChangeKind::SetAcl { .. } => "setACL",
-            ChangeKind::Delete(_) => "delete",
-        };
-        self.node(name, change, Position::after(change), out)
-    }
-
-    /// The last write of a node before `position`, where the feed begins.
-    pub(super) fn initial(
+    pub(super) fn change(
         &self,
-        write: &Change,
-        position: Position,
+        change: &Change,
+        extras: Extras,
         out: &mut impl Write,
     ) -> io::Result<()> {
-        self.node("initial", write, position, out)
+        if self.options.is_event_stream {
+            write!(out, "id: {}\ndata: ", extras.initial_at.unwrap_or(Position::after(change)))?;
+        }
+        history::json::write(out, change, Extras { with_data: self.options.with_data, ..extras })?;
+        out.write_all(if self.options.is_event_stream { b"\n\n" } else { b"\n" })
     }
 
     /// A plain consumer gets nothing but changes.
@@ -92,95 +81,4 @@ impl<'a> Encoder<'a> {
             (false, false) => Ok(()),
         }
     }
-
-    fn node(
-        &self,
-        name: &str,
-        change: &Change,
-        position: Position,
-        out: &mut impl Write,
-    ) -> io::Result<()> {
-        if self.options.is_event_stream {
-            write!(out, "id: {position}\ndata: ")?;
-        }
-        match change.encoded_bytes() {
-            None => put_fields(out, name, change, position)?,
-            Some(capacity) => out.write_all(change.encoded.get_or_init(|| {
-                let mut fields = Vec::with_capacity(capacity);
-                put_fields(&mut fields, name, change, position).expect("a vector takes all bytes");
-                fields.into()
-            }))?,
-        }
-        if let Some(data) = change.data().filter(|_| self.options.with_data) {
-            put_data(out, data.bytes())?;
-        }
-        out.write_all(if self.options.is_event_stream { b"}\n\n" } else { b"}\n" })
-    }
-}
-
-fn put_fields(
-    out: &mut impl Write,
-    name: &str,
-    change: &Change,
-    position: Position,
-) -> io::Result<()> {
-    let header = &change.header;
-    put_hex(out, "{\"zxid\":", header.zxid.0)?;
-    out.write_all(b",\"time\":")?;
-    to_writer(&mut *out, &header.time_ms)?;
-    out.write_all(b",\"type\":\"")?;
-    out.write_all(name.as_bytes())?;
-    out.write_all(b"\",\"path\":")?;
-    to_writer(&mut *out, &*change.path)?;
-    put_hex(out, ",\"session\":", header.client_id.0)?;
-    match position == header.zxid.into() {
-        true => put_hex(out, ",\"position\":", header.zxid.0)?,
-        false => write!(out, ",\"position\":\"{position}\"")?,
-    }
-    put_details(out, &change.kind)
-}
-
-fn put_details(out: &mut impl Write, kind: &ChangeKind) -> io::Result<()> {
-    let text = match kind {
-        ChangeKind::Create { kind, .. } => match kind {
-            CreateKind::Create { ephemeral: true } | CreateKind::Create2 { ephemeral: true } => {
-                ",\"version\":0,\"ephemeral\":true"
-            }
-            CreateKind::Create { .. } | CreateKind::Create2 { .. } => ",\"version\":0",
-            CreateKind::Container => ",\"version\":0,\"container\":true",
-            CreateKind::Ttl { ttl_ms } => return write!(out, ",\"version\":0,\"ttl\":{ttl_ms}"),
-        },
-        ChangeKind::SetData { version, .. } | ChangeKind::Reconfig { version, .. } => {
-            out.write_all(b",\"version\":")?;
-            return Ok(to_writer(out, version)?);
-        }
-        ChangeKind::SetAcl { version } => return write!(out, ",\"aversion\":{version}"),
-        ChangeKind::Delete(DeleteCause::Request) => "",
-        ChangeKind::Delete(DeleteCause::SessionEnded) => ",\"cause\":\"sessionEnded\"",
-        ChangeKind::Delete(DeleteCause::Cleanup) => ",\"cause\":\"cleanup\"",
-    };
-    out.write_all(text.as_bytes())
-}
-
-/// As in the shell's JSON: null, text, or an object with Base64.
-fn put_data(out: &mut impl Write, data: Option<&[u8]>) -> io::Result<()> {
-    out.write_all(b",\"data\":")?;
-    match data.map(|bytes| (bytes, str::from_utf8(bytes))) {
-        None => out.write_all(b"null"),
-        Some((_, Ok(text))) => Ok(to_writer(out, text)?),
-        Some((bytes, Err(_))) => {
-            write!(out, "{{\"base64\":\"{}\"}}", Base64Display::new(bytes, &BASE64_STANDARD))
-        }
-    }
-}
-
-fn put_hex(out: &mut impl Write, key: &str, number: i64) -> io::Result<()> {
-    let mut text = *b"\"0x0000000000000000\"";
-    let digits = (i64::BITS - number.leading_zeros()).div_ceil(4).max(1) as usize;
-    for at in 0..digits {
-        text[2 + digits - at] = b"0123456789abcdef"[(number >> (4 * at) & 15) as usize];
-    }
-    text[3 + digits] = b'"';
-    out.write_all(key.as_bytes())?;
-    out.write_all(&text[..4 + digits])
 }

@@ -5,15 +5,20 @@ use std::thread;
 use std::time::{Duration, Instant};
 
 use axum::http::StatusCode;
-use history::{Account, ChangeReader, Error, Position, Recording, Reservation};
+use history::json::Extras;
+use history::{
+    ChangeReader, DeleteRole, Error, Position, Recording, RecursiveDeletes, Reservation,
+};
 use peer::changes::{Change, ChangeKind};
-use proto::{Id, OpCode, SessionId, TxnHeader, Zxid};
+use proto::{OpCode, SessionId, TxnHeader, Zxid};
 
 use super::encode::Encoder;
 use super::filter::{Consumer, Filter};
-use super::last;
+use super::last::{Page, Search};
 use super::options::{Options, Since};
 use super::rate::{self, Rate};
+use crate::access::Capability;
+use crate::admin::authorization::access::Access;
 use crate::admin::handle::ServerHandle;
 use crate::admin::http::route_error::RouteError;
 use crate::admin::http::stream::StreamWriter;
@@ -24,14 +29,18 @@ const PROGRESS_INTERVAL: Duration = Duration::from_secs(5);
 const IDLE_CHECK: Duration = Duration::from_millis(500);
 
 struct Feed<'a> {
+    access: &'a Access,
     consumer: Consumer<'a>,
+    deletes: &'a RecursiveDeletes,
     filter: Filter<'a>,
     options: &'a Options,
     /// `None` if the options let the recording go on for minutes.
     recording: Option<Recording>,
     start: Position,
-    /// The last transaction to send.
+    /// The last transaction to read.
     limit: Zxid,
+    /// After the last change to send. It need not be that of a transaction.
+    end: Position,
     /// Sent before the first change.
     initial: Option<Initial>,
     has_begun: bool,
@@ -51,18 +60,19 @@ struct Initial {
 }
 
 pub(super) fn run(
-    server: &ServerHandle,
-    ids: &[Id],
-    account: &Account,
+    access: &Access,
     options: &Options,
     out: &mut StreamWriter,
 ) -> Result<(), RouteError> {
+    let (server, account) = (&**access.server(), &access.memory());
+    shows_writers(access, options)?;
     let history = server.history();
     let recording = options.records_briefly.then(|| history.record_briefly());
     if recording.is_none() {
         history.record();
     }
-    let consumer = Consumer { server, ids, options, account };
+    let until = options.until.map(|until| start(server, until)).transpose()?;
+    let consumer = Consumer { server, ids: access.ids(), options, account, until };
     let (since, mut limit) = (start(server, options.since)?, Zxid(i64::MAX));
     let mut reader = match &recording {
         Some(recording) => recording.changes(since.start(), &options.path)?,
@@ -71,23 +81,29 @@ pub(super) fn run(
     if !options.follows {
         limit = history.applied()?;
     }
-    let mut start = since;
+    let end = until.filter(|until| until.zxid() <= limit).unwrap_or(limit.into());
+    let mut page = Page::after(since, consumer);
     if let Some((count, recording)) = options.last.zip(recording.as_ref()) {
-        start = last::start(consumer, recording, since, limit, count, out)?;
-        reader = recording.changes(start.start(), &options.path)?;
+        page =
+            Search { consumer, recording, applied: limit, out }.page(since, end.zxid(), count)?;
+        reader = recording.changes(page.start.start(), &options.path)?;
     }
+    let start = page.start;
     let initial = match options.with_initial && start == since {
         true => initial(consumer, start.start())?,
         false => None,
     };
     let filter = consumer.filter(initial.as_ref().map_or(start.start(), |it| it.snapshot))?;
     let mut feed = Feed {
+        access,
         consumer,
+        deletes: &page.deletes,
         filter,
         options,
         recording,
         start,
         limit,
+        end,
         initial,
         has_begun: false,
         reported: None,
@@ -103,6 +119,14 @@ pub(super) fn run(
             if options.follows { Ok(()) } else { Err(error) }
         }
         result => result,
+    }
+}
+
+/// A caller who may not see the writers may not search for one either.
+fn shows_writers(access: &Access, options: &Options) -> Result<bool, RouteError> {
+    match options.user {
+        Some(_) => access.require(Capability::Observe).map(|()| true),
+        None => Ok(access.authorize(Capability::Observe).is_ok()),
     }
 }
 
@@ -146,6 +170,7 @@ fn initial(consumer: Consumer<'_>, oldest: Zxid) -> Result<Option<Initial>, Erro
             time_ms: node.stat.mtime_ms,
             op: OpCode::SetData.code(),
         },
+        writer: None,
         index: 0,
         is_last: true,
         kind: ChangeKind::SetData { data: node.data, version: node.stat.version },
@@ -168,9 +193,9 @@ impl Feed<'_> {
             if self.rate.as_mut().is_some_and(|rate| rate.is_exceeded(reader.position())) {
                 reader = self.skip()?;
             }
-            let is_done = reader.position() >= self.limit;
+            let is_done = reader.position() >= self.end.zxid();
             if is_done || reported.elapsed() >= PROGRESS_INTERVAL {
-                self.progress(self.start.max(reader.position()))?;
+                self.progress(self.sent_upto(reader.position()))?;
                 self.out.flush()?;
                 reported = Instant::now();
             }
@@ -181,6 +206,14 @@ impl Feed<'_> {
                 self.out.flush()?;
                 reader.wait(IDLE_CHECK);
             }
+        }
+    }
+
+    /// The consumer's position once the transaction `read` has been read.
+    fn sent_upto(&self, read: Zxid) -> Position {
+        match read >= self.end.zxid() && self.end.zxid() >= self.start.zxid() {
+            true => self.end,
+            false => self.start.max(read.min(self.end.zxid())),
         }
     }
 
@@ -215,7 +248,7 @@ impl Feed<'_> {
         }
         let mut headers = vec![("oxkeeper-since", self.start.to_string())];
         if !self.options.follows {
-            headers.push(("oxkeeper-until", self.start.max(self.limit).to_string()));
+            headers.push(("oxkeeper-until", self.sent_upto(self.limit).to_string()));
         }
         headers.extend(
             self.consumer
@@ -228,7 +261,8 @@ impl Feed<'_> {
         if let Some(initial) = self.initial.take()
             && self.filter.shows_initial(&initial.write)?
         {
-            self.encoder.initial(&initial.write, self.start, self.out)?;
+            let extras = Extras { initial_at: Some(self.start), ..Extras::default() };
+            self.encoder.change(&initial.write, extras, self.out)?;
         }
         self.progress(self.start)
     }
@@ -246,7 +280,13 @@ impl Feed<'_> {
 
     fn send(&mut self, changes: &mut dyn Iterator<Item = &Change>) -> Result<(), RouteError> {
         self.begin()?;
+        let with_writer = shows_writers(self.access, self.options)?;
         for change in changes {
+            let nodes = match self.deletes.role_of(change) {
+                DeleteRole::Unrelated => None,
+                DeleteRole::Below => continue,
+                DeleteRole::Top { nodes, .. } => Some(nodes),
+            };
             if !self.filter.shows(self.start, change)? {
                 self.check_login()?;
                 continue;
@@ -254,7 +294,11 @@ impl Feed<'_> {
             if self.rate.as_mut().is_some_and(|rate| !rate.admits()) {
                 break;
             }
-            self.encoder.change(change, self.out)?;
+            self.encoder.change(
+                change,
+                Extras { with_writer, nodes, ..Extras::default() },
+                self.out,
+            )?;
         }
         Ok(())
     }

@@ -1,5 +1,6 @@
 //! Which changes a consumer has asked for and may see.
 
+use history::json::type_of;
 use history::{Account, Error, Position, Revocations};
 use peer::changes::{Change, path_prefixes};
 use proto::{AclList, Id, Zxid, perms};
@@ -14,6 +15,8 @@ pub(super) struct Consumer<'a> {
     pub(super) ids: &'a [Id],
     pub(super) options: &'a Options,
     pub(super) account: &'a Account,
+    /// The position of [`Options::until`].
+    pub(super) until: Option<Position>,
 }
 
 /// Judges changes in their order.
@@ -25,7 +28,7 @@ pub(super) struct Filter<'a> {
 impl<'a> Consumer<'a> {
     /// For the changes after the transaction `after`.
     pub(super) fn filter(self, after: Zxid) -> Result<Filter<'a>, Error> {
-        let Consumer { server, ids, options, account } = self;
+        let Consumer { server, ids, options, account, .. } = self;
         let may_read =
             move |path: &str, acl: &AclList| server.rules().allows(path, acl, perms::READ, ids);
         let revocations =
@@ -53,8 +56,12 @@ impl<'a> Consumer<'a> {
 impl Filter<'_> {
     /// To be asked just before a change is sent: writing the one before may have taken minutes.
     pub(super) fn shows(&mut self, after: Position, change: &Change) -> Result<bool, Error> {
-        let options = self.consumer.options;
-        let is_wanted = options.is_recursive || *change.path == options.path;
+        let Consumer { options, until, .. } = self.consumer;
+        let is_by = |user: &str| change.writer.as_ref().is_some_and(|writer| writer.is_named(user));
+        let is_wanted = (options.is_recursive || *change.path == options.path)
+            && (options.types.is_empty() || options.types.contains(&type_of(change)))
+            && options.user.as_deref().is_none_or(is_by)
+            && until.is_none_or(|until| !until.precedes(change));
         Ok(is_wanted && after.precedes(change) && self.may_read(change)?)
     }
 
@@ -66,7 +73,7 @@ impl Filter<'_> {
         Ok(is_readable && self.may_read(write)?)
     }
 
-    fn may_read(&mut self, change: &Change) -> Result<bool, Error> {
+    pub(super) fn may_read(&mut self, change: &Change) -> Result<bool, Error> {
         let Consumer { server, ids, options, .. } = self.consumer;
         if !change.was_readable(&options.path, server.rules(), ids) {
             return Ok(false);

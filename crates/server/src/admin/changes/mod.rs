@@ -52,6 +52,6 @@ pub(super) async fn get_for(
 }
 
 async fn respond(admin: &Admin, access: &Access, options: Options) -> Response {
-    let (server, ids, account) = (admin.server.clone(), access.ids().clone(), access.memory());
-    admin.feeds.respond(access, move |out| feed::run(&server, &ids, &account, &options, out)).await
+    let caller = access.clone();
+    admin.feeds.respond(access, move |out| feed::run(&caller, &options, out)).await
 }

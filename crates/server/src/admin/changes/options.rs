@@ -4,6 +4,7 @@ use axum::extract::Query;
 use axum::http::header::ACCEPT;
 use axum::http::{HeaderMap, StatusCode, Uri};
 use history::Position;
+use history::json::TYPES;
 use jiff::Timestamp;
 
 use crate::admin::http::route_error::RouteError;
@@ -15,6 +16,14 @@ const COUNT_MAX: usize = 1000;
 pub(super) struct Options {
     pub(super) path: String,
     pub(super) since: Since,
+    /// The last change to send.
+    pub(super) until: Option<Since>,
+    /// Empty for all.
+    pub(super) types: Vec<&'static str>,
+    /// A name, identity or address of the writer.
+    pub(super) user: Option<String>,
+    /// A recursive delete is one line.
+    pub(super) groups_deletes: bool,
     pub(super) follows: bool,
     pub(super) is_recursive: bool,
     pub(super) with_data: bool,
@@ -30,7 +39,7 @@ pub(super) struct Options {
     pub(super) records_briefly: bool,
 }
 
-/// Where a feed begins.
+/// Where a feed begins or ends.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub(super) enum Since {
     Oldest,
@@ -49,6 +58,10 @@ impl Options {
         let mut options = Options {
             path: "/".to_owned(),
             since: Since::Oldest,
+            until: None,
+            types: Vec::new(),
+            user: None,
+            groups_deletes: false,
             follows: false,
             is_recursive: true,
             with_data: false,
@@ -64,6 +77,12 @@ impl Options {
             match name.as_str() {
                 "path" => options.path = path(value)?,
                 "since" => since = Some(Since::parse(name, value)?),
+                "until" => options.until = Some(Since::parse(name, value)?),
+                "type" => {
+                    options.types = value.split(',').map(change_type).collect::<Result<_, _>>()?
+                }
+                "user" => options.user = Some(value.clone()),
+                "group" => options.groups_deletes = flag(name, value)?,
                 "follow" => options.follows = flag(name, value)?,
                 "recursive" => options.is_recursive = flag(name, value)?,
                 "data" => options.with_data = flag(name, value)?,
@@ -73,8 +92,8 @@ impl Options {
                 "rate" => options.rate = Some(count(name, value)?),
                 _ => {
                     return Err(invalid(format!(
-                        "unknown parameter {name:?}; there are path, since, follow, data, \
-                         recursive, progress, initial, last and rate"
+                        "unknown parameter {name:?}; there are path, since, until, follow, type, \
+                         user, data, recursive, progress, initial, last, group and rate"
                     )));
                 }
             }
@@ -85,6 +104,12 @@ impl Options {
         }
         options.since = since.unwrap_or(if options.follows { Since::Now } else { Since::Oldest });
         options.with_initial &= options.since == Since::Oldest;
+        if options.follows && options.until.is_some() {
+            return Err(invalid("until cannot be used with follow".to_owned()));
+        }
+        if options.groups_deletes && options.last.is_none() {
+            return Err(invalid("group needs last".to_owned()));
+        }
         match (options.follows, options.last, options.rate) {
             (true, Some(_), _) => {
                 return Err(invalid("last cannot be used with follow".to_owned()));
@@ -127,6 +152,11 @@ fn path(text: &str) -> Result<String, RouteError> {
         true => Ok(path.to_owned()),
         false => Err(invalid(format!("path is {text:?}, but must be a znode path such as /app"))),
     }
+}
+
+fn change_type(text: &str) -> Result<&'static str, RouteError> {
+    let known = TYPES.into_iter().find(|name| name.eq_ignore_ascii_case(text.trim()));
+    known.ok_or_else(|| invalid(format!("type is {text:?}, but must be of {}", TYPES.join(", "))))
 }
 
 fn count(name: &str, value: &str) -> Result<usize, RouteError> {

@@ -43,6 +43,7 @@ pub(super) fn routes(config: &Config, client_routes: Routes) -> Routes<Arc<Admin
         .route("GET /api/sessions", super::sessions::LIST, super::sessions::list)
         .route("POST /api/close-session", super::sessions::CLOSE, super::sessions::close)
         .route("GET /api/ensemble", Client, overview::get)
+        .route("GET /api/figures", Client, super::figures::route::get)
         .route("GET /api/changes", Client, changes)
         .route(
             "POST /api/transfer-leader",

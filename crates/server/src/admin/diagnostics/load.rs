@@ -1,9 +1,10 @@
-//! `GET /load`: who causes the load on this server.
+//! `GET /load`: who causes the load on this server, its slow requests and its events.
 
 use std::collections::BTreeMap;
 use std::sync::Arc;
 
 use axum::Extension;
+use axum::body::{Body, to_bytes};
 use axum::extract::{self, State};
 use axum::http::StatusCode;
 use axum::response::Response;
@@ -11,8 +12,9 @@ use serde_json::json;
 use tenancy::query::Query;
 
 use crate::admin::authorization::access::Access;
+use crate::admin::authorization::gate::Action;
 use crate::admin::context::Admin;
-use crate::admin::http::route_error::RouteError;
+use crate::admin::http::route_error::{RouteError, json_response};
 
 pub(in crate::admin) async fn get(
     State(admin): State<Arc<Admin>>,
@@ -26,4 +28,17 @@ pub(in crate::admin) async fn get(
         Ok(json!(caller.load_report(&query)?))
     };
     admin.commands.answer(&access, report).await
+}
+
+/// Sets the threshold of slow requests until the next restart.
+pub(in crate::admin) async fn put_threshold(
+    Extension(access): Extension<Access>,
+    body: Body,
+) -> Result<(Extension<Action>, Response), RouteError> {
+    const BODY_MAX_BYTES: usize = 64;
+    let body = to_bytes(body, BODY_MAX_BYTES).await.unwrap_or_default();
+    let threshold_ms = tenancy::slow::parse_threshold_ms(&body)
+        .map_err(|why| RouteError::new(StatusCode::BAD_REQUEST, why))?;
+    let action = access.set_slow_threshold(threshold_ms)?;
+    Ok((Extension(action), json_response(&json!({ "threshold_ms": threshold_ms }))))
 }

@@ -4,6 +4,7 @@ use axum::http::StatusCode;
 use tracing::warn;
 
 use crate::admin::authorization::access::Access;
+use crate::admin::authorization::gate::Action;
 use crate::observe::log_level::{self, LEVELS};
 
 const NO_LOG: (StatusCode, &str) =
@@ -19,7 +20,7 @@ pub(in crate::admin) async fn get() -> Result<String, (StatusCode, &'static str)
 pub(in crate::admin) async fn put(
     Extension(access): Extension<Access>,
     body: Body,
-) -> Result<String, (StatusCode, String)> {
+) -> Result<(Extension<Action>, String), (StatusCode, String)> {
     const BODY_MAX_BYTES: usize = 64;
     let control = log_level::control().ok_or((NO_LOG.0, NO_LOG.1.to_owned()))?;
     let body = to_bytes(body, BODY_MAX_BYTES).await.unwrap_or_default();
@@ -31,5 +32,5 @@ pub(in crate::admin) async fn put(
     let before = control.get();
     control.set(level);
     warn!("Log level changed from {before} to {level} by {}", access.address());
-    Ok(format!("{level}\n"))
+    Ok((Extension(Action::Done(level.to_owned())), format!("{level}\n")))
 }

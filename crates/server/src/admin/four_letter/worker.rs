@@ -37,6 +37,12 @@ impl FourLetterThread {
                 word.name()
             );
         }
+        if let (Word::Srvr, Some(argument)) = (word, request.trace_mask)
+            && let Some(figures) =
+                self.server.figures().answer(argument, self.server.clock().monotonic_ms())
+        {
+            return figures;
+        }
         match word {
             Word::Srvr if request.trace_mask == Some(i64::from_be_bytes(*net::Ports::ARGUMENT)) => {
                 ports::line(&self.server)

@@ -16,20 +16,20 @@ pub(in crate::admin) const ARGUMENT: &[u8; 8] = b"counters";
 const LABEL: &str = "Counters: ";
 
 /// `None` is what a server does not tell.
-#[derive(Debug, Default, Serialize, Deserialize)]
+#[derive(Debug, Clone, Default, Serialize, Deserialize)]
 #[serde(default)]
 pub(in crate::admin) struct Counters {
-    requests: Option<u64>,
+    pub(in crate::admin) requests: Option<u64>,
     latency_count: Option<i64>,
     latency_sum_ms: Option<i64>,
     latency_avg_ms: Option<f64>,
     sync_count: Option<i64>,
     sync_sum_ms: Option<i64>,
-    connections: Option<u32>,
-    outstanding: Option<i64>,
-    nodes: Option<usize>,
-    watches: Option<usize>,
-    memory_bytes: Option<usize>,
+    pub(in crate::admin) connections: Option<u32>,
+    pub(in crate::admin) outstanding: Option<i64>,
+    pub(in crate::admin) nodes: Option<usize>,
+    pub(in crate::admin) watches: Option<usize>,
+    pub(in crate::admin) memory_bytes: Option<usize>,
     memory_limit_bytes: Option<usize>,
 }
 

@@ -7,7 +7,8 @@ use std::time::Duration;
 use axum::Extension;
 use axum::extract::State;
 use axum::response::Response;
-use config::{Member, Quorum, Role};
+use config::{Member, Membership, Quorum, Role};
+use membership::Configuration;
 use net::{Srvr, WordError};
 use proto::Zxid;
 use serde_json::{Value, json};
@@ -19,7 +20,7 @@ use crate::admin::authorization::access::{Access, MemberPort};
 use crate::admin::context::Admin;
 use crate::admin::handle::ServerHandle;
 
-const ASK_TIMEOUT: Duration = Duration::from_secs(2);
+pub(in crate::admin) const ASK_TIMEOUT: Duration = Duration::from_secs(2);
 
 /// What is known about a server.
 struct Report {
@@ -78,6 +79,8 @@ pub(in crate::admin) fn describe(server: &ServerHandle, detail: Detail) -> Value
         "standalone": !config.is_distributed(),
         "leader": leader.map(|id| id.0),
         "has_special_quorum": !matches!(list.quorum, Quorum::Majority { oracle: None }),
+        "quorum_size": matches!(list.quorum, Quorum::Majority { oracle: None }).then(|| list.voters().count() / 2 + 1),
+        "tolerated_failures": if config.is_distributed() { leader.and(tolerated_failures(&list, &reports)) } else { Some(0) },
         "reconfig_enabled": config.ensemble.reconfig_enabled,
         "config_version": Zxid(list.version).to_string(),
         "tick_time": config.tick_time_ms,
@@ -85,6 +88,18 @@ pub(in crate::admin) fn describe(server: &ServerHandle, detail: Detail) -> Value
         "sync_limit": config.ensemble.sync_limit_ticks,
         "members": members,
     })
+}
+
+/// `None` without a quorum, or if it depends on an oracle or on a voter whose state is unknown.
+fn tolerated_failures(list: &Membership, reports: &[(&Member, Report)]) -> Option<usize> {
+    let role = |id| reports.iter().find(|(member, _)| member.id == id).map(|(_, it)| it.role);
+    if list.voters().any(|voter| role(voter.id) == Some("unknown"))
+        || matches!(list.quorum, Quorum::Majority { oracle: Some(_) })
+    {
+        return None;
+    }
+    let is_up = |id| matches!(role(id), Some("leader" | "follower"));
+    Configuration::new(list.clone()).ok()?.verifier().tolerated_failures(is_up)
 }
 
 fn row(

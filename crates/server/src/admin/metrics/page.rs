@@ -21,7 +21,9 @@ pub(in crate::admin) async fn get(
     let settings = &server.config().metrics.settings;
     let with_process =
         settings.get("exportJvmInfo").is_none_or(|value| value.trim().eq_ignore_ascii_case("true"));
-    let page = move || prometheus::page(gauges::all(&server), with_process);
+    let page = move || {
+        prometheus::page(gauges::all(&server), with_process) + &server.metrics().latencies.page()
+    };
     match admin.scrapes.run_blocking(&access, page).await {
         Ok(page) => ([(CONTENT_TYPE, prometheus::CONTENT_TYPE)], page).into_response(),
         Err(_) => StatusCode::INTERNAL_SERVER_ERROR.into_response(),

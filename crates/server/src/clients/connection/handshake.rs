@@ -67,6 +67,7 @@ impl RequestHandler<'_> {
             );
         }
         conn.phase = Phase::Connecting;
+        self.time_forwarded(conn, proto::OpCode::CreateSession, &[]);
         conn.renews = renews;
         let connect = Connect {
             conn: conn.id,

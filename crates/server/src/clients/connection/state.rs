@@ -10,6 +10,7 @@ use proto::{Id, SessionId};
 use super::info::{ConnInfo, ConnStats};
 use crate::access::{Origin, Principal};
 use crate::clients::io::send_buffer::SendBuffer;
+use crate::clients::observe::timing::ConnTiming;
 use crate::clients::tenants::ConnTenant;
 use crate::clients::tls::session::TlsSession;
 use crate::clients::watch_replay::ConnReplay;
@@ -111,6 +112,7 @@ pub(in crate::clients) struct Conn {
     pub(in crate::clients) replay: ConnReplay,
     pub(in crate::clients) stats: ConnStats,
     pub(in crate::clients) tenant: ConnTenant,
+    pub(in crate::clients) timing: ConnTiming,
 }
 
 /// The state of a connection.
@@ -182,6 +184,7 @@ impl Conn {
             replay: ConnReplay::default(),
             stats: ConnStats::new(),
             tenant: ConnTenant::default(),
+            timing: ConnTiming::new(now_ms * 1000),
         }
     }
 

@@ -7,8 +7,10 @@ use tracing::warn;
 
 use super::thread::IoThread;
 use crate::clients::connection::state::Conn;
+use crate::observe::events::EventType;
 use crate::observe::memory::ConnectionMemory;
 use crate::observe::metrics::Counter;
+use crate::shared::Shared;
 
 /// Estimates for an idle connection, and for its TLS state.
 const CONNECTION_BYTES: usize = 1024;
@@ -82,7 +84,7 @@ impl IoThread<'_> {
             conn.session_text(),
             net::java_address(conn.address),
         );
-        self.shared.metrics.count(Counter::MemoryClosedConnections, 1);
+        count_closed(self.shared, conn);
         self.close(id);
     }
 
@@ -114,11 +116,19 @@ impl IoThread<'_> {
                 conn.session_text(),
                 net::java_address(conn.address),
             );
-            self.shared.metrics.count(Counter::MemoryClosedConnections, 1);
+            count_closed(self.shared, conn);
             excess = excess.saturating_sub(bytes);
             self.close(id);
         }
         self.shared.memory.update_connections(self.memory.published, self.memory.held);
         self.memory.published = self.memory.held;
     }
+}
+
+/// Counts a connection that is closed for lack of memory.
+pub(super) fn count_closed(shared: &Shared, conn: &Conn) {
+    shared.metrics.count(Counter::MemoryClosedConnections, 1);
+    let message =
+        format!("oxkeeper.memoryLimit is reached: closed a connection from {}", conn.ip());
+    shared.events.count(EventType::Limit, "memory", message);
 }

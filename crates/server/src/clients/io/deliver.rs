@@ -11,7 +11,7 @@ use crate::clients::connection::close_cause::CloseCause;
 use crate::clients::connection::state::{Conn, Phase};
 use crate::clients::requests::handler::{count_responses, spliced_bytes};
 use crate::limits::is_read;
-use crate::observe::metrics::Counter;
+use crate::observe::metrics::{CoreRound, Counter};
 
 /// Up to this size a connection's events are copied at once, so that it keeps no batch in memory.
 const COPIED_EVENTS_MAX_BYTES: usize = 512;
@@ -20,7 +20,7 @@ const EVENTS_BEHIND_BYTES: usize = 4 << 20;
 
 impl IoThread<'_> {
     /// Delivers a batch from the core, in order.
-    pub(super) fn deliver(&mut self, batch: IoBatch) {
+    pub(super) fn deliver(&mut self, batch: IoBatch, round: CoreRound) {
         // Events are judged by the present users, whose announcement may be behind this batch.
         self.follow_users();
         let mut rest = &batch.bytes[..];
@@ -43,11 +43,11 @@ impl IoThread<'_> {
                     received_us,
                     close,
                 } => {
-                    let reply = Reply { op, xid, zxid, received_us, close, effects };
+                    let reply = Reply { op, xid, zxid, received_us, round, close, effects };
                     answered += i64::from(self.reply(conn, frame(len), splices, &reply));
                 }
                 IoItem::Session { conn, len, session, timeout_ms, received_us } => {
-                    self.session(conn, frame(len), session, timeout_ms, received_us);
+                    self.session(conn, frame(len), session, timeout_ms, received_us, round);
                 }
                 IoItem::Events { conn, events } => self.events(conn, events),
                 IoItem::Close { conn, reason } => self.close_by_core(conn, reason),
@@ -77,6 +77,7 @@ impl IoThread<'_> {
         }
         conn.stats.sent += count_responses(frame, spliced, &mut self.handler.local_stats);
         conn.out.push_reply(frame, splices);
+        self.handler.time_reply(conn, reply.zxid, reply.round);
         let err = header_error(frame);
         let is_error = err != ErrorCode::Ok.code();
         let is_lost = is_error && self.handler.has_lost_watches(reply.op, err);
@@ -116,6 +117,7 @@ impl IoThread<'_> {
         session: Option<SessionId>,
         timeout_ms: i32,
         received_us: i64,
+        round: CoreRound,
     ) {
         let Some(conn) = self.conns.get_mut(&id) else {
             // The core may have given it the session only after it had learned of the close.
@@ -124,6 +126,8 @@ impl IoThread<'_> {
         conn.out.buffer().extend_from_slice(frame);
         conn.stats.sent += 1;
         self.handler.local_stats.packets_sent += 1;
+        let zxid = self.shared.metrics.pipeline.applied();
+        self.handler.time_reply(conn, zxid, round);
         let address = net::java_address(conn.address);
         match session {
             Some(session) => {
@@ -136,7 +140,6 @@ impl IoThread<'_> {
                 conn.phase = Phase::Ready;
                 if !conn.renews {
                     let op = OpCode::CreateSession;
-                    let zxid = self.shared.metrics.pipeline.applied();
                     self.handler.answered(conn, op, 0, zxid, false, received_us);
                 }
             }
@@ -208,7 +211,7 @@ impl IoThread<'_> {
             ),
             CloseReason::Expired => info!("Expiring session {session} of {address}"),
             CloseReason::OutOfMemory => {
-                self.shared.metrics.count(Counter::MemoryClosedConnections, 1);
+                super::buffer_memory::count_closed(self.shared, conn);
                 if self.shared.memory.refusal_log.should_log("session", conn.address.ip()) {
                     warn!("Refusing a new session for {address}: oxkeeper.memoryLimit is reached");
                 }
@@ -244,6 +247,7 @@ struct Reply {
     xid: i32,
     zxid: Zxid,
     received_us: i64,
+    round: CoreRound,
     close: bool,
     effects: Option<Box<peer::Effects>>,
 }

@@ -110,6 +110,7 @@ impl IoThread<'_> {
         let Some(conn) = self.conns.get_mut(&id) else { return };
         conn.last_seen_ms = now_ms;
         conn.last_io_ms = now_ms;
+        conn.timing.received(self.handler.now_us);
         conn.barrier.invalidate();
         if conn.inbound.len() <= KEPT_IN_SCRATCH_MAX {
             let filled = conn.inbound.len() + count;

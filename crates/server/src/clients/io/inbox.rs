@@ -13,6 +13,7 @@ use quorum_net::ReadHalf;
 use crate::clients::connection::info::ConnInfo;
 use crate::clients::tls::config::ListenerKind;
 use crate::observe::load::ClientLabel;
+use crate::observe::metrics::CoreRound;
 
 /// The token of an I/O thread's waker.
 pub(super) const WAKE: Token = Token(usize::MAX);
@@ -21,7 +22,7 @@ pub(super) const WAKE: Token = Token(usize::MAX);
 #[derive(Debug)]
 pub(crate) enum IoMessage {
     /// From the core.
-    Batch(IoBatch),
+    Batch(IoBatch, CoreRound),
     /// A connection accepted by another I/O thread.
     Adopt(TcpStream, SocketAddr, ListenerKind),
     /// A connection for a caller of the admin port, with its address and identities.

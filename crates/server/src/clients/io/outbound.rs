@@ -70,6 +70,9 @@ impl IoThread<'_> {
     fn flush(&mut self, id: ConnId) {
         let now_ms = self.now_ms();
         let Some(conn) = self.conns.get_mut(&id) else { return };
+        if conn.is_paused {
+            conn.timing.resumed(self.handler.now_us);
+        }
         conn.is_paused = self.is_paused && matches!(conn.phase, Phase::Connecting | Phase::Ready);
         // Which events it may see depends on the password that is being checked.
         let awaits_password = conn.is_unverified && conn.out.has_queue();
@@ -96,6 +99,7 @@ impl IoThread<'_> {
         if left < limit {
             (conn.last_sent_ms, conn.last_io_ms) = (now_ms, now_ms);
             self.handler.account_sent(conn, limit - left);
+            self.handler.time_sent(conn, limit - left);
         }
         conn.unsent_event_bytes = conn.unsent_event_bytes.min(conn.out.owned_bytes());
         self.memory.update(conn);
@@ -130,6 +134,7 @@ impl IoThread<'_> {
         self.clients.connections.leave(conn.ip());
         self.memory.release(&conn);
         self.handler.account_closed(&mut conn);
+        self.handler.time_closed(&mut conn);
         self.handler.limits.closed(&conn.in_flight);
         if matches!(conn.phase, Phase::Connecting | Phase::Ready) {
             self.remove_watches(id);

@@ -24,7 +24,7 @@ use crate::clients::connection::state::{Conn, Phase};
 use crate::clients::context::Clients;
 use crate::clients::observe::audit::Audit;
 use crate::clients::observe::local_stats::LocalStats;
-use crate::clients::observe::slow_requests::SlowRequests;
+use crate::clients::observe::timing::ThreadTiming;
 use crate::clients::ports::listener::{Acceptor, LISTEN, LISTENERS_MAX};
 use crate::clients::requests::handler::RequestHandler;
 use crate::clients::requests::linearizable::Linearizable;
@@ -121,7 +121,7 @@ impl<'a> IoThread<'a> {
                 copied_bytes: 0,
                 limits: RequestLimits::new(shared, clients.inboxes.len()),
                 audit: shared.config.audit.enabled.then(Audit::default),
-                slow: SlowRequests::new(shared),
+                timing: ThreadTiming::new(shared.config.is_distributed()),
                 tenants: ThreadTenants::default(),
                 linearizable: Linearizable::new(shared),
             },
@@ -183,6 +183,7 @@ impl<'a> IoThread<'a> {
             self.enforce_memory_limit();
             self.admit_large_writes();
             self.handler.linearizable.publish(&self.shared.metrics);
+            self.shared.metrics.latencies.publish(&mut self.handler.timing.latencies);
             let (shared, began_us) = (&self.shared, self.handler.now_us);
             self.handler.local_stats.publish(
                 &shared.stats,
@@ -236,7 +237,7 @@ impl<'a> IoThread<'a> {
         self.inbox().take(&mut messages);
         for message in messages.drain(..) {
             match message {
-                IoMessage::Batch(batch) => self.deliver(batch),
+                IoMessage::Batch(batch, round) => self.deliver(batch, round),
                 IoMessage::Adopt(socket, address, kind) => self.adopt(socket, address, kind),
                 IoMessage::AdoptAs(socket, caller) => self.adopt_as(socket, caller),
                 IoMessage::QuorumConn(half) => self.quorum.register(half, self.poll.registry()),
@@ -309,6 +310,9 @@ impl<'a> IoThread<'a> {
 
     fn ready(&mut self, id: ConnId, readable: bool, writable: bool, half_closed: bool) {
         let Some(conn) = self.conns.get_mut(&id) else { return };
+        if !conn.is_readable {
+            conn.timing.readable_us = self.handler.now_us;
+        }
         conn.is_readable |= readable;
         conn.is_half_closed |= half_closed;
         let is_heavy = conn.is_heavy;

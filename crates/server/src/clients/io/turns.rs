@@ -23,6 +23,8 @@ const WATCHES_PER_STEP: usize = 512;
 #[derive(Debug, Default)]
 pub(in crate::clients) struct Turn {
     began_us: Option<i64>,
+    /// When the clock was last read.
+    checked_us: i64,
     requests: u32,
     unchecked_bytes: usize,
     is_over: bool,
@@ -31,7 +33,18 @@ pub(in crate::clients) struct Turn {
 impl Turn {
     /// Begins to measure; the wait for the tree's lock is not the connection's cost.
     pub(super) fn restart(&mut self, clock: &Clock) {
-        self.began_us = Some(clock.monotonic_us());
+        self.began_us = Some(self.check(clock));
+    }
+
+    /// Reads the clock.
+    pub(in crate::clients) fn check(&mut self, clock: &Clock) -> i64 {
+        self.checked_us = clock.monotonic_us();
+        self.checked_us
+    }
+
+    /// At most a few small requests ago; 0 if the turn has not read the clock.
+    pub(in crate::clients) fn checked_us(&self) -> i64 {
+        self.checked_us
     }
 
     /// Counts a request with the size of its frame and of what was copied for its reply.
@@ -43,7 +56,7 @@ impl Turn {
             || self.unchecked_bytes >= CHECK_BYTES;
         if is_due {
             self.unchecked_bytes = 0;
-            let now_us = clock.monotonic_us();
+            let now_us = self.check(clock);
             self.is_over |= now_us - *self.began_us.get_or_insert(now_us) >= TURN_US;
         }
     }

@@ -1,6 +1,6 @@
-//! What an I/O thread records about requests: statistics, slow requests and the audit log.
+//! What an I/O thread records about requests: statistics, their timing and the audit log.
 
 pub(super) mod audit;
 pub(super) mod local_stats;
 mod namespaces;
-pub(super) mod slow_requests;
+pub(super) mod timing;

@@ -14,6 +14,7 @@ use super::listener::{Acceptor, LISTEN};
 use crate::clients::io::inbox::IoMessage;
 use crate::clients::io::thread::IoThread;
 use crate::clients::tls::config::{ListenerKind, has_netty};
+use crate::observe::events::EventType;
 use crate::observe::metrics::Counter;
 
 /// The limit of accepts per round, so that established connections are not starved.
@@ -169,6 +170,7 @@ impl IoThread<'_> {
 
     /// Logs at most once a second, so that a connection flood does not flood the log.
     fn warn_rate_limited(&mut self, at: usize, text: &str) {
+        self.shared.events.count(EventType::Limit, "connections", text);
         let now_ms = self.now_ms();
         let Some(acceptor) = self.acceptors.get_mut(at) else { return };
         if now_ms >= acceptor.quiet_until_ms {

@@ -20,7 +20,7 @@ use crate::clients::context::Clients;
 use crate::clients::io::turns::Turn;
 use crate::clients::observe::audit::Audit;
 use crate::clients::observe::local_stats::LocalStats;
-use crate::clients::observe::slow_requests::SlowRequests;
+use crate::clients::observe::timing::ThreadTiming;
 use crate::clients::tenants::{Asked, ThreadTenants};
 use crate::limits::RequestLimits;
 use crate::observe::metrics::Counter;
@@ -47,7 +47,7 @@ pub(in crate::clients) struct RequestHandler<'a> {
     pub(in crate::clients) limits: RequestLimits<'a>,
     /// With `audit.enable`.
     pub(in crate::clients) audit: Option<Audit>,
-    pub(in crate::clients) slow: SlowRequests,
+    pub(in crate::clients) timing: ThreadTiming,
     pub(in crate::clients) tenants: ThreadTenants,
     pub(in crate::clients) linearizable: Linearizable,
 }
@@ -298,6 +298,9 @@ impl RequestHandler<'_> {
             self.local_stats.namespaces.read(op, body, reply, &self.shared.metrics);
         }
         conn.out.splice(start, served.splices);
+        if !conn.omits_reply {
+            self.time_read(conn, op, body, self.copied_bytes + spliced);
+        }
         self.answered(conn, op, xid, served.zxid, is_error, received_us);
         Taken::Yes
     }
@@ -326,7 +329,6 @@ impl RequestHandler<'_> {
         let now_ms = self.now_us / 1000;
         let request = Answered { op, is_error, xid, zxid, now_ms, latency_ms };
         conn.stats.answered(&request);
-        self.slow.answered(conn, op, now_ms, latency_ms);
         self.local_stats.answered(&request);
     }
 
@@ -337,6 +339,7 @@ impl RequestHandler<'_> {
         if let Some(audit) = &mut self.audit {
             audit.asked(conn, op, body, self.shared);
         }
+        self.time_forwarded(conn, op, body);
         self.shared.stats.in_process.fetch_add(1, Relaxed);
         let request = Forwarded {
             conn: conn.id,

@@ -8,7 +8,7 @@ use proto::OpCode;
 use super::handler::RequestHandler;
 use crate::clients::connection::state::Conn;
 use crate::clients::io::thread::IoThread;
-use crate::observe::metrics::{Counter, Metrics};
+use crate::observe::metrics::{Counter, Metrics, Stage};
 use crate::settings;
 use crate::shared::Shared;
 
@@ -49,7 +49,12 @@ impl RequestHandler<'_> {
             None => return (op, None),
         };
         let admission = queue.admit(conn.id, &mut conn.barrier);
-        conn.is_stalled |= admission == Admission::Wait;
+        if admission == Admission::Wait {
+            conn.is_stalled = true;
+            if conn.timing.held_by == Stage::Queue {
+                conn.timing.held_by = Stage::Leader;
+            }
+        }
         (op, Some(admission))
     }
 }

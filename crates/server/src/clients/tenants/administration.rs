@@ -9,11 +9,11 @@
 
 use std::sync::Arc;
 
-use jute::Put;
+use jute::{Put, Reader};
 use peer::Frame;
 use proto::{ErrorCode, OpCode, Stat, path, perms};
-use tenancy::limits;
 use tenancy::query::{self, Query};
+use tenancy::{limits, slow};
 use tracing::warn;
 use tree::{DataTree, NodeId};
 
@@ -34,6 +34,7 @@ const REPORT_POLL_US: i64 = 5000;
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub(super) enum AdminRequest {
     ReadLoad,
+    SetSlowThreshold,
     /// Everybody may, but an administrator whatever the node's ACL and the limits say.
     ReadLimits,
     ChangeLimits,
@@ -87,6 +88,9 @@ impl AdminRequest {
     fn of_system_node(op: OpCode, path: &[u8]) -> Option<Self> {
         match op {
             OpCode::GetData if query::is_node(path) => Some(Self::ReadLoad),
+            OpCode::SetData if path == slow::THRESHOLD_NODE.as_bytes() => {
+                Some(Self::SetSlowThreshold)
+            }
             OpCode::SetAcl if path == PARENT.as_bytes() => Some(Self::SetParentAcl),
             OpCode::GetData if report::is_report(path) => Some(Self::AccessReport),
             _ if op.path_access().is_none() => None,
@@ -104,6 +108,7 @@ impl AdminRequest {
             Self::ReadLimits | Self::ChangeLimits | Self::ChangeLimitsAndOthers => {
                 (Capability::Operate, "limits", limits::NODE)
             }
+            Self::SetSlowThreshold => (Capability::Operate, "slowThreshold", slow::THRESHOLD_NODE),
             Self::SetParentAcl => (Capability::Operate, "setAcl", PARENT),
             Self::SetRootAcl | Self::SetAcl => (Capability::Operate, "setAcl", "/"),
             Self::ChangeQuota | Self::ChangeQuotaAndOthers => {
@@ -175,6 +180,7 @@ impl RequestHandler<'_> {
         let taken = match kind {
             AdminRequest::ReadLoad => return self.serve_report(conn, request, tree, grant),
             AdminRequest::ReadLimits => return self.without_acls(conn, proceed),
+            AdminRequest::SetSlowThreshold => self.set_slow_threshold(conn, request, tree),
             AdminRequest::AccessReport => self.serve_access_report(conn, request, tree),
             AdminRequest::ChangeLimits | AdminRequest::ChangeQuota | AdminRequest::Users => {
                 self.without_acls(conn, proceed)
@@ -186,6 +192,13 @@ impl RequestHandler<'_> {
         if matches!(taken, Taken::Yes) {
             log.granted(kind.attempt(conn), grant);
             log.audit(kind.attempt(conn), Outcome::Invoked);
+            // The admin port has recorded its own callers.
+            if request.op.is_write()
+                && conn.http_origin.is_none()
+                && kind != AdminRequest::SetSlowThreshold
+            {
+                log.changed(kind.attempt(conn), None);
+            }
         }
         taken
     }
@@ -264,6 +277,23 @@ impl RequestHandler<'_> {
         self.reply_with_data(conn, request, tree, json)
     }
 
+    fn set_slow_threshold(
+        &mut self,
+        conn: &mut Conn,
+        request: Asked<'_>,
+        tree: &DataTree,
+    ) -> Taken {
+        let mut fields = Reader::new(request.body);
+        let data = fields.buffer().and_then(|_path| fields.buffer()).ok().flatten();
+        let Ok(threshold_ms) = slow::parse_threshold_ms(data.unwrap_or_default()) else {
+            return self.refuse_request(conn, request, tree, ErrorCode::BadArguments);
+        };
+        self.shared.slow_requests.set_threshold(threshold_ms);
+        let attempt = AdminRequest::SetSlowThreshold.attempt(conn);
+        self.shared.access_log.changed(attempt, Some(&format!("{threshold_ms} ms")));
+        self.reply_with_data(conn, request, tree, &[])
+    }
+
     fn serve_access_report(
         &mut self,
         conn: &mut Conn,
@@ -277,7 +307,7 @@ impl RequestHandler<'_> {
         }
     }
 
-    /// Answers a getData for a node that is not in the tree.
+    /// Answers a getData or setData for a node that is not in the tree.
     fn reply_with_data(
         &mut self,
         conn: &mut Conn,
@@ -287,7 +317,9 @@ impl RequestHandler<'_> {
     ) -> Taken {
         let (xid, zxid) = (request.xid, tree.last_processed());
         let mut frame = Frame::reply(conn.out.buffer(), xid, zxid, ErrorCode::Ok);
-        frame.body().put_buffer(Some(json));
+        if request.op == OpCode::GetData {
+            frame.body().put_buffer(Some(json));
+        }
         Stat { data_length: json.len() as i32, ..Stat::default() }.encode(frame.body());
         let bytes = frame.end();
         self.sent(conn, bytes);

@@ -12,8 +12,9 @@ use crate::clients::connection::state::{Conn, Phase};
 use crate::clients::io::thread::IoThread;
 use crate::clients::requests::handler::{RequestHandler, Taken};
 use crate::limits::tenants::{ConnLimits, Excess, Requester, Verdict};
+use crate::observe::events::EventType;
 use crate::observe::load::Usage;
-use crate::observe::metrics::Counter;
+use crate::observe::metrics::{Counter, Stage};
 
 /// The error above a count. Old clients fail on QUOTAEXCEEDED, which they do not know.
 const OVER_LIMIT: ErrorCode = ErrorCode::SystemError;
@@ -42,7 +43,11 @@ impl RequestHandler<'_> {
         if request.password.as_deref() == Some(&ADMINISTRATION_PASSWORD) {
             return Ok(());
         }
-        bound.inspect_err(|_| self.shared.metrics.count(Counter::TenantRefusedConnections, 1))
+        bound.inspect_err(|excess| {
+            self.shared.metrics.count(Counter::TenantRefusedConnections, 1);
+            let message = format_args!("Refused a connection from {}: {excess}", conn.address);
+            self.shared.events.count(EventType::Limit, "tenant connections", message);
+        })
     }
 
     /// Calls `proceed`, unless the request is refused or has to wait. It may be called again for
@@ -140,7 +145,11 @@ impl RequestHandler<'_> {
                     metrics.count(Counter::TenantDelayedRequests, 1);
                     metrics.count(Counter::TenantDelayMs, (until_us - self.now_us + 500) / 1000);
                     self.account_limited(conn, op, body, Usage { delayed: 1, ..Usage::default() });
+                    let message =
+                        format_args!("A tenant's rate limit delays requests from {}", conn.address);
+                    self.shared.events.count(EventType::Limit, "tenant rate", message);
                 }
+                conn.timing.held_by = Stage::Limit;
                 self.delay(conn, Wait::Until(until_us))
             }
             // Earlier requests are answered first, and may make room.
@@ -151,6 +160,8 @@ impl RequestHandler<'_> {
             (Verdict::Refuse(excess), Some(tree)) => {
                 self.shared.metrics.count(Counter::TenantRefusedRequests, 1);
                 self.account_limited(conn, op, body, Usage { refused: 1, ..Usage::default() });
+                let message = format_args!("Refused a request from {}: {excess}", conn.address);
+                self.shared.events.count(EventType::Limit, "tenant count", message);
                 if self.clients.tenants.refusal_log.should_log("limit", &excess) {
                     warn!(
                         "Refusing a request of session {} from {}: {excess}; see oxkeeper limit \

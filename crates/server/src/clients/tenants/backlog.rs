@@ -5,12 +5,14 @@ use proto::OpCode;
 
 /// Requests are stored in chunks of about this size, so that taking one moves no others.
 const CHUNK_BYTES: usize = 16 << 10;
+/// The requests of a chunk have arrived within this time.
+const CHUNK_US: i64 = 10_000;
 
 /// The requests that have been read behind a delayed one, without the pings among them.
 #[derive(Debug, Default)]
 pub(super) struct Backlog {
-    /// Whole frames.
-    chunks: VecDeque<Vec<u8>>,
+    /// Whole frames, and when the first of them arrived.
+    chunks: VecDeque<(Vec<u8>, i64)>,
     /// How much of the first chunk has been taken.
     taken: usize,
     whole_bytes: usize,
@@ -22,7 +24,7 @@ pub(super) struct Backlog {
 
 impl Backlog {
     /// Appends received bytes. Returns the number of pings that were removed from them.
-    pub(super) fn push(&mut self, bytes: &[u8], frame_max_bytes: usize) -> usize {
+    pub(super) fn push(&mut self, bytes: &[u8], frame_max_bytes: usize, arrived_us: i64) -> usize {
         let mut tail = std::mem::take(&mut self.tail);
         tail.extend_from_slice(bytes);
         let (mut at, mut pings) = (0, 0);
@@ -32,7 +34,7 @@ impl Backlog {
                     let end = at + 4 + frame.len();
                     match frame.get(4..) == Some(&OpCode::Ping.code().to_be_bytes()) {
                         true => pings += 1,
-                        false => self.push_frame(&tail[at..end]),
+                        false => self.push_frame(&tail[at..end], arrived_us),
                     }
                     at = end;
                 }
@@ -47,8 +49,9 @@ impl Backlog {
     }
 
     /// Moves the first frames to `into`: at least one if there is any, at most `frames_max`.
-    pub(super) fn take(&mut self, frames_max: usize, into: &mut Vec<u8>) {
-        let Some(chunk) = self.chunks.front() else { return };
+    /// Returns when they arrived.
+    pub(super) fn take(&mut self, frames_max: usize, into: &mut Vec<u8>) -> Option<i64> {
+        let &(ref chunk, arrived_us) = self.chunks.front()?;
         let start = self.taken;
         for _ in 0..frames_max {
             let Ok(FrameHead::Whole(frame)) = next_frame(&chunk[self.taken..], usize::MAX) else {
@@ -62,6 +65,7 @@ impl Backlog {
             self.chunks.pop_front();
             self.taken = 0;
         }
+        Some(arrived_us)
     }
 
     /// What is left when all whole frames are taken.
@@ -78,11 +82,16 @@ impl Backlog {
         !self.is_tail_invalid
     }
 
-    fn push_frame(&mut self, frame: &[u8]) {
+    fn push_frame(&mut self, frame: &[u8], arrived_us: i64) {
         self.whole_bytes += frame.len();
         match self.chunks.back_mut() {
-            Some(chunk) if chunk.len() + frame.len() <= CHUNK_BYTES => chunk.extend(frame),
-            _ => self.chunks.push_back(frame.to_vec()),
+            Some((chunk, first_us))
+                if chunk.len() + frame.len() <= CHUNK_BYTES
+                    && arrived_us - *first_us < CHUNK_US =>
+            {
+                chunk.extend(frame)
+            }
+            _ => self.chunks.push_back((frame.to_vec(), arrived_us)),
         }
     }
 }
@@ -105,8 +114,8 @@ mod tests {
             (0..100).flat_map(|xid| [request(xid), ping.clone()]).flatten().collect();
         for piece in [1, 13, 5000, sent.len()] {
             let (mut backlog, mut out) = (Backlog::default(), Vec::new());
-            let pings: usize = sent.chunks(piece).map(|bytes| backlog.push(bytes, 1000)).sum();
-            (0..100).for_each(|_| backlog.take(3, &mut out));
+            let pings: usize = sent.chunks(piece).map(|bytes| backlog.push(bytes, 1000, 0)).sum();
+            while backlog.take(3, &mut out).is_some() {}
             assert_eq!((pings, backlog.bytes()), (100, 0));
             assert!(out == (0..100).flat_map(request).collect::<Vec<_>>());
         }
@@ -115,7 +124,7 @@ mod tests {
     #[test]
     fn an_invalid_length_is_left_to_the_ordinary_path() {
         let mut backlog = Backlog::default();
-        backlog.push(&[0xff; 9], 1000);
+        backlog.push(&[0xff; 9], 1000, 0);
         assert!(!backlog.accepts_more());
         assert_eq!(backlog.into_tail(), [0xff; 9]);
     }

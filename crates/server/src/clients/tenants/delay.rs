@@ -129,9 +129,9 @@ impl RequestHandler<'_> {
     }
 
     /// Adds received bytes to the backlog, and answers the pings among them.
-    fn queue_behind(&mut self, conn: &mut Conn, delay: &mut Delay, bytes: &[u8]) {
+    fn queue_behind(&mut self, conn: &mut Conn, delay: &mut Delay, bytes: &[u8], arrived_us: i64) {
         let backlog = delay.backlog.get_or_insert_default();
-        let pings = backlog.push(bytes, self.shared.limits.max_buffer_bytes);
+        let pings = backlog.push(bytes, self.shared.limits.max_buffer_bytes, arrived_us);
         delay.pings_while_waiting |= pings > 0;
         conn.stats.received += pings as u64;
         self.local_stats.packets_received += pings as u64;
@@ -202,7 +202,8 @@ impl IoThread<'_> {
             && may_proceed
             && conn.inbound.is_empty()
         {
-            backlog.take(delay.turn_frames, &mut conn.inbound);
+            let arrived_us = backlog.take(delay.turn_frames, &mut conn.inbound);
+            conn.timing.arrived_us = arrived_us.unwrap_or(handler.now_us);
             delay.turn_frames = (delay.turn_frames * 2).min(TURN_FRAMES_MAX);
         }
         let has_work = may_proceed || (conn.is_readable && handler.may_read_ahead(conn, &delay));
@@ -230,7 +231,8 @@ impl IoThread<'_> {
         let Some(conn) = self.conns.get_mut(&id) else { return };
         if delay.backlog.is_none() {
             let received = std::mem::take(&mut conn.inbound);
-            self.handler.queue_behind(conn, delay, &received);
+            let arrived_us = conn.timing.arrived_us;
+            self.handler.queue_behind(conn, delay, &received, arrived_us);
         }
         if !conn.is_readable || !self.handler.may_read_ahead(conn, delay) {
             return;
@@ -243,7 +245,8 @@ impl IoThread<'_> {
         match (received, self.conns.get_mut(&id)) {
             (Received::Bytes(count), Some(conn)) => {
                 conn.last_seen_ms = self.handler.now_us / 1000;
-                self.handler.queue_behind(conn, delay, &scratch[..count]);
+                let arrived_us = conn.timing.take_readable_us(self.handler.now_us);
+                self.handler.queue_behind(conn, delay, &scratch[..count], arrived_us);
             }
             (Received::End | Received::Failed(_), Some(conn)) => {
                 debug!("Session {} disconnected with delayed requests", conn.session_text());

@@ -9,7 +9,7 @@ use std::time::{Duration, Instant};
 
 use peer::ConnId;
 use proto::SessionId;
-use tenancy::query::Query;
+use tenancy::query::{Query, Topic};
 use tenancy::report::{
     AddressRow, Figures, IdentityRow, Load, Member, Owner, PathRow, Report, SessionRow,
 };
@@ -63,21 +63,29 @@ pub(crate) fn serve_load_reports(shared: &Shared, clients: &Clients) {
     }
 }
 
-/// The load on this server, or the owner of a node.
+/// The load on this server, the owner of a node, the slow requests or the events.
 pub(crate) fn load_report(shared: &Shared, clients: &Clients, query: &Query) -> Report {
     let config = &shared.config;
     let server = config.ensemble.my_id.filter(|_| config.is_distributed()).map_or(0, |id| id.0);
-    let connected = connected(clients);
     let mut report = Report {
         server,
         mode: shared.status.mode().to_owned(),
         members: members(shared, clients, server),
         ..Report::default()
     };
-    if let Some(path) = &query.owner {
-        report.owner = owner(shared, path, &connected, server);
-        return report;
+    match (&query.owner, query.topic) {
+        (Some(path), _) => report.owner = owner(shared, path, &connected(clients), server),
+        (None, Topic::Load) => add_load(&mut report, shared, clients, query),
+        (None, Topic::Slow) => {
+            report.slow = Some(shared.slow_requests.report(server, query.rows, &shared.clock))
+        }
+        (None, Topic::Events) => report.events = Some(shared.events.list(server)),
     }
+    Report { time: Some(crate::clock::wall_ms()), ..report }
+}
+
+fn add_load(report: &mut Report, shared: &Shared, clients: &Clients, query: &Query) {
+    let (connected, server) = (connected(clients), report.server);
     let now_ms = shared.clock.monotonic_ms();
     let first_second = (now_ms / 1000 - i64::from(query.window_s)).max(0);
     report.window_seconds = (now_ms - first_second * 1000).max(1) as f64 / 1000.0;
@@ -88,8 +96,10 @@ pub(crate) fn load_report(shared: &Shared, clients: &Clients, query: &Query) -> 
     for interval in clients.tenants.history.since(first_second).iter().rev() {
         add_rates(load, interval, report.window_seconds, server);
     }
+    if let Some(text) = &query.search {
+        load.search(text);
+    }
     load.rank(query.sort, query.rows);
-    report
 }
 
 fn connected(clients: &Clients) -> Vec<Connected> {

@@ -9,6 +9,7 @@ mod certificates;
 mod ensemble;
 mod help;
 mod keyed;
+mod latencies;
 mod learners;
 pub(crate) mod mntr;
 mod names;
@@ -17,6 +18,7 @@ mod pipeline;
 mod process;
 pub(crate) mod prometheus;
 mod readings;
+mod stages;
 mod summary;
 mod txns;
 mod watch_events;
@@ -27,9 +29,11 @@ use config::MetricsProvider;
 
 pub(crate) use buffer_stats::BufferStats;
 pub(crate) use keyed::{Keyed, namespace};
+pub(crate) use latencies::{RequestLatencies, Total};
 pub(crate) use names::{Advanced, Basic, Counter, KeyedCounter, KeyedSummary};
 pub(crate) use op_counts::OpCounts;
 pub(crate) use readings::{Number, Reading, Readings};
+pub(crate) use stages::{CoreRound, Stage, StageTimes};
 pub(crate) use summary::{Percentiles, Samples, Summary, share};
 
 /// Every counter and summary of a server.
@@ -43,6 +47,7 @@ pub(crate) struct Metrics {
     keyed_summaries: Vec<Keyed<Percentiles>>,
     /// The transactions in flight, for latency metrics.
     pub(crate) pipeline: pipeline::Pipeline,
+    pub(crate) latencies: latencies::Latencies,
     role: ensemble::Role,
     learners: learners::Learners,
     pub(crate) proposal_sizes: BufferStats,
@@ -75,6 +80,7 @@ impl Metrics {
                 .collect(),
             keyed_summaries: KeyedSummary::ALL.iter().map(keyed).collect(),
             pipeline: pipeline::Pipeline::default(),
+            latencies: latencies::Latencies::default(),
             role: ensemble::Role::default(),
             learners: learners::Learners::default(),
             proposal_sizes: BufferStats::new(),

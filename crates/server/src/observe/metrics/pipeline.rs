@@ -6,8 +6,9 @@ use std::sync::{Mutex, MutexGuard, PoisonError};
 
 use jute::Reader;
 use peer::{Input, LogBatch};
-use proto::{TxnHeader, Zxid};
+use proto::{OpCode, TxnHeader, Zxid};
 
+use super::stages::{CoreRound, Stage, StageTimes, WritePath};
 use super::summary::share;
 use super::{Advanced, Basic, Counter, Metrics};
 use crate::clock::Clock;
@@ -19,7 +20,9 @@ pub(crate) struct Pipeline {
     batches: Mutex<VecDeque<Batch>>,
     /// When the core started preparing the current requests.
     prep_started_us: AtomicI64,
+    round_began_us: AtomicI64,
     applied: AtomicI64,
+    write_path: Mutex<WritePath>,
 }
 
 /// Records that went to the log together.
@@ -41,6 +44,36 @@ impl Pipeline {
     /// The last applied zxid, readable without the tree lock.
     pub(crate) fn applied(&self) -> Zxid {
         Zxid(self.applied.load(Relaxed))
+    }
+
+    /// The core's present round.
+    pub(crate) fn round(&self, clock: &Clock) -> CoreRound {
+        CoreRound { began_us: self.round_began_us.load(Relaxed), replied_us: clock.monotonic_us() }
+    }
+
+    /// See [`WritePath::add_stages`].
+    pub(crate) fn add_stages(
+        &self,
+        times: &mut StageTimes,
+        reply: (OpCode, Zxid),
+        round: CoreRound,
+        is_member: bool,
+    ) {
+        self.write_path().add_stages(times, reply, round, is_member);
+    }
+
+    /// What the oldest request that the core has not answered waits for.
+    pub(crate) fn blocking_stage(&self, is_member: bool) -> Stage {
+        match self.batches().iter().find(|batch| !batch.is_applied) {
+            Some(batch) if !batch.is_logged => Stage::LogSync,
+            _ if !is_member => Stage::Queue,
+            Some(_) => Stage::Quorum,
+            None => Stage::Leader,
+        }
+    }
+
+    fn write_path(&self) -> MutexGuard<'_, WritePath> {
+        self.write_path.lock().unwrap_or_else(PoisonError::into_inner)
     }
 
     fn batches(&self) -> MutexGuard<'_, VecDeque<Batch>> {
@@ -65,13 +98,21 @@ impl Pipeline {
 impl Metrics {
     /// The core starts a round; preparation time is measured from here.
     pub(crate) fn round_started(&self, clock: &Clock) {
-        self.pipeline.prep_started_us.store(clock.monotonic_us(), Relaxed);
+        let now_us = clock.monotonic_us();
+        self.pipeline.prep_started_us.store(now_us, Relaxed);
+        self.pipeline.round_began_us.store(now_us, Relaxed);
     }
 
     /// The core dequeues an input.
     pub(crate) fn arrived(&self, input: &Input, clock: &Clock) {
+        if let Input::Connect(connect) = input {
+            self.pipeline.write_path().taken.note(connect.received_us, clock.monotonic_us());
+        }
         let Input::Requests(batch) = input else { return };
         let now_us = clock.monotonic_us();
+        // The requests of a batch share the timestamp of their I/O round.
+        let received_us = batch.items.first().map_or(now_us, |request| request.received_us);
+        self.pipeline.write_path().taken.note(received_us, now_us);
         let count = batch.items.len();
         if self.learns() {
             // A learner forwards requests to the leader instead of preparing them.
@@ -80,8 +121,6 @@ impl Metrics {
         }
         self.count(Counter::PrepProcessorRequestQueued, count as i64);
         self.basic(Basic::PrepProcessorQueueSize).add(count as i64);
-        // The requests of a batch share the timestamp of their I/O round.
-        let received_us = batch.items.first().map_or(now_us, |request| request.received_us);
         let waited_ms = (now_us - received_us).max(0) / 1000;
         self.advanced(Advanced::PrepProcessorQueueTimeMs).add_times(waited_ms, count);
     }
@@ -93,6 +132,7 @@ impl Metrics {
             batch.records().next().map(|(_, record)| TxnHeader::decode(&mut Reader::new(record)));
         let now = clock.now();
         let now_us = clock.monotonic_us();
+        self.pipeline.write_path().proposed.note(last.0, now_us);
         let took_us = (now_us - self.pipeline.prep_started_us.swap(now_us, Relaxed)).max(0);
         let prep_ms = self.prepares().then(|| share(took_us / 1000, batch.len()));
         let stamped_ms = header.and_then(Result::ok).map_or(now.wall_ms, |header| header.time_ms);
@@ -135,10 +175,11 @@ impl Metrics {
 
     /// Everything up to `upto` is durable.
     pub(crate) fn logged(&self, upto: Zxid, clock: &Clock) {
-        let now_ms = clock.monotonic_ms();
+        let now_us = clock.monotonic_us();
+        self.pipeline.write_path().logged.note(upto.0, now_us);
         let summary = self.advanced(Advanced::SyncProcessorQueueAndFlushTimeMs);
         for batch in self.pipeline.pass(upto, |batch| &mut batch.is_logged) {
-            let took_ms = now_ms - batch.proposed_ms;
+            let took_ms = now_us / 1000 - batch.proposed_ms;
             summary.add_times(took_ms, batch.count);
             self.member_logged(batch.count, took_ms);
         }

@@ -57,11 +57,15 @@ pub(crate) fn page(mut readings: Readings, with_process: bool) -> String {
             Reading::Counter(_) | Reading::Counters(_) => "counter",
             Reading::Summary(..) | Reading::Summaries(..) => "summary",
         };
-        let help = super::help::of(name).unwrap_or(name);
-        let _ = writeln!(out, "# HELP {name} {help}\n# TYPE {name} {kind}");
+        put_heading(&mut out, name, kind);
         samples(name, &reading, &mut |sample| sample.line(&mut out));
     }
     out
+}
+
+pub(super) fn put_heading(out: &mut String, name: &str, kind: &str) {
+    let help = super::help::of(name).unwrap_or(name);
+    let _ = writeln!(out, "# HELP {name} {help}\n# TYPE {name} {kind}");
 }
 
 /// The samples of one metric.

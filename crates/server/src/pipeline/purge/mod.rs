@@ -17,6 +17,7 @@ use tracing::{error, info, warn};
 use self::plan::Plan;
 use super::core::CoreHandle;
 use crate::observe::disk::{DiskStatus, DiskUsage};
+use crate::observe::events::log_event;
 use crate::settings;
 use crate::shared::Shared;
 
@@ -141,7 +142,10 @@ impl PurgeThread {
             self.warn_at = None;
         } else if *self.warn_at.get_or_insert(now + WARN_DELAY) <= now {
             self.warn_at = Some(now + REPEAT_INTERVAL);
-            warn!(
+            log_event!(
+                self.shared.events,
+                Limit,
+                Warning,
                 "Cannot meet oxkeeper.diskLimit of {} KiB: the snapshots in {} take {} KiB, and the \
                  logs in {} take {} KiB. {reason}",
                 budget.bytes() >> 10,

@@ -1,24 +1,31 @@
 //! Finds the members of the ensemble, and asks them all at once.
 
 use std::collections::BTreeMap;
+use std::time::Duration;
 
 use admin_client::{AdminClient, Url};
 use client::{Client, Server};
 use command_line::{
     CLEANUP_TIMEOUT, ClientPort, Connection, Failure, Output, Target, parse_servers,
 };
-use tenancy::query::Query;
+use futures_util::future::join_all;
+use tenancy::query::{Query, Topic};
 use tenancy::report::Member;
-use tenancy_client::load::Answer;
 use tokio::task::JoinSet;
 use tokio::time::timeout;
 
-use super::source::Source;
+use crate::load::Answer;
+use crate::source::{Question, Source};
+
+/// For finding the admin port of a server that accepts no session.
+const ADMIN_SEARCH_TIMEOUT: Duration = Duration::from_secs(3);
 
 const PORT_UNKNOWN: &str = "its client port is not in the server list; name it in --servers";
 
 /// The servers that the user has named, and the others that they know of.
-pub(crate) struct Ensemble {
+pub struct Ensemble {
+    /// Finds the admin ports.
+    target: Option<Target>,
     port: ClientPort,
     output: Output,
     admin: Option<AdminClient>,
@@ -31,20 +38,34 @@ pub(crate) struct Ensemble {
 impl Ensemble {
     pub async fn new(target: &Target, output: Output) -> Result<Self, Failure> {
         if !target.prefers_admin() {
-            return Ensemble::at(target.client_port(output).await?, output);
+            let ensemble = Ensemble::at(target.client_port(output).await?, output)?;
+            return Ok(Ensemble { target: Some(target.clone()), ..ensemble });
         }
         // The other members are asked at their client ports, if those can be reached.
         let port = target.clone().for_history().client_port(output).await;
         let port = port.or_else(|_| target.client_port_at("", false))?;
         let admin = Some(target.admin().await?);
-        Ok(Ensemble { port, output, admin, named: Vec::new(), connections: BTreeMap::new() })
+        Ok(Ensemble {
+            target: Some(target.clone()),
+            port,
+            output,
+            admin,
+            named: Vec::new(),
+            connections: BTreeMap::new(),
+        })
     }
 
     /// Uses client ports only.
     pub fn at(port: ClientPort, output: Output) -> Result<Self, Failure> {
         let named = parse_servers(&port.servers)?.iter().map(Server::to_string).collect();
-        let mut ensemble =
-            Ensemble { port, output, admin: None, named, connections: BTreeMap::new() };
+        let mut ensemble = Ensemble {
+            target: None,
+            port,
+            output,
+            admin: None,
+            named,
+            connections: BTreeMap::new(),
+        };
         for address in ensemble.named.clone() {
             ensemble.client(&address)?;
         }
@@ -53,11 +74,20 @@ impl Ensemble {
 
     /// One answer for each server, by id.
     pub async fn ask(&mut self, query: &Query) -> Vec<Answer> {
+        self.ask_members(&Question { query: query.clone(), threshold_ms: None }).await
+    }
+
+    /// As [`Ensemble::ask`], after setting each server's threshold of slow requests.
+    pub async fn set_threshold(&mut self, threshold_ms: u32, query: &Query) -> Vec<Answer> {
+        self.ask_members(&Question { query: query.clone(), threshold_ms: Some(threshold_ms) }).await
+    }
+
+    async fn ask_members(&mut self, question: &Question) -> Vec<Answer> {
         let mut sources = self.admin_ports();
         for address in self.named.clone() {
             sources.push((address.clone(), self.client_port(&address)));
         }
-        let mut answers = ask_all(sources, query).await;
+        let mut answers = self.ask_all(sources, question).await;
         // A named server that is down may be any of the members that seem to be missing.
         let mut unidentified = answers.iter().filter(|answer| answer.id.is_none()).count();
         let (mut sources, mut ids) = (Vec::new(), Vec::new());
@@ -73,7 +103,7 @@ impl Ensemble {
                 _ => answers.push(port_unknown(member.id, member.host)),
             }
         }
-        for (answer, id) in ask_all(sources, query).await.into_iter().zip(ids) {
+        for (answer, id) in self.ask_all(sources, question).await.into_iter().zip(ids) {
             answers.push(match answer.id {
                 Some(other) if other & 0xff != id & 0xff => port_unknown(id, answer.address),
                 _ => Answer { id: Some(id), ..answer },
@@ -113,21 +143,41 @@ impl Ensemble {
         }
         Ok(self.connections[address].source.client())
     }
-}
 
-async fn ask_all(sources: Vec<(String, Result<Source, Failure>)>, query: &Query) -> Vec<Answer> {
-    let spawn = |(address, source): (String, Result<Source, Failure>)| {
-        (address, source.map(|source| tokio::spawn(source.ask(query.clone()))))
-    };
-    let mut answers = Vec::new();
-    for (address, task) in sources.into_iter().map(spawn).collect::<Vec<_>>() {
-        let (id, report) = match task {
-            Ok(task) => task.await.unwrap_or_else(|error| (None, Err(error.to_string()))),
-            Err(failure) => (None, Err(failure.message)),
+    async fn ask_all(
+        &self,
+        sources: Vec<(String, Result<Source, Failure>)>,
+        question: &Question,
+    ) -> Vec<Answer> {
+        let ask = async |(address, source): (String, Result<Source, Failure>)| {
+            let (mut id, mut report) = match source {
+                Ok(source) => source.ask(question).await,
+                Err(failure) => (None, Err(failure.message)),
+            };
+            // Without a quorum there is no session, and no load; but that is when the rest is needed.
+            let has_no_session = || {
+                self.connections
+                    .get(&address)
+                    .is_some_and(|it| it.source.client().state() != client::State::Connected)
+            };
+            if report.is_err()
+                && question.query.topic != Topic::Load
+                && has_no_session()
+                && let Some(admin) = self.admin_port_of(&address).await
+            {
+                (id, report) = admin.ask(question).await;
+            }
+            Answer { id, address, report }
         };
-        answers.push(Answer { id, address, report });
+        join_all(sources.into_iter().map(ask)).await
     }
-    answers
+
+    async fn admin_port_of(&self, address: &str) -> Option<Source> {
+        let target = self.target.as_ref()?.at(address);
+        let admin = timeout(ADMIN_SEARCH_TIMEOUT, target.admin()).await.ok()?.ok()?;
+        let url = admin.urls().first()?.clone();
+        Some(Source::AdminPort(admin, url))
+    }
 }
 
 /// The members that have not answered, with their client address. Where the server list has no
@@ -147,12 +197,10 @@ fn missing_members(answers: &[Answer]) -> Vec<(Member, Option<String>)> {
 }
 
 /// Fails unless a server has reported.
-pub(super) fn require_one(answers: &[Answer]) -> Result<(), Failure> {
+pub fn require_one(answers: &[Answer]) -> Result<(), Failure> {
     let reason = |it: &Answer| it.report.as_ref().err().map(|why| format!("{}: {why}", it.address));
     match answers.iter().map(reason).collect::<Option<Vec<_>>>() {
-        Some(reasons) => {
-            Err(Failure::new(format!("no server reports its load. {}", reasons.join(". "))))
-        }
+        Some(reasons) => Err(Failure::new(format!("no server reports. {}", reasons.join(". ")))),
         None => Ok(()),
     }
 }

@@ -1,0 +1,93 @@
+//! Reads the lines of the change feed from a backup or a data directory.
+
+use std::ops::ControlFlow;
+use std::path::Path;
+use std::sync::Arc;
+
+use command_line::{Failure, Moment, Output};
+use history::Position;
+use history::json::{self, Extras};
+use peer::changes::{Change, Nodes, Restriction, is_within, resolve};
+use proto::{SessionId, Zxid};
+
+use super::restore::as_data_dir;
+use crate::error::{Result, refuse};
+use crate::source::{Archive, Files, Source, decode};
+use crate::store;
+
+/// The fields are the options of `oxkeeper changes --from`.
+#[derive(Debug)]
+pub struct StoredChanges<'a> {
+    pub from: &'a str,
+    pub from_log_dir: Option<&'a Path>,
+    pub path: &'a str,
+    pub is_recursive: bool,
+    /// A position or a time.
+    pub since: Option<&'a str>,
+    pub user: Option<&'a str>,
+    pub with_data: bool,
+}
+
+/// Who has the files may read everything, so no ACL is needed.
+struct WithoutTree;
+
+impl Nodes for WithoutTree {
+    fn restrictions(&self, _: &str) -> Vec<Restriction> {
+        Vec::new()
+    }
+
+    fn owned_by(&self, _: SessionId) -> Vec<Arc<str>> {
+        Vec::new()
+    }
+}
+
+impl StoredChanges<'_> {
+    /// Gives `each` the JSON of each change, oldest first.
+    pub fn read(
+        &self,
+        output: Output,
+        each: &mut dyn FnMut(&str) -> Result<(), Failure>,
+    ) -> Result<()> {
+        let (after, since_ms) = self.start()?;
+        let source: Box<dyn Source> = match as_data_dir(self.from, self.from_log_dir) {
+            Some(dir) => Box::new(Files::open(dir, self.from_log_dir, output)?),
+            None => Box::new(Archive::open(store::open(self.from)?)?),
+        };
+        let spans = source.spans();
+        if spans.is_empty() {
+            refuse!("{} has no snapshot yet, and so no history", source.name());
+        }
+        let extras = Extras { with_data: self.with_data, with_writer: true, ..Extras::default() };
+        for span in spans {
+            output.note(&format!("reading the changes from {}", span.text()));
+            source.scan(span.snapshots[0], &mut |header, txn| {
+                let mut changes = Vec::new();
+                if header.time_ms >= since_ms {
+                    resolve(&decode(&*source, header, txn)?, &WithoutTree, &mut changes);
+                }
+                for change in changes.iter().filter(|it| after.precedes(it) && self.wants(it)) {
+                    let mut line = Vec::new();
+                    json::write(&mut line, change, extras).expect("a vector takes all bytes");
+                    each(&String::from_utf8_lossy(&line))?;
+                }
+                Ok(ControlFlow::Continue(()))
+            })?;
+        }
+        Ok(())
+    }
+
+    fn start(&self) -> Result<(Position, i64)> {
+        let since = self.since.filter(|since| *since != "oldest").unwrap_or("0");
+        match (Position::parse(since), since.parse()) {
+            (Some(position), _) => Ok((position, i64::MIN)),
+            (None, Ok(Moment::Time(time_ms))) => Ok((Zxid::ZERO.into(), time_ms)),
+            _ => refuse!("with --from, --since is a position, a time or an age, and not {since}"),
+        }
+    }
+
+    fn wants(&self, change: &Change) -> bool {
+        let is_by = |user| change.writer.as_ref().is_some_and(|writer| writer.is_named(user));
+        (*change.path == *self.path || self.is_recursive && is_within(&change.path, self.path))
+            && self.user.is_none_or(is_by)
+    }
+}
