@@ -25,6 +25,7 @@ const { outputFiles, metafile } = await build({
   absWorkingDir: here,
   entryPoints: [
     { in: "src/main.tsx", out: "app" },
+    { in: "src/code-editor/main.ts", out: "editor" },
     { in: "src/styles/index.css", out: "app" },
   ],
   outdir: assets,

@@ -29,3 +29,9 @@ export function href(view: View, parameters: Parameters = {}): string {
 export function navigate(view: View, parameters: Parameters = {}): void {
   location.hash = href(view, parameters);
 }
+
+/** Changes parameters of the present view without a step for the Back button, as suits typing. */
+export function amend(changed: Parameters): void {
+  const { view, parameters } = currentRoute();
+  if (view) location.replace(href(view, { ...parameters, ...changed }));
+}

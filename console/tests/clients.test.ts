@@ -16,6 +16,10 @@ test("shows a session of another server with its identity, ephemerals and watche
   await expect(cell("Server")).toHaveText("3");
   await expect(cell("Ephemerals")).toHaveText("1");
   await expect(cell("Watches")).toHaveText(/^[1-9]/);
+  await page.getByRole("searchbox").fill("nobody");
+  await expect(card(page, "Sessions")).toContainText("Nothing matches");
+  await page.getByRole("searchbox").fill("billing");
+  await expect(card(page, "Sessions").locator("tbody tr")).toHaveText([/digest:billing/]);
   await session.getByRole("link").click();
   await expect(fact(page.getByRole("dialog"), "Identity")).toHaveText("digest:billing");
   await page.getByRole("dialog").getByRole("link", { name: "/owned/" }).click();
@@ -88,4 +92,27 @@ test("finds the busiest path, and sets, changes and removes its limit", async ({
   await button(row(card(page, "Limits"), "/busy"), "Remove").click();
   await confirm(page, "Remove");
   expect(await cluster.run(["limit", "list"])).toBe("address 10.1.0.0/16: connections=5");
+});
+
+test("sets the threshold, and shows a slow request with its path, client and stages", async ({
+  page,
+  launch,
+}) => {
+  const cluster = await launch();
+  await cluster.create("/slow");
+  await cluster.run(["limit", "set", "--path", "/slow", "--writes", "2"]);
+  await page.goto(cluster.url("clients", { rows: "200" }, cluster.server(2)));
+  const slowest = card(page, "Slowest requests");
+  await button(slowest, "Change the threshold").click();
+  await page.getByLabel("Threshold in ms").fill("20");
+  await confirm(page, "Save");
+  await expect(slowest).toContainText("threshold 20 ms");
+
+  const delayed = row(slowest, /setData \/slow.*digest:carol 127\.0\.0\.1:\d+.*limit \d/).first();
+  // On a busy machine the writes may come too slowly to reach the limit.
+  await expect(async () => {
+    await cluster.shell([], `addauth digest carol:x\n${"set /slow x\n".repeat(5)}`);
+    await page.reload();
+    await expect(delayed.locator('[data-title="Server"]')).toHaveText("1", { timeout: 10_000 });
+  }).toPass();
 });

@@ -1,4 +1,5 @@
 import type { Page } from "@playwright/test";
+import type { Figures } from "../src/api/types";
 import { button, card, confirm, expect, row, test } from "./support/fixtures";
 
 function member(page: Page, id: number) {
@@ -17,6 +18,7 @@ test("shows roles, charts and findings, and transfers the leader", async ({ page
   const leader = await cluster.leader();
   await page.goto(`http://${cluster.server(1).admin}/`);
   await expect(page.getByRole("heading", { name: "Healthy 3 of 3 servers serving" })).toBeVisible();
+  await expect(page.getByText("1 more server may fail")).toBeVisible();
   await expect(page.getByRole("img", { name: `Server ${leader.id}: Leader` })).toBeVisible();
   await expect(member(page, 2).locator('[data-title="Lag"]')).toHaveText("0");
   await expect(card(page, "Doctor's findings")).toContainText("one-host");
@@ -46,6 +48,31 @@ test("shows roles, charts and findings, and transfers the leader", async ({ page
   await expect(member(page, successor)).toContainText("Leader");
   const [host = "", port = ""] = cluster.server(successor).client.split(":");
   expect(await cluster.run(["4lw", host, port, "srvr"])).toContain("Mode: leader");
+
+  // A new page has the figures and the events from before it was opened.
+  const figures = () => cluster.api<Figures>("GET", "figures", { window: "300" });
+  await expect.poll(async () => (await figures()).servers[1]?.points.length).toBeGreaterThan(2);
+  const opened = Date.now();
+  await page.reload();
+  await expect(row(card(page, "Events"), "Administration").first()).toContainText(/leader/i);
+  const chart = page.getByRole("figure", { name: "Memory" });
+  await expect(chart.locator(".marks span").last()).toHaveAttribute("title", /#\d/);
+  await chart.scrollIntoViewIfNeeded();
+  const plot = await chart.locator(".marks").boundingBox();
+  if (!plot) throw new Error("the chart is not shown");
+  let x = plot.width;
+  await expect(async () => {
+    x = x > 10 ? x - 10 : plot.width;
+    await page.mouse.move(plot.x + x, plot.y + plot.height / 2);
+    const [, time = ""] = /(\d{4}-\S+ [\d:]{8}).*#2 \d/.exec((await chart.textContent()) ?? "") ?? [];
+    expect(Date.parse(time)).toBeLessThan(opened - 3000);
+  }).toPass({ timeout: 30_000, intervals: [10] });
+  const day = page.waitForResponse(
+    (response) => response.url().endsWith("figures?window=86400") && response.ok(),
+  );
+  await button(page, "24 hours").click();
+  await day;
+  await expect(legend(page, "Memory", 2)).toContainText("iB");
 });
 
 test("carries on through a killed leader, a lost quorum and the death of its own server", async ({
@@ -74,10 +101,15 @@ test("carries on through a killed leader, a lost quorum and the death of its own
   await view("Ensemble").click();
   await expect(page.getByRole("heading", { name: "Degraded 2 of 3 servers serving" })).toBeVisible();
   await expect(member(page, leader.id)).toContainText("Unreachable");
+  await expect(page.getByText("No more servers may fail")).toBeVisible();
+  await expect(row(card(page, "Events"), "Election").first()).toBeVisible();
 
   await cluster.kill(other);
   await expect(page.getByRole("alert")).toContainText("No quorum.");
   await expect(page.getByRole("heading", { name: "No leader" })).toBeVisible();
+  const cause = page.getByRole("region").first();
+  await expect(cause).toContainText("1 of 3 voters can be reached. A quorum needs 2.");
+  await expect(cause).toContainText(`Server ${other.id} cannot be reached.`);
   await view("History").click();
   await expect(card(page, "Changes")).toContainText("No quorum.");
 
@@ -97,6 +129,7 @@ test("marks what is unknown of a Java member", async ({ page, launch }) => {
   await expect(member(page, 3)).toContainText(/Java.*Follower/, { timeout: 120_000 });
   await expect(member(page, 3).locator('[data-title="Memory"]')).toHaveText("unknown");
   await expect(legend(page, "Average sync time", 3)).toContainText("unknown");
+  await expect(legend(page, "Requests per second", 3)).toHaveText(/#3 \d/);
   await expect(member(page, 2).locator('[data-title="Memory"]')).toHaveText(/iB$/);
   await page.goto(cluster.url("clients"));
   await expect(page.getByText("The clients of server 3 are unknown")).toBeVisible();

@@ -41,12 +41,16 @@ test("a user without rights sees and changes nothing protected, and is told why"
   await page.goto(cluster.url("history"));
   await expect(row(page, "/public")).toBeVisible();
   await expect(row(page, "/private")).toHaveCount(0);
+  await expect(row(page, "/public")).not.toContainText("127.0.0.1");
+  await expect(page.getByLabel("User or address")).toHaveCount(0);
   await expect(button(page, "Undelete this subtree")).toBeDisabled();
   await page.goto(cluster.url("clients"));
   await expect(main.getByText("This needs an administrator.")).toBeVisible();
   await expect(button(page, "Set a limit")).toBeDisabled();
   await page.goto(cluster.url("ensemble"));
   await expect(button(page, "Transfer the leader")).toBeDisabled();
+  await expect(page.getByRole("figure")).toHaveCount(5);
+  await expect(card(page, "Events")).toContainText("This needs an administrator.");
   await expect(card(page, "Doctor's findings")).toContainText("This needs an administrator.");
 
   await button(page, "Sign out").click();
@@ -56,8 +60,17 @@ test("a user without rights sees and changes nothing protected, and is told why"
   await expect(page.getByTestId("value")).toHaveText("gold");
   await button(page, "New child").click();
   await page.getByLabel("Name", { exact: true }).fill("child");
+  await page.getByRole("dialog").getByLabel("Value").fill("silver");
   await confirm(page, "Create");
   expect((await cluster.node("/private/treasure/child")).acl).toEqual(ALICE_ONLY);
+
+  // She may not undelete, so Undo creates the node again.
+  await expect(page.getByTestId("value")).toHaveText("silver");
+  await button(page, "Delete").click();
+  await confirm(page, "Delete 1 node");
+  await button(page, "Undo").click();
+  await expect(button(page, "Undo")).toHaveCount(0);
+  expect(await cluster.node("/private/treasure/child")).toMatchObject({ data: "silver", acl: ALICE_ONLY });
 
   // Her subtree stays usable, and live, below a root that she cannot list.
   await cluster.api("PUT", "acl", { path: "/" }, { acl: ["ip:10.0.0.1:r"], version: -1 });

@@ -15,7 +15,7 @@ test("the tree and its dialogs work by keyboard alone", async ({ page, cluster }
       (await treeItem(page, name).getAttribute("id")) ?? "",
     );
   };
-  await button(page, "Go").focus();
+  await page.getByLabel("Filter the children of keys").focus();
   await press("Tab", "keys");
   await press("b", "beta");
   await press("ArrowUp", "alpha");
@@ -51,7 +51,7 @@ test.describe("on a Chinese phone in the dark", () => {
       历史: "实时",
       客户端: "负载排行",
       访问控制: "受保护的路径",
-      锁与服务: "已检查",
+      锁与服务: "有争用的锁",
     };
     for (const [view, content] of Object.entries(views)) {
       await page.getByRole("link", { name: view, exact: true }).click();
@@ -61,7 +61,7 @@ test.describe("on a Chinese phone in the dark", () => {
     }
     await button(page, "浅色主题").click();
     await button(page, "English").click();
-    await expect(page.getByText("Looked at")).toBeVisible();
+    await expect(page.getByText("Contended locks")).toBeVisible();
     await page.reload();
     await expect(html).toHaveAttribute("lang", "en");
     await expect(html).toHaveAttribute("data-theme", "light");

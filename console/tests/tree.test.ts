@@ -28,6 +28,20 @@ test("browses lazily and in pages, and every node has a URL", async ({ page, clu
   await expect(treeItem(page, "n1449")).toBeInViewport();
   await page.goBack();
   await expect(fact(card(page, "Stat"), "Children")).toHaveText("450");
+
+  // The filter also finds the children of later pages, and stays while one of them is selected.
+  const shown = page.locator('[role="treeitem"][aria-level="4"]');
+  const filter = page.getByLabel("Filter the children of many");
+  await filter.fill("N144");
+  await expect(shown).toHaveCount(10);
+  await treeItem(page, "n1442").click();
+  await page.reload();
+  await expect(page.getByTestId("value")).toHaveText("v442");
+  await expect(shown).toHaveCount(10);
+  await filter.fill("none");
+  await expect(shown).toHaveText(["n1442", "No child matches"]);
+  await filter.fill("");
+  await expect(children).toHaveCount(200);
 });
 
 test("searches by name and by content", async ({ page, cluster }) => {
@@ -36,7 +50,7 @@ test("searches by name and by content", async ({ page, cluster }) => {
   await cluster.create("/find/b/hay", "hay");
   await page.goto(cluster.url("tree"));
   const results = card(page, "Search results").getByRole("listitem");
-  await page.getByRole("searchbox").fill("needle");
+  await page.getByRole("searchbox", { name: "Search" }).fill("needle");
   await page.keyboard.press("Enter");
   await expect(results).toHaveText([/^\/find\/a\/needle/, /^\/find\/b\/other.*NEEDLE/]);
   await page.getByLabel("Search in").selectOption("data");
@@ -104,7 +118,7 @@ test("a version conflict loses neither side's text", async ({ page, cluster }) =
   await expect(dialog.getByTestId("diff")).toContainText("+theirs");
   await page.keyboard.press("Escape");
   await page.keyboard.press("Escape");
-  await expect(dialog.getByLabel("Value")).toHaveValue("mine");
+  await expect(dialog.getByLabel("Value")).toHaveText("mine");
   expect(await cluster.shell(["get", "/conflict"])).toBe("theirs");
   await confirm(page, "Overwrite version 1");
   expect(await cluster.shell(["get", "/conflict"])).toBe("mine");
@@ -121,7 +135,7 @@ test("a version conflict loses neither side's text", async ({ page, cluster }) =
   await cluster.shell(["delete", "/conflict"]);
   await button(dialog, "Save").click();
   await expect(dialog.getByRole("alert")).toContainText("There is no such node.");
-  await expect(dialog.getByLabel("Value")).toHaveValue("orphan");
+  await expect(dialog.getByLabel("Value")).toHaveText("orphan");
 });
 
 test("exports a subtree and imports it elsewhere", async ({ page, cluster }) => {
@@ -166,4 +180,55 @@ test("changes made at another server appear live", async ({ page, cluster }) => 
   await expect(page.getByRole("link", { name: "See its history" })).toBeVisible();
   await cluster.shell(["create", "/live", "back"]);
   await expect(page.getByTestId("value")).toHaveText("back");
+});
+
+test("copies, moves and changes ACLs recursively, each after a dry run", async ({ page, cluster }) => {
+  for (const name of ["n10", "n2"]) await cluster.create(`/bulk/a/${name}`, name);
+  await page.goto(cluster.url("tree", { path: "/bulk/a" }));
+  await expect(page.locator('[role="treeitem"][aria-level="4"]')).toHaveText(["n2", "n10"]);
+  const dialog = page.getByRole("dialog");
+  const preview = async (to: string, outcome: string) => {
+    await dialog.getByLabel("New path").fill(to);
+    await button(dialog, "Preview").click();
+    await expect(dialog).toContainText(outcome);
+  };
+
+  await button(page, "Copy").click();
+  await preview("/bulk/other", "This copies 3 nodes");
+  await preview("/bulk", "The node exists already.");
+  await preview("/bulk/b", "This copies 3 nodes");
+  expect(await cluster.shell(["ls", "/bulk"])).toBe("[a]");
+  await confirm(page, "Copy 3 nodes");
+  await expect(treeItem(page, "b")).toHaveAttribute("aria-selected", "true");
+
+  await button(page, "Move").click();
+  await preview("/bulk/c", "This creates 3 nodes");
+  expect(await cluster.shell(["ls", "/bulk"])).toBe("[a, b]");
+  await confirm(page, "Move 3 nodes");
+  expect(await cluster.shell(["ls", "/bulk"])).toBe("[a, c]");
+  await expect(treeItem(page, "c")).toHaveAttribute("aria-selected", "true");
+
+  await button(page, "Edit the ACL").click();
+  await dialog.getByLabel("ACL", { exact: true }).fill("world:anyone:r");
+  await dialog.getByRole("checkbox").check();
+  await button(dialog, "Preview").click();
+  await expect(dialog).toContainText("This changes 3 nodes.");
+  expect((await cluster.node("/bulk/c/n10")).acl).toEqual(["world:anyone:cdrwa"]);
+  await confirm(page, "Change 3 nodes");
+  expect(await cluster.node("/bulk/c/n10")).toMatchObject({ data: "n10", acl: ["world:anyone:r"] });
+});
+
+test("Undo brings back the last delete, and not the one before it", async ({ page, cluster }) => {
+  for (const name of ["unwanted", "wanted"]) await cluster.create(`/undo/${name}`, name);
+  await page.goto(cluster.url("tree", { path: "/undo/unwanted" }));
+  await button(page, "Delete").click();
+  await confirm(page, "Delete 1 node");
+  await expect(fact(card(page, "Stat"), "Children")).toHaveText("1");
+  await button(page, "Delete").click();
+  await confirm(page, "Delete 2 nodes");
+  await button(page, "Undo").click();
+  await expect(button(page, "Undo")).toHaveCount(0);
+  await expect(treeItem(page, "undo")).toHaveAttribute("aria-selected", "true");
+  expect(await cluster.shell(["ls", "/undo"])).toBe("[wanted]");
+  expect((await cluster.node("/undo/wanted")).data).toBe("wanted");
 });

@@ -6,7 +6,7 @@ import type { Change, FeedLine } from "./types";
 /** Above this many changes a second the server skips ahead, which keeps a console cheap for it. */
 const MAX_RATE = 100;
 
-async function* lines(query: Query, signal: AbortSignal): AsyncGenerator<FeedLine> {
+async function* lines(query: Query, signal?: AbortSignal): AsyncGenerator<FeedLine> {
   const response = await send("GET", "changes", { query: { ...query, progress: true }, signal });
   const reader = response.body?.pipeThrough(new TextDecoderStream()).getReader();
   let unfinished = "";
@@ -20,16 +20,18 @@ async function* lines(query: Query, signal: AbortSignal): AsyncGenerator<FeedLin
   }
 }
 
-/** Past changes, oldest first, and the position after them. */
-export async function readChanges(query: Query, signal: AbortSignal) {
+/** Past changes, oldest first, and the positions before and after them. */
+export async function readChanges(query: Query, signal?: AbortSignal) {
   const changes: Change[] = [];
+  let start: string | undefined;
   let position: string | undefined;
   for await (const line of lines(query, signal)) {
     if (line.type === "error") throw new ApiError("conflict", line.error);
     if (line.type !== "progress" && line.type !== "skipped") changes.push(line);
+    start ??= line.position;
     position = line.position;
   }
-  return { changes, position };
+  return { changes, start, position };
 }
 
 export type FeedState = "live" | "connecting" | "paused";
@@ -47,12 +49,15 @@ export interface Cursor {
 }
 
 /** Follows a subtree, through failures, until the returned function is called. */
-export function follow(path: string, cursor: Cursor, listener: Listener): () => void {
+export function follow(query: Query, cursor: Cursor, listener: Listener): () => void {
   const stopped = new AbortController();
   const { signal } = stopped;
   const connect = async () => {
     let first = true;
-    for await (const line of lines({ path, follow: true, rate: MAX_RATE, since: cursor.position }, signal)) {
+    for await (const line of lines(
+      { ...query, follow: true, rate: MAX_RATE, since: cursor.position },
+      signal,
+    )) {
       if (line.type === "error" || signal.aborted) return;
       if (first) listener.state("live");
       if (line.type === "skipped" || !cursor.position) listener.gap();

@@ -5,8 +5,8 @@ export class ApiError extends Error {
   constructor(
     readonly code: string,
     message: string,
-    /** How far a recursive delete got. */
-    readonly deleted = 0,
+    /** How far a recursive delete or ACL change got. */
+    readonly done = 0,
     /** What an import could not restore. */
     readonly warnings: string[] = [],
   ) {
@@ -70,7 +70,12 @@ export async function send(
   if (response.ok) return response;
   const answer = await response.json().catch(() => ({}));
   const code = answer?.code ?? CODE_OF_STATUS[response.status] ?? "internal";
-  throw new ApiError(code, answer?.error ?? `HTTP ${response.status}`, answer?.deleted, answer?.warnings);
+  throw new ApiError(
+    code,
+    answer?.error ?? `HTTP ${response.status}`,
+    answer?.deleted ?? answer?.changed,
+    answer?.warnings,
+  );
 }
 
 export async function call<T>(method: string, route: string, options: Options = {}): Promise<T> {

@@ -13,8 +13,6 @@ export interface Result<T> {
 }
 
 type Load<T> = (signal: AbortSignal) => Promise<T>;
-/** The pause between requests in ms, if they repeat. It may depend on the answer. */
-type Interval<T> = number | ((data: T) => number | undefined);
 
 /** A request that is repeated at an interval, on demand and after transient errors, while the tab is visible. */
 export class Resource<T> extends Store<Result<T>> {
@@ -25,7 +23,7 @@ export class Resource<T> extends Store<Result<T>> {
 
   constructor(
     private readonly load: Load<T>,
-    private readonly interval?: Interval<T>,
+    private readonly intervalMs?: number,
   ) {
     super({ loading: true });
   }
@@ -54,14 +52,12 @@ export class Resource<T> extends Store<Result<T>> {
     this.#due = false;
     this.#running = true;
     this.set({ ...this.value, loading: true });
-    let pause: number | undefined;
+    let pause = this.intervalMs;
     try {
       const data = await this.load(signal);
-      pause = typeof this.interval === "function" ? this.interval(data) : this.interval;
       this.set({ data, loading: false });
     } catch (thrown) {
       const error = ApiError.from(thrown);
-      pause = typeof this.interval === "number" ? this.interval : undefined;
       if (error.transient) pause = RETRY_MS;
       this.set({ data: error.transient ? this.value.data : undefined, error, loading: false });
     }
@@ -76,8 +72,8 @@ export interface QueryResult<T> extends Result<T> {
 }
 
 /** Loads anew, without the old answer, whenever a part of the key changes. */
-export function useQuery<T>(key: unknown[], load: Load<T>, interval?: Interval<T>): QueryResult<T> {
-  const resource = useMemo(() => new Resource(load, interval), key);
+export function useQuery<T>(key: unknown[], load: Load<T>, intervalMs?: number): QueryResult<T> {
+  const resource = useMemo(() => new Resource(load, intervalMs), key);
   useEffect(() => resource.start(), [resource]);
   return { ...useStore(resource), reload: resource.reload };
 }

@@ -50,6 +50,41 @@ export interface Ensemble {
   leader: number | null;
   time: number;
   members: Member[];
+  /** Null if it is unknown, and without a quorum. */
+  tolerated_failures: number | null;
+  /** Null with groups. */
+  quorum_size: number | null;
+}
+
+/** A member that was asked for its part of an answer. */
+export interface AskedServer {
+  id: number;
+  error?: string | null;
+}
+
+export const MEASURES = ["requests", "latency_ms", "sync_ms", "connections", "memory_bytes"] as const;
+export type Measure = (typeof MEASURES)[number];
+export type Point = { time: number } & Record<Measure, number | null>;
+
+export interface Figures {
+  time: number;
+  step_ms: number;
+  servers: (AskedServer & { points: Point[] })[];
+}
+
+export interface ServerEvent {
+  time: number;
+  server: number;
+  type: string;
+  level: "info" | "warning" | "error";
+  message: string;
+  count: number;
+}
+
+export interface Events {
+  servers: AskedServer[];
+  /** The oldest first. */
+  events: ServerEvent[];
 }
 
 export interface Finding {
@@ -103,6 +138,7 @@ export interface Child {
 export interface Children {
   total: number;
   children: Child[];
+  order: "natural" | "name" | "creation";
   next: string | null;
 }
 
@@ -130,8 +166,24 @@ export interface ImportResult {
   warnings: string[];
 }
 
-export interface Change {
-  type: "initial" | "create" | "setData" | "setACL" | "delete" | "reconfig";
+export interface CopyResult {
+  nodes: number;
+  ephemerals: number;
+  warnings: string[];
+}
+
+/** Who has made a change. Only administrators are told, and only if the server knows it. */
+export interface Writer {
+  address?: string;
+  identities?: string[];
+  /** Null if anonymous. */
+  user?: string | null;
+}
+
+export const CHANGE_TYPES = ["create", "setData", "setACL", "delete", "reconfig"] as const;
+
+export interface Change extends Writer {
+  type: "initial" | (typeof CHANGE_TYPES)[number];
   path: string;
   position: string;
   zxid: string;
@@ -141,6 +193,8 @@ export interface Change {
   ephemeral?: boolean;
   cause?: "sessionEnded" | "cleanup";
   data?: Data;
+  /** How many nodes a recursive delete has removed. */
+  nodes?: number;
 }
 
 export type FeedLine =
@@ -149,7 +203,7 @@ export type FeedLine =
   | { type: "skipped"; position: string }
   | { type: "error"; error: string };
 
-export interface Deletion {
+export interface Deletion extends Writer {
   id: string;
   time: string;
   session: string;
@@ -191,12 +245,27 @@ export interface ClientSession extends Load {
 }
 
 export interface Clients {
-  servers: { id: number; address: string; error?: string }[];
+  servers: AskedServer[];
   total: Load;
   sessions: ClientSession[];
   addresses: (Load & { address: string })[];
   identities: (Load & { identity: string })[];
   paths: (Load & { path: string })[];
+}
+
+export const STAGES = ["queue", "limit", "leader", "log_sync", "quorum", "apply", "send"] as const;
+
+export interface SlowRequest extends Omit<ClientSession, keyof Load> {
+  time: number;
+  type: string;
+  path: string | null;
+  total_ms: number;
+  stages: Record<(typeof STAGES)[number], number>;
+}
+
+export interface SlowRequests {
+  servers: (AskedServer & { threshold_ms?: number | null })[];
+  requests: SlowRequest[];
 }
 
 export const TENANT_KINDS = ["path", "identity", "address"] as const;

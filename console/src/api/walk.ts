@@ -16,15 +16,21 @@ export interface Walk<S> {
 interface Options<S> {
   /** Whether the steps of this round have found enough to pause early. */
   enough?: (steps: S[]) => boolean;
-  /** The pause before a walk is repeated from the start, if it is. */
-  interval?: (walk: Walk<S>) => number | undefined;
 }
 
-/** Goes through a subtree with a route that answers in steps. `proceed` continues a paused walk. */
-export function useWalk<S extends Step>(route: string, query: Query, { enough, interval }: Options<S>) {
+/**
+ * Goes through a subtree with a route that answers in steps, once there is a query. `proceed` continues a paused
+ * walk.
+ */
+export function useWalk<S extends Step>(
+  route: string,
+  query: Query | undefined,
+  { enough }: Options<S> = {},
+) {
   const key = [route, JSON.stringify(query)];
   const state = useMemo(() => ({ steps: [] as S[], proceeding: false }), key);
   const load = async (signal: AbortSignal): Promise<Walk<S>> => {
+    if (!query) return { steps: [], visited: 0, unreadable: 0, complete: false };
     const earlier = state.proceeding ? state.steps : [];
     const round: S[] = [];
     let cursor = earlier.at(-1)?.next;
@@ -38,7 +44,7 @@ export function useWalk<S extends Step>(route: string, query: Query, { enough, i
     const sum = (field: "visited" | "unreadable") => steps.reduce((total, step) => total + step[field], 0);
     return { steps, visited: sum("visited"), unreadable: sum("unreadable"), complete: !cursor };
   };
-  const result = useQuery(key, load, interval);
+  const result = useQuery(key, load);
   const proceed = () => {
     state.proceeding = true;
     result.reload();

@@ -3,6 +3,7 @@ import { useMemo } from "preact/hooks";
 import { t } from "../i18n";
 import { toHex, toPlainText } from "../lib/bytes";
 import { indent, isJsonDocument } from "../lib/json";
+import { SCROLLABLE } from "./scrollable";
 import { Text } from "./text";
 
 const MAX_CHANGED_LINES = 2000;
@@ -20,7 +21,7 @@ export function Diff({ before, after }: { before: Data; after: Data }) {
   if (!lines) return <p class="muted">{t.value.tooDifferent}</p>;
   if (lines.length === 0) return <p class="muted">{t.value.same}</p>;
   return (
-    <pre class="value diff" dir="ltr" data-testid="diff">
+    <pre class="value diff" dir="ltr" data-testid="diff" {...SCROLLABLE}>
       {lines.map((line, index) => (
         <div key={index} class={LINE_CLASSES[line.charAt(0)]}>
           <Text text={line.length > MAX_LINE_LENGTH ? `${line.slice(0, MAX_LINE_LENGTH)}…` : line} />

@@ -2,6 +2,7 @@ import type { ComponentChildren } from "preact";
 import type { FeedState } from "../api/feed";
 import type { ApiError } from "../api/http";
 import type { QueryResult } from "../api/query";
+import type { AskedServer } from "../api/types";
 import type { Walk } from "../api/walk";
 import { t } from "../i18n";
 import { signingIn } from "../shell/sign-in-state";
@@ -130,5 +131,22 @@ export function Warnings({ warnings }: { warnings: string[] }) {
         <ServerText key={warning} text={warning} />
       ))}
     </Notice>
+  );
+}
+
+/** The members whose part of an answer is missing, and why. */
+export function MissingServers({ servers, text }: { servers: AskedServer[]; text: (id: number) => string }) {
+  return (
+    <>
+      {servers.map(
+        ({ id, error }) =>
+          error && (
+            <Notice key={id} tone="warn">
+              <p>{text(id)}</p>
+              <ServerText text={error} />
+            </Notice>
+          ),
+      )}
+    </>
   );
 }

@@ -1,4 +1,5 @@
 import type { ComponentChildren } from "preact";
+import { SCROLLABLE } from "./scrollable";
 
 export interface Column<Row> {
   title: string;
@@ -11,7 +12,7 @@ interface Props<Row> {
   label: string;
   columns: Column<Row>[];
   rows: Row[];
-  rowKey: (row: Row) => string | number;
+  rowKey: (row: Row, index: number) => string | number;
   /** It scrolls within a limited height, so that what follows stays in reach. */
   scrolls?: boolean;
 }
@@ -19,7 +20,7 @@ interface Props<Row> {
 /** A table, which becomes a list of labelled values at phone width. */
 export function Table<Row>({ label, columns, rows, rowKey, scrolls }: Props<Row>) {
   return (
-    <div class={scrolls ? "table scrolls" : "table"}>
+    <div class={scrolls ? "table scrolls" : "table"} {...SCROLLABLE}>
       <table aria-label={label}>
         <thead>
           <tr>
@@ -31,8 +32,8 @@ export function Table<Row>({ label, columns, rows, rowKey, scrolls }: Props<Row>
           </tr>
         </thead>
         <tbody>
-          {rows.map((row) => (
-            <tr key={rowKey(row)}>
+          {rows.map((row, index) => (
+            <tr key={rowKey(row, index)}>
               {columns.map(({ title, kind, cell }) => (
                 <td key={title} class={kind} data-title={title}>
                   {cell(row)}

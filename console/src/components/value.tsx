@@ -4,6 +4,7 @@ import { hexDump, toPlainText, toText } from "../lib/bytes";
 import { size } from "../lib/format";
 import { isJsonDocument, layOut } from "../lib/json";
 import { Choice } from "./controls";
+import { SCROLLABLE } from "./scrollable";
 import { Text } from "./text";
 
 type Format = "text" | "json" | "hex";
@@ -35,7 +36,7 @@ export function Value({ bytes }: { bytes: Uint8Array | null }) {
         />
         <span class="muted">{size(bytes.length)}</span>
       </div>
-      <pre class={`value ${format}`} dir="ltr" data-testid="value">
+      <pre class={`value ${format}`} dir="ltr" data-testid="value" {...SCROLLABLE}>
         {content}
       </pre>
       {!whole && bytes.length > PREVIEW_BYTES && (

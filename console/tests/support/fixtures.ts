@@ -67,7 +67,7 @@ export const test = base.extend<TestFixtures, WorkerFixtures>({
         problems.push(`request: ${request.url()}`);
     });
     if (process.env.OXKEEPER_CONSOLE_FRESH) {
-      await page.route(/\/app\.(js|css)$/, (route) => {
+      await page.route(/\/(app|editor)\.(js|css)$/, (route) => {
         const name = route.request().url().split("/").at(-1) ?? "";
         return route.fulfill({ path: fileURLToPath(new URL(name, ASSETS)) });
       });
@@ -109,7 +109,7 @@ export async function signIn(
   { user, password }: { user: string; password: string },
 ): Promise<void> {
   await button(page.getByRole("banner"), "Sign in").click();
-  await page.getByLabel("User").fill(user);
+  await page.getByRole("dialog").getByLabel("User").fill(user);
   await page.getByLabel("Password").fill(password);
   await confirm(page, "Sign in");
   await expect(page.getByRole("banner")).toContainText(`digest:${user}`);

@@ -2,7 +2,7 @@ import { get } from "../../api/http";
 import { useQuery } from "../../api/query";
 import type { AccessMode, Refusal, ServerRefusals } from "../../api/types";
 import { Card } from "../../components/controls";
-import { Loaded, Notice, Placeholder, ServerText } from "../../components/states";
+import { Loaded, MissingServers, Placeholder } from "../../components/states";
 import { type Column, Table } from "../../components/table";
 import { Name } from "../../components/text";
 import { t } from "../../i18n";
@@ -47,15 +47,7 @@ function Refusals({ title, servers }: { title: string; servers: ServerRefusals[]
     columns.push({ title: t.columns.server, kind: "number", cell: ({ server }) => server });
   return (
     <>
-      {servers.map(
-        ({ id, error }) =>
-          error && (
-            <Notice key={id} tone="warn">
-              <p>{t.refusals.missing(id)}</p>
-              <ServerText text={error} />
-            </Notice>
-          ),
-      )}
+      <MissingServers servers={servers} text={t.refusals.missing} />
       {rows.length === 0 ? (
         <Placeholder title={t.refusals.none} />
       ) : (

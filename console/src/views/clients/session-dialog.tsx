@@ -6,12 +6,13 @@ import { ActionButton } from "../../components/action-button";
 import { announce } from "../../components/announcement";
 import { Facts } from "../../components/controls";
 import { Dialog } from "../../components/dialog";
+import { SCROLLABLE } from "../../components/scrollable";
 import { Loaded } from "../../components/states";
 import { Name, NodeLink } from "../../components/text";
 import { t } from "../../i18n";
 import { count, figure } from "../../lib/format";
 
-export function endpointOf({ address, port }: ClientSession): string {
+export function endpointOf({ address, port }: Pick<ClientSession, "address" | "port">): string {
   return address.includes(":") ? `[${address}]:${port}` : `${address}:${port}`;
 }
 
@@ -81,7 +82,7 @@ export function SessionDialog({ session, listed, onClose }: Props) {
           <>
             <p>{t.clients.owns(ephemeral_count)}</p>
             {ephemerals.length > 0 && (
-              <ul class="paths">
+              <ul class="paths" {...SCROLLABLE}>
                 {ephemerals.map((path) => (
                   <li key={path}>
                     <NodeLink path={path} />

@@ -26,7 +26,8 @@ function figureColumns(names: Figure[]): Column<Load>[] {
 }
 
 export function Sessions({ sessions, parameters }: { sessions: ClientSession[]; parameters: Parameters }) {
-  if (sessions.length === 0) return <Placeholder icon="clients" title={t.clients.noSessions} />;
+  if (sessions.length === 0)
+    return <Placeholder icon="clients" title={parameters.search ? t.noMatch : t.clients.noSessions} />;
   const columns: Column<ClientSession>[] = [
     {
       title: t.columns.session,
@@ -60,16 +61,18 @@ export function Sessions({ sessions, parameters }: { sessions: ClientSession[]; 
 export function Busiest({
   clients,
   kind,
+  searched,
   onLimit,
 }: {
   clients: Clients;
   kind: TenantKind;
+  searched: boolean;
   onLimit: (tenant: Tenant) => void;
 }) {
   type Row = Load & Partial<Record<TenantKind, string>>;
   const rows: Row[] = { path: clients.paths, identity: clients.identities, address: clients.addresses }[kind];
   const name = (row: Row) => row[kind] ?? "";
-  if (rows.length === 0) return <Placeholder title={t.clients.noLoad} />;
+  if (rows.length === 0) return <Placeholder title={searched ? t.noMatch : t.clients.noLoad} />;
   const columns: Column<Row>[] = [
     {
       title: t.columns[kind],

@@ -3,11 +3,13 @@ import { get } from "../../api/http";
 import { useQuery } from "../../api/query";
 import { type Clients, type Limits, TENANT_KINDS } from "../../api/types";
 import { Card, Choice, Facts, Select } from "../../components/controls";
-import { Loaded, Notice, ServerText } from "../../components/states";
+import { FilterField } from "../../components/filter-field";
+import { Loaded, MissingServers } from "../../components/states";
 import { t } from "../../i18n";
-import { navigate, type Parameters } from "../../router";
+import { amend, navigate, type Parameters } from "../../router";
 import { LimitDialog, LimitsCard, type Tenant } from "./limits";
 import { SessionDialog } from "./session-dialog";
+import { SlowCard } from "./slow";
 import { Busiest, FIGURES, type Figure, Sessions } from "./tables";
 
 const POLL_MS = 3000;
@@ -18,16 +20,17 @@ export function ClientsView({ parameters }: { parameters: Parameters }) {
   const sort = SORTS.find((known) => known === parameters.sort) ?? SORTS[0];
   const rows = ROWS.find((known) => known === parameters.rows) ?? ROWS[0];
   const by = TENANT_KINDS.find((known) => known === parameters.by) ?? "path";
-  const { session } = parameters;
+  const { session, search } = parameters;
   const update = (changed: Parameters) => navigate("clients", { ...parameters, ...changed });
 
   // A session that a link names may be idle, so the longest list is asked for.
   const asked = session ? ROWS[2] : rows;
   const clients = useQuery(
-    [sort, asked],
-    (signal) => get<Clients>("clients", { sort, rows: asked }, signal),
+    [sort, asked, search],
+    (signal) => get<Clients>("clients", { sort, search, rows: asked }, signal),
     POLL_MS,
   );
+  const permitted = clients.error?.code !== "not_administrator";
   const limits = useQuery([], (signal) => get<Limits>("limits", {}, signal), 3 * POLL_MS);
   const [tenant, setTenant] = useState<Tenant>();
   const closeLimit = () => {
@@ -37,8 +40,9 @@ export function ClientsView({ parameters }: { parameters: Parameters }) {
 
   return (
     <>
-      {clients.error?.code !== "not_administrator" && (
+      {permitted && (
         <div class="row toolbar">
+          <FilterField label={t.clients.search} value={search} onChange={(search) => amend({ search })} />
           <Select
             label={t.clients.sort}
             options={SORTS.map((value) => ({ value, label: t.load[value] }))}
@@ -56,15 +60,7 @@ export function ClientsView({ parameters }: { parameters: Parameters }) {
       <Loaded query={clients}>
         {(data) => (
           <>
-            {data.servers.map(
-              ({ id, error }) =>
-                error && (
-                  <Notice key={id} tone="warn">
-                    <p>{t.clients.missing(id)}</p>
-                    <ServerText text={error} />
-                  </Notice>
-                ),
-            )}
+            <MissingServers servers={data.servers} text={t.clients.missing} />
             <div class="card totals">
               <Facts
                 facts={(Object.keys(FIGURES) as Figure[]).map((name) => [
@@ -90,11 +86,12 @@ export function ClientsView({ parameters }: { parameters: Parameters }) {
                 />
               }
             >
-              <Busiest clients={data} kind={by} onLimit={setTenant} />
+              <Busiest clients={data} kind={by} searched={Boolean(search)} onLimit={setTenant} />
             </Card>
           </>
         )}
       </Loaded>
+      {permitted && <SlowCard rows={rows} />}
       <LimitsCard query={limits} onEdit={setTenant} />
       {tenant && <LimitDialog tenant={tenant} limits={limits.data?.limits ?? []} onClose={closeLimit} />}
       {session && (clients.data || clients.error) && (

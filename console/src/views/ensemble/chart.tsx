@@ -1,42 +1,53 @@
 import { useLayoutEffect, useRef, useState } from "preact/hooks";
 import uPlot from "uplot";
+import type { Measure, ServerEvent } from "../../api/types";
 import { t } from "../../i18n";
-import { count, figure, milliseconds, size, timeOfDay } from "../../lib/format";
+import { count, dateTime, figure, milliseconds, size, timeOfDay } from "../../lib/format";
 import { theme } from "../../preferences";
-import type { Measure, Sample } from "./samples";
+import { EventMarks } from "./event-marks";
+import type { Timeline } from "./timeline";
 
 const HEIGHT = 140;
-const SHORTEST_SPAN_S = 60;
+/** The room around the lines, in pixels. */
+const MARGINS = { top: 10, right: 8, bottom: 24, left: 60 };
+/** A server may not have completed the last steps yet. */
+const RECENT_STEPS = 3;
 const COLOURS = 7;
 
 const FORMATS: Record<Measure, (value: number | null | undefined) => string> = {
   requests: figure,
-  latency: milliseconds,
-  sync: milliseconds,
-  sessions: count,
-  memory: size,
+  latency_ms: milliseconds,
+  sync_ms: milliseconds,
+  connections: count,
+  memory_bytes: size,
 };
 
 /** The distances between the ticks of an axis that shows whole numbers, or bytes. */
 const TICKS: Partial<Record<Measure, number[]>> = {
-  sessions: [1, 10, 100, 1000, 10_000, 100_000].flatMap((unit) => [unit, 2 * unit, 5 * unit]),
-  memory: Array.from({ length: 42 }, (_, power) => 2 ** power),
+  connections: [1, 10, 100, 1000, 10_000, 100_000].flatMap((unit) => [unit, 2 * unit, 5 * unit]),
+  memory_bytes: Array.from({ length: 42 }, (_, power) => 2 ** power),
 };
 
 interface Props {
   measure: Measure;
-  servers: number[];
   /** The servers that do not tell this measure. */
   silent: number[];
-  points: Sample[];
+  timeline: Timeline;
+  events: ServerEvent[];
 }
 
 /** One measure over time, with a line for each server. The legend has the latest values, or those under the pointer. */
-export function Chart({ measure, servers, silent, points }: Props) {
+export function Chart({ measure, silent, timeline, events }: Props) {
+  const { servers, times, start, end } = timeline;
   const element = useRef<HTMLDivElement>(null);
   const plot = useRef<uPlot>(null);
   const [pointed, setPointed] = useState<number | null>(null);
-  const series = servers.map((id) => points.map((point) => point.figures.get(id)?.[measure] ?? null));
+  // uPlot breaks a line at null, where the server was away, but not at undefined, where it had nothing to average.
+  const series = servers.map(({ points }) =>
+    points.map((point) => (point ? (point[measure] ?? undefined) : null)),
+  );
+  const shown = (values: (typeof series)[number] = []) =>
+    pointed === null ? values.slice(-RECENT_STEPS).findLast((value) => value != null) : values[pointed];
 
   useLayoutEffect(() => {
     const parent = element.current;
@@ -55,28 +66,40 @@ export function Chart({ measure, servers, silent, points }: Props) {
     };
   }, [measure, servers.length, theme.value]);
 
-  useLayoutEffect(() => plot.current?.setData([points.map((point) => point.time / 1000), ...series]));
+  useLayoutEffect(() => {
+    plot.current?.setData([times.map((time) => time / 1000), ...series], false);
+    plot.current?.setScale("x", { min: start / 1000, max: end / 1000 });
+  }, [timeline, theme.value]);
 
-  const empty = series.every((values) => values.every((value) => value === null));
+  const empty = series.every((values) => values.every((value) => value == null));
   return (
     <figure class="card chart">
-      <figcaption>{t.ensemble.measures[measure]}</figcaption>
+      <figcaption>
+        {t.ensemble.measures[measure]}
+        {pointed !== null && <small class="muted">{dateTime(times[pointed])}</small>}
+      </figcaption>
       <div class="plot">
         <div ref={element} aria-hidden="true" />
-        {empty && (
-          <p class="muted small">{points.length < 2 ? t.ensemble.collecting : t.ensemble.nothingMeasured}</p>
-        )}
+        <div
+          class="marks"
+          style={{
+            inset: Object.values(MARGINS)
+              .map((margin) => `${margin}px`)
+              .join(" "),
+          }}
+        >
+          <EventMarks events={events} start={start} end={end} />
+        </div>
+        {empty && <p class="muted small">{t.ensemble.nothingMeasured}</p>}
       </div>
       <ul class="legend">
-        {servers.map((id, index) => (
+        {servers.map(({ id }, index) => (
           <li key={id} class={`series-${index % COLOURS}`}>
             <span class="muted" title={t.server(id)}>
               <span class="unseen">{t.server(id)}</span>
               <span aria-hidden="true">#{id}</span>
             </span>{" "}
-            <strong>
-              {silent.includes(id) ? t.unknown : FORMATS[measure](series[index]?.at(pointed ?? -1))}
-            </strong>
+            <strong>{silent.includes(id) ? t.unknown : FORMATS[measure](shown(series[index]))}</strong>
           </li>
         ))}
       </ul>
@@ -101,25 +124,24 @@ function options(
   return {
     width,
     height: HEIGHT,
-    padding: [8, 8, 0, 0],
+    padding: [MARGINS.top, MARGINS.right, 0, 0],
     legend: { show: false },
     cursor: { y: false, drag: { x: false, y: false } },
     hooks: { setCursor: [(plot) => onPoint(plot.cursor.idx ?? null)] },
     scales: {
-      x: { range: timeSpan },
       y: { range: (_, __, max) => [0, max ? max * 1.2 : 1] },
     },
     axes: [
       {
         ...axis,
-        size: 24,
+        size: MARGINS.bottom,
         space: 70,
         grid: { show: false },
         values: timeLabels,
       },
       {
         ...axis,
-        size: 60,
+        size: MARGINS.left,
         space: 24,
         gap: 2,
         incrs: TICKS[measure],
@@ -139,16 +161,13 @@ function options(
 /** A label at the right edge would be cut off. */
 function timeLabels(plot: uPlot, ticks: number[]): string[] {
   const end = plot.valToPos(plot.scales.x?.max ?? 0, "x");
-  return ticks.map((tick) => (end - plot.valToPos(tick, "x") < 20 ? "" : timeOfDay(tick * 1000)));
+  const length = ticks.every((tick) => tick % 60 === 0) ? "00:00".length : undefined;
+  return ticks.map((tick) =>
+    end - plot.valToPos(tick, "x") < 20 ? "" : timeOfDay(tick * 1000).slice(0, length),
+  );
 }
 
-function timeSpan(plot: uPlot): [number, number] {
-  const times = plot.data[0] ?? [];
-  const end = times[times.length - 1] ?? Date.now() / 1000;
-  return [Math.min(times[0] ?? end, end - SHORTEST_SPAN_S), end];
-}
-
-/** A value between two gaps has no line, so it gets a dot. */
+/** A value without neighbours may have no line, so it gets a dot. */
 function isolatedPoints(plot: uPlot, series: number): number[] {
   const values = Array.from(plot.data[series] ?? []);
   return values.flatMap((value, at) =>

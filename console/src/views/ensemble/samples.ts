@@ -1,19 +1,18 @@
-import type { Counter, Ensemble } from "../../api/types";
+import type { Counter, Ensemble, Point } from "../../api/types";
 
-const WINDOW_MS = 5 * 60_000;
+const WINDOW_MS = 60 * 60_000;
 /** Answers further apart are from before and after a pause, and are not connected. */
 const MAX_GAP_MS = 15_000;
 
-export const MEASURES = ["requests", "latency", "sync", "sessions", "memory"] as const;
-export type Measure = (typeof MEASURES)[number];
-
 export interface Sample {
+  /** It stands for the period between these times. */
+  from: number;
   time: number;
   /** By server id. */
-  figures: Map<number, Record<Measure, number | null>>;
+  figures: Map<number, Point>;
 }
 
-/** Turns the counters of successive answers into the points of the charts. */
+/** Turns the counters of successive answers into figures, for the members that keep none. */
 class Samples {
   points: Sample[] = [];
   /** The transactions a second between the last two answers, if there was one leader in both. */
@@ -27,8 +26,6 @@ class Samples {
     const points = this.points.filter(({ time }) => time >= answer.time - WINDOW_MS && time < answer.time);
     const continuous = last && answer.time > last.time && answer.time - last.time <= MAX_GAP_MS;
     this.transactionRate = continuous ? transactionRate(last, answer) : undefined;
-    const end = points.at(-1);
-    if (end && !continuous) points.push({ time: end.time + 1, figures: new Map() });
     this.points = [...points, sampleOf(answer, continuous ? last : undefined)];
   }
 }
@@ -49,19 +46,21 @@ function sampleOf(answer: Ensemble, previous: Ensemble | undefined): Sample {
   const ratio = (amount: number | null, per: number | null) => (amount !== null && per ? amount / per : null);
   const figures: Sample["figures"] = new Map();
   for (const { id, counters } of answer.members) {
+    if (!counters) continue;
     const before = previous?.members.find((member) => member.id === id)?.counters;
     // A counter falls only when its server restarts.
     const growth = (name: Counter) => {
-      const [now, then] = [counters?.[name], before?.[name]];
+      const [now, then] = [counters[name], before?.[name]];
       return now != null && then != null && now >= then ? now - then : null;
     };
     figures.set(id, {
+      time: answer.time,
       requests: ratio(growth("requests"), seconds),
-      latency: ratio(growth("latency_sum_ms"), growth("latency_count")),
-      sync: ratio(growth("sync_sum_ms"), growth("sync_count")),
-      sessions: counters?.connections ?? null,
-      memory: counters?.memory_bytes ?? null,
+      latency_ms: ratio(growth("latency_sum_ms"), growth("latency_count")),
+      sync_ms: ratio(growth("sync_sum_ms"), growth("sync_count")),
+      connections: counters.connections,
+      memory_bytes: counters.memory_bytes,
     });
   }
-  return { time: answer.time, figures };
+  return { from: (previous ?? answer).time, time: answer.time, figures };
 }

@@ -1,29 +1,26 @@
 import { useState } from "preact/hooks";
 import { get } from "../../api/http";
 import { useQuery } from "../../api/query";
-import type { Counter, Ensemble } from "../../api/types";
+import type { Ensemble } from "../../api/types";
 import { ActionButton } from "../../components/action-button";
 import { Badge, Card, type Tone } from "../../components/controls";
 import { Loaded } from "../../components/states";
 import { t } from "../../i18n";
-import { Chart } from "./chart";
+import type { Parameters } from "../../router";
+import { Cause } from "./cause";
 import { Doctor } from "./doctor";
 import { healthOf, isServing } from "./health";
 import { Members } from "./members";
+import { Period } from "./period";
 import { Picture } from "./picture";
-import { MEASURES, type Measure, samples } from "./samples";
+import { samples } from "./samples";
 import { TransferDialog } from "./transfer";
 
 const POLL_MS = 2000;
 
-/** The counter without which a measure is unknown. */
-const SOURCES: Record<Measure, Counter> = {
-  requests: "requests",
-  latency: "latency_count",
-  sync: "sync_count",
-  sessions: "connections",
-  memory: "memory_bytes",
-};
+function lacksLeader({ standalone, leader }: Ensemble): boolean {
+  return !standalone && leader === null;
+}
 
 async function load(signal: AbortSignal): Promise<Ensemble> {
   const ensemble = await get<Ensemble>("ensemble", {}, signal);
@@ -31,7 +28,7 @@ async function load(signal: AbortSignal): Promise<Ensemble> {
   return ensemble;
 }
 
-export function EnsembleView() {
+export function EnsembleView({ parameters }: { parameters: Parameters }) {
   const query = useQuery([], load, POLL_MS);
   const [transferring, setTransferring] = useState(false);
   const members = query.data?.members ?? [];
@@ -45,6 +42,7 @@ export function EnsembleView() {
       {t.ensemble.transfer}
     </ActionButton>
   );
+  const doctor = <Doctor key="doctor" situation={members.map(isServing).join()} />;
   const closeDialog = () => {
     setTransferring(false);
     query.reload();
@@ -54,6 +52,7 @@ export function EnsembleView() {
       <Loaded query={query}>
         {(ensemble) => (
           <>
+            {lacksLeader(ensemble) && <Cause ensemble={ensemble} />}
             <Card title={<Summary ensemble={ensemble} />} actions={!ensemble.standalone && transfer}>
               <div class="overview">
                 <Picture ensemble={ensemble} />
@@ -65,20 +64,9 @@ export function EnsembleView() {
                 </div>
               </div>
             </Card>
-            <div class="charts">
-              {MEASURES.map((measure) => (
-                <Chart
-                  key={measure}
-                  measure={measure}
-                  servers={members.map(({ id }) => id)}
-                  silent={members
-                    .filter((member) => isServing(member) && member.counters?.[SOURCES[measure]] == null)
-                    .map(({ id }) => id)}
-                  points={samples.points}
-                />
-              ))}
-            </div>
-            <Doctor situation={members.map(isServing).join()} />
+            {lacksLeader(ensemble) && doctor}
+            <Period ensemble={ensemble} parameters={parameters} />
+            {!lacksLeader(ensemble) && doctor}
           </>
         )}
       </Loaded>
@@ -88,16 +76,21 @@ export function EnsembleView() {
 }
 
 function Summary({ ensemble }: { ensemble: Ensemble }) {
-  const { members, standalone, leader } = ensemble;
+  const { members, standalone, tolerated_failures: spare } = ensemble;
   const serving = members.filter(isServing).length;
   let verdict: [Tone, string] = ["warn", t.ensemble.degraded];
   if (members.every((member) => healthOf(member) === "healthy"))
     verdict = ["good", t.ensemble.health.healthy];
-  if (!standalone && leader === null) verdict = ["bad", t.ensemble.noLeader];
+  if (lacksLeader(ensemble)) verdict = ["bad", t.ensemble.noLeader];
   return (
     <span class="row">
       <Badge tone={verdict[0]}>{verdict[1]}</Badge>
       {standalone ? t.ensemble.standalone : t.ensemble.serving(serving, members.length)}
+      {!standalone && spare !== null && (
+        <Badge tone={spare > 0 ? "neutral" : "warn"}>
+          {spare > 0 ? t.ensemble.mayFail(spare) : t.ensemble.noneMayFail}
+        </Badge>
+      )}
     </span>
   );
 }

@@ -12,10 +12,12 @@ const TONES: Record<Change["type"], Tone> = {
 };
 
 export function ChangeBadge({ change }: { change: Change }) {
+  const { nodes = 1 } = change;
   const remark = change.cause ? t.history.causes[change.cause] : change.ephemeral && t.tree.ephemeral;
   return (
     <span>
       <Badge tone={TONES[change.type]}>{t.history.types[change.type]}</Badge>
+      {nodes > 1 && <strong class="small"> {t.history.nodes(nodes)}</strong>}
       {remark && <span class="muted small"> {remark}</span>}
     </span>
   );

@@ -1,72 +1,42 @@
-import { useEffect, useMemo, useState } from "preact/hooks";
-import { type FeedState, follow, readChanges } from "../../api/feed";
-import { useQuery } from "../../api/query";
+import { useState } from "preact/hooks";
 import type { Change } from "../../api/types";
 import { ActionButton } from "../../components/action-button";
 import { Card } from "../../components/controls";
-import { SessionLink } from "../../components/session-link";
 import { FeedBadge, Loaded, Notice, Placeholder } from "../../components/states";
 import { type Column, Table } from "../../components/table";
 import { NodeLink } from "../../components/text";
 import { t } from "../../i18n";
-import { visible } from "../../lib/activity";
 import { dateTime } from "../../lib/format";
-import { useStore } from "../../lib/store";
-import { href } from "../../router";
+import { href, type Parameters } from "../../router";
 import { ChangeBadge } from "./change-badge";
+import { Filters, filtersOf, isFiltered } from "./filters";
+import { usePage } from "./page";
+import { writerColumn } from "./writer";
 
-const SHOWN = 200;
-const RENDER_PAUSE_MS = 250;
-
-/** The latest changes of a subtree, newest first. */
-function useChanges(path: string, paused: boolean) {
-  const past = useQuery([path], (signal) => readChanges({ path, last: SHOWN }, signal));
-  const log = useMemo(() => past.data && { ...past.data, skipped: false }, [past.data]);
-  const active = useStore(visible) && !paused;
-  const [state, setState] = useState<FeedState>("connecting");
-  const [, setRenders] = useState(0);
-
-  useEffect(() => {
-    if (!log || !active) return undefined;
-    let pending = false;
-    const renderSoon = () => {
-      if (pending) return;
-      pending = true;
-      setTimeout(() => {
-        pending = false;
-        setRenders((count) => count + 1);
-      }, RENDER_PAUSE_MS);
-    };
-    return follow(path, log, {
-      state: setState,
-      gap: () => {
-        log.skipped = true;
-        renderSoon();
-      },
-      change: (change) => {
-        log.changes = [...log.changes.slice(1 - SHOWN), change];
-        renderSoon();
-      },
-    });
-  }, [path, log, active]);
-
-  return {
-    past,
-    changes: log?.changes.toReversed() ?? [],
-    skipped: log?.skipped,
-    state: active ? state : "paused",
-  };
+interface Props {
+  path: string;
+  parameters: Parameters;
+  onUndelete: (path: string) => void;
 }
 
-export function Changes({ path, onUndelete }: { path: string; onUndelete: (path: string) => void }) {
+/** The feed pages only backwards, so the URL has the ends of all older pages up to the shown one, as `pages`. */
+export function Changes({ path, parameters, onUndelete }: Props) {
   const [paused, setPaused] = useState(false);
-  const { past, changes, skipped, state } = useChanges(path, paused);
+  const filters = filtersOf(parameters);
+  const pages = parameters.pages ? parameters.pages.split("-") : [];
+  const until = pages.at(-1) ?? filters.until;
+  const { past, changes, older, skipped, state } = usePage({ path, ...filters, until }, paused);
+  const pageLink = (label: string, ends: string[]) => (
+    <a class="button" href={href("history", { ...parameters, pages: ends.join("-") })}>
+      {label}
+    </a>
+  );
   const columns: Column<Change>[] = [
     { title: t.columns.time, cell: ({ time }) => dateTime(time) },
     { title: t.columns.change, cell: (change) => <ChangeBadge change={change} /> },
     { title: t.columns.path, kind: "wide", cell: (change) => <NodeLink path={change.path} /> },
     { title: t.stat.version, kind: "number", cell: ({ version }) => version ?? "–" },
-    { title: t.columns.session, cell: ({ session }) => <SessionLink session={session} /> },
+    writerColumn(),
     { title: "Zxid", cell: ({ zxid }) => <span class="mono">{zxid}</span> },
     {
       title: t.columns.actions,
@@ -85,7 +55,7 @@ export function Changes({ path, onUndelete }: { path: string; onUndelete: (path:
       ),
     },
   ];
-  const actions = past.data && (
+  const actions = past.data && !until && (
     <>
       <FeedBadge state={state} />
       <button type="button" onClick={() => setPaused(!paused)}>
@@ -95,13 +65,15 @@ export function Changes({ path, onUndelete }: { path: string; onUndelete: (path:
   );
   return (
     <Card title={t.history.changes} actions={actions}>
+      <Filters key={JSON.stringify(filters)} path={path} parameters={parameters} />
       <Loaded query={past}>
-        {() => (
+        {({ purged }) => (
           <>
+            {purged && <Notice>{t.history.purged}</Notice>}
             {skipped && <Notice tone="warn">{t.history.skipped}</Notice>}
             {changes.length === 0 ? (
-              <Placeholder icon="history" title={t.history.noChanges}>
-                <p>{t.history.noChangesHint}</p>
+              <Placeholder icon="history" title={isFiltered(parameters) ? t.noMatch : t.history.noChanges}>
+                {!until && <p>{t.history.noChangesHint}</p>}
               </Placeholder>
             ) : (
               <Table
@@ -111,10 +83,17 @@ export function Changes({ path, onUndelete }: { path: string; onUndelete: (path:
                 rowKey={(change) => `${change.position} ${change.path}`}
               />
             )}
-            {changes.length >= SHOWN && <p class="muted small">{t.history.latest(SHOWN)}</p>}
           </>
         )}
       </Loaded>
+      {(older || pages.length > 0) && (
+        <nav class="row" aria-label={t.history.pages}>
+          {pages.length > 1 && pageLink(t.history.newest, [])}
+          {pages.length > 0 && pageLink(t.history.newer, pages.slice(0, -1))}
+          <span class="muted">{t.history.page(pages.length + 1)}</span>
+          {older && pageLink(t.history.older, [...pages, older])}
+        </nav>
+      )}
     </Card>
   );
 }

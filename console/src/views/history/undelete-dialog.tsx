@@ -5,10 +5,13 @@ import type { Deletion, UndeleteResult } from "../../api/types";
 import { announce } from "../../components/announcement";
 import { Checkbox, Facts, Select } from "../../components/controls";
 import { Dialog } from "../../components/dialog";
+import { SCROLLABLE } from "../../components/scrollable";
 import { Loaded, Placeholder, ServerText, Warnings } from "../../components/states";
 import { Name } from "../../components/text";
+import { WarningsDialog } from "../../components/warnings-dialog";
 import { t } from "../../i18n";
 import { count, dateTime } from "../../lib/format";
+import { writerText } from "./writer";
 
 const FIGURES = ["created", "overwritten", "kept", "ephemerals", "unreadable", "blocked"] as const;
 
@@ -31,8 +34,8 @@ async function find(path: string, overwrite: boolean, picked: string, signal: Ab
   }
 }
 
-function describe({ nodes, session, time }: Deletion): string {
-  return t.undelete.found(nodes, session, dateTime(Date.parse(time)));
+function describe(deletion: Deletion): string {
+  return t.undelete.found(deletion.nodes, writerText(deletion), dateTime(Date.parse(deletion.time)));
 }
 
 /** Shows a dry run, and then undoes the deletion that it has shown. */
@@ -53,11 +56,7 @@ export function UndeleteDialog({ path, onClose }: { path: string; onClose: () =>
     else onClose();
   };
   if (warnings)
-    return (
-      <Dialog key="warnings" title={t.undelete.title} onClose={onClose}>
-        <Warnings warnings={warnings} />
-      </Dialog>
-    );
+    return <WarningsDialog title={t.undelete.title} path={path} warnings={warnings} onClose={onClose} />;
 
   const touched = plan && plan.created + plan.overwritten;
   const label = touched === undefined ? t.undelete.title : t.undelete.submit(touched);
@@ -102,7 +101,7 @@ function Plan({ plan }: { plan: UndeleteResult }) {
       <p>{describe(plan.deletion)}</p>
       <Facts facts={figures.map((name) => [t.plan[name], count(plan[name])])} />
       {paths.length > 0 && (
-        <ul class="paths">
+        <ul class="paths" {...SCROLLABLE}>
           {paths.map((path) => (
             <li key={path}>
               <Name text={path} />

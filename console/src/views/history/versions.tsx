@@ -1,11 +1,11 @@
-import { useMemo } from "preact/hooks";
+import { useMemo, useState } from "preact/hooks";
 import { decode } from "../../api/data";
 import { readChanges } from "../../api/feed";
 import { useQuery } from "../../api/query";
 import type { Change } from "../../api/types";
+import { ActionButton } from "../../components/action-button";
 import { Card } from "../../components/controls";
 import { Diff } from "../../components/diff";
-import { SessionLink } from "../../components/session-link";
 import { Loaded, Placeholder } from "../../components/states";
 import { type Column, Table } from "../../components/table";
 import { Value } from "../../components/value";
@@ -13,6 +13,8 @@ import { t } from "../../i18n";
 import { dateTime } from "../../lib/format";
 import { navigate, type Parameters } from "../../router";
 import { ChangeBadge } from "./change-badge";
+import { RestoreDialog } from "./restore-dialog";
+import { writerColumn } from "./writer";
 
 /** Each can have a megabyte. */
 const SHOWN = 100;
@@ -35,6 +37,12 @@ export function Versions({ path, parameters }: { path: string; parameters: Param
   const from = find("from") ?? (to && values[values.indexOf(to) - 1]);
   const before = useMemo(() => decode(from?.data), [from]);
   const after = useMemo(() => decode(to?.data), [to]);
+  const [restoring, setRestoring] = useState<Change>();
+  const onRestored = () => {
+    setRestoring(undefined);
+    query.reload();
+    navigate("history", { path, tab: "versions" });
+  };
 
   const chooser = (side: Side, chosen: Change | undefined): Column<Change> => ({
     title: t.history[side],
@@ -55,7 +63,7 @@ export function Versions({ path, parameters }: { path: string; parameters: Param
     { title: t.stat.version, kind: "number", cell: (change) => (hasValue(change) ? change.version : "–") },
     { title: t.columns.change, kind: "wide", cell: (change) => <ChangeBadge change={change} /> },
     { title: t.columns.time, cell: ({ time }) => dateTime(time) },
-    { title: t.columns.session, cell: ({ session }) => <SessionLink session={session} /> },
+    writerColumn(),
   ];
 
   return (
@@ -96,10 +104,24 @@ export function Versions({ path, parameters }: { path: string; parameters: Param
               <Diff before={before} after={after} />
             </Card>
           )}
-          <Card title={t.history.valueOf(to.version ?? 0)}>
+          <Card
+            title={t.history.valueOf(to.version ?? 0)}
+            actions={
+              <ActionButton
+                right="write"
+                unavailable={to === changes.at(-1) && t.restore.latest}
+                onClick={() => setRestoring(to)}
+              >
+                {t.restore.title}
+              </ActionButton>
+            }
+          >
             <Value bytes={after} />
           </Card>
         </div>
+      )}
+      {restoring && (
+        <RestoreDialog change={restoring} onClose={() => setRestoring(undefined)} onDone={onRestored} />
       )}
     </div>
   );

@@ -6,6 +6,7 @@ import { t } from "../../i18n";
 import { normalize } from "../../lib/paths";
 import { navigate, type Parameters } from "../../router";
 import { Changes } from "./changes";
+import { filtersOf } from "./filters";
 import { UndeleteDialog } from "./undelete-dialog";
 import { Versions } from "./versions";
 
@@ -28,14 +29,14 @@ export function HistoryView({ parameters }: { parameters: Parameters }) {
           label={t.columns.path}
           button={t.show}
           path={path}
-          onSubmit={(path) => navigate("history", { path, tab })}
+          onSubmit={(path) => navigate("history", { path, tab, ...filtersOf(parameters) })}
         />
         <ActionButton right="restore" onClick={() => setUndeleting(path)}>
           {t.undelete.subtree}
         </ActionButton>
       </div>
       {tab === "changes" ? (
-        <Changes path={path} onUndelete={setUndeleting} />
+        <Changes path={path} parameters={parameters} onUndelete={setUndeleting} />
       ) : (
         <Versions path={path} parameters={parameters} />
       )}

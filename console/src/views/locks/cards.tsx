@@ -6,6 +6,7 @@ import { Name, NodeLink, spelledOut } from "../../components/text";
 import { t } from "../../i18n";
 import { count, dateTime } from "../../lib/format";
 import { nameOf } from "../../lib/paths";
+import { endpointsOf, waitersOf } from "./recipes";
 
 interface GroupProps<Row> {
   path: string;
@@ -62,10 +63,8 @@ export function LockGroup({ lock }: { lock: Lock }) {
     { title: t.columns.session, cell: ({ session }) => <SessionLink session={session} /> },
     { title: t.locks.token, kind: "number", cell: ({ token }) => <span class="mono">{token}</span> },
   ];
-  const holders = lock.contenders.length - waiting.length;
   const kind = t.locks.kinds[lock.kind];
-  const summary =
-    lock.contenders.length > 0 ? `${kind} · ${t.locks.waiting(count(lock.total - holders))}` : kind;
+  const summary = lock.contenders.length > 0 ? `${kind} · ${t.locks.waiting(count(waitersOf(lock)))}` : kind;
   return (
     <Group
       path={lock.path}
@@ -79,16 +78,8 @@ export function LockGroup({ lock }: { lock: Lock }) {
 }
 
 export function ServiceGroup({ service }: { service: Service }) {
-  const endpoint = ({ address, port, ssl_port }: Instance) => {
-    const host = address?.includes(":") ? `[${address}]` : (address ?? "");
-    return (
-      [port !== null && `${host}:${port}`, ssl_port !== null && `${host}:${ssl_port} (TLS)`]
-        .filter(Boolean)
-        .join(", ") || host
-    );
-  };
   const columns: Column<Instance>[] = [
-    { title: t.columns.address, kind: "wide", cell: (instance) => <Name text={endpoint(instance)} /> },
+    { title: t.columns.address, kind: "wide", cell: (instance) => <Name text={endpointsOf(instance)} /> },
     {
       title: t.locks.instance,
       kind: "wide",

@@ -1,28 +1,44 @@
-import type { VNode } from "preact";
-import type { Lock, Recipes } from "../../api/types";
-import { useWalk, type Walk } from "../../api/walk";
-import { Card } from "../../components/controls";
+import type { ComponentChildren } from "preact";
+import { useState } from "preact/hooks";
+import { useQuery } from "../../api/query";
+import type { Lock, Recipes, Service } from "../../api/types";
+import { useWalk } from "../../api/walk";
+import { Card, Facts, Select } from "../../components/controls";
+import { FilterField } from "../../components/filter-field";
 import { PathForm } from "../../components/path-form";
-import { Loaded, Placeholder, WalkProgress } from "../../components/states";
+import { FeedBadge, Loaded, Placeholder, WalkProgress } from "../../components/states";
 import { t } from "../../i18n";
 import { count } from "../../lib/format";
 import { normalize } from "../../lib/paths";
-import { navigate, type Parameters } from "../../router";
+import { amend, navigate, type Parameters } from "../../router";
 import { LockGroup, ServiceGroup } from "./cards";
+import { filterAndSort, loadRecipes, SORTS, waitersOf, withPermanent } from "./recipes";
 
-const POLL_MS = 5000;
-/** Each refresh reads the whole subtree, so a larger one is refreshed only on request. */
-const MAX_POLLED_NODES = 2000;
+const POLL_MS = 3000;
 const MAX_GROUPS = 200;
 
-function interval({ complete, visited }: Walk<Recipes>): number | undefined {
-  return complete && visited <= MAX_POLLED_NODES ? POLL_MS : undefined;
-}
+const COMMANDS = {
+  locks: "oxkeeper lock /locks/report -- COMMAND",
+  elections: "oxkeeper elect --id node-1 /scheduler -- COMMAND",
+  services: "oxkeeper register --address 10.0.0.5:8080 web",
+};
 
 export function LocksView({ parameters }: { parameters: Parameters }) {
   const path = normalize(parameters.path ?? "/");
-  const result = useWalk<Recipes>("recipes", { path }, { interval });
-  const group = (lock: Lock) => <LockGroup key={lock.path} lock={lock} />;
+  const sort = SORTS.find((known) => known === parameters.sort) ?? SORTS[0];
+  const { filter = "" } = parameters;
+  const live = useQuery([path], (signal) => loadRecipes(path, signal), POLL_MS);
+  const [walked, setWalked] = useState<string>();
+  const walk = useWalk<Recipes>("recipes", walked === path ? { path } : undefined);
+
+  const queues = filterAndSort(live.data?.locks ?? [], filter, sort);
+  const locks = queues.filter(({ kind }) => kind !== "election");
+  const elections = queues.filter(({ kind }) => kind === "election");
+  const services = filterAndSort(
+    withPermanent(live.data?.services ?? [], walk.data?.steps ?? []),
+    filter,
+    sort,
+  );
   return (
     <>
       <div class="row toolbar">
@@ -30,64 +46,87 @@ export function LocksView({ parameters }: { parameters: Parameters }) {
           label={t.columns.path}
           button={t.show}
           path={path}
-          onSubmit={(path) => navigate("locks", { path })}
+          onSubmit={(path) => navigate("locks", { ...parameters, path })}
         />
-        <button type="button" onClick={result.reload}>
-          {t.refresh}
-        </button>
+        <FilterField label={t.locks.filter} value={filter} onChange={(filter) => amend({ filter })} />
+        <Select
+          label={t.clients.sort}
+          options={SORTS.map((value) => ({ value, label: t.locks.sorts[value] }))}
+          value={sort}
+          onChange={(sort) => navigate("locks", { ...parameters, sort })}
+        />
+        {live.data && <FeedBadge state={live.error ? "connecting" : "live"} />}
       </div>
-      <Loaded query={result}>
-        {(walk) => {
-          const locks = walk.steps.flatMap((step) => step.locks);
-          const services = walk.steps.flatMap((step) => step.services);
-          return (
-            <>
-              <WalkProgress walk={walk} loading={result.loading} proceed={result.proceed} />
-              {interval(walk) === undefined && <p class="muted small">{t.locks.notLive}</p>}
-              <Section
-                kind="locks"
-                command="oxkeeper lock /locks/report -- COMMAND"
-                groups={locks.filter(({ kind }) => kind !== "election").map(group)}
+      <Loaded query={live}>
+        {({ unreadable }) => (
+          <>
+            <section class="card totals" aria-label={t.locks.summary}>
+              <Facts
+                facts={[
+                  [t.locks.sections.locks[0], count(locks.length)],
+                  [t.locks.contended, count(locks.filter(waitersOf).length)],
+                  [t.locks.waiters, count(locks.reduce((sum, lock) => sum + waitersOf(lock), 0))],
+                  [t.locks.sections.elections[0], count(elections.length)],
+                  [t.locks.sections.services[0], count(services.length)],
+                  [t.locks.allInstances, count(services.reduce((sum, { total }) => sum + total, 0))],
+                ]}
               />
-              <Section
-                kind="elections"
-                command="oxkeeper elect --id node-1 /scheduler -- COMMAND"
-                groups={locks.filter(({ kind }) => kind === "election").map(group)}
-              />
-              <Section
-                kind="services"
-                command="oxkeeper register --address 10.0.0.5:8080 web"
-                groups={services.map((service) => <ServiceGroup key={service.path} service={service} />)}
-              />
-            </>
-          );
-        }}
+              {unreadable > 0 && <p class="muted small">{t.walk.unreadable(unreadable)}</p>}
+            </section>
+            <Section kind="locks" recipes={locks} filter={filter} />
+            <Section kind="elections" recipes={elections} filter={filter} />
+            <Section kind="services" recipes={services} filter={filter}>
+              <p class="row">
+                <button type="button" onClick={() => (walked === path ? walk.reload() : setWalked(path))}>
+                  {t.locks.walk}
+                </button>
+                <span class="muted small">{t.locks.walkHint}</span>
+              </p>
+              {walked === path && (
+                <Loaded query={walk}>
+                  {(data) => <WalkProgress walk={data} loading={walk.loading} proceed={walk.proceed} />}
+                </Loaded>
+              )}
+            </Section>
+          </>
+        )}
       </Loaded>
     </>
   );
 }
 
-function Section({
-  kind,
-  command,
-  groups,
-}: {
-  kind: "locks" | "elections" | "services";
-  command: string;
-  groups: VNode[];
-}) {
+interface SectionProps {
+  kind: keyof typeof COMMANDS;
+  recipes: (Lock | Service)[];
+  filter: string;
+  children?: ComponentChildren;
+}
+
+function Section({ kind, recipes, filter, children }: SectionProps) {
   const [title, nothing] = t.locks.sections[kind];
   return (
     <Card title={title}>
-      {groups.length === 0 && (
-        <Placeholder title={nothing}>
-          <code>{command}</code>
-        </Placeholder>
+      {recipes.length === 0 &&
+        (filter ? (
+          <p class="muted">{t.noMatch}</p>
+        ) : (
+          <Placeholder title={nothing}>
+            <code>{COMMANDS[kind]}</code>
+          </Placeholder>
+        ))}
+      {recipes
+        .slice(0, MAX_GROUPS)
+        .map((recipe) =>
+          "contenders" in recipe ? (
+            <LockGroup key={recipe.path} lock={recipe} />
+          ) : (
+            <ServiceGroup key={recipe.path} service={recipe} />
+          ),
+        )}
+      {recipes.length > MAX_GROUPS && (
+        <p class="muted small">{t.locks.narrow(count(recipes.length - MAX_GROUPS))}</p>
       )}
-      {groups.slice(0, MAX_GROUPS)}
-      {groups.length > MAX_GROUPS && (
-        <p class="muted small">{t.locks.narrow(count(groups.length - MAX_GROUPS))}</p>
-      )}
+      {children}
     </Card>
   );
 }

@@ -2,11 +2,12 @@ import { useId, useState } from "preact/hooks";
 import { call } from "../../api/http";
 import { useAction } from "../../api/query";
 import { announce } from "../../components/announcement";
-import { Badge } from "../../components/controls";
+import { Badge, Checkbox } from "../../components/controls";
 import { Dialog } from "../../components/dialog";
 import { Notice } from "../../components/states";
 import { Name } from "../../components/text";
 import { t } from "../../i18n";
+import { usePlan } from "./plan";
 import { type NodeDialogProps, useVersionedWrite } from "./versioned";
 
 export const PERMISSIONS = ["r", "w", "c", "d", "a"] as const;
@@ -41,6 +42,11 @@ export function entriesOf(text: string): string[] {
     .filter(Boolean);
 }
 
+/** The server hides password hashes from users without ADMIN, and writing that form would destroy them. */
+export function isMasked(acl: string[]): boolean {
+  return acl.some((entry) => /^digest:[^:]*:x:/.test(entry));
+}
+
 export function AclField({ text, onInput }: { text: string; onInput: (text: string) => void }) {
   const id = useId();
   return (
@@ -67,29 +73,45 @@ export function AclDialog({ node, onClose, onDone }: NodeDialogProps) {
   const original = node.acl.join("\n");
   const [text, setText] = useState(original);
   const action = useAction();
-  const { newer, write } = useVersionedWrite(node, () => {
-    announce(t.editor.saved);
-    onDone(path);
-  });
+  const { newer, write } = useVersionedWrite(node);
+  const [recursive, setRecursive] = useState(false);
+  const [planned, setPlanned] = usePlan<number>([text, recursive, newer]);
   const acl = entriesOf(text);
-  // The server hides password hashes from users without ADMIN, and saving that form would destroy them.
-  const masked = acl.some((entry) => /^digest:[^:]*:x:/.test(entry));
+  const masked = isMasked(acl);
   const work = () =>
-    write(({ stat }) => call("PUT", "acl", { query: { path }, body: { acl, version: stat.aversion } }));
-  const label = newer ? t.editor.overwrite(newer.stat.aversion) : t.save;
+    write(async ({ stat }) => {
+      const query = recursive ? { path, recursive, dry_run: planned === undefined } : { path };
+      const { nodes } = await call<{ nodes: number }>("PUT", "acl", {
+        query,
+        body: { acl, version: stat.aversion },
+      });
+      if (query.dry_run) return setPlanned(nodes);
+      announce(recursive ? t.acl.done(nodes) : t.editor.saved);
+      onDone(path);
+    });
+  let label = newer ? t.editor.overwrite(newer.stat.aversion) : t.save;
+  if (recursive) label = planned === undefined ? t.plan.check : t.acl.submit(planned);
+  const effect = recursive ? t.acl.recursiveEffect : t.acl.effect;
   return (
     <Dialog
       wide
       title={t.acl.edit}
       unsaved={text !== original}
       onClose={onClose}
-      submit={{ label, action, work, danger: Boolean(newer), disabled: masked }}
+      submit={{ label, action, work, danger: Boolean(newer || planned), disabled: masked }}
     >
       <p>
         <Name text={path} />
       </p>
       <AclField text={text} onInput={setText} />
-      <Notice tone="warn">{masked ? t.acl.masked : t.acl.effect}</Notice>
+      {node.stat.children > 0 && (
+        <Checkbox label={t.acl.recursive} checked={recursive} onChange={setRecursive} />
+      )}
+      <Notice tone="warn">{masked ? t.acl.masked : effect}</Notice>
+      {planned !== undefined && <p role="status">{t.acl.planned(planned)}</p>}
+      {action.error && action.error.done > 0 && (
+        <Notice tone="warn">{t.acl.partial(action.error.done)}</Notice>
+      )}
       {newer && (
         <>
           <Notice tone="bad">{t.acl.conflict}</Notice>

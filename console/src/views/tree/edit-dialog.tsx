@@ -16,18 +16,17 @@ export function EditDialog({ node, onClose, onDone }: NodeDialogProps) {
   const original = useMemo(() => decode(node.data), [node]);
   const value = useDraft(() => original);
   const action = useAction();
-  const { newer, write } = useVersionedWrite(node, () => {
-    announce(t.editor.saved);
-    onDone(path);
-  });
+  const { newer, write } = useVersionedWrite(node);
   const theirs = useMemo(() => decode(newer?.data), [newer]);
   const work = () =>
-    write(({ stat }) =>
-      call("PUT", "node", {
+    write(async ({ stat }) => {
+      await call("PUT", "node", {
         query: { path },
         body: { data: encode(value.bytes ?? null), version: stat.version },
-      }),
-    );
+      });
+      announce(t.editor.saved);
+      onDone(path);
+    });
   const label = newer ? t.editor.overwrite(newer.stat.version) : t.save;
   return (
     <Dialog

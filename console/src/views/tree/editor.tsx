@@ -1,10 +1,12 @@
-import { useId, useMemo, useRef, useState } from "preact/hooks";
-import { Choice } from "../../components/controls";
+import { useMemo, useRef, useState } from "preact/hooks";
+import { Choice, Select } from "../../components/controls";
 import { Notice } from "../../components/states";
 import { t } from "../../i18n";
 import { size } from "../../lib/format";
 import { indent, isJsonDocument } from "../../lib/json";
+import { guessSyntax, SYNTAXES, type Syntax } from "../../lib/syntax";
 import { bytesOf, type Draft, draftOf, hexDraft, textDraft } from "./draft";
+import { useEditorModule, ValueField } from "./value-field";
 
 /** Four times a server's default limit. A larger file would stall the page before the server refuses it. */
 const MAX_FILE_BYTES = 4 * 1024 * 1024;
@@ -17,7 +19,9 @@ export function useDraft(initial: () => Uint8Array | null) {
 }
 
 export function Editor({ draft, setDraft, bytes }: ReturnType<typeof useDraft>) {
-  const id = useId();
+  const module = useEditorModule();
+  const [chosen, setChosen] = useState<Syntax>();
+  const syntax = draft.format === "hex" ? "hex" : (chosen ?? guessSyntax(draft.text));
   const picker = useRef<HTMLInputElement>(null);
   const [tooLarge, setTooLarge] = useState(false);
   const asText = useMemo(() => (bytes === undefined ? undefined : textDraft(bytes)), [bytes]);
@@ -35,19 +39,14 @@ export function Editor({ draft, setDraft, bytes }: ReturnType<typeof useDraft>) 
 
   return (
     <div class="field">
-      <label for={id}>{t.value.title}</label>
-      <textarea
-        id={id}
-        dir="ltr"
-        rows={10}
-        wrap={draft.format === "hex" ? "off" : "soft"}
-        spellcheck={false}
-        autocapitalize="off"
-        aria-invalid={bytes === undefined}
-        value={draft.text}
-        onInput={(event) => setDraft({ ...draft, text: event.currentTarget.value })}
+      <ValueField
+        module={module}
+        text={draft.text}
+        syntax={syntax}
+        invalid={bytes === undefined}
+        onInput={(text) => setDraft({ ...draft, text })}
       />
-      <div class="row">
+      <div class="row toolbar editor-tools">
         <Choice<Draft["format"]>
           label={t.value.format}
           options={[
@@ -70,6 +69,17 @@ export function Editor({ draft, setDraft, bytes }: ReturnType<typeof useDraft>) 
         <input ref={picker} type="file" hidden onChange={(event) => read(event.currentTarget.files?.[0])} />
         {bytes && <span class="muted small">{size(bytes.length)}</span>}
         {brokenJson && <span class="small warn-text">{t.editor.invalidJson}</span>}
+        {module && syntax !== "hex" && (
+          <Select
+            label={t.editor.syntax}
+            options={SYNTAXES.map((value) => ({
+              value,
+              label: value === "plain" ? t.editor.plain : value.toUpperCase(),
+            }))}
+            value={syntax}
+            onChange={setChosen}
+          />
+        )}
       </div>
       {bytes === undefined && <Notice tone="warn">{t.editor.invalidHex}</Notice>}
       {tooLarge && <Notice tone="warn">{t.editor.fileTooLarge(size(MAX_FILE_BYTES))}</Notice>}

@@ -6,10 +6,11 @@ import { announce } from "../../components/announcement";
 import { Checkbox, Facts, Field } from "../../components/controls";
 import { Dialog } from "../../components/dialog";
 import { Warnings } from "../../components/states";
-import { Name } from "../../components/text";
+import { WarningsDialog } from "../../components/warnings-dialog";
 import { t } from "../../i18n";
 import { count } from "../../lib/format";
 import { normalize } from "../../lib/paths";
+import { usePlan } from "./plan";
 import type { NodeDialogProps } from "./versioned";
 
 /** The first submit is a dry run, and the second one does what that has shown. */
@@ -19,17 +20,16 @@ export function ImportDialog({ node, onClose, onDone }: NodeDialogProps) {
     target: node.path,
     overwrite: false,
   });
-  const [checked, setChecked] = useState<{ form: typeof form; plan: ImportResult }>();
+  const [plan, setPlan] = usePlan<ImportResult>([form]);
   const [warnings, setWarnings] = useState<string[]>();
   const action = useAction();
   const path = normalize(form.target);
-  const plan = checked?.form === form ? checked.plan : undefined;
 
   const work = async () => {
     const query = { path, overwrite: form.overwrite, dry_run: !plan };
     try {
       const result = await call<ImportResult>("POST", "import", { query, body: form.file });
-      if (!plan) return setChecked({ form, plan: result });
+      if (!plan) return setPlan(result);
       announce(t.importing.done(result.created + result.overwritten));
       onDone(path);
     } catch (error) {
@@ -39,16 +39,15 @@ export function ImportDialog({ node, onClose, onDone }: NodeDialogProps) {
     }
   };
 
-  if (warnings) {
+  if (warnings)
     return (
-      <Dialog key="warnings" title={t.importing.title} onClose={() => onDone(path)}>
-        <p>
-          <Name text={path} />
-        </p>
-        <Warnings warnings={warnings} />
-      </Dialog>
+      <WarningsDialog
+        title={t.importing.title}
+        path={path}
+        warnings={warnings}
+        onClose={() => onDone(path)}
+      />
     );
-  }
   const touched = plan ? plan.created + plan.overwritten : undefined;
   const label = touched === undefined ? t.importing.check : t.importing.submit(touched);
   return (

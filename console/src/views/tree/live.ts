@@ -53,7 +53,7 @@ export function useLiveTree(
     const stop =
       history &&
       follow(
-        root,
+        { path: root },
         {},
         {
           gap,

@@ -1,24 +1,33 @@
-import { get } from "../../api/http";
+import { get, type Query } from "../../api/http";
 import { Resource } from "../../api/query";
 import type { Change, Child, Children } from "../../api/types";
 import { isWithin, lineage, nameOf, parentOf } from "../../lib/paths";
 import { Store } from "../../lib/store";
 
 export const PAGE = 200;
+/** With a filter an answer can be short, so a page takes up to this many. */
+const FILTERED_REQUESTS = 10;
 
 /** The loaded pages of an expanded node's children. */
 export class Listing extends Resource<Children> {
   readonly #wanted: { pages: number; append: boolean };
 
-  constructor(path: string) {
+  constructor(
+    path: string,
+    readonly filter?: string,
+  ) {
     const wanted = { pages: 1, append: false };
     let loaded: Children[] = [];
     super(async (signal) => {
       const pages = wanted.append ? [...loaded] : [];
       wanted.append = false;
       let last = pages.at(-1);
-      while (!last || (last.next && pages.length < wanted.pages)) {
-        last = await get<Children>("children", { path, limit: PAGE, cursor: last?.next }, signal);
+      const isShort = () =>
+        pages.length < wanted.pages * (filter ? FILTERED_REQUESTS : 1) &&
+        pages.reduce((sum, page) => sum + page.children.length, 0) < wanted.pages * PAGE;
+      while (!last || (last.next && isShort())) {
+        const query: Query = { path, filter, order: "natural", limit: PAGE, cursor: last?.next };
+        last = await get<Children>("children", query, signal);
         pages.push(last);
       }
       loaded = pages;
@@ -42,6 +51,7 @@ export class Listing extends Resource<Children> {
 /** Which nodes are expanded, and their children. Its value counts the changes to that. */
 export class TreeModel extends Store<number> {
   readonly #expanded = new Map<string, { listing: Listing; stop: () => void }>();
+  #filter: { path: string; text?: string } = { path: "/" };
 
   constructor() {
     super(0);
@@ -57,10 +67,22 @@ export class TreeModel extends Store<number> {
 
   expand(path: string): void {
     if (this.#expanded.has(path)) return;
-    const listing = new Listing(path);
+    const listing = new Listing(path, this.#filterOf(path));
     listing.subscribe(() => this.#changed());
     this.#expanded.set(path, { listing, stop: listing.start() });
     this.#changed();
+  }
+
+  /** Shows only those children of one node whose names contain the text. */
+  filter(path: string, text: string | undefined): void {
+    this.#filter = { path, text };
+    for (const [other, { listing, stop }] of [...this.#expanded]) {
+      if (listing.filter === this.#filterOf(other)) continue;
+      stop();
+      this.#expanded.delete(other);
+      this.expand(other);
+    }
+    if (text) this.expand(path);
   }
 
   /** Its descendants are collapsed too, so that nothing hidden is kept current. */
@@ -96,6 +118,10 @@ export class TreeModel extends Store<number> {
 
   refresh(paths: Iterable<string>): void {
     for (const path of new Set(paths)) this.listing(path)?.reload();
+  }
+
+  #filterOf(path: string): string | undefined {
+    return path === this.#filter.path ? this.#filter.text : undefined;
   }
 
   #changed(): void {

@@ -17,7 +17,7 @@ import { href } from "../../router";
 import { useRestriction } from "../../session";
 import { AclList } from "./acl";
 
-export type Task = "create" | "edit" | "acl" | "delete" | "import";
+export type Task = "create" | "edit" | "acl" | "delete" | "import" | "copy" | "move";
 
 interface Props {
   path: string;
@@ -66,6 +66,7 @@ function Details({ node, onTask }: { node: Node; onTask: (task: Task) => void })
   };
   const builtIn = path === "/" || (isWithin(path, "/zookeeper") && stat.czxid === "0x0");
   const childless = Boolean(stat.ephemeral_owner) && t.tree.noChildren;
+  const owned = Boolean(stat.ephemeral_owner) && t.copy.ephemeral;
   const valueActions = node.readable && (
     <>
       {Boolean(bytes?.length) && (
@@ -83,6 +84,20 @@ function Details({ node, onTask }: { node: Node; onTask: (task: Task) => void })
       <div class="row">
         <ActionButton right="write" unavailable={childless} onClick={() => onTask("create")}>
           {t.create.title}
+        </ActionButton>
+        <ActionButton
+          right="write"
+          unavailable={owned || (path === "/" && t.copy.root)}
+          onClick={() => onTask("copy")}
+        >
+          {t.copy.title}
+        </ActionButton>
+        <ActionButton
+          right="write"
+          unavailable={owned || (builtIn && t.move.builtIn)}
+          onClick={() => onTask("move")}
+        >
+          {t.move.title}
         </ActionButton>
         <ActionButton right="write" unavailable={childless} onClick={() => onTask("import")}>
           {t.importing.title}

@@ -21,9 +21,9 @@ export interface NodeRow extends Common {
 
 export type Row =
   | NodeRow
-  | (Common & { kind: "loading" })
+  | (Common & { kind: "loading" | "unmatched" })
   | (Common & { kind: "error"; error: ApiError })
-  | (Common & { kind: "more"; shown: number; total: number });
+  | (Common & { kind: "more"; shown: number; total: number; filtered: boolean });
 
 /** The visible rows, from top to bottom. */
 export function rowsOf(model: TreeModel, selected: string): Row[] {
@@ -48,19 +48,25 @@ export function rowsOf(model: TreeModel, selected: string): Row[] {
 
     const { data, error } = listing;
     const children = data?.children ?? [];
-    // The way to the selected node is shown also if it is on a later page, or below a node that cannot be listed.
+    const filtered = Boolean(model.listing(path)?.filter);
+    const matching = data?.next ? -1 : children.length;
+    // The way to the selected node is shown also if it is on a later page, filtered out, or below a node that
+    // cannot be listed.
     const next = towardsSelected[level - 1] === path ? towardsSelected[level] : undefined;
-    const unlisted = next && (data?.next || error) && !children.some(({ name }) => name === nameOf(next));
+    const unlisted =
+      next && (data?.next || error || filtered) && !children.some(({ name }) => name === nameOf(next));
     if (unlisted && model.listing(next)?.value.error?.code !== "no_node") {
       add(next, { name: nameOf(next), children: null, ephemeral: null }, level + 1);
     }
     for (const [index, each] of children.entries())
-      add(childOf(path, each.name), each, level + 1, index + 1, data?.total);
+      add(childOf(path, each.name), each, level + 1, index + 1, filtered ? matching : data?.total);
 
     // No path ends in two slashes.
     const status = { key: `${path}//`, path, level: level + 1 };
-    if (data?.next) rows.push({ ...status, kind: "more", shown: children.length, total: data.total });
+    if (data?.next)
+      rows.push({ ...status, kind: "more", shown: children.length, total: data.total, filtered });
     else if (!data) rows.push(error ? { ...status, kind: "error", error } : { ...status, kind: "loading" });
+    else if (filtered && children.length === 0) rows.push({ ...status, kind: "unmatched" });
   };
 
   add("/", { name: "/", children: null, ephemeral: false }, 1, 1, 1);

@@ -145,7 +145,10 @@ function Item({
       {Boolean(node?.child.children) && <span class="children">{count(node?.child.children)}</span>}
       {row.kind === "loading" && t.loading}
       {row.kind === "error" && explain(row.error)[0]}
+      {row.kind === "unmatched" && t.tree.unmatched}
+      {row.kind === "more" && row.filtered && t.tree.moreMatches(count(row.shown))}
       {row.kind === "more" &&
+        !row.filtered &&
         t.tree.more(Math.max(1, Math.min(PAGE, row.total - row.shown)), count(row.shown), count(row.total))}
     </div>
   );

@@ -3,12 +3,15 @@ import { useEffect, useLayoutEffect, useState } from "preact/hooks";
 import { get } from "../../api/http";
 import { useQuery } from "../../api/query";
 import type { Node } from "../../api/types";
+import { FilterField } from "../../components/filter-field";
 import { PathForm } from "../../components/path-form";
 import { FeedBadge } from "../../components/states";
+import { shortened, spelledOut } from "../../components/text";
 import { t } from "../../i18n";
-import { normalize } from "../../lib/paths";
-import { navigate, type Parameters } from "../../router";
+import { isWithin, nameOf, normalize } from "../../lib/paths";
+import { amend, navigate, type Parameters } from "../../router";
 import { AclDialog } from "./acl";
+import { CopyDialog } from "./copy-dialog";
 import { CreateDialog } from "./create-dialog";
 import { DeleteDialog } from "./delete-dialog";
 import { EditDialog } from "./edit-dialog";
@@ -18,6 +21,8 @@ import { TreeModel } from "./model";
 import { NodePanel, type Task } from "./node";
 import { SearchForm, SearchResults } from "./search";
 import { Tree } from "./tree";
+import { canUndo, type Deleted } from "./undo";
+import { UndoNotice } from "./undo-notice";
 import type { NodeDialogProps } from "./versioned";
 
 const DIALOGS: Record<Task, ComponentType<NodeDialogProps>> = {
@@ -26,11 +31,17 @@ const DIALOGS: Record<Task, ComponentType<NodeDialogProps>> = {
   acl: AclDialog,
   delete: DeleteDialog,
   import: ImportDialog,
+  copy: (props) => <CopyDialog kind="copy" {...props} />,
+  move: (props) => <CopyDialog kind="move" {...props} />,
 };
 
 export function TreeView({ parameters }: { parameters: Parameters }) {
   const path = normalize(parameters.path ?? "/");
   const [model] = useState(() => new TreeModel());
+  // The filter stays with its node, `of`, while the user looks at the matches.
+  const filter = parameters.filter || undefined;
+  const filtered = normalize(parameters.of ?? path);
+  useLayoutEffect(() => model.filter(filtered, filter), [model, filtered, filter]);
   useLayoutEffect(() => model.reveal(path), [model, path]);
   useEffect(() => () => model.collapse("/"), [model]);
   const node = useQuery([path], (signal) => get<Node>("node", { path }, signal));
@@ -39,12 +50,19 @@ export function TreeView({ parameters }: { parameters: Parameters }) {
   // A dialog is kept here, with its own copy of the node, so that no change to the node can discard typed text.
   const [open, setOpen] = useState<{ task: Task; node: Node }>();
   const OpenDialog = open && DIALOGS[open.task];
-  const select = (target: string) => navigate("tree", { path: target });
-  const onDone = (target: string) => {
+  const [deleted, setDeleted] = useState<Deleted>();
+  const select = (target: string) =>
+    navigate("tree", { path: target, ...(filter && isWithin(target, filtered) && { filter, of: filtered }) });
+  const onDone = (target: string, removed?: Deleted) => {
+    if (removed) setDeleted(removed);
     setOpen(undefined);
     model.refresh(model.expanded);
     if (target === path) node.reload();
     else select(target);
+  };
+  const onRestored = (target: string) => {
+    setDeleted(undefined);
+    onDone(target);
   };
 
   return (
@@ -56,12 +74,30 @@ export function TreeView({ parameters }: { parameters: Parameters }) {
         ) : (
           <>
             <PathForm label={t.columns.path} button={t.tree.go} path={path} onSubmit={select} />
+            <FilterField
+              label={t.tree.filter(spelledOut(shortened(nameOf(filtered))))}
+              value={filter}
+              onChange={(text) => amend({ filter: text, of: text && filtered })}
+            />
             <Tree model={model} selected={path} onSelect={select} />
           </>
         )}
-        <p class="row muted small">{feed ? <FeedBadge state={feed} /> : t.tree.polling}</p>
+        <p class="row muted small">
+          {feed ? <FeedBadge state={feed} /> : t.tree.polling}
+          {model.listing(filtered)?.value.data?.order === "creation" && <span>{t.tree.creationOrder}</span>}
+        </p>
       </div>
-      <NodePanel path={path} query={node} onTask={(task, node) => setOpen({ task, node })} />
+      <div class="stack">
+        {deleted && canUndo(deleted) && (
+          <UndoNotice
+            key={deleted}
+            deleted={deleted}
+            onRestored={onRestored}
+            onClose={() => setDeleted(undefined)}
+          />
+        )}
+        <NodePanel path={path} query={node} onTask={(task, node) => setOpen({ task, node })} />
+      </div>
       {OpenDialog && <OpenDialog node={open.node} onClose={() => setOpen(undefined)} onDone={onDone} />}
     </div>
   );
