@@ -34,7 +34,7 @@ test("shows who holds and waits, who leads, and the registered instances", async
   await expect(locks).toHaveText(["/recipes/free", "/recipes/lock"]);
   await expect(summary.locator("dl > div")).toHaveText([
     "Locks2",
-    "Contended locks1",
+    "Contended1",
     "Waiters1",
     "Elections1",
     "Services1",

@@ -61,7 +61,7 @@ test.describe("on a Chinese phone in the dark", () => {
     }
     await button(page, "浅色主题").click();
     await button(page, "English").click();
-    await expect(page.getByText("Contended locks")).toBeVisible();
+    await expect(page.getByText("Contended")).toBeVisible();
     await page.reload();
     await expect(html).toHaveAttribute("lang", "en");
     await expect(html).toHaveAttribute("data-theme", "light");

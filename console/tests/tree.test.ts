@@ -213,6 +213,8 @@ test("copies, moves and changes ACLs recursively, each after a dry run", async (
   await dialog.getByRole("checkbox").check();
   await button(dialog, "Preview").click();
   await expect(dialog).toContainText("This changes 3 nodes.");
+  // The second half of a double click.
+  await button(dialog, "Change 3 nodes").dispatchEvent("click", { detail: 2 });
   expect((await cluster.node("/bulk/c/n10")).acl).toEqual(["world:anyone:cdrwa"]);
   await confirm(page, "Change 3 nodes");
   expect(await cluster.node("/bulk/c/n10")).toMatchObject({ data: "n10", acl: ["world:anyone:r"] });

@@ -77,6 +77,8 @@ export function Dialog({ title, onClose, submit, unsaved, wide, children }: Prop
               class={submit.danger ? "primary danger" : "primary"}
               disabled={submit.disabled}
               aria-busy={busy}
+              // A double click must not confirm the plan that its first click has asked for.
+              onClick={(event) => event.detail > 1 && event.preventDefault()}
             >
               {busy && <span class="spinner" />}
               {submit.label}

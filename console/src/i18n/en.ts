@@ -534,7 +534,7 @@ export const en = {
     registered: "Registered",
     narrow: (number: string) => `${number} more are not shown. Use the filter to find them.`,
     summary: "Summary",
-    contended: "Contended locks",
+    contended: "Contended",
     waiters: "Waiters",
     allInstances: "Instances",
     filter: "Filter by path, name, address or session",

@@ -135,14 +135,15 @@ function options(
       {
         ...axis,
         size: MARGINS.bottom,
-        space: 70,
+        // The labels of a short period have seconds.
+        space: (_, __, min, max) => (max - min < 240 ? 60 : 44),
         grid: { show: false },
         values: timeLabels,
       },
       {
         ...axis,
         size: MARGINS.left,
-        space: 24,
+        space: 20,
         gap: 2,
         incrs: TICKS[measure],
         values: (_, ticks) => ticks.map((tick) => FORMATS[measure](tick)),

@@ -1,8 +1,7 @@
 import type { Change } from "../../api/types";
-import { isWithin } from "../../lib/paths";
 
-/** Deletes that are further apart do not belong together. */
-const MAX_PAUSE_MS = 60_000;
+/** Deletes that are further apart do not belong together. The server has the same limit. */
+const MAX_PAUSE_MS = 10_000;
 
 function isRequestedDelete({ type, cause }: Change): boolean {
   return type === "delete" && !cause;
@@ -19,10 +18,9 @@ export function appendFolded(changes: Change[], change: Change): Change[] {
   let nodes = 1;
   for (const earlier of changes.toReversed()) {
     if (earlier.session !== change.session) continue;
-    if (!isRequestedDelete(earlier) || earlier.path === change.path || time - earlier.time > MAX_PAUSE_MS)
-      break;
+    const below = earlier.path.startsWith(`${change.path}/`);
+    if (!below || !isRequestedDelete(earlier) || time - earlier.time > MAX_PAUSE_MS) break;
     time = earlier.time;
-    if (!isWithin(earlier.path, change.path)) continue;
     folded.add(earlier);
     nodes += earlier.nodes ?? 1;
   }

@@ -8,7 +8,7 @@ import { PathForm } from "../../components/path-form";
 import { FeedBadge } from "../../components/states";
 import { shortened, spelledOut } from "../../components/text";
 import { t } from "../../i18n";
-import { isWithin, nameOf, normalize } from "../../lib/paths";
+import { isWithin, nameOf, normalize, parentOf } from "../../lib/paths";
 import { amend, navigate, type Parameters } from "../../router";
 import { AclDialog } from "./acl";
 import { CopyDialog } from "./copy-dialog";
@@ -38,13 +38,15 @@ const DIALOGS: Record<Task, ComponentType<NodeDialogProps>> = {
 export function TreeView({ parameters }: { parameters: Parameters }) {
   const path = normalize(parameters.path ?? "/");
   const [model] = useState(() => new TreeModel());
-  // The filter stays with its node, `of`, while the user looks at the matches.
+  const node = useQuery([path], (signal) => get<Node>("node", { path }, signal));
+  // The filter stays with its node, `of`, while the user looks at the matches. A leaf's siblings are filtered.
   const filter = parameters.filter || undefined;
-  const filtered = normalize(parameters.of ?? path);
+  const filtered = normalize(
+    parameters.of ?? (!filter && node.data?.stat.children === 0 ? parentOf(path) : path),
+  );
   useLayoutEffect(() => model.filter(filtered, filter), [model, filtered, filter]);
   useLayoutEffect(() => model.reveal(path), [model, path]);
   useEffect(() => () => model.collapse("/"), [model]);
-  const node = useQuery([path], (signal) => get<Node>("node", { path }, signal));
   const feed = useLiveTree(model, path, node.reload);
 
   // A dialog is kept here, with its own copy of the node, so that no change to the node can discard typed text.
