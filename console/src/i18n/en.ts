@@ -241,6 +241,7 @@ export const en = {
       repair: "Repair",
       slow_sync: "Slow sync",
       disk: "Disk",
+      pause: "Pause",
       limit: "Limit",
       session_expiry: "Session expiry",
       administration: "Administration",

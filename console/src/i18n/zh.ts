@@ -196,6 +196,7 @@ export const zh: Messages = {
       repair: "修复",
       slow_sync: "刷盘缓慢",
       disk: "磁盘",
+      pause: "进程暂停",
       limit: "限额",
       session_expiry: "会话过期",
       administration: "管理操作",

@@ -22,22 +22,32 @@ use crate::jobs::on_thread;
 const AGE_MAX: Duration = Duration::from_secs(10);
 const TIME_MAX: Duration = Duration::from_secs(8);
 
-/// The last report, and when it was complete.
+/// The last report.
 #[derive(Default)]
-pub(crate) struct Latest(Arc<Mutex<Option<(Instant, Value)>>>);
+pub(crate) struct Latest(Arc<Mutex<Option<Kept>>>);
+
+struct Kept {
+    completed: Instant,
+    /// A report from before the quorum was lost would hide the cause.
+    was_serving: bool,
+    report: Value,
+}
 
 pub(crate) async fn get(
     State(api): State<Arc<Api>>,
     Extension(access): Extension<Access>,
 ) -> Result {
     let mut latest = api.diagnosis.0.clone().lock_owned().await;
-    if let Some((_, report)) = latest.as_ref().filter(|(made, _)| made.elapsed() < AGE_MAX) {
-        return Ok(json_response(report));
+    let is_serving = access.is_serving();
+    let is_current = |it: &&Kept| it.was_serving == is_serving && it.completed.elapsed() < AGE_MAX;
+    if let Some(kept) = latest.as_ref().filter(is_current) {
+        return Ok(json_response(&kept.report));
     }
     on_thread(move || {
         let mut report = json!(diagnose(&access)?);
         report["time"] = json!(SystemTime::UNIX_EPOCH.elapsed().unwrap_or_default().as_millis());
-        Ok(json_response(&latest.insert((Instant::now(), report)).1))
+        let kept = Kept { completed: Instant::now(), was_serving: is_serving, report };
+        Ok(json_response(&latest.insert(kept).report))
     })
     .await
 }

@@ -64,6 +64,8 @@ pub(crate) async fn set_threshold(
     let body: Value = serde_json::from_slice(&body).unwrap_or_default();
     let threshold_ms = parse_threshold_ms(body["threshold_ms"].to_string().as_bytes())
         .map_err(|why| Error::bad_request(format!("{why}, as in {{\"threshold_ms\":50}}")))?;
+    // A caller who may not read the answer changes nothing.
+    access.load_report(&Query { topic: Topic::Slow, rows: 1, ..Query::default() })?;
     let action = access.set_slow_threshold(threshold_ms)?;
     let mut response =
         slow_response(&api, &access, Query::default().rows, Some(threshold_ms)).await?;

@@ -2,8 +2,10 @@
 
 mod blocked_output;
 mod certificates;
+mod cluster;
 #[cfg(target_os = "linux")]
 mod hosts;
+mod incidents;
 mod members;
 
 use std::io::{BufRead, BufReader};

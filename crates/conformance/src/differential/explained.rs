@@ -319,6 +319,11 @@ pub const FOR_OPERATORS: &[(&str, &str)] = &[
          recognizes PEM by its content.",
     ),
     (
+        "The log names the writer",
+        "A transaction has its client's [address and user](incidents.md#who-changed-it) behind the \
+         part that Java reads. `oxkeeper.recordWriters=false` leaves them out.",
+    ),
+    (
         "JAAS users are reloaded",
         "Java reads the users of the `Server` section once. Oxkeeper follows the file.",
     ),

@@ -26,7 +26,7 @@ async fn the_files_are_compressed_cached_and_confined() {
     }
     assert!(http.text("GET /console/", "").await.contains("app.js"));
     let mut compressed_bytes = 0;
-    for file in ["", "app.js", "app.css", "icon.svg"] {
+    for file in ["", "app.js", "editor.js", "app.css", "icon.svg"] {
         let line = format!("GET /console/{file}");
         let response = http.with("accept-encoding", "br, gzip").send(&line, "").await;
         let headers = response.headers().clone();

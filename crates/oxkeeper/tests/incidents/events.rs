@@ -1,0 +1,67 @@
+use std::process::Command;
+
+use rustix::process::Signal;
+use serde_json::Value;
+use testkit::poll::eventually;
+
+use super::SETTINGS;
+use crate::cluster::{Cluster, SUPER};
+
+#[test]
+fn the_timeline_tells_what_happened_also_without_a_quorum() {
+    let mut cluster = Cluster::start_with(false, SETTINGS);
+    let old = cluster.leader(1);
+    let (new, third) = (old % 3 + 1, (old + 1) % 3 + 1);
+    cluster.json(third, &["transfer-leader", &new.to_string(), SUPER]);
+    cluster.settle(1);
+    assert_eq!(cluster.get_json(1, "/members")["tolerated_failures"], 1);
+    let text = cluster.administer(old, "events");
+    assert!(text.contains(&format!("election: Leader transfer: server {new}")), "{text}");
+    assert!(text.lines().any(|it| it.contains("administration") && it.contains("super")), "{text}");
+    assert!(!text.contains("member_lost") && !text.contains("secret"), "{text}");
+
+    cluster.stop(third, Signal::KILL);
+    let lost = format!("server {new} WARN  member_lost: Lost server {third}");
+    eventually(|| cluster.administer(old, "events").contains(&lost));
+    eventually(|| cluster.get_json(old, "/members")["tolerated_failures"] == 0);
+    cluster.launch(third, 3);
+    cluster.settle(old);
+    let events = cluster.rows(old, "events --type start,member_lost,member_back", "events");
+    let latest = Vec::from_iter(events[events.len() - 3..].iter().map(|it| &it["type"]));
+    assert_eq!(latest, ["member_lost", "start", "member_back"]);
+    assert_eq!(cluster.administer(old, "events --until 1h"), "No events.\n");
+
+    cluster.try_command(old, &format!("doctor --bundle help.tar.gz {SUPER}"));
+    let mut tar = Command::new("tar");
+    let bundle = tar.args(["xzOf", "help.tar.gz"]).current_dir(&cluster.folder).output().unwrap();
+    assert!(String::from_utf8_lossy(&bundle.stdout).contains(&lost), "{bundle:?}");
+
+    [third, new].into_iter().for_each(|id| cluster.stop(id, Signal::KILL));
+    eventually(|| cluster.log(old).contains("Stopped following"));
+    let (code, out, err) = cluster.try_command(old, &format!("events {SUPER}"));
+    assert!(code == 0 && out.contains(&format!("Stopped following server {new}")), "{out}{err}");
+    assert_eq!(err.matches("is not shown").count(), 2, "{err}");
+    assert_eq!(cluster.try_command(old, "events").0, 1);
+}
+
+#[test]
+fn any_server_has_the_figures_of_all_from_before_the_first_request() {
+    let mut cluster = Cluster::start(false);
+    let mut client = cluster.client(1);
+    let sizes = |server: &Value| {
+        Vec::from_iter(
+            server["points"].as_array().unwrap().iter().filter_map(|it| it["nodes"].as_f64()),
+        )
+    };
+    let own = || sizes(&cluster.get_json(1, "/api/figures")["servers"][0]);
+    eventually(|| !own().is_empty());
+    let before = own().pop().unwrap();
+    client.create("/new", b"", 0).unwrap();
+    eventually(|| own().contains(&(before + 1.0)));
+
+    cluster.stop(3, Signal::KILL);
+    let servers = &cluster.get_json(2, "/api/figures?window=300")["servers"];
+    assert!(sizes(&servers[0]).windows(2).any(|it| it == [before, before + 1.0]), "{servers}");
+    assert!(servers[2]["error"].is_string(), "{servers}");
+    assert_eq!(cluster.get_json(2, "/api/figures?window=7")["code"], "bad_request");
+}
