@@ -14,7 +14,7 @@ use quorum_net::{
 };
 use tracing::{info, warn};
 use zab::leader::{Item, LearnerId};
-use zab::wire::{FromLeader, FromLearner};
+use zab::wire::{FromLeader, FromLearner, Transfer};
 use zab::{learner, member};
 
 use super::heartbeats::{HeartbeatRepeater, Receiver};
@@ -336,6 +336,9 @@ impl QuorumSink for Links {
             match item {
                 Item::Packet(FromLeader::Heartbeat) => self.heartbeats.sent(Receiver::Learner(to)),
                 Item::Packet(FromLeader::UpToDate) => self.names.joined(to),
+                Item::Packet(FromLeader::Transfer(Transfer::HandOver(_))) => {
+                    self.names.dismiss_all()
+                }
                 _ => {}
             }
         }
