@@ -81,7 +81,7 @@ fn record() -> impl Strategy<Value = TxnRecord> {
             op: txn.op().code(),
         };
         let has_writer = txn.may_have_writer() && cxid % 2 == 0;
-        let writer = proto::Writer::new("::1", &["x509:CN=Zoë, O=a"]).filter(|_| has_writer);
+        let writer = Writer::new("::1", &["x509:CN=Zoë, O=a"]).filter(|_| has_writer);
         TxnRecord { header, txn, digest, writer }
     })
 }
