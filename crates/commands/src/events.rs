@@ -18,10 +18,10 @@ Without a quorum, it shows the servers whose admin port this machine can reach."
 #[command(after_help = EXAMPLES)]
 pub struct Args {
     /// A time such as 2026-03-01T09:30:00Z, or an age such as 12h
-    #[arg(long, value_name = "MOMENT", value_parser = time_ms)]
+    #[arg(long, value_name = "TIME", value_parser = time_ms)]
     since: Option<i64>,
     /// The same, for the end
-    #[arg(long, value_name = "MOMENT", value_parser = time_ms)]
+    #[arg(long, value_name = "TIME", value_parser = time_ms)]
     until: Option<i64>,
     /// Only events of these types
     #[arg(long = "type", value_name = "TYPE", value_delimiter = ',', value_parser = EventType::NAMES)]

@@ -40,10 +40,9 @@ impl Args {
             self.source.print(&self.target, &wanted, &mut versions, output)?,
             self.source.stored(),
         ) {
-            (0, Some(from)) => Err(Failure::new(format!(
-                "{from} has no change of {path} after its oldest snapshot. Check the path; only a \
-                 backup with --follow has all changes"
-            ))),
+            (0, Some(from)) => {
+                Err(Failure::new(format!("{from} has no version of {path}. Check the path")))
+            }
             (0, None) => Err(Failure::new(format!(
                 "the server's history has no version of {path} that you may read. Check the path, or \
                  pass credentials with --auth"

@@ -75,6 +75,10 @@ fn diagnose(access: &Access) -> Result<Report> {
     });
     let mut report = Report::new(&evidence.map_err(Error::internal)?);
     for finding in own.into_iter().flat_map(|own| own.problems) {
+        // This server's own configuration has the right ports.
+        if finding.check == "no-quorum" {
+            report.findings.retain(|it| it.check != finding.check);
+        }
         if !report
             .findings
             .iter()

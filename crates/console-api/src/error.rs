@@ -37,7 +37,9 @@ impl Error {
 
     /// For a change that is refused before it begins.
     pub fn lacks_permission(path: &str, need: &str) -> Self {
-        let text = format!("{path}: {need}. Nothing was changed; sign in as a user who has that");
+        let text = format!(
+            "{path}: {need}. Nothing was changed; sign in as a user who has that, or have the ACL changed"
+        );
         Error::new(StatusCode::FORBIDDEN, text).with("path", path)
     }
 

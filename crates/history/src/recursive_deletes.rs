@@ -1,13 +1,14 @@
 //! Recognizes recursive deletes among changes.
 //!
 //! The log has only their single deletes. When a session deletes a node, the deletes below that node
-//! which it made just before belong to it.
+//! which it made just before belong to it. A node that is created and at once deleted in one transaction,
+//! as a move does to check a parent, is not counted and interrupts nothing.
 
 use std::collections::HashMap;
 use std::sync::Arc;
 
 use peer::changes::{Change, ChangeKind, DeleteCause, path_prefixes};
-use proto::{SessionId, Zxid};
+use proto::{SessionId, TxnHeader, Zxid};
 
 /// Deletes that are further apart do not belong together.
 const PAUSE_MAX_MS: i64 = 10_000;
@@ -36,6 +37,8 @@ pub enum DeleteRole {
 pub struct RecursiveDeletes {
     sessions: HashMap<SessionId, Deletes>,
     start_ms: Option<i64>,
+    /// The last change, if it was a create.
+    created: Option<(TxnHeader, Arc<str>)>,
     bytes: usize,
 }
 
@@ -64,12 +67,30 @@ impl RecursiveDeletes {
     pub fn observe(&mut self, change: &Change) {
         let session = change.header.client_id;
         self.start_ms.get_or_insert(change.header.time_ms);
-        if change.kind == ChangeKind::Delete(DeleteCause::Request) {
+        let is_delete = change.kind == ChangeKind::Delete(DeleteCause::Request);
+        match self.created.take() {
+            Some((header, path))
+                if is_delete && (header, &path) == (change.header, &change.path) =>
+            {
+                return;
+            }
+            Some((header, _)) => self.interrupt(header.client_id),
+            None => {}
+        }
+        if is_delete {
             let deletes = self.sessions.entry(session).or_default();
             self.bytes -= deletes.heap_bytes();
             deletes.add(change);
             self.bytes += deletes.heap_bytes();
-        } else if let Some(deletes) = self.sessions.get_mut(&session) {
+        } else if matches!(change.kind, ChangeKind::Create { .. }) {
+            self.created = Some((change.header, change.path.clone()));
+        } else {
+            self.interrupt(session);
+        }
+    }
+
+    fn interrupt(&mut self, session: SessionId) {
+        if let Some(deletes) = self.sessions.get_mut(&session) {
             deletes.runs.clear();
         }
     }

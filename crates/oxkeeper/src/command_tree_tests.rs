@@ -67,6 +67,11 @@ fn values_of_one_kind_have_one_grammar() {
                 ("DURATION", "expires" | "keep_old" | "valid") => {
                     (&["90d", "1.5h", "1h30m", "7200s"], &["90", "7200", "-1", "5 parsecs"])
                 }
+                // The setting counts milliseconds, so a bare number would be ambiguous.
+                ("DURATION", "threshold") => (&["2s", "1500ms", "0m2s"], &["20", "-1", "soon"]),
+                ("TIME", _) => {
+                    (&["@1772375400", "2026-03-01T14:30:00Z", "2h ago"], &["0x1a", "soon"])
+                }
                 ("DURATION", _) => {
                     (&["2", "1.5", "2s", "1500ms", "0m2s"], &["-1", "soon", "5 parsecs"])
                 }

@@ -68,6 +68,7 @@ pub use linearizable::{Admission, BarrierQueue, BarrierTicket, LinearizableReads
 pub use log_batch::LogBatch;
 pub use memory_budget::{OUT_OF_MEMORY, PeerMemory, first_change_bytes};
 pub use peer::Peer;
+pub use quota::fits_quota;
 pub use send_queue::{SendQueue, SharedBytes, Splice};
 pub use sessions::{ExpiryBucket, SessionInfo};
 pub use set_watches_slices::{MalformedSetWatches, SetWatchesSlice, SetWatchesSlices};

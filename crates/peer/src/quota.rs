@@ -49,6 +49,11 @@ pub(crate) fn check(
     Ok(())
 }
 
+/// Whether that many more nodes and bytes of data at `path` keep the hard limits of its quota.
+pub fn fits_quota(tree: &DataTree, path: &str, count: i64, bytes: i64) -> bool {
+    check(tree, path, Growth { bytes, count }, &mut Vec::new()) != Err(ErrorCode::QuotaExceeded)
+}
+
 /// Text that is no quota makes Java fail while it works on the request.
 fn stats(tree: &DataTree, path: &str) -> Result<Option<StatsTrack>, ErrorCode> {
     let Some(id) = tree.find(path) else { return Ok(None) };

@@ -59,7 +59,7 @@ impl TxnDigest {
     pub const LEN: usize = 12;
     /// The version that 3.6 to 3.9 compute.
     pub const VERSION: i32 = 2;
-    /// Stands before a [`Writer`] if there is no digest. No release compares this version.
+    /// Stands before a [`Writer`] if there is no digest. Servers check no digest of this version.
     const PLACEHOLDER: TxnDigest = TxnDigest { version: 0, tree_digest: 0 };
 }
 

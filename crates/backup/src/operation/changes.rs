@@ -8,10 +8,11 @@ use command_line::{Failure, Moment, Output};
 use history::Position;
 use history::json::{self, Extras};
 use peer::changes::{Change, Nodes, Restriction, is_within, resolve};
-use proto::{SessionId, Zxid};
+use proto::{SessionId, StatPersisted, Zxid};
 
 use super::restore::as_data_dir;
 use crate::error::{Result, refuse};
+use crate::replay::State;
 use crate::source::{Archive, Files, Source, decode};
 use crate::store;
 
@@ -21,6 +22,7 @@ pub struct StoredChanges<'a> {
     pub from: &'a str,
     pub from_log_dir: Option<&'a Path>,
     pub path: &'a str,
+    /// Otherwise the node as the oldest snapshot has it comes first.
     pub is_recursive: bool,
     /// A position or a time.
     pub since: Option<&'a str>,
@@ -58,17 +60,35 @@ impl StoredChanges<'_> {
             refuse!("{} has no snapshot yet, and so no history", source.name());
         }
         let extras = Extras { with_data: self.with_data, with_writer: true, ..Extras::default() };
+        let mut put = |change: &Change, initial_at| {
+            let mut line = Vec::new();
+            json::write(&mut line, change, Extras { initial_at, ..extras })
+                .expect("a vector takes all bytes");
+            each(&String::from_utf8_lossy(&line))
+        };
         for span in spans {
             output.note(&format!("reading the changes from {}", span.text()));
-            source.scan(span.snapshots[0], &mut |header, txn| {
+            let oldest = span.snapshots[0];
+            if !self.is_recursive {
+                let tree = State::load(&*source, oldest, Some(self.path), output)?.tree;
+                // Java's snapshot may have a later version, which the log has too.
+                let is_older =
+                    |stat: StatPersisted| Zxid::ZERO < stat.mzxid && stat.mzxid <= oldest;
+                let node = tree.find(self.path).map(|id| tree.node(id));
+                if let Some(node) = node.filter(|node| is_older(node.persisted())) {
+                    put(
+                        &Change::last_write(self.path, &node.persisted(), node.data().to_data()),
+                        Some(oldest.into()),
+                    )?;
+                }
+            }
+            source.scan(oldest, &mut |header, txn| {
                 let mut changes = Vec::new();
                 if header.time_ms >= since_ms {
                     resolve(&decode(&*source, header, txn)?, &WithoutTree, &mut changes);
                 }
                 for change in changes.iter().filter(|it| after.precedes(it) && self.wants(it)) {
-                    let mut line = Vec::new();
-                    json::write(&mut line, change, extras).expect("a vector takes all bytes");
-                    each(&String::from_utf8_lossy(&line))?;
+                    put(change, None)?;
                 }
                 Ok(ControlFlow::Continue(()))
             })?;

@@ -55,9 +55,19 @@ impl Args {
             follows: self.follow,
             with_data: self.data,
         };
-        self.source
-            .print(&self.target, &wanted, &mut Lines { is_json: output.is_json }, output)
-            .map(drop)
+        let count = self.source.print(
+            &self.target,
+            &wanted,
+            &mut Lines { is_json: output.is_json },
+            output,
+        )?;
+        if let (0, Some(by)) = (count, &self.by) {
+            output.note(&format!(
+                "no change by {by:?}. A name or address must match exactly, and none is recorded \
+                 while a Java server or an earlier release leads"
+            ));
+        }
+        Ok(())
     }
 }
 

@@ -143,12 +143,12 @@ impl Args {
     }
 
     async fn ask_first(&self, ensemble: &mut Ensemble) -> Result<Vec<Answer>, Failure> {
-        if let Some(threshold_ms) = self.threshold {
-            let answers = ensemble.set_threshold(threshold_ms, &self.query(self.sort)).await;
-            return slow::require_all(&answers).map(|()| answers);
-        }
-        let answers = ensemble.ask(&self.query(self.sort)).await;
-        require_one(&answers).map(|()| answers)
+        // A caller who may not read the answer changes nothing.
+        let before = ensemble.ask(&self.query(self.sort)).await;
+        require_one(&before)?;
+        let Some(threshold_ms) = self.threshold else { return Ok(before) };
+        let answers = ensemble.set_threshold(threshold_ms, &self.query(self.sort)).await;
+        slow::require_confirmed(&before, &answers).map(|()| answers)
     }
 
     /// It asks for all rows, because the sum of low rows may be a high one.

@@ -55,12 +55,13 @@ fn row(request: &SlowRequest) -> String {
     ))
 }
 
-/// Fails unless every server has taken the threshold.
-pub(super) fn require_all(answers: &[Answer]) -> Result<(), Failure> {
+/// Fails unless every server that reported `before` has taken the threshold.
+pub(super) fn require_confirmed(before: &[Answer], answers: &[Answer]) -> Result<(), Failure> {
     let reason = |it: &Answer| it.report.as_ref().err().map(|why| format!("{}: {why}", it.address));
     let reasons = Vec::from_iter(answers.iter().filter_map(reason));
-    let (all, done) = (answers.len(), answers.len() - reasons.len());
-    match reasons.is_empty() {
+    let (all, done) =
+        (before.iter().flat_map(|it| &it.report).count(), answers.len() - reasons.len());
+    match done >= all {
         true => Ok(()),
         false => Err(Failure::new(format!(
             "{done} of {all} servers have confirmed the threshold. {}",

@@ -22,11 +22,11 @@ fn following_survives_a_crash_of_the_server() {
     let (mut fixture, admin) = with_admin_port();
     fixture.sh("zk create /a");
     let _follower = fixture.spawn("out", &format!("changes /a --follow --since 10m {admin}"));
-    fixture.await_file("out", "version=0\n");
+    fixture.await_file("out", "version=0 address=127.0.0.1\n");
     fixture.server.kill();
     fixture.server.start_again().unwrap();
     fixture.sh("zk set /a x");
-    eventually(|| fixture.read("out").ends_with("version=1\n"));
+    eventually(|| fixture.read("out").ends_with("version=1 address=127.0.0.1\n"));
     assert_eq!(fixture.read("out").lines().count(), 2);
     assert_eq!(fixture.run(&format!("changes /a {admin}")), fixture.read("out"));
     fixture.fails(&format!("changes /a --since 0x7777 {admin}"), 1, "is ahead of this server");

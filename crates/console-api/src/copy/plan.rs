@@ -49,6 +49,14 @@ impl Plan {
             Plan { action, nodes: Vec::new(), ephemerals: 0, warnings: Vec::new(), memory };
         plan.read(caller, from, to).await?;
         plan.limit_steps(caller)?;
+        let (moved_from, bytes) =
+            ((action == Action::Move).then_some(from), plan.nodes.iter().map(Node::data_len).sum());
+        if let Some(top) = caller.access.exceeded_quota(moved_from, to, plan.nodes.len(), bytes) {
+            let text = format!(
+                "{from} does not fit into the quota of {top}. Nothing was changed; raise the quota, or choose another path"
+            );
+            return Err(Error::new(StatusCode::TOO_MANY_REQUESTS, text).with("path", top));
+        }
         let quota = format!("/zookeeper/quota{from}");
         if action == Action::Move && matches!(caller.client.exists(&quota).await, Ok(Some(_))) {
             plan.warnings.push(format!("quotas at or below {from} do not move; set them for {to}"));
@@ -199,6 +207,11 @@ async fn check_paths(caller: &Caller, from: &str, to: &str) -> Result<()> {
     if client.exists(to).await?.is_some() {
         let error = client::Error::new(ErrorCode::NodeExists).at(to);
         return Err(error.because("give the full new path, which must not exist").into());
+    }
+    if let Ok(Some(stat)) = client.exists(parent(to).unwrap_or("/")).await
+        && crate::node::ephemeral_owner(&stat).is_some()
+    {
+        return Err(client::Error::new(ErrorCode::NoChildrenForEphemerals).at(to).into());
     }
     Ok(())
 }

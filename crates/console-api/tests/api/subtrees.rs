@@ -94,12 +94,15 @@ async fn a_move_that_exceeds_a_quota_says_what_was_done() {
     let (http, client) = (&fixture.http, fixture.client().await);
     create_all(&client, ["/a", "/to", "/zookeeper/quota/to"].map(String::from)).await;
     make_large(&client, "/a").await;
-    let limits = "count=-1,bytes=-1=;byteHardLimit=700000;countHardLimit=-1";
+    let limits = "count=-1,bytes=-1=;byteHardLimit=1900000;countHardLimit=-1";
     client.create("/zookeeper/quota/to/zookeeper_limits", limits).await.unwrap();
     client.create("/zookeeper/quota/to/zookeeper_stats", "count=0,bytes=0").await.unwrap();
-    let error = http.refuses("POST /api/move?path=/a&to=/to/a", "", "429 limit").await;
+    http.ok("POST /api/copy?path=/a&to=/to/a", "").await;
+    http.refuses("POST /api/copy?path=/a&to=/to/b", "", "429 limit").await;
+    assert_eq!(client.exists("/to/b").await.unwrap(), None);
+    let error = http.refuses("POST /api/move?path=/to/a&to=/to/b", "", "429 limit").await;
     assert!(error["created"] == 2 && error["deleted"] == 0, "{error}");
-    assert_eq!(client.all_children_number("/a").await.unwrap(), 2);
+    assert_eq!(client.all_children_number("/to/a").await.unwrap(), 2);
     let plan = http.ok("POST /api/move?path=/to&to=/b&dry_run=true", "").await;
     assert!(str_of(&plan["warnings"][0]).contains("quotas"), "{plan}");
 }

@@ -1,7 +1,9 @@
 use std::process::Command;
 
+use proto::OpCode;
 use rustix::process::Signal;
 use serde_json::Value;
+use testkit::client::request;
 use testkit::poll::eventually;
 
 use super::SETTINGS;
@@ -37,7 +39,9 @@ fn the_timeline_tells_what_happened_also_without_a_quorum() {
     assert!(String::from_utf8_lossy(&bundle.stdout).contains(&lost), "{bundle:?}");
 
     [third, new].into_iter().for_each(|id| cluster.stop(id, Signal::KILL));
-    eventually(|| cluster.log(old).contains("Stopped following"));
+    eventually(|| {
+        cluster.get(old, "/load?report=events").contains(&format!("server {new} is unreachable"))
+    });
     let (code, out, err) = cluster.try_command(old, &format!("events {SUPER}"));
     assert!(code == 0 && out.contains(&format!("Stopped following server {new}")), "{out}{err}");
     assert_eq!(err.matches("is not shown").count(), 2, "{err}");
@@ -64,4 +68,22 @@ fn any_server_has_the_figures_of_all_from_before_the_first_request() {
     assert!(sizes(&servers[0]).windows(2).any(|it| it == [before, before + 1.0]), "{servers}");
     assert!(servers[2]["error"].is_string(), "{servers}");
     assert_eq!(cluster.get_json(2, "/api/figures?window=7")["code"], "bad_request");
+}
+
+#[test]
+fn an_administrators_write_is_an_event_if_it_succeeds_and_says_what_it_changed() {
+    let cluster = Cluster::start(false);
+    cluster.administer(1, "limit set --path /app --writes 5");
+    let mut client = cluster.client(1);
+    client.set_data("/zookeeper/limits", b"", 99).unwrap_err();
+    let delete = request::path_version(Some("/zookeeper/limits"), 99);
+    client.multi(&[request::Part::new(OpCode::Delete, delete)]).unwrap();
+    cluster.administer(1, "role grant app --path /app --permissions r");
+    cluster.administer(1, "user add hosts --role app --address 192.0.2.2");
+    cluster.administer(1, "limit remove --path /app");
+    let text = cluster.administer(2, "events --type administration");
+    assert_eq!(
+        Vec::from_iter(text.lines().map(|line| line.rsplit('"').nth(1).unwrap())),
+        ["added path /app (writes=5/s)", "added role app", "added user hosts", "removed path /app"]
+    );
 }

@@ -59,7 +59,19 @@ fn a_slow_request_names_its_path_its_client_and_what_it_waited_for() {
     client.send_all([(OpCode::Exists, &exists[..]); 4]).unwrap();
     (0..4).for_each(|_| drop(client.receive_reply().unwrap()));
     assert_waited(&slowest(&cluster, "/limited"), "limit");
-    assert!(cluster.administer(2, "events --type limit").contains("rate limit delays requests"));
+    assert!(
+        cluster
+            .administer(2, "events --type limit")
+            .contains("/limited is at its limit of 1 reads")
+    );
+
+    client.create("/large", &vec![0; 900_000], 0).unwrap();
+    let get = request::path_watch(Some("/large"), false);
+    client.send_all([(OpCode::GetData, &get[..]); 20]).unwrap();
+    client.receive_reply().unwrap();
+    sleep(PAUSE);
+    (1..20).for_each(|_| drop(client.receive_reply().unwrap()));
+    assert_waited(&slowest(&cluster, "/large"), "send");
 
     let servers = cluster.rows(2, "top --slow --threshold 0ms", "servers");
     assert_eq!(Vec::from_iter(servers.iter().map(|it| &it["threshold_ms"])), [0; 3]);

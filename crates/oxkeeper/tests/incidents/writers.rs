@@ -1,5 +1,7 @@
+use proto::OpCode;
 use rustix::process::Signal;
 use serde_json::Value;
+use testkit::client::request::{self, Part};
 
 use super::SETTINGS;
 use crate::cluster::Cluster;
@@ -7,6 +9,8 @@ use crate::cluster::Cluster;
 #[test]
 fn every_member_names_the_writer_after_a_restart_and_so_does_a_backup() {
     let mut cluster = Cluster::start_with(false, SETTINGS);
+    cluster.client(1).create("/old", b"kept", 0).unwrap();
+    cluster.get(1, "/commands/snapshot?streaming=false");
     cluster.administer(1, "backup --to saved");
     let mut clients = [1, 2, 3].map(|id| cluster.client(id));
     clients[0].auth("digest", b"alice:pw").unwrap();
@@ -33,6 +37,8 @@ fn every_member_names_the_writer_after_a_restart_and_so_does_a_backup() {
         let by_alice = cluster.administer(2, &format!("changes / --by alice{from}"));
         assert!(by_alice.lines().count() == 1 && by_alice.contains("create"), "{by_alice}");
     }
+    let old = cluster.administer(1, "history /old --from saved");
+    assert!(old.contains("oldest retained") && old.contains("+kept"), "{old}");
     let plan = cluster.administer(3, "undelete /flags --dry-run");
     assert!(plan.contains("(user \"eve address=10.0.0.1\" from 127.0.0.1)"), "{plan}");
 
@@ -52,6 +58,13 @@ fn pages_of_the_history_have_a_recursive_delete_once() {
     }
     for path in paths.iter().rev() {
         deleter.delete(path, -1).unwrap();
+        if *path == "/app/b" {
+            let create = request::create(Some("/check"), None, Some(&request::open_acl()), 0);
+            let delete = request::path_version(Some("/check"), -1);
+            deleter
+                .multi(&[Part::new(OpCode::Create, create), Part::new(OpCode::Delete, delete)])
+                .unwrap();
+        }
         other.set_data("/", b"", -1).unwrap();
     }
     let all_pages = |filter: &str| {
@@ -76,7 +89,10 @@ fn pages_of_the_history_have_a_recursive_delete_once() {
             }
         }
     };
-    assert_eq!(all_pages("type=delete"), "/app 1, /app/a 1, /app/a/x 1, /app/b 1, /apple 1");
+    assert_eq!(
+        all_pages("type=delete"),
+        "/app 1, /app/a 1, /app/a/x 1, /check 1, /app/b 1, /apple 1"
+    );
     assert_eq!(
         all_pages("type=delete,setData&group=true"),
         "/ 1, /app 4, / 1, / 1, / 1, / 1, /apple 1"

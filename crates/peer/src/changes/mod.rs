@@ -12,7 +12,8 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::sync::{Arc, OnceLock};
 
 use proto::{
-    AclList, CreateKind, Data, Id, SessionId, Txn, TxnHeader, TxnRecord, Writer, path, perms,
+    AclList, CreateKind, Data, Id, OpCode, SessionId, StatPersisted, Txn, TxnHeader, TxnRecord,
+    Writer, path, perms,
 };
 use tree::{DataTree, NodeId, NodeRef};
 
@@ -84,6 +85,21 @@ pub trait Nodes {
 }
 
 impl Change {
+    /// The last write of a node in a snapshot, which knows neither its session nor its writer.
+    pub fn last_write(path: &str, stat: &StatPersisted, data: Data) -> Self {
+        let (zxid, time_ms, op) = (stat.mzxid, stat.mtime_ms, OpCode::SetData.code());
+        Change {
+            header: TxnHeader { client_id: SessionId(0), cxid: 0, zxid, time_ms, op },
+            writer: None,
+            index: 0,
+            is_last: true,
+            kind: ChangeKind::SetData { data, version: stat.version },
+            path: path.into(),
+            restrictions: Vec::new(),
+            encoded: OnceLock::new(),
+        }
+    }
+
     /// The data that the change wrote.
     pub fn data(&self) -> Option<&Data> {
         match &self.kind {

@@ -85,12 +85,16 @@ impl AccessLog {
 
     /// Adds a use that changes something to the timeline.
     pub(crate) fn changed(&self, attempt: Attempt<'_>, details: Option<&str>) {
-        let details = details.map(|details| format!(": {}", Quoted(details))).unwrap_or_default();
         self.events.record(
             EventType::Administration,
             Level::Info,
-            self.describe(attempt) + &details,
+            self.change_text(attempt, details),
         );
+    }
+
+    pub(crate) fn change_text(&self, attempt: Attempt<'_>, details: Option<&str>) -> String {
+        let details = details.map(|details| format!(": {}", Quoted(details))).unwrap_or_default();
+        self.describe(attempt) + &details
     }
 
     pub(crate) fn refused(&self, attempt: Attempt<'_>, reason: &dyn fmt::Display) {

@@ -6,6 +6,7 @@ use std::fmt::Display;
 use std::net::SocketAddr;
 use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
 
+use membership::Membership;
 use proto::ServerId;
 use quorum_net::LearnerEvent;
 use tracing::info;
@@ -70,9 +71,12 @@ impl LearnerNames {
         }
     }
 
-    pub(super) fn joined(&self, learner: LearnerId) {
+    pub(super) fn joined(&self, learner: LearnerId, list: &Membership) {
         if self.set_joined(learner, true) == Some(false) {
-            let message = format!("In sync with {}", self.of(learner));
+            let server = self.lock().get(&learner).and_then(|it| it.server);
+            let is_listed = server.is_some_and(|id| list.members.contains_key(&id));
+            let remark = if is_listed { "" } else { ", which is not in the server list" };
+            let message = format!("In sync with {}{remark}", self.of(learner));
             self.events.record(EventType::MemberBack, Level::Info, message);
         }
     }

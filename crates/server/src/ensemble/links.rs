@@ -335,7 +335,9 @@ impl QuorumSink for Links {
         for item in &items {
             match item {
                 Item::Packet(FromLeader::Heartbeat) => self.heartbeats.sent(Receiver::Learner(to)),
-                Item::Packet(FromLeader::UpToDate) => self.names.joined(to),
+                Item::Packet(FromLeader::UpToDate) => {
+                    self.names.joined(to, &self.shared.status.members())
+                }
                 Item::Packet(FromLeader::Transfer(Transfer::HandOver(_))) => {
                     self.names.dismiss_all()
                 }

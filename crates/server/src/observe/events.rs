@@ -2,8 +2,10 @@
 
 use std::collections::VecDeque;
 use std::fmt::Display;
+use std::hash::{BuildHasher, Hash};
 use std::sync::{Mutex, MutexGuard, PoisonError};
 
+use foldhash::fast::FixedState;
 use tenancy::events::Event;
 pub(crate) use tenancy::events::{EventType, Level};
 
@@ -54,8 +56,8 @@ struct Entry {
     number: u64,
     level: Level,
     message: String,
-    /// What its repeats have in common.
-    subject: Option<&'static str>,
+    /// A hash of what its repeats have in common.
+    subject: Option<u64>,
     count: u64,
 }
 
@@ -69,7 +71,8 @@ impl Events {
     }
 
     /// Records a warning that may occur at a high rate: once a minute for each `subject`, with a count.
-    pub(crate) fn count(&self, kind: EventType, subject: &'static str, message: impl Display) {
+    pub(crate) fn count(&self, kind: EventType, subject: impl Hash, message: impl Display) {
+        let subject = FixedState::default().hash_one(subject);
         self.lock().count(kind, self.clock.monotonic_ms(), subject, &message);
     }
 
@@ -106,7 +109,7 @@ impl State {
         kind: EventType,
         at_ms: i64,
         level: Level,
-        subject: Option<&'static str>,
+        subject: Option<u64>,
         message: &dyn Display,
     ) {
         if self.entries.iter().map(VecDeque::len).sum::<usize>() >= EVENTS_MAX {
@@ -120,13 +123,7 @@ impl State {
         self.entries[kind as usize].push_back(entry);
     }
 
-    fn count(
-        &mut self,
-        kind: EventType,
-        now_ms: i64,
-        subject: &'static str,
-        message: &dyn Display,
-    ) {
+    fn count(&mut self, kind: EventType, now_ms: i64, subject: u64, message: &dyn Display) {
         let newest = self.entries[kind as usize].iter_mut().rev();
         let mut recent = newest.take_while(|entry| now_ms - entry.at_ms < REPEAT_WINDOW_MS);
         match recent.find(|entry| entry.subject == Some(subject)) {
@@ -158,12 +155,7 @@ mod tests {
         let events = Events::new(Clock::start());
         events.record(EventType::Election, Level::Warning, "a\nb");
         for second in 0..100_000 {
-            events.lock().count(
-                EventType::Limit,
-                1 << 40 | (second * 1000),
-                "connections",
-                &"\"".repeat(500),
-            );
+            events.lock().count(EventType::Limit, 1 << 40 | (second * 1000), 7, &"\"".repeat(500));
         }
         let list = events.list(1);
         assert_eq!((list.len(), &*list[0].message, list[1].count), (EVENTS_MAX, "a?b", 60));

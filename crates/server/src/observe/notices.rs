@@ -49,7 +49,7 @@ pub(crate) fn report(notice: &Notice, metrics: &Metrics, events: &Events, status
                 "Quota exceeded: {prefix} [current {what}={current}, {limit_name}={limit}]"
             );
             warn!("{text}");
-            events.count(EventType::Limit, limit_name, text);
+            events.count(EventType::Limit, (prefix, limit_name), text);
         }
         Notice::MemoryLimitReached { used_bytes, limit_bytes, is_first } => {
             metrics.count(Counter::MemoryRefusedWrites, 1);

@@ -235,6 +235,12 @@ impl LogThread {
         let started = Instant::now();
         let Done { durable, loaded } = self.run_retrying_disk_full(command)?;
         self.note_repair();
+        if let StorageCommand::Install { zxid, .. } = command {
+            let message = format_args!(
+                "Caught up by the leader's snapshot {zxid}; this server's history begins there"
+            );
+            self.shared.events.record(EventType::Role, Level::Info, message);
+        }
         if let Some(loaded) = loaded {
             let restored = recovery::share(&self.shared, loaded, started.elapsed());
             self.core.run(0, Input::Reloaded(Box::new(restored)));

@@ -122,6 +122,8 @@ pub(in crate::admin) async fn pass<F: Future<Output = Response>>(
             Some(Action::Done(details)) => log.changed(attempt, Some(details)),
             // A continuous backup repeats these.
             None if matches!(operation, "backupStatus" | "backupLog" | "backupReport") => {}
+            // These write through the client port, which knows what they change.
+            None if matches!(operation, "limits" | "access") => {}
             None => log.changed(attempt, uri.query()),
         }
     }

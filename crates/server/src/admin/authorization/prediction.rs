@@ -17,6 +17,22 @@ impl Access {
         self.server().rules().allows(path, tree.node(id).acl(), wanted, self.ids())
     }
 
+    /// The path of the hard quota that so many nodes and bytes at `to` would exceed. The server
+    /// itself checks each part of a multi alone, as Java does.
+    pub fn exceeded_quota(
+        &self,
+        moved_from: Option<&str>,
+        to: &str,
+        nodes: usize,
+        bytes: usize,
+    ) -> Option<String> {
+        let tree = self.server().tree();
+        let top = tree.quota_prefix(to).filter(|_| self.config().tree.enforce_quota)?;
+        let stays_within = moved_from.is_some_and(|from| tree.quota_prefix(from) == Some(top));
+        (!stays_within && !peer::fits_quota(&tree, to, nodes as i64, bytes as i64))
+            .then(|| top.to_owned())
+    }
+
     /// Whether grants protect `from`, and `to` lies outside the path that they protect.
     pub fn leaves_protection(&self, from: &str, to: &str) -> bool {
         let access = &self.server().rules().access;

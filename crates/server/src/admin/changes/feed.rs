@@ -9,8 +9,8 @@ use history::json::Extras;
 use history::{
     ChangeReader, DeleteRole, Error, Position, Recording, RecursiveDeletes, Reservation,
 };
-use peer::changes::{Change, ChangeKind};
-use proto::{OpCode, SessionId, TxnHeader, Zxid};
+use peer::changes::Change;
+use proto::{TxnHeader, Zxid};
 
 use super::encode::Encoder;
 use super::filter::{Consumer, Filter};
@@ -157,26 +157,13 @@ fn start(server: &ServerHandle, since: Since) -> Result<Position, RouteError> {
     }
 }
 
-/// A snapshot does not know the session of a write.
 fn initial(consumer: Consumer<'_>, oldest: Zxid) -> Result<Option<Initial>, Error> {
     let path = &*consumer.options.path;
     let node = consumer.server.history().initial_version(path, oldest, consumer.account)?;
     let Some(node) = node.filter(|node| node.stat.mzxid > Zxid::ZERO) else { return Ok(None) };
     let write = Change {
-        header: TxnHeader {
-            client_id: SessionId(0),
-            cxid: 0,
-            zxid: node.stat.mzxid,
-            time_ms: node.stat.mtime_ms,
-            op: OpCode::SetData.code(),
-        },
-        writer: None,
-        index: 0,
-        is_last: true,
-        kind: ChangeKind::SetData { data: node.data, version: node.stat.version },
-        path: path.into(),
         restrictions: node.restriction.into_iter().collect(),
-        encoded: Default::default(),
+        ..Change::last_write(path, &node.stat, node.data)
     };
     Ok(Some(Initial { write, snapshot: node.snapshot, _memory: node.memory }))
 }

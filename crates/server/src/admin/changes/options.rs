@@ -107,6 +107,15 @@ impl Options {
         if options.follows && options.until.is_some() {
             return Err(invalid("until cannot be used with follow".to_owned()));
         }
+        if matches!((options.since, options.until), (Since::Time(since), Some(Since::Time(until))) if until < since)
+        {
+            return Err(invalid("until is before since; swap them".to_owned()));
+        }
+        if options.user.as_deref() == Some("") {
+            return Err(invalid(
+                "user is empty; give a name, an identity or an address".to_owned(),
+            ));
+        }
         if options.groups_deletes && options.last.is_none() {
             return Err(invalid("group needs last".to_owned()));
         }

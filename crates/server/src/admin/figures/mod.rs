@@ -3,6 +3,7 @@
 //! Other members ask for them as for the [counters](super::members::counters), with an argument
 //! behind `srvr`, which works without a quorum.
 
+mod outage;
 mod record;
 pub(super) mod route;
 
@@ -21,7 +22,9 @@ const PAUSE_MIN_MS: i64 = 1000;
 /// Takes samples until the server stops.
 pub(crate) fn sample_figures(server: &ServerHandle) {
     let (clock, step_ms) = (server.clock(), RESOLUTIONS[0].step_ms);
+    let mut outage = outage::Outage::default();
     while !server.status().is_stopping() {
+        outage.check(server);
         let (counters, latencies) = (Counters::read(server), &server.metrics().latencies);
         let now_ms = clock.monotonic_ms();
         server.figures().add(&Sample {

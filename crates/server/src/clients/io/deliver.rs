@@ -78,6 +78,7 @@ impl IoThread<'_> {
         conn.stats.sent += count_responses(frame, spliced, &mut self.handler.local_stats);
         conn.out.push_reply(frame, splices);
         self.handler.time_reply(conn, reply.zxid, reply.round);
+        self.handler.record_change(conn, reply.op, frame);
         let err = header_error(frame);
         let is_error = err != ErrorCode::Ok.code();
         let is_lost = is_error && self.handler.has_lost_watches(reply.op, err);

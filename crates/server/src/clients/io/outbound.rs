@@ -104,6 +104,9 @@ impl IoThread<'_> {
         conn.unsent_event_bytes = conn.unsent_event_bytes.min(conn.out.owned_bytes());
         self.memory.update(conn);
         let resumes = was_slow && !conn.is_slow_reader();
+        if resumes {
+            conn.timing.held_by_replies(conn.is_readable);
+        }
         match flushed {
             Ok(Flushed::All) if !conn.out.has_queue() => {
                 if conn.is_closing {

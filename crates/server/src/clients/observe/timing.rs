@@ -32,6 +32,8 @@ pub(in crate::clients) struct ConnTiming {
     pub(in crate::clients) arrived_us: i64,
     /// What those frames have waited for.
     pub(in crate::clients) held_by: Stage,
+    /// The same for the bytes that are still to be read.
+    unread_held_by: Stage,
     /// `None` while it is idle.
     queues: Option<Box<Queues>>,
 }
@@ -86,12 +88,29 @@ impl ThreadTiming {
 
 impl ConnTiming {
     pub(in crate::clients) fn new(now_us: i64) -> Self {
-        ConnTiming { readable_us: now_us, arrived_us: now_us, held_by: Stage::Queue, queues: None }
+        ConnTiming {
+            readable_us: now_us,
+            arrived_us: now_us,
+            held_by: Stage::Queue,
+            unread_held_by: Stage::Queue,
+            queues: None,
+        }
     }
 
     /// Bytes were read from the socket, and are processed next.
     pub(in crate::clients) fn received(&mut self, now_us: i64) {
-        (self.arrived_us, self.held_by) = (self.take_readable_us(now_us), Stage::Queue);
+        self.arrived_us = self.take_readable_us(now_us);
+        self.held_by = std::mem::replace(&mut self.unread_held_by, Stage::Queue);
+    }
+
+    /// The next requests had to wait until the client took earlier replies.
+    pub(in crate::clients) fn held_by_replies(&mut self, has_unread: bool) {
+        if self.held_by != Stage::Limit {
+            self.held_by = Stage::Send;
+        }
+        if has_unread {
+            self.unread_held_by = Stage::Send;
+        }
     }
 
     /// When the bytes arrived that were just read.

@@ -82,6 +82,7 @@ impl RequestHandler<'_> {
     /// Keeps the usage of a closed connection, and drops its delayed requests.
     pub(in crate::clients) fn account_closed(&mut self, conn: &mut Conn) {
         self.tenants.delays.take(conn.id);
+        self.record_unanswered_change(conn);
         self.record(conn);
     }
 

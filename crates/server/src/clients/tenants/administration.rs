@@ -192,12 +192,10 @@ impl RequestHandler<'_> {
         if matches!(taken, Taken::Yes) {
             log.granted(kind.attempt(conn), grant);
             log.audit(kind.attempt(conn), Outcome::Invoked);
-            // The admin port has recorded its own callers.
-            if request.op.is_write()
-                && conn.http_origin.is_none()
-                && kind != AdminRequest::SetSlowThreshold
-            {
-                log.changed(kind.attempt(conn), None);
+            if request.op.is_write() && conn.fence.with_core() > 0 {
+                let details = super::timeline::describe(request, tree);
+                let event = log.change_text(kind.attempt(conn), details.as_deref());
+                conn.tenant.pending_event = Some(event.into());
             }
         }
         taken

@@ -45,8 +45,8 @@ impl RequestHandler<'_> {
         }
         bound.inspect_err(|excess| {
             self.shared.metrics.count(Counter::TenantRefusedConnections, 1);
-            let message = format_args!("Refused a connection from {}: {excess}", conn.address);
-            self.shared.events.count(EventType::Limit, "tenant connections", message);
+            let message = format_args!("Refused a connection from {}: {excess}", conn.ip());
+            self.shared.events.count(EventType::Limit, excess.limit(), message);
         })
     }
 
@@ -145,9 +145,11 @@ impl RequestHandler<'_> {
                     metrics.count(Counter::TenantDelayedRequests, 1);
                     metrics.count(Counter::TenantDelayMs, (until_us - self.now_us + 500) / 1000);
                     self.account_limited(conn, op, body, Usage { delayed: 1, ..Usage::default() });
-                    let message =
-                        format_args!("A tenant's rate limit delays requests from {}", conn.address);
-                    self.shared.events.count(EventType::Limit, "tenant rate", message);
+                    if let Some(excess) = limits_of(conn).0.exceeded_rate() {
+                        let message =
+                            format_args!("Delayed a request from {}: {excess} a second", conn.ip());
+                        self.shared.events.count(EventType::Limit, excess.limit(), message);
+                    }
                 }
                 conn.timing.held_by = Stage::Limit;
                 self.delay(conn, Wait::Until(until_us))
@@ -160,8 +162,8 @@ impl RequestHandler<'_> {
             (Verdict::Refuse(excess), Some(tree)) => {
                 self.shared.metrics.count(Counter::TenantRefusedRequests, 1);
                 self.account_limited(conn, op, body, Usage { refused: 1, ..Usage::default() });
-                let message = format_args!("Refused a request from {}: {excess}", conn.address);
-                self.shared.events.count(EventType::Limit, "tenant count", message);
+                let message = format_args!("Refused a request from {}: {excess}", conn.ip());
+                self.shared.events.count(EventType::Limit, excess.limit(), message);
                 if self.clients.tenants.refusal_log.should_log("limit", &excess) {
                     warn!(
                         "Refusing a request of session {} from {}: {excess}; see oxkeeper limit \

@@ -7,6 +7,7 @@
 //! | [`administration`] | checks capabilities for the special znodes, and serves that of the load |
 //! | [`delay`], [`backlog`] | keeps a connection alive while its next request waits |
 //! | [`report`] | builds the report that `oxkeeper top` shows |
+//! | [`timeline`] | records administrators' writes as events |
 
 mod accounting;
 mod administration;
@@ -14,6 +15,7 @@ mod admission;
 mod backlog;
 mod delay;
 mod report;
+mod timeline;
 
 use std::collections::VecDeque;
 use std::sync::Arc;
@@ -66,6 +68,8 @@ pub(super) struct ConnTenant {
     limits: Option<Box<ConnLimits>>,
     /// The report that the next request waits for.
     report: Option<Arc<ReportJob>>,
+    /// Of an administrator's write that the core has yet to answer.
+    pending_event: Option<Box<str>>,
 }
 
 impl ThreadTenants {

@@ -50,6 +50,13 @@ pub(crate) struct Excess {
     resource: Resource,
 }
 
+impl Excess {
+    /// The same for each excess of this limit.
+    pub(crate) fn limit(&self) -> impl std::hash::Hash {
+        (&self.limiter.tenant, self.resource.name())
+    }
+}
+
 impl fmt::Display for Excess {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         let max = self.limiter.limits[self.resource].unwrap_or_default();
@@ -110,6 +117,21 @@ impl ConnLimits {
             }
         }
         self.next.take_if(|ticket| ticket.charges.iter().any(|it| !table.contains(&it.limiter)));
+    }
+
+    /// The rate that delays the next request the longest.
+    pub(crate) fn exceeded_rate(&self) -> Option<Excess> {
+        let ticket = self.next.as_ref()?;
+        let last = ticket.reservations.iter().max_by_key(|it| it.start_us)?;
+        ticket.charges.iter().find_map(|Charge { limiter, .. }| {
+            let Limiter { reads, writes, bytes, .. } = &**limiter;
+            let rates =
+                [(reads, Resource::Reads), (writes, Resource::Writes), (bytes, Resource::Bytes)];
+            let is_it =
+                |rate: &Option<_>| rate.as_ref().is_some_and(|it| Arc::ptr_eq(it, &last.rate));
+            let (_, resource) = rates.into_iter().find(|(rate, _)| is_it(rate))?;
+            Some(Excess { limiter: limiter.clone(), resource })
+        })
     }
 
     /// Rates come first, so that they also slow down a client whose requests are refused.

@@ -20,7 +20,7 @@ pub(super) struct Rate {
 /// A place in the order of a [`Rate`]. It is refunded unless it is used.
 #[derive(Debug)]
 pub(super) struct Reservation {
-    rate: Arc<Rate>,
+    pub(super) rate: Arc<Rate>,
     refund_ns: i64,
     pub(super) start_us: i64,
 }
