@@ -145,7 +145,10 @@ impl World {
             return self.note(format_args!("client {client} loses connection {conn}"));
         };
         let mut rest = &bytes[..];
-        while let Some((length, behind)) = rest.split_first_chunk::<4>() {
+        // A client that has closed its connection reads no more of it.
+        while self.clients[client].conn == Some(conn)
+            && let Some((length, behind)) = rest.split_first_chunk::<4>()
+        {
             let (frame, next) = behind.split_at(u32::from_be_bytes(*length) as usize);
             match self.clients[client].is_up {
                 false => self.on_connect_response(client, frame),
