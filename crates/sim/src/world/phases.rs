@@ -207,7 +207,10 @@ impl World {
         let epochs = self.invariants.established.len();
         let lists = self.lists.len();
         let leads = |id: &ServerId| self.machines[id].leader().is_some();
-        let diverged_leader = self.diverged.iter().copied().find(leads);
+        // Once a wrong tree has been copied, its copies may outvote the right one, as in D10.
+        let may_be_outvoted = |id: &ServerId| self.has_spread || self.diverged.contains(id);
+        let doubted_leader = self.ids().into_iter().filter(may_be_outvoted).find(leads);
+        let diverged_before = self.diverged.clone();
         self.run_until(self.now_ms + timeout_ms, |_| false);
         self.clients_are_idle = true;
         self.run_until(self.now_ms + timeout_ms, |_| false);
@@ -218,9 +221,10 @@ impl World {
         // A leader's divergence shows only when a write touches the node.
         let was_outvoted = |id: ServerId| {
             let member = self.machines[&id].member();
-            !self.diverged.contains(&id) || member.is_some_and(|it| !it.integrity().may_vote())
+            let has_other_tree = diverged_before.contains(&id) != self.diverged.contains(&id);
+            has_other_tree || member.is_some_and(|it| !it.integrity().may_vote())
         };
-        let repaired = usize::from(diverged_leader.is_some_and(was_outvoted));
+        let repaired = usize::from(doubted_leader.is_some_and(was_outvoted));
         let expected = asked_for + repaired;
         let elections = (self.invariants.established.len() - epochs).saturating_sub(expected);
         let roles = self.roles();
