@@ -167,9 +167,13 @@ fn start_and_serve(
             Code::Finished
         }
         Outcome::Event(failure) => {
+            let code = match failure {
+                Some(Failure::ElectionPort(_)) => Code::ElectionPortNotBound,
+                _ => Code::Unexpected,
+            };
             let failure = failure.map_or_else(|| "unknown".to_owned(), |why| why.to_string());
             // The threads that are left may wait for the one that failed.
-            report_fatal(&failure, None, Code::Unexpected)
+            report_fatal(&failure, None, code)
         }
     })
 }

@@ -45,6 +45,22 @@ fn a_server_waits_for_its_own_name() {
     }
 }
 
+#[test]
+fn a_member_without_its_election_port_exits_with_javas_code() {
+    let Some(host) = Host::new() else { return };
+    host.write("data/myid", "1");
+    host.configure(
+        "server.1=127.0.0.1:2888:8080 server.2=127.0.0.2:2888:3888 electionPortBindRetry=1 \
+         admin.enableServer=false",
+    );
+    let mut holder =
+        host.spawn("exec ./oxkeeper server -Dzookeeper.admin.serverPort=8080 2182 other");
+    holder.wait_until(|_| host.accepts("127.0.0.1", 8080));
+    let mut server = host.start("", "");
+    testkit::poll::eventually(|| server.process.try_wait().unwrap().is_some());
+    assert_eq!(server.process.wait().unwrap().code(), Some(14), "{}", server.log());
+}
+
 /// Three hosts at 127.1.0.N, with a bridge in the first.
 fn network() -> Option<[Host; 3]> {
     let hosts = [Host::new()?, Host::new()?, Host::new()?];
