@@ -7,6 +7,10 @@ seconds=${1:-60}
 shift || true
 [ $# -gt 0 ] || set -- $(sed -n 's/^name = "\(.*\)"$/\1/p' Cargo.toml | grep -v oxkeeper-fuzz)
 
+rustup run nightly rustc --version >/dev/null 2>&1 || rustup toolchain install nightly --profile minimal
+PATH=$PWD/target/tools/bin:$PATH
+command -v cargo-fuzz >/dev/null || cargo install --locked --debug --root target/tools cargo-fuzz
+
 # The first inputs, from the same place as those of the short run.
 cargo run --quiet --manifest-path ../Cargo.toml -p oxkeeper-conformance --example fuzz_seeds -- corpus
 

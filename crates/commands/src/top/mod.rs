@@ -11,7 +11,7 @@ use std::pin::pin;
 use std::time::Duration;
 
 use command_line::{Failure, Outcome, Output, TargetArgs, positive_duration, znode_path};
-use ratatui::crossterm::event::{Event, KeyCode, KeyEvent, KeyModifiers};
+use crossterm::event::{Event, KeyCode, KeyEvent, KeyModifiers};
 use tenancy::query::{Query, ROWS_MAX, Sort, Topic, WINDOW_MAX_S};
 use tenancy_client::ensemble::{Ensemble, require_one};
 use tenancy_client::incidents::slow_json;
@@ -118,7 +118,7 @@ impl Args {
             });
             let fresh = loop {
                 let lists = self.lists(&answers, query.sort, self.rows.unwrap_or(ROWS_MAX));
-                screen.draw(|frame| view.draw(frame, &lists)).map_err(failed)?;
+                screen.draw(|width, height| view.draw(width, height, &lists)).map_err(failed)?;
                 let goes_on = tokio::select! {
                     fresh = &mut next => break Some(fresh),
                     event = screen.event() => match event {

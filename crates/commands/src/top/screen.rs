@@ -1,26 +1,26 @@
 //! The terminal of the live view.
 
-use std::io::{self, IsTerminal, stdout};
-use std::mem::ManuallyDrop;
+use std::io::{self, BufWriter, IsTerminal, Write, stdout};
 use std::sync::Arc;
 use std::sync::atomic::{AtomicBool, Ordering};
 use std::thread;
 use std::time::Duration;
 
-use ratatui::backend::CrosstermBackend;
-use ratatui::crossterm::event::{self, Event};
-use ratatui::crossterm::{cursor, execute, terminal};
-use ratatui::{DefaultTerminal, Frame, Terminal};
+use crossterm::event::{self, Event};
+use crossterm::style::{PrintStyledContent, StyledContent};
+use crossterm::terminal::{Clear, ClearType};
+use crossterm::{cursor, execute, queue, terminal};
 use tokio::sync::mpsc::{UnboundedReceiver, unbounded_channel};
 use tokio::time::timeout;
 
 /// How often the thread that reads keys checks whether the view has ended.
 const INPUT_POLL: Duration = Duration::from_millis(100);
 
+/// One line of the screen, which must fit its width.
+pub(super) type Line = Vec<StyledContent<String>>;
+
 /// The alternate screen in raw mode. Dropping it restores the terminal.
 pub(super) struct Screen {
-    /// Its own cleanup panics when the terminal has hung up.
-    terminal: ManuallyDrop<DefaultTerminal>,
     events: UnboundedReceiver<Event>,
     is_closed: Arc<AtomicBool>,
 }
@@ -33,8 +33,7 @@ impl Screen {
 
     pub fn open() -> io::Result<Self> {
         let (sender, events) = unbounded_channel();
-        let terminal = ManuallyDrop::new(Terminal::new(CrosstermBackend::new(stdout()))?);
-        let screen = Screen { terminal, events, is_closed: Arc::default() };
+        let screen = Screen { events, is_closed: Arc::default() };
         enter()?;
         let is_closed = screen.is_closed.clone();
         thread::Builder::new().name("input".to_owned()).spawn(move || -> io::Result<()> {
@@ -53,10 +52,7 @@ impl Screen {
         leave();
         #[cfg(unix)]
         rustix::process::kill_current_process_group(rustix::process::Signal::TSTP)?;
-        enter()?;
-        // A new terminal draws all cells again.
-        self.terminal = ManuallyDrop::new(Terminal::new(CrosstermBackend::new(stdout()))?);
-        Ok(())
+        enter()
     }
 
     /// A key or a new size; `None` when the terminal is gone. Cancel safe.
@@ -70,8 +66,15 @@ impl Screen {
         None
     }
 
-    pub fn draw(&mut self, draw: impl FnOnce(&mut Frame<'_>)) -> io::Result<()> {
-        self.terminal.draw(draw).map(drop)
+    /// Shows the lines that `draw` makes for the width and the height.
+    pub fn draw(&mut self, draw: impl FnOnce(usize, usize) -> Vec<Line>) -> io::Result<()> {
+        let (width, height) = terminal::size()?;
+        let mut out = BufWriter::new(stdout());
+        for (row, line) in (0..height).zip(draw(width.into(), height.into())) {
+            queue!(out, cursor::MoveTo(0, row), Clear(ClearType::UntilNewLine))?;
+            line.into_iter().try_for_each(|part| queue!(out, PrintStyledContent(part)))?;
+        }
+        out.flush()
     }
 }
 
@@ -84,7 +87,7 @@ impl Drop for Screen {
 
 fn enter() -> io::Result<()> {
     terminal::enable_raw_mode()?;
-    execute!(stdout(), terminal::EnterAlternateScreen, terminal::Clear(terminal::ClearType::All))
+    execute!(stdout(), terminal::EnterAlternateScreen, Clear(ClearType::All), cursor::Hide)
 }
 
 fn leave() {

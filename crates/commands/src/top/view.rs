@@ -1,13 +1,11 @@
 //! What the live view shows, and what its keys change.
 
-use ratatui::Frame;
-use ratatui::crossterm::event::{KeyCode, KeyEvent, KeyModifiers};
-use ratatui::layout::{Constraint, Layout};
-use ratatui::style::Stylize;
-use ratatui::text::{Line, Span};
-use ratatui::widgets::Paragraph;
+use crossterm::event::{KeyCode, KeyEvent, KeyModifiers};
+use crossterm::style::{StyledContent, Stylize, style};
 use tenancy::query::Sort;
+use unicode_width::{UnicodeWidthChar, UnicodeWidthStr};
 
+use super::screen::Line;
 use super::table::List;
 
 const SORT_KEYS: [(char, Sort); 6] = [
@@ -18,7 +16,7 @@ const SORT_KEYS: [(char, Sort); 6] = [
     ('a', Sort::Watches),
     ('e', Sort::Ephemerals),
 ];
-const SCROLL_COLUMNS: u16 = 16;
+const SCROLL_COLUMNS: usize = 16;
 
 pub(super) struct View {
     /// `None` for slow requests, which have one order.
@@ -27,7 +25,7 @@ pub(super) struct View {
     only: Option<usize>,
     /// Of that list.
     first_row: usize,
-    first_column: u16,
+    first_column: usize,
 }
 
 impl View {
@@ -59,33 +57,39 @@ impl View {
         true
     }
 
-    pub fn draw(&mut self, frame: &mut Frame<'_>, lists: &[List]) {
+    pub fn draw(&mut self, width: usize, height: usize, lists: &[List]) -> Vec<Line> {
         self.only = self.only.filter(|at| *at < lists.len());
-        let parts = [Constraint::Length(1), Constraint::Fill(1), Constraint::Length(1)];
-        let [top, body, bottom] = Layout::vertical(parts).areas(frame.area());
-        let lines = self.lines(lists, usize::from(body.height));
-        let widest = lines.iter().map(Line::width).max().unwrap_or(0);
-        let hidden = u16::try_from(widest).unwrap_or(u16::MAX).saturating_sub(body.width);
-        self.first_column = self.first_column.min(hidden);
-        frame.render_widget(Paragraph::new(lines).scroll((0, self.first_column)), body);
-        let choices = SORT_KEYS.iter().flat_map(|(key, sort)| {
-            let choice = Span::from(format!("{key}:{sort}"));
-            [" ".into(), if Some(*sort) == self.sort { choice.reversed() } else { choice }]
-        });
-        match self.sort {
-            Some(_) => frame
-                .render_widget(Line::from_iter(["Sort".into()].into_iter().chain(choices)), top),
-            None => frame.render_widget("The slowest requests, in ms", top),
-        }
+        let body = self.body(lists, height.saturating_sub(2));
+        let widest = body.iter().map(|line| line.content().width()).max().unwrap_or(0);
+        self.first_column = self.first_column.min(widest.saturating_sub(width));
+        let mut lines = vec![clip(&self.title(), 0, width)];
+        lines.extend(body.into_iter().map(|line| clip(&[line], self.first_column, width)));
+        lines.resize(height.saturating_sub(1), Line::new());
         let next = lists.get(self.only.map_or(0, |at| at + 1));
         let next = next.map_or("all lists".to_owned(), |list| format!("only {}", list.name));
-        frame.render_widget(format!("q:quit  Tab:{next}  arrows:scroll"), bottom);
+        lines.push(clip(&[style(format!("q:quit  Tab:{next}  arrows:scroll"))], 0, width));
+        lines.truncate(height);
+        lines
     }
 
-    fn lines<'a>(&mut self, lists: &'a [List], height: usize) -> Vec<Line<'a>> {
+    fn title(&self) -> Line {
+        if self.sort.is_none() {
+            return vec![style("The slowest requests, in ms".to_owned())];
+        }
+        let choices = SORT_KEYS.iter().flat_map(|(key, sort)| {
+            let choice = style(format!("{key}:{sort}"));
+            [
+                style(" ".to_owned()),
+                if Some(*sort) == self.sort { choice.reverse() } else { choice },
+            ]
+        });
+        [style("Sort".to_owned())].into_iter().chain(choices).collect()
+    }
+
+    fn body<'a>(&mut self, lists: &'a [List], height: usize) -> Vec<StyledContent<String>> {
         let section = |list: &'a List, first: usize, count: usize| {
-            let rows = list.rows.iter().skip(first).take(count).map(Line::raw);
-            [Line::raw(&list.heading).bold()].into_iter().chain(rows)
+            let rows = list.rows.iter().skip(first).take(count).cloned().map(style);
+            [list.heading.clone().bold()].into_iter().chain(rows)
         };
         if let Some(list) = self.only.map(|at| &lists[at]) {
             let room = height.saturating_sub(1);
@@ -95,6 +99,21 @@ impl View {
         let shown = lists.iter().zip(share_rows(lists, height)).filter(|(_, count)| *count > 0);
         shown.flat_map(|(list, count)| section(list, 0, count)).collect()
     }
+}
+
+/// What lies within `width` columns from `first` on. Control characters have no width, and are dropped.
+fn clip(parts: &[StyledContent<String>], first: usize, width: usize) -> Line {
+    let mut end = 0;
+    let mut visible = |character: char| {
+        let start = end;
+        end += character.width()?;
+        // A blank stands for the second half of a wide character.
+        (first < end && end <= first + width).then_some(if start < first { ' ' } else { character })
+    };
+    let clip_part = |part: &StyledContent<String>| {
+        part.style().apply(part.content().chars().filter_map(&mut visible).collect())
+    };
+    parts.iter().map(clip_part).collect()
 }
 
 /// How many rows each list gets of `height` lines. They take turns, and the first row needs a heading.
@@ -114,24 +133,30 @@ fn share_rows(lists: &[List], height: usize) -> Vec<usize> {
 
 #[cfg(test)]
 mod tests {
-    use ratatui::Terminal;
-    use ratatui::backend::TestBackend;
-
     use super::*;
 
-    fn screen(view: &mut View, width: u16, height: u16) -> Vec<String> {
+    fn screen(view: &mut View, width: usize, height: usize) -> Vec<String> {
         let list = |(name, count): (&'static str, usize)| {
             let rows = (0..count).map(|row| format!("{name}{row} {}end", "-".repeat(100)));
             List { name, heading: name.to_owned(), rows: rows.collect() }
         };
         let lists = [("A", 3), ("B", 200), ("C", 0), ("D", 1), ("E", 50)].map(list);
-        let mut terminal = Terminal::new(TestBackend::new(width, height)).unwrap();
-        let frame = terminal.draw(|frame| view.draw(frame, &lists)).unwrap();
-        let row = |y| (0..width).map(|x| frame.buffer[(x, y)].symbol()).collect();
-        (0..height).map(row).collect()
+        view.draw(width, height, &lists).iter().map(text).collect()
     }
 
-    fn first_words(view: &mut View, height: u16) -> String {
+    fn text(line: &Line) -> String {
+        line.iter().map(|part| part.content().as_str()).collect()
+    }
+
+    #[test]
+    fn lines_are_cut_by_columns_and_lose_control_characters() {
+        let line = [style("a队\x1b列".to_owned()), style("\nb".to_owned())];
+        assert_eq!(text(&clip(&line, 0, 80)), "a队列b");
+        assert_eq!(text(&clip(&line, 0, 4)), "a队");
+        assert_eq!(text(&clip(&line, 2, 4)), " 列b");
+    }
+
+    fn first_words(view: &mut View, height: usize) -> String {
         let rows = screen(view, 80, height);
         rows.iter().filter_map(|row| row.split(' ').next()).collect::<Vec<_>>().join(" ")
     }
@@ -142,7 +167,7 @@ mod tests {
         assert_eq!(first_words(&mut view, 16), "Sort A A0 A1 A2 B B0 B1 B2 D D0 E E0 E1 E2 q:quit");
         assert_eq!(first_words(&mut view, 6), "Sort A A0 B B0 q:quit");
         for size in 0..3 {
-            assert_eq!(screen(&mut view, size, size).len(), usize::from(size));
+            assert_eq!(screen(&mut view, size, size).len(), size);
         }
     }
 
