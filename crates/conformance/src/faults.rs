@@ -191,10 +191,7 @@ fn inject_faults(
         let leader = ensemble.wait_for_leader()?;
         ensemble.keep_logs()?;
         let since = Instant::now();
-        inject(ensemble, fault, leader, &mut rng)?;
-        ensemble.links().heal();
-        ensemble.start_all()?;
-        ensemble.wait_until_all_serve()?;
+        inject_and_recover(ensemble, fault, leader, rng.next())?;
         let took = since.elapsed();
         report.slowest_recovery = report.slowest_recovery.max(took);
         *report.faults.entry(fault).or_default() += 1;
@@ -206,6 +203,22 @@ fn inject_faults(
         ));
     }
     Ok(())
+}
+
+/// Injects one fault, ends it, and waits until all members serve.
+///
+/// # Errors
+/// When they do not.
+pub fn inject_and_recover(
+    ensemble: &mut Ensemble,
+    fault: Fault,
+    leader: MyId,
+    seed: u64,
+) -> Result<(), Error> {
+    inject(ensemble, fault, leader, &mut Rng::new(seed))?;
+    ensemble.links().heal();
+    ensemble.start_all()?;
+    Ok(ensemble.wait_until_all_serve()?)
 }
 
 fn inject(ensemble: &mut Ensemble, fault: Fault, leader: MyId, rng: &mut Rng) -> Result<(), Error> {

@@ -34,7 +34,7 @@ impl Controlled {
         std::fs::write(&file, text).unwrap();
         std::fs::create_dir(&data).unwrap();
         std::fs::write(data.join("myid"), my_id.to_string()).unwrap();
-        let mut child = Command::new(env!("CARGO_BIN_EXE_oxkeeper"))
+        let mut child = Command::new(testkit::program!())
             .args(["-Dzookeeper.controllerPort=0", "-Dzookeeper.clientPortAddress=0"])
             .arg("org.apache.zookeeper.server.controller.ControllerService")
             .arg(file)
@@ -153,7 +153,7 @@ fn leader_after(servers: &[Controlled], former: u32) -> (usize, u32) {
 #[test]
 fn a_missing_configuration_prints_the_usage() {
     let start = |flags: &[&str]| {
-        let mut command = Command::new(env!("CARGO_BIN_EXE_oxkeeper"));
+        let mut command = Command::new(testkit::program!());
         let class = "org.apache.zookeeper.server.controller.ControllerService";
         let output = command.args(flags).args([class, "/no/such.cfg"]).output().unwrap();
         (output.status.code(), String::from_utf8(output.stderr).unwrap())

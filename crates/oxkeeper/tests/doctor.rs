@@ -13,7 +13,7 @@ const MACHINE_CHECKS: [&str; 6] =
     ["disk-slow", "disk-full", "fsync-slow", "memory-low", "swap", "huge-pages"];
 
 fn doctor(args: &[&str]) -> Output {
-    let mut command = Command::new(env!("CARGO_BIN_EXE_oxkeeper"));
+    let mut command = Command::new(testkit::program!());
     // A generous limit: the doctor exits as soon as all servers have answered.
     command.args(["doctor", "--seconds", "60", "--admin-port", "1"]).args(args);
     command.stdin(Stdio::null()).output().expect("it runs")
@@ -92,7 +92,7 @@ fn a_repair_that_fails_changes_nothing_and_exits_with_1() {
         format!("dataDir={}/data\nclientPort=1\nadmin.enableServer=false\n", folder.display());
     std::fs::write(folder.join("zoo.cfg"), &text).unwrap();
     faults.set_capacity(0).unwrap();
-    let mut command = Command::new(env!("CARGO_BIN_EXE_oxkeeper"));
+    let mut command = Command::new(testkit::program!());
     command.args(["doctor", "--seconds", "60", "--fix", "--yes"]).arg(folder.join("zoo.cfg"));
     let output = command.envs(faults.variables(Some(&folder))).output().unwrap();
     assert_eq!(output.status.code(), Some(1));

@@ -43,7 +43,7 @@ fn with_tls_only_the_printed_command_connects() {
     let advice = advice.expect("a command is printed");
     leader(&ensemble, None);
     let run = |line: &str| {
-        let mut command = std::process::Command::new(env!("CARGO_BIN_EXE_oxkeeper"));
+        let mut command = std::process::Command::new(testkit::program!());
         command.args(line.split(' ')).output().expect("oxkeeper runs")
     };
     let listed = run(&format!("{advice} ls /"));

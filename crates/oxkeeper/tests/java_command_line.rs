@@ -10,7 +10,7 @@ use testkit::process::free_port;
 const PACKAGE: &str = "org.apache.zookeeper.";
 
 fn ours(flags: &[&str], class: &str, args: &[&str]) -> Command {
-    let mut command = Command::new(env!("CARGO_BIN_EXE_oxkeeper"));
+    let mut command = Command::new(testkit::program!());
     command.args(flags).args(["-cp", "/no/such.jar"]).arg(format!("{PACKAGE}{class}")).args(args);
     command.env_remove("JVMFLAGS").env_remove("SERVER_JVMFLAGS").env_remove("CLIENT_JVMFLAGS");
     command
@@ -132,7 +132,7 @@ fn unknown_classes_and_the_version_flag_are_handled() {
     let start = "Error: Could not find or load main class org.apache.zookeeper.server.Nothing: ";
     assert!(err.starts_with(start) && err.lines().count() == 1, "{err}");
     // Start scripts parse the Java version like this.
-    let asked = Command::new(env!("CARGO_BIN_EXE_oxkeeper")).arg("-version").output().unwrap();
+    let asked = Command::new(testkit::program!()).arg("-version").output().unwrap();
     let (code, _, err) = texts(&asked);
     assert_eq!((code, err.split('"').nth(1)), (0, Some("17.0.0")), "{err}");
 }

@@ -18,7 +18,7 @@ use tempfile::TempDir;
 use testkit::client::{Client, Hello};
 
 fn oxkeeper(arguments: &[&str]) -> Command {
-    let mut command = Command::new(env!("CARGO_BIN_EXE_oxkeeper"));
+    let mut command = Command::new(testkit::program!());
     command.args(arguments).env_remove("JVMFLAGS").env_remove("SERVER_JVMFLAGS");
     command
 }
@@ -272,7 +272,7 @@ fn purge_fails_if_a_file_stays() {
     }
     let faults = testkit::faults::Faults::new().unwrap();
     faults.refuse_removals().unwrap();
-    let mut purge = Command::new(env!("CARGO_BIN_EXE_oxkeeper"));
+    let mut purge = Command::new(testkit::program!());
     purge.arg("purge").arg(&data).args(["-n", "3"]).envs(faults.variables(Some(&data)));
     let (code, _, err) = texts(&purge.output().unwrap());
     assert_eq!(

@@ -402,9 +402,21 @@ pub fn target_dir() -> PathBuf {
 ///
 /// # Panics
 /// See above.
-pub fn skip(test: &str, why: &Error) {
+pub fn skip(test: &str, why: &dyn Display) {
     assert!(std::env::var_os("OXKEEPER_REQUIRE_PEERS").is_none(), "{test} cannot run: {why}");
-    eprintln!("SKIPPED {test}: {why}");
+    // The test harness would hide `eprintln!` of a test that passes.
+    let _ = io::Write::write_all(&mut io::stderr(), format!("{SKIPPED}{test}: {why}\n").as_bytes());
+}
+
+/// Begins the line of a test that did not run.
+pub const SKIPPED: &str = "SKIPPED ";
+
+/// The program in a test of its own package: the one in `OXKEEPER_BIN`, or Cargo's build.
+#[macro_export]
+macro_rules! program {
+    () => {
+        &*std::env::var("OXKEEPER_BIN").unwrap_or(env!("CARGO_BIN_EXE_oxkeeper").to_owned())
+    };
 }
 
 /// The checkout this crate was built in.

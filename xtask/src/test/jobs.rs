@@ -8,6 +8,8 @@ use std::sync::Mutex;
 use std::thread;
 use std::time::{Duration, Instant};
 
+use testkit::java::SKIPPED;
+
 use super::priority;
 
 /// More than any job needs on a slow machine, seconds.
@@ -69,10 +71,21 @@ pub(super) enum Outcome {
     Failed,
     /// It had to be killed.
     Hung,
+    /// It, or one of its tests, lacks a peer.
     Skipped,
 }
 
 impl Outcome {
+    fn of(code: Option<i32>, skip_code: Option<i32>, skipped_tests: &[String]) -> Self {
+        match code {
+            Some(0) if skipped_tests.is_empty() => Outcome::Passed,
+            Some(0) => Outcome::Skipped,
+            Some(HUNG) => Outcome::Hung,
+            Some(_) if code == skip_code => Outcome::Skipped,
+            _ => Outcome::Failed,
+        }
+    }
+
     pub(super) fn is_failure(self) -> bool {
         !matches!(self, Outcome::Passed | Outcome::Skipped)
     }
@@ -84,6 +97,7 @@ pub(super) struct Finished {
     pub(super) job: Job,
     pub(super) outcome: Outcome,
     failed_tests: Vec<String>,
+    skipped_tests: Vec<String>,
     /// The end of the output of a failed job that names no tests.
     last_lines: Vec<String>,
     took: Duration,
@@ -135,12 +149,8 @@ fn run_one(job: &Job) -> Finished {
         Ok(output) => ([output.stdout, output.stderr].concat(), output.status.code()),
         Err(error) => (format!("cannot run it: {error}\n").into_bytes(), None),
     };
-    let outcome = match code {
-        Some(0) => Outcome::Passed,
-        Some(HUNG) => Outcome::Hung,
-        Some(_) if code == job.skip_code => Outcome::Skipped,
-        _ => Outcome::Failed,
-    };
+    let skipped_tests = skipped_tests(&String::from_utf8_lossy(&text));
+    let outcome = Outcome::of(code, job.skip_code, &skipped_tests);
     let took = start.elapsed();
     let mut out = std::io::stdout().lock();
     // A closed pipe must not end the run before its servers are stopped.
@@ -149,7 +159,7 @@ fn run_one(job: &Job) -> Finished {
     let text = if outcome.is_failure() { String::from_utf8_lossy(&text) } else { "".into() };
     let failed_tests = failed_tests(&text);
     let last_lines = if failed_tests.is_empty() { last_lines(&text) } else { Vec::new() };
-    Finished { job: job.clone(), outcome, failed_tests, last_lines, took }
+    Finished { job: job.clone(), outcome, failed_tests, skipped_tests, last_lines, took }
 }
 
 fn command(job: &Job) -> Command {
@@ -169,6 +179,11 @@ fn failed_tests(output: &str) -> Vec<String> {
     list.lines().map_while(|line| line.strip_prefix("    ")).map(str::to_owned).collect()
 }
 
+/// The tests that have reported a missing peer, each with its reason.
+pub fn skipped_tests(output: &str) -> Vec<String> {
+    output.lines().filter_map(|line| line.strip_prefix(SKIPPED)).map(str::to_owned).collect()
+}
+
 fn last_lines(output: &str) -> Vec<String> {
     let skipped = output.lines().count().saturating_sub(LAST_LINES);
     output.lines().skip(skipped).map(str::to_owned).collect()
@@ -184,7 +199,7 @@ impl fmt::Display for Finished {
             Outcome::Skipped => "Skipped",
         };
         write!(f, "{word}: {}, {:.0} s", self.job.name, self.took.as_secs_f64())?;
-        let mut lines = self.failed_tests.iter().chain(&self.last_lines);
+        let mut lines = self.failed_tests.iter().chain(&self.skipped_tests).chain(&self.last_lines);
         lines.try_for_each(|line| write!(f, "\n    {line}"))
     }
 }
@@ -220,6 +235,13 @@ mod tests {
         let failures: Vec<bool> = found.into_iter().map(Outcome::is_failure).collect();
         assert_eq!(failures, [false, true, true, true, false]);
         assert_eq!(outcomes(&["exit 2"], 1, |job| job.skip_code = None), [Failed]);
+    }
+
+    #[test]
+    fn a_job_with_a_skipped_test_has_not_passed() {
+        let skipped = skipped_tests(&format!("test a ... ok\n{SKIPPED}b: no Java\n"));
+        assert_eq!(skipped, ["b: no Java"]);
+        assert_eq!([0, 101].map(|code| Outcome::of(Some(code), None, &skipped)), [Skipped, Failed]);
     }
 
     #[test]

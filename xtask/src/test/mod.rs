@@ -13,7 +13,8 @@ use anyhow::{Result, ensure};
 use testkit::java::BUILT_BINARY_VARIABLE;
 use testkit::{extensions, io_threads};
 
-use jobs::{Finished, Job, Outcome, Queue};
+pub use jobs::skipped_tests;
+use jobs::{Finished, Job, Outcome, Queue, Rerun};
 use steps::Level;
 
 /// The exit code of an interop test that did not run because a peer is missing.
@@ -34,7 +35,7 @@ const LONGEST: &[&str] = &[
 ];
 
 /// How often each kill -9 test kills its server in a long run.
-const LONG_KILL9_ROUNDS: &str = "25";
+const LONG_KILL9_ROUNDS: &str = "50";
 
 /// Options of `cargo xtask test`.
 #[derive(Debug, Default, clap::Args)]
@@ -60,6 +61,33 @@ pub struct Args {
     /// Only jobs with this in their name, such as `kazoo` or `zab:`.
     #[arg(long)]
     only: Option<String>,
+    /// Only the jobs of this group.
+    #[arg(long)]
+    group: Option<Group>,
+}
+
+/// Every job is in one group.
+#[derive(Debug, Clone, Copy, PartialEq, Eq, clap::ValueEnum)]
+enum Group {
+    /// What no server setting affects: the core, the simulator, doc tests and `cargo install`.
+    Core,
+    /// The other Rust tests.
+    Rust,
+    /// Other clients and tools, the differential test and the distribution.
+    Interop,
+    /// The suites of Apache ZooKeeper and kazoo.
+    Upstream,
+}
+
+impl Group {
+    fn of(job: &Job) -> Group {
+        match (job.queue, job.rerun) {
+            (Queue::Compute | Queue::Build | Queue::Install, _) => Group::Core,
+            (_, Rerun::FailedTests) => Group::Rust,
+            (_, Rerun::All) => Group::Interop,
+            (_, Rerun::Nothing) => Group::Upstream,
+        }
+    }
 }
 
 /// Runs the tests; exit code 1 when one failed, even if its rerun passed.
@@ -77,7 +105,9 @@ fn run_jobs(args: &Args, with_checks: bool) -> Result<ExitCode> {
     let mut finished = jobs::run(&[args.apply_peer_policy(steps::peers())], 1);
     let programs = programs::build()?;
     let prepared_in = start.elapsed();
-    if let Some(program) = env::var_os("OXKEEPER_BIN") {
+    // As an absolute path: the jobs have other working directories.
+    let named = env::var_os("OXKEEPER_BIN").map(|_| testkit::java::ox_binary()).transpose()?;
+    if let Some(program) = &named {
         println!("Testing {} instead of this build, as OXKEEPER_BIN asks", program.display());
     }
 
@@ -86,10 +116,11 @@ fn run_jobs(args: &Args, with_checks: bool) -> Result<ExitCode> {
     jobs.extend(steps::tests(args.level(), &programs.xtask));
     jobs.extend(steps::checks(&programs.xtask).filter(|_| with_checks));
     let only = args.only.as_deref().unwrap_or("");
-    jobs.retain(|job| job.name.contains(only));
+    jobs.retain(|job| job.name.contains(only) && args.group.is_none_or(|it| it == Group::of(job)));
     ensure!(!jobs.is_empty(), "no job has '{only}' in its name; some run only with --long");
     for job in &mut jobs {
         job.env.push((BUILT_BINARY_VARIABLE, programs.oxkeeper.display().to_string()));
+        job.env.extend(named.iter().map(|program| ("OXKEEPER_BIN", program.display().to_string())));
         if args.extensions {
             job.env.push((extensions::VARIABLE, "1".to_owned()));
         }

@@ -7,7 +7,7 @@ use std::process::{Command, Stdio};
 /// wrote to standard output and error.
 pub fn oxkeeper(line: &str) -> Result<String, String> {
     let (line, input) = line.split_once(" < ").unwrap_or((line, ""));
-    let mut command = Command::new(env!("CARGO_BIN_EXE_oxkeeper"));
+    let mut command = Command::new(testkit::program!());
     command.env_clear().args(line.split(' '));
     command.stdin(Stdio::piped()).stdout(Stdio::piped()).stderr(Stdio::piped());
     let mut child = command.spawn().unwrap();

@@ -212,7 +212,7 @@ fn command(setup: Setup, settings: &[&str], folder: &TempDir) -> Command {
         "preAllocSize=64",
     ];
     lines.extend(settings);
-    let mut command = Command::new(env!("CARGO_BIN_EXE_oxkeeper"));
+    let mut command = Command::new(testkit::program!());
     command.env_clear().arg("server");
     match setup {
         Setup::Image | Setup::ImageWithPassword => {

@@ -275,7 +275,7 @@ fn a_restore_says_which_users_it_brings_back() {
     let folder = tempfile::tempdir().unwrap();
     let server = ServerOptions::new().data_dir(folder.path()).start(ServerKind::Ox).unwrap();
     oxkeeper(&format!("--servers {} user add bob --sasl bob", server.client_addr())).unwrap();
-    let mut restore = std::process::Command::new(env!("CARGO_BIN_EXE_oxkeeper"));
+    let mut restore = std::process::Command::new(testkit::program!());
     restore.args(["restore", "--from", ".", "--data-dir", "new", "--dry-run"]).current_dir(&folder);
     let said = String::from_utf8(restore.output().unwrap().stderr).unwrap();
     assert!(said.contains("access control is disabled, with 1 user"), "{said}");

@@ -23,7 +23,7 @@ const WRITES: u64 = 200;
 const GAP: &str = "operation=auditRecordsDropped\tcount=";
 
 fn audited() -> ServerOptions {
-    ServerOptions::new().program(env!("CARGO_BIN_EXE_oxkeeper")).config("audit.enable", true)
+    ServerOptions::new().program(testkit::program!()).config("audit.enable", true)
 }
 
 fn write_many(server: &ServerProcess, writes: u64) -> Client {

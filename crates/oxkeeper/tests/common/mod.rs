@@ -42,7 +42,7 @@ impl Ensemble {
 
     fn try_start(port: u16, options: &[&str]) -> Option<Self> {
         let folder = tempfile::tempdir().expect("a folder");
-        let mut process = Command::new(env!("CARGO_BIN_EXE_oxkeeper"))
+        let mut process = Command::new(testkit::program!())
             .args(["ensemble", "--dir"])
             .arg(folder.path())
             .args(["--client-port", &port.to_string()])

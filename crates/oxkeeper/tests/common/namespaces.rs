@@ -12,8 +12,7 @@ impl Namespaces {
     /// note and returns `None`.
     pub fn create(unshare: &mut Command) -> Option<Self> {
         if !rustix::process::geteuid().is_root() {
-            assert!(std::env::var_os("OXKEEPER_REQUIRE_PEERS").is_none(), "this test needs root");
-            eprintln!("SKIPPED {}: needs root", thread::current().name().unwrap_or("a test"));
+            testkit::java::skip(thread::current().name().unwrap_or("a test"), &"it needs root");
             return None;
         }
         let mut init = unshare.stdin(Stdio::piped()).stdout(Stdio::piped()).spawn().unwrap();

@@ -10,7 +10,7 @@
 //!
 //! `run` takes options, separated by semicolons: `on zk1 zk2` names the hosts. When a host is first
 //! used, `set key=value ...` adds to its `conf/zoo.cfg` and `first COMMAND` runs. In the expected
-//! output, `...` matches anything and a number matches any number.
+//! output, `...` matches anything. Numbers are compared, except those that `pattern.rs` lists.
 
 mod links;
 mod page;

@@ -1,5 +1,24 @@
 //! Matches a command's output against the output that a page shows.
 
+use std::sync::LazyLock;
+
+use regex_lite::Regex;
+
+/// Numbers that differ from run to run. All others have to be those of the page.
+const VARYING: &[&str] = &[
+    // Session ids and zxids.
+    r"0x[0-9a-f]+",
+    // Dates and times.
+    r"(Mon|Tue|Wed|Thu|Fri|Sat|Sun) [A-Z][a-z]{2} +\d+ [\d:]+ UTC \d{4}",
+    r"\d{4}-\d\d-\d\d",
+    r"\d+/\d+/\d\d, [\d:]+.[AP]M",
+    r"\d\d:\d\d:\d\d([.,]\d+)?|\d\d:\d\d UTC",
+    r"\b[1-9]\d{12}\b",
+    r"(pid|process) \d+",
+    // The port of a client.
+    r":\d{5}\b",
+];
+
 /// `...` in a line stands for anything, and a line of it for any lines.
 pub fn matches(expected: &[String], found: &[String]) -> bool {
     match expected.split_first() {
@@ -16,8 +35,8 @@ pub fn matches(expected: &[String], found: &[String]) -> bool {
 
 fn line_matches(expected: &str, found: &str) -> bool {
     // The revision of the build is not a number.
-    let expected = without_numbers(&expected.replace("REV", "..."));
-    let found = without_numbers(found);
+    let expected = normalize(&expected.replace("REV", "..."));
+    let found = normalize(found);
     let parts: Vec<&str> = expected.split("...").collect();
     let Some((last, firsts)) = parts.split_last() else { return true };
     let Some((start, middle)) = firsts.split_first() else { return expected == found };
@@ -29,42 +48,19 @@ fn line_matches(expected: &str, found: &str) -> bool {
     rest.ends_with(last)
 }
 
-/// Days, months and halves of the day are numbers too.
-const TIMES: [&str; 21] = [
-    "Mon ", "Tue ", "Wed ", "Thu ", "Fri ", "Sat ", "Sun ", "Jan ", "Feb ", "Mar ", "Apr ", "May ",
-    "Jun ", "Jul ", "Aug ", "Sep ", "Oct ", "Nov ", "Dec ", "AM", "PM",
-];
-
-/// Every number becomes `#`, and blanks at the end go.
-fn without_numbers(line: &str) -> String {
-    let mut shape = String::new();
-    let mut line = line.trim_end().replace("127.0.0.1", "localhost");
-    TIMES.iter().for_each(|word| line = line.replace(word, "#"));
-    let mut rest = line.as_str();
-    while let Some(next) = rest.chars().next() {
-        let hex = rest
-            .strip_prefix("0x")
-            .filter(|rest| rest.starts_with(|c: char| c.is_ascii_hexdigit()));
-        if let Some(digits) = hex {
-            shape.push('#');
-            rest = digits.trim_start_matches(|c: char| c.is_ascii_hexdigit());
-        } else if next.is_ascii_digit() {
-            shape.push('#');
-            rest = rest.trim_start_matches(|c: char| c.is_ascii_digit());
-        } else {
-            shape.push(next);
-            rest = &rest[next.len_utf8()..];
-        }
-    }
-    shape
+/// Every varying number becomes `#`, and blanks at the end go.
+fn normalize(line: &str) -> String {
+    static PATTERN: LazyLock<Regex> = LazyLock::new(|| Regex::new(&VARYING.join("|")).unwrap());
+    PATTERN.replace_all(&line.trim_end().replace("127.0.0.1", "localhost"), "#").into_owned()
 }
 
 #[test]
-fn dots_stand_for_anything_and_numbers_for_numbers() {
+fn dots_stand_for_anything_and_fixed_numbers_are_compared() {
     let lines = |text: &str| -> Vec<String> { text.lines().map(str::to_owned).collect() };
     let matches = |expected, found| matches(&lines(expected), &lines(found));
     assert!(matches("pid 12 at 0x1f\n...\nend", "pid 7 at 0x2\na\nb\nend\n"));
-    assert!(matches("... INFO ... port 1", "2026-01-01 INFO [x] - port 2181"));
+    assert!(matches("... INFO ... port 2181", "2026-01-01 INFO [x] - port 2181"));
+    assert!(!matches("7 nodes at 0x1", "8 nodes at 0x1"));
     assert!(!matches("Mode: leader", "Mode: follower"));
     assert!(!matches("a", "a\nb"));
     assert!(!matches("a\nb", "a"));

@@ -88,7 +88,9 @@ impl Sandbox {
         let start = Instant::now();
         loop {
             let (code, mut found) = shell.run(&command);
-            found.iter_mut().for_each(|line| *line = line.replace(&root, ""));
+            found
+                .iter_mut()
+                .for_each(|line| *line = with_page_ports(&self.ports, &line.replace(&root, "")));
             if step.command.starts_with(SHELL) {
                 let greeting = found.iter().position(|line| line.starts_with("WatchedEvent"));
                 found.drain(..greeting.map_or(0, |at| at + 1));
@@ -147,6 +149,17 @@ impl Sandbox {
     }
 }
 
+/// The reverse of [`Sandbox::translate_ports`].
+fn with_page_ports(ports: &BTreeMap<(&str, u16), u16>, line: &str) -> String {
+    let is_border = |c: char| !c.is_ascii_alphanumeric();
+    let restore = |part: &str| {
+        let word = part.trim_end_matches(is_border);
+        let found = ports.iter().find(|(_, port)| word.parse() == Ok(**port));
+        found.map_or(part.to_owned(), |((_, port), _)| part.replace(word, &port.to_string()))
+    };
+    line.split_inclusive(is_border).map(restore).collect()
+}
+
 fn is_transient_warning(line: &str) -> bool {
     line.contains("If that lasts") || line.contains("have not formed a quorum")
 }
@@ -193,7 +206,7 @@ fn install(root: &Path) {
         fs::create_dir_all(root.join(name)).expect("a folder");
     }
     fs::create_dir_all(installed.join("lib")).expect("a folder");
-    symlink(env!("CARGO_BIN_EXE_oxkeeper"), installed.join("lib/oxkeeper")).expect("a link");
+    symlink(testkit::program!(), installed.join("lib/oxkeeper")).expect("a link");
     let archive = root.join("tmp").join(format!("{INSTALLED}.tar.gz"));
     let packed = Command::new("tar")
         .arg("-czf")

@@ -162,7 +162,7 @@ impl Example {
 
 /// The examples of a command and of those below it, each once.
 fn collect(command: &[&str], examples: &mut Vec<Example>) {
-    let help = Command::new(env!("CARGO_BIN_EXE_oxkeeper")).args(command).arg("--help").output();
+    let help = Command::new(testkit::program!()).args(command).arg("--help").output();
     let help = String::from_utf8(help.unwrap().stdout).unwrap();
     let indented = |paragraph: &str| -> Vec<String> {
         let lines = paragraph.lines().filter_map(|line| line.strip_prefix("  "));

@@ -39,7 +39,7 @@ impl Host {
                      mount --bind \"$0\" oxkeeper && echo ready && exec cat";
         let namespaces = Namespaces::create(
             Command::new("unshare")
-                .args(["--net", "--mount", "sh", "-c", setup, env!("CARGO_BIN_EXE_oxkeeper")])
+                .args(["--net", "--mount", "sh", "-c", setup, testkit::program!()])
                 .current_dir(dir.path()),
         )?;
         Some(Host { namespaces, dir })

@@ -7,6 +7,7 @@ mod file_systems;
 mod host;
 #[path = "../common/namespaces.rs"]
 mod namespaces;
+mod readme;
 mod target;
 mod terminal;
 mod tls;

@@ -84,7 +84,7 @@ impl Host {
             Command::new("unshare")
                 .args(["--net", "--mount", "--uts", "--pid", "--fork", "--mount-proc"])
                 .args(["--kill-child", "bash", "-ec", SETUP, "-", checkout])
-                .args([env!("CARGO_BIN_EXE_oxkeeper"), &id.to_string()]),
+                .args([testkit::program!(), &id.to_string()]),
         )?;
         Some(Host { id, namespaces })
     }

@@ -58,7 +58,7 @@ impl Installed {
             .env_clear()
             .env("PATH", std::env::var_os("PATH").unwrap())
             .env("USER", USER)
-            .env("OXKEEPER_BIN", env!("CARGO_BIN_EXE_oxkeeper"))
+            .env("OXKEEPER_BIN", testkit::program!())
             .output()
             .unwrap()
     }

@@ -57,7 +57,7 @@ fn the_scripts_run_in_posix_mode() {
             .args(&shell[1..])
             .args(["zkServer.sh", "restart"])
             .current_dir(installed.path("bin"))
-            .env("OXKEEPER_BIN", env!("CARGO_BIN_EXE_oxkeeper"))
+            .env("OXKEEPER_BIN", testkit::program!())
             .output()
             .unwrap();
         assert!(String::from_utf8_lossy(&output.stdout).ends_with(STARTED), "{output:?}");

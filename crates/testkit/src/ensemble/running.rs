@@ -290,6 +290,11 @@ impl Ensemble {
         self.member_mut(id).kind = kind;
     }
 
+    /// Oxkeeper members that start from now on run this program, such as another release.
+    pub fn set_program(&mut self, program: &Path) {
+        self.server = self.server.clone().program(program);
+    }
+
     /// The processes that run.
     pub fn pids(&self) -> Vec<u32> {
         self.members.iter().filter_map(|member| member.server.as_ref()?.pid()).collect()
