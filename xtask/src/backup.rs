@@ -3,7 +3,7 @@
 use std::io::{self, Read, Write};
 use std::net::TcpStream;
 use std::path::Path;
-use std::process::{Child, Command, ExitCode, Stdio};
+use std::process::{Command, ExitCode, Stdio};
 use std::time::{Duration, Instant};
 use std::{fs, thread};
 
@@ -15,6 +15,8 @@ use testkit::client::request::{self, Part};
 use testkit::client::{Client, Hello};
 use testkit::java::{ServerKind, ServerOptions, ox_binary};
 use testkit::process::{ServerProcess, free_port, loopback};
+
+use crate::process::{Running, stdout_of};
 
 const CONSUMERS: usize = 10;
 const BATCH_NODES: usize = 1000;
@@ -124,8 +126,12 @@ pub(crate) struct Server {
 
 impl Server {
     pub fn start() -> Result<Self> {
+        Server::start_with(ServerOptions::new())
+    }
+
+    pub fn start_with(options: ServerOptions) -> Result<Self> {
         let admin_port = free_port()?;
-        let options = ServerOptions::new()
+        let options = options
             .property("zookeeper.admin.enableServer", true)
             .config("admin.serverAddress", "127.0.0.1")
             .config("admin.serverPort", admin_port);
@@ -153,15 +159,6 @@ impl Server {
             io::copy(&mut io::BufReader::with_capacity(256 << 10, socket), &mut io::sink())
         });
         Ok(())
-    }
-}
-
-/// A process that is killed when it is dropped.
-struct Running(Child);
-
-impl Drop for Running {
-    fn drop(&mut self) {
-        let _ = (self.0.kill(), self.0.wait());
     }
 }
 
@@ -199,13 +196,13 @@ impl Load<'_> {
             lag = lag.max(await_zxid(&backup, client.ping()?)?);
         }
         let report = load.join().map_err(|_| anyhow!("the load panicked"))??;
-        let report: Value = serde_json::from_slice(&report.0)?;
+        let report: Value = serde_json::from_str(&report.0)?;
         Ok((report["ops_per_second"].as_f64().context("the load has no result")?, lag))
     }
 }
 
 /// How long it takes until the backup has the transaction.
-fn await_zxid(backup: &Path, zxid: Zxid) -> Result<Duration> {
+pub(crate) fn await_zxid(backup: &Path, zxid: Zxid) -> Result<Duration> {
     let began = Instant::now();
     let last = || {
         let manifest = fs::read_to_string(backup.join("manifest")).ok()?;
@@ -259,9 +256,7 @@ pub(crate) fn populate(client: &mut Client, parent: &str, count: usize) -> Resul
 }
 
 /// Standard output, and the seconds that the command took.
-fn succeed(command: &mut Command) -> Result<(Vec<u8>, f64)> {
+fn succeed(command: &mut Command) -> Result<(String, f64)> {
     let began = Instant::now();
-    let output = command.output()?;
-    ensure!(output.status.success(), "{command:?}: {}", String::from_utf8_lossy(&output.stderr));
-    Ok((output.stdout, began.elapsed().as_secs_f64()))
+    Ok((stdout_of(command)?, began.elapsed().as_secs_f64()))
 }

@@ -3,6 +3,7 @@
 mod applications;
 mod backup;
 mod bench;
+mod build_time;
 mod client_features;
 mod console;
 mod differential;
@@ -16,10 +17,14 @@ mod linearizable;
 mod macos;
 mod open_files;
 mod pgo;
+mod process;
+mod release;
 mod sim;
+mod soak;
 mod test;
 mod tidy;
 mod transfer;
+mod upgrade;
 
 use std::ffi::OsString;
 use std::process::ExitCode;
@@ -43,6 +48,8 @@ enum Command {
     Bench(bench::Args),
     /// Measures the lag and cost of a backup, and the speed of restore and undelete.
     BenchBackup(backup::BenchArgs),
+    /// Measures how long `cargo build --release` takes from nothing.
+    BenchBuild,
     /// Measures ordinary and linearizable reads on a follower, beside etcd's.
     BenchLinearizable(linearizable::Args),
     /// Measures how fast the console opens a huge node, and what it costs the server.
@@ -77,14 +84,20 @@ enum Command {
     RestorePoints(backup::ProofArgs),
     /// Runs backup, restore and undelete under faults, and compares them with a model.
     Recovery(backup::RecoveryArgs),
+    /// Builds the distribution, runs every check and benchmark on it, and records the results.
+    Release(release::Args),
     /// Runs the whole server core in simulated worlds full of faults.
     Sim(sim::Args),
+    /// Checks that memory, disk, threads and descriptors stay flat under load and faults.
+    Soak(soak::Args),
     /// Installs the peers and runs the tests.
     Test(test::Args),
     /// Checks layering, forbidden words, licences and generated docs.
     Tidy,
     /// Measures the time without writes during a leader transfer and a leader's SIGTERM.
     Transfer(transfer::Args),
+    /// Upgrades an ensemble from each earlier release and back, and opens their stored data.
+    Upgrade,
 }
 
 fn main() -> Result<ExitCode> {
@@ -92,6 +105,7 @@ fn main() -> Result<ExitCode> {
         Command::Applications(args) => applications::run(&args),
         Command::Bench(args) => bench::run(&args),
         Command::BenchBackup(args) => backup::bench(&args),
+        Command::BenchBuild => build_time::run(),
         Command::BenchLinearizable(args) => linearizable::run(&args),
         Command::BenchConsole(args) => console::bench(&args),
         Command::CheckClient => client_features::run(),
@@ -107,10 +121,13 @@ fn main() -> Result<ExitCode> {
         Command::PgoWorkload(args) => pgo::workload::run(&args),
         Command::Recovery(args) => backup::recover(&args),
         Command::RestorePoints(args) => backup::prove(&args),
+        Command::Release(args) => release::run(&args),
         Command::Sim(args) => sim::run(&args),
+        Command::Soak(args) => soak::run(&args),
         Command::Test(args) => test::run(&args),
         Command::Tidy => tidy::run(),
         Command::Transfer(args) => transfer::run(&args),
+        Command::Upgrade => upgrade::run(),
     }
 }
 

@@ -19,6 +19,7 @@ pub fn run() -> Result<ExitCode> {
     breaches.extend(licences::check(&packages));
     breaches.extend(sources::check(&root)?);
     breaches.extend(crate::docs::check(&root));
+    breaches.extend(crate::release::pages::check(&root)?);
     for breach in &breaches {
         println!("tidy: {breach}");
     }

@@ -1,0 +1,245 @@
+//! The jobs of the gate, in the order in which they run.
+
+use std::fs;
+use std::path::Path;
+
+use anyhow::{Context, Result};
+
+use super::pages::{FAILOVER, FEATURES, RESULTS};
+
+/// The job that makes the program.
+pub(super) const BUILD: &str = "build";
+/// In a command, this stands for an optimized build of xtask.
+pub(super) const XTASK: &str = "cargo xtask";
+pub(super) const LONG: &str = "cargo xtask test --long";
+
+/// What the scripts in `interop` share.
+const INTEROP: &str = ":(glob)interop/* bin conf";
+const DISTRIBUTION: &str = "xtask/src/dist packaging deploy bin conf Dockerfile";
+
+#[derive(Debug, Default)]
+pub(super) struct Job {
+    pub name: String,
+    /// For bash, in the checkout.
+    pub command: String,
+    /// Whether `OXKEEPER_BIN` is the program of [`BUILD`].
+    pub uses_program: bool,
+    /// Inputs: the sources of these crates and of their dependencies.
+    pub packages: Vec<&'static str>,
+    /// Further inputs, as pathspecs of git.
+    pub paths: Vec<&'static str>,
+    /// Names, and patterns whose group finds the value in the output.
+    pub figures: Vec<(String, &'static str)>,
+    /// The page and the heading below which its standard output is shown.
+    pub section: Option<(&'static str, &'static str)>,
+}
+
+impl Job {
+    pub fn new(name: &str, command: &str) -> Job {
+        Job { name: name.to_owned(), command: command.to_owned(), ..Job::default() }
+    }
+
+    /// A benchmark runs alone.
+    pub fn is_benchmark(&self) -> bool {
+        self.name.starts_with("bench-")
+    }
+
+    pub fn reads(mut self, paths: &'static str) -> Job {
+        self.paths.extend(paths.split(' '));
+        self
+    }
+
+    fn compiles(mut self, package: &'static str) -> Job {
+        self.packages.push(package);
+        self
+    }
+
+    pub fn figure(mut self, name: &str, pattern: &'static str) -> Job {
+        self.figures.push((name.to_owned(), pattern));
+        self
+    }
+
+    fn shown(self, page: &'static str, title: &'static str) -> Job {
+        Job { section: Some((page, title)), ..self }
+    }
+}
+
+/// A job that compiles the program itself.
+fn on_sources(name: &str, command: &str) -> Job {
+    Job::new(name, command).compiles("oxkeeper").reads("Cargo.toml .cargo")
+}
+
+fn on_program(name: &str, command: &str) -> Job {
+    Job { uses_program: true, ..on_sources(name, command).reads("xtask/src/pgo") }
+}
+
+fn xtask(name: &str, words: &str, paths: &'static str) -> Job {
+    on_program(name, &format!("{XTASK} {words}")).compiles("oxkeeper-testkit").reads(paths)
+}
+
+pub(super) fn build() -> Job {
+    on_program(BUILD, "cargo xtask release --build-program")
+        .figure("Program size", r"program has (\S+ MB)")
+}
+
+pub(super) fn all(root: &Path) -> Result<Vec<Job>> {
+    let simulator = Job::new("simulator", "cargo xtask sim --seeds 20000 --keep-going")
+        .compiles("oxkeeper-sim")
+        .reads("xtask/src/sim.rs")
+        .figure("Simulator seeds", r"(\d+)/\d+ seeds");
+    let groups = [
+        vec![build()],
+        long(),
+        suites(),
+        faults(),
+        vec![simulator],
+        fuzz(root)?,
+        benchmarks(),
+        dist(),
+    ];
+    Ok(groups.into_iter().flatten().collect())
+}
+
+fn long() -> Vec<Job> {
+    let core = on_sources("long-core", &format!("{LONG} --require-peers --group core"));
+    let mut jobs = vec![core.reads("crates xtask/src/test xtask/src/install.rs")];
+    let settings = [
+        ("1-thread", "--io-threads 1"),
+        ("4-threads", "--io-threads 4"),
+        ("extensions", "--io-threads 4 --extensions"),
+    ];
+    for (setting, options) in settings {
+        let job = |group: &str| {
+            let command = format!("{LONG} --require-peers --group {group} {options}");
+            on_program(&format!("long-{group}-{setting}"), &command).reads("xtask/src/test")
+        };
+        jobs.extend([
+            job("rust").reads("crates Cargo.lock").reads(INTEROP),
+            job("interop")
+                .compiles("oxkeeper-conformance")
+                .reads("interop :!interop/curator :!interop/applications :!interop/bench console")
+                .reads("xtask/src/failover xtask/src/faults.rs xtask/src/differential.rs")
+                .reads(DISTRIBUTION),
+            job("upstream")
+                .reads("interop/apache interop/kazoo")
+                .reads(INTEROP)
+                .figure(&format!("Apache tests passed, {setting}"), r"(\d+) passed, .* classes")
+                .figure(
+                    &format!("Apache tests excluded, {setting}"),
+                    r"(\d+) excluded; \d+ classes",
+                )
+                .figure(&format!("kazoo tests passed, {setting}"), r"kazoo on .*: (\d+) passed"),
+        ]);
+    }
+    jobs
+}
+
+fn suites() -> Vec<Job> {
+    vec![
+        on_program("suite-curator", "interop/curator/run.sh ox")
+            .reads("interop/curator")
+            .reads(INTEROP)
+            .figure("Curator tests passed", r"(\d+) passed, .* classes")
+            .figure("Curator tests excluded", r"(\d+) excluded; \d+ classes"),
+        xtask(
+            "suite-kafka-hbase",
+            "applications",
+            "xtask/src/applications.rs interop/applications",
+        )
+        .reads(INTEROP),
+    ]
+}
+
+fn faults() -> Vec<Job> {
+    let jobs = [
+        xtask("faults-upgrade", "upgrade", "xtask/src/upgrade xtask/src/backup.rs"),
+        xtask("faults-injected", "faults --minutes 10", "xtask/src/faults.rs")
+            .figure("Faults injected", r"(\d+) faults, "),
+        xtask("faults-failover", "failover", "xtask/src/failover interop/failover")
+            .figure("Failovers that no client noticed", r"noticed (\d+) failovers"),
+        xtask("faults-restore-points", "restore-points", "xtask/src/backup.rs")
+            .figure("Restore points", r"(\d+) restore points"),
+        xtask("faults-recovery", "recovery", "xtask/src/backup.rs"),
+        xtask("faults-differential", "differential --ops 1000000", "xtask/src/differential.rs")
+            .figure("Operations compared with Java", r"(\d+) operations, \d+ events"),
+        xtask("faults-soak", "soak --minutes 60", "xtask/src/soak xtask/src/backup.rs")
+            .shown(RESULTS, "Soak test"),
+    ];
+    jobs.map(|job| job.compiles("oxkeeper-conformance")).into()
+}
+
+fn fuzz(root: &Path) -> Result<Vec<Job>> {
+    let manifest =
+        fs::read_to_string(root.join("fuzz/Cargo.toml")).context("cannot read fuzz/Cargo.toml")?;
+    let targets = manifest.split("fuzz_targets/").skip(1).filter_map(|rest| rest.split_once(".rs"));
+    let job = |(target, _)| {
+        Job::new(&format!("fuzz-{target}"), &format!("fuzz/run.sh 600 {target}"))
+            .compiles("oxkeeper-conformance")
+            .reads("fuzz :!crates/testkit :!crates/conformance/src/differential")
+            .figure(&format!("Fuzzer inputs, {target}"), r"number_of_executed_units: +(\d+)")
+    };
+    Ok(targets.map(job).collect())
+}
+
+fn benchmarks() -> Vec<Job> {
+    let bench = |name: &str, options: &str| {
+        xtask(name, &format!("bench {options}"), "xtask/src/bench xtask/src/etcd interop/bench")
+    };
+    let failover = |name, words| xtask(name, words, "xtask/src/failover interop/failover");
+    let mut jobs = vec![
+        bench("bench-standalone", "--servers 1")
+            .figure("Reads against Java, one server, 32x16", r"\| get 32x16 \| \d+ \| \d+ \| (\d+\.\d)")
+            .figure("Idle memory", r"resident, idle \|[^|]+\| (\S+ MiB)")
+            .figure("Idle memory of Java", r"resident, idle \| (\S+ MiB)")
+            .figure("Memory with a million znodes", r"resident then \|[^|]+\| (\S+ MiB)")
+            .figure("Memory of Java with a million znodes", r"resident then \| (\S+ MiB)"),
+        bench("bench-three-servers", "--servers 3")
+            .figure("Writes against Java, three servers, 1x1", r"\| set 1x1 \| \d+ \| \d+ \| (\d+\.\d)")
+            .figure("Writes against Java, three servers, 100x10", r"\| set 100x10 \| \d+ \| \d+ \| (\d+\.\d)"),
+        failover("bench-kill", "failover --benchmark")
+            .shown(FAILOVER, "The leader is killed")
+            .figure("Failover pause, ms", r"\| Oxkeeper \| (\S+)")
+            .figure("Failover pause of Java, ms", r"\| Java \| (\d+)"),
+        failover("bench-sessions", "failover --benchmark --sessions 20000")
+            .shown(FAILOVER, "The leader is killed, with 20,000 sessions"),
+        xtask("bench-transfer", "transfer", "xtask/src/transfer.rs").shown(FAILOVER, "The leader hands over"),
+        xtask("bench-backup", "bench-backup", "xtask/src/backup.rs").shown(FEATURES, "Backups and feeds"),
+        xtask("bench-console", "bench-console", "xtask/src/console.rs").shown(FEATURES, "Console"),
+        on_program(
+            "bench-linearizable",
+            "interop/setup.sh etcd >&2 && cargo xtask bench-linearizable --etcd target/interop/etcd/etcd",
+        )
+        .reads("xtask/src/linearizable.rs xtask/src/etcd")
+        .shown(FEATURES, "Linearizable reads"),
+        on_sources("bench-build", "cargo xtask bench-build")
+            .reads("xtask/src/build_time.rs")
+            .shown(FEATURES, "Build time")
+            .figure("Build time, CPU minutes", r"CPU time \| (\S+)"),
+    ];
+    let workloads = |setup| {
+        bench(&format!("bench-workloads-{setup}"), &format!("--workloads --setups {setup}"))
+    };
+    jobs.extend(["one", "three", "tls", "delay1", "delay10"].map(workloads));
+    jobs.push(bench("bench-isolation", "--isolation --side ox"));
+    jobs
+}
+
+/// Last, because the packages contain the pages that the other jobs write.
+fn dist() -> Vec<Job> {
+    let cross = |name, target| {
+        on_sources(
+            name,
+            &format!("interop/setup.sh cross && {XTASK} dist --check --target {target}"),
+        )
+    };
+    let jobs = [
+        cross("dist-windows", "x86_64-pc-windows-gnu").reads("interop/windows"),
+        cross("dist-aarch64", "aarch64-unknown-linux-gnu"),
+        xtask(
+            "dist-linux",
+            "dist --check --check-size --binary \"$OXKEEPER_BIN\"",
+            "interop/deploy",
+        ),
+    ];
+    jobs.map(|job| job.reads(DISTRIBUTION)).into()
+}

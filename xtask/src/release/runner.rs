@@ -1,0 +1,213 @@
+//! Runs one job and records its result. File locks coordinate several runners.
+
+use std::collections::BTreeMap;
+use std::env;
+use std::fs::{self, File};
+use std::path::{Path, PathBuf};
+use std::process::{Command, Stdio};
+use std::time::Instant;
+
+use anyhow::{Context, Result, ensure};
+use regex_lite::Regex;
+use testkit::java::target_dir;
+
+use super::inputs::{Inputs, checksum, git};
+use super::jobs::{self, Job};
+use super::pages;
+use super::results::{self, Record, Status};
+use crate::bench::machine::Machine;
+use crate::dist::{self, done};
+use crate::process::{plain_cargo, stdout_of, without_build_settings};
+
+/// More than any job needs on a slow machine.
+const JOB_TIMEOUT: &str = "3h";
+
+pub(super) struct Runner {
+    root: PathBuf,
+    /// For the program, the logs and the locks.
+    folder: PathBuf,
+}
+
+impl Runner {
+    pub fn new(root: PathBuf, folder: PathBuf) -> Result<Self> {
+        fs::create_dir_all(&folder)
+            .with_context(|| format!("cannot create {}", folder.display()))?;
+        Ok(Runner { root, folder })
+    }
+
+    pub fn status(&self, job: &Job) -> Result<Status> {
+        let Some(record) = results::read(&self.root)?.remove(&job.name) else {
+            return Ok(Status::NotRun);
+        };
+        let inputs = Inputs::of(job, &self.root)?;
+        Ok(match record.failure {
+            _ if inputs.hash != record.inputs || !inputs.uncommitted.is_empty() => Status::Outdated,
+            Some(_) => Status::Failed,
+            None => Status::Passed,
+        })
+    }
+
+    pub fn run_if_due(&self, job: &Job, again: bool) -> Result<()> {
+        if job.name == jobs::BUILD {
+            return self.provide_program(again);
+        }
+        let claim = self.create(&job.name, "lock")?;
+        if claim.try_lock().is_err() {
+            println!("{}: another process runs it", job.name);
+            return Ok(());
+        }
+        if !again && self.status(job)? == Status::Passed {
+            return Ok(());
+        }
+        if job.uses_program {
+            self.provide_program(false)?;
+        }
+        self.run(job)
+    }
+
+    fn program(&self) -> PathBuf {
+        self.folder.join("oxkeeper")
+    }
+
+    fn provide_program(&self, again: bool) -> Result<()> {
+        let (build, claim) = (jobs::build(), self.create(jobs::BUILD, "lock")?);
+        claim.lock()?;
+        let stamp_file = self.program().with_extension("inputs");
+        let stamp =
+            || anyhow::Ok(Inputs::of(&build, &self.root)?.hash + " " + &checksum(&self.program())?);
+        if !again
+            && self.program().exists()
+            && fs::read_to_string(&stamp_file).ok() == Some(stamp()?)
+        {
+            return Ok(());
+        }
+        self.run(&build)?;
+        ensure!(self.status(&build)? == Status::Passed, "the other jobs need the program");
+        results::replace(&stamp_file, &stamp()?)
+    }
+
+    /// Stripped, as in the packages.
+    pub fn build_program(&self) -> Result<()> {
+        let (built, new) = (dist::release(true)?, self.program().with_extension("new"));
+        done(Command::new("strip").arg("-o").arg(&new).arg(built), "strip (of binutils)")?;
+        println!("The program has {:.1} MB", fs::metadata(&new)?.len() as f64 / 1e6);
+        Ok(fs::rename(new, self.program())?)
+    }
+
+    fn run(&self, job: &Job) -> Result<()> {
+        let machine_lock = self.create("machine", "lock")?;
+        if job.is_benchmark() { machine_lock.lock() } else { machine_lock.lock_shared() }?;
+        let inputs = Inputs::of(job, &self.root)?;
+        ensure!(
+            inputs.uncommitted.is_empty(),
+            "{}: a result is recorded with its commit; commit or stash these first:\n{}",
+            job.name,
+            inputs.uncommitted
+        );
+        let commit = stdout_of(git(&self.root).args(["rev-parse", "--short=8", "HEAD"]))?;
+        println!("{}: running; the log is {}", job.name, self.path(&job.name, "log").display());
+        let mut command = self.command(job)?;
+        let start = Instant::now();
+        let status = command.status().context("cannot run timeout (of coreutils)")?;
+        let (report, log) = (self.read(job, "out")?, self.read(job, "log")?);
+        let outcome = (|| {
+            ensure!(status.success(), "{status}");
+            ensure!(Inputs::of(job, &self.root)? == inputs, "its inputs changed while it ran");
+            figures(job, &format!("{log}\n{report}"))
+        })();
+        let Machine { processor, processors, memory_gib, system, date, .. } = Machine::here();
+        let record = Record {
+            failure: outcome.as_ref().err().map(ToString::to_string),
+            earlier_failures: 0,
+            commit: commit.trim().to_owned(),
+            inputs: inputs.hash,
+            program: checksum(&self.program()).ok().filter(|_| job.uses_program),
+            date,
+            machine: format!("{processor}, {processors} cores, {memory_gib} GiB, {system}"),
+            minutes: start.elapsed().as_secs().div_ceil(60),
+            report: (job.section.is_some() && outcome.is_ok()).then_some(report),
+            figures: outcome.unwrap_or_default(),
+        };
+        self.record(job, record)
+    }
+
+    fn command(&self, job: &Job) -> Result<Command> {
+        let mut command = Command::new("timeout");
+        command.args(["--foreground", "--kill-after=10", JOB_TIMEOUT, "bash", "-c"]);
+        command.arg(job.command.replace(jobs::XTASK, "\"$0\""));
+        if job.command.contains(jobs::XTASK) {
+            command.arg(optimized_xtask(&self.folder)?);
+        }
+        // Such variables shorten checks, or select other servers.
+        for (name, _) in
+            env::vars_os().filter(|(name, _)| name.to_string_lossy().starts_with("OXKEEPER_"))
+        {
+            command.env_remove(name);
+        }
+        // The tests share the developer's build.
+        if !job.command.starts_with(jobs::LONG) {
+            without_build_settings(&mut command);
+        }
+        if job.uses_program {
+            command.env("OXKEEPER_BIN", self.program());
+        }
+        let (log, report) = (self.create(&job.name, "log")?, self.create(&job.name, "out")?);
+        command.stdout(if job.section.is_some() { report } else { log.try_clone()? }).stderr(log);
+        command.env("OXKEEPER_REQUIRE_PEERS", "1").stdin(Stdio::null()).current_dir(&self.root);
+        Ok(command)
+    }
+
+    fn record(&self, job: &Job, mut record: Record) -> Result<()> {
+        let lock = self.create("results", "lock")?;
+        lock.lock()?;
+        let mut results = results::read(&self.root)?;
+        if let Some(last) = results.get(&job.name).filter(|last| last.inputs == record.inputs) {
+            record.earlier_failures = last.earlier_failures + u32::from(last.failure.is_some());
+        }
+        if record.failure.is_some() {
+            fs::copy(self.path(&job.name, "log"), self.path(&job.name, "failed.log"))?;
+        }
+        println!("{}: {}, {} min", job.name, pages::outcome(&record), record.minutes);
+        results.insert(job.name.clone(), record);
+        results::write(&self.root, &results)?;
+        pages::write(&self.root)
+    }
+
+    fn path(&self, name: &str, extension: &str) -> PathBuf {
+        self.folder.join(format!("{name}.{extension}"))
+    }
+
+    fn create(&self, name: &str, extension: &str) -> Result<File> {
+        let path = self.path(name, extension);
+        File::create(&path).with_context(|| format!("cannot create {}", path.display()))
+    }
+
+    fn read(&self, job: &Job, extension: &str) -> Result<String> {
+        Ok(String::from_utf8_lossy(&fs::read(self.path(&job.name, extension))?).into_owned())
+    }
+}
+
+/// A link of its own, because jobs start their program again, which a later build would remove.
+fn optimized_xtask(folder: &Path) -> Result<PathBuf> {
+    done(
+        plain_cargo().args(["build", "--quiet", "--locked", "--release", "-p", "xtask"]),
+        "cargo build",
+    )?;
+    let built = target_dir().join("release/xtask");
+    let link = folder.join(format!("xtask-{}", checksum(&built)?));
+    match fs::hard_link(built, &link) {
+        Err(error) if !link.exists() => Err(error.into()),
+        _ => Ok(link),
+    }
+}
+
+/// Fails if the output shows that a part did not run.
+fn figures(job: &Job, output: &str) -> Result<BTreeMap<String, String>> {
+    ensure!(crate::test::skipped_tests(output).is_empty(), "a test was skipped");
+    let find = |(name, pattern): &(String, &str)| {
+        let last = Regex::new(pattern)?.captures_iter(output).last();
+        let found = last.with_context(|| format!("its output lacks the figure '{name}'"))?;
+        Ok((name.clone(), found[1].to_owned()))
+    };
+    job.figures.iter().map(find).collect()
+}

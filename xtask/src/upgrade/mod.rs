@@ -1,0 +1,103 @@
+//! `cargo xtask upgrade`: this program beside, and after, each earlier release.
+
+mod stored_data;
+
+use std::path::{Path, PathBuf};
+use std::process::{Command, ExitCode};
+use std::time::Duration;
+use std::{fs, thread};
+
+use anyhow::{Context, Result, ensure};
+use conformance::workload;
+use testkit::ensemble::Ensemble;
+use testkit::java::{ServerKind, ox_binary, target_dir, workspace_root};
+
+use crate::dist::done;
+use crate::process::{plain_cargo, stdout_of};
+
+struct Release {
+    commit: &'static str,
+    has_backups_and_limits: bool,
+}
+
+const RELEASES: [Release; 2] = [
+    Release { commit: "d273eac", has_backups_and_limits: false },
+    Release { commit: "31c78c9a", has_backups_and_limits: true },
+];
+const CLIENTS: usize = 4;
+/// How long each mixture of releases is under load.
+const LOAD_TIME: Duration = Duration::from_secs(2);
+
+pub fn run() -> Result<ExitCode> {
+    let new = ox_binary()?;
+    for release @ Release { commit, .. } in &RELEASES {
+        let old = build(commit)?;
+        let answered =
+            upgrade_and_roll_back(&old, &new).with_context(|| format!("release {commit}"))?;
+        println!("{commit}: upgraded and rolled back twice, {answered} requests answered");
+        stored_data::check(release, &old, &new).with_context(|| format!("data of {commit}"))?;
+        println!("{commit}: its stored data opens");
+    }
+    Ok(ExitCode::SUCCESS)
+}
+
+/// An unoptimized build of the commit, which is kept.
+fn build(commit: &str) -> Result<PathBuf> {
+    let folder = target_dir().join("earlier-releases");
+    let (program, source) = (folder.join(format!("oxkeeper-{commit}")), folder.join("source"));
+    if program.exists() {
+        return Ok(program);
+    }
+    if !source.exists() {
+        stdout_of(
+            Command::new("git").args(["clone", "--shared"]).arg(workspace_root()).arg(&source),
+        )?;
+    }
+    stdout_of(Command::new("git").args(["checkout", commit]).current_dir(&source)).with_context(
+        || {
+            format!(
+                "no release {commit}: run git fetch --unshallow, and remove {}",
+                source.display()
+            )
+        },
+    )?;
+    let mut cargo = plain_cargo();
+    cargo.args(["build", "--locked", "-p", "oxkeeper", "--target-dir=target"]).current_dir(&source);
+    done(cargo.env("CARGO_PROFILE_DEV_DEBUG", "0").env("CARGO_INCREMENTAL", "0"), "cargo build")?;
+    fs::rename(source.join("target/debug/oxkeeper"), &program)?;
+    Ok(program)
+}
+
+/// Returns how many requests were answered meanwhile. Every reply is checked against the logs.
+fn upgrade_and_roll_back(old: &Path, new: &Path) -> Result<usize> {
+    let mut ensemble = workload::options([ServerKind::Ox; 3]).create()?;
+    ensemble.set_program(old);
+    ensemble.start_all()?;
+    ensemble.wait_until_all_serve()?;
+    let report = workload::observe(&mut ensemble, CLIENTS, 1, |ensemble| {
+        let passes = [(new, false), (old, false), (new, true), (old, true)];
+        passes
+            .into_iter()
+            .try_for_each(|(program, leader_first)| replace(ensemble, program, leader_first))
+    })?;
+    ensure!(report.findings.is_empty() && report.answered > 0, "{report:#?}");
+    Ok(report.answered)
+}
+
+fn replace(
+    ensemble: &mut Ensemble,
+    program: &Path,
+    leader_first: bool,
+) -> Result<(), conformance::Error> {
+    ensemble.set_program(program);
+    let (leader, mut ids) = (ensemble.wait_for_leader()?, ensemble.ids());
+    ids.sort_by_key(|id| (*id == leader) != leader_first);
+    for id in ids {
+        ensemble.keep_logs()?;
+        ensemble.stop(id)?;
+        ensemble.start(id)?;
+        ensemble.wait_until_all_serve()?;
+        thread::sleep(LOAD_TIME);
+    }
+    Ok(())
+}
