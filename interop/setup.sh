@@ -4,7 +4,7 @@
 #
 #   interop/setup.sh [PEER...]
 #
-# No argument: all but the last five.
+# No argument: all but the last six.
 #
 #   java   Apache ZooKeeper 3.9.6, its server and zkCli, with the libraries they run with
 #   kazoo  a Python environment with kazoo and its test tools, and kazoo's source release
@@ -18,9 +18,11 @@
 #   prometheus  Prometheus and promtool
 #   chromium  the browser that the web console is tested in
 #   deploy Helm, Compose, and what builds and unpacks the container image
+#   rpm    rpmbuild and rpm, which make and test the RPM
 #   kubernetes  the API server, its controllers and etcd
 #   curator  Apache Curator's own tests, and what makes them run against another server
 #   windows  what builds programs for Windows, and Wine, which runs them
+#   cross  windows, rpm, and what packs and runs programs for aarch64
 #   delay  wirefilter, which delays the packets between servers in benchmarks
 #   etcd   etcd 3.7, built with Go, which benchmarks compare with
 #
@@ -370,6 +372,23 @@ setup_windows() {
   echo "windows  $(WINEDEBUG=-all wine --version), $(x86_64-w64-mingw32-gcc --version | head -n 1)"
 }
 
+setup_rpm() {
+  { have rpmbuild && have ip; } || apt_install rpm iproute2 ||
+    { miss rpm "no rpmbuild or ip command; install rpm and iproute2"; return; }
+  echo "rpm    $(rpm --version)"
+}
+
+# Zig, the compiler and linker for aarch64, is installed into a Python environment by `xtask dist`.
+setup_cross() {
+  local packages=(binutils binutils-aarch64-linux-gnu libc6-arm64-cross python3-venv qemu-user)
+  setup_windows
+  setup_rpm
+  { have qemu-aarch64 && have aarch64-linux-gnu-strip && [ -e /usr/aarch64-linux-gnu/lib/libc.so.6 ] &&
+    python3 -c 'import ensurepip' 2>/dev/null; } || apt_install "${packages[@]}" ||
+    { miss cross "the tools for aarch64 are incomplete; install ${packages[*]}"; return; }
+  echo "cross  $(qemu-aarch64 --version | head -n 1)"
+}
+
 setup_delay() {
   { have ip && have wirefilter && have vde_plug; } || apt_install iproute2 vde-wirefilter vdeplug ||
     { miss delay "no ip, wirefilter or vde_plug command; install iproute2, vde-wirefilter and vdeplug"; return; }
@@ -391,12 +410,12 @@ setup_etcd() {
 }
 
 : >"$log"
-[ $# -gt 0 ] || set -- java kazoo ccli apache failover kerberos migration hosts s3 prometheus chromium deploy
+[ $# -gt 0 ] || set -- java kazoo ccli apache failover kerberos migration hosts s3 prometheus chromium deploy rpm
 for peer in "$@"; do
   case $peer in
-    java | kazoo | ccli | apache | curator | failover | kerberos | migration | hosts | s3 | prometheus | chromium | deploy | kubernetes | windows | delay | etcd) "setup_$peer" ;;
+    java | kazoo | ccli | apache | curator | failover | kerberos | migration | hosts | s3 | prometheus | chromium | deploy | rpm | kubernetes | windows | cross | delay | etcd) "setup_$peer" ;;
     *)
-      echo "setup: unknown peer '$peer'; known are java, kazoo, ccli, apache, curator, failover, kerberos, migration, hosts, s3, prometheus, chromium, deploy, kubernetes, windows, delay and etcd" >&2
+      echo "setup: unknown peer '$peer'; known are java, kazoo, ccli, apache, curator, failover, kerberos, migration, hosts, s3, prometheus, chromium, deploy, rpm, kubernetes, windows, cross, delay and etcd" >&2
       exit 2
       ;;
   esac

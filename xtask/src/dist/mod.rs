@@ -1,12 +1,19 @@
-//! `cargo xtask dist`: what operators install, as an archive laid out like Apache's and as a
-//! Debian package and a container image; for Windows the archive alone.
+//! `cargo xtask dist`: what operators install. Every target gets an archive laid out like Apache's
+//! and an SBOM, Linux also packages, and this machine's processor also an image and the chart.
 
+mod chart;
 mod check;
 mod check_windows;
+mod checksums;
 pub mod cross;
 mod deb;
+mod dependencies;
 mod image;
+mod layout;
 mod notices;
+mod optional;
+mod rpm;
+mod sbom;
 mod wine;
 
 use std::fs;
@@ -14,6 +21,7 @@ use std::path::{Path, PathBuf};
 use std::process::{Command, ExitCode};
 
 use anyhow::{Context, Result, ensure};
+use tempfile::TempDir;
 use testkit::java::{ox_binary, target_dir, workspace_root};
 
 use crate::pgo;
@@ -52,6 +60,10 @@ impl System {
         self.target == Some(WINDOWS_TARGET)
     }
 
+    fn triple(&self) -> String {
+        self.target.map_or_else(cross::host_target, str::to_owned)
+    }
+
     /// As Rust and QEMU name it.
     fn processor(&self) -> &'static str {
         self.target.and_then(|target| target.split('-').next()).unwrap_or(std::env::consts::ARCH)
@@ -83,11 +95,10 @@ const WINDOWS: System = System {
     strip: "x86_64-w64-mingw32-strip",
 };
 
-/// Makes the distribution: a folder, its tar.gz, a Debian package and a container image.
+/// Makes the distribution: archive, packages, container image, chart, SBOM and checksums.
 #[derive(Debug, clap::Args)]
 pub struct Args {
-    /// Make it for another processor, which takes its binutils, or for Windows, which takes MinGW
-    /// and Rust's target of this name.
+    /// Make it for another processor or for Windows; `interop/setup.sh cross` installs the tools.
     #[arg(long, value_parser = [X86_64_TARGET, AARCH64_TARGET, WINDOWS_TARGET])]
     target: Option<String>,
     /// The program to pack (default: it is built for glibc 2.17, and for this machine with PGO).
@@ -105,8 +116,18 @@ pub struct Args {
     out: Option<PathBuf>,
     /// Unpacks all elsewhere and starts, asks and stops a server with the scripts; what is for
     /// Windows under Wine. The program for another processor is run under qemu-user.
+    /// Also installs, upgrades and removes the RPM, and verifies the checksums.
     #[arg(long)]
     check: bool,
+    /// Apply the size limits of the program and the image to a --binary too.
+    #[arg(long, conflicts_with = "dev")]
+    check_size: bool,
+}
+
+impl Args {
+    fn limits_size(&self) -> bool {
+        self.check_size || (self.binary.is_none() && !self.dev)
+    }
 }
 
 /// Makes the distribution; exit code 1 when it does not do what it should.
@@ -120,48 +141,89 @@ pub fn run(args: &Args) -> Result<ExitCode> {
         None => release(!args.no_pgo)?,
     };
     ensure!(binary.is_file(), "{} is not there; without options it is built", binary.display());
+    if system.target.is_none() {
+        check_version(&binary)?;
+    }
     let out = args.out.clone().unwrap_or_else(|| root.join("dist"));
     let name = format!("oxkeeper-{VERSION}-{}", system.name);
     let folder = out.join(&name);
-    assemble(&root, &binary, &folder, system)?;
+    let dependencies = dependencies::read(&root, system.target)?;
+    assemble(&root, &binary, &folder, system, &notices::text(&dependencies)?)?;
     let program = folder.join("lib").join(system.program);
-    let is_shipped = args.binary.is_none() && !args.dev;
-    if is_shipped {
+    if args.limits_size() {
         check_size(&program)?;
     }
     let archive = out.join(format!("{name}.tar.gz"));
     pack(&out, &name, &archive)?;
-    print_size(&program)?;
-    print_size(&archive)?;
-    if system.is_windows() {
-        if args.check {
-            check_windows::archive(&archive, &name)?;
-        }
-        return Ok(ExitCode::SUCCESS);
+    let sbom = out.join(format!("{name}.cdx.json"));
+    sbom::write(&root, &dependencies, &system.triple(), &sbom)?;
+    for made in [&program, &archive, &sbom] {
+        print_size(made)?;
+    }
+    if args.check {
+        check_archive(system, &archive, &name, &program)?;
+    }
+    if !system.is_windows() {
+        make_packages(args, system, &folder, &out)?;
     }
     if system.target.is_none() {
-        check_version(&binary)?;
+        make_image_and_chart(args, &folder, &out)?;
     }
-    let package = deb::pack(&root, &folder, &out, system.processor())?;
-    print_size(&package)?;
-    let mut image = None;
-    if system.target.is_none() {
-        image = image::pack(&root, &folder, &out)?;
-    }
-    if let Some(image) = &image {
-        print_size(&image.archive)?;
-        if is_shipped {
-            image.check_size()?;
-        }
-    }
-    if args.check && system.target.is_some() {
-        cross::check_emulated(&program, system.processor())?;
-    } else if args.check {
-        check::archive(&archive, &name)?;
-        check::package(&package)?;
-        image.iter().try_for_each(|image| image.check(&root))?;
+    print_size(&checksums::write(&out)?)?;
+    if args.check {
+        checksums::check(&out)?;
     }
     Ok(ExitCode::SUCCESS)
+}
+
+fn check_archive(system: &System, archive: &Path, name: &str, program: &Path) -> Result<()> {
+    let has = |emulator: &str| optional::has_or_skip(emulator, "cross", "the test of the archive");
+    if system.target.is_none() {
+        check::archive(archive, name)?;
+    } else if system.is_windows() {
+        if has("wine")? {
+            check_windows::archive(archive, name)?;
+        }
+    } else if has(&format!("qemu-{}", system.processor()))? {
+        cross::check_emulated(program, system.processor())?;
+    }
+    Ok(())
+}
+
+fn make_packages(args: &Args, system: &System, folder: &Path, out: &Path) -> Result<()> {
+    let root = workspace_root();
+    let temp = TempDir::new().context("cannot make a temporary folder")?;
+    let files = temp.path().join("files");
+    layout::fill(&root, folder, &files)?;
+    let deb = deb::pack(&root, &files, out, system.processor())?;
+    print_size(&deb)?;
+    if args.check && system.target.is_none() {
+        check::package(&deb)?;
+    }
+    if let Some(rpm) = rpm::pack(&root, &files, out, system.processor(), args.dev)? {
+        print_size(&rpm)?;
+        if args.check {
+            rpm::check(&root, &rpm)?;
+        }
+    }
+    Ok(())
+}
+
+fn make_image_and_chart(args: &Args, folder: &Path, out: &Path) -> Result<()> {
+    let root = workspace_root();
+    if let Some(image) = image::pack(&root, folder, out)? {
+        print_size(&image.archive)?;
+        if args.limits_size() {
+            image.check_size()?;
+        }
+        if args.check {
+            image.check(&root)?;
+        }
+    }
+    if let Some(chart) = chart::pack(&root, out)? {
+        print_size(&chart)?;
+    }
+    Ok(())
 }
 
 fn print_size(made: &Path) -> Result<()> {
@@ -176,8 +238,9 @@ pub fn release(with_pgo: bool) -> Result<PathBuf> {
 
 fn build(system: &System, is_dev: bool) -> Result<PathBuf> {
     let (profile, folder) = if is_dev { ("dev", "debug") } else { (PROFILE, PROFILE) };
-    let target = system.target.map_or_else(cross::host_target, str::to_owned);
+    let target = system.triple();
     if system.is_windows() {
+        cross::add_target(&target)?;
         done(cargo_rustc(profile, &target).arg("--").args(STATIC), "cargo rustc")?;
         return Ok(target_dir().join(target).join(folder).join(system.program));
     }
@@ -217,7 +280,13 @@ fn check_version(binary: &Path) -> Result<()> {
 }
 
 /// Fills `folder`, from scratch.
-fn assemble(root: &Path, binary: &Path, folder: &Path, system: &System) -> Result<()> {
+fn assemble(
+    root: &Path,
+    binary: &Path,
+    folder: &Path,
+    system: &System,
+    notices: &str,
+) -> Result<()> {
     if folder.exists() {
         fs::remove_dir_all(folder).with_context(|| format!("cannot clear {}", folder.display()))?;
     }
@@ -235,7 +304,6 @@ fn assemble(root: &Path, binary: &Path, folder: &Path, system: &System) -> Resul
     for name in TOP_FILES {
         copy(&root.join(name), &folder.join(name))?;
     }
-    let notices = notices::text(root, system.target)?;
     fs::write(folder.join("THIRD-PARTY.txt"), notices).context("cannot write THIRD-PARTY.txt")?;
     // Line tables are most of the dist build and are only needed for debugging.
     let mut strip = Command::new(system.strip);

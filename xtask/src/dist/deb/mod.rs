@@ -1,30 +1,25 @@
-//! The Debian package: the same files where Debian's zookeeper package has them, with a service.
+//! The Debian package.
 
 use std::fs;
-use std::os::unix::fs::symlink;
 use std::path::{Path, PathBuf};
 use std::process::Command;
 
-use anyhow::{Context, Result, bail, ensure};
+use anyhow::{Context, Result, bail};
 use tempfile::TempDir;
 
-use super::{VERSION, copy, copy_files, done};
+use super::layout::CONF;
+use super::{VERSION, copy, done};
 
-const SCRIPTS: &str = "usr/share/zookeeper/bin";
-const DOCS: &str = "usr/share/doc/oxkeeper";
-const CONF: &str = "etc/zookeeper/conf";
 const MAINTAINER_SCRIPTS: [&str; 4] = ["preinst", "postinst", "prerm", "postrm"];
 
 #[cfg(all(test, target_os = "linux"))]
 mod tests;
 
-/// Makes the package from the assembled distribution; its path.
-pub fn pack(root: &Path, distribution: &Path, out: &Path, processor: &str) -> Result<PathBuf> {
+/// Makes the package from the `files` of [`super::layout`], and returns its path.
+pub fn pack(root: &Path, files: &Path, out: &Path, processor: &str) -> Result<PathBuf> {
     let architecture = architecture(processor)?;
     let temp = TempDir::new().context("cannot make a temporary folder")?;
     let sources = root.join("packaging/deb");
-    let data = temp.path().join("data");
-    fill(&data, distribution, &sources)?;
     let control = temp.path().join("control");
     describe(&control, architecture)?;
     for script in MAINTAINER_SCRIPTS {
@@ -32,11 +27,11 @@ pub fn pack(root: &Path, distribution: &Path, out: &Path, processor: &str) -> Re
     }
 
     fs::write(temp.path().join("debian-binary"), "2.0\n")?;
-    for part in [&data, &control] {
+    for (part, archive) in [(files, "data.tar.gz"), (control.as_path(), "control.tar.gz")] {
         let mut tar = Command::new("tar");
         tar.args(["--sort=name", "--owner=0", "--group=0", "--numeric-owner"]);
         // Whatever the umask of the checkout was.
-        tar.args(["--mode=u=rwX,go=rX", "-czf"]).arg(part.with_extension("tar.gz"));
+        tar.args(["--mode=u=rwX,go=rX", "-czf"]).arg(temp.path().join(archive));
         done(tar.arg("-C").arg(part).arg("."), "tar")?;
     }
     let package = out.join(format!("oxkeeper_{VERSION}_{architecture}.deb"));
@@ -57,49 +52,6 @@ pub fn architecture(processor: &str) -> Result<&'static str> {
         "aarch64" => Ok("arm64"),
         other => bail!("no name of Debian's is known for the processor {other}"),
     }
-}
-
-/// Lays out the files below `data` as they will be on the machine.
-fn fill(data: &Path, distribution: &Path, sources: &Path) -> Result<()> {
-    for folder in ["usr/bin", "usr/lib/systemd/system", SCRIPTS, DOCS, CONF] {
-        let folder = data.join(folder);
-        fs::create_dir_all(&folder).with_context(|| format!("cannot make {}", folder.display()))?;
-    }
-    copy(&distribution.join("lib/oxkeeper"), &data.join("usr/bin/oxkeeper"))?;
-    copy_files(&distribution.join("bin"), &data.join(SCRIPTS), "sh")?;
-    // Relative, so that the scripts find it in an unpacked tree too.
-    symlink("../../../etc/zookeeper/conf", data.join("usr/share/zookeeper/conf"))?;
-    let unit = "usr/lib/systemd/system/zookeeper.service";
-    copy(&sources.join("zookeeper.service"), &data.join(unit))?;
-    copy(&sources.join("zookeeper-env.sh"), &data.join(CONF).join("zookeeper-env.sh"))?;
-    configure(distribution, &data.join(CONF).join("zoo.cfg"))?;
-    copy_files(&distribution.join("docs"), &data.join(DOCS).join("docs"), "md")?;
-    copy_files(&distribution.join("docs"), &data.join(DOCS).join("docs"), "png")?;
-    copy(&distribution.join("LICENSE"), &data.join(DOCS).join("copyright"))?;
-    for name in ["README.md", "CHANGELOG.md", "THIRD-PARTY.txt"] {
-        copy(&distribution.join(name), &data.join(DOCS).join(name))?;
-    }
-    Ok(())
-}
-
-/// The sample, with the data where Debian keeps it.
-fn configure(distribution: &Path, to: &Path) -> Result<()> {
-    let sample = fs::read_to_string(distribution.join("conf/zoo_sample.cfg"))?;
-    let lines = sample.lines().filter(|line| !line.contains("copy it to zoo.cfg"));
-    let mut text = String::new();
-    // The remark about /tmp stands right before the folder, and goes with it.
-    for block in lines.collect::<Vec<_>>().join("\n").trim_start().split("\n\n") {
-        match block.contains("dataDir=/tmp/zookeeper") {
-            true => {
-                text += "# Where snapshots and, without dataLogDir, transaction logs are kept.\n\
-                             dataDir=/var/lib/zookeeper"
-            }
-            false => text += block.trim_end(),
-        }
-        text += "\n\n";
-    }
-    ensure!(text.contains("dataDir=/var/lib/zookeeper"), "the sample configuration has no dataDir");
-    fs::write(to, text.trim_end().to_owned() + "\n").context("cannot write zoo.cfg")
 }
 
 fn describe(control: &Path, architecture: &str) -> Result<()> {

@@ -3,6 +3,7 @@
 use std::os::unix::fs::PermissionsExt;
 
 use super::*;
+use crate::dist::layout::SETUP;
 
 /// What Debian's zookeeper package does to the files that matter here.
 const DEBIAN: [(&str, &str); 7] = [
@@ -31,13 +32,14 @@ impl Machine {
         for (name, text) in DEBIAN {
             machine.write(&format!("debian/{name}"), text);
         }
-        let sources = Path::new(env!("CARGO_MANIFEST_DIR")).join("../packaging/deb");
+        let sources = Path::new(env!("CARGO_MANIFEST_DIR")).join("../packaging");
         describe(&machine.path("ours/DEBIAN"), "all").unwrap();
         let source = |name: &str| fs::read_to_string(sources.join(name)).unwrap();
         for script in MAINTAINER_SCRIPTS {
-            machine.write(&format!("ours/DEBIAN/{script}"), &source(script));
+            machine.write(&format!("ours/DEBIAN/{script}"), &source(&format!("deb/{script}")));
         }
-        machine.write(&format!("ours/{CONF}/zookeeper-env.sh"), &source("zookeeper-env.sh"));
+        machine.write(&format!("ours/{CONF}/zookeeper-env.sh"), &source("common/zookeeper-env.sh"));
+        machine.write(&format!("ours/{SETUP}"), &source("common/package-setup.sh"));
         machine.write(&format!("ours/{CONF}/zoo.cfg"), "dataDir=/var/lib/zookeeper\n");
         for package in ["debian", "ours"] {
             let mut build = Command::new("dpkg-deb");

@@ -11,12 +11,11 @@ use anyhow::{Context, Result, ensure};
 use serde_json::{Value, json};
 use tempfile::TempDir;
 
+use super::optional::run_or_skip;
 use super::{VERSION, deb, done};
 
 /// The unpacked image must not be larger.
 const IMAGE_MAX_BYTES: u64 = 40_000_000;
-/// The exit code of a script that lacks a program.
-const TOOL_MISSING: i32 = 2;
 
 pub struct Image {
     pub archive: PathBuf,
@@ -86,17 +85,6 @@ pub fn pack(root: &Path, distribution: &Path, out: &Path) -> Result<Option<Image
     let archive = out.join(format!("oxkeeper-{VERSION}-image-{architecture}.tar"));
     tar(&layout, &archive)?;
     Ok(Some(Image { archive, unpacked_bytes }))
-}
-
-/// False if the script has named a missing program, which CI does not accept.
-fn run_or_skip(script: &mut Command, what: &str) -> Result<bool> {
-    let status = script.status().with_context(|| format!("cannot run {script:?}"))?;
-    if status.code() == Some(TOOL_MISSING) && std::env::var_os("OXKEEPER_REQUIRE_PEERS").is_none() {
-        println!("dist: SKIPPED {what}");
-        return Ok(false);
-    }
-    ensure!(status.success(), "{what} has failed: {script:?} ended with {status}");
-    Ok(true)
 }
 
 /// The same files give the same bytes.

@@ -1,3 +1,4 @@
+# shellcheck shell=bash
 # Read by the service and by the scripts in /usr/share/zookeeper/bin.
 
 ZOO_LOG_DIR="${ZOO_LOG_DIR:-/var/log/zookeeper}"

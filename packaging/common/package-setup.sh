@@ -1,0 +1,50 @@
+# shellcheck shell=sh
+# Installation steps that the Debian package and the RPM share. Only dpkg sets DPKG_ROOT.
+
+CONF="$DPKG_ROOT/etc/zookeeper/conf"
+DATA="$DPKG_ROOT/var/lib/zookeeper"
+
+create_user_and_directories() {
+  getent group zookeeper > /dev/null || groupadd --system zookeeper
+  if ! getent passwd zookeeper > /dev/null; then
+    useradd --system --gid zookeeper --no-create-home --home-dir /var/lib/zookeeper \
+      --shell /usr/sbin/nologin zookeeper
+  fi
+  for folder in "$DATA" "$DPKG_ROOT/var/log/zookeeper"; do
+    # One that is there keeps its owner: it may be an older installation's.
+    [ -d "$folder" ] || install -d -m 750 -o zookeeper -g zookeeper "$folder"
+  done
+}
+
+# The service can write only its own directories and has a private /tmp, where it would start
+# without the site's data. Debian's sample has dataDir=/tmp/zookeeper.
+allow_data_directories() {
+  settings="$(sed -n -E 's/^[^#!a-zA-Z]*data(Log)?Dir[[:space:]]*[=:]?[[:space:]]*//p' "$CONF/zoo.cfg" |
+    sed 's/[[:space:]]*$//' | while IFS= read -r dir; do
+    case "$dir" in
+      /var/lib/zookeeper | /var/lib/zookeeper/*) continue ;;
+      /tmp/* | /var/tmp/*) echo PrivateTmp=no ;;
+      /home/* | /root/*) echo ProtectHome=no ;;
+      /*) ;;
+      *) continue ;;
+    esac
+    printf 'ReadWritePaths="-%s"\n' "$(printf '%s' "$dir" | sed -e 's/["\\]/\\&/g' -e 's/%/%%/g')"
+  done)"
+  dropins="$DPKG_ROOT/etc/systemd/system/zookeeper.service.d"
+  if [ -n "$settings" ] && [ ! -e "$dropins/data-directories.conf" ]; then
+    mkdir -p "$dropins"
+    printf '[Service]\n%s\n' "$settings" > "$dropins/data-directories.conf"
+    echo "$dropins/data-directories.conf lets the service use the data directories of zoo.cfg."
+  fi
+}
+
+restart_if_running() {
+  if [ -d "$DPKG_ROOT/run/systemd/system" ]; then
+    systemctl daemon-reload
+    systemctl try-restart zookeeper.service
+  fi
+}
+
+print_next_step() {
+  echo "Look through /etc/zookeeper/conf/zoo.cfg, then: systemctl enable --now zookeeper"
+}

@@ -1,0 +1,72 @@
+//! The third-party code in the program, for the licence notices and the SBOM.
+
+use std::collections::BTreeSet;
+use std::fs;
+use std::path::{Path, PathBuf};
+use std::process::Command;
+
+use anyhow::{Context, Result, ensure};
+use serde::Deserialize;
+
+/// The notices of the libraries in the console's assets, which `console/build.js` writes.
+const CONSOLE_NOTICES: &str = "crates/server/assets/console/LICENSES.txt";
+
+#[derive(Debug, Deserialize)]
+struct Metadata {
+    packages: Vec<Package>,
+}
+
+#[derive(Debug, Deserialize)]
+pub struct Package {
+    pub name: String,
+    pub version: String,
+    pub license: Option<String>,
+    source: Option<String>,
+    pub manifest_path: PathBuf,
+}
+
+pub struct Dependencies {
+    /// The crates that are linked. Macros and build scripts only run in the compiler.
+    pub crates: Vec<Package>,
+    pub console_notices: String,
+}
+
+/// Those of the program for this machine or for another `target`.
+pub fn read(root: &Path, target: Option<&str>) -> Result<Dependencies> {
+    let json = cargo(root, &["metadata", "--format-version", "1"])?;
+    let mut crates = serde_json::from_str::<Metadata>(&json)?.packages;
+    let linked = linked(root, target)?;
+    let key = |package: &Package| format!("{} {}", package.name, package.version);
+    crates.retain(|package| package.source.is_some() && linked.contains(&key(package)));
+    crates.sort_by_key(key);
+    let console_notices = fs::read_to_string(root.join(CONSOLE_NOTICES))
+        .with_context(|| format!("cannot read {CONSOLE_NOTICES}"))?;
+    Ok(Dependencies { crates, console_notices })
+}
+
+/// What the program is linked from, as `name version`.
+fn linked(root: &Path, target: Option<&str>) -> Result<BTreeSet<String>> {
+    let mut words =
+        vec!["tree", "-p", "oxkeeper", "-e", "normal,no-proc-macro", "--prefix", "none"];
+    if let Some(target) = target {
+        words.extend(["--target", target]);
+    }
+    let tree = cargo(root, &words)?;
+    // A line is `name v1.2.3` and remarks.
+    let words = tree.lines().map(|line| line.split_whitespace());
+    let names = words.filter_map(|mut words| {
+        let (name, version) = (words.next()?, words.next()?);
+        Some(format!("{name} {}", version.strip_prefix('v')?))
+    });
+    Ok(names.collect())
+}
+
+fn cargo(root: &Path, words: &[&str]) -> Result<String> {
+    let output = Command::new(crate::cargo_program())
+        .args(words)
+        .current_dir(root)
+        .output()
+        .with_context(|| format!("cannot run cargo {}", words[0]))?;
+    ensure!(output.status.success(), "{}", String::from_utf8_lossy(&output.stderr));
+    Ok(String::from_utf8(output.stdout)?)
+}

@@ -1,0 +1,36 @@
+//! Parts of the distribution that are left out on a machine that lacks a tool or root.
+
+use std::process::{Command, Stdio};
+
+use anyhow::{Context, Result, ensure};
+
+/// The exit code of a script that has named what it lacks.
+const TOOL_MISSING: i32 = 2;
+
+/// Runs a script. False if it was skipped.
+pub fn run_or_skip(script: &mut Command, what: &str) -> Result<bool> {
+    let status = script.status().with_context(|| format!("cannot run {script:?}"))?;
+    if status.code() == Some(TOOL_MISSING) {
+        skip(what, "the message above names what is missing")?;
+        return Ok(false);
+    }
+    ensure!(status.success(), "{what} has failed: {script:?} ended with {status}");
+    Ok(true)
+}
+
+/// Whether `program`, which the `peer` of `interop/setup.sh` provides, is there. Else skips `what`.
+pub fn has_or_skip(program: &str, peer: &str, what: &str) -> Result<bool> {
+    let mut probe = Command::new(program);
+    let is_there = probe.arg("--help").stdout(Stdio::null()).stderr(Stdio::null()).status().is_ok();
+    if !is_there {
+        skip(what, &format!("{program} is missing; run interop/setup.sh {peer}"))?;
+    }
+    Ok(is_there)
+}
+
+fn skip(what: &str, why: &str) -> Result<()> {
+    let is_optional = std::env::var_os("OXKEEPER_REQUIRE_PEERS").is_none();
+    ensure!(is_optional, "OXKEEPER_REQUIRE_PEERS does not allow skipping {what}: {why}");
+    println!("skipped: {what}: {why}");
+    Ok(())
+}
