@@ -1,0 +1,91 @@
+# The release gate, split up because a hosted job ends after six hours. All parts test one program.
+name: Nightly gate
+
+on:
+  schedule:
+    - cron: "17 1 * * *"
+  workflow_dispatch:
+
+permissions:
+  contents: read
+
+concurrency: nightly
+
+env:
+  # A hosted runner has little disk space.
+  CARGO_INCREMENTAL: 0
+  CARGO_PROFILE_DEV_DEBUG: 0
+
+jobs:
+  build:
+    timeout-minutes: 90
+    runs-on: ubuntu-24.04
+    # The peers are Debian 12 packages, and the tests create namespaces as root.
+    container:
+      image: rust:1.95-bookworm
+      options: --privileged --init --shm-size 2g --sysctl net.ipv6.conf.all.disable_ipv6=0
+    steps:
+      - uses: actions/checkout@v5
+        with:
+          fetch-depth: 0
+          persist-credentials: false
+      - uses: ./.github/actions/setup
+      - run: cargo xtask release --again --only build
+      - uses: actions/upload-artifact@v4
+        if: always()
+        with:
+          name: program
+          path: |
+            target/gate/oxkeeper
+            target/gate/oxkeeper.inputs
+            target/gate/build.log
+          overwrite: true
+          retention-days: 14
+
+  gate:
+    needs: build
+    strategy:
+      fail-fast: false
+      matrix:
+        prefix: [long-, suite-, faults-, simulator, fuzz-, dist-, bench-]
+    timeout-minutes: 355
+    runs-on: ubuntu-24.04
+    # The peers are Debian 12 packages, and the tests create namespaces as root.
+    container:
+      image: rust:1.95-bookworm
+      options: --privileged --init --shm-size 2g --sysctl net.ipv6.conf.all.disable_ipv6=0
+    steps:
+      - uses: actions/checkout@v5
+        with:
+          fetch-depth: 0
+          persist-credentials: false
+      - uses: ./.github/actions/setup
+      - name: Install Go, which builds etcd
+        if: matrix.prefix == 'bench-'
+        uses: actions/setup-go@v6
+        with:
+          go-version: "1.26"
+          cache: false
+      - run: interop/setup.sh
+      - uses: actions/download-artifact@v5
+        with:
+          name: program
+          path: target/gate
+      # Artifacts lose their file modes.
+      - run: chmod +x target/gate/oxkeeper
+      - run: cargo xtask release --again --only ${{ matrix.prefix }}
+        # Leaves time to upload the logs.
+        timeout-minutes: 330
+      - uses: actions/upload-artifact@v4
+        if: always()
+        with:
+          name: results-${{ matrix.prefix }}
+          path: |
+            target/gate/*.log
+            docs/test-results.*
+            fuzz/artifacts
+          overwrite: true
+          retention-days: 14
+
+  advisories:
+    uses: ./.github/workflows/advisories.yml
