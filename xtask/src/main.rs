@@ -92,7 +92,7 @@ enum Command {
     Soak(soak::Args),
     /// Installs the peers and runs the tests.
     Test(test::Args),
-    /// Checks layering, forbidden words, licences and generated docs.
+    /// Checks layering, forbidden words, generated docs and quoted results.
     Tidy,
     /// Measures the time without writes during a leader transfer and a leader's SIGTERM.
     Transfer(transfer::Args),

@@ -31,6 +31,6 @@ pub fn has_or_skip(program: &str, peer: &str, what: &str) -> Result<bool> {
 fn skip(what: &str, why: &str) -> Result<()> {
     let is_optional = std::env::var_os("OXKEEPER_REQUIRE_PEERS").is_none();
     ensure!(is_optional, "OXKEEPER_REQUIRE_PEERS does not allow skipping {what}: {why}");
-    println!("skipped: {what}: {why}");
+    println!("{}{what}: {why}", testkit::java::SKIPPED);
     Ok(())
 }

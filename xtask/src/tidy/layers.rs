@@ -146,8 +146,6 @@ mod tests {
         };
         Package {
             name: name.into(),
-            version: "1.0.0".into(),
-            license: None,
             source: None,
             links: None,
             dependencies: imports.iter().map(dependency).collect(),

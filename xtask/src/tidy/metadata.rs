@@ -9,10 +9,6 @@ use serde::Deserialize;
 pub struct Package {
     /// Its name.
     pub name: String,
-    /// Its version.
-    pub version: String,
-    /// Its licence expression.
-    pub license: Option<String>,
     /// Where it comes from; none for our own.
     pub source: Option<String>,
     /// The native library that it links.

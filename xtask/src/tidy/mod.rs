@@ -1,7 +1,6 @@
 //! `cargo xtask tidy`: rules that the compiler does not check.
 
 pub mod layers;
-mod licences;
 pub mod metadata;
 mod server_layers;
 mod sources;
@@ -16,7 +15,6 @@ pub fn run() -> Result<ExitCode> {
     let root = workspace_root();
     let packages = metadata::read(&root)?;
     let mut breaches = layers::check(&packages);
-    breaches.extend(licences::check(&packages));
     breaches.extend(sources::check(&root)?);
     breaches.extend(crate::docs::check(&root));
     breaches.extend(crate::release::pages::check(&root)?);

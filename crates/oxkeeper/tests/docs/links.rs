@@ -36,7 +36,7 @@ fn every_link_resolves() {
     let mut broken = Vec::new();
     for page in pages.iter().flatten() {
         let text = prose(page).join("\n");
-        let links = text.split("](").skip(1).filter_map(|rest| Some(rest.split_once(')')?.0));
+        let links = text.split("](").skip(1).filter_map(|rest| rest.split([')', ' ']).next());
         for link in links.filter(|link| !link.contains("://") && !resolves(page, link)) {
             broken.push(format!("{}: {link}", page.display()));
         }

@@ -13,10 +13,23 @@ const VARYING: &[&str] = &[
     r"\d{4}-\d\d-\d\d",
     r"\d+/\d+/\d\d, [\d:]+.[AP]M",
     r"\d\d:\d\d:\d\d([.,]\d+)?|\d\d:\d\d UTC",
-    r"\b[1-9]\d{12}\b",
-    r"(pid|process) \d+",
+    r"[A-Z][a-z]{2} \d+, \d{4}, [\d:]+.[AP]M",
+    r"\d{8}-\d{6}",
+    r"\b([1-9]\d{9}|[1-9]\d{12})\b",
     // The port of a client.
     r":\d{5}\b",
+];
+
+/// The number behind one of these varies too.
+const VARYING_LABELS: &[&str] = &[
+    "pid[ =]|process ",
+    // Traffic and latency.
+    "min/avg/max: |Received: |Sent: |recved=|sent=|lresp=|lat=",
+    r"(_latency|_packets_received|_packets_sent|_uptime)\t",
+    // Snapshots are taken after a random number of transactions.
+    r#"dataDirSize=|dataLogSize=|"zxid" : "|Removing file: #\t\S+\."#,
+    // Who wins an election, and in which round, depends on the order of the starts.
+    "FOLLOWING server |LEADING as server |epoch |^version=",
 ];
 
 /// `...` in a line stands for anything, and a line of it for any lines.
@@ -50,8 +63,12 @@ fn line_matches(expected: &str, found: &str) -> bool {
 
 /// Every varying number becomes `#`, and blanks at the end go.
 fn normalize(line: &str) -> String {
-    static PATTERN: LazyLock<Regex> = LazyLock::new(|| Regex::new(&VARYING.join("|")).unwrap());
-    PATTERN.replace_all(&line.trim_end().replace("127.0.0.1", "localhost"), "#").into_owned()
+    static VALUES: LazyLock<Regex> = LazyLock::new(|| Regex::new(&VARYING.join("|")).unwrap());
+    static LABELLED: LazyLock<Regex> = LazyLock::new(|| {
+        Regex::new(&format!(r"({})[\da-f]+([./]\d+)*\b", VARYING_LABELS.join("|"))).unwrap()
+    });
+    let line = line.trim_end().replace("127.0.0.1", "localhost");
+    LABELLED.replace_all(&VALUES.replace_all(&line, "#"), "$1#").into_owned()
 }
 
 #[test]
