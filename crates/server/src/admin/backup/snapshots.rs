@@ -1,5 +1,6 @@
 //! The snapshots that backups ask for. However often they ask, the server keeps one more than it
-//! would have written by itself, and spends at most a tenth of its time on them.
+//! would have written by itself and one for each election, and spends
+//! at most a tenth of its time on them.
 
 use std::fs;
 use std::sync::{Mutex, PoisonError};
@@ -84,9 +85,13 @@ fn is_redundant(server: &ServerHandle, files: &[NamedFile], file: &NamedFile) ->
     let logs = storage::logs(&OsVfs, server.log_dir()).unwrap_or_default();
     let between = logs.iter().filter(|log| before.zxid < log.zxid && log.zxid <= file.zxid);
     let log_bytes: u64 = between.map(|log| log.len).sum();
-    let first = if before.zxid.epoch() == file.zxid.epoch() { before.zxid.counter() } else { 0 };
-    file.zxid.counter() - first < storage.snap_count / 2
+    is_within(before.zxid, file.zxid, storage.snap_count / 2)
         && storage.snap_size_limit_bytes.is_none_or(|limit| log_bytes < limit / 2)
+}
+
+/// Whether fewer than `transactions` lie between the two. Across an election, zxids do not tell.
+fn is_within(from: Zxid, to: Zxid, transactions: u32) -> bool {
+    from.epoch() == to.epoch() && to.counter() - from.counter() < transactions
 }
 
 /// Oldest first.
@@ -94,4 +99,16 @@ pub(in crate::admin) fn list(server: &ServerHandle) -> Result<Vec<NamedFile>, st
     let list = || valid_snapshots(&OsVfs, server.snap_dir());
     // A purge may remove a file between the listing and its check.
     list().or_else(|_| list())
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn an_election_does_not_hide_the_transactions_before_it() {
+        let from = Zxid(0x1_0000_0010);
+        let later = [0x1_0000_0019, 0x1_0000_001a, 0x2_0000_0001, 0x2_0000_0011].map(Zxid);
+        assert_eq!(later.map(|to| is_within(from, to, 10)), [true, false, false, false]);
+    }
 }
