@@ -208,7 +208,9 @@ impl World {
         let lists = self.lists.len();
         let leads = |id: &ServerId| self.machines[id].leader().is_some();
         // Once a wrong tree has been copied, its copies may outvote the right one, as in D10.
-        let may_be_outvoted = |id: &ServerId| self.has_spread || self.diverged.contains(id);
+        let is_majority =
+            self.has_spread && self.quorums.is_quorum(|id| self.diverged.contains(&id));
+        let may_be_outvoted = |id: &ServerId| is_majority || self.diverged.contains(id);
         let doubted_leader = self.ids().into_iter().filter(may_be_outvoted).find(leads);
         let diverged_before = self.diverged.clone();
         self.run_until(self.now_ms + timeout_ms, |_| false);
