@@ -37,7 +37,7 @@ jobs:
           name: program
           path: |
             target/gate/oxkeeper
-            target/gate/oxkeeper.inputs
+            docs/test-results.json
             target/gate/build.log
           overwrite: true
           retention-days: 14
@@ -70,7 +70,6 @@ jobs:
       - uses: actions/download-artifact@v5
         with:
           name: program
-          path: target/gate
       # Artifacts lose their file modes.
       - run: chmod +x target/gate/oxkeeper
       - run: cargo xtask release --again --only ${{ matrix.prefix }}

@@ -254,6 +254,9 @@ pub fn run(args: &Args) -> Result<ExitCode> {
         });
         document::write(&results, &text, &name)?;
     }
+    for CaseResult { case, numbers: [_, ours], .. } in &results.cases {
+        ensure!(ours.errors == 0, "{case}: Oxkeeper had {} errors", ours.errors);
+    }
     Ok(ExitCode::SUCCESS)
 }
 

@@ -62,6 +62,8 @@ pub struct Etcd {
 impl Etcd {
     /// Starts the cluster and gives each key a value of `size` bytes.
     pub fn start(program: &Path, members: u8, size: usize) -> Result<Self> {
+        // The servers have another working directory. A bare name is left to the PATH.
+        let program = &program.canonicalize().unwrap_or_else(|_| program.to_owned());
         let version = Command::new(program).arg("--version").output();
         let version = version.with_context(|| format!("--etcd {}", program.display()))?.stdout;
         let version = String::from_utf8_lossy(&version);

@@ -39,7 +39,8 @@ pub struct Args {
 /// Exit code 1 when a client notices a failover, or misses it with `oxkeeper.keepClients=false`.
 pub fn run(args: &Args) -> Result<ExitCode> {
     let setup = workspace_root().join("interop/setup.sh");
-    let status = Command::new(&setup).args(["java", "kazoo", "failover"]).status();
+    let status =
+        Command::new(&setup).args(["java", "kazoo", "failover"]).stdout(std::io::stderr()).status();
     if !status.with_context(|| format!("cannot run {}", setup.display()))?.success() {
         return Ok(ExitCode::from(PEER_MISSING));
     }

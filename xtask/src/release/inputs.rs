@@ -33,7 +33,7 @@ impl Inputs {
                 None => libraries.extend(line.split(" (").next().map(str::to_owned)),
             }
         }
-        paths.insert(":!*.md".to_owned());
+        paths.extend((!job.reads_pages).then(|| ":!*.md".to_owned()));
         let git = |words: &[&str]| stdout_of(git(root).args(words).arg("--").args(&paths));
         let text = format!("{}\n{libraries:?}\n{}", job.command, git(&["ls-files", "--stage"])?);
         let file = tempfile::NamedTempFile::new()?;

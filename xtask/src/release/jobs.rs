@@ -28,6 +28,8 @@ pub(super) struct Job {
     pub packages: Vec<&'static str>,
     /// Further inputs, as pathspecs of git.
     pub paths: Vec<&'static str>,
+    /// Whether Markdown files among them count.
+    pub reads_pages: bool,
     /// Names, and patterns whose group finds the value in the output.
     pub figures: Vec<(String, &'static str)>,
     /// The page and the heading below which its standard output is shown.
@@ -70,11 +72,17 @@ fn on_sources(name: &str, command: &str) -> Job {
 }
 
 fn on_program(name: &str, command: &str) -> Job {
-    Job { uses_program: true, ..on_sources(name, command).reads("xtask/src/pgo") }
+    Job {
+        uses_program: true,
+        ..on_sources(name, command).reads("xtask/src/pgo xtask/src/dist/cross.rs")
+    }
 }
 
 fn xtask(name: &str, words: &str, paths: &'static str) -> Job {
-    on_program(name, &format!("{XTASK} {words}")).compiles("oxkeeper-testkit").reads(paths)
+    on_program(name, &format!("{XTASK} {words}"))
+        .compiles("oxkeeper-testkit")
+        .reads(paths)
+        .reads("interop/pom.xml")
 }
 
 pub(super) fn build() -> Job {
@@ -102,7 +110,7 @@ pub(super) fn all(root: &Path) -> Result<Vec<Job>> {
 
 fn long() -> Vec<Job> {
     let core = on_sources("long-core", &format!("{LONG} --require-peers --group core"));
-    let mut jobs = vec![core.reads("crates xtask/src/test xtask/src/install.rs")];
+    let mut jobs = vec![core.reads("crates xtask/src/test xtask/src/install.rs"), manual()];
     let settings = [
         ("1-thread", "--io-threads 1"),
         ("4-threads", "--io-threads 4"),
@@ -185,7 +193,9 @@ fn benchmarks() -> Vec<Job> {
     let bench = |name: &str, options: &str| {
         xtask(name, &format!("bench {options}"), "xtask/src/bench xtask/src/etcd interop/bench")
     };
-    let failover = |name, words| xtask(name, words, "xtask/src/failover interop/failover");
+    let failover = |name, words| {
+        xtask(name, words, "xtask/src/failover xtask/src/bench/ensemble.rs interop/failover")
+    };
     let mut jobs = vec![
         bench("bench-standalone", "--servers 1")
             .figure("Reads against Java, one server, 32x16", r"\| get 32x16 \| \d+ \| \d+ \| (\d+\.\d)")
@@ -204,12 +214,12 @@ fn benchmarks() -> Vec<Job> {
             .shown(FAILOVER, "The leader is killed, with 20,000 sessions"),
         xtask("bench-transfer", "transfer", "xtask/src/transfer.rs").shown(FAILOVER, "The leader hands over"),
         xtask("bench-backup", "bench-backup", "xtask/src/backup.rs").shown(FEATURES, "Backups and feeds"),
-        xtask("bench-console", "bench-console", "xtask/src/console.rs").shown(FEATURES, "Console"),
+        xtask("bench-console", "bench-console", "xtask/src/console.rs xtask/src/backup.rs").shown(FEATURES, "Console"),
         on_program(
             "bench-linearizable",
             "interop/setup.sh etcd >&2 && cargo xtask bench-linearizable --etcd target/interop/etcd/etcd",
         )
-        .reads("xtask/src/linearizable.rs xtask/src/etcd")
+        .compiles("oxkeeper-testkit").reads("xtask/src/linearizable.rs xtask/src/etcd")
         .shown(FEATURES, "Linearizable reads"),
         on_sources("bench-build", "cargo xtask bench-build")
             .reads("xtask/src/build_time.rs")
@@ -242,4 +252,12 @@ fn dist() -> Vec<Job> {
         ),
     ];
     jobs.map(|job| job.reads(DISTRIBUTION)).into()
+}
+
+/// Apart from the long tests, so that an edit of a page does not outdate those.
+fn manual() -> Job {
+    let job =
+        on_program("long-manual", &format!("{LONG} --require-peers --io-threads 1 --only doc"));
+    let job = job.reads("crates/oxkeeper/tests/docs bin conf :(glob)docs/*.md :!docs/test*");
+    Job { reads_pages: true, ..job }
 }

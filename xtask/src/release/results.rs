@@ -42,7 +42,7 @@ impl fmt::Display for Status {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         f.write_str(match self {
             Status::NotRun => "not run",
-            Status::Outdated => "outdated: its inputs have changed",
+            Status::Outdated => "outdated: its inputs or the program have changed",
             Status::Failed => "FAILED",
             Status::Passed => "passed",
         })

@@ -21,6 +21,10 @@ use crate::process::{plain_cargo, stdout_of, without_build_settings};
 
 /// More than any job needs on a slow machine.
 const JOB_TIMEOUT: &str = "3h";
+/// Runs its arguments in a new session, and kills that at its end: Ctrl-C does not reach the process
+/// groups of the tests. A background command would inherit ignored signals.
+const SUPERVISOR: &str =
+    r#"setsid env --default-signal "$@" & trap "pkill -KILL -s $!" EXIT; wait $!"#;
 
 pub(super) struct Runner {
     root: PathBuf,
@@ -36,12 +40,15 @@ impl Runner {
     }
 
     pub fn status(&self, job: &Job) -> Result<Status> {
-        let Some(record) = results::read(&self.root)?.remove(&job.name) else {
+        let results = results::read(&self.root)?;
+        let built = results.get(jobs::BUILD).map(|build| &build.program);
+        let Some(record) = results.get(&job.name) else {
             return Ok(Status::NotRun);
         };
         let inputs = Inputs::of(job, &self.root)?;
         Ok(match record.failure {
             _ if inputs.hash != record.inputs || !inputs.uncommitted.is_empty() => Status::Outdated,
+            _ if job.uses_program && built != Some(&record.program) => Status::Outdated,
             Some(_) => Status::Failed,
             None => Status::Passed,
         })
@@ -61,8 +68,15 @@ impl Runner {
         }
         if job.uses_program {
             self.provide_program(false)?;
+            self.install_peers()?;
         }
         self.run(job)
+    }
+
+    fn install_peers(&self) -> Result<()> {
+        let lock = self.create("peers", "lock")?;
+        lock.lock()?;
+        stdout_of(&mut Command::new(self.root.join("interop/setup.sh"))).map(drop)
     }
 
     fn program(&self) -> PathBuf {
@@ -72,18 +86,13 @@ impl Runner {
     fn provide_program(&self, again: bool) -> Result<()> {
         let (build, claim) = (jobs::build(), self.create(jobs::BUILD, "lock")?);
         claim.lock()?;
-        let stamp_file = self.program().with_extension("inputs");
-        let stamp =
-            || anyhow::Ok(Inputs::of(&build, &self.root)?.hash + " " + &checksum(&self.program())?);
-        if !again
-            && self.program().exists()
-            && fs::read_to_string(&stamp_file).ok() == Some(stamp()?)
-        {
-            return Ok(());
+        let recorded = results::read(&self.root)?.remove(jobs::BUILD).and_then(|it| it.program);
+        let is_there = checksum(&self.program()).is_ok_and(|found| Some(found) == recorded);
+        if again || !is_there || self.status(&build)? != Status::Passed {
+            self.run(&build)?;
+            ensure!(self.status(&build)? == Status::Passed, "the other jobs need the program");
         }
-        self.run(&build)?;
-        ensure!(self.status(&build)? == Status::Passed, "the other jobs need the program");
-        results::replace(&stamp_file, &stamp()?)
+        Ok(())
     }
 
     /// Stripped, as in the packages.
@@ -108,7 +117,7 @@ impl Runner {
         println!("{}: running; the log is {}", job.name, self.path(&job.name, "log").display());
         let mut command = self.command(job)?;
         let start = Instant::now();
-        let status = command.status().context("cannot run timeout (of coreutils)")?;
+        let status = command.status().context("cannot run bash")?;
         let (report, log) = (self.read(job, "out")?, self.read(job, "log")?);
         let outcome = (|| {
             ensure!(status.success(), "{status}");
@@ -132,8 +141,17 @@ impl Runner {
     }
 
     fn command(&self, job: &Job) -> Result<Command> {
-        let mut command = Command::new("timeout");
-        command.args(["--foreground", "--kill-after=10", JOB_TIMEOUT, "bash", "-c"]);
+        let mut command = Command::new("bash");
+        command.args([
+            "-c",
+            SUPERVISOR,
+            "release",
+            "timeout",
+            "--kill-after=10",
+            JOB_TIMEOUT,
+            "bash",
+            "-c",
+        ]);
         command.arg(job.command.replace(jobs::XTASK, "\"$0\""));
         if job.command.contains(jobs::XTASK) {
             command.arg(optimized_xtask(&self.folder)?);

@@ -100,6 +100,15 @@ fn a_job_that_did_not_run_whole_has_failed() {
 }
 
 #[test]
+fn a_job_leaves_no_process_behind() {
+    let checkout = Checkout::new();
+    let command = "exec 9>held; flock 9; set -m; sleep 300 & echo 7 passed";
+    assert_eq!(checkout.run(command), Status::Passed);
+    let held = fs::File::open(checkout.folder.path().join("held")).unwrap();
+    testkit::poll::eventually(|| held.try_lock().is_ok());
+}
+
+#[test]
 fn the_page_shows_that_a_job_was_flaky() {
     let (checkout, command) = (Checkout::new(), "echo 7 passed; ! mkdir tried");
     assert_eq!([command; 2].map(|it| checkout.run(it)), [Status::Failed, Status::Passed]);

@@ -76,7 +76,9 @@ impl Site {
             .config("initLimit", 60)
             .config("maxClientCnxns", 0)
             .config("autopurge.purgeInterval", "10s")
-            .config("autopurge.snapRetainCount", 10)
+            .config("autopurge.snapRetainCount", 6)
+            // The cache of recent changes is a share of this, and has to fill early.
+            .config("oxkeeper.memoryLimit", "128m")
             .property("zookeeper.preAllocSize", 1024)
             .property("zookeeper.snapCount", 10_000);
         let admin = [free_port()?, free_port()?, free_port()?].map(loopback).to_vec();

@@ -103,6 +103,7 @@ pub fn run(args: &super::Args, [other, ours]: &[Side; 2]) -> Result<()> {
     }
     let mut report = name.map_or_else(|| Ok(Report::default()), results_file::read)?;
     let setting = format!("`{}`, {}", command_line(), Machine::this()?);
+    let mut failed = Vec::new();
     for side in sides {
         let mut run = Run { side, scale, large: None };
         for row in ROWS.iter().filter(|row| rows.is_empty() || rows.iter().any(|it| it == row.name))
@@ -111,6 +112,9 @@ pub fn run(args: &super::Args, [other, ours]: &[Side; 2]) -> Result<()> {
             let outcome = run.measure(row);
             let took = start.elapsed().as_secs_f64();
             eprintln!("{} {} ({took:.0} s): {}", side.name, row.name, outcome.summary);
+            if side.name == ours.name && outcome.is_failure() {
+                failed.push(row.name);
+            }
             report.insert(row, &side.name, Measurement { outcome, scale, run: setting.clone() });
             name.map_or(Ok(()), |name| results_file::write(name, &report, &report.markdown()))?;
         }
@@ -119,6 +123,7 @@ pub fn run(args: &super::Args, [other, ours]: &[Side; 2]) -> Result<()> {
     if let Some(name) = name {
         eprintln!("written: docs/benchmarks/{name}.md and .json");
     }
+    ensure!(failed.is_empty(), "Oxkeeper failed in the rows {failed:?}");
     Ok(())
 }
 
@@ -155,5 +160,6 @@ mod tests {
         let dying = Side { options: ox().options.program("false"), ..ox() };
         let outcome = measure(&dying, "lists");
         assert!(outcome.summary.starts_with("failed: false ended with"), "{outcome:?}");
+        assert!(outcome.is_failure());
     }
 }

@@ -31,6 +31,11 @@ impl Outcome {
         Outcome::new(format!("failed: {}", first.trim_end_matches("; its output:")))
     }
 
+    /// Whether the server, or the client that measures it, has failed.
+    pub fn is_failure(&self) -> bool {
+        self.summary.starts_with("failed: ") || self.summary.contains("the other client fails")
+    }
+
     /// Appends to the summary.
     pub fn and(mut self, text: impl AsRef<str>) -> Self {
         self.summary = format!("{}; {}", self.summary, text.as_ref());

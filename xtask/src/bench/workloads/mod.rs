@@ -114,8 +114,11 @@ fn measure_setup(args: &super::Args, sides: &[Side; 2], setup: Setup) -> Result<
     }
     for case in cases(args, setup) {
         eprintln!("{}: {}", setup.name(), case.name);
-        page.insert(setup, case, run.measure(case, description.clone())?);
+        let row = run.measure(case, description.clone())?;
+        let errors = row.servers[1].highest.errors;
+        page.insert(setup, case, row);
         name.map_or(Ok(()), |name| page.write(name))?;
+        ensure!(errors == 0, "{}: Oxkeeper had {errors} errors", case.name);
     }
     println!("{}", page.markdown(name.unwrap_or_default()));
     Ok(())
