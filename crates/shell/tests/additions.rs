@@ -218,6 +218,15 @@ fn an_export_without_counters_goes_on_after_its_highest_names() {
 }
 
 #[test]
+fn an_export_of_format_2_keeps_its_counters() {
+    let Some(fixture) = Fixture::new("an_export_of_format_2_keeps_its_counters") else { return };
+    let output = fixture.feed(&["import", "/a"], include_str!("fixtures/export-format-2.jsonl"));
+    assert!(output.status.success(), "{output:?}");
+    assert!(fixture.run(&["get", "/a/queue"]).ends_with("队列\n"));
+    assert_eq!(next_number(&fixture, "/a/queue"), 3);
+}
+
+#[test]
 fn piped_commands_are_read_however_they_were_saved() {
     let Some(fixture) = Fixture::new("piped_commands_are_read_however_they_were_saved") else {
         return;
