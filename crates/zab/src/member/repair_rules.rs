@@ -120,6 +120,16 @@ impl Member {
         cause
     }
 
+    /// Whether this voter brings data to a leader without any, and so must not follow it. That leader
+    /// applies `empty_ensemble_meets_data` only once it is established, and would erase the data first.
+    pub(super) fn supersedes(&self, report: &Report) -> bool {
+        report.state == ServerState::Leading
+            && !report.has_data()
+            && matches!(self.recovered.integrity, Integrity::New | Integrity::Joining)
+            && self.recovered.position.last > Zxid::ZERO
+            && self.quorums.is_voter(self.me)
+    }
+
     /// Whether a voter has transactions that did not come from this server's ensemble.
     fn brings_data(&self, report: &Report) -> bool {
         let Some(status) = &report.status else { return false };

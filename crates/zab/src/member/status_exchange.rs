@@ -39,6 +39,7 @@ impl Member {
         let ensemble = self.own_ensemble();
         let is_foreign = |report: &Report| EnsembleId::conflict(report.ensemble(), ensemble);
         let is_ignored = self.is_barred(now_ms, from, &notification)
+            || self.supersedes(&report)
             || is_foreign(&report)
             || self.peers.last(notification.leader).is_some_and(is_foreign);
         let (wants_reply, is_isolated) =
