@@ -3,10 +3,11 @@
 use std::collections::BTreeSet;
 use std::fs;
 use std::path::{Path, PathBuf};
-use std::process::Command;
 
-use anyhow::{Context, Result, ensure};
+use anyhow::{Context, Result};
 use serde::Deserialize;
+
+use crate::process::{plain_cargo, stdout_of};
 
 /// The notices of the libraries in the console's assets, which `console/build.js` writes.
 const CONSOLE_NOTICES: &str = "crates/server/assets/console/LICENSES.txt";
@@ -62,11 +63,5 @@ fn linked(root: &Path, target: Option<&str>) -> Result<BTreeSet<String>> {
 }
 
 fn cargo(root: &Path, words: &[&str]) -> Result<String> {
-    let output = Command::new(crate::cargo_program())
-        .args(words)
-        .current_dir(root)
-        .output()
-        .with_context(|| format!("cannot run cargo {}", words[0]))?;
-    ensure!(output.status.success(), "{}", String::from_utf8_lossy(&output.stderr));
-    Ok(String::from_utf8(output.stdout)?)
+    stdout_of(plain_cargo().args(words).current_dir(root))
 }

@@ -82,7 +82,7 @@ fn xtask(name: &str, words: &str, paths: &'static str) -> Job {
     on_program(name, &format!("{XTASK} {words}"))
         .compiles("oxkeeper-testkit")
         .reads(paths)
-        .reads("interop/pom.xml")
+        .reads("interop/pom.xml xtask/src/process.rs xtask/src/open_files.rs")
 }
 
 pub(super) fn build() -> Job {
