@@ -3,7 +3,7 @@ use std::path::PathBuf;
 use peer::StorageCommand;
 use proto::Zxid;
 use storage::log::{CommitStats, LogWriter};
-use storage::{Error, Incoming, RecoveryError, Result, set_aside, truncate};
+use storage::{Error, Incoming, RecoveryError, Result, copy_aside, set_aside, truncate};
 use thiserror::Error;
 use tracing::{error, info, warn};
 use zab::disk::Durable;
@@ -23,6 +23,9 @@ pub struct Disk {
     durable: Zxid,
     /// Why the history has to be replaced.
     damage: Option<String>,
+    /// The snapshot of standalone or restored data, until a leader has continued that data or it
+    /// has been copied.
+    pub(crate) unsynchronized_since: Option<Zxid>,
     /// A history from the leader that is not installed. What is appended belongs to it.
     incoming: Option<Box<Incoming>>,
 }
@@ -81,7 +84,7 @@ impl Disk {
         damage: Option<String>,
     ) -> Self {
         let log = LogWriter::open(files.vfs.clone(), &files.dirs.log_dir(), files.log);
-        Disk { log, state, durable, damage, incoming: None, files }
+        Disk { log, state, durable, damage, unsynchronized_since: None, incoming: None, files }
     }
 
     /// How often a damaged history was replaced by a leader's, in the life of this directory.
@@ -188,6 +191,7 @@ impl Disk {
                 (self.persist(Durable::AcceptedEpoch(epoch))?, None)
             }
             StorageCommand::CurrentEpoch(epoch) => {
+                self.unsynchronized_since = None;
                 (self.persist(Durable::CurrentEpoch(epoch))?, None)
             }
             StorageCommand::EnsembleId(id) => (self.persist(Durable::EnsembleId(id))?, None),
@@ -253,6 +257,7 @@ impl Disk {
     fn begin_replacement(&mut self, end: Zxid) -> Result<(), ExecuteError> {
         self.begin_log();
         if !self.state.is_damaged() {
+            self.copy_if_unsynchronized()?;
             return self.state.lower(end).map_err(classify_error);
         }
         self.state.lower(Zxid::ZERO).map_err(classify_error)?;
@@ -268,6 +273,18 @@ impl Disk {
             );
         }
         self.state.incomplete.set().map_err(classify_error)
+    }
+
+    /// The leader's history may or may not contain such data: zxids of different origins do not tell.
+    fn copy_if_unsynchronized(&mut self) -> Result<(), ExecuteError> {
+        const REASON: &str = "the leader's history replaced data that was never synchronized \
+                              with it, such as that of a standalone server or of a backup";
+        let Some(since) = self.unsynchronized_since else { return Ok(()) };
+        let folders = copy_aside(&*self.files.vfs, &self.files.dirs, since, REASON)
+            .map_err(classify_error)?;
+        self.unsynchronized_since = None;
+        warn!("{REASON}. If nodes are missing now, the old files are kept in {}", names(&folders));
+        Ok(())
     }
 
     /// The role is over: what came in and was not installed is of no use.

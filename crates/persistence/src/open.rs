@@ -115,6 +115,9 @@ impl Files {
             Err(error) => (self.damaged(&store), Some(damage_text(&error))),
         };
         let last = loaded.restored.last_zxid;
+        let is_unsynchronized = recovered.integrity != Integrity::Intact
+            || recovered.position.current == Epoch::ZERO
+            || store.epoch_files.promise(store.state().epochs) == 0;
         match &damage {
             Some(damage) => error!(
                 "Damaged data: {damage}. This server neither serves nor votes until it has repaired \
@@ -131,7 +134,10 @@ impl Files {
             }
         }
         store.member = Some(recovered);
-        Ok(Opened { loaded, disk: Disk::new(self.clone(), store, last, damage), recovered })
+        let mut disk = Disk::new(self.clone(), store, last, damage);
+        disk.unsynchronized_since = (is_unsynchronized && recovered.position.last > Zxid::ZERO)
+            .then(|| loaded.recovered.snapshot_zxid.unwrap_or(Zxid::ZERO));
+        Ok(Opened { loaded, disk, recovered })
     }
 
     /// Epochs and integrity of a history that could be read.

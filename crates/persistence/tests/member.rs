@@ -120,6 +120,52 @@ fn damaged_files_stay_as_they_are_until_a_leader_replaces_them() {
     assert_eq!((recovered.integrity, disk.repairs()), (Integrity::Intact, 1));
 }
 
+/// The files of `ten_writes`, restored into an empty directory.
+fn restored() -> MemVfs {
+    let ((backup, _), vfs) = (ten_writes(), MemVfs::new());
+    vfs.create_dir_all("/data/version-2".as_ref()).unwrap();
+    for path in [LOG, "/data/version-2/snapshot.0"] {
+        vfs.put(path, &backup.read(path).unwrap());
+    }
+    vfs
+}
+
+#[test]
+fn restored_files_are_copied_before_their_first_leader_changes_them() {
+    let cut = |counter| StorageCommand::Truncate { to: Zxid::new(1, counter), reload: false };
+    for (empty_votes, is_synchronized) in [(false, false), (true, false), (false, true)] {
+        let vfs = restored();
+        let whole = vfs.read(LOG).unwrap();
+        let options = MemberOptions { empty_votes, ..Default::default() };
+        let mut disk = files(&vfs).open_member(options).unwrap().disk;
+        disk.execute(StorageCommand::AcceptedEpoch(Epoch(2))).unwrap();
+        if is_synchronized {
+            disk.execute(StorageCommand::CurrentEpoch(Epoch(2))).unwrap();
+        }
+        disk.execute(cut(5)).unwrap();
+        disk.execute(cut(3)).unwrap();
+        let kept = vfs.crash(Crash::LoseUnsynced).read("/data/version-2/set-aside/log.100000001");
+        assert_eq!(kept.ok(), (!is_synchronized).then_some(whole));
+    }
+}
+
+#[test]
+fn restored_files_are_not_changed_without_room_for_their_copy() {
+    let vfs = restored();
+    let (whole, (mut disk, ..)) = (vfs.read(LOG).unwrap(), start(&vfs));
+    vfs.put("/data/version-2/set-aside/log.1", b"of an earlier repair");
+    let cut = StorageCommand::Truncate { to: Zxid::new(1, 5), reload: false };
+    vfs.set_capacity(Some(vfs.used_bytes() + 500));
+    for _ in 0..3 {
+        assert!(matches!(disk.execute(cut), Err(ExecuteError::DiskFull(_))));
+        assert_eq!(vfs.read(LOG).unwrap(), whole);
+    }
+    vfs.set_capacity(None);
+    disk.execute(cut).unwrap();
+    assert_eq!(vfs.read("/data/version-2/set-aside/log.100000001").unwrap(), whole);
+    assert!(vfs.read("/data/version-2/set-aside.old/log.1").is_ok());
+}
+
 #[test]
 fn a_server_without_others_refuses_until_the_loss_is_accepted() {
     for is_member in [false, true] {

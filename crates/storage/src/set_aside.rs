@@ -3,11 +3,12 @@
 use std::path::{Path, PathBuf};
 
 use jute::Limits;
+use proto::Zxid;
 
 use crate::history_files::{both_dirs, files, is_history, move_files, remove_files};
 use crate::pending::{self, Change};
 use crate::vfs::{OpenMode, Vfs, read_full};
-use crate::{DataDirs, Error, Result};
+use crate::{DataDirs, Error, Result, names};
 
 /// Where the last two of them are, below the directories of logs and snapshots; the newer first.
 pub const SET_ASIDE_FOLDERS: [&str; 2] = [FOLDER, "set-aside.old"];
@@ -28,6 +29,31 @@ pub fn set_aside(vfs: &dyn Vfs, dirs: &DataDirs, reason: &str) -> Result<Vec<Pat
     let folders = begin(vfs, dirs, reason)?;
     pending::commit(vfs, dirs, &Change::SetAside, Limits::default())?;
     Ok(folders)
+}
+
+/// Copies the history from the snapshot at `since` into the same folders, and returns them. The
+/// originals stay in use.
+pub fn copy_aside(
+    vfs: &dyn Vfs,
+    dirs: &DataDirs,
+    since: Zxid,
+    reason: &str,
+) -> Result<Vec<PathBuf>> {
+    let logs = names::logs(vfs, &dirs.log_dir())?;
+    let first_log = logs.iter().rposition(|log| log.zxid <= since).unwrap_or(0);
+    let mut snapshots = names::snapshots(vfs, &dirs.snap_dir())?;
+    snapshots.retain(|snapshot| snapshot.zxid >= since);
+    let folders = begin(vfs, dirs, reason)?;
+    // Snapshots last: no server starts on a copy without one.
+    let copied =
+        logs[first_log..].iter().chain(&snapshots).try_for_each(|file| copy_file(vfs, &file.path));
+    if copied.is_err() {
+        // The next attempt would keep a partial copy in place of the older generation.
+        for folder in &folders {
+            remove_files(vfs, folder, |_| true)?;
+        }
+    }
+    copied.map(|()| folders)
 }
 
 /// Creates empty folders; their content becomes the older generation, and the previous older one is

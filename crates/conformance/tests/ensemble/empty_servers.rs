@@ -1,8 +1,10 @@
 //! Empty is not new: wiped servers, first starts, growth and restores.
 
 use std::fs;
+use std::path::Path;
 
 use conformance::files;
+use testkit::client::Client;
 use testkit::ensemble::{Ensemble, MyId};
 use testkit::java::ServerKind::Ox;
 use testkit::java::ServerOptions;
@@ -34,16 +36,42 @@ fn a_setting_lets_it_vote_as_in_java_and_what_is_lost_is_kept() {
     assert!(version_2(&ensemble, A).join("set-aside/log.100000001").exists());
 }
 
+fn as_standalone<T>(data_dir: &Path, request: impl FnOnce(&mut Client) -> T) -> T {
+    let mut server = ServerOptions::new().data_dir(data_dir).start(Ox).unwrap();
+    let mut client = Client::connect(server.client_addr(), &Default::default()).unwrap();
+    let result = request(&mut client);
+    server.kill();
+    result
+}
+
+#[test]
+fn a_standalone_server_that_joins_after_the_first_write_keeps_a_copy() {
+    for has_state_file in [false, true] {
+        let mut ensemble = three().create().unwrap();
+        as_standalone(ensemble.data_dir(B), |client| client.create("/grown", b"", 0)).unwrap();
+        if !has_state_file {
+            fs::remove_file(version_2(&ensemble, B).join("oxkeeper.state")).unwrap();
+        }
+        ensemble.start(A).unwrap();
+        ensemble.start(C).unwrap();
+        ensemble.wait_until_all_serve().unwrap();
+        write(&ensemble, A, "/other");
+        ensemble.start(B).unwrap();
+        assert_has(&mut ensemble, "/other");
+        wait_for_line(&ensemble, B, "set-aside");
+        let copy = ensemble.data_dir(B).join("copy");
+        fs::create_dir(&copy).unwrap();
+        fs::rename(version_2(&ensemble, B).join("set-aside"), copy.join("version-2")).unwrap();
+        assert!(as_standalone(&copy, |client| client.exists("/grown", false)).unwrap().is_some());
+    }
+}
+
 /// Also if the two empty ones have elected a leader before it comes.
 #[test]
 fn one_server_grows_to_three() {
     for comes_late in [false, true] {
         let mut ensemble = three().create().unwrap();
-        let mut alone = ServerOptions::new().data_dir(ensemble.data_dir(B)).start(Ox).unwrap();
-        let mut client =
-            testkit::client::Client::connect(alone.client_addr(), &Default::default()).unwrap();
-        client.create("/grown", b"", 0).unwrap();
-        alone.kill();
+        as_standalone(ensemble.data_dir(B), |client| client.create("/grown", b"", 0)).unwrap();
         if comes_late {
             ensemble.start(A).unwrap();
             ensemble.start(C).unwrap();

@@ -1,6 +1,6 @@
 //! The snapshots that backups ask for. However often they ask, the server keeps one more than it
-//! would have written by itself and one for each election, and spends
-//! at most a tenth of its time on them.
+//! would have written by itself and one for each election, and spends at most a tenth of its time
+//! on them.
 
 use std::fs;
 use std::sync::{Mutex, PoisonError};
