@@ -23,11 +23,17 @@ pub struct Disk {
     durable: Zxid,
     /// Why the history has to be replaced.
     damage: Option<String>,
-    /// The snapshot of standalone or restored data, until a leader has continued that data or it
-    /// has been copied.
-    pub(crate) unsynchronized_since: Option<Zxid>,
+    /// `None` once the history has been cut or replaced.
+    pub(crate) outside_data: Option<OutsideData>,
     /// A history from the leader that is not installed. What is appended belongs to it.
     incoming: Option<Box<Incoming>>,
+}
+
+/// A history that was [unsynchronized](storage::State::is_unsynchronized) at startup.
+#[derive(Debug, Clone, Copy)]
+pub(crate) struct OutsideData {
+    pub snapshot: Zxid,
+    pub last: Zxid,
 }
 
 /// A command that has completed.
@@ -84,7 +90,7 @@ impl Disk {
         damage: Option<String>,
     ) -> Self {
         let log = LogWriter::open(files.vfs.clone(), &files.dirs.log_dir(), files.log);
-        Disk { log, state, durable, damage, unsynchronized_since: None, incoming: None, files }
+        Disk { log, state, durable, damage, outside_data: None, incoming: None, files }
     }
 
     /// How often a damaged history was replaced by a leader's, in the life of this directory.
@@ -191,7 +197,6 @@ impl Disk {
                 (self.persist(Durable::AcceptedEpoch(epoch))?, None)
             }
             StorageCommand::CurrentEpoch(epoch) => {
-                self.unsynchronized_since = None;
                 (self.persist(Durable::CurrentEpoch(epoch))?, None)
             }
             StorageCommand::EnsembleId(id) => (self.persist(Durable::EnsembleId(id))?, None),
@@ -264,8 +269,11 @@ impl Disk {
         // With the mark, the files are the rest of a repair that was interrupted.
         let is_empty = self.state.member.is_some_and(|it| it.integrity == Integrity::Uninitialized);
         if !self.state.incomplete.is_set() && !is_empty {
-            let reason = self.damage.as_deref().unwrap_or_default();
-            let folders = set_aside(&*self.files.vfs, &self.files.dirs, reason)?;
+            let mut reason = self.damage.clone().unwrap_or_default();
+            if let Some(OutsideData { last, .. }) = self.outside_data.take() {
+                reason += &format!(". The data that this server joined with ends at {last}");
+            }
+            let folders = set_aside(&*self.files.vfs, &self.files.dirs, &reason)?;
             self.state.epoch_files.current = None;
             error!(
                 "The history of this server is replaced by the leader's; the old files are kept in {}",
@@ -277,13 +285,14 @@ impl Disk {
 
     /// The leader's history may or may not contain such data: zxids of different origins do not tell.
     fn copy_if_unsynchronized(&mut self) -> Result<(), ExecuteError> {
-        const REASON: &str = "the leader's history replaced data that was never synchronized \
-                              with it, such as that of a standalone server or of a backup";
-        let Some(since) = self.unsynchronized_since else { return Ok(()) };
-        let folders = copy_aside(&*self.files.vfs, &self.files.dirs, since, REASON)
-            .map_err(classify_error)?;
-        self.unsynchronized_since = None;
-        warn!("{REASON}. If nodes are missing now, the old files are kept in {}", names(&folders));
+        const REASON: &str = "The leader's history replaced data that may be from outside this \
+                              ensemble: of a standalone server, a backup or another program";
+        if let Some(data) = self.outside_data.filter(|_| self.state.is_unsynchronized) {
+            let folders = copy_aside(&*self.files.vfs, &self.files.dirs, data.snapshot, REASON)
+                .map_err(classify_error)?;
+            warn!("{REASON}. If nodes are missing now, they are kept in {}", names(&folders));
+        }
+        (self.outside_data, self.state.is_unsynchronized) = (None, false);
         Ok(())
     }
 

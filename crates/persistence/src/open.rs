@@ -13,6 +13,7 @@ use zab::election::HistoryEnd;
 use zab::history::Position;
 use zab::integrity::{EnsembleId, Integrity, Recovered};
 
+use crate::disk::OutsideData;
 use crate::state::StateStore;
 use crate::{Disk, Files, Loaded, Scope};
 
@@ -89,6 +90,7 @@ impl Files {
             store.written = None;
         }
         store.add_epoch_ends(self, &loaded);
+        store.is_unsynchronized = true;
         store.checkpoint(last, last, false);
         let disk = Disk::new(self.clone(), store, last, None);
         Ok(Opened { loaded, disk, recovered: Recovered::default() })
@@ -115,9 +117,7 @@ impl Files {
             Err(error) => (self.damaged(&store), Some(damage_text(&error))),
         };
         let last = loaded.restored.last_zxid;
-        let is_unsynchronized = recovered.integrity != Integrity::Intact
-            || recovered.position.current == Epoch::ZERO
-            || store.epoch_files.promise(store.state().epochs) == 0;
+        store.is_unsynchronized &= last > Zxid::ZERO;
         match &damage {
             Some(damage) => error!(
                 "Damaged data: {damage}. This server neither serves nor votes until it has repaired \
@@ -134,9 +134,11 @@ impl Files {
             }
         }
         store.member = Some(recovered);
+        let snapshot = loaded.recovered.snapshot_zxid.unwrap_or(Zxid::ZERO);
+        let outside_data =
+            (store.is_unsynchronized && damage.is_none()).then_some(OutsideData { snapshot, last });
         let mut disk = Disk::new(self.clone(), store, last, damage);
-        disk.unsynchronized_since = (is_unsynchronized && recovered.position.last > Zxid::ZERO)
-            .then(|| loaded.recovered.snapshot_zxid.unwrap_or(Zxid::ZERO));
+        disk.outside_data = outside_data;
         Ok(Opened { loaded, disk, recovered })
     }
 

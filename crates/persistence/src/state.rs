@@ -26,6 +26,8 @@ pub(crate) struct StateStore {
     pub(crate) member: Option<Recovered>,
     /// Where epochs end, in what was appended, durable or not.
     pub(crate) epoch_ends: EpochEnds,
+    /// See [`State::is_unsynchronized`]. It is stored with the next write.
+    pub(crate) is_unsynchronized: bool,
     /// Whether the last checkpoint failed.
     is_failing: bool,
 }
@@ -54,6 +56,9 @@ impl StateStore {
             incomplete,
             member: None,
             epoch_ends,
+            // A standalone server of an earlier release stored neither the flag nor epochs.
+            is_unsynchronized: written
+                .is_none_or(|state| state.is_unsynchronized || state.epochs.is_none()),
             is_failing: false,
         })
     }
@@ -98,6 +103,7 @@ impl StateStore {
             if member.integrity.has_usable_history() {
                 assert!(member.position.current <= epoch, "the current epoch never falls");
             }
+            self.is_unsynchronized = false;
             // From here on it votes with what it has received.
             state.durable = state.durable.max(durable);
             state.epoch_ends = self.epoch_ends.upto(state.durable);
@@ -129,6 +135,7 @@ impl StateStore {
         state.epochs = Some(epochs);
         state.ensemble = member.ensemble.map_or(0, |id| id.value);
         state.is_confirmed = member.ensemble.is_some_and(|id| id.is_confirmed);
+        state.is_unsynchronized = self.is_unsynchronized;
         state.is_id_lost = member.is_id_lost;
         state.has_wrong_digests = member.has_wrong_digests;
         if self.epoch_files.current > Some(epochs.current) {
@@ -164,7 +171,9 @@ impl StateStore {
         let before = self.state();
         let committed = committed.min(durable).max(before.committed);
         let epoch_ends = self.epoch_ends.upto(durable);
-        let state = State { durable, committed, is_closed, epoch_ends, ..before };
+        let is_unsynchronized = self.is_unsynchronized;
+        let state =
+            State { durable, committed, is_closed, epoch_ends, is_unsynchronized, ..before };
         if self.is_damaged() || self.written == Some(state) {
             return;
         }

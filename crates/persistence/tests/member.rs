@@ -66,6 +66,7 @@ fn a_lost_disk_is_not_relied_on_before_it_is_whole_again() {
 }
 
 const LOG: &str = "/data/version-2/log.100000001";
+const KEPT_LOG: &str = "/data/version-2/set-aside/log.100000001";
 
 /// A member of epoch 1 with ten transactions, each with a sync of its own.
 fn ten_writes() -> (MemVfs, Disk) {
@@ -115,7 +116,7 @@ fn damaged_files_stay_as_they_are_until_a_leader_replaces_them() {
         disk.execute(StorageCommand::Truncate { to: Zxid::ZERO, reload: false }).unwrap();
     }
     disk.execute(StorageCommand::CurrentEpoch(Epoch(1))).unwrap();
-    assert_eq!(vfs.read("/data/version-2/set-aside/log.100000001").unwrap(), damaged);
+    assert_eq!(vfs.read(KEPT_LOG).unwrap(), damaged);
     let (disk, recovered, _) = start(&vfs);
     assert_eq!((recovered.integrity, disk.repairs()), (Integrity::Intact, 1));
 }
@@ -130,21 +131,62 @@ fn restored() -> MemVfs {
     vfs
 }
 
+fn cut(counter: u32) -> StorageCommand {
+    StorageCommand::Truncate { to: Zxid::new(1, counter), reload: false }
+}
+
+#[test]
+fn a_member_that_ran_standalone_or_has_no_state_file_keeps_a_copy() {
+    for ran_standalone in [false, true] {
+        let (vfs, disk) = ten_writes();
+        disk.close(Zxid::ZERO);
+        match ran_standalone {
+            true => drop(files(&vfs).open_standalone().unwrap()),
+            false => vfs.remove("/data/version-2/oxkeeper.state".as_ref()).unwrap(),
+        }
+        let whole = vfs.read(LOG).unwrap();
+        start(&vfs).0.execute(cut(5)).unwrap();
+        assert_eq!(vfs.read(KEPT_LOG).unwrap(), whole);
+    }
+}
+
+#[test]
+fn a_crash_at_any_point_of_the_copy_loses_nothing() {
+    let mut partial_copies = 0;
+    for call in 0.. {
+        let vfs = restored();
+        vfs.put("/data/version-2/set-aside/log.1", b"of an earlier repair");
+        let (whole, (mut disk, ..)) = (vfs.read(LOG).unwrap(), start(&vfs));
+        vfs.stop_at(vfs.calls() + call);
+        if disk.execute(cut(5)).is_ok() {
+            break;
+        }
+        let vfs = vfs.crash(Crash::LoseUnsynced);
+        let is_partial = vfs.read("/data/version-2/set-aside/partial-copy").is_ok();
+        start(&vfs).0.execute(cut(5)).unwrap();
+        assert_eq!(vfs.read(KEPT_LOG).unwrap(), whole, "call {call}");
+        if is_partial {
+            partial_copies += 1;
+            assert!(vfs.read("/data/version-2/set-aside.old/log.1").is_ok(), "call {call}");
+        }
+    }
+    assert!(partial_copies > 0);
+}
+
 #[test]
 fn restored_files_are_copied_before_their_first_leader_changes_them() {
-    let cut = |counter| StorageCommand::Truncate { to: Zxid::new(1, counter), reload: false };
     for (empty_votes, is_synchronized) in [(false, false), (true, false), (false, true)] {
         let vfs = restored();
         let whole = vfs.read(LOG).unwrap();
         let options = MemberOptions { empty_votes, ..Default::default() };
-        let mut disk = files(&vfs).open_member(options).unwrap().disk;
-        disk.execute(StorageCommand::AcceptedEpoch(Epoch(2))).unwrap();
+        let restart = || files(&vfs).open_member(options).unwrap().disk;
+        restart().execute(StorageCommand::AcceptedEpoch(Epoch(2))).unwrap();
         if is_synchronized {
-            disk.execute(StorageCommand::CurrentEpoch(Epoch(2))).unwrap();
+            restart().execute(StorageCommand::CurrentEpoch(Epoch(2))).unwrap();
         }
-        disk.execute(cut(5)).unwrap();
-        disk.execute(cut(3)).unwrap();
-        let kept = vfs.crash(Crash::LoseUnsynced).read("/data/version-2/set-aside/log.100000001");
+        restart().execute(cut(5)).unwrap();
+        restart().execute(cut(3)).unwrap();
+        let kept = vfs.crash(Crash::LoseUnsynced).read(KEPT_LOG);
         assert_eq!(kept.ok(), (!is_synchronized).then_some(whole));
     }
 }
@@ -154,15 +196,14 @@ fn restored_files_are_not_changed_without_room_for_their_copy() {
     let vfs = restored();
     let (whole, (mut disk, ..)) = (vfs.read(LOG).unwrap(), start(&vfs));
     vfs.put("/data/version-2/set-aside/log.1", b"of an earlier repair");
-    let cut = StorageCommand::Truncate { to: Zxid::new(1, 5), reload: false };
     vfs.set_capacity(Some(vfs.used_bytes() + 500));
     for _ in 0..3 {
-        assert!(matches!(disk.execute(cut), Err(ExecuteError::DiskFull(_))));
+        assert!(matches!(disk.execute(cut(5)), Err(ExecuteError::DiskFull(_))));
         assert_eq!(vfs.read(LOG).unwrap(), whole);
     }
     vfs.set_capacity(None);
-    disk.execute(cut).unwrap();
-    assert_eq!(vfs.read("/data/version-2/set-aside/log.100000001").unwrap(), whole);
+    disk.execute(cut(5)).unwrap();
+    assert_eq!(vfs.read(KEPT_LOG).unwrap(), whole);
     assert!(vfs.read("/data/version-2/set-aside.old/log.1").is_ok());
 }
 
@@ -184,7 +225,7 @@ fn a_server_without_others_refuses_until_the_loss_is_accepted() {
         let accepted = files.accept_data_loss(is_member).unwrap().unwrap();
         assert_eq!(accepted.recorded, Zxid::new(1, 10));
         assert!((Zxid::new(1, 1)..Zxid::new(1, 10)).contains(&accepted.last), "{accepted:?}");
-        assert_eq!(vfs.read("/data/version-2/set-aside/log.100000001").unwrap(), bytes);
+        assert_eq!(vfs.read(KEPT_LOG).unwrap(), bytes);
         let opened = open().unwrap();
         assert_eq!(opened.loaded.restored.last_zxid, accepted.last);
         assert_eq!(opened.recovered.integrity, Integrity::Intact);

@@ -18,6 +18,8 @@ pub const REASON_FILE: &str = "reason.txt";
 /// The epoch of the history goes with it. `acceptedEpoch` stays: a promise does not end with a
 /// damaged disk.
 const EPOCH_FILES: [&str; 2] = ["currentEpoch", "currentEpoch.tmp"];
+/// Exists beside [`REASON_FILE`] until a copy is complete.
+const PARTIAL_FILE: &str = "partial-copy";
 const COPY_STEP_BYTES: usize = 1 << 20;
 
 /// Moves a damaged history out of the way, durably and in one step, so that this member can take a
@@ -44,25 +46,40 @@ pub fn copy_aside(
     let mut snapshots = names::snapshots(vfs, &dirs.snap_dir())?;
     snapshots.retain(|snapshot| snapshot.zxid >= since);
     let folders = begin(vfs, dirs, reason)?;
+    let marker = folders[0].join(PARTIAL_FILE);
+    vfs.open(&marker, OpenMode::Create).map_err(Error::io("create", &marker))?;
+    vfs.sync_dir(&folders[0]).map_err(Error::io("sync", &folders[0]))?;
     // Snapshots last: no server starts on a copy without one.
-    let copied =
-        logs[first_log..].iter().chain(&snapshots).try_for_each(|file| copy_file(vfs, &file.path));
-    if copied.is_err() {
-        // The next attempt would keep a partial copy in place of the older generation.
-        for folder in &folders {
-            remove_files(vfs, folder, |_| true)?;
+    for file in logs[first_log..].iter().chain(&snapshots) {
+        if let Err(error) = copy_file(vfs, &file.path) {
+            return remove_partial_copy(vfs, &folders).and(Err(error));
         }
     }
-    copied.map(|()| folders)
+    remove_files(vfs, &folders[0], |name| name == PARTIAL_FILE)?;
+    Ok(folders)
+}
+
+/// It must not take the place of the older generation.
+fn remove_partial_copy(vfs: &dyn Vfs, folders: &[PathBuf]) -> Result<()> {
+    if vfs.metadata(&folders[0].join(PARTIAL_FILE)).is_ok() {
+        for folder in folders {
+            remove_files(vfs, folder, is_history)?;
+        }
+        remove_files(vfs, &folders[0], |name| name == PARTIAL_FILE)?;
+    }
+    Ok(())
 }
 
 /// Creates empty folders; their content becomes the older generation, and the previous older one is
 /// removed.
 pub(crate) fn begin(vfs: &dyn Vfs, dirs: &DataDirs, reason: &str) -> Result<Vec<PathBuf>> {
     let folders: Vec<_> = both_dirs(dirs).iter().map(|dir| dir.join(FOLDER)).collect();
-    let mut holds_history = false;
     for folder in &folders {
         vfs.create_dir_all(folder).map_err(Error::io("create", folder))?;
+    }
+    remove_partial_copy(vfs, &folders)?;
+    let mut holds_history = false;
+    for folder in &folders {
         holds_history |= files(vfs, folder)?.iter().any(|name| is_history(name));
     }
     for folder in folders.iter().filter(|_| holds_history) {
@@ -102,9 +119,13 @@ pub(crate) fn copy_file(vfs: &dyn Vfs, path: &Path) -> Result<()> {
         if count == 0 {
             break;
         }
-        to.write_all_at(&buffer[..count], offset).map_err(Error::io("write", &target))?;
+        // The padding of a log takes no space in the copy.
+        if buffer[..count].iter().any(|byte| *byte != 0) {
+            to.write_all_at(&buffer[..count], offset).map_err(Error::io("write", &target))?;
+        }
         offset += count as u64;
     }
+    to.set_len(offset).map_err(Error::io("write", &target))?;
     to.sync_data().map_err(Error::io("sync", &target))?;
     vfs.sync_dir(&folder).map_err(Error::io("sync", &folder))
 }

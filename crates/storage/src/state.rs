@@ -33,6 +33,7 @@ const IS_CLOSED: i32 = 4;
 const HAS_LOST: i32 = 8;
 const IS_ID_LOST: i32 = 16;
 const HAS_WRONG_DIGESTS: i32 = 32;
+const IS_UNSYNCHRONIZED: i32 = 64;
 
 /// Whether the history of a member could be relied on.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Default)]
@@ -92,6 +93,9 @@ pub struct State {
     pub is_confirmed: bool,
     /// Whether an earlier state file, which may have held an id, was unreadable.
     pub is_id_lost: bool,
+    /// Whether the history may have transactions from outside the ensemble: those of a standalone
+    /// server, or of restored files.
+    pub is_unsynchronized: bool,
     /// The history reaches at least this zxid.
     pub durable: Zxid,
     /// The last zxid known to be committed.
@@ -227,6 +231,7 @@ fn encode(sequence: i64, state: &State) -> Vec<u8> {
             | flag(state.is_confirmed, IS_CONFIRMED)
             | flag(state.is_id_lost, IS_ID_LOST)
             | flag(state.has_wrong_digests, HAS_WRONG_DIGESTS)
+            | flag(state.is_unsynchronized, IS_UNSYNCHRONIZED)
             | flag(state.is_closed, IS_CLOSED)
             | flag(state.lost.is_some(), HAS_LOST),
     );
@@ -268,6 +273,7 @@ fn decode(slot: &[u8]) -> Option<(i64, State)> {
         epochs: (flags & HAS_EPOCHS != 0).then_some(Epochs { accepted, current }),
         ensemble: ensemble as u64,
         is_confirmed: flags & IS_CONFIRMED != 0,
+        is_unsynchronized: flags & IS_UNSYNCHRONIZED != 0,
         is_id_lost: flags & IS_ID_LOST != 0,
         has_wrong_digests: flags & HAS_WRONG_DIGESTS != 0,
         durable: Zxid(durable),
@@ -300,6 +306,7 @@ mod tests {
             ensemble: u64::MAX - 7,
             is_confirmed: true,
             is_id_lost: true,
+            is_unsynchronized: true,
             has_wrong_digests: true,
             durable: Zxid::new(3, counter),
             committed: Zxid::new(3, 1),

@@ -75,9 +75,12 @@ pub(super) fn leftovers(evidence: &Evidence) -> Vec<Problem> {
             found.push(match &*name {
                 "set-aside" if file.is_dir => found_with(
                     if data.has_history() { Severity::Hint } else { Severity::Risk },
-                    &format!("a damaged history of {} MiB was set aside here", mib()),
+                    &format!("a replaced history of {} MiB was set aside here", mib()),
                 )
-                .fix("It can be deleted once this member follows its leader."),
+                .fix(
+                    "It may be the only copy of some nodes. Delete it only when this member \
+                      follows its leader and the ensemble has all the data that you expect.",
+                ),
                 _ if evidence.is_in_use(data) => continue,
                 "incoming" if file.is_dir => found_with(
                     Severity::Risk,
