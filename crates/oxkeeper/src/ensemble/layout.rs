@@ -189,7 +189,13 @@ impl<'a> Layout<'a> {
 
     fn configured_ids(&self) -> io::Result<Vec<u16>> {
         let id = |entry: fs::DirEntry| {
-            entry.file_name().to_str()?.strip_prefix("zoo")?.strip_suffix(".cfg")?.parse().ok()
+            entry
+                .file_name()
+                .to_str()?
+                .strip_prefix("zoo")?
+                .strip_suffix(".cfg")?
+                .parse::<u16>()
+                .ok()
         };
         let ids = fs::read_dir(&self.dir)?.flatten().filter_map(id);
         Ok(ids.filter(|id| (1..=255).contains(id)).collect())
