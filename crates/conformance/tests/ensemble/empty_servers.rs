@@ -87,6 +87,8 @@ fn one_server_grows_to_three() {
 #[test]
 fn the_documented_restore_is_no_damage() {
     let mut ensemble = start_led_by_second(&three());
+    // Otherwise B and C could commit writes that are not in A's files yet.
+    ensemble.stop(C).unwrap();
     write(&ensemble, A, "/kept");
     let dir = ensemble.data_dir(A);
     let read = |file: files::Named| {

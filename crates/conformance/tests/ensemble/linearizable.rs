@@ -110,6 +110,8 @@ fn a_follower_that_is_cut_off_holds_only_the_reads_of_the_listed_subtrees() {
     assert!(lister.receive_reply().unwrap().body.windows(5).any(|name| name == b"other"));
     assert_eq!(asker.receive_reply().unwrap().header.err, 0);
     assert_eq!(data(&asker.receive_reply().unwrap()), b"new");
+    // A follower may answer before the leader has applied the write, and a ping does not wait.
+    assert_eq!(writer.get_data("/app/locks", false).unwrap().0, b"own");
     assert_eq!(writer.ping().unwrap(), second.header.zxid, "no barrier took a transaction");
 
     let barriers = metric(&ensemble, 1, "read_barriers");
