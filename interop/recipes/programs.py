@@ -2,6 +2,7 @@
 
 import asyncio
 import contextlib
+import os
 import pathlib
 from collections.abc import AsyncIterator, Awaitable, Callable
 
@@ -17,8 +18,9 @@ def oxkeeper() -> str:
 
 
 def example(name: str) -> str:
-    """An example of oxkeeper-recipes, from the same build as the program."""
-    path = peers.ox_binary().parent / "examples" / name
+    """An example of oxkeeper-recipes, from the build of `cargo xtask test` or else that of the program."""
+    built = os.environ.get("OXKEEPER_TEST_BUILT_BIN") or peers.ox_binary()
+    path = pathlib.Path(built).parent / "examples" / name
     if not path.is_file():
         raise peers.PeerMissing(f"{path} is missing: run cargo build -p oxkeeper-recipes --examples")
     return str(path)

@@ -126,4 +126,8 @@ async def examples(servers: str) -> None:
 
 
 async def check(servers: str) -> None:
-    await asyncio.gather(with_curator(servers), with_kazoo(servers), examples(servers))
+    # All must end first: asyncio can hang when it cancels the start of a process.
+    checks = (with_curator(servers), with_kazoo(servers), examples(servers))
+    for error in await asyncio.gather(*checks, return_exceptions=True):
+        if error:
+            raise error
