@@ -9,6 +9,9 @@ use proto::{Acl, ConnectResponse, EventKind, OpCode, Stat, Zxid, path, session};
 
 use testkit::client::{Body, Event, MultiResult, Reply, code_name};
 
+/// The line for [`Seen::Closed`].
+pub const CLOSED: &str = "the server closed the connection";
+
 /// Times further away than this from now are shown as they are.
 const CLOCK_SLACK_MS: i64 = 24 * 3600 * 1000;
 
@@ -118,7 +121,7 @@ impl Names {
             Seen::Greeting(greeting) => self.greeting(greeting),
             Seen::Reply(op, reply) => self.reply(*op, reply),
             Seen::Event(event) => self.event(event),
-            Seen::Closed => "the server closed the connection".into(),
+            Seen::Closed => CLOSED.into(),
             Seen::Note(text) | Seen::Trouble(text) => text.clone(),
         }
     }

@@ -142,7 +142,7 @@ impl<'a> Round<'a> {
             self.skip_reconnect_record(step)?;
             return Ok(Some(outcome));
         }
-        if let Some(explained) = explain(step) {
+        if let Some(explained) = explain(step, &lines) {
             *self.report.explained.entry(explained.name).or_default() += 1;
             self.rejoin()?;
             return Ok(Some(outcome));

@@ -4,7 +4,11 @@ mod audiences;
 
 use proto::OpCode;
 
-use super::step::Step;
+use super::render::CLOSED;
+use super::step::{SessionChoice, Step};
+
+/// What Java and the other server answered.
+type Lines = [Vec<String>; 2];
 
 /// A difference that is meant.
 #[derive(Debug)]
@@ -15,7 +19,7 @@ pub struct Explained {
     pub reason: &'static str,
     /// Whether a step whose outcomes differ is this case. What would change one tree and not the
     /// other is never sent by the generator; a script compares it instead.
-    applies: fn(&Step) -> bool,
+    applies: fn(&Step, &Lines) -> bool,
 }
 
 /// All of them.
@@ -25,7 +29,7 @@ pub const EXPLAINED: &[Explained] = &[
         reason: "Only the server should issue it, during a handshake. Java accepts the \
                  opcode from a connected client, tracks the session twice and sends a \
                  second handshake. Oxkeeper treats it as an unknown operation.",
-        applies: |step| has_op(step, OpCode::CreateSession),
+        applies: |step, _| has_op(step, OpCode::CreateSession),
     },
     Explained {
         name: "A handshake with a wrong session password",
@@ -33,7 +37,7 @@ pub const EXPLAINED: &[Explained] = &[
                  anyone who knows a session id can disconnect it. Oxkeeper checks the \
                  password first. The reply is the same.",
         // The differential test cuts the connection itself before such a handshake.
-        applies: |_| false,
+        applies: |_, _| false,
     },
     Explained {
         name: "A reconnect takes a zxid",
@@ -42,7 +46,17 @@ pub const EXPLAINED: &[Explained] = &[
                  [keep their clients](ensembles.md#clients-during-a-failover) safely; \
                  `oxkeeper.keepClients=false` turns it off.",
         // The differential test skips that zxid.
-        applies: |_| false,
+        applies: |_, _| false,
+    },
+    Explained {
+        name: "Reads on a connection that its session has left",
+        reason: "After a session has reconnected to another server, a Java follower or observer \
+                 answers reads on the old connection, and closes it at the first write. Oxkeeper \
+                 closes it at any request, as a Java leader does.",
+        applies: |step, lines| {
+            matches!(step, Step::Connect(_, it) if it.who == SessionChoice::Own)
+                && lacks_only_last_reply(lines)
+        },
     },
     Explained {
         name: "Events for a changed server list",
@@ -50,7 +64,7 @@ pub const EXPLAINED: &[Explained] = &[
                  again when it applies the transaction, so a persistent watch fires \
                  twice. Oxkeeper writes it once.",
         // The differential test leaves out the second event.
-        applies: |_| false,
+        applies: |_, _| false,
     },
     Explained {
         name: "Order of children and identities",
@@ -60,7 +74,7 @@ pub const EXPLAINED: &[Explained] = &[
                  hash set and is not specified. Sort them if the order matters; the \
                  differential test does.",
         // The comparison sorts these lists.
-        applies: |_| false,
+        applies: |_, _| false,
     },
 ];
 
@@ -156,8 +170,14 @@ pub fn markdown() -> String {
 }
 
 /// The explanation of a step whose outcomes differ.
-pub fn explain(step: &Step) -> Option<&'static Explained> {
-    EXPLAINED.iter().find(|explained| (explained.applies)(step))
+pub fn explain(step: &Step, lines: &Lines) -> Option<&'static Explained> {
+    EXPLAINED.iter().find(|explained| (explained.applies)(step, lines))
+}
+
+/// Whether both closed a connection, and Java's reply before that is the only difference.
+fn lacks_only_last_reply([java, other]: &Lines) -> bool {
+    let reply = java.windows(2).position(|pair| pair[0].starts_with("reply") && pair[1] == CLOSED);
+    reply.is_some_and(|at| java[..at].iter().chain(&java[at + 1..]).eq(other))
 }
 
 fn has_op(step: &Step, op: OpCode) -> bool {
