@@ -45,6 +45,15 @@ def the_examples_work(folder: pathlib.Path) -> None:
     server.migrate("rollback", text="already")
 
 
+def a_renamed_program_finds_its_server(folder: pathlib.Path) -> None:
+    server = Daemon(folder)
+    started(server, server.java_command())
+    program = shutil.copy(peers.ox_binary(), folder / "renamed")
+    for action, kind in (("swap", "ox"), ("rollback", "java")):
+        shell(f"{program} migrate {action} {server.config} --yes")
+        server.expect_kind(kind)
+
+
 def what_would_stop_is_found_and_nothing_is_swapped(folder: pathlib.Path) -> None:
     server = Daemon(folder)
     flags = ["-Dfile.encoding=GBK", "-Dcom.sun.management.jmxremote.port=9999"]
@@ -151,6 +160,7 @@ def the_way_back_must_be_open(folder: pathlib.Path) -> None:
 def main() -> None:
     for test in (
         the_examples_work,
+        a_renamed_program_finds_its_server,
         what_would_stop_is_found_and_nothing_is_swapped,
         the_server_keeps_its_user,
         a_supervisor_must_keep_the_flags,

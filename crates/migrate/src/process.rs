@@ -60,11 +60,7 @@ impl Process {
         let second = arguments.get(1)?.to_string_lossy();
         let kind = match program.to_str()? {
             "java" if arguments.iter().any(is_main_class) => Kind::Java,
-            name if name.starts_with("oxkeeper")
-                && (second == "server" || second.ends_with(".cfg")) =>
-            {
-                Kind::Oxkeeper
-            }
+            name if diagnosis::runs_oxkeeper_server(name, &second) => Kind::Oxkeeper,
             _ => return None,
         };
         Some(Process { pid, kind, arguments, started: stat(pid)?.get(19)?.clone() })

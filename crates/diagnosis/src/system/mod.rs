@@ -19,3 +19,11 @@ pub struct FreeSpace {
     /// `None` where there is no such limit.
     pub free_files: Option<u64>,
 }
+
+/// Whether a command line begins as that of an Oxkeeper server. This program may have been renamed.
+pub fn runs_oxkeeper_server(program: &str, first_argument: &str) -> bool {
+    let name = std::path::Path::new(program).file_name().unwrap_or_default();
+    let is_own_name = || std::env::current_exe().is_ok_and(|own| own.file_name() == Some(name));
+    (first_argument == "server" || first_argument.ends_with(".cfg"))
+        && (name.to_string_lossy().starts_with("oxkeeper") || is_own_name())
+}

@@ -170,10 +170,7 @@ fn is_server_command(arguments: &[String]) -> bool {
     let is_main_class =
         |word: &String| word.starts_with("org.apache.zookeeper.server.") && word.ends_with("Main");
     let is_ours = match arguments {
-        [program, first, ..] => {
-            Path::new(program).ends_with("oxkeeper")
-                && (first == "server" || first.ends_with(".cfg"))
-        }
+        [program, first, ..] => super::runs_oxkeeper_server(program, first),
         _ => false,
     };
     is_ours || arguments.iter().any(is_main_class)
