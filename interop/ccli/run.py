@@ -92,7 +92,7 @@ class Script:
         ended = subprocess.run([cli_path(), *words], stdin=subprocess.DEVNULL, text=True,
                                stdout=subprocess.PIPE, stderr=subprocess.STDOUT,
                                timeout=PATIENCE_S, env=environment())
-        self._show(line, ended.stdout.splitlines())
+        self._show(line, announcements_first(ended.stdout.splitlines()))
         self._out.append(f"exit code {ended.returncode}")
 
     def _end_cli(self):
@@ -130,6 +130,11 @@ class Normalizer:
         value = match[0].removeprefix("0x")
         number = self._sessions.setdefault(value, len(self._sessions) + 1)
         return f"<session {number}>"
+
+
+def announcements_first(lines: list[str]) -> list[str]:
+    """The main thread announces a batch command while another thread reports the session."""
+    return sorted(lines, key=lambda line: not line.startswith(("Batch mode: ", "Creating [")))
 
 
 def sort_children(lines):
