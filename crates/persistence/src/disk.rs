@@ -288,7 +288,8 @@ impl Disk {
         const REASON: &str = "The leader's history replaced data that may be from outside this \
                               ensemble: of a standalone server, a backup or another program";
         if let Some(data) = self.outside_data.filter(|_| self.state.is_unsynchronized) {
-            let folders = copy_aside(&*self.files.vfs, &self.files.dirs, data.snapshot, REASON)
+            let Files { vfs, dirs, recovery, .. } = &self.files;
+            let folders = copy_aside(&**vfs, dirs, data.snapshot, recovery.limits, REASON)
                 .map_err(classify_error)?;
             warn!("{REASON}. If nodes are missing now, they are kept in {}", names(&folders));
         }

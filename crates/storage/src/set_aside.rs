@@ -8,7 +8,7 @@ use proto::Zxid;
 use crate::history_files::{both_dirs, files, is_history, move_files, remove_files};
 use crate::pending::{self, Change};
 use crate::vfs::{OpenMode, Vfs, read_full};
-use crate::{DataDirs, Error, Result, names};
+use crate::{DataDirs, Error, Result, log, names};
 
 /// Where the last two of them are, below the directories of logs and snapshots; the newer first.
 pub const SET_ASIDE_FOLDERS: [&str; 2] = [FOLDER, "set-aside.old"];
@@ -39,10 +39,11 @@ pub fn copy_aside(
     vfs: &dyn Vfs,
     dirs: &DataDirs,
     since: Zxid,
+    limits: Limits,
     reason: &str,
 ) -> Result<Vec<PathBuf>> {
     let logs = names::logs(vfs, &dirs.log_dir())?;
-    let first_log = logs.iter().rposition(|log| log.zxid <= since).unwrap_or(0);
+    let first_log = log::first_log(vfs, &logs, since, limits);
     let mut snapshots = names::snapshots(vfs, &dirs.snap_dir())?;
     snapshots.retain(|snapshot| snapshot.zxid >= since);
     let folders = begin(vfs, dirs, reason)?;
