@@ -24,6 +24,8 @@ const MULTI_REPLY_BUFFERS: usize = 256;
 pub(crate) const MULTI_COPIED_BUFFERS: usize = 16;
 /// The absolute limit: the length of a frame has 31 bits.
 const MULTI_REPLY_MAX_BYTES: usize = 1 << 30;
+/// Java keeps a watch on a null path, and lists it under this name. No znode has it.
+const NULL_WATCH_PATH: &str = "null";
 
 /// How a read gets at the watch tables; they are asked for only when it sets or removes one.
 pub trait WatchAccess {
@@ -230,17 +232,15 @@ impl<'a> Read<'a> {
             Request::GetEphemerals { prefix } => self.ephemerals(prefix.as_deref(), out),
             Request::WhoAmI => self.who_am_i(out),
             Request::AddWatch { path, mode } => {
-                // Java keeps a watch on null, too; nothing ever fires it.
-                if let Some(path) = path {
-                    self.with_room_for(&path, watches)?.add(&path, mode, me);
-                }
+                let path = path.as_deref().unwrap_or(NULL_WATCH_PATH);
+                self.with_room_for(path, watches)?.add(path, mode, me);
                 out.put_i32(0);
             }
             Request::CheckWatches { path, kind } => {
                 self.check_watch(path.as_deref(), kind, watches)?;
             }
             Request::RemoveWatches { path, kind } => {
-                let path = path.as_deref().ok_or(ErrorCode::NoWatcher)?;
+                let path = path.as_deref().unwrap_or(NULL_WATCH_PATH);
                 if !watches.watches().remove(path, kind, me) {
                     return Err(ErrorCode::NoWatcher);
                 }
@@ -444,7 +444,7 @@ impl<'a> Read<'a> {
         kind: WatcherKind,
         watches: &mut impl WatchAccess,
     ) -> Result<(), ErrorCode> {
-        let path = path.ok_or(ErrorCode::NoWatcher)?;
+        let path = path.unwrap_or(NULL_WATCH_PATH);
         let found = watches.watches().contains(path, kind, self.client.conn.watcher());
         if found { Ok(()) } else { Err(ErrorCode::NoWatcher) }
     }

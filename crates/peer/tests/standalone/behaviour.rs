@@ -452,3 +452,27 @@ fn a_password_that_expired_by_a_wrong_clock_returns_with_the_right_one() {
         assert_eq!(access.table().passwords("alice").unwrap().len(), passwords);
     }
 }
+
+#[test]
+fn a_watch_on_a_null_path_can_be_checked_and_removed_as_in_java() {
+    let on_null = |op, number| {
+        let mut body = Vec::new();
+        body.put_string(None);
+        body.put_i32(number);
+        (op, body)
+    };
+    // The mode of addWatch and the type of removeWatches: persistent, then recursive.
+    for (mode, kind) in [(0, 4), (1, 5)] {
+        let mut world = World::new();
+        world.open(1);
+        let check = on_null(OpCode::CheckWatches, kind);
+        let remove = on_null(OpCode::RemoveWatches, kind);
+        world.send(1, &[check.clone(), on_null(OpCode::AddWatch, mode), check]);
+        assert_eq!(world.errors(), [ErrorCode::NoWatcher, ErrorCode::Ok, ErrorCode::Ok]);
+        world.send(1, &[create("/null", 0)]);
+        world.sync();
+        assert_eq!(world.take().len(), 1, "a reply and no event");
+        world.send(1, &[remove.clone(), remove]);
+        assert_eq!(world.errors(), [ErrorCode::Ok, ErrorCode::NoWatcher]);
+    }
+}
