@@ -13,12 +13,11 @@ use std::process::{Child, Command, Stdio};
 
 use command_line::{Failure, Outcome, write_stdout};
 use config::SystemProperties;
+use diagnosis::is_main_class;
 use nix::unistd::{self, Gid, Uid};
 use rustix::fs::{Access, Mode, RawMode, access};
 use rustix::process::{Resource, Rlimit, getrlimit, setrlimit, umask};
 use serde::{Deserialize, Serialize};
-
-use crate::process::is_main_class;
 
 /// Java's scripts have put their contents on the command line already.
 const SCRIPT_VARIABLES: [&str; 2] = ["JVMFLAGS=", "SERVER_JVMFLAGS="];

@@ -42,12 +42,6 @@ pub(crate) struct Process {
     started: String,
 }
 
-pub(crate) fn is_main_class(word: &OsString) -> bool {
-    word.to_str().is_some_and(|word| {
-        word.starts_with("org.apache.zookeeper.server.") && word.ends_with("Main")
-    })
-}
-
 impl Process {
     pub fn all() -> Vec<Self> {
         let entries = fs::read_dir("/proc").into_iter().flatten().flatten();
@@ -59,7 +53,7 @@ impl Process {
         let program = Path::new(arguments.first()?).file_name()?;
         let second = arguments.get(1)?.to_string_lossy();
         let kind = match program.to_str()? {
-            "java" if arguments.iter().any(is_main_class) => Kind::Java,
+            "java" if arguments.iter().any(diagnosis::is_main_class) => Kind::Java,
             name if diagnosis::runs_oxkeeper_server(name, &second) => Kind::Oxkeeper,
             _ => return None,
         };

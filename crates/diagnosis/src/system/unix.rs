@@ -167,13 +167,11 @@ fn arguments(pid: u32) -> Option<Vec<String>> {
 }
 
 fn is_server_command(arguments: &[String]) -> bool {
-    let is_main_class =
-        |word: &String| word.starts_with("org.apache.zookeeper.server.") && word.ends_with("Main");
     let is_ours = match arguments {
         [program, first, ..] => super::runs_oxkeeper_server(program, first),
         _ => false,
     };
-    is_ours || arguments.iter().any(is_main_class)
+    is_ours || arguments.iter().any(super::is_main_class)
 }
 
 /// `None` for a process of another user.
