@@ -12,20 +12,35 @@ use std::time::SystemTime;
 
 use anyhow::{Context, Result, ensure};
 use testkit::io_threads;
-use testkit::java::target_dir;
+use testkit::java::{target_dir, workspace_root};
 
 use crate::dist::{PROFILE, cargo_rustc, cross, done};
 
 /// Builds what has changed since the last time, and returns the program.
 pub fn build() -> Result<PathBuf> {
-    let (host, folder) = (rustc_print("host-tuple")?, target_dir().join("pgo"));
+    train()?;
+    optimize("HEAD")
+}
+
+/// Where [`train`] writes the profile and [`optimize`] reads it.
+pub fn profile() -> PathBuf {
+    folder().join("oxkeeper.profdata")
+}
+
+fn folder() -> PathBuf {
+    target_dir().join("pgo")
+}
+
+/// Makes a new profile, unless the last one is of these sources.
+pub fn train() -> Result<()> {
+    let host = rustc_print("host-tuple")?;
     let merger = merger(&host)?;
-    let (counts, profile) = (folder.join("counts"), folder.join("oxkeeper.profdata"));
+    let (counts, profile) = (folder().join("counts"), profile());
     eprintln!("PGO 1/3: building the instrumented program");
     // It runs on this machine only, so this machine's linker will do.
     let command = cargo_rustc(PROFILE, &host);
     let instrumented =
-        compile(command, &host, &folder.join("instrumented"), ("generate", &counts))?;
+        compile(command, &host, &folder().join("instrumented"), ("generate", &counts))?;
     if modified(&profile) < modified(&instrumented).max(modified(&std::env::current_exe()?)) {
         eprintln!("PGO 2/3: running the training workload");
         if counts.exists() {
@@ -37,9 +52,18 @@ pub fn build() -> Result<PathBuf> {
         let mut merge = Command::new(merger);
         done(merge.args(["merge", "-o"]).arg(&profile).arg(&counts), "llvm-profdata")?;
     }
+    Ok(())
+}
+
+/// Builds the program, with `commit` in its version. The same sources, profile and compiler give
+/// the same bytes.
+pub fn optimize(commit: &str) -> Result<PathBuf> {
     eprintln!("PGO 3/3: building the optimized program");
-    let command = cross::rustc_for_old_glibc(PROFILE, &host)?;
-    let program = compile(command, &host, &folder.join("final"), ("use", &profile))?;
+    let host = rustc_print("host-tuple")?;
+    let mut command = cross::rustc_for_old_glibc(PROFILE, &host)?;
+    // mimalloc has the time of its compilation in a message.
+    command.env("OXKEEPER_BUILD_COMMIT", commit).env("SOURCE_DATE_EPOCH", "0");
+    let program = compile(command, &host, &folder().join("final"), ("use", &profile()))?;
     cross::check_glibc(&program)?;
     Ok(program)
 }
@@ -59,11 +83,21 @@ fn compile(
     (verb, path): (&str, &Path),
 ) -> Result<PathBuf> {
     let given = std::env::var("RUSTFLAGS").unwrap_or_default();
-    let ours = format!("-Cprofile-{verb}={}", path.display());
-    let flags: Vec<&str> = given.split_whitespace().chain([&*ours]).collect();
+    let mut flags: Vec<String> = given.split_whitespace().map(str::to_owned).collect();
+    flags.push(format!("-Cprofile-{verb}={}", path.display()));
+    // Panic messages have the paths of the sources. The last match applies.
+    for (local, name) in [(&*workspace_root(), "."), (&*cargo_home()?, "cargo"), (folder, "target")]
+    {
+        flags.push(format!("--remap-path-prefix={}={name}", local.display()));
+    }
     command.env("CARGO_TARGET_DIR", folder).env("CARGO_ENCODED_RUSTFLAGS", flags.join("\x1f"));
     done(&mut command, "cargo rustc")?;
     Ok(folder.join(host).join(PROFILE).join("oxkeeper"))
+}
+
+fn cargo_home() -> Result<PathBuf> {
+    let given = std::env::var_os("CARGO_HOME").map(PathBuf::from);
+    given.or_else(|| Some(std::env::home_dir()?.join(".cargo"))).context("set CARGO_HOME")
 }
 
 /// `llvm-profdata` has to be of the compiler's own LLVM.

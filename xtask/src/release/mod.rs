@@ -3,6 +3,7 @@
 mod inputs;
 mod jobs;
 pub mod pages;
+mod program;
 mod quotes;
 mod results;
 mod runner;

@@ -13,10 +13,10 @@ use testkit::java::target_dir;
 
 use super::inputs::{Inputs, checksum, git};
 use super::jobs::{self, Job};
-use super::pages;
 use super::results::{self, Record, Status};
+use super::{pages, program};
 use crate::bench::machine::Machine;
-use crate::dist::{self, done};
+use crate::dist::done;
 use crate::process::{plain_cargo, stdout_of, without_build_settings};
 
 /// More than any job needs on a slow machine.
@@ -86,21 +86,33 @@ impl Runner {
     fn provide_program(&self, again: bool) -> Result<()> {
         let (build, claim) = (jobs::build(), self.create(jobs::BUILD, "lock")?);
         claim.lock()?;
-        let recorded = results::read(&self.root)?.remove(jobs::BUILD).and_then(|it| it.program);
-        let is_there = checksum(&self.program()).is_ok_and(|found| Some(found) == recorded);
-        if again || !is_there || self.status(&build)? != Status::Passed {
-            self.run(&build)?;
-            ensure!(self.status(&build)? == Status::Passed, "the other jobs need the program");
+        if !again && self.status(&build)? == Status::Passed {
+            let record = &results::read(&self.root)?[jobs::BUILD];
+            match self.restore_program(record) {
+                Ok(()) => return Ok(()),
+                Err(error) => println!("build: {error:#}; a new program outdates the results"),
+            }
         }
+        self.run(&build)?;
+        ensure!(self.status(&build)? == Status::Passed, "the other jobs need the program");
         Ok(())
     }
 
-    /// Stripped, as in the packages.
+    /// Reproduces the program of the recorded build, unless it is there.
+    fn restore_program(&self, build: &Record) -> Result<()> {
+        let is_there = || checksum(&self.program()).ok() == build.program;
+        if !is_there() {
+            println!("build: reproducing the program of commit {}", build.commit);
+            let machine_lock = self.create("machine", "lock")?;
+            machine_lock.lock_shared()?;
+            program::reproduce(&self.root, &build.commit, &self.program())?;
+        }
+        ensure!(is_there(), "this machine's compiler or settings give another program");
+        Ok(())
+    }
+
     pub fn build_program(&self) -> Result<()> {
-        let (built, new) = (dist::release(true)?, self.program().with_extension("new"));
-        done(Command::new("strip").arg("-o").arg(&new).arg(built), "strip (of binutils)")?;
-        println!("The program has {:.1} MB", fs::metadata(&new)?.len() as f64 / 1e6);
-        Ok(fs::rename(new, self.program())?)
+        program::build(&self.root, &self.program())
     }
 
     fn run(&self, job: &Job) -> Result<()> {
