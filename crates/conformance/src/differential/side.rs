@@ -1,4 +1,5 @@
-use std::net::SocketAddr;
+use std::io;
+use std::net::{Shutdown, SocketAddr};
 use std::time::Duration;
 
 use proto::{ConnectResponse, ErrorCode, OpCode, SessionId, Zxid, session};
@@ -127,10 +128,14 @@ impl Side {
         client.map_or(0, |client| self.names.relative(client.last_zxid()))
     }
 
-    /// Drops the slot's connection.
+    /// Drops the slot's connection, and waits until the server has closed it too. An earlier
+    /// reconnect is a race in Java, see [`super::explained::AVOIDED`].
     pub fn disconnect(&mut self, slot: Slot) {
         if let Some(client) = self.slots[slot].client.take() {
-            client.disconnect();
+            let mut stream = client.into_stream();
+            // An error means that it is closed already.
+            let _ = stream.shutdown(Shutdown::Write);
+            let _ = io::copy(&mut stream, &mut io::sink());
         }
     }
 

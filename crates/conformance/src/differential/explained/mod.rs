@@ -127,6 +127,11 @@ pub const AVOIDED: &[Avoided] = &[
                  earlier replies still arrive.",
     },
     Avoided {
+        name: "A reconnect before the server has closed the dropped connection",
+        reason: "Java may then forget which connection the session has, and leave that one \
+                 open at the next reconnect. Oxkeeper always closes it.",
+    },
+    Avoided {
         name: "Malformed writes in an ensemble",
         reason: "A Java leader does not order them, and the client gets no reply. \
                  Oxkeeper answers MARSHALLINGERROR.",
