@@ -14,6 +14,8 @@ use crate::subject;
 pub struct CertSummary {
     /// The subject, as in ACLs.
     pub subject: String,
+    /// The start of its validity, in seconds since 1970.
+    pub valid_from_s: i64,
     /// The expiry, in seconds since 1970.
     pub valid_until_s: i64,
     /// The certificate itself.
@@ -67,9 +69,12 @@ impl ServerCertVerifier for CertProbe {
         if let (Some(subject), Ok((_, certificate))) =
             (subject(own), X509Certificate::from_der(own))
         {
-            let valid_until_s = certificate.validity().not_after.timestamp();
-            *self.summary.lock().unwrap_or_else(PoisonError::into_inner) =
-                Some(CertSummary { subject, valid_until_s, der: own.clone().into_owned() });
+            *self.summary.lock().unwrap_or_else(PoisonError::into_inner) = Some(CertSummary {
+                subject,
+                valid_from_s: certificate.validity().not_before.timestamp(),
+                valid_until_s: certificate.validity().not_after.timestamp(),
+                der: own.clone().into_owned(),
+            });
         }
         refuse()
     }

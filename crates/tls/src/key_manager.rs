@@ -9,7 +9,7 @@ use rustls::sign::CertifiedKey;
 use rustls::{SignatureScheme, SupportedCipherSuite};
 use tracing::warn;
 
-use crate::pkix::{Certificate, Reason, Use};
+use crate::pkix::{Certificate, Use};
 use crate::short_rsa_key::ShortRsaKey;
 use crate::{Error, Identity, Problem, Settings, StoreFile};
 
@@ -34,19 +34,15 @@ impl KeyManager {
         }
         let suites = settings.suites.provider().cipher_suites.clone();
         let own = KeyManager { keys: keys.into_iter().flatten().collect(), suites };
-        own.warn_if_expired(store);
+        own.warn_of_dates(store);
         Ok(own)
     }
 
     /// Only a warning: a peer that trusts this very certificate ignores its dates.
-    fn warn_if_expired(&self, store: &StoreFile) {
-        let ends = self.keys.iter().map(|key| match leaf(key)?.check_dates(now()) {
-            Err(Reason::Expired(end)) => Some(end),
-            _ => None,
-        });
-        if let Some(end) = ends.collect::<Option<Vec<_>>>().and_then(|mut ends| ends.pop()) {
-            let path = store.path.display();
-            warn!("{path}: the certificate expired on {end}, and peers will reject it; renew it");
+    fn warn_of_dates(&self, store: &StoreFile) {
+        let flaws = self.keys.iter().map(|key| leaf(key)?.check_dates(now()).err());
+        if let Some(flaw) = flaws.collect::<Option<Vec<_>>>().and_then(|mut flaws| flaws.pop()) {
+            warn!("{}: the certificate {flaw}. Peers will reject it", store.path.display());
         }
     }
 

@@ -57,10 +57,10 @@ pub(super) fn tls_rejected(evidence: &Evidence) -> Vec<Problem> {
         let owner = tls
             .owner
             .as_ref()
-            .map(|owner| format!("with the certificate of {owner}"))
+            .map(|owner| format!(" with the certificate of {owner}"))
             .unwrap_or_default();
         let what = format!("it uses TLS{owner} and could not be queried: {refusal}");
-        let fix = "Set a client key store and trust store in CLIENT_JVMFLAGS \
+        let fix = "Pass --tls-dir, or set a client key store and trust store in CLIENT_JVMFLAGS \
              (-Dzookeeper.ssl.keyStore.location, -Dzookeeper.ssl.trustStore.location).";
         let next = show_certificate(&server.address(), "-issuer -enddate");
         Some(Problem::new(Severity::Hint, server.address(), what, next).fix(fix))
@@ -86,13 +86,23 @@ pub(super) fn certificate_expiry(evidence: &Evidence) -> Vec<Problem> {
         let next = show_certificate(&address, "-issuer -enddate");
         Some(Problem::new(weight, address, what, next).fix("Renew the certificate."))
     };
+    let early = |(address, tls): (String, &TlsProbe)| {
+        tls.valid_in_s.filter(|wait_s| *wait_s > 0)?;
+        let owner = tls.owner.as_deref().unwrap_or_default();
+        let what = format!("the certificate of {owner} is not valid yet");
+        let next = show_certificate(&address, "-issuer -startdate");
+        let fix = "Correct the clock of this machine, or of the one that issued the certificate \
+                   and then reissue it.";
+        Some(Problem::new(Severity::Broken, address, what, next).fix(fix))
+    };
     let stale = evidence.stale_lists.iter().map(|list| {
         let what = format!("{}, so all certificates of that CA are refused", list.flaw);
         let store = list.store.display().to_string();
         let next = format!("openssl crl -in {} -noout -issuer -nextupdate", quote(&store));
         Problem::new(Severity::Broken, store, what, next).fix("Replace it with a current list.")
     });
-    tls_ports(evidence).filter_map(found).chain(stale).collect()
+    let dates = tls_ports(evidence).filter_map(|port| early(port.clone()).or_else(|| found(port)));
+    dates.chain(stale).collect()
 }
 
 /// A risk even while the ensemble is healthy: older versions do not verify host names.

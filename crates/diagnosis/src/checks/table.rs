@@ -170,7 +170,11 @@ pub static CHECKS: &[Check] = &[
     check("server-silent", servers::silent, "Clients connect and then time out."),
     check("tls-closed", servers::tls_rejected, "Its health could not be checked."),
     check("tls-missing", servers::no_tls, "TLS clients cannot connect."),
-    check("certificate-ends", servers::certificate_expiry, "Peers reject an expired certificate."),
+    check(
+        "certificate-ends",
+        servers::certificate_expiry,
+        "Peers reject a certificate that has expired or is not valid yet.",
+    ),
     check(
         "certificate-host",
         servers::certificate_host,

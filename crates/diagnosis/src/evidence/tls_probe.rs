@@ -6,7 +6,7 @@ use std::time::{Duration, SystemTime};
 use config::SystemProperties;
 use tls::rustls::pki_types::{CertificateDer, ServerName};
 use tls::rustls::{self, ClientConfig, ClientConnection};
-use tls::{CertProbe, CertSummary, Family, Settings};
+use tls::{CertProbe, Family, Settings};
 
 use super::Evidence;
 
@@ -15,6 +15,8 @@ use super::Evidence;
 pub struct TlsProbe {
     /// The subject of its certificate.
     pub owner: Option<String>,
+    /// The seconds until it becomes valid; negative once it has.
+    pub valid_in_s: Option<i64>,
     /// The seconds until it expires; negative once it has.
     pub valid_for_s: Option<i64>,
     /// Why a query over TLS failed; `None` if it succeeded.
@@ -28,7 +30,8 @@ impl TlsProbe {
         let error = net::ask_word_tls(host, port, "ruok", timeout, config).err()?;
         let summary = probe.summary();
         (summary.is_some() || is_tls_error(&error)).then(|| TlsProbe {
-            valid_for_s: summary.as_ref().map(|summary| valid_for_s(summary, SystemTime::now())),
+            valid_in_s: summary.as_ref().map(|summary| seconds_until(summary.valid_from_s)),
+            valid_for_s: summary.as_ref().map(|summary| seconds_until(summary.valid_until_s)),
             owner: summary.map(|summary| summary.subject),
             refusal: None,
         })
@@ -46,9 +49,8 @@ pub(super) fn certificate(
     Some(probe.summary()?.der)
 }
 
-fn valid_for_s(summary: &CertSummary, now: SystemTime) -> i64 {
-    let now = now.duration_since(SystemTime::UNIX_EPOCH).unwrap_or_default().as_secs();
-    summary.valid_until_s.saturating_sub_unsigned(now)
+fn seconds_until(time_s: i64) -> i64 {
+    time_s.saturating_sub_unsigned(SystemTime::UNIX_EPOCH.elapsed().unwrap_or_default().as_secs())
 }
 
 /// Whether the peer responded in TLS, even if only with an alert.
