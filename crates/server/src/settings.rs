@@ -42,7 +42,7 @@ pub(crate) fn peer(config: &Config, io_threads: u16, limits: Limits, seed: u64) 
         snap_size_bytes: config.storage.snap_size_limit_bytes,
         digest: tree.digest,
         records_writers: own_setting(config, "oxkeeper.recordWriters")
-            .is_none_or(|value| !value.eq_ignore_ascii_case("false")),
+            .is_none_or(|value| value.eq_ignore_ascii_case("true")),
         close_session_txn: tree.close_session_txn,
         enforce_quota: tree.enforce_quota,
         local_sessions: match (ensemble.local_sessions, ensemble.local_sessions_upgrading) {

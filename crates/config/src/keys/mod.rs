@@ -132,9 +132,7 @@ impl KeySpec {
     /// Whether it is on by default, and only `false` turns it off.
     pub fn stays_on(&self) -> bool {
         self.style == Style::BoolTrue
-            && ["ostnameVerification", "keepClients", "recordWriters"]
-                .iter()
-                .any(|end| self.name().ends_with(end))
+            && ["ostnameVerification", "keepClients"].iter().any(|end| self.name().ends_with(end))
     }
 
     /// Whether the value is a secret that must not be printed.
