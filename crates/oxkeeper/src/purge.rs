@@ -30,11 +30,15 @@ impl Purge {
             println!("{USAGE}");
             return ExitCode::FAILURE;
         };
-        if let Some(dir) = [dirs.snap_dir(), dirs.log_dir()].iter().find(|dir| !dir.is_dir()) {
-            eprintln!(
-                "{} does not exist; name the dataLogDir and dataDir of zoo.cfg",
-                dir.display()
-            );
+        for dir in [dirs.snap_dir(), dirs.log_dir()] {
+            let Err(error) = dir.read_dir() else { continue };
+            let dir = dir.display();
+            match error.kind() {
+                io::ErrorKind::NotFound | io::ErrorKind::NotADirectory => {
+                    eprintln!("{dir} does not exist; name the dataLogDir and dataDir of zoo.cfg");
+                }
+                _ => eprintln!("cannot read {dir}: {error}; run this as the server's user"),
+            }
             return ExitCode::FAILURE;
         }
         match purge(&OsVfs, &dirs, retain, jute::Limits::default()) {
