@@ -14,14 +14,14 @@ use crate::dist::done;
 use crate::pgo;
 use crate::process::stdout_of;
 
-const STORED_PROFILE: &str = "xtask/oxkeeper.profdata.gz";
+const STORED_PROFILE: &str = "xtask/oxkeeper.profdata.xz";
 
 /// Trains, builds, and stores the profile in the checkout.
 pub(super) fn build(root: &Path, program: &Path) -> Result<()> {
     let commit = stdout_of(git(root).args(["rev-parse", "HEAD"]))?;
     pgo::train()?;
     strip(&pgo::optimize(commit.trim())?, program)?;
-    gzip(&["--best", "--no-name"], &pgo::profile(), &root.join(STORED_PROFILE))?;
+    xz("--compress", &pgo::profile(), &root.join(STORED_PROFILE))?;
     println!("The program has {:.1} MB", fs::metadata(program)?.len() as f64 / 1e6);
     Ok(())
 }
@@ -30,7 +30,7 @@ pub(super) fn build(root: &Path, program: &Path) -> Result<()> {
 pub(super) fn reproduce(root: &Path, commit: &str, program: &Path) -> Result<()> {
     let profile = pgo::profile();
     fs::create_dir_all(profile.parent().context("the profile has no folder")?)?;
-    gzip(&["--decompress"], &root.join(STORED_PROFILE), &profile)?;
+    xz("--decompress", &root.join(STORED_PROFILE), &profile)?;
     strip(&pgo::optimize(commit)?, program)
 }
 
@@ -41,15 +41,14 @@ fn strip(built: &Path, program: &Path) -> Result<()> {
     Ok(fs::rename(new, program)?)
 }
 
-fn gzip(options: &[&str], from: &Path, to: &Path) -> Result<()> {
+fn xz(action: &str, from: &Path, to: &Path) -> Result<()> {
     let input = fs::File::open(from).with_context(|| format!("cannot read {}", from.display()))?;
     let new = to.with_extension("new");
     let output =
         fs::File::create(&new).with_context(|| format!("cannot create {}", new.display()))?;
-    done(Command::new("gzip").args(options).stdin(input).stdout(output), "gzip").inspect_err(
-        |_| {
+    done(Command::new("xz").arg(action).stdin(input).stdout(output), "xz (of xz-utils)")
+        .inspect_err(|_| {
             let _ = fs::remove_file(&new);
-        },
-    )?;
+        })?;
     Ok(fs::rename(new, to)?)
 }
