@@ -261,6 +261,18 @@ fn purge_prints_javas_messages() {
 }
 
 #[test]
+fn purge_tells_an_unreadable_directory_from_a_missing_one() {
+    let folder = tempfile::tempdir().unwrap();
+    let purge = || texts(&run(&["purge", folder.path().to_str().unwrap(), "-n", "3"]));
+    let (code, _, err) = purge();
+    assert!(code == 1 && err.contains("version-2 does not exist"), "{err}");
+    // Permissions would not stop root.
+    std::os::unix::fs::symlink("version-2", folder.path().join("version-2")).unwrap();
+    let (code, _, err) = purge();
+    assert!(code == 1 && err.starts_with("cannot read "), "{err}");
+}
+
+#[test]
 fn purge_fails_if_a_file_stays() {
     let mut server =
         testkit::java::ServerOptions::new().start(testkit::java::ServerKind::Ox).unwrap();

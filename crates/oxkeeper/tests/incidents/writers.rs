@@ -49,6 +49,14 @@ fn every_member_names_the_writer_after_a_restart_and_so_does_a_backup() {
 }
 
 #[test]
+fn a_mistyped_setting_records_no_writer() {
+    let cluster = Cluster::start_with(false, "oxkeeper.recordWriters=no");
+    cluster.client(1).create("/flags", b"on", 0).unwrap();
+    let changes = cluster.administer(1, "history /flags");
+    assert!(changes.contains("create") && !changes.contains("127."), "{changes}");
+}
+
+#[test]
 fn pages_of_the_history_have_a_recursive_delete_once() {
     let cluster = Cluster::start_with(false, "oxkeeper.recordWriters=false");
     let (mut deleter, mut other) = (cluster.client(1), cluster.client(1));
