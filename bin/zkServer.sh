@@ -47,6 +47,11 @@ if [[ "$1" = start || "$1" = restart ]] && ! [ -f "$ZOOCFG" ]; then
   echo "Starting zookeeper ... FAILED TO START"
   exit 1
 fi
+# Else a running server would be reported as stopped.
+if [[ "$1" = status || ("$1" = stop && -z "$ZOOPIDFILE") ]] && [ -e "$ZOOCFG" ] && ! [ -r "$ZOOCFG" ]; then
+  echo "No permission to read $ZOOCFG. Run this command as the user of the server." >&2
+  exit 1
+fi
 
 # --- Where the data is.
 ZOO_DATADIR="$(config_get dataDir)"

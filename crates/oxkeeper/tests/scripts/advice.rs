@@ -79,3 +79,13 @@ fn a_log_directory_was_added() {
     host.start();
     assert_data_is_kept(&host);
 }
+
+#[test]
+fn an_unreadable_configuration_is_not_taken_for_a_stopped_server() {
+    let Some(host) = server_with_data("/tmp/zookeeper", "/tmp") else { return };
+    host.root(&format!("chown root {HOME}/conf/zoo.cfg; chmod 600 {HOME}/conf/zoo.cfg"));
+    for command in ["zkServer.sh status", "zkServer.sh stop"] {
+        let run = host.run(command);
+        assert!(!run.is_ok && run.stderr.contains("No permission to read"), "{run:?}");
+    }
+}
