@@ -31,9 +31,16 @@ allow_data_directories() {
     printf 'ReadWritePaths="-%s"\n' "$(printf '%s' "$dir" | sed -e 's/["\\]/\\&/g' -e 's/%/%%/g')"
   done)"
   dropins="$DPKG_ROOT/etc/systemd/system/zookeeper.service.d"
-  if [ -n "$settings" ] && [ ! -e "$dropins/data-directories.conf" ]; then
+  # One from an earlier installation may have been edited, and may name other directories.
+  if [ -e "$dropins/data-directories.conf" ]; then
+    settings="$(printf '%s\n' "$settings" | while IFS= read -r line; do
+      grep -qxF -e "$line" "$dropins/data-directories.conf" || printf '%s\n' "$line"
+    done)"
+    [ -z "$settings" ] || echo >> "$dropins/data-directories.conf"
+  fi
+  if [ -n "$settings" ]; then
     mkdir -p "$dropins"
-    printf '[Service]\n%s\n' "$settings" > "$dropins/data-directories.conf"
+    printf '[Service]\n%s\n' "$settings" >> "$dropins/data-directories.conf"
     echo "$dropins/data-directories.conf lets the service use the data directories of zoo.cfg."
   fi
 }

@@ -19,7 +19,7 @@ License: Apache-2.0
 AutoReqProv: no
 Requires: bash, coreutils, glibc >= 2.17, grep, sed
 Requires(pre): coreutils
-Requires(post): coreutils, sed, /usr/bin/getent, /usr/sbin/groupadd, /usr/sbin/useradd
+Requires(post): coreutils, grep, sed, /usr/bin/getent, /usr/sbin/groupadd, /usr/sbin/useradd
 # Not Obsoletes: a routine update must not replace a site's Java server.
 Conflicts: zookeeper, zookeeper-server
 

@@ -137,3 +137,14 @@ fn the_service_sees_the_data_of_debians_sample_configuration() {
     );
     assert!(!machine.path("root/var/lib/zookeeper/myid").is_symlink());
 }
+
+#[test]
+fn the_drop_in_of_an_earlier_installation_gains_the_new_data_directory() {
+    let machine = Machine::new();
+    let drop_in = "etc/systemd/system/zookeeper.service.d/data-directories.conf";
+    let earlier = "[Service]\nPrivateTmp=no\nReadWritePaths=/srv/old";
+    machine.write(&format!("root/{drop_in}"), earlier);
+    machine.dpkg(&["-i", "ours.deb"]);
+    let added = "\n[Service]\nReadWritePaths=\"-/tmp/zookeeper\"\n";
+    assert_eq!(machine.read(drop_in), format!("{earlier}{added}"));
+}
