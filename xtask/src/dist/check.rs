@@ -38,6 +38,9 @@ pub fn archive(archive: &Path, name: &str) -> Result<()> {
     let folder = temp.path().join(name);
     fs::copy(folder.join("conf/zoo_sample.cfg"), folder.join("conf/zoo.cfg"))
         .context("the archive has no conf/zoo_sample.cfg")?;
+    for name in ["deploy/monitoring/alerts.yml", "deploy/monitoring/dashboard.json"] {
+        ensure!(folder.join(name).is_file(), "the archive has no {name}");
+    }
     let installed =
         Installed { scripts: folder.join("bin"), programs: None, root: folder, port: free_port()? };
     installed.start_use_and_stop("/tmp/zookeeper")?;

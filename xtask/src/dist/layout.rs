@@ -6,7 +6,7 @@ use std::path::Path;
 
 use anyhow::{Context, Result, ensure};
 
-use super::{copy, copy_files};
+use super::{copy, copy_files, copy_manual};
 
 const SCRIPTS: &str = "usr/share/zookeeper/bin";
 const DOCS: &str = "usr/share/doc/oxkeeper";
@@ -30,13 +30,9 @@ pub fn fill(root: &Path, distribution: &Path, data: &Path) -> Result<()> {
     copy(&sources.join("zookeeper-env.sh"), &data.join(CONF).join("zookeeper-env.sh"))?;
     copy(&sources.join("package-setup.sh"), &data.join(SETUP))?;
     configure(distribution, &data.join(CONF).join("zoo.cfg"))?;
-    copy_files(&distribution.join("docs"), &data.join(DOCS).join("docs"), "md")?;
-    copy_files(&distribution.join("docs"), &data.join(DOCS).join("docs"), "png")?;
+    copy_manual(distribution, &data.join(DOCS))?;
     copy(&distribution.join("LICENSE"), &data.join(DOCS).join("copyright"))?;
-    for name in ["README.md", "CHANGELOG.md", "THIRD-PARTY.txt"] {
-        copy(&distribution.join(name), &data.join(DOCS).join(name))?;
-    }
-    Ok(())
+    copy(&distribution.join("THIRD-PARTY.txt"), &data.join(DOCS).join("THIRD-PARTY.txt"))
 }
 
 /// The sample, with the data where Debian keeps it.

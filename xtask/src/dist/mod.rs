@@ -32,8 +32,16 @@ pub const PROFILE: &str = "dist";
 const BINARY_MAX_BYTES: u64 = 28_000_000;
 /// The release; the workspace has one version.
 const VERSION: &str = env!("CARGO_PKG_VERSION");
-/// Files of the checkout's root that go along.
-const TOP_FILES: [&str; 3] = ["LICENSE", "README.md", "CHANGELOG.md"];
+/// Files of the checkout's root that go along with the manual.
+const TOP_FILES: [&str; 3] = ["README.md", "CHANGELOG.md", "SECURITY.md"];
+/// The manual and the files that it tells operators to use, by folder and ending.
+const MANUAL: [(&str, &str); 5] = [
+    ("docs", "md"),
+    ("docs", "png"),
+    ("docs", "svg"),
+    ("deploy/monitoring", "json"),
+    ("deploy/monitoring", "yml"),
+];
 /// Windows gets the C runtime linked in. Linux must not: a static glibc crashes in NSS modules.
 const STATIC: [&str; 2] = ["-C", "target-feature=+crt-static"];
 
@@ -299,16 +307,20 @@ fn assemble(
         copy(&root.join("bin/oxkeeper"), &folder.join("bin/oxkeeper"))?;
     }
     copy_files(&root.join("conf"), &folder.join("conf"), "cfg")?;
-    copy_files(&root.join("docs"), &folder.join("docs"), "md")?;
-    copy_files(&root.join("docs"), &folder.join("docs"), "png")?;
-    for name in TOP_FILES {
-        copy(&root.join(name), &folder.join(name))?;
-    }
+    copy_manual(root, folder)?;
+    copy(&root.join("LICENSE"), &folder.join("LICENSE"))?;
     fs::write(folder.join("THIRD-PARTY.txt"), notices).context("cannot write THIRD-PARTY.txt")?;
     // Line tables are most of the dist build and are only needed for debugging.
     let mut strip = Command::new(system.strip);
     strip.arg("-o").arg(folder.join("lib").join(system.program)).arg(binary);
     done(&mut strip, &format!("{} (of binutils)", system.strip))
+}
+
+fn copy_manual(from: &Path, to: &Path) -> Result<()> {
+    for (folder, ending) in MANUAL {
+        copy_files(&from.join(folder), &to.join(folder), ending)?;
+    }
+    TOP_FILES.iter().try_for_each(|name| copy(&from.join(name), &to.join(name)))
 }
 
 /// Copies the files with this ending, and those of the folders below.
