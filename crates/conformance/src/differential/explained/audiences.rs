@@ -479,7 +479,7 @@ const AUTHENTICATION: &[Entry] = &[
         "DIGEST-MD5 in FIPS mode",
         "Java's clients and servers refuse it unless `zookeeper.fips-mode=false` is set. \
          Oxkeeper's refuse it only if that is set to true, and a server that offers it then does \
-         not start.",
+         not start. Apache's `SaslAuthFailFipsModeTest` is not run for this.",
     ),
     (
         "The SASL identity is the authenticated user",
