@@ -9,6 +9,7 @@ use super::pages::{FAILOVER, FEATURES, RESULTS};
 
 /// The job that makes the program.
 pub(super) const BUILD: &str = "build";
+const CURATOR: &str = "suite-curator";
 /// In a command, this stands for an optimized build of xtask.
 pub(super) const XTASK: &str = "cargo xtask";
 pub(super) const LONG: &str = "cargo xtask test --long";
@@ -41,9 +42,9 @@ impl Job {
         Job { name: name.to_owned(), command: command.to_owned(), ..Job::default() }
     }
 
-    /// A benchmark runs alone.
-    pub fn is_benchmark(&self) -> bool {
-        self.name.starts_with("bench-")
+    /// Other load distorts a benchmark, and decides races within some of Curator's tests.
+    pub fn runs_alone(&self) -> bool {
+        self.name.starts_with("bench-") || self.name == CURATOR
     }
 
     pub fn reads(mut self, paths: &'static str) -> Job {
@@ -144,7 +145,7 @@ fn long() -> Vec<Job> {
 
 fn suites() -> Vec<Job> {
     vec![
-        on_program("suite-curator", "interop/curator/run.sh ox")
+        on_program(CURATOR, "interop/curator/run.sh ox")
             .reads("interop/curator")
             .reads(INTEROP)
             .figure("Curator tests passed", r"(\d+) passed, .* classes")

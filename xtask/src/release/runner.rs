@@ -117,7 +117,7 @@ impl Runner {
 
     fn run(&self, job: &Job) -> Result<()> {
         let machine_lock = self.create("machine", "lock")?;
-        if job.is_benchmark() { machine_lock.lock() } else { machine_lock.lock_shared() }?;
+        if job.runs_alone() { machine_lock.lock() } else { machine_lock.lock_shared() }?;
         let inputs = Inputs::of(job, &self.root)?;
         ensure!(
             inputs.uncommitted.is_empty(),
