@@ -88,18 +88,18 @@ impl Runner {
         claim.lock()?;
         if !again && self.status(&build)? == Status::Passed {
             let record = &results::read(&self.root)?[jobs::BUILD];
-            match self.restore_program(record) {
-                Ok(()) => return Ok(()),
-                Err(error) => println!("build: {error:#}; a new program outdates the results"),
+            if self.restore_program(record)? {
+                return Ok(());
             }
+            println!("build: this machine gives another program, which outdates the results");
         }
         self.run(&build)?;
         ensure!(self.status(&build)? == Status::Passed, "the other jobs need the program");
         Ok(())
     }
 
-    /// Reproduces the program of the recorded build, unless it is there.
-    fn restore_program(&self, build: &Record) -> Result<()> {
+    /// Reproduces the program of the recorded build, unless it is there. False if it differs.
+    fn restore_program(&self, build: &Record) -> Result<bool> {
         let is_there = || checksum(&self.program()).ok() == build.program;
         if !is_there() {
             println!("build: reproducing the program of commit {}", build.commit);
@@ -107,8 +107,7 @@ impl Runner {
             machine_lock.lock_shared()?;
             program::reproduce(&self.root, &build.commit, &self.program())?;
         }
-        ensure!(is_there(), "this machine's compiler or settings give another program");
-        Ok(())
+        Ok(is_there())
     }
 
     pub fn build_program(&self) -> Result<()> {
