@@ -192,7 +192,8 @@ impl<'a> Round<'a> {
         }
         let mut zxids = [0; 2];
         for (index, zxid) in zxids.iter_mut().enumerate() {
-            self.sides[index].settle().map_err(|error| self.lost(index, error))?;
+            // A learner accepts the reconnect when the record is committed, and may apply it later.
+            self.sides[index].sync().map_err(|error| self.lost(index, error))?;
             *zxid = self.sides[index].zxid().map_err(|error| self.lost(index, error))?;
         }
         if zxids[1] == zxids[0] + 1 {

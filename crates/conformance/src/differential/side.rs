@@ -68,10 +68,13 @@ impl Side {
 
     /// Waits until every server knows what any of them has answered. One is never behind itself.
     pub fn settle(&mut self) -> Result<(), Error> {
-        if self.servers.len() > 1 {
-            for (_, control) in &mut self.servers {
-                control.call(OpCode::Sync, &request::path(Some("/")))?;
-            }
+        if self.servers.len() > 1 { self.sync() } else { Ok(()) }
+    }
+
+    /// Waits until every server has applied what the leader has committed.
+    pub fn sync(&mut self) -> Result<(), Error> {
+        for (_, control) in &mut self.servers {
+            control.call(OpCode::Sync, &request::path(Some("/")))?;
         }
         Ok(())
     }
