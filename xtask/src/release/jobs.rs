@@ -16,6 +16,7 @@ pub(super) const LONG: &str = "cargo xtask test --long";
 
 /// What the scripts in `interop` share.
 const INTEROP: &str = ":(glob)interop/* bin conf";
+const WITHOUT_DIFFERENTIAL: &str = ":!crates/conformance/src/differential";
 const DISTRIBUTION: &str = "xtask/src/dist packaging deploy bin conf Dockerfile";
 
 #[derive(Debug, Default)]
@@ -174,7 +175,11 @@ fn faults() -> Vec<Job> {
         xtask("faults-soak", "soak --minutes 60", "xtask/src/soak xtask/src/backup.rs")
             .shown(RESULTS, "Soak test"),
     ];
-    jobs.map(|job| job.compiles("oxkeeper-conformance")).into()
+    let with_harness = |job: Job| match job.name.as_str() {
+        "faults-differential" => job.compiles("oxkeeper-conformance"),
+        _ => job.compiles("oxkeeper-conformance").reads(WITHOUT_DIFFERENTIAL),
+    };
+    jobs.map(with_harness).into()
 }
 
 fn fuzz(root: &Path) -> Result<Vec<Job>> {
@@ -184,7 +189,8 @@ fn fuzz(root: &Path) -> Result<Vec<Job>> {
     let job = |(target, _)| {
         Job::new(&format!("fuzz-{target}"), &format!("fuzz/run.sh 600 {target}"))
             .compiles("oxkeeper-conformance")
-            .reads("fuzz :!crates/testkit :!crates/conformance/src/differential")
+            .reads("fuzz :!crates/testkit")
+            .reads(WITHOUT_DIFFERENTIAL)
             .figure(&format!("Fuzzer inputs, {target}"), r"number_of_executed_units: +(\d+)")
     };
     Ok(targets.map(job).collect())
