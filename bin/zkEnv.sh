@@ -25,6 +25,18 @@ if [ -z "$ZOOCFGDIR" ]; then
   [ -e "$ZOOKEEPER_PREFIX/conf" ] && ZOOCFGDIR="$ZOOBINDIR/../conf"
 fi
 
+# Whether a missing permission keeps this user from reading $1, or from seeing that it exists.
+is_denied() {
+  ! [ -r "$1" ] && [[ "$(LC_ALL=C; { : < "$1"; } 2>&1)" == *"Permission denied" ]]
+}
+
+# Fails with a message if that is so for the configuration, which would otherwise seem missing or empty.
+check_config_permission() {
+  is_denied "$ZOOCFG" || return 0
+  echo "No permission to read $ZOOCFG. Run this command as the user of the server." >&2
+  return 1
+}
+
 # Prints a file without byte order marks and with LF line endings; UTF-16 becomes UTF-8.
 plain_text() {
   local LC_ALL=C mark text

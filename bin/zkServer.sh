@@ -42,16 +42,17 @@ fi
 [ "$(dirname "$ZOOCFG")" != "$ZOOCFGDIR" ] && ZOOCFG="$2"
 echo "Using config: $ZOOCFG" >&2
 # Without it nobody knows where the pid file belongs.
-if [[ "$1" = start || "$1" = restart ]] && ! [ -f "$ZOOCFG" ]; then
-  echo "There is no such file. To begin: cp $ZOOCFGDIR/zoo_sample.cfg $ZOOCFG" >&2
-  echo "Starting zookeeper ... FAILED TO START"
-  exit 1
-fi
-# Else a running server would be reported as stopped.
-if [[ "$1" = status || ("$1" = stop && -z "$ZOOPIDFILE") ]] && [ -e "$ZOOCFG" ] && ! [ -r "$ZOOCFG" ]; then
-  echo "No permission to read $ZOOCFG. Run this command as the user of the server." >&2
-  exit 1
-fi
+case "$1" in
+  start | restart)
+    if ! check_config_permission || ! [ -f "$ZOOCFG" ]; then
+      is_denied "$ZOOCFG" || echo "There is no such file. To begin: cp $ZOOCFGDIR/zoo_sample.cfg $ZOOCFG" >&2
+      echo "Starting zookeeper ... FAILED TO START"
+      exit 1
+    fi
+    ;;
+  stop) [ -n "$ZOOPIDFILE" ] || check_config_permission || exit 1 ;;
+  status) check_config_permission || exit 1 ;;
+esac
 
 # --- Where the data is.
 ZOO_DATADIR="$(config_get dataDir)"
@@ -258,6 +259,7 @@ print_cmd() {
 stop() {
   printf 'Stopping zookeeper ... '
   read_pid_file
+  is_denied "$ZOOPIDFILE" && PID_STATE=unreadable
   case "$PID_STATE" in
     none)
       echo "no zookeeper to stop (could not find file $ZOOPIDFILE)"

@@ -1,3 +1,4 @@
+use std::io;
 use std::path::{Path, PathBuf};
 
 use crate::evidence::Installation;
@@ -32,7 +33,12 @@ impl Target {
             return Ok(vec![Target::Config(path.to_path_buf())]);
         }
         if word.contains('/') || word.ends_with(".cfg") {
-            return Err(format!("{word} does not exist"));
+            return Err(match path.try_exists() {
+                Err(error) if error.kind() != io::ErrorKind::NotADirectory => {
+                    format!("cannot read {word}: {error}; run this as the server's user")
+                }
+                _ => format!("{word} does not exist"),
+            });
         }
         word.split(',').filter(|part| !part.is_empty()).map(server).collect()
     }

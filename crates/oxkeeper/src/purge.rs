@@ -74,7 +74,8 @@ impl Purge {
 
 fn existing(path: &str) -> Option<PathBuf> {
     let path = Path::new(path);
-    if path.exists() {
+    // The caller reports any other error.
+    if path.try_exists().unwrap_or(true) {
         return Some(path.to_owned());
     }
     let absolute = std::path::absolute(path).unwrap_or_else(|_| path.to_owned());

@@ -81,11 +81,26 @@ fn a_log_directory_was_added() {
 }
 
 #[test]
-fn an_unreadable_configuration_is_not_taken_for_a_stopped_server() {
-    let Some(host) = server_with_data("/tmp/zookeeper", "/tmp") else { return };
-    host.root(&format!("chown root {HOME}/conf/zoo.cfg; chmod 600 {HOME}/conf/zoo.cfg"));
-    for command in ["zkServer.sh status", "zkServer.sh stop"] {
-        let run = host.run(command);
-        assert!(!run.is_ok && run.stderr.contains("No permission to read"), "{run:?}");
+fn a_missing_permission_is_not_taken_for_a_missing_file() {
+    let Some(host) = server_with_data("/tmp/zookeeper/data", "/tmp") else { return };
+    let (conf, config) = (format!("{HOME}/conf"), format!("{HOME}/conf/zoo.cfg"));
+    let (stop, cleanup) = ("zkServer.sh stop", "zkCleanup.sh -n 3");
+    let doctor = format!("oxkeeper doctor {config}");
+    let scripts =
+        [stop, cleanup, "zkServer.sh status", "zkServer.sh restart", "zkServer-initialize.sh"];
+    for (closed, commands, message) in [
+        (&*config, &scripts[..], "No permission to read"),
+        (&*conf, &scripts[..], "No permission to read"),
+        (&*conf, &[&*doctor], "Permission denied"),
+        ("/tmp/zookeeper", &[stop], "Cannot read /tmp/zookeeper/data/zookeeper_server.pid"),
+        ("/tmp/zookeeper", &[cleanup], "Permission denied"),
+    ] {
+        host.root(&format!("chmod 0 {closed}"));
+        for command in commands {
+            let run = host.run(command);
+            assert!(!run.is_ok && run.stderr.contains(message), "{closed}, {command}: {run:?}");
+        }
+        host.root(&format!("chmod 755 {closed}"));
     }
+    assert_data_is_kept(&host);
 }
