@@ -128,6 +128,10 @@ impl ClientPort {
 
     /// What to add to the cause of a failed connection.
     pub(crate) fn tls_advice(&self) -> &'static str {
-        if self.tls.is_some() { "; for TLS, check --cacert, --cert and --key" } else { "" }
+        if self.tls.is_some() {
+            "; for TLS, check --cacert, --cert, --key and the clock"
+        } else {
+            ""
+        }
     }
 }

@@ -51,6 +51,12 @@ pub(crate) fn show_file(file: &Path) -> String {
     format!("cat -n {}", path(file))
 }
 
+/// Shows these fields of the certificate that a port presents.
+pub(crate) fn show_certificate(address: &str, fields: &str) -> String {
+    let address = quote(address);
+    format!("openssl s_client -connect {address} < /dev/null | openssl x509 -noout {fields}")
+}
+
 /// Moves `file` into the directory `to` without overwriting anything.
 pub(crate) fn move_into(file: &Path, to: &Path) -> String {
     format!("mkdir -p {to} && mv -n {} {to}/", path(file), to = path(to))

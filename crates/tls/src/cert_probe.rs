@@ -4,20 +4,17 @@ use rustls::client::danger::{HandshakeSignatureValid, ServerCertVerified, Server
 use rustls::crypto::WebPkiSupportedAlgorithms;
 use rustls::pki_types::{CertificateDer, ServerName, UnixTime};
 use rustls::{CertificateError, ClientConfig, DigitallySignedStruct, SignatureScheme};
-use x509_parser::prelude::{FromDer, X509Certificate};
 
 use crate::protocol::Suites;
-use crate::subject;
+use crate::{Validity, subject};
 
 /// What a server's certificate claims, unverified.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct CertSummary {
     /// The subject, as in ACLs.
     pub subject: String,
-    /// The start of its validity, in seconds since 1970.
-    pub valid_from_s: i64,
-    /// The expiry, in seconds since 1970.
-    pub valid_until_s: i64,
+    /// The dates of its chain.
+    pub validity: Validity,
     /// The certificate itself.
     pub der: CertificateDer<'static>,
 }
@@ -61,20 +58,15 @@ impl ServerCertVerifier for CertProbe {
     fn verify_server_cert(
         &self,
         own: &CertificateDer<'_>,
-        _: &[CertificateDer<'_>],
+        issuers: &[CertificateDer<'_>],
         _: &ServerName<'_>,
         _: &[u8],
         _: UnixTime,
     ) -> Result<ServerCertVerified, rustls::Error> {
-        if let (Some(subject), Ok((_, certificate))) =
-            (subject(own), X509Certificate::from_der(own))
-        {
-            *self.summary.lock().unwrap_or_else(PoisonError::into_inner) = Some(CertSummary {
-                subject,
-                valid_from_s: certificate.validity().not_before.timestamp(),
-                valid_until_s: certificate.validity().not_after.timestamp(),
-                der: own.clone().into_owned(),
-            });
+        let validity = Validity::of([own].into_iter().chain(issuers));
+        if let (Some(subject), Some(validity)) = (subject(own), validity) {
+            *self.summary.lock().unwrap_or_else(PoisonError::into_inner) =
+                Some(CertSummary { subject, validity, der: own.clone().into_owned() });
         }
         refuse()
     }

@@ -3,14 +3,16 @@
 use std::sync::Arc;
 
 use rustls::client::ResolvesClientCert;
-use rustls::pki_types::{CertificateDer, UnixTime};
+use rustls::pki_types::CertificateDer;
 use rustls::server::{ClientHello, ResolvesServerCert};
 use rustls::sign::CertifiedKey;
 use rustls::{SignatureScheme, SupportedCipherSuite};
 use tracing::warn;
+use x509_parser::time::ASN1Time;
 
-use crate::pkix::{Certificate, Use};
+use crate::pkix::{Certificate, Reason, Refusal, Use};
 use crate::short_rsa_key::ShortRsaKey;
+use crate::validity::{Validity, now};
 use crate::{Error, Identity, Problem, Settings, StoreFile};
 
 /// At least one key. The choice is made for each handshake, as by Java's PKIX key manager: a key
@@ -40,10 +42,26 @@ impl KeyManager {
 
     /// Only a warning: a peer that trusts this very certificate ignores its dates.
     fn warn_of_dates(&self, store: &StoreFile) {
-        let flaws = self.keys.iter().map(|key| leaf(key)?.check_dates(now()).err());
-        if let Some(flaw) = flaws.collect::<Option<Vec<_>>>().and_then(|mut flaws| flaws.pop()) {
-            warn!("{}: the certificate {flaw}. Peers will reject it", store.path.display());
-        }
+        let Some(Validity { start, end }) =
+            Validity::best(self.keys.iter().map(|key| &key.cert[..]))
+        else {
+            return;
+        };
+        let text = |time_s| ASN1Time::from_timestamp(time_s).map(|at| at.to_string());
+        let (subject, reason) = match now() {
+            now if now < start.time_s => {
+                (start.subject, Reason::NotYetValid(text(start.time_s).unwrap_or_default()))
+            }
+            now if now > end.time_s => {
+                (end.subject, Reason::Expired(text(end.time_s).unwrap_or_default()))
+            }
+            _ => return,
+        };
+        warn!(
+            "{}: the {}. Peers will reject it",
+            store.path.display(),
+            Refusal { subject, reason }
+        );
     }
 
     /// The certificate of each key.
@@ -54,11 +72,7 @@ impl KeyManager {
     /// When some peer will first be shown an expired certificate, in seconds since 1970. A key is
     /// superseded by a later one of its type, and a chain's root does not count.
     pub fn expiry_s(&self) -> i64 {
-        let end = |key: &Arc<CertifiedKey>| {
-            let chain = key.cert.iter().filter_map(|der| Certificate::parse(der).ok()).enumerate();
-            let counted = chain.filter(|(at, one)| *at == 0 || !one.is_self_issued());
-            counted.map(|(_, one)| one.parsed.validity().not_after.timestamp()).min()
-        };
+        let end = |key: &Arc<CertifiedKey>| Some(Validity::of(&key.cert)?.end.time_s);
         let end_of_type = |key: &Arc<CertifiedKey>| {
             let same =
                 self.keys.iter().filter(|other| other.key.algorithm() == key.key.algorithm());
@@ -137,8 +151,4 @@ fn load_key(
 
 fn leaf(key: &CertifiedKey) -> Option<Certificate<'_>> {
     Certificate::parse(key.cert.first()?).ok()
-}
-
-fn now() -> i64 {
-    UnixTime::now().as_secs() as i64
 }

@@ -32,6 +32,7 @@ mod short_rsa_key;
 mod signature;
 mod store;
 mod subject;
+mod validity;
 
 pub use cert_probe::{CertProbe, CertSummary};
 pub use client::{client_config, fixed_client_config, reporting_client_config};
@@ -45,3 +46,4 @@ pub use server::{ServerKeys, server_config, server_keys};
 pub use settings::{ClientAuth, Family, Settings};
 pub use store::{Identity, Password, StoreFile, StoreKind, Trusted};
 pub use subject::subject;
+pub use validity::{CertificateDate, Validity};

@@ -1,5 +1,6 @@
 //! The checks. [`CHECKS`] lists them; the modules hold their rules by subject.
 
+mod certificates;
 mod contents;
 mod directories;
 mod ensemble;

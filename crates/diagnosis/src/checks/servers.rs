@@ -1,11 +1,9 @@
 //! Checks of what each running server reports about itself.
 
 use super::{ports, repairs};
-use crate::evidence::{
-    CertificateSource, Evidence, Reach, RefusedCertificate, SecurePort, Server, TlsProbe,
-};
+use crate::evidence::{Evidence, Reach, SecurePort, Server};
 use crate::finding::{Problem, Severity};
-use crate::shell::{on, quote, show_file, show_listener};
+use crate::shell::{on, show_certificate, show_listener};
 
 /// A change that triggers more watchers than this causes a noticeable stall.
 const WATCHERS_MAX: f64 = 1000.0;
@@ -13,8 +11,6 @@ const WATCHES_MAX: f64 = 1_000_000.0;
 const SYNC_MAX_MS: f64 = 100.0;
 const SYNCS_MIN: f64 = 20.0;
 const OUTSTANDING_MAX: f64 = 500.0;
-const DAY_S: i64 = 24 * 60 * 60;
-const CERTIFICATE_MIN_S: i64 = 14 * DAY_S;
 
 fn each(evidence: &Evidence, judge: impl Fn(&Server) -> Option<Problem>) -> Vec<Problem> {
     evidence.servers.iter().filter_map(judge).collect()
@@ -41,14 +37,6 @@ pub(super) fn silent(evidence: &Evidence) -> Vec<Problem> {
     })
 }
 
-/// The probed TLS ports.
-fn tls_ports(evidence: &Evidence) -> impl Iterator<Item = (String, &TlsProbe)> {
-    let servers = evidence.servers.iter();
-    let servers = servers.filter_map(|server| Some((server.address(), server.tls.as_ref()?)));
-    let others = evidence.secure_ports.iter();
-    servers.chain(others.filter_map(|port| Some((port.address.clone(), port.tls.as_ref()?))))
-}
-
 /// A TLS port where the handshake fails with the available key and trust stores.
 pub(super) fn tls_rejected(evidence: &Evidence) -> Vec<Problem> {
     each(evidence, |server| {
@@ -65,62 +53,6 @@ pub(super) fn tls_rejected(evidence: &Evidence) -> Vec<Problem> {
         let next = show_certificate(&server.address(), "-issuer -enddate");
         Some(Problem::new(Severity::Hint, server.address(), what, next).fix(fix))
     })
-}
-
-fn show_certificate(address: &str, fields: &str) -> String {
-    let address = quote(address);
-    format!("openssl s_client -connect {address} < /dev/null | openssl x509 -noout {fields}")
-}
-
-pub(super) fn certificate_expiry(evidence: &Evidence) -> Vec<Problem> {
-    let found = |(address, tls): (String, &TlsProbe)| {
-        let left_s = tls.valid_for_s.filter(|left_s| *left_s < CERTIFICATE_MIN_S)?;
-        let owner = tls.owner.as_deref().unwrap_or_default();
-        let days = left_s.abs() / DAY_S;
-        let (weight, what) = match left_s < 0 {
-            true => {
-                (Severity::Broken, format!("the certificate of {owner} expired {days} days ago"))
-            }
-            false => (Severity::Risk, format!("the certificate of {owner} expires in {days} days")),
-        };
-        let next = show_certificate(&address, "-issuer -enddate");
-        Some(Problem::new(weight, address, what, next).fix("Renew the certificate."))
-    };
-    let early = |(address, tls): (String, &TlsProbe)| {
-        tls.valid_in_s.filter(|wait_s| *wait_s > 0)?;
-        let owner = tls.owner.as_deref().unwrap_or_default();
-        let what = format!("the certificate of {owner} is not valid yet");
-        let next = show_certificate(&address, "-issuer -startdate");
-        let fix = "Correct the clock of this machine, or of the one that issued the certificate \
-                   and then reissue it.";
-        Some(Problem::new(Severity::Broken, address, what, next).fix(fix))
-    };
-    let stale = evidence.stale_lists.iter().map(|list| {
-        let what = format!("{}, so all certificates of that CA are refused", list.flaw);
-        let store = list.store.display().to_string();
-        let next = format!("openssl crl -in {} -noout -issuer -nextupdate", quote(&store));
-        Problem::new(Severity::Broken, store, what, next).fix("Replace it with a current list.")
-    });
-    let dates = tls_ports(evidence).filter_map(|port| early(port.clone()).or_else(|| found(port)));
-    dates.chain(stale).collect()
-}
-
-/// A risk even while the ensemble is healthy: older versions do not verify host names.
-pub(super) fn certificate_host(evidence: &Evidence) -> Vec<Problem> {
-    let found = |refused: &RefusedCertificate| {
-        let (place, next) = match &refused.source {
-            CertificateSource::Config(file) => (file.display().to_string(), show_file(file)),
-            CertificateSource::Port(address) => {
-                (address.clone(), show_certificate(address, "-text"))
-            }
-        };
-        let unless = if refused.are_settings_known { "" } else { " with default settings" };
-        let (id, mismatch) = (refused.id, &refused.mismatch);
-        let what = format!("the other servers refuse server {id}{unless}: {}", mismatch.cause());
-        Problem::new(Severity::Risk, place, what, next)
-            .fix(format!("Before you upgrade or restart, {}.", mismatch.advice()))
-    };
-    evidence.refused_certificates.iter().map(found).collect()
 }
 
 /// A `secureClientPort` on which the listener does not use TLS.

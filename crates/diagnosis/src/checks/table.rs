@@ -1,6 +1,6 @@
 use super::{
-    Check, contents, directories, ensemble, files, hostnames, limits, machine, myid, network,
-    owners, paths, ports, repairs, server_list, servers, settings, syntax,
+    Check, certificates, contents, directories, ensemble, files, hostnames, limits, machine, myid,
+    network, owners, paths, ports, repairs, server_list, servers, settings, syntax,
 };
 use crate::evidence::Evidence;
 use crate::finding::Problem;
@@ -172,12 +172,12 @@ pub static CHECKS: &[Check] = &[
     check("tls-missing", servers::no_tls, "TLS clients cannot connect."),
     check(
         "certificate-ends",
-        servers::certificate_expiry,
+        certificates::dates,
         "Peers reject a certificate that has expired or is not valid yet.",
     ),
     check(
         "certificate-host",
-        servers::certificate_host,
+        certificates::host,
         "Oxkeeper and ZooKeeper 3.9.6 verify host names between servers (CVE-2026-59969); earlier \
          versions of both did not by default.",
     ),

@@ -9,11 +9,13 @@ use std::time::{Duration, Instant};
 use config::{Config, Member, Membership, PeerAddress, ServerId};
 use net::is_wildcard;
 use tls::rustls::pki_types::CertificateDer;
-use tls::{Family, HostMismatch, QuorumHostCheck, Resolver, Settings};
+use tls::{CertSummary, Family, HostMismatch, QuorumHostCheck, Resolver, Settings};
 
 use super::parallel::{Job, run_parallel};
 use super::tls_probe::ClientTls;
-use super::{ConfigFile, Evidence, Reach, Request, Server, admin, config_node, tls_probe};
+use super::{
+    CertificateDates, ConfigFile, Evidence, Reach, Request, Server, admin, config_node, tls_probe,
+};
 
 /// A plaintext election port may stay silent after a TLS handshake has begun.
 const PROBE_TIMEOUT_MAX: Duration = Duration::from_secs(2);
@@ -21,6 +23,8 @@ const PROBE_TIMEOUT_MAX: Duration = Duration::from_secs(2);
 type Properties = BTreeMap<String, String>;
 /// The refusal of a certificate, if any, or why it could not be checked.
 type Outcome = Result<Option<RefusedCertificate>, String>;
+/// An election port as `host:port`, and the certificate that it presents.
+type Presented = Option<(String, CertSummary)>;
 
 /// A member's certificate that the other members refuse.
 #[derive(Debug)]
@@ -69,11 +73,14 @@ impl Evidence {
         }
         let outcomes = match self.member_addresses(request, until) {
             Ok(all) => run_parallel(self.certificate_jobs(&all, request), until).0,
-            Err(why) => vec![Err(format!(
-                "the members' certificates: {why}. Run doctor with a member's zoo.cfg"
-            ))],
+            Err(why) => {
+                let advice = "Run doctor with a member's zoo.cfg";
+                vec![(None, Err(format!("the members' certificates: {why}. {advice}")))]
+            }
         };
-        for outcome in outcomes {
+        for (presented, outcome) in outcomes {
+            let dates = presented.map(|(port, it)| (port, CertificateDates::new(it.validity)));
+            self.election_certificates.extend(dates);
             match outcome {
                 Ok(refused) => self.refused_certificates.extend(refused),
                 Err(why) => self.unchecked_certificates.push(why),
@@ -143,7 +150,7 @@ impl Evidence {
         &self,
         all: &[(ServerId, PeerAddress)],
         request: &Request,
-    ) -> Vec<Job<Outcome>> {
+    ) -> Vec<Job<(Presented, Outcome)>> {
         let (admin_port, timeout) = (self.admin_port(request), request.timeout());
         let dns = Dns(all.iter().map(|(_, address)| address.host.clone()).collect());
         let job = |&(id, ref address): &(ServerId, PeerAddress)| {
@@ -161,7 +168,7 @@ impl Evidence {
                 admin_port,
                 timeout: timeout.min(PROBE_TIMEOUT_MAX),
             };
-            let late = Err(examination.skipped("it timed out"));
+            let late = (None, Err(examination.skipped("it timed out")));
             Job::new("", move || examination.run()).or_on_timeout(late)
         };
         all.iter().map(job).collect()
@@ -173,21 +180,32 @@ impl Examination {
         format!("the certificate of server {} at {}: {why}", self.id, self.address.host)
     }
 
-    fn run(self) -> Outcome {
-        let PeerAddress { host, election_port, .. } = &self.address;
-        if is_wildcard(host) {
+    fn run(self) -> (Presented, Outcome) {
+        if is_wildcard(&self.address.host) {
             let why = "only the others' lists have its host. Name another member as well";
-            return Err(self.skipped(why));
+            return (None, Err(self.skipped(why)));
         }
         let known = self.others.clone().map(|settings| (settings, true));
         let Some((settings, are_settings_known)) = known.or_else(|| self.reported_settings())
         else {
-            return Ok(None);
+            return (None, Ok(None));
         };
+        let presented = self.presented();
+        (presented.clone(), self.check_host(presented, &settings, are_settings_known))
+    }
+
+    fn check_host(
+        &self,
+        presented: Presented,
+        settings: &Settings,
+        are_settings_known: bool,
+    ) -> Outcome {
+        let PeerAddress { host, election_port, .. } = &self.address;
+        let presented = presented.map(|(port, it)| (vec![it.der], CertificateSource::Port(port)));
         let Some(&listed) = self.dns.addresses(host).first() else {
             return Err(self.skipped("its host cannot be resolved"));
         };
-        let Some((certificates, source)) = self.stored().or_else(|| self.presented()) else {
+        let Some((certificates, source)) = self.stored().or(presented) else {
             // An open port without a certificate has no TLS, unless the settings say otherwise.
             return match Reach::of(host, *election_port, self.timeout) {
                 Reach::Open if self.others.is_none() => Ok(None),
@@ -198,7 +216,7 @@ impl Examination {
         // Without the others' key stores, a certificate that is meant to be shared is taken to be.
         let others = self.others.as_ref().and_then(|others| tls::server_keys(others).ok());
         let shared = others.map_or_else(|| certificates.clone(), |keys| keys.certificates);
-        let check = QuorumHostCheck::new(&settings, &shared);
+        let check = QuorumHostCheck::new(settings, &shared);
         let sources = self.sources.iter().filter(|at| at.is_loopback() == listed.is_loopback());
         let sources = Vec::from_iter(sources.copied());
         let sources = if sources.is_empty() { vec![listed] } else { sources };
@@ -236,11 +254,11 @@ impl Examination {
         Some((certificates, CertificateSource::Config(path.clone())))
     }
 
-    fn presented(&self) -> Option<(Vec<CertificateDer<'static>>, CertificateSource)> {
+    fn presented(&self) -> Presented {
         let PeerAddress { host, election_port: port, .. } = &self.address;
         let certificate = tls_probe::certificate(host, *port, self.timeout)?;
         let host = if host.contains(':') { format!("[{host}]") } else { host.clone() };
-        Some((vec![certificate], CertificateSource::Port(format!("{host}:{port}"))))
+        Some((format!("{host}:{port}"), certificate))
     }
 }
 
@@ -259,7 +277,7 @@ fn lacks_quorum_tls(reported: &Properties) -> bool {
     !reported.keys().any(|name| name.starts_with(Family::Servers.prefix()))
 }
 
-fn has_quorum_tls(config: &Config) -> bool {
+pub(super) fn has_quorum_tls(config: &Config) -> bool {
     config.ensemble.tls.enabled || config.ensemble.tls.port_unification
 }
 

@@ -2,6 +2,7 @@
 
 mod access;
 mod admin;
+mod certificate_dates;
 mod config_file;
 mod config_node;
 mod contents;
@@ -36,6 +37,7 @@ use storage::DataDirs;
 use tls::rustls::ClientConfig;
 
 pub use access::{Denied, DirState};
+pub use certificate_dates::{CertificateDates, KeyStore};
 pub use config_file::ConfigFile;
 pub use contents::Contents;
 pub use data_files::{DataFiles, FileFacts, PidFile};
@@ -103,6 +105,10 @@ pub struct Evidence {
     pub refused_certificates: Vec<RefusedCertificate>,
     /// The certificates that could not be put through it, and why.
     pub unchecked_certificates: Vec<String>,
+    /// The election ports that present a certificate, as `host:port`.
+    pub election_certificates: Vec<(String, CertificateDates)>,
+    /// The key stores that the configurations use.
+    pub key_stores: Vec<KeyStore>,
     /// The revocation lists of the configurations that are out of date.
     pub stale_lists: Vec<StaleList>,
     /// The hosts of the server list.
@@ -226,6 +232,8 @@ impl Evidence {
         }
         evidence.stale_lists = evidence.configs.iter().flat_map(revocation_lists::stale).collect();
         evidence.examine_certificates(probes, end);
+        evidence.key_stores =
+            evidence.configs.iter().flat_map(certificate_dates::key_stores).collect();
         Ok(evidence)
     }
 

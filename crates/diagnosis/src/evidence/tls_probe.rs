@@ -1,24 +1,22 @@
 use std::error::Error;
 use std::io;
 use std::sync::Arc;
-use std::time::{Duration, SystemTime};
+use std::time::Duration;
 
 use config::SystemProperties;
-use tls::rustls::pki_types::{CertificateDer, ServerName};
+use tls::rustls::pki_types::ServerName;
 use tls::rustls::{self, ClientConfig, ClientConnection};
-use tls::{CertProbe, Family, Settings};
+use tls::{CertProbe, CertSummary, Family, Settings};
 
-use super::Evidence;
+use super::{CertificateDates, Evidence};
 
 /// What a TLS port reveals without authentication.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct TlsProbe {
     /// The subject of its certificate.
     pub owner: Option<String>,
-    /// The seconds until it becomes valid; negative once it has.
-    pub valid_in_s: Option<i64>,
-    /// The seconds until it expires; negative once it has.
-    pub valid_for_s: Option<i64>,
+    /// The dates of its chain.
+    pub dates: Option<CertificateDates>,
     /// Why a query over TLS failed; `None` if it succeeded.
     pub refusal: Option<String>,
 }
@@ -30,8 +28,7 @@ impl TlsProbe {
         let error = net::ask_word_tls(host, port, "ruok", timeout, config).err()?;
         let summary = probe.summary();
         (summary.is_some() || is_tls_error(&error)).then(|| TlsProbe {
-            valid_in_s: summary.as_ref().map(|summary| seconds_until(summary.valid_from_s)),
-            valid_for_s: summary.as_ref().map(|summary| seconds_until(summary.valid_until_s)),
+            dates: summary.as_ref().map(|it| CertificateDates::new(it.validity.clone())),
             owner: summary.map(|summary| summary.subject),
             refusal: None,
         })
@@ -39,18 +36,10 @@ impl TlsProbe {
 }
 
 /// The certificate that a port presents. The handshake is aborted, so the word is never sent.
-pub(super) fn certificate(
-    host: &str,
-    port: u16,
-    timeout: Duration,
-) -> Option<CertificateDer<'static>> {
+pub(super) fn certificate(host: &str, port: u16, timeout: Duration) -> Option<CertSummary> {
     let (probe, config) = CertProbe::new().ok()?;
     net::ask_word_tls(host, port, "ruok", timeout, config).err()?;
-    Some(probe.summary()?.der)
-}
-
-fn seconds_until(time_s: i64) -> i64 {
-    time_s.saturating_sub_unsigned(SystemTime::UNIX_EPOCH.elapsed().unwrap_or_default().as_secs())
+    probe.summary()
 }
 
 /// Whether the peer responded in TLS, even if only with an alert.

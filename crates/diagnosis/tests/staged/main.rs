@@ -1,6 +1,7 @@
 //! Faults made on purpose. Each is staged in a folder of its own, with small fake servers where one
 //! is needed, and must be named together with a command that runs and does no harm.
 
+mod certificate_dates;
 mod ensembles;
 mod fake_server;
 mod files;

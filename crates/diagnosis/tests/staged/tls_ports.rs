@@ -103,34 +103,6 @@ fn an_expiring_certificate_is_reported() {
 }
 
 #[test]
-fn a_certificate_that_is_not_valid_yet_is_reported() {
-    let Some(keys) = Keys::for_test("a_certificate_that_is_not_valid_yet_is_reported") else {
-        return;
-    };
-    let authority = "[ca]\ndefault_ca=own\n[own]\ndatabase=index\nnew_certs_dir=.\nrand_serial=yes\n\
-                     default_md=sha256\npolicy=names\n[names]\ncommonName=supplied\n";
-    keys.write("early.cnf", authority).unwrap();
-    keys.write("index", "").unwrap();
-    for command in [
-        "req -newkey rsa:2048 -nodes -subj /CN=early -keyout early.key -out early.csr",
-        "ca -batch -notext -config early.cnf -selfsign -keyfile early.key -in early.csr \
-         -out early.crt -startdate 22000101000000Z -enddate 22010101000000Z",
-    ] {
-        keys.openssl(&command.split(' ').collect::<Vec<_>>()).unwrap();
-    }
-    let read = |name: &str| std::fs::read_to_string(keys.path(name)).unwrap();
-    keys.write("early.pem", &(read("early.key") + &read("early.crt"))).unwrap();
-    let port = serve(&stores(&keys).replace("server.pem", "early.pem"));
-    let site = Site::new();
-    let evidence = site.diagnose(&[Target::Server { host: "127.0.0.1".to_owned(), port }]);
-    let report = Report::of_check(&evidence, "certificate-ends");
-    let [found] = &report.findings[..] else { panic!("{report}") };
-    assert!(found.what.contains("CN=early is not valid yet"), "{report}");
-    assert!(found.fix.as_ref().unwrap().contains("clock"), "{report}");
-    site.run_command(found).unwrap();
-}
-
-#[test]
 fn plaintext_on_a_tls_port_is_reported() {
     let site = Site::new();
     let responses = [("srvr", srvr("standalone", 7))];

@@ -12,7 +12,7 @@ use std::path::{Path, PathBuf};
 use rustls::pki_types::{CertificateDer, CertificateRevocationListDer, PrivateKeyDer};
 
 pub(crate) use self::pem::is_truncated as is_truncated_pem;
-use crate::{Error, Problem, Settings, Validator, folder};
+use crate::{Error, Problem, Settings, Validator, Validity, folder};
 
 /// The property that names the JVM's default trust store.
 pub(crate) const JVM_TRUST_STORE: &str = "javax.net.ssl.trustStore";
@@ -126,6 +126,16 @@ impl StoreFile {
 
     pub(crate) fn identities(&self) -> Result<Vec<Identity>, Error> {
         self.read_with(StoreKind::identities)
+    }
+
+    /// The dates of a key store's best chain; `None` if the store cannot be read.
+    pub fn validity(&self) -> Option<Validity> {
+        Validity::best(self.identities().ok()?.iter().map(|identity| &identity.chain[..]))
+    }
+
+    /// False also if the file cannot be read.
+    pub fn is_pem(&self) -> bool {
+        matches!(read_file(&self.path).and_then(|bytes| self.kind(&bytes)), Ok(StoreKind::Pem))
     }
 
     /// Every trusted certificate in the store.
