@@ -179,6 +179,22 @@ fn a_session_goes_to_the_newest_connection() {
     assert!(second.get_data("/e", false).is_ok());
 }
 
+/// The server may learn of the drop only after the reconnect, and must not forget the new connection then.
+#[test]
+fn a_connection_that_replaced_a_dropped_one_is_closed_by_the_next() {
+    let server = Running::start(&[], SEVERAL_IO_THREADS);
+    let mut newest = server.connect();
+    let hello = Hello::resume(newest.greeting());
+    for _ in 0..500 {
+        newest.disconnect();
+        let mut older = Client::connect(server.address(), &hello).unwrap();
+        older.ping().unwrap();
+        newest = Client::connect(server.address(), &hello).unwrap();
+        older.wait_closed().unwrap();
+    }
+    newest.ping().unwrap();
+}
+
 #[test]
 fn a_silent_session_expires_with_its_ephemerals() {
     let server = Running::start(&[], "");

@@ -159,7 +159,7 @@ impl<'a> Round<'a> {
     fn rejoin(&mut self) -> Result<(), Error> {
         for slot in 0..self.options.slots {
             if self.sides[0].is_connected(slot) != self.sides[1].is_connected(slot) {
-                self.sides.iter_mut().for_each(|side| side.disconnect(slot));
+                self.sides.iter_mut().for_each(|side| drop(side.disconnect(slot)));
             }
         }
         self.realign()
@@ -192,8 +192,6 @@ impl<'a> Round<'a> {
         }
         let mut zxids = [0; 2];
         for (index, zxid) in zxids.iter_mut().enumerate() {
-            // A learner accepts the reconnect when the record is committed, and may apply it later.
-            self.sides[index].sync().map_err(|error| self.lost(index, error))?;
             *zxid = self.sides[index].zxid().map_err(|error| self.lost(index, error))?;
         }
         if zxids[1] == zxids[0] + 1 {

@@ -72,7 +72,7 @@ impl Side {
     }
 
     /// Waits until every server has applied what the leader has committed.
-    pub fn sync(&mut self) -> Result<(), Error> {
+    fn sync(&mut self) -> Result<(), Error> {
         for (_, control) in &mut self.servers {
             control.call(OpCode::Sync, &request::path(Some("/")))?;
         }
@@ -133,17 +133,19 @@ impl Side {
 
     /// Drops the slot's connection, and waits until the server has closed it too. An earlier
     /// reconnect is a race in Java, see [`super::explained::AVOIDED`].
-    pub fn disconnect(&mut self, slot: Slot) {
-        if let Some(client) = self.slots[slot].client.take() {
-            let mut stream = client.into_stream();
-            // An error means that it is closed already.
-            let _ = stream.shutdown(Shutdown::Write);
-            let _ = io::copy(&mut stream, &mut io::sink());
-        }
+    pub fn disconnect(&mut self, slot: Slot) -> Option<Seen> {
+        let mut stream = self.slots[slot].client.take()?.into_stream();
+        // Any error but a timeout means that it is closed already.
+        let _ = stream.shutdown(Shutdown::Write);
+        let error = io::copy(&mut stream, &mut io::sink()).err()?;
+        matches!(error.kind(), io::ErrorKind::WouldBlock | io::ErrorKind::TimedOut)
+            .then(|| Seen::Trouble("the server left a dropped connection open".to_owned()))
     }
 
     /// The server's count of transactions now.
     pub fn zxid(&mut self) -> Result<i64, Error> {
+        // A learner may answer for a committed transaction before it has applied it.
+        self.sync()?;
         Ok(self.names.relative(self.servers[0].1.ping()?))
     }
 
@@ -268,7 +270,7 @@ impl Side {
         let hello = self.hello(slot, greeting);
         if greeting.who.is_unproven_owner() {
             // Java cuts the session's connection before it looks at the password.
-            self.disconnect(slot);
+            seen.extend(self.disconnect(slot));
         }
         let server = self.next_server();
         match Client::connect_raw(self.servers[server].0, &hello) {
@@ -323,8 +325,8 @@ impl Side {
     }
 
     fn drop_connection(&mut self, slot: Slot) -> Vec<Seen> {
-        let seen = self.ping(slot);
-        self.disconnect(slot);
+        let mut seen = self.ping(slot);
+        seen.extend(self.disconnect(slot));
         seen
     }
 

@@ -40,6 +40,14 @@ pub const EXPLAINED: &[Explained] = &[
         applies: |_, _| false,
     },
     Explained {
+        name: "A watch on a null path",
+        reason: "Client libraries refuse such a path. Oxkeeper keeps the watch under the name \
+                 `null`, so `checkWatches` and `removeWatches` find it by that name, too. It \
+                 refuses a null path in `setWatches2`, which Java accepts.",
+        // The differential test sends neither.
+        applies: |_, _| false,
+    },
+    Explained {
         name: "A reconnect takes a zxid",
         reason: "The leader of an ensemble logs that a session has reconnected, as a failed \
                  request that changes nothing. Servers need that to \
