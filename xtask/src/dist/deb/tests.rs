@@ -41,11 +41,8 @@ impl Machine {
         machine.write(&format!("ours/{CONF}/zookeeper-env.sh"), &source("common/zookeeper-env.sh"));
         machine.write(&format!("ours/{SETUP}"), &source("common/package-setup.sh"));
         machine.write(&format!("ours/{CONF}/zoo.cfg"), "dataDir=/var/lib/zookeeper\n");
-        for package in ["debian", "ours"] {
-            let mut build = Command::new("dpkg-deb");
-            build.args(["--nocheck", "-Znone", "-b", package]).current_dir(machine.0.path());
-            assert!(build.output().unwrap().status.success());
-        }
+        machine.build("debian");
+        machine.build("ours");
         // Users are not part of this test.
         for tool in ["getent", "install"] {
             machine.write(&format!("tools/{tool}"), "#!/bin/sh\n");
@@ -54,6 +51,12 @@ impl Machine {
         machine.write("root/var/lib/zookeeper/version-2/snapshot.1", "data");
         machine.dpkg(&["-i", "debian.deb"]);
         machine
+    }
+
+    fn build(&self, package: &str) {
+        let mut build = Command::new("dpkg-deb");
+        build.args(["--nocheck", "-Znone", "-b", package]).current_dir(self.0.path());
+        assert!(build.output().unwrap().status.success());
     }
 
     fn path(&self, name: &str) -> PathBuf {
@@ -147,4 +150,18 @@ fn the_drop_in_of_an_earlier_installation_gains_the_new_data_directory() {
     machine.dpkg(&["-i", "ours.deb"]);
     let added = "\n[Service]\nReadWritePaths=\"-/tmp/zookeeper\"\n";
     assert_eq!(machine.read(drop_in), format!("{earlier}{added}"));
+}
+
+#[test]
+fn an_upgrade_and_a_rollback_keep_an_edited_configuration() {
+    let machine = Machine::new();
+    machine.dpkg(&["-i", "ours.deb"]);
+    machine.write("root/etc/zookeeper/conf/zoo.cfg", MEMBER);
+    fs::rename(machine.path("ours.deb"), machine.path("old.deb")).unwrap();
+    machine.write(&format!("ours/{CONF}/zoo.cfg"), "# Another sample.\n");
+    machine.build("ours");
+    for package in ["ours.deb", "old.deb"] {
+        machine.dpkg(&["-i", "--force-confold", package]);
+        assert_eq!(machine.read("etc/zookeeper/conf/zoo.cfg"), MEMBER, "{package}");
+    }
 }
