@@ -41,6 +41,9 @@ jobs:
         run: cargo xtask release --check
       - run: interop/setup.sh kazoo deploy cross
       - run: cargo xtask release --again --only dist-
+      # A program with another checksum outdates the other results.
+      - name: Require that the packages have the tested program
+        run: cargo xtask release --check
       - name: Collect the files that SHA256SUMS lists
         working-directory: dist
         run: |
