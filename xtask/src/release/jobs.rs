@@ -206,6 +206,9 @@ fn benchmarks() -> Vec<Job> {
     let mut jobs = vec![
         bench("bench-standalone", "--servers 1")
             .figure("Reads against Java, one server, 32x16", r"\| get 32x16 \| \d+ \| \d+ \| (\d+\.\d)")
+            .figure("Reads against Java, one server, 1x1", r"\| get 1x1 \| \d+ \| \d+ \| (\d+\.\d)")
+            .figure("Writes against Java, one server, 32x16", r"\| set 32x16 \| \d+ \| \d+ \| (\d+\.\d)")
+            .figure("Writes against Java, one server, 1x1", r"\| set 1x1 \| \d+ \| \d+ \| (\d+\.\d)")
             .figure("Idle memory", r"resident, idle \|[^|]+\| (\S+ MiB)")
             .figure("Idle memory of Java", r"resident, idle \| (\S+ MiB)")
             .figure("Memory with a million znodes", r"resident then \|[^|]+\| (\S+ MiB)")
