@@ -13,7 +13,7 @@ else
   . "$ZOOBINDIR/zkEnv.sh"
 fi
 
-check_config_permission || exit 1
+check_permission "$ZOOCFG" || exit 1
 DIRECTORIES=("$(config_get dataDir)")
 LOG_DIRECTORY="$(config_get dataLogDir)"
 [ -n "$LOG_DIRECTORY" ] && DIRECTORIES=("$LOG_DIRECTORY" "${DIRECTORIES[@]}")

@@ -30,10 +30,10 @@ is_denied() {
   ! [ -r "$1" ] && [[ "$(LC_ALL=C; { : < "$1"; } 2>&1)" == *"Permission denied" ]]
 }
 
-# Fails with a message if that is so for the configuration, which would otherwise seem missing or empty.
-check_config_permission() {
-  is_denied "$ZOOCFG" || return 0
-  echo "No permission to read $ZOOCFG. Run this command as the user of the server." >&2
+# Fails with a message if that is so for $1, which would otherwise seem missing or empty.
+check_permission() {
+  is_denied "$1" || return 0
+  echo "No permission to read $1. Run this command as the user of the server." >&2
   return 1
 }
 

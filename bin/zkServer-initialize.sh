@@ -47,7 +47,7 @@ make_empty() {
 }
 
 initialize() {
-  check_config_permission || exit 1
+  check_permission "$ZOOCFG" || exit 1
   [ -e "$ZOOCFG" ] || refuse "Unable to find config file at $ZOOCFG"
   local data log
   data="$(config_get dataDir)"

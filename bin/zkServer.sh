@@ -44,14 +44,14 @@ echo "Using config: $ZOOCFG" >&2
 # Without it nobody knows where the pid file belongs.
 case "$1" in
   start | restart)
-    if ! check_config_permission || ! [ -f "$ZOOCFG" ]; then
+    if ! check_permission "$ZOOCFG" || ! [ -f "$ZOOCFG" ]; then
       is_denied "$ZOOCFG" || echo "There is no such file. To begin: cp $ZOOCFGDIR/zoo_sample.cfg $ZOOCFG" >&2
       echo "Starting zookeeper ... FAILED TO START"
       exit 1
     fi
     ;;
-  stop) [ -n "$ZOOPIDFILE" ] || check_config_permission || exit 1 ;;
-  status) check_config_permission || exit 1 ;;
+  stop) [ -n "$ZOOPIDFILE" ] || check_permission "$ZOOCFG" || exit 1 ;;
+  status) check_permission "$ZOOCFG" || exit 1 ;;
 esac
 
 # --- Where the data is.
@@ -60,6 +60,9 @@ ZOO_DATALOGDIR="$(config_get dataLogDir)"
 
 AUTOCREATE_FLAGS=()
 if [ -n "$ZOO_DATADIR_AUTOCREATE_DISABLE" ]; then
+  for dir in "$ZOO_DATADIR" "${ZOO_DATALOGDIR:-$ZOO_DATADIR}"; do
+    [ -d "$dir/version-2" ] || check_permission "$dir/version-2" || exit 1
+  done
   if [ ! -d "$ZOO_DATADIR/version-2" ]; then
     echo "ZooKeeper data directory is missing at $ZOO_DATADIR fix the path or run initialize"
     exit 1

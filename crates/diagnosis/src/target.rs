@@ -34,7 +34,7 @@ impl Target {
         }
         if word.contains('/') || word.ends_with(".cfg") {
             return Err(match path.try_exists() {
-                Err(error) if error.kind() != io::ErrorKind::NotADirectory => {
+                Err(error) if error.kind() == io::ErrorKind::PermissionDenied => {
                     format!("cannot read {word}: {error}; run this as the server's user")
                 }
                 _ => format!("{word} does not exist"),

@@ -93,6 +93,7 @@ fn a_missing_permission_is_not_taken_for_a_missing_file() {
         (&*conf, &scripts[..], "No permission to read"),
         (&*conf, &[&*doctor], "Permission denied"),
         ("/tmp/zookeeper", &[stop], "Cannot read /tmp/zookeeper/data/zookeeper_server.pid"),
+        ("/tmp/zookeeper", &["ZOO_DATADIR_AUTOCREATE_DISABLE=1 zkServer.sh stop"], "No permission"),
         ("/tmp/zookeeper", &[cleanup], "Permission denied"),
     ] {
         host.root(&format!("chmod 0 {closed}"));
