@@ -14,7 +14,7 @@ pub struct CertSummary {
     /// The subject, as in ACLs.
     pub subject: String,
     /// The dates of its chain.
-    pub validity: Validity,
+    pub chain: Vec<Validity>,
     /// The certificate itself.
     pub der: CertificateDer<'static>,
 }
@@ -63,10 +63,10 @@ impl ServerCertVerifier for CertProbe {
         _: &[u8],
         _: UnixTime,
     ) -> Result<ServerCertVerified, rustls::Error> {
-        let validity = Validity::of([own].into_iter().chain(issuers));
-        if let (Some(subject), Some(validity)) = (subject(own), validity) {
+        if let Some(subject) = subject(own) {
+            let chain = Validity::of_chain([own].into_iter().chain(issuers));
             *self.summary.lock().unwrap_or_else(PoisonError::into_inner) =
-                Some(CertSummary { subject, validity, der: own.clone().into_owned() });
+                Some(CertSummary { subject, chain, der: own.clone().into_owned() });
         }
         refuse()
     }

@@ -42,26 +42,18 @@ impl KeyManager {
 
     /// Only a warning: a peer that trusts this very certificate ignores its dates.
     fn warn_of_dates(&self, store: &StoreFile) {
-        let Some(Validity { start, end }) =
-            Validity::best(self.keys.iter().map(|key| &key.cert[..]))
-        else {
-            return;
-        };
-        let text = |time_s| ASN1Time::from_timestamp(time_s).map(|at| at.to_string());
-        let (subject, reason) = match now() {
-            now if now < start.time_s => {
-                (start.subject, Reason::NotYetValid(text(start.time_s).unwrap_or_default()))
-            }
-            now if now > end.time_s => {
-                (end.subject, Reason::Expired(text(end.time_s).unwrap_or_default()))
-            }
-            _ => return,
-        };
-        warn!(
-            "{}: the {}. Peers will reject it",
-            store.path.display(),
-            Refusal { subject, reason }
-        );
+        let text =
+            |time_s| ASN1Time::from_timestamp(time_s).map(|at| at.to_string()).unwrap_or_default();
+        for dates in Validity::of_store(self.keys.iter().map(|key| &key.cert[..])) {
+            let reason = match now() {
+                now if now < dates.start_s => Reason::NotYetValid(text(dates.start_s)),
+                now if now > dates.end_s => Reason::Expired(text(dates.end_s)),
+                _ => continue,
+            };
+            let will = if dates.is_always_checked { "will" } else { "may" };
+            let refusal = Refusal { subject: dates.subject, reason };
+            warn!("{}: the {refusal}. Peers {will} reject it", store.path.display());
+        }
     }
 
     /// The certificate of each key.
@@ -72,7 +64,8 @@ impl KeyManager {
     /// When some peer will first be shown an expired certificate, in seconds since 1970. A key is
     /// superseded by a later one of its type, and a chain's root does not count.
     pub fn expiry_s(&self) -> i64 {
-        let end = |key: &Arc<CertifiedKey>| Some(Validity::of(&key.cert)?.end.time_s);
+        let end =
+            |key: &Arc<CertifiedKey>| Validity::of_chain(&key.cert).iter().map(|it| it.end_s).min();
         let end_of_type = |key: &Arc<CertifiedKey>| {
             let same =
                 self.keys.iter().filter(|other| other.key.algorithm() == key.key.algorithm());

@@ -46,4 +46,4 @@ pub use server::{ServerKeys, server_config, server_keys};
 pub use settings::{ClientAuth, Family, Settings};
 pub use store::{Identity, Password, StoreFile, StoreKind, Trusted};
 pub use subject::subject;
-pub use validity::{CertificateDate, Validity};
+pub use validity::Validity;

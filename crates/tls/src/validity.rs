@@ -1,56 +1,67 @@
-//! The period in which a certificate chain is valid.
+//! The periods in which a server's certificates are valid.
+
+use std::collections::BTreeMap;
 
 use rustls::pki_types::{CertificateDer, UnixTime};
 
 use crate::pkix::Certificate;
 use crate::subject;
 
-/// A date of a chain, and the certificate that sets it.
-#[derive(Debug, Clone, PartialEq, Eq)]
-pub struct CertificateDate {
-    /// The certificate's subject, as in ACLs.
-    pub subject: String,
-    /// In seconds since 1970.
-    pub time_s: i64,
-}
-
-/// When all certificates of a chain are valid. Its root does not count, because peers use their own
-/// copy of that.
+/// When one certificate is valid.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct Validity {
-    /// The latest start.
-    pub start: CertificateDate,
-    /// The earliest expiry.
-    pub end: CertificateDate,
+    /// The subject, as in ACLs.
+    pub subject: String,
+    /// The start, in seconds since 1970.
+    pub start_s: i64,
+    /// The expiry, in seconds since 1970.
+    pub end_s: i64,
+    /// Whether every peer checks these dates. A peer may not need an intermediate certificate, may
+    /// ignore the dates of a self-signed one that it trusts, or may choose a key of another type.
+    pub is_always_checked: bool,
 }
 
 impl Validity {
-    /// `None` if no certificate can be parsed.
-    pub(crate) fn of<'a>(chain: impl IntoIterator<Item = &'a CertificateDer<'a>>) -> Option<Self> {
+    /// Omits the root, because peers use their own copy of that.
+    pub(crate) fn of_chain<'a>(
+        chain: impl IntoIterator<Item = &'a CertificateDer<'a>>,
+    ) -> Vec<Self> {
         let own = |(at, der): (usize, &CertificateDer<'_>)| {
             let one = Certificate::parse(der).ok().filter(|it| at == 0 || !it.is_self_issued())?;
-            let date =
-                |time_s| CertificateDate { subject: subject(der).unwrap_or_default(), time_s };
-            let dates = one.parsed.validity();
-            let (start, end) = (dates.not_before.timestamp(), dates.not_after.timestamp());
-            Some(Validity { start: date(start), end: date(end) })
+            Some(Validity {
+                subject: subject(der).unwrap_or_default(),
+                start_s: one.parsed.validity().not_before.timestamp(),
+                end_s: one.parsed.validity().not_after.timestamp(),
+                is_always_checked: at == 0 && !one.is_self_issued(),
+            })
         };
-        chain.into_iter().enumerate().filter_map(own).reduce(|first, next| Validity {
-            start: if next.start.time_s > first.start.time_s { next.start } else { first.start },
-            end: if next.end.time_s < first.end.time_s { next.end } else { first.end },
-        })
+        chain.into_iter().enumerate().filter_map(own).collect()
     }
 
-    /// Of a key store's chains, the one that lasts longest among those that are valid now, or else
-    /// among all.
-    pub(crate) fn best<'a>(
+    /// Of one chain for each type of key: preferably one that is valid now, then the longest-lasting.
+    pub(crate) fn of_store<'a>(
         chains: impl IntoIterator<Item = &'a [CertificateDer<'a>]>,
-    ) -> Option<Self> {
+    ) -> Vec<Self> {
         let now = now();
-        let rank =
-            |it: &Validity| ((it.start.time_s..=it.end.time_s).contains(&now), it.end.time_s);
-        chains.into_iter().filter_map(Validity::of).max_by_key(rank)
+        let is_valid =
+            |chain: &Vec<Self>| chain.iter().all(|it| (it.start_s..=it.end_s).contains(&now));
+        let rank = |chain: &Vec<Self>| (is_valid(chain), chain.iter().map(|it| it.end_s).min());
+        let mut by_type = BTreeMap::<_, Vec<_>>::new();
+        for chain in chains {
+            by_type.entry(key_type(chain)).or_default().push(Self::of_chain(chain));
+        }
+        let best = by_type.into_values().filter_map(|chains| chains.into_iter().max_by_key(rank));
+        let best = Vec::from_iter(best);
+        let has_choice = best.len() > 1 && best.iter().any(is_valid);
+        let all = best.into_iter().flatten();
+        all.map(|it| Validity { is_always_checked: it.is_always_checked && !has_choice, ..it })
+            .collect()
     }
+}
+
+fn key_type(chain: &[CertificateDer<'_>]) -> Option<String> {
+    let own = Certificate::parse(chain.first()?).ok()?;
+    Some(own.parsed.public_key().algorithm.algorithm.to_id_string())
 }
 
 /// In seconds since 1970.

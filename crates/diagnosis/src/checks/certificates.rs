@@ -1,5 +1,7 @@
 //! Certificates that peers refuse, or soon will.
 
+use tls::Validity;
+
 use crate::evidence::{
     CertificateDates, CertificateSource, Evidence, KeyStore, RefusedCertificate,
 };
@@ -8,6 +10,13 @@ use crate::shell::{path, quote, show_certificate, show_file};
 
 const DAY_S: i64 = 24 * 60 * 60;
 const CERTIFICATE_MIN_S: i64 = 14 * DAY_S;
+
+#[derive(Clone, Copy)]
+enum Flaw {
+    NotValidYet,
+    Expired { days: i64 },
+    Expires { days: i64 },
+}
 
 /// The ports that present a certificate, as `host:port`.
 fn ports(evidence: &Evidence) -> Vec<(String, &CertificateDates)> {
@@ -20,16 +29,25 @@ fn ports(evidence: &Evidence) -> Vec<(String, &CertificateDates)> {
 }
 
 pub(super) fn dates(evidence: &Evidence) -> Vec<Problem> {
-    let (mut problems, mut known) = (Vec::new(), Vec::new());
+    let (mut problems, mut reported) = (Vec::new(), Vec::new());
     for (address, dates) in ports(evidence) {
-        problems.extend(bad_date(dates, &address, show_certificate(&address, "-issuer -dates")));
-        known.push(&dates.validity);
+        let Some((certificate, flaw)) = worst(dates) else { continue };
+        let next = match certificate.is_always_checked {
+            true => show_certificate(&address, "-issuer -dates"),
+            false => {
+                let connect = format!("openssl s_client -showcerts -connect {}", quote(&address));
+                format!("{connect} < /dev/null | {}", show_chain("/dev/stdin"))
+            }
+        };
+        problems.push(problem(certificate, flaw, address, next));
+        reported.push((&certificate.subject, certificate.end_s));
     }
     for store in &evidence.key_stores {
-        if !known.contains(&&store.dates.validity) {
+        let Some((certificate, flaw)) = worst(&store.dates) else { continue };
+        if !reported.contains(&(&certificate.subject, certificate.end_s)) {
             let place = store.path.display().to_string();
-            problems.extend(bad_date(&store.dates, &place, show_store(store)));
-            known.push(&store.dates.validity);
+            problems.push(problem(certificate, flaw, place, show_store(store, certificate)));
+            reported.push((&certificate.subject, certificate.end_s));
         }
     }
     problems.extend(evidence.stale_lists.iter().map(|list| {
@@ -41,32 +59,51 @@ pub(super) fn dates(evidence: &Evidence) -> Vec<Problem> {
     problems
 }
 
-fn bad_date(dates: &CertificateDates, place: &str, next: String) -> Option<Problem> {
-    let (start, end) = (&dates.validity.start, &dates.validity.end);
-    if dates.seconds_until(start) > 0 {
-        let what = format!("the certificate of {} is not valid yet", start.subject);
-        let fix = "Correct the clock of this machine, or of the one that issued the certificate \
-                   and then reissue it.";
-        return Some(Problem::new(Severity::Broken, place, what, next).fix(fix));
-    }
-    let left_s = dates.seconds_until(end);
-    let (owner, days) = (&end.subject, left_s.abs() / DAY_S);
-    let (severity, what) = match left_s {
-        ..0 => (Severity::Broken, format!("the certificate of {owner} expired {days} days ago")),
-        0..CERTIFICATE_MIN_S => {
-            (Severity::Risk, format!("the certificate of {owner} expires in {days} days"))
-        }
-        _ => return None,
+fn worst(dates: &CertificateDates) -> Option<(&Validity, Flaw)> {
+    let flaw = |certificate: &Validity| match certificate.end_s - dates.now_s {
+        _ if dates.now_s < certificate.start_s => Some(Flaw::NotValidYet),
+        left_s @ ..0 => Some(Flaw::Expired { days: -left_s / DAY_S }),
+        left_s @ 0..CERTIFICATE_MIN_S => Some(Flaw::Expires { days: left_s / DAY_S }),
+        _ => None,
     };
-    Some(Problem::new(severity, place, what, next).fix("Renew the certificate."))
+    let flawed = dates.certificates.iter().filter_map(|it| Some((it, flaw(it)?)));
+    flawed.min_by_key(|&(it, flaw)| (severity(it, flaw), !it.is_always_checked))
 }
 
-fn show_store(store: &KeyStore) -> String {
+fn severity(certificate: &Validity, flaw: Flaw) -> Severity {
+    let is_rejected = certificate.is_always_checked && !matches!(flaw, Flaw::Expires { .. });
+    if is_rejected { Severity::Broken } else { Severity::Risk }
+}
+
+fn problem(certificate: &Validity, flaw: Flaw, place: String, next: String) -> Problem {
+    let renew = "Renew the certificate.";
+    let (state, fix) = match flaw {
+        Flaw::NotValidYet => (
+            "is not valid yet".to_owned(),
+            "Correct the clock of this machine, or of the one that issued the certificate and \
+             then reissue it.",
+        ),
+        Flaw::Expired { days } => (format!("expired {days} days ago"), renew),
+        Flaw::Expires { days } => (format!("expires in {days} days"), renew),
+    };
+    let what = format!("the certificate of {} {state}", certificate.subject);
+    let or_remove =
+        if certificate.is_always_checked { "" } else { " If no peer needs it, remove it." };
+    Problem::new(severity(certificate, flaw), place, what, next).fix(format!("{fix}{or_remove}"))
+}
+
+fn show_store(store: &KeyStore, certificate: &Validity) -> String {
     let file = path(&store.path);
-    match store.is_pem {
-        true => format!("openssl x509 -in {file} -noout -issuer -dates"),
-        false => format!("keytool -list -v -keystore {file}"),
+    match (store.is_pem, certificate.is_always_checked) {
+        (true, true) => format!("openssl x509 -in {file} -noout -issuer -dates"),
+        (true, false) => show_chain(&file),
+        (false, _) => format!("keytool -list -v -keystore {file}"),
     }
+}
+
+/// `openssl x509` shows only the first certificate of a file.
+fn show_chain(file: &str) -> String {
+    format!("openssl crl2pkcs7 -nocrl -certfile {file} | openssl pkcs7 -print_certs -noout -text")
 }
 
 /// A risk even while the ensemble is healthy: older versions do not verify host names.

@@ -1,32 +1,26 @@
 //! How long the certificate chains of ports and key stores are valid.
 
 use std::path::PathBuf;
-use std::time::SystemTime;
 
 use config::{Config, MetricsProvider};
-use tls::{CertificateDate, Family, Settings, Validity};
+use jiff::Timestamp;
+use tls::{Family, Settings, Validity};
 
 use super::ConfigFile;
 use super::member_certificates::has_quorum_tls;
 
-/// The dates of a chain, and the time at which they were read.
+/// The dates of some certificates, and the time at which they were read.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct CertificateDates {
     /// The dates.
-    pub validity: Validity,
+    pub certificates: Vec<Validity>,
     /// In seconds since 1970.
-    read_at_s: u64,
+    pub now_s: i64,
 }
 
 impl CertificateDates {
-    pub(super) fn new(validity: Validity) -> Self {
-        let read_at_s = SystemTime::UNIX_EPOCH.elapsed().unwrap_or_default().as_secs();
-        CertificateDates { validity, read_at_s }
-    }
-
-    /// Negative once the date has passed.
-    pub fn seconds_until(&self, date: &CertificateDate) -> i64 {
-        date.time_s.saturating_sub_unsigned(self.read_at_s)
+    pub(super) fn new(certificates: Vec<Validity>) -> Self {
+        CertificateDates { certificates, now_s: Timestamp::now().as_second() }
     }
 }
 
@@ -37,11 +31,11 @@ pub struct KeyStore {
     pub path: PathBuf,
     /// Otherwise it is JKS or PKCS12.
     pub is_pem: bool,
-    /// Of its best chain.
+    /// Of the certificates that it presents.
     pub dates: CertificateDates,
 }
 
-/// Omits an unreadable key store: the server says why it cannot use that.
+/// An unreadable key store has no dates: the server says why it cannot use that.
 pub(super) fn key_stores(file: &ConfigFile) -> Vec<KeyStore> {
     let of = |family| {
         let config = file.loaded.as_ref().ok().filter(|config| is_used(family, config))?;
@@ -50,7 +44,7 @@ pub(super) fn key_stores(file: &ConfigFile) -> Vec<KeyStore> {
             None => config.properties.value(name),
         });
         let store = settings.ok()?.key_store.filter(|store| store.path.is_file())?;
-        let dates = CertificateDates::new(store.validity()?);
+        let dates = CertificateDates::new(store.validity());
         Some(KeyStore { is_pem: store.is_pem(), path: store.path, dates })
     };
     [Family::Clients, Family::Servers, Family::Metrics].into_iter().filter_map(of).collect()
@@ -63,7 +57,8 @@ fn is_used(family: Family, config: &Config) -> bool {
             listeners.secure.is_some() || properties.is_true("zookeeper.client.portUnification")
         }
         Family::Servers => {
-            has_quorum_tls(config) || admin.enabled && (admin.force_https || admin.port_unification)
+            config.is_distributed() && has_quorum_tls(config)
+                || admin.enabled && (admin.force_https || admin.port_unification)
         }
         Family::Metrics => {
             metrics.provider == MetricsProvider::Prometheus

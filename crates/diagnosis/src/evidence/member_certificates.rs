@@ -79,7 +79,7 @@ impl Evidence {
             }
         };
         for (presented, outcome) in outcomes {
-            let dates = presented.map(|(port, it)| (port, CertificateDates::new(it.validity)));
+            let dates = presented.map(|(port, it)| (port, CertificateDates::new(it.chain)));
             self.election_certificates.extend(dates);
             match outcome {
                 Ok(refused) => self.refused_certificates.extend(refused),

@@ -3,15 +3,15 @@
 use std::fs;
 
 use diagnosis::evidence::Evidence;
-use diagnosis::{Finding, Report, Target};
-use testkit::keys::Keys;
+use diagnosis::{Finding, Report, Severity, Target};
+use testkit::keys::{Keys, PASSWORD};
+use testkit::process::Error;
 
 use crate::fake_server::{FakeServer, srvr};
 use crate::site::Site;
 use crate::tls_ports::{serve, stores};
 
-/// Adds `early.pem` and `late.pem`, the valid `below-early.pem` and `below-late.pem` that they
-/// issued, and `old-root.pem`, a valid certificate with an expired root.
+/// Adds `NAME.pem` for each row below: a key, its certificate and the issuer's.
 fn keys(test: &str) -> Option<Keys> {
     let keys = Keys::for_test(test)?;
     let authority = "[ca]\ndefault_ca=own\n[own]\ndatabase=index\nnew_certs_dir=.\nrand_serial=yes\n\
@@ -26,6 +26,7 @@ fn keys(test: &str) -> Option<Keys> {
         ("late", "root", 2000, 2001),
         ("below-early", "early", 2000, 2300),
         ("below-late", "late", 2000, 2300),
+        ("late-below-late", "late", 2000, 2002),
     ] {
         let signer =
             if name == issuer { "-selfsign".into() } else { format!("-cert {issuer}.crt") };
@@ -62,12 +63,16 @@ fn every_certificate_of_a_chain_counts_but_its_root() {
     let presenting = |store| {
         findings(&site.diagnose(&local(serve(&stores(&keys).replace("server.pem", store)))))
     };
-    for (store, what, fix) in [
-        ("early.pem", "CN=early is not valid yet", "clock"),
-        ("below-early.pem", "CN=early is not valid yet", "clock"),
-        ("below-late.pem", "CN=late expired", "Renew"),
+    for (store, what, fix, severity) in [
+        ("early.pem", "CN=early is not valid yet", "clock", Severity::Broken),
+        ("late-below-late.pem", "CN=late-below-late expired", "Renew", Severity::Broken),
+        // Peers may not need these, or not check their dates.
+        ("below-early.pem", "CN=early is not valid yet", "clock", Severity::Risk),
+        ("below-late.pem", "CN=late expired", "remove", Severity::Risk),
+        ("root.pem", "CN=root expired", "Renew", Severity::Risk),
     ] {
         let [found] = &presenting(store)[..] else { panic!("one finding for {store}") };
+        assert_eq!(found.weight, severity, "{found:?}");
         assert!(
             found.what.contains(what) && found.fix.as_ref().unwrap().contains(fix),
             "{found:?}"
@@ -112,6 +117,34 @@ fn a_key_store_of_a_stopped_server_is_checked_if_it_is_used() {
         let [found] = &findings(&site.config(&(unused + usage)))[..] else { panic!("{usage}") };
         assert!(found.what.contains("CN=late expired") && found.place == store, "{found:?}");
         site.run_command(found).unwrap();
+    }
+    let store = keys.text("late.pem");
+    let standalone = format!("clientPort=1\nsslQuorum=true\nssl.quorum.keyStore.location={store}");
+    assert_eq!(findings(&site.config(&standalone)), []);
+}
+
+#[test]
+fn an_expired_key_counts_unless_one_of_its_type_replaces_it() {
+    let Some(keys) = keys("an_expired_key_counts_unless_one_of_its_type_replaces_it") else {
+        return;
+    };
+    let run = |tool: fn(&Keys, &[&str]) -> Result<(), Error>, words: &str| {
+        tool(&keys, &words.split(' ').collect::<Vec<_>>()).unwrap();
+    };
+    for (kind, expected) in [("RSA", &[Severity::Risk][..]), ("EC", &[])] {
+        run(
+            Keys::openssl,
+            &format!("pkcs12 -export -in late.pem -passout pass:{PASSWORD} -out {kind}.p12"),
+        );
+        let store = format!("-keystore {kind}.p12");
+        run(Keys::keytool, &format!("-genkeypair {store} -alias new -keyalg {kind} -dname CN=new"));
+        let lines = format!(
+            "secureClientPort=1\nsecureClientPortAddress=127.0.0.1\n\
+             ssl.keyStore.location={}\nssl.keyStore.password={PASSWORD}",
+            keys.text(&format!("{kind}.p12"))
+        );
+        let found = findings(&Site::new().config(&lines));
+        assert_eq!(Vec::from_iter(found.iter().map(|it| it.weight)), expected, "{found:?}");
     }
 }
 

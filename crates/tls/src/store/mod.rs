@@ -128,9 +128,14 @@ impl StoreFile {
         self.read_with(StoreKind::identities)
     }
 
-    /// The dates of a key store's best chain; `None` if the store cannot be read.
-    pub fn validity(&self) -> Option<Validity> {
-        Validity::best(self.identities().ok()?.iter().map(|identity| &identity.chain[..]))
+    /// The dates of the certificates that a key store presents; none if it cannot be read.
+    pub fn validity(&self) -> Vec<Validity> {
+        // Reading a named pipe would wait, or take what is meant for the server.
+        if !self.files().iter().all(|file| file.is_file()) {
+            return Vec::new();
+        }
+        let identities = self.identities().unwrap_or_default();
+        Validity::of_store(identities.iter().map(|identity| &identity.chain[..]))
     }
 
     /// False also if the file cannot be read.
