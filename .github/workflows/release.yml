@@ -21,7 +21,7 @@ jobs:
     runs-on: ubuntu-24.04
     # The peers are Debian 12 packages, and the tests create namespaces as root.
     container:
-      image: rust:1.95-bookworm
+      image: rust:1.95.0-bookworm
       options: --privileged --init --shm-size 2g --sysctl net.ipv6.conf.all.disable_ipv6=0
     steps:
       - uses: actions/checkout@v5
