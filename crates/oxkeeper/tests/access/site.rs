@@ -134,7 +134,9 @@ impl Site {
     }
 
     pub fn client(&self, login: Login, place: Place) -> Client {
-        let mut client = Client::connect(place.address(2181), &Hello::default()).unwrap();
+        // It sends no pings while a test runs commands that hash passwords.
+        let hello = Hello::with_timeout_ms(600_000);
+        let mut client = Client::connect(place.address(2181), &hello).unwrap();
         client.set_timeout(TIMEOUT).unwrap();
         let Some(credentials) = login.credentials() else { return client };
         client.auth("digest", credentials.as_bytes()).unwrap();
@@ -209,6 +211,7 @@ fn command(setup: Setup, settings: &[&str], folder: &TempDir) -> Command {
         "oxkeeper.clickhouse=true",
         "extendedTypesEnabled=true",
         "maxClientCnxns=0",
+        "maxSessionTimeout=600000",
         "preAllocSize=64",
     ];
     lines.extend(settings);
