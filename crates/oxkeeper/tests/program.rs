@@ -37,6 +37,8 @@ fn texts(output: &Output) -> (i32, String, String) {
 struct Server {
     child: Child,
     port: u16,
+    /// The output until it serves.
+    start_log: String,
     output: BufReader<std::process::ChildStdout>,
 }
 
@@ -61,14 +63,13 @@ impl Server {
             .spawn()
             .unwrap();
         let mut output = BufReader::new(child.stdout.take().unwrap());
-        let mut line = String::new();
-        while !line.contains("serving clients on") {
-            line.clear();
-            assert_ne!(output.read_line(&mut line).unwrap(), 0, "the server ended");
+        let mut start_log = String::new();
+        while !start_log.contains("serving clients on") {
+            assert_ne!(output.read_line(&mut start_log).unwrap(), 0, "the server ended");
         }
-        let address = line.split("serving clients on ").nth(1).unwrap();
+        let address = start_log.split("serving clients on ").nth(1).unwrap();
         let port = address.split(',').next().unwrap().rsplit(':').next().unwrap();
-        Server { child, port: port.parse().unwrap(), output }
+        Server { child, port: port.parse().unwrap(), start_log, output }
     }
 
     fn signal(&mut self, signal: Signal) -> (i32, Duration) {

@@ -7,12 +7,14 @@ use std::fs;
 use std::os::unix::fs::PermissionsExt;
 use std::path::{Path, PathBuf};
 use std::process::Stdio;
+use std::time::Duration;
 
 use serde_json::{Value, json};
+use testkit::keys::Keys;
 use tls::rustls::pki_types::UnixTime;
 use tls::{Family, QuorumHostCheck, Resolver, Settings, Use};
 
-use crate::{oxkeeper, texts};
+use crate::{Server, oxkeeper, texts};
 
 /// Runs `oxkeeper tls` in `dir`.
 fn tls(dir: &Path, line: &str) -> (i32, String, String) {
@@ -126,5 +128,33 @@ fn a_refused_command_changes_nothing() {
         let (exit, _, err) = tls(dir, line);
         assert!(exit == code && err.contains(message), "{line}: {exit} {err}");
         assert!(files(dir) == before, "{line}");
+    }
+}
+
+#[test]
+fn a_server_warns_of_its_expired_certificate_and_starts() {
+    let Some(keys) = Keys::for_test("a_server_warns_of_its_expired_certificate") else { return };
+    for command in [
+        "req -new -key server.key -subj /CN=old -out old.csr",
+        "x509 -req -in old.csr -CA ca.pem -CAkey ca.key -days 0 -out old.crt",
+    ] {
+        keys.openssl(&Vec::from_iter(command.split(' '))).unwrap();
+    }
+    // It expires in the second in which it was issued.
+    std::thread::sleep(Duration::from_millis(1100));
+    let parts = ["server.key", "old.crt"].map(|file| fs::read_to_string(keys.path(file)).unwrap());
+    keys.write("old.pem", &parts.concat()).unwrap();
+    for (store, warnings) in [("old.pem", 1), ("server.pem", 0)] {
+        let config = format!(
+            "dataDir=data\nclientPort=0\nclientPortAddress=127.0.0.1\nadmin.enableServer=false\n\
+             secureClientPort=0\nsecureClientPortAddress=127.0.0.1\nssl.keyStore.location={store}\n\
+             ssl.trustStore.location=ca.pem\n"
+        );
+        keys.write("zoo.cfg", &config).unwrap();
+        let server = Server::start(&["server", "zoo.cfg"], &keys.path(""));
+        let lines = server.start_log.lines().filter(|line| line.contains("Peers will reject it"));
+        let lines = Vec::from_iter(lines);
+        assert_eq!(lines.len(), warnings, "{}", server.start_log);
+        assert!(lines.iter().all(|line| line.contains(store) && line.contains("expired")));
     }
 }
