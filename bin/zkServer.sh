@@ -41,11 +41,17 @@ fi
 [ -n "$2" ] && ZOOCFG="$ZOOCFGDIR/$2"
 [ "$(dirname "$ZOOCFG")" != "$ZOOCFGDIR" ] && ZOOCFG="$2"
 echo "Using config: $ZOOCFG" >&2
+
+check_config_exists() {
+  [ -f "$ZOOCFG" ] && return 0
+  echo "There is no such file. To begin: cp $ZOOCFGDIR/zoo_sample.cfg $ZOOCFG" >&2
+  return 1
+}
+
 # Without it nobody knows where the pid file belongs.
 case "$1" in
   start | restart)
-    if ! check_permission "$ZOOCFG" || ! [ -f "$ZOOCFG" ]; then
-      is_denied "$ZOOCFG" || echo "There is no such file. To begin: cp $ZOOCFGDIR/zoo_sample.cfg $ZOOCFG" >&2
+    if ! check_permission "$ZOOCFG" || ! check_config_exists; then
       echo "Starting zookeeper ... FAILED TO START"
       exit 1
     fi
