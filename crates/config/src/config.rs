@@ -70,6 +70,30 @@ impl Config {
         self.ensemble.is_distributed()
     }
 
+    /// Whether Java would serve clients with Netty.
+    pub fn has_netty(&self) -> bool {
+        let factory = self.properties.value("zookeeper.serverCnxnFactory");
+        factory.is_some_and(|factory| factory.ends_with("NettyServerCnxnFactory"))
+    }
+
+    /// Whether `clientPort` accepts TLS too. In Java, that requires the Netty factory.
+    pub fn has_unified_client_port(&self) -> bool {
+        self.properties.is_true("zookeeper.client.portUnification") && self.has_netty()
+    }
+
+    /// Whether any client port accepts TLS.
+    pub fn has_client_tls(&self) -> bool {
+        self.listeners.secure.is_some() || self.has_unified_client_port()
+    }
+
+    /// A property, or a `metricsProvider.*` setting by its full name.
+    pub fn tls_setting(&self, name: &str) -> Option<&str> {
+        match name.strip_prefix("metricsProvider.") {
+            Some(name) => self.metrics.settings.get(name).map(String::as_str),
+            None => self.properties.value(name),
+        }
+    }
+
     /// The warnings to log at startup.
     pub fn warnings(&self) -> Vec<String> {
         self.notes.iter().filter(|note| !note.is_info()).map(Note::to_string).collect()
@@ -436,6 +460,13 @@ pub struct Admin {
     pub use_x_forwarded_for: bool,
 }
 
+impl Admin {
+    /// Whether its port accepts HTTPS.
+    pub fn has_https(&self) -> bool {
+        self.force_https || self.port_unification
+    }
+}
+
 /// The audit log.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct Audit {
@@ -450,6 +481,14 @@ pub struct Metrics {
     pub provider: MetricsProvider,
     /// What is handed to it: `metricsProvider.X` under the name `X`.
     pub settings: BTreeMap<String, String>,
+}
+
+impl Metrics {
+    /// `httpPort` or `httpsPort` as written, if the back-end has that port.
+    pub fn port(&self, name: &str) -> Option<&str> {
+        let port = self.settings.get(name)?.trim();
+        (self.provider == MetricsProvider::Prometheus && port != "-1").then_some(port)
+    }
 }
 
 /// Java's metrics back-ends.

@@ -75,6 +75,13 @@ pub struct QuorumTls {
     pub reload_cert_files: bool,
 }
 
+impl QuorumTls {
+    /// Whether it is used or accepted, so that keys are needed.
+    pub fn needs_keys(&self) -> bool {
+        self.enabled || self.port_unification
+    }
+}
+
 /// SASL between servers.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct QuorumSasl {

@@ -74,6 +74,11 @@ pub struct Settings {
 }
 
 impl Settings {
+    /// [`StoreFile::has_pipe`] for either store.
+    pub fn has_pipe(&self) -> bool {
+        self.key_store.iter().chain(&self.trust_store).any(StoreFile::has_pipe)
+    }
+
     /// Reads a family. `value` gives a setting by its full name, such as
     /// `zookeeper.ssl.keyStore.location`.
     ///

@@ -42,7 +42,7 @@ pub(super) fn dates(evidence: &Evidence) -> Vec<Problem> {
         problems.push(problem(certificate, flaw, address, next));
         reported.push((&certificate.subject, certificate.end_s));
     }
-    for store in &evidence.key_stores {
+    for store in evidence.configs.iter().flat_map(|config| &config.key_stores) {
         let Some((certificate, flaw)) = worst(&store.dates) else { continue };
         if !reported.contains(&(&certificate.subject, certificate.end_s)) {
             let place = store.path.display().to_string();

@@ -3,10 +3,9 @@ use std::io;
 use std::path::{Path, PathBuf};
 
 use config::{Config, Entry, Member, Membership, Properties, ServerId, SystemProperties, text};
-use tls::{Family, Settings};
 
 use super::directory::Context;
-use super::{Denied, Directory, Installation, ServerProcess, User};
+use super::{Denied, Directory, Installation, KeyStore, ServerProcess, User, key_stores};
 use crate::system::{may_write, owner_and_mode};
 
 /// The default port of Java's admin server.
@@ -25,6 +24,8 @@ pub struct ConfigFile {
     pub loaded: Result<Config, config::Error>,
     /// The errors from loading its key and trust stores.
     pub refused_stores: Vec<String>,
+    /// The key stores that it uses.
+    pub key_stores: Vec<KeyStore>,
     /// The list of servers, from here or the dynamic file.
     pub list: Option<Membership>,
     /// `dataDir` and `dataLogDir`, as far as they are set.
@@ -64,7 +65,8 @@ impl ConfigFile {
         };
         let loaded = Config::from_file(path, properties);
         let mut file = ConfigFile {
-            refused_stores: loaded.as_ref().map(refused_stores).unwrap_or_default(),
+            refused_stores: loaded.as_ref().map(key_stores::refusals).unwrap_or_default(),
+            key_stores: loaded.as_ref().map(key_stores::in_use).unwrap_or_default(),
             path: path.to_path_buf(),
             text: text::decode(&bytes),
             lines,
@@ -245,23 +247,6 @@ impl ConfigFile {
         let voters = self.list.as_ref().map_or(0, |list| list.voters().count());
         voters > 1 || self.value("standaloneEnabled") == Some("false")
     }
-}
-
-/// Opens the stores of the ports for TLS as a server does at its start.
-fn refused_stores(config: &Config) -> Vec<String> {
-    let value = |name: &str| config.properties.value(name);
-    let quorum = &config.ensemble.tls;
-    let families = [
-        (Family::Clients, config.listeners.secure.is_some()),
-        (Family::Servers, config.is_distributed() && (quorum.enabled || quorum.port_unification)),
-    ];
-    let refusal = |family| {
-        let opened =
-            Settings::read(family, value).and_then(|settings| tls::server_config(&settings));
-        opened.err().map(|error| error.to_string())
-    };
-    let wanted = families.into_iter().filter(|(_, is_wanted)| *is_wanted);
-    wanted.filter_map(|(family, _)| refusal(family)).collect()
 }
 
 fn value_of<'a>(lines: &'a Properties, key: &str) -> Option<&'a str> {

@@ -6,7 +6,7 @@ use std::net::IpAddr;
 use std::path::PathBuf;
 use std::time::{Duration, Instant};
 
-use config::{Config, Member, Membership, PeerAddress, ServerId};
+use config::{Member, Membership, PeerAddress, ServerId};
 use net::is_wildcard;
 use tls::rustls::pki_types::CertificateDer;
 use tls::{CertSummary, Family, HostMismatch, QuorumHostCheck, Resolver, Settings};
@@ -68,7 +68,7 @@ impl Evidence {
     pub(super) fn examine_certificates(&mut self, request: &Request, until: Instant) {
         let mut loaded =
             self.configs.iter().filter_map(|file| file.loaded.as_ref().ok()).peekable();
-        if loaded.peek().is_some() && !loaded.any(has_quorum_tls) {
+        if loaded.peek().is_some() && !loaded.any(|config| config.ensemble.tls.needs_keys()) {
             return;
         }
         let outcomes = match self.member_addresses(request, until) {
@@ -277,13 +277,11 @@ fn lacks_quorum_tls(reported: &Properties) -> bool {
     !reported.keys().any(|name| name.starts_with(Family::Servers.prefix()))
 }
 
-pub(super) fn has_quorum_tls(config: &Config) -> bool {
-    config.ensemble.tls.enabled || config.ensemble.tls.port_unification
-}
-
 fn settings(file: &ConfigFile) -> Option<Settings> {
-    let config = file.loaded.as_ref().ok().filter(|config| has_quorum_tls(config))?;
-    Settings::read(Family::Servers, |name| config.properties.value(name)).ok()
+    let config = file.loaded.as_ref().ok().filter(|config| config.ensemble.tls.needs_keys())?;
+    Settings::read(Family::Servers, |name| config.tls_setting(name))
+        .ok()
+        .filter(|it| !it.has_pipe())
 }
 
 /// This machine's resolver, and the hosts of the server list.

@@ -11,6 +11,7 @@ mod directory;
 mod disk;
 mod history;
 mod installation;
+mod key_stores;
 mod machine;
 mod member;
 mod member_certificates;
@@ -37,7 +38,7 @@ use storage::DataDirs;
 use tls::rustls::ClientConfig;
 
 pub use access::{Denied, DirState};
-pub use certificate_dates::{CertificateDates, KeyStore};
+pub use certificate_dates::CertificateDates;
 pub use config_file::ConfigFile;
 pub use contents::Contents;
 pub use data_files::{DataFiles, FileFacts, PidFile};
@@ -47,6 +48,7 @@ pub(crate) use disk::FSYNC_FAST;
 pub use disk::{Disk, SyncTimes};
 pub use history::{History, QuotaDrift};
 pub use installation::{Installation, User};
+pub use key_stores::KeyStore;
 pub use machine::Machine;
 pub(crate) use member::MemberState;
 pub use member_certificates::{CertificateSource, RefusedCertificate};
@@ -107,8 +109,6 @@ pub struct Evidence {
     pub unchecked_certificates: Vec<String>,
     /// The election ports that present a certificate, as `host:port`.
     pub election_certificates: Vec<(String, CertificateDates)>,
-    /// The key stores that the configurations use.
-    pub key_stores: Vec<KeyStore>,
     /// The revocation lists of the configurations that are out of date.
     pub stale_lists: Vec<StaleList>,
     /// The hosts of the server list.
@@ -232,8 +232,6 @@ impl Evidence {
         }
         evidence.stale_lists = evidence.configs.iter().flat_map(revocation_lists::stale).collect();
         evidence.examine_certificates(probes, end);
-        evidence.key_stores =
-            evidence.configs.iter().flat_map(certificate_dates::key_stores).collect();
         Ok(evidence)
     }
 

@@ -70,12 +70,13 @@ impl ClientTls {
         let missing = "no trust store is configured".to_owned();
         ClientTls(all.into_iter().find(has_keys).map_or(Err(missing), |properties| {
             let settings = Settings::read(Family::Clients, |name| properties.value(name));
-            let config = settings.and_then(|mut settings| {
-                // Servers are probed by address, which their certificates need not name.
-                settings.checks_server_names = false;
-                tls::client_config(&settings)
-            });
-            config.map_err(|error| error.to_string())
+            let mut settings = settings.map_err(|error| error.to_string())?;
+            if settings.has_pipe() {
+                return Err("a key store, trust store or password file is a named pipe".to_owned());
+            }
+            // Servers are probed by address, which their certificates need not name.
+            settings.checks_server_names = false;
+            tls::client_config(&settings).map_err(|error| error.to_string())
         }))
     }
 

@@ -19,7 +19,7 @@ pub(super) fn quorum_tls(
     hosts: &Arc<MemberHosts>,
 ) -> Result<Option<Arc<QuorumTls>>, Error> {
     let wanted = &config.ensemble.tls;
-    if !wanted.enabled && !wanted.port_unification {
+    if !wanted.needs_keys() {
         return Ok(None);
     }
     let settings = settings(config)?;

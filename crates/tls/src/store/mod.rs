@@ -128,12 +128,14 @@ impl StoreFile {
         self.read_with(StoreKind::identities)
     }
 
+    /// Whether one of its files is a named pipe or a device. Only the server may read that: another
+    /// reader would wait, or take what is meant for the server.
+    pub fn has_pipe(&self) -> bool {
+        self.files().iter().any(|file| file.exists() && !file.is_file() && !file.is_dir())
+    }
+
     /// The dates of the certificates that a key store presents; none if it cannot be read.
     pub fn validity(&self) -> Vec<Validity> {
-        // Reading a named pipe would wait, or take what is meant for the server.
-        if !self.files().iter().all(|file| file.is_file()) {
-            return Vec::new();
-        }
         let identities = self.identities().unwrap_or_default();
         Validity::of_store(identities.iter().map(|identity| &identity.chain[..]))
     }

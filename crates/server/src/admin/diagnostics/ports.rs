@@ -39,7 +39,7 @@ pub(in crate::admin) fn line(server: &ServerHandle) -> String {
             .is_serving()
             .then(|| server.tree().digest_matches())
             .flatten(),
-        https: admin.filter(|_| config.admin.force_https || config.admin.port_unification),
+        https: admin.filter(|_| config.admin.has_https()),
     };
     ports.to_string()
 }

@@ -51,7 +51,7 @@ pub(super) fn admin(config: &Config) -> Option<Port> {
 /// As in Java, HTTPS uses the quorum key store.
 fn admin_transport(config: &Config) -> Result<Transport, tls::Error> {
     let admin = &config.admin;
-    if !admin.force_https && !admin.port_unification {
+    if !admin.has_https() {
         return Ok(Transport::Plain);
     }
     let mut settings = Settings::read_for_admin(|name| config.properties.value(name))?;
@@ -65,11 +65,10 @@ pub(super) fn metrics(config: &Config) -> Vec<Port> {
     if config.metrics.provider != MetricsProvider::Prometheus {
         return Vec::new();
     }
-    let setting = |name| config.metrics.settings.get(name).map(|value| value.trim());
-    let https = setting("httpsPort").filter(|port| *port != "-1");
+    let https = config.metrics.port("httpsPort");
     // With no port configured, Java 3.9 uses this one and 3.10 does not start.
     let default = if https.is_none() { Some("7000") } else { None };
-    let http = setting("httpPort").filter(|port| *port != "-1").or(default);
+    let http = config.metrics.port("httpPort").or(default);
     let is_one = http == https && http != Some("0");
     let secure = https.map(|port| {
         let transport = metrics_transport(config);
@@ -80,17 +79,13 @@ pub(super) fn metrics(config: &Config) -> Vec<Port> {
         )
     });
     let plain = http.filter(|_| !is_one).map(|port| (port, "httpPort", Ok(Transport::Plain)));
-    let host = setting("httpHost").unwrap_or("0.0.0.0");
+    let host = config.metrics.settings.get("httpHost").map_or("0.0.0.0", |host| host.trim());
     let ports = plain.into_iter().chain(secure);
     ports.filter_map(|(port, name, transport)| metrics_port(host, port, name, transport)).collect()
 }
 
 fn metrics_transport(config: &Config) -> Result<HttpsKeys, tls::Error> {
-    let value = |name: &str| match name.strip_prefix("metricsProvider.") {
-        Some(name) => config.metrics.settings.get(name).map(String::as_str),
-        None => config.properties.value(name),
-    };
-    HttpsKeys::load("metrics", Settings::read(Family::Metrics, value)?)
+    HttpsKeys::load("metrics", Settings::read(Family::Metrics, |name| config.tls_setting(name))?)
 }
 
 fn metrics_port(

@@ -13,7 +13,7 @@ use tracing::{error, info, warn};
 use super::listener::{Acceptor, LISTEN};
 use crate::clients::io::inbox::IoMessage;
 use crate::clients::io::thread::IoThread;
-use crate::clients::tls::config::{ListenerKind, has_netty};
+use crate::clients::tls::config::ListenerKind;
 use crate::observe::events::EventType;
 use crate::observe::metrics::Counter;
 
@@ -145,7 +145,7 @@ impl IoThread<'_> {
     fn may_start_handshake(&self, kind: ListenerKind, address: SocketAddr) -> bool {
         let (shared, clients) = (self.shared, self.clients);
         let Some(tls) = clients.tls.as_ref().filter(|_| kind != ListenerKind::Plain) else {
-            if has_netty(&shared.config) {
+            if shared.config.has_netty() {
                 let (stats, is_local) = (&shared.stats, address.ip().to_canonical().is_loopback());
                 let count = if is_local { &stats.plain_local } else { &stats.plain_remote };
                 count.fetch_add(1, Relaxed);

@@ -34,8 +34,7 @@ pub(crate) struct ClientTls {
 impl ClientTls {
     /// Reads keys and trusted certificates, if any port needs them.
     pub(crate) fn new(config: &Config) -> Result<Option<Self>, tls::Error> {
-        let is_unified = plain_listener_kind(config) == ListenerKind::Either;
-        if config.listeners.secure.is_none() && !is_unified {
+        if !config.has_client_tls() {
             return Ok(None);
         }
         let value = |name: &str| config.properties.value(name);
@@ -80,20 +79,12 @@ impl ClientTls {
     }
 }
 
-/// The protocol of `clientPort`. In Java, port unification requires the Netty factory.
+/// The protocol of `clientPort`.
 pub(crate) fn plain_listener_kind(config: &Config) -> ListenerKind {
-    let is_unified =
-        config.properties.is_true("zookeeper.client.portUnification") && has_netty(config);
-    if is_unified { ListenerKind::Either } else { ListenerKind::Plain }
+    if config.has_unified_client_port() { ListenerKind::Either } else { ListenerKind::Plain }
 }
 
 /// Whether `client.certReload` is set.
 pub(crate) fn is_watched(config: &Config) -> bool {
     config.properties.is_true("zookeeper.client.certReload")
-}
-
-/// Whether Java would serve clients with Netty.
-pub(crate) fn has_netty(config: &Config) -> bool {
-    let factory = config.properties.value("zookeeper.serverCnxnFactory");
-    factory.is_some_and(|factory| factory.ends_with("NettyServerCnxnFactory"))
 }

@@ -1,0 +1,63 @@
+//! Opens the key and trust stores that a configuration uses.
+
+use std::path::PathBuf;
+
+use config::Config;
+use tls::{Family, Settings};
+
+use super::CertificateDates;
+
+const FAMILIES: [Family; 3] = [Family::Clients, Family::Servers, Family::Metrics];
+
+/// A key store that a configuration uses.
+#[derive(Debug)]
+pub struct KeyStore {
+    /// Its file.
+    pub path: PathBuf,
+    /// Otherwise it is JKS or PKCS12.
+    pub is_pem: bool,
+    /// Of the certificates that it presents.
+    pub dates: CertificateDates,
+}
+
+/// The errors that would stop a server at its start.
+pub(super) fn refusals(config: &Config) -> Vec<String> {
+    let open = |family| {
+        let settings = read(family, config)?;
+        if settings.has_pipe() { Ok(()) } else { tls::server_config(&settings).map(drop) }
+    };
+    let required = FAMILIES.into_iter().filter(|family| is_required(*family, config));
+    required.filter_map(|family| Some(open(family).err()?.to_string())).collect()
+}
+
+/// An unreadable key store has no dates: the server says why it cannot use that.
+pub(super) fn in_use(config: &Config) -> Vec<KeyStore> {
+    let open = |family| {
+        let store = read(family, config).ok()?.key_store.filter(|store| !store.has_pipe())?;
+        let dates = CertificateDates::new(store.validity());
+        Some(KeyStore { is_pem: store.is_pem(), path: store.path, dates })
+    };
+    let is_used = |family: &Family| is_required(*family, config) || serves_https(*family, config);
+    FAMILIES.into_iter().filter(is_used).filter_map(open).collect()
+}
+
+fn read(family: Family, config: &Config) -> Result<Settings, tls::Error> {
+    Settings::read(family, |name| config.tls_setting(name))
+}
+
+fn is_required(family: Family, config: &Config) -> bool {
+    match family {
+        Family::Clients => config.has_client_tls(),
+        Family::Servers => config.is_distributed() && config.ensemble.tls.needs_keys(),
+        Family::Metrics => false,
+    }
+}
+
+/// A server starts without such a port if its keys cannot be used.
+fn serves_https(family: Family, config: &Config) -> bool {
+    match family {
+        Family::Clients => false,
+        Family::Servers => config.admin.enabled && config.admin.has_https(),
+        Family::Metrics => config.metrics.port("httpsPort").is_some(),
+    }
+}
