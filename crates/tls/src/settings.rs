@@ -76,7 +76,7 @@ pub struct Settings {
 impl Settings {
     /// [`StoreFile::has_pipe`] for either store.
     pub fn has_pipe(&self) -> bool {
-        self.key_store.iter().chain(&self.trust_store).any(StoreFile::has_pipe)
+        self.files().iter().any(|file| crate::store::is_pipe(file))
     }
 
     /// Reads a family. `value` gives a setting by its full name, such as

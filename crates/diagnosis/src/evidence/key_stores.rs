@@ -3,7 +3,7 @@
 use std::path::PathBuf;
 
 use config::Config;
-use tls::{Family, Settings};
+use tls::{Family, Settings, StoreFile};
 
 use super::CertificateDates;
 
@@ -22,27 +22,37 @@ pub struct KeyStore {
 
 /// The errors that would stop a server at its start.
 pub(super) fn refusals(config: &Config) -> Vec<String> {
-    let open = |family| {
-        let settings = read(family, config)?;
-        if settings.has_pipe() { Ok(()) } else { tls::server_config(&settings).map(drop) }
-    };
     let required = FAMILIES.into_iter().filter(|family| is_required(*family, config));
-    required.filter_map(|family| Some(open(family).err()?.to_string())).collect()
+    let refusal = |family| read(family, config).and_then(|settings| open(&settings)).err();
+    required.filter_map(refusal).map(|error| error.to_string()).collect()
+}
+
+fn open(settings: &Settings) -> Result<(), tls::Error> {
+    if !settings.has_pipe() {
+        return tls::server_config(settings).map(drop);
+    }
+    let is_file = |store: &&StoreFile| !store.has_pipe();
+    settings.key_store.as_ref().filter(is_file).map(StoreFile::identity).transpose()?;
+    settings.trust_store.as_ref().filter(is_file).map(StoreFile::trusted).transpose().map(drop)
 }
 
 /// An unreadable key store has no dates: the server says why it cannot use that.
 pub(super) fn in_use(config: &Config) -> Vec<KeyStore> {
-    let open = |family| {
+    let of = |family| {
         let store = read(family, config).ok()?.key_store.filter(|store| !store.has_pipe())?;
         let dates = CertificateDates::new(store.validity());
         Some(KeyStore { is_pem: store.is_pem(), path: store.path, dates })
     };
     let is_used = |family: &Family| is_required(*family, config) || serves_https(*family, config);
-    FAMILIES.into_iter().filter(is_used).filter_map(open).collect()
+    FAMILIES.into_iter().filter(is_used).filter_map(of).collect()
 }
 
 fn read(family: Family, config: &Config) -> Result<Settings, tls::Error> {
-    Settings::read(family, |name| config.tls_setting(name))
+    let value = |name: &str| config.tls_setting(name);
+    match family {
+        Family::Servers if !is_required(family, config) => Settings::read_for_admin(value),
+        _ => Settings::read(family, value),
+    }
 }
 
 fn is_required(family: Family, config: &Config) -> bool {

@@ -71,8 +71,8 @@ impl ClientTls {
         ClientTls(all.into_iter().find(has_keys).map_or(Err(missing), |properties| {
             let settings = Settings::read(Family::Clients, |name| properties.value(name));
             let mut settings = settings.map_err(|error| error.to_string())?;
-            if settings.has_pipe() {
-                return Err("a key store, trust store or password file is a named pipe".to_owned());
+            if settings.has_pipe() && !std::ptr::eq(properties, &client) {
+                return Err("a store or password file of the server is a named pipe".to_owned());
             }
             // Servers are probed by address, which their certificates need not name.
             settings.checks_server_names = false;

@@ -1,12 +1,9 @@
 //! Certificates that have expired or are not valid yet, wherever a server has them.
 
 use std::fs;
-use std::process::Command;
 
 use diagnosis::evidence::Evidence;
 use diagnosis::{Finding, Report, Severity, Target};
-use rustix::fs::{Mode, OFlags};
-use rustix::io::Errno;
 use testkit::keys::{Keys, PASSWORD};
 use testkit::process::Error;
 
@@ -116,6 +113,16 @@ fn a_key_store_of_a_stopped_server_is_checked_if_it_is_used() {
         ("ssl", &format!("{netty}\nclient.portUnification=true")),
         ("ssl.quorum", "sslQuorum=true"),
         ("ssl.quorum", "admin.enableServer=true\nadmin.serverPort=6\nadmin.forceHttps=true"),
+        (
+            "ssl.quorum",
+            "admin.enableServer=true\nadmin.serverPort=6\n\
+             admin.forceHttps=true\nssl.quorum.protocol=TLSv1.1",
+        ),
+        (
+            "ssl",
+            "secureClientPort=6\nsecureClientPortAddress=127.0.0.1\n\
+             ssl.keyStore.passwordPath=/dev/null",
+        ),
         ("metricsProvider.ssl", prometheus),
     ] {
         let store = keys.text("below-late.pem");
@@ -131,35 +138,6 @@ fn a_key_store_of_a_stopped_server_is_checked_if_it_is_used() {
     let without_netty =
         format!("clientPort=1\nclient.portUnification=true\nssl.keyStore.location={store}");
     assert_eq!(findings(&site.config(&without_netty)), []);
-}
-
-#[test]
-fn a_named_pipe_is_left_to_the_server() {
-    let Some(keys) = keys("a_named_pipe_is_left_to_the_server") else { return };
-    let (pipe, file) = (keys.text("pipe.pem"), keys.text("old-root.pem"));
-    assert!(Command::new("mkfifo").arg(&pipe).status().unwrap().success());
-    let stores = |prefix: &str, key: &str, trust: &str, password: &str| {
-        format!(
-            "{prefix}.keyStore.location={key}\n{prefix}.trustStore.location={trust}\n\
-             {prefix}.keyStore.passwordPath={password}\n{prefix}.crl=true\n"
-        )
-    };
-    for (key, trust, password) in
-        [(&pipe, &file, &file), (&file, &pipe, &file), (&file, &file, &pipe)]
-    {
-        let site = Site::new();
-        site.write("data/myid", "1\n");
-        let evidence = site.config(&format!(
-            "secureClientPort=1\nsecureClientPortAddress=127.0.0.1\nsslQuorum=true\ninitLimit=5\n\
-             syncLimit=2\nserver.1=127.0.0.1:2:3\nserver.2=127.0.0.1:4:5\n{}{}",
-            stores("ssl", key, trust, password),
-            stores("ssl.quorum", key, trust, password)
-        ));
-        assert_eq!(evidence.configs[0].refused_stores, [""; 0]);
-        // Opening fails in this way only if no reader is waiting.
-        let nonblocking = OFlags::WRONLY | OFlags::NONBLOCK;
-        assert_eq!(rustix::fs::open(&pipe, nonblocking, Mode::empty()).err(), Some(Errno::NXIO));
-    }
 }
 
 #[test]

@@ -9,6 +9,7 @@ mod healthy;
 mod history;
 mod machines;
 mod member_certificates;
+mod named_pipes;
 mod repairs;
 mod settings;
 mod site;

@@ -128,10 +128,10 @@ impl StoreFile {
         self.read_with(StoreKind::identities)
     }
 
-    /// Whether one of its files is a named pipe or a device. Only the server may read that: another
-    /// reader would wait, or take what is meant for the server.
+    /// Whether one of its files is a named pipe. Only the server may read that: another reader
+    /// would wait, or take what is meant for the server.
     pub fn has_pipe(&self) -> bool {
-        self.files().iter().any(|file| file.exists() && !file.is_file() && !file.is_dir())
+        self.files().iter().any(|file| is_pipe(file))
     }
 
     /// The dates of the certificates that a key store presents; none if it cannot be read.
@@ -257,6 +257,17 @@ impl Password {
             }
         }
     }
+}
+
+#[cfg(unix)]
+pub(crate) fn is_pipe(path: &Path) -> bool {
+    use std::os::unix::fs::FileTypeExt;
+    fs::metadata(path).is_ok_and(|file| file.file_type().is_fifo())
+}
+
+#[cfg(not(unix))]
+pub(crate) fn is_pipe(_: &Path) -> bool {
+    false
 }
 
 fn read_file(path: &Path) -> Result<Vec<u8>, Problem> {
