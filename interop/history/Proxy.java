@@ -3,10 +3,15 @@ import java.net.InetAddress;
 import java.net.ServerSocket;
 import java.net.Socket;
 import java.util.List;
+import java.util.concurrent.Executor;
+import java.util.concurrent.Executors;
 import java.util.concurrent.ThreadLocalRandom;
 
 /** The network of one client. Each connection goes to a random server, and can be cut. */
 final class Proxy {
+    /** On a busy machine, starting threads for each connection outlasts the server's handshake timeout. */
+    private static final Executor COPIERS = Executors.newCachedThreadPool();
+
     private final ServerSocket listener = new ServerSocket(0, 10, InetAddress.getLoopbackAddress());
     private volatile Socket current;
     private volatile Socket dropping;
@@ -19,8 +24,8 @@ final class Proxy {
                     int port = ports.get(ThreadLocalRandom.current().nextInt(ports.size()));
                     Socket server = new Socket(InetAddress.getLoopbackAddress(), port);
                     current = client;
-                    start(() -> copy(client, server));
-                    start(() -> copy(server, client));
+                    COPIERS.execute(() -> copy(client, server));
+                    COPIERS.execute(() -> copy(server, client));
                 } catch (IOException e) {
                     // The client tries again.
                 }

@@ -6,6 +6,8 @@ import java.util.Map;
 import java.util.Random;
 import java.util.concurrent.Callable;
 import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.Semaphore;
+import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.concurrent.atomic.AtomicLong;
 import org.apache.curator.framework.CuratorFramework;
@@ -126,9 +128,11 @@ public final class WatchReplay {
         try {
             while (left.getAndDecrement() > 0) {
                 Thread.sleep(random.nextInt(200));
-                int before = listener.connects.get();
+                listener.connects.drainPermits();
                 proxy.cut(random.nextBoolean() ? 0 : random.nextInt(100));
-                await("a client does not reconnect", () -> listener.connects.get() > before);
+                if (!listener.connects.tryAcquire(TIMEOUT_MS, TimeUnit.MILLISECONDS)) {
+                    fail("a client does not reconnect");
+                }
             }
         } catch (Exception e) {
             fail(e.toString());
@@ -152,7 +156,7 @@ public final class WatchReplay {
 
     /** Checks the events of a persistent recursive watch. All callbacks run on one thread. */
     private static final class Listener implements Watcher {
-        final AtomicInteger connects = new AtomicInteger();
+        final Semaphore connects = new Semaphore(0);
         volatile int next;
         /** The events before this one were followed by a reply, so they must not come again. */
         private int confirmed;
@@ -174,7 +178,7 @@ public final class WatchReplay {
         public void process(WatchedEvent event) {
             if (event.getType() == Event.EventType.None) {
                 if (event.getState() == Event.KeeperState.SyncConnected) {
-                    connects.incrementAndGet();
+                    connects.release();
                 } else if (event.getState() != Event.KeeperState.Disconnected) {
                     fail("a client is " + event.getState());
                 }
