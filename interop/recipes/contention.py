@@ -89,8 +89,18 @@ class Contention:
                 code = await self.processes[name].wait()
             expect(code in SHELL_CODES, True, f"exit code {code} of {name}")
 
+    async def _catch(self, kind: str) -> Hold:
+        before = len(self.resource.holds)
+        try:
+            return await asyncio.wait_for(self.resource.catch(lambda name: name.startswith(kind)), TIMEOUT_S)
+        except asyncio.TimeoutError:
+            others = [hold.name for hold in self.resource.holds[before:]]
+            raise AssertionError(
+                f"no {kind} got {self.path} in {TIMEOUT_S} s. It was held by {others}. Queue:\n{await self._status()}"
+            ) from None
+
     async def _inject(self, fault: str, kind: str) -> None:
-        hold = await asyncio.wait_for(self.resource.catch(lambda name: name.startswith(kind)), TIMEOUT_S)
+        hold = await self._catch(kind)
         process = self.processes[hold.name]
         print(f"{self.path}: {fault}, {hold.name}, hold {len(self.resource.holds)}", file=sys.stderr)
         if kind == "peer":
@@ -139,11 +149,13 @@ class Contention:
             hold.may_proceed.set()
         await eventually(is_taken_over, f"another contender takes over from {hold.name}")
 
+    async def _status(self) -> str:
+        return await run(programs.oxkeeper(), "lock", "--status", "--servers", self.ensemble.servers, self.path)
+
     async def _nodes(self) -> int | None:
         """None while the servers do not answer."""
-        command = [programs.oxkeeper(), "lock", "--status", "--servers", self.ensemble.servers, self.path]
         with contextlib.suppress(AssertionError):
-            return len((await run(*command)).splitlines())
+            return len((await self._status()).splitlines())
         return None
 
     async def _has_nodes(self, count: int) -> bool:
