@@ -98,7 +98,12 @@ const TESTS: &[Step] = &[
         .long("xtask failover --rounds 18 --heartbeat-timeout-ms 4000"),
     servers("migration, one host", "interop/migrate/run.sh host"),
     servers("migration under load", "interop/migrate/run.sh cycles")
-        .long("interop/migrate/run.sh cycles --full"),
+        .long("interop/migrate/run.sh cycles 3.9"),
+    // One job for each version: together they take as long as a job may on a slow machine.
+    servers("migration under load from 3.5", "interop/migrate/run.sh cycles 3.5").only_long(),
+    servers("migration under load from 3.6", "interop/migrate/run.sh cycles 3.6").only_long(),
+    servers("migration under load from 3.7", "interop/migrate/run.sh cycles 3.7").only_long(),
+    servers("migration under load from 3.8", "interop/migrate/run.sh cycles 3.8").only_long(),
     servers("JMX exporter", "interop/migrate/run.sh jmx"),
     servers("dashboard and alert rules", "interop/monitoring/run.sh"),
     servers("ClickHouse", "interop/clickhouse/run.sh"),
