@@ -5,10 +5,13 @@ use std::io::{Read as _, Write as _};
 use std::net::{SocketAddr, TcpStream};
 use std::time::Duration;
 
+use testkit::client::Hello;
 use testkit::ensemble::{Ensemble, EnsembleOptions};
 use testkit::java::ServerKind::Ox;
 use testkit::java::ServerOptions;
 use testkit::process::{Readiness, ServerProcess, free_port};
+
+const SESSION_TIMEOUT_MS: i32 = 600_000;
 
 fn send(addr: SocketAddr, bytes: &[u8]) {
     let mut stream = TcpStream::connect(addr).unwrap();
@@ -110,9 +113,12 @@ fn idle_connections_keep_no_member_out() {
 
 #[test]
 fn a_client_with_endless_identities_cuts_no_follower_off() {
-    let ensemble = EnsembleOptions::voters([Ox; 3]).start().unwrap();
+    // The clients send no pings, and a debug build needs seconds for each identity.
+    let hello = Hello::with_timeout_ms(SESSION_TIMEOUT_MS);
+    let options = EnsembleOptions::voters([Ox; 3]).config("maxSessionTimeout", SESSION_TIMEOUT_MS);
+    let ensemble = options.start().unwrap();
     let follower = if ensemble.wait_for_leader().unwrap() == 1 { 2 } else { 1 };
-    let [mut greedy, mut other] = [(); 2].map(|()| ensemble.client(follower).unwrap());
+    let [mut greedy, mut other] = [(); 2].map(|()| ensemble.connect(follower, &hello).unwrap());
     let user = |letter: &str| format!("{}:secret", letter.repeat(1_000_000)).into_bytes();
     greedy.auth("digest", &user("a")).unwrap();
     greedy.auth("digest", &user("a")).expect("the same one counts once");
