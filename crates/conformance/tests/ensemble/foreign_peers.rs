@@ -113,7 +113,7 @@ fn idle_connections_keep_no_member_out() {
 
 #[test]
 fn a_client_with_endless_identities_cuts_no_follower_off() {
-    // The clients send no pings, and a debug build needs seconds for each identity.
+    // The clients send no pings, and on a busy machine each identity takes seconds.
     let hello = Hello::with_timeout_ms(SESSION_TIMEOUT_MS);
     let options = EnsembleOptions::voters([Ox; 3]).config("maxSessionTimeout", SESSION_TIMEOUT_MS);
     let ensemble = options.start().unwrap();
