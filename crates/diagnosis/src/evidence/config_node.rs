@@ -10,7 +10,7 @@ use proto::{ConnectRequest, ReplyHeader, Request, RequestHeader, SessionId, Zxid
 use tls::rustls::StreamOwned;
 
 use super::admin;
-use super::tls_probe::ClientTls;
+use super::client_tls::ClientTls;
 
 /// The server raises it to its minimum.
 const SESSION_TIMEOUT_MS: i32 = 4000;
@@ -24,7 +24,7 @@ pub(super) fn read(
 ) -> Result<Membership, Box<dyn Error>> {
     let mut socket = admin::connect(host, port, timeout)?;
     match tls {
-        Some(tls) => read_from(&mut StreamOwned::new(tls.session(host)?, socket)),
+        Some(tls) => read_from(&mut StreamOwned::new(tls.session(host, timeout)?, socket)),
         None => read_from(&mut socket),
     }
 }

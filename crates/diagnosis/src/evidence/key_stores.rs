@@ -3,7 +3,7 @@
 use std::path::PathBuf;
 
 use config::Config;
-use tls::{Family, Settings, StoreFile};
+use tls::{ClientAuth, Family, Settings, StoreFile};
 
 use super::CertificateDates;
 
@@ -27,13 +27,23 @@ pub(super) fn refusals(config: &Config) -> Vec<String> {
     required.filter_map(refusal).map(|error| error.to_string()).collect()
 }
 
+/// As [`tls::server_config`], except for the stores that only the server may read.
 fn open(settings: &Settings) -> Result<(), tls::Error> {
-    if !settings.has_pipe() {
-        return tls::server_config(settings).map(drop);
+    // A missing store is refused before its password file is opened.
+    let is_piped = |store: &StoreFile| store.has_pipe() && store.path.exists();
+    let mut settings = settings.clone();
+    if settings.trust_store.as_ref().is_some_and(is_piped) {
+        settings.client_auth = ClientAuth::None;
     }
-    let is_file = |store: &&StoreFile| !store.has_pipe();
-    settings.key_store.as_ref().filter(is_file).map(StoreFile::identity).transpose()?;
-    settings.trust_store.as_ref().filter(is_file).map(StoreFile::trusted).transpose().map(drop)
+    if !settings.key_store.as_ref().is_some_and(is_piped) {
+        return tls::server_config(&settings).map(drop);
+    }
+    let prefix = settings.family.prefix();
+    match (settings.client_auth, &settings.trust_store) {
+        (ClientAuth::None, _) => Ok(()),
+        (_, None) => Err(tls::Error::NoTrustStore(format!("{prefix}trustStore.location"))),
+        (_, Some(store)) => store.validator(&settings).map(drop),
+    }
 }
 
 /// An unreadable key store has no dates: the server says why it cannot use that.

@@ -11,8 +11,8 @@ use net::is_wildcard;
 use tls::rustls::pki_types::CertificateDer;
 use tls::{CertSummary, Family, HostMismatch, QuorumHostCheck, Resolver, Settings};
 
+use super::client_tls::ClientTls;
 use super::parallel::{Job, run_parallel};
-use super::tls_probe::ClientTls;
 use super::{
     CertificateDates, ConfigFile, Evidence, Reach, Request, Server, admin, config_node, tls_probe,
 };

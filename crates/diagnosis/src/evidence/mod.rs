@@ -3,6 +3,7 @@
 mod access;
 mod admin;
 mod certificate_dates;
+mod client_tls;
 mod config_file;
 mod config_node;
 mod contents;
@@ -29,7 +30,7 @@ use std::collections::BTreeSet;
 use std::io;
 use std::net::IpAddr;
 use std::path::PathBuf;
-use std::sync::Arc;
+use std::sync::{Arc, OnceLock};
 use std::time::{Duration, Instant};
 
 use config::{Member, Membership, PeerAddress, ServerId, SystemProperties};
@@ -62,9 +63,9 @@ pub use tls_probe::TlsProbe;
 
 use crate::{Target, system};
 use admin::AdminView;
+use client_tls::ClientTls;
 use parallel::{Job, run_parallel};
 use server::WORDS;
-use tls_probe::ClientTls;
 
 /// One probe's timeout is this fraction of the total time: connect and query, and both again for
 /// the members that the servers report.
@@ -125,6 +126,7 @@ pub struct Evidence {
     pub system: PathBuf,
     /// Preferred to the key stores of the configurations.
     pub tls: Option<Arc<ClientConfig>>,
+    client_tls: OnceLock<ClientTls>,
     /// Whether the short diagnosis has looked at the other members.
     pub(crate) has_probed_network: bool,
     /// Whether the fsync probe is left out, which writes a temporary file.

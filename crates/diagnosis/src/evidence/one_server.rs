@@ -6,7 +6,7 @@ use std::time::{Duration, Instant};
 
 use config::{Member, SystemProperties};
 
-use super::tls_probe::ClientTls;
+use super::client_tls::ClientTls;
 use super::{
     ConfigFile, Evidence, Installation, Purpose, Server, ServerProcess, connect, here, query,
 };

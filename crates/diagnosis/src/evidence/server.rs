@@ -6,9 +6,10 @@ use net::Srvr;
 use proto::Zxid;
 
 use super::admin::AdminView;
+use super::client_tls::ClientTls;
 use super::owner_pid;
 use super::reachability::{self, Reach};
-use super::tls_probe::{ClientTls, TlsProbe};
+use super::tls_probe::TlsProbe;
 use crate::shell::quote;
 use crate::system;
 

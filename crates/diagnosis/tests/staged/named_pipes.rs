@@ -17,9 +17,11 @@ fn make_pipe(keys: &Keys) -> String {
 }
 
 fn stores(prefix: &str, [key, trust, password]: [&str; 3]) -> String {
+    // With it, the doctor looks for revocation lists in the trust store. The other files have none.
+    let crl = trust.ends_with("pipe.pem");
     format!(
         "{prefix}.keyStore.location={key}\n{prefix}.trustStore.location={trust}\n\
-         {prefix}.keyStore.passwordPath={password}\n{prefix}.crl=true\n"
+         {prefix}.keyStore.passwordPath={password}\n{prefix}.crl={crl}\n"
     )
 }
 
@@ -52,5 +54,28 @@ fn a_missing_store_is_found_beside_a_pipe_or_a_device() {
         let evidence = Site::new().config(&format!("{SECURE_PORT}{}", stores("ssl", files)));
         let [refusal] = &evidence.configs[0].refused_stores[..] else { panic!("{files:?}") };
         assert!(refusal.contains(missing), "{refusal}");
+    }
+}
+
+#[test]
+fn beside_a_pipe_a_store_is_needed_exactly_if_the_server_needs_it() {
+    let Some(keys) = Keys::for_test("beside_a_pipe_a_store_is_needed") else { return };
+    let (pipe, file) = (&*make_pipe(&keys), &*keys.text("server.pem"));
+    let missing = &*keys.text("missing.pem");
+    for (files, client_auth, wanted) in [
+        ([pipe, missing, ""], "none", None),
+        ([pipe, "", ""], "none", None),
+        ([pipe, "", ""], "need", Some("trustStore.location")),
+        (["", pipe, ""], "need", Some("keyStore.location")),
+        ([missing, file, pipe], "need", Some(missing)),
+    ] {
+        let stores = stores("ssl", files);
+        let settings = format!("{SECURE_PORT}{stores}ssl.clientAuth={client_auth}\n");
+        let evidence = Site::new().config(&settings);
+        match (&evidence.configs[0].refused_stores[..], wanted) {
+            ([], None) => {}
+            ([refusal], Some(wanted)) if refusal.contains(wanted) => {}
+            (refusals, _) => panic!("{settings}{refusals:?}"),
+        }
     }
 }

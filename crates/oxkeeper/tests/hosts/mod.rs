@@ -2,6 +2,7 @@
 
 mod addresses;
 mod demo;
+mod doctor_pipes;
 mod examples;
 mod file_systems;
 mod host;
