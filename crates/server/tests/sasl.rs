@@ -169,7 +169,10 @@ fn users_follow_the_file_and_open_connections_keep_their_identity() {
     assert!(bob.log_in("bob", "bobsecret").unwrap().is_in);
     bob.create_with_acl("/bob", b"", &sasl("bob"), 0).unwrap();
     fs::write(folder.path().join("jaas.conf"), LOGINS.replace("user_bob", "user_ann")).unwrap();
-    testkit::poll::wait_until("bob is removed", || !logs_in("bob", "bobsecret"));
+    testkit::poll::wait_until("bob is removed", || {
+        bob.ping().unwrap();
+        !logs_in("bob", "bobsecret")
+    });
     assert!(logs_in("ann", "bobsecret") && logs_in("super", "other"));
     assert!(bob.get_data("/bob", false).is_ok());
 }

@@ -31,9 +31,9 @@ fn garbage_disturbs_nobody() {
     let rss_before = server.usage().unwrap().rss_bytes;
     for stream in garbage::streams(seed.unwrap_or(1)).take(CONNECTIONS) {
         throw(addr, &stream);
+        watcher.ping().unwrap();
     }
     // Still the same session, and its watch.
-    watcher.ping().unwrap();
     let mut writer = Client::connect(addr, &Hello::default()).unwrap();
     writer.set_data("/watched", b"changed", -1).unwrap();
     watcher.ping().unwrap();
