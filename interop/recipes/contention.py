@@ -95,8 +95,11 @@ class Contention:
             return await asyncio.wait_for(self.resource.catch(lambda name: name.startswith(kind)), TIMEOUT_S)
         except asyncio.TimeoutError:
             others = [hold.name for hold in self.resource.holds[before:]]
+            queue = "unknown: the servers do not answer"
+            with contextlib.suppress(AssertionError):
+                queue = await self._status()
             raise AssertionError(
-                f"no {kind} got {self.path} in {TIMEOUT_S} s. It was held by {others}. Queue:\n{await self._status()}"
+                f"no {kind} got {self.path} in {TIMEOUT_S} s. It was held by {others}. Queue:\n{queue}"
             ) from None
 
     async def _inject(self, fault: str, kind: str) -> None:

@@ -39,7 +39,11 @@ class Resource:
     async def catch(self, matches: Callable[[str], bool]) -> Hold:
         """The next hold of a matching contender, stopped between its first read and write."""
         self._wanted = (matches, asyncio.get_running_loop().create_future())
-        return await self._wanted[1]
+        try:
+            return await self._wanted[1]
+        except asyncio.CancelledError:
+            self._wanted = None
+            raise
 
     async def serve(self, reader: asyncio.StreamReader, writer: asyncio.StreamWriter) -> None:
         hold = None
