@@ -2,6 +2,7 @@
 
 use std::error::Error;
 use std::iter;
+use std::path::PathBuf;
 use std::sync::{Arc, OnceLock};
 use std::time::{Duration, Instant};
 
@@ -28,6 +29,14 @@ impl ClientTls {
             config: Arc::new(evidence.tls.clone().map(Ok).map(OnceLock::from).unwrap_or_default()),
         };
         evidence.client_tls.get_or_init(find).clone()
+    }
+
+    /// For the short diagnosis: `zkServer.sh status` needs the client's pipe after it.
+    pub(super) fn without_pipes(mut self) -> Self {
+        if self.settings.as_ref().is_ok_and(Settings::has_pipe) {
+            self.settings = Err("a store or password file is a named pipe".to_owned());
+        }
+        self
     }
 
     fn config(&self, timeout: Duration) -> Result<Arc<ClientConfig>, String> {
@@ -74,7 +83,8 @@ fn settings(evidence: &Evidence) -> Result<Settings, String> {
     let mut settings = settings.map_err(|error| error.to_string())?;
     // The server reads JVMFLAGS too, so the pipe may be the server's.
     let server = SystemProperties::from_process([]);
-    if settings.has_pipe() && iter::once(&server).chain(configured).any(names_a_pipe) {
+    let mut of_server = iter::once(&server).chain(configured).flat_map(special_files);
+    if settings.has_pipe() && of_server.any(|file| real_paths(&settings).contains(&file)) {
         return Err("a store or password file of the server is a named pipe".to_owned());
     }
     // Servers are probed by address, which their certificates need not name.
@@ -82,9 +92,15 @@ fn settings(evidence: &Evidence) -> Result<Settings, String> {
     Ok(settings)
 }
 
-fn names_a_pipe(properties: &SystemProperties) -> bool {
+/// The TLS files of a server that are no regular files.
+fn special_files(properties: &SystemProperties) -> Vec<PathBuf> {
     let read = |family| Settings::read(family, |name| properties.value(name)).ok();
-    [Family::Clients, Family::Servers].into_iter().filter_map(read).any(|it| it.has_pipe())
+    let all = [Family::Clients, Family::Servers].into_iter().filter_map(read);
+    all.flat_map(|settings| real_paths(&settings)).filter(|file| !file.is_file()).collect()
+}
+
+fn real_paths(settings: &Settings) -> Vec<PathBuf> {
+    settings.files().into_iter().map(|file| file.canonicalize().unwrap_or(file)).collect()
 }
 
 fn load(settings: Settings, timeout: Duration) -> Result<Arc<ClientConfig>, String> {
@@ -95,6 +111,7 @@ fn load(settings: Settings, timeout: Duration) -> Result<Arc<ClientConfig>, Stri
     }
     let (mut done, _) = run_parallel(vec![Job::new("", read)], Instant::now() + timeout);
     done.pop().unwrap_or_else(|| {
-        Err(format!("a named pipe in CLIENT_JVMFLAGS was not written within {timeout:?}"))
+        let advice = "raise --seconds if its writer is slow";
+        Err(format!("a named pipe in CLIENT_JVMFLAGS was not written in {timeout:?}; {advice}"))
     })
 }

@@ -59,7 +59,7 @@ impl Evidence {
             let own = evidence.configs[0].client_address();
             addresses.extend(own.map(|(host, port)| (here(&host).to_owned(), port)));
         }
-        let client_tls = ClientTls::find(&evidence);
+        let client_tls = ClientTls::find(&evidence).without_pipes();
         let mut jobs = evidence.own_port_jobs(TIMEOUT);
         for (host, port) in addresses {
             jobs.extend(query(&host, port, false, TIMEOUT, &client_tls, &["srvr"]));

@@ -38,7 +38,10 @@ fn a_pipe_of_the_client_is_read_once() {
     let Some((_server, host, keys)) = serving_tls("a_pipe_of_the_client") else { return };
     let _writer = host.spawn(&format!("exec cp {} pipe.pem", keys.text("ca.pem")));
     let output = host.run(&format!(
-        "{DOCTOR}; export CLIENT_JVMFLAGS={TRUST}=pipe.pem; doctor data; doctor 127.0.0.1:2281"
+        "{DOCTOR}; export CLIENT_JVMFLAGS={TRUST}=pipe.pem; mkfifo other.pem
+         export SERVER_JVMFLAGS=-Dzookeeper.ssl.quorum.keyStore.location=other.pem
+         sed /^clientPort=/d zoo.cfg > secure.cfg
+         doctor data; doctor --brief secure.cfg; doctor 127.0.0.1:2281"
     ));
     assert!(output.contains("2281.\nHealthy") && !output.contains("be queried"), "{output}");
 }
