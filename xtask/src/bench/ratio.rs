@@ -29,6 +29,9 @@ impl Ratio {
 
 impl fmt::Display for Ratio {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        if !self.error.is_finite() {
+            return f.write_str("none: a run completed no operation");
+        }
         write!(f, "{:.2} ± {:.2}", self.mean, self.error)
     }
 }
@@ -43,5 +46,13 @@ mod tests {
         assert_eq!(steady.to_string(), "4.00 ± 0.00");
         let uneven = Ratio::of([(100.0, 200.0), (100.0, 800.0)]);
         assert_eq!(uneven.to_string(), "4.00 ± 2.77");
+    }
+
+    #[test]
+    fn a_run_without_operations_gives_no_ratio() {
+        for idle in [(0.0, 5.0), (5.0, 0.0), (0.0, 0.0)] {
+            let ratio = Ratio::of([(1.0, 2.0), idle]);
+            assert_eq!(ratio.to_string(), "none: a run completed no operation");
+        }
     }
 }
