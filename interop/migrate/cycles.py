@@ -131,6 +131,7 @@ def run(version: str, cycles: int) -> None:
             first = cycle % 3
             moved = (servers[first:] + servers[:first])[: 3 if cycle % 5 == 4 else 1]
             settle()
+            moved[0].wait_for_snapshot()
             # The offset gives the cycles that move all servers each failure in turn.
             FAILURES[(cycle + cycle // 5) % len(FAILURES)](moved[0])
             for action, kind in (("swap", "ox"), ("rollback", "java")):
@@ -138,6 +139,7 @@ def run(version: str, cycles: int) -> None:
                     for other in servers:
                         if other is not server:
                             other.wait_until_serving()
+                    server.wait_for_snapshot()
                     is_compared = action == "swap" and version != "3.5"
                     server.migrate(action, text="with an equal digest" if is_compared else "")
                     server.expect_kind(kind)

@@ -13,6 +13,7 @@ import peers
 from ensembles import TIMEOUT_S, expect, wait_until
 
 QUICK_JVM = ["-Xmx256m", "-XX:TieredStopAtLevel=1", "-XX:+UseSerialGC"]
+SNAPSHOT_END = b"\0\0\0\1/"
 
 
 class Daemon:
@@ -51,6 +52,19 @@ class Daemon:
 
     def wait_until_serving(self) -> None:
         wait_until(lambda: "Mode: " in self.srvr(), f"{self.data.name} serves")
+
+    def wait_for_snapshot(self) -> None:
+        """After a full sync, Java may rewrite in place the snapshot that covers the gap in its log."""
+
+        def is_writing() -> bool:
+            status = self.srvr()
+            if "oxkeeper" in status or "Mode: " not in status:
+                return False
+            snapshots = [file for file in self.data.glob("version-2/snapshot.*") if file.suffix != ".tmp"]
+            newest = max(snapshots, key=lambda file: int(file.suffix[1:], 16))
+            return not newest.read_bytes().endswith(SNAPSHOT_END)
+
+        wait_until(lambda: not is_writing(), f"Java has completed the snapshot of {self.data.name}")
 
     def expect_kind(self, kind: str) -> None:
         self.wait_until_serving()
@@ -92,6 +106,7 @@ def workspace() -> Iterator[pathlib.Path]:
         except BaseException:
             for log in sorted(folder.glob("*/server.out")):
                 print(f"== {log}", *log.read_text(errors="replace").splitlines()[-25:], sep="\n")
+                print(subprocess.getoutput(shlex.join(["ls", "-l", f"{log.parent}/version-2"])))
             raise
         finally:
             for pid_file in folder.glob("*/zookeeper_server.pid"):
