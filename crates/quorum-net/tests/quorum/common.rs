@@ -2,8 +2,8 @@ use std::collections::BTreeMap;
 use std::fmt::Debug;
 use std::io::{Read, Write};
 use std::net::{TcpListener, TcpStream};
-use std::sync::Arc;
 use std::sync::mpsc::{Receiver, channel};
+use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
 use std::time::Duration;
 
 use proto::{ServerId, Zxid};
@@ -14,6 +14,13 @@ use zab::wire::{HostPort, InitialMessage, Notification, put_election_frame};
 
 /// Far more than anything takes, even on a loaded machine.
 pub const TIMEOUT: Duration = Duration::from_secs(60);
+
+/// Held by tests that start processes, and by those that expect a closed port: until its `exec`,
+/// a child keeps every listener of this process open.
+pub fn lock_spawning() -> MutexGuard<'static, ()> {
+    static SPAWNING: Mutex<()> = Mutex::new(());
+    SPAWNING.lock().unwrap_or_else(PoisonError::into_inner)
+}
 
 /// A loopback address with a free port.
 pub fn endpoint() -> HostPort {

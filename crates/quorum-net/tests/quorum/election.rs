@@ -112,6 +112,7 @@ fn a_server_that_dies_is_reported_and_found_again() {
 /// Otherwise the others would reconnect to a stopping server and wait for its vote.
 #[test]
 fn stop_closes_the_listener_before_the_connections() {
+    let _spawning = lock_spawning();
     for _ in 0..50 {
         let slots = three();
         let (port, events) = start(2, &slots);

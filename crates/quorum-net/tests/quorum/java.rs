@@ -56,6 +56,7 @@ impl HistorySource for Nothing {
 
 #[test]
 fn java_votes_with_us_and_follows_us() {
+    let _spawning = lock_spawning();
     let [quorum, election] = [(); 2].map(|()| (1..4).map(|id| (id, endpoint())).collect());
     let (_java, _data) = match start_java(2, &quorum, &election) {
         Ok(java) => java,

@@ -260,6 +260,7 @@ fn an_invalid_packet_closes_the_connection() {
 
 #[test]
 fn both_sides_notice_when_the_other_is_gone() {
+    let _spawning = lock_spawning();
     let endpoint = endpoint();
     let (leader, from_learners) = lead(&endpoint);
     let (follower, from_leader) = follow(&endpoint);

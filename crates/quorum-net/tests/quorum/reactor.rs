@@ -231,6 +231,7 @@ fn read_until(half: &mut ReadHalf, mut is_done: impl FnMut() -> bool) {
 
 #[test]
 fn tls_connections_are_read_by_the_reactor_and_survive_a_full_socket() {
+    let _spawning = lock_spawning();
     let Some(keys) = Keys::for_test("quorum TLS in a reactor") else { return };
     let address = endpoint();
     let (mut settings, leader_reactor) =
