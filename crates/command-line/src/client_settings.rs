@@ -31,8 +31,17 @@ impl ClientSettings {
         self.0.is_true("zookeeper.client.secure")
     }
 
-    /// The files of the options replace Java's stores.
     pub(crate) fn tls(&self, options: &addressing::Settings) -> Result<Arc<ClientConfig>, String> {
+        let config = self.tls_settings(options);
+        let config = config.and_then(|tls| tls::reporting_client_config(&tls, report_reload));
+        config.map_err(|error| format!("Cannot set up TLS: {error}"))
+    }
+
+    /// The files of the options replace Java's stores.
+    pub(crate) fn tls_settings(
+        &self,
+        options: &addressing::Settings,
+    ) -> Result<Settings, tls::Error> {
         let pem = |name: &str, path: &PathBuf, key_path: Option<PathBuf>| StoreFile {
             name: name.to_owned(),
             path: path.clone(),
@@ -40,19 +49,13 @@ impl ClientSettings {
             kind: Some(StoreKind::Pem),
             password: Password::Text(String::new()),
         };
-        let config =
-            Settings::read(Family::Clients, |name| self.0.value(name)).and_then(|mut tls| {
-                let lacks_trust = !self.is_secure() && tls.trust_store.is_none();
-                let trusted =
-                    options.cacert.clone().or_else(|| system_bundle().filter(|_| lacks_trust));
-                tls.trust_store =
-                    trusted.map(|path| pem("--cacert", &path, None)).or(tls.trust_store);
-                let own =
-                    options.cert.as_ref().map(|path| pem("--cert", path, options.key.clone()));
-                tls.key_store = own.or(tls.key_store);
-                tls::reporting_client_config(&tls, report_reload)
-            });
-        config.map_err(|error| format!("Cannot set up TLS: {error}"))
+        let mut tls = Settings::read(Family::Clients, |name| self.0.value(name))?;
+        let lacks_trust = !self.is_secure() && tls.trust_store.is_none();
+        let trusted = options.cacert.clone().or_else(|| system_bundle().filter(|_| lacks_trust));
+        tls.trust_store = trusted.map(|path| pem("--cacert", &path, None)).or(tls.trust_store);
+        let own = options.cert.as_ref().map(|path| pem("--cert", path, options.key.clone()));
+        tls.key_store = own.or(tls.key_store);
+        Ok(tls)
     }
 
     /// The SASL identity, if one is configured.

@@ -11,7 +11,7 @@ use std::time::Duration;
 use command_line::{Failure, Output, Settings, TargetArgs};
 use config::SystemProperties;
 use diagnosis::edit::{self, Change};
-use diagnosis::evidence::{Evidence, Request, Scope};
+use diagnosis::evidence::{Evidence, Request, Scope, has_keys_in_flags};
 use diagnosis::{CHECKS, Diagnosis, EXIT_CANNOT_DIAGNOSE, Report, Target, bundle, relocate};
 
 use crate::named::NamedServers;
@@ -91,6 +91,25 @@ impl Args {
     fn output(&self) -> Output {
         Output { name: "doctor", is_json: self.target.json, is_quiet: false }
     }
+
+    fn is_edit(&self) -> bool {
+        !self.set.is_empty() || !self.unset.is_empty() || self.move_to.is_some()
+    }
+
+    /// Whether the options or the variables add servers or keys to these targets.
+    fn needs_connection_settings(&self, targets: &[Target]) -> bool {
+        let TargetArgs { context, settings, .. } = &self.target;
+        if self.brief || self.is_edit() {
+            return context.is_some() || settings.has_address();
+        }
+        // The stores of the flags and of a configuration come before those of the variables.
+        let is_server = |target: &Target| matches!(target, Target::Server { .. });
+        let lacks_keys =
+            !targets.is_empty() && targets.iter().all(is_server) && !has_keys_in_flags();
+        context.is_some()
+            || *settings != Settings::default()
+            || lacks_keys && TargetArgs::has_tls_variable()
+    }
 }
 
 /// Runs the `doctor` command and returns its exit code.
@@ -152,12 +171,11 @@ fn examine(args: &Args) -> io::Result<u8> {
     for word in &args.words {
         targets.extend(Target::parse(word).map_err(io::Error::other)?);
     }
-    let is_edit = !args.set.is_empty() || !args.unset.is_empty() || args.move_to.is_some();
     let mut named = NamedServers::default();
     let has_files =
-        args.brief || is_edit || args.fix && matches!(Target::usual(), Target::Config(_));
+        args.brief || args.is_edit() || args.fix && matches!(Target::usual(), Target::Config(_));
     let may_add = targets.is_empty() && !has_files;
-    if may_add || args.target.context.is_some() || args.target.settings != Settings::default() {
+    if may_add || args.needs_connection_settings(&targets) {
         named = NamedServers::find(&args.target, may_add, args.seconds / 2, args.output())
             .map_err(|it| io::Error::other(it.message))?;
         targets.append(&mut named.targets);
@@ -168,7 +186,7 @@ fn examine(args: &Args) -> io::Result<u8> {
     if args.brief {
         return only_config(&targets).map(brief);
     }
-    if is_edit {
+    if args.is_edit() {
         return change(args, only_config(&targets)?);
     }
     if let Some(name) = args.only.as_ref().filter(|name| CHECKS.iter().all(|it| it.name != *name)) {
@@ -189,7 +207,8 @@ fn examine(args: &Args) -> io::Result<u8> {
         return Err(io::Error::other(format!("cannot write to standard output: {error}")));
     }
     if let Some(path) = &args.bundle {
-        let events = timeline::text(&args.target, &evidence.servers, args.output());
+        let login = named.login.map_or_else(|| args.target.resolve(), Ok);
+        let events = timeline::text(login, &evidence.servers, args.output());
         bundle::write(path, &evidence, &report, &events)?;
         eprintln!("{} is written; review it before you share it", path.display());
     }

@@ -1,6 +1,7 @@
 //! The servers that the shared options, the variables or a context name.
 
-use std::sync::Arc;
+use std::sync::{Arc, mpsc};
+use std::thread;
 use std::time::Duration;
 
 use command_line::{Failure, Output, TargetArgs, block_on, parse_servers};
@@ -13,11 +14,13 @@ pub(crate) struct NamedServers {
     pub targets: Vec<Target>,
     pub admin_port: Option<u16>,
     pub tls: Option<Arc<ClientConfig>>,
+    /// Kept for the bundle: its password file may be a pipe.
+    pub login: Option<command_line::Target>,
 }
 
 impl NamedServers {
-    /// Without `is_wanted`, only the servers that an option names count. `limit` bounds the
-    /// search for the admin port.
+    /// Without `is_wanted`, only the servers that an option names count. `limit` bounds the wait
+    /// for a named pipe, and the search for the admin port.
     pub fn find(
         args: &TargetArgs,
         is_wanted: bool,
@@ -25,27 +28,57 @@ impl NamedServers {
         output: Output,
     ) -> Result<Self, Failure> {
         let target = args.resolve()?;
-        let tls = match target.asks_for_tls() {
-            true => target.client_port_at("", true)?.tls,
-            false => None,
-        };
+        let has_pipe = target.reads_tls_pipe();
         let is_wanted = is_wanted || args.context.is_some() || args.settings.has_address();
-        if target.is_default() || !is_wanted {
-            return Ok(NamedServers { tls, ..NamedServers::default() });
+        let is_wanted = is_wanted && !target.is_default();
+        if has_pipe && target.asks_for_tls() && is_wanted && !target.has_servers() {
+            let advice = "name them with --servers, or use regular files";
+            let text = format!(
+                "the servers cannot be learned with TLS files that are named pipes; {advice}"
+            );
+            return Err(Failure::invalid(text));
+        }
+        let tls = if target.asks_for_tls() { load_tls(&target, limit)? } else { None };
+        let keys = NamedServers { tls, login: Some(target.clone()), ..NamedServers::default() };
+        if !is_wanted {
+            return Ok(keys);
         }
         block_on(async {
             let servers = match target.has_servers() {
                 true => parse_servers(target.name())?,
                 false => parse_servers(&target.client_port(output).await?.servers)?,
             };
-            let learned = timeout(limit, target.admin()).await.ok().and_then(Result::ok);
+            let learned = match has_pipe {
+                true => None,
+                false => timeout(limit, target.admin()).await.ok().and_then(Result::ok),
+            };
             let learned = learned.and_then(|admin| admin.urls()[0].port_or_known_default());
             // On this machine the usual port may be another server's. Nothing listens on port 0.
             let admin_port =
                 learned.or(servers.iter().any(|it| net::is_loopback(&it.host)).then_some(0));
             let targets =
                 servers.into_iter().map(|it| Target::Server { host: it.host, port: it.port });
-            Ok(NamedServers { targets: targets.collect(), admin_port, tls })
+            Ok(NamedServers { targets: targets.collect(), admin_port, ..keys })
         })
     }
+}
+
+fn load_tls(
+    target: &command_line::Target,
+    limit: Duration,
+) -> Result<Option<Arc<ClientConfig>>, Failure> {
+    let own = target.clone();
+    let load = move || Ok(own.client_port_at("", true)?.tls);
+    if !target.reads_tls_pipe() {
+        return load();
+    }
+    let (sender, loaded) = mpsc::channel();
+    // Without a writer, the thread ends with the process.
+    thread::spawn(move || sender.send(load()).ok());
+    loaded.recv_timeout(limit).unwrap_or_else(|_| {
+        Err(Failure::new(format!(
+            "a TLS file is a named pipe that was not written in {limit:?}; write it once for each \
+             option that names it, and raise --seconds if its writer is slow"
+        )))
+    })
 }

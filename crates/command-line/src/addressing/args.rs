@@ -52,6 +52,12 @@ impl TargetArgs {
         Self::from_arg_matches(&command.try_get_matches_from(args)?)
     }
 
+    /// Whether a variable names TLS files.
+    pub fn has_tls_variable() -> bool {
+        Settings::from_variables()
+            .is_ok_and(|it| it.tls_dir.is_some() || it.cacert.is_some() || it.cert.is_some())
+    }
+
     /// Options come first, then `--context`, the variables, and the current context.
     pub fn resolve(&self) -> Result<Target, Failure> {
         if self.settings.servers.len() > 1 {

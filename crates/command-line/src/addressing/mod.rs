@@ -201,6 +201,21 @@ impl Target {
         self.settings.tls.unwrap_or(self.has_tls_files())
     }
 
+    /// The same, with TLS on the client port unless the user has ruled that out.
+    #[must_use]
+    pub fn with_tls(mut self) -> Self {
+        self.settings.tls.get_or_insert(true);
+        self
+    }
+
+    /// Whether a connection reads a named pipe, which gives its content only once.
+    pub fn reads_tls_pipe(&self) -> bool {
+        self.java_settings().is_ok_and(|java| {
+            (self.asks_for_tls() || self.has_tls_files() || java.is_secure())
+                && java.tls_settings(&self.settings).is_ok_and(|tls| tls.has_pipe())
+        })
+    }
+
     /// The client of the admin port, which is learned from the servers unless it is named.
     pub async fn admin(&self) -> Result<AdminClient, Failure> {
         let urls = match &self.admin {

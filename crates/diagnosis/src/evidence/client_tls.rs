@@ -2,17 +2,18 @@
 
 use std::error::Error;
 use std::iter;
-use std::path::PathBuf;
+use std::path::{Path, PathBuf};
 use std::sync::{Arc, OnceLock};
 use std::time::{Duration, Instant};
 
 use config::SystemProperties;
 use tls::rustls::pki_types::ServerName;
 use tls::rustls::{ClientConfig, ClientConnection};
-use tls::{Family, Settings};
+use tls::{Family, Settings, folder};
 
-use super::Evidence;
 use super::parallel::{Job, run_parallel};
+use super::{ConfigFile, Evidence};
+use crate::system::is_same_file;
 
 /// The TLS client configuration, or why there is none. The stores are read once, when the first
 /// port needs them: a named pipe gives its content only once.
@@ -73,18 +74,11 @@ fn settings(evidence: &Evidence) -> Result<Settings, String> {
     let client = SystemProperties::from_client_process([]);
     let loaded = evidence.configs.iter().filter_map(|config| config.loaded.as_ref().ok());
     let configured = loaded.map(|config| &config.properties);
-    let has_keys = |properties: &&SystemProperties| {
-        let names = ["zookeeper.ssl.trustStore.location", tls::folder::PROPERTY];
-        names.iter().any(|name| properties.value(name).is_some())
-    };
-    let properties = iter::once(&client).chain(configured.clone()).find(has_keys);
+    let properties = iter::once(&client).chain(configured).find(|it| has_keys(it));
     let properties = properties.ok_or("no trust store is configured")?;
     let settings = Settings::read(Family::Clients, |name| properties.value(name));
     let mut settings = settings.map_err(|error| error.to_string())?;
-    // The server reads JVMFLAGS too, so the pipe may be the server's.
-    let server = SystemProperties::from_process([]);
-    let mut of_server = iter::once(&server).chain(configured).flat_map(special_files);
-    if settings.has_pipe() && of_server.any(|file| real_paths(&settings).contains(&file)) {
+    if settings.has_pipe() && shares_pipe(&settings, &evidence.configs) {
         return Err("a store or password file of the server is a named pipe".to_owned());
     }
     // Servers are probed by address, which their certificates need not name.
@@ -92,15 +86,40 @@ fn settings(evidence: &Evidence) -> Result<Settings, String> {
     Ok(settings)
 }
 
-/// The TLS files of a server that are no regular files.
-fn special_files(properties: &SystemProperties) -> Vec<PathBuf> {
-    let read = |family| Settings::read(family, |name| properties.value(name)).ok();
-    let all = [Family::Clients, Family::Servers].into_iter().filter_map(read);
-    all.flat_map(|settings| real_paths(&settings)).filter(|file| !file.is_file()).collect()
+/// Whether `CLIENT_JVMFLAGS` or `JVMFLAGS` names the keys for the TLS ports.
+pub fn has_keys_in_flags() -> bool {
+    has_keys(&SystemProperties::from_client_process([]))
 }
 
-fn real_paths(settings: &Settings) -> Vec<PathBuf> {
-    settings.files().into_iter().map(|file| file.canonicalize().unwrap_or(file)).collect()
+fn has_keys(properties: &SystemProperties) -> bool {
+    let names = ["zookeeper.ssl.trustStore.location", folder::PROPERTY];
+    names.iter().any(|name| properties.value(name).is_some())
+}
+
+/// Whether a server names one of these pipes too. Its settings are taken as they are written,
+/// because they may not load.
+fn shares_pipe(client: &Settings, configs: &[ConfigFile]) -> bool {
+    // The server reads JVMFLAGS too.
+    let flags = SystemProperties::from_process([]);
+    let loaded = configs.iter().filter_map(|config| Some(&config.loaded.as_ref().ok()?.properties));
+    let properties = iter::once(&flags).chain(loaded).flat_map(SystemProperties::iter);
+    let properties = properties.map(|(name, property)| (name, &*property.value));
+    let lines = configs.iter().flat_map(ConfigFile::entries).map(|it| (&*it.key, it.value.trim()));
+    let server_dirs = configs.iter().filter_map(|it| it.process.as_ref()?.cwd.as_deref());
+    let dirs = Vec::from_iter(server_dirs.chain([Path::new("")]));
+    let named = properties.chain(lines).flat_map(|(name, value)| tls_files(name, value));
+    let mut named = named.flat_map(|file| dirs.iter().map(move |dir| dir.join(&file)));
+    let pipes = Vec::from_iter(client.files().into_iter().filter(|file| !file.is_file()));
+    named.any(|file| pipes.iter().any(|pipe| is_same_file(pipe, &file)))
+}
+
+/// The files that a setting may name.
+fn tls_files(name: &str, value: &str) -> Vec<PathBuf> {
+    if name.trim().ends_with(folder::SETTING) {
+        let files = [folder::AUTHORITY, folder::CERTIFICATE, folder::KEY];
+        return files.map(|file| Path::new(value).join(file)).into();
+    }
+    Vec::from_iter(name.contains("ssl.").then(|| value.into()))
 }
 
 fn load(settings: Settings, timeout: Duration) -> Result<Arc<ClientConfig>, String> {
@@ -111,7 +130,8 @@ fn load(settings: Settings, timeout: Duration) -> Result<Arc<ClientConfig>, Stri
     }
     let (mut done, _) = run_parallel(vec![Job::new("", read)], Instant::now() + timeout);
     done.pop().unwrap_or_else(|| {
-        let advice = "raise --seconds if its writer is slow";
+        let advice =
+            "write it once for each store that names it, and raise --seconds if its writer is slow";
         Err(format!("a named pipe in CLIENT_JVMFLAGS was not written in {timeout:?}; {advice}"))
     })
 }

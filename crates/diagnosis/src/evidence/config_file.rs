@@ -245,7 +245,8 @@ impl ConfigFile {
     /// Whether this server takes part in elections.
     pub fn is_member(&self) -> bool {
         let voters = self.list.as_ref().map_or(0, |list| list.voters().count());
-        voters > 1 || self.value("standaloneEnabled") == Some("false")
+        voters > 1
+            || self.value("standaloneEnabled").is_some_and(|is| is.eq_ignore_ascii_case("false"))
     }
 }
 

@@ -40,6 +40,7 @@ use tls::rustls::ClientConfig;
 
 pub use access::{Denied, DirState};
 pub use certificate_dates::CertificateDates;
+pub use client_tls::has_keys_in_flags;
 pub use config_file::ConfigFile;
 pub use contents::Contents;
 pub use data_files::{DataFiles, FileFacts, PidFile};
@@ -362,7 +363,11 @@ impl Evidence {
                 jobs.push(query_admin(host, request.admin_port, timeout));
             }
         }
-        for config in self.configs.iter().filter(|config| !config.is_member()) {
+        // The others are left to `member_jobs`.
+        let is_alone = |config: &&ConfigFile| {
+            !config.is_member() || config.list.as_ref().is_none_or(|list| list.members.len() == 1)
+        };
+        for config in self.configs.iter().filter(is_alone) {
             let plain = config.client_address();
             let secure = config.secure_address();
             if let (Some(_), Some((host, port))) = (&plain, &secure) {

@@ -198,6 +198,27 @@ fn servers_together() {
 }
 
 #[test]
+fn the_only_member_of_an_ensemble_is_queried() {
+    for word in ["false", "False"] {
+        let site = Site::new();
+        Files::healthy(&site, "data");
+        site.write("data/myid", "1");
+        let checks = |port: u16| {
+            let lines =
+                format!("standaloneEnabled={word}\nserver.1=127.0.0.1:2:3;127.0.0.1:{port}");
+            let evidence = site.config(&lines);
+            assert!(evidence.configs[0].is_member());
+            Vec::from_iter(Report::new(&evidence).findings.iter().map(|finding| finding.check))
+        };
+        let serving = |answer: &str| FakeServer::start(&[("srvr", answer.to_owned())]).port;
+        assert!(checks(1).contains(&"server-down"));
+        assert!(checks(serving(NOT_SERVING)).contains(&"not-serving"));
+        let found = checks(serving(&srvr("leader", 6)));
+        assert!(!found.contains(&"server-down") && !found.contains(&"not-serving"), "{found:?}");
+    }
+}
+
+#[test]
 fn data_is_blamed_for_a_missing_leader_only_if_it_is_damaged() {
     let site = Site::new();
     let files = Files::healthy(&site, "data");
