@@ -108,6 +108,13 @@ impl Problem {
         self
     }
 
+    /// Puts a sentence before the fix.
+    pub(crate) fn first_step(mut self, step: &str) -> Self {
+        self.0.fix =
+            Some(self.0.fix.map_or_else(|| step.to_owned(), |fix| format!("{step} {fix}")));
+        self
+    }
+
     /// Adds what `--fix` may do.
     pub(crate) fn repair(mut self, repair: Option<Repair>) -> Self {
         self.0.repair = repair;

@@ -12,6 +12,8 @@ use crate::shell::path as quoted;
 
 /// A larger backward step means that the clock was set, not slewed.
 const CLOCK_BACK_MIN_MS: i64 = 5000;
+const CHECK_AGAIN: &str = "Check again first: after a full sync, a Java server's files can have a \
+     gap until it has rewritten its newest snapshot. If the gap stays, the files are damaged.";
 
 /// Findings for recovery errors, except those that a running server's writes can cause.
 fn refused(
@@ -53,7 +55,9 @@ pub(super) fn log_damaged(evidence: &Evidence) -> Vec<Problem> {
 pub(super) fn gap(evidence: &Evidence) -> Vec<Problem> {
     refused(evidence, |data, error| match error {
         RecoveryError::Gap { path, .. } | RecoveryError::EndIsMissing { dir: path, .. } => {
-            Some(damaged(evidence, data, path, error.cause()))
+            let found = damaged(evidence, data, path, error.cause());
+            let may_end = matches!(error, RecoveryError::Gap { .. }) && evidence.is_in_use(data);
+            Some(if may_end { found.first_step(CHECK_AGAIN) } else { found })
         }
         _ => None,
     })

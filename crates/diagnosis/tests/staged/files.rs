@@ -2,8 +2,8 @@
 
 use std::sync::Arc;
 
-use diagnosis::Target;
-use diagnosis::evidence::Evidence;
+use diagnosis::evidence::{Evidence, PidFile};
+use diagnosis::{Report, Target};
 use proto::Zxid;
 use storage::vfs::OsVfs;
 use storage::{Condition, State, StateFile};
@@ -170,8 +170,21 @@ fn a_single_server_is_never_told_to_drop_its_data() {
     let site = Site::new();
     site.write("data/myid", "1");
     Files::healthy(&site, "data").edit("log.3", |log| log[80] ^= 1);
-    let report = diagnosis::Report::new(&site.config("server.1=127.0.0.1:1:2;3\n"));
+    let report = Report::new(&site.config("server.1=127.0.0.1:1:2;3\n"));
     let found = report.findings.iter().find(|finding| finding.check == "log-damaged");
     let fix = found.and_then(|finding| finding.fix.as_ref()).expect("advice");
     assert!(fix.contains("from a backup") && !fix.contains("leader"), "{fix}");
+}
+
+#[test]
+fn a_gap_may_be_temporary_only_while_a_server_runs() {
+    let site = Site::new();
+    let mut evidence = history(&site, |files| files.log(&[9, 10], |_| TIME_MS));
+    let mut is_doubted = |is_live| {
+        let pid_file = PidFile { path: site.path("pid"), text: String::new(), is_live };
+        evidence.data[0].pid_file = Some(pid_file);
+        let report = Report::of_check(&evidence, "log-gap");
+        report.findings[0].fix.as_ref().is_some_and(|fix| fix.starts_with("Check again first"))
+    };
+    assert_eq!([is_doubted(false), is_doubted(true)], [false, true]);
 }
