@@ -42,6 +42,7 @@ pub fn bench(args: &Args) -> Result<ExitCode> {
         let pairs = under_load(&server, workload, args.runs, || alternate(&server, args.runs))?;
         let rate = median(pairs.iter().map(|(alone, _)| *alone).collect());
         let Ratio { mean, error } = Ratio::of(pairs);
+        ensure!(error.is_finite(), "a period of the {workload} load completed no operation");
         println!(
             "| {workload} at {rate:.0}/s, with a console | {:+.1} % ± {:.1} | at most 1 % less |",
             100.0 * (mean - 1.0),
