@@ -96,19 +96,13 @@ impl Args {
         !self.set.is_empty() || !self.unset.is_empty() || self.move_to.is_some()
     }
 
-    /// Whether the options or the variables add servers or keys to these targets.
-    fn needs_connection_settings(&self, targets: &[Target]) -> bool {
+    /// Whether the options add servers or keys.
+    fn has_connection_options(&self) -> bool {
         let TargetArgs { context, settings, .. } = &self.target;
-        if self.brief || self.is_edit() {
-            return context.is_some() || settings.has_address();
-        }
-        // The stores of the flags and of a configuration come before those of the variables.
-        let is_server = |target: &Target| matches!(target, Target::Server { .. });
-        let lacks_keys =
-            !targets.is_empty() && targets.iter().all(is_server) && !has_keys_in_flags();
+        // These two read no keys.
+        let is_local = self.brief || self.is_edit();
         context.is_some()
-            || *settings != Settings::default()
-            || lacks_keys && TargetArgs::has_tls_variable()
+            || if is_local { settings.has_address() } else { *settings != Settings::default() }
     }
 }
 
@@ -166,6 +160,13 @@ fn brief(config: &Path) -> u8 {
     u8::from(!problems.is_empty())
 }
 
+/// The stores of the flags and of a configuration come before those of the variables.
+fn needs_tls_variables(targets: &[Target]) -> bool {
+    let is_server = |target: &Target| matches!(target, Target::Server { .. });
+    let has_only_servers = !targets.is_empty() && targets.iter().all(is_server);
+    has_only_servers && !has_keys_in_flags() && TargetArgs::has_tls_variable()
+}
+
 fn examine(args: &Args) -> io::Result<u8> {
     let mut targets = Vec::new();
     for word in &args.words {
@@ -175,10 +176,19 @@ fn examine(args: &Args) -> io::Result<u8> {
     let has_files =
         args.brief || args.is_edit() || args.fix && matches!(Target::usual(), Target::Config(_));
     let may_add = targets.is_empty() && !has_files;
-    if may_add || args.needs_connection_settings(&targets) {
-        named = NamedServers::find(&args.target, may_add, args.seconds / 2, args.output())
-            .map_err(|it| io::Error::other(it.message))?;
+    let find = || NamedServers::find(&args.target, may_add, args.seconds / 2, args.output());
+    if may_add || args.has_connection_options() {
+        named = find().map_err(|it| io::Error::other(it.message))?;
         targets.append(&mut named.targets);
+    } else if needs_tls_variables(&targets) {
+        // The ports may be plain, so this is no reason to stop.
+        match find() {
+            Ok(found) => named = found,
+            Err(failure) => args.output().note(&format!(
+                "the TLS files of the OXKEEPER_ variables are not used: {}",
+                failure.message
+            )),
+        }
     }
     if targets.is_empty() {
         targets.push(Target::usual());

@@ -1,6 +1,7 @@
 //! Checks of `myid`, and of servers that run standalone by mistake.
 
 use std::collections::BTreeMap;
+use std::io::ErrorKind;
 use std::path::Path;
 
 use config::{Member, ServerId};
@@ -19,7 +20,8 @@ pub(super) fn id_missing(evidence: &Evidence) -> Vec<Problem> {
         let directory = config.directory("dataDir")?;
         let file = directory.path.join("myid");
         // A file that cannot be read, or that is in the intended directory, has another finding.
-        let is_there = config.my_id().map_or(file.exists(), |text| !text.is_empty());
+        let is_denied = file.try_exists().is_err_and(|it| it.kind() == ErrorKind::PermissionDenied);
+        let is_there = config.my_id().map_or(is_denied || file.exists(), |text| !text.is_empty());
         if !config.is_member() || is_there || directory.has_myid_elsewhere {
             return None;
         }

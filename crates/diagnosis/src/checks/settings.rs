@@ -28,7 +28,24 @@ pub(super) fn refused(evidence: &Evidence) -> Vec<Problem> {
         let cure = missing.map(|(key, value)| evidence.installation.set(config, key, value));
         (!has_own_check).then(|| Problem::new(Severity::Broken, place, what, next).cure(cure))
     });
-    refused.collect()
+    refused.chain(evidence.configs.iter().filter_map(no_client_port)).collect()
+}
+
+/// A member that runs without one is Java's, which allows that.
+fn no_client_port(config: &ConfigFile) -> Option<Problem> {
+    let listeners = &config.loaded.as_ref().ok()?.listeners;
+    // A wrong myid explains why the member's line gives no port.
+    let lacks_line = config.is_member() && config.own_member().is_none();
+    if listeners.plain.is_some()
+        || listeners.secure.is_some()
+        || lacks_line
+        || config.process.is_some()
+    {
+        return None;
+    }
+    let (place, next) = (config.path.display(), show_file(&config.path));
+    let found = Problem::new(Severity::Broken, place, "no client port is configured", next);
+    Some(found.fix("Set clientPort or secureClientPort."))
 }
 
 fn place_of(config: &ConfigFile, error: &Error) -> (String, String) {

@@ -368,7 +368,7 @@ impl Evidence {
             !config.is_member() || config.list.as_ref().is_none_or(|list| list.members.len() == 1)
         };
         for config in self.configs.iter().filter(is_alone) {
-            let plain = config.client_address();
+            let plain = config.client_address().filter(|(_, port)| *port > 0);
             let secure = config.secure_address();
             if let (Some(_), Some((host, port))) = (&plain, &secure) {
                 jobs.push(probe_tls_port(here(host), *port, timeout));

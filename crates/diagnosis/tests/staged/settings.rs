@@ -36,6 +36,7 @@ fn pair(site: &Site, ids: [&str; 2], lists: [&str; 2]) -> Evidence {
 fn what_a_server_refuses() {
     const FAULTS: &[Fault] = &[
         ("config-refused", "sed -n 5p", |site| site.config("tickTime=fast\n")),
+        ("config-refused", "cat -n", |site| site.config("")),
         ("config-refused", "ls -l", |site| site.config("dynamicConfigFile=%/none\n")),
         ("port-shared", "zoo.cfg", |site| site.config("clientPort=7\nsecureClientPort=7\n")),
         ("port-taken", "ss -ltnp", |site| {

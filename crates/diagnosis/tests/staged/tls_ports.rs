@@ -63,6 +63,13 @@ fn a_tls_port_is_queried_with_the_configured_stores() {
 }
 
 #[test]
+fn the_tls_port_is_queried_if_the_plain_port_is_0() {
+    let site = Site::new();
+    let evidence = site.config(&format!("clientPort=0\nsecureClientPort=1\n{NETTY}\n"));
+    assert_eq!(Vec::from_iter(evidence.servers.iter().map(|server| server.port)), [1]);
+}
+
+#[test]
 fn a_rejecting_tls_port_is_reported_with_its_subject() {
     let Some(keys) = Keys::for_test("a_rejecting_tls_port_is_reported_with_its_subject") else {
         return;

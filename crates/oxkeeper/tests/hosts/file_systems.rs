@@ -99,3 +99,14 @@ fn without_force_sync_the_log_goes_to_the_page_cache() {
     let flags = u32::from_str_radix(flags.trim(), 8).unwrap();
     assert_eq!(flags & rustix::fs::OFlags::DIRECT.bits(), 0);
 }
+
+#[test]
+fn the_doctor_does_not_call_a_myid_missing_that_it_may_not_read() {
+    let Some(host) = Host::new() else { return };
+    host.configure("standaloneEnabled=false server.1=127.0.0.1:2888:3888");
+    let output = host.run(&format!(
+        "mkdir -m 700 data; echo 1 > data/myid
+         {AS_SERVICE_USER} ./oxkeeper doctor zoo.cfg || [ $? = 1 ]"
+    ));
+    assert!(output.contains("dir-owner") && !output.contains("myid-missing"), "{output}");
+}

@@ -2,7 +2,7 @@
 
 mod addresses;
 mod demo;
-mod doctor_pipes;
+mod doctor_keys;
 mod examples;
 mod file_systems;
 mod host;

@@ -122,3 +122,12 @@ fn the_variables_name_the_keys_for_an_address_unless_the_flags_do() {
     ));
     assert!(output.contains("2281.\nHealthy") && !output.contains("be queried"), "{output}");
 }
+
+#[test]
+fn an_unusable_variable_does_not_stop_the_diagnosis() {
+    let Some((_server, host, _keys)) = serving_tls("an_unusable_variable") else { return };
+    for variables in ["OXKEEPER_TLS_DIR=gone", "OXKEEPER_CACERT=gone"] {
+        let output = host.run(&format!("{DOCTOR}; {variables} doctor 127.0.0.1:2181"));
+        assert!(output.contains("Healthy") && output.contains("are not used"), "{output}");
+    }
+}
