@@ -97,13 +97,12 @@ const TESTS: &[Step] = &[
     servers("failover with real clients", "xtask failover --rounds 3 --heartbeat-timeout-ms 4000")
         .long("xtask failover --rounds 18 --heartbeat-timeout-ms 4000"),
     servers("migration, one host", "interop/migrate/run.sh host"),
-    servers("migration under load", "interop/migrate/run.sh cycles")
-        .long("interop/migrate/run.sh cycles 3.9"),
     // One job for each version: together they take as long as a job may on a slow machine.
     servers("migration under load from 3.5", "interop/migrate/run.sh cycles 3.5").only_long(),
     servers("migration under load from 3.6", "interop/migrate/run.sh cycles 3.6").only_long(),
     servers("migration under load from 3.7", "interop/migrate/run.sh cycles 3.7").only_long(),
     servers("migration under load from 3.8", "interop/migrate/run.sh cycles 3.8").only_long(),
+    servers("migration under load from 3.9", "interop/migrate/run.sh cycles 3.9").only_long(),
     servers("JMX exporter", "interop/migrate/run.sh jmx"),
     servers("dashboard and alert rules", "interop/monitoring/run.sh"),
     servers("ClickHouse", "interop/clickhouse/run.sh"),
@@ -127,6 +126,10 @@ const LONG_TESTS: &[(&str, &str)] = &[
     ("conformance: standalone", "swap::plain_snapshots_and_whole_logs"),
     // Each kind still leads the other, and a rolling replacement passes through these mixtures.
     ("conformance: ensemble", "mixed::one_of_each_follows_either"),
+    // These start many Java servers. Shorter tests mix observers and TLS with Java, too.
+    ("conformance: ensemble", "mixed::observers_of_either_kind_get_everything"),
+    ("conformance: ensemble", "observer_master::our_observers_learn_from_a_java_follower"),
+    ("conformance: ensemble", "tls::ours_and_java_agree_with_tls"),
 ];
 
 /// What CI checks besides the tests. Clippy is part of its build, see `.ci/run`.
