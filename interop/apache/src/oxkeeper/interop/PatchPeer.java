@@ -1,6 +1,7 @@
 package oxkeeper.interop;
 
 import static net.bytebuddy.matcher.ElementMatchers.named;
+import static net.bytebuddy.matcher.ElementMatchers.takesArgument;
 import static net.bytebuddy.matcher.ElementMatchers.takesNoArguments;
 
 import java.io.File;
@@ -11,12 +12,14 @@ import net.bytebuddy.implementation.MethodDelegation;
 import net.bytebuddy.implementation.StubMethod;
 import org.apache.zookeeper.server.ServerCnxnFactory;
 import org.apache.zookeeper.server.quorum.QuorumPeer;
+import org.apache.zookeeper.test.ClientBase;
 import org.apache.zookeeper.test.QuorumUtil;
 
 /**
  * Writes a {@code QuorumPeer} whose duties {@link ProcessPeer} does into the folder that is the argument.
  * Tests make members of an ensemble with {@code new}, so there is no setting that would name another.
- * Beside it goes a {@code QuorumUtil} that looks who leads whenever a test asks for a member.
+ * Beside it go a {@code QuorumUtil} that looks who leads whenever a test asks for a member, and a
+ * {@code ClientBase} that waits for the watcher of a new client.
  */
 public final class PatchPeer {
     private PatchPeer() {}
@@ -43,6 +46,26 @@ public final class PatchPeer {
                 .visit(Advice.to(LookAtMember.class).on(named("getPeer")))
                 .make()
                 .saveIn(new File(args[0]));
+        new ByteBuddy()
+                .redefine(ClientBase.class)
+                .visit(Advice.to(AwaitWatcher.class)
+                        .on(named("createClient").and(takesArgument(0, ClientBase.CountdownWatcher.class))))
+                .make()
+                .saveIn(new File(args[0]));
+    }
+
+    /**
+     * A test's watcher may still be recording the connection event when the test goes on. In Apache's
+     * build, the search for the session's management bean leaves it time; here there is no such search.
+     */
+    public static final class AwaitWatcher {
+        private AwaitWatcher() {}
+
+        @Advice.OnMethodExit
+        public static void leave(@Advice.Argument(0) ClientBase.CountdownWatcher watcher) {
+            // It takes the lock that the watcher holds while it processes an event.
+            watcher.isConnected();
+        }
     }
 
     /** A client may have moved the port for clients. */
