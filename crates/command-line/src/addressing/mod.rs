@@ -8,6 +8,7 @@ mod contexts;
 mod discovery;
 mod settings;
 
+use std::sync::{Arc, OnceLock};
 use std::time::Duration;
 
 use admin_client::{AdminClient, Options, Url};
@@ -50,6 +51,8 @@ pub struct Target {
     /// Its addresses are not used.
     settings: Settings,
     logins: Vec<String>,
+    /// Shared by the clones: the client configuration may be a pipe.
+    java: Arc<OnceLock<Result<ClientSettings, String>>>,
     pub session_timeout: Option<Duration>,
 }
 
@@ -84,7 +87,15 @@ impl Target {
             (servers, admin) = (default(DEFAULT_SERVERS), default(DEFAULT_ADMIN));
         }
         let logins = settings.logins()?;
-        Ok(Target { servers, admin, overridden_admin, settings, logins, session_timeout: timeout })
+        Ok(Target {
+            servers,
+            admin,
+            overridden_admin,
+            settings,
+            logins,
+            java: Arc::default(),
+            session_timeout: timeout,
+        })
     }
 
     /// Whether nothing has named a server.
@@ -189,11 +200,12 @@ impl Target {
         })
     }
 
-    /// Reads the settings of Java's client.
+    /// The settings of Java's client, which are read at the first call.
     pub fn java_settings(&self) -> Result<ClientSettings, Failure> {
         let Settings { properties, client_configuration, .. } = &self.settings;
         let properties: Vec<_> = properties.iter().map(|it| format!("-D{it}")).collect();
-        ClientSettings::load(&properties, client_configuration.as_deref()).map_err(Failure::invalid)
+        let load = || ClientSettings::load(&properties, client_configuration.as_deref());
+        self.java.get_or_init(load).clone().map_err(Failure::invalid)
     }
 
     /// Whether the options of this program, and not Java's settings, ask for TLS.

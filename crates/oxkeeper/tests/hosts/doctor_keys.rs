@@ -102,6 +102,24 @@ fn a_pipe_of_an_option_is_read_once() {
 }
 
 #[test]
+fn a_client_configuration_in_a_pipe_is_read_once() {
+    let Some((_server, host, keys)) = serving_tls("a_client_configuration_in") else { return };
+    let trust = format!("zookeeper.ssl.trustStore.location={}", keys.text("ca.pem"));
+    host.run(&format!("printf '%s\\n' zookeeper.client.secure=true {trust} > client.properties"));
+    for (command, expected) in [
+        ("doctor --tls --bundle help.tar.gz", "2281.\nHealthy"),
+        ("timeout 120 ./oxkeeper status", "standalone"),
+        ("timeout 120 ./oxkeeper ls /", "zookeeper"),
+    ] {
+        let _writer = host.spawn("exec cp client.properties pipe.pem");
+        let output = host.run(&format!(
+            "{DOCTOR}; {command} --servers localhost:2281 --client-configuration pipe.pem"
+        ));
+        assert!(output.contains(expected) && !output.contains("be queried"), "{output}");
+    }
+}
+
+#[test]
 fn the_variables_name_the_keys_for_an_address_unless_the_flags_do() {
     let Some((_server, host, keys)) = serving_tls("the_variables_name_the_keys") else { return };
     let authority = keys.text("ca.pem");
