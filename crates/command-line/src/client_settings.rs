@@ -27,7 +27,7 @@ impl ClientSettings {
     }
 
     /// `zookeeper.client.secure`
-    pub(crate) fn is_secure(&self) -> bool {
+    pub fn is_secure(&self) -> bool {
         self.0.is_true("zookeeper.client.secure")
     }
 

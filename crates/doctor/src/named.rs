@@ -27,7 +27,14 @@ impl NamedServers {
         limit: Duration,
         output: Output,
     ) -> Result<Self, Failure> {
-        let target = args.resolve()?;
+        let mut target = args.resolve()?;
+        if target.names_java_settings() {
+            let own = target.clone();
+            let java = read_within(limit, "the client configuration", move || own.java_settings())?;
+            if java.is_secure() {
+                target = target.with_tls();
+            }
+        }
         let has_pipe = target.reads_tls_pipe();
         let is_wanted = is_wanted || args.context.is_some() || args.settings.has_address();
         let is_wanted = is_wanted && !target.is_default();
@@ -69,16 +76,21 @@ fn load_tls(
 ) -> Result<Option<Arc<ClientConfig>>, Failure> {
     let own = target.clone();
     let load = move || Ok(own.client_port_at("", true)?.tls);
-    if !target.reads_tls_pipe() {
-        return load();
-    }
-    let (sender, loaded) = mpsc::channel();
+    if target.reads_tls_pipe() { read_within(limit, "a TLS file", load) } else { load() }
+}
+
+fn read_within<T: Send + 'static>(
+    limit: Duration,
+    what: &str,
+    read: impl FnOnce() -> Result<T, Failure> + Send + 'static,
+) -> Result<T, Failure> {
+    let (sender, content) = mpsc::channel();
     // Without a writer, the thread ends with the process.
-    thread::spawn(move || sender.send(load()).ok());
-    loaded.recv_timeout(limit).unwrap_or_else(|_| {
+    thread::spawn(move || sender.send(read()).ok());
+    content.recv_timeout(limit).unwrap_or_else(|_| {
         Err(Failure::new(format!(
-            "a TLS file is a named pipe that was not written in {limit:?}; write it once for each \
-             option that names it, and raise --seconds if its writer is slow"
+            "{what} was not written or read in {limit:?}; write a named pipe once for each option \
+             that names it, and raise --seconds if its writer is slow"
         )))
     })
 }

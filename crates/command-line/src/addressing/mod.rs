@@ -208,6 +208,11 @@ impl Target {
         self.java.get_or_init(load).clone().map_err(Failure::invalid)
     }
 
+    /// Whether the options or a context add to the settings of Java's client.
+    pub fn names_java_settings(&self) -> bool {
+        self.settings.client_configuration.is_some() || !self.settings.properties.is_empty()
+    }
+
     /// Whether the options of this program, and not Java's settings, ask for TLS.
     pub fn asks_for_tls(&self) -> bool {
         self.settings.tls.unwrap_or(self.has_tls_files())

@@ -52,6 +52,7 @@ fn a_pipe_without_a_writer_is_reported() {
     for command in [
         format!("CLIENT_JVMFLAGS={TRUST}=pipe.pem doctor 127.0.0.1:2281"),
         "timeout 120 ./oxkeeper doctor --cacert pipe.pem 127.0.0.1:2281 || [ $? = 2 ]".to_owned(),
+        "timeout 120 ./oxkeeper doctor --client-configuration pipe.pem || [ $? = 2 ]".to_owned(),
     ] {
         let output = host.run(&format!("{DOCTOR}; {command}"));
         assert!(output.contains("named pipe") && output.contains("not written"), "{output}");
@@ -107,7 +108,7 @@ fn a_client_configuration_in_a_pipe_is_read_once() {
     let trust = format!("zookeeper.ssl.trustStore.location={}", keys.text("ca.pem"));
     host.run(&format!("printf '%s\\n' zookeeper.client.secure=true {trust} > client.properties"));
     for (command, expected) in [
-        ("doctor --tls --bundle help.tar.gz", "2281.\nHealthy"),
+        ("doctor --bundle help.tar.gz", "2281.\nHealthy"),
         ("timeout 120 ./oxkeeper status", "standalone"),
         ("timeout 120 ./oxkeeper ls /", "zookeeper"),
     ] {
@@ -117,6 +118,13 @@ fn a_client_configuration_in_a_pipe_is_read_once() {
         ));
         assert!(output.contains(expected) && !output.contains("be queried"), "{output}");
     }
+}
+
+#[test]
+fn a_missing_client_configuration_is_refused() {
+    let Some(host) = Host::new() else { return };
+    let output = host.run("./oxkeeper doctor --client-configuration gone localhost || [ $? = 2 ]");
+    assert!(output.contains("client configuration gone cannot be read"), "{output}");
 }
 
 #[test]
