@@ -72,6 +72,7 @@ const TESTS: &[Step] = &[
         "cargo test --locked --workspace --features oxkeeper-sim/planted --test planted*",
     )
     .only_long(),
+    build("client features", "xtask check-client").only_long(),
     build("doc tests", "cargo test --locked --workspace --doc").quick(),
     // One round for each of the five profiles.
     servers("differential", "xtask differential --ops 10000 --ops-per-round 2000 --seed 100000")
@@ -87,7 +88,8 @@ const TESTS: &[Step] = &[
     servers("PGO workload", "xtask pgo-workload").only_long(),
     servers("distribution", "xtask dist --check --dev --out target/dist-check").quick(),
     servers("Helm chart", "interop/deploy/run.sh chart").long("interop/deploy/run.sh chart --full"),
-    servers("zkCli", "interop/zkcli/run.sh ox"),
+    // The next job has the same session, and Apache's suite the same client.
+    servers("zkCli", "interop/zkcli/run.sh ox").only_long(),
     servers("shell, zkCli session", "interop/zkcli/run.sh ox --shell ours").quick(),
     servers("shell, terminal", "interop/zkcli/terminal.py").quick(),
     servers("recipes with Curator and kazoo", "interop/recipes/run.sh")
@@ -135,7 +137,6 @@ const LONG_TESTS: &[(&str, &str)] = &[
 /// What CI checks besides the tests. Clippy is part of its build, see `.ci/run`.
 const CHECKS: &[Step] = &[
     build("script linters", ".ci/lint"),
-    build("client features", "xtask check-client"),
     build("macOS build", "xtask check-macos"),
 ];
 
