@@ -135,10 +135,8 @@ const LONG_TESTS: &[(&str, &str)] = &[
 ];
 
 /// What CI checks besides the tests. Clippy is part of its build, see `.ci/run`.
-const CHECKS: &[Step] = &[
-    build("script linters", ".ci/lint"),
-    build("macOS build", "xtask check-macos"),
-];
+const CHECKS: &[Step] =
+    &[build("script linters", ".ci/lint"), build("macOS build", "xtask check-macos")];
 
 /// Installs the peers. Exit code 1 names those that are missing, whose tests then skip.
 pub(super) fn peers() -> Job {
