@@ -26,8 +26,6 @@ pub fn run() -> Result<ExitCode> {
     let packages = metadata::read(&root)?;
     let mut check = Command::new(crate::cargo_program());
     check.args(["check", "--locked", "-p", "oxkeeper", "--target", TARGET]).current_dir(root);
-    // CI compiles with clippy, which has linted this code already.
-    check.env_remove("RUSTC_WORKSPACE_WRAPPER");
     for (name, settings) in BUILD_SCRIPT_OUTPUT {
         let package = packages.iter().find(|package| package.name == name);
         let links = package.and_then(|package| package.links.as_ref());
