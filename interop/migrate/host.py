@@ -9,7 +9,7 @@ import subprocess
 from daemons import Daemon, kill, workspace
 
 import peers
-from ensembles import TIMEOUT_S, expect
+from ensembles import TIMEOUT_S, expect, wait_until
 
 NOBODY = 65534
 
@@ -157,6 +157,33 @@ def the_way_back_must_be_open(folder: pathlib.Path) -> None:
     shell(f"umount --lazy {folder}/log")
 
 
+def another_ensemble_is_no_quorum(folder: pathlib.Path) -> None:
+    def voters(*ids: int) -> str:
+        return "".join(f"server.{n}=127.0.0.1:{peers.free_ports(1)}:{peers.free_ports(1)}\n" for n in ids)
+
+    program, settings = str(peers.ox_binary()), voters(2, 3)
+    alone, strangers = Daemon(folder, voters(1, 2, 3), 1), [Daemon(folder, settings, n) for n in (2, 3)]
+    alone.start(alone.java_command())
+    for server in strangers:
+        server.start(server.detached([program, "server", str(server.config)]))
+    for server in strangers:
+        server.wait_until_serving()
+    wait_until(lambda: "not currently serving" in alone.srvr(), "Java answers")
+    addresses = ",".join(f"127.0.0.1:{server.port}" for server in strangers)
+    ox = f"XDG_CONFIG_HOME={folder}/config {program}"
+
+    def has_quorum(variables: str, options: str = "") -> bool:
+        report = json.loads(shell(f"{variables} {ox} migrate check {alone.config} --json {options} || [ $? = 1 ]"))
+        return all(finding["topic"] != "quorum" for finding in report["findings"])
+
+    shell(f"{ox} context add other --servers {addresses}")
+    expect(has_quorum("", "--context other"), "the servers of --context were not asked")
+    for variables in (f"OXKEEPER_SERVERS={addresses}", "OXKEEPER_CONTEXT=other"):
+        expect(not has_quorum(variables), f"the servers of {variables} were counted")
+    shell(f"{ox} context use other")
+    expect(not has_quorum(""), "the servers of the current context were counted")
+
+
 def main() -> None:
     for test in (
         the_examples_work,
@@ -166,6 +193,7 @@ def main() -> None:
         a_supervisor_must_keep_the_flags,
         the_running_server_counts,
         the_way_back_must_be_open,
+        another_ensemble_is_no_quorum,
     ):
         with workspace() as folder:
             test(folder)

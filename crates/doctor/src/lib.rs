@@ -176,7 +176,12 @@ fn examine(args: &Args) -> io::Result<u8> {
     let has_files =
         args.brief || args.is_edit() || args.fix && matches!(Target::usual(), Target::Config(_));
     let may_add = targets.is_empty() && !has_files;
-    let find = || NamedServers::find(&args.target, may_add, args.seconds / 2, args.output());
+    let resolve = || match may_add {
+        true => args.target.resolve(),
+        false => args.target.resolve_beside_arguments(),
+    };
+    let time = args.seconds.max(Duration::from_secs(1));
+    let find = || NamedServers::find(resolve()?, time / 2, args.output());
     if may_add || args.has_connection_options() {
         named = find().map_err(|it| io::Error::other(it.message))?;
         targets.append(&mut named.targets);
@@ -202,7 +207,6 @@ fn examine(args: &Args) -> io::Result<u8> {
     if let Some(name) = args.only.as_ref().filter(|name| CHECKS.iter().all(|it| it.name != *name)) {
         return Err(io::Error::other(format!("unknown check {name}; --checks lists them")));
     }
-    let time = args.seconds.max(Duration::from_secs(1));
     let admin_port = args.admin_port.or(named.admin_port).unwrap_or(ADMIN_PORT);
     let request = Request { targets, admin_port, time, system: "/".into() };
     let evidence = Evidence::gather_with(&request, named.tls)?;
@@ -217,7 +221,7 @@ fn examine(args: &Args) -> io::Result<u8> {
         return Err(io::Error::other(format!("cannot write to standard output: {error}")));
     }
     if let Some(path) = &args.bundle {
-        let login = named.login.map_or_else(|| args.target.resolve(), Ok);
+        let login = named.login.map_or_else(resolve, Ok);
         let events = timeline::text(login, &evidence.servers, args.output());
         bundle::write(path, &evidence, &report, &events)?;
         eprintln!("{} is written; review it before you share it", path.display());

@@ -4,7 +4,7 @@ use std::sync::{Arc, mpsc};
 use std::thread;
 use std::time::Duration;
 
-use command_line::{Failure, Output, TargetArgs, block_on, parse_servers};
+use command_line::{Failure, Output, block_on, parse_servers};
 use diagnosis::Target;
 use tls::rustls::ClientConfig;
 use tokio::time::timeout;
@@ -19,16 +19,13 @@ pub(crate) struct NamedServers {
 }
 
 impl NamedServers {
-    /// Without `is_wanted`, only the servers that an option names count. `limit` bounds the wait
-    /// for a named pipe, and the search for the admin port.
+    /// `limit` bounds the wait for a named pipe, and the search for the admin port.
     pub fn find(
-        args: &TargetArgs,
-        is_wanted: bool,
+        mut target: command_line::Target,
         limit: Duration,
         output: Output,
     ) -> Result<Self, Failure> {
-        let mut target = args.resolve()?;
-        if target.names_java_settings() {
+        if target.names_java_tls() {
             let own = target.clone();
             let java = read_within(limit, "the client configuration", move || own.java_settings())?;
             if java.is_secure() {
@@ -36,8 +33,7 @@ impl NamedServers {
             }
         }
         let has_pipe = target.reads_tls_pipe();
-        let is_wanted = is_wanted || args.context.is_some() || args.settings.has_address();
-        let is_wanted = is_wanted && !target.is_default();
+        let is_wanted = !target.is_default();
         if has_pipe && target.asks_for_tls() && is_wanted && !target.has_servers() {
             let advice = "name them with --servers, or use regular files";
             let text = format!(

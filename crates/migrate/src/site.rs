@@ -80,7 +80,8 @@ impl Site {
             ))
         })?;
         let start_dir = std::env::current_dir().unwrap_or("/".into());
-        let site = Site { config_file, data_dir, start_dir, target: target.resolve()?, output };
+        let target = target.resolve_beside_arguments()?;
+        let site = Site { config_file, data_dir, start_dir, target, output };
         let is_other =
             |own: &PathBuf| !same_file::is_same_file(own, &site.config_file).unwrap_or(true);
         match site.running(Kind::Java).and_then(|java| java.config()).filter(is_other) {

@@ -60,6 +60,18 @@ impl TargetArgs {
 
     /// Options come first, then `--context`, the variables, and the current context.
     pub fn resolve(&self) -> Result<Target, Failure> {
+        self.resolve_with(Settings::from_variables()?, self.settings.has_address())
+    }
+
+    /// For a command whose arguments name its ensemble, by an address or a `zoo.cfg`. The current
+    /// context and the addresses in the variables may be of another one, and are not used.
+    pub fn resolve_beside_arguments(&self) -> Result<Target, Failure> {
+        let variables =
+            Settings { servers: Vec::new(), admin: None, ..Settings::from_variables()? };
+        self.resolve_with(variables, true)
+    }
+
+    fn resolve_with(&self, variables: Settings, is_named: bool) -> Result<Target, Failure> {
         if self.settings.servers.len() > 1 {
             return Err(Failure::invalid("--servers is given twice; separate servers by commas"));
         }
@@ -68,13 +80,13 @@ impl TargetArgs {
         if servers.iter().chain(admin).any(|address| address.trim().is_empty()) {
             return Err(Failure::invalid("'' names no server; give host:port[,host:port...]"));
         }
-        let (options, variables) = (self.settings.clone(), Settings::from_variables()?);
-        let mut layers = vec![(Source::Option, options), (Source::Variable, variables)];
-        let [has_option, has_variable] = [0, 1].map(|at| layers[at].1.has_address());
+        let has_variable = variables.has_address();
+        let mut layers =
+            vec![(Source::Option, self.settings.clone()), (Source::Variable, variables)];
         match (&self.context, variable("OXKEEPER_CONTEXT")?) {
             (Some(name), _) => layers.insert(1, (Source::Context, Contexts::load()?.get(name)?)),
             // The login of one ensemble is not sent to another.
-            (None, _) if has_option => {}
+            (None, _) if is_named => {}
             (None, Some(_)) if has_variable => {
                 return Err(Failure::invalid(
                     "OXKEEPER_CONTEXT and OXKEEPER_SERVERS or OXKEEPER_ADMIN are both set; unset \

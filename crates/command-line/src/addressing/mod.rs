@@ -208,9 +208,12 @@ impl Target {
         self.java.get_or_init(load).clone().map_err(Failure::invalid)
     }
 
-    /// Whether the options or a context add to the settings of Java's client.
-    pub fn names_java_settings(&self) -> bool {
-        self.settings.client_configuration.is_some() || !self.settings.properties.is_empty()
+    /// Whether the options or a context may add to the TLS settings of Java's client.
+    pub fn names_java_tls(&self) -> bool {
+        let is_tls = |it: &String| {
+            it.starts_with("zookeeper.ssl.") || it.starts_with("zookeeper.client.secure")
+        };
+        self.settings.client_configuration.is_some() || self.settings.properties.iter().any(is_tls)
     }
 
     /// Whether the options of this program, and not Java's settings, ask for TLS.

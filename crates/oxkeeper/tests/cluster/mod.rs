@@ -14,7 +14,7 @@ use testkit::process::{free_port, loopback};
 
 use crate::{oxkeeper, texts};
 
-const SUPER_DIGEST: &str = "super:lK75jTNcA+U9vtVEw5vB51mj/w4=";
+pub const SUPER_DIGEST: &str = "super:lK75jTNcA+U9vtVEw5vB51mj/w4=";
 pub const SUPER: &str = "--auth=digest:super:secret";
 
 pub struct Cluster {

@@ -28,6 +28,7 @@ fn a_pipe_that_the_server_shares_is_left_unread() {
     let output = host.run(&format!(
         "{DOCTOR}; exec 3<>pipe.pem; echo unread >&3; export JVMFLAGS={TRUST}=pipe.pem
          doctor zoo.cfg; doctor --brief zoo.cfg; doctor 127.0.0.1:2281
+         CLIENT_JVMFLAGS=-Dzookeeper.client.secure=true doctor zoo.cfg -Dzookeeper.sasl.client=false
          read -t 1 line <&3; echo \"left: $line\""
     ));
     assert!(output.contains("left: unread") && output.contains("named pipe"), "{output}");

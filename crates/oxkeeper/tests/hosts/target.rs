@@ -4,6 +4,7 @@ use testkit::keys::Keys;
 use testkit::poll::eventually;
 
 use super::host::{Host, Server};
+use crate::cluster::SUPER_DIGEST;
 
 /// Records each connection to the default ports.
 const DECOY: &str = r#"
@@ -114,6 +115,31 @@ fn one_address_is_enough_and_no_default_is_used() {
         run(&host, "", "ox get /a; ox context list"),
         "v2* a servers=localhost:3181/r0 user=bob\n"
     );
+}
+
+#[test]
+fn doctor_keeps_the_login_of_a_context_from_the_servers_that_its_arguments_name() {
+    let Some(host) = Host::new() else { return };
+    host.configure(&format!(
+        "DigestAuthenticationProvider.superDigest={SUPER_DIGEST} oxkeeper.admin.superUserOnly=true"
+    ));
+    let mut server = host.start("", "");
+    server.wait_until(|_| host.serves("127.0.0.1"));
+    run(&host, "", "ox context add a --servers localhost:2181 --auth digest:super:secret");
+    // Only the super user gets the events.
+    let has_logged_in = |command: &str| {
+        let script = format!("rm -f b.tgz; {command} --seconds 60 --bundle b.tgz || [ $? = 1 ]");
+        run(&host, "", &script);
+        run(&host, "", "tar xzOf b.tgz --wildcards '*events*'").contains(" start: ")
+    };
+    assert!(has_logged_in("OXKEEPER_CONTEXT=a ox doctor"));
+    assert!(has_logged_in("ox doctor zoo.cfg --context a"));
+    assert!(!has_logged_in("OXKEEPER_CONTEXT=a ox doctor 127.0.0.1:2181"));
+    run(&host, "", "ox context use a");
+    assert!(has_logged_in("ox doctor"));
+    for arguments in ["127.0.0.1:2181", "127.0.0.1:2181 --tls=false", "zoo.cfg", "--fix"] {
+        assert!(!has_logged_in(&format!("ZOOCFGDIR=. ox doctor {arguments}")), "{arguments}");
+    }
 }
 
 #[test]
