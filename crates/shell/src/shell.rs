@@ -55,6 +55,10 @@ impl<'a> Shell<'a> {
         console: Console,
     ) -> Result<Self, Failure> {
         let target = startup.target.resolve()?;
+        // Java goes on with localhost, but a variable or a context may name any ensemble.
+        if startup.lacks_server && !target.is_default() && !startup.target.settings.has_address() {
+            return Err(Failure::new("-server names no server; give host:port[,host:port...]"));
+        }
         if !startup.prints_result_only() {
             console.line(format!("Connecting to {}", target.name()));
         }

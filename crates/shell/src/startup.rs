@@ -11,6 +11,8 @@ const SESSION_TIMEOUT: Duration = Duration::from_secs(30);
 #[derive(Debug)]
 pub(crate) struct Startup {
     pub target: TargetArgs,
+    /// Whether `-server` has no value, as after a script's variable that is not set.
+    pub lacks_server: bool,
     pub read_only: bool,
     pub waits_for_connection: bool,
     pub is_json: bool,
@@ -29,6 +31,7 @@ impl Startup {
         let (shared, words) = take_shared_options(words.into_iter().collect());
         let mut startup = Startup {
             target: TargetArgs::parse("oxkeeper cli", shared)?,
+            lacks_server: false,
             read_only: false,
             waits_for_connection: false,
             is_json: false,
@@ -49,7 +52,10 @@ impl Startup {
                 value
             };
             match word.as_str() {
-                "-server" => value().into_iter().for_each(|it| settings.servers = vec![it]),
+                "-server" => match value() {
+                    Some(servers) => settings.servers = vec![servers],
+                    None => startup.lacks_server = true,
+                },
                 "-timeout" => startup.timeout = value().or(startup.timeout),
                 "-client-configuration" => settings.client_configuration = value(),
                 option => startup.set_flag(option)?,

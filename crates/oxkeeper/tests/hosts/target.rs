@@ -96,6 +96,7 @@ fn one_address_is_enough_and_no_default_is_used() {
         "--servers too",
     );
     fails(&host, "ox cli -server '' deleteall /r0", "names no server");
+    fails(&host, "echo deleteall /r0 | ox cli -server", "names no server");
     fails(&host, "ox cli --server=localhost:1 deleteall /r0", "did you mean --servers");
     run(&host, "", "ox context add b --servers localhost:1");
     fails(&host, "ox rm -r /r0 --context b --admin localhost:9080", "--servers too");
