@@ -25,11 +25,11 @@ fn full_path(target: &Target, path: &str) -> Result<String> {
 }
 
 /// Runs `work` with a session without a chroot, which is closed afterwards.
-fn with_session(
+fn with_session<T>(
     port: &ClientPort,
     output: Output,
-    work: impl FnOnce(&Connection) -> Result<()>,
-) -> Result<()> {
+    work: impl FnOnce(&Connection) -> Result<T>,
+) -> Result<T> {
     let connection = block_on(async { port.without_chroot().open(output) })?;
     let result = work(&connection);
     block_on(connection.close());

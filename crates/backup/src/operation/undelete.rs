@@ -2,7 +2,7 @@
 
 use std::time::Duration;
 
-use command_line::{Connection, Moment, Output, TargetArgs, prompt};
+use command_line::{ClientPort, Connection, Moment, Output, TargetArgs, parse_servers, prompt};
 use proto::Zxid;
 use serde_json::{Value, json};
 
@@ -33,16 +33,23 @@ impl RemoteUndelete {
         if self.write.prune && self.at.is_none() {
             refuse!("--prune needs --at; --list shows the zxid before each deletion");
         }
-        let mut target = self.target.resolve()?.for_undelete();
+        let mut target = self.target.resolve()?.for_history();
         target.session_timeout.get_or_insert(SESSION_TIMEOUT);
         let path = full_path(&target, &self.path)?;
-        let (admin, status) = first_available(Admin::all(&block_on(target.admin())?))?;
+        let found = block_on(target.admin());
+        // An earlier release, or a server behind a port mapping, does not lead to its admin port.
+        let fallback = target.with_admin_variable().filter(|_| found.is_err());
+        let found = fallback.as_ref().map_or(found, |target| block_on(target.admin()));
+        let (admin, status) = first_available(Admin::all(&found?))?;
         // An earlier release, which sends no clock, names its client port only in the status.
         let is_unchecked = !target.has_servers() && status.clock.is_none();
         let port = match is_unchecked {
             true => target.client_port_at(&client_port(&admin, &status), false)?,
             false => block_on(target.client_port_beside(&admin.url, output))?,
         };
+        if fallback.is_some() {
+            require_same_server(&admin, &port, output)?;
+        }
         with_session(&port, output, |connection| {
             let status = connect(&admin, connection, is_unchecked)?;
             let server = Server::new(admin.clone(), &status);
@@ -120,6 +127,27 @@ fn connect(admin: &Admin, connection: &Connection, is_unchecked: bool) -> Result
         );
     }
     Ok(status)
+}
+
+/// `OXKEEPER_ADMIN` may be of another ensemble, whose history must not be written to `--servers`.
+fn require_same_server(admin: &Admin, port: &ClientPort, output: Output) -> Result<()> {
+    let mut unreachable = String::new();
+    for server in parse_servers(&port.servers)? {
+        let status = with_session(&port.at(&server.to_string()), output, |connection| {
+            connect(admin, connection, false)
+        });
+        match status {
+            Ok(status) if status.has_session => return Ok(()),
+            Ok(_) => {}
+            Err(error) => unreachable = format!(" that answers ({error})"),
+        }
+    }
+    refuse!(
+        "nothing was changed: OXKEEPER_ADMIN names {}, which is not the admin port of a server in \
+         {}{unreachable}; name the right one with --admin",
+        admin.name(),
+        port.servers
+    )
 }
 
 fn print_list(deletions: &[Deletion], output: Output) -> Result<()> {

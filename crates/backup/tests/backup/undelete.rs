@@ -1,3 +1,6 @@
+use std::net::{Shutdown, SocketAddr, TcpListener, TcpStream};
+use std::{io, thread};
+
 use proto::{EphemeralType, Id, OpCode, perms};
 use testkit::client::request::{self, Part};
 
@@ -88,6 +91,63 @@ fn an_interrupted_run_is_finished_by_the_next() {
     client.delete(limits, -1).unwrap();
     assert_eq!(shell.json(&format!("undelete --yes /app --servers {servers}"))["finished"], 1);
     assert!(contents(&mut client, "/app") == then);
+}
+
+#[test]
+fn the_history_of_another_ensemble_is_not_written_to_the_named_servers() {
+    let mut shell = Shell::new();
+    let without_admin = ServerOptions::new().property("zookeeper.admin.enableServer", false);
+    let servers = [
+        without_admin.start(ServerKind::Ox).unwrap(),
+        shell.start("named", ServerOptions::new()),
+        shell.start("of-the-variables", ServerOptions::new()),
+    ];
+    let mut clients = servers.each_ref().map(|server| connect(server.client_addr()));
+    for (client, path) in clients.iter_mut().zip(["/app/a", "/app/b", "/app/c"]) {
+        create(client, &format!("/app {path}"));
+        [path, "/app"].into_iter().for_each(|path| client.delete(path, -1).unwrap());
+    }
+    let undelete =
+        |at: usize| format!("undelete --yes /app --servers {}", servers[at].connect_string());
+    shell.fails(&undelete(0), "OXKEEPER_ADMIN names");
+    assert!(clients[0].get_children("/app", false).is_err());
+    shell.run(&undelete(1));
+    assert_eq!(clients[1].get_children("/app", false).unwrap(), ["b"]);
+}
+
+/// Passes on sessions but no four-letter words, so that the server does not tell its admin port.
+fn proxy(server: SocketAddr) -> SocketAddr {
+    let listener = TcpListener::bind("127.0.0.1:0").unwrap();
+    let address = listener.local_addr().unwrap();
+    let is_session = |client: &TcpStream| {
+        let mut first = [1];
+        client.peek(&mut first).is_ok() && first == [0]
+    };
+    thread::spawn(move || {
+        for client in listener.incoming().flatten().filter(is_session) {
+            let server = TcpStream::connect(server).unwrap();
+            let back = (server.try_clone().unwrap(), client.try_clone().unwrap());
+            for (mut from, mut to) in [(client, server), back] {
+                thread::spawn(move || {
+                    io::copy(&mut from, &mut to).and(to.shutdown(Shutdown::Both))
+                });
+            }
+        }
+    });
+    address
+}
+
+#[test]
+fn the_variable_names_the_admin_port_of_a_server_that_does_not_tell_it() {
+    let mut shell = Shell::new();
+    let server = shell.start("data", ServerOptions::new());
+    let mut client = connect(server.client_addr());
+    create(&mut client, "/app /app/a");
+    delete_all(&shell, &server, "/app");
+    let servers = proxy(server.client_addr());
+    shell.fails(&format!("session list --servers {servers}"), "cannot find the admin port");
+    shell.run(&format!("undelete --yes /app --servers {servers}"));
+    assert_eq!(client.get_children("/app", false).unwrap(), ["a"]);
 }
 
 #[test]

@@ -118,12 +118,11 @@ impl Target {
         self
     }
 
-    /// For `undelete`, whose `--servers` has always gone with `OXKEEPER_ADMIN`.
-    #[must_use]
-    pub fn for_undelete(mut self) -> Self {
-        let variable = self.overridden_admin.take_if(|admin| admin.source == Source::Variable);
-        self.admin = self.admin.or(variable);
-        self.for_history()
+    /// `--servers` together with the `OXKEEPER_ADMIN` that it overrides, as `undelete` has always
+    /// taken them. The caller must check that they are of one ensemble.
+    pub fn with_admin_variable(&self) -> Option<Self> {
+        let admin = self.overridden_admin.clone().filter(|it| it.source == Source::Variable)?;
+        Some(Target { admin: Some(admin), overridden_admin: None, ..self.clone() })
     }
 
     /// For a command that reports on the servers: `OXKEEPER_ADMIN` may be of another ensemble.
