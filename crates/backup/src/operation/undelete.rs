@@ -36,20 +36,13 @@ impl RemoteUndelete {
         let mut target = self.target.resolve()?.for_history();
         target.session_timeout.get_or_insert(SESSION_TIMEOUT);
         let path = full_path(&target, &self.path)?;
-        let found = block_on(target.admin());
-        // An earlier release, or a server behind a port mapping, does not lead to its admin port.
-        let fallback = target.with_admin_variable().filter(|_| found.is_err());
-        let found = fallback.as_ref().map_or(found, |target| block_on(target.admin()));
-        let (admin, status) = first_available(Admin::all(&found?))?;
+        let (admin, status) = first_available(admin_ports(&target, output)?)?;
         // An earlier release, which sends no clock, names its client port only in the status.
         let is_unchecked = !target.has_servers() && status.clock.is_none();
         let port = match is_unchecked {
             true => target.client_port_at(&client_port(&admin, &status), false)?,
             false => block_on(target.client_port_beside(&admin.url, output))?,
         };
-        if fallback.is_some() {
-            require_same_server(&admin, &port, output)?;
-        }
         with_session(&port, output, |connection| {
             let status = connect(&admin, connection, is_unchecked)?;
             let server = Server::new(admin.clone(), &status);
@@ -130,22 +123,40 @@ fn connect(admin: &Admin, connection: &Connection, is_unchecked: bool) -> Result
 }
 
 /// `OXKEEPER_ADMIN` may be of another ensemble, whose history must not be written to `--servers`.
-fn require_same_server(admin: &Admin, port: &ClientPort, output: Output) -> Result<()> {
-    let mut unreachable = String::new();
+fn admin_ports(target: &command_line::Target, output: Output) -> Result<Vec<Admin>> {
+    let all = |it: &command_line::Target| Ok(Admin::all(&block_on(it.admin())?));
+    let Some(with_variable) = target.with_admin_variable() else { return all(target) };
+    let port = block_on(with_variable.client_port(output))?;
+    if block_on(with_variable.check_same_server(&port)).is_ok() {
+        return all(&with_variable);
+    }
+    all(target).or_else(|_| Ok(vec![find_by_session(&all(&with_variable)?, &port, output)?]))
+}
+
+/// For servers that tell no process id, such as those of an earlier release.
+fn find_by_session(admins: &[Admin], port: &ClientPort, output: Output) -> Result<Admin> {
+    let mut problem = None;
     for server in parse_servers(&port.servers)? {
-        let status = with_session(&port.at(&server.to_string()), output, |connection| {
-            connect(admin, connection, false)
+        let found = with_session(&port.at(&server.to_string()), output, |connection| {
+            block_on(connection.connect())?;
+            let has_session = |admin: &&Admin| {
+                let status = connect(admin, connection, false);
+                status.map_err(|error| problem = Some(error)).is_ok_and(|it| it.has_session)
+            };
+            Ok(admins.iter().find(has_session))
         });
-        match status {
-            Ok(status) if status.has_session => return Ok(()),
-            Ok(_) => {}
-            Err(error) => unreachable = format!(" that answers ({error})"),
+        match found {
+            Ok(Some(admin)) => return Ok(admin.clone()),
+            Ok(None) => {}
+            Err(error) => problem = Some(error),
         }
     }
+    if let Some(problem) = problem {
+        return Err(problem);
+    }
     refuse!(
-        "nothing was changed: OXKEEPER_ADMIN names {}, which is not the admin port of a server in \
-         {}{unreachable}; name the right one with --admin",
-        admin.name(),
+        "nothing was changed: OXKEEPER_ADMIN names the admin port of no server in {}; name theirs \
+         with --admin",
         port.servers
     )
 }

@@ -146,6 +146,10 @@ fn the_variable_names_the_admin_port_of_a_server_that_does_not_tell_it() {
     delete_all(&shell, &server, "/app");
     let servers = proxy(server.client_addr());
     shell.fails(&format!("session list --servers {servers}"), "cannot find the admin port");
+    let _other = shell.start("other", ServerOptions::new());
+    let admins = shell.env.iter().rev().filter(|(name, _)| *name == "OXKEEPER_ADMIN");
+    let admins = Vec::from_iter(admins.map(|(_, address)| address.as_str())).join(",");
+    shell.env.push(("OXKEEPER_ADMIN", admins));
     shell.run(&format!("undelete --yes /app --servers {servers}"));
     assert_eq!(client.get_children("/app", false).unwrap(), ["a"]);
 }

@@ -139,7 +139,7 @@ impl Target {
     }
 
     /// `--admin` must not be overruled by a variable or a context of another ensemble.
-    pub(super) async fn check_same_server(&self, port: &ClientPort) -> Result<(), Failure> {
+    pub async fn check_same_server(&self, port: &ClientPort) -> Result<(), Failure> {
         let process = self.first_admin().await?.1.map(|ports| ports.process);
         let servers = parse_servers(&port.servers)?;
         let answers = join_all(servers.iter().map(|server| port.ask_ports(server))).await;
