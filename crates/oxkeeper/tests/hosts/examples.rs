@@ -217,7 +217,9 @@ fn start_member(host: &Host, id: u8, ids: &[u8], keys: &Keys) -> Server {
         keys.text("server.pem")
     );
     let list: String = ids.iter().map(line).collect();
+    // On a busy machine, a late heartbeat would start an election in the middle of an example.
     let settings = "tickTime=2000\ninitLimit=10\nsyncLimit=5\nreconfigEnabled=true\n4lw.commands.whitelist=*\n\
+                    oxkeeper.heartbeatTimeoutMs=0\n\
                     DigestAuthenticationProvider.superDigest=super:lK75jTNcA+U9vtVEw5vB51mj/w4=";
     host.write(&config, &format!("{settings}\n{tls}\ndataDir={}\n{list}", host.path(&data)));
     let enter = if id == 1 { String::new() } else { format!("ip netns exec zk{id}") };
@@ -245,7 +247,7 @@ fn the_examples_for_a_running_ensemble_work() {
         }
         failures.extend(example.run(&host).err());
     }
-    assert!(failures.is_empty(), "{}", failures.join("\n"));
+    assert!(failures.is_empty(), "{}\nServer 1:\n{}", failures.join("\n"), servers[0].log());
 }
 
 #[test]
