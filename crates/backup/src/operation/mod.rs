@@ -2,6 +2,7 @@
 
 mod backup;
 mod changes;
+mod history_port;
 mod restore;
 mod undelete;
 

@@ -1,12 +1,13 @@
 //! Reads the history from a server's admin port, and writes to its client port.
 
+use std::slice;
 use std::time::Duration;
 
-use command_line::{ClientPort, Connection, Moment, Output, TargetArgs, parse_servers, prompt};
+use command_line::{ClientPort, Connection, Moment, Output, TargetArgs, prompt};
 use proto::Zxid;
 use serde_json::{Value, json};
 
-use super::{full_path, with_session};
+use super::{full_path, history_port, with_session};
 use crate::admin::{Admin, Status};
 use crate::deletion::Deletion;
 use crate::error::{Error, Result, refuse};
@@ -36,13 +37,18 @@ impl RemoteUndelete {
         let mut target = self.target.resolve()?.for_history();
         target.session_timeout.get_or_insert(SESSION_TIMEOUT);
         let path = full_path(&target, &self.path)?;
-        let (admin, status) = first_available(admin_ports(&target, output)?)?;
+        let (admin, status) = history_port::choose(&target, output)?;
         // An earlier release, which sends no clock, names its client port only in the status.
         let is_unchecked = !target.has_servers() && status.clock.is_none();
         let port = match is_unchecked {
             true => target.client_port_at(&client_port(&admin, &status), false)?,
             false => block_on(target.client_port_beside(&admin.url, output))?,
         };
+        // Behind a proxy or a port mapping, that port may be another ensemble's.
+        if is_unchecked {
+            history_port::find_by_session(slice::from_ref(&admin), &port, output)?
+                .ok_or_else(|| other_server(&admin, &port))?;
+        }
         with_session(&port, output, |connection| {
             let status = connect(&admin, connection, is_unchecked)?;
             let server = Server::new(admin.clone(), &status);
@@ -111,54 +117,16 @@ fn connect(admin: &Admin, connection: &Connection, is_unchecked: bool) -> Result
     let client = block_on(connection.connect())?;
     block_on(client.sync("/")).map_err(command_line::Failure::from)?;
     let status = admin.status(&[("session", client.session().id.0.to_string())])?;
-    // Behind a proxy or a port mapping, that port may be another ensemble's.
+    // The port may have two addresses, and the one that was checked need not be the one in use.
     if is_unchecked && !status.has_session {
-        refuse!(
-            "{} is not the client port of {}; name that with --servers",
-            connection.port.servers,
-            admin.name()
-        );
+        return Err(other_server(admin, &connection.port));
     }
     Ok(status)
 }
 
-/// `OXKEEPER_ADMIN` may be of another ensemble, whose history must not be written to `--servers`.
-fn admin_ports(target: &command_line::Target, output: Output) -> Result<Vec<Admin>> {
-    let all = |it: &command_line::Target| Ok(Admin::all(&block_on(it.admin())?));
-    let Some(with_variable) = target.with_admin_variable() else { return all(target) };
-    let port = block_on(with_variable.client_port(output))?;
-    if block_on(with_variable.check_same_server(&port)).is_ok() {
-        return all(&with_variable);
-    }
-    all(target).or_else(|_| Ok(vec![find_by_session(&all(&with_variable)?, &port, output)?]))
-}
-
-/// For servers that tell no process id, such as those of an earlier release.
-fn find_by_session(admins: &[Admin], port: &ClientPort, output: Output) -> Result<Admin> {
-    let mut problem = None;
-    for server in parse_servers(&port.servers)? {
-        let found = with_session(&port.at(&server.to_string()), output, |connection| {
-            block_on(connection.connect())?;
-            let has_session = |admin: &&Admin| {
-                let status = connect(admin, connection, false);
-                status.map_err(|error| problem = Some(error)).is_ok_and(|it| it.has_session)
-            };
-            Ok(admins.iter().find(has_session))
-        });
-        match found {
-            Ok(Some(admin)) => return Ok(admin.clone()),
-            Ok(None) => {}
-            Err(error) => problem = Some(error),
-        }
-    }
-    if let Some(problem) = problem {
-        return Err(problem);
-    }
-    refuse!(
-        "nothing was changed: OXKEEPER_ADMIN names the admin port of no server in {}; name theirs \
-         with --admin",
-        port.servers
-    )
+fn other_server(admin: &Admin, port: &ClientPort) -> Error {
+    let (servers, admin) = (&port.servers, admin.name());
+    Error::Refused(format!("{servers} is not the client port of {admin}; name that with --servers"))
 }
 
 fn print_list(deletions: &[Deletion], output: Output) -> Result<()> {
@@ -166,18 +134,6 @@ fn print_list(deletions: &[Deletion], output: Output) -> Result<()> {
     let text = if lines.is_empty() { "No deletions.".to_owned() } else { lines.join("\n") };
     let listed: Value = deletions.iter().map(Deletion::to_json).collect();
     Ok(output.result(text, &json!({ "total": deletions.len(), "deletions": listed }))?)
-}
-
-fn first_available(servers: Vec<Admin>) -> Result<(Admin, Status)> {
-    let mut last = Error::Refused("--admin needs a URL".to_owned());
-    for admin in servers {
-        match admin.status(&[]) {
-            Ok(status) => return Ok((admin, status)),
-            Err(Error::Admin(error)) if !error.is_transient() => return Err(error.into()),
-            Err(error) => last = error,
-        }
-    }
-    Err(last)
 }
 
 /// The port on the admin port's host, and at its own address if it is bound to one.

@@ -1,8 +1,10 @@
+use std::io::{Read, Write};
 use std::net::{Shutdown, SocketAddr, TcpListener, TcpStream};
 use std::{io, thread};
 
-use proto::{EphemeralType, Id, OpCode, perms};
+use proto::{EphemeralType, Id, OpCode, SessionId, perms};
 use testkit::client::request::{self, Part};
+use testkit::ensemble::EnsembleOptions;
 
 use super::*;
 
@@ -115,8 +117,50 @@ fn the_history_of_another_ensemble_is_not_written_to_the_named_servers() {
     assert_eq!(clients[1].get_children("/app", false).unwrap(), ["b"]);
 }
 
+#[test]
+fn a_foreign_admin_port_does_not_replace_one_without_a_quorum() {
+    let mut shell = Shell::new();
+    let port = free_port().unwrap();
+    let options = EnsembleOptions::voters([ServerKind::Ox; 3])
+        .property("zookeeper.admin.enableServer", true)
+        .property("zookeeper.DigestAuthenticationProvider.superDigest", SUPER_DIGEST)
+        .config("admin.serverAddress", "127.0.0.1")
+        .config("admin.serverPort", port);
+    let mut isolated = options.create().unwrap();
+    isolated.start(1).unwrap();
+    eventually(|| TcpStream::connect(("127.0.0.1", port)).is_ok());
+    eventually(|| TcpStream::connect(isolated.addr(1)).is_ok());
+    let named = shell.start("named", ServerOptions::new());
+    let (_foreign, admin) = with_a_deletion(&mut shell);
+    shell.env.push(("OXKEEPER_ADMIN", format!("127.0.0.1:{port},{admin}")));
+    let servers = format!("{},{}", isolated.addr(1), named.connect_string());
+    shell.fails(&format!("undelete --yes /app --servers {servers}"), &format!("127.0.0.1:{port}"));
+    assert!(connect(named.client_addr()).get_children("/app", false).is_err());
+}
+
+#[test]
+fn an_equal_session_id_on_another_server_is_not_taken_for_the_own() {
+    let mut shell = Shell::new();
+    let named = shell.start("named", ServerOptions::new());
+    let (foreign, _) = with_a_deletion(&mut shell);
+    let stranger = connect(foreign.client_addr());
+    let servers = proxy(named.client_addr(), Some(stranger.session_id()));
+    shell.fails(&format!("undelete --yes /app --servers {servers}"), "OXKEEPER_ADMIN names");
+    assert!(connect(named.client_addr()).get_children("/app", false).is_err());
+}
+
+/// A server where `/app` was deleted, and its admin port.
+fn with_a_deletion(shell: &mut Shell) -> (ServerProcess, String) {
+    let server = shell.start("foreign", ServerOptions::new());
+    create(&mut connect(server.client_addr()), "/app /app/a");
+    delete_all(shell, &server, "/app");
+    let admin = shell.env.iter().rfind(|(name, _)| *name == "OXKEEPER_ADMIN").unwrap();
+    (server, admin.1.clone())
+}
+
 /// Passes on sessions but no four-letter words, so that the server does not tell its admin port.
-fn proxy(server: SocketAddr) -> SocketAddr {
+/// The clients are told that their session is `session`.
+fn proxy(server: SocketAddr, session: Option<SessionId>) -> SocketAddr {
     let listener = TcpListener::bind("127.0.0.1:0").unwrap();
     let address = listener.local_addr().unwrap();
     let is_session = |client: &TcpStream| {
@@ -127,8 +171,15 @@ fn proxy(server: SocketAddr) -> SocketAddr {
         for client in listener.incoming().flatten().filter(is_session) {
             let server = TcpStream::connect(server).unwrap();
             let back = (server.try_clone().unwrap(), client.try_clone().unwrap());
-            for (mut from, mut to) in [(client, server), back] {
+            for ((mut from, mut to), session) in [((client, server), None), (back, session)] {
                 thread::spawn(move || {
+                    if let Some(session) = session {
+                        // The length, the protocol version, the timeout and the session id.
+                        let mut start = [0; 20];
+                        from.read_exact(&mut start)?;
+                        start[12..].copy_from_slice(&session.0.to_be_bytes());
+                        to.write_all(&start)?;
+                    }
                     io::copy(&mut from, &mut to).and(to.shutdown(Shutdown::Both))
                 });
             }
@@ -144,7 +195,7 @@ fn the_variable_names_the_admin_port_of_a_server_that_does_not_tell_it() {
     let mut client = connect(server.client_addr());
     create(&mut client, "/app /app/a");
     delete_all(&shell, &server, "/app");
-    let servers = proxy(server.client_addr());
+    let servers = proxy(server.client_addr(), None);
     shell.fails(&format!("session list --servers {servers}"), "cannot find the admin port");
     let _other = shell.start("other", ServerOptions::new());
     let admins = shell.env.iter().rev().filter(|(name, _)| *name == "OXKEEPER_ADMIN");

@@ -139,12 +139,9 @@ impl Target {
     }
 
     /// `--admin` must not be overruled by a variable or a context of another ensemble.
-    pub async fn check_same_server(&self, port: &ClientPort) -> Result<(), Failure> {
+    pub(super) async fn check_same_server(&self, port: &ClientPort) -> Result<(), Failure> {
         let process = self.first_admin().await?.1.map(|ports| ports.process);
-        let servers = parse_servers(&port.servers)?;
-        let answers = join_all(servers.iter().map(|server| port.ask_ports(server))).await;
-        let mut answers = answers.into_iter().flatten().flatten();
-        match answers.any(|ports| Some(ports.process) == process) {
+        match ports_of(port).await?.into_iter().any(|ports| Some(ports.process) == process) {
             true => Ok(()),
             false => Err(Failure::invalid(format!(
                 "--admin is not that of a server in {}, which OXKEEPER_SERVERS or the context names; \
@@ -152,6 +149,17 @@ impl Target {
                 port.servers
             ))),
         }
+    }
+
+    /// Those of the named admin ports whose process is that of one of the servers.
+    pub async fn admin_urls_of(&self, port: &ClientPort) -> Result<Vec<Url>, Failure> {
+        let Some(admin) = &self.admin else { return Ok(Vec::new()) };
+        let (urls, servers) = (self.admin_urls(admin).await?, ports_of(port).await?);
+        let is_own = async |url: &Url| {
+            let ports = self.ports_at(url).await.ok()??;
+            servers.iter().any(|server| server.process == ports.process).then(|| url.clone())
+        };
+        Ok(join_all(urls.iter().map(is_own)).await.into_iter().flatten().collect())
     }
 
     async fn first_admin(&self) -> Result<(Url, Option<Ports>), Failure> {
@@ -182,6 +190,13 @@ impl Target {
         }
         Ok(Ports::parse(&String::from_utf8_lossy(&body)))
     }
+}
+
+/// The answers of those servers that tell their ports.
+async fn ports_of(port: &ClientPort) -> Result<Vec<Ports>, Failure> {
+    let servers = parse_servers(&port.servers)?;
+    let answers = join_all(servers.iter().map(|server| port.ask_ports(server))).await;
+    Ok(answers.into_iter().flatten().flatten().collect())
 }
 
 /// The port on the known host, and at its own address. Another machine's loopback address is not ours.
