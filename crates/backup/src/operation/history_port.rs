@@ -13,45 +13,67 @@ use crate::error::{Error, Result, refuse};
 use crate::runtime::block_on;
 
 const POLL_INTERVAL: Duration = Duration::from_millis(50);
+/// Another server's client may end by chance with the same session id, but hardly so often in a row.
+const PROBE_SESSIONS: usize = 3;
 
-/// The first admin port that can serve its history.
+/// Beside `--servers`, each URL of `OXKEEPER_ADMIN` counts only if it belongs to one of them.
 pub(super) fn choose(target: &Target, output: Output) -> Result<(Admin, Status)> {
+    let all = |it: &Target| Ok(Admin::all(&block_on(it.admin())?));
+    let Some(with_variable) = target.with_admin_variable() else {
+        return first_available(all(target)?);
+    };
+    let port = block_on(with_variable.client_port(output))?;
+    let own = block_on(with_variable.admin_urls_of(&port)).unwrap_or_default();
+    let is_own = |admin: &Admin| own.contains(&admin.url);
+    let by_process = || Ok(all(&with_variable)?.into_iter().filter(is_own).collect());
+    let sources: [&dyn Fn() -> Result<Vec<Admin>>; 2] = [&by_process, &|| all(target)];
+    for source in sources {
+        match source().map(first_available) {
+            Ok(Ok(found)) => return Ok(found),
+            Ok(Err(error)) if is_final(&error) => return Err(error),
+            _ => {}
+        }
+    }
+    first_available(vec![find_among_servers(all(&with_variable)?, &port, output)?])
+}
+
+fn first_available(admins: Vec<Admin>) -> Result<(Admin, Status)> {
     let mut last = Error::Refused("--admin needs a URL".to_owned());
-    for admin in candidates(target, output)? {
+    for admin in admins {
         match admin.status(&[]) {
             Ok(status) => return Ok((admin, status)),
-            Err(Error::Admin(error)) if !error.is_transient() => return Err(error.into()),
+            Err(error) if is_final(&error) => return Err(error),
             Err(error) => last = error,
         }
     }
     Err(last)
 }
 
-/// Beside `--servers`, each URL of `OXKEEPER_ADMIN` counts only if it belongs to one of them.
-fn candidates(target: &Target, output: Output) -> Result<Vec<Admin>> {
-    let all = |it: &Target| Ok(Admin::all(&block_on(it.admin())?));
-    let Some(with_variable) = target.with_admin_variable() else { return all(target) };
-    let port = block_on(with_variable.client_port(output))?;
-    let own = block_on(with_variable.admin_urls_of(&port)).unwrap_or_default();
-    if !own.is_empty() {
-        return Ok(all(&with_variable)?.into_iter().filter(|it| own.contains(&it.url)).collect());
-    }
-    all(target).or_else(|_| Ok(vec![find_among_servers(&all(&with_variable)?, &port, output)?]))
+/// Whether the other members would give the same answer.
+fn is_final(error: &Error) -> bool {
+    matches!(error, Error::Admin(error) if !error.is_transient())
 }
 
-fn find_among_servers(admins: &[Admin], port: &ClientPort, output: Output) -> Result<Admin> {
+/// For servers that tell no process id, such as those of an earlier release.
+fn find_among_servers(mut admins: Vec<Admin>, port: &ClientPort, output: Output) -> Result<Admin> {
+    let mut problem = None;
+    admins.retain(|admin| admin.status(&[]).map_err(|error| problem = Some(error)).is_ok());
     let servers = parse_servers(&port.servers)?;
-    let (mut problem, mut unreachable) = (None, Vec::new());
+    let (mut has_answer, mut unreachable) = (false, None);
     for server in &servers {
-        match find_by_session(admins, &port.at(&server.to_string()), output) {
-            Ok(Some(admin)) => return Ok(admin),
-            Ok(None) => {}
-            Err(error @ (Error::Admin(_) | Error::Unsupported(_))) => problem = Some(error),
-            Err(error) => unreachable.push(error),
+        for admin in &admins {
+            match sees_sessions(admin, &port.at(&server.to_string()), output) {
+                Ok(true) => return Ok(admin.clone()),
+                Ok(false) => has_answer = true,
+                Err(error @ Error::Admin(_)) => problem = Some(error),
+                Err(error) => {
+                    unreachable = Some(error);
+                    break;
+                }
+            }
         }
     }
-    let is_down = unreachable.len() == servers.len();
-    if let Some(problem) = problem.or(unreachable.pop().filter(|_| is_down)) {
+    if let Some(problem) = problem.or(unreachable.filter(|_| !has_answer)) {
         return Err(problem);
     }
     refuse!(
@@ -61,26 +83,18 @@ fn find_among_servers(admins: &[Admin], port: &ClientPort, output: Output) -> Re
     )
 }
 
-/// The admin port that sees a session on `port` begin and end. For servers that tell no process id,
-/// such as those of an earlier release.
-pub(super) fn find_by_session(
-    admins: &[Admin],
-    port: &ClientPort,
-    output: Output,
-) -> Result<Option<Admin>> {
-    let (session, answers) = with_session(port, output, |connection| {
-        let session = block_on(connection.connect())?.session().id;
-        Ok((session, Vec::from_iter(admins.iter().map(|admin| has_session(admin, session)))))
-    })?;
-    let mut problem = None;
-    for (admin, had_session) in admins.iter().zip(answers) {
-        match had_session.and_then(|had_session| Ok(had_session && sees_end(admin, session)?)) {
-            Ok(true) => return Ok(Some(admin.clone())),
-            Ok(false) => {}
-            Err(error) => problem = Some(error),
+/// Whether the admin port sees sessions on `port` begin and end.
+pub(super) fn sees_sessions(admin: &Admin, port: &ClientPort, output: Output) -> Result<bool> {
+    for _ in 0..PROBE_SESSIONS {
+        let (session, is_seen) = with_session(port, output, |connection| {
+            let session = block_on(connection.connect())?.session().id;
+            Ok((session, has_session(admin, session)?))
+        })?;
+        if !is_seen || !sees_end(admin, session)? {
+            return Ok(false);
         }
     }
-    problem.map_or(Ok(None), Err)
+    Ok(true)
 }
 
 /// Servers that started in the same millisecond issue the same session ids.

@@ -1,6 +1,5 @@
 //! Reads the history from a server's admin port, and writes to its client port.
 
-use std::slice;
 use std::time::Duration;
 
 use command_line::{ClientPort, Connection, Moment, Output, TargetArgs, prompt};
@@ -45,9 +44,8 @@ impl RemoteUndelete {
             false => block_on(target.client_port_beside(&admin.url, output))?,
         };
         // Behind a proxy or a port mapping, that port may be another ensemble's.
-        if is_unchecked {
-            history_port::find_by_session(slice::from_ref(&admin), &port, output)?
-                .ok_or_else(|| other_server(&admin, &port))?;
+        if is_unchecked && !history_port::sees_sessions(&admin, &port, output)? {
+            return Err(other_server(&admin, &port));
         }
         with_session(&port, output, |connection| {
             let status = connect(&admin, connection, is_unchecked)?;

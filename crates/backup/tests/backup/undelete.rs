@@ -118,7 +118,7 @@ fn the_history_of_another_ensemble_is_not_written_to_the_named_servers() {
 }
 
 #[test]
-fn a_foreign_admin_port_does_not_replace_one_without_a_quorum() {
+fn a_member_without_a_quorum_is_replaced_only_by_one_of_the_named_servers() {
     let mut shell = Shell::new();
     let port = free_port().unwrap();
     let options = EnsembleOptions::voters([ServerKind::Ox; 3])
@@ -130,37 +130,44 @@ fn a_foreign_admin_port_does_not_replace_one_without_a_quorum() {
     isolated.start(1).unwrap();
     eventually(|| TcpStream::connect(("127.0.0.1", port)).is_ok());
     eventually(|| TcpStream::connect(isolated.addr(1)).is_ok());
-    let named = shell.start("named", ServerOptions::new());
-    let (_foreign, admin) = with_a_deletion(&mut shell);
-    shell.env.push(("OXKEEPER_ADMIN", format!("127.0.0.1:{port},{admin}")));
-    let servers = format!("{},{}", isolated.addr(1), named.connect_string());
-    shell.fails(&format!("undelete --yes /app --servers {servers}"), &format!("127.0.0.1:{port}"));
-    assert!(connect(named.client_addr()).get_children("/app", false).is_err());
+    let (named, own) = with_a_deletion(&mut shell, "named");
+    let (_foreign, foreign) = with_a_deletion(&mut shell, "foreign");
+    shell.env.push(("OXKEEPER_ADMIN", format!("127.0.0.1:{port},{foreign},{own}")));
+    let servers = format!("{},{}", proxy(named.client_addr(), None, None), isolated.addr(1));
+    shell.run(&format!("undelete --yes /app --servers {servers}"));
+    assert_eq!(connect(named.client_addr()).get_children("/app", false).unwrap(), ["named"]);
 }
 
 #[test]
 fn an_equal_session_id_on_another_server_is_not_taken_for_the_own() {
     let mut shell = Shell::new();
     let named = shell.start("named", ServerOptions::new());
-    let (foreign, _) = with_a_deletion(&mut shell);
-    let stranger = connect(foreign.client_addr());
-    let servers = proxy(named.client_addr(), Some(stranger.session_id()));
-    shell.fails(&format!("undelete --yes /app --servers {servers}"), "OXKEEPER_ADMIN names");
-    assert!(connect(named.client_addr()).get_children("/app", false).is_err());
+    let (foreign, _) = with_a_deletion(&mut shell, "foreign");
+    for ends_with_ours in [false, true] {
+        let mut stranger = Some(connect(foreign.client_addr()));
+        let session = stranger.as_ref().map(Client::session_id);
+        let servers = proxy(named.client_addr(), session, stranger.take_if(|_| ends_with_ours));
+        shell.fails(&format!("undelete --yes /app --servers {servers}"), "OXKEEPER_ADMIN names");
+        assert!(connect(named.client_addr()).get_children("/app", false).is_err());
+    }
 }
 
-/// A server where `/app` was deleted, and its admin port.
-fn with_a_deletion(shell: &mut Shell) -> (ServerProcess, String) {
-    let server = shell.start("foreign", ServerOptions::new());
-    create(&mut connect(server.client_addr()), "/app /app/a");
+/// A server where `/app` and `/app/NAME` were deleted, and its admin port.
+fn with_a_deletion(shell: &mut Shell, name: &str) -> (ServerProcess, String) {
+    let server = shell.start(name, ServerOptions::new());
+    create(&mut connect(server.client_addr()), &format!("/app /app/{name}"));
     delete_all(shell, &server, "/app");
-    let admin = shell.env.iter().rfind(|(name, _)| *name == "OXKEEPER_ADMIN").unwrap();
+    let admin = shell.env.iter().rfind(|(key, _)| *key == "OXKEEPER_ADMIN").unwrap();
     (server, admin.1.clone())
 }
 
 /// Passes on sessions but no four-letter words, so that the server does not tell its admin port.
-/// The clients are told that their session is `session`.
-fn proxy(server: SocketAddr, session: Option<SessionId>) -> SocketAddr {
+/// The clients are told that their session is `session`. `companion` ends with the first of them.
+fn proxy(
+    server: SocketAddr,
+    session: Option<SessionId>,
+    mut companion: Option<Client>,
+) -> SocketAddr {
     let listener = TcpListener::bind("127.0.0.1:0").unwrap();
     let address = listener.local_addr().unwrap();
     let is_session = |client: &TcpStream| {
@@ -172,7 +179,9 @@ fn proxy(server: SocketAddr, session: Option<SessionId>) -> SocketAddr {
             let server = TcpStream::connect(server).unwrap();
             let back = (server.try_clone().unwrap(), client.try_clone().unwrap());
             for ((mut from, mut to), session) in [((client, server), None), (back, session)] {
+                let companion = companion.take();
                 thread::spawn(move || {
+                    let _companion = companion;
                     if let Some(session) = session {
                         // The length, the protocol version, the timeout and the session id.
                         let mut start = [0; 20];
@@ -195,7 +204,7 @@ fn the_variable_names_the_admin_port_of_a_server_that_does_not_tell_it() {
     let mut client = connect(server.client_addr());
     create(&mut client, "/app /app/a");
     delete_all(&shell, &server, "/app");
-    let servers = proxy(server.client_addr(), None);
+    let servers = proxy(server.client_addr(), None, None);
     shell.fails(&format!("session list --servers {servers}"), "cannot find the admin port");
     let _other = shell.start("other", ServerOptions::new());
     let admins = shell.env.iter().rev().filter(|(name, _)| *name == "OXKEEPER_ADMIN");
