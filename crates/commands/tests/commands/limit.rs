@@ -177,7 +177,7 @@ fn ephemerals_and_watches_are_refused_exactly_at_their_limit() {
         fixture.run(&format!("limit remove {tenant}"));
     }
     assert_eq!(fixture.metric("zk_tenant_refused_requests"), 8);
-    assert!(fixture.server.output().contains("path /app is at its limit of 3 ephemerals"));
+    eventually(|| fixture.server.output().contains("path /app is at its limit of 3 ephemerals"));
 }
 
 #[test]

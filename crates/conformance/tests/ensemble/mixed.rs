@@ -188,7 +188,7 @@ fn everything_reaches(learner: ServerKind, leader: ServerKind) {
         Java => ("Getting a snapshot from leader", 3),
         Ox => ("received the leader's snapshot", 3),
     };
-    assert!(ensemble.output(id).contains(text));
+    ensemble.wait_until(text, |ensemble| ensemble.output(id).contains(text)).unwrap();
 
     // An observer is no voter: without the second one there is no leader.
     let leader = ensemble.wait_for_leader().unwrap();

@@ -241,7 +241,9 @@ fn reads_go_on_without_a_leader() {
     client.wait_closed().unwrap();
     let is_read_only = |ensemble: &Ensemble| ensemble.mode(1) == Some(Mode::ReadOnly);
     ensemble.wait_until("server 1 answers reads", is_read_only).unwrap();
-    assert!(ensemble.output(1).contains("Read-only server started"));
+    // The log is written by a thread of its own.
+    let has_logged = |ensemble: &Ensemble| ensemble.output(1).contains("Read-only server started");
+    ensemble.wait_until("server 1 logs the mode", has_logged).unwrap();
     assert!(ensemble.client(1).is_err(), "who wants to write is not served");
     let hello = Hello { read_only: Some(true), ..Hello::default() };
     let mut reader = ensemble.connect(1, &hello).unwrap();
