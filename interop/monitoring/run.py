@@ -121,7 +121,12 @@ def check_alerts(servers: Ensemble, prometheus: Prometheus) -> str:
 
         # A busy machine may well have a slow or nearly full disk.
         of_machine = {"OxkeeperSlowDisk", "OxkeeperDiskNearlyFull"}
-        wait_until(lambda: active() - of_machine == set(names), f"the active alerts are {names}")
+        try:
+            wait_until(lambda: active() - of_machine == set(names), f"the active alerts are {names}")
+        except AssertionError:
+            print(*prometheus.get("alerts")["alerts"], sep="\n", file=sys.stderr)
+            servers.print_diagnostics()
+            raise
 
     servers.kill(followers[0])
     wait_for_alerts("OxkeeperServerDown", "OxkeeperQuorumAtRisk")
