@@ -50,8 +50,11 @@ groups:
           summary: Ensemble {{ $labels.job }} has changed its leader {{ $value }} times in 30 minutes.
           description: Look for slow disks, CPU throttling and packet loss.
 
+      # The start time is rounded, and can alternate between two seconds. A step back cancels a step forward.
       - alert: OxkeeperFrequentRestarts
-        expr: changes(process_start_time_seconds[30m]) > 3 and has_leader
+        expr: >-
+          changes(process_start_time_seconds[30m]) - 2 * resets(process_start_time_seconds[30m]) > 3
+          and has_leader
         labels: {severity: warning}
         annotations:
           summary: "{{ $labels.instance }} has restarted {{ $value }} times in 30 minutes."

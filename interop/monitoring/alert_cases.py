@@ -65,6 +65,8 @@ CASES: list[tuple[str, Series, list[str]]] = [
     ("one is cut off", steady("has_leader", 0, 3), ["ServerNotInQuorum"]),
     ("elections", {("current_epoch", 2): RISING}, ["FrequentLeaderChanges"]),
     ("a crash loop", {("process_start_time_seconds", 2): RISING}, ["FrequentRestarts"]),
+    ("a start time that is rounded both ways", {("process_start_time_seconds", 2): "1 1 1" + " 60 61" * 9}, []),
+    ("restarts after that", {("process_start_time_seconds", 2): "1 2 " * 8 + "1 60 120 180 240"}, ["FrequentRestarts"]),
     ("lag", steady("follower_lag", 50_000, 1), ["FollowerLag"]),
     ("a slow disk", {("fsynctime_sum", 2): f"0+200000{STEADY}"}, ["SlowDisk"]),
     ("little room for snapshots", steady("data_dir_free_bytes", 5, 2), ["DiskNearlyFull"]),
