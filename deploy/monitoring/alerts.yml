@@ -51,10 +51,11 @@ groups:
           description: Look for slow disks, CPU throttling and packet loss.
 
       # The start time is rounded, and can alternate between two seconds. A step back cancels a step forward.
+      # has_leader leaves out other programs; over time, because the server is down between its starts.
       - alert: OxkeeperFrequentRestarts
         expr: >-
           changes(process_start_time_seconds[30m]) - 2 * resets(process_start_time_seconds[30m]) > 3
-          and has_leader
+          and last_over_time(has_leader[30m])
         labels: {severity: warning}
         annotations:
           summary: "{{ $labels.instance }} has restarted {{ $value }} times in 30 minutes."
