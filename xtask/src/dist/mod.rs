@@ -33,7 +33,8 @@ const BINARY_MAX_BYTES: u64 = 28_000_000;
 /// The release; the workspace has one version.
 const VERSION: &str = env!("CARGO_PKG_VERSION");
 /// Files of the checkout's root that go along with the manual.
-const TOP_FILES: [&str; 3] = ["README.md", "CHANGELOG.md", "SECURITY.md"];
+const TOP_FILES: [&str; 5] =
+    ["README.md", "CHANGELOG.md", "SECURITY.md", "ARCHITECTURE.md", "CONTRIBUTING.md"];
 /// The manual and the files that it tells operators to use, by folder and ending.
 const MANUAL: [(&str, &str); 5] = [
     ("docs", "md"),
