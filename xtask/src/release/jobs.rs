@@ -128,6 +128,7 @@ fn long() -> Vec<Job> {
             job("interop")
                 .compiles("oxkeeper-conformance")
                 .reads("interop :!interop/curator :!interop/applications :!interop/bench console")
+                .reads(":!interop/releases")
                 .reads("xtask/src/failover xtask/src/faults.rs xtask/src/differential.rs")
                 .reads(DISTRIBUTION),
             job("upstream")
@@ -151,6 +152,9 @@ fn suites() -> Vec<Job> {
             .reads(INTEROP)
             .figure("Curator tests passed", r"(\d+) passed, .* classes")
             .figure("Curator tests excluded", r"(\d+) excluded; \d+ classes"),
+        on_program("suite-earlier-clients", "interop/releases/run.sh")
+            .reads("interop/releases")
+            .reads(INTEROP),
         xtask(
             "suite-kafka-hbase",
             "applications",
