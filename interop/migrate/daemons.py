@@ -9,11 +9,12 @@ import subprocess
 import tempfile
 from collections.abc import Iterator, Sequence
 
+from java_files import is_log_out_of_order, is_writing_snapshot
+
 import peers
 from ensembles import TIMEOUT_S, expect, wait_until
 
 QUICK_JVM = ["-Xmx256m", "-XX:TieredStopAtLevel=1", "-XX:+UseSerialGC"]
-SNAPSHOT_END = b"\0\0\0\1/"
 
 
 class Daemon:
@@ -54,17 +55,15 @@ class Daemon:
         wait_until(lambda: "Mode: " in self.srvr(), f"{self.data.name} serves")
 
     def wait_for_snapshot(self) -> None:
-        """After a full sync, Java may rewrite in place the snapshot that covers the gap in its log."""
+        """Waits until Java has a complete snapshot, and logs after it that are in order."""
 
-        def is_writing() -> bool:
-            status = self.srvr()
+        def is_ready() -> bool:
+            status, folder = self.srvr(), self.data / "version-2"
             if "oxkeeper" in status or "Mode: " not in status:
-                return False
-            snapshots = [file for file in self.data.glob("version-2/snapshot.*") if file.suffix != ".tmp"]
-            newest = max(snapshots, key=lambda file: int(file.suffix[1:], 16))
-            return not newest.read_bytes().endswith(SNAPSHOT_END)
+                return True
+            return not is_writing_snapshot(folder) and not is_log_out_of_order(folder)
 
-        wait_until(lambda: not is_writing(), f"Java has completed the snapshot of {self.data.name}")
+        wait_until(is_ready, f"Java has completed a snapshot of {self.data.name}")
 
     def expect_kind(self, kind: str) -> None:
         self.wait_until_serving()
