@@ -1,4 +1,5 @@
 import static java.nio.charset.StandardCharsets.UTF_8;
+import static java.util.stream.Collectors.joining;
 import static org.apache.zookeeper.CreateMode.EPHEMERAL;
 import static org.apache.zookeeper.CreateMode.EPHEMERAL_SEQUENTIAL;
 import static org.apache.zookeeper.CreateMode.PERSISTENT;
@@ -76,7 +77,7 @@ public final class Session {
         Op delete = Op.delete("/m", -1);
         show("failed multi", () -> client.multi(List.of(create, Op.check("/a", 7), delete)));
         List<Op> operations = List.of(create, Op.check("/a", 1), Op.setData("/m", bytes("m"), 0), delete);
-        show("multi", () -> client.multi(operations).stream().map(Session::describe).toList());
+        show("multi", () -> client.multi(operations));
     }
 
     private static void watches(ZooKeeper client) throws Exception {
@@ -106,6 +107,8 @@ public final class Session {
     private static void otherSession(ZooKeeper client, String address) throws Exception {
         ZooKeeper stranger = new ZooKeeper(address, TIMEOUT_MS, event -> {});
         show("stranger", () -> stranger.getData("/private", false, null));
+        stranger.addAuthInfo("digest", bytes("user:wrong"));
+        show("wrong password", () -> stranger.getData("/private", false, null));
         stranger.close();
         ZooKeeper other = new ZooKeeper(address + "/a", TIMEOUT_MS, event -> {});
         show("chroot", () -> other.create("/other", null, OPEN_ACL_UNSAFE, EPHEMERAL));
@@ -135,23 +138,26 @@ public final class Session {
             System.out.println(name + ": " + describe(request.call()));
         } catch (KeeperException error) {
             List<OpResult> results = error.getResults() == null ? List.of() : error.getResults();
-            System.out.println(name + ": " + error.code() + " " + results.stream().map(Session::describe).toList());
+            System.out.println(name + ": " + error.code() + " " + describe(results));
         }
     }
 
     private static String describe(Object value) {
-        if (value instanceof Stat stat) {
+        if (value instanceof Stat) {
+            Stat stat = (Stat) value;
             return "versions " + List.of(stat.getVersion(), stat.getCversion(), stat.getAversion())
                 + ", zxids " + List.of(stat.getCzxid(), stat.getMzxid(), stat.getPzxid())
                 + ", " + stat.getDataLength() + " bytes, " + stat.getNumChildren() + " children";
-        } else if (value instanceof OpResult.ErrorResult result) {
-            return "error " + result.getErr();
-        } else if (value instanceof OpResult.CreateResult result) {
-            return result.getPath();
-        } else if (value instanceof OpResult.SetDataResult result) {
-            return describe(result.getStat());
-        } else if (value instanceof OpResult result) {
-            return "type " + result.getType();
+        } else if (value instanceof List) {
+            return ((List<?>) value).stream().map(Session::describe).collect(joining(", ", "[", "]"));
+        } else if (value instanceof OpResult.ErrorResult) {
+            return "error " + ((OpResult.ErrorResult) value).getErr();
+        } else if (value instanceof OpResult.CreateResult) {
+            return ((OpResult.CreateResult) value).getPath();
+        } else if (value instanceof OpResult.SetDataResult) {
+            return describe(((OpResult.SetDataResult) value).getStat());
+        } else if (value instanceof OpResult) {
+            return "type " + ((OpResult) value).getType();
         }
         return String.valueOf(value);
     }

@@ -34,10 +34,14 @@ def session(kind: str, release: str) -> list[str]:
         command = ["java", NO_LOG, "-cp", ":".join(map(str, class_path)), "Session", f"127.0.0.1:{server.port}"]
         with subprocess.Popen(command, stdin=subprocess.DEVNULL, stdout=subprocess.PIPE, text=True) as client:
             assert client.stdout is not None
-            for line in client.stdout:
-                lines.append(line.rstrip("\n"))
-                if lines[-1] == "@restart":
-                    server.restart()
+            try:
+                for line in client.stdout:
+                    lines.append(line.rstrip("\n"))
+                    if lines[-1] == "@restart":
+                        server.restart()
+            except BaseException:
+                client.kill()
+                raise
     if client.returncode != 0:
         raise RuntimeError(f"the {release} client failed on {kind} after {lines[-3:]}")
     return lines
