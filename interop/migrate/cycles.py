@@ -11,6 +11,8 @@ import subprocess
 import sys
 import threading
 import time
+from collections.abc import Callable
+from functools import partial
 
 from daemons import Daemon, kill, members, workspace
 from kazoo.client import KazooClient
@@ -21,6 +23,8 @@ import peers
 from ensembles import TIMEOUT_S, expect, wait_until
 
 VERSIONS = ("3.5", "3.6", "3.7", "3.8", "3.9")
+LOG_GAP = re.compile(r"nothing was changed, because of log-gap: .*? hole: (0x\w+) at .*? follows (0x\w+);")
+MAX_RETRIES = 3
 
 
 def connect(servers: list[Daemon]) -> KazooClient:
@@ -68,8 +72,13 @@ def kill_swap(server: Daemon, step: str) -> None:
     command = server.migrate_command("swap")
     with subprocess.Popen(command, stdout=subprocess.DEVNULL, stderr=subprocess.PIPE, text=True) as swap:
         assert swap.stderr
-        expect(any(step in line for line in swap.stderr), f"the swap has ended before {step}")
-        swap.kill()
+        output = ""
+        for line in swap.stderr:
+            if step in line:
+                swap.kill()
+                return
+            output += line
+    raise AssertionError(f"the swap has ended before {step}: {output}")
 
 
 def start_fails(server: Daemon) -> None:
@@ -103,6 +112,25 @@ def killed_while_starting(server: Daemon) -> None:
 FAILURES = (start_fails, never_catches_up, interrupted, killed_while_stopping, killed_while_starting)
 
 
+def with_retries(server: Daemon, version: str, swap: Callable[[], object]) -> None:
+    """Repeats a swap that has refused a log that Java wrote out of order.
+
+    Before 3.9, each sync that fails (ZOOKEEPER-4394) leaves a thread behind, and these append to the log in turns.
+    """
+    for retries_left in range(MAX_RETRIES if version != VERSIONS[-1] else 0, -1, -1):
+        server.wait_for_snapshot()
+        try:
+            swap()
+            return
+        except AssertionError as failure:
+            gap = LOG_GAP.search(str(failure))
+            if not gap or not retries_left:
+                raise
+            found, before = (int(zxid, 16) for zxid in gap.groups())
+            server.wait_until_gap_closes(before, found)
+            print(f"{server.data.name}: repeating a swap that refused a log out of order at {found:#x}")
+
+
 def refuses_without_quorum(servers: list[Daemon], version: str) -> None:
     down, other = [server for server in servers if "Mode: follower" in server.srvr()]
     kill(down.pid_file)
@@ -131,17 +159,15 @@ def run(version: str, cycles: int) -> None:
             first = cycle % 3
             moved = (servers[first:] + servers[:first])[: 3 if cycle % 5 == 4 else 1]
             settle()
-            moved[0].wait_for_snapshot()
             # The offset gives the cycles that move all servers each failure in turn.
-            FAILURES[(cycle + cycle // 5) % len(FAILURES)](moved[0])
+            with_retries(moved[0], version, partial(FAILURES[(cycle + cycle // 5) % len(FAILURES)], moved[0]))
             for action, kind in (("swap", "ox"), ("rollback", "java")):
                 for server in moved:
                     for other in servers:
                         if other is not server:
                             other.wait_until_serving()
-                    server.wait_for_snapshot()
-                    is_compared = action == "swap" and version != "3.5"
-                    server.migrate(action, text="with an equal digest" if is_compared else "")
+                    text = "with an equal digest" if action == "swap" and version != "3.5" else ""
+                    with_retries(server, version, partial(server.migrate, action, text=text))
                     server.expect_kind(kind)
                     for writer in writers:
                         writer.wait_for_progress()

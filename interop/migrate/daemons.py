@@ -9,7 +9,7 @@ import subprocess
 import tempfile
 from collections.abc import Iterator, Sequence
 
-from java_files import is_log_out_of_order, is_writing_snapshot
+from java_files import are_logged, has_snapshot_after, is_writing_snapshot
 
 import peers
 from ensembles import TIMEOUT_S, expect, wait_until
@@ -55,15 +55,19 @@ class Daemon:
         wait_until(lambda: "Mode: " in self.srvr(), f"{self.data.name} serves")
 
     def wait_for_snapshot(self) -> None:
-        """Waits until Java has a complete snapshot, and logs after it that are in order."""
+        """Waits until a Java server that serves has completed its newest snapshot."""
 
         def is_ready() -> bool:
-            status, folder = self.srvr(), self.data / "version-2"
-            if "oxkeeper" in status or "Mode: " not in status:
-                return True
-            return not is_writing_snapshot(folder) and not is_log_out_of_order(folder)
+            status = self.srvr()
+            return "oxkeeper" in status or "Mode: " not in status or not is_writing_snapshot(self.data / "version-2")
 
         wait_until(is_ready, f"Java has completed a snapshot of {self.data.name}")
+
+    def wait_until_gap_closes(self, before: int, found: int) -> None:
+        """Fails unless the gap is one of order only."""
+        folder, gap = self.data / "version-2", f"the gap from {before:#x} to {found:#x}"
+        wait_until(lambda: are_logged(folder, before, found), f"the logs of {self.data.name} fill {gap}")
+        wait_until(lambda: has_snapshot_after(folder, found), f"{self.data.name} has a snapshot after {gap}")
 
     def expect_kind(self, kind: str) -> None:
         self.wait_until_serving()

@@ -1,4 +1,4 @@
-"""Recognizes the two states in which a healthy Java server's files have a gap, so that a swap refuses them."""
+"""Reads a Java server's files, to tell a gap that will close from a transaction that is lost."""
 
 import pathlib
 import struct
@@ -36,15 +36,12 @@ def is_writing_snapshot(folder: pathlib.Path) -> bool:
     return not files(folder, "snapshot")[-1].read_bytes().endswith(SNAPSHOT_END)
 
 
-def is_log_out_of_order(folder: pathlib.Path) -> bool:
-    """Each sync that fails (ZOOKEEPER-4394) leaves a thread behind, and these append to the log in turns.
+def are_logged(folder: pathlib.Path, before: int, found: int) -> bool:
+    """Whether the logs hold, in any order, the transactions that a gap between two zxids seems to lack."""
+    first_of_epoch = found >> 32 << 32 | 1
+    skipped = range(max(before + 1, first_of_epoch), found)
+    return bool(skipped) and set(logged_zxids(files(folder, "log"))).issuperset(skipped)
 
-    A transaction that is in no log is a real gap, and does not count.
-    """
-    highest, logs = zxid_of(files(folder, "snapshot")[-1]), files(folder, "log")
-    first = max((index for index, log in enumerate(logs) if zxid_of(log) <= highest + 1), default=0)
-    for zxid in logged_zxids(logs[first:]):
-        if zxid >> 32 == highest >> 32 and zxid > highest + 1:
-            return highest + 1 in logged_zxids(logs)
-        highest = max(highest, zxid)
-    return False
+
+def has_snapshot_after(folder: pathlib.Path, zxid: int) -> bool:
+    return zxid_of(files(folder, "snapshot")[-1]) > zxid
