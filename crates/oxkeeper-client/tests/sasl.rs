@@ -1,7 +1,5 @@
 //! SASL authentication of our client, our shell and Java's, against our server and Java's.
 
-mod active_directory;
-
 use std::fs;
 use std::process::{Command, Output};
 

@@ -1,12 +1,11 @@
 //! `oxkeeper doctor` against real servers, healthy and broken.
 
-mod common;
-
 use std::process::{Command, Output, Stdio};
 
-use common::Ensemble;
 use testkit::faults::Faults;
 use testkit::java::{ServerKind, ServerOptions};
+
+use crate::common::Ensemble;
 
 /// Checks that can fire merely because the machine is busy with other tests.
 const MACHINE_CHECKS: [&str; 6] =

@@ -1,10 +1,8 @@
 //! `oxkeeper ensemble` as a newcomer uses it.
 
-mod common;
-
 use std::time::Instant;
 
-use common::{Ensemble, TIMEOUT};
+use crate::common::{Ensemble, TIMEOUT};
 
 /// The server that a table shows as the leader, other than `not`.
 fn leader(ensemble: &Ensemble, not: Option<&str>) -> String {

@@ -1,13 +1,5 @@
 //! The command line: arguments, output and exit codes.
 
-mod blocked_output;
-mod certificates;
-mod cluster;
-#[cfg(target_os = "linux")]
-mod hosts;
-mod incidents;
-mod members;
-
 use std::io::{BufRead, BufReader};
 use std::path::Path;
 use std::process::{Child, Command, Output, Stdio};
@@ -17,7 +9,7 @@ use rustix::process::{Pid, Signal, kill_process};
 use tempfile::TempDir;
 use testkit::client::{Client, Hello};
 
-fn oxkeeper(arguments: &[&str]) -> Command {
+pub fn oxkeeper(arguments: &[&str]) -> Command {
     let mut command = Command::new(testkit::program!());
     command.args(arguments).env_remove("JVMFLAGS").env_remove("SERVER_JVMFLAGS");
     command
@@ -28,28 +20,28 @@ fn run(arguments: &[&str]) -> Output {
 }
 
 /// Exit code, standard output and standard error.
-fn texts(output: &Output) -> (i32, String, String) {
+pub fn texts(output: &Output) -> (i32, String, String) {
     let text = |bytes: &[u8]| String::from_utf8(bytes.to_vec()).unwrap();
     (output.status.code().unwrap(), text(&output.stdout), text(&output.stderr))
 }
 
 /// A server process; dropping it kills it.
-struct Server {
-    child: Child,
-    port: u16,
+pub struct Server {
+    pub child: Child,
+    pub port: u16,
     /// The output until it serves.
-    start_log: String,
-    output: BufReader<std::process::ChildStdout>,
+    pub start_log: String,
+    pub output: BufReader<std::process::ChildStdout>,
 }
 
 impl Server {
-    fn start(arguments: &[&str], folder: &Path) -> Self {
+    pub fn start(arguments: &[&str], folder: &Path) -> Self {
         // Whoever runs the tests may ignore signals, which is inherited.
         Server::start_through(&["env", "--default-signal=HUP,QUIT"], arguments, folder)
     }
 
     /// `launcher` is a command that sets something up, and then becomes the server.
-    fn start_through(launcher: &[&str], arguments: &[&str], folder: &Path) -> Self {
+    pub fn start_through(launcher: &[&str], arguments: &[&str], folder: &Path) -> Self {
         let server = oxkeeper(arguments);
         let mut child = Command::new(launcher[0])
             .args(&launcher[1..])
@@ -72,7 +64,7 @@ impl Server {
         Server { child, port: port.parse().unwrap(), start_log, output }
     }
 
-    fn signal(&mut self, signal: Signal) -> (i32, Duration) {
+    pub fn signal(&mut self, signal: Signal) -> (i32, Duration) {
         let started = Instant::now();
         kill_process(Pid::from_child(&self.child), signal).unwrap();
         let code = self.child.wait().unwrap().code();
@@ -88,7 +80,7 @@ impl Drop for Server {
     }
 }
 
-fn configuration(folder: &TempDir, lines: &str) -> String {
+pub fn configuration(folder: &TempDir, lines: &str) -> String {
     let path = folder.path().join("zoo.cfg");
     let data = folder.path().join("data");
     std::fs::write(&path, format!("dataDir={}\n{lines}\n", data.display())).unwrap();
@@ -313,7 +305,7 @@ fn every_command_has_an_example_in_its_help() {
 }
 
 /// The text of a file once `wanted` is in it.
-fn file_with(path: &Path, wanted: &str) -> String {
+pub fn file_with(path: &Path, wanted: &str) -> String {
     let mut text = String::new();
     let is_there = testkit::poll::holds_within(testkit::poll::TIMEOUT, || {
         text = std::fs::read_to_string(path).unwrap_or_default();

@@ -1,13 +1,12 @@
 //! The admin server as operators and their tools call it.
 
-mod common;
-
-use common::Running;
 use proto::{Acl, Id, OpCode, perms};
 use serde_json::json;
 use testkit::client::{Client, Hello, request};
 use testkit::http::{Answer, ask, get};
 use testkit::poll::wait_until;
+
+use crate::common::Running;
 
 const ALL_ON_ROOT: (&str, &str) = ("Authorization", "digest bob:secret");
 const NO_LIMIT: &str = "admin.rateLimiterIntervalInMS=0";

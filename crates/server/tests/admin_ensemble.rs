@@ -1,7 +1,5 @@
 //! The admin commands and metrics of ensemble members.
 
-mod common;
-
 use std::fmt::Write as _;
 use std::time::{Duration, Instant};
 

@@ -1,16 +1,15 @@
 //! Compares every admin command with the Java server's, if that is installed.
 
-mod common;
-
 use std::collections::BTreeSet;
 use std::net::SocketAddr;
 
-use common::Running;
 use serde_json::Value;
 use testkit::client::{Client, Hello};
 use testkit::http::get;
 use testkit::java::{ServerKind, ServerOptions, skip};
 use testkit::process::free_port;
+
+use crate::common::Running;
 
 /// The commands whose answers are compared field by field. `system_properties` lists what a
 /// process has been given; `snapshot` and `restore` are in `admin.rs`.

@@ -1,15 +1,14 @@
 //! `oxkeeper.diskLimit` and the metrics of the volumes.
 
-mod common;
-
 use std::io::{Read, Write};
 use std::net::TcpStream;
 use std::path::PathBuf;
 
-use common::Running;
 use storage::vfs::OsVfs;
 use testkit::client::Client;
 use testkit::poll::wait_until;
+
+use crate::common::Running;
 
 const LONG_TIMEOUT: &str = "minSessionTimeout=60000\nmaxSessionTimeout=60000";
 const LIMIT: &str = "oxkeeper.diskLimit=2m";

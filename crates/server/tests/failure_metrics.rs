@@ -1,12 +1,11 @@
 //! The metrics of failures and rejections.
 
-mod common;
-
-use common::Running;
 use proto::OpCode;
 use testkit::client::{Client, Error, Hello, request};
 use testkit::http::ask;
 use testkit::poll::wait_until;
+
+use crate::common::Running;
 
 /// Waits until a metric is above zero.
 #[track_caller]

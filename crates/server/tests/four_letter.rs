@@ -1,10 +1,9 @@
 //! Four-letter words as tools read them.
 
-mod common;
-
-use common::Running;
 use proto::OpCode;
 use testkit::client::request;
+
+use crate::common::Running;
 
 #[test]
 fn words_outside_the_whitelist_are_refused() {

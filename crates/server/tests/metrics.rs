@@ -1,14 +1,13 @@
 //! Metrics in `mntr`, the `monitor` command and the Prometheus page.
 
-mod common;
-
 use std::collections::BTreeMap;
 
-use common::Running;
 use proto::{EventKind, OpCode};
 use testkit::client::request;
 use testkit::http::get;
 use testkit::poll::wait_until;
+
+use crate::common::Running;
 
 /// What a standalone server does when clients work with it, as the Java server counts it. Those
 /// without a sample in a short run (expired sessions, full disks, limits) have tests of their own.

@@ -1,14 +1,13 @@
 //! Client authentication with DIGEST-MD5 (`ZooKeeperServer.processSasl`).
 
-mod common;
-
 use std::fs;
 
-use common::Running;
 use proto::{Acl, ErrorCode, Id, OpCode, perms};
 use server::{Server, StartError, Version};
 use tempfile::TempDir;
 use testkit::client::{Body, Error, Login, request};
+
+use crate::common::Running;
 
 const LOGINS: &str = r#"Server {
     org.apache.zookeeper.server.auth.DigestLoginModule required

@@ -1,11 +1,10 @@
 //! Passwords, and what ACLs protect, do not leak through other requests.
 
-mod common;
-
-use common::Running;
 use proto::{Acl, Id, OpCode, perms};
 use testkit::client::{Client, request};
 use testkit::http::get;
+
+use crate::common::Running;
 
 const RECURSIVE: i32 = 1;
 

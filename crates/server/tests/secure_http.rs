@@ -1,30 +1,18 @@
 //! HTTPS of the admin server and of the page for Prometheus, as `curl` sees it.
 
-mod common;
-
 use std::net::SocketAddr;
 use std::process::Command;
 use std::time::UNIX_EPOCH;
 
-use common::Running;
 use testkit::http::get;
-use testkit::java::skip;
+use testkit::java::has_program;
 use testkit::keys::{Keys, PASSWORD};
-use testkit::process::Error;
+
+use crate::common::Running;
 
 /// Test keys; `None` if a required tool is missing.
 fn keys(test: &str) -> Option<Keys> {
-    let missing = |what: &str| Error::PeerMissing {
-        what: what.to_owned(),
-        remedy: format!("install the package {what}"),
-    };
-    match Keys::make() {
-        Ok(_) if Command::new("curl").arg("-V").output().is_err() => skip(test, &missing("curl")),
-        Ok(keys) => return Some(keys),
-        Err(error @ Error::PeerMissing { .. }) => skip(test, &error),
-        Err(error) => panic!("{error}"),
-    }
-    None
+    if has_program("curl") { Keys::for_test_with_java(test) } else { None }
 }
 
 /// The answer with its head, or curl's exit code.

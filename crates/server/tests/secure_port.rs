@@ -1,13 +1,10 @@
 //! The TLS client port and x509 authentication.
 
-mod common;
-
 use std::net::{SocketAddr, TcpStream};
 use std::sync::Arc;
 use std::time::Duration;
 
 use client::{Acl, AclList, Client, ErrorCode, Id, Options, perms};
-use common::Running;
 use config::{Config, ExitCode, SystemProperties};
 use server::{Server, Version};
 use testkit::http::get;
@@ -15,6 +12,8 @@ use testkit::keys::{Keys, PASSWORD};
 use testkit::poll::wait_until;
 use tls::rustls::ClientConfig;
 use tls::{Family, Settings, client_config};
+
+use crate::common::Running;
 
 const NETTY: &str = "serverCnxnFactory=org.apache.zookeeper.server.NettyServerCnxnFactory";
 const ME: &str = "CN=client,O=Oxkeeper";

@@ -1,15 +1,14 @@
 //! Clients of a whole server: sessions, order, watches, recovery.
 
-mod common;
-
 use std::io::{Read, Write};
 use std::thread;
 
-use common::Running;
 use jute::Reader;
 use proto::{ConnectResponse, EventKind, OpCode, SessionId};
 use testkit::client::{Body, Client, Error, Hello, MultiResult, Packet, request};
 use testkit::poll::wait_until;
+
+use crate::common::Running;
 
 const SEVERAL_IO_THREADS: &str = "-Dzookeeper.nio.numSelectorThreads=3";
 

@@ -1,6 +1,6 @@
 //! Bugs that ZooKeeper had are put back, one at a time, and the random seeds must find each. The
 //! names carry the numbers of its issues.
-//! `cargo test -p oxkeeper-sim --features planted --test planted -- --nocapture` shows how soon.
+//! `cargo test -p oxkeeper-sim --features planted planted:: -- --nocapture` shows how soon.
 #![cfg(feature = "planted")]
 
 use std::collections::BTreeSet;
@@ -12,7 +12,7 @@ use sim::Defect;
 const SEEDS: u64 = 1500;
 
 /// One defect at a time: it applies to the whole process.
-static ALONE: Mutex<()> = Mutex::new(());
+pub static ALONE: Mutex<()> = Mutex::new(());
 
 #[track_caller]
 fn is_found(defect: Defect) {

@@ -3,6 +3,7 @@
 
 use std::fs;
 use std::path::Path;
+use std::sync::PoisonError;
 
 use sim::Defect;
 
@@ -28,9 +29,9 @@ const BUGS: [(Defect, &[&str]); 16] = [
     ),
 ];
 
-/// One test, because a defect applies to the whole process.
 #[test]
 fn schedules_fail_with_their_bugs() {
+    let _alone = crate::planted::ALONE.lock().unwrap_or_else(PoisonError::into_inner);
     let folder = Path::new(env!("CARGO_MANIFEST_DIR")).join("schedules");
     for (defect, names) in BUGS {
         for name in names {

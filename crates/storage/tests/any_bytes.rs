@@ -1,16 +1,15 @@
 //! Readers take any bytes without a panic, without endless work and without large memory.
 
-mod common;
-
 use std::sync::Arc;
 
-use common::*;
 use jute::Limits;
 use proptest::prelude::*;
 use proto::Zxid;
 use storage::log::{LogReader, LogWriter};
 use storage::snapshot::SnapshotReader;
 use storage::vfs::{MemVfs, Vfs};
+
+use crate::common::*;
 
 fn read_log(bytes: &[u8]) -> usize {
     let mem = MemVfs::new();

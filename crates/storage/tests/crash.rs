@@ -1,17 +1,16 @@
 //! The machine stops before every single call that changes a file, in every way, and recovery
 //! gives at least everything acknowledged and never more than a prefix of what was appended.
 
-mod common;
-
 use std::io;
 use std::sync::Arc;
 
-use common::*;
 use jute::Limits;
 use proto::Zxid;
 use storage::log::{LogOptions, LogWriter, truncate};
 use storage::vfs::{Crash, Fault, MemVfs, Vfs};
 use storage::{Error, purge};
+
+use crate::common::*;
 
 /// What the script did before it was stopped.
 #[derive(Debug, Default)]

@@ -1,17 +1,16 @@
 //! Logs are replayed for other servers while they grow.
 
-mod common;
-
 use std::io;
 use std::sync::Arc;
 use std::sync::atomic::{AtomicI64, Ordering};
 
-use common::*;
 use jute::Limits;
 use proto::Zxid;
 use storage::log::{LogOptions, LogWriter};
 use storage::vfs::{OsVfs, Vfs};
 use storage::{DataDirs, EntriesError, RecoveryOptions, entries, purge};
+
+use crate::common::*;
 
 fn replay(vfs: &dyn Vfs, dirs: &DataDirs, after: i64, upto: i64) -> Result<Vec<i64>, EntriesError> {
     let mut seen = Vec::new();

@@ -1,15 +1,14 @@
 //! Epoch files, purge and truncation.
 
-mod common;
-
 use std::sync::Arc;
 
-use common::*;
 use jute::Limits;
 use proto::Zxid;
 use storage::log::{LogWriter, truncate};
 use storage::vfs::{Crash, MemVfs, Vfs};
 use storage::{EpochError, EpochStore, Epochs, Error, purge};
+
+use crate::common::*;
 
 fn names(mem: &MemVfs) -> Vec<String> {
     let entries = mem.list(&dirs().log_dir()).unwrap();

@@ -1,13 +1,10 @@
 //! Files of the Java server: what we read is what Java reads, and we write them as it does.
 //! How they were recorded: `golden/README.md`.
 
-mod common;
-
 use std::collections::BTreeSet;
 use std::path::{Path, PathBuf};
 use std::sync::Arc;
 
-use common::*;
 use jute::{Limits, Reader};
 use proto::{AclList, TxnRecord, Zxid};
 use storage::log::{LogReader, Tail};
@@ -16,6 +13,8 @@ use storage::snapshot::{
 };
 use storage::vfs::{MemVfs, OsVfs, Vfs};
 use storage::{RecoveryOptions, compression_of};
+
+use crate::common::*;
 
 const VARIANTS: [&str; 6] = ["plain", "gz", "snappy", "digest-off", "no-last-zxid", "bare"];
 

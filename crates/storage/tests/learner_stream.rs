@@ -1,18 +1,17 @@
 //! The snapshot that a leader streams to a learner: the bytes that Java sends, and no incomplete
 //! snapshot is accepted.
 
-mod common;
-
 use std::io::{self, Read};
 use std::path::{Path, PathBuf};
 use std::sync::Arc;
 
-use common::*;
 use jute::Limits;
 use proto::Zxid;
 use storage::snapshot::{Compression, SnapshotOptions, TransferError, send_snapshot};
 use storage::vfs::{MemVfs, OsVfs, Vfs};
 use storage::{Error, Incoming, RecoveryOptions};
+
+use crate::common::*;
 
 const ZXID: Zxid = Zxid(0x22);
 const SIGNATURE: &[u8] = b"\0\0\0\x0aBenWasHere";

@@ -1,15 +1,14 @@
 //! Java 3.5 to 3.8 log transactions again when a follower's synchronization fails and is repeated.
 
-mod common;
-
 use std::sync::Arc;
 
-use common::*;
 use jute::Limits;
 use proto::Zxid;
 use storage::log::LogWriter;
 use storage::vfs::{MemVfs, Vfs};
 use storage::{RecoveryError, RecoveryOptions, entries, remove_before, truncate};
+
+use crate::common::*;
 
 const EPOCH_2: i64 = 2 << 32;
 const JAVA_HEADER: &[u8] = b"ZKLG\0\0\0\x02\0\0\0\0\0\0\0\0";

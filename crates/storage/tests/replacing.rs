@@ -1,13 +1,10 @@
 //! A history is replaced, truncated or set aside. Wherever the machine stops or a call fails,
 //! recovery finds the old one or the new one, whole.
 
-mod common;
-
 use std::error::Error;
 use std::path::PathBuf;
 use std::sync::Arc;
 
-use common::*;
 use proto::{SessionId, StatPersisted, TxnDigest, TxnRecord, Zxid, ZxidDigest};
 use storage::log::{LogOptions, LogWriter};
 use storage::snapshot::{
@@ -17,6 +14,8 @@ use storage::vfs::{Crash, Fault, MemVfs, OsVfs, Vfs};
 use storage::{
     DataDirs, EpochStore, Incoming, Note, RecoveryOptions, recover, set_aside, truncate,
 };
+
+use crate::common::*;
 
 type Outcome = Result<(), Box<dyn Error>>;
 type Change = dyn Fn(&Arc<dyn Vfs>, &DataDirs) -> Outcome;

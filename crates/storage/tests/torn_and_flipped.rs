@@ -2,16 +2,15 @@
 //! exactly what was acknowledged or refuses with the file and the offset. The cases named
 //! `torn-*` and `flip-*` in the list of known bugs.
 
-mod common;
-
 use std::sync::Arc;
 
-use common::*;
 use jute::Limits;
 use proto::Zxid;
 use storage::log::{LogReader, LogWriter, Tail};
 use storage::vfs::{Crash, MemVfs, Vfs};
 use storage::{Error, Note, RecoveryError};
+
+use crate::common::*;
 
 const LOG: &str = "/data/version-2/log.1";
 /// Batches of these record sizes; the data is zeros where the size is odd.

@@ -1,15 +1,15 @@
 //! What is written comes back, and every combination of files has its defined result.
 
-mod common;
-
 use std::sync::Arc;
 
-use common::*;
 use proto::Zxid;
 use storage::log::LogWriter;
 use storage::snapshot::{SnapshotOptions, SnapshotTail, SnapshotWriter};
 use storage::vfs::{Crash, OsVfs, Vfs};
 use storage::{DataDirs, Note, RecoveryError, RecoveryOptions};
+
+use crate::common;
+use crate::common::*;
 
 fn writer(vfs: &Arc<dyn Vfs>) -> LogWriter {
     LogWriter::open(Arc::clone(vfs), &dirs().log_dir(), SMALL_LOG)

@@ -19,7 +19,7 @@ use std::net::SocketAddr;
 use std::path::{Path, PathBuf};
 use std::process::Command;
 use std::str::FromStr;
-use std::sync::LazyLock;
+use std::sync::{LazyLock, OnceLock};
 use std::time::Duration;
 
 use crate::io_threads;
@@ -358,34 +358,43 @@ const SETUP_JAVA: &str = "run interop/setup.sh java";
 /// Set by `cargo xtask test` to the program that it has just built.
 pub const BUILT_BINARY_VARIABLE: &str = "OXKEEPER_TEST_BUILT_BIN";
 
-/// The Oxkeeper program under test: the one in `OXKEEPER_BIN` if that is set, else the debug build
-/// of the current sources. Cargo does not build it for the tests of other packages, so the first
-/// call does.
+/// The program that `OXKEEPER_BIN` or [`BUILT_BINARY_VARIABLE`] names.
+pub fn named_binary() -> Option<PathBuf> {
+    ["OXKEEPER_BIN", BUILT_BINARY_VARIABLE].into_iter().find_map(std::env::var_os).map(Into::into)
+}
+
+/// The Oxkeeper program under test: [`named_binary`], or else the debug build.
 ///
 /// # Errors
-/// [`Error::File`] when a variable names no file, [`Error::Run`] when the build fails.
+/// [`Error::File`] when a variable names no file, and when the debug build is missing or outdated:
+/// Cargo does not build it for the tests of other packages.
 pub fn ox_binary() -> Result<PathBuf, Error> {
-    let named = ["OXKEEPER_BIN", BUILT_BINARY_VARIABLE].into_iter().find_map(std::env::var_os);
-    if let Some(path) = named.map(PathBuf::from) {
+    if let Some(path) = named_binary() {
         let found = fs::metadata(&path).and_then(|_| std::path::absolute(&path));
         return found.map_err(|source| Error::File { path, source });
     }
-    static BUILT: LazyLock<Result<PathBuf, String>> = LazyLock::new(build_ox_binary);
-    let error = |why| Error::Run { program: "cargo build".into(), source: io::Error::other(why) };
-    BUILT.clone().map_err(error)
+    // Checked once, so that editing a source does not break a running test.
+    static IS_CURRENT: OnceLock<bool> = OnceLock::new();
+    let path = target_dir().join("debug").join("oxkeeper");
+    if *IS_CURRENT.get_or_init(|| is_current(&path)) {
+        return Ok(path);
+    }
+    let source = io::Error::other(
+        "the program is missing or older than its sources; \
+         run `cargo build --workspace`, or name a program in OXKEEPER_BIN",
+    );
+    Err(Error::File { path, source })
 }
 
-/// `--workspace` selects the features that the tests were built with, so nothing compiles twice.
-fn build_ox_binary() -> Result<PathBuf, String> {
-    let output = Command::new(std::env::var_os("CARGO").unwrap_or_else(|| "cargo".into()))
-        .args(["build", "--quiet", "--workspace", "--bin", "oxkeeper"])
-        .current_dir(workspace_root())
-        .output()
-        .map_err(|error| error.to_string())?;
-    match output.status.success() {
-        true => Ok(target_dir().join("debug").join("oxkeeper")),
-        false => Err(String::from_utf8_lossy(&output.stderr).into_owned()),
-    }
+/// Whether `program` exists, and no Rust source that Cargo lists in `program.d` is newer.
+fn is_current(program: &Path) -> bool {
+    let modified = |path: &Path| fs::metadata(path).and_then(|meta| meta.modified()).ok();
+    let built = modified(program);
+    let listed = fs::read_to_string(program.with_extension("d")).unwrap_or_default();
+    // Spaces separate the paths. One within a path has a backslash before it.
+    let listed = listed.replace("\\ ", "\0");
+    let mut sources = listed.split_whitespace().filter(|path| path.ends_with(".rs"));
+    built.is_some() && sources.all(|path| modified(path.replace('\0', " ").as_ref()) <= built)
 }
 
 /// Where Cargo puts what it builds.
@@ -406,6 +415,30 @@ pub fn skip(test: &str, why: &dyn Display) {
     assert!(std::env::var_os("OXKEEPER_REQUIRE_PEERS").is_none(), "{test} cannot run: {why}");
     // The test harness would hide `eprintln!` of a test that passes.
     let _ = io::Write::write_all(&mut io::stderr(), format!("{SKIPPED}{test}: {why}\n").as_bytes());
+    if let Some(list) = std::env::var_os(SKIPPED_LIST_VARIABLE) {
+        let from_nextest = |name| std::env::var(name).expect("cargo-nextest runs this test");
+        let program = from_nextest("NEXTEST_BINARY_ID");
+        let line = format!("{program} {}\n", from_nextest("NEXTEST_TEST_NAME"));
+        let file = fs::File::options().append(true).open(list);
+        file.and_then(|mut file| io::Write::write_all(&mut file, line.as_bytes()))
+            .expect("the list of skipped tests can be written");
+    }
+}
+
+/// Names a file to which [`skip`] adds the current test, so that a run with peers can select it.
+pub const SKIPPED_LIST_VARIABLE: &str = "OXKEEPER_TEST_SKIPPED_LIST";
+
+/// Whether `program` is on the `PATH`. If it is not, the test is reported as skipped.
+///
+/// # Panics
+/// As [`skip`].
+pub fn has_program(program: &str) -> bool {
+    let path = std::env::var_os("PATH").unwrap_or_default();
+    let is_found = std::env::split_paths(&path).any(|folder| folder.join(program).is_file());
+    if !is_found {
+        skip(std::thread::current().name().unwrap_or("a test"), &format!("it needs {program}"));
+    }
+    is_found
 }
 
 /// Begins the line of a test that did not run.
@@ -460,6 +493,24 @@ mod tests {
         let count = io_threads::forced().unwrap_or(4);
         assert!(flags.starts_with(&format!("-D{}={count} ", io_threads::PROPERTY)), "{flags}");
         assert!(flags.ends_with(&format!(" -D{}=7", io_threads::PROPERTY)), "{flags}");
+    }
+
+    #[test]
+    fn a_program_is_current_until_a_source_changes() {
+        let folder = tempfile::tempdir().unwrap();
+        let touch = |name: &str, seconds: u64| {
+            let file = fs::File::create(folder.path().join(name)).unwrap();
+            file.set_modified(std::time::UNIX_EPOCH + Duration::from_secs(seconds)).unwrap();
+        };
+        let program = folder.path().join("program");
+        let rule = format!("program: {}/a\\ b.rs\n", folder.path().display());
+        fs::write(program.with_extension("d"), rule).unwrap();
+        touch("a b.rs", 10);
+        assert!(!is_current(&program));
+        touch("program", 20);
+        assert!(is_current(&program));
+        touch("a b.rs", 30);
+        assert!(!is_current(&program));
     }
 
     #[test]

@@ -6,7 +6,7 @@ use std::process::Command;
 
 use tempfile::TempDir;
 
-use crate::java::skip;
+use crate::java::{has_program, skip};
 use crate::process::Error;
 
 /// Opens every store that is made here.
@@ -53,6 +53,14 @@ impl Keys {
             }
             keys => Some(keys.expect("keys for a test")),
         }
+    }
+
+    /// As [`Keys::for_test`], for a test that also runs `keytool` or `java`.
+    ///
+    /// # Panics
+    /// As [`Keys::for_test`].
+    pub fn for_test_with_java(test: &str) -> Option<Self> {
+        if has_program("keytool") { Keys::for_test(test) } else { None }
     }
 
     /// Issues a certificate for a new key. `extensions` are OpenSSL's, such as

@@ -1,9 +1,5 @@
 //! In-memory handshakes, with stores that `openssl` made.
 
-mod certificates;
-mod key_choice;
-mod renewal;
-
 use std::sync::Arc;
 
 use net::{Flushed, Outbound, RECORD_MAX_BYTES, decrypt_tls, flush_tls};
@@ -15,9 +11,9 @@ use tls::rustls::{
 use tls::{Family, Settings, client_config, server_config, subject};
 
 /// Settings without their prefix, with their values.
-type Pairs<'a> = &'a [(&'a str, &'a str)];
+pub type Pairs<'a> = &'a [(&'a str, &'a str)];
 
-fn settings(keys: &Keys, pairs: Pairs<'_>) -> Settings {
+pub fn settings(keys: &Keys, pairs: Pairs<'_>) -> Settings {
     let pairs: Vec<(String, String)> = pairs
         .iter()
         .map(|(name, value)| {
@@ -33,7 +29,7 @@ fn settings(keys: &Keys, pairs: Pairs<'_>) -> Settings {
 }
 
 /// The client's subject as the server sees it, or why the handshake failed.
-fn handshake(
+pub fn handshake(
     keys: &Keys,
     host: &str,
     client: Pairs<'_>,
@@ -44,7 +40,7 @@ fn handshake(
     Ok(own.and_then(|own| subject(own)).unwrap_or_default())
 }
 
-fn agree(
+pub fn agree(
     keys: &Keys,
     host: &str,
     client: Pairs<'_>,
@@ -55,7 +51,7 @@ fn agree(
     connect(host, client, server)
 }
 
-fn connect(
+pub fn connect(
     host: &str,
     client: Arc<ClientConfig>,
     server: Arc<ServerConfig>,
@@ -81,9 +77,11 @@ fn sent<Data: SideData>(from: &mut ConnectionCommon<Data>, out: &mut Outbound) -
     ciphertext
 }
 
-const CLIENT: Pairs<'_> = &[("keyStore.location", "client.pem"), ("trustStore.location", "ca.pem")];
-const SERVER: Pairs<'_> = &[("keyStore.location", "server.pem"), ("trustStore.location", "ca.pem")];
-const ME: &str = "CN=client,O=Oxkeeper";
+pub const CLIENT: Pairs<'_> =
+    &[("keyStore.location", "client.pem"), ("trustStore.location", "ca.pem")];
+pub const SERVER: Pairs<'_> =
+    &[("keyStore.location", "server.pem"), ("trustStore.location", "ca.pem")];
+pub const ME: &str = "CN=client,O=Oxkeeper";
 
 #[test]
 fn both_sides_authenticate() {

@@ -45,7 +45,7 @@ fn pem_is_recognized_under_any_name_and_type() {
 
 #[test]
 fn a_key_is_found_in_every_format() {
-    let Some(keys) = Keys::for_test("a_key_is_found_in_every_format") else { return };
+    let Some(keys) = Keys::for_test_with_java("a_key_is_found_in_every_format") else { return };
     let own = store(&keys, "server.pem", &[]).identity().unwrap();
     let authority = store(&keys, "ca.pem", &[]).trusted().unwrap().certificates;
     let chain: Vec<CertificateDer<'_>> = [own.chain, authority].concat();
@@ -135,7 +135,9 @@ fn a_pkcs12_store_may_be_ber() {
 
 #[test]
 fn authorities_are_found_in_every_format() {
-    let Some(keys) = Keys::for_test("authorities_are_found_in_every_format") else { return };
+    let Some(keys) = Keys::for_test_with_java("authorities_are_found_in_every_format") else {
+        return;
+    };
     let authority = store(&keys, "ca.pem", &[]).trusted().unwrap().certificates;
     assert_eq!(authority.len(), 1);
     keys.trust_store("jks", "JKS").unwrap();
@@ -151,7 +153,9 @@ fn authorities_are_found_in_every_format() {
 /// Each mistake with the sentence that an operator gets.
 #[test]
 fn a_mistake_is_named_with_the_next_step() {
-    let Some(keys) = Keys::for_test("a_mistake_is_named_with_the_next_step") else { return };
+    let Some(keys) = Keys::for_test_with_java("a_mistake_is_named_with_the_next_step") else {
+        return;
+    };
     keys.pkcs12("server", &[]).unwrap();
     convert(&keys, "server.p12", "server.jks", "JKS");
     convert(&keys, "server.p12", "other.jks", "JKS");

@@ -1,10 +1,9 @@
 //! Digests of a Java server whose locale is not UTF-8.
 
-mod common;
-
-use common::*;
 use proto::{Txn, Zxid};
 use tree::{Charset, DataTree, Watches};
+
+use crate::common::*;
 
 /// The digest as Java computes it, from every node.
 fn java_digest(tree: &DataTree, charset: Charset) -> i64 {

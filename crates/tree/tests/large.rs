@@ -1,13 +1,12 @@
 //! Nodes with many children: shared lists, pages, totals and memory.
 
-mod common;
-
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
 
-use common::*;
 use proto::{Acl, AclList, CreateKind, CreateTxn, Id, PageCursor, Txn, Zxid};
 use tree::{DataTree, PageLimits, SharedChildren, SweepCursor};
+
+use crate::common::*;
 
 /// xorshift64.
 struct Random(u64);

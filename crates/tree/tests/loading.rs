@@ -1,10 +1,9 @@
 //! From a snapshot's records to a tree.
 
-mod common;
-
-use common::*;
 use proto::{Acl, AclList, Data, Id, StatPersisted, Txn, Zxid};
 use tree::{LoadError, Loader, SnapshotCursor, ZxidDigest};
+
+use crate::common::*;
 
 fn acl_of(name: &str) -> AclList {
     AclList::from(vec![Acl { perms: 31, id: Id::new("digest", name) }])

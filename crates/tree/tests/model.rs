@@ -1,13 +1,13 @@
 //! The tree against a model of it, for random transactions.
 
-mod common;
-
-use common::model::random::{paths, txns};
-use common::model::{CHILD, DATA, Mode, Model};
-use common::*;
 use proptest::prelude::*;
 use proto::{AddWatchMode, Txn, WatcherKind};
 use tree::SnapshotCursor;
+
+use crate::common;
+use crate::common::model::random::{paths, txns};
+use crate::common::model::{CHILD, DATA, Mode, Model};
+use crate::common::*;
 
 #[derive(Debug, Clone)]
 enum Step {

@@ -1,11 +1,10 @@
 //! Usage follows every change below a path with limits.
 
-mod common;
-
-use common::*;
 use proptest::prelude::*;
 use proto::Txn;
 use tree::quota::{limits_path, stats_path};
+
+use crate::common::*;
 
 fn with_quota(on: &str) -> World {
     let mut world = World::new();

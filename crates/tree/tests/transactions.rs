@@ -1,10 +1,9 @@
 //! What each transaction does, rule by rule.
 
-mod common;
-
-use common::*;
 use proto::{AclList, CreateKind, Data, EphemeralType, ErrorCode, SessionId, Stat, Txn, Zxid};
 use tree::{DataTree, NodeId};
+
+use crate::common::*;
 
 #[test]
 fn a_new_tree_is_javas() {

@@ -1,11 +1,10 @@
 //! Which change tells whom, and how often.
 
-mod common;
-
-use common::*;
 use proto::EventKind::{NodeChildrenChanged, NodeCreated, NodeDataChanged, NodeDeleted};
 use proto::{AclList, AddWatchMode, CreateKind, EventKind, SetWatches, Txn, WatcherKind, Zxid};
 use tree::{Event, Recipients, WatchListing, WatchMemory, WatchSummary, Watches};
+
+use crate::common::*;
 
 type Heard = Vec<(u64, EventKind, String)>;
 

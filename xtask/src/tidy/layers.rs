@@ -67,7 +67,8 @@ const MAY_IMPORT: &[(&str, &str)] = &[
     ("sim", "persistence storage peer zab membership tree rbac"),
     ("testkit", "net zab membership sasl"),
     ("conformance", "testkit net tls config storage peer zab membership tree sasl kerberos"),
-    ("xtask", "conformance testkit sim bench config storage rbac"),
+    ("workspace-hack", ""),
+    ("xtask", "workspace-hack conformance testkit sim bench config storage rbac"),
 ];
 
 /// None of these imports another: what two of them need belongs in a library.

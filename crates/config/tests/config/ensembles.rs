@@ -2,7 +2,7 @@
 
 use config::{Config, Error, ListenAddress, Quorum, Role, ServerId};
 
-use crate::common::{Server, loaded};
+use super::common::{Server, loaded};
 
 const THREE: &str = "initLimit=10\nsyncLimit=5\nserver.1=a:2888:3888\nserver.2=b:2888:3888\n\
      server.3=c:2888:3888:observer;2183\nserver.4=d:2888:3888\n";

@@ -5,7 +5,7 @@ use std::fs;
 use config::environment::{Variables, prepare};
 use config::{Config, ServerId, SystemProperties};
 
-use crate::common::Server;
+use super::common::Server;
 
 const LIST: &str = "server.1=zk-0.zk:2888:3888;2181 server.2=zk-1.zk:2888:3888;2181 \
                     server.3=zk-2.zk:2888:3888;2181";

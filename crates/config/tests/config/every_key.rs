@@ -3,7 +3,7 @@
 
 use std::collections::BTreeSet;
 
-use crate::common::{Server, loaded};
+use super::common::{Server, loaded};
 use config::keys::{self, KeySpec, Status, Style};
 use config::{Config, Error, ExitCode, Note};
 

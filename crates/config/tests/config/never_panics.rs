@@ -1,6 +1,6 @@
 //! No file, flag or argument makes the parsers panic.
 
-use crate::common::Server;
+use super::common::Server;
 use config::{Config, Properties, SystemProperties, keys};
 use proptest::prelude::*;
 

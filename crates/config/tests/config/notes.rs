@@ -1,6 +1,6 @@
 //! Startup warnings and notices.
 
-use crate::common::{Server, loaded};
+use super::common::{Server, loaded};
 
 /// The notes of a file after its `dataDir` line, without the file's own path.
 fn notes(text: &str, words: &[&str]) -> Vec<String> {

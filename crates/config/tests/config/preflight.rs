@@ -5,7 +5,7 @@ use std::os::unix::fs::PermissionsExt;
 
 use config::{Config, Error, preflight};
 
-use crate::common::{Server, loaded};
+use super::common::{Server, loaded};
 
 #[track_caller]
 fn refused(config: &Config, want: &str, code: u8) -> Error {

@@ -2,7 +2,7 @@
 
 use config::{Config, ExitCode, SystemProperties};
 
-use crate::common::Server;
+use super::common::Server;
 
 /// Loads a file that must be refused as an invalid configuration, and looks for all the
 /// texts in the error.

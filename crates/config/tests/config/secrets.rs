@@ -3,7 +3,7 @@
 use config::secrets::{hide_in_file, hide_value, is_secret};
 use config::{Config, SystemProperties, keys};
 
-use crate::common::Server;
+use super::common::Server;
 
 const SECRET: &str = "hush";
 

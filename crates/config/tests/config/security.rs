@@ -1,6 +1,6 @@
 //! A security setting that cannot be honoured stops the start.
 
-use crate::common::{Server, loaded};
+use super::common::{Server, loaded};
 
 const NETTY: &str = "serverCnxnFactory=org.apache.zookeeper.server.NettyServerCnxnFactory";
 

@@ -1,6 +1,6 @@
 //! What `oxkeeper.tls.dir` switches on, and how Java's settings override it.
 
-use crate::common::{Server, loaded};
+use super::common::{Server, loaded};
 
 /// What the client, quorum, admin and metrics ports accept, and whether servers connect with TLS.
 fn ports(lines: &str) -> String {

@@ -7,7 +7,7 @@ use std::time::Duration;
 
 use config::{Config, Error, ServerId, SystemProperties, parse_properties};
 
-use crate::common::{Server, loaded};
+use super::common::{Server, loaded};
 
 const CLEAN: &str = "dataDir=%\ninitLimit=10\nsyncLimit=5\nstandaloneEnabled=false\n\
                      clientPortAddress=0::1\nclientPort=2181\nserver.1=[::1]:2888:3888;[::1]:2181\n\

@@ -8,7 +8,7 @@ use config::{
     Size, Source, SystemProperties,
 };
 
-use crate::common::{Server, loaded};
+use super::common::{Server, loaded};
 
 #[test]
 fn defaults_are_javas() {

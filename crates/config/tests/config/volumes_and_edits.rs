@@ -2,8 +2,8 @@
 
 use std::fs;
 
-use crate::common::Server;
-use crate::environment::start;
+use super::common::Server;
+use super::environment::start;
 
 fn with_volumes(points: &[&str]) -> Server {
     let root = Server::new();

@@ -13,7 +13,7 @@ use testkit::java::ServerKind::{Java, Ox};
 use testkit::java::ox_binary;
 use testkit::probe;
 
-use crate::mixed::{assert_equal, has_java, start_led_by_second};
+use super::mixed::{assert_equal, has_java, start_led_by_second};
 
 /// A leads and has everything, B is damaged, C lags behind.
 pub const A: MyId = 2;

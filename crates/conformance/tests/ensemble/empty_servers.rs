@@ -10,11 +10,11 @@ use testkit::java::ServerKind::Ox;
 use testkit::java::ServerOptions;
 use testkit::probe;
 
-use crate::damage::{
+use super::damage::{
     A, B, C, assert_has, assert_they_wait_for_a, stop_all, three, version_2, wait_for_line,
     with_lagging_c, write,
 };
-use crate::mixed::start_led_by_second;
+use super::mixed::start_led_by_second;
 
 #[test]
 fn a_wiped_server_does_not_help_one_that_lags_to_lead() {

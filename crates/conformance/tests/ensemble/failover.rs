@@ -7,8 +7,8 @@ use std::time::Duration;
 use testkit::ensemble::{Ensemble, EnsembleOptions, Flow, HEARTBEAT_TIMEOUT, MyId};
 use testkit::java::ServerKind::{self, Java, Ox};
 
-use crate::damage::stop_all;
-use crate::mixed::{assert_equal, has_java, start_led_by_second};
+use super::damage::stop_all;
+use super::mixed::{assert_equal, has_java, start_led_by_second};
 
 fn without_timeouts(voters: usize) -> EnsembleOptions {
     let options =

@@ -8,7 +8,7 @@ use testkit::ensemble::{Ensemble, EnsembleOptions, MyId};
 use testkit::java::ServerKind::{self, Java, Ox};
 use testkit::process::four_letter_word;
 
-use crate::mixed::{has_java, start_led_by_second};
+use super::mixed::{has_java, start_led_by_second};
 
 const EPHEMERAL: i32 = 1;
 /// `hash` is empty after so few transactions.

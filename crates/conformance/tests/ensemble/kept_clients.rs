@@ -7,7 +7,7 @@ use std::time::Duration;
 
 use proto::{ConnectRequest, ErrorCode, OpCode, SessionId, Zxid};
 use testkit::client::{Client, Error, Hello, frame, put_frame, request};
-use testkit::ensemble::{Ensemble, EnsembleOptions, Flow, MyId};
+use testkit::ensemble::{Ensemble, EnsembleOptions, Flow, HEARTBEAT_TIMEOUT, MyId};
 use testkit::java::ServerKind::{self, Java, Ox};
 use testkit::keys::Keys;
 use testkit::poll::wait_until;
@@ -15,14 +15,17 @@ use testkit::probe;
 use testkit::process::{free_port, loopback};
 use tls::rustls::{ClientConnection, StreamOwned};
 
-use crate::mixed::{assert_equal, has_java, start_led_by_second};
+use super::mixed::{assert_equal, has_java, start_led_by_second};
 
 const SEQUENTIAL: i32 = 2;
 /// So long that no connection is closed because the machine is slow.
 const LONG_TIMEOUT_MS: i32 = 600_000;
 
 fn options<const N: usize>(voters: [ServerKind; N]) -> EnsembleOptions {
-    EnsembleOptions::voters(voters).config("maxSessionTimeout", LONG_TIMEOUT_MS)
+    EnsembleOptions::voters(voters)
+        .config("maxSessionTimeout", LONG_TIMEOUT_MS)
+        .config("syncLimit", 1200)
+        .property(HEARTBEAT_TIMEOUT, LONG_TIMEOUT_MS)
 }
 
 fn connect(ensemble: &Ensemble, id: MyId) -> Client {
@@ -104,6 +107,17 @@ fn a_server_without_a_quorum_answers_nothing_and_closes_by_the_session_timeout()
     assert_eq!(patient.receive_reply().unwrap().header.err, 0);
     assert_counted(&ensemble, 1, "not_kept_timeout");
     assert_counted(&ensemble, 1, "kept_election");
+}
+
+#[test]
+fn a_long_session_does_not_keep_a_client_at_a_server_without_a_quorum() {
+    let options = EnsembleOptions::voters([Ox; 3]).config("maxSessionTimeout", LONG_TIMEOUT_MS);
+    let mut ensemble = start_led_by_second(&options);
+    ensemble.kill(3);
+    let mut client = connect(&ensemble, 1);
+    ensemble.kill(2);
+    client.wait_closed().unwrap();
+    assert_counted(&ensemble, 1, "not_kept_timeout");
 }
 
 #[test]

@@ -11,7 +11,7 @@ use testkit::ensemble::{Ensemble, EnsembleOptions, Flow, MyId};
 use testkit::java::ServerKind::{Java, Ox};
 use testkit::probe;
 
-use crate::mixed::{assert_equal, has_java, start_led_by_second};
+use super::mixed::{assert_equal, has_java, start_led_by_second};
 
 const LEADER: MyId = 2;
 const MB: usize = 1_000_000;

@@ -13,7 +13,7 @@ use testkit::ensemble::{Ensemble, EnsembleOptions, Flow, HEARTBEAT_TIMEOUT, MyId
 use testkit::java::ServerKind::{self, Java, Ox};
 use testkit::process::{four_letter_word, free_port};
 
-use crate::mixed::{assert_equal, has_java, start_led_by_second};
+use super::mixed::{assert_equal, has_java, start_led_by_second};
 
 /// No server gives up on a silent one during a test.
 fn patient(voters: impl IntoIterator<Item = ServerKind>, setting: &str) -> EnsembleOptions {

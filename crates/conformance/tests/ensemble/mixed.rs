@@ -13,7 +13,7 @@ use testkit::ensemble::{Ensemble, EnsembleOptions, Flow, MyId};
 use testkit::java::ServerKind::{self, Java, Ox};
 use testkit::java::{interop_dir, java_class_path, skip, workspace_root};
 
-use crate::load::survives_failover;
+use super::load::survives_failover;
 
 /// Whether the Java server is installed; reports the skip if not.
 pub fn has_java(test: &str) -> bool {

@@ -9,8 +9,8 @@ use testkit::ensemble::{Ensemble, MyId};
 use testkit::java::ServerKind::{self, Java, Ox};
 use testkit::process::{four_letter_word, free_port};
 
-use crate::load::survives;
-use crate::mixed::{assert_equal, has_java, start_led_by_second};
+use super::load::survives;
+use super::mixed::{assert_equal, has_java, start_led_by_second};
 
 /// A line of a server's `mntr`.
 fn told(ensemble: &Ensemble, id: MyId, key: &str) -> Option<String> {

@@ -6,7 +6,7 @@ use tempfile::TempDir;
 use testkit::ensemble::{Ensemble, EnsembleOptions, MyId};
 use testkit::java::ServerKind::{self, Java, Ox};
 
-use crate::mixed::has_java;
+use super::mixed::has_java;
 
 /// The files that the servers ask.
 struct Oracles(TempDir);

@@ -10,8 +10,8 @@ use testkit::client::{self, Body, request};
 use testkit::ensemble::{Ensemble, EnsembleOptions, Mode, MyId, TIMEOUT};
 use testkit::java::ServerKind::{self, Java, Ox};
 
-use crate::load::survives;
-use crate::mixed::has_java;
+use super::load::survives;
+use super::mixed::has_java;
 
 /// A change of the server list, as a client asks for it.
 #[derive(Debug, Clone, Default)]

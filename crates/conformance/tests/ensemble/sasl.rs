@@ -11,7 +11,7 @@ use testkit::ensemble::{Ensemble, EnsembleOptions};
 use testkit::java::ServerKind::{self, Java, Ox};
 use testkit::realm::Realm;
 
-use crate::mixed::{has_java, start_led_by_second};
+use super::mixed::{has_java, start_led_by_second};
 
 const LOGINS: &str = r#"
 Server { org.apache.zookeeper.server.auth.DigestLoginModule required

@@ -5,8 +5,8 @@ use testkit::ensemble::{Ensemble, EnsembleOptions};
 use testkit::java::ServerKind::{self, Java, Ox};
 use testkit::keys::Keys;
 
-use crate::load::survives_failover;
-use crate::mixed::{has_java, start_led_by_second};
+use super::load::survives_failover;
+use super::mixed::{has_java, start_led_by_second};
 
 const OWN_WARNING: &str = "The other servers will refuse this one";
 

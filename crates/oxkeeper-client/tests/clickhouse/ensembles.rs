@@ -10,7 +10,7 @@ use testkit::java::{java_class_path, skip};
 use testkit::probe;
 use testkit::process::free_port;
 
-use crate::{SETTING, code, connect, create_all, eventually, family, options, start, stdout};
+use super::{SETTING, code, connect, create_all, eventually, family, options, start, stdout};
 
 fn has_java(test: &str) -> bool {
     java_class_path().map_err(|why| skip(test, &why)).is_ok()

@@ -6,8 +6,8 @@ use proto::OpCode;
 use testkit::client::request::{self, Part};
 use testkit::process::free_port;
 
-use crate::wire::raw_client;
-use crate::{
+use super::wire::raw_client;
+use super::{
     await_metric, code, create_all, eventually, family, for_everybody, node_with, options, start,
     stdout,
 };

@@ -5,7 +5,7 @@ use std::collections::BTreeSet;
 use oxkeeper_client::clickhouse::{ListFilter, ListOptions, Listing, Read, ReadResult};
 use oxkeeper_client::{CreateMode, ErrorCode, EventKind, ReadOp, perms};
 
-use crate::{await_metric, code, create_all, family, next_node_event, node_with, options, start};
+use super::{await_metric, code, create_all, family, next_node_event, node_with, options, start};
 
 fn names(listing: Listing) -> Vec<String> {
     listing.nodes.into_iter().map(|node| node.name).collect()

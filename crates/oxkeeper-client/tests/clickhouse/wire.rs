@@ -6,7 +6,7 @@ use testkit::client::{Client, Hello};
 use testkit::java::ServerKind;
 use testkit::process::ServerProcess;
 
-use crate::{SETTING, options};
+use super::{SETTING, options};
 
 const END: &[u8] = b"\xff\xff\xff\xff\x01\xff\xff\xff\xff";
 const NO_NODE: [u8; 4] = (-101_i32).to_be_bytes();

@@ -4,7 +4,7 @@ use oxkeeper_client::ErrorCode::*;
 use oxkeeper_client::clickhouse::{ANY_STAT, Change, REMOVED_NODES_MAX};
 use oxkeeper_client::{CreateMode, EventKind, Op, OpResult, Options, Stat, perms};
 
-use crate::{
+use super::{
     SETTING, await_metric, code, create_all, family, next_node_event, node_with, options, run,
     start, stdout,
 };

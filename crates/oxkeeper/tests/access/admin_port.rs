@@ -7,7 +7,7 @@ use std::thread;
 use config::{Config, SystemProperties};
 use testkit::http;
 
-use crate::site::{Login, Place, Setup, Site, TIMEOUT, own, set_acl};
+use super::site::{Login, Place, Setup, Site, TIMEOUT, own, set_acl};
 
 /// Whoever reaches the port. Without parameters and bodies, no request here changes the tree.
 const PUBLIC: &str = "GET /livez, GET /readyz, GET /ports, GET /metrics, GET /, GET /console, \
@@ -26,17 +26,29 @@ const CLIENTS: &str = "GET /log_level, GET /members, GET /changes, GET /api/ense
     GET /commands/stat_reset, GET /api/figures";
 const ADMINISTRATORS: &str = "GET /load, GET /top_paths, GET /api/client, GET /api/clients, \
     GET /api/doctor, PUT /log_level, POST /members/reconfig, POST /members/transfer-leader, \
-    POST /api/transfer-leader, PUT /api/limits, POST /commands/shed_connections, \
-    GET /backup/status, GET /backup/snapshot, GET /backup/log, GET /commands/snapshot, \
-    POST /backup/report, POST /commands/restore, POST /api/undelete, GET /sessions, \
+    POST /api/transfer-leader, PUT /api/limits, \
+    GET /backup/status, GET /backup/snapshot, GET /backup/log, \
+    POST /backup/report, POST /api/undelete, GET /sessions, \
     GET /api/sessions, POST /sessions/close, POST /api/close-session, GET /api/access, \
     POST /api/access, GET /api/access/explain, GET /api/access/refusals, GET /api/events, \
     GET /api/slow, PUT /api/slow, PUT /slow_threshold";
+/// Administrators, and as in Java whoever the ACL of `/` names.
+const JAVA_COMMANDS: &str =
+    "GET /commands/snapshot, POST /commands/restore, POST /commands/shed_connections";
+
+/// What a caller is expected to have.
+#[derive(Clone, Copy, PartialEq, Eq)]
+pub enum Rights {
+    Client,
+    JavaCommands,
+    Administrator,
+}
 
 #[derive(Clone, Copy)]
 enum Audience {
     Public,
     Clients,
+    NamedInRoot,
     Administrators,
 }
 
@@ -44,6 +56,7 @@ fn table() -> Vec<(String, Audience)> {
     let rows = [
         (PUBLIC, Audience::Public),
         (CLIENTS, Audience::Clients),
+        (JAVA_COMMANDS, Audience::NamedInRoot),
         (ADMINISTRATORS, Audience::Administrators),
     ];
     let routes = rows.into_iter().flat_map(|(lines, audience)| {
@@ -54,12 +67,14 @@ fn table() -> Vec<(String, Audience)> {
 }
 
 /// The routes that do not treat this caller as the table says.
-pub fn check(site: &Site, login: Login, place: Place, is_administrator: bool) -> Vec<String> {
+pub fn check(site: &Site, login: Login, place: Place, rights: Rights) -> Vec<String> {
+    let is_administrator = rights == Rights::Administrator;
     let is_client = site.setup != Setup::RequiredSasl || login == Login::Super;
     let check = |(line, audience): (String, Audience)| {
         let expected = match audience {
             Audience::Public => true,
             Audience::Clients => is_client,
+            Audience::NamedInRoot => rights != Rights::Client,
             Audience::Administrators => is_administrator,
         };
         let answer = site.ask(&line.replace(['{', '*', '}'], ""), login, place);
@@ -148,7 +163,7 @@ fn neither_a_proxy_nor_a_foreign_page_is_the_own_machine() {
 
 #[test]
 fn a_download_ends_when_its_caller_loses_the_capability() {
-    let Some(site) = Site::start(Setup::ClosedRoot, &[]) else { return };
+    let Some(site) = Site::start(Setup::TrustedClosedRoot, &[]) else { return };
     let request =
         "GET /backup/log?after=0&follow=true HTTP/1.1\r\nAuthorization: digest ops:pw\r\n\r\n";
     let mut socket = site.send(Place::Remote, request);

@@ -6,7 +6,7 @@ use proto::{ErrorCode, OpCode, Request};
 use testkit::client::Client;
 use testkit::client::request::{self, Part};
 
-use crate::site::{Login, Place, Setup, Site, own, set_acl};
+use super::site::{Login, Place, Setup, Site, own, set_acl};
 
 const PROTECTED: &str = "/vault/node";
 const LIMITS: &str = "/zookeeper/limits";

@@ -8,11 +8,11 @@ use proto::OpCode;
 use testkit::client::{Client, Hello, request};
 use testkit::http;
 
-use crate::site::{Login, Place, REMOTE_ADDRESS, Setup, Site, TIMEOUT, own, set_acl};
+use super::site::{Login, Place, REMOTE_ADDRESS, Setup, Site, TIMEOUT, own, set_acl};
 
 #[test]
 fn each_use_and_each_refusal_is_logged_and_audited_on_both_ports() {
-    let Some(site) = Site::start(Setup::ClosedRoot, &["audit.enable=true"]) else { return };
+    let Some(site) = Site::start(Setup::TrustedClosedRoot, &["audit.enable=true"]) else { return };
     for (login, user, verdict, result) in [
         (Login::Named, "ops", "granted", "result=success"),
         (Login::Ordinary, "alice", "refused", "result=failure"),

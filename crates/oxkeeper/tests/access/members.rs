@@ -7,8 +7,8 @@ use testkit::java::ServerKind::{self, Java, Ox};
 use testkit::java::{java_class_path, skip};
 use testkit::poll::wait_until;
 
-use crate::command::{assert_fails, try_as_super};
-use crate::site::SUPER_DIGEST;
+use super::command::{assert_fails, try_as_super};
+use super::site::SUPER_DIGEST;
 
 fn options<const N: usize>(voters: [ServerKind; N]) -> EnsembleOptions {
     let options = EnsembleOptions::voters(voters).config("maxSessionTimeout", 600_000);

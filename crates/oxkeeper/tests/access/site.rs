@@ -14,7 +14,7 @@ use testkit::client::{Client, Hello};
 use testkit::http::{self, Answer};
 use testkit::poll;
 
-use crate::namespaces::Namespaces;
+use crate::common::namespaces::Namespaces;
 
 /// Only a failing test waits this long.
 pub const TIMEOUT: Duration = Duration::from_secs(60);
@@ -41,6 +41,8 @@ pub enum Setup {
     ImageWithPassword,
     /// `oxkeeper.admin.openRoot`
     TrustedOpenRoot,
+    /// [`Setup::ClosedRoot`] with `oxkeeper.admin.openRoot`.
+    TrustedClosedRoot,
 }
 
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
@@ -112,11 +114,11 @@ impl Site {
             let address = Place::Local.address(8080);
             TcpStream::connect(address).is_ok() && http::get(address, "/readyz").status == 200
         });
-        if setup == Setup::ClosedRoot {
+        if matches!(setup, Setup::ClosedRoot | Setup::TrustedClosedRoot) {
             site.close_root();
         }
         if setup == Setup::Roles {
-            crate::command::as_super(&[
+            super::command::as_super(&[
                 "role grant vault --path /vault --permissions all",
                 "role grant admin --capability all",
                 "user add alice --role vault --password-stdin < pw",
@@ -234,7 +236,9 @@ fn command(setup: Setup, settings: &[&str], folder: &TempDir) -> Command {
                 .push("authProvider.1=org.apache.zookeeper.server.auth.SASLAuthenticationProvider");
             lines.push("sessionRequireClientSASLAuth=true");
         }
-        Setup::TrustedOpenRoot => lines.push("oxkeeper.admin.openRoot=true"),
+        Setup::TrustedOpenRoot | Setup::TrustedClosedRoot => {
+            lines.push("oxkeeper.admin.openRoot=true")
+        }
         Setup::OpenRoot | Setup::ClosedRoot | Setup::Roles => {}
     }
     let text = format!(

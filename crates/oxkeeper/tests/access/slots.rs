@@ -3,7 +3,7 @@
 use std::io::Read;
 use std::net::TcpStream;
 
-use crate::site::{Login, Place, Setup, Site};
+use super::site::{Login, Place, Setup, Site};
 
 fn status(socket: &mut TcpStream) -> u16 {
     let mut line = [0; 12];

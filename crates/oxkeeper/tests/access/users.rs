@@ -8,8 +8,8 @@ use testkit::client::{Client, Hello, request};
 use testkit::http;
 use testkit::java::{ServerKind, ServerOptions};
 
-use crate::command::{as_super, assert_fails, oxkeeper, try_as_super};
-use crate::site::{Login, Place, Setup, Site, own, set_acl};
+use super::command::{as_super, assert_fails, oxkeeper, try_as_super};
+use super::site::{Login, Place, Setup, Site, own, set_acl};
 
 const APP: [&str; 2] = [
     "role grant app --path /app --permissions cdrwa",
@@ -341,7 +341,7 @@ fn each_route_needs_its_own_capability() {
         as_super(&[&format!("role grant {name} --capability {name}"), &add]);
     }
     as_super(&[ENABLE]);
-    for declared in crate::admin_port::routes().declarations() {
+    for declared in super::admin_port::routes().declarations() {
         let server::Requirement::Capability(needed, _) = declared.requirement else { continue };
         for name in capabilities {
             let (address, login) = (Place::Remote.address(8080), format!("digest {name}:pw"));

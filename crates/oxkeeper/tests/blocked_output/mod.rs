@@ -14,7 +14,7 @@ use testkit::poll::wait_until;
 use testkit::probe;
 use testkit::process::{ServerProcess, free_port, loopback};
 
-use super::{configuration, file_with, oxkeeper};
+use crate::program::{configuration, file_with, oxkeeper};
 
 const TIMEOUT: Duration = Duration::from_secs(60);
 /// Each write is audited with this path; together they exceed the queue of 8 MiB.

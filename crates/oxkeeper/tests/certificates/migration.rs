@@ -18,7 +18,7 @@ use tls::Family;
 use tls::rustls::{ClientConfig, ClientConnection, StreamOwned};
 
 use super::{results, settings};
-use crate::{oxkeeper, texts};
+use crate::program::{oxkeeper, texts};
 
 const ASK_TIMEOUT: Duration = Duration::from_secs(60);
 const CLIENT: usize = 0;

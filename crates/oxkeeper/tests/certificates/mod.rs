@@ -14,7 +14,7 @@ use testkit::keys::Keys;
 use tls::rustls::pki_types::UnixTime;
 use tls::{Family, QuorumHostCheck, Resolver, Settings, Use};
 
-use crate::{Server, oxkeeper, texts};
+use crate::program::{Server, oxkeeper, texts};
 
 /// Runs `oxkeeper tls` in `dir`.
 fn tls(dir: &Path, line: &str) -> (i32, String, String) {

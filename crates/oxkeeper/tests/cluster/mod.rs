@@ -12,7 +12,7 @@ use tempfile::TempDir;
 use testkit::client::{Client, Hello};
 use testkit::process::{free_port, loopback};
 
-use crate::{oxkeeper, texts};
+use crate::program::{oxkeeper, texts};
 
 pub const SUPER_DIGEST: &str = "super:lK75jTNcA+U9vtVEw5vB51mj/w4=";
 pub const SUPER: &str = "--auth=digest:super:secret";

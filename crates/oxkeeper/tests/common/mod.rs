@@ -1,14 +1,15 @@
 //! `oxkeeper ensemble`, driven through its standard input and output.
-#![allow(dead_code, reason = "each test program uses its part")]
+
+pub mod namespaces;
 
 use std::io::{BufRead, BufReader, Write};
 use std::process::{Child, ChildStdin, Command, ExitStatus, Stdio};
-use std::sync::atomic::{AtomicU16, Ordering};
 use std::sync::mpsc::{Receiver, channel};
 use std::thread;
 use std::time::Duration;
 
 use tempfile::TempDir;
+use testkit::process::free_port;
 
 /// Generous: the machine may be busy with other tests.
 pub const TIMEOUT: Duration = Duration::from_secs(60);
@@ -25,29 +26,19 @@ pub struct Ensemble {
 }
 
 impl Ensemble {
-    /// Starts it, trying port ranges until one is free.
     pub fn start() -> Self {
         Ensemble::start_with(&[])
     }
 
     pub fn start_with(options: &[&str]) -> Self {
-        // Above the range that `free_port` hands out.
-        let first = 31_100 + std::process::id() as u16 % 800;
-        // Two tests must not find the same ports free.
-        static STARTED: AtomicU16 = AtomicU16::new(0);
-        let first = first + STARTED.fetch_add(1, Ordering::Relaxed) % 2 * 4;
-        let mut ports = (0..20).map(|attempt| first + attempt * 40);
-        ports.find_map(|port| Ensemble::try_start(port, options)).expect("some ports are free")
-    }
-
-    fn try_start(port: u16, options: &[&str]) -> Option<Self> {
+        let port = three_free_ports();
         let folder = tempfile::tempdir().expect("a folder");
         let mut process = Command::new(testkit::program!())
             .args(["ensemble", "--dir"])
             .arg(folder.path())
             .args(["--client-port", &port.to_string()])
-            .args(["--quorum-port", &(port + 10).to_string()])
-            .args(["--election-port", &(port + 20).to_string()])
+            .args(["--quorum-port", &three_free_ports().to_string()])
+            .args(["--election-port", &three_free_ports().to_string()])
             .args(["--admin-port", "0"])
             .args(options)
             .stdin(Stdio::piped())
@@ -65,8 +56,8 @@ impl Ensemble {
             }
         });
         let ensemble = Ensemble { process, input, lines, client_port: port, _folder: folder };
-        // Nothing is printed when a port is taken.
-        ensemble.lines.recv_timeout(TIMEOUT).is_ok().then_some(ensemble)
+        ensemble.lines.recv_timeout(TIMEOUT).expect("the ensemble starts");
+        ensemble
     }
 
     pub fn type_line(&mut self, line: &str) {
@@ -77,6 +68,17 @@ impl Ensemble {
         // This fails only if the process has exited.
         let _ = self.input.write_all(b"quit\n");
         self.process.wait().expect("it ends")
+    }
+}
+
+/// The first of three consecutive ports that no other test gets.
+fn three_free_ports() -> u16 {
+    let next = || free_port().expect("a free port");
+    loop {
+        let first = next();
+        if next() == first + 1 && next() == first + 2 {
+            return first;
+        }
     }
 }
 

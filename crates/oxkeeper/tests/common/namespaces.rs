@@ -15,6 +15,9 @@ impl Namespaces {
             testkit::java::skip(thread::current().name().unwrap_or("a test"), &"it needs root");
             return None;
         }
+        if !testkit::java::has_program("unshare") {
+            return None;
+        }
         let mut init = unshare.stdin(Stdio::piped()).stdout(Stdio::piped()).spawn().unwrap();
         let mut line = String::new();
         BufReader::new(init.stdout.take().unwrap()).read_line(&mut line).unwrap();

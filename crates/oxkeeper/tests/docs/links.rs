@@ -3,7 +3,7 @@
 use std::fs;
 use std::path::{Path, PathBuf};
 
-use crate::{checkout, markdown_files};
+use super::{checkout, markdown_files};
 
 /// The lines outside fenced blocks.
 fn prose(path: &Path) -> Vec<String> {

@@ -1,6 +1,6 @@
 //! Parses the command blocks of a Markdown page.
 
-use crate::sandbox::SHELL;
+use super::sandbox::SHELL;
 
 /// The comment before a block, which says whether it is run.
 pub enum Marker {

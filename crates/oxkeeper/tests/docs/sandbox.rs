@@ -12,8 +12,8 @@ use std::{fs, thread};
 use tempfile::TempDir;
 use testkit::process::free_port;
 
-use crate::page::{Setup, Step};
-use crate::pattern;
+use super::page::{Setup, Step};
+use super::pattern;
 
 /// Marks a step whose remaining lines are typed into `zkCli.sh`.
 pub const SHELL: &str = "[zk]";

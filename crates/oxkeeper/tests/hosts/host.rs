@@ -9,7 +9,7 @@ use rustix::process::{Pid, Signal, kill_process};
 use tempfile::TempDir;
 use testkit::poll;
 
-use super::namespaces::Namespaces;
+use crate::common::namespaces::Namespaces;
 
 /// Every host has its own ports.
 pub const CLIENT_PORT: u16 = 2181;

@@ -6,8 +6,6 @@ mod doctor_keys;
 mod examples;
 mod file_systems;
 mod host;
-#[path = "../common/namespaces.rs"]
-mod namespaces;
 mod readme;
 mod target;
 mod terminal;

@@ -9,7 +9,7 @@ use testkit::http;
 use testkit::process::loopback;
 
 use crate::cluster::{Cluster, SUPER};
-use crate::{oxkeeper, texts};
+use crate::program::{oxkeeper, texts};
 
 const SETTINGS: &str = "oxkeeper.admin.superUserOnly=true";
 

@@ -7,7 +7,7 @@ use testkit::client::{Client, Hello, request};
 use testkit::process::loopback;
 
 use crate::cluster::{Cluster, SUPER};
-use crate::{oxkeeper, texts};
+use crate::program::{oxkeeper, texts};
 
 #[test]
 fn leadership_moves_on_request_and_on_sigterm() {

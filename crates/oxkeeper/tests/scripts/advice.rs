@@ -1,6 +1,6 @@
 //! The doctor's commands that need a real server, an installation or another user.
 
-use crate::cluster::{HOME, Host, assert_line, cluster, in_parallel};
+use super::cluster::{HOME, Host, assert_line, cluster, in_parallel};
 
 /// A running single server with the node `/keep`, started in `dir` with an untidy configuration.
 fn server_with_data(data_dir: &str, dir: &str) -> Option<Host> {

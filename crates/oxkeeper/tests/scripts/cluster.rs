@@ -10,7 +10,7 @@ use std::thread;
 use serde_json::Value;
 use testkit::poll;
 
-use crate::namespaces::Namespaces;
+use crate::common::namespaces::Namespaces;
 
 pub const HOME: &str = "/opt/zookeeper";
 pub const SERVER_LINES: &str =

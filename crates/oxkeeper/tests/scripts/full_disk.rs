@@ -1,6 +1,6 @@
 //! A server on a volume that is smaller than what it logs.
 
-use crate::cluster::{HOME, Host, cluster};
+use super::cluster::{HOME, Host, cluster};
 
 /// Mounts a volume of 8 MiB at `/tmp/small`, and configures a standalone server.
 fn prepare(host: &Host, lines: &str) {

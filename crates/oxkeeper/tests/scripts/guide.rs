@@ -1,6 +1,6 @@
 //! The usual three-host setup, and the common mistakes in it.
 
-use crate::cluster::{HOME, Host, MACHINE_CHECKS, assert_line, cluster, in_parallel};
+use super::cluster::{HOME, Host, MACHINE_CHECKS, assert_line, cluster, in_parallel};
 
 const NOT_RUNNING: &str = "Client port found: 2181. Client address: localhost. Client SSL: false.\n\
                            Error contacting service. It is probably not running.\n";

@@ -1,6 +1,6 @@
 //! The standalone server as a state machine: what it promises between its inputs and outputs.
 
-use crate::world::{Sent, World, close, create, data_of, delete, get, put_create, set};
+use super::world::{Sent, World, close, create, data_of, delete, get, put_create, set};
 use jute::{Limits, Put, Reader};
 use peer::{CloseReason, ConnId, Connect, Input, Settings};
 use proto::{AclList, ErrorCode, EventKind, MultiHeader, OpCode, SessionId, Stat, Zxid};

@@ -4,7 +4,7 @@ use jute::{Limits, Put, Reader};
 use peer::Settings;
 use proto::{AclList, ErrorCode, OpCode, ReplyHeader, Stat};
 
-use crate::world::*;
+use super::world::*;
 
 /// The request as `GetChildrenPaginatedRequest` defines it, with a watch.
 fn page(path: &str, max_returned: i32, (czxid, offset): (i64, i32)) -> (OpCode, Vec<u8>) {

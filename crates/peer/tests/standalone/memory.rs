@@ -5,7 +5,7 @@ use peer::{CloseReason, OUT_OF_MEMORY, Settings};
 use proto::ErrorCode::{NodeExists, Ok};
 use proto::{AclList, ErrorCode, MultiHeader, OpCode, SessionId};
 
-use crate::world::{Sent, World, close, create, delete, get, set};
+use super::world::{Sent, World, close, create, delete, get, set};
 
 const LIMIT_BYTES: usize = 1 << 20;
 const EPHEMERAL: i32 = 1;

@@ -3,7 +3,7 @@
 //! The same random requests go to a server whose disk answers at once and to one whose disk
 //! answers whenever it likes. Every reply, every event, the tree and its digest must be equal.
 
-use crate::world::{self, World, create, delete, get, set};
+use super::world::{self, World, create, delete, get, set};
 use jute::Put;
 use peer::Settings;
 use proptest::prelude::*;

@@ -1,7 +1,7 @@
 //! The log reproduces what clients saw, whatever they requested, and never fails a start.
 
-use crate::pipeline::{self, Step, dump_of, multi, part, steps};
-use crate::world::{World, close, create, put_create};
+use super::pipeline::{self, Step, dump_of, multi, part, steps};
+use super::world::{World, close, create, put_create};
 use jute::{Limits, Reader};
 use peer::Settings;
 use proptest::prelude::*;

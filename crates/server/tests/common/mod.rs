@@ -1,5 +1,4 @@
 //! Servers inside the test's own process.
-#![allow(dead_code, reason = "each test program uses its part")]
 
 use std::fmt::Write as _;
 use std::io::{Read, Write};

@@ -7,8 +7,8 @@ use testkit::client::request;
 use testkit::http;
 use testkit::poll::wait_until;
 
+use super::{CREDENTIALS, EPHEMERAL, bob, create_part, private, restart, set_acl};
 use crate::common::Running;
-use crate::{CREDENTIALS, EPHEMERAL, bob, create_part, private, restart, set_acl};
 
 /// A response over HTTP/1.0, whose body is not chunked.
 struct Response {

@@ -4,8 +4,8 @@ use proto::{EventKind, OpCode, Zxid};
 use testkit::client::{Client, Hello, request};
 use testkit::poll::wait_until;
 
+use super::{EPHEMERAL, bob, create_part, private, restart, set_acl};
 use crate::common::Running;
-use crate::{EPHEMERAL, bob, create_part, private, restart, set_acl};
 
 const ON: &str = "oxkeeper.watchReplay=true";
 

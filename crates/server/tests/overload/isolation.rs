@@ -8,8 +8,8 @@ use proto::{AclList, CreateMode, EventKind, OpCode};
 use testkit::client::{Client, Error, Packet, request};
 use testkit::poll::wait_until;
 
+use super::{LONG_TIMEOUT, long_timeout_client};
 use crate::common::Running;
-use crate::{LONG_TIMEOUT, long_timeout_client};
 
 const OUT_OF_MEMORY: i32 = -1;
 const RECURSIVE: i32 = 1;

@@ -1,7 +1,5 @@
 //! What the storage tests share: transactions to write and a sink that remembers.
 
-#![allow(dead_code, reason = "each test file uses its part")]
-
 use std::path::Path;
 use std::sync::Arc;
 

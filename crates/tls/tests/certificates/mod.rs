@@ -5,7 +5,7 @@ use std::process::Command;
 
 use testkit::keys::Keys;
 
-use super::{CLIENT, SERVER, handshake};
+use crate::handshake::{CLIENT, SERVER, handshake};
 
 const LEAF: &str = "basicConstraints=CA:FALSE";
 const CA: &str = "basicConstraints=critical,CA:TRUE";
@@ -124,9 +124,9 @@ pub fn issue(keys: &Keys, &(name, issuer, key, extensions, options): &Spec<'_>) 
 
 #[test]
 fn what_java_accepts_is_accepted_and_the_rest_is_refused_with_a_reason() {
-    let Some(keys) =
-        Keys::for_test("what_java_accepts_is_accepted_and_the_rest_is_refused_with_a_reason")
-    else {
+    let Some(keys) = Keys::for_test_with_java(
+        "what_java_accepts_is_accepted_and_the_rest_is_refused_with_a_reason",
+    ) else {
         return;
     };
     AUTHORITIES.iter().for_each(|spec| issue(&keys, spec));
@@ -200,7 +200,9 @@ fn intermediates_may_come_in_any_order_and_among_others() {
 
 #[test]
 fn a_client_without_a_trust_store_uses_that_of_the_jvm() {
-    let Some(keys) = Keys::for_test("a_client_without_a_trust_store_uses_that_of_the_jvm") else {
+    let Some(keys) =
+        Keys::for_test_with_java("a_client_without_a_trust_store_uses_that_of_the_jvm")
+    else {
         return;
     };
     keys.trust_store("store", "JKS").unwrap();

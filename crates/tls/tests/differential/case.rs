@@ -4,7 +4,7 @@ use aws_lc_rs::encoding::AsDer;
 use aws_lc_rs::rand::SystemRandom;
 use aws_lc_rs::signature::{ECDSA_P256_SHA256_ASN1_SIGNING, EcdsaKeyPair, KeyPair};
 
-use crate::der::{self, Der, UTF8, attribute, integer, oid, sequence, tagged, value, year, yes};
+use super::der::{self, Der, UTF8, attribute, integer, oid, sequence, tagged, value, year, yes};
 
 pub const COMMON_NAME: &str = "2.5.4.3";
 pub const ORGANIZATION: &str = "2.5.4.10";

@@ -1,9 +1,9 @@
 //! The ways in which a valid chain is changed.
 
-use crate::case::{
+use super::case::{
     BASIC_CONSTRAINTS, COMMON_NAME, Case, KEY_USAGE, NOW, ORGANIZATION, SPARE_KEY, extension, name,
 };
-use crate::der::{
+use super::der::{
     BMP, Der, IA5, PRINTABLE, TELETEX, UTF8, attribute, bits, integer, oid, sequence, tagged,
     value, yes,
 };

@@ -1,13 +1,14 @@
 //! Key stores with several keys.
 
 use testkit::keys::{Keys, PASSWORD};
+use tls::subject;
 
-use super::certificates::issue;
-use super::{CLIENT, SERVER, agree, handshake, subject};
+use crate::certificates::issue;
+use crate::handshake::{CLIENT, SERVER, agree, handshake};
 
 #[test]
 fn a_valid_matching_key_is_chosen() {
-    let Some(keys) = Keys::for_test("a_valid_matching_key_is_chosen") else {
+    let Some(keys) = Keys::for_test_with_java("a_valid_matching_key_is_chosen") else {
         return;
     };
     let host = "subjectAltName=DNS:localhost";

@@ -6,9 +6,10 @@ use std::sync::atomic::{AtomicUsize, Ordering::Relaxed};
 
 use testkit::keys::Keys;
 use tls::rustls::ServerConfig;
+use tls::subject;
 use tls::{ServerKeys, reporting_client_config, server_config};
 
-use super::{CLIENT, ME, SERVER, connect, settings, subject};
+use crate::handshake::{CLIENT, ME, SERVER, connect, settings};
 
 fn read(keys: &Keys, file: &str) -> String {
     fs::read_to_string(keys.path(file)).unwrap()
@@ -96,7 +97,7 @@ fn the_expiry_is_that_of_the_first_certificate_of_the_chain_to_expire() {
         let now = std::time::UNIX_EPOCH.elapsed().unwrap().as_secs_f64();
         ((loaded.unwrap().expiry_s as f64 - now) / 86_400.0).round()
     };
-    let issue = |spec| super::certificates::issue(&keys, spec);
+    let issue = |spec| crate::certificates::issue(&keys, spec);
     issue(&("mid", "ca", "ec", &["basicConstraints=CA:TRUE"], "-days 5"));
     issue(&("long", "mid", "ec2", &[], "-days 9"));
     issue(&("short", "mid", "ec2", &[], "-days 2"));

@@ -4,7 +4,7 @@ use proto::ServerId;
 use zab::Epoch;
 use zab::election::Input;
 
-use crate::cluster::{Cluster, history_end, voters};
+use super::cluster::{Cluster, history_end, voters};
 
 #[test]
 fn five_servers_started_in_order_elect_the_third() {

@@ -6,7 +6,7 @@ use zab::ServerState;
 use zab::election::{Election, Input, Output, Settings};
 use zab::wire::{ConfigText, Notification};
 
-use crate::cluster::{history_end, voters};
+use super::cluster::{history_end, voters};
 
 fn server_1() -> Election {
     let config = ConfigText::new("version=0");

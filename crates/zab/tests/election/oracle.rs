@@ -2,7 +2,7 @@
 
 use zab::election::Input;
 
-use crate::cluster::{Cluster, history_end, voters};
+use super::cluster::{Cluster, history_end, voters};
 
 /// The oracle repeats its answer five times a second, and each grant holds for two.
 fn pass_with_oracle(cluster: &mut Cluster, server: i64, grants: bool, ms: i64) {

@@ -10,8 +10,8 @@ use zab::learner::{self, Kind, Learner};
 use zab::wire::{CUMULATIVE_ACKS_VERSION, FromLeader, FromLearner, PROTOCOL_VERSION};
 use zab::{Epoch, Limits, leader};
 
-use crate::leading::{A, B, LAST, Script, ack, ack_epoch};
-use crate::{position, txn};
+use super::leading::{A, B, LAST, Script, ack, ack_epoch};
+use super::{position, txn};
 
 /// Zxids around the end of the history, and negative ones.
 fn zxid() -> impl Strategy<Value = Zxid> {

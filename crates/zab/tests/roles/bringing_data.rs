@@ -7,7 +7,7 @@ use zab::integrity::Integrity;
 use zab::member::{Input, Member, Recovered, Settings};
 use zab::wire::{ConfigText, Notification, Status};
 
-use crate::{Upto, position, three_voters};
+use super::{Upto, position, three_voters};
 
 fn state_after_meeting(own: Zxid, theirs: Zxid) -> ServerState {
     let config = ConfigText::new("version=0");

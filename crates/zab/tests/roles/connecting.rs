@@ -5,8 +5,8 @@ use zab::member::{Input, Member, Output, Recovered, Settings};
 use zab::wire::{ConfigText, Notification};
 use zab::{Limits, ServerState, learner};
 
-use crate::leading::LAST;
-use crate::{Upto, position, three_voters};
+use super::leading::LAST;
+use super::{Upto, position, three_voters};
 
 const LEADER: ServerId = ServerId(3);
 

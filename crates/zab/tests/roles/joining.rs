@@ -7,8 +7,8 @@ use zab::leader::{Input, Item, Output};
 use zab::wire::FromLeader;
 use zab::{Epoch, Limits};
 
-use crate::leading::{A, B, LAST, Script, ack, ack_epoch};
-use crate::txn;
+use super::leading::{A, B, LAST, Script, ack, ack_epoch};
+use super::txn;
 
 const UP_TO_DATE: Item = Item::Packet(FromLeader::UpToDate);
 

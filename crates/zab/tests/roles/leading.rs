@@ -7,7 +7,7 @@ use zab::wire::{
 };
 use zab::{Epoch, Limits, PeerMisbehaved};
 
-use crate::{Upto, info, position, three_voters, txn};
+use super::{Upto, info, position, three_voters, txn};
 
 pub const LAST: Zxid = Zxid(0x1_0000_0003);
 pub const A: LearnerId = LearnerId(1);

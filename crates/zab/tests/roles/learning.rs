@@ -4,7 +4,7 @@ use zab::learner::{Ended, Input, Kind, Learner, Output};
 use zab::wire::{CUMULATIVE_ACKS_VERSION, FromLeader, FromLearner, LearnerInfo};
 use zab::{Epoch, Limits, PeerMisbehaved};
 
-use crate::{info, position, txn};
+use super::{info, position, txn};
 
 const LAST: Zxid = Zxid(0x1_0000_0003);
 

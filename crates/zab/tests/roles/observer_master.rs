@@ -6,8 +6,8 @@ use zab::observer_master::ObserverMaster;
 use zab::wire::{ConfigText, FromLeader, FromLearner, PROTOCOL_VERSION, Payload};
 use zab::{Epoch, Limits, PeerMisbehaved};
 
-use crate::joining::entries;
-use crate::{Upto, info, txn};
+use super::joining::entries;
+use super::{Upto, info, txn};
 
 const LAST: Zxid = Zxid(0x2_0000_0003);
 const A: LearnerId = LearnerId(1);

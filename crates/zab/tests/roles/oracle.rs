@@ -8,8 +8,8 @@ use zab::member::{self, Member, Recovered};
 use zab::wire::ConfigText;
 use zab::{Epoch, Limits};
 
-use crate::leading::{LAST, Script, ack, ack_epoch};
-use crate::{Upto, position};
+use super::leading::{LAST, Script, ack, ack_epoch};
+use super::{Upto, position};
 
 const FOLLOWER: LearnerId = LearnerId(1);
 

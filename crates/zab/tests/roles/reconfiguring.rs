@@ -10,7 +10,7 @@ use zab::member::{Input, Member, Output, Recovered, Settings};
 use zab::wire::{ConfigText, FromLeader, FromLearner, Notification, ProposedTxn};
 use zab::{Epoch, Limits, ServerState, learner};
 
-use crate::{Upto, info, position, txn};
+use super::{Upto, info, position, txn};
 
 const LAST: Zxid = Zxid(0x1_0000_0003);
 const R: Zxid = Zxid(0x2_0000_0001);

@@ -1,14 +1,12 @@
 //! The change feed and watch replay of a server.
 
-#[path = "../common/mod.rs"]
-mod common;
 mod feed;
 mod watch_replay;
 
 use proto::{Acl, Id, OpCode, perms};
 use testkit::client::{Client, request};
 
-use common::Running;
+use crate::common::Running;
 
 const EPHEMERAL: i32 = 1;
 const CREDENTIALS: &str = "bob:secret";

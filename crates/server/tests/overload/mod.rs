@@ -1,16 +1,15 @@
 //! Overload and malformed client input.
 
-#[path = "../common/mod.rs"]
-mod common;
 mod isolation;
 
 use std::io::{Read, Write};
 use std::time::Duration;
 
-use common::Running;
 use proto::{CreateMode, OpCode};
 use testkit::client::{Client, Error, Hello, Packet, request};
 use testkit::poll::wait_until;
+
+use crate::common::Running;
 
 #[test]
 fn garbage_closes_that_connection_only() {

@@ -4,8 +4,6 @@ mod advice;
 mod cluster;
 mod full_disk;
 mod guide;
-#[path = "../common/namespaces.rs"]
-mod namespaces;
 mod pid_file;
 mod site_files;
 
@@ -92,7 +90,8 @@ fn the_scripts_start_list_inspect_and_stop_a_server() {
     assert!(fs::read_to_string(&command_line).unwrap().contains("QuorumPeerMain"));
     let perf_data = format!("/tmp/hsperfdata_{USER}/{pid}");
     assert!(fs::read(&perf_data).unwrap().starts_with(b"\xca\xfe\xc0\xc0"));
-    if let Ok(listed) = Command::new("jps").output() {
+    if testkit::java::has_program("jps") {
+        let listed = Command::new("jps").output().unwrap();
         let listed = String::from_utf8_lossy(&listed.stdout).into_owned();
         assert!(listed.contains(&format!("{pid} QuorumPeerMain\n")), "{listed}");
     }

@@ -1,0 +1,13 @@
+//! The integration tests of this crate, in one program so that they are linked once.
+
+mod any_bytes;
+mod common;
+mod crash;
+mod entries;
+mod epoch_purge_truncate;
+mod golden;
+mod learner_stream;
+mod repeated_transactions;
+mod replacing;
+mod torn_and_flipped;
+mod write_and_recover;

@@ -1,0 +1,11 @@
+//! The integration tests of this crate, in one program so that they are linked once.
+
+mod certificates;
+mod client_hostnames;
+mod differential;
+mod handshake;
+mod key_choice;
+mod quorum_hosts;
+mod renewal;
+mod stores;
+mod subjects;
