@@ -20,8 +20,20 @@ impl Config {
     pub fn from_file(path: impl AsRef<Path>, properties: &SystemProperties) -> Result<Self, Error> {
         let path = path.as_ref();
         let bytes = fs::read(path).map_err(|source| unreadable(path, source))?;
+        Self::from_bytes(path, &bytes, properties)
+    }
+
+    /// Reads `bytes` as the content of the configuration file at `path`.
+    ///
+    /// # Errors
+    /// As [`Config::from_file`].
+    pub fn from_bytes(
+        path: &Path,
+        bytes: &[u8],
+        properties: &SystemProperties,
+    ) -> Result<Self, Error> {
         let mut notes = Vec::new();
-        let file = parse(path, &bytes, &mut notes)?;
+        let file = parse(path, bytes, &mut notes)?;
         let mut properties = properties.clone();
         note_relative(path, &mut notes);
         notes.extend(file.overwritten().iter().map(|entry| Note::Overwritten {
@@ -45,7 +57,7 @@ impl Config {
         };
         *own = listed.or(own.take());
         config.ensemble = ensemble;
-        config.file_text = text::decode_keeping_endings(&bytes);
+        config.file_text = text::decode_keeping_endings(bytes);
         Ok(config)
     }
 

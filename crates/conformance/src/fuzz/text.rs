@@ -1,10 +1,8 @@
 //! Text that people write: configuration and quotas.
 
-use std::fs;
-use std::path::PathBuf;
+use std::path::Path;
 
 use config::{Config, Properties, SystemProperties};
-use tempfile::TempDir;
 use tree::quota::StatsTrack;
 
 /// A file of properties. Keys are unique, and lines are those of the file.
@@ -23,14 +21,9 @@ pub fn properties(input: &[u8]) {
 
 /// A `zoo.cfg`, and the same text as `-D` flags. Every error and note has a message.
 pub fn zoo_cfg(input: &[u8]) {
-    thread_local! {
-        static FOLDER: TempDir = tempfile::tempdir().expect("a folder for zoo.cfg can be made");
-    }
-    let path: PathBuf = FOLDER.with(|folder| folder.path().join("zoo.cfg"));
-    fs::write(&path, input).expect("zoo.cfg can be written");
     let flags = String::from_utf8_lossy(input);
     let properties = SystemProperties::new(Some(&flags), None, []);
-    match Config::from_file(&path, &properties) {
+    match Config::from_bytes(Path::new("/nonexistent/zoo.cfg"), input, &properties) {
         Ok(config) => {
             assert!(config.tick_time_ms >= 1);
             assert!(config.min_session_timeout_ms <= config.max_session_timeout_ms);
