@@ -25,6 +25,10 @@ fn adler32(bytes: &[u8]) -> u64 {
 /// Writes a log as Java does, with these records in this order.
 fn put_log(files: &MemVfs, records: &[Vec<u8>]) {
     let zxid_in = |txn: &[u8]| i64::from_be_bytes(txn[12..20].try_into().unwrap());
+    put_log_named(files, zxid_in(&records[0]), records);
+}
+
+fn put_log_named(files: &MemVfs, name: i64, records: &[Vec<u8>]) {
     let mut bytes = JAVA_HEADER.to_vec();
     for txn in records {
         bytes.extend(adler32(txn).to_be_bytes());
@@ -32,7 +36,7 @@ fn put_log(files: &MemVfs, records: &[Vec<u8>]) {
         bytes.extend(txn);
         bytes.push(b'B');
     }
-    files.put(dirs().log_dir().join(format!("log.{:x}", zxid_in(&records[0]))), &bytes);
+    files.put(dirs().log_dir().join(format!("log.{name:x}")), &bytes);
 }
 
 fn directory(snapshot: i64, logs: &[&[i64]]) -> Arc<dyn Vfs> {
@@ -66,7 +70,12 @@ fn each_transaction_is_recovered_once() {
     }
 }
 
-const LOGS_OF_REPEATS: [&[&[i64]]; 3] = [
+const LOGS_OF_REPEATS: [&[&[i64]]; 8] = [
+    &[&[1, 2, 3, 4, 5, 6], &[2, 3, 7]],
+    &[&[1, 2, 3, 4, 5, 6], &[4, 5, 7]],
+    &[&[1, 2, 3, 4, 5], &[2, 6], &[3, 7]],
+    &[&[1, 2, 3, 4, 5, 6], &[2], &[3], &[4, 7]],
+    &[&[1, 2, 3, 4, 5, 6, 7], &[2, 3], &[3, 4], &[4, 5]],
     &[&[1, 2, 3, 4, 5, 6, 7], &[2, 3]],
     &[&[1, 2, 3, 4, 5, 6], &[2, 3], &[7]],
     &[&[1, 2, 3, 4, 5, 6, 7], &[2], &[3, 4, 5]],
@@ -153,5 +162,42 @@ fn a_transaction_that_the_next_epoch_dropped_is_refused() {
     for log in logs {
         let error = load(&directory(0, &[log])).unwrap_err().to_string();
         assert!(error.contains("without 0x3"), "{error}");
+    }
+}
+
+/// Apache's test directory `invalidsnap` has a log of the first kind.
+#[test]
+fn a_stray_log_before_the_snapshot_is_ignored() {
+    let own = |zxid| txn_bytes(zxid, b"x");
+    let foreign = |zxid| {
+        let mut other = record(zxid, b"x");
+        other.header.cxid += 1;
+        let mut bytes = Vec::new();
+        other.encode(&mut bytes);
+        bytes
+    };
+    let strays: [&[i64]; 5] =
+        [&[EPOCH_2 + 1, EPOCH_2 + 2], &[7, 8], &[2, EPOCH_2 + 1], &[2, 20], &[2, 3, 4, 5, 6, 7]];
+    for stray in strays {
+        let (files, vfs) = mem();
+        write_snapshot(&vfs, &dirs().snap_dir(), 4).unwrap();
+        put_log(&files, &[1, 2, 3].map(own));
+        put_log(&files, &[4, 5, 6].map(own));
+        put_log_named(&files, 2, &stray.iter().copied().map(foreign).collect::<Vec<_>>());
+        assert_eq!(load(&vfs).unwrap().1.zxids(), [1, 2, 3, 4, 5, 6], "{stray:?}");
+    }
+}
+
+#[test]
+fn a_gap_beside_repeats_is_refused() {
+    let histories: [&[&[i64]]; 4] = [
+        &[&[1, 2, 3, 4, 5], &[3, 4, 7]],
+        &[&[1, 2, 3, 4, 5, 7], &[3, 4]],
+        &[&[1, 2, 3, 4, 5], &[3, 4], &[7]],
+        &[&[1, 2, 3], &[2, 7], &[4, 5]],
+    ];
+    for logs in histories {
+        let error = load(&directory(4, logs)).unwrap_err();
+        assert!(matches!(error, RecoveryError::Gap { found: Zxid(7), .. }), "{logs:?}: {error}");
     }
 }

@@ -142,8 +142,13 @@ fn without_final_repeats(logs: &[NamedFile]) -> &[NamedFile] {
     let Some(last) = logs.iter().rposition(|log| first_header(&log.path).is_some()) else {
         return logs;
     };
-    match first_log(&OsVfs, &logs[..=last], logs[last].zxid, LIMITS) {
-        furthest if furthest < last => &logs[..=furthest],
+    let first = first_log(&OsVfs, &logs[..=last], logs[last].zxid, LIMITS);
+    if first == last {
+        return logs;
+    }
+    let end_of = |at: &usize| log_end(&logs[*at..=*at]).0.map(|header| header.zxid);
+    match (first..=last).max_by_key(end_of) {
+        Some(furthest) if furthest < last => &logs[..=furthest],
         _ => logs,
     }
 }

@@ -188,8 +188,17 @@ fn a_last_log_of_repeated_transactions_does_not_shorten_a_restore() {
     let bytes = fs::read(&log).unwrap();
     // Java's header has a dbid of zero.
     let copy = [&bytes[..8], &[0; 8], &bytes[start as usize..reader.offset() as usize]].concat();
-    fs::write(dir.join(format!("log.{:x}", repeated.0)), copy).unwrap();
+    let last_log = dir.join(format!("log.{:x}", repeated.0));
+    fs::write(&last_log, &copy).unwrap();
     assert!(shell.restored("--from data").contains_key("/c"));
+
+    // The history goes on behind the copy: /b is only in the earlier log, and /c only in the last.
+    reader.next().unwrap();
+    let (earlier, rest) = bytes.split_at(reader.offset() as usize);
+    fs::write(&log, earlier).unwrap();
+    fs::write(&last_log, [&copy, rest].concat()).unwrap();
+    let tree = shell.restored("--from data");
+    assert!(tree.contains_key("/b") && tree.contains_key("/c"));
 }
 
 #[test]

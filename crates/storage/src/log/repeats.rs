@@ -15,7 +15,7 @@ use crate::{Error, Result};
 
 /// Session, request, zxid, time and type. The rest is not compared: Java may drop the digest, and
 /// rewrites a failed `multi` when it applies it.
-type Header = [u8; TxnHeader::LEN];
+pub(super) type Header = [u8; TxnHeader::LEN];
 
 /// Sees each record of a history in the order of the files.
 #[derive(Debug)]
