@@ -6,12 +6,14 @@ use std::net::IpAddr;
 use x509_parser::prelude::{FromDer, GeneralName, X509Certificate};
 
 /// The names in a certificate. An unreadable certificate has none.
-#[derive(Debug, Clone, Default, PartialEq, Eq)]
+#[derive(Debug, Clone, Default)]
 pub(crate) struct CertificateNames {
     /// The DNS names among the subject alternative names.
     pub hosts: Vec<String>,
     /// The IP addresses among them.
     pub addresses: Vec<IpAddr>,
+    /// The names of all other kinds, as messages show them.
+    others: Vec<String>,
     /// The most specific common name.
     pub common: Option<String>,
 }
@@ -25,7 +27,9 @@ impl CertificateNames {
             match *name {
                 GeneralName::DNSName(host) => names.hosts.push(host.to_owned()),
                 GeneralName::IPAddress(bytes) => names.addresses.extend(address(bytes)),
-                _ => {}
+                GeneralName::URI(uri) => names.others.push(format!("URI:{uri}")),
+                GeneralName::RFC822Name(email) => names.others.push(format!("email:{email}")),
+                _ => names.others.push(name.to_string()),
             }
         }
         let common = own.subject().iter_common_name().last();
@@ -53,7 +57,8 @@ impl fmt::Display for CertificateNames {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         let hosts = self.hosts.iter().map(|host| format!("DNS:{}", host.escape_debug()));
         let addresses = self.addresses.iter().map(|address| format!("IP:{address}"));
-        match hosts.chain(addresses).collect::<Vec<_>>() {
+        let others = self.others.iter().map(|name| name.escape_debug().to_string());
+        match hosts.chain(addresses).chain(others).collect::<Vec<_>>() {
             all if all.is_empty() => f.write_str("no subject alternative names"),
             all => f.write_str(&all.join(", ")),
         }

@@ -20,6 +20,7 @@ mod client;
 mod client_verifier;
 mod error;
 pub mod folder;
+mod holder;
 mod hostname;
 mod key_manager;
 mod pkix;

@@ -11,6 +11,7 @@ use rustls::pki_types::CertificateDer;
 use thiserror::Error;
 
 use crate::certificate_names::{CertificateNames, is_host, is_match};
+use crate::holder::Holder;
 use crate::hostname::contains;
 use crate::{ClientHostnameCheck, Settings, subject};
 
@@ -34,7 +35,7 @@ pub struct QuorumHostCheck {
     allows_lookup: bool,
     is_fips: bool,
     /// The subjects and names of this server's certificates, if all servers share them.
-    shared: Vec<(Option<String>, CertificateNames)>,
+    shared: Vec<Holder>,
 }
 
 /// A certificate that is not for the host that presents it.
@@ -76,7 +77,7 @@ impl QuorumHostCheck {
             checks_callers: settings.client_hostname_check != ClientHostnameCheck::Any,
             allows_lookup: settings.allows_lookup,
             is_fips: settings.is_fips,
-            shared: shared.map(|der| (subject(der), CertificateNames::of(der))).collect(),
+            shared: shared.map(|der| Holder::of(der)).collect(),
         }
     }
 
@@ -100,7 +101,7 @@ impl QuorumHostCheck {
             (false, true) => self.has_host(&names, host),
             (false, false) => self.has_address(&names, address) || self.has_host(&names, host),
         };
-        if !self.checks_servers || self.is_shared(certificate, &names) || is_named() {
+        if !self.checks_servers || self.is_shared(certificate) || is_named() {
             return Ok(());
         }
         let needed = match is_address {
@@ -121,7 +122,7 @@ impl QuorumHostCheck {
         resolver: &dyn Resolver,
     ) -> Result<(), HostMismatch> {
         let names = CertificateNames::of(certificate);
-        if !self.checks_callers || self.is_shared(certificate, &names) {
+        if !self.checks_callers || self.is_shared(certificate) {
             return Ok(());
         }
         let fits = match self.is_fips {
@@ -145,8 +146,8 @@ impl QuorumHostCheck {
     }
 
     /// Compares names, not keys: a renewed certificate reaches the servers one after the other.
-    fn is_shared(&self, certificate: &CertificateDer<'_>, names: &CertificateNames) -> bool {
-        self.shared.iter().any(|own| own.1 == *names && own.0 == subject(certificate))
+    fn is_shared(&self, certificate: &CertificateDer<'_>) -> bool {
+        self.shared.contains(&Holder::of(certificate))
     }
 
     /// Outside FIPS mode, a listed address rules out the common name, too.

@@ -33,7 +33,8 @@ impl Resolver for Dns {
 
 fn certificate(keys: &Keys, common: &str, names: &str) -> CertificateDer<'static> {
     let names = Some(format!("subjectAltName={names}")).filter(|_| !names.is_empty());
-    keys.issue("peer", &format!("/CN={common}"), names.as_deref().as_slice()).unwrap();
+    let subject = if common.is_empty() { "/".to_owned() } else { format!("/CN={common}") };
+    keys.issue("peer", &subject, names.as_deref().as_slice()).unwrap();
     let pem = std::fs::read(keys.path("peer.crt")).unwrap();
     StoreKind::Pem.trusted(&pem, "").unwrap().certificates.remove(0)
 }
@@ -130,6 +131,35 @@ fn a_shared_certificate_passes_only_if_the_setting_says_so() {
     for (common, names) in [("app", "DNS:zk.service"), ("zk", "DNS:app.service"), ("zk", "")] {
         assert_eq!(passes(&sharing, &certificate(&keys, common, names), &DNS), "");
     }
+}
+
+#[test]
+fn every_kind_of_name_counts_for_a_shared_certificate() {
+    let Some(keys) = Keys::for_test("every_kind_of_name_counts") else { return };
+    for (own, other) in [
+        ("URI:spiffe://c/zk", "URI:spiffe://c/web"),
+        ("email:zk@example.com", "email:web@example.com"),
+        ("RID:1.2.3", "RID:1.2.4"),
+        ("otherName:1.2.3;UTF8:zk", "otherName:1.2.3;UTF8:web"),
+        ("DNS:zk.service", "DNS:zk.service,URI:spiffe://c/web"),
+        ("DNS:zk.service,URI:spiffe://c/zk", "DNS:zk.service"),
+        ("URI:zk", "email:zk"),
+    ] {
+        let shared = [certificate(&keys, "", own)];
+        let sharing = check(&["oxkeeper.ssl.quorum.sharedCertificate=true"], &shared);
+        let reordered = own.rsplit(',').collect::<Vec<_>>().join(",");
+        assert_eq!(passes(&sharing, &certificate(&keys, "", &reordered), &DNS), "nac", "{own}");
+        assert_eq!(passes(&sharing, &certificate(&keys, "", other), &DNS), "", "{other}");
+    }
+}
+
+#[test]
+fn a_shared_certificate_without_names_matches_only_itself() {
+    let Some(keys) = Keys::for_test("a_shared_certificate_without_names") else { return };
+    let own = [certificate(&keys, "", "")];
+    let sharing = check(&["oxkeeper.ssl.quorum.sharedCertificate=true"], &own);
+    assert_eq!(passes(&sharing, &own[0], &DNS), "nac");
+    assert_eq!(passes(&sharing, &certificate(&keys, "", ""), &DNS), "");
 }
 
 #[test]
