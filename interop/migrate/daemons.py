@@ -37,7 +37,7 @@ class Daemon:
             libraries = [jar for jar in libraries if not jar.name.startswith("zookeeper-")]
             libraries += peers.peer_dir("migration").glob(f"zookeeper*-{version}.*.jar")
         path = ":".join(map(str, [peers.peer_dir("java") / "conf", *libraries]))
-        return self.detached(["java", *QUICK_JVM, *flags, "-cp", path, peers.JAVA_MAIN, str(self.config)])
+        return self.detached(["java", *QUICK_JVM, "-cp", path, *flags, peers.JAVA_MAIN, str(self.config)])
 
     def detached(self, args: list[str]) -> str:
         return f"setsid {shlex.join(args)} </dev/null >>{self.data}/server.out 2>&1 & echo $! >{self.pid_file}"

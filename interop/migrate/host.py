@@ -115,6 +115,18 @@ def a_supervisor_must_keep_the_flags(folder: pathlib.Path) -> None:
     server.expect_kind("java")
 
 
+def an_argument_file_counts(folder: pathlib.Path) -> None:
+    server = Daemon(folder)
+    arguments = server.data / "arguments"
+    arguments.write_text(f"-cp {peers.java_class_path()} -Djute.maxbuffer=3000000 {peers.JAVA_MAIN} {server.config}")
+    started(server, server.detached(["java", "@arguments"]))
+    without_flag = server.detached([str(peers.ox_binary()), "server", str(server.config)])
+    server.migrate("swap", "--start-oxkeeper", without_flag, code=1, text="jute.maxbuffer")
+    for action, kind in (("swap", "ox"), ("rollback", "java")):
+        server.migrate(action)
+        server.expect_kind(kind)
+
+
 def the_running_server_counts(folder: pathlib.Path) -> None:
     server, flag = Daemon(folder), "-Dzookeeper.extendedTypesEnabled=true"
     started(server, server.java_command())
@@ -191,6 +203,7 @@ def main() -> None:
         what_would_stop_is_found_and_nothing_is_swapped,
         the_server_keeps_its_user,
         a_supervisor_must_keep_the_flags,
+        an_argument_file_counts,
         the_running_server_counts,
         the_way_back_must_be_open,
         another_ensemble_is_no_quorum,

@@ -1,5 +1,8 @@
 //! Splits the text of `JVMFLAGS`, `JAVA_TOOL_OPTIONS` and argument files into words.
 
+use std::iter::Peekable;
+use std::str::Chars;
+
 /// `JVMFLAGS` and the other variables of the scripts. Apache's scripts only split at blanks, so
 /// quotes and backslashes are ordinary characters, as in a password. The exceptions protect
 /// blanks: quotes around a whole word or value, and a backslash before a blank.
@@ -48,37 +51,70 @@ fn quoted(text: &str) -> Option<(String, &str)> {
 /// The variables that a JVM reads itself: quotes protect blanks anywhere in a word, and a backslash
 /// is an ordinary character. `None` for an unmatched quote, which stops a JVM too.
 pub fn split_jvm_options(text: &str) -> Option<Vec<String>> {
-    split_quoted(text, false)
-}
-
-/// An `@file` of the launcher: the same with `#` comments, and with escapes inside quotes.
-pub fn split_argument_file(text: &str) -> Option<Vec<String>> {
-    split_quoted(text, true)
-}
-
-fn split_quoted(text: &str, is_file: bool) -> Option<Vec<String>> {
     let mut words = Vec::new();
     let mut word: Option<String> = None;
     let mut quote = None;
-    let mut chars = text.chars().peekable();
-    while let Some(c) = chars.next() {
-        match (quote, c) {
-            (Some(open), c) if c == open => quote = None,
-            (Some(_), '\\') if is_file => match chars.next()? {
-                '\n' => while chars.next_if(|c| c.is_whitespace()).is_some() {},
-                'n' => word.get_or_insert_default().push('\n'),
-                'r' => word.get_or_insert_default().push('\r'),
-                't' => word.get_or_insert_default().push('\t'),
-                c => word.get_or_insert_default().push(c),
-            },
-            (None, '\'' | '"') => quote = Some(c),
-            (None, '#') if is_file => while chars.next_if(|c| *c != '\n').is_some() {},
-            (None, c) if c.is_whitespace() => words.extend(word.take()),
-            (_, c) => word.get_or_insert_default().push(c),
+    for c in text.chars() {
+        match c {
+            c if quote == Some(c) => quote = None,
+            '\'' | '"' if quote.is_none() => quote = Some(c),
+            c if quote.is_none() && c.is_whitespace() => words.extend(word.take()),
+            c => word.get_or_insert_default().push(c),
         }
     }
     words.extend(word);
     quote.is_none().then_some(words)
+}
+
+/// An `@file` of the launcher. It has `#` comments and escapes inside quotes, and the end of a line
+/// closes an open quote.
+pub fn split_argument_file(text: &str) -> Vec<String> {
+    let mut words = Vec::new();
+    let mut word: Option<String> = None;
+    // The launcher discards unquoted text that a comment follows without a blank.
+    let mut upto_last_quote = None;
+    let mut chars = text.chars().peekable();
+    while let Some(c) = chars.next() {
+        match c {
+            '\'' | '"' => {
+                read_quoted(&mut chars, c, word.get_or_insert_default());
+                upto_last_quote.clone_from(&word);
+            }
+            '#' => {
+                word.clone_from(&upto_last_quote);
+                while chars.next_if(|c| !is_line_end(*c)).is_some() {}
+            }
+            c if c.is_ascii_whitespace() => {
+                words.extend(word.take());
+                upto_last_quote = None;
+            }
+            c => word.get_or_insert_default().push(c),
+        }
+    }
+    words.extend(word);
+    words
+}
+
+/// Appends the text up to the closing `quote` or the end of the line.
+fn read_quoted(chars: &mut Peekable<Chars<'_>>, quote: char, word: &mut String) {
+    while let Some(c) = chars.next_if(|c| !is_line_end(*c)) {
+        match c {
+            c if c == quote => return,
+            '\\' => match chars.next() {
+                Some('\n' | '\r') => while chars.next_if(char::is_ascii_whitespace).is_some() {},
+                Some('n') => word.push('\n'),
+                Some('r') => word.push('\r'),
+                Some('t') => word.push('\t'),
+                Some('f') => word.push('\x0c'),
+                other => word.extend(other),
+            },
+            c => word.push(c),
+        }
+    }
+}
+
+fn is_line_end(c: char) -> bool {
+    c == '\n' || c == '\r'
 }
 
 #[cfg(test)]
@@ -112,11 +148,24 @@ mod tests {
     }
 
     #[test]
+    fn no_line_of_an_argument_file_swallows_the_next() {
+        for (text, want) in [
+            ("-Da=1#c\n-Db=2", &["-Db=2"][..]),
+            ("# c\r-Db=2", &["-Db=2"]),
+            ("-Da=it's\n-Db=2\n-Dc=o'clock", &["-Da=its", "-Db=2", "-Dc=oclock"]),
+            ("-Da=\"x\\\r\n  y\"\r\n-Db=2", &["-Da=xy", "-Db=2"]),
+            ("-cp ''\nMain", &["-cp", "", "Main"]),
+        ] {
+            assert_eq!(split_argument_file(text), want, "{text:?}");
+        }
+    }
+
+    #[test]
     fn jvm_options_and_argument_files_have_their_own_quoting() {
         let words = split_jvm_options("-Da=x' 'y -Db=C:\\d#1").unwrap();
         assert_eq!(words, ["-Da=x y", "-Db=C:\\d#1"]);
         assert_eq!(split_jvm_options("-Da=it's"), None);
-        let words = split_argument_file("# it's\n-Da=\"C:\\\\d \\\n  e\" # c\n-Db=1").unwrap();
+        let words = split_argument_file("# it's\n-Da=\"C:\\\\d \\\n  e\" # c\n-Db=1");
         assert_eq!(words, ["-Da=C:\\d e", "-Db=1"]);
     }
 }

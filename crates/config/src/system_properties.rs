@@ -1,8 +1,10 @@
 //! The `-Dname=value` properties of the process.
 
 use std::collections::BTreeMap;
-use std::{env, fs};
+use std::path::{Path, PathBuf};
+use std::{env, fs, io};
 
+use crate::java_command::{JavaCommand, argument_file};
 use crate::{Note, Origin, jvm_options, secrets, text, values};
 
 /// Variables that a JVM reads before its command line, in its order. The last two are OpenJ9's.
@@ -33,6 +35,9 @@ pub struct SystemProperties {
     agents: Vec<String>,
     /// The first options that could not be read, and why.
     unreadable: Option<(Origin, String)>,
+    /// The working directory, if the options are those of another process.
+    other_directory: Option<PathBuf>,
+    options_files: Vec<PathBuf>,
 }
 
 impl SystemProperties {
@@ -48,35 +53,49 @@ impl SystemProperties {
             "JVMFLAGS" => jvmflags.map(str::to_owned),
             _ => None,
         };
-        Self::read(variable, &["SERVER_JVMFLAGS", "JVMFLAGS"], arguments)
+        Self::default().read(variable, &["SERVER_JVMFLAGS", "JVMFLAGS"], arguments)
     }
 
     /// From this process's environment and the given `-D` arguments.
     pub fn from_process<'a>(arguments: impl IntoIterator<Item = &'a str>) -> Self {
-        Self::read(variable, &["SERVER_JVMFLAGS", "JVMFLAGS"], arguments)
+        Self::default().read(variable, &["SERVER_JVMFLAGS", "JVMFLAGS"], arguments)
     }
 
     /// As [`Self::from_process`], for other variables than this process's.
     pub fn of_server(variable: impl Fn(&str) -> Option<String>, options: &[String]) -> Self {
-        Self::read(variable, &["SERVER_JVMFLAGS", "JVMFLAGS"], options.iter().map(String::as_str))
+        Self::default().read(
+            variable,
+            &["SERVER_JVMFLAGS", "JVMFLAGS"],
+            options.iter().map(String::as_str),
+        )
+    }
+
+    /// As [`Self::of_server`], for another process, which runs in `directory`.
+    pub fn of_other_process(
+        directory: &Path,
+        variable: impl Fn(&str) -> Option<String>,
+        options: &[String],
+    ) -> Self {
+        let empty = Self { other_directory: Some(directory.to_owned()), ..Self::default() };
+        empty.read(variable, &["SERVER_JVMFLAGS", "JVMFLAGS"], options.iter().map(String::as_str))
     }
 
     /// A client's properties: from its environment and the given `-D` arguments.
     pub fn from_client_process<'a>(arguments: impl IntoIterator<Item = &'a str>) -> Self {
-        Self::read(variable, &["CLIENT_JVMFLAGS", "JVMFLAGS"], arguments)
+        Self::default().read(variable, &["CLIENT_JVMFLAGS", "JVMFLAGS"], arguments)
     }
 
     /// The same for an offline tool, which is neither server nor client.
     pub fn from_tool_process<'a>(arguments: impl IntoIterator<Item = &'a str>) -> Self {
-        Self::read(variable, &["JVMFLAGS"], arguments)
+        Self::default().read(variable, &["JVMFLAGS"], arguments)
     }
 
     fn read<'a>(
+        mut self,
         variable: impl Fn(&str) -> Option<String>,
         script_variables: &[&'static str],
         arguments: impl IntoIterator<Item = &'a str>,
     ) -> Self {
-        let mut properties = Self::default();
         let platform = [
             ("user.home", variable("HOME").or_else(|| variable("USERPROFILE"))),
             ("user.name", variable("USER").or_else(|| variable("USERNAME"))),
@@ -84,19 +103,19 @@ impl SystemProperties {
             ("java.io.tmpdir", Some(env::temp_dir().display().to_string())),
             ("file.separator", Some(std::path::MAIN_SEPARATOR.to_string())),
         ];
-        properties.jvm.extend(platform.into_iter().filter_map(|(name, value)| {
+        self.jvm.extend(platform.into_iter().filter_map(|(name, value)| {
             Some((name.to_owned(), Property { value: value?, origin: Origin::BuiltIn }))
         }));
         for name in BEFORE_COMMAND_LINE {
-            properties.add_jvm_variable(name, variable(name));
+            self.add_jvm_variable(name, variable(name));
         }
         for name in script_variables {
             let words = jvm_options::split(&variable(name).unwrap_or_default());
-            properties.add_options(words, &Origin::Environment(name));
+            self.add_options(words, &Origin::Environment(name));
         }
-        properties.add_options(arguments.into_iter().map(str::to_owned), &Origin::Argument);
-        properties.add_jvm_variable(AFTER_COMMAND_LINE, variable(AFTER_COMMAND_LINE));
-        properties
+        self.add_options(arguments.into_iter().map(str::to_owned), &Origin::Argument);
+        self.add_jvm_variable(AFTER_COMMAND_LINE, variable(AFTER_COMMAND_LINE));
+        self
     }
 
     /// Whether a property is `true`, in any case; anything else is false.
@@ -144,6 +163,11 @@ impl SystemProperties {
         &self.agents
     }
 
+    /// The files that `@file` and `-XX:VMOptionsFile=file` have named.
+    pub fn options_files(&self) -> &[PathBuf] {
+        &self.options_files
+    }
+
     /// Flags that only a JVM has a use for.
     pub fn ignored(&self) -> &[Note] {
         &self.ignored
@@ -159,15 +183,57 @@ impl SystemProperties {
 
     /// Adds options, and those of the files that they name.
     fn add_options(&mut self, options: impl IntoIterator<Item = String>, origin: &Origin) {
-        let mut words = Vec::new();
+        // The launcher expands `@file` first, so such a file may name an options file of the JVM.
+        let mut launched = Vec::new();
         for option in options {
-            match read_options_file(&option) {
-                None => words.push(option),
-                Some(Ok(from_file)) => words.extend(from_file),
-                Some(Err(reason)) => self.fail(origin, reason),
+            match argument_file(&option) {
+                Some(path) => {
+                    let words = jvm_options::split_argument_file(&self.read_file(path, origin));
+                    // The file may go on with the main class and its arguments.
+                    let is_option =
+                        |word: &String| !word.starts_with("org.apache.zookeeper.server.");
+                    launched.extend(words.into_iter().take_while(is_option));
+                }
+                None => launched.push(option),
+            }
+        }
+        let mut words = Vec::new();
+        for option in launched {
+            let Some(path) = option.strip_prefix("-XX:VMOptionsFile=") else {
+                words.push(option);
+                continue;
+            };
+            match jvm_options::split_jvm_options(&self.read_file(path, origin)) {
+                Some(from_file) => words.extend(from_file),
+                None => {
+                    self.fail(origin, format!("Unmatched quote in {path:?}. Close it or remove it"))
+                }
             }
         }
         self.add_words(words.iter().map(String::as_str), origin);
+    }
+
+    /// The text of an options file. It is empty after a failure, which is recorded.
+    fn read_file(&mut self, path: &str, origin: &Origin) -> String {
+        let file = self.other_directory.clone().unwrap_or_default().join(path);
+        // What another process has read from a pipe is gone.
+        let bytes = if self.other_directory.is_some() && file.exists() && !file.is_file() {
+            Err(io::Error::other("it is not a regular file"))
+        } else {
+            fs::read(&file)
+        };
+        self.options_files.push(file);
+        match bytes {
+            Ok(bytes) => text::decode(&bytes),
+            Err(error) => {
+                let advice = "Correct the path or remove the option";
+                self.fail(
+                    origin,
+                    format!("the options file {path:?} cannot be read: {error}. {advice}"),
+                );
+                String::new()
+            }
+        }
     }
 
     fn fail(&mut self, origin: &Origin, reason: String) {
@@ -185,8 +251,8 @@ impl SystemProperties {
                 }
             } else if !word.is_empty() {
                 self.ignore(&secrets::hide_in_text(word), origin);
-                if takes_an_argument(word) {
-                    words.next();
+                if JavaCommand::takes_value(word) {
+                    words.next_if(|value| !value.starts_with('-'));
                 }
             }
             // A secret with a blank and without quotes goes on in the next words.
@@ -230,21 +296,6 @@ fn variable(name: &str) -> Option<String> {
     env::var_os(name).map(|value| value.to_string_lossy().into_owned())
 }
 
-/// The options in the file that `@file` or `-XX:VMOptionsFile=file` names; `None` for other words.
-fn read_options_file(option: &str) -> Option<Result<Vec<String>, String>> {
-    let (path, split): (_, fn(&str) -> _) = match option.strip_prefix('@') {
-        Some(path) => (path, jvm_options::split_argument_file),
-        None => (option.strip_prefix("-XX:VMOptionsFile=")?, jvm_options::split_jvm_options),
-    };
-    Some(match fs::read(path) {
-        Ok(bytes) => split(&text::decode(&bytes))
-            .ok_or_else(|| format!("Unmatched quote in {path:?}. Close it or remove it")),
-        Err(error) => Err(format!(
-            "the options file {path:?} cannot be read: {error}. Correct the path or remove the option"
-        )),
-    })
-}
-
 /// Properties of the Java platform. `java.security.auth.login.config` and the
 /// renegotiation switch are ZooKeeper settings and stay.
 fn is_jvm_property(name: &str) -> bool {
@@ -253,21 +304,6 @@ fn is_jvm_property(name: &str) -> bool {
     const ALSO: [&str; 5] = ["log4j.", "log4j2.", "logback.", "awt.", "networkaddress."];
     crate::keys::by_property(name).is_none()
         && PREFIXES.iter().chain(&ALSO).any(|prefix| name.starts_with(prefix))
-}
-
-fn takes_an_argument(word: &str) -> bool {
-    matches!(
-        word,
-        "-cp"
-            | "-classpath"
-            | "--class-path"
-            | "--module-path"
-            | "-p"
-            | "--add-opens"
-            | "--add-exports"
-            | "--add-modules"
-            | "--add-reads"
-    )
 }
 
 #[cfg(test)]
@@ -309,8 +345,11 @@ mod tests {
             Some(flags(place).collect::<Vec<_>>().join(" "))
         };
         let arguments: Vec<String> = flags(3).collect();
-        let properties =
-            SystemProperties::read(variable, &["JVMFLAGS"], arguments.iter().map(String::as_str));
+        let properties = SystemProperties::default().read(
+            variable,
+            &["JVMFLAGS"],
+            arguments.iter().map(String::as_str),
+        );
         let values: Vec<_> = properties.iter().map(|(_, p)| p.value.as_str()).collect();
         assert_eq!(values, ["0", "1", "2", "3", "4"]);
     }

@@ -8,18 +8,18 @@ use std::fs::{self, OpenOptions};
 use std::io::{self, Write};
 use std::os::unix::ffi::OsStrExt;
 use std::os::unix::process::CommandExt;
-use std::path::PathBuf;
+use std::path::{Path, PathBuf};
 use std::process::{Child, Command, Stdio};
 
 use command_line::{Failure, Outcome, write_stdout};
-use config::SystemProperties;
+use config::{JavaCommand, SystemProperties};
 use diagnosis::is_main_class;
 use nix::unistd::{self, Gid, Uid};
 use rustix::fs::{Access, Mode, RawMode, access};
 use rustix::process::{Resource, Rlimit, getrlimit, setrlimit, umask};
 use serde::{Deserialize, Serialize};
 
-/// Java's scripts have put their contents on the command line already.
+/// Java does not read these. Its scripts have put their contents on the command line already.
 const SCRIPT_VARIABLES: [&str; 2] = ["JVMFLAGS=", "SERVER_JVMFLAGS="];
 
 #[derive(Clone, Serialize, Deserialize)]
@@ -60,37 +60,28 @@ enum Job {
 }
 
 impl Launch {
-    /// The flags of the JVM, and the arguments of the server.
-    fn split(&self) -> (&[OsString], &[OsString]) {
-        let words = self.arguments.get(1..).unwrap_or_default();
-        words
-            .iter()
-            .position(is_main_class)
-            .map_or((words, &[]), |at| (&words[..at], &words[at + 1..]))
+    pub fn java_command(&self) -> JavaCommand {
+        JavaCommand::parse(self.arguments.iter().skip(1), &self.directory)
     }
 
     /// The same server, run by this program.
     pub fn for_oxkeeper(&self) -> io::Result<Launch> {
-        let (flags, rest) = self.split();
+        // Files are passed by name, so that their secrets stay out of the process list.
         let has_effect = |flag: &&OsString| {
-            ["-D", "-javaagent:", "-XX:VMOptionsFile="]
+            ["-D", "-javaagent:", "-XX:VMOptionsFile=", "@"]
                 .iter()
                 .any(|it| flag.as_bytes().starts_with(it.as_bytes()))
         };
-        // The server takes a word without a hyphen for its configuration.
-        let files = flags.iter().filter_map(|flag| {
-            fs::read_to_string(self.directory.join(flag.to_str()?.strip_prefix('@')?)).ok()
-        });
-        let from_files: Vec<OsString> = files
-            .filter_map(|text| config::split_argument_file(&text))
-            .flatten()
-            .map(Into::into)
-            .collect();
+        let flags = self.arguments.iter().skip(1).take_while(|word| !is_main_class(word));
+        let mut server = self.java_command().application.into_iter();
+        let class = server.find(|word| is_main_class(word)).ok_or_else(|| {
+            io::Error::other("Java's argument files no longer name its main class; restore them")
+        })?;
         let program = std::env::current_exe()?;
-        let mut arguments = vec![program.clone().into(), "server".into(), "--main-class".into()];
         // Supervisors look for the class in the process list.
-        arguments.extend(self.arguments.iter().find(|word| is_main_class(word)).cloned());
-        arguments.extend(from_files.iter().chain(flags).filter(has_effect).chain(rest).cloned());
+        let mut arguments =
+            vec![program.clone().into(), "server".into(), "--main-class".into(), class];
+        arguments.extend(flags.filter(has_effect).cloned().chain(server));
         Ok(Launch {
             program,
             arguments,
@@ -113,12 +104,15 @@ impl Launch {
         self.variables.iter().find_map(value)
     }
 
-    /// The properties that Oxkeeper has when it is started so.
+    /// The properties of the server that is started so.
     pub fn properties(&self) -> SystemProperties {
-        let words = self.arguments.iter().map(|word| word.to_string_lossy().into_owned());
-        let flags: Vec<_> =
-            words.filter(|word| word.starts_with('-') && word != "--main-class").collect();
-        SystemProperties::of_server(|name| self.variable(name), &flags)
+        let mut launch = self.clone();
+        if self.arguments.first().is_some_and(|program| Path::new(program).ends_with("java")) {
+            launch.variables = self.without_script_variables();
+        }
+        let args: Vec<_> =
+            self.arguments.iter().skip(1).map(|arg| arg.to_string_lossy().into_owned()).collect();
+        SystemProperties::of_other_process(&self.directory, |name| launch.variable(name), &args)
     }
 
     /// The child outlives this command.
@@ -215,3 +209,6 @@ pub(crate) fn run_child() -> Outcome {
     }
     Ok(0)
 }
+
+#[cfg(test)]
+mod tests;

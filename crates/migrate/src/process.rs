@@ -7,6 +7,7 @@ use std::os::unix::ffi::OsStringExt;
 use std::path::{Path, PathBuf};
 use std::time::Duration;
 
+use config::JavaCommand;
 use rustix::fs::RawMode;
 
 use crate::launch::{Launch, User};
@@ -38,6 +39,8 @@ pub(crate) struct Process {
     pub pid: u32,
     pub kind: Kind,
     pub arguments: Vec<OsString>,
+    /// Java may have it from an argument file.
+    last_argument: OsString,
     /// Tells it from a later process with the same pid.
     started: String,
 }
@@ -52,12 +55,20 @@ impl Process {
         let arguments = words(&fs::read(format!("/proc/{pid}/cmdline")).ok()?);
         let program = Path::new(arguments.first()?).file_name()?;
         let second = arguments.get(1)?.to_string_lossy();
-        let kind = match program.to_str()? {
-            "java" if arguments.iter().any(diagnosis::is_main_class) => Kind::Java,
-            name if diagnosis::runs_oxkeeper_server(name, &second) => Kind::Oxkeeper,
+        let (kind, last_argument) = match program.to_str()? {
+            "java" => {
+                let directory = PathBuf::from(format!("/proc/{pid}/cwd"));
+                let command = JavaCommand::parse(&arguments[1..], &directory);
+                let server =
+                    command.application.into_iter().skip_while(|it| !diagnosis::is_main_class(it));
+                (Kind::Java, server.last()?)
+            }
+            name if diagnosis::runs_oxkeeper_server(name, &second) => {
+                (Kind::Oxkeeper, arguments.last()?.clone())
+            }
             _ => return None,
         };
-        Some(Process { pid, kind, arguments, started: stat(pid)?.get(19)?.clone() })
+        Some(Process { pid, kind, arguments, last_argument, started: stat(pid)?.get(19)?.clone() })
     }
 
     /// Until its last thread has ended, it may still write.
@@ -79,7 +90,7 @@ impl Process {
 
     /// Its last argument, if it is the same file for this command, as it is not in a container.
     pub fn config(&self) -> Option<PathBuf> {
-        let path = self.resolve(self.arguments.last()?);
+        let path = self.resolve(&self.last_argument);
         let own_view = self.file("root").join(path.strip_prefix("/").ok()?);
         (path.is_file() && same_file::is_same_file(&path, own_view).unwrap_or(true)).then_some(path)
     }

@@ -9,7 +9,7 @@ use std::time::Duration;
 
 use command_line::Output;
 use config::environment::{self, Variables};
-use config::{Config, ExitCode as Code, Source, SystemProperties, preflight};
+use config::{Config, ExitCode as Code, JavaCommand, Source, SystemProperties, preflight};
 use server::{ConsoleMode, Failure, Server};
 use tokio::sync::mpsc::{UnboundedSender, unbounded_channel};
 use tokio::sync::oneshot;
@@ -98,7 +98,9 @@ fn apply_environment(args: &[String]) -> Result<(Vec<String>, Vec<String>), conf
         args.push("-Dzookeeper.admin.serverAddress=0.0.0.0".to_owned());
     }
     // Options of Confluent's launcher, such as `-name zookeeper`, are no positional arguments.
-    args.extend(prepared.options.into_iter().filter(|option| option.starts_with('-')));
+    let stands_alone =
+        |option: &String| option.starts_with(['-', '@']) && !JavaCommand::takes_value(option);
+    args.extend(prepared.options.into_iter().filter(stands_alone));
     args.extend(given);
     args.push(prepared.file.display().to_string());
     Ok((args, prepared.warnings))
@@ -290,35 +292,29 @@ fn publish_for_jps(args: &[String]) -> Option<PerfData> {
 
 /// Whether a long option is neither Oxkeeper's nor a JVM's, which scripts may still pass.
 fn is_unknown_option(arg: &str) -> bool {
-    const JVM: [&str; 12] = [
-        "--add-exports",
-        "--add-modules",
-        "--add-opens",
-        "--add-reads",
-        "--class-path",
-        "--enable-native-access",
-        "--enable-preview",
-        "--illegal-access",
-        "--limit-modules",
-        "--module-path",
-        "--patch-module",
-        "--upgrade-module-path",
-    ];
     let name = arg.split('=').next().unwrap_or_default();
-    arg.starts_with("--") && name != "--main-class" && arg != FROM_ENV && !JVM.contains(&name)
+    let is_for_jvm =
+        JavaCommand::takes_value(name) || ["--enable-preview", "--illegal-access"].contains(&name);
+    arg.starts_with("--") && name != "--main-class" && arg != FROM_ENV && !is_for_jvm
 }
 
 /// Separates properties and flags from positional arguments.
 pub(crate) fn split_args(args: &[String]) -> (SystemProperties, Vec<&str>) {
     let mut flags = Vec::new();
     let mut rest = Vec::new();
-    let mut args = args.iter().map(String::as_str);
+    let mut args = args.iter().map(String::as_str).peekable();
     while let Some(arg) = args.next() {
         match arg {
             // The Java class that zkServer.sh would start.
             "--main-class" => drop(args.next()),
-            // JVM flags that take a value.
-            "-cp" | "-classpath" | "--class-path" => drop(args.next()),
+            // Here `-p` is more likely meant as a port, which must not be skipped in silence.
+            flag if flag != "-p" && JavaCommand::takes_value(flag) => {
+                args.next_if(|value| !value.starts_with(['-', '@']));
+            }
+            // Argument files precede the configuration.
+            file if file.starts_with('@') && rest.is_empty() && args.peek().is_some() => {
+                flags.push(file)
+            }
             flag if flag.starts_with('-') => flags.push(flag),
             arg => rest.push(arg),
         }

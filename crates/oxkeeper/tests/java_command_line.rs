@@ -136,3 +136,32 @@ fn unknown_classes_and_the_version_flag_are_handled() {
     let (code, _, err) = texts(&asked);
     assert_eq!((code, err.split('"').nth(1)), (0, Some("17.0.0")), "{err}");
 }
+
+/// The server reports the missing file only if it has seen the flag that names it.
+#[test]
+fn no_flag_is_lost_behind_an_option_with_a_value() {
+    let folder = tempfile::tempdir().unwrap();
+    let flags = "--add-opens a/b=c -XX:VMOptionsFile=missing";
+    fs::write(folder.path().join("flags"), flags).unwrap();
+    let port = free_port().unwrap().to_string();
+    for (line, kafka_opts) in [
+        (format!("@flags {PACKAGE}server.ZooKeeperServerMain {port} data"), ""),
+        (format!("server {flags} {port} data"), ""),
+        (format!("server @flags {port} data"), ""),
+        ("server --from-env".to_owned(), flags),
+        ("server --from-env".to_owned(), "@flags"),
+    ] {
+        let errors = folder.path().join("errors");
+        let mut command = Command::new(testkit::program!());
+        command.args(line.split(' ')).current_dir(&folder);
+        command.envs(
+            ["ZOO_DATA_DIR", "ZOO_DATA_LOG_DIR", "ZOO_CONF_DIR"].map(|name| (name, folder.path())),
+        );
+        command.env("ZOO_PORT", &port).env("KAFKA_OPTS", kafka_opts);
+        command.stdout(Stdio::null()).stderr(fs::File::create(&errors).unwrap());
+        let mut server = Running(command.spawn().unwrap());
+        testkit::poll::eventually(|| server.0.try_wait().unwrap().is_some());
+        let errors = fs::read_to_string(errors).unwrap();
+        assert!(errors.contains("\"missing\" cannot be read"), "{line} {kafka_opts}: {errors}");
+    }
+}

@@ -161,9 +161,16 @@ pub(crate) fn server_processes() -> Vec<(u32, String)> {
     other_pids().filter_map(server).collect()
 }
 
+/// Of `java`, only the main class and what follows it, which may come from an argument file.
 fn arguments(pid: u32) -> Option<Vec<String>> {
     let bytes = fs::read(format!("/proc/{pid}/cmdline")).ok()?;
-    Some(String::from_utf8_lossy(&bytes).split_terminator('\0').map(str::to_owned).collect())
+    let args: Vec<_> =
+        String::from_utf8_lossy(&bytes).split_terminator('\0').map(str::to_owned).collect();
+    if !args.first().is_some_and(|program| Path::new(program).ends_with("java")) {
+        return Some(args);
+    }
+    let command = config::JavaCommand::parse(&args[1..], Path::new(&format!("/proc/{pid}/cwd")));
+    Some(command.application.iter().map(|arg| arg.to_string_lossy().into_owned()).collect())
 }
 
 fn is_server_command(arguments: &[String]) -> bool {

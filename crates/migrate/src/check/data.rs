@@ -132,12 +132,7 @@ fn memory(config: &Config, java: &Launch, tree_bytes: usize) -> Option<Finding> 
         );
         return Some(stop("memory limit", what, fix));
     }
-    let heap = java
-        .arguments
-        .iter()
-        .rev()
-        .filter_map(|it| it.to_str())
-        .find(|it| it.starts_with("-Xmx"))?;
+    let heap = java.java_command().options.into_iter().rfind(|it| it.starts_with("-Xmx"))?;
     Some(change(
         "memory limit",
         format!(

@@ -24,9 +24,17 @@ pub(super) fn all(site: &Site, config: &Config, process: &Process, java: &Launch
         let what = format!("Java writes to {}, which zoo.cfg no longer names", dir.display());
         found.push(stop("data", what, "correct dataDir and dataLogDir"));
     }
-    let edited = fs::metadata(&site.config_file).and_then(|file| file.modified()).ok();
-    if edited.and_then(|time| time.elapsed().ok()).zip(process.age()).is_some_and(|(a, b)| a < b) {
+    let is_edited = |file: &Path| {
+        let edited = fs::metadata(file).and_then(|file| file.modified()).ok();
+        edited.and_then(|time| time.elapsed().ok()).zip(process.age()).is_some_and(|(a, b)| a < b)
+    };
+    if is_edited(&site.config_file) {
         let what = "zoo.cfg was changed after Java had started, and the swap applies that";
+        found.push(change("configuration", what, format!("if in doubt, {restart}")));
+    }
+    for file in java.properties().options_files().iter().filter(|file| is_edited(file)) {
+        let file = file.display();
+        let what = format!("{file} was changed after Java had started, and the swap applies that");
         found.push(change("configuration", what, format!("if in doubt, {restart}")));
     }
     let class_path = class_path(java);
@@ -53,11 +61,7 @@ fn is_server_jar(path: &Path) -> bool {
 
 /// With wildcards expanded; `None` if neither a flag nor a variable names it.
 fn class_path(java: &Launch) -> Option<Vec<PathBuf>> {
-    let flag = java
-        .arguments
-        .windows(2)
-        .rfind(|pair| ["-cp", "-classpath", "--class-path"].iter().any(|name| pair[0] == *name));
-    let text = flag.map(|pair| pair[1].to_string_lossy().into_owned());
+    let text = java.java_command().class_path;
     let expand = |entry: &str| match entry.strip_suffix('*') {
         Some(dir) => {
             let files = fs::read_dir(java.directory.join(dir)).into_iter().flatten().flatten();

@@ -124,9 +124,12 @@ impl<'a> Switch<'a> {
             if running_java.is_some() && !site.is_unfinished() { None } else { site.record()? };
         let (noted_java, noted_commands) = record.map(|it| (it.java, it.commands)).unzip();
         let java = running_java.or(noted_java);
-        let derived = java.as_ref().map(Launch::for_oxkeeper).transpose();
-        let derived = derived.map_err(|error| Failure::new(error.to_string()))?;
-        let oxkeeper = running_own.or(derived).ok_or_else(|| {
+        let oxkeeper = match running_own {
+            Some(own) => Ok(Some(own)),
+            None => java.as_ref().map(Launch::for_oxkeeper).transpose(),
+        };
+        let oxkeeper = oxkeeper.map_err(|error| Failure::new(error.to_string()))?;
+        let oxkeeper = oxkeeper.ok_or_else(|| {
             Failure::new(format!("no server runs with {}, and no swap was begun. Start it, and run this as root or as its user", site.config_file.display()))
         })?;
         let noted_commands = noted_commands.unwrap_or_default();
@@ -188,7 +191,8 @@ impl<'a> Switch<'a> {
                 plan.extend(notes_or_refusal(&findings)?);
             }
             Some(java) if self.commands.start(wanted).is_none() => {
-                let file = java.directory.join(java.arguments.last().cloned().unwrap_or_default());
+                let file =
+                    java.directory.join(java.java_command().application.pop().unwrap_or_default());
                 if let Some(lost) = self.settings().lost_in(&Settings::of(&file, java)) {
                     return Err(Failure::new(format!(
                         "nothing was changed, because Java would lose {lost}; pass --start-java with a command that has them"

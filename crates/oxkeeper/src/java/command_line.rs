@@ -1,20 +1,6 @@
-/// The flags of `java` whose value is the next argument.
-const WITH_VALUE: [&str; 14] = [
-    "-cp",
-    "-classpath",
-    "--class-path",
-    "-p",
-    "--module-path",
-    "--upgrade-module-path",
-    "--add-exports",
-    "--add-modules",
-    "--add-opens",
-    "--add-reads",
-    "--enable-native-access",
-    "--limit-modules",
-    "--patch-module",
-    "--source",
-];
+use std::path::Path;
+
+use config::JavaCommand;
 
 /// A command line that was written for `java`.
 #[derive(Debug, PartialEq, Eq)]
@@ -33,24 +19,14 @@ pub(super) enum CommandLine {
 impl CommandLine {
     /// `None` for a native `oxkeeper` command line.
     pub(super) fn parse(args: impl IntoIterator<Item = String>) -> Option<Self> {
-        let mut flags = Vec::new();
-        let mut args = args.into_iter();
-        while let Some(arg) = args.next() {
-            if WITH_VALUE.contains(&arg.as_str()) {
-                args.next();
-            } else if arg == "-version" {
-                return Some(CommandLine::Version);
-            } else if arg.starts_with('-') {
-                flags.push(arg);
-            } else {
-                return is_class(&arg).then(|| CommandLine::Class {
-                    flags,
-                    class: arg,
-                    args: args.collect(),
-                });
-            }
+        let JavaCommand { options: flags, application, .. } =
+            JavaCommand::parse(args, Path::new("."));
+        if flags.iter().any(|flag| flag == "-version") {
+            return Some(CommandLine::Version);
         }
-        None
+        let mut args = application.iter().map(|arg| arg.to_string_lossy().into_owned());
+        let class = args.next().filter(|arg| is_class(arg))?;
+        Some(CommandLine::Class { flags, class, args: args.collect() })
     }
 }
 
