@@ -1,12 +1,27 @@
-//! The value of a node, from a file or standard input.
+//! The value of a node, from an argument, a file or standard input.
 
+use std::ffi::OsString;
 use std::fs::File;
 use std::io::{self, Read};
 use std::path::Path;
 
+use clap::builder::{OsStringValueParser, TypedValueParser};
+
 /// Far above any sensible `jute.maxbuffer`; it stops an endless input.
 const VALUE_MAX_BYTES: u64 = 256 << 20;
 const BUFFER_DEFAULT_BYTES: usize = 1_000_000;
+
+/// The parser for a value in an argument. It refuses `-`, which other tools take for standard input.
+pub fn literal_value() -> impl TypedValueParser<Value = OsString> {
+    OsStringValueParser::new().try_map(|value| {
+        if value == "-" {
+            return Err(
+                "to read standard input, pass --file -; to store a dash, pipe it into that",
+            );
+        }
+        Ok(value)
+    })
+}
 
 /// `-` is standard input.
 pub fn read_value(file: &Path) -> io::Result<Vec<u8>> {

@@ -11,6 +11,7 @@ mod folders;
 mod input;
 mod moment;
 mod output;
+mod paths;
 mod progress;
 pub mod prompt;
 mod runtime;
@@ -27,13 +28,12 @@ pub use client_settings::{ClientSettings, tls_for_words};
 pub use connection::{CLEANUP_TIMEOUT, Connection, outage};
 pub use failure::{Failure, Outcome, code_name, exit_code};
 pub use folders::state_dir;
-pub use input::{oversize_hint, read_value};
+pub use input::{literal_value, oversize_hint, read_value};
 pub use moment::{Moment, time_text};
 pub use output::{Output, escape_controls, write_stdout};
+pub use paths::{check_local_dir, complete_path, lenient_znode_path, local_dir, znode_path};
 pub use progress::Progress;
 pub use runtime::block_on;
 pub use typo::closest_name;
 pub use usage::exit_with_usage;
-pub use values::{
-    count, duration, duration_with_unit, positive_count, positive_duration, size, znode_path,
-};
+pub use values::{count, duration, duration_with_unit, positive_count, positive_duration, size};

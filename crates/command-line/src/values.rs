@@ -53,14 +53,6 @@ pub fn positive_count<T: TryFrom<u64>>(text: &str) -> Result<T, String> {
     }
 }
 
-/// Validates the path of a znode.
-pub fn znode_path(text: &str) -> Result<String, String> {
-    match client::path::check(text) {
-        Ok(()) => Ok(text.to_owned()),
-        Err(error) => Err(error.detail().unwrap_or("invalid path").to_owned()),
-    }
-}
-
 #[cfg(test)]
 mod tests {
     use super::*;

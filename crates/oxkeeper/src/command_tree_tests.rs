@@ -29,6 +29,36 @@ fn commands() -> Vec<(String, Command)> {
     found.split_off(1)
 }
 
+fn accepts(arg: &Arg, text: &str) -> bool {
+    let alone = Arg::new("x").long("x").value_parser(arg.get_value_parser().clone());
+    Command::new("").arg(alone).try_get_matches_from(["", &format!("--x={text}")]).is_ok()
+}
+
+#[test]
+fn every_command_refuses_the_slips_that_cost_data() {
+    // These neither change an existing node nor give access to one.
+    let may_end_with_slash = ["get", "ls", "stat", "watch", "create", "limit"];
+    let mut unguarded = Vec::new();
+    let mut checked = 0;
+    for (name, command) in commands() {
+        let verb = name.split_whitespace().next().unwrap();
+        for arg in command.get_arguments() {
+            let slip = match arg.get_id().as_str() {
+                "path" | "base_path" if !may_end_with_slash.contains(&verb) => "/tenants/",
+                "value" => "-",
+                // A push only reads its directory.
+                "dir" | "data_dir" | "data_log_dir" if name != " config push" => "s3:/bucket",
+                _ => continue,
+            };
+            if accepts(arg, slip) {
+                unguarded.push(format!("{name}: {slip}"));
+            }
+            checked += 1;
+        }
+    }
+    assert!(unguarded.is_empty() && checked > 15, "{unguarded:?} of {checked}");
+}
+
 #[test]
 fn every_command_that_reaches_a_server_has_the_shared_options() {
     let shared = TargetArgs::augment_args(Command::new(""));
@@ -87,11 +117,7 @@ fn values_of_one_kind_have_one_grammar() {
                     continue;
                 }
             };
-            let accepts = |text: &&str| {
-                let alone =
-                    Command::new("").arg(Arg::new("x").long("x").value_parser(parser.clone()));
-                alone.try_get_matches_from(["", &format!("--x={text}")]).is_ok()
-            };
+            let accepts = |text: &&str| accepts(arg, text);
             assert!(good.iter().all(accepts) && !bad.iter().any(accepts), "{name}: {id}");
             checked += 1;
         }

@@ -14,8 +14,9 @@ use crate::{runtime, store};
 
 /// Adds what is new to the backup at `location`, once or until a signal.
 pub fn back_up(target: &Target, location: &str, options: Options) -> Result<()> {
+    let store = store::open(location)?;
     let servers = Admin::all(&runtime::block_on(target.admin())?);
-    let mut destination = Destination::open(store::open(location)?, options.output)?;
+    let mut destination = Destination::open(store, options.output)?;
     if options.follows {
         runtime::catch_signals();
     }

@@ -7,6 +7,7 @@ mod s3_client;
 
 use std::collections::BTreeMap;
 use std::io::Read;
+use std::path::Path;
 use std::sync::Arc;
 
 use crate::error::{Error, Result, refuse};
@@ -91,7 +92,12 @@ impl dyn Store {
 pub(crate) fn open(location: &str) -> Result<Arc<dyn Store>> {
     match (local_path(location), location.strip_prefix("s3://")) {
         (Some(""), _) => refuse!("the location of the backup is empty"),
-        (Some(path), _) => Ok(Arc::new(directory::Directory::new(path))),
+        (Some(path), _) => {
+            if let Err(why) = command_line::check_local_dir(Path::new(path)) {
+                refuse!("{location} is neither a directory nor s3://BUCKET/PREFIX: {why}")
+            }
+            Ok(Arc::new(directory::Directory::new(path)))
+        }
         (None, Some(rest)) => Ok(Arc::new(s3::Bucket::new(location, rest)?)),
         (None, None) => refuse!("{location} is neither a directory nor s3://BUCKET/PREFIX"),
     }

@@ -158,7 +158,7 @@ impl Target {
             (chroot, path) => format!("{chroot}{path}"),
         };
         let invalid = |why| Failure::invalid(format!("invalid chroot in --servers: {why}"));
-        crate::values::znode_path(&full).map_err(invalid)
+        crate::paths::znode_path(&full).map_err(invalid)
     }
 
     /// The address as the user has given it, for plans and messages.

@@ -56,7 +56,7 @@ enum Action {
 struct Rights {
     name: String,
     /// A node, with all nodes below it
-    #[arg(long)]
+    #[arg(long, value_parser = command_line::complete_path)]
     path: Option<String>,
     /// Letters of cdrwa (create, delete, read, write, admin), or all, or none
     #[arg(long, requires = "path")]

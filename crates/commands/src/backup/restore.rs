@@ -35,9 +35,11 @@ pub struct Args {
     allow_unverified: bool,
     /// Restore everything into this new or empty dataDir
     #[arg(long, value_name = "DIR", group = "target", conflicts_with_all = ["overwrite", "prune"])]
+    #[arg(value_parser = command_line::local_dir())]
     data_dir: Option<PathBuf>,
     /// The dataLogDir of that server, which must be empty too
     #[arg(long, value_name = "DIR", conflicts_with = "path")]
+    #[arg(value_parser = command_line::local_dir())]
     data_log_dir: Option<PathBuf>,
     /// Leave out the sessions and their ephemerals, so that every client begins a new session
     #[arg(long, conflicts_with = "path")]

@@ -31,6 +31,7 @@ pub(super) struct Args {
     #[arg(value_parser = znode_path)]
     path: String,
     /// The directory to write; only files that a pull wrote are ever deleted from it
+    #[arg(value_parser = command_line::local_dir())]
     dir: PathBuf,
 }
 

@@ -42,8 +42,3 @@ fn print_value(value: &[u8], ends_line: bool) -> Result<(), Failure> {
     let text = String::from_utf8_lossy(value);
     write_stdout(text.lines().map(escape).collect::<Vec<_>>().join("\n") + "\n")
 }
-
-/// As [`command_line::znode_path`], and with the slash at the end that people type.
-fn node_path(text: &str) -> Result<String, String> {
-    command_line::znode_path(text.strip_suffix('/').filter(|rest| rest.len() > 1).unwrap_or(text))
-}

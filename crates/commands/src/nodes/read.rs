@@ -1,12 +1,14 @@
 //! `oxkeeper get`, `ls` and `stat`
 
 use client::{Client, ErrorCode};
-use command_line::{Failure, Outcome, Output, TargetArgs, escape_controls, time_text};
+use command_line::{
+    Failure, Outcome, Output, TargetArgs, escape_controls, lenient_znode_path, time_text,
+};
 use serde_json::json;
 use subtree::path::join;
 use subtree::{Walk, data_json, stat_json};
 
-use super::{explain, node_path, print_value, with_client};
+use super::{explain, print_value, with_client};
 
 /// A follower may lag behind a write that another server has just acknowledged.
 async fn catch_up(client: &Client, path: &str) -> Result<(), Failure> {
@@ -20,7 +22,7 @@ Examples:
   oxkeeper get /app/config > config.txt   exactly the value, without a newline")]
 pub struct Get {
     /// The node
-    #[arg(value_parser = node_path)]
+    #[arg(value_parser = lenient_znode_path)]
     path: String,
     #[command(flatten)]
     pub(crate) target: TargetArgs,
@@ -53,7 +55,7 @@ pub struct List {
     #[arg(long, short = 'R', short_alias = 'r')]
     recursive: bool,
     /// The parent
-    #[arg(default_value = "/", value_parser = node_path)]
+    #[arg(default_value = "/", value_parser = lenient_znode_path)]
     path: String,
     #[command(flatten)]
     pub(crate) target: TargetArgs,
@@ -95,7 +97,7 @@ Examples:
   oxkeeper stat --json /app/config")]
 pub struct Stat {
     /// The node
-    #[arg(value_parser = node_path)]
+    #[arg(value_parser = lenient_znode_path)]
     path: String,
     #[command(flatten)]
     pub(crate) target: TargetArgs,

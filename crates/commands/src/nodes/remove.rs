@@ -2,12 +2,12 @@
 
 use client::ErrorCode;
 use command_line::prompt::confirm;
-use command_line::{Failure, Outcome, Output, TargetArgs, escape_controls};
+use command_line::{Failure, Outcome, Output, TargetArgs, escape_controls, znode_path};
 use serde_json::json;
 use subtree::Deletion;
 use subtree::path::is_within;
 
-use super::{explain, node_path};
+use super::explain;
 
 #[derive(Debug, clap::Args)]
 #[command(after_help = "\
@@ -17,7 +17,7 @@ Examples:
   oxkeeper rm -r /app             `oxkeeper undelete /app` brings it back")]
 pub struct Args {
     /// The node
-    #[arg(value_parser = node_path)]
+    #[arg(value_parser = znode_path)]
     path: String,
     /// Delete its descendants too
     #[arg(long, short, short_alias = 'R')]

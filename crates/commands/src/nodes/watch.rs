@@ -4,11 +4,13 @@ use std::convert::Infallible;
 use std::ffi::OsString;
 use std::sync::Arc;
 
-use command_line::{Connection, Failure, Outcome, Output, TargetArgs, escape_controls};
+use command_line::{
+    Connection, Failure, Outcome, Output, TargetArgs, escape_controls, lenient_znode_path,
+};
 use recipes::{CachedNode, Tree, TreeCache};
 use serde_json::json;
 
-use super::{node_path, print_value};
+use super::print_value;
 use crate::process::{ShellCommand, until_terminated};
 
 #[derive(Debug, clap::Args)]
@@ -19,16 +21,17 @@ each other quickly may be skipped; `oxkeeper changes --follow` has each one.
 Examples:
   oxkeeper watch /app/config                          the value, and each new one
   oxkeeper watch -r /app                              the path of each node that changes
-  oxkeeper watch /app/config --exec 'cat > app.conf'")]
+  oxkeeper watch /app/config --exec '[ $OXKEEPER_EVENT = deleted ] || cat > app.conf'")]
 pub struct Args {
     /// The node, which need not exist yet
-    #[arg(value_parser = node_path)]
+    #[arg(value_parser = lenient_znode_path)]
     path: String,
     /// Watch its descendants too, and print the paths that change instead of values
     #[arg(long, short, short_alias = 'R')]
     recursive: bool,
     /// Run this shell command instead of printing. It gets the value on standard input, the path
-    /// in OXKEEPER_PATH, and present, created, changed or deleted in OXKEEPER_EVENT
+    /// in OXKEEPER_PATH, and present, created, changed or deleted in OXKEEPER_EVENT. After a deletion
+    /// its input is empty
     #[arg(long, value_name = "COMMAND")]
     exec: Option<OsString>,
     /// It always follows

@@ -6,18 +6,18 @@ use std::time::Duration;
 
 use client::{AclList, CreateMode, ErrorCode, NewNode};
 use command_line::{
-    Failure, Outcome, Output, TargetArgs, escape_controls, oversize_hint, positive_duration,
-    read_value,
+    Failure, Outcome, Output, TargetArgs, escape_controls, lenient_znode_path, literal_value,
+    oversize_hint, positive_duration, read_value, znode_path,
 };
 use serde_json::json;
 
-use super::{explain, node_path, with_client};
+use super::{explain, with_client};
 
 #[derive(Debug, clap::Args)]
 #[group(id = "content", multiple = false)]
 struct Value {
     /// The value
-    #[arg(allow_negative_numbers = true)]
+    #[arg(allow_negative_numbers = true, value_parser = literal_value())]
     value: Option<OsString>,
     /// Read the value from this file, or with - from standard input
     #[arg(long, value_name = "FILE")]
@@ -51,7 +51,7 @@ Examples:
   oxkeeper set /app/config --file config.txt")]
 pub struct Set {
     /// The node, which must exist
-    #[arg(value_parser = node_path)]
+    #[arg(value_parser = znode_path)]
     path: String,
     #[command(flatten)]
     value: Value,
@@ -89,7 +89,7 @@ Examples:
   oxkeeper create -p --sequential /app/jobs/job- --file config.txt")]
 pub struct Create {
     /// The new node
-    #[arg(value_parser = |text: &str| node_path(text).map(|_| text.to_owned()))]
+    #[arg(value_parser = |text: &str| lenient_znode_path(text).map(|_| text.to_owned()))]
     path: String,
     #[command(flatten)]
     value: Value,
@@ -118,7 +118,7 @@ impl Create {
         let path = &if self.sequential {
             self.path.clone()
         } else {
-            node_path(&self.path).map_err(Failure::invalid)?
+            lenient_znode_path(&self.path).map_err(Failure::invalid)?
         };
         let (value, acl) = (self.value.read()?, self.acl()?);
         let mode = match (self.sequential, self.container) {

@@ -52,6 +52,7 @@ enum Action {
         #[command(flatten)]
         holders: Holders,
         /// The directory; it is created if needed
+        #[arg(value_parser = command_line::local_dir())]
         dir: PathBuf,
     },
     /// Add certificates, or replace them with ones for other names
@@ -63,6 +64,7 @@ enum Action {
         #[command(flatten)]
         consent: Consent,
         /// The directory of `tls init`
+        #[arg(value_parser = command_line::local_dir())]
         dir: PathBuf,
     },
     /// Replace certificates with ones that have the same names and keys, and new dates
@@ -71,6 +73,7 @@ enum Action {
         #[command(flatten)]
         consent: Consent,
         /// The directory of `tls init`
+        #[arg(value_parser = command_line::local_dir())]
         dir: PathBuf,
         /// Hosts and clients [default: all]
         names: Vec<String>,

@@ -60,6 +60,46 @@ fn watch_prints_each_value_or_runs_a_command() {
 }
 
 #[test]
+fn the_example_of_watch_keeps_its_file_when_the_node_is_deleted() {
+    let fixture = Fixture::new();
+    fixture.run("create /a v1");
+    let help = fixture.run("watch --help");
+    let example = help.split_once("--exec '").unwrap().1.trim_end().trim_end_matches('\'');
+    let _watch =
+        fixture.spawn("events", &format!("watch /a --exec :: {example}; echo $OXKEEPER_EVENT"));
+    fixture.await_file("events", "present\n");
+    fixture.run("rm /a");
+    fixture.await_file("events", "deleted\n");
+    assert_eq!(fixture.read("app.conf"), "v1");
+}
+
+#[test]
+fn slips_change_nothing() {
+    let fixture = Fixture::new();
+    fixture.sh("$OX create /a old; $OX create /a/b");
+    for line in
+        ["rm -rf --yes /a/", "rm /a/b/", "set /a/ new", "role grant r --path /a/ --permissions r"]
+    {
+        fixture.fails(line, 2, "is a variable empty?");
+    }
+    fixture.fails("set /a -", 2, "--file -");
+    fixture.fails("create /a/c -", 2, "--file -");
+    for line in ["backup --to", "backup verify", "restore --data-dir new --from"] {
+        fixture.fails(&format!("{line} s3:/bucket"), 1, "s3://BUCKET/PREFIX");
+    }
+    assert!(!fixture.path("s3:").exists());
+    assert_eq!(fixture.run("ls /a") + &fixture.run("get /a"), "b\nold");
+}
+
+#[test]
+fn a_dash_is_a_pipe_for_export_and_import() {
+    let fixture = Fixture::new();
+    fixture.sh("$OX create /a v; zk export /a - | zk import /b -");
+    assert_eq!(fixture.run("get /b"), "v");
+    assert!(!fixture.path("-").exists());
+}
+
+#[test]
 fn a_held_lock_is_skipped_in_silence() {
     let fixture = Fixture::new();
     let skip = "$OX lock --skip-if-held /l -- echo ran 2>&1";

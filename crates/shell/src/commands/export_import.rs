@@ -20,10 +20,10 @@ use crate::snapshot_export;
 pub(super) async fn export(cx: &Context<'_>, args: &Arguments) -> Outcome {
     let root = &args.words[1];
     let failed = |error: std::io::Error| {
-        let file = args.words.get(2).map_or("standard output", String::as_str);
+        let file = file_name(args).map_or("standard output", String::as_str);
         Failure::new(format!("{file}: {error}"))
     };
-    let path = args.words.get(2).map(Path::new);
+    let path = file_name(args).map(Path::new);
     let real = |path: &Path| fs::canonicalize(path).ok();
     if path
         .and_then(real)
@@ -54,7 +54,7 @@ pub(super) async fn export(cx: &Context<'_>, args: &Arguments) -> Outcome {
     file.map_or_else(|| stdout.flush(), ExportFile::finish).map_err(failed)?;
     let count = progress.count();
     drop(progress);
-    if let Some(file) = args.words.get(2) {
+    if let Some(file) = file_name(args) {
         cx.console.note(format!("{count} nodes exported to {file}"));
         cx.console.json(|| json!({ "exported": count, "file": file }));
     }
@@ -65,7 +65,7 @@ pub(super) async fn export(cx: &Context<'_>, args: &Arguments) -> Outcome {
 pub(super) async fn import(cx: &Context<'_>, args: &Arguments) -> Outcome {
     let root = &args.words[1];
     client::path::check(root)?;
-    let mut records = match args.words.get(2) {
+    let mut records = match file_name(args) {
         Some(file) => {
             let open = || {
                 let input = File::open(file).map_err(|it| Failure::new(format!("{file}: {it}")))?;
@@ -116,6 +116,11 @@ pub(super) async fn import(cx: &Context<'_>, args: &Arguments) -> Outcome {
     outcome?;
     // With `-n 0` the user has asked to leave the counters as they are.
     imported.shortfall().filter(|_| limit > 0).map_or(Ok(()), |text| Err(Failure::new(text)))
+}
+
+/// `None` for standard input or output, which `-` stands for too.
+fn file_name(args: &Arguments) -> Option<&String> {
+    args.words.get(2).filter(|name| *name != "-")
 }
 
 async fn check(mut records: Records, root: &str) -> Outcome {
