@@ -36,18 +36,18 @@ chmod -R u=rwX,go=rX "%{buildroot}"
 # A removal renames edited files. With the sample in their place, an ensemble member would come back
 # as a standalone server. They are only marked here, because rpm has already decided to write its own.
 for file in %{site_files}; do
-  rm -f "$file.restore"
+  rm -f "$file.oxkeeper-restore"
   if [ "$1" = 1 ] && [ ! -e "$file" ] && [ -e "$file.rpmsave" ]; then
-    : > "$file.restore"
+    : > "$file.oxkeeper-restore"
   fi
 done
 
 %post
 set -e
 for file in %{site_files}; do
-  if [ -e "$file.restore" ]; then
+  if [ -e "$file.oxkeeper-restore" ]; then
     mv "$file.rpmsave" "$file"
-    rm "$file.restore"
+    rm "$file.oxkeeper-restore"
     echo "$file was restored from $file.rpmsave."
   fi
 done

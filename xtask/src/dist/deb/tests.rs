@@ -165,3 +165,32 @@ fn an_upgrade_and_a_rollback_keep_an_edited_configuration() {
         assert_eq!(machine.read("etc/zookeeper/conf/zoo.cfg"), MEMBER, "{package}");
     }
 }
+
+#[test]
+fn a_purge_deletes_only_text_logs() {
+    let machine = Machine::new();
+    let text_logs = ["zookeeper.log", "zookeeper_audit.log.12", "zookeeper-zk-server-a b.out"];
+    let others = [
+        ("var/log/zookeeper/version-2/log.1", "ZKLG\0\0\0\x02"),
+        ("var/log/zookeeper/version-2/currentEpoch", "3"),
+        ("var/log/zookeeper/zookeeper-txn.log/version-2/log.1", "ZKLG\0\0\0\x02"),
+        ("var/log/zookeeper/zookeeper.log.1", "ZKLG\0\0\0\x02"),
+        ("var/log/zookeeper/myid", "2\n"),
+        ("etc/zookeeper/conf/zoo.cfg.site", MEMBER),
+    ];
+    machine.dpkg(&["-r", "zookeeper"]);
+    for name in text_logs {
+        machine.write(&format!("root/var/log/zookeeper/{name}"), "INFO Started\n");
+    }
+    for (name, content) in others {
+        machine.write(&format!("root/{name}"), content);
+    }
+    machine.dpkg(&["-i", "ours.deb"]);
+    machine.dpkg(&["-P", "oxkeeper"]);
+    for name in text_logs {
+        assert!(!machine.path("root/var/log/zookeeper").join(name).exists(), "{name}");
+    }
+    for (name, content) in others {
+        assert_eq!(machine.read(name), content, "{name}");
+    }
+}
