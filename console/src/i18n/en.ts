@@ -72,7 +72,7 @@ export const en = {
     ),
     not_administrator: pair(
       "This needs an administrator.",
-      "Sign in as the super user, or as a user whom the ACL of / gives all permissions. With access control, a role gives this right instead of that ACL.",
+      "Sign in as the super user or, with access control, as a user whose role gives this right.",
     ),
     read_only: pair(
       "The console is read-only.",
@@ -547,7 +547,7 @@ export const en = {
   access: {
     title: "Access control",
     denied:
-      "Sign in as the super user or as another administrator. While access control is enabled, that is a user whose roles have all four capabilities; otherwise, a user whom the ACL of / gives all permissions.",
+      "Sign in as the super user or as another administrator. While access control is enabled, that is a user whose roles have all four capabilities.",
     modes: {
       disabled: pair("Disabled", "Users and roles have no effect. Only the ACLs of the nodes decide."),
       "dry-run": pair("Dry run", "The servers refuse nothing new, and record what they would refuse."),

@@ -57,7 +57,7 @@ export const zh: Messages = {
     no_permission: ["没有权限。", "ACL 不允许当前身份执行此操作。请换一个用户登录，或检查密码。"],
     not_administrator: [
       "需要管理员权限。",
-      "请以超级用户登录，或使用 / 的 ACL 中列出且拥有全部权限的用户。启用访问控制后，此权限由角色而非该 ACL 授予。",
+      "请以超级用户登录；启用访问控制后，也可使用其角色拥有此权限的用户。",
     ],
     read_only: ["控制台为只读模式。", "如需修改，请在服务器上设置 oxkeeper.console=read-write。"],
     off: ["控制台已关闭。", "请在服务器上将 oxkeeper.console 设为 read-only 或 read-write。"],
@@ -489,8 +489,7 @@ export const zh: Messages = {
   },
   access: {
     title: "访问控制",
-    denied:
-      "请以超级用户或其他管理员登录。启用访问控制时，管理员是其角色拥有全部四项能力的用户；否则是 / 的 ACL 中拥有全部权限的用户。",
+    denied: "请以超级用户或其他管理员登录。启用访问控制时，管理员是其角色拥有全部四项能力的用户。",
     modes: {
       disabled: ["已禁用", "用户和角色不起作用，仅由节点的 ACL 决定。"],
       "dry-run": ["试运行", "服务器不会额外拒绝请求，只记录启用后将被拒绝的请求。"],

@@ -88,7 +88,7 @@ fn disabling(document: &Document) -> String {
     format!(
         "disabling access control, which OPENS {} to every client that its ACLs \
          admit. Digest ACLs will match only the password that they were made with, and the ACL of / \
-         will name the administrators again, who can read backups and all history",
+         will decide again who can download and replace all data",
         list(document.granted_paths()).unwrap_or_else(|| "no path".to_owned())
     )
 }

@@ -320,7 +320,7 @@ pub(super) static KEYS: &[KeySpec] = &[
         ("false", "-"),
         Bool,
         STANDALONE,
-        "With true, every caller is an administrator while / is open to all, also from another machine"
+        "With true, whoever has all permissions on / is an administrator, also from another machine. While / is open to all, that is every caller"
     )
     .older("oxkeeper.admin.openRoot"),
     prop!(

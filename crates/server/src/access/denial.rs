@@ -17,15 +17,16 @@ pub(crate) enum Denial {
     SuperUserOnly,
     #[error(
         "/ is open to all, so only a caller on the server's own machine is an administrator. Run \
-         it there without a proxy, {SUPER_USER}, or give / an ACL that names you with all \
-         permissions"
+         it there without a proxy, or {SUPER_USER}"
     )]
     NotLocal,
-    #[error(
-        "this needs an administrator: {SUPER_USER}, or as an identity that the ACL of / names \
-         with all permissions"
-    )]
+    #[error("this needs an administrator: {SUPER_USER}")]
     NotNamed,
+    #[error(
+        "the ACL of / names you, but any client may have set it; {SUPER_USER}. If only \
+         administrators can change that ACL, oxkeeper.admin.openRoot=true makes the server trust it"
+    )]
+    OnlyNamed,
     #[error(
         "access control is enabled, and this needs {}; log in as a user whose roles have that, \
          with its password or its certificate, or {SUPER_USER}",

@@ -24,6 +24,6 @@ pub(crate) use denial::Denial;
 pub(crate) use log::{AccessLog, Attempt};
 pub(crate) use password_checks::{POLL_INTERVAL as PASSWORD_POLL, PasswordChecks, Verdict};
 pub(crate) use passwords::{PasswordThrottle, TooManyAttempts};
-pub(crate) use policy::{Grant, Policy};
+pub(crate) use policy::{Grant, Interface, Policy};
 pub(crate) use principal::{Origin, Principal, Source, super_id};
 pub(crate) use rbac::Capability;

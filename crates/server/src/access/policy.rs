@@ -1,4 +1,7 @@
 //! The rule that decides who has a capability.
+//!
+//! Invariant: nothing that an ordinary client can write gives it more than Java would. Any client
+//! may have written the ACL of `/`, so by itself that ACL opens only Java's admin commands.
 
 use std::fmt;
 use std::sync::{Arc, Mutex, PoisonError};
@@ -38,6 +41,15 @@ impl fmt::Display for Grant {
             Grant::OpenRoot => "admitted by oxkeeper.admin.openRoot",
         })
     }
+}
+
+/// Where a capability is used.
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+pub(crate) enum Interface {
+    /// An admin command that Java has too, and gives to whoever has all permissions on `/`.
+    JavaCommand,
+    /// A route or a znode that only Oxkeeper has.
+    Oxkeeper,
 }
 
 /// The settings that decide capabilities, fixed at start.
@@ -80,13 +92,14 @@ impl Policy {
         &self,
         caller: Principal<'_>,
         capability: Capability,
+        interface: Interface,
         root: Option<&AclList>,
     ) -> Result<Grant, Denial> {
         let has_wrong_password = || {
             let digest = caller.ids.iter().rfind(|id| id.scheme() == "digest");
             digest.and_then(|id| self.is_right_password(id.text(), root)) == Some(false)
         };
-        let grant = match self.administrator(caller, capability, root) {
+        let grant = match self.administrator(caller, capability, interface, root) {
             outcome if self.rules.access.is_enabled() => outcome,
             Err(Denial::Loading) => Err(Denial::Loading),
             Ok(grant) if self.trusts_open_root => Ok(grant),
@@ -109,6 +122,7 @@ impl Policy {
         &self,
         caller: Principal<'_>,
         capability: Capability,
+        interface: Interface,
         root: Option<&AclList>,
     ) -> Result<Grant, Denial> {
         if caller.is_super_user() {
@@ -124,11 +138,13 @@ impl Policy {
             return Err(Denial::SuperUserOnly);
         }
         let root = self.root_acl(root.ok_or(Denial::Loading)?);
-        if caller.own_ids().any(|id| root.names(&self.rules, id)) {
+        let is_named = caller.own_ids().any(|id| root.names(&self.rules, id));
+        let is_local = caller.origin == Origin::Local && !self.requires_authentication();
+        if is_named && (is_local || self.trusts_open_root || interface == Interface::JavaCommand) {
             return Ok(Grant::RootAcl);
         }
-        let admits_local = (root.is_open || self.skips_acls) && !self.requires_authentication();
-        if admits_local && caller.origin == Origin::Local {
+        let is_open = root.is_open || self.skips_acls;
+        if is_open && is_local {
             return Ok(Grant::OwnMachine);
         }
         if self.trusts_open_root
@@ -136,7 +152,13 @@ impl Policy {
         {
             return Ok(Grant::OpenRoot);
         }
-        Err(if admits_local { Denial::NotLocal } else { Denial::NotNamed })
+        if is_named {
+            Err(Denial::OnlyNamed)
+        } else if is_open && !self.requires_authentication() {
+            Err(Denial::NotLocal)
+        } else {
+            Err(Denial::NotNamed)
+        }
     }
 
     /// Refuses a caller whom no client port would serve. The super user passes, because HTTP has no
@@ -161,6 +183,11 @@ impl Policy {
 
     pub(crate) fn is_super_user_only(&self) -> bool {
         self.is_super_user_only
+    }
+
+    /// Whether the ACL of `/` makes administrators on other machines.
+    pub(crate) fn trusts_root_acl(&self) -> bool {
+        self.trusts_open_root
     }
 
     /// Whether everybody has all permissions on `/`.
@@ -246,7 +273,18 @@ mod tests {
         .into()
     }
 
+    /// Decides about one of Java's admin commands.
     fn check(
+        policy: &Policy,
+        root: &[&str],
+        ids: &[&str],
+        origin: Origin,
+    ) -> Result<Grant, Denial> {
+        check_at(Interface::JavaCommand, policy, root, ids, origin)
+    }
+
+    fn check_at(
+        interface: Interface,
         policy: &Policy,
         root: &[&str],
         ids: &[&str],
@@ -254,7 +292,7 @@ mod tests {
     ) -> Result<Grant, Denial> {
         let ids = Vec::from_iter(["ip 192.0.2.2"].iter().chain(ids).map(|text| id(text)));
         let caller = Principal { ids: &ids, address: [192, 0, 2, 2].into(), origin };
-        policy.authorize(caller, Capability::Operate, Some(&acl(root)))
+        policy.authorize(caller, Capability::Operate, interface, Some(&acl(root)))
     }
 
     #[test]
@@ -281,6 +319,21 @@ mod tests {
         assert_eq!(check(&policy(), &root, &["digest eve:x"], Proxy), Ok(Grant::RootAcl));
         assert_eq!(check(&policy(), &root, &["digest bob:x"], Local), Err(Denial::NotNamed));
         assert_eq!(check(&policy(), &root, &["digest eve:y"], Local), Err(Denial::WrongPassword));
+    }
+
+    #[test]
+    fn beyond_javas_commands_a_named_identity_needs_the_own_machine_or_the_setting() {
+        let outcome = |policy: &Policy, origin| {
+            check_at(Interface::Oxkeeper, policy, &["31 digest eve:x"], &["digest eve:x"], origin)
+        };
+        assert_eq!(outcome(&policy(), Remote), Err(Denial::OnlyNamed));
+        assert_eq!(outcome(&policy(), Proxy), Err(Denial::OnlyNamed));
+        assert_eq!(outcome(&policy(), Local), Ok(Grant::RootAcl));
+        let trusting = Policy { trusts_open_root: true, ..policy() };
+        assert_eq!(outcome(&trusting, Remote), Ok(Grant::RootAcl));
+        let mut enforcing = policy();
+        enforcing.rules.enforced_schemes = vec!["digest".into()];
+        assert_eq!(outcome(&enforcing, Local), Err(Denial::OnlyNamed));
     }
 
     #[test]
@@ -327,7 +380,10 @@ mod tests {
     #[test]
     fn the_empty_tree_of_a_loading_server_admits_nobody() {
         let caller = Principal { ids: &[], address: [127, 0, 0, 1].into(), origin: Local };
-        assert_eq!(policy().authorize(caller, Capability::Observe, None), Err(Denial::Loading));
+        assert_eq!(
+            policy().authorize(caller, Capability::Observe, Interface::Oxkeeper, None),
+            Err(Denial::Loading)
+        );
     }
 
     #[test]

@@ -22,7 +22,8 @@ use super::credentials::{self, Credentials};
 use super::gate::Action;
 use super::refusal::Refusal;
 use crate::access::{
-    Attempt, Capability, Denial, Grant, Origin, PASSWORD_POLL, Principal, TooManyAttempts, Verdict,
+    Attempt, Capability, Denial, Grant, Interface, Origin, PASSWORD_POLL, Principal,
+    TooManyAttempts, Verdict,
 };
 use crate::admin::context::Caller;
 use crate::admin::handle::ServerHandle;
@@ -45,6 +46,7 @@ pub struct Access {
     connection: Connection,
     address: SocketAddr,
     origin: Origin,
+    interface: Interface,
     ids: Arc<[Id]>,
     digest: Option<Arc<[u8]>>,
     /// Why it was an administrator when the request began.
@@ -69,13 +71,19 @@ pub struct MemberPort {
 /// What the gate uses.
 impl Access {
     /// The caller without its credentials.
-    pub(super) fn anonymous(server: Arc<ServerHandle>, caller: &Caller, request: &Parts) -> Self {
+    pub(super) fn anonymous(
+        server: Arc<ServerHandle>,
+        caller: &Caller,
+        request: &Parts,
+        interface: Interface,
+    ) -> Self {
         let (address, origin) = credentials::locate(&server, caller, request);
         Access {
             server,
             connection: caller.connection.clone(),
             address: SocketAddr::new(address, caller.port),
             origin,
+            interface,
             ids: Rules::initial_ids(address).into(),
             digest: None,
             grant: None,
@@ -165,7 +173,8 @@ impl Access {
 
     /// Decides by the present ACL of `/`, and logs nothing.
     pub(in crate::admin) fn authorize(&self, capability: Capability) -> Result<Grant, Denial> {
-        self.server.policy().authorize(self.principal(), capability, self.root_acl().as_ref())
+        let root = self.root_acl();
+        self.server.policy().authorize(self.principal(), capability, self.interface, root.as_ref())
     }
 
     pub(in crate::admin) fn is_root_open(&self) -> bool {

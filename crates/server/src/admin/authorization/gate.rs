@@ -16,7 +16,7 @@ use tracing::error;
 use super::access::Access;
 use super::refusal::Refusal;
 use super::routes::{Declaration, Requirement};
-use crate::access::Capability;
+use crate::access::{Capability, Interface};
 use crate::admin::console::{self, browser};
 use crate::admin::context::{Admin, Caller};
 use crate::admin::http::body::{with_check, with_guard};
@@ -58,7 +58,8 @@ pub(in crate::admin) async fn guard(
     let is_change =
         !method.is_safe() || matches!(requirement, Requirement::Capability(Capability::Backup, _));
     let has_credentials = super::credentials::has_credentials(request.headers());
-    match pass(&gate.admin, requirement, is_change, request, |request| next.run(request)).await {
+    let handler = |request| next.run(request);
+    match pass(&gate.admin, Interface::Oxkeeper, requirement, is_change, request, handler).await {
         Ok(response) => response,
         // The API takes a caller without credentials for one that is known by its address.
         Err(refusal) => {
@@ -80,6 +81,7 @@ fn undeclared(path: &str, mut allowed: Vec<&str>) -> Response {
 /// Runs `handler` if the caller meets the requirement. The request then has its [`Access`].
 pub(in crate::admin) async fn pass<F: Future<Output = Response>>(
     admin: &Admin,
+    interface: Interface,
     requirement: Requirement,
     is_change: bool,
     request: Request,
@@ -88,7 +90,7 @@ pub(in crate::admin) async fn pass<F: Future<Output = Response>>(
     let (mut head, body) = request.into_parts();
     let caller = head.extensions.remove::<Caller>().expect("the listener adds the caller");
     caller.connection.mark_used();
-    let mut access = Access::anonymous(admin.server.clone(), &caller, &head);
+    let mut access = Access::anonymous(admin.server.clone(), &caller, &head, interface);
     let admitted = admit(&mut access, requirement, is_change, &caller, &head.headers).await;
     head.extensions.insert(access.clone());
     let (account, is_read) = (access.memory(), head.method.is_safe());

@@ -12,6 +12,7 @@ use super::execute::execute;
 use super::json::{Fields, fields};
 use super::response::answer;
 use super::table::{self, Command};
+use crate::access::Interface;
 use crate::admin::authorization::refusal::Refusal;
 use crate::admin::authorization::routes::Requirement;
 use crate::admin::authorization::{credentials, gate};
@@ -71,7 +72,8 @@ async fn run(admin: Arc<Admin>, name: &str, request: Request) -> Response {
         (command.requirement, credentials::has_credentials(request.headers()));
     let is_change = !matches!(requirement, Requirement::Public | Requirement::Anyone);
     let execute = |request| execute(admin.clone(), command, request);
-    match gate::pass(&admin, requirement, is_change, request, execute).await {
+    match gate::pass(&admin, Interface::JavaCommand, requirement, is_change, request, execute).await
+    {
         Ok(response) => response,
         Err(Refusal::Browser(error)) => error.into_response(),
         Err(refusal) => {

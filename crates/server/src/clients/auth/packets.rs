@@ -124,7 +124,9 @@ impl RequestHandler<'_> {
                         shared.passwords.attempt_of_user(caller, digest, is_right, now_us)
                     }
                     None => {
-                        let is_right = shared.policy.is_right_password(digest, Some(root))?;
+                        // A stranger must not slow down a user by naming it in the ACL of /.
+                        let root = shared.policy.trusts_root_acl().then_some(root);
+                        let is_right = shared.policy.is_right_password(digest, root)?;
                         shared.passwords.attempt(caller, digest, is_right, now_us)
                     }
                 };

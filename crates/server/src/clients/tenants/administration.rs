@@ -20,7 +20,7 @@ use tree::{DataTree, NodeId};
 use super::admission::Asked;
 use super::delay::Wait;
 use super::report::ReportJob;
-use crate::access::{Attempt, Capability, Grant, report, super_id};
+use crate::access::{Attempt, Capability, Grant, Interface, report, super_id};
 use crate::clients::connection::state::Conn;
 use crate::clients::requests::handler::{RequestHandler, Taken};
 use crate::observe::audit::Outcome;
@@ -42,7 +42,7 @@ pub(super) enum AdminRequest {
     ChangeLimitsAndOthers,
     /// On Java members, the parent's ACL protects the limits from deletion.
     SetParentAcl,
-    /// It changes who is an administrator.
+    /// It changes who may run Java's admin commands.
     SetRootAcl,
     Reconfig,
     /// A request for the node of users and roles. A multi gets no help: only the super user passes.
@@ -162,7 +162,9 @@ impl RequestHandler<'_> {
         }
         let attempt = kind.attempt(conn);
         let root = tree.node(NodeId::ROOT).acl();
-        let grant = match (policy.authorize(attempt.caller, attempt.capability, Some(root)), kind) {
+        let outcome =
+            policy.authorize(attempt.caller, attempt.capability, Interface::Oxkeeper, Some(root));
+        let grant = match (outcome, kind) {
             (Ok(_), AdminRequest::SetRootAcl) | (Err(_), AdminRequest::ReadLimits) => {
                 return within_limits(self, conn);
             }
@@ -207,8 +209,10 @@ impl RequestHandler<'_> {
         conn: &mut Conn,
         proceed: &dyn Fn(&mut Self, &mut Conn) -> Taken,
     ) -> Option<Taken> {
-        let grant =
-            self.shared.policy.authorize(conn.principal(), Capability::Administer, None).ok()?;
+        let policy = &self.shared.policy;
+        let grant = policy
+            .authorize(conn.principal(), Capability::Administer, Interface::Oxkeeper, None)
+            .ok()?;
         let taken = self.without_acls(conn, proceed);
         if matches!(taken, Taken::Yes) {
             let attempt =
@@ -239,9 +243,9 @@ impl RequestHandler<'_> {
             && self.shared.rules.acl_allows(root, perms::ADMIN, &conn.ids);
         if has_effect && self.clients.tenants.refusal_log.should_log("root ACL", conn.ip()) {
             warn!(
-                "Session {} from {} is no administrator, but sets the ACL of /, which names the \
-                 administrators. If that is not intended, restrict that ACL, or set \
-                 oxkeeper.admin.superUserOnly=true",
+                "Session {} from {} is no administrator, but sets the ACL of /, which decides who \
+                 may run the admin commands snapshot and restore. If that is not intended, \
+                 restrict that ACL, or set oxkeeper.admin.superUserOnly=true",
                 conn.session_text(),
                 net::java_address(conn.address)
             );
