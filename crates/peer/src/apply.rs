@@ -119,7 +119,7 @@ impl Peer {
             (Txn::Multi(_), _) => ErrorCode::Ok,
             (_, code) => code.unwrap_or(ErrorCode::SystemError),
         };
-        if err == ErrorCode::SessionMoved || has_moved_part(&record.txn) {
+        if is_refused_as_moved(&record.txn) {
             // The client is connected elsewhere: this connection is stale (ZOOKEEPER-710).
             return self.reply(origin, true, |_| zxid);
         }
@@ -334,9 +334,11 @@ fn put_sync(
     }
 }
 
-/// Whether the session was elsewhere when a part of a multi was checked.
-fn has_moved_part(txn: &Txn) -> bool {
-    let moved =
-        |part: &Txn| matches!(part, Txn::Error { code } if *code == ErrorCode::SessionMoved.code());
-    matches!(txn, Txn::Multi(parts) if parts.iter().any(moved))
+/// Whether the leader has refused a request because its session was at another server.
+pub(crate) fn is_refused_as_moved(txn: &Txn) -> bool {
+    match txn {
+        Txn::Error { code } => *code == ErrorCode::SessionMoved.code(),
+        Txn::Multi(parts) => parts.iter().any(is_refused_as_moved),
+        _ => false,
+    }
 }

@@ -6,6 +6,7 @@ use jute::Reader;
 use proto::{ErrorCode, OpCode, Request, RequestError, SessionId, Txn, Zxid};
 use tree::DataTree;
 use zab::Epoch;
+use zab::member::Member;
 
 use crate::ensemble::{Destination, Role, SessionMove};
 use crate::io::IoItem;
@@ -75,6 +76,9 @@ impl Peer {
         if !proto::session::is_same_password(&password, connect.password.as_deref()) {
             return self.refuse_session(&origin);
         }
+        // The client is alive, however long its reconnect has to wait for the log.
+        self.sessions.touch(connect.session, now_ms);
+        self.touch_here(connect.session);
         // Not a refusal: that would tell the client that its session has expired.
         if !self.admits_reconnect(connect.session) {
             return self.close(connect.conn, CloseReason::TooManyReconnects);
@@ -237,11 +241,15 @@ impl Peer {
 
     /// Only a leader or a standalone server expires sessions and deletes containers.
     pub(crate) fn run_timers(&mut self, tree: &DataTree) {
+        if self.member().is_some_and(Member::is_transferring) {
+            self.expiry_grace.extend(self.now.monotonic_ms, self.settings.tick_ms);
+        }
+        let may_expire = self.now.monotonic_ms >= self.expiry_grace.until_ms();
         match self.authority() {
-            Authority::Leader if self.now.monotonic_ms < self.expiry_grace.until_ms() => {}
+            Authority::Leader if !may_expire => {}
             Authority::Alone | Authority::Leader => self.expire_sessions(false, tree),
             Authority::Another => {
-                if self.settings.local_sessions != LocalSessions::Off {
+                if may_expire && self.settings.local_sessions != LocalSessions::Off {
                     self.expire_sessions(true, tree);
                 }
                 return self.poll_active_conns();
@@ -268,16 +276,15 @@ impl Peer {
 
     /// When [`Peer::run_timers`] has something to do.
     pub(crate) fn next_timer_ms(&self) -> Option<i64> {
+        let expiry = self.sessions.next_expiry_ms().map(|ms| ms.max(self.expiry_grace.until_ms()));
         match self.authority() {
             Authority::Alone | Authority::Leader => {
                 let containers = self.containers.next_ms();
-                let expiry =
-                    self.sessions.next_expiry_ms().map(|ms| ms.max(self.expiry_grace.until_ms()));
                 Some(expiry.map_or(containers, |expiry| expiry.min(containers)))
             }
             Authority::Another => {
                 let has_local = self.settings.local_sessions != LocalSessions::Off;
-                let expiry = self.sessions.next_expiry_ms().filter(|_| has_local);
+                let expiry = expiry.filter(|_| has_local);
                 [self.next_report_ms(), expiry].into_iter().flatten().min()
             }
             Authority::ReadOnly | Authority::Nobody => self.next_read_only_ms(),

@@ -1,4 +1,4 @@
-/// Delays session expiry after the leader was stalled.
+/// Delays session expiry after the leader was stalled, or reconnects were held for a transfer.
 ///
 /// Clients may have been active at followers meanwhile, and followers report that only when pinged.
 #[derive(Debug, Default)]
@@ -17,6 +17,11 @@ impl ExpiryGrace {
         } else if now_ms - last_ms > tick_ms * 3 / 4 {
             self.until_ms = Some(now_ms + tick_ms);
         }
+    }
+
+    /// No session expires for another tick.
+    pub(crate) fn extend(&mut self, now_ms: i64, tick_ms: i64) {
+        self.until_ms = Some(now_ms + tick_ms);
     }
 
     /// Until when no session expires.

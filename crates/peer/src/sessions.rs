@@ -93,16 +93,6 @@ pub(crate) enum Due {
     Expire(SessionId),
 }
 
-impl Session {
-    /// Starts its timeout anew, for a new role.
-    fn restart(&mut self, now_ms: i64, tick_ms: i64) {
-        // Another server may have kept its connection, which then has the timeout in the log.
-        self.timeout_ms = self.timeout_ms.max(self.committed_timeout_ms.unwrap_or(0));
-        self.closing = false;
-        self.expires_ms = round_up(now_ms + i64::from(self.timeout_ms), tick_ms);
-    }
-}
-
 impl Sessions {
     pub(crate) fn new(first: SessionId, tick_ms: i64) -> Self {
         Sessions {
@@ -314,29 +304,36 @@ impl Sessions {
         }
     }
 
-    /// A role begins: no session is connected, and all timeouts restart. What was begun and not
-    /// committed is forgotten; if it is committed after all, the log restores it.
-    pub(crate) fn begin_role(&mut self, now_ms: i64) {
+    /// A role begins: no session is connected. What was begun and not committed is forgotten; if it
+    /// is committed after all, the log restores it.
+    pub(crate) fn begin_role(&mut self) {
         self.by_conn.clear();
-        self.by_expiry.clear();
         self.by_id.retain(|_, session| session.committed_timeout_ms.is_some());
-        let tick_ms = self.tick_ms;
-        for (id, session) in &mut self.by_id {
+        for session in self.by_id.values_mut() {
             session.conn = None;
-            session.owner = None;
-            session.restart(now_ms, tick_ms);
-            self.by_expiry.entry(session.expires_ms).or_default().insert(*id);
         }
+        self.begin_role_connected();
     }
 
     /// As [`Sessions::begin_role`], with kept clients: connected sessions stay connected.
-    pub(crate) fn begin_role_connected(&mut self, now_ms: i64) {
+    pub(crate) fn begin_role_connected(&mut self) {
         self.by_expiry.clear();
         self.by_id
             .retain(|_, it| it.committed_timeout_ms.is_some() || it.is_local || it.conn.is_some());
-        for (id, session) in &mut self.by_id {
+        for session in self.by_id.values_mut() {
             session.owner = session.conn.map(|_| Owner::Here);
-            session.restart(now_ms, self.tick_ms);
+            session.closing = false;
+            // Another server may have kept its connection, which then has the timeout in the log.
+            session.timeout_ms = session.timeout_ms.max(session.committed_timeout_ms.unwrap_or(0));
+        }
+    }
+
+    /// Gives every session a whole timeout. A role calls this when it begins to serve, because no
+    /// client could reach it earlier.
+    pub(crate) fn restart_timeouts(&mut self, now_ms: i64) {
+        self.by_expiry.clear();
+        for (id, session) in &mut self.by_id {
+            session.expires_ms = round_up(now_ms + i64::from(session.timeout_ms), self.tick_ms);
             self.by_expiry.entry(session.expires_ms).or_default().insert(*id);
         }
     }
@@ -657,7 +654,8 @@ mod tests {
         let begun = sessions.open(25, CONN, 0);
         sessions.restore(SessionId(1), 25, 0);
         sessions.set_closing(SessionId(1));
-        sessions.begin_role(100);
+        sessions.begin_role();
+        sessions.restart_timeouts(100);
         assert_eq!(sessions.check(begun, Owner::Here), Err(ErrorCode::UnknownSession));
         assert_eq!(sessions.check(SessionId(1), Owner::Here), Ok(()));
         assert_eq!(sessions.next_expiry_ms(), Some(130));

@@ -2,7 +2,7 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::fmt;
 use std::sync::Arc;
 
-use proto::{Id, OpCode, SessionId, Zxid};
+use proto::{ErrorCode, Id, OpCode, SessionId, Zxid};
 
 /// All requests of clients, and the replies and events that they received.
 #[derive(Debug, Default)]
@@ -71,6 +71,12 @@ impl Call {
     /// Whether it takes a zxid.
     pub(crate) fn is_write(&self) -> bool {
         self.op.is_write()
+    }
+
+    /// The zxid in its answer, unless there is none or the answer leaves the result open.
+    pub(crate) fn result_zxid(&self) -> Option<Zxid> {
+        let answer = self.answer.as_ref()?;
+        (answer.err != ErrorCode::ConnectionLoss.code()).then_some(answer.zxid)
     }
 }
 

@@ -13,7 +13,7 @@ use peer::{ConnId, Frame, read};
 use proto::clickhouse::Dialect;
 use proto::{
     CreateKind, ErrorCode, Id, MultiHeader, OpCode, ReplyHeader, Request, SessionId, Txn,
-    TxnRecord, Zxid, xid,
+    TxnHeader, TxnRecord, Zxid, xid,
 };
 use tree::{Applied, DataTree, Watches};
 
@@ -36,8 +36,12 @@ pub(crate) struct HistoryChecker<'a> {
     event_acls: EventAcls,
     /// The identities of each connection.
     ids: BTreeMap<u64, &'a [Id]>,
-    /// Writes by session and number.
-    writes: BTreeMap<(SessionId, i32), usize>,
+    /// The writes whose transaction has not been seen yet, by connection and xid.
+    writes: BTreeMap<(u64, i32), &'a Call>,
+    /// The connections on which each session has written.
+    writers: BTreeMap<SessionId, BTreeSet<u64>>,
+    /// Unanswered writes that fit a transaction which was attributed to another connection.
+    maybe_done: BTreeSet<(u64, i32)>,
     /// The zxid of the first write that succeeded on each connection of a session.
     answered: BTreeMap<(SessionId, u64), Zxid>,
     /// Answered reads by the state they saw.
@@ -95,11 +99,13 @@ pub(crate) fn frames(mut output: &[u8]) -> impl Iterator<Item = &[u8]> {
 impl<'a> HistoryChecker<'a> {
     fn new(history: &'a History, has_local_sessions: bool, has_memory_limit: bool) -> Self {
         let (mut writes, mut answered) = (BTreeMap::new(), BTreeMap::new());
+        let mut writers: BTreeMap<SessionId, BTreeSet<u64>> = BTreeMap::new();
         let mut reads: BTreeMap<Zxid, Vec<usize>> = BTreeMap::new();
         let decided = |call: &Call| !history.undecided.contains(&call.conn);
-        for (number, call) in history.calls.iter().enumerate() {
+        for call in &history.calls {
             if call.is_write() && decided(call) {
-                writes.insert((call.session, call.xid), number);
+                writes.insert((call.conn, call.xid), call);
+                writers.entry(call.session).or_default().insert(call.conn);
                 if let Some(answer) = call.answer.as_ref().filter(|answer| answer.err == 0) {
                     answered.entry((call.session, call.conn)).or_insert(answer.zxid);
                 }
@@ -124,6 +130,8 @@ impl<'a> HistoryChecker<'a> {
             event_acls: EventAcls::default(),
             ids: history.calls.iter().map(|call| (call.conn, &*call.ids)).collect(),
             writes,
+            writers,
+            maybe_done: BTreeSet::new(),
             answered,
             reads,
             expected: BTreeMap::new(),
@@ -135,8 +143,8 @@ impl<'a> HistoryChecker<'a> {
     }
 
     fn apply(&mut self, record: &TxnRecord) -> Verdict {
-        let (zxid, session) = (record.header.zxid, record.header.client_id);
-        self.decision(record)?;
+        let zxid = record.header.zxid;
+        let call = self.take_write(record)?;
         self.event_acls.record(record, &self.tree);
         let before = self.tree.digest_mismatches();
         let mut events = Vec::new();
@@ -156,31 +164,55 @@ impl<'a> HistoryChecker<'a> {
             }
         }
         self.session(record)?;
-        if matches!(record.header.cxid, 0 | xid::SESSION_MOVE) || is_read_barrier(&record.txn) {
-            return Ok(());
+        call.map_or(Ok(()), |call| check_write(call, record, &applied))
+    }
+
+    /// Finds the write that the transaction is the right result of; `None` for a server's own.
+    ///
+    /// Several connections of a session may have used the xid. A write that was answered with this
+    /// zxid is the one, and otherwise it is the oldest that fits.
+    fn take_write(
+        &mut self,
+        record: &TxnRecord,
+    ) -> Result<Option<&'a Call>, (&'static str, String)> {
+        let TxnHeader { zxid, client_id: session, cxid, .. } = record.header;
+        if matches!(cxid, 0 | xid::SESSION_MOVE) || is_read_barrier(&record.txn) {
+            return Ok(None);
         }
-        match self.writes.remove(&(session, record.header.cxid)) {
-            Some(number) => {
-                self.order(&self.history.calls[number], record)?;
-                check_write(&self.history.calls[number], record, &applied)
-            }
-            None => {
-                let what = format!("{zxid} of {session} is nobody's, or done twice: {record:?}");
-                Err(("C7 at most once", what))
-            }
-        }
+        let conns = self.writers.get(&session).into_iter().flatten();
+        let mut calls: Vec<&Call> =
+            conns.filter_map(|conn| self.writes.get(&(*conn, cxid)).copied()).collect();
+        let is_answered = calls.iter().any(|call| call.result_zxid() == Some(zxid));
+        calls.retain(|call| call.result_zxid() == is_answered.then_some(zxid));
+
+        let mut violation = None;
+        calls.retain(|call| {
+            violation = self.decision(call, record).and_then(|()| self.order(call, record)).err();
+            violation.is_none()
+        });
+        let Some((oldest, others)) = calls.split_first() else {
+            let what = format!("{zxid} of {session} is nobody's, or done twice: {record:?}");
+            return Err(violation.unwrap_or(("C7 at most once", what)));
+        };
+        self.maybe_done.extend(others.iter().map(|call| (call.conn, cxid)));
+        Ok(self.writes.remove(&(oldest.conn, cxid)))
     }
 
     /// A write takes effect after all earlier ones of its connection, and before those of its
     /// session's later connections.
     fn order(&self, call: &Call, record: &TxnRecord) -> Verdict {
         let zxid = record.header.zxid;
+        if zxid <= call.floor {
+            let what = format!("{zxid} was asked for after {} was answered: {call}", call.floor);
+            return Err(("C2 real time order", what));
+        }
         if has_failed(&record.txn) {
             return Ok(());
         }
-        let earlier = self.writes.range((call.session, 0)..(call.session, call.xid)).next_back();
-        let skipped = earlier.map(|(_, number)| &self.history.calls[*number]);
-        if let Some(skipped) = skipped.filter(|it| it.conn == call.conn && it.answer.is_none()) {
+        let mut earlier = self.writes.range((call.conn, 0)..(call.conn, call.xid));
+        if let Some((_, skipped)) = earlier.rfind(|(key, _)| !self.maybe_done.contains(key))
+            && skipped.answer.is_none()
+        {
             return Err(("K3 no gap", format!("{zxid} is {call}, without {skipped}")));
         }
         let mut later =
@@ -194,13 +226,14 @@ impl<'a> HistoryChecker<'a> {
     }
 
     /// Checks that the leader's transaction is what the preceding tree requires for the request.
-    fn decision(&self, record: &TxnRecord) -> Verdict {
-        let key = (record.header.client_id, record.header.cxid);
-        let Some(call) = self.writes.get(&key).map(|number| &self.history.calls[*number]) else {
+    fn decision(&self, call: &Call, record: &TxnRecord) -> Verdict {
+        if is_about_session(&record.txn) {
             return Ok(());
-        };
-        if is_about_session(&record.txn) || call.op == OpCode::Reconfig {
-            return Ok(());
+        }
+        if call.op == OpCode::Reconfig {
+            let fits = matches!(record.txn, Txn::Reconfig { .. } | Txn::Error { .. });
+            let wrong = || ("C2 decisions", format!("{record:?} is no result of {call}"));
+            return fits.then_some(()).ok_or_else(wrong);
         }
         let request =
             Request::decode_in(Dialect::ClickHouse, call.op, &mut jute::Reader::new(&call.body))
@@ -208,7 +241,7 @@ impl<'a> HistoryChecker<'a> {
         let wanted = decide(&self.tree, (call.session, &call.ids), &request);
         let is_right = match &record.txn {
             // Not every server writes down the ephemerals.
-            Txn::CloseSession { paths: None } => true,
+            Txn::CloseSession { paths: None } => call.op == OpCode::CloseSession,
             txn if is_out_of_memory(txn) => self.has_memory_limit && may_grow(&wanted),
             txn => *txn == wanted,
         };
@@ -274,15 +307,13 @@ impl<'a> HistoryChecker<'a> {
     }
 
     fn all_writes_found(&self) -> Verdict {
-        for number in self.writes.values() {
-            let call = &self.history.calls[*number];
+        for call in self.writes.values() {
             if call.op == OpCode::CloseSession && self.may_write(call.session) {
                 // A session that only one server knew ends without a transaction.
                 continue;
             }
-            let lost = ErrorCode::ConnectionLoss.code();
-            if let Some(answer) = call.answer.as_ref().filter(|answer| answer.err != lost) {
-                return Err(("C8 never lost", format!("{} is nowhere: {call}", answer.zxid)));
+            if let Some(zxid) = call.result_zxid() {
+                return Err(("C8 never lost", format!("{zxid} is nowhere: {call}")));
             }
         }
         if let Some((zxid, calls)) = self.reads.first_key_value() {
@@ -326,10 +357,6 @@ impl<'a> HistoryChecker<'a> {
 /// Checks that a write's reply has its own zxid and its result.
 fn check_write(call: &Call, record: &TxnRecord, applied: &Applied) -> Verdict {
     let zxid = record.header.zxid;
-    if zxid <= call.floor {
-        let what = format!("{zxid} was asked for after {} was answered: {call}", call.floor);
-        return Err(("C2 real time order", what));
-    }
     let Some(answer) = &call.answer else { return Ok(()) };
     let err = match &record.txn {
         Txn::Error { code } => *code,

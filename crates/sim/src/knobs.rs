@@ -34,6 +34,8 @@ pub struct Knobs {
     pub transfers: bool,
     /// `oxkeeper.keepClients`.
     pub keep_clients: bool,
+    /// Whether clients count their xids from 1 on each connection, as kazoo does.
+    pub reuses_xids: bool,
     /// `oxkeeper.bootstrapNeedsAllVoters`.
     pub needs_all_voters: bool,
     /// `oxkeeper.linearizableReads`.
@@ -42,6 +44,8 @@ pub struct Knobs {
     pub strict_reads: LinearizableReads,
     /// Clients.
     pub clients: usize,
+    /// The session timeout that all clients ask for, ms; `None` draws one for each.
+    pub session_timeout_ms: Option<i32>,
     /// `tickTime`, ms.
     pub tick_ms: i64,
     /// How long faults go on, ms.
@@ -133,6 +137,8 @@ impl Knobs {
             sliced_output: false,
             transfers: false,
             keep_clients: true,
+            reuses_xids: false,
+            session_timeout_ms: None,
             needs_all_voters: false,
             linearizable_reads: LinearizableReads::Off,
             strict_reads: LinearizableReads::Off,
@@ -193,6 +199,8 @@ impl Knobs {
             sliced_output: false,
             transfers: false,
             keep_clients: true,
+            reuses_xids: false,
+            session_timeout_ms: None,
             needs_all_voters: false,
             linearizable_reads: LinearizableReads::Off,
             strict_reads: LinearizableReads::Off,

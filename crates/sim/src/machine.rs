@@ -33,6 +33,10 @@ pub(crate) struct Server {
     pub(crate) watches: Watches,
     /// Whether clients are accepted.
     pub(crate) is_serving: bool,
+    /// When it last began to serve, on the clock of the world.
+    pub(crate) serves_since_ms: i64,
+    /// When each session last tried to reconnect here, on the clock of the world.
+    pub(crate) reconnects_ms: BTreeMap<SessionId, i64>,
     /// Since when nothing is sent to clients, on the clock of the world.
     pub(crate) paused_since_ms: Option<i64>,
     /// Whether it waits for its disk between two roles.

@@ -114,10 +114,13 @@ schedules! {
     epoch_crash_current_power
     epoch_crash_leader
     epoch_dirsync
+    expiry_slow_election
+    expiry_slow_reconnect
     heartbeat_deaf_leader
     heartbeat_silent_leader
     heartbeat_slow_disks
     keep_disabled
+    keep_full_disk
     keep_held_at_leader
     keep_held_from_follower
     keep_java_leader
@@ -127,11 +130,13 @@ schedules! {
     keep_moved_to_leader
     keep_moved_to_master
     keep_moved_to_master_java
+    keep_no_quorum
     keep_observer_master
     keep_reconnect_overtakes
     keep_same_leader
     keep_second_failure
     keep_sessions
+    keep_slow_join
     keep_snapshot
     keep_truncated
     linearizable_deposed
@@ -171,6 +176,9 @@ schedules! {
     transfer_target_dies
     transfer_target_lags
     trunc_power
+    xid_reused_at_observer
+    xid_reused_behind_sync
+    xid_reused_in_failover
     zabspec_1
     zabspec_2
     zabspec_3

@@ -34,6 +34,11 @@ impl Unacked {
         self.oldest.iter_mut().chain(&mut self.newest).for_each(|(_, sent_ms)| *sent_ms = now_ms);
     }
 
+    /// How long the oldest proposal has waited, ms.
+    pub(crate) fn lag_ms(&self, now_ms: i64) -> i64 {
+        self.oldest.map_or(0, |(_, sent_ms)| now_ms - sent_ms)
+    }
+
     /// The proposal that has waited for more than `timeout_ms`.
     pub(crate) fn overdue(&self, now_ms: i64, timeout_ms: i64) -> Option<Zxid> {
         let (zxid, sent_ms) = self.oldest?;

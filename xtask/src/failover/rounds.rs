@@ -35,6 +35,8 @@ pub fn run(rounds: u16, heartbeat_timeout_ms: u32) -> Result<()> {
         .observers([Ox])
         .with_links()
         .config("maxSessionTimeout", SESSION_TIMEOUT_MS)
+        // 10 s, as in the usual zoo.cfg. No client is kept for longer.
+        .config("syncLimit", 20)
         // A killed server replays less when it restarts.
         .config("snapCount", 20_000)
         .property(HEARTBEAT_TIMEOUT, heartbeat_timeout_ms);

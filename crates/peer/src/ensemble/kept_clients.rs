@@ -3,6 +3,12 @@
 //! When its role ends, a server pauses its clients: it sends them nothing and holds their requests.
 //! Synchronization answers the requests that were committed, and `resume.rs` submits the others again.
 //!
+//! Clients are kept only while a new leader is likely: for one heartbeat timeout, for a third of that
+//! if no quorum answers, and not at all if this server's own disk is stuck.
+//!
+//! Invariant: no pause lasts beyond `syncLimit` after the last contact with the leader, when Java
+//! would close the connections.
+//!
 //! Invariant: a paused client is sent nothing, so it cannot believe in its session for longer than if
 //! it had been disconnected.
 //!
@@ -12,17 +18,19 @@
 use std::collections::BTreeSet;
 
 use proto::SessionId;
-use zab::Epoch;
+use zab::{Epoch, Limits};
 
 use super::{Ensemble, Role};
 use crate::io::IoItem;
 use crate::{CloseReason, ConnId, Forwarded, Input, Notice, Output, Peer};
 
-/// A connection is kept for its session timeout divided by this, from the last contact with the
-/// leader. A client pings after a third, so the last third is left for it to find another server.
+/// A connection is kept for at most its session timeout divided by this, from the last contact with
+/// the leader. A client pings after a third, so the last third is left for it to find another server.
 const TIMEOUT_DIVISOR: i64 = 3;
-/// How long new connections are still accepted after a leader has handed over.
-const TRANSFER_MAX_MS: i64 = 2000;
+/// The time for a change of leader where heartbeats are faster than this, or off.
+const LEADER_WAIT_MIN_MS: i64 = 1000;
+/// A quorum has to answer within the time for a change of leader divided by this.
+const QUORUM_WAIT_DIVISOR: i64 = 3;
 
 /// Why connections are closed when the leader changes.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
@@ -31,7 +39,7 @@ pub enum NotKept {
     Disabled,
     /// The leader did not log where sessions moved.
     UnsupportedLeader,
-    /// This server was the leader, or stops, or leads without clients.
+    /// This server was the leader, or stops, or leads without clients, or its disk is stuck.
     OwnRole,
     /// No leader was found in time.
     Timeout,
@@ -54,6 +62,11 @@ pub enum NotKept {
 pub(super) struct KeptClients {
     /// `oxkeeper.keepClients`.
     pub(super) is_enabled: bool,
+    /// How long a change of leader may take. It follows the heartbeat timeout, by which operators
+    /// say how slow their hosts and links are.
+    leader_wait_ms: i64,
+    /// `syncLimit`, ms.
+    sync_ms: i64,
     /// What clients have sent since a transfer or a pause began, in order.
     pub(super) held: Vec<Input>,
     /// The memory of `held`, and during a pause that of the session queues.
@@ -70,16 +83,25 @@ pub(super) struct Pause {
     epoch: Epoch,
     /// The last time at which the old leader was certainly reachable.
     contact_ms: i64,
-    /// When each connection is closed.
+    /// When all connections are closed.
+    until_ms: i64,
+    /// When all are closed unless a quorum has answered; `None` once that was checked.
+    quorum_due_ms: Option<i64>,
+    /// When each connection is closed for the sake of its session.
     deadlines: BTreeSet<(i64, ConnId)>,
-    /// Until when new connections are accepted, after a transfer.
-    accepts_until_ms: Option<i64>,
+    /// New connections are accepted until the successor of a transfer fails.
+    accepts_new: bool,
     pub(super) is_transfer: bool,
 }
 
 impl KeptClients {
-    pub(super) fn new(is_enabled: bool) -> Self {
-        KeptClients { is_enabled, ..KeptClients::default() }
+    pub(super) fn new(limits: Limits) -> Self {
+        KeptClients {
+            is_enabled: limits.keeps_clients,
+            leader_wait_ms: limits.heartbeat_timeout_ms.max(LEADER_WAIT_MIN_MS),
+            sync_ms: limits.sync_ms(),
+            ..KeptClients::default()
+        }
     }
 }
 
@@ -119,7 +141,7 @@ impl Peer {
         if !self.holds_clients() {
             return Some(input);
         }
-        let is_electing = self.pause().is_some_and(|pause| pause.accepts_until_ms.is_none());
+        let is_electing = self.pause().is_some_and(|pause| !pause.accepts_new);
         let bytes = match &input {
             Input::Requests(batch) => {
                 batch.bytes.capacity() + batch.items.capacity() * size_of::<Forwarded>()
@@ -161,8 +183,11 @@ impl Peer {
     fn new_pause(&self, is_transfer: bool) -> Result<Pause, NotKept> {
         let ensemble = self.ensemble.as_deref().ok_or(NotKept::OwnRole)?;
         let ended = ensemble.member.ended_role();
+        let KeptClients { leader_wait_ms, sync_ms, .. } = ensemble.kept;
         match &ensemble.role {
             _ if !ensemble.is_serving() || ensemble.member.is_leaving() => Err(NotKept::OwnRole),
+            // The next role begins only when the disk has caught up.
+            _ if ended.disk_lag_ms > leader_wait_ms => Err(NotKept::OwnRole),
             // It does not remember the requests of its own clients. Without a quorum it is on the
             // minority side, which clients should leave at once.
             Role::Leading(_) if !is_transfer || !self.is_idle() => Err(NotKept::OwnRole),
@@ -173,11 +198,17 @@ impl Peer {
             _ => Ok(()),
         }?;
         let now_ms = self.now.monotonic_ms;
+        let contact_ms = if is_transfer { now_ms } else { ended.contact_ms };
+        let until_ms =
+            now_ms.saturating_add(leader_wait_ms).min(contact_ms.saturating_add(sync_ms));
         Ok(Pause {
             epoch: ended.epoch,
-            contact_ms: if is_transfer { now_ms } else { ended.contact_ms },
+            contact_ms,
+            until_ms,
+            // A transfer needs no votes.
+            quorum_due_ms: (!is_transfer).then_some(now_ms + leader_wait_ms / QUORUM_WAIT_DIVISOR),
             deadlines: BTreeSet::new(),
-            accepts_until_ms: is_transfer.then_some(now_ms + TRANSFER_MAX_MS),
+            accepts_new: is_transfer,
             is_transfer,
         })
     }
@@ -190,7 +221,7 @@ impl Peer {
         let deadline = |(conn, timeout_ms)| (pause.deadline_ms(timeout_ms), conn);
         pause.deadlines = self.sessions.connections().map(deadline).collect();
         let Some(ensemble) = &mut self.ensemble else { return };
-        if pause.accepts_until_ms.is_none() {
+        if !pause.accepts_new {
             ensemble.wants.push_back(Output::RefuseNewClients);
         }
         ensemble.kept.pause = Some(pause);
@@ -212,7 +243,7 @@ impl Peer {
 
     fn refuse_new_clients(&mut self) {
         let pause = self.kept().and_then(|kept| kept.pause.as_mut());
-        if pause.is_some_and(|pause| pause.accepts_until_ms.take().is_some()) {
+        if pause.is_some_and(|pause| std::mem::take(&mut pause.accepts_new)) {
             self.emit(Output::RefuseNewClients);
         }
     }
@@ -221,18 +252,18 @@ impl Peer {
     pub(crate) fn next_pause_timer_ms(&self) -> Option<i64> {
         let pause = self.pause()?;
         let first_ms = pause.deadlines.first().map(|(at_ms, _)| *at_ms);
-        [first_ms, pause.accepts_until_ms].into_iter().flatten().min()
+        [first_ms, pause.quorum_due_ms, Some(pause.until_ms)].into_iter().flatten().min()
     }
 
     /// Closes the connections that have waited for too long, and ends a pause that has none left.
     pub(super) fn close_overdue_clients(&mut self) {
         let now_ms = self.now.monotonic_ms;
-        if self.pause().and_then(|it| it.accepts_until_ms).is_some_and(|at_ms| at_ms <= now_ms) {
-            self.refuse_new_clients();
-        }
+        let reaches_quorum = self.member().is_some_and(|it| it.election().reaches_quorum());
         let Some(pause) = self.kept().and_then(|kept| kept.pause.as_mut()) else { return };
         let is_due = |(at_ms, _): &(i64, ConnId)| *at_ms <= now_ms;
-        if pause.accepts_until_ms.is_none() && pause.deadlines.last().is_none_or(is_due) {
+        let needs_quorum = pause.quorum_due_ms.take_if(|due_ms| *due_ms <= now_ms).is_some();
+        let has_none_left = !pause.accepts_new && pause.deadlines.last().is_none_or(is_due);
+        if now_ms >= pause.until_ms || (needs_quorum && !reaches_quorum) || has_none_left {
             return self.close_kept_clients(NotKept::Timeout);
         }
         let overdue: BTreeSet<ConnId> = std::iter::from_fn(|| {
@@ -282,7 +313,7 @@ impl Peer {
         }
         self.report_not_kept(self.sessions.connections().count(), reason);
         self.plans = Default::default();
-        self.sessions.begin_role(self.now.monotonic_ms);
+        self.sessions.begin_role();
         self.emit_after_log(Output::CloseClients);
     }
 

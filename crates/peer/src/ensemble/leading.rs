@@ -190,6 +190,7 @@ impl Peer {
         self.sessions.claim(session, owner);
         let mut reader = Reader::with_limits(request.body(), self.settings.limits);
         let op = OpCode::from_code(request.op());
+        let has_moved = self.sessions.check(session, owner) == Err(ErrorCode::SessionMoved);
         let what = match op {
             Some(OpCode::CreateSession) => match reader.i32() {
                 Ok(timeout_ms) => {
@@ -199,6 +200,11 @@ impl Peer {
                 Err(_) => Prepared::Refused(ErrorCode::MarshallingError),
             },
             Some(OpCode::Error) => Prepared::Refused(ErrorCode::SessionMoved),
+            // No other error may come first: by this one, the session's new server knows that the
+            // xid may be an earlier connection's. As in Java, any server may close a session.
+            _ if has_moved && op != Some(OpCode::CloseSession) => {
+                Prepared::Refused(ErrorCode::SessionMoved)
+            }
             Some(op) => match decode_forwarded(self.settings.dialect, op, &mut reader) {
                 Ok(decoded) => Prepared::Request(decoded),
                 Err(_) => Prepared::Refused(ErrorCode::MarshallingError),
@@ -271,6 +277,7 @@ impl Peer {
         tree: &DataTree,
     ) {
         if self.logs_move_of(session) {
+            self.sessions.touch(session, self.now.monotonic_ms);
             let to = Destination::Learner(learner);
             return self.move_session(session, SessionMove { to, timeout_ms }, tree);
         }

@@ -5,7 +5,7 @@ use std::sync::Arc;
 
 use foldhash::fast::FixedState;
 use hashbrown::HashMap;
-use jute::Reader;
+use jute::{Put, Reader};
 use proto::{ErrorCode, Id, OpCode, Request, SessionId, TxnRecord, Zxid, planted};
 use tree::{DataTree, Watches};
 use zab::leader::{self, LearnerId};
@@ -15,6 +15,7 @@ use zab::{learner, member};
 use super::session_queues::{Asked, SessionQueues, Waiting};
 use super::touched_sessions::TouchedSessions;
 use super::{Ensemble, Role};
+use crate::apply::is_refused_as_moved;
 use crate::eager_acl;
 use crate::io::IoItem;
 use crate::pending::{Origin, Pending};
@@ -190,6 +191,26 @@ impl Peer {
         self.sessions.set_connected_at(session, self.last_proposed());
         self.touch_here(session);
         self.session_reply(origin, true, timeout_ms);
+        if !self.leader_logs_moves() {
+            self.sync_after_reconnect(session);
+        }
+    }
+
+    /// A leader that does not log reconnects accepts one before it has sent the writes of the
+    /// session's earlier connection. The answer to a sync marks their end.
+    fn sync_after_reconnect(&mut self, session: SessionId) {
+        let Some(Ensemble { role: Role::Learning(learning), queues, .. }) =
+            self.ensemble.as_deref_mut()
+        else {
+            return;
+        };
+        learning.syncs.push_back(SyncOrigin::Client(session));
+        queues.push_forwarded(session, Waiting::ReconnectSync);
+        let mut body = Vec::new();
+        body.put_string(Some("/"));
+        let request =
+            ForwardedRequest::new(session, 0, OpCode::Sync.code(), &body, Some([].into()));
+        self.feed(member::Input::Learner(learner::Input::Forward(request)));
     }
 
     /// A client's request: the leader gets writes and syncs, everything else waits for them.
@@ -279,7 +300,13 @@ impl Peer {
         planted!(ForwardedTwice => if self.paused_epoch().is_some() {
             return None;
         });
-        let origin = self.queues()?.answered(record);
+        let is_paused = self.paused_epoch().is_some();
+        let origin = self.queues()?.answered(record, is_paused);
+        if let Some(origin) = origin.filter(|_| is_refused_as_moved(&record.txn)) {
+            // The request gets no reply, so no later one may be answered or submitted again.
+            self.closed(origin.conn, self.now.monotonic_ms);
+            self.close(origin.conn, CloseReason::Reconnected);
+        }
         self.answer_released(tree, watches);
         origin
     }
@@ -370,7 +397,7 @@ impl Peer {
         }
     }
 
-    pub(super) fn touch_here(&mut self, session: SessionId) {
+    pub(crate) fn touch_here(&mut self, session: SessionId) {
         if let Some(learning) = self.learning() {
             learning.touched.insert(session);
         }

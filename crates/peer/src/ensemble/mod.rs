@@ -114,7 +114,7 @@ impl Ensemble {
         now_ms: i64,
     ) -> Self {
         let EnsembleSettings { me, member, quorums, config, recovered, .. } = settings;
-        let kept = KeptClients::new(member.limits.keeps_clients);
+        let kept = KeptClients::new(member.limits);
         let member = match settings.view {
             Some(view) => Member::dynamic(me, member, view),
             None => Member::new(me, member, quorums, config),

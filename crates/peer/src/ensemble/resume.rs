@@ -82,7 +82,7 @@ impl Peer {
                 Authority::Leader => self.answer_after_syncs(origin.conn, refusal),
                 _ => self.answer_after_waiting(session, refusal),
             },
-            Waiting::Here(Pending::Txn { .. }) => {}
+            Waiting::ReconnectSync | Waiting::Here(Pending::Txn { .. }) => {}
         }
     }
 

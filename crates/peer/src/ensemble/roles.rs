@@ -127,8 +127,8 @@ impl Peer {
 
     fn begin_role(&mut self, role: Role) {
         match self.paused_epoch() {
-            Some(_) => self.sessions.begin_role_connected(self.now.monotonic_ms),
-            None => self.sessions.begin_role(self.now.monotonic_ms),
+            Some(_) => self.sessions.begin_role_connected(),
+            None => self.sessions.begin_role(),
         }
         if let Some(ensemble) = &mut self.ensemble {
             ensemble.role = role;
@@ -332,6 +332,7 @@ impl Peer {
             self.close_kept_clients(NotKept::Reconfigured);
         }
         self.check_kept_clients();
+        self.sessions.restart_timeouts(self.now.monotonic_ms);
         let Some(ensemble) = &mut self.ensemble else { return };
         if ensemble.kept.pause.is_none() {
             set_config(ensemble.member.config(), self.now.wall_ms, tree, watches);

@@ -2,6 +2,12 @@
 //!
 //! The queues outlive a role while its clients are kept, so transactions that arrive by
 //! synchronization answer their requests as any others do.
+//!
+//! A transaction names its request only by session and xid, and clients such as kazoo use the same
+//! xids on every connection. The leader orders the requests of an earlier connection either before
+//! the reconnect, or refuses them with SESSIONMOVED.
+//!
+//! Invariant: neither kind of transaction gives a later connection a reply.
 
 use std::collections::VecDeque;
 
@@ -10,6 +16,7 @@ use hashbrown::HashMap;
 use proto::{ErrorCode, OpCode, SessionId, Txn, TxnRecord, Zxid};
 use zab::wire::ForwardedRequest;
 
+use crate::apply::is_refused_as_moved;
 use crate::pending::{Origin, Pending};
 
 /// The unanswered requests of a learner's clients.
@@ -28,6 +35,8 @@ pub(super) enum Waiting {
     Leader(Asked),
     /// The leader is asked to upgrade the local session.
     Upgrade,
+    /// A sync of this server's own, whose answer follows all writes of the earlier connections.
+    ReconnectSync,
     /// Queued behind a forwarded request.
     Here(Pending),
 }
@@ -67,14 +76,21 @@ impl SessionQueues {
     }
 
     /// The request that the transaction answers. Those before it become due.
-    pub(super) fn answered(&mut self, record: &TxnRecord) -> Option<Origin> {
+    ///
+    /// A leader answers a sync before it commits a later request, so the search ends at an
+    /// unanswered sync. `is_paused` means that those answers were lost with the leader.
+    pub(super) fn answered(&mut self, record: &TxnRecord, is_paused: bool) -> Option<Origin> {
         let queue = self.waiting.get_mut(&record.header.client_id)?;
         let is_it = |waiting: &Waiting| match waiting {
             Waiting::Leader(asked) => asked.is_answered_by(record),
             Waiting::Upgrade => matches!(record.txn, Txn::CreateSession { .. }),
-            Waiting::Here(_) => false,
+            Waiting::ReconnectSync | Waiting::Here(_) => false,
         };
-        let at = queue.iter().position(is_it)?;
+        let at = queue.iter().take_while(|it| is_paused || !it.is_sync()).position(is_it)?;
+        // The refusal may be another connection's, so it says nothing about earlier requests.
+        if at > 0 && is_refused_as_moved(&record.txn) {
+            return None;
+        }
         self.due.extend(queue.drain(..at).filter_map(|waiting| match waiting {
             // The later write has committed after all that was acknowledged before the sync.
             Waiting::Leader(asked) if asked.is_sync() => Some(asked.sync_reply()),
@@ -82,7 +98,7 @@ impl SessionQueues {
             Waiting::Leader(Asked { origin, .. }) => {
                 Some(Pending::Refusal { origin, err: ErrorCode::ConnectionLoss })
             }
-            Waiting::Upgrade => None,
+            Waiting::Upgrade | Waiting::ReconnectSync => None,
             Waiting::Here(pending) => Some(pending),
         }));
         match queue.pop_front() {
@@ -94,14 +110,12 @@ impl SessionQueues {
     /// The oldest sync of the session is done.
     pub(super) fn synced(&mut self, session: SessionId) {
         let Some(queue) = self.waiting.get_mut(&session) else { return };
-        for waiting in queue {
-            if let Waiting::Leader(asked) = waiting
-                && asked.is_sync()
-            {
-                // Behind a write whose transaction is still to be applied it keeps its place.
-                *waiting = Waiting::Here(asked.sync_reply());
-                break;
-            }
+        let Some(at) = queue.iter().position(Waiting::is_sync) else { return };
+        if let Waiting::Leader(asked) = &queue[at] {
+            // Behind a write whose transaction is still to be applied it keeps its place.
+            queue[at] = Waiting::Here(asked.sync_reply());
+        } else {
+            queue.remove(at);
         }
         self.release(session);
     }
@@ -131,9 +145,20 @@ impl SessionQueues {
         let body_bytes = |waiting: &Waiting| match waiting {
             Waiting::Leader(asked) => asked.request.body().len(),
             Waiting::Here(Pending::Read { body, .. }) => body.len(),
-            Waiting::Upgrade | Waiting::Here(_) => 0,
+            Waiting::Upgrade | Waiting::ReconnectSync | Waiting::Here(_) => 0,
         };
         self.waiting.values().flatten().map(|it| size_of::<Waiting>() + body_bytes(it)).sum()
+    }
+}
+
+impl Waiting {
+    /// Whether it waits for the leader's answer to a sync.
+    fn is_sync(&self) -> bool {
+        match self {
+            Waiting::Leader(asked) => asked.is_sync(),
+            Waiting::ReconnectSync => true,
+            Waiting::Upgrade | Waiting::Here(_) => false,
+        }
     }
 }
 

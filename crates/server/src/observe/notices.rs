@@ -172,11 +172,11 @@ fn not_kept(reason: NotKept) -> (Counter, &'static str) {
         ),
         NotKept::OwnRole => (
             Counter::ConnectionsNotKeptOwnRole,
-            "this server was the leader, stops, or leads without clients",
+            "this server was the leader, stops, leads without clients, or has a full or slow disk",
         ),
         NotKept::Timeout => (
             Counter::ConnectionsNotKeptTimeout,
-            "no leader was found within a third of the session timeout",
+            "no quorum answers, or no leader was found within oxkeeper.heartbeatTimeoutMs",
         ),
         NotKept::ReadOnly => (Counter::ConnectionsNotKeptReadOnly, "read-only mode begins"),
         NotKept::TimeoutChanged => (

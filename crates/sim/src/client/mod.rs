@@ -138,7 +138,11 @@ impl Client {
         }
     }
 
-    /// The next xid. None is used twice.
+    pub(crate) fn restart_xids(&mut self) {
+        self.last_xid = 0;
+    }
+
+    /// The next xid. None is used twice on one connection.
     pub(crate) fn next_xid(&mut self) -> i32 {
         self.last_xid += 1;
         self.last_xid

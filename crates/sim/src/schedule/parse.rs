@@ -48,11 +48,13 @@ fn set(knobs: &mut Knobs, knob: &str, value: &str) -> Option<()> {
         }
         "strict_reads" if value == "true" => knobs.strict_reads = LinearizableReads::All,
         "keep_clients" => knobs.keep_clients = value.parse().ok()?,
+        "reuses_xids" => knobs.reuses_xids = value.parse().ok()?,
         "needs_all_voters" => knobs.needs_all_voters = value.parse().ok()?,
         "oracle" => knobs.oracle = value.parse().ok()?,
         "autocreate" => knobs.autocreate = value.parse().ok()?,
         "tick_ms" => knobs.tick_ms = value.parse().ok()?,
         "heartbeat_timeout_ms" => knobs.heartbeat_timeout_ms = value.parse().ok()?,
+        "session_timeout_ms" => knobs.session_timeout_ms = Some(value.parse().ok()?),
         "clients" => knobs.clients = value.parse().ok()?,
         "counter_max" => knobs.counter_max = value.parse().ok()?,
         "reconfig" => knobs.reconfig = value.parse().ok()?,

@@ -76,9 +76,14 @@ impl World {
         let Ok(request) = ConnectRequest::decode(&mut jute::Reader::new(frame)) else {
             return self.violated("Z19 message", format!("handshake {}", frame.escape_ascii()));
         };
+        let now_ms = self.now_ms;
         let Some(server) = &mut self.machine(id).server else { return };
         if !server.is_serving {
             return self.close_client_conn(id, conn);
+        }
+        // A server turns away a client that is ahead of it, before it looks at the session.
+        if request.last_zxid_seen <= server.tree.last_processed() {
+            server.reconnects_ms.insert(request.session_id, now_ms);
         }
         if let Some(server_conn) = server.client_conns.get_mut(&conn) {
             server_conn.has_handshake = true;

@@ -57,6 +57,9 @@ impl World {
         let now_ms = self.now_ms;
         let it = &mut self.clients[client];
         it.conn = Some(id);
+        if self.knobs.reuses_xids {
+            it.restart_xids();
+        }
         it.last_received_ms = now_ms;
         it.last_sent_ms = now_ms;
         let connect_request = it.connect_request(self.knobs.read_only_clients);
@@ -98,7 +101,7 @@ impl World {
             self.reconfig_for_others()
         } else {
             let only_reads = self.clients[client].only_reads;
-            let value = format!("{client}:{xid}");
+            let value = format!("{client}:{}", self.history.calls.len());
             match self.knobs.acls && self.rng.chance(300) {
                 true => ClientRequest::with_acls(&mut self.rng, &value, only_reads),
                 false if self.knobs.fills_memory && !only_reads && self.rng.chance(400) => {

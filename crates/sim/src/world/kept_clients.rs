@@ -38,9 +38,11 @@ impl World {
             None if server.peer.has_leader() || server.is_serving => None,
             None => sessions.next().map(|(conn, _)| ("K1 silent without a leader", conn)),
             Some(since_ms) => {
+                let limits = zab::Limits { tick_ms: self.knobs.tick_ms, ..Default::default() };
+                let longest_ms = self.knobs.heartbeat_timeout_ms.max(1000).min(limits.sync_ms());
                 let is_overdue = |conn: &ConnId| {
                     let client = &self.clients[self.network.wires[&conn.0].client];
-                    self.now_ms - since_ms > client.timeout_ms / 3
+                    self.now_ms - since_ms > longest_ms.min(client.timeout_ms / 3)
                 };
                 let overdue = sessions.find(|(conn, _)| is_overdue(conn));
                 overdue.map(|(conn, _)| ("K2 bounded pause", conn))

@@ -63,6 +63,8 @@ impl World {
             tree,
             watches: Watches::with_seed(1),
             is_serving: false,
+            serves_since_ms: 0,
+            reconnects_ms: Default::default(),
             paused_since_ms: None,
             is_draining: true,
             is_listening: false,

@@ -165,6 +165,7 @@ impl World {
         };
         knobs.strict_reads = knobs.linearizable_reads.clone();
         knobs.keep_clients = more.chance(900);
+        knobs.reuses_xids = more.chance(500);
         World::with(seed, rng, knobs, keep_trace)
     }
 
@@ -175,7 +176,8 @@ impl World {
             // At least one client has to write.
             let only_reads = number > 0 && rng.chance(300);
             let ids = if knobs.acls { user(number) } else { [].into() };
-            Client::new(ticks * rng.between(4, 16) as i32, only_reads, ids)
+            let drawn_ms = ticks * rng.between(4, 16) as i32;
+            Client::new(knobs.session_timeout_ms.unwrap_or(drawn_ms), only_reads, ids)
         };
         let clients = (0..knobs.clients).map(client).collect();
         let mut world = World {

@@ -70,8 +70,10 @@ impl World {
     fn serve(&mut self, id: ServerId, state: ServerState) {
         let applied = self.machines[&id].applied();
         self.note(format_args!("{id} serves as {state:?} from {applied}"));
+        let now_ms = self.now_ms;
         let Some(server) = &mut self.machine(id).server else { return };
         server.is_serving = true;
+        server.serves_since_ms = now_ms;
         let from = server.serve_from;
         if applied < from {
             let what = format!("server {id} serves at {applied}, {from} was committed at UPTODATE");
@@ -91,6 +93,22 @@ impl World {
         clients.any(|client| client.session == session && client.conn.iter().any(is_heard_of))
     }
 
+    /// A client has a whole timeout to connect, from when the server serves and from each attempt.
+    fn check_expiry(&mut self, id: ServerId, session: SessionId, timeout_ms: i64) {
+        let Some(server) = &self.machines[&id].server else { return };
+        let is_recent = |at_ms: &i64| self.now_ms - at_ms < timeout_ms;
+        let why = if is_recent(&server.serves_since_ms) {
+            "has had no time to connect"
+        } else if server.reconnects_ms.get(&session).is_some_and(is_recent) {
+            "is trying to connect"
+        } else if self.clients_are_idle && self.is_alive(session) {
+            "is alive"
+        } else {
+            return;
+        };
+        self.violated("S4 not too early", format!("{session} {why}, and expires"));
+    }
+
     fn notice(&mut self, id: ServerId, notice: &Notice) {
         self.note(format_args!("{id}: {notice:?}"));
         match notice {
@@ -104,10 +122,8 @@ impl World {
             Notice::UnreadableTxn { zxid, reason } => {
                 self.violated("Z19 message", format!("server {id} cannot read {zxid}: {reason}"));
             }
-            Notice::SessionExpired { session, .. }
-                if self.clients_are_idle && self.is_alive(*session) =>
-            {
-                self.violated("S4 not too early", format!("{session} is alive and expires"));
+            Notice::SessionExpired { session, timeout_ms } => {
+                self.check_expiry(id, *session, i64::from(*timeout_ms));
             }
             _ => {}
         }

@@ -170,6 +170,12 @@ impl Election {
         matches!(&self.phase, Phase::Looking(looking, _) if looking.excluded().contains(&candidate))
     }
 
+    /// Whether a leader is chosen, or a quorum has been heard from since the last role ended.
+    pub fn reaches_quorum(&self) -> bool {
+        matches!(self.phase, Phase::Settled { .. })
+            || self.connectivity.reaches_quorum(self.me, &self.quorums)
+    }
+
     /// The voters that have reported reaching no quorum, including this server.
     pub(crate) fn isolated(&self) -> &BTreeSet<ServerId> {
         self.connectivity.isolated()

@@ -65,8 +65,8 @@ pub struct Learner {
     pub(super) uncommitted: VecDeque<Zxid>,
     /// Proposals that have to be acknowledged, in order.
     pub(super) to_ack: VecDeque<Zxid>,
-    /// What the disk of an observer that serves has to write. For a follower the leader tracks
-    /// that.
+    /// What the disk has to write while this server serves. An observer leaves when that is
+    /// overdue; a follower is dropped by the leader.
     pub(super) unwritten: Unacked,
     /// What the leader has committed, or commits by its establishment.
     pub(super) leader_committed: Zxid,
@@ -217,7 +217,9 @@ impl Learner {
                 self.packet_arrived(now_ms);
                 if let Err(misbehaved) = self.receive(packet) {
                     self.end(Ended::Misbehaved(misbehaved));
-                } else if let Some(zxid) = self.unwritten.overdue(now_ms, self.limits.sync_ms()) {
+                } else if self.kind == Kind::Observer
+                    && let Some(zxid) = self.unwritten.overdue(now_ms, self.limits.sync_ms())
+                {
                     self.end(Ended::SlowDisk { zxid });
                 }
             }
@@ -293,6 +295,11 @@ impl Learner {
     /// The last time at which the leader was certainly reachable.
     pub fn contact_ms(&self) -> i64 {
         self.last_packet_ms.saturating_sub(self.upstream.detection_ms)
+    }
+
+    /// How long the oldest transaction that is not durable has waited for the disk, ms.
+    pub(crate) fn disk_lag_ms(&self, now_ms: i64) -> i64 {
+        self.unwritten.lag_ms(now_ms)
     }
 
     fn packet_arrived(&mut self, now_ms: i64) {

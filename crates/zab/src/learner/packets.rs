@@ -143,7 +143,8 @@ impl Learner {
         self.uncommitted.push_back(txn.zxid);
         if self.kind == Kind::Follower {
             self.to_ack.push_back(txn.zxid);
-        } else if self.serves() {
+        }
+        if self.serves() {
             self.unwritten.sent(txn.zxid, self.last_heard_ms);
         }
         self.remember_proposed_config(&txn);

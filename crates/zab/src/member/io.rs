@@ -145,6 +145,8 @@ pub struct EndedRole {
     pub epoch: crate::Epoch,
     /// The last time at which its leader was certainly reachable.
     pub contact_ms: i64,
+    /// How long a learner had been waiting for its own disk, ms.
+    pub disk_lag_ms: i64,
     /// See [`crate::wire::Upstream::logs_session_moves`].
     pub logs_session_moves: bool,
 }

@@ -551,11 +551,13 @@ impl Member {
             Role::Learning { learner, .. } => EndedRole {
                 epoch: learner.epoch(),
                 contact_ms: learner.contact_ms(),
+                disk_lag_ms: learner.disk_lag_ms(now_ms),
                 logs_session_moves: learner.upstream().logs_session_moves,
             },
             _ => EndedRole {
                 epoch: self.current_epoch(),
                 contact_ms: now_ms,
+                disk_lag_ms: 0,
                 logs_session_moves: self.settings.limits.keeps_clients,
             },
         };
