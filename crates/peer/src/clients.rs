@@ -76,9 +76,6 @@ impl Peer {
         if !proto::session::is_same_password(&password, connect.password.as_deref()) {
             return self.refuse_session(&origin);
         }
-        // The client is alive, however long its reconnect has to wait for the log.
-        self.sessions.touch(connect.session, now_ms);
-        self.touch_here(connect.session);
         // Not a refusal: that would tell the client that its session has expired.
         if !self.admits_reconnect(connect.session) {
             return self.close(connect.conn, CloseReason::TooManyReconnects);
@@ -292,6 +289,10 @@ impl Peer {
     }
 
     fn expire(&mut self, session: SessionId, tree: &DataTree) {
+        // A client cannot ping while its reconnect waits for the log.
+        if self.is_moving(session) {
+            return;
+        }
         if let Some(timeout_ms) = self.sessions.open_timeout_ms(session) {
             self.notices.push(Notice::SessionExpired { session, timeout_ms });
             self.end_session(session, tree);

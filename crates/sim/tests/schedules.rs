@@ -114,6 +114,7 @@ schedules! {
     epoch_crash_current_power
     epoch_crash_leader
     epoch_dirsync
+    expiry_closed_in_reconnect
     expiry_slow_election
     expiry_slow_reconnect
     heartbeat_deaf_leader

@@ -4,10 +4,10 @@
 //! Synchronization answers the requests that were committed, and `resume.rs` submits the others again.
 //!
 //! Clients are kept only while a new leader is likely: for one heartbeat timeout, for a third of that
-//! if no quorum answers, and not at all if this server's own disk is stuck.
+//! if no quorum answers, and not at all if this server's own disk was stuck when its role ended.
 //!
 //! Invariant: no pause lasts beyond `syncLimit` after the last contact with the leader, when Java
-//! would close the connections.
+//! would give up a silent leader.
 //!
 //! Invariant: a paused client is sent nothing, so it cannot believe in its session for longer than if
 //! it had been disconnected.

@@ -200,8 +200,9 @@ impl Peer {
                 Err(_) => Prepared::Refused(ErrorCode::MarshallingError),
             },
             Some(OpCode::Error) => Prepared::Refused(ErrorCode::SessionMoved),
-            // No other error may come first: by this one, the session's new server knows that the
-            // xid may be an earlier connection's. As in Java, any server may close a session.
+            // SESSIONMOVED precedes all other errors. The session's new server could take another
+            // result for that of its own request with this xid. As in Java, any server may close a
+            // session.
             _ if has_moved && op != Some(OpCode::CloseSession) => {
                 Prepared::Refused(ErrorCode::SessionMoved)
             }
@@ -277,7 +278,6 @@ impl Peer {
         tree: &DataTree,
     ) {
         if self.logs_move_of(session) {
-            self.sessions.touch(session, self.now.monotonic_ms);
             let to = Destination::Learner(learner);
             return self.move_session(session, SessionMove { to, timeout_ms }, tree);
         }

@@ -397,7 +397,7 @@ impl Peer {
         }
     }
 
-    pub(crate) fn touch_here(&mut self, session: SessionId) {
+    pub(super) fn touch_here(&mut self, session: SessionId) {
         if let Some(learning) = self.learning() {
             learning.touched.insert(session);
         }

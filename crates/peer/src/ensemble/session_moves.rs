@@ -71,6 +71,11 @@ impl Peer {
         waiting < RECONNECTS_MAX
     }
 
+    /// Whether this server leads, and owes the session the answer to a reconnect.
+    pub(crate) fn is_moving(&mut self, session: SessionId) -> bool {
+        self.leading().is_some_and(|leading| leading.moves.contains_key(&session))
+    }
+
     /// Accepts a reconnect once it is logged, or refuses it.
     pub(crate) fn move_session(&mut self, session: SessionId, next: SessionMove, tree: &DataTree) {
         let Some(leading) = self.leading() else { return };
@@ -103,7 +108,7 @@ impl Peer {
                 }
             };
             let Some(old) = moved else {
-                self.answer_move(session, false);
+                self.answer_move(session);
                 continue;
             };
             match (old, to) {
@@ -121,8 +126,10 @@ impl Peer {
         }
     }
 
-    /// Answers the oldest reconnect of the session.
-    fn answer_move(&mut self, session: SessionId, valid: bool) {
+    /// Answers the oldest reconnect of the session, which may have been closed meanwhile.
+    fn answer_move(&mut self, session: SessionId) {
+        let valid = self.sessions.open_timeout_ms(session).is_some();
+        self.sessions.touch(session, self.now.monotonic_ms);
         let Some(leading) = self.leading() else { return };
         let Some(queue) = leading.moves.get_mut(&session) else { return };
         let Some(SessionMove { to, timeout_ms }) = queue.pop_front() else { return };
@@ -155,7 +162,7 @@ impl Peer {
         } else if self.leading().is_some() {
             // A client may use this xid, too.
             if connected_at == Some(zxid) {
-                self.answer_move(session, true);
+                self.answer_move(session);
                 self.log_next_move(session, tree);
                 self.drain_member_outputs(tree);
             }
