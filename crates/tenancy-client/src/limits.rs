@@ -69,30 +69,20 @@ async fn write(client: &Client, document: &Document, version: Option<i32>) -> Re
     let text = document.to_text();
     if version.is_some() {
         match client.set(NODE, text.as_bytes(), version).await {
-            // The node's ACL may name earlier administrators. A present one can replace it.
+            // A Java or older server goes by the node's ACL, and may still let it be replaced.
             Err(error) if error.code() == ErrorCode::NoAuth => {}
             result => return result.map(drop),
         }
     }
-    let node = NewNode::from(text.as_bytes()).acl(node_acl(client).await?);
+    let node = NewNode::from(text.as_bytes()).acl(node_acl());
     let delete = version.map(|_| Op::Delete { path: NODE, version });
     let ops: Vec<_> = delete.into_iter().chain([Op::Create { path: NODE, node }]).collect();
     client.multi(&ops).await.map(drop)
 }
 
-/// Everybody reads, and administrators write. Java servers know no other protection.
-async fn node_acl(client: &Client) -> Result<AclList, Error> {
-    let root = match client.acl("/").await {
-        // A role may have the capability `operate`, and no grant on the root.
-        Err(error) if error.code() == ErrorCode::NoAuth => AclList::empty(),
-        result => result?.0,
-    };
-    if root.is_open() {
-        return Ok(root);
-    }
-    let administrators = root.entries().iter().filter(|entry| entry.perms == perms::ALL).cloned();
-    let readers = Acl { perms: perms::READ, id: Id::new("world", "anyone") };
-    Ok(administrators.chain([readers]).collect::<Vec<_>>().into())
+/// Nobody may write. Oxkeeper lets administrators pass, and Java servers know no other protection.
+fn node_acl() -> AclList {
+    vec![Acl { perms: perms::READ, id: Id::new("world", "anyone") }].into()
 }
 
 fn is_conflict(error: &Error) -> bool {

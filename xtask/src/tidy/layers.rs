@@ -44,7 +44,7 @@ const MAY_IMPORT: &[(&str, &str)] = &[
     ("tenancy-client", "command-line admin-client client tenancy"),
     ("rbac-client", "command-line subtree client tenancy rbac"),
     ("backup", "command-line subtree admin-client client history storage peer tree rbac"),
-    ("diagnosis", "admin-client net tls config storage tree"),
+    ("diagnosis", "admin-client net tenancy tls config storage tree"),
     // Programs.
     ("bench", "command-line client credentials net sasl tls"),
     ("toolkit", "commons-cli config storage tree"),
@@ -149,6 +149,7 @@ mod tests {
             name: name.into(),
             source: None,
             links: None,
+            targets: Vec::new(),
             dependencies: imports.iter().map(dependency).collect(),
         }
     }

@@ -26,6 +26,8 @@ pub struct Contents {
     pub data_bytes: u64,
     /// What the tree takes in a server.
     pub memory_bytes: usize,
+    /// Whether the node of the tenant limits exists.
+    pub has_limits: bool,
     /// Ephemeral nodes of sessions that do not exist.
     pub orphans: Vec<String>,
     /// Quotas whose recorded usage is wrong.
@@ -54,6 +56,7 @@ impl Contents {
             nodes: tree.node_count(),
             data_bytes: u64::try_from(tree.approximate_data_size()).unwrap_or(0),
             memory_bytes: tree.memory_max_bytes(),
+            has_limits: tree.find(tenancy::limits::NODE).is_some(),
             quota_drifts,
             digest_mismatch: tree.first_digest_mismatch(),
             acls_lost: tree.acls_lost(),

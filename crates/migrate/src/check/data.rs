@@ -60,6 +60,13 @@ pub(super) fn load(
         )),
         None => Some(stop("data", "it was not loaded in time", "raise --timeout")),
     });
+    if matches!(history, Some(History::Recovered(_, contents)) if contents.has_limits) {
+        found.push(change(
+            "tenant limits",
+            "Oxkeeper will enforce /zookeeper/limits, which any client of Java may have written",
+            "review it with `oxkeeper limit list`, and restrict the ACL of /zookeeper",
+        ));
+    }
     found
 }
 

@@ -182,3 +182,23 @@ fn a_download_ends_when_its_caller_loses_the_capability() {
     assert!(!String::from_utf8_lossy(&received).contains("written afterwards"));
     site.expect_line(&["Admin access refused: backupLog", "digest:ops", "aborted"]);
 }
+
+#[test]
+fn only_an_administrator_restores_other_users_or_limits() {
+    let Some(site) = Site::start(Setup::ClosedRoot, &["admin.rateLimiterIntervalInMS=0"]) else {
+        return;
+    };
+    for line in ["role grant all --capability all", "limit set --path /app --writes 1"] {
+        let snapshot = site.ask("GET /commands/snapshot", Login::Named, Place::Remote).body;
+        let restore = |login: &str| {
+            let headers = [("Authorization", login)];
+            http::ask(Place::Remote.address(8080), "POST", "/commands/restore", &headers, &snapshot)
+                .status
+        };
+        assert_eq!(restore("digest ops:pw"), 200, "{line}");
+        super::command::as_super(&[line]);
+        assert_eq!(restore("digest ops:pw"), 500, "{line}");
+        assert_eq!(restore("digest super:secret"), 200, "{line}");
+    }
+    site.expect_line(&["Restore failed", "/zookeeper/access", "needs an administrator"]);
+}

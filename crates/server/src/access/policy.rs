@@ -185,11 +185,6 @@ impl Policy {
         self.is_super_user_only
     }
 
-    /// Whether the ACL of `/` makes administrators on other machines.
-    pub(crate) fn trusts_root_acl(&self) -> bool {
-        self.trusts_open_root
-    }
-
     /// Whether everybody has all permissions on `/`.
     pub(crate) fn is_root_open(&self, root: &AclList) -> bool {
         self.skips_acls || self.root_acl(root).is_open
@@ -236,8 +231,8 @@ fn read_switches(config: &Config) -> (bool, bool) {
         (true, true) => warn!("{OPEN_ROOT} has no effect, because {SUPER_USER_ONLY} is set"),
         (true, false) => warn!(
             "{OPEN_ROOT}=true: while / is open to all, anyone who reaches this server is an \
-             administrator, and can download or replace all data. Configure the super user \
-             (DigestAuthenticationProvider.superDigest) and remove the setting"
+             administrator, and can download or replace all data. Restrict the ACL of /, or \
+             configure the super user (DigestAuthenticationProvider.superDigest) and remove the setting"
         ),
         (false, _) => {}
     }

@@ -334,9 +334,14 @@ impl ServerHandle {
     }
 
     /// See [`Restore`].
-    pub(super) fn restore(&self, snapshot: Box<dyn Read + Send>) -> Result<Zxid, String> {
+    pub(super) fn restore(
+        &self,
+        snapshot: Box<dyn Read + Send>,
+        is_administrator: bool,
+    ) -> Result<Zxid, String> {
         let (shared, core, io_threads) = (&*self.shared, &self.core, self.clients.io_threads());
-        Restore { shared, core, snap_dir: self.snap_dir(), io_threads }.run(snapshot, || {
+        let snap_dir = self.snap_dir();
+        Restore { shared, core, snap_dir, io_threads, is_administrator }.run(snapshot, || {
             self.clients.disconnect_all();
             // The replies come after the disconnect, which was sent first.
             drop(self.connections());

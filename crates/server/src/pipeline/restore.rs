@@ -41,6 +41,8 @@ pub(crate) struct Restore<'a> {
     pub(crate) core: &'a CoreHandle,
     pub(crate) snap_dir: &'a Path,
     pub(crate) io_threads: u16,
+    /// False for a caller whom only the ACL of `/` names.
+    pub(crate) is_administrator: bool,
 }
 
 impl Restore<'_> {
@@ -57,6 +59,9 @@ impl Restore<'_> {
         let shared = self.shared;
         let seed = getrandom::u64().map_err(|error| error.to_string())?;
         let uploaded = read(shared, stream, seed)?;
+        if !self.is_administrator {
+            check_same_administration(&shared.tree(), &uploaded.tree)?;
+        }
         let (zxid, nodes) = (uploaded.zxid, uploaded.tree.node_count());
         shared.status.set_state(State::Starting);
         disconnect_clients();
@@ -106,6 +111,23 @@ impl Restore<'_> {
         shared.history.publish(peer.commit_state(&shared.tree()), std::iter::empty());
         Ok(zxid)
     }
+}
+
+/// Refuses a tree with other users, roles or tenant limits, which only an administrator may change.
+fn check_same_administration(served: &DataTree, uploaded: &DataTree) -> Result<(), String> {
+    for path in [rbac::NODE, tenancy::limits::NODE] {
+        let [old, new] = [served, uploaded].map(|tree| {
+            let node = tree.node(tree.find(path)?);
+            Some((node.acl(), node.data().bytes()))
+        });
+        if old != new {
+            return Err(format!(
+                "the uploaded snapshot would change {path}, which needs an administrator; \
+                 authenticate as the super user"
+            ));
+        }
+    }
+    Ok(())
 }
 
 fn read(shared: &Shared, stream: Box<dyn Read + Send>, seed: u64) -> Result<Uploaded, String> {

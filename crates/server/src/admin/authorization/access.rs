@@ -177,6 +177,11 @@ impl Access {
         self.server.policy().authorize(self.principal(), capability, self.interface, root.as_ref())
     }
 
+    /// Whether the caller has the capability on Oxkeeper's own routes too.
+    pub(in crate::admin) fn has_everywhere(&self, capability: Capability) -> bool {
+        Access { interface: Interface::Oxkeeper, ..self.clone() }.authorize(capability).is_ok()
+    }
+
     pub(in crate::admin) fn is_root_open(&self) -> bool {
         self.root_acl().is_some_and(|acl| self.server.policy().is_root_open(&acl))
     }

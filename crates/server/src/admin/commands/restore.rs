@@ -12,6 +12,8 @@ use tracing::{info, warn};
 use super::json::{Fields, fields};
 use super::response::{answer, failed};
 use super::snapshot::check_last_zxid;
+use crate::access::Capability;
+use crate::admin::authorization::access::Access;
 use crate::admin::context::Admin;
 use crate::admin::http::body::{Upload, feed};
 use crate::observe::metrics::Counter;
@@ -24,7 +26,7 @@ const NOT_IN_ENSEMBLE: &str = "a running ensemble cannot be restored: stop all i
                                restore`, or put the snapshot into a new version-2 in dataDir as \
                                snapshot.<last_zxid in hex>; then start them";
 
-pub(super) async fn run(admin: Arc<Admin>, name: &str, body: Body) -> Response {
+pub(super) async fn run(admin: Arc<Admin>, access: &Access, name: &str, body: Body) -> Response {
     let metrics = admin.server.metrics();
     if let Err(refusal) = check_last_zxid(&admin, name) {
         return refusal;
@@ -42,7 +44,9 @@ pub(super) async fn run(admin: Arc<Admin>, name: &str, body: Body) -> Response {
     }
     let (to, chunks) = mpsc::channel(UPLOAD_CHUNKS);
     let restorer = admin.clone();
-    let work = spawn_blocking(move || restorer.server.restore(Box::new(Upload::new(chunks))));
+    let is_administrator = access.has_everywhere(Capability::Restore);
+    let upload = Box::new(Upload::new(chunks));
+    let work = spawn_blocking(move || restorer.server.restore(upload, is_administrator));
     feed(body, to).await;
     match work.await.unwrap_or_else(|error| Err(error.to_string())) {
         Ok(zxid) => answer(StatusCode::OK, name, fields([("last_zxid", zxid.0.into())]), None),
