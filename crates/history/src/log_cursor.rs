@@ -1,7 +1,8 @@
 use std::io::ErrorKind;
 
 use proto::Zxid;
-use storage::log::{LogReader, first_log};
+use storage::NamedFile;
+use storage::log::{LogReader, select_logs};
 
 use crate::{Error, LogFiles};
 
@@ -18,6 +19,8 @@ pub struct LogCursor {
     position: Zxid,
     /// The zxid in the name of the log that is being read.
     log: Option<Zxid>,
+    /// Logs of another history, which are passed over.
+    strays: Vec<NamedFile>,
     reader: Option<LogReader>,
     /// What `reader` has buffered is valid up to here.
     buffered_upto: Zxid,
@@ -35,6 +38,7 @@ impl LogCursor {
             files,
             position: after,
             log: None,
+            strays: Vec::new(),
             reader: None,
             buffered_upto: Zxid::ZERO,
             previous: None,
@@ -105,11 +109,18 @@ impl LogCursor {
     /// Returns false if there is none.
     fn open_next_log(&mut self) -> Result<bool, Error> {
         let logs = self.files.logs()?;
-        let at = match self.log {
-            Some(current) => logs.partition_point(|log| log.zxid <= current),
-            None => first_log(&*self.files.vfs, &logs, self.position, self.files.limits),
+        let next = match self.log {
+            Some(current) => {
+                logs.iter().find(|log| log.zxid > current && !self.strays.contains(log)).cloned()
+            }
+            None => {
+                let selection =
+                    select_logs(&*self.files.vfs, &logs, self.position, self.files.limits);
+                self.strays = selection.strays;
+                selection.logs.into_iter().next()
+            }
         };
-        let Some(log) = logs.get(at) else { return Ok(false) };
+        let Some(log) = next else { return Ok(false) };
         self.log = Some(log.zxid);
         self.reader = match LogReader::open(&*self.files.vfs, &log.path, self.files.limits) {
             Ok(reader) => Some(reader),

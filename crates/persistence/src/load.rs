@@ -42,7 +42,9 @@ impl Files {
         let recovered = recovered?;
         for note in &recovered.notes {
             match note {
-                Note::IgnoredCopy { .. } | Note::SkippedSnapshot { .. } => {
+                Note::IgnoredCopy { .. }
+                | Note::IgnoredStray { .. }
+                | Note::SkippedSnapshot { .. } => {
                     warn!("{}", note_text(note))
                 }
                 _ => info!("{}", note_text(note)),
@@ -100,6 +102,11 @@ fn note_text(note: &Note) -> String {
         }
         Note::SkippedRepeats { count } => format!(
             "skipped {count} transactions that Apache ZooKeeper has logged twice; no data is lost"
+        ),
+        Note::IgnoredStray { path } => format!(
+            "ignoring {}: it has zxids after the snapshot, but contradicts its name or another \
+             log. Inspect it with `oxkeeper txnlog`, and move it away before a purge removes it",
+            path.display()
         ),
         Note::IgnoredCopy { path } => format!(
             "ignoring {}: no server writes that name, so it is taken for a copy. Move it to another \

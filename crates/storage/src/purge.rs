@@ -78,10 +78,10 @@ pub fn remove_before(
 ) -> Result<Vec<Removed>> {
     let (snap_dir, log_dir) = (dirs.snap_dir(), dirs.log_dir());
     // The log that starts at or before the limit may reach beyond it.
-    let mut older = logs(vfs, &log_dir)?;
-    older.retain(|log| log.zxid <= limit);
-    let spanning = older.get(log::first_log(vfs, &older, limit, limits));
-    let first_log = spanning.map_or(limit, |log| log.zxid);
+    let all = logs(vfs, &log_dir)?;
+    let spanning = all.iter().rfind(|log| log.zxid <= limit).map_or(limit, |log| log.zxid);
+    let needed = log::select_logs(vfs, &all, limit, limits).logs;
+    let first_log = needed.first().map_or(spanning, |log| log.zxid.min(spanning));
     // Snapshots first: as long as one is there, so are the logs after it.
     let snapshots = remove_below(vfs, &snap_dir, "snapshot", limit)?;
     let mut removed = remove_below(vfs, &log_dir, "log", first_log)?;

@@ -43,7 +43,7 @@ pub fn copy_aside(
     reason: &str,
 ) -> Result<Vec<PathBuf>> {
     let logs = names::logs(vfs, &dirs.log_dir())?;
-    let first_log = log::first_log(vfs, &logs, since, limits);
+    let logs = log::select_logs(vfs, &logs, since, limits).logs;
     let mut snapshots = names::snapshots(vfs, &dirs.snap_dir())?;
     snapshots.retain(|snapshot| snapshot.zxid >= since);
     let folders = begin(vfs, dirs, reason)?;
@@ -51,7 +51,7 @@ pub fn copy_aside(
     vfs.open(&marker, OpenMode::Create).map_err(Error::io("create", &marker))?;
     vfs.sync_dir(&folders[0]).map_err(Error::io("sync", &folders[0]))?;
     // Snapshots last: no server starts on a copy without one.
-    for file in logs[first_log..].iter().chain(&snapshots) {
+    for file in logs.iter().chain(&snapshots) {
         if let Err(error) = copy_file(vfs, &file.path) {
             return remove_partial_copy(vfs, &folders).and(Err(error));
         }

@@ -6,7 +6,7 @@ use jute::Limits;
 use proto::Zxid;
 use storage::log::LogWriter;
 use storage::vfs::{MemVfs, Vfs};
-use storage::{RecoveryError, RecoveryOptions, entries, remove_before, truncate};
+use storage::{Note, RecoveryError, RecoveryOptions, entries, remove_before, truncate};
 
 use crate::common::*;
 
@@ -70,7 +70,9 @@ fn each_transaction_is_recovered_once() {
     }
 }
 
-const LOGS_OF_REPEATS: [&[&[i64]]; 8] = [
+const LOGS_OF_REPEATS: [&[&[i64]]; 10] = [
+    &[&[1, 2, 3, 4, 5, 6, 7], &[2], &[3], &[4]],
+    &[&[1, 2, 3, 4, 5, 6], &[2], &[3], &[4], &[7]],
     &[&[1, 2, 3, 4, 5, 6], &[2, 3, 7]],
     &[&[1, 2, 3, 4, 5, 6], &[4, 5, 7]],
     &[&[1, 2, 3, 4, 5], &[2, 6], &[3, 7]],
@@ -176,8 +178,14 @@ fn a_stray_log_before_the_snapshot_is_ignored() {
         other.encode(&mut bytes);
         bytes
     };
-    let strays: [&[i64]; 5] =
-        [&[EPOCH_2 + 1, EPOCH_2 + 2], &[7, 8], &[2, EPOCH_2 + 1], &[2, 20], &[2, 3, 4, 5, 6, 7]];
+    let strays: [&[i64]; 6] = [
+        &[2, 7, 8],
+        &[EPOCH_2 + 1, EPOCH_2 + 2],
+        &[7, 8],
+        &[2, EPOCH_2 + 1],
+        &[2, 20],
+        &[2, 3, 4, 5, 6, 7],
+    ];
     for stray in strays {
         let (files, vfs) = mem();
         write_snapshot(&vfs, &dirs().snap_dir(), 4).unwrap();
@@ -190,7 +198,8 @@ fn a_stray_log_before_the_snapshot_is_ignored() {
 
 #[test]
 fn a_gap_beside_repeats_is_refused() {
-    let histories: [&[&[i64]]; 4] = [
+    let histories: [&[&[i64]]; 5] = [
+        &[&[2, 7], &[4, 5]],
         &[&[1, 2, 3, 4, 5], &[3, 4, 7]],
         &[&[1, 2, 3, 4, 5, 7], &[3, 4]],
         &[&[1, 2, 3, 4, 5], &[3, 4], &[7]],
@@ -200,4 +209,29 @@ fn a_gap_beside_repeats_is_refused() {
         let error = load(&directory(4, logs)).unwrap_err();
         assert!(matches!(error, RecoveryError::Gap { found: Zxid(7), .. }), "{logs:?}: {error}");
     }
+}
+
+#[test]
+fn a_misnamed_log_is_read_only_if_it_shares_a_record() {
+    let own = |zxid| txn_bytes(zxid, b"x");
+    let (files, vfs) = mem();
+    write_snapshot(&vfs, &dirs().snap_dir(), 4).unwrap();
+    put_log_named(&files, 0, &[1, 2, 3, 4, 5, 6, 7].map(own));
+    put_log_named(&files, 1, &[]);
+    put_log_named(&files, 2, &[own(EPOCH_2 + 1)]);
+    put_log_named(&files, 3, &[]);
+    put_log(&files, &[own(4)]);
+    remove_before(&*vfs, &dirs(), Zxid(4), Limits::default()).unwrap();
+    let (recovered, _) = load(&vfs).unwrap();
+    assert_eq!(recovered.last_zxid, Zxid(7));
+    let path = dirs().log_dir().join("log.2");
+    assert!(recovered.notes.contains(&Note::IgnoredStray { path }));
+}
+
+#[test]
+fn a_new_epoch_hides_no_earlier_log() {
+    let vfs = directory(4, &[&[1, 2, 3, 4], &[2], &[3, EPOCH_2 + 1], &[4]]);
+    assert_eq!(load(&vfs).unwrap().0.last_zxid, Zxid(EPOCH_2 + 1));
+    let error = load(&directory(4, &[&[1, 2, 3, 4, 5], &[2, 3, EPOCH_2 + 1]])).unwrap_err();
+    assert!(error.to_string().contains("without 0x5"), "{error}");
 }

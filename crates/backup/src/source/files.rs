@@ -8,7 +8,7 @@ use std::time::Duration;
 use command_line::{Output, time_text};
 use jute::Reader;
 use proto::{TxnHeader, Zxid};
-use storage::log::{LogChain, LogReader, first_log};
+use storage::log::{LogChain, LogReader, select_logs};
 use storage::snapshot::{SnapshotReader, valid_snapshots};
 use storage::vfs::{OsVfs, Vfs};
 use storage::{EpochStore, NamedFile, State, StateFile};
@@ -57,7 +57,7 @@ impl Files {
         let state = StateFile::open(vfs, &snap_dir)?.1.filter(|it| !it.is_outdated_by(&epochs));
         let all_snapshots = storage::snapshots(&OsVfs, &snap_dir)?;
         let snapshots = valid_snapshots(&OsVfs, &snap_dir)?;
-        let logs = storage::logs(&OsVfs, &log_dir)?;
+        let mut logs = storage::logs(&OsVfs, &log_dir)?;
         let mut starts: Vec<Zxid> = snapshots.iter().map(|file| file.zxid).collect();
         // Releases before 3.5 write no snapshot of the empty tree.
         let is_first = |log: &NamedFile| log.zxid.counter() == 1 && log.zxid.epoch() <= 1;
@@ -71,6 +71,11 @@ impl Files {
                 snap_dir.display()
             )
         };
+        for stray in select_logs(&OsVfs, &logs, newest, LIMITS).strays {
+            let path = stray.path.display();
+            output.note(&format!("ignoring {path}, which contradicts its name or another log"));
+            logs.retain(|log| *log != stray);
+        }
         let (end, damage) = log_end(without_final_repeats(&logs));
         let last = end.map_or(newest, |end| end.zxid.max(newest));
         let first = logs.iter().find_map(|log| first_header(&log.path));
@@ -142,12 +147,12 @@ fn without_final_repeats(logs: &[NamedFile]) -> &[NamedFile] {
     let Some(last) = logs.iter().rposition(|log| first_header(&log.path).is_some()) else {
         return logs;
     };
-    let first = first_log(&OsVfs, &logs[..=last], logs[last].zxid, LIMITS);
-    if first == last {
+    let selected = select_logs(&OsVfs, &logs[..=last], logs[last].zxid, LIMITS).logs;
+    if selected.len() == 1 {
         return logs;
     }
     let end_of = |at: &usize| log_end(&logs[*at..=*at]).0.map(|header| header.zxid);
-    match (first..=last).max_by_key(end_of) {
+    match (0..=last).filter(|at| selected.contains(&logs[*at])).max_by_key(end_of) {
         Some(furthest) if furthest < last => &logs[..=furthest],
         _ => logs,
     }

@@ -4,9 +4,9 @@ use std::path::{Path, PathBuf};
 use jute::Limits;
 use proto::Zxid;
 
-use super::first_log;
 use super::reader::{LogReader, LogRecord, Tail};
 use super::repeats::Repeats;
+use super::selection::{Selection, select_logs};
 use crate::names::{self, NamedFile};
 use crate::vfs::Vfs;
 use crate::{Error, Result};
@@ -30,6 +30,7 @@ pub struct LogChain<'a> {
     vfs: &'a dyn Vfs,
     limits: Limits,
     files: VecDeque<NamedFile>,
+    strays: Vec<NamedFile>,
     reader: Option<LogReader>,
     repeats: Repeats<'a>,
     skipped_repeats: u64,
@@ -51,13 +52,13 @@ impl<'a> LogChain<'a> {
             }
             files.pop_back();
         }
-        let first = first_log(vfs, files.make_contiguous(), after, limits);
-        files.drain(..first);
+        let Selection { logs, strays } = select_logs(vfs, files.make_contiguous(), after, limits);
         let repeats = Repeats::new(vfs, after, limits);
         Ok(LogChain {
             vfs,
             limits,
-            files,
+            files: logs.into(),
+            strays,
             reader: None,
             repeats,
             skipped_repeats: 0,
@@ -95,6 +96,11 @@ impl<'a> LogChain<'a> {
     /// Logs at the end that have no header yet and so never held a record.
     pub fn unfinished(&self) -> &[PathBuf] {
         &self.unfinished
+    }
+
+    /// Logs with later zxids that are left out, because they belong to another history.
+    pub fn strays(&self) -> &[NamedFile] {
+        &self.strays
     }
 
     /// How many records so far were second copies.

@@ -49,6 +49,11 @@ pub enum Note {
         /// The file.
         path: PathBuf,
     },
+    /// An earlier log has zxids after the snapshot, but belongs to another history.
+    IgnoredStray {
+        /// The log.
+        path: PathBuf,
+    },
     /// The `initialize` file was found and removed.
     Initialized,
     /// Logs were used without a snapshot, on request.

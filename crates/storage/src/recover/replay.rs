@@ -15,6 +15,8 @@ impl Recovery<'_> {
         let mut replayed = Replayed { last: after, has_predecessor, ..Replayed::default() };
         let mut chain =
             LogChain::open(&**self.vfs, &self.dirs.log_dir(), after, self.options.limits)?;
+        let strays = chain.strays().iter();
+        self.notes.extend(strays.map(|log| Note::IgnoredStray { path: log.path.clone() }));
         while let Some((path, record)) = chain.next()? {
             if record.zxid <= after {
                 self.sink.skipped_txn(record.zxid, record.txn.len());

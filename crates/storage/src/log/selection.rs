@@ -1,0 +1,122 @@
+//! Which logs hold the records after a zxid.
+//!
+//! Reading begins with the last log named at or below the next zxid (`FileTxnLog.getLogFiles`).
+//! Java may have begun that one with second copies, so an earlier log that adds later transactions
+//! is read too, unless it is a stray. A stray shares no record with the logs that are read, and
+//! contradicts its own name or another log.
+
+use std::collections::BTreeMap;
+
+use jute::Limits;
+use proto::Zxid;
+
+use super::format::zxid_in;
+use super::reader::LogReader;
+use super::repeats::Header;
+use crate::names::NamedFile;
+use crate::vfs::Vfs;
+
+/// A site that never purges has hundreds of logs, and reading them all would make a start slow.
+const EARLIER_LOGS_MAX: usize = 8;
+/// Java repeats only what it had logged and not applied, so long logs end the search sooner.
+const LONG_LOGS_MAX: usize = 2;
+const LONG_LOG_RECORDS: usize = 10_000;
+
+/// The result of [`select_logs`].
+#[derive(Debug)]
+pub struct Selection {
+    /// The logs to read, oldest first.
+    pub logs: Vec<NamedFile>,
+    /// Logs with later zxids that belong to another history.
+    pub strays: Vec<NamedFile>,
+}
+
+/// Selects those of `logs` that are needed for the records after `after`.
+pub fn select_logs(vfs: &dyn Vfs, logs: &[NamedFile], after: Zxid, limits: Limits) -> Selection {
+    let named = logs.iter().rposition(|log| log.zxid <= after.next()).unwrap_or(0);
+    let search = Search { vfs, limits, after };
+    if named == 0 || search.open(&logs[named]).is_none_or(|reader| reader.is_own()) {
+        return Selection { logs: logs[named..].to_vec(), strays: Vec::new() };
+    }
+    let nearby = &logs[named.saturating_sub(EARLIER_LOGS_MAX)..=named];
+    let mut first = &logs[named];
+    let mut accepted = vec![first];
+    let mut strays = Vec::new();
+    for log in search.candidates(&nearby[..nearby.len() - 1]) {
+        match search.judge(log, &accepted, nearby) {
+            Verdict::Redundant => {}
+            Verdict::Stray => strays.push(log.clone()),
+            Verdict::Needed => {
+                accepted.push(log);
+                first = log;
+            }
+        }
+    }
+    let from_first = logs.iter().skip_while(|log| *log != first);
+    Selection { logs: from_first.filter(|log| !strays.contains(log)).cloned().collect(), strays }
+}
+
+enum Verdict {
+    Needed,
+    Redundant,
+    Stray,
+}
+
+struct Search<'a> {
+    vfs: &'a dyn Vfs,
+    limits: Limits,
+    after: Zxid,
+}
+
+impl Search<'_> {
+    /// Those of the `earlier` logs that have later zxids, newest first.
+    fn candidates<'l>(&self, earlier: &'l [NamedFile]) -> Vec<&'l NamedFile> {
+        let mut found = Vec::new();
+        let mut long_logs = 0;
+        for log in earlier.iter().rev() {
+            let zxids: Vec<_> = self.headers(log).map(|header| zxid_in(&header)).collect();
+            if zxids.iter().any(|zxid| *zxid > self.after) {
+                found.push(log);
+            }
+            if zxids.len() >= LONG_LOG_RECORDS {
+                long_logs += 1;
+            }
+            if long_logs == LONG_LOGS_MAX {
+                break;
+            }
+        }
+        found
+    }
+
+    fn judge(&self, log: &NamedFile, accepted: &[&NamedFile], nearby: &[NamedFile]) -> Verdict {
+        let mut unshared: BTreeMap<_, _> = self.headers(log).map(|it| (zxid_in(&it), it)).collect();
+        let mut shares_record = false;
+        for header in accepted.iter().flat_map(|other| self.headers(other)) {
+            if unshared.get(&zxid_in(&header)) == Some(&header) {
+                unshared.remove(&zxid_in(&header));
+                shares_record = true;
+            }
+        }
+        if unshared.keys().all(|zxid| *zxid <= self.after) {
+            return Verdict::Redundant;
+        }
+        if shares_record {
+            return Verdict::Needed;
+        }
+        // A server names each log after its first record.
+        let is_misnamed = self.headers(log).next().is_some_and(|it| zxid_in(&it) != log.zxid);
+        let differs = |other: Header| unshared.get(&zxid_in(&other)).is_some_and(|it| *it != other);
+        let mut others = nearby.iter().filter(|it| *it != log).flat_map(|it| self.headers(it));
+        if is_misnamed || others.any(differs) { Verdict::Stray } else { Verdict::Needed }
+    }
+
+    /// Ends at damage, which is reported by whoever reads the log for its records.
+    fn headers(&self, log: &NamedFile) -> impl Iterator<Item = Header> {
+        let mut reader = self.open(log);
+        std::iter::from_fn(move || reader.as_mut()?.next().ok()??.txn.first_chunk().copied())
+    }
+
+    fn open(&self, log: &NamedFile) -> Option<LogReader> {
+        LogReader::open(self.vfs, &log.path, self.limits).ok()
+    }
+}
