@@ -68,6 +68,8 @@ def what_would_stop_is_found_and_nothing_is_swapped(folder: pathlib.Path) -> Non
 
     found = topics(0)
     expect(found == dict.fromkeys(("locale", "JMX", "version", "memory limit"), False), str(found))
+    shell(f"{peers.ox_binary()} create /zookeeper/limits --servers 127.0.0.1:{server.port}")
+    expect("tenant limits" in topics(0), "limits that a client of Java has written are not reported")
     key_store = "secureClientPort=2281\nssl.keyStore.location=/missing.jks\n"
     key_store += "serverCnxnFactory=org.apache.zookeeper.server.NettyServerCnxnFactory"
     for line, topic in (("authProvider.1=com.example.Ldap", "plug-in"), (key_store, "key store or login")):
@@ -125,6 +127,23 @@ def an_argument_file_counts(folder: pathlib.Path) -> None:
     for action, kind in (("swap", "ox"), ("rollback", "java")):
         server.migrate(action)
         server.expect_kind(kind)
+    content = arguments.read_text()
+    server.migrate("swap")
+    arguments.unlink()
+    server.migrate("rollback", code=1, text="--start-java")
+    other = server.data / "other"
+    other.write_text(content)
+    server.migrate("rollback", "--start-java", server.detached(["java", f"@{other}"]))
+
+    def an_edit_stops_the_swap() -> bool:
+        other.write_text(content.replace("-Djute.maxbuffer=3000000", ""))
+        done = subprocess.run(server.migrate_command("swap", "--dry-run"), capture_output=True, text=True)
+        return done.returncode == 1 and "flags are unknown" in done.stderr
+
+    # The start of a process is known only to a second.
+    wait_until(an_edit_stops_the_swap, "an edited argument file stops the swap")
+    other.unlink()
+    server.migrate("swap", code=1, text=f"@{other} is gone")
 
 
 def the_running_server_counts(folder: pathlib.Path) -> None:

@@ -1,7 +1,7 @@
 //! The command line of `java`, as its launcher reads it.
 
 use std::collections::VecDeque;
-use std::ffi::OsString;
+use std::ffi::{OsStr, OsString};
 use std::fs;
 use std::path::Path;
 
@@ -37,7 +37,12 @@ pub struct JavaCommand {
 impl JavaCommand {
     /// Whether the value of this option of `java` is the next argument.
     pub fn takes_value(option: &str) -> bool {
-        CLASS_PATH_OPTIONS.contains(&option) || OTHER_OPTIONS_WITH_VALUE.contains(&option)
+        Self::takes_class_path(option) || OTHER_OPTIONS_WITH_VALUE.contains(&option)
+    }
+
+    /// Whether the argument after this option of `java` is the class path.
+    pub fn takes_class_path(option: &str) -> bool {
+        CLASS_PATH_OPTIONS.contains(&option)
     }
 
     /// `args` follow the name of the program, which runs in `directory`.
@@ -50,7 +55,7 @@ impl JavaCommand {
             while let Some(word) = words.pop_front() {
                 let text = word.to_string_lossy().into_owned();
                 if let Some(option) = awaiting_value.take().filter(|_| !text.starts_with('-')) {
-                    if CLASS_PATH_OPTIONS.contains(&option.as_str()) {
+                    if Self::takes_class_path(&option) {
                         command.class_path = Some(text);
                     }
                 } else if Self::takes_value(&text) {
@@ -72,6 +77,13 @@ impl JavaCommand {
         }
         self.options.push(option);
     }
+}
+
+/// Whether an argument of `java` names one of Apache's servers.
+pub fn is_main_class(word: impl AsRef<OsStr>) -> bool {
+    word.as_ref().to_str().is_some_and(|word| {
+        word.starts_with("org.apache.zookeeper.server.") && word.ends_with("Main")
+    })
 }
 
 /// The file that an `@file` argument names. `@@` stands for a literal `@`.

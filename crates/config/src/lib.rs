@@ -50,7 +50,7 @@ pub use ensemble::{Ensemble, MultiAddress, QuorumSasl, QuorumTls};
 pub use error::Error;
 pub use exit_code::ExitCode;
 pub use jaas_file::{LoginFileError, login_config, path_of_url};
-pub use java_command::JavaCommand;
+pub use java_command::{JavaCommand, is_main_class};
 pub use krb5_conf::Krb5Conf;
 pub use load::config_version_of_name;
 pub use membership::read_members;

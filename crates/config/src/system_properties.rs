@@ -4,7 +4,7 @@ use std::collections::BTreeMap;
 use std::path::{Path, PathBuf};
 use std::{env, fs, io};
 
-use crate::java_command::{JavaCommand, argument_file};
+use crate::java_command::{JavaCommand, argument_file, is_main_class};
 use crate::{Note, Origin, jvm_options, secrets, text, values};
 
 /// Variables that a JVM reads before its command line, in its order. The last two are OpenJ9's.
@@ -190,9 +190,7 @@ impl SystemProperties {
                 Some(path) => {
                     let words = jvm_options::split_argument_file(&self.read_file(path, origin));
                     // The file may go on with the main class and its arguments.
-                    let is_option =
-                        |word: &String| !word.starts_with("org.apache.zookeeper.server.");
-                    launched.extend(words.into_iter().take_while(is_option));
+                    launched.extend(words.into_iter().take_while(|word| !is_main_class(word)));
                 }
                 None => launched.push(option),
             }

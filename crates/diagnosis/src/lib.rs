@@ -29,5 +29,5 @@ pub use checks::{CHECKS, Check};
 pub use finding::{Finding, Severity};
 pub use repair::Repair;
 pub use report::{EXIT_CANNOT_DIAGNOSE, Report};
-pub use system::{FreeSpace, free_space, is_main_class, runs_oxkeeper_server};
+pub use system::{FreeSpace, free_space, runs_oxkeeper_server};
 pub use target::Target;

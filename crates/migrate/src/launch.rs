@@ -3,7 +3,7 @@
 //! Files are opened by a child that has changed its user, so root writes nothing that the server's
 //! user could have redirected.
 
-use std::ffi::OsString;
+use std::ffi::{OsStr, OsString};
 use std::fs::{self, OpenOptions};
 use std::io::{self, Write};
 use std::os::unix::ffi::OsStrExt;
@@ -12,8 +12,7 @@ use std::path::{Path, PathBuf};
 use std::process::{Child, Command, Stdio};
 
 use command_line::{Failure, Outcome, write_stdout};
-use config::{JavaCommand, SystemProperties};
-use diagnosis::is_main_class;
+use config::{JavaCommand, SystemProperties, is_main_class};
 use nix::unistd::{self, Gid, Uid};
 use rustix::fs::{Access, Mode, RawMode, access};
 use rustix::process::{Resource, Rlimit, getrlimit, setrlimit, umask};
@@ -66,13 +65,9 @@ impl Launch {
 
     /// The same server, run by this program.
     pub fn for_oxkeeper(&self) -> io::Result<Launch> {
-        // Files are passed by name, so that their secrets stay out of the process list.
-        let has_effect = |flag: &&OsString| {
-            ["-D", "-javaagent:", "-XX:VMOptionsFile=", "@"]
-                .iter()
-                .any(|it| flag.as_bytes().starts_with(it.as_bytes()))
-        };
         let flags = self.arguments.iter().skip(1).take_while(|word| !is_main_class(word));
+        let (files, flags): (Vec<_>, Vec<_>) =
+            flags.partition(|it| it.as_bytes().starts_with(b"@"));
         let mut server = self.java_command().application.into_iter();
         let class = server.find(|word| is_main_class(word)).ok_or_else(|| {
             io::Error::other("Java's argument files no longer name its main class; restore them")
@@ -81,13 +76,22 @@ impl Launch {
         // Supervisors look for the class in the process list.
         let mut arguments =
             vec![program.clone().into(), "server".into(), "--main-class".into(), class];
-        arguments.extend(flags.filter(has_effect).cloned().chain(server));
-        Ok(Launch {
-            program,
-            arguments,
-            variables: self.without_script_variables(),
-            ..self.clone()
-        })
+        arguments.extend(flags.into_iter().filter(|it| has_effect(it)).cloned().chain(server));
+        let mut variables = self.without_script_variables();
+        if !files.is_empty() {
+            variables.retain(|it| !it.as_bytes().starts_with(b"_JAVA_OPTIONS="));
+            variables.push(self.flags_as_variable().into());
+        }
+        Ok(Launch { program, arguments, variables, ..self.clone() })
+    }
+
+    /// All flags, with those of argument files, in the variable that overrides the command line.
+    /// There they outlast the files, and their secrets stay out of the process list.
+    fn flags_as_variable(&self) -> String {
+        let flags = self.java_command().options.into_iter().filter(|it| has_effect(it.as_ref()));
+        let quoted = flags.map(|flag| format!("'{}'", flag.replace('\'', r#"'"'"'"#)));
+        let words: Vec<_> = quoted.chain(self.variable("_JAVA_OPTIONS")).collect();
+        format!("_JAVA_OPTIONS={}", words.join(" "))
     }
 
     fn without_script_variables(&self) -> Vec<OsString> {
@@ -145,10 +149,8 @@ impl Launch {
             .current_dir(&self.directory)
             .env_clear();
         for variable in &self.variables {
-            let mut parts = variable
-                .as_bytes()
-                .splitn(2, |byte| *byte == b'=')
-                .map(std::ffi::OsStr::from_bytes);
+            let mut parts =
+                variable.as_bytes().splitn(2, |byte| *byte == b'=').map(OsStr::from_bytes);
             command.envs(parts.next().zip(parts.next()));
         }
         // A full disk must not keep a server from starting again.
@@ -174,6 +176,11 @@ impl User {
         }
         Ok(unistd::setuid(Uid::from_raw(self.uid))?)
     }
+}
+
+fn has_effect(flag: &OsStr) -> bool {
+    let starts = ["-D", "-javaagent:", "-XX:VMOptionsFile=", "@"];
+    starts.iter().any(|start| flag.as_bytes().starts_with(start.as_bytes()))
 }
 
 fn spawn(job: &Job) -> io::Result<Child> {

@@ -7,7 +7,7 @@ use std::os::unix::ffi::OsStringExt;
 use std::path::{Path, PathBuf};
 use std::time::Duration;
 
-use config::JavaCommand;
+use config::{JavaCommand, is_main_class};
 use rustix::fs::RawMode;
 
 use crate::launch::{Launch, User};
@@ -39,8 +39,8 @@ pub(crate) struct Process {
     pub pid: u32,
     pub kind: Kind,
     pub arguments: Vec<OsString>,
-    /// Java may have it from an argument file.
-    last_argument: OsString,
+    /// Java may have it from an argument file. `None` if that file has lost the main class.
+    last_argument: Option<OsString>,
     /// Tells it from a later process with the same pid.
     started: String,
 }
@@ -59,16 +59,32 @@ impl Process {
             "java" => {
                 let directory = PathBuf::from(format!("/proc/{pid}/cwd"));
                 let command = JavaCommand::parse(&arguments[1..], &directory);
-                let server =
-                    command.application.into_iter().skip_while(|it| !diagnosis::is_main_class(it));
-                (Kind::Java, server.last()?)
+                if command.application.iter().any(is_main_class) {
+                    (Kind::Java, command.application.last().cloned())
+                } else if lacks_main_class(&command, &directory)
+                    && argument_files(&arguments).next().is_some()
+                {
+                    (Kind::Java, None)
+                } else {
+                    return None;
+                }
             }
             name if diagnosis::runs_oxkeeper_server(name, &second) => {
-                (Kind::Oxkeeper, arguments.last()?.clone())
+                (Kind::Oxkeeper, arguments.last().cloned())
             }
             _ => return None,
         };
-        Some(Process { pid, kind, arguments, last_argument, started: stat(pid)?.get(19)?.clone() })
+        let started = stat(pid)?.get(19)?.clone();
+        let process = Process { pid, kind, arguments, last_argument, started };
+        let is_server = process.last_argument.is_some()
+            || process.open_files().iter().any(|it| is_server_jar(it));
+        is_server.then_some(process)
+    }
+
+    /// Java's argument files, if they no longer say what it runs.
+    pub fn lost_argument_files(&self) -> Option<String> {
+        let files: Vec<_> = argument_files(&self.arguments).collect();
+        self.last_argument.is_none().then(|| files.join(", "))
     }
 
     /// Until its last thread has ended, it may still write.
@@ -90,7 +106,7 @@ impl Process {
 
     /// Its last argument, if it is the same file for this command, as it is not in a container.
     pub fn config(&self) -> Option<PathBuf> {
-        let path = self.resolve(&self.last_argument);
+        let path = self.resolve(self.last_argument.as_ref()?);
         let own_view = self.file("root").join(path.strip_prefix("/").ok()?);
         (path.is_file() && same_file::is_same_file(&path, own_view).unwrap_or(true)).then_some(path)
     }
@@ -187,6 +203,21 @@ impl Process {
 fn stat(pid: u32) -> Option<Vec<String>> {
     let text = fs::read_to_string(format!("/proc/{pid}/stat")).ok()?;
     Some(text.rsplit_once(") ")?.1.split(' ').map(str::to_owned).collect())
+}
+
+pub(crate) fn is_server_jar(path: &Path) -> bool {
+    let name = path.file_name().unwrap_or_default().to_string_lossy();
+    name.starts_with("zookeeper") && name.contains(".jar") && !name.contains("jute")
+}
+
+fn argument_files(arguments: &[OsString]) -> impl Iterator<Item = &str> {
+    arguments.iter().filter_map(|it| it.to_str()).filter(|it| it.starts_with('@'))
+}
+
+/// Whether nothing, or a file such as `zoo.cfg`, stands where the class belongs.
+fn lacks_main_class(command: &JavaCommand, directory: &Path) -> bool {
+    !command.options.iter().any(|option| option == "-jar")
+        && command.application.first().is_none_or(|word| directory.join(word).is_file())
 }
 
 fn words(bytes: &[u8]) -> Vec<OsString> {

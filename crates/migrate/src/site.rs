@@ -37,6 +37,20 @@ fn data_dir_of(config: &Path, process: Option<&Process>) -> Option<PathBuf> {
     process.map_or(dir.clone(), |process| process.resolve(&dir)).canonicalize().ok()
 }
 
+/// A Java server whose configuration is unknown may be the one that is meant.
+fn require_argument_files(running: &[Process]) -> Result<(), Failure> {
+    for process in running {
+        if let Some(files) = process.lost_argument_files() {
+            return Err(Failure::new(format!(
+                "Java runs as process {}, but {files} is gone or no longer names its main class. \
+                 Restore the file, restart Java, and check again",
+                process.pid
+            )));
+        }
+    }
+    Ok(())
+}
+
 impl Site {
     pub fn find(
         named: Option<&Path>,
@@ -46,6 +60,9 @@ impl Site {
         let running: Vec<_> = Process::all().into_iter().filter(Process::shares_network).collect();
         let last: Option<(PathBuf, PathBuf)> =
             last_site_file().and_then(|file| serde_json::from_slice(&fs::read(file).ok()?).ok());
+        if named.is_none() {
+            require_argument_files(&running)?;
+        }
         let config_file = match (named, &running[..]) {
             (Some(path), _) => {
                 let path = if path.is_dir() { path.join("zoo.cfg") } else { path.to_owned() };
@@ -71,6 +88,9 @@ impl Site {
                 .is_some_and(|own| same_file::is_same_file(own, &config_file).unwrap_or(false))
         };
         let process = running.iter().find(has_file);
+        if process.is_none() {
+            require_argument_files(&running)?;
+        }
         // A relative one means nothing without a process.
         let noted = last.filter(|(file, _)| *file == config_file && process.is_none());
         let data_dir = data_dir_of(&config_file, process).or(noted.map(|(_, dir)| dir)).ok_or_else(|| {

@@ -302,6 +302,7 @@ fn is_unknown_option(arg: &str) -> bool {
 pub(crate) fn split_args(args: &[String]) -> (SystemProperties, Vec<&str>) {
     let mut flags = Vec::new();
     let mut rest = Vec::new();
+    let mut values = Vec::new();
     let mut args = args.iter().map(String::as_str).peekable();
     while let Some(arg) = args.next() {
         match arg {
@@ -309,7 +310,10 @@ pub(crate) fn split_args(args: &[String]) -> (SystemProperties, Vec<&str>) {
             "--main-class" => drop(args.next()),
             // Here `-p` is more likely meant as a port, which must not be skipped in silence.
             flag if flag != "-p" && JavaCommand::takes_value(flag) => {
-                args.next_if(|value| !value.starts_with(['-', '@']));
+                let value = args.next_if(|value| !value.starts_with(['-', '@']));
+                if !JavaCommand::takes_class_path(flag) {
+                    values.extend(value);
+                }
             }
             // Argument files precede the configuration.
             file if file.starts_with('@') && rest.is_empty() && args.peek().is_some() => {
@@ -318,6 +322,10 @@ pub(crate) fn split_args(args: &[String]) -> (SystemProperties, Vec<&str>) {
             flag if flag.starts_with('-') => flags.push(flag),
             arg => rest.push(arg),
         }
+    }
+    // An option that lacks its value must not swallow the configuration: a default server would start.
+    if rest.is_empty() {
+        rest = values;
     }
     (SystemProperties::from_process(flags), rest)
 }

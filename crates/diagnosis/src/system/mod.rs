@@ -27,10 +27,3 @@ pub fn runs_oxkeeper_server(program: &str, first_argument: &str) -> bool {
     (first_argument == "server" || first_argument.ends_with(".cfg"))
         && (name.to_string_lossy().starts_with("oxkeeper") || is_own_name())
 }
-
-/// Whether an argument of `java` names one of Apache's servers.
-pub fn is_main_class(word: impl AsRef<std::ffi::OsStr>) -> bool {
-    word.as_ref().to_str().is_some_and(|word| {
-        word.starts_with("org.apache.zookeeper.server.") && word.ends_with("Main")
-    })
-}

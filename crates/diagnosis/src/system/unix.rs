@@ -178,7 +178,7 @@ fn is_server_command(arguments: &[String]) -> bool {
         [program, first, ..] => super::runs_oxkeeper_server(program, first),
         _ => false,
     };
-    is_ours || arguments.iter().any(super::is_main_class)
+    is_ours || arguments.iter().any(config::is_main_class)
 }
 
 /// `None` for a process of another user.

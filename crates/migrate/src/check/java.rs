@@ -1,14 +1,16 @@
 //! Findings in the running Java server: whether its files still describe it, and can start it again.
 
 use std::fs;
+use std::os::unix::fs::MetadataExt;
 use std::path::{Path, PathBuf};
+use std::time::{Duration, SystemTime};
 
 use config::Config;
 
 use super::{Finding, change, stop};
 use crate::SUPERVISOR_OPTIONS;
 use crate::launch::Launch;
-use crate::process::Process;
+use crate::process::{Process, is_server_jar};
 use crate::site::Site;
 
 pub(super) fn all(site: &Site, config: &Config, process: &Process, java: &Launch) -> Vec<Finding> {
@@ -24,18 +26,19 @@ pub(super) fn all(site: &Site, config: &Config, process: &Process, java: &Launch
         let what = format!("Java writes to {}, which zoo.cfg no longer names", dir.display());
         found.push(stop("data", what, "correct dataDir and dataLogDir"));
     }
-    let is_edited = |file: &Path| {
-        let edited = fs::metadata(file).and_then(|file| file.modified()).ok();
-        edited.and_then(|time| time.elapsed().ok()).zip(process.age()).is_some_and(|(a, b)| a < b)
+    let is_after_start = |time: SystemTime| {
+        time.elapsed().ok().zip(process.age()).is_some_and(|(since, age)| since < age)
     };
-    if is_edited(&site.config_file) {
+    if fs::metadata(&site.config_file).and_then(|file| file.modified()).is_ok_and(is_after_start) {
         let what = "zoo.cfg was changed after Java had started, and the swap applies that";
         found.push(change("configuration", what, format!("if in doubt, {restart}")));
     }
-    for file in java.properties().options_files().iter().filter(|file| is_edited(file)) {
-        let file = file.display();
-        let what = format!("{file} was changed after Java had started, and the swap applies that");
-        found.push(change("configuration", what, format!("if in doubt, {restart}")));
+    for file in java.properties().options_files() {
+        if last_change(file).is_some_and(is_after_start) {
+            let file = file.display();
+            let what = format!("{file} was changed after Java's start, so its flags are unknown");
+            found.push(stop("configuration", what, restart));
+        }
     }
     let class_path = class_path(java);
     if open.iter().any(|file| is_server_jar(file))
@@ -54,9 +57,14 @@ pub(super) fn all(site: &Site, config: &Config, process: &Process, java: &Launch
     found
 }
 
-fn is_server_jar(path: &Path) -> bool {
-    let name = path.file_name().unwrap_or_default().to_string_lossy();
-    name.starts_with("zookeeper") && name.contains(".jar") && !name.contains("jute")
+/// Of the file or the link to it. The modification time would miss `mv` and `cp -p`.
+fn last_change(file: &Path) -> Option<SystemTime> {
+    let changed = |meta: fs::Metadata| {
+        let since =
+            Duration::new(meta.ctime().try_into().ok()?, meta.ctime_nsec().try_into().ok()?);
+        Some(SystemTime::UNIX_EPOCH + since)
+    };
+    [fs::metadata(file), fs::symlink_metadata(file)].into_iter().flatten().filter_map(changed).max()
 }
 
 /// With wildcards expanded; `None` if neither a flag nor a variable names it.

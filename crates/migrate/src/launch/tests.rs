@@ -40,6 +40,7 @@ fn options_files_count_at_their_place() {
         ("-Dzookeeper.x=1 @arguments", "arguments"),
         ("@arguments -Dzookeeper.x=1", "1"),
         ("-cp a -XX:VMOptionsFile=options", "options"),
+        ("@arguments -Dzookeeper.x=a'b\"c", "a'b\"c"),
         ("@nested", "options"),
     ] {
         assert_both_have(&java(&format!("{flags} {MAIN} zoo.cfg"), &[]), Some(value));
@@ -50,7 +51,7 @@ fn options_files_count_at_their_place() {
 fn an_argument_file_may_hold_the_whole_command_and_its_flags_stay_private() {
     let java = java("@whole", &[]);
     assert_both_have(&java, Some("whole"));
-    assert_eq!(java.for_oxkeeper().unwrap().arguments[3..], [MAIN, "@whole", "zoo.cfg"]);
+    assert_eq!(java.for_oxkeeper().unwrap().arguments[3..], [MAIN, "zoo.cfg"]);
 }
 
 #[test]
@@ -71,4 +72,12 @@ fn an_argument_file_that_cannot_be_read_again_is_reported() {
         let own = java(&format!("@{file} {MAIN} zoo.cfg"), &[]).for_oxkeeper().unwrap();
         assert!(own.properties().unreadable_options().unwrap().1.contains(file));
     }
+}
+
+#[test]
+fn the_flags_of_an_argument_file_outlast_it() {
+    let mut own = java("@whole", &["_JAVA_OPTIONS=-Dzookeeper.y=1"]).for_oxkeeper().unwrap();
+    own.directory.push("gone");
+    assert_eq!(own.properties().value("zookeeper.x"), Some("whole"));
+    assert_eq!(own.properties().value("zookeeper.y"), Some("1"));
 }

@@ -191,6 +191,11 @@ impl<'a> Switch<'a> {
                 plan.extend(notes_or_refusal(&findings)?);
             }
             Some(java) if self.commands.start(wanted).is_none() => {
+                if let Some((_, reason)) = java.properties().unreadable_options() {
+                    return Err(Failure::new(format!(
+                        "nothing was changed, because Java would not start: {reason} with --start-java"
+                    )));
+                }
                 let file =
                     java.directory.join(java.java_command().application.pop().unwrap_or_default());
                 if let Some(lost) = self.settings().lost_in(&Settings::of(&file, java)) {
