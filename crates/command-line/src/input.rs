@@ -6,21 +6,42 @@ use std::io::{self, Read};
 use std::path::Path;
 
 use clap::builder::{OsStringValueParser, TypedValueParser};
+use client::Client;
 
 /// Far above any sensible `jute.maxbuffer`; it stops an endless input.
 const VALUE_MAX_BYTES: u64 = 256 << 20;
 const BUFFER_DEFAULT_BYTES: usize = 1_000_000;
 
-/// The parser for a value in an argument. It refuses `-`, which other tools take for standard input.
+/// The parser for a value in an argument. Other tools take `-` for standard input, so it is
+/// refused unless it follows `--`.
 pub fn literal_value() -> impl TypedValueParser<Value = OsString> {
     OsStringValueParser::new().try_map(|value| {
-        if value == "-" {
-            return Err(
-                "to read standard input, pass --file -; to store a dash, pipe it into that",
-            );
+        // clap does not tell a parser where its value stood.
+        let mut literals = std::env::args_os().skip_while(|arg| arg != "--");
+        if value == "-" && !literals.any(|arg| arg == "-") {
+            return Err("to read standard input, pass --file -; to store a dash, put -- before it");
         }
         Ok(value)
     })
+}
+
+/// Refuses to replace a node's value with an empty pipe, which is what a failed command leaves.
+pub async fn check_piped_value(
+    client: &Client,
+    path: &str,
+    file: &Path,
+    value: &[u8],
+) -> Result<(), String> {
+    let is_pipe = file == Path::new("-") || (!file.is_file() && file != Path::new("/dev/null"));
+    if !is_pipe || !value.is_empty() {
+        return Ok(());
+    }
+    // A node that this client cannot read may have a value.
+    let stat = client.exists(path).await;
+    if stat.is_ok_and(|stat| stat.is_none_or(|stat| stat.data_length == 0)) {
+        return Ok(());
+    }
+    Err(format!("the input is empty, so {path} keeps its value; to empty it, use `set {path} ''`"))
 }
 
 /// `-` is standard input.

@@ -28,7 +28,7 @@ pub use client_settings::{ClientSettings, tls_for_words};
 pub use connection::{CLEANUP_TIMEOUT, Connection, outage};
 pub use failure::{Failure, Outcome, code_name, exit_code};
 pub use folders::state_dir;
-pub use input::{literal_value, oversize_hint, read_value};
+pub use input::{check_piped_value, literal_value, oversize_hint, read_value};
 pub use moment::{Moment, time_text};
 pub use output::{Output, escape_controls, write_stdout};
 pub use paths::{check_local_dir, complete_path, lenient_znode_path, local_dir, znode_path};

@@ -37,7 +37,7 @@ fn accepts(arg: &Arg, text: &str) -> bool {
 #[test]
 fn every_command_refuses_the_slips_that_cost_data() {
     // These neither change an existing node nor give access to one.
-    let may_end_with_slash = ["get", "ls", "stat", "watch", "create", "limit"];
+    let may_end_with_slash = ["get", "ls", "stat", "watch", "create"];
     let mut unguarded = Vec::new();
     let mut checked = 0;
     for (name, command) in commands() {
@@ -146,5 +146,13 @@ fn the_overview_lists_every_command() {
             "{}",
             command.get_name()
         );
+    }
+}
+
+#[test]
+fn a_jvm_option_does_not_swallow_the_configuration() {
+    for line in ["--source zoo.cfg", "--add-opens zoo.cfg -Da=1", "--add-opens a/b=c zoo.cfg"] {
+        let args: Vec<_> = line.split(' ').map(str::to_owned).collect();
+        assert_eq!(crate::serve::split_args(&args).1, ["zoo.cfg"], "{line}");
     }
 }

@@ -1,5 +1,7 @@
 //! Makes, lists and verifies a backup.
 
+use std::path::{self, Path};
+
 use command_line::{Output, Target, time_text};
 use serde_json::{Value, json};
 
@@ -14,7 +16,10 @@ use crate::{runtime, store};
 
 /// Adds what is new to the backup at `location`, once or until a signal.
 pub fn back_up(target: &Target, location: &str, options: Options) -> Result<()> {
+    store::check_destination(location)?;
     let store = store::open(location)?;
+    let new_dir =
+        store::local_path(location).map(Path::new).filter(|dir| dir.is_relative() && !dir.exists());
     let servers = Admin::all(&runtime::block_on(target.admin())?);
     let mut destination = Destination::open(store, options.output)?;
     if options.follows {
@@ -22,6 +27,9 @@ pub fn back_up(target: &Target, location: &str, options: Options) -> Result<()> 
     }
     let result = writer::run(&servers, &mut destination, options);
     result.and(destination.release())?;
+    if let Some(dir) = new_dir.and_then(|dir| path::absolute(dir).ok()) {
+        options.output.note(&format!("the backup is in the new directory {}", dir.display()));
+    }
     let (text, mut json) = describe(location, destination.manifest());
     json["removed"] = json!(destination.removed);
     Ok(options.output.result(text, &json)?)

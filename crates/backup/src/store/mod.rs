@@ -7,7 +7,7 @@ mod s3_client;
 
 use std::collections::BTreeMap;
 use std::io::Read;
-use std::path::Path;
+use std::path::{Component, Path};
 use std::sync::Arc;
 
 use crate::error::{Error, Result, refuse};
@@ -92,15 +92,25 @@ impl dyn Store {
 pub(crate) fn open(location: &str) -> Result<Arc<dyn Store>> {
     match (local_path(location), location.strip_prefix("s3://")) {
         (Some(""), _) => refuse!("the location of the backup is empty"),
-        (Some(path), _) => {
-            if let Err(why) = command_line::check_local_dir(Path::new(path)) {
-                refuse!("{location} is neither a directory nor s3://BUCKET/PREFIX: {why}")
-            }
-            Ok(Arc::new(directory::Directory::new(path)))
-        }
+        (Some(path), _) => Ok(Arc::new(directory::Directory::new(path))),
         (None, Some(rest)) => Ok(Arc::new(s3::Bucket::new(location, rest)?)),
         (None, None) => refuse!("{location} is neither a directory nor s3://BUCKET/PREFIX"),
     }
+}
+
+/// Refuses to write to a local directory that was probably meant as a remote place.
+pub(crate) fn check_destination(location: &str) -> Result<()> {
+    let Some(path) = local_path(location).map(Path::new) else { return Ok(()) };
+    if let Err(why) = command_line::check_local_dir(path) {
+        refuse!("{location} is neither a directory nor s3://BUCKET/PREFIX: {why}")
+    }
+    if location.starts_with("file://")
+        && let Some(Component::Normal(host)) = path.components().next()
+        && !Path::new(host).is_dir()
+    {
+        refuse!("{location} names a host; write file:///DIRECTORY or s3://BUCKET/PREFIX")
+    }
+    Ok(())
 }
 
 pub(crate) fn local_path(location: &str) -> Option<&str> {

@@ -228,3 +228,15 @@ fn a_subtree_is_restored_online_below_a_chroot() {
     shell.fails("restore --from data --path /app", "/app did not exist");
     shell.fails("restore --from data --path /zookeeper/quota", "belongs to the servers");
 }
+
+#[test]
+fn an_existing_backup_may_have_a_name_like_a_remote_path() {
+    let mut shell = Shell::new();
+    let server = shell.start("data", ServerOptions::new());
+    shell.run("backup --to ./zk:prod");
+    create(&mut connect(server.client_addr()), "/a");
+    shell.run("backup --to zk:prod");
+    fs::rename(shell.path("zk:prod"), shell.path("s3:")).unwrap();
+    assert!(shell.restored("--from s3:").contains_key("/a"));
+    shell.fails("backup --to s3:", "s3://BUCKET/PREFIX");
+}

@@ -108,7 +108,6 @@ async fn note_surprises(
     path: &str,
     output: Output,
 ) {
-    let path = path.strip_suffix('/').filter(|path| !path.is_empty()).unwrap_or(path);
     let explain =
         async |client: &client::Client| report::explain(client, &stored.document, None, path).await;
     if with_client(target, output, explain).await.is_ok_and(|it| it.acl.is_none()) {

@@ -8,7 +8,7 @@ use tenancy::limits::{Limits, Resource};
 #[command(next_help_heading = "Tenant")]
 pub(super) struct TenantArgs {
     /// A node and everything below it, whoever uses it
-    #[arg(long)]
+    #[arg(long, value_parser = command_line::complete_path)]
     path: Option<String>,
     /// Clients that authenticate as user:NAME, digest:USER, sasl:NAME or x509:SUBJECT; NAME for any scheme
     #[arg(long)]

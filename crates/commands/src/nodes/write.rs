@@ -6,8 +6,8 @@ use std::time::Duration;
 
 use client::{AclList, CreateMode, ErrorCode, NewNode};
 use command_line::{
-    Failure, Outcome, Output, TargetArgs, escape_controls, lenient_znode_path, literal_value,
-    oversize_hint, positive_duration, read_value, znode_path,
+    Failure, Outcome, Output, TargetArgs, check_piped_value, escape_controls, lenient_znode_path,
+    literal_value, oversize_hint, positive_duration, read_value, znode_path,
 };
 use serde_json::json;
 
@@ -66,6 +66,9 @@ impl Set {
     pub(crate) async fn run(&self, output: Output) -> Outcome {
         let (path, value) = (&self.path, self.value.read()?.unwrap_or_default());
         with_client(&self.target, output, async |client| {
+            if let Some(file) = &self.value.file {
+                check_piped_value(client, path, file, &value).await.map_err(Failure::new)?;
+            }
             let advice = "; `oxkeeper create` makes it";
             let stat = client.set(path, &value, self.version).await;
             let stat = stat.map_err(|error| explain_write(error, path, value.len(), advice))?;

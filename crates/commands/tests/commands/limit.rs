@@ -63,7 +63,7 @@ fn create_part(path: &str, flags: i32) -> Part {
 fn limits_are_set_merged_listed_and_removed_and_survive_a_restart() {
     let mut fixture = Fixture::new();
     assert_eq!(fixture.run("limit list"), "no limits\n");
-    fixture.run("limit set --path /app/ --writes 200 --reads 5");
+    fixture.run("limit set --path /app --writes 200 --reads 5");
     let merged = fixture.run("limit set --path /app --bytes 2k --reads off");
     assert_eq!(merged, "path /app: writes=200/s bytes=2048/s\n");
     fixture.run("limit set --identity digest:alice:secret --ephemerals 0");

@@ -84,11 +84,21 @@ fn slips_change_nothing() {
     }
     fixture.fails("set /a -", 2, "--file -");
     fixture.fails("create /a/c -", 2, "--file -");
-    for line in ["backup --to", "backup verify", "restore --data-dir new --from"] {
-        fixture.fails(&format!("{line} s3:/bucket"), 1, "s3://BUCKET/PREFIX");
+    fixture.fails("limit remove --path /a/", 2, "is a variable empty?");
+    fixture.sh("false | $OX set /a --file - 2> refusal || true | $OX set /a/b --file -");
+    assert!(fixture.read("refusal").contains("set /a ''"));
+    for place in ["s3:/bucket", "file://nas/zk"] {
+        fixture.fails(&format!("backup --to {place}"), 1, "s3://BUCKET/PREFIX");
     }
     assert!(!fixture.path("s3:").exists());
     assert_eq!(fixture.run("ls /a") + &fixture.run("get /a"), "b\nold");
+}
+
+#[test]
+fn a_dash_behind_two_dashes_is_a_value() {
+    let fixture = Fixture::new();
+    fixture.sh("$OX create /a old; $OX set /a -- -");
+    assert_eq!(fixture.run("get /a"), "-");
 }
 
 #[test]

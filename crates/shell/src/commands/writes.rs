@@ -103,6 +103,11 @@ pub(super) async fn set_data(cx: &Context<'_>, args: &Arguments) -> Result<Vec<u
         (None, Some(word)) => (word.as_bytes().to_vec(), word.as_str()),
         _ => return Err(Failure::new("Pass either the data or --file")),
     };
+    if let Some(file) = args.value("file") {
+        let checked =
+            command_line::check_piped_value(cx.client, &args.words[1], file.as_ref(), &data);
+        checked.await.map_err(Failure::new)?;
+    }
     if !args.has("b") {
         return Ok(data);
     }
