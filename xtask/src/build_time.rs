@@ -23,10 +23,10 @@ pub fn run() -> Result<ExitCode> {
         "cargo build",
     )?;
     let lock = fs::read_to_string(workspace_root().join("Cargo.lock"))?;
-    println!("| Measure | Result | Target |\n| --- | --- | --- |");
-    println!("| CPU time | {:.1} min | 8 min |", cpu_minutes_of_children()? - cpu_before);
-    println!("| elapsed time | {:.1} min | |", start.elapsed().as_secs_f64() / 60.0);
-    println!("| packages in `Cargo.lock` | {} | |", lock.matches("[[package]]").count());
+    println!("| Measure | Result |\n| --- | --- |");
+    println!("| CPU time | {:.1} min |", cpu_minutes_of_children()? - cpu_before);
+    println!("| elapsed time | {:.1} min |", start.elapsed().as_secs_f64() / 60.0);
+    println!("| packages in `Cargo.lock` | {} |", lock.matches("[[package]]").count());
     Ok(ExitCode::SUCCESS)
 }
 

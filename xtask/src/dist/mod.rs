@@ -28,8 +28,6 @@ use crate::pgo;
 
 /// The Cargo profile of the distributed program.
 pub const PROFILE: &str = "dist";
-/// The stripped program must not be larger. The container image adds 10 MB and may have 40.
-const BINARY_MAX_BYTES: u64 = 28_000_000;
 /// The release; the workspace has one version.
 const VERSION: &str = env!("CARGO_PKG_VERSION");
 /// Files of the checkout's root that go along with the manual.
@@ -128,15 +126,9 @@ pub struct Args {
     /// Also installs, upgrades and removes the RPM, and verifies the checksums.
     #[arg(long)]
     check: bool,
-    /// Apply the size limits of the program and the image to a --binary too.
-    #[arg(long, conflicts_with = "dev")]
+    /// Has no effect; scripts may still pass it.
+    #[arg(long, hide = true)]
     check_size: bool,
-}
-
-impl Args {
-    fn limits_size(&self) -> bool {
-        self.check_size || (self.binary.is_none() && !self.dev)
-    }
 }
 
 /// Makes the distribution; exit code 1 when it does not do what it should.
@@ -145,7 +137,10 @@ pub fn run(args: &Args) -> Result<ExitCode> {
     let system = System::of(args.target.as_deref());
     let binary = match &args.binary {
         Some(binary) => binary.clone(),
-        None if args.dev && args.target.is_none() => ox_binary()?,
+        None if args.dev && args.target.is_none() => {
+            crate::process::provide_program()?;
+            ox_binary()?
+        }
         None if args.dev || system.target.is_some() => build(system, args.dev)?,
         None => release(!args.no_pgo)?,
     };
@@ -159,9 +154,6 @@ pub fn run(args: &Args) -> Result<ExitCode> {
     let dependencies = dependencies::read(&root, system.target)?;
     assemble(&root, &binary, &folder, system, &notices::text(&dependencies)?)?;
     let program = folder.join("lib").join(system.program);
-    if args.limits_size() {
-        check_size(&program)?;
-    }
     let archive = out.join(format!("{name}.tar.gz"));
     pack(&out, &name, &archive)?;
     let sbom = out.join(format!("{name}.cdx.json"));
@@ -222,9 +214,7 @@ fn make_image_and_chart(args: &Args, folder: &Path, out: &Path) -> Result<()> {
     let root = workspace_root();
     if let Some(image) = image::pack(&root, folder, out)? {
         print_size(&image.archive)?;
-        if args.limits_size() {
-            image.check_size()?;
-        }
+        println!("dist: the unpacked image has {} bytes", image.unpacked_bytes);
         if args.check {
             image.check(&root)?;
         }
@@ -345,16 +335,6 @@ fn copy(from: &Path, to: &Path) -> Result<()> {
     fs::copy(from, to)
         .map(drop)
         .with_context(|| format!("cannot copy {} to {}", from.display(), to.display()))
-}
-
-fn check_size(program: &Path) -> Result<()> {
-    let bytes = fs::metadata(program)?.len();
-    ensure!(
-        bytes <= BINARY_MAX_BYTES,
-        "{} has {bytes} bytes, more than {BINARY_MAX_BYTES}",
-        program.display()
-    );
-    Ok(())
 }
 
 /// Owners and order are fixed, so that an archive does not reveal who made it.

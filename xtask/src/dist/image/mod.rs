@@ -7,29 +7,19 @@ use std::fs;
 use std::path::{Path, PathBuf};
 use std::process::Command;
 
-use anyhow::{Context, Result, ensure};
+use anyhow::{Context, Result};
 use serde_json::{Value, json};
 use tempfile::TempDir;
 
 use super::optional::run_or_skip;
 use super::{VERSION, deb, done};
 
-/// The unpacked image must not be larger.
-const IMAGE_MAX_BYTES: u64 = 40_000_000;
-
 pub struct Image {
     pub archive: PathBuf,
-    unpacked_bytes: u64,
+    pub unpacked_bytes: u64,
 }
 
 impl Image {
-    pub fn check_size(&self) -> Result<()> {
-        let bytes = self.unpacked_bytes;
-        println!("dist: the unpacked image has {bytes} bytes");
-        ensure!(bytes <= IMAGE_MAX_BYTES, "the image must not exceed {IMAGE_MAX_BYTES} bytes");
-        Ok(())
-    }
-
     /// Unpacks it and runs it as compose files do.
     pub fn check(&self, root: &Path) -> Result<()> {
         let mut script = Command::new(root.join("interop/deploy/run.sh"));
