@@ -104,8 +104,8 @@ fn note_text(note: &Note) -> String {
             "skipped {count} transactions that Apache ZooKeeper has logged twice; no data is lost"
         ),
         Note::IgnoredStray { path } => format!(
-            "ignoring {}: it has zxids after the snapshot, but contradicts its name or another \
-             log. Inspect it with `oxkeeper txnlog`, and move it away before a purge removes it",
+            "ignoring {}: it has zxids after the snapshot, but does not fit the other \
+             logs. Inspect it with `oxkeeper txnlog`, and move it away before a purge removes it",
             path.display()
         ),
         Note::IgnoredCopy { path } => format!(

@@ -194,12 +194,20 @@ fn a_stray_log_before_the_snapshot_is_ignored() {
         put_log_named(&files, 2, &stray.iter().copied().map(foreign).collect::<Vec<_>>());
         assert_eq!(load(&vfs).unwrap().1.zxids(), [1, 2, 3, 4, 5, 6], "{stray:?}");
     }
+    // Without an older log that contradicts them, as after a purge.
+    let fork = [1, 2, 3, 4].map(own).into_iter().chain([5, 6, 7, 8].map(foreign)).collect();
+    for stray in [fork, vec![foreign(2), foreign(EPOCH_2 + 1)]] {
+        let (files, vfs) = mem();
+        write_snapshot(&vfs, &dirs().snap_dir(), 4).unwrap();
+        put_log(&files, &stray);
+        put_log(&files, &[4, 5, 6].map(own));
+        assert_eq!(load(&vfs).unwrap().1.zxids(), [1, 2, 3, 4, 5, 6]);
+    }
 }
 
 #[test]
 fn a_gap_beside_repeats_is_refused() {
-    let histories: [&[&[i64]]; 5] = [
-        &[&[2, 7], &[4, 5]],
+    let histories: [&[&[i64]]; 4] = [
         &[&[1, 2, 3, 4, 5], &[3, 4, 7]],
         &[&[1, 2, 3, 4, 5, 7], &[3, 4]],
         &[&[1, 2, 3, 4, 5], &[3, 4], &[7]],
@@ -232,6 +240,11 @@ fn a_misnamed_log_is_read_only_if_it_shares_a_record() {
 fn a_new_epoch_hides_no_earlier_log() {
     let vfs = directory(4, &[&[1, 2, 3, 4], &[2], &[3, EPOCH_2 + 1], &[4]]);
     assert_eq!(load(&vfs).unwrap().0.last_zxid, Zxid(EPOCH_2 + 1));
-    let error = load(&directory(4, &[&[1, 2, 3, 4, 5], &[2, 3, EPOCH_2 + 1]])).unwrap_err();
-    assert!(error.to_string().contains("without 0x5"), "{error}");
+}
+
+/// A failed synchronization has logged 5 and 6, which the next leader did not have.
+#[test]
+fn an_earlier_log_adds_nothing_that_the_next_epoch_has_left_out() {
+    let vfs = directory(4, &[&[1, 2, 3, 4, 5, 6, 2], &[3, 4, EPOCH_2 + 1]]);
+    assert_eq!(load(&vfs).unwrap().1.zxids(), [1, 2, 3, 4, EPOCH_2 + 1]);
 }

@@ -73,7 +73,7 @@ impl Files {
         };
         for stray in select_logs(&OsVfs, &logs, newest, LIMITS).strays {
             let path = stray.path.display();
-            output.note(&format!("ignoring {path}, which contradicts its name or another log"));
+            output.note(&format!("ignoring {path}, which does not fit the other logs"));
             logs.retain(|log| *log != stray);
         }
         let (end, damage) = log_end(without_final_repeats(&logs));

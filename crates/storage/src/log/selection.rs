@@ -2,10 +2,10 @@
 //!
 //! Reading begins with the last log named at or below the next zxid (`FileTxnLog.getLogFiles`).
 //! Java may have begun that one with second copies, so an earlier log that adds later transactions
-//! is read too, unless it is a stray. A stray shares no record with the logs that are read, and
-//! contradicts its own name or another log.
+//! is read too, unless it is a stray. A stray contradicts the logs that are read, or shares no
+//! record with any log.
 
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 
 use jute::Limits;
 use proto::Zxid;
@@ -56,6 +56,9 @@ pub fn select_logs(vfs: &dyn Vfs, logs: &[NamedFile], after: Zxid, limits: Limit
     Selection { logs: from_first.filter(|log| !strays.contains(log)).cloned().collect(), strays }
 }
 
+/// The records of one log.
+type Records = BTreeMap<Zxid, Header>;
+
 enum Verdict {
     Needed,
     Redundant,
@@ -89,25 +92,35 @@ impl Search<'_> {
     }
 
     fn judge(&self, log: &NamedFile, accepted: &[&NamedFile], nearby: &[NamedFile]) -> Verdict {
-        let mut unshared: BTreeMap<_, _> = self.headers(log).map(|it| (zxid_in(&it), it)).collect();
-        let mut shares_record = false;
-        for header in accepted.iter().flat_map(|other| self.headers(other)) {
-            if unshared.get(&zxid_in(&header)) == Some(&header) {
-                unshared.remove(&zxid_in(&header));
-                shares_record = true;
-            }
-        }
-        if unshared.keys().all(|zxid| *zxid <= self.after) {
+        let records: Records = self.headers(log).map(|it| (zxid_in(&it), it)).collect();
+        let known: BTreeSet<Header> = accepted.iter().flat_map(|it| self.headers(it)).collect();
+        if records.iter().all(|(zxid, header)| *zxid <= self.after || known.contains(header)) {
             return Verdict::Redundant;
         }
-        if shares_record {
+        // The later logs are empty, so the history ends with this one.
+        if known.is_empty() {
             return Verdict::Needed;
         }
-        // A server names each log after its first record.
-        let is_misnamed = self.headers(log).next().is_some_and(|it| zxid_in(&it) != log.zxid);
-        let differs = |other: Header| unshared.get(&zxid_in(&other)).is_some_and(|it| *it != other);
         let mut others = nearby.iter().filter(|it| *it != log).flat_map(|it| self.headers(it));
-        if is_misnamed || others.any(differs) { Verdict::Stray } else { Verdict::Needed }
+        let shares_record = others.any(|other| records.get(&zxid_in(&other)) == Some(&other));
+        if shares_record && !accepted.iter().any(|other| self.contradicts(other, &records)) {
+            Verdict::Needed
+        } else {
+            Verdict::Stray
+        }
+    }
+
+    /// Whether `log` has another record at one of these zxids, or begins a new epoch without one.
+    fn contradicts(&self, log: &NamedFile, records: &Records) -> bool {
+        let mut previous: Option<Zxid> = None;
+        self.headers(log).any(|header| {
+            let zxid = zxid_in(&header);
+            let epoch_end = previous.replace(zxid).filter(|it| it.epoch() < zxid.epoch());
+            let is_left_out = |end: Zxid| {
+                records.range(..zxid).next_back().is_some_and(|(before, _)| *before > end)
+            };
+            records.get(&zxid).is_some_and(|it| *it != header) || epoch_end.is_some_and(is_left_out)
+        })
     }
 
     /// Ends at damage, which is reported by whoever reads the log for its records.
