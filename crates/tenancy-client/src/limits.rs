@@ -71,13 +71,22 @@ async fn write(client: &Client, document: &Document, version: Option<i32>) -> Re
         match client.set(NODE, text.as_bytes(), version).await {
             // A Java or older server goes by the node's ACL, and may still let it be replaced.
             Err(error) if error.code() == ErrorCode::NoAuth => {}
-            result => return result.map(drop),
+            Err(error) => return Err(error),
+            Ok(_) => return protect(client).await,
         }
     }
     let node = NewNode::from(text.as_bytes()).acl(node_acl());
     let delete = version.map(|_| Op::Delete { path: NODE, version });
     let ops: Vec<_> = delete.into_iter().chain([Op::Create { path: NODE, node }]).collect();
     client.multi(&ops).await.map(drop)
+}
+
+/// Makes the node read-only. An earlier release may have created it open to all.
+async fn protect(client: &Client) -> Result<(), Error> {
+    if client.acl(NODE).await?.0 != node_acl() {
+        client.set_acl(NODE, &node_acl(), None).await?;
+    }
+    Ok(())
 }
 
 /// Nobody may write. Oxkeeper lets administrators pass, and Java servers know no other protection.

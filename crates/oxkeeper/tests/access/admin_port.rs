@@ -197,7 +197,7 @@ fn only_an_administrator_restores_other_users_or_limits() {
         };
         assert_eq!(restore("digest ops:pw"), 200, "{line}");
         super::command::as_super(&[line]);
-        assert_eq!(restore("digest ops:pw"), 500, "{line}");
+        assert_eq!(restore("digest ops:pw"), 403, "{line}");
         assert_eq!(restore("digest super:secret"), 200, "{line}");
     }
     site.expect_line(&["Restore failed", "/zookeeper/access", "needs an administrator"]);

@@ -32,7 +32,7 @@ use crate::observe::path_stats::PathStats;
 use crate::observe::slow_requests::SlowRequests;
 use crate::observe::snapshot_status::SnapshotFile;
 use crate::observe::stats::ServerStats;
-use crate::pipeline::{ClientSink, CoreHandle, Restore};
+use crate::pipeline::{ClientSink, CoreHandle, Restore, RestoreError};
 use crate::shared::Shared;
 use crate::status::{State, Status};
 
@@ -338,7 +338,7 @@ impl ServerHandle {
         &self,
         snapshot: Box<dyn Read + Send>,
         is_administrator: bool,
-    ) -> Result<Zxid, String> {
+    ) -> Result<Zxid, RestoreError> {
         let (shared, core, io_threads) = (&*self.shared, &self.core, self.clients.io_threads());
         let snap_dir = self.snap_dir();
         Restore { shared, core, snap_dir, io_threads, is_administrator }.run(snapshot, || {

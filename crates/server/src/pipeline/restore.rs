@@ -25,6 +25,24 @@ const DRAIN_TIMEOUT: Duration = Duration::from_secs(60);
 const POLL_INTERVAL: Duration = Duration::from_millis(5);
 const STEP_NODES: usize = 4096;
 
+/// Why the tree was not replaced.
+#[derive(Debug, thiserror::Error)]
+pub(crate) enum RestoreError {
+    #[error(
+        "the uploaded snapshot would change {path}, which needs an administrator; authenticate as \
+         the super user"
+    )]
+    NeedsAdministrator { path: &'static str },
+    #[error("{0}")]
+    Failed(String),
+}
+
+impl From<String> for RestoreError {
+    fn from(reason: String) -> Self {
+        RestoreError::Failed(reason)
+    }
+}
+
 /// The decoded content of an uploaded snapshot.
 struct Uploaded {
     tree: DataTree,
@@ -54,7 +72,7 @@ impl Restore<'_> {
         &self,
         stream: Box<dyn Read + Send>,
         disconnect_clients: impl FnOnce(),
-    ) -> Result<Zxid, String> {
+    ) -> Result<Zxid, RestoreError> {
         let started = Instant::now();
         let shared = self.shared;
         let seed = getrandom::u64().map_err(|error| error.to_string())?;
@@ -114,17 +132,15 @@ impl Restore<'_> {
 }
 
 /// Refuses a tree with other users, roles or tenant limits, which only an administrator may change.
-fn check_same_administration(served: &DataTree, uploaded: &DataTree) -> Result<(), String> {
+/// The stat counts too: as an ephemeral, such a node would soon be deleted.
+fn check_same_administration(served: &DataTree, uploaded: &DataTree) -> Result<(), RestoreError> {
     for path in [rbac::NODE, tenancy::limits::NODE] {
         let [old, new] = [served, uploaded].map(|tree| {
             let node = tree.node(tree.find(path)?);
-            Some((node.acl(), node.data().bytes()))
+            Some((node.acl(), node.data().bytes(), node.stat()))
         });
         if old != new {
-            return Err(format!(
-                "the uploaded snapshot would change {path}, which needs an administrator; \
-                 authenticate as the super user"
-            ));
+            return Err(RestoreError::NeedsAdministrator { path });
         }
     }
     Ok(())

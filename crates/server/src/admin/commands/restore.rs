@@ -17,6 +17,7 @@ use crate::admin::authorization::access::Access;
 use crate::admin::context::Admin;
 use crate::admin::http::body::{Upload, feed};
 use crate::observe::metrics::Counter;
+use crate::pipeline::RestoreError;
 
 /// How many chunks of an upload are buffered.
 const UPLOAD_CHUNKS: usize = 16;
@@ -48,13 +49,19 @@ pub(super) async fn run(admin: Arc<Admin>, access: &Access, name: &str, body: Bo
     let upload = Box::new(Upload::new(chunks));
     let work = spawn_blocking(move || restorer.server.restore(upload, is_administrator));
     feed(body, to).await;
-    match work.await.unwrap_or_else(|error| Err(error.to_string())) {
+    match work.await.unwrap_or_else(|error| Err(error.to_string().into())) {
         Ok(zxid) => answer(StatusCode::OK, name, fields([("last_zxid", zxid.0.into())]), None),
         Err(error) => {
             warn!("Restore failed: {error}");
             info!("The data tree is unchanged");
             metrics.count(Counter::RestoreErrorCount, 1);
-            failed(name)
+            match error {
+                RestoreError::NeedsAdministrator { .. } => {
+                    let hint = fields([("hint", error.to_string().into())]);
+                    answer(StatusCode::FORBIDDEN, name, hint, Some("Not authorized"))
+                }
+                RestoreError::Failed(_) => failed(name),
+            }
         }
     }
 }
