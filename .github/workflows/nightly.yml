@@ -1,5 +1,6 @@
-# The release gate, split up because a hosted job ends after six hours. All parts test one program.
-name: Nightly gate
+# The release gate and the recurring jobs, split up because a hosted job ends after six hours. All
+# parts test one program.
+name: Nightly
 
 on:
   schedule:
@@ -42,12 +43,16 @@ jobs:
           overwrite: true
           retention-days: 14
 
-  gate:
+  checks:
     needs: build
     strategy:
       fail-fast: false
       matrix:
-        prefix: [long-, suite-, faults-, simulator, fuzz-, dist-, bench-]
+        command: [recurring]
+        prefix: [long-, faults-, fuzz-, dist-, bench-]
+        include:
+          - command: release
+            prefix: long-,suite-,faults-,simulator,dist-
     timeout-minutes: 355
     runs-on: ubuntu-24.04
     # The peers are Debian 12 packages, and the tests create namespaces as root.
@@ -72,9 +77,22 @@ jobs:
           name: program
       # Artifacts lose their file modes.
       - run: chmod +x target/gate/oxkeeper
-      - run: cargo xtask release --again --only ${{ matrix.prefix }}
+      - name: Restore the fuzzers' corpus
+        if: matrix.prefix == 'fuzz-'
+        uses: actions/cache/restore@v4
+        with:
+          path: fuzz/corpus
+          key: fuzz-corpus-${{ github.run_id }}
+          restore-keys: fuzz-corpus-
+      - run: cargo xtask ${{ matrix.command }} --again --only ${{ matrix.prefix }}
         # Leaves time to upload the logs.
         timeout-minutes: 330
+      - name: Keep the fuzzers' corpus
+        if: always() && matrix.prefix == 'fuzz-'
+        uses: actions/cache/save@v4
+        with:
+          path: fuzz/corpus
+          key: fuzz-corpus-${{ github.run_id }}
       - uses: actions/upload-artifact@v4
         if: always()
         with:

@@ -40,6 +40,7 @@ jobs:
       - name: Require that the gate has passed on this code
         run: cargo xtask release --check
       - run: interop/setup.sh kazoo deploy cross
+      - run: cargo xtask recurring --only dist-
       - run: cargo xtask release --again --only dist-
       # A program with another checksum outdates the other results.
       - name: Require that the packages have the tested program

@@ -32,6 +32,8 @@ use std::process::ExitCode;
 use anyhow::Result;
 use clap::{Parser, Subcommand};
 
+use release::Tier;
+
 /// Development tasks of Oxkeeper.
 #[derive(Debug, Parser)]
 #[command(name = "cargo xtask")]
@@ -61,7 +63,7 @@ enum Command {
     /// Compiles the program for macOS, without running it.
     CheckMacos,
     /// Runs the tests and, meanwhile, the script linters and build checks; a missing peer fails.
-    Ci,
+    Ci(test::CiArgs),
     /// Compares Oxkeeper's replies with the Java server's on random requests.
     #[command(alias = "oracle")]
     Differential(differential::Args),
@@ -84,13 +86,15 @@ enum Command {
     RestorePoints(backup::ProofArgs),
     /// Runs backup, restore and undelete under faults, and compares them with a model.
     Recovery(backup::RecoveryArgs),
-    /// Builds the distribution, runs every check and benchmark on it, and records the results.
+    /// Runs the fuzzers, the soak test, other settings, cross builds and benchmarks, and records them.
+    Recurring(release::Args),
+    /// Builds the distribution, runs each correctness suite on it, and records the results.
     Release(release::Args),
     /// Runs the whole server core in simulated worlds full of faults.
     Sim(sim::Args),
     /// Checks that memory, disk, threads and descriptors stay flat under load and faults.
     Soak(soak::Args),
-    /// Installs the peers and runs the tests.
+    /// Runs the Rust tests that need no peer and no root; with --peers, all tests.
     Test(test::Args),
     /// Checks layering, forbidden words, generated docs and quoted results.
     Tidy,
@@ -100,8 +104,34 @@ enum Command {
     Upgrade,
 }
 
+impl Command {
+    /// Whether it starts the program under test, and does not build that itself.
+    fn needs_program(&self) -> bool {
+        matches!(
+            self,
+            Command::Applications(_)
+                | Command::BenchBackup(_)
+                | Command::BenchConsole(_)
+                | Command::BenchLinearizable(_)
+                | Command::Differential(_)
+                | Command::Failover(_)
+                | Command::Faults(_)
+                | Command::PgoWorkload(_)
+                | Command::Recovery(_)
+                | Command::RestorePoints(_)
+                | Command::Soak(_)
+                | Command::Transfer(_)
+                | Command::Upgrade
+        )
+    }
+}
+
 fn main() -> Result<ExitCode> {
-    match Args::parse().command {
+    let command = Args::parse().command;
+    if command.needs_program() {
+        process::provide_program()?;
+    }
+    match command {
         Command::Applications(args) => applications::run(&args),
         Command::Bench(args) => bench::run(&args),
         Command::BenchBackup(args) => backup::bench(&args),
@@ -111,7 +141,7 @@ fn main() -> Result<ExitCode> {
         Command::CheckClient => client_features::run(),
         Command::CheckInstall => install::run(),
         Command::CheckMacos => macos::run(),
-        Command::Ci => test::run_ci(),
+        Command::Ci(args) => test::run_ci(&args),
         Command::Differential(args) => differential::run(&args),
         Command::Dist(args) => dist::run(&args),
         Command::Docs(args) => docs::run(&args),
@@ -121,7 +151,8 @@ fn main() -> Result<ExitCode> {
         Command::PgoWorkload(args) => pgo::workload::run(&args),
         Command::Recovery(args) => backup::recover(&args),
         Command::RestorePoints(args) => backup::prove(&args),
-        Command::Release(args) => release::run(&args),
+        Command::Recurring(args) => release::run(&args, Tier::Recurring),
+        Command::Release(args) => release::run(&args, Tier::Gate),
         Command::Sim(args) => sim::run(&args),
         Command::Soak(args) => soak::run(&args),
         Command::Test(args) => test::run(&args),

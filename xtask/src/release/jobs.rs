@@ -1,4 +1,4 @@
-//! The jobs of the gate, in the order in which they run.
+//! The jobs of the gate and the recurring jobs, in the order in which they run.
 
 use std::fs;
 use std::path::Path;
@@ -9,7 +9,6 @@ use super::pages::{FAILOVER, FEATURES, RESULTS};
 
 /// The job that makes the program.
 pub(super) const BUILD: &str = "build";
-const CURATOR: &str = "suite-curator";
 /// In a command, this stands for an optimized build of xtask.
 pub(super) const XTASK: &str = "cargo xtask";
 pub(super) const LONG: &str = "cargo xtask test --long";
@@ -19,9 +18,19 @@ const INTEROP: &str = ":(glob)interop/* bin conf";
 const WITHOUT_DIFFERENTIAL: &str = ":!crates/conformance/src/differential";
 const DISTRIBUTION: &str = "xtask/src/dist packaging deploy bin conf Dockerfile";
 
+#[derive(Debug, Default, Clone, Copy, PartialEq, Eq)]
+pub enum Tier {
+    /// A release needs a result for exactly its code.
+    #[default]
+    Gate,
+    /// A result names its commit, and later changes do not outdate it.
+    Recurring,
+}
+
 #[derive(Debug, Default)]
 pub(super) struct Job {
     pub name: String,
+    pub tier: Tier,
     /// For bash, in the checkout.
     pub command: String,
     /// Whether `OXKEEPER_BIN` is the program of [`BUILD`].
@@ -43,9 +52,13 @@ impl Job {
         Job { name: name.to_owned(), command: command.to_owned(), ..Job::default() }
     }
 
-    /// Other load distorts a benchmark, and decides races within some of Curator's tests.
-    pub fn runs_alone(&self) -> bool {
-        self.name.starts_with("bench-") || self.name == CURATOR
+    /// A benchmark fails on an error, but never on a figure.
+    pub fn is_benchmark(&self) -> bool {
+        self.name.starts_with("bench-")
+    }
+
+    pub fn recurring(self) -> Job {
+        Job { tier: Tier::Recurring, ..self }
     }
 
     pub fn reads(mut self, paths: &'static str) -> Job {
@@ -112,19 +125,20 @@ pub(super) fn all(root: &Path) -> Result<Vec<Job>> {
 
 fn long() -> Vec<Job> {
     let core = on_sources("long-core", &format!("{LONG} --require-peers --group core"));
-    let mut jobs = vec![core.reads("crates xtask/src/test xtask/src/install.rs"), manual()];
+    let mut jobs = vec![core.reads("crates .config xtask/src/test xtask/src/install.rs"), manual()];
     let settings = [
-        ("1-thread", "--io-threads 1"),
-        ("4-threads", "--io-threads 4"),
-        ("extensions", "--io-threads 4 --extensions"),
+        ("1-thread", "--io-threads 1", Tier::Recurring),
+        ("4-threads", "--io-threads 4", Tier::Gate),
+        ("extensions", "--io-threads 4 --extensions", Tier::Recurring),
     ];
-    for (setting, options) in settings {
+    for (setting, options, tier) in settings {
         let job = |group: &str| {
             let command = format!("{LONG} --require-peers --group {group} {options}");
-            on_program(&format!("long-{group}-{setting}"), &command).reads("xtask/src/test")
+            let job = on_program(&format!("long-{group}-{setting}"), &command);
+            Job { tier, ..job }.reads("xtask/src/test")
         };
         jobs.extend([
-            job("rust").reads("crates Cargo.lock").reads(INTEROP),
+            job("rust").reads("crates .config Cargo.lock").reads(INTEROP),
             job("interop")
                 .compiles("oxkeeper-conformance")
                 .reads("interop :!interop/curator :!interop/applications :!interop/bench console")
@@ -147,7 +161,7 @@ fn long() -> Vec<Job> {
 
 fn suites() -> Vec<Job> {
     vec![
-        on_program(CURATOR, "interop/curator/run.sh ox")
+        on_program("suite-curator", "interop/curator/run.sh ox")
             .reads("interop/curator")
             .reads(INTEROP)
             .figure("Curator tests passed", r"(\d+) passed, .* classes")
@@ -164,19 +178,24 @@ fn suites() -> Vec<Job> {
     ]
 }
 
+/// The `long-` jobs of the gate have shorter runs of the failover, restore and differential tests.
 fn faults() -> Vec<Job> {
     let jobs = [
         xtask("faults-upgrade", "upgrade", "xtask/src/upgrade xtask/src/backup.rs"),
         xtask("faults-injected", "faults --minutes 10", "xtask/src/faults.rs")
             .figure("Faults injected", r"(\d+) faults, "),
         xtask("faults-failover", "failover", "xtask/src/failover interop/failover")
+            .recurring()
             .figure("Failovers that no client noticed", r"noticed (\d+) failovers"),
         xtask("faults-restore-points", "restore-points", "xtask/src/backup.rs")
+            .recurring()
             .figure("Restore points", r"(\d+) restore points"),
         xtask("faults-recovery", "recovery", "xtask/src/backup.rs"),
         xtask("faults-differential", "differential --ops 1000000", "xtask/src/differential.rs")
+            .recurring()
             .figure("Operations compared with Java", r"(\d+) operations, \d+ events"),
         xtask("faults-soak", "soak --minutes 60", "xtask/src/soak xtask/src/backup.rs")
+            .recurring()
             .shown(RESULTS, "Soak test"),
     ];
     let with_harness = |job: Job| match job.name.as_str() {
@@ -197,7 +216,7 @@ fn fuzz(root: &Path) -> Result<Vec<Job>> {
             .reads(WITHOUT_DIFFERENTIAL)
             .figure(&format!("Fuzzer inputs, {target}"), r"number_of_executed_units: +(\d+)")
     };
-    Ok(targets.map(job).collect())
+    Ok(targets.map(job).map(Job::recurring).collect())
 }
 
 fn benchmarks() -> Vec<Job> {
@@ -245,7 +264,7 @@ fn benchmarks() -> Vec<Job> {
     };
     jobs.extend(["one", "three", "tls", "delay1", "delay10"].map(workloads));
     jobs.push(bench("bench-isolation", "--isolation --side ox"));
-    jobs
+    jobs.into_iter().map(Job::recurring).collect()
 }
 
 /// Last, because the packages contain the pages that the other jobs write.
@@ -255,15 +274,12 @@ fn dist() -> Vec<Job> {
             name,
             &format!("interop/setup.sh cross && {XTASK} dist --check --target {target}"),
         )
+        .recurring()
     };
     let jobs = [
         cross("dist-windows", "x86_64-pc-windows-gnu").reads("interop/windows"),
         cross("dist-aarch64", "aarch64-unknown-linux-gnu"),
-        xtask(
-            "dist-linux",
-            "dist --check --check-size --binary \"$OXKEEPER_BIN\"",
-            "interop/deploy",
-        ),
+        xtask("dist-linux", "dist --check --binary \"$OXKEEPER_BIN\"", "interop/deploy"),
     ];
     jobs.map(|job| job.reads(DISTRIBUTION)).into()
 }

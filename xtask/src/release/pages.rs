@@ -6,15 +6,15 @@ use std::path::Path;
 
 use anyhow::{Context, Result};
 
-use super::jobs::{self, Job};
+use super::jobs::{self, Job, Tier};
 use super::quotes;
-use super::results::{self, Record, Results};
+use super::results::{self, Record, Results, Status};
 
 pub(super) const RESULTS: &str = "docs/test-results.md";
 pub(super) const FAILOVER: &str = "docs/benchmarks/failover.md";
 pub(super) const FEATURES: &str = "docs/benchmarks/features.md";
 const QUOTING: [&str; 2] = ["README.md", "docs/testing.md"];
-const GENERATED: &str = "<!-- Made by `cargo xtask release` from docs/test-results.json. -->";
+const GENERATED: &str = "<!-- Made by `cargo xtask docs` from docs/test-results.json. -->";
 
 pub fn write(root: &Path) -> Result<()> {
     let pages = pages(root)?;
@@ -73,32 +73,58 @@ fn pages(root: &Path) -> Result<Vec<(&'static str, String)>> {
 fn overview(jobs: &[Job], results: &Results) -> String {
     let records =
         Vec::from_iter(jobs.iter().filter_map(|job| Some((job, results.get(&job.name)?))));
-    let passed = records.iter().filter(|(_, record)| record.failure.is_none()).count();
     let mut page = format!(
         "# Test results\n\n{GENERATED}\n\n\
-         The last run of each job of the [release gate](testing.md#the-release-gate): **{passed} of {} passed.**\n\
-         `cargo xtask release --list` shows which results still hold for a checkout.\n\n\
+         The last run of each job, with its commit. A program is named by the beginning of its SHA-256.\n\n\
+         ## Release gate\n\n\
+         `cargo xtask release --list` shows which results of [the gate](testing.md#the-release-gate) still hold for a checkout.\n{}\n\
+         ## Recurring jobs\n\n\
+         A later change does not outdate the result of a [recurring job](testing.md#recurring-jobs).\n{}\n\
          ## Figures\n\n| Figure | Value | Job |\n| --- | --: | --- |\n",
-        jobs.len()
+        table(jobs, Tier::Gate, results),
+        table(jobs, Tier::Recurring, results),
     );
     for (job, record) in &records {
         for (name, value) in &record.figures {
             page += &format!("| {name} | {} | `{}` |\n", grouped(value), job.name);
         }
     }
-    page += "\n## Jobs\n\nA program is named by the beginning of its SHA-256.\n\n\
-             | Job | Result | Commit | Program | Minutes | Command |\n| --- | --- | --- | --- | --: | --- |\n";
-    for job in jobs {
-        let cells = results.get(&job.name).map_or("not run | | |".to_owned(), |record| {
-            let program = record.program.as_deref().unwrap_or("");
-            format!("{} | {} | {program} | {}", outcome(record), record.commit, record.minutes)
-        });
-        page += &format!("| `{}` | {cells} | `{}` |\n", job.name, job.command);
-    }
     for machine in BTreeSet::from_iter(records.iter().map(|(_, record)| &record.machine)) {
         page += &format!("\nRun on {machine}.\n");
     }
     page
+}
+
+fn table(jobs: &[Job], tier: Tier, results: &Results) -> String {
+    let mut statuses = Vec::new();
+    let mut rows = String::new();
+    for job in jobs.iter().filter(|job| job.tier == tier) {
+        let record = results.get(&job.name);
+        statuses.push(record.map_or(Status::NotRun, |record| Status::of(job, record)));
+        let cells = record.map_or("not run | | |".to_owned(), |record| {
+            let program = record.program.as_deref().unwrap_or("");
+            format!("{} | {} | {program} | {}", outcome(job, record), record.commit, record.minutes)
+        });
+        rows += &format!("| `{}` | {cells} | `{}` |\n", job.name, job.command);
+    }
+    format!(
+        "**{}.**\n\n| Job | Result | Commit | Program | Minutes | Command |\n\
+         | --- | --- | --- | --- | --: | --- |\n{rows}",
+        totals(&statuses)
+    )
+}
+
+/// Such as `12 passed, 1 FAILED`.
+pub(super) fn totals(statuses: &[Status]) -> String {
+    let mut parts = Vec::new();
+    for kind in [Status::Passed, Status::Measured, Status::Failed, Status::NotRun, Status::Outdated]
+    {
+        let count = statuses.iter().filter(|status| **status == kind).count();
+        if count > 0 {
+            parts.push(format!("{count} {kind}"));
+        }
+    }
+    parts.join(", ")
 }
 
 fn section(page: &str, job: &Job, record: Option<&Record>) -> Option<String> {
@@ -112,11 +138,11 @@ fn section(page: &str, job: &Job, record: Option<&Record>) -> Option<String> {
     Some(format!("\n## {title}\n\n`{}`{text}\n", job.command))
 }
 
-pub(super) fn outcome(record: &Record) -> String {
+pub(super) fn outcome(job: &Job, record: &Record) -> String {
     match (&record.failure, record.earlier_failures) {
         (Some(why), _) => format!("FAILED ({why})"),
-        (None, 0) => "passed".to_owned(),
-        (None, failures) => format!("passed in attempt {}", failures + 1),
+        (None, 0) => Status::of(job, record).to_string(),
+        (None, failures) => format!("FAILED (flaky: it needed {} attempts)", failures + 1),
     }
 }
 

@@ -7,6 +7,8 @@ use std::{fmt, fs, io};
 use anyhow::{Context, Result};
 use serde::{Deserialize, Serialize};
 
+use super::jobs::Job;
+
 const FILE: &str = "docs/test-results.json";
 
 /// By the name of the job.
@@ -16,7 +18,7 @@ pub(super) type Results = BTreeMap<String, Record>;
 pub(super) struct Record {
     /// Why it did not pass.
     pub failure: Option<String>,
-    /// Of runs with the same inputs: a flaky job stays visible.
+    /// How many earlier runs with the same inputs have failed.
     pub earlier_failures: u32,
     pub commit: String,
     pub inputs: String,
@@ -30,21 +32,44 @@ pub(super) struct Record {
     pub report: Option<String>,
 }
 
+impl Record {
+    /// A job that passes only in a later attempt has failed: a rare lost write looks like that.
+    pub fn has_failed(&self) -> bool {
+        self.failure.is_some() || self.earlier_failures > 0
+    }
+}
+
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub(super) enum Status {
     NotRun,
     Outdated,
     Failed,
     Passed,
+    /// A benchmark ran to its end.
+    Measured,
+}
+
+impl Status {
+    /// The status of a result, whether or not it is outdated.
+    pub fn of(job: &Job, record: &Record) -> Status {
+        if record.has_failed() {
+            Status::Failed
+        } else if job.is_benchmark() {
+            Status::Measured
+        } else {
+            Status::Passed
+        }
+    }
 }
 
 impl fmt::Display for Status {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         f.write_str(match self {
             Status::NotRun => "not run",
-            Status::Outdated => "outdated: its inputs or the program have changed",
+            Status::Outdated => "outdated by a change of the inputs or the program",
             Status::Failed => "FAILED",
             Status::Passed => "passed",
+            Status::Measured => "measured",
         })
     }
 }

@@ -1,4 +1,4 @@
-//! Runs one job and records its result. File locks coordinate several runners.
+//! Runs one job and records its result.
 
 use std::collections::BTreeMap;
 use std::env;
@@ -12,7 +12,7 @@ use regex_lite::Regex;
 use testkit::java::target_dir;
 
 use super::inputs::{Inputs, checksum, git};
-use super::jobs::{self, Job};
+use super::jobs::{self, Job, Tier};
 use super::results::{self, Record, Status};
 use super::{pages, program};
 use crate::bench::machine::Machine;
@@ -28,7 +28,7 @@ const SUPERVISOR: &str =
 
 pub(super) struct Runner {
     root: PathBuf,
-    /// For the program, the logs and the locks.
+    /// For the program, the logs and the lock.
     folder: PathBuf,
 }
 
@@ -45,38 +45,35 @@ impl Runner {
         let Some(record) = results.get(&job.name) else {
             return Ok(Status::NotRun);
         };
-        let inputs = Inputs::of(job, &self.root)?;
-        Ok(match record.failure {
-            _ if inputs.hash != record.inputs || !inputs.uncommitted.is_empty() => Status::Outdated,
-            _ if job.uses_program && built != Some(&record.program) => Status::Outdated,
-            Some(_) => Status::Failed,
-            None => Status::Passed,
-        })
+        if job.tier == Tier::Gate {
+            let inputs = Inputs::of(job, &self.root)?;
+            let has_other_program = job.uses_program && built != Some(&record.program);
+            if inputs.hash != record.inputs || !inputs.uncommitted.is_empty() || has_other_program {
+                return Ok(Status::Outdated);
+            }
+        }
+        Ok(Status::of(job, record))
     }
 
+    /// A recurring job is always due.
     pub fn run_if_due(&self, job: &Job, again: bool) -> Result<()> {
+        // Each job is sized for the whole machine. Beside another, its servers miss their timeouts.
+        let machine = self.create("machine", "lock")?;
+        if machine.try_lock().is_err() {
+            println!("{}: waiting for the job of another process", job.name);
+            machine.lock()?;
+        }
         if job.name == jobs::BUILD {
             return self.provide_program(again);
         }
-        let claim = self.create(&job.name, "lock")?;
-        if claim.try_lock().is_err() {
-            println!("{}: another process runs it", job.name);
-            return Ok(());
-        }
-        if !again && self.status(job)? == Status::Passed {
+        if !again && job.tier == Tier::Gate && self.status(job)? == Status::Passed {
             return Ok(());
         }
         if job.uses_program {
             self.provide_program(false)?;
-            self.install_peers()?;
+            stdout_of(&mut Command::new(self.root.join("interop/setup.sh")))?;
         }
         self.run(job)
-    }
-
-    fn install_peers(&self) -> Result<()> {
-        let lock = self.create("peers", "lock")?;
-        lock.lock()?;
-        stdout_of(&mut Command::new(self.root.join("interop/setup.sh"))).map(drop)
     }
 
     fn program(&self) -> PathBuf {
@@ -84,8 +81,7 @@ impl Runner {
     }
 
     fn provide_program(&self, again: bool) -> Result<()> {
-        let (build, claim) = (jobs::build(), self.create(jobs::BUILD, "lock")?);
-        claim.lock()?;
+        let build = jobs::build();
         if !again && self.status(&build)? == Status::Passed {
             let record = &results::read(&self.root)?[jobs::BUILD];
             if self.restore_program(record)? {
@@ -103,8 +99,6 @@ impl Runner {
         let is_there = || checksum(&self.program()).ok() == build.program;
         if !is_there() {
             println!("build: reproducing the program of commit {}", build.commit);
-            let machine_lock = self.create("machine", "lock")?;
-            machine_lock.lock_shared()?;
             program::reproduce(&self.root, &build.commit, &self.program())?;
         }
         Ok(is_there())
@@ -115,8 +109,6 @@ impl Runner {
     }
 
     fn run(&self, job: &Job) -> Result<()> {
-        let machine_lock = self.create("machine", "lock")?;
-        if job.runs_alone() { machine_lock.lock() } else { machine_lock.lock_shared() }?;
         let inputs = Inputs::of(job, &self.root)?;
         ensure!(
             inputs.uncommitted.is_empty(),
@@ -187,8 +179,6 @@ impl Runner {
     }
 
     fn record(&self, job: &Job, mut record: Record) -> Result<()> {
-        let lock = self.create("results", "lock")?;
-        lock.lock()?;
         let mut results = results::read(&self.root)?;
         if let Some(last) = results.get(&job.name).filter(|last| last.inputs == record.inputs) {
             record.earlier_failures = last.earlier_failures + u32::from(last.failure.is_some());
@@ -196,7 +186,7 @@ impl Runner {
         if record.failure.is_some() {
             fs::copy(self.path(&job.name, "log"), self.path(&job.name, "failed.log"))?;
         }
-        println!("{}: {}, {} min", job.name, pages::outcome(&record), record.minutes);
+        println!("{}: {}, {} min", job.name, pages::outcome(job, &record), record.minutes);
         results.insert(job.name.clone(), record);
         results::write(&self.root, &results)?;
         pages::write(&self.root)

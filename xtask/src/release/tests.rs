@@ -49,9 +49,6 @@ impl Checkout {
     }
 
     fn run(&self, command: &str) -> Status {
-        // A child that another test has just forked may still hold the lock of the last run.
-        let lock = fs::File::create(self.folder.path().join("gate/simulator.lock")).unwrap();
-        lock.lock().and_then(|()| lock.unlock()).unwrap();
         self.runner.run_if_due(&job(command), false).unwrap();
         self.runner.status(&job(command)).unwrap()
     }
@@ -109,10 +106,36 @@ fn a_job_leaves_no_process_behind() {
 }
 
 #[test]
-fn the_page_shows_that_a_job_was_flaky() {
+fn a_flaky_job_has_failed_until_its_inputs_change() {
     let (checkout, command) = (Checkout::new(), "echo 7 passed; ! mkdir tried");
-    assert_eq!([command; 2].map(|it| checkout.run(it)), [Status::Failed, Status::Passed]);
-    assert!(checkout.read(pages::RESULTS).contains("passed in attempt 2"));
+    assert_eq!([command; 3].map(|it| checkout.run(it)), [Status::Failed; 3]);
+    assert!(checkout.read(pages::RESULTS).contains("FAILED (flaky: it needed 2 attempts)"));
+    checkout.write("src/a", "fixed");
+    checkout.commit();
+    assert_eq!(checkout.run(command), Status::Passed);
+}
+
+#[test]
+fn a_recurring_job_always_runs_and_is_never_outdated() {
+    for (name, status) in [("faults-soak", Status::Passed), ("bench-kill", Status::Measured)] {
+        let checkout = Checkout::new();
+        let job = Job::new(name, "echo >>runs").reads("src").recurring();
+        checkout.runner.run_if_due(&job, false).unwrap();
+        checkout.runner.run_if_due(&job, false).unwrap();
+        assert_eq!(checkout.read("runs").lines().count(), 2);
+        checkout.write("src/a", "new");
+        checkout.commit();
+        assert_eq!(checkout.runner.status(&job).unwrap(), status);
+        assert!(checkout.read(pages::RESULTS).contains(&format!("| `{name}` | {status} |")));
+    }
+}
+
+#[test]
+fn no_other_job_can_start_while_one_runs() {
+    let command = "flock --shared --nonblock -E 7 gate/machine.lock true; echo $? passed";
+    let checkout = Checkout::new();
+    checkout.run(command);
+    assert_eq!(checkout.read("README.md"), README.replace("[0]", "[7]"));
 }
 
 #[test]
@@ -138,6 +161,6 @@ fn commands_parse_and_inputs_exist() {
         assert!(job.paths.iter().all(exists), "{job:?}");
     }
     let targets = fs::read_dir(root.join("fuzz/fuzz_targets")).unwrap().count();
-    assert_eq!(select(&jobs, &["fuzz-".to_owned()]).unwrap().len(), targets);
-    assert!(select(&jobs, &["fuzz-".to_owned(), "simualtor".to_owned()]).is_err());
+    assert_eq!(select(&jobs, Tier::Gate, &["fuzz-".to_owned()]).unwrap().len(), targets);
+    assert!(select(&jobs, Tier::Gate, &["fuzz-".to_owned(), "simualtor".to_owned()]).is_err());
 }

@@ -1,4 +1,4 @@
-//! Runs jobs in parallel, and reruns failed ones to tell flaky tests from broken ones.
+//! Runs the suites, linters and build checks, and collects their output.
 
 use std::fmt;
 use std::io::Write;
@@ -8,9 +8,9 @@ use std::sync::Mutex;
 use std::thread;
 use std::time::{Duration, Instant};
 
-use testkit::java::SKIPPED;
+use testkit::java::{SKIPPED, workspace_root};
 
-use super::priority;
+use super::{Group, priority};
 
 /// More than any job needs on a slow machine, seconds.
 const JOB_TIMEOUT: &str = "2400";
@@ -19,31 +19,31 @@ const HUNG: i32 = 124;
 /// How much of a failed job's output the summary repeats.
 const LAST_LINES: usize = 12;
 
+pub(super) type Variables = Vec<(&'static str, String)>;
+
 /// One program, which runs many tests.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub(super) struct Job {
     pub(super) name: String,
     pub(super) program: PathBuf,
     pub(super) args: Vec<String>,
-    pub(super) env: Vec<(&'static str, String)>,
-    /// Its working directory.
-    pub(super) folder: PathBuf,
+    pub(super) env: Variables,
     /// The exit code that means a missing peer, if that may skip the job.
     pub(super) skip_code: Option<i32>,
     pub(super) queue: Queue,
-    pub(super) rerun: Rerun,
+    pub(super) group: Group,
 }
 
-/// The queues run at the same time, so that computing fills the gaps in which servers wait.
+/// When a job runs, and beside which others.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub(super) enum Queue {
+    /// Before the build.
+    Setup,
     /// Tests with sockets and timeouts: several at a time.
     Servers,
     /// Upstream tests that allow a server only fractions of a second: one at a time, before
     /// [`Queue::Servers`].
     ShortTimeouts,
-    /// Deterministic tests that only compute: one at a time, at idle priority.
-    Compute,
     /// Jobs that hold Cargo's build lock: one at a time, at idle priority.
     Build,
     /// A build that then starts a server. It follows [`Queue::Build`] and lowers its own priority
@@ -51,23 +51,10 @@ pub(super) enum Queue {
     Install,
 }
 
-/// What runs again, alone, after a failure.
-#[derive(Debug, Clone, Copy, PartialEq, Eq)]
-pub(super) enum Rerun {
-    /// Nothing: the job is deterministic, or reruns its failed tests itself.
-    Nothing,
-    /// The tests that the Rust test harness reported as failed.
-    FailedTests,
-    /// The whole job.
-    All,
-}
-
 /// How a job ended.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub(super) enum Outcome {
     Passed,
-    /// It failed and then passed. A rare lost write looks like this, so it is a failure.
-    Flaky,
     Failed,
     /// It had to be killed.
     Hung,
@@ -76,7 +63,7 @@ pub(super) enum Outcome {
 }
 
 impl Outcome {
-    fn of(code: Option<i32>, skip_code: Option<i32>, skipped_tests: &[String]) -> Self {
+    pub(super) fn of(code: Option<i32>, skip_code: Option<i32>, skipped_tests: &[String]) -> Self {
         match code {
             Some(0) if skipped_tests.is_empty() => Outcome::Passed,
             Some(0) => Outcome::Skipped,
@@ -94,51 +81,22 @@ impl Outcome {
 /// A line of the summary.
 #[derive(Debug)]
 pub(super) struct Finished {
-    pub(super) job: Job,
+    pub(super) name: String,
     pub(super) outcome: Outcome,
-    failed_tests: Vec<String>,
-    skipped_tests: Vec<String>,
-    /// The end of the output of a failed job that names no tests.
-    last_lines: Vec<String>,
-    took: Duration,
+    /// Lines to show below it: skipped tests, or the end of a failed job's output.
+    pub(super) details: Vec<String>,
+    pub(super) took: Duration,
 }
 
-/// Starts the jobs of each queue in their order, those of [`Queue::Servers`] `parallel` at a time.
-pub(super) fn run(jobs: &[Job], parallel: usize) -> Vec<Finished> {
-    let queue = |queue: Queue| jobs.iter().filter(move |job| job.queue == queue);
-    let servers = Mutex::new(queue(Queue::Servers));
-    let next_server_job = || servers.lock().expect("no worker panics").next();
-    let mut all: Vec<Finished> = thread::scope(|scope| {
-        let mut workers = vec![
-            scope.spawn(|| queue(Queue::Compute).map(run_one).collect::<Vec<_>>()),
-            scope.spawn(|| queue(Queue::Build).chain(queue(Queue::Install)).map(run_one).collect()),
-        ];
-        let mut all: Vec<Finished> = queue(Queue::ShortTimeouts).map(run_one).collect();
-        for _ in 0..parallel {
-            workers
-                .push(scope.spawn(|| std::iter::from_fn(next_server_job).map(run_one).collect()));
-        }
-        all.extend(workers.into_iter().flat_map(|worker| worker.join().expect("no worker panics")));
-        all
-    });
-    all.iter_mut().filter(|finished| finished.outcome == Outcome::Failed).for_each(diagnose);
-    all
-}
-
-fn diagnose(failed: &mut Finished) {
-    let mut job = failed.job.clone();
-    match job.rerun {
-        Rerun::Nothing => return,
-        Rerun::FailedTests => {
-            job.args.push("--exact".to_owned());
-            job.args.extend(failed.failed_tests.iter().cloned());
-        }
-        Rerun::All => {}
-    }
-    job.name += " (rerun for diagnosis)";
-    if run_one(&job).outcome == Outcome::Passed {
-        failed.outcome = Outcome::Flaky;
-    }
+/// Runs the jobs of one queue in their order, `parallel` at a time.
+pub(super) fn run(jobs: &[Job], queue: Queue, parallel: usize) -> Vec<Finished> {
+    let waiting = Mutex::new(jobs.iter().filter(|job| job.queue == queue));
+    let next = || waiting.lock().expect("no worker panics").next();
+    let work = || std::iter::from_fn(next).map(run_one).collect::<Vec<_>>();
+    thread::scope(|scope| {
+        let workers: Vec<_> = (0..parallel).map(|_| scope.spawn(work)).collect();
+        workers.into_iter().flat_map(|worker| worker.join().expect("no worker panics")).collect()
+    })
 }
 
 /// Runs a job and prints its output in one piece.
@@ -156,27 +114,21 @@ fn run_one(job: &Job) -> Finished {
     // A closed pipe must not end the run before its servers are stopped.
     let _ = writeln!(out, "\n== {}, {:.1} s", job.name, took.as_secs_f64());
     let _ = out.write_all(&text);
-    let text = if outcome.is_failure() { String::from_utf8_lossy(&text) } else { "".into() };
-    let failed_tests = failed_tests(&text);
-    let last_lines = if failed_tests.is_empty() { last_lines(&text) } else { Vec::new() };
-    Finished { job: job.clone(), outcome, failed_tests, skipped_tests, last_lines, took }
+    let details = if outcome.is_failure() {
+        last_lines(&String::from_utf8_lossy(&text))
+    } else {
+        skipped_tests
+    };
+    Finished { name: job.name.clone(), outcome, details, took }
 }
 
 fn command(job: &Job) -> Command {
     // `timeout` also kills the servers that a hung job has started.
-    let mut command = match job.queue {
-        Queue::Servers | Queue::ShortTimeouts | Queue::Install => Command::new("timeout"),
-        Queue::Compute | Queue::Build => priority::idle("timeout"),
-    };
+    let mut command =
+        if job.queue == Queue::Build { priority::idle("timeout") } else { Command::new("timeout") };
     command.args(["--kill-after=10", JOB_TIMEOUT]).arg(&job.program).args(&job.args);
-    command.envs(job.env.iter().cloned()).current_dir(&job.folder);
+    command.envs(job.env.iter().cloned()).current_dir(workspace_root());
     command
-}
-
-/// The names in the last `failures:` list of Rust's test harness.
-fn failed_tests(output: &str) -> Vec<String> {
-    let list = output.rsplit_once("\nfailures:\n").map_or("", |(_, list)| list);
-    list.lines().map_while(|line| line.strip_prefix("    ")).map(str::to_owned).collect()
 }
 
 /// The tests that have reported a missing peer, each with its reason.
@@ -193,20 +145,18 @@ impl fmt::Display for Finished {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         let word = match self.outcome {
             Outcome::Passed => "Passed",
-            Outcome::Flaky => "FAILED (flaky: the rerun passed)",
             Outcome::Failed => "FAILED",
             Outcome::Hung => "FAILED (hung and was killed)",
             Outcome::Skipped => "Skipped",
         };
-        write!(f, "{word}: {}, {:.0} s", self.job.name, self.took.as_secs_f64())?;
-        let mut lines = self.failed_tests.iter().chain(&self.skipped_tests).chain(&self.last_lines);
-        lines.try_for_each(|line| write!(f, "\n    {line}"))
+        write!(f, "{word}: {}, {:.0} s", self.name, self.took.as_secs_f64())?;
+        self.details.iter().try_for_each(|line| write!(f, "\n    {line}"))
     }
 }
 
 #[cfg(test)]
 mod tests {
-    use super::Outcome::{Failed, Flaky, Hung, Passed, Skipped};
+    use super::Outcome::{Failed, Hung, Passed, Skipped};
     use super::*;
 
     fn outcomes(scripts: &[&str], parallel: usize, change: impl Fn(&mut Job)) -> Vec<Outcome> {
@@ -214,16 +164,15 @@ mod tests {
         let job = |script: &&str| Job {
             name: (*script).to_owned(),
             program: "/bin/sh".into(),
-            args: ["-c", script, "sh"].map(str::to_owned).to_vec(),
-            env: Vec::new(),
-            folder: folder.path().into(),
+            args: vec!["-c".to_owned(), format!("cd \"$FOLDER\"; {script}")],
+            env: vec![("FOLDER", folder.path().display().to_string())],
             skip_code: Some(2),
             queue: Queue::Servers,
-            rerun: Rerun::All,
+            group: Group::Interop,
         };
         let mut jobs: Vec<Job> = scripts.iter().map(job).collect();
         jobs.iter_mut().for_each(change);
-        run(&jobs, parallel).iter().map(|finished| finished.outcome).collect()
+        run(&jobs, Queue::Servers, parallel).iter().map(|finished| finished.outcome).collect()
     }
 
     #[test]
@@ -231,7 +180,7 @@ mod tests {
         let scripts =
             ["exit 0", "exit 101", "exit 124", "test -e tried || ! touch tried", "exit 2"];
         let found = outcomes(&scripts, 1, |_| {});
-        assert_eq!(found, [Passed, Failed, Hung, Flaky, Skipped]);
+        assert_eq!(found, [Passed, Failed, Hung, Failed, Skipped]);
         let failures: Vec<bool> = found.into_iter().map(Outcome::is_failure).collect();
         assert_eq!(failures, [false, true, true, true, false]);
         assert_eq!(outcomes(&["exit 2"], 1, |job| job.skip_code = None), [Failed]);
@@ -242,13 +191,6 @@ mod tests {
         let skipped = skipped_tests(&format!("test a ... ok\n{SKIPPED}b: no Java\n"));
         assert_eq!(skipped, ["b: no Java"]);
         assert_eq!([0, 101].map(|code| Outcome::of(Some(code), None, &skipped)), [Skipped, Failed]);
-    }
-
-    #[test]
-    fn only_failed_tests_run_again() {
-        let script =
-            r#"test "$*" = "--exact a::b c" || ! printf '\nfailures:\n    a::b\n    c\n\n    d'"#;
-        assert_eq!(outcomes(&[script], 1, |job| job.rerun = Rerun::FailedTests), [Flaky]);
     }
 
     #[test]

@@ -1,17 +1,18 @@
 //! The jobs besides the Rust test programs.
 
-use std::path::Path;
-
+use anyhow::Result;
 use testkit::java::workspace_root;
 
-use super::PEER_MISSING;
-use super::jobs::{Job, Queue, Rerun};
+use super::jobs::{Job, Queue};
+use super::{Group, PEER_MISSING};
+use crate::tidy::metadata;
 
 /// How much a run covers; each level includes those before it.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
 pub(super) enum Level {
+    WithoutPeers,
     Quick,
-    Default,
+    Peers,
     Long,
 }
 
@@ -24,27 +25,26 @@ struct Step {
     /// Its command in a long run, if that differs.
     long_command: Option<&'static str>,
     queue: Queue,
-    rerun: Rerun,
+    group: Group,
 }
 
 const fn servers(name: &'static str, command: &'static str) -> Step {
     Step {
         name,
         command,
-        level: Level::Default,
+        level: Level::Peers,
         long_command: None,
         queue: Queue::Servers,
-        rerun: Rerun::All,
+        group: Group::Interop,
     }
 }
 
 const fn build(name: &'static str, command: &'static str) -> Step {
-    Step { queue: Queue::Build, rerun: Rerun::Nothing, ..servers(name, command) }
+    Step { queue: Queue::Build, group: Group::Core, ..servers(name, command) }
 }
 
-/// An upstream suite, whose runner reruns failed tests for diagnosis itself.
 const fn upstream(name: &'static str, command: &'static str) -> Step {
-    Step { rerun: Rerun::Nothing, ..servers(name, command) }
+    Step { group: Group::Upstream, ..servers(name, command) }
 }
 
 impl Step {
@@ -66,14 +66,9 @@ impl Step {
 }
 
 const TESTS: &[Step] = &[
-    // `--workspace` keeps the features of all dependencies, which then do not compile again.
-    build(
-        "planted bugs",
-        "cargo test --locked --workspace --features oxkeeper-sim/planted --test planted*",
-    )
-    .only_long(),
+    build("planted bugs", "cargo test --locked -p oxkeeper-sim --features planted --test sim")
+        .only_long(),
     build("client features", "xtask check-client").only_long(),
-    build("doc tests", "cargo test --locked --workspace --doc").quick(),
     // One round for each of the five profiles.
     servers("differential", "xtask differential --ops 10000 --ops-per-round 2000 --seed 100000")
         .long("xtask differential --ops 25000 --ops-per-round 5000 --seed 100000")
@@ -118,71 +113,59 @@ const TESTS: &[Step] = &[
     Step { queue: Queue::Install, ..build("cargo install", "xtask check-install") }.only_long(),
 ];
 
-/// Slow Rust tests, by job, that only a long run has.
-const LONG_TESTS: &[(&str, &str)] = &[
-    // These check the checks themselves, with no Oxkeeper involved.
-    ("conformance: standalone", "differential::java_does_not_differ_from_java"),
-    ("conformance: standalone", "kill9::the_java_server_passes_as_well"),
-    ("conformance: standalone", "swap::java_reads_its_own_files"),
-    // Three other tests hand a directory between Java and Oxkeeper.
-    ("conformance: standalone", "swap::plain_snapshots_and_whole_logs"),
-    // Each kind still leads the other, and a rolling replacement passes through these mixtures.
-    ("conformance: ensemble", "mixed::one_of_each_follows_either"),
-    // These start many Java servers. Shorter tests mix observers and TLS with Java, too.
-    ("conformance: ensemble", "mixed::observers_of_either_kind_get_everything"),
-    ("conformance: ensemble", "observer_master::our_observers_learn_from_a_java_follower"),
-    ("conformance: ensemble", "tls::ours_and_java_agree_with_tls"),
-];
-
-/// What CI checks besides the tests. Clippy is part of its build, see `.ci/run`.
+/// What CI checks besides the tests. Clippy is part of its build, see `.ci/run`. The macOS build
+/// is the only one here without the features that tests add to dependencies.
 const CHECKS: &[Step] =
     &[build("script linters", ".ci/lint"), build("macOS build", "xtask check-macos")];
 
 /// Installs the peers. Exit code 1 names those that are missing, whose tests then skip.
-pub(super) fn peers() -> Job {
-    let step = upstream("peers", "interop/setup.sh");
-    Job { skip_code: Some(1), ..step.job(Level::Default, Path::new("")) }
+pub(super) fn peers() -> Result<Job> {
+    let job = servers("peers", "interop/setup.sh").job(Level::Peers)?;
+    Ok(Job { skip_code: Some(1), queue: Queue::Setup, ..job })
 }
 
-/// The tests of a level. `xtask` is run directly, because Cargo would wait for its build lock.
-pub(super) fn tests(level: Level, xtask: &Path) -> impl Iterator<Item = Job> {
-    TESTS.iter().filter(move |step| step.level <= level).map(move |step| step.job(level, xtask))
+/// The suites of a level.
+pub(super) fn tests(level: Level) -> Result<Vec<Job>> {
+    let steps = TESTS.iter().filter(|step| step.level <= level);
+    steps.map(|step| step.job(level)).chain([doc_tests()]).collect()
 }
 
-/// Leaves the tests of a higher level out of a Rust test program.
-pub(super) fn limit(level: Level, mut job: Job) -> Job {
-    for (_, test) in LONG_TESTS.iter().filter(|(name, _)| level < Level::Long && *name == job.name)
-    {
-        job.args.extend(["--skip", test].map(str::to_owned));
+/// Nextest cannot run these, and `cargo test --workspace --doc` would ignore `doctest = false`.
+fn doc_tests() -> Result<Job> {
+    let mut job = build("doc tests", "cargo test --locked --doc").job(Level::WithoutPeers)?;
+    for package in metadata::read(&workspace_root())? {
+        if package.is_ours() && package.targets.iter().any(|target| target.doctest) {
+            job.args.push(format!("--package={}", package.name));
+        }
     }
-    job
+    Ok(job)
 }
 
 /// The linters and build checks.
-pub(super) fn checks(xtask: &Path) -> impl Iterator<Item = Job> {
-    CHECKS.iter().map(|step| step.job(Level::Default, xtask))
+pub(super) fn checks() -> Result<Vec<Job>> {
+    CHECKS.iter().map(|step| step.job(Level::Peers)).collect()
 }
 
 impl Step {
-    fn job(&self, level: Level, xtask: &Path) -> Job {
+    fn job(&self, level: Level) -> Result<Job> {
         let command = self.long_command.filter(|_| level == Level::Long).unwrap_or(self.command);
         let mut words = command.split(' ');
         let program = match words.next().unwrap_or_default() {
             "cargo" => crate::cargo_program().into(),
-            "xtask" => xtask.to_owned(),
+            // Not through Cargo, which would wait for its build lock.
+            "xtask" => std::env::current_exe()?,
             script => workspace_root().join(script),
         };
         let is_interop = command.starts_with("interop/") || command.starts_with("xtask failover");
-        Job {
+        Ok(Job {
             name: self.name.to_owned(),
             program,
             args: words.map(str::to_owned).collect(),
             env: Vec::new(),
-            folder: workspace_root(),
             skip_code: is_interop.then_some(PEER_MISSING.into()),
             queue: self.queue,
-            rerun: self.rerun,
-        }
+            group: self.group,
+        })
     }
 }
 
@@ -206,16 +189,18 @@ mod tests {
     }
 
     #[test]
-    fn long_tests_exist_and_only_a_long_run_has_them() {
-        for (name, test) in LONG_TESTS {
-            let (package, program) = name.split_once(": ").unwrap();
-            let (module, function) = test.split_once("::").unwrap();
-            let file = format!("crates/{package}/tests/{program}/{module}.rs");
-            let source = std::fs::read_to_string(workspace_root().join(file)).unwrap();
-            assert!(source.contains(&format!("fn {function}()")), "{test}");
-            let job = Job { name: (*name).to_owned(), ..peers() };
-            let skips = |level| limit(level, job.clone()).args.iter().any(|arg| arg == test);
-            assert_eq!([Level::Default, Level::Long].map(skips), [true, false]);
+    fn the_tests_in_nextests_configuration_exist() {
+        let read = |path: &str| std::fs::read_to_string(workspace_root().join(path));
+        for rest in read(".config/nextest.toml").unwrap().split("test(=").skip(1) {
+            let (test, _) = rest.split_once(')').unwrap();
+            let (module, function) = test.rsplit_once("::").unwrap();
+            let has_it = |package: &str| {
+                let stem = format!("crates/{package}/tests/{}", module.replace("::", "/"));
+                let source =
+                    read(&format!("{stem}.rs")).or_else(|_| read(&format!("{stem}/mod.rs")));
+                source.is_ok_and(|source| source.contains(&format!("fn {function}()")))
+            };
+            assert!(["conformance", "oxkeeper", "sim"].into_iter().any(has_it), "{test}");
         }
     }
 }

@@ -15,6 +15,15 @@ pub struct Package {
     pub links: Option<String>,
     /// What it depends on.
     pub dependencies: Vec<Dependency>,
+    /// Its library, programs and tests.
+    pub targets: Vec<Target>,
+}
+
+/// A library, program or test of a package.
+#[derive(Debug, Deserialize)]
+pub struct Target {
+    /// Whether the examples in its documentation are tested.
+    pub doctest: bool,
 }
 
 /// The folder name of one of our packages; other names are unchanged.

@@ -1,9 +1,11 @@
 //! `cargo xtask tidy`: rules that the compiler does not check.
 
+mod features;
 pub mod layers;
 pub mod metadata;
 mod server_layers;
 mod sources;
+mod test_programs;
 
 use std::process::ExitCode;
 
@@ -15,6 +17,7 @@ pub fn run() -> Result<ExitCode> {
     let root = workspace_root();
     let packages = metadata::read(&root)?;
     let mut breaches = layers::check(&packages);
+    breaches.extend(features::check(&packages)?);
     breaches.extend(sources::check(&root)?);
     breaches.extend(crate::docs::check(&root));
     breaches.extend(crate::release::pages::check(&root)?);

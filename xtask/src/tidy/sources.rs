@@ -1,3 +1,4 @@
+use std::collections::BTreeMap;
 use std::fs;
 use std::path::Path;
 use std::process::Command;
@@ -5,7 +6,7 @@ use std::process::Command;
 use anyhow::{Context, Result, ensure};
 
 use super::layers::SANS_IO;
-use super::server_layers;
+use super::{server_layers, test_programs};
 
 /// What no source may hold, with the reason. Split so that this file passes its own check.
 const NOWHERE: &[(&str, &str)] = &[
@@ -39,6 +40,7 @@ const MACHINE_PATHS: &[&str] =
 /// Violations in the files of the checkout.
 pub fn check(root: &Path) -> Result<Vec<String>> {
     let mut breaches = Vec::new();
+    let mut texts = BTreeMap::new();
     for file in files(root)? {
         // A listed file may be missing while it is being moved.
         let Ok(text) = fs::read_to_string(root.join(&file)) else { continue };
@@ -50,7 +52,9 @@ pub fn check(root: &Path) -> Result<Vec<String>> {
         } else if is_manifest(&file) && !text.contains("[lints]\nworkspace = true") {
             breaches.push(format!("{file}: does not take the lints of the workspace"));
         }
+        texts.insert(file, text);
     }
+    breaches.extend(test_programs::check(&texts));
     Ok(breaches)
 }
 

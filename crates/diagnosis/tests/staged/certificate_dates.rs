@@ -142,6 +142,9 @@ fn a_key_store_of_a_stopped_server_is_checked_if_it_is_used() {
 
 #[test]
 fn an_expired_key_counts_unless_one_of_its_type_replaces_it() {
+    if !testkit::java::has_program("keytool") {
+        return;
+    }
     let Some(keys) = keys("an_expired_key_counts_unless_one_of_its_type_replaces_it") else {
         return;
     };
