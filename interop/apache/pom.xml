@@ -39,6 +39,12 @@
       <version>${junit-platform.version}</version>
     </dependency>
     <dependency>
+      <!-- EnforceAuthenticationTest is written for JUnit 4. 5.6.2 rejects JUnit 4.13.2. -->
+      <groupId>org.junit.vintage</groupId>
+      <artifactId>junit-vintage-engine</artifactId>
+      <version>5.6.3</version>
+    </dependency>
+    <dependency>
       <groupId>org.hamcrest</groupId>
       <artifactId>hamcrest-library</artifactId>
       <version>2.2</version>

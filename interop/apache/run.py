@@ -8,11 +8,12 @@ sys.path.insert(0, str(HERE.parent))
 
 import peers  # noqa: E402
 import suites  # noqa: E402
+from apache import inventory  # noqa: E402
 
 # As in Apache's own build; some tests log in as super:test.
 SUPER_DIGEST = "super:D/InIHSb7yEEbrWz8b9l71RjZJU="
-# The slowest class takes a minute on a quiet machine, and four beside other tests on a slow one.
-LIMIT_S = 480
+# The slowest class, QuorumSSLTest, takes over 15 minutes on a busy machine: it waits for members that must not join.
+LIMIT_S = 1500
 
 
 def class_path(kind):
@@ -23,6 +24,7 @@ def class_path(kind):
 
 
 def properties(_kind, folder, port_range):
+    (folder / "build").mkdir()
     return {
         "build.test.dir": folder / "build",
         "test.data.dir": peers.peer_dir("apache") / "data",
@@ -34,4 +36,5 @@ def properties(_kind, folder, port_range):
 
 if __name__ == "__main__":
     suite = suites.Suite("apache", HERE, "org.apache.zookeeper", LIMIT_S, class_path, properties)
+    inventory.check(suite)
     sys.exit(suites.main(suite))

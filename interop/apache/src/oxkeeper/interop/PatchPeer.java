@@ -11,6 +11,9 @@ import net.bytebuddy.asm.Advice;
 import net.bytebuddy.implementation.MethodDelegation;
 import net.bytebuddy.implementation.StubMethod;
 import org.apache.zookeeper.server.ServerCnxnFactory;
+import org.apache.zookeeper.server.admin.AdminServerFactory;
+import org.apache.zookeeper.server.admin.DummyAdminServer;
+import org.apache.zookeeper.server.admin.JettyAdminServer;
 import org.apache.zookeeper.server.quorum.QuorumPeer;
 import org.apache.zookeeper.test.ClientBase;
 import org.apache.zookeeper.test.QuorumUtil;
@@ -19,12 +22,13 @@ import org.apache.zookeeper.test.QuorumUtil;
  * Writes a {@code QuorumPeer} whose duties {@link ProcessPeer} does into the folder that is the argument.
  * Tests make members of an ensemble with {@code new}, so there is no setting that would name another.
  * Beside it go a {@code QuorumUtil} that looks who leads whenever a test asks for a member, and a
- * {@code ClientBase} that waits for the watcher of a new client.
+ * {@code ClientBase} that waits for the watcher of a new client, an admin server whose duties
+ * {@link ProcessAdmin} does, and the classes of {@link PatchInspections}.
  */
 public final class PatchPeer {
     private PatchPeer() {}
 
-    public static void main(String[] args) throws IOException {
+    public static void main(String[] args) throws IOException, NoSuchMethodException {
         new ByteBuddy()
                 .redefine(QuorumPeer.class)
                 .method(named("loadDataBase").or(named("run")).or(named("shutdown")).or(named("getPeerState")))
@@ -52,6 +56,20 @@ public final class PatchPeer {
                         .on(named("createClient").and(takesArgument(0, ClientBase.CountdownWatcher.class))))
                 .make()
                 .saveIn(new File(args[0]));
+        // Jetty would take the program's admin port, and answer in its place.
+        new ByteBuddy()
+                .redefine(AdminServerFactory.class)
+                .method(named("createAdminServer"))
+                .intercept(MethodDelegation.toConstructor(DummyAdminServer.class))
+                .make()
+                .saveIn(new File(args[0]));
+        new ByteBuddy()
+                .redefine(JettyAdminServer.class)
+                .method(named("start").or(named("shutdown")))
+                .intercept(MethodDelegation.to(ProcessAdmin.class))
+                .make()
+                .saveIn(new File(args[0]));
+        PatchInspections.saveIn(new File(args[0]));
     }
 
     /**

@@ -1,14 +1,11 @@
 package oxkeeper.interop;
 
-import java.io.BufferedReader;
 import java.io.File;
 import java.io.IOException;
-import java.io.InputStreamReader;
 import java.io.StringReader;
 import java.io.UncheckedIOException;
 import java.lang.reflect.Field;
 import java.net.InetSocketAddress;
-import java.net.Socket;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Paths;
@@ -18,6 +15,7 @@ import java.util.Properties;
 import java.util.WeakHashMap;
 import java.util.stream.Collectors;
 import net.bytebuddy.implementation.bind.annotation.This;
+import org.apache.zookeeper.server.ZooKeeperServer;
 import org.apache.zookeeper.server.quorum.Follower;
 import org.apache.zookeeper.server.quorum.Leader;
 import org.apache.zookeeper.server.quorum.Observer;
@@ -37,7 +35,6 @@ public final class ProcessPeer {
     private static final Leader LEADER = new ObjenesisStd().newInstance(Leader.class);
     private static final Follower FOLLOWER = new ObjenesisStd().newInstance(Follower.class);
     private static final Observer OBSERVER = new ObjenesisStd().newInstance(Observer.class);
-    private static final int ANSWER_MS = 5000;
     private static final int LOOK_MS = 50;
 
     private ProcessPeer() {}
@@ -101,7 +98,7 @@ public final class ProcessPeer {
     }
 
     public static ServerState getPeerState(@This QuorumPeer peer) {
-        switch (PROCESSES.containsKey(peer) ? mode(peer.getClientPort()) : "") {
+        switch (PROCESSES.containsKey(peer) ? ServerStatus.mode(peer.getClientPort()) : "") {
             case "leader":
                 return ServerState.LEADING;
             case "follower":
@@ -153,21 +150,10 @@ public final class ProcessPeer {
         settings.setProperty("localSessionsUpgradingEnabled", Boolean.toString(peer.isLocalSessionsUpgradingEnabled()));
         settings.setProperty("admin.enableServer", "false");
         settings.setProperty("reconfigEnabled", Boolean.toString(QuorumPeerConfig.isReconfigEnabled()));
+        settings.setProperty("enableEagerACLCheck", Boolean.toString(ZooKeeperServer.isEnableEagerACLCheck()));
         if (peer.getLearnerType() == LearnerType.OBSERVER) {
             settings.setProperty("peerType", "observer");
         }
         return settings;
-    }
-
-    private static String mode(int port) {
-        try (Socket socket = new Socket()) {
-            socket.connect(new InetSocketAddress("127.0.0.1", port), ANSWER_MS);
-            socket.setSoTimeout(ANSWER_MS);
-            socket.getOutputStream().write("srvr".getBytes(StandardCharsets.UTF_8));
-            BufferedReader answer = new BufferedReader(new InputStreamReader(socket.getInputStream(), StandardCharsets.UTF_8));
-            return answer.lines().filter(line -> line.startsWith("Mode: ")).map(line -> line.substring(6)).findFirst().orElse("");
-        } catch (IOException notServing) {
-            return "";
-        }
     }
 }
