@@ -3,11 +3,12 @@
 use std::sync::Arc;
 
 use jute::Reader;
-use proto::{ErrorCode, OpCode, Request, RequestError, SessionId, Txn, Zxid};
+use proto::{ErrorCode, Id, OpCode, Request, RequestError, SessionId, Txn, Zxid};
 use tree::DataTree;
 use zab::Epoch;
 use zab::member::Member;
 
+use crate::eager_acl;
 use crate::ensemble::{Destination, Role, SessionMove};
 use crate::io::IoItem;
 use crate::pending::{Origin, Pending};
@@ -204,6 +205,9 @@ impl Peer {
         let mut reader = Reader::with_limits(body, self.settings.limits);
         let what = match Request::decode_in(self.settings.dialect, request.op, &mut reader) {
             Ok(decoded) => {
+                if let Err(err) = self.check_acl_eagerly(&decoded, &request.ids, tree) {
+                    return self.pending.push_back(Pending::Refusal { origin, err });
+                }
                 origin.plan = self.plans.add(&decoded);
                 Prepared::Request(decoded)
             }
@@ -221,6 +225,20 @@ impl Peer {
         if request.op == OpCode::CloseSession {
             self.sessions.set_closing(request.session);
         }
+    }
+
+    /// With `enableEagerACLCheck`, a leader refuses a write without a transaction. Writes in flight
+    /// may change the permissions, so it does that only when there are none.
+    fn check_acl_eagerly(
+        &self,
+        request: &Request<'_>,
+        ids: &[Id],
+        tree: &DataTree,
+    ) -> Result<(), ErrorCode> {
+        if !self.settings.eager_acl_check || self.ensemble.is_none() || !self.pending.is_empty() {
+            return Ok(());
+        }
+        eager_acl::check(request, tree, &self.rules, ids, self.settings.limits.record_max_bytes())
     }
 
     pub(crate) fn closed(&mut self, conn: ConnId, last_seen_ms: i64) {

@@ -1,6 +1,6 @@
-//! `enableEagerACLCheck`: a learner refuses a write without forwarding it.
+//! `enableEagerACLCheck`: a member refuses a write without forwarding or proposing it.
 //!
-//! The learner's tree may be older than the leader's, so the option trades an authoritative answer
+//! A learner's tree may be older than the leader's, so the option trades an authoritative answer
 //! for an immediate refusal. Source: `ZooKeeperServer.authWriteRequest`.
 
 use proto::{CreateRequest, ErrorCode, Id, OpCode, Request, path, perms};

@@ -44,7 +44,7 @@ pub struct Settings {
     pub enforce_quota: bool,
     /// `localSessionsEnabled` and `localSessionsUpgradingEnabled`.
     pub local_sessions: LocalSessions,
-    /// `zookeeper.enableEagerACLCheck`: a learner refuses what its own tree forbids.
+    /// `zookeeper.enableEagerACLCheck`: a member refuses what its own tree forbids.
     pub eager_acl_check: bool,
     /// `oxkeeper.clickhouse`.
     pub dialect: Dialect,

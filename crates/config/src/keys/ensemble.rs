@@ -374,7 +374,7 @@ pub(super) static KEYS: &[KeySpec] = &[
         ("false", "-"),
         Bool,
         MEMBER,
-        "A learner checks ACLs before it forwards a write"
+        "A member checks ACLs before it forwards or proposes a write"
     ),
     bare(
         "readonlymode.enabled",
