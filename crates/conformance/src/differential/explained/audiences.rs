@@ -423,6 +423,11 @@ const TLS: &[Entry] = &[
         "Java turns hostname verification off for any value but `true`, also for `yes`. Where it \
          is on by default, Oxkeeper turns it off only for `false`.",
     ),
+    (
+        "A client's certificate is compared with its own address",
+        "With `ssl.clientHostnameVerification`, Java compares it with `localhost`, and in FIPS mode \
+         refuses it.",
+    ),
     ("No reverse DNS on the client port", "`ssl.allowReverseDnsLookup` has no effect."),
     (
         "Revocation lists come from the trust store",
