@@ -590,7 +590,8 @@ mod tests {
         sessions.reopen(id, 20, CONN, 0);
         assert_eq!(sessions.connected_with_changed_timeout(), [id].into());
         sessions.disconnect(id, CONN, 0);
-        sessions.begin_role_connected(0);
+        sessions.begin_role_connected();
+        sessions.restart_timeouts(0);
         assert_eq!(sessions.next_expiry_ms(), Some(110));
     }
 

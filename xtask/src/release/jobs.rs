@@ -162,7 +162,7 @@ fn long() -> Vec<Job> {
 fn suites() -> Vec<Job> {
     vec![
         on_program("suite-curator", "interop/curator/run.sh ox")
-            .reads("interop/curator")
+            .reads("interop/curator interop/apache/inventory.py")
             .reads(INTEROP)
             .figure("Curator tests passed", r"(\d+) passed, .* classes")
             .figure("Curator tests excluded", r"(\d+) excluded; \d+ classes"),

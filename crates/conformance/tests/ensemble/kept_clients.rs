@@ -117,6 +117,8 @@ fn a_long_session_does_not_keep_a_client_at_a_server_without_a_quorum() {
     let mut client = connect(&ensemble, 1);
     ensemble.kill(2);
     client.wait_closed().unwrap();
+    // A server reports its metrics only while it serves.
+    ensemble.start(3).unwrap();
     assert_counted(&ensemble, 1, "not_kept_timeout");
 }
 

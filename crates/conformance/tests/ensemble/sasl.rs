@@ -119,8 +119,9 @@ fn a_server_that_its_leader_refuses_backs_off() {
     let why = "SASL authentication with the leader failed";
     let refusals = |ensemble: &Ensemble| ensemble.output(1).matches(why).count();
     ensemble.wait_until("it is refused", |ensemble| refusals(ensemble) > 0).unwrap();
+    let before = refusals(&ensemble);
     thread::sleep(Duration::from_secs(3));
-    let count = refusals(&ensemble);
+    let count = refusals(&ensemble) - before;
     assert!(count < 10, "{count} times in three seconds");
 }
 

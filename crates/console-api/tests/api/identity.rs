@@ -122,14 +122,16 @@ async fn sessions_and_actions_need_an_administrator() {
             stranger.refuses(line, "", "403 not_administrator").await;
         }
     }
-    remote.signed_in(ALICE).refuses(transfer, "", "409 conflict").await;
+    remote.signed_in(ALICE).refuses(transfer, "", "403 not_administrator").await;
+    http.signed_in(ALICE).refuses(transfer, "", "409 conflict").await;
 }
 
 #[tokio::test]
 async fn the_callers_address_and_name_reach_acls_limits_and_the_audit_log() {
     let settings =
         [WRITABLE, ("IPAuthenticationProvider.usexforwardedfor", "true"), ("audit.enable", "true")];
-    let fixture = Fixture::start(&[&settings[..], &[("maxClientCnxns", "3")]].concat());
+    let more = [("maxClientCnxns", "3"), ("oxkeeper.admin.openRoot", "true")];
+    let fixture = Fixture::start(&[&settings[..], &more].concat());
     let (local, remote) = (&fixture.http, fixture.http.with("x-forwarded-for", "192.0.2.7"));
     let alice = remote.signed_in(ALICE);
     alice.ok("POST /api/node?path=/a", json!({ "acl": ["ip:192.0.2.0/24:cdrwa"] })).await;
@@ -149,6 +151,8 @@ async fn the_callers_address_and_name_reach_acls_limits_and_the_audit_log() {
     remote.refuses("GET /api/node?path=/a", "", "429 limit").await;
     // The limit does not lock an administrator out.
     let lift = json!({ "address": "192.0.2.7" });
+    let root = json!({ "acl": ["world:anyone:r", "ip:127.0.0.1:cdrwa"], "version": -1 });
+    local.ok("PUT /api/acl?path=/", root).await;
     remote.refuses("PUT /api/limits", &lift, "403 not_administrator").await;
     let root = json!({ "acl": ["world:anyone:cdrwa", "ip:192.0.2.7:cdrwa"], "version": -1 });
     local.ok("PUT /api/acl?path=/", root).await;

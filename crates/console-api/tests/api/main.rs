@@ -23,6 +23,9 @@ use testkit::process::{ServerProcess, free_port};
 /// Only a failing test waits this long.
 const TIMEOUT: Duration = Duration::from_secs(60);
 const ALICE: &str = "alice:pass word";
+/// The setting that makes [`ALICE`] the super user.
+const ALICE_IS_SUPER: (&str, &str) =
+    ("DigestAuthenticationProvider.superDigest", "alice:QJzwq7DREfgqSXGIuvz73G1hRlk=");
 
 /// A caller of one admin port.
 #[derive(Clone)]

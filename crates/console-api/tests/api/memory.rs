@@ -4,13 +4,16 @@ use client::{CreateMode, NewNode};
 use serde_json::json;
 use testkit::poll::wait_until_async;
 
-use crate::{ALICE, Fixture, acl, create_all, list, str_of};
+use crate::{ALICE, ALICE_IS_SUPER, Fixture, acl, create_all, list, str_of};
 
 /// One caller's share is then 12 MiB, and that of administrators about 42 MiB.
-/// The fixture's caller is behind a proxy, and so no administrator.
+/// The fixture's caller is behind a proxy, and so no administrator unless it signs in as Alice.
 fn limited() -> Fixture {
-    let mut fixture =
-        Fixture::start(&[("oxkeeper.console", "read-write"), ("oxkeeper.memoryLimit", "96m")]);
+    let mut fixture = Fixture::start(&[
+        ("oxkeeper.console", "read-write"),
+        ("oxkeeper.memoryLimit", "96m"),
+        ALICE_IS_SUPER,
+    ]);
     fixture.http = fixture.http.with("via", "1.1 proxy");
     fixture
 }

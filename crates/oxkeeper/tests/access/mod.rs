@@ -88,8 +88,12 @@ fn nothing_that_an_ordinary_client_writes_gives_it_more_than_in_java() {
         faults.extend(client_port::check(&site, login, place, false));
         assert!(faults.is_empty(), "{acl:?}:\n{}", faults.join("\n"));
         let users = rbac::Document::default().encode();
-        let created =
-            site.client(login, place).create_with_acl(rbac::NODE, &users, rbac::node_acl().entries(), 0);
+        let created = site.client(login, place).create_with_acl(
+            rbac::NODE,
+            &users,
+            rbac::node_acl().entries(),
+            0,
+        );
         assert_eq!(created.unwrap_err().code(), Some(ErrorCode::NoAuth), "{acl:?}");
     }
 }
