@@ -248,3 +248,14 @@ fn an_earlier_log_adds_nothing_that_the_next_epoch_has_left_out() {
     let vfs = directory(4, &[&[1, 2, 3, 4, 5, 6, 2], &[3, 4, EPOCH_2 + 1]]);
     assert_eq!(load(&vfs).unwrap().1.zxids(), [1, 2, 3, 4, EPOCH_2 + 1]);
 }
+
+#[test]
+fn an_empty_log_links_only_the_log_that_has_its_zxid() {
+    for (name, earlier, last) in [(3, [2, 3, 4, 5].as_slice(), 5), (5, &[2, EPOCH_2 + 1], 4)] {
+        let (files, vfs) = mem();
+        write_snapshot(&vfs, &dirs().snap_dir(), 4).unwrap();
+        put_log(&files, &earlier.iter().map(|zxid| txn_bytes(*zxid, b"x")).collect::<Vec<_>>());
+        put_log_named(&files, name, &[]);
+        assert_eq!(load(&vfs).unwrap().0.last_zxid, Zxid(last), "{earlier:?}");
+    }
+}

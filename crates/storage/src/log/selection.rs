@@ -97,8 +97,8 @@ impl Search<'_> {
         if records.iter().all(|(zxid, header)| *zxid <= self.after || known.contains(header)) {
             return Verdict::Redundant;
         }
-        // The later logs are empty, so the history ends with this one.
-        if known.is_empty() {
+        // An empty log still has the name of the record that it was to begin with.
+        if known.is_empty() && accepted.iter().any(|it| records.contains_key(&it.zxid)) {
             return Verdict::Needed;
         }
         let mut others = nearby.iter().filter(|it| *it != log).flat_map(|it| self.headers(it));
