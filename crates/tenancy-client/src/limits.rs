@@ -83,10 +83,14 @@ async fn write(client: &Client, document: &Document, version: Option<i32>) -> Re
 
 /// Makes the node read-only. An earlier release may have created it open to all.
 async fn protect(client: &Client) -> Result<(), Error> {
-    if client.acl(NODE).await?.0 != node_acl() {
-        client.set_acl(NODE, &node_acl(), None).await?;
+    if client.acl(NODE).await?.0 == node_acl() {
+        return Ok(());
     }
-    Ok(())
+    match client.set_acl(NODE, &node_acl(), None).await {
+        // On a Java server: an operator has restricted the node already.
+        Err(error) if error.code() == ErrorCode::NoAuth => Ok(()),
+        result => result.map(drop),
+    }
 }
 
 /// Nobody may write. Oxkeeper lets administrators pass, and Java servers know no other protection.

@@ -185,11 +185,6 @@ impl Policy {
         self.is_super_user_only
     }
 
-    /// `oxkeeper.admin.openRoot`: the ACL of `/` makes administrators on other machines too.
-    pub(crate) fn trusts_open_root(&self) -> bool {
-        self.trusts_open_root
-    }
-
     /// Whether everybody has all permissions on `/`.
     pub(crate) fn is_root_open(&self, root: &AclList) -> bool {
         self.skips_acls || self.root_acl(root).is_open

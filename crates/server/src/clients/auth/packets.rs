@@ -124,8 +124,8 @@ impl RequestHandler<'_> {
                         shared.passwords.attempt_of_user(caller, digest, is_right, now_us)
                     }
                     None => {
-                        // A stranger must not slow down a user by naming it in the ACL of /.
-                        let root = shared.policy.trusts_open_root().then_some(root);
+                        // A stranger must not slow down a user by naming it in an open root's ACL.
+                        let root = Some(root).filter(|root| !shared.policy.is_root_open(root));
                         let is_right = shared.policy.is_right_password(digest, root)?;
                         shared.passwords.attempt(caller, digest, is_right, now_us)
                     }
