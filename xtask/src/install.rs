@@ -60,7 +60,7 @@ fn commit_checkout(repository: &Path) -> Result<()> {
     done(git().args(["commit", "--quiet", "--message", "Snapshot"]), "git commit")
 }
 
-/// A debug build that reuses the compiled dependencies of the tests. Only the intermediate files
+/// A debug build that reuses some compiled dependencies of the tests. Only the intermediate files
 /// are shared, because running tests use the program in `target/debug`.
 fn install(repository: &Path, root: &Path) -> Result<()> {
     let mut cargo = priority::idle(crate::cargo_program());

@@ -213,7 +213,7 @@ fn only_an_administrator_changes_limits_by_any_means() {
     // With an open ACL, the server alone protects the node.
     root.create(NODE, b"", 0).unwrap();
     fixture.run("limit set --path /app --writes 1 --auth digest:root:secret");
-    assert!(root.get_acl(NODE).unwrap().0.iter().all(|entry| entry.perms == proto::perms::READ));
+    assert!(root.get_acl(NODE).unwrap().0.iter().all(|entry| entry.perms == perms::READ));
     let reopen = request::set_acl(Some(NODE), Some(&request::open_acl()), -1);
     root.call(OpCode::SetAcl, &reopen).unwrap();
     assert_eq!(code(user.set_data(NODE, b"", -1)), no_auth);
