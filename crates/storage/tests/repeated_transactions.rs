@@ -245,8 +245,16 @@ fn a_new_epoch_hides_no_earlier_log() {
 /// A failed synchronization has logged 5 and 6, which the next leader did not have.
 #[test]
 fn an_earlier_log_adds_nothing_that_the_next_epoch_has_left_out() {
-    let vfs = directory(4, &[&[1, 2, 3, 4, 5, 6, 2], &[3, 4, EPOCH_2 + 1]]);
-    assert_eq!(load(&vfs).unwrap().1.zxids(), [1, 2, 3, 4, EPOCH_2 + 1]);
+    let histories: [&[&[i64]]; 4] = [
+        &[&[1, 2, 3, 4, 5, 6, 2], &[3, 4, EPOCH_2 + 1]],
+        &[&[1, 2, 3, 4, 5, 6, 2], &[3, 4], &[EPOCH_2 + 1]],
+        &[&[1, 2, 3, 4, 5, 6], &[2], &[3], &[4], &[EPOCH_2 + 1]],
+        &[&[1, 2, 3, 4, 5, 6], &[2, 3], &[EPOCH_2 + 1]],
+    ];
+    for logs in histories {
+        let (_, seen) = load(&directory(4, logs)).unwrap();
+        assert_eq!(seen.zxids(), [1, 2, 3, 4, EPOCH_2 + 1], "{logs:?}");
+    }
 }
 
 #[test]

@@ -34,8 +34,8 @@ pub struct Selection {
 /// Selects those of `logs` that are needed for the records after `after`.
 pub fn select_logs(vfs: &dyn Vfs, logs: &[NamedFile], after: Zxid, limits: Limits) -> Selection {
     let named = logs.iter().rposition(|log| log.zxid <= after.next()).unwrap_or(0);
-    let search = Search { vfs, limits, after };
-    if named == 0 || search.open(&logs[named]).is_none_or(|reader| reader.is_own()) {
+    let search = Search { vfs, limits, after, always_read: &logs[named..] };
+    if named == 0 || !search.is_from_java(&logs[named]) {
         return Selection { logs: logs[named..].to_vec(), strays: Vec::new() };
     }
     let nearby = &logs[named.saturating_sub(EARLIER_LOGS_MAX)..=named];
@@ -69,6 +69,8 @@ struct Search<'a> {
     vfs: &'a dyn Vfs,
     limits: Limits,
     after: Zxid,
+    /// The logs that Java reads too.
+    always_read: &'a [NamedFile],
 }
 
 impl Search<'_> {
@@ -103,24 +105,22 @@ impl Search<'_> {
         }
         let mut others = nearby.iter().filter(|it| *it != log).flat_map(|it| self.headers(it));
         let shares_record = others.any(|other| records.get(&zxid_in(&other)) == Some(&other));
-        if shares_record && !accepted.iter().any(|other| self.contradicts(other, &records)) {
+        if shares_record && !self.is_contradicted(&records, accepted) {
             Verdict::Needed
         } else {
             Verdict::Stray
         }
     }
 
-    /// Whether `log` has another record at one of these zxids, or begins a new epoch without one.
-    fn contradicts(&self, log: &NamedFile, records: &Records) -> bool {
-        let mut previous: Option<Zxid> = None;
-        self.headers(log).any(|header| {
-            let zxid = zxid_in(&header);
-            let epoch_end = previous.replace(zxid).filter(|it| it.epoch() < zxid.epoch());
-            let is_left_out = |end: Zxid| {
-                records.range(..zxid).next_back().is_some_and(|(before, _)| *before > end)
-            };
-            records.get(&zxid).is_some_and(|it| *it != header) || epoch_end.is_some_and(is_left_out)
-        })
+    fn is_contradicted(&self, records: &Records, accepted: &[&NamedFile]) -> bool {
+        // Oxkeeper's logs leave nothing out: they go on from the highest zxid in any file.
+        let from_java = self.always_read.iter().take_while(|log| self.is_from_java(log));
+        contradicts(from_java.flat_map(|log| self.headers(log)), records)
+            || accepted.iter().any(|log| contradicts(self.headers(log), records))
+    }
+
+    fn is_from_java(&self, log: &NamedFile) -> bool {
+        self.open(log).is_some_and(|reader| !reader.is_own())
     }
 
     /// Ends at damage, which is reported by whoever reads the log for its records.
@@ -132,4 +132,16 @@ impl Search<'_> {
     fn open(&self, log: &NamedFile) -> Option<LogReader> {
         LogReader::open(self.vfs, &log.path, self.limits).ok()
     }
+}
+
+/// Whether `headers` have another record at one of these zxids, or begin a new epoch without one.
+fn contradicts(mut headers: impl Iterator<Item = Header>, records: &Records) -> bool {
+    let mut previous: Option<Zxid> = None;
+    headers.any(|header| {
+        let zxid = zxid_in(&header);
+        let epoch_end = previous.replace(zxid).filter(|it| it.epoch() < zxid.epoch());
+        let is_left_out =
+            |end: Zxid| records.range(..zxid).next_back().is_some_and(|(before, _)| *before > end);
+        records.get(&zxid).is_some_and(|it| *it != header) || epoch_end.is_some_and(is_left_out)
+    })
 }
