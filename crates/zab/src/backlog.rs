@@ -22,14 +22,14 @@ use crate::wire::FromLeader;
 const LIMIT_FACTOR_MAX: usize = 8;
 
 /// How far a learner that joins is behind. See the [module](self).
-#[derive(Debug, Default)]
+#[derive(Debug, Clone, Default)]
 pub(crate) struct Backlog {
     /// Bytes written since the learner connected, was left out, or began its last round.
     bytes: usize,
     held: Option<Held>,
 }
 
-#[derive(Debug)]
+#[derive(Debug, Clone)]
 struct Held {
     /// The last transaction that the learner was sent.
     sent: Zxid,

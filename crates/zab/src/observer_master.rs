@@ -23,7 +23,7 @@ use crate::{Epoch, Limits, PeerMisbehaved, SyncPlan};
 /// What a follower does for its observers while it follows one leader. See the [module](self).
 ///
 /// It takes a leader's [`Input`]s as far as they concern learners, and gives such [`Output`]s.
-#[derive(Debug)]
+#[derive(Debug, Clone)]
 pub struct ObserverMaster {
     me: ServerId,
     limits: Limits,
@@ -39,7 +39,7 @@ pub struct ObserverMaster {
     outputs: VecDeque<Output>,
 }
 
-#[derive(Debug)]
+#[derive(Debug, Clone)]
 struct Observer {
     stage: Stage,
     /// `None` until the observer has identified itself.

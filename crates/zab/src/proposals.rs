@@ -5,7 +5,7 @@ use proto::{ServerId, Zxid};
 /// ```text
 /// committed <= durable on the slowest server of a quorum <= proposed
 /// ```
-#[derive(Debug)]
+#[derive(Debug, Clone)]
 pub struct Proposals {
     me: ServerId,
     voters: Vec<Voter>,
@@ -13,7 +13,7 @@ pub struct Proposals {
     committed: Zxid,
 }
 
-#[derive(Debug)]
+#[derive(Debug, Clone)]
 struct Voter {
     server: ServerId,
     acked: Zxid,

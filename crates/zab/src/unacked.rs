@@ -1,7 +1,7 @@
 use proto::Zxid;
 
 /// What a disk was given and has not confirmed (`SyncLimitCheck`).
-#[derive(Debug, Default)]
+#[derive(Debug, Clone, Default)]
 pub(crate) struct Unacked {
     /// The oldest proposal, and when it was sent.
     oldest: Option<(Zxid, i64)>,

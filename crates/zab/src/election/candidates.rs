@@ -12,7 +12,7 @@ const DOUBLINGS_MAX: u32 = 5;
 ///
 /// A candidate may also need several servers whose attempts do not overlap: each gives up before
 /// the next one tries. So every retry lasts longer, until the attempts overlap.
-#[derive(Debug, Default)]
+#[derive(Debug, Clone, Default)]
 pub(super) struct Candidates {
     failures: BTreeMap<ServerId, Failures>,
 }

@@ -8,7 +8,7 @@ use proto::ServerId;
 
 use membership::quorum::Quorums;
 
-#[derive(Debug, Default)]
+#[derive(Debug, Clone, Default)]
 pub(super) struct Connectivity {
     /// The servers heard from since the last role ended.
     heard: BTreeSet<ServerId>,

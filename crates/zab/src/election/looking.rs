@@ -7,7 +7,7 @@ use crate::ServerState;
 use membership::quorum::Quorums;
 
 /// One search for a leader.
-#[derive(Debug)]
+#[derive(Debug, Clone)]
 pub(super) struct Looking {
     me: ServerId,
     /// What this server would vote for alone.

@@ -13,7 +13,7 @@ use crate::wire::{ConfigText, Notification};
 use membership::quorum::Quorums;
 
 /// One server's election state, kept across all rounds. See the [module](super).
-#[derive(Debug)]
+#[derive(Debug, Clone)]
 pub struct Election {
     me: ServerId,
     settings: Settings,
@@ -41,7 +41,7 @@ pub struct Election {
     outputs: VecDeque<Output>,
 }
 
-#[derive(Debug)]
+#[derive(Debug, Clone)]
 enum Phase {
     /// Between roles. The latest notification of each server is kept for the next search.
     Idle(Buffered),
@@ -57,7 +57,7 @@ enum Phase {
 
 type Buffered = BTreeMap<ServerId, Notification>;
 
-#[derive(Debug)]
+#[derive(Debug, Clone)]
 struct Received {
     at_ms: i64,
     notification: Notification,

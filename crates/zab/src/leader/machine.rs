@@ -25,7 +25,7 @@ use membership::quorum::Quorums;
 /// ```text
 /// applied <= committed <= proposed
 /// ```
-#[derive(Debug)]
+#[derive(Debug, Clone)]
 pub struct Leader {
     pub(super) me: ServerId,
     pub(super) limits: Limits,
@@ -74,7 +74,7 @@ pub struct Leader {
 }
 
 /// A leader's part in changes of the configuration.
-#[derive(Debug)]
+#[derive(Debug, Clone)]
 pub(super) struct Dynamic {
     pub(super) view: View,
     /// The change that is proposed and not committed.
@@ -106,7 +106,7 @@ pub(super) enum Phase {
 }
 
 /// A pending sync.
-#[derive(Debug)]
+#[derive(Debug, Clone)]
 pub(super) struct Barrier {
     pub(super) token: u64,
     /// What must be committed.

@@ -7,7 +7,7 @@ use crate::unacked::Unacked;
 use crate::wire::Extension;
 
 /// One learner, from the leader's side.
-#[derive(Debug)]
+#[derive(Debug, Clone)]
 pub(super) struct Peer {
     pub(super) stage: Stage,
     /// `None` until the learner has identified itself.

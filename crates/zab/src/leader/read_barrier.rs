@@ -16,7 +16,7 @@ use super::{LearnerId, Output};
 use crate::wire::FromLeader;
 
 /// A barrier that is not confirmed yet.
-#[derive(Debug)]
+#[derive(Debug, Clone)]
 pub(super) struct ReadBarrier {
     /// `None` is this server.
     asker: Option<LearnerId>,

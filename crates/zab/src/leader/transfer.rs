@@ -29,7 +29,7 @@ const LEAVE_MAX_MS: i64 = 200;
 const SESSIONS_PER_PACKET: usize = 256;
 
 /// A transfer in progress.
-#[derive(Debug)]
+#[derive(Debug, Clone)]
 pub(super) struct Handoff {
     successor: ServerId,
     /// Whether this server stops afterwards, and so cannot be part of the successor's quorum.

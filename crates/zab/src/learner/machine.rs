@@ -26,7 +26,7 @@ const DOWN_MAX_MS: i64 = 500;
 /// applied <= leader_committed <= received
 /// durable <= received
 /// ```
-#[derive(Debug)]
+#[derive(Debug, Clone)]
 pub struct Learner {
     pub(super) me: ServerId,
     pub(super) kind: Kind,

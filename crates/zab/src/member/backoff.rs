@@ -11,7 +11,7 @@ const BACKOFF_MIN_MS: i64 = 50;
 const BACKOFF_MAX_MS: i64 = 2000;
 
 /// Counts consecutive attempts to follow one leader.
-#[derive(Debug, Default)]
+#[derive(Debug, Clone, Default)]
 pub(super) struct Backoff {
     leader: Option<ServerId>,
     attempts: u32,

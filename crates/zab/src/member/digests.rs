@@ -33,7 +33,7 @@ pub struct Digests {
 }
 
 /// What a member is doing about its digests.
-#[derive(Debug, Default)]
+#[derive(Debug, Clone, Default)]
 pub(super) struct Verification {
     pub(super) digests: Digests,
     /// The server started with a mismatch, and no server has confirmed its tree yet.

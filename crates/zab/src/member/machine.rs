@@ -21,7 +21,7 @@ use membership::quorum::Quorums;
 use membership::{Configuration, View};
 
 /// The state machine of one ensemble member. See the [module](super).
-#[derive(Debug)]
+#[derive(Debug, Clone)]
 pub struct Member {
     pub(super) me: ServerId,
     pub(super) settings: Settings,
@@ -66,7 +66,7 @@ pub struct Member {
     pub(super) outputs: VecDeque<Output>,
 }
 
-#[derive(Debug)]
+#[derive(Debug, Clone)]
 pub(super) enum Role {
     /// Waiting for the disk.
     Draining,

@@ -15,7 +15,7 @@ const PROBE_INTERVAL_MIN_MS: i64 = 50;
 const PROBE_INTERVAL_MAX_MS: i64 = 1000;
 
 /// When the voters are asked for their status next, with backoff.
-#[derive(Debug, Default)]
+#[derive(Debug, Clone, Default)]
 pub(super) struct Probe {
     due_ms: i64,
     interval_ms: i64,

@@ -103,7 +103,7 @@ impl Report {
 }
 
 /// The reports of the other voters.
-#[derive(Debug, Default)]
+#[derive(Debug, Clone, Default)]
 pub(super) struct VoterReports {
     /// With the time until which each counts.
     reports: BTreeMap<ServerId, (Report, i64)>,
@@ -168,7 +168,7 @@ impl VoterReports {
 }
 
 /// The servers that answer.
-#[derive(Debug)]
+#[derive(Debug, Clone)]
 pub(super) struct Present<'a> {
     quorums: &'a Quorums,
     reports: BTreeMap<ServerId, &'a Report>,

@@ -10,7 +10,7 @@ const CACHED_MAX_BYTES: usize = 256;
 
 /// Caches the identities of the last request on a connection. Most requests of a learner
 /// come from clients with the same identities, which are then decoded once.
-#[derive(Debug, Default)]
+#[derive(Debug, Clone, Default)]
 pub struct AuthIdCache {
     bytes: Vec<u8>,
     ids: Option<Arc<[Id]>>,

@@ -11,7 +11,7 @@ pub fn put_election_frame(out: &mut Vec<u8>, message: &[u8]) {
 }
 
 /// Splits the bytes of an election connection into messages.
-#[derive(Debug)]
+#[derive(Debug, Clone)]
 pub struct ElectionFrames<'a> {
     rest: &'a [u8],
     taken: usize,
