@@ -259,11 +259,34 @@ fn an_earlier_log_adds_nothing_that_the_next_epoch_has_left_out() {
 
 #[test]
 fn an_empty_log_links_only_the_log_that_has_its_zxid() {
-    for (name, earlier, last) in [(3, [2, 3, 4, 5].as_slice(), 5), (5, &[2, EPOCH_2 + 1], 4)] {
+    for (name, earlier, last) in [(3, [2, 3, 4, 5].as_slice(), 5), (4, &[2, EPOCH_2 + 1], 4)] {
         let (files, vfs) = mem();
         write_snapshot(&vfs, &dirs().snap_dir(), 4).unwrap();
         put_log(&files, &earlier.iter().map(|zxid| txn_bytes(*zxid, b"x")).collect::<Vec<_>>());
         put_log_named(&files, name, &[]);
         assert_eq!(load(&vfs).unwrap().0.last_zxid, Zxid(last), "{earlier:?}");
     }
+}
+
+/// Java begins with the last log named at or below the snapshot's zxid.
+#[test]
+fn a_log_that_java_reads_is_not_hidden_by_the_next_one() {
+    let vfs = directory(4, &[&[1, 2, 3, 4, 5, 6], &[5], &[EPOCH_2 + 1]]);
+    assert_eq!(load(&vfs).unwrap().1.zxids(), [1, 2, 3, 4, 5, 6, EPOCH_2 + 1]);
+
+    let (files, vfs) = mem();
+    write_snapshot(&vfs, &dirs().snap_dir(), 4).unwrap();
+    put_log(&files, &[1, 2, 3, 4, EPOCH_2 + 1].map(|zxid| txn_bytes(zxid, b"x")));
+    put_log_named(&files, 5, &[]);
+    assert_eq!(load(&vfs).unwrap().0.last_zxid, Zxid(EPOCH_2 + 1));
+}
+
+#[test]
+fn an_empty_log_does_not_hide_what_the_next_epoch_has_left_out() {
+    let (files, vfs) = mem();
+    write_snapshot(&vfs, &dirs().snap_dir(), 4).unwrap();
+    put_log(&files, &[1, 2, 3, 4, 5, 6].map(|zxid| txn_bytes(zxid, b"x")));
+    put_log_named(&files, 3, &[]);
+    put_log(&files, &[txn_bytes(EPOCH_2 + 1, b"x")]);
+    assert_eq!(load(&vfs).unwrap().1.zxids(), [1, 2, 3, 4, EPOCH_2 + 1]);
 }

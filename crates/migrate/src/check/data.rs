@@ -64,7 +64,7 @@ pub(super) fn load(
         found.push(change(
             "tenant limits",
             "Oxkeeper will enforce /zookeeper/limits, which any client of Java may have written",
-            "review it with `oxkeeper limit list`, and restrict the ACL of /zookeeper",
+            "restrict its ACL and that of /zookeeper, and review it with `oxkeeper limit list`",
         ));
     }
     found

@@ -1,7 +1,8 @@
 //! The rule that decides who has a capability.
 //!
-//! Invariant: nothing that an ordinary client can write gives it more than Java would. Any client
-//! may have written the ACL of `/`, so by itself that ACL opens only Java's admin commands.
+//! Invariant: nothing that an ordinary client can write through an Oxkeeper server gives it more
+//! rights than Java would. Any client may have written the ACL of `/`, so by itself that ACL opens
+//! only Java's admin commands.
 
 use std::fmt;
 use std::sync::{Arc, Mutex, PoisonError};

@@ -75,11 +75,7 @@ impl<'a> LogChain<'a> {
                 self.close(&reader)?;
             }
             let Some(file) = self.files.pop_front() else { return Ok(None) };
-            let reader = self.open_file(&file)?;
-            if reader.is_own() {
-                self.repeats.begin_own_log();
-            }
-            self.reader = Some(reader);
+            self.reader = Some(self.open_file(&file)?);
         }
         // Just seen to be there.
         match &mut self.reader {

@@ -49,10 +49,7 @@ impl<'a> Repeats<'a> {
 
     pub(super) fn finish_log(&mut self, path: &Path) {
         self.finished.extend(self.highest.map(|highest| (path.to_path_buf(), highest)));
-    }
-
-    /// Oxkeeper goes on from the highest zxid, wherever the last repeat ended.
-    pub(super) fn begin_own_log(&mut self) {
+        // A server that restarts goes on from the highest zxid, wherever the last repeat ended.
         self.repeated = None;
     }
 

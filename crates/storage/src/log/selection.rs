@@ -34,7 +34,8 @@ pub struct Selection {
 /// Selects those of `logs` that are needed for the records after `after`.
 pub fn select_logs(vfs: &dyn Vfs, logs: &[NamedFile], after: Zxid, limits: Limits) -> Selection {
     let named = logs.iter().rposition(|log| log.zxid <= after.next()).unwrap_or(0);
-    let search = Search { vfs, limits, after, always_read: &logs[named..] };
+    let first_for_java = logs.iter().rfind(|log| log.zxid <= after);
+    let search = Search { vfs, limits, after, later: &logs[named..], first_for_java };
     if named == 0 || !search.is_from_java(&logs[named]) {
         return Selection { logs: logs[named..].to_vec(), strays: Vec::new() };
     }
@@ -69,8 +70,10 @@ struct Search<'a> {
     vfs: &'a dyn Vfs,
     limits: Limits,
     after: Zxid,
-    /// The logs that Java reads too.
-    always_read: &'a [NamedFile],
+    /// The logs that are read in any case.
+    later: &'a [NamedFile],
+    /// Java begins with this log, which may be the one before `later`.
+    first_for_java: Option<&'a NamedFile>,
 }
 
 impl Search<'_> {
@@ -99,24 +102,26 @@ impl Search<'_> {
         if records.iter().all(|(zxid, header)| *zxid <= self.after || known.contains(header)) {
             return Verdict::Redundant;
         }
+        let is_read_by_java = self.first_for_java == Some(log);
+        if !is_read_by_java && contradicts(self.later_headers(), Some(self.after), &records) {
+            return Verdict::Stray;
+        }
         // An empty log still has the name of the record that it was to begin with.
-        if known.is_empty() && accepted.iter().any(|it| records.contains_key(&it.zxid)) {
+        let has_name = accepted.iter().any(|it| records.contains_key(&it.zxid));
+        if known.is_empty() && (is_read_by_java || has_name) {
             return Verdict::Needed;
         }
         let mut others = nearby.iter().filter(|it| *it != log).flat_map(|it| self.headers(it));
         let shares_record = others.any(|other| records.get(&zxid_in(&other)) == Some(&other));
-        if shares_record && !self.is_contradicted(&records, accepted) {
-            Verdict::Needed
-        } else {
-            Verdict::Stray
-        }
+        let is_contradicted =
+            accepted.iter().any(|other| contradicts(self.headers(other), None, &records));
+        if shares_record && !is_contradicted { Verdict::Needed } else { Verdict::Stray }
     }
 
-    fn is_contradicted(&self, records: &Records, accepted: &[&NamedFile]) -> bool {
-        // Oxkeeper's logs leave nothing out: they go on from the highest zxid in any file.
-        let from_java = self.always_read.iter().take_while(|log| self.is_from_java(log));
-        contradicts(from_java.flat_map(|log| self.headers(log)), records)
-            || accepted.iter().any(|log| contradicts(self.headers(log), records))
+    /// Ends at Oxkeeper's logs, which leave nothing out: they go on from the highest zxid.
+    fn later_headers(&self) -> impl Iterator<Item = Header> {
+        let from_java = self.later.iter().take_while(|log| self.is_from_java(log));
+        from_java.flat_map(|log| self.headers(log))
     }
 
     fn is_from_java(&self, log: &NamedFile) -> bool {
@@ -135,8 +140,11 @@ impl Search<'_> {
 }
 
 /// Whether `headers` have another record at one of these zxids, or begin a new epoch without one.
-fn contradicts(mut headers: impl Iterator<Item = Header>, records: &Records) -> bool {
-    let mut previous: Option<Zxid> = None;
+fn contradicts(
+    mut headers: impl Iterator<Item = Header>,
+    mut previous: Option<Zxid>,
+    records: &Records,
+) -> bool {
     headers.any(|header| {
         let zxid = zxid_in(&header);
         let epoch_end = previous.replace(zxid).filter(|it| it.epoch() < zxid.epoch());
