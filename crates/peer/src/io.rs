@@ -5,7 +5,8 @@ use std::sync::Arc;
 use membership::View;
 use proto::{EventKind, Id, OpCode, ServerId, SessionId, TxnRecord, Zxid};
 use tree::{EndedSnapshot, SnapshotPlan, WatcherId};
-use zab::integrity::{EnsembleId, RepairReason};
+use zab::disk::SnapshotOrigin;
+use zab::integrity::{Confirmation, EnsembleId, RepairReason};
 use zab::leader::{self, Item, LearnerId};
 use zab::wire::{FromLearner, Notification};
 use zab::{Epoch, ServerState, Timeline, learner, member};
@@ -83,6 +84,8 @@ pub enum Input {
         zxid: Zxid,
         /// Its size.
         bytes: u64,
+        /// The digest of its nodes.
+        digest: i64,
     },
     /// An operator changes the server list.
     Reconfigure(Box<crate::Reconfigure>),
@@ -273,6 +276,8 @@ pub enum StorageCommand {
     EnsembleId(EnsembleId),
     /// Persist that the history is untrusted.
     BeginRepair(RepairReason),
+    /// Persist that the tree no longer counts as a copy.
+    ConfirmCopy(Confirmation),
     /// Truncate the log after `to`; zero empties the disk.
     Truncate {
         /// The last one to keep.
@@ -289,6 +294,8 @@ pub enum StorageCommand {
         upto: Zxid,
         /// The last committed zxid among them.
         committed: Zxid,
+        /// Where the snapshot comes from.
+        origin: SnapshotOrigin,
     },
 }
 
@@ -301,6 +308,7 @@ impl StorageCommand {
             StorageCommand::AcceptedEpoch(_)
             | StorageCommand::CurrentEpoch(_)
             | StorageCommand::EnsembleId(_)
+            | StorageCommand::ConfirmCopy(_)
             | StorageCommand::BeginRepair(_) => false,
         }
     }
@@ -318,9 +326,8 @@ pub struct Restored {
     pub undecided: Vec<TxnRecord>,
     /// What the log can replay. A standalone server needs none.
     pub timeline: Option<Timeline>,
-    /// Whether a digest mismatch began between two intact log records of one epoch. The snapshot
-    /// is right then, and the leader of that epoch has stated wrong digests.
-    pub is_mismatch_inherited: bool,
+    /// Whether the snapshot does not have its own digest, and the log has not put that right.
+    pub contradicts_snapshot: bool,
 }
 
 /// What operators may want to know.

@@ -3,6 +3,7 @@ use std::sync::Arc;
 
 use proto::{SessionId, Zxid, planted};
 use tree::{DataTree, EndedSnapshot, Watches};
+use zab::integrity::Integrity;
 use zab::member::Member;
 use zab::{Proposals, ReplayLimits, ServerState, Timeline};
 
@@ -126,15 +127,20 @@ impl Peer {
         let last = restored.last_zxid;
         let timeline = restored.timeline.take();
         let timeline = timeline.unwrap_or_else(|| Timeline::new(last, 0, ReplayLimits::default()));
-        let is_mismatch_inherited = restored.is_mismatch_inherited;
+        // A server that is not intact has no vote to lose, or shares its files with the others.
+        let has_failed_check =
+            restored.contradicts_snapshot && ensemble.recovered.integrity == Integrity::Intact;
         let mut peer = Peer::new(settings, rules, restored, first_session, now);
         if peer.settings.local_sessions != LocalSessions::Off {
             // A leader drops a silent learner within this time.
             let limits = ensemble.member.limits;
             peer.sessions.keep_ended(2 * (limits.init_ms() + limits.sync_ms()));
         }
-        let ensemble = Ensemble::new(ensemble, timeline, is_mismatch_inherited, now.monotonic_ms);
+        let ensemble = Ensemble::new(ensemble, timeline, now.monotonic_ms);
         peer.ensemble = Some(Box::new(ensemble));
+        if has_failed_check {
+            peer.feed(zab::member::Input::FailedCheck);
+        }
         peer
     }
 
@@ -180,7 +186,9 @@ impl Peer {
             Input::Active { conns } => self.active(&conns),
             Input::LogDurable { upto } => self.log_durable(upto),
             Input::SnapshotEnded => self.snapshots.ended = true,
-            Input::SnapshotWritten { zxid, bytes } => self.snapshot_written(zxid, bytes),
+            Input::SnapshotWritten { zxid, bytes, digest } => {
+                self.snapshot_written(zxid, bytes, digest)
+            }
             Input::SnapshotWanted => self.snapshots.wanted = true,
             Input::Reconfigure(request) => self.reconfigure(*request, tree),
             Input::CloseSession(session) => self.close_session(session, tree),

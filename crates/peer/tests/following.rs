@@ -141,6 +141,7 @@ impl Follower {
                         StorageCommand::AcceptedEpoch(epoch) => Durable::AcceptedEpoch(epoch),
                         StorageCommand::CurrentEpoch(epoch) => Durable::CurrentEpoch(epoch),
                         StorageCommand::EnsembleId(id) => Durable::EnsembleId(id),
+                        StorageCommand::ConfirmCopy(by) => Durable::CopyConfirmed(by),
                         StorageCommand::BeginRepair(why) => Durable::RepairBegun(why),
                         StorageCommand::Install { zxid, upto, .. } => {
                             assert_eq!(zxid, upto, "nothing follows the snapshots of these tests");
@@ -361,7 +362,9 @@ fn what_the_snapshot_holds_is_not_applied_in_place_of_what_follows() {
     let mut follower = Follower::promising(Settings::default());
     let snapshot = Zxid::new(1, 2);
     follower.hear([FromLeader::Snap { zxid: snapshot }]);
-    follower.round([Input::Member(member::Input::Learner(learner::Input::SnapshotReceived))]);
+    follower.round([Input::Member(member::Input::Learner(learner::Input::SnapshotReceived {
+        digest: 0,
+    }))]);
     let create = |counter, path| {
         [proposal(SessionId(7), 1, counter, created(path, AclList::open())), commit(counter)]
     };
@@ -383,7 +386,9 @@ fn no_read_is_answered_without_a_leader_while_the_tree_is_replaced() {
         std::iter::from_fn(|| peer.poll_output()).any(|output| matches!(output, Output::Serve(_)))
     };
     let newleader = learner::Input::Packet(FromLeader::NewLeader { epoch: Epoch(1), config: None });
-    for input in [learner::Input::SnapshotReceived, newleader, learner::Input::Disconnected] {
+    for input in
+        [learner::Input::SnapshotReceived { digest: 0 }, newleader, learner::Input::Disconnected]
+    {
         assert!(!serves_after(0, Input::Member(member::Input::Learner(input))));
     }
     assert!(!serves_after(1000, Input::Timeout));

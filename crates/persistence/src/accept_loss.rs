@@ -68,8 +68,7 @@ impl Files {
                 position,
                 integrity: Integrity::Intact,
                 ensemble: ensemble(state),
-                is_id_lost: store.is_id_lost(),
-                has_wrong_digests: false,
+                copy_of: state.copy_of,
             };
             store.write_member(member, state)?;
         } else {

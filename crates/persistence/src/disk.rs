@@ -3,14 +3,17 @@ use std::path::PathBuf;
 use peer::StorageCommand;
 use proto::Zxid;
 use storage::log::{CommitStats, LogWriter};
-use storage::{Error, Incoming, RecoveryError, Result, copy_aside, set_aside, truncate};
+use storage::{Error, Incoming, Keep, RecoveryError, Result, copy_aside, set_aside, truncate};
 use thiserror::Error;
 use tracing::{error, info, warn};
-use zab::disk::Durable;
-use zab::integrity::{Cause, Integrity, RepairReason};
+use zab::disk::{Durable, SnapshotOrigin};
+use zab::integrity::{Cause, Confirmation, Integrity, RepairReason};
 
 use crate::state::StateStore;
 use crate::{Files, Loaded, Scope};
+
+const OUTSIDE_DATA: &str = "The leader's history replaced data that may be from outside this \
+                            ensemble: of a standalone server, a backup or another program";
 
 /// The log of a running server and, in an ensemble, the other durable state of the protocol.
 /// Operations run sequentially.
@@ -141,6 +144,7 @@ impl Disk {
             self.durable = upto;
             // One sync for each file: its loss is noticed even right after its first write.
             if begins_file && stats.records > 0 {
+                self.state.bind();
                 self.checkpoint(Zxid::ZERO);
             }
         }
@@ -203,21 +207,24 @@ impl Disk {
             StorageCommand::BeginRepair(reason) => {
                 (self.persist(Durable::RepairBegun(reason))?, None)
             }
+            StorageCommand::ConfirmCopy(by) => (self.persist(Durable::CopyConfirmed(by))?, None),
             StorageCommand::Truncate { to, reload } => {
+                self.begin_log();
+                if !self.state.is_damaged() {
+                    self.copy_if_unsynchronized()?;
+                }
                 self.begin_replacement(to)?;
                 self.truncate(to)?;
+                self.state.bind();
+                if let Some(member) = &mut self.state.member {
+                    member.note(Durable::Truncated { to });
+                }
                 self.durable = to;
                 let loaded = reload.then(|| self.files.load(Scope::Everything)).transpose()?;
                 (Durable::Truncated { to }, loaded)
             }
-            StorageCommand::Install { upto, committed, .. } => {
-                // The leader's history may diverge from this one at any point that is not
-                // committed.
-                self.begin_replacement(self.state.state().committed.min(upto))?;
-                if let Some(incoming) = self.incoming.take() {
-                    incoming.install()?;
-                }
-                self.durable = upto;
+            StorageCommand::Install { upto, committed, origin, .. } => {
+                self.install(upto, origin)?;
                 let loaded = self.files.load(Scope::UpTo(committed))?;
                 self.state.add_epoch_ends(&self.files, &loaded);
                 (Durable::Snapshot { upto }, Some(loaded))
@@ -232,6 +239,12 @@ impl Disk {
         self.state.persist(change, durable).map_err(classify_error)?;
         match change {
             Durable::RepairBegun(reason) => self.repair_begun(reason),
+            Durable::CopyConfirmed(Confirmation::Witnesses) => {
+                if let Err(error) = storage::remove_unconfirmed(&*self.files.vfs, &self.files.dirs)
+                {
+                    warn!("{error}. These files are no longer needed; delete them");
+                }
+            }
             Durable::CurrentEpoch(epoch) if self.repairs() > repairs => {
                 self.damage = None;
                 warn!(
@@ -258,17 +271,62 @@ impl Disk {
         self.damage = Some(cause.to_string());
     }
 
+    fn install(&mut self, upto: Zxid, origin: SnapshotOrigin) -> Result<(), ExecuteError> {
+        self.begin_log();
+        if let Some(keep) = self.how_to_keep(origin)
+            && let Some(incoming) = &mut self.incoming
+        {
+            let folders = incoming.keep_old_history(keep, OUTSIDE_DATA).map_err(classify_error)?;
+            match keep {
+                Keep::SetAside => warn_of_outside_data(&folders),
+                Keep::UntilConfirmed => info!(
+                    "The old files stay in {} until other servers have confirmed the leader's snapshot",
+                    names(&folders)
+                ),
+            }
+        }
+        // The leader's history may diverge from this one at any point that is not committed.
+        self.begin_replacement(self.state.state().committed.min(upto))?;
+        // Before the files change, so that no crash makes a witness of a copy.
+        if origin.leader.is_some() {
+            self.state.set_copy_of(origin.leader).map_err(classify_error)?;
+        }
+        if let Some(incoming) = self.incoming.take() {
+            incoming.install()?;
+        }
+        (self.durable, self.outside_data, self.state.is_unsynchronized) = (upto, None, false);
+        self.state.bind();
+        Ok(self.state.set_copy_of(origin.leader)?)
+    }
+
+    /// For a usable history that a snapshot replaces.
+    fn how_to_keep(&self, origin: SnapshotOrigin) -> Option<Keep> {
+        if self.state.is_damaged() || self.durable == Zxid::ZERO {
+            None
+        } else if origin.is_other_history || self.state.is_unsynchronized {
+            Some(Keep::SetAside)
+        } else if origin.leader.is_none() || self.is_copy_beside(Keep::UntilConfirmed) {
+            None
+        } else {
+            Some(Keep::UntilConfirmed)
+        }
+    }
+
+    /// An unconfirmed copy must not displace the files that this server had before it.
+    fn is_copy_beside(&self, kept: Keep) -> bool {
+        self.state.member.is_some_and(|member| member.copy_of.is_some())
+            && kept.has_history(&*self.files.vfs, &self.files.dirs)
+    }
+
     /// The history is about to be changed so that it ends at `end`. A damaged one is kept.
     fn begin_replacement(&mut self, end: Zxid) -> Result<(), ExecuteError> {
-        self.begin_log();
         if !self.state.is_damaged() {
-            self.copy_if_unsynchronized()?;
             return self.state.lower(end).map_err(classify_error);
         }
         self.state.lower(Zxid::ZERO).map_err(classify_error)?;
         // With the mark, the files are the rest of a repair that was interrupted.
         let is_empty = self.state.member.is_some_and(|it| it.integrity == Integrity::Uninitialized);
-        if !self.state.incomplete.is_set() && !is_empty {
+        if !self.state.incomplete.is_set() && !is_empty && !self.is_copy_beside(Keep::SetAside) {
             let mut reason = self.damage.clone().unwrap_or_default();
             if let Some(OutsideData { last, .. }) = self.outside_data.take() {
                 reason += &format!(". The data that this server joined with ends at {last}");
@@ -285,13 +343,11 @@ impl Disk {
 
     /// The leader's history may or may not contain such data: zxids of different origins do not tell.
     fn copy_if_unsynchronized(&mut self) -> Result<(), ExecuteError> {
-        const REASON: &str = "The leader's history replaced data that may be from outside this \
-                              ensemble: of a standalone server, a backup or another program";
         if let Some(data) = self.outside_data.filter(|_| self.state.is_unsynchronized) {
             let Files { vfs, dirs, recovery, .. } = &self.files;
-            let folders = copy_aside(&**vfs, dirs, data.snapshot, recovery.limits, REASON)
+            let folders = copy_aside(&**vfs, dirs, data.snapshot, recovery.limits, OUTSIDE_DATA)
                 .map_err(classify_error)?;
-            warn!("{REASON}. If nodes are missing now, they are kept in {}", names(&folders));
+            warn_of_outside_data(&folders);
         }
         (self.outside_data, self.state.is_unsynchronized) = (None, false);
         Ok(())
@@ -309,6 +365,7 @@ impl Disk {
     /// Closes the log after its last transaction. `committed` is the last committed zxid.
     pub fn close(mut self, committed: Zxid) {
         self.log.close();
+        self.state.bind();
         // The commit point of a staged history does not apply to the one on disk.
         let committed = if self.incoming.is_some() { Zxid::ZERO } else { committed };
         self.state.checkpoint(self.durable, committed, true);
@@ -340,6 +397,10 @@ impl Disk {
         let next = LogWriter::open(vfs.clone(), &dirs.log_dir(), *log);
         std::mem::replace(&mut self.log, next).close();
     }
+}
+
+fn warn_of_outside_data(folders: &[PathBuf]) {
+    warn!("{OUTSIDE_DATA}. If nodes are missing now, they are kept in {}", names(folders));
 }
 
 fn names(folders: &[PathBuf]) -> String {

@@ -3,10 +3,10 @@ use std::sync::Arc;
 
 use proto::Zxid;
 use storage::log::{LogOptions, LogReader};
-use storage::snapshot::{TransferError, send_snapshot};
+use storage::snapshot::{SnapshotNode, TransferError, send_snapshot};
 use storage::vfs::Vfs;
 use storage::{DataDirs, EntriesError, Incoming, RecoveryOptions, RecoverySink, entries};
-use tree::Options;
+use tree::{Options, node_digest};
 use zab::ReplayLimits;
 
 /// Where a server's files are, and how it reads and writes them.
@@ -80,7 +80,8 @@ impl Files {
         send_snapshot(&*self.vfs, &dir, zxid, limits, out).map(drop)
     }
 
-    /// Receives the leader's snapshot at `zxid` and stages it beside the old history.
+    /// Receives the leader's snapshot at `zxid` and stages it beside the old history. Also returns
+    /// the digest of its nodes.
     ///
     /// # Errors
     /// See [`Incoming::receive`].
@@ -88,7 +89,13 @@ impl Files {
         &self,
         zxid: Zxid,
         stream: &mut dyn Read,
-    ) -> Result<Incoming, TransferError> {
-        Incoming::receive(&self.vfs, &self.dirs, zxid, &self.recovery, self.log, stream)
+    ) -> Result<(Incoming, i64), TransferError> {
+        let mut digest = 0_i64;
+        let mut add = |node: SnapshotNode<'_>| {
+            digest = digest.wrapping_add(node_digest(&node.path, node.data, &node.stat));
+        };
+        let Files { vfs, dirs, recovery, log, .. } = self;
+        let incoming = Incoming::receive(vfs, dirs, zxid, recovery, *log, stream, &mut add)?;
+        Ok((incoming, digest))
     }
 }

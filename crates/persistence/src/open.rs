@@ -4,10 +4,11 @@
 //! as they are until a leader's history replaces them: a volume that was only not mounted may
 //! still come back.
 
-use proto::Zxid;
+use proto::{Zxid, path};
 use storage::{Condition, EpochError, Epochs, RecoveryError, State};
 use thiserror::Error;
-use tracing::{error, warn};
+use tracing::{error, info, warn};
+use tree::DataTree;
 use zab::Epoch;
 use zab::election::HistoryEnd;
 use zab::history::Position;
@@ -86,6 +87,7 @@ impl Files {
         let loaded = self.load(Scope::Everything)?;
         let mut store = StateStore::open(self)?;
         let last = loaded.restored.last_zxid;
+        store.forget_if_copied(last)?;
         if store.valid().is_none() {
             store.written = None;
         }
@@ -106,6 +108,7 @@ impl Files {
         let mut store = StateStore::open(self)?;
         let (loaded, found) = match loaded {
             Ok(loaded) => {
+                store.forget_if_copied(loaded.restored.last_zxid)?;
                 let found = self.inspect(&store, &loaded, is_marked_new, options);
                 (loaded, found)
             }
@@ -116,6 +119,10 @@ impl Files {
             Err(error) if !error.is_damage() || options.is_only_voter => return Err(error),
             Err(error) => (self.damaged(&store), Some(damage_text(&error))),
         };
+        if !options.is_only_voter && has_only_idled(&loaded.tree, recovered.position) {
+            self.start_over(&mut store)?;
+            return self.open_member(options);
+        }
         let last = loaded.restored.last_zxid;
         store.is_unsynchronized &= last > Zxid::ZERO;
         match &damage {
@@ -140,6 +147,16 @@ impl Files {
         let mut disk = Disk::new(self.clone(), store, last, damage);
         disk.outside_data = outside_data;
         Ok(Opened { loaded, disk, recovered })
+    }
+
+    /// The zxids of mere sessions must not win an election against a server that has nodes.
+    fn start_over(&self, store: &mut StateStore) -> storage::Result<()> {
+        const REASON: &str =
+            "This server has run standalone and has no nodes, so it joins as a new one";
+        info!("{REASON}");
+        storage::copy_aside(&*self.vfs, &self.dirs, Zxid::ZERO, self.recovery.limits, REASON)?;
+        store.lower(Zxid::ZERO)?;
+        storage::truncate(&self.vfs, &self.dirs, Zxid::ZERO, &self.recovery)
     }
 
     /// Epochs and integrity of a history that could be read.
@@ -183,19 +200,20 @@ impl Files {
         let committed = state.map_or(Zxid::ZERO, |state| state.committed);
         let (accepted, current) = (epoch(epochs.accepted), epoch(epochs.current));
         let position = Position { accepted, current, last, committed };
-        let (ensemble, is_id_lost) = (store.written.and_then(ensemble), store.is_id_lost());
-        Ok(Recovered { position, integrity, ensemble, is_id_lost, has_wrong_digests: false })
+        let (ensemble, copy_of) = (store.written.and_then(ensemble), store.state().copy_of);
+        Ok(Recovered { position, integrity, ensemble, copy_of })
     }
 
     /// What is still known of a history that cannot be used.
     fn damaged(&self, store: &StateStore) -> Recovered {
         let copy = store.written.and_then(|state| state.epochs);
-        let had = store.valid().and_then(|state| match state.condition {
-            Condition::Damaged => state.lost,
-            _ => copy
-                .filter(|_| self.ends_as_recorded(&state))
-                .map(|copy| (copy.current, state.durable)),
-        });
+        let had =
+            store.valid().filter(|_| store.is_original()).and_then(|state| match state.condition {
+                Condition::Damaged => state.lost,
+                _ => copy
+                    .filter(|_| self.ends_as_recorded(&state))
+                    .map(|copy| (copy.current, state.durable)),
+            });
         let had = had.map(|(peer_epoch, zxid)| HistoryEnd { peer_epoch, zxid });
         let position = Position {
             accepted: epoch(store.epoch_files.promise(copy)),
@@ -206,8 +224,11 @@ impl Files {
             position,
             integrity: Integrity::Damaged { had },
             ensemble: store.written.and_then(ensemble),
-            is_id_lost: store.is_id_lost(),
-            has_wrong_digests: store.valid().is_some_and(|state| state.has_wrong_digests),
+            // Only a copy that was outvoted is known to have nothing that is worth keeping.
+            copy_of: store
+                .valid()
+                .filter(|it| it.condition == Condition::Damaged)
+                .and_then(|it| it.copy_of),
         }
     }
 
@@ -216,6 +237,20 @@ impl Files {
         let logs = storage::logs(&*self.vfs, &self.dirs.log_dir());
         state.is_closed && logs.is_ok_and(|logs| logs.iter().all(|log| log.zxid <= state.durable))
     }
+}
+
+/// Whether it has run only standalone and has no node, as after the installation of a package.
+fn has_only_idled(tree: &DataTree, Position { accepted, last, .. }: Position) -> bool {
+    if accepted > Epoch::ZERO || last == Zxid::ZERO {
+        return false;
+    }
+    let is_untouched = |path: &str| {
+        let stat = tree.find(path).map(|id| tree.node(id).persisted());
+        stat.is_some_and(|stat| stat.version <= 0 && stat.aversion <= 0)
+    };
+    let built_in = ["/", "/zookeeper", "/zookeeper/quota", path::CONFIG];
+    tree.node_count() == DataTree::new(tree.options()).node_count()
+        && built_in.into_iter().all(is_untouched)
 }
 
 /// Brings state file and epoch files up to date with what was found.

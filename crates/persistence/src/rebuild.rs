@@ -7,6 +7,7 @@ use storage::{Progress, RecoverySink};
 use tracing::{info, warn};
 use tree::{DataTree, Loader, Options, PreparedNode, Watches};
 use zab::Timeline;
+use zab::history::RecordHash;
 
 use crate::Scope;
 
@@ -28,10 +29,10 @@ pub(crate) struct Rebuild {
     undecided: Vec<TxnRecord>,
     /// The last record of the logs that the snapshot holds, until the first one after it.
     last_skipped: Option<Zxid>,
-    /// The last record whose digest was that of the tree.
-    last_matched: Option<Zxid>,
-    /// See [`Restored::is_mismatch_inherited`].
-    is_mismatch_inherited: bool,
+    /// The digest that the snapshot states for its own zxid, if its nodes have it.
+    snapshot_digest: Option<i64>,
+    /// See [`Restored::contradicts_snapshot`].
+    contradicts_snapshot: bool,
     /// What the logs can replay for others.
     pub(crate) timeline: Timeline,
 }
@@ -47,8 +48,8 @@ impl Rebuild {
             scope,
             undecided: Vec::new(),
             last_skipped: None,
-            last_matched: None,
-            is_mismatch_inherited: false,
+            snapshot_digest: None,
+            contradicts_snapshot: false,
             timeline,
         }
     }
@@ -68,7 +69,10 @@ impl Rebuild {
         }
         self.close_dead_sessions(&mut tree);
         let sessions = self.sessions.into_iter().collect();
-        let Rebuild { undecided, timeline, is_mismatch_inherited, .. } = self;
+        if let Some(digest) = self.snapshot_digest {
+            self.timeline.set_snapshot_digest(self.timeline.snapshot().0, digest);
+        }
+        let Rebuild { undecided, timeline, contradicts_snapshot, .. } = self;
         (
             tree,
             Restored {
@@ -76,7 +80,7 @@ impl Rebuild {
                 last_zxid,
                 undecided,
                 timeline: Some(timeline),
-                is_mismatch_inherited,
+                contradicts_snapshot,
             },
         )
     }
@@ -146,18 +150,22 @@ impl RecoverySink for Rebuild {
         let Some((zxid, loader)) = self.loader.take() else {
             return Err("an end came before its snapshot".to_owned());
         };
-        self.tree = Some(loader.finish(zxid, tail.digest).map_err(|error| error.to_string())?);
+        let tree = loader.finish(zxid, tail.digest).map_err(|error| error.to_string())?;
+        let stated = tail.digest.filter(|it| it.zxid == zxid && self.options.digest);
+        self.snapshot_digest = stated.map(|it| it.digest).filter(|it| *it == tree.digest());
+        self.contradicts_snapshot = tree.digest_differs();
+        self.tree = Some(tree);
         Ok(())
     }
 
-    fn skipped_txn(&mut self, zxid: Zxid, len_bytes: usize) {
-        self.last_skipped = Some(zxid);
-        self.timeline.append(zxid, len_bytes as u64);
+    fn skipped_txn(&mut self, header: TxnHeader, len_bytes: usize) {
+        self.last_skipped = Some(header.zxid);
+        self.timeline.append(header.zxid, len_bytes as u64, RecordHash::of(&header));
     }
 
     fn txn(&mut self, record: TxnRecord, len_bytes: usize) {
         self.end_skipped();
-        self.timeline.append(record.header.zxid, len_bytes as u64);
+        self.timeline.append(record.header.zxid, len_bytes as u64, RecordHash::of(&record.header));
         if let Scope::UpTo(decided) = self.scope
             && record.header.zxid > decided
         {
@@ -177,15 +185,7 @@ impl RecoverySink for Rebuild {
         }
         let mut events = Vec::new();
         tree.apply(&record.header, &record.txn, record.digest, &mut self.watches, &mut events);
-        let zxid = record.header.zxid;
-        if !tree.digest_differs() {
-            let is_compared = record.digest.is_some() && tree.current_digest().is_some();
-            self.last_matched = is_compared.then_some(zxid).or(self.last_matched);
-            self.is_mismatch_inherited = false;
-        } else if let Some(matched) = self.last_matched.take() {
-            // Within an epoch no record can be missing in between.
-            self.is_mismatch_inherited = matched.epoch() == zxid.epoch();
-        }
+        self.contradicts_snapshot &= tree.digest_differs();
     }
 
     fn upcoming(&mut self, txns: &[(TxnRecord, usize)]) {

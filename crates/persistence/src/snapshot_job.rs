@@ -1,10 +1,10 @@
 use std::ops::Range;
 
 use peer::Snapshot;
-use proto::{Data, DataRef, StatPersisted, Zxid};
+use proto::{Data, DataRef, StatPersisted, Zxid, ZxidDigest};
 use storage::snapshot::{SnapshotTail, SnapshotWriter};
-use storage::{NamedFile, Result};
-use tree::{DataTree, SnapshotCursor};
+use storage::{Error, NamedFile, Result};
+use tree::{DataTree, SnapshotCursor, node_digest};
 
 use crate::Files;
 
@@ -21,6 +21,8 @@ pub struct SnapshotJob {
     /// The last transaction in the tree at the previous step.
     last_processed: Zxid,
     is_complete: bool,
+    /// Computed anew from what is written: the tree keeps the digest of each node's last change.
+    digest: i64,
 }
 
 /// A node that was collected and is not written yet.
@@ -59,6 +61,7 @@ impl SnapshotJob {
             copied: Vec::new(),
             last_processed: plan.zxid,
             is_complete: false,
+            digest: 0,
         })
     }
 
@@ -100,6 +103,8 @@ impl SnapshotJob {
                 Content::Copied(range) => Some(&self.copied[range.clone()]),
                 Content::Shared(data) => data.bytes(),
             };
+            let content = DataRef::Bytes(data.unwrap_or_default());
+            self.digest = self.digest.wrapping_add(node_digest(path, content, &node.stat));
             self.writer.node(path, data, node.acl_key, &node.stat)?;
         }
         self.paths.clear();
@@ -107,11 +112,21 @@ impl SnapshotJob {
         Ok(self.is_complete)
     }
 
+    /// The digest of the nodes that were written.
+    pub fn digest(&self) -> i64 {
+        self.digest
+    }
+
     /// Gives the complete file its name, durably.
     ///
     /// # Errors
-    /// When it cannot be written to its end.
+    /// When it cannot be written to its end, or does not have the digest of its tree.
     pub fn finish(self) -> Result<NamedFile> {
+        let stated = self.tail.digest.filter(|stated| *stated != ZxidDigest::EMPTY);
+        if let Some(ZxidDigest { zxid, .. }) = stated.filter(|stated| stated.digest != self.digest)
+        {
+            return Err(Error::WrongTree { zxid });
+        }
         self.writer.finish(&self.tail)
     }
 }

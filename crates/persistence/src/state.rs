@@ -1,9 +1,9 @@
 //! Keeps state file, epoch files and the mark of an incomplete history in step.
 
-use proto::Zxid;
+use proto::{ServerId, Zxid};
 use storage::{
-    Condition, EpochEnds, EpochFiles, EpochStore, Epochs, IncompleteMarker, Result, State,
-    StateFile,
+    Condition, DataDirs, EpochEnds, EpochFiles, EpochStore, Epochs, IncompleteMarker, Provenance,
+    Result, State, StateFile,
 };
 use tracing::warn;
 use zab::Epoch;
@@ -16,6 +16,8 @@ use crate::{Files, Loaded};
 #[derive(Debug)]
 pub(crate) struct StateStore {
     file: StateFile,
+    dirs: DataDirs,
+    provenance: Provenance,
     /// The content of the state file; `None` while there is none.
     pub(crate) written: Option<State>,
     pub(crate) epochs: EpochStore,
@@ -36,7 +38,7 @@ impl StateStore {
     /// Reads the files and changes none.
     pub(crate) fn open(files: &Files) -> Result<Self> {
         let (vfs, dir) = (&files.vfs, files.dirs.snap_dir());
-        let (file, written) = StateFile::open(vfs.clone(), &dir)?;
+        let (mut file, written) = StateFile::open(vfs.clone(), &dir)?;
         if file.is_damaged() {
             let path = dir.join(storage::STATE_FILE);
             warn!(
@@ -48,7 +50,14 @@ impl StateStore {
         let (epoch_files, incomplete) = (epochs.files()?, IncompleteMarker::new(vfs.clone(), &dir));
         let valid = written.filter(|state| !state.is_outdated_by(&epoch_files));
         let epoch_ends = valid.map(|state| state.epoch_ends).unwrap_or_default();
+        let provenance = match &written {
+            Some(state) => file.provenance(&files.dirs, state, &epoch_files)?,
+            None => Provenance::Original,
+        };
+        file.bind(&files.dirs);
         Ok(StateStore {
+            dirs: files.dirs.clone(),
+            provenance,
             file,
             written,
             epochs,
@@ -72,9 +81,61 @@ impl StateStore {
         self.written.unwrap_or_default()
     }
 
-    /// Whether an ensemble id may have been lost with an unreadable state file.
-    pub(crate) fn is_id_lost(&self) -> bool {
-        self.written.map_or_else(|| self.file.is_damaged(), |state| state.is_id_lost)
+    /// In a copy, or beside files that contradict it and are not its own, the state file says only
+    /// that this server may have forgotten something. The history here ends at `last`.
+    pub(crate) fn forget_if_copied(&mut self, last: Zxid) -> Result<()> {
+        let old = self.state();
+        let is_copy = match self.provenance {
+            Provenance::Original => false,
+            Provenance::Copied => true,
+            // Java's purge, or a rewritten snapshot, also leaves only files that it does not know.
+            Provenance::OtherFiles => self.valid().is_some() && !self.fits(last),
+        };
+        if !is_copy {
+            return Ok(());
+        }
+        warn!(
+            "The data in {} was copied or restored. Its history ends at {last}; anything that was \
+             written later is not in it",
+            self.dirs.snap_dir().display()
+        );
+        let epochs = old.epochs.map(|old| {
+            let as_in_java = self.epochs.load(last, None);
+            let current = as_in_java.map_or(last.epoch().into(), |epochs| epochs.current);
+            Epochs { accepted: self.epoch_files.promise(Some(old)).max(current), current }
+        });
+        let State { ensemble, is_confirmed, copy_of, repairs, .. } = old;
+        let condition = Condition::New;
+        self.written = Some(State {
+            condition,
+            epochs,
+            ensemble,
+            is_confirmed,
+            copy_of,
+            repairs,
+            ..State::default()
+        });
+        (self.epoch_ends, self.is_unsynchronized) = (EpochEnds::default(), true);
+        self.incomplete.clear()
+    }
+
+    pub(crate) fn is_original(&self) -> bool {
+        self.provenance == Provenance::Original
+    }
+
+    fn fits(&self, last: Zxid) -> bool {
+        let State { condition, durable, epochs, .. } = self.state();
+        let fit_epochs = || self.epoch_files.exist && self.epochs.load(last, epochs).is_ok();
+        condition != Condition::Damaged && durable <= last && (epochs.is_none() || fit_epochs())
+    }
+
+    /// The next write describes the logs and snapshots that are there now.
+    pub(crate) fn bind(&mut self) {
+        self.file.bind(&self.dirs);
+    }
+
+    fn is_written(&self, state: State) -> bool {
+        self.written == Some(state) && !self.file.has_new_binding()
     }
 
     pub(crate) fn is_damaged(&self) -> bool {
@@ -136,8 +197,7 @@ impl StateStore {
         state.ensemble = member.ensemble.map_or(0, |id| id.value);
         state.is_confirmed = member.ensemble.is_some_and(|id| id.is_confirmed);
         state.is_unsynchronized = self.is_unsynchronized;
-        state.is_id_lost = member.is_id_lost;
-        state.has_wrong_digests = member.has_wrong_digests;
+        state.copy_of = member.copy_of;
         if self.epoch_files.current > Some(epochs.current) {
             self.write_current(epochs.current)?;
         }
@@ -154,8 +214,14 @@ impl StateStore {
         Ok(())
     }
 
+    pub(crate) fn set_copy_of(&mut self, copy_of: Option<ServerId>) -> Result<()> {
+        let Some(member) = self.member else { return Ok(()) };
+        self.write_member(Recovered { copy_of, ..member }, self.state())
+    }
+
     /// The history is about to end at `end` at the latest.
     pub(crate) fn lower(&mut self, end: Zxid) -> Result<()> {
+        self.file.unbind_history();
         let mut state = self.state();
         (state.durable, state.committed) = (state.durable.min(end), state.committed.min(end));
         self.epoch_ends = self.epoch_ends.upto(end);
@@ -174,7 +240,7 @@ impl StateStore {
         let is_unsynchronized = self.is_unsynchronized;
         let state =
             State { durable, committed, is_closed, epoch_ends, is_unsynchronized, ..before };
-        if self.is_damaged() || self.written == Some(state) {
+        if self.is_damaged() || self.is_written(state) {
             return;
         }
         let written = self.file.write_once(&state);
@@ -193,7 +259,7 @@ impl StateStore {
 
     pub(crate) fn write(&mut self, state: State) -> Result<()> {
         // After a failure either slot may hold anything.
-        if self.written != Some(state) || self.is_failing {
+        if !self.is_written(state) || self.is_failing {
             self.is_failing = true;
             self.file.write(&state)?;
             (self.written, self.is_failing) = (Some(state), false);

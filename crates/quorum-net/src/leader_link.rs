@@ -49,8 +49,8 @@ pub enum LeaderEvent {
     Packets(Vec<FromLeader>),
     /// Part of a snapshot has arrived, or reading is waiting for the disk.
     Progress,
-    /// The snapshot is complete and stored.
-    SnapshotReceived,
+    /// The snapshot is complete and stored. It has this digest.
+    SnapshotReceived(i64),
     /// The connection failed or closed, with the reason. The last event.
     Disconnected(String),
 }
@@ -58,11 +58,11 @@ pub enum LeaderEvent {
 /// Stores the leader's history. Called on the thread that reads from the leader.
 pub trait HistorySink: Send + Sync {
     /// Reads the snapshot and its signature, and no further: packets follow. The stream is
-    /// buffered.
+    /// buffered. Returns the digest of its nodes.
     ///
     /// # Errors
     /// The reason for the log; the connection is then closed.
-    fn receive(&self, zxid: Zxid, stream: &mut dyn Read) -> Result<(), String>;
+    fn receive(&self, zxid: Zxid, stream: &mut dyn Read) -> Result<i64, String>;
 
     /// Returns a channel that closes when the log thread has reached the packets emitted so far.
     fn mark(&self) -> Receiver<()>;
@@ -343,8 +343,8 @@ fn read(
     loop {
         while let Some(zxid) = deliver(context, &mut inbound, &mut backpressure)? {
             let on_progress = || context.emit(LeaderEvent::Progress);
-            sink.receive(zxid, &mut Transfer::new(&mut inbound, &on_progress))?;
-            context.emit(LeaderEvent::SnapshotReceived);
+            let digest = sink.receive(zxid, &mut Transfer::new(&mut inbound, &on_progress))?;
+            context.emit(LeaderEvent::SnapshotReceived(digest));
         }
         if let Some(reactor) = reactor.take_if(|_| backpressure.is_none()) {
             inbound = read_in_reactor(context, reactor, inbound)?;

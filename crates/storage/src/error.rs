@@ -47,6 +47,15 @@ pub enum Error {
         /// The system error.
         source: io::Error,
     },
+    /// The nodes in memory do not have the digest of their tree, so they were not written.
+    #[error(
+        "digest mismatch at {zxid}: a node has changed in memory. A member repairs itself once the \
+         others can do without it; otherwise restart this server, and check its memory"
+    )]
+    WrongTree {
+        /// What the snapshot was to hold.
+        zxid: Zxid,
+    },
     /// The writer failed earlier and accepts no more records.
     #[error("the transaction log accepts no more writes after this error: {cause}")]
     Poisoned {

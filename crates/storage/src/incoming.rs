@@ -1,13 +1,14 @@
 use std::io::Read;
+use std::path::PathBuf;
 use std::sync::Arc;
 
 use jute::Reader;
 use proto::{TxnDigest, TxnRecord, Zxid, ZxidDigest};
 
 use crate::log::{LogOptions, LogWriter};
-use crate::snapshot::{SnapshotWriter, TransferError, receive_snapshot};
+use crate::snapshot::{SnapshotNode, SnapshotWriter, TransferError, receive_snapshot};
 use crate::vfs::Vfs;
-use crate::{DataDirs, RecoveryOptions, Result, install};
+use crate::{DataDirs, Keep, RecoveryOptions, Result, install};
 
 /// A history received from a leader: its snapshot, and the transactions logged after it.
 ///
@@ -24,13 +25,14 @@ pub struct Incoming {
     /// The last one that came with a transaction. Those that change nothing have none.
     digest: Option<ZxidDigest>,
     options: RecoveryOptions,
+    keep: Option<Keep>,
 }
 
 impl Incoming {
     /// Receives the snapshot that follows a SNAP packet with this `zxid` from a connection.
     ///
     /// Exactly the snapshot is read, in small steps: `input` should be the buffered reader that the
-    /// packets after it are read from as well.
+    /// packets after it are read from as well. `on_node` sees each node.
     pub fn receive(
         vfs: &Arc<dyn Vfs>,
         dirs: &DataDirs,
@@ -38,12 +40,13 @@ impl Incoming {
         options: &RecoveryOptions,
         log: LogOptions,
         input: &mut dyn Read,
+        on_node: &mut dyn FnMut(SnapshotNode<'_>),
     ) -> Result<Self, TransferError> {
         let (snap_dir, log_dir) = install::prepare_staging(&**vfs, dirs, options.limits)?;
-        let snapshot = receive_snapshot(vfs, &snap_dir, zxid, options, input)?;
+        let snapshot = receive_snapshot(vfs, &snap_dir, zxid, options, input, on_node)?;
         let log = LogWriter::open(Arc::clone(vfs), &log_dir, log);
         let (vfs, dirs) = (Arc::clone(vfs), dirs.clone());
-        Ok(Incoming { vfs, dirs, snapshot, log, digest: None, options: *options })
+        Ok(Incoming { vfs, dirs, snapshot, log, digest: None, options: *options, keep: None })
     }
 
     /// What the snapshot holds.
@@ -63,6 +66,13 @@ impl Incoming {
         &mut self.log
     }
 
+    /// Lets [`Incoming::install`] move the old history to these folders instead of removing it.
+    pub fn keep_old_history(&mut self, keep: Keep, reason: &str) -> Result<Vec<PathBuf>> {
+        let folders = keep.prepare(&*self.vfs, &self.dirs, reason)?;
+        self.keep = Some(keep);
+        Ok(folders)
+    }
+
     /// Makes the snapshot and everything appended the current history, and removes the old one.
     /// Returns where the new one ends; a new [`LogWriter`] on the server's directory continues
     /// there.
@@ -74,7 +84,7 @@ impl Incoming {
         self.log.close();
         let tail = self.options.snapshot_tail(self.snapshot.zxid(), self.digest);
         let snapshot = self.snapshot.finish(&tail)?;
-        install::install(&*self.vfs, &self.dirs, &snapshot, self.options.limits)?;
+        install::install(&*self.vfs, &self.dirs, &snapshot, self.keep, self.options.limits)?;
         Ok(end)
     }
 

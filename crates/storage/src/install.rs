@@ -11,7 +11,7 @@ use crate::history_files::{both_dirs, files, is_history, move_files, remove_file
 use crate::names::{NamedFile, zxid_of};
 use crate::pending::{self, Change};
 use crate::vfs::Vfs;
-use crate::{DataDirs, Error, Result};
+use crate::{DataDirs, Error, Keep, Result};
 
 const STAGING: &str = "incoming";
 
@@ -54,9 +54,14 @@ pub(crate) fn install(
     vfs: &dyn Vfs,
     dirs: &DataDirs,
     snapshot: &NamedFile,
+    keep: Option<Keep>,
     limits: Limits,
 ) -> Result<()> {
-    pending::commit(vfs, dirs, &Change::InstallSnapshot(snapshot.name()), limits)?;
+    let change = match keep {
+        Some(keep) => Change::KeepAndInstall(keep, snapshot.name()),
+        None => Change::InstallSnapshot(snapshot.name()),
+    };
+    pending::commit(vfs, dirs, &change, limits)?;
     clear_staging(vfs, dirs).map(|_| ())
 }
 

@@ -83,6 +83,7 @@
 //! replaces it with an [`Incoming`]. A history that cannot be read is [`set_aside`]. Each of these
 //! is atomic across crashes; [`recover`] determines the outcome.
 
+mod binding;
 mod dirs;
 mod entries;
 mod epoch;
@@ -103,6 +104,7 @@ mod state;
 mod truncate;
 pub mod vfs;
 
+pub use binding::Provenance;
 pub use dirs::{DataDirs, DirsError, DirsLock, directory_size};
 pub use entries::{EntriesError, entries};
 pub use epoch::{EpochError, EpochFiles, EpochStore, Epochs};
@@ -115,6 +117,8 @@ pub use recover::{
     Note, Progress, Recovered, RecoveryError, RecoveryOptions, RecoverySink, is_marked_new, recover,
 };
 pub use salvage::Salvage;
-pub use set_aside::{REASON_FILE, SET_ASIDE_FOLDERS, copy_aside, set_aside};
+pub use set_aside::{
+    Keep, REASON_FILE, SET_ASIDE_FOLDERS, copy_aside, remove_unconfirmed, set_aside,
+};
 pub use state::{Condition, EpochEnds, STATE_FILE, State, StateFile};
 pub use truncate::truncate;

@@ -17,7 +17,7 @@ use proto::Zxid;
 use crate::history_files::{both_dirs, files, is_history, remove_files};
 use crate::names::{STAGED_PREFIX, zxid_of};
 use crate::vfs::{OpenMode, Vfs, read_full};
-use crate::{DataDirs, Error, Result, install, set_aside, truncate};
+use crate::{DataDirs, Error, Keep, Result, install, set_aside, truncate};
 
 const PREFIX: &str = "pending-";
 const SET_ASIDE: &str = "set-aside";
@@ -30,6 +30,8 @@ const TRUNCATE: &str = "truncate-";
 pub(crate) enum Change {
     /// Move everything out of the way. Goes before any other change.
     SetAside,
+    /// Move logs and snapshots to a folder; then [`Change::InstallSnapshot`].
+    KeepAndInstall(Keep, String),
     /// Put the staged snapshot of this name in its place and remove all other files; then
     /// [`Change::InstallLogs`].
     InstallSnapshot(String),
@@ -44,6 +46,9 @@ impl Change {
         match self {
             Change::SetAside => format!("{PREFIX}{SET_ASIDE}"),
             Change::InstallSnapshot(name) => format!("{PREFIX}{INSTALL}{name}"),
+            Change::KeepAndInstall(keep, name) => {
+                format!("{PREFIX}{}-{INSTALL}{name}", keep.folder())
+            }
             Change::InstallLogs => format!("{PREFIX}{INSTALL_LOGS}"),
             Change::Truncate(to) => format!("{PREFIX}{TRUNCATE}{:x}", to.0),
         }
@@ -58,8 +63,14 @@ impl Change {
             SET_ASIDE => Some(Change::SetAside),
             INSTALL_LOGS => Some(Change::InstallLogs),
             _ => {
-                let name = change.strip_prefix(INSTALL)?;
-                zxid_of(name, "snapshot").map(|_| Change::InstallSnapshot(name.to_owned()))
+                let (before, name) = change.split_once(INSTALL)?;
+                zxid_of(name, "snapshot")?;
+                if before.is_empty() {
+                    return Some(Change::InstallSnapshot(name.to_owned()));
+                }
+                let is_named = |keep: &Keep| before.strip_suffix('-') == Some(keep.folder());
+                let keep = [Keep::SetAside, Keep::UntilConfirmed].into_iter().find(is_named)?;
+                Some(Change::KeepAndInstall(keep, name.to_owned()))
             }
         }
     }
@@ -101,6 +112,12 @@ pub(crate) fn finish(vfs: &dyn Vfs, dirs: &DataDirs, limits: Limits) -> Result<V
                     Change::parse(name).is_some_and(|other| other != change)
                 })?;
                 set_aside::move_history(vfs, dirs)?;
+            }
+            Change::KeepAndInstall(keep, name) => {
+                keep.move_history(vfs, dirs)?;
+                let install = Change::InstallSnapshot(name.clone());
+                rename(vfs, &dir, &path, &dir.join(install.file_name()))?;
+                continue;
             }
             Change::InstallSnapshot(name) => {
                 install::replace_history(vfs, dirs, name)?;
@@ -162,6 +179,8 @@ mod tests {
         for change in [
             Change::SetAside,
             Change::InstallSnapshot("snapshot.1f.gz".to_owned()),
+            Change::KeepAndInstall(Keep::SetAside, "snapshot.1f".to_owned()),
+            Change::KeepAndInstall(Keep::UntilConfirmed, "snapshot.1f".to_owned()),
             Change::InstallLogs,
             Change::Truncate(Zxid(0x1_0000_000f)),
         ] {

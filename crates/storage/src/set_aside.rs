@@ -22,6 +22,64 @@ const EPOCH_FILES: [&str; 2] = ["currentEpoch", "currentEpoch.tmp"];
 const PARTIAL_FILE: &str = "partial-copy";
 const COPY_STEP_BYTES: usize = 1 << 20;
 
+/// How long the history is kept that a leader's snapshot replaces.
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+pub enum Keep {
+    /// As a damaged one: it has transactions that the new one may lack.
+    SetAside,
+    /// Until [`remove_unconfirmed`]: it is needed only if the snapshot turns out to be wrong.
+    UntilConfirmed,
+}
+
+impl Keep {
+    /// Its folder, below the directories of logs and snapshots.
+    pub fn folder(self) -> &'static str {
+        match self {
+            Keep::SetAside => FOLDER,
+            Keep::UntilConfirmed => "set-aside.unconfirmed",
+        }
+    }
+
+    /// Returns its folders, empty.
+    pub(crate) fn prepare(
+        self,
+        vfs: &dyn Vfs,
+        dirs: &DataDirs,
+        reason: &str,
+    ) -> Result<Vec<PathBuf>> {
+        if self == Keep::SetAside {
+            return begin(vfs, dirs, reason);
+        }
+        remove_unconfirmed(vfs, dirs)?;
+        let folders: Vec<_> = both_dirs(dirs).iter().map(|dir| dir.join(self.folder())).collect();
+        for folder in &folders {
+            vfs.create_dir_all(folder).map_err(Error::io("create", folder))?;
+        }
+        Ok(folders)
+    }
+
+    /// Whether its folder has a snapshot.
+    pub fn has_history(self, vfs: &dyn Vfs, dirs: &DataDirs) -> bool {
+        names::snapshots(vfs, &dirs.snap_dir().join(self.folder())).is_ok_and(|it| !it.is_empty())
+    }
+
+    pub(crate) fn move_history(self, vfs: &dyn Vfs, dirs: &DataDirs) -> Result<()> {
+        let move_from = |dir: &PathBuf| move_files(vfs, dir, &dir.join(self.folder()), is_history);
+        both_dirs(dirs).iter().try_for_each(move_from)
+    }
+}
+
+/// Removes what was kept [until a snapshot is confirmed](Keep::UntilConfirmed).
+pub fn remove_unconfirmed(vfs: &dyn Vfs, dirs: &DataDirs) -> Result<()> {
+    for folder in both_dirs(dirs).iter().map(|dir| dir.join(Keep::UntilConfirmed.folder())) {
+        if vfs.metadata(&folder).is_ok() {
+            remove_files(vfs, &folder, |_| true)?;
+            vfs.remove_dir(&folder).map_err(Error::io("remove", &folder))?;
+        }
+    }
+    Ok(())
+}
+
 /// Moves a damaged history out of the way, durably and in one step, so that this member can take a
 /// whole one from its leader. Returns the folders it is in now. There must be no concurrent writer.
 ///

@@ -7,18 +7,22 @@
 //! ```text
 //! "OXST" version:i32 sequence:i64 flags:i32 condition:u8 accepted:i64 current:i64 ensemble:i64
 //! durable:i64 committed:i64 lost_epoch:i64 lost_zxid:i64 repairs:i64 epoch_ends:i64[16] crc32:i32
+//! copy_of:i64 file_ids:i64[4] crc32:i32
 //! ```
+//!
+//! Releases up to 0.2.0 neither read nor keep the last line: they write zeros there.
 
 use std::io;
 use std::path::{Path, PathBuf};
 use std::sync::Arc;
 
 use jute::{Put, Reader};
-use proto::{Zxid, planted};
+use proto::{ServerId, Zxid, planted};
 
+use crate::binding::{Binding, Provenance};
 use crate::epoch::{EpochFiles, Epochs};
 use crate::vfs::{OpenMode, Vfs, read_full};
-use crate::{Error, Result};
+use crate::{DataDirs, Error, Result};
 
 /// The name of the file.
 pub const STATE_FILE: &str = "oxkeeper.state";
@@ -31,8 +35,7 @@ const HAS_EPOCHS: i32 = 1;
 const IS_CONFIRMED: i32 = 2;
 const IS_CLOSED: i32 = 4;
 const HAS_LOST: i32 = 8;
-const IS_ID_LOST: i32 = 16;
-const HAS_WRONG_DIGESTS: i32 = 32;
+// Only 0.2.0 uses 16 and 32.
 const IS_UNSYNCHRONIZED: i32 = 64;
 
 /// Whether the history of a member could be relied on.
@@ -40,7 +43,7 @@ const IS_UNSYNCHRONIZED: i32 = 64;
 pub enum Condition {
     /// It could.
     Intact,
-    /// The server has never promised an epoch.
+    /// The files do not show what the server has promised.
     #[default]
     New,
     /// It was new, and has met an ensemble.
@@ -91,8 +94,6 @@ pub struct State {
     pub ensemble: u64,
     /// Whether a leader was established with that id.
     pub is_confirmed: bool,
-    /// Whether an earlier state file, which may have held an id, was unreadable.
-    pub is_id_lost: bool,
     /// Whether the history may have transactions from outside the ensemble: those of a standalone
     /// server, or of restored files.
     pub is_unsynchronized: bool,
@@ -104,8 +105,8 @@ pub struct State {
     pub is_closed: bool,
     /// Of a damaged history: its current epoch and exact end, if they are known.
     pub lost: Option<(i64, Zxid)>,
-    /// Of a damaged history: whether its last digests are those of a tree that was outvoted.
-    pub has_wrong_digests: bool,
+    /// The leader whose snapshot the tree comes from, until other servers have confirmed it.
+    pub copy_of: Option<ServerId>,
     /// How often a damaged history was replaced by a leader's.
     pub repairs: u64,
     /// Where the latest epochs of the history end. Logs do not record it.
@@ -132,15 +133,54 @@ pub struct StateFile {
     dir: PathBuf,
     /// That of the newest slot; `None` while there is no usable file.
     sequence: Option<i64>,
+    /// The binding in the file.
+    stored: Binding,
+    /// The binding of the next write. A tool that prepares a directory leaves it unbound.
+    binding: Option<Binding>,
+}
+
+#[derive(Debug, Clone, Copy)]
+struct Slot {
+    sequence: i64,
+    state: State,
+    binding: Binding,
 }
 
 impl StateFile {
     /// The file in `snap_dir`, and its content; `None` if it is missing or both slots are damaged.
     pub fn open(vfs: Arc<dyn Vfs>, snap_dir: &Path) -> Result<(Self, Option<State>)> {
         let newest = read(&*vfs, &snap_dir.join(STATE_FILE))?;
-        let sequence = newest.map(|(sequence, _)| sequence);
-        let file = StateFile { vfs, dir: snap_dir.to_path_buf(), sequence };
-        Ok((file, newest.map(|(_, state)| state)))
+        let sequence = newest.map(|slot| slot.sequence);
+        let stored = newest.map(|slot| slot.binding).unwrap_or_default();
+        let file = StateFile { vfs, dir: snap_dir.to_path_buf(), sequence, stored, binding: None };
+        Ok((file, newest.map(|slot| slot.state)))
+    }
+
+    /// Whether `state`, the content of this file, is about the files in `dirs`.
+    pub fn provenance(
+        &self,
+        dirs: &DataDirs,
+        state: &State,
+        epochs: &EpochFiles,
+    ) -> Result<Provenance> {
+        self.stored.provenance(&*self.vfs, dirs, state, epochs)
+    }
+
+    /// From the next write on, the file describes the files that are in `dirs` now.
+    pub fn bind(&mut self, dirs: &DataDirs) {
+        self.binding = Some(Binding::of(&*self.vfs, dirs));
+    }
+
+    /// The server itself is about to replace logs and snapshots.
+    pub fn unbind_history(&mut self) {
+        if let Some(binding) = &mut self.binding {
+            binding.history = [0; 3];
+        }
+    }
+
+    /// Whether a write is needed although the state is unchanged.
+    pub fn has_new_binding(&self) -> bool {
+        self.binding.is_some_and(|binding| binding != self.stored)
     }
 
     /// Whether there is a file of which nothing can be read.
@@ -170,13 +210,15 @@ impl StateFile {
             file => file.map_err(Error::io("open", &path))?,
         };
         let offset = (sequence as u64 % 2) * SLOT_BYTES as u64;
-        file.write_all_at(&encode(sequence, state), offset).map_err(Error::io("write", &path))?;
+        let binding = self.binding.unwrap_or_default();
+        file.write_all_at(&encode(sequence, state, binding), offset)
+            .map_err(Error::io("write", &path))?;
         planted!(RenameNotSynced => {
             self.sequence = Some(sequence);
             return Ok(());
         });
         file.sync_data().map_err(Error::io("sync", &path))?;
-        self.sequence = Some(sequence);
+        (self.sequence, self.stored) = (Some(sequence), binding);
         Ok(())
     }
 
@@ -184,13 +226,17 @@ impl StateFile {
         let staged = self.dir.join(format!("{}{STATE_FILE}", crate::names::STAGED_PREFIX));
         let mut file =
             self.vfs.open(&staged, OpenMode::Create).map_err(Error::io("create", &staged))?;
-        let slots = [encode(0, state), encode(1, state)].concat();
+        if let Some(binding) = &mut self.binding {
+            binding.state_file = self.vfs.file_id(&staged).unwrap_or(0);
+        }
+        let binding = self.binding.unwrap_or_default();
+        let slots = [encode(0, state, binding), encode(1, state, binding)].concat();
         file.write_all_at(&slots, 0).map_err(Error::io("write", &staged))?;
         file.sync_data().map_err(Error::io("sync", &staged))?;
         drop(file);
         self.vfs.rename(&staged, path).map_err(Error::io("rename", &staged))?;
         self.vfs.sync_dir(&self.dir).map_err(Error::io("sync", &self.dir))?;
-        self.sequence = Some(1);
+        (self.sequence, self.stored) = (Some(1), binding);
         Ok(())
     }
 }
@@ -205,7 +251,7 @@ pub(crate) fn sync(vfs: &dyn Vfs, snap_dir: &Path) -> Result<()> {
     }
 }
 
-fn read(vfs: &dyn Vfs, path: &Path) -> Result<Option<(i64, State)>> {
+fn read(vfs: &dyn Vfs, path: &Path) -> Result<Option<Slot>> {
     let file = match vfs.open(path, OpenMode::Read) {
         Err(error) if error.kind() == io::ErrorKind::NotFound => return Ok(None),
         file => file.map_err(Error::io("open", path))?,
@@ -215,10 +261,10 @@ fn read(vfs: &dyn Vfs, path: &Path) -> Result<Option<(i64, State)>> {
         read_full(&*file, &mut bytes, (number * SLOT_BYTES) as u64).ok()?;
         decode(&bytes)
     };
-    Ok((0..2).filter_map(slot).max_by_key(|(sequence, _)| *sequence))
+    Ok((0..2).filter_map(slot).max_by_key(|slot| slot.sequence))
 }
 
-fn encode(sequence: i64, state: &State) -> Vec<u8> {
+fn encode(sequence: i64, state: &State, binding: Binding) -> Vec<u8> {
     let flag = |is_set: bool, flag: i32| if is_set { flag } else { 0 };
     let epochs = state.epochs.unwrap_or(Epochs { accepted: 0, current: 0 });
     let (lost_epoch, lost_zxid) = state.lost.unwrap_or_default();
@@ -229,8 +275,6 @@ fn encode(sequence: i64, state: &State) -> Vec<u8> {
     out.put_i32(
         flag(state.epochs.is_some(), HAS_EPOCHS)
             | flag(state.is_confirmed, IS_CONFIRMED)
-            | flag(state.is_id_lost, IS_ID_LOST)
-            | flag(state.has_wrong_digests, HAS_WRONG_DIGESTS)
             | flag(state.is_unsynchronized, IS_UNSYNCHRONIZED)
             | flag(state.is_closed, IS_CLOSED)
             | flag(state.lost.is_some(), HAS_LOST),
@@ -246,11 +290,15 @@ fn encode(sequence: i64, state: &State) -> Vec<u8> {
     }
     state.epoch_ends.0.iter().for_each(|end| out.put_i64(end.0));
     out.put_i32(crc32(&out));
+    out.put_i64(state.copy_of.map_or(-1, |server| server.0));
+    out.put_i64(binding.state_file as i64);
+    binding.history.iter().for_each(|id| out.put_i64(*id as i64));
+    out.put_i32(crc32(&out));
     out.resize(SLOT_BYTES, 0);
     out
 }
 
-fn decode(slot: &[u8]) -> Option<(i64, State)> {
+fn decode(slot: &[u8]) -> Option<Slot> {
     use Condition::{Damaged, Intact, Joining, New};
     let mut r = Reader::new(slot);
     let (magic, version, sequence) = (r.i32().ok()?, r.i32().ok()?, r.i64().ok()?);
@@ -267,6 +315,16 @@ fn decode(slot: &[u8]) -> Option<(i64, State)> {
     if (magic, version, r.i32().ok()?) != (MAGIC, VERSION, checksum) {
         return None;
     }
+    let (mut copy_of, mut binding) = (None, Binding::default());
+    if slot[r.position()..].iter().any(|byte| *byte != 0) {
+        copy_of = Some(ServerId(r.i64().ok()?)).filter(|server| server.0 >= 0);
+        for id in [&mut binding.state_file].into_iter().chain(&mut binding.history) {
+            *id = r.i64().ok()? as u64;
+        }
+        if crc32(&slot[..r.position()]) != r.i32().ok()? {
+            return None;
+        }
+    }
     let [accepted, current, ensemble, durable, committed, lost_epoch, lost_zxid, repairs] = numbers;
     let state = State {
         condition: *[Intact, New, Joining, Damaged].get(usize::from(condition))?,
@@ -274,8 +332,7 @@ fn decode(slot: &[u8]) -> Option<(i64, State)> {
         ensemble: ensemble as u64,
         is_confirmed: flags & IS_CONFIRMED != 0,
         is_unsynchronized: flags & IS_UNSYNCHRONIZED != 0,
-        is_id_lost: flags & IS_ID_LOST != 0,
-        has_wrong_digests: flags & HAS_WRONG_DIGESTS != 0,
+        copy_of,
         durable: Zxid(durable),
         committed: Zxid(committed),
         is_closed: flags & IS_CLOSED != 0,
@@ -283,7 +340,7 @@ fn decode(slot: &[u8]) -> Option<(i64, State)> {
         repairs: repairs as u64,
         epoch_ends,
     };
-    Some((sequence, state))
+    Some(Slot { sequence, state, binding })
 }
 
 fn crc32(bytes: &[u8]) -> i32 {
@@ -305,9 +362,8 @@ mod tests {
             epochs: Some(Epochs { accepted: 4, current: 3 }),
             ensemble: u64::MAX - 7,
             is_confirmed: true,
-            is_id_lost: true,
             is_unsynchronized: true,
-            has_wrong_digests: true,
+            copy_of: Some(ServerId(0)),
             durable: Zxid::new(3, counter),
             committed: Zxid::new(3, 1),
             is_closed: true,

@@ -62,7 +62,7 @@ fn remove_snapshots_after(vfs: &dyn Vfs, dir: &Path, to: Zxid) -> Result<()> {
 fn start_over(vfs: &Arc<dyn Vfs>, dirs: &DataDirs, options: &RecoveryOptions) -> Result<()> {
     let (staging, _) = install::prepare_staging(&**vfs, dirs, options.limits)?;
     let snapshot = write_first_snapshot(vfs, &staging, options)?;
-    install::install(&**vfs, dirs, &snapshot, options.limits)
+    install::install(&**vfs, dirs, &snapshot, None, options.limits)
 }
 
 /// Whether a snapshot can be read from which the logs lead to `to` without a hole.

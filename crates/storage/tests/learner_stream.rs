@@ -42,7 +42,7 @@ fn receive(
     options: &RecoveryOptions,
     input: &mut dyn Read,
 ) -> Result<Incoming, TransferError> {
-    Incoming::receive(vfs, &dirs(), ZXID, options, SMALL_LOG, input)
+    Incoming::receive(vfs, &dirs(), ZXID, options, SMALL_LOG, input, &mut |_| {})
 }
 
 #[test]

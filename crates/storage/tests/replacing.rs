@@ -78,7 +78,8 @@ fn install(vfs: &Arc<dyn Vfs>, dirs: &DataDirs, epoch: u32) -> Outcome {
     let zxid = Zxid::new(epoch, 12);
     let (options, log) = (RecoveryOptions::default(), LogOptions { ..SMALL_LOG });
     let stream = snapshot_stream(zxid);
-    let mut incoming = Incoming::receive(vfs, dirs, zxid, &options, log, &mut &stream[..])?;
+    let mut incoming =
+        Incoming::receive(vfs, dirs, zxid, &options, log, &mut &stream[..], &mut |_| {})?;
     for zxid in zxid.0 + 1..=zxid.0 + 3 {
         incoming.log().append(Zxid(zxid), &txn_bytes(zxid, &noise(zxid + 50, 300)))?;
         if zxid % 2 == 0 {
@@ -219,7 +220,8 @@ fn a_tree_of_many_writes_comes_back_from_a_real_disk_as_it_was_sent() {
     let vfs: Arc<dyn Vfs> = Arc::new(OsVfs);
     real.prepare(&*vfs, true).unwrap();
     let (zxid, options) = (Zxid(90), RecoveryOptions::default());
-    let incoming = Incoming::receive(&vfs, &real, zxid, &options, SMALL_LOG, &mut &sent[..]);
+    let incoming =
+        Incoming::receive(&vfs, &real, zxid, &options, SMALL_LOG, &mut &sent[..], &mut |_| {});
     incoming.unwrap().install().unwrap();
 
     let mut back = Vec::new();
@@ -283,7 +285,7 @@ fn an_aborted_transfer_leaves_nothing_and_the_next_one_starts_clean() {
     let stream = snapshot_stream(Zxid(12));
     let options = RecoveryOptions::default();
     let receive = |stream: &[u8]| {
-        Incoming::receive(&vfs, &dirs(), Zxid(12), &options, SMALL_LOG, &mut &*stream)
+        Incoming::receive(&vfs, &dirs(), Zxid(12), &options, SMALL_LOG, &mut &*stream, &mut |_| {})
     };
     let mut incoming = receive(&stream).unwrap();
     append(incoming.log(), 13, 10);
@@ -308,7 +310,8 @@ fn digests_count_from_the_last_transaction_that_came_with_a_snapshot() {
     let (options, stream) = (RecoveryOptions::default(), snapshot_stream(Zxid(12)));
     let digest = TxnDigest { version: TxnDigest::VERSION, tree_digest: 99 };
     let mut incoming =
-        Incoming::receive(&vfs, &dirs(), Zxid(12), &options, SMALL_LOG, &mut &*stream).unwrap();
+        Incoming::receive(&vfs, &dirs(), Zxid(12), &options, SMALL_LOG, &mut &*stream, &mut |_| {})
+            .unwrap();
     for zxid in 13..=15 {
         let mut txn = Vec::new();
         let digest = (zxid < 15).then_some(digest);
@@ -334,7 +337,15 @@ fn a_change_that_failed_halfway_is_finished_before_the_next_one() {
         }
         // The next leader went away in the middle of its snapshot.
         let options = RecoveryOptions::default();
-        let next = Incoming::receive(&vfs, &dirs, Zxid(9), &options, SMALL_LOG, &mut &b"\0"[..]);
+        let next = Incoming::receive(
+            &vfs,
+            &dirs,
+            Zxid(9),
+            &options,
+            SMALL_LOG,
+            &mut &b"\0"[..],
+            &mut |_| {},
+        );
         next.map(|_| ()).unwrap_err();
         assert_eq!(state(&vfs, &dirs), new, "call {call}");
     }

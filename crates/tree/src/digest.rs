@@ -1,7 +1,7 @@
 use std::collections::VecDeque;
 
 use crc32fast::Hasher;
-use proto::{Data, DataRef, StatPersisted, TxnDigest, Zxid, ZxidDigest};
+use proto::{DataRef, StatPersisted, TxnDigest, Zxid, ZxidDigest};
 
 use crate::charset::Charset;
 
@@ -26,7 +26,7 @@ pub struct DigestMismatch {
 
 /// A node's part of the tree digest (version 2 of `DigestCalculator`): CRC-32 over path, data and
 /// stat. Nodes below `/zookeeper` have none.
-pub fn node_digest(path: &str, data: &Data, stat: &StatPersisted) -> i64 {
+pub fn node_digest<'a>(path: &str, data: impl Into<DataRef<'a>>, stat: &StatPersisted) -> i64 {
     NodeDigest::new(path).map_or(0, |digest| digest.compute(data.into(), stat))
 }
 
@@ -292,6 +292,17 @@ impl Digests {
         self.from_snapshot
     }
 
+    /// Whether the only mismatch so far is that of a snapshot's digest, directly before `zxid`.
+    pub(crate) fn is_snapshot_mismatch_before(&self, zxid: Zxid) -> bool {
+        self.last.is_none() && self.first_mismatch.is_some_and(|it| it.zxid.next() == zxid)
+    }
+
+    pub(crate) fn forget_mismatch(&mut self) {
+        self.mismatches = 0;
+        self.first_mismatch = None;
+        self.searched_epoch = None;
+    }
+
     pub(crate) fn mismatches(&self) -> u64 {
         self.mismatches
     }
@@ -303,6 +314,8 @@ impl Digests {
 
 #[cfg(test)]
 mod tests {
+    use proto::Data;
+
     use super::*;
 
     #[test]

@@ -1,7 +1,7 @@
-use proto::Zxid;
+use proto::{ServerId, Zxid};
 
 use crate::Epoch;
-use crate::integrity::{EnsembleId, RepairReason};
+use crate::integrity::{Confirmation, EnsembleId, RepairReason};
 use crate::wire::ProposedTxn;
 use membership::View;
 
@@ -17,6 +17,8 @@ pub enum DiskCommand {
     PersistEnsembleId(EnsembleId),
     /// Persist that the history is untrusted. Ordered with the epoch writes.
     BeginRepair(RepairReason),
+    /// Persist that the tree no longer counts as a copy. Ordered with the epoch writes.
+    ConfirmCopy(Confirmation),
     /// Append to the log. Between the arrival of a snapshot and its installation: to the log
     /// that will belong to it, while the old history stays in effect.
     Append(ProposedTxn),
@@ -25,9 +27,8 @@ pub enum DiskCommand {
         /// The last one to keep.
         to: Zxid,
     },
-    /// Write this view to the configuration files before any later append or `currentEpoch`:
-    /// acknowledging either may commit it. There is no completion event. As in Java, a server
-    /// goes on without it if the files are not writable at all.
+    /// Store this view before any later append or `currentEpoch`: acknowledging either may commit
+    /// it. There is no completion event; a server that cannot store it waits or stops.
     PersistView(View),
     /// Atomically replace the history with the received snapshot and the entries appended to it.
     InstallSnapshot {
@@ -35,7 +36,18 @@ pub enum DiskCommand {
         zxid: Zxid,
         /// What it holds together with the log behind it.
         upto: Zxid,
+        /// Where it comes from.
+        origin: SnapshotOrigin,
     },
+}
+
+/// Where a snapshot comes from, which decides what happens to the files that it replaces.
+#[derive(Debug, Clone, Copy, PartialEq, Eq, Default)]
+pub struct SnapshotOrigin {
+    /// Becomes [`crate::integrity::Recovered::copy_of`].
+    pub leader: Option<ServerId>,
+    /// Whether the old history is known to have transactions that the leader's lacks.
+    pub is_other_history: bool,
 }
 
 /// What survives a power loss from now on: file, size, name and directory are synced.
@@ -49,6 +61,8 @@ pub enum Durable {
     EnsembleId(EnsembleId),
     /// [`DiskCommand::BeginRepair`].
     RepairBegun(RepairReason),
+    /// [`DiskCommand::ConfirmCopy`].
+    CopyConfirmed(Confirmation),
     /// The log up to here.
     Log {
         /// The last durable zxid.

@@ -1,4 +1,4 @@
-use proto::Zxid;
+use proto::{TxnHeader, Zxid};
 
 use crate::Epoch;
 use crate::election::HistoryEnd;
@@ -42,6 +42,52 @@ pub trait History {
 
     /// Whether replaying is cheaper than a snapshot (`zookeeper.snapshotSizeFactor`).
     fn is_worth_replaying(&self, after: Zxid, upto: Zxid) -> bool;
+
+    /// The size of the entries after `after` that a snapshot would spare; `None` if they cannot be
+    /// read.
+    fn bytes_before_snapshot(&self, after: Zxid) -> Option<u64>;
+
+    /// What identifies this history at `zxid`.
+    fn fingerprint(&self, zxid: Zxid) -> Fingerprint;
+
+    /// The fingerprint at which a history that ends at `last` would be continued.
+    fn join_point(&self, last: Zxid) -> Fingerprint {
+        self.fingerprint(self.floor(last).unwrap_or(Fingerprint::NO_JOIN))
+    }
+}
+
+/// What tells two histories apart that have the same zxid.
+#[derive(Debug, Clone, Copy, PartialEq, Eq, Default)]
+pub struct Fingerprint {
+    /// The position.
+    pub zxid: Zxid,
+    /// The record there, if it is known.
+    pub record: Option<RecordHash>,
+    /// The zxid and the digest of the newest snapshot, if that has an exact digest.
+    pub snapshot: Option<(Zxid, i64)>,
+}
+
+impl Fingerprint {
+    /// The position if the learner's history ends before the leader's log begins.
+    pub const NO_JOIN: Zxid = Zxid(-1);
+}
+
+/// A hash of the session, request number and time of a transaction. Java keeps these when it
+/// rewrites a record, but not the rest.
+#[derive(Debug, Clone, Copy, PartialEq, Eq, Default)]
+pub struct RecordHash(pub u32);
+
+impl RecordHash {
+    /// The hash of the record with this header. Servers of different releases compare it, so the
+    /// formula cannot change.
+    pub fn of(header: &TxnHeader) -> Self {
+        const GOLDEN_RATIO: u64 = 0x9e37_79b9_7f4a_7c15;
+        let mut hash = 0_u64;
+        for field in [header.client_id.0, header.cxid.into(), header.time_ms] {
+            hash = (hash ^ field as u64).wrapping_mul(GOLDEN_RATIO).rotate_left(32);
+        }
+        RecordHash(hash as u32)
+    }
 }
 
 /// Whether `next` may directly follow `last` in a log.

@@ -22,8 +22,8 @@ pub enum Integrity {
     /// It has every promise that it gave and every transaction that it acknowledged.
     #[default]
     Intact,
-    /// It has no record of any promise: it is new, wiped, restored from a backup, or was
-    /// standalone.
+    /// Its files do not show what it has promised: it is new, wiped, copied, restored from a backup,
+    /// or was standalone.
     New,
     /// It was [new](Integrity::New) and met an ensemble, of which it may have been a member.
     Joining,
@@ -76,7 +76,7 @@ impl EnsembleId {
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Error)]
 pub enum Cause {
     /// A new server met one with history.
-    #[error("it has no record of any epoch, and server {0} has history")]
+    #[error("its data is empty, copied or restored, and server {0} has history")]
     MetHistory(ServerId),
     /// An ensemble without a single transaction met a voter with data from elsewhere.
     #[error("the ensemble has no transaction yet, and server {0} brings data")]
@@ -94,11 +94,9 @@ pub enum Cause {
     /// A quorum has another digest at this zxid.
     #[error("digest mismatch at {0}: its tree differs from that of the other servers")]
     Diverged(Zxid),
-    /// The tree that its files give does not have the digest that they state.
-    #[error(
-        "digest mismatch: its snapshot and transaction logs do not give the tree that they state"
-    )]
-    InconsistentFiles,
+    /// Its tree contradicts the digest of its own snapshot.
+    #[error("digest mismatch: the nodes of its snapshot do not have the digest that it states")]
+    FailedCheck,
     /// The leader's history lacks a transaction that is known here as committed.
     #[error("the leader's history lacks {0}, which was committed: acknowledged writes are lost")]
     LeaderLacks(Zxid),
@@ -111,8 +109,15 @@ pub struct RepairReason {
     pub cause: Cause,
     /// How far its history reaches.
     pub had: HistoryEnd,
-    /// See [`Recovered::has_wrong_digests`].
-    pub has_wrong_digests: bool,
+}
+
+/// Who has confirmed a tree that came by snapshot.
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+pub enum Confirmation {
+    /// A quorum that did not get it from each other. The files that it has replaced can go.
+    Witnesses,
+    /// Every voter has it, but too many by copy. Only the replaced files could still show an error.
+    Copies,
 }
 
 /// What the disk of a member holds.
@@ -125,11 +130,8 @@ pub struct Recovered {
     pub integrity: Integrity,
     /// The ensemble that they belong to.
     pub ensemble: Option<EnsembleId>,
-    /// Whether an ensemble id may have been lost with a damaged state file.
-    pub is_id_lost: bool,
-    /// Whether the last digests in its log are those of a tree that was outvoted. Others have logged
-    /// them too, so a mismatch with them is no sign of damage.
-    pub has_wrong_digests: bool,
+    /// The leader whose snapshot its tree comes from, until other servers have confirmed that tree.
+    pub copy_of: Option<ServerId>,
 }
 
 impl Recovered {
@@ -146,16 +148,18 @@ impl Recovered {
             Durable::CurrentEpoch(epoch) => {
                 self.position.accepted = self.position.accepted.max(epoch);
                 self.position.current = epoch;
-                (self.integrity, self.has_wrong_digests) = (Integrity::Intact, false);
+                self.integrity = Integrity::Intact;
             }
-            Durable::EnsembleId(id) => (self.ensemble, self.is_id_lost) = (Some(id), false),
+            Durable::EnsembleId(id) => self.ensemble = Some(id),
+            Durable::CopyConfirmed(_) | Durable::Truncated { to: Zxid::ZERO } => {
+                self.copy_of = None
+            }
             Durable::RepairBegun(reason) => self.begin_repair(reason),
             Durable::Log { .. } | Durable::Truncated { .. } | Durable::Snapshot { .. } => {}
         }
     }
 
-    fn begin_repair(&mut self, RepairReason { cause, had, has_wrong_digests }: RepairReason) {
-        self.has_wrong_digests = has_wrong_digests;
+    fn begin_repair(&mut self, RepairReason { cause, had }: RepairReason) {
         self.integrity = match cause {
             Cause::MetHistory(_) => Integrity::Joining,
             Cause::Superseded(_) => {
@@ -165,10 +169,13 @@ impl Recovered {
             // For this ensemble the disk is as good as empty.
             Cause::OtherEnsemble { .. } => {
                 (self.position.accepted, self.position.current) = (Epoch::ZERO, Epoch::ZERO);
-                self.ensemble = None;
+                (self.ensemble, self.copy_of) = (None, None);
                 Integrity::Damaged { had: Some(HistoryEnd::default()) }
             }
-            Cause::Diverged(_) | Cause::InconsistentFiles | Cause::LeaderLacks(_) => {
+            Cause::Diverged(_) | Cause::FailedCheck => Integrity::Damaged { had: Some(had) },
+            // No other server may have those writes, so these files are more than a copy.
+            Cause::LeaderLacks(_) => {
+                self.copy_of = None;
                 Integrity::Damaged { had: Some(had) }
             }
         };

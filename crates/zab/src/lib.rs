@@ -42,7 +42,7 @@ pub use misbehaved::PeerMisbehaved;
 pub use proposals::Proposals;
 pub use proto::Defect;
 pub use server_state::ServerState;
-pub use sync_plan::SyncPlan;
+pub use sync_plan::{SnapshotUse, SyncPlan};
 pub use timeline::{ReplayLimits, Timeline};
 pub use transfer_error::TransferError;
 pub use zab_state::ZabState;

@@ -14,6 +14,7 @@ use proto::{ServerId, Zxid};
 use crate::backlog::Backlog;
 use crate::history::History;
 use crate::leader::{Closed, Input, Item, LearnerId, LearnerView, Output};
+use crate::sync_plan::{SnapshotUse, may_have_standalone_past};
 use crate::wire::{
     ConfigText, Extension, FromLeader, FromLearner, LearnerInfo, PROTOCOL_VERSION, ProposedTxn,
     Upstream,
@@ -44,7 +45,9 @@ struct Observer {
     stage: Stage,
     /// `None` until the observer has identified itself.
     server: Option<ServerId>,
-    has_access_control: bool,
+    extension: Option<Extension>,
+    /// Whether it has said that its history cannot be continued.
+    needs_snapshot: bool,
     backlog: Backlog,
 }
 
@@ -127,7 +130,8 @@ impl ObserverMaster {
 
     /// Disconnects the observers that would not enforce users and roles.
     pub(crate) fn close_without_access_control(&mut self) {
-        for observer in self.those(|it| it.server.is_some() && !it.has_access_control) {
+        let enforces = |it: &Observer| it.extension.is_some_and(|it| it.has_access_control);
+        for observer in self.those(|it| it.server.is_some() && !enforces(it)) {
             self.close(observer, Closed::NoAccessControl);
         }
     }
@@ -144,7 +148,8 @@ impl ObserverMaster {
                 let new = Observer {
                     stage: Stage::New,
                     server: None,
-                    has_access_control: false,
+                    extension: None,
+                    needs_snapshot: false,
                     backlog: Backlog::default(),
                 };
                 self.observers.insert(observer, new);
@@ -230,10 +235,13 @@ impl ObserverMaster {
         };
         match (stage, packet) {
             (Stage::New, FromLearner::ObserverInfo { info, .. }) => {
-                self.on_learner_info(observer, &info)?
+                self.on_learner_info(observer, &info, history)?
             }
             (Stage::New, FromLearner::FollowerInfo { .. }) => {
                 return Err(PeerMisbehaved::NoObserver);
+            }
+            (Stage::SentLeaderInfo, FromLearner::NeedSnapshot) => {
+                self.observers.entry(observer).and_modify(|known| known.needs_snapshot = true);
             }
             (Stage::SentLeaderInfo, FromLearner::AckEpoch { last_zxid, .. }) => {
                 // -1 stands for nothing at all.
@@ -271,6 +279,7 @@ impl ObserverMaster {
         &mut self,
         observer: LearnerId,
         info: &LearnerInfo,
+        history: &dyn History,
     ) -> Result<(), PeerMisbehaved> {
         let server = info.check(self.config.version().unwrap_or(0))?;
         if server == self.me {
@@ -281,11 +290,11 @@ impl ObserverMaster {
         }
         if let Some(known) = self.observers.get_mut(&observer) {
             known.server = Some(server);
-            known.has_access_control = info.extension.is_some_and(|it| it.has_access_control);
+            known.extension = info.extension;
         }
         self.enter(observer, Stage::SentLeaderInfo);
         let (epoch, protocol_version) = (self.epoch, PROTOCOL_VERSION);
-        let extension = info.extension.map(|_| Extension {
+        let extension = info.extension.map(|theirs| Extension {
             heartbeat_timeout_ms: 0,
             ensemble: None,
             supports_transfer: false,
@@ -293,6 +302,7 @@ impl ObserverMaster {
             supports_read_barrier: true,
             upstream: self.upstream,
             has_access_control: true,
+            history: theirs.history.map(|end| history.join_point(end.zxid)),
         });
         self.send_packet(observer, FromLeader::LeaderInfo { epoch, protocol_version, extension });
         Ok(())
@@ -306,7 +316,12 @@ impl ObserverMaster {
         if last > end && last.epoch() == self.epoch.0 {
             return self.enter(observer, Stage::Ahead { last });
         }
-        let plan = SyncPlan::choose(last, end, history, self.limits.force_snapshot);
+        let known = &self.observers[&observer];
+        let needs_snapshot = self.limits.force_snapshot
+            || known.needs_snapshot
+            || may_have_standalone_past(last, known.extension);
+        let snapshots = if needs_snapshot { SnapshotUse::Always } else { SnapshotUse::IfCheaper };
+        let plan = SyncPlan::choose(last, end, history, snapshots);
         let by_snapshot = matches!(plan, SyncPlan::Snap { .. });
         if self.is_busy_with_syncs(by_snapshot) {
             return self.close(observer, Closed::TooManySyncs);

@@ -2,7 +2,29 @@ use proto::Zxid;
 
 use crate::history::History;
 use crate::leader::Item;
-use crate::wire::FromLeader;
+use crate::wire::{Extension, FromLeader};
+
+/// How much more of the log is sent so that a learner keeps a tree of its own.
+const EXTRA_REPLAY_MAX_BYTES: u64 = 64 << 20;
+
+/// When a learner gets a snapshot although its history could be continued.
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+pub enum SnapshotUse {
+    /// In any case.
+    Always,
+    /// If that is cheaper, as in Java.
+    IfCheaper,
+    /// Only if that is much cheaper, because no quorum has checked this server's tree.
+    IfMuchCheaper,
+    /// Only if the log cannot be read.
+    LastResort,
+}
+
+/// Whether a learner that ends at `last` may have another history and cannot check it. Every
+/// standalone server uses the zxids of epoch 0.
+pub(crate) fn may_have_standalone_past(last: Zxid, extension: Option<Extension>) -> bool {
+    last > Zxid::ZERO && last.epoch() == 0 && extension.is_none_or(|it| it.history.is_none())
+}
 
 /// How a learner gets the leader's history.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
@@ -31,9 +53,9 @@ impl SyncPlan {
     /// Positions are compared with what the leader really has: a learner is truncated only to an
     /// entry of its own last epoch, which it must share because an epoch has one leader
     /// (`LearnerHandler.syncFollower`, where the last rule is missing).
-    pub fn choose(last: Zxid, end: Zxid, history: &dyn History, force_snapshot: bool) -> Self {
+    pub fn choose(last: Zxid, end: Zxid, history: &dyn History, snapshots: SnapshotUse) -> Self {
         let snap = SyncPlan::Snap { zxid: history.snapshot_zxid() };
-        if force_snapshot {
+        if snapshots == SnapshotUse::Always {
             return snap;
         }
         let Some(common) = history.floor(last.min(end)) else { return snap };
@@ -44,10 +66,16 @@ impl SyncPlan {
         } else {
             return snap;
         };
-        if common < end && !history.is_worth_replaying(common, end) {
-            return snap;
+        let is_replay_preferred = match (snapshots, history.bytes_before_snapshot(common)) {
+            (SnapshotUse::IfMuchCheaper, Some(bytes)) => bytes <= EXTRA_REPLAY_MAX_BYTES,
+            (SnapshotUse::LastResort, Some(_)) => true,
+            _ => false,
+        };
+        if common >= end || is_replay_preferred || history.is_worth_replaying(common, end) {
+            plan
+        } else {
+            snap
         }
-        plan
     }
 
     /// What a learner is sent for it, up to `end`.
@@ -75,6 +103,7 @@ impl SyncPlan {
 #[cfg(test)]
 mod tests {
     use super::*;
+    use crate::history::Fingerprint;
 
     /// Entries (1,1)..(1,5), (3,1)..(3,4); everything up to (1,2) is only in the snapshot.
     struct Leader;
@@ -89,6 +118,14 @@ mod tests {
             Zxid::new(1, 2)
         }
 
+        fn bytes_before_snapshot(&self, _after: Zxid) -> Option<u64> {
+            Some(0)
+        }
+
+        fn fingerprint(&self, zxid: Zxid) -> Fingerprint {
+            Fingerprint { zxid, ..Fingerprint::default() }
+        }
+
         fn is_worth_replaying(&self, after: Zxid, _upto: Zxid) -> bool {
             after != Zxid::new(1, 3)
         }
@@ -97,7 +134,10 @@ mod tests {
     #[track_caller]
     fn check(last: (u32, u32), end: (u32, u32), emit: SyncPlan) {
         let end = Zxid::new(end.0, end.1);
-        assert_eq!(SyncPlan::choose(Zxid::new(last.0, last.1), end, &Leader, false), emit);
+        assert_eq!(
+            SyncPlan::choose(Zxid::new(last.0, last.1), end, &Leader, SnapshotUse::IfCheaper),
+            emit
+        );
     }
 
     #[test]
@@ -123,7 +163,12 @@ mod tests {
         check((3, 0), (3, 4), snap);
         // Cheaper from a snapshot.
         check((1, 3), (3, 4), snap);
-        let forced = SyncPlan::choose(Zxid::new(3, 4), Zxid::new(3, 4), &Leader, true);
+        let forced =
+            SyncPlan::choose(Zxid::new(3, 4), Zxid::new(3, 4), &Leader, SnapshotUse::Always);
         assert_eq!(forced, snap);
+        for snapshots in [SnapshotUse::IfMuchCheaper, SnapshotUse::LastResort] {
+            let plan = SyncPlan::choose(Zxid::new(1, 3), Zxid::new(3, 4), &Leader, snapshots);
+            assert_eq!(plan, diff(1, 3));
+        }
     }
 }

@@ -2,7 +2,10 @@ use std::collections::VecDeque;
 
 use proto::Zxid;
 
-use crate::history::{History, extends};
+use crate::history::{Fingerprint, History, RecordHash, extends};
+
+/// How many of the latest records can be compared. It is above the default of `snapCount`.
+const HASHES_MAX: usize = 1 << 17;
 
 /// How much of an old log is replayed for others rather than a snapshot sent to them.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
@@ -35,6 +38,10 @@ pub struct Timeline {
     /// What the newest snapshot on the disk holds, and its size.
     snapshot: Zxid,
     snapshot_bytes: u64,
+    /// The zxid and the digest of the newest snapshot whose digest is known.
+    snapshot_digest: Option<(Zxid, i64)>,
+    /// Those of the latest entries of `runs`, the newest first.
+    hashes: VecDeque<RecordHash>,
     /// The latest position after which the log could not be read.
     unreadable_after: Option<Zxid>,
     replay_limits: ReplayLimits,
@@ -69,6 +76,8 @@ impl Timeline {
             runs: VecDeque::new(),
             snapshot,
             snapshot_bytes: bytes,
+            snapshot_digest: None,
+            hashes: VecDeque::new(),
             unreadable_after: None,
             replay_limits,
         }
@@ -80,7 +89,9 @@ impl Timeline {
     }
 
     /// Appends a log entry, in order. The timeline restarts after a gap.
-    pub fn append(&mut self, zxid: Zxid, bytes: u64) {
+    pub fn append(&mut self, zxid: Zxid, bytes: u64, hash: RecordHash) {
+        self.hashes.truncate(HASHES_MAX - 1);
+        self.hashes.push_front(hash);
         match self.runs.back_mut() {
             Some(run) if run.last.epoch() == zxid.epoch() && run.last.next() == zxid => {
                 run.last = zxid;
@@ -106,6 +117,11 @@ impl Timeline {
         }
     }
 
+    /// The nodes of the snapshot at `zxid` have this digest.
+    pub fn set_snapshot_digest(&mut self, zxid: Zxid, digest: i64) {
+        self.snapshot_digest = Some((zxid, digest));
+    }
+
     /// The snapshot that is on the disk after newer ones were removed.
     pub fn snapshot_found(&mut self, zxid: Zxid, bytes: u64) {
         self.snapshot = zxid;
@@ -121,6 +137,8 @@ impl Timeline {
     /// [`Timeline::snapshot_found`] has to report which one is left.
     pub fn truncate(&mut self, to: Zxid) {
         self.snapshot = self.snapshot.min(to);
+        self.snapshot_digest.take_if(|(zxid, _)| *zxid > to);
+        self.hashes.drain(..self.count_after(to).min(self.hashes.len()));
         while let Some(run) = self.runs.back_mut() {
             if run.last <= to {
                 break;
@@ -185,6 +203,10 @@ impl Timeline {
         self.runs.back().map_or(self.snapshot, |run| run.last.max(self.snapshot))
     }
 
+    fn count_after(&self, zxid: Zxid) -> usize {
+        self.runs.iter().map(|run| run.count_between(zxid, run.last) as usize).sum()
+    }
+
     /// The approximate size of the entries after `after` and up to `upto`.
     fn bytes_between(&self, after: Zxid, upto: Zxid) -> u64 {
         let part = |run: &Run| run.bytes * run.count_between(after, upto) / run.count();
@@ -210,8 +232,19 @@ impl History for Timeline {
         self.snapshot
     }
 
+    fn bytes_before_snapshot(&self, after: Zxid) -> Option<u64> {
+        let is_readable = after >= self.snapshot || Some(after) > self.unreadable_after;
+        is_readable.then(|| self.bytes_between(after, self.snapshot))
+    }
+
+    fn fingerprint(&self, zxid: Zxid) -> Fingerprint {
+        let is_entry = self.runs.iter().any(|run| (run.first..=run.last).contains(&zxid));
+        let record = if is_entry { self.hashes.get(self.count_after(zxid)).copied() } else { None };
+        Fingerprint { zxid, record, snapshot: self.snapshot_digest }
+    }
+
     fn is_worth_replaying(&self, after: Zxid, upto: Zxid) -> bool {
-        if after < self.snapshot && Some(after) <= self.unreadable_after {
+        if self.bytes_before_snapshot(after).is_none() {
             return false;
         }
         // Entries after the snapshot are sent in any case.
@@ -238,8 +271,8 @@ mod tests {
     /// Snapshot at (1,4), entries (1,3)..(1,9), (3,1)..(3,5).
     fn timeline() -> Timeline {
         let mut timeline = Timeline::new(at(1, 4), 1000, ReplayLimits::default());
-        (3..10).for_each(|c| timeline.append(at(1, c), 10));
-        (1..6).for_each(|c| timeline.append(at(3, c), 10));
+        (3..10).for_each(|c| timeline.append(at(1, c), 10, RecordHash(c)));
+        (1..6).for_each(|c| timeline.append(at(3, c), 10, RecordHash(c)));
         timeline
     }
 
@@ -285,13 +318,24 @@ mod tests {
     }
 
     #[test]
+    fn a_record_keeps_its_hash_through_a_cut_and_a_purge() {
+        let mut timeline = timeline();
+        timeline.truncate(at(1, 7));
+        timeline.append(at(4, 1), 10, RecordHash(1));
+        timeline.forget_before(at(1, 5));
+        let hashes = [at(1, 4), at(1, 5), at(1, 7), at(1, 8), at(4, 1)]
+            .map(|zxid| timeline.fingerprint(zxid).record.map(|hash| hash.0));
+        assert_eq!(hashes, [None, Some(5), Some(7), None, Some(1)]);
+    }
+
+    #[test]
     fn a_cut_keeps_what_is_before_it() {
         let mut timeline = timeline();
         timeline.truncate(at(3, 2));
         assert_eq!(timeline.last(), at(3, 2));
         timeline.truncate(at(1, 6));
         assert_eq!(timeline.last(), at(1, 6));
-        timeline.append(at(4, 1), 10);
+        timeline.append(at(4, 1), 10, RecordHash(1));
         assert_eq!(timeline.floor(at(3, 9)), Some(at(1, 6)));
     }
 
@@ -325,17 +369,17 @@ mod tests {
     #[test]
     fn a_hole_begins_the_timeline_anew() {
         let mut timeline = timeline();
-        timeline.append(at(3, 8), 10);
+        timeline.append(at(3, 8), 10, RecordHash(8));
         assert_eq!(timeline.floor(at(3, 7)), Some(at(3, 7)));
         assert_eq!(timeline.floor(at(3, 5)), None);
-        timeline.append(at(9, 2), 10);
+        timeline.append(at(9, 2), 10, RecordHash(2));
         assert_eq!(timeline.floor(at(9, 0)), None);
     }
 
     #[test]
     fn old_entries_are_replayed_while_they_are_cheaper_than_the_snapshot() {
         let mut timeline = Timeline::new(at(1, 0), 10_000, ReplayLimits::default());
-        (1..=2000).for_each(|c| timeline.append(at(1, c), 10));
+        (1..=2000).for_each(|c| timeline.append(at(1, c), 10, RecordHash(c)));
         assert!(timeline.is_worth_replaying(at(1, 0), at(1, 2000)), "all behind the snapshot");
         timeline.snapshot_written(at(1, 2000), 10_000);
         assert!(timeline.is_worth_replaying(at(1, 1500), at(1, 2000)));

@@ -102,7 +102,8 @@ fn relay(mut input: &[u8]) -> Option<Vec<u8>> {
     dirs.prepare(&*vfs, true).expect("a folder in memory");
     let options = RecoveryOptions { limits: LIMITS, ..RecoveryOptions::default() };
     let log = LogOptions::default();
-    let incoming = Incoming::receive(&vfs, &dirs, Zxid(1), &options, log, &mut input).ok()?;
+    let incoming =
+        Incoming::receive(&vfs, &dirs, Zxid(1), &options, log, &mut input, &mut |_| {}).ok()?;
     incoming.install().expect("a snapshot in memory");
     let mut sent = Vec::new();
     send_snapshot(&*vfs, &dirs.snap_dir(), Zxid(1), LIMITS, &mut sent)

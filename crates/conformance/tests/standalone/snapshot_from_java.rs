@@ -112,7 +112,8 @@ fn what_a_java_leader_sends_is_what_we_send_from_our_file_of_it() {
     dirs.prepare(&*vfs, true).unwrap();
     let mut tee = Tee { input: from_leader, seen: Vec::new() };
     let (recovery, log) = (RecoveryOptions::default(), LogOptions::default());
-    let incoming = Incoming::receive(&vfs, &dirs, zxid, &recovery, log, &mut tee).unwrap();
+    let incoming =
+        Incoming::receive(&vfs, &dirs, zxid, &recovery, log, &mut tee, &mut |_| {}).unwrap();
     assert_eq!(receive(&mut tee.input).0, NEWLEADER, "nothing behind the snapshot was taken");
     assert_eq!(incoming.install().unwrap(), zxid);
 

@@ -61,6 +61,10 @@ impl Vfs for OverlayVfs {
         Ok(entries)
     }
 
+    fn file_id(&self, path: &Path) -> io::Result<u64> {
+        OsVfs.file_id(path)
+    }
+
     fn metadata(&self, path: &Path) -> io::Result<Entry> {
         if self.is_added(path) {
             return self.added.metadata(path);

@@ -21,8 +21,8 @@ impl Peer {
             recent.dedup();
         }
         let differs = tree.digest_differs();
-        let is_inherited = self.ensemble.as_ref().is_some_and(|it| it.is_mismatch_inherited);
-        self.feed(member::Input::Digests(Digests { recent, differs, is_inherited }));
+        let are_disabled = !self.settings.digest;
+        self.feed(member::Input::Digests(Digests { recent, differs, are_disabled }));
     }
 
     /// After a mismatch the member asks the others which tree is right.

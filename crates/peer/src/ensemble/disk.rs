@@ -1,8 +1,10 @@
 //! Disk commands of the member, and their effect on the state of the peer.
 
-use proto::Zxid;
+use jute::Reader;
+use proto::{TxnHeader, Zxid};
 use tree::DataTree;
-use zab::disk::{DiskCommand, Durable};
+use zab::disk::{DiskCommand, Durable, SnapshotOrigin};
+use zab::history::RecordHash;
 use zab::member;
 use zab::wire::ProposedTxn;
 
@@ -20,7 +22,8 @@ impl Peer {
             DiskCommand::PersistEnsembleId(id) => StorageCommand::EnsembleId(id),
             DiskCommand::BeginRepair(reason) => StorageCommand::BeginRepair(reason),
             DiskCommand::Truncate { to } => self.truncate(to, tree),
-            DiskCommand::InstallSnapshot { zxid, upto } => self.install(zxid, upto),
+            DiskCommand::InstallSnapshot { zxid, upto, origin } => self.install(zxid, upto, origin),
+            DiskCommand::ConfirmCopy(by) => StorageCommand::ConfirmCopy(by),
             DiskCommand::PersistView(view) => {
                 return self.emit_after_log(Output::PersistView(view));
             }
@@ -47,6 +50,9 @@ impl Peer {
         let Some(ensemble) = &mut self.ensemble else { return };
         let ProposedTxn { zxid, record } = txn;
         let bytes = record.len();
+        let header = TxnHeader::decode(&mut Reader::new(&record));
+        let hash =
+            RecordHash::of(&header.expect("a record was made or decoded before it is logged"));
         self.log.share(zxid, record);
         self.snapshots.logged(bytes);
         // A leader has its own proposals in the pipeline already.
@@ -56,10 +62,10 @@ impl Peer {
         };
         if let Some(staged) = &mut ensemble.staged {
             // What belongs to a snapshot that is not installed comes back with the reload.
-            staged.append(zxid, bytes as u64);
+            staged.append(zxid, bytes as u64, hash);
             return;
         }
-        ensemble.timeline.append(zxid, bytes as u64);
+        ensemble.timeline.append(zxid, bytes as u64, hash);
         if let Some(record) = received {
             self.pending.push_back(Pending::Txn { record, origin: None });
         }
@@ -77,7 +83,7 @@ impl Peer {
         StorageCommand::Truncate { to, reload: tree.last_processed() > to }
     }
 
-    fn install(&mut self, zxid: Zxid, upto: Zxid) -> StorageCommand {
+    fn install(&mut self, zxid: Zxid, upto: Zxid, origin: SnapshotOrigin) -> StorageCommand {
         self.pending.clear();
         let mut committed = upto;
         if let Some(ensemble) = &mut self.ensemble {
@@ -85,9 +91,10 @@ impl Peer {
                 ensemble.timeline = staged;
             }
             ensemble.committed = zxid;
+            ensemble.recovered.copy_of = origin.leader;
             committed = ensemble.member.learner().map_or(upto, |(l, _)| l.leader_committed());
         }
-        StorageCommand::Install { zxid, upto, committed }
+        StorageCommand::Install { zxid, upto, committed, origin }
     }
 
     /// The tree is another one now.
@@ -98,7 +105,6 @@ impl Peer {
         }
         let Some(ensemble) = &mut self.ensemble else { return };
         ensemble.is_reloading = false;
-        ensemble.is_mismatch_inherited = restored.is_mismatch_inherited;
         if let Some(timeline) = restored.timeline {
             let (zxid, bytes) = timeline.snapshot();
             ensemble.timeline.snapshot_found(zxid, bytes);
@@ -121,9 +127,10 @@ impl Peer {
     }
 
     /// A snapshot is on the disk.
-    pub(crate) fn snapshot_written(&mut self, zxid: Zxid, bytes: u64) {
+    pub(crate) fn snapshot_written(&mut self, zxid: Zxid, bytes: u64, digest: i64) {
         if let Some(ensemble) = &mut self.ensemble {
             ensemble.timeline.snapshot_written(zxid, bytes);
+            ensemble.timeline.set_snapshot_digest(zxid, digest);
         }
     }
 

@@ -80,8 +80,6 @@ pub(crate) struct Ensemble {
     recovered: Recovered,
     /// The tree is being reloaded, and may be empty meanwhile.
     is_reloading: bool,
-    /// See [`crate::Restored::is_mismatch_inherited`].
-    is_mismatch_inherited: bool,
     read_only: ReadOnly,
     queues: SessionQueues,
     kept: KeptClients,
@@ -107,12 +105,7 @@ pub(crate) enum Role {
 }
 
 impl Ensemble {
-    pub(crate) fn new(
-        settings: EnsembleSettings,
-        timeline: Timeline,
-        is_mismatch_inherited: bool,
-        now_ms: i64,
-    ) -> Self {
+    pub(crate) fn new(settings: EnsembleSettings, timeline: Timeline, now_ms: i64) -> Self {
         let EnsembleSettings { me, member, quorums, config, recovered, .. } = settings;
         let kept = KeptClients::new(member.limits);
         let member = match settings.view {
@@ -132,7 +125,6 @@ impl Ensemble {
             me,
             recovered,
             is_reloading: false,
-            is_mismatch_inherited,
             read_only: ReadOnly { after_ms, due_ms, is_on: false },
             queues: SessionQueues::default(),
             kept,

@@ -20,10 +20,17 @@ impl Peer {
     /// Passes an input to the member.
     pub(crate) fn handle_member_input(&mut self, input: member::Input, tree: &DataTree) {
         match &input {
-            member::Input::Notification { .. } => self.report_digests(tree),
+            member::Input::Notification { .. } | member::Input::FailedCheck => {
+                self.report_digests(tree)
+            }
             member::Input::Durable(durable) => self.note_durable(*durable),
             member::Input::Leader(leader::Input::Disconnected(learner)) => {
                 self.forget_learner(*learner);
+            }
+            member::Input::Learner(learner::Input::SnapshotReceived { digest }) => {
+                if let Some(staged) = self.ensemble.as_mut().and_then(|it| it.staged.as_mut()) {
+                    staged.set_snapshot_digest(staged.snapshot().0, *digest);
+                }
             }
             member::Input::Learner(learner::Input::Packet(packet)) => {
                 if let Err((zxid, reason)) = self.read_txn(packet) {
@@ -49,7 +56,7 @@ impl Peer {
     pub(crate) fn member_timeout(&mut self, tree: &DataTree) {
         let due_ms = self.member().and_then(Member::poll_timeout);
         if due_ms.is_some_and(|due_ms| due_ms <= self.now.monotonic_ms) {
-            if self.member().is_some_and(Member::is_verifying) {
+            if self.member().is_some_and(Member::is_comparing) {
                 self.report_digests(tree);
             }
             self.feed(member::Input::Timeout);

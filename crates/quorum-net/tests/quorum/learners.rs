@@ -61,7 +61,7 @@ impl HistorySource for History {
 pub struct Sink;
 
 impl HistorySink for Sink {
-    fn receive(&self, zxid: Zxid, stream: &mut dyn Read) -> Result<(), String> {
+    fn receive(&self, zxid: Zxid, stream: &mut dyn Read) -> Result<i64, String> {
         assert_eq!(zxid, Zxid::new(1, 5));
         let mut got = vec![0; SNAPSHOT_BYTES + SIGNATURE.len()];
         // Read sizes that align with no boundary.
@@ -69,7 +69,7 @@ impl HistorySink for Sink {
             stream.read_exact(piece).map_err(|error| error.to_string())?;
         }
         assert!(got == snapshot());
-        Ok(())
+        Ok(0)
     }
 
     fn mark(&self) -> Receiver<()> {
@@ -181,7 +181,7 @@ fn a_snapshot_and_old_entries_come_between_packets() {
                 received_events
                     .extend(packets.iter().map(|packet| format!("{:?}", packet.to_packet().kind)));
             }
-            LeaderEvent::SnapshotReceived => received_events.push("the snapshot".to_owned()),
+            LeaderEvent::SnapshotReceived(_) => received_events.push("the snapshot".to_owned()),
             LeaderEvent::Connected(_) | LeaderEvent::Progress => {}
             LeaderEvent::Disconnected(why) => panic!("{why}"),
         }
@@ -303,7 +303,7 @@ fn half_a_snapshot_is_no_snapshot() {
     say(&leader, &bytes);
     drop(leader);
     wait_for(&from_leader, |event| {
-        assert!(!matches!(event, LeaderEvent::SnapshotReceived));
+        assert!(!matches!(event, LeaderEvent::SnapshotReceived(_)));
         matches!(event, LeaderEvent::Disconnected(_)).then_some(())
     });
 }

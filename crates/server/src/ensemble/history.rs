@@ -72,8 +72,8 @@ impl History {
 }
 
 impl HistorySink for History {
-    fn receive(&self, zxid: Zxid, stream: &mut dyn Read) -> Result<(), String> {
-        let incoming = self.files.receive_snapshot(zxid, stream).map_err(|error| {
+    fn receive(&self, zxid: Zxid, stream: &mut dyn Read) -> Result<i64, String> {
+        let (incoming, digest) = self.files.receive_snapshot(zxid, stream).map_err(|error| {
             if let TransferError::Storage(error) = &error {
                 error!(
                     "Cannot store the leader's snapshot: {error}. This server cannot join until \
@@ -84,7 +84,7 @@ impl HistorySink for History {
         })?;
         // Queue it before the core is notified: later appends belong to this snapshot.
         self.log_thread.push(LogMessage::Incoming(Box::new(incoming)));
-        Ok(())
+        Ok(digest)
     }
 
     /// The marker takes the same path as packets: through the core to the log thread.

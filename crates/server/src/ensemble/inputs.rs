@@ -26,7 +26,7 @@ pub(super) fn leader_inputs(event: LeaderEvent) -> Vec<Input> {
             .map(|packet| Input::Member(member::Input::Learner(learner::Input::Packet(packet))))
             .collect(),
         LeaderEvent::Progress => one(learner::Input::TransferProgress),
-        LeaderEvent::SnapshotReceived => one(learner::Input::SnapshotReceived),
+        LeaderEvent::SnapshotReceived(digest) => one(learner::Input::SnapshotReceived { digest }),
         LeaderEvent::Disconnected(why) => {
             warn!("No connection to the leader: {why}");
             one(learner::Input::Disconnected)

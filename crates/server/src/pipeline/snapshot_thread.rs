@@ -10,7 +10,7 @@ use tracing::{debug, error};
 use tree::EndedSnapshot;
 
 use crate::observe::events::log_event;
-use crate::observe::metrics::Basic;
+use crate::observe::metrics::{Basic, Counter};
 use crate::observe::snapshot_status::SnapshotFile;
 use crate::shared::Shared;
 
@@ -110,6 +110,10 @@ impl Job {
                     Error,
                     "Snapshot failed: {error}. No data is lost: the transaction logs are complete"
                 );
+                if let storage::Error::WrongTree { .. } = error {
+                    self.shared.metrics.count(Counter::DigestMismatchesCount, 1);
+                    (self.to_core)(Input::Member(zab::member::Input::FailedCheck));
+                }
                 if error.is_disk_full() {
                     self.shared.disk.report_full();
                 }
@@ -149,8 +153,9 @@ impl Job {
                 return Ok(None);
             }
         }
+        let digest = job.digest();
         let file = job.finish()?;
-        (self.to_core)(Input::SnapshotWritten { zxid: file.zxid, bytes: file.len });
+        (self.to_core)(Input::SnapshotWritten { zxid: file.zxid, bytes: file.len, digest });
         Ok(Some(SnapshotFile { zxid: file.zxid, path: file.path, at_ms: file.modified_ms }))
     }
 }

@@ -8,7 +8,7 @@ use std::sync::mpsc::{Receiver, SyncSender, sync_channel};
 use std::thread;
 
 use persistence::TreeSink;
-use proto::{AclList, SessionId, TxnRecord, Zxid};
+use proto::{AclList, SessionId, TxnHeader, TxnRecord, Zxid};
 use storage::snapshot::{SnapshotNode, SnapshotTail};
 use storage::{Progress, RecoverySink};
 use tree::PreparedNode;
@@ -49,7 +49,7 @@ enum Piece {
     Snapshot { zxid: Zxid, sessions: Vec<(SessionId, i32)>, acls: Vec<(i64, AclList)> },
     Nodes(Nodes),
     End(SnapshotTail),
-    Skipped(Vec<(Zxid, usize)>),
+    Skipped(Vec<(TxnHeader, usize)>),
     Txns(Vec<(TxnRecord, usize)>),
     NodesRead { path: PathBuf, nodes: u64 },
     TxnsReplayed { path: PathBuf, txns: u64 },
@@ -95,7 +95,8 @@ fn build(sink: &mut dyn TreeSink, incoming: &Receiver<Piece>, verdicts: &SyncSen
                 }
             }
             Piece::Skipped(txns) => {
-                txns.into_iter().for_each(|(zxid, len_bytes)| sink.skipped_txn(zxid, len_bytes));
+                txns.into_iter()
+                    .for_each(|(header, len_bytes)| sink.skipped_txn(header, len_bytes));
             }
             Piece::Txns(txns) => {
                 let mut txns = txns.into_iter();
@@ -121,7 +122,7 @@ struct Reading {
     pieces: SyncSender<Piece>,
     verdict: Receiver<Verdict>,
     nodes: Nodes,
-    skipped: Vec<(Zxid, usize)>,
+    skipped: Vec<(TxnHeader, usize)>,
     txns: Vec<(TxnRecord, usize)>,
     /// The size of the collected records.
     bytes: usize,
@@ -205,8 +206,8 @@ impl RecoverySink for Reading {
         self.collected(self.txns.len(), len_bytes);
     }
 
-    fn skipped_txn(&mut self, zxid: Zxid, len_bytes: usize) {
-        self.skipped.push((zxid, len_bytes));
+    fn skipped_txn(&mut self, header: TxnHeader, len_bytes: usize) {
+        self.skipped.push((header, len_bytes));
         self.collected(self.skipped.len(), 0);
     }
 
@@ -224,7 +225,7 @@ mod tests {
     use std::borrow::Cow;
     use std::time::Duration;
 
-    use proto::{DataRef, StatPersisted, Txn, TxnHeader};
+    use proto::{DataRef, StatPersisted, Txn};
 
     use super::*;
 
@@ -274,8 +275,8 @@ mod tests {
             self.seen.push(format!("txn {} {len_bytes}", record.header.zxid.0));
         }
 
-        fn skipped_txn(&mut self, zxid: Zxid, len_bytes: usize) {
-            self.seen.push(format!("skipped {} {len_bytes}", zxid.0));
+        fn skipped_txn(&mut self, header: TxnHeader, len_bytes: usize) {
+            self.seen.push(format!("skipped {} {len_bytes}", header.zxid.0));
         }
 
         fn progress(&mut self, progress: Progress<'_>) {
@@ -295,7 +296,10 @@ mod tests {
         let path = Path::new("snapshot.7");
         sink.progress(Progress::Snapshot { path, nodes: 1034 });
         sink.end_snapshot(&SnapshotTail::default())?;
-        sink.skipped_txn(Zxid(7), 50);
+        sink.skipped_txn(
+            TxnHeader { client_id: SessionId(1), cxid: 1, zxid: Zxid(7), time_ms: 0, op: 0 },
+            50,
+        );
         for zxid in 8..12 {
             let header = TxnHeader {
                 client_id: SessionId(1),

@@ -95,6 +95,7 @@ impl Drive {
             Damage::StateFile => self.edit(&snap_dir.join(STATE_FILE), |bytes| bytes.fill(0x55))?,
         };
         self.is_damaged = true;
+        self.record.has_lost_state_file |= damage == Damage::StateFile;
         Some(path)
     }
 
@@ -172,6 +173,29 @@ impl Drive {
         self.replace_files(vfs);
         self.record = record;
         true
+    }
+
+    /// Copies the directories of a running server.
+    pub(crate) fn back_up(&mut self) {
+        if self.is_whole() && self.record.has_ensemble_id() {
+            self.backup =
+                Some(Image { vfs: self.vfs.crash(Crash::KeepAll), record: self.record.clone() });
+        }
+    }
+
+    /// Replaces the directories with that copy; `None` if there is none. A program that copies in
+    /// the order of the names reads the state file later than the logs.
+    pub(crate) fn restore_backup(&mut self, has_later_state: bool) -> Option<()> {
+        let Image { vfs, record } = self.backup.take()?;
+        let path = self.files.dirs.snap_dir().join(STATE_FILE);
+        let state = if has_later_state { &self.vfs } else { &vfs }.read(&path).ok()?;
+        self.replace_files(vfs);
+        self.delete(&path)?;
+        self.vfs.put(&path, &state);
+        self.record = record;
+        self.record.lose_history();
+        self.is_copy = true;
+        Some(())
     }
 
     /// The last write is long enough ago for the state file to know it.

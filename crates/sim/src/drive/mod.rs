@@ -55,8 +55,12 @@ pub(crate) struct Drive {
     pub(crate) view: Option<View>,
     /// Whether a file was damaged since the last start.
     is_damaged: bool,
+    /// Whether a copy was restored since the last start.
+    is_copy: bool,
     /// The disk at an earlier start.
     image: Option<Image>,
+    /// A copy that was made while the server ran.
+    backup: Option<Image>,
     pub(crate) record: Record,
 }
 
@@ -108,7 +112,9 @@ impl Drive {
             snapshot: None,
             view: None,
             is_damaged: false,
+            is_copy: false,
             image: None,
+            backup: None,
             record: Record::default(),
         }
     }
@@ -139,20 +145,21 @@ impl Drive {
         Ok(())
     }
 
-    /// Writes the next nodes; returns the file when it is complete.
+    /// Writes the next nodes; returns the file and its digest when it is complete.
     pub(crate) fn write_snapshot(
         &mut self,
         tree: &tree::DataTree,
-    ) -> storage::Result<Option<storage::NamedFile>> {
+    ) -> storage::Result<Option<(storage::NamedFile, i64)>> {
         let Some((mut job, history)) = self.snapshot.take() else { return Ok(None) };
         job.collect(tree, STEP_NODES);
         if !job.write()? {
             self.snapshot = Some((job, history));
             return Ok(None);
         }
+        let digest = job.digest();
         let file = job.finish()?;
         self.record.has_snapshot(file.zxid, history);
-        Ok(Some(file))
+        Ok(Some((file, digest)))
     }
 
     pub(crate) fn is_writing_snapshot(&self) -> bool {

@@ -34,6 +34,7 @@ pub(crate) struct Record {
     pub(crate) wiped: bool,
     /// It passes for intact, but in another ensemble.
     pub(crate) is_foreign: bool,
+    pub(super) has_lost_state_file: bool,
     /// An operator has accepted the data loss.
     is_loss_accepted: bool,
 }
@@ -50,7 +51,7 @@ impl Record {
 
     /// Whether it has lost the ensemble id with its state file, and no leader has restored it yet.
     pub(crate) fn is_id_lost(&self) -> bool {
-        self.known_as.is_id_lost
+        self.has_lost_state_file && self.known_as.ensemble.is_none()
     }
 
     /// The end of what survives a power loss.

@@ -32,6 +32,9 @@ impl Drive {
         self.disk = Some(disk);
         let is_damaged = std::mem::take(&mut self.is_damaged);
         self.record.check_recovered(recovered, is_damaged).map_err(Refused::Wrong)?;
+        if std::mem::take(&mut self.is_copy) && !recovered.integrity.has_usable_history() {
+            return Err(Refused::Wrong("a copy is taken for damage".into()));
+        }
         if recovered.integrity.has_usable_history() {
             let snapshot = loaded.recovered.snapshot_zxid;
             let logged = self.logged(snapshot.unwrap_or_default())?;

@@ -46,14 +46,14 @@ impl Drive {
     }
 
     /// A leader's snapshot comes in. It waits beside the old history, and so does what is appended
-    /// from now on.
-    pub(crate) fn unpack(&mut self, role: u64, transfer: &SnapshotTransfer) -> Result<(), String> {
-        let incoming = self
+    /// from now on. Returns its digest.
+    pub(crate) fn unpack(&mut self, role: u64, transfer: &SnapshotTransfer) -> Result<i64, String> {
+        let (incoming, digest) = self
             .files
             .receive_snapshot(transfer.zxid, &mut &transfer.bytes[..])
             .map_err(|error| error.to_string())?;
         self.stage(role, incoming);
         self.record.stage(&transfer.history);
-        Ok(())
+        Ok(digest)
     }
 }

@@ -85,6 +85,8 @@ impl Parser<'_> {
                 Step::Damage(self.server(id)?, *damage)
             }
             ["swap", id] => Step::Swap(self.server(id)?),
+            ["back-up"] => Step::BackUp,
+            ["restore", id] => Step::Restore(self.server(id)?),
             ["diverge", id] => Step::Diverge(self.server(id)?),
             ["accept-data-loss", id] => Step::AcceptLoss(self.server(id)?),
             ["cut", way] => Step::Cut(vec![self.one_way(way)?]),

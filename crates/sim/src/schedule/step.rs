@@ -21,6 +21,10 @@ pub(crate) enum Step {
     Damage(ServerId, Damage),
     /// `swap 1`: a server that is down gets the directory of another ensemble.
     Swap(ServerId),
+    /// `back-up`: the directories of the running servers are copied.
+    BackUp,
+    /// `restore 1`: a server that is down gets that copy, with its latest state file.
+    Restore(ServerId),
     /// `diverge 1`: a node changes in its tree, and in no other.
     Diverge(ServerId),
     /// `accept-data-loss 1`, on a server that is down.

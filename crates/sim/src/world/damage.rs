@@ -103,6 +103,33 @@ impl World {
         }
     }
 
+    pub(super) fn back_up_all(&mut self) {
+        for id in self.running() {
+            if !self.diverged.contains(&id) {
+                self.machine(id).disk.back_up();
+            }
+        }
+    }
+
+    /// Unlike a rollback, a copy shows that it is one, so the others may lack what it forgets.
+    pub(super) fn crash_and_restore(&mut self, id: ServerId, down_ms: i64) {
+        if self.can_lose_disk(id) {
+            self.crash(id, true, down_ms);
+            let has_later_state = self.rng.chance(700);
+            self.restore(id, has_later_state);
+        }
+    }
+
+    /// Returns whether there was a copy.
+    pub(super) fn restore(&mut self, id: ServerId, has_later_state: bool) -> bool {
+        let is_restored = self.machine(id).disk.restore_backup(has_later_state).is_some();
+        if is_restored {
+            self.note(format_args!("{id} gets a copy of its earlier files"));
+            self.invariants.forget_disk(id);
+        }
+        is_restored
+    }
+
     pub(super) fn diverge_if_spare(&mut self, id: ServerId) {
         // A majority has to be able to outvote the wrong tree.
         if self.not_intact().is_empty() && self.can_lose_disk(id) && self.machines[&id].is_serving()
@@ -131,6 +158,5 @@ impl World {
             true => _ = self.diverged.insert(id),
             false => _ = self.diverged.remove(&id),
         }
-        self.has_spread |= self.diverged.len() > 1;
     }
 }

@@ -192,9 +192,9 @@ impl World {
         }
         match machine.disk.write_snapshot(&server.tree) {
             Ok(None) => self.schedule(ms, Event::SnapshotStep(id, incarnation)),
-            Ok(Some(NamedFile { zxid, len, .. })) => {
+            Ok(Some((NamedFile { zxid, len, .. }, digest))) => {
                 self.note(format_args!("{id} has a snapshot of {zxid}"));
-                self.feed(id, Input::SnapshotWritten { zxid, bytes: len });
+                self.feed(id, Input::SnapshotWritten { zxid, bytes: len, digest });
                 self.feed(id, Input::SnapshotEnded);
                 self.purge(id);
             }

@@ -237,13 +237,16 @@ impl World {
         if machine.server.as_ref().is_none_or(|server| server.upstream != Some(link)) {
             return;
         }
-        if let Err(why) = machine.disk.unpack(machine.role, transfer) {
-            self.note(format_args!("{to} does not get the snapshot: {why}"));
-            return self.close_link(link);
-        }
+        let digest = match machine.disk.unpack(machine.role, transfer) {
+            Ok(digest) => digest,
+            Err(why) => {
+                self.note(format_args!("{to} does not get the snapshot: {why}"));
+                return self.close_link(link);
+            }
+        };
         self.note(format_args!("{to} has received a snapshot of {}", transfer.zxid));
         self.write(to);
-        self.learn(to, learner::Input::SnapshotReceived);
+        self.learn(to, learner::Input::SnapshotReceived { digest });
     }
 
     fn lead(&mut self, id: ServerId, input: leader::Input) {

@@ -88,9 +88,8 @@ pub(crate) struct World {
     grant: Option<Grant>,
     /// Servers whose tree is not what the transactions give.
     diverged: BTreeSet<ServerId>,
-    /// Whether one ever was, and whether it has given its tree to another.
+    /// Whether one ever was.
     has_wrong_digests: bool,
-    has_spread: bool,
 }
 
 /// Runs one seed.
@@ -209,7 +208,6 @@ impl World {
             grant: None,
             diverged: BTreeSet::new(),
             has_wrong_digests: false,
-            has_spread: false,
             knobs,
         };
         if world.knobs.oracle {

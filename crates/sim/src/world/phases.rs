@@ -207,12 +207,7 @@ impl World {
         let epochs = self.invariants.established.len();
         let lists = self.lists.len();
         let leads = |id: &ServerId| self.machines[id].leader().is_some();
-        // Once a wrong tree has been copied, its copies may outvote the right one, as in D10.
-        let is_majority =
-            self.has_spread && self.quorums.is_quorum(|id| self.diverged.contains(&id));
-        let may_be_outvoted = |id: &ServerId| is_majority || self.diverged.contains(id);
-        let doubted_leader = self.ids().into_iter().filter(may_be_outvoted).find(leads);
-        let diverged_before = self.diverged.clone();
+        let wrong_leader = self.diverged.iter().copied().find(leads);
         self.run_until(self.now_ms + timeout_ms, |_| false);
         self.clients_are_idle = true;
         self.run_until(self.now_ms + timeout_ms, |_| false);
@@ -223,10 +218,9 @@ impl World {
         // A leader's divergence shows only when a write touches the node.
         let was_outvoted = |id: ServerId| {
             let member = self.machines[&id].member();
-            let has_other_tree = diverged_before.contains(&id) != self.diverged.contains(&id);
-            has_other_tree || member.is_some_and(|it| !it.integrity().may_vote())
+            !self.diverged.contains(&id) || member.is_some_and(|it| !it.integrity().may_vote())
         };
-        let repaired = usize::from(doubted_leader.is_some_and(was_outvoted));
+        let repaired = usize::from(wrong_leader.is_some_and(was_outvoted));
         let expected = asked_for + repaired;
         let elections = (self.invariants.established.len() - epochs).saturating_sub(expected);
         let roles = self.roles();
@@ -284,16 +278,7 @@ impl World {
         let Some(server) = &self.machines[&id].server else { return Ok(()) };
         let have = (server.tree.last_processed(), server.tree.digest());
         let wanted = (tree.last_processed(), tree.digest());
-        // A wrong tree that a leader has copied to a majority cannot be told from the right one.
-        let is_majority =
-            self.has_spread && self.running().iter().all(|id| self.diverged.contains(id));
-        // With groups, the copies may also leave both trees without a quorum to outvote the other.
-        let is_quorum = |is_diverged| {
-            self.quorums.is_quorum(|server| self.diverged.contains(&server) == is_diverged)
-        };
-        let is_tie =
-            self.has_spread && self.diverged.contains(&id) && !is_quorum(true) && !is_quorum(false);
-        if have != wanted && !is_majority && !is_tie {
+        if have != wanted {
             let what = format!("server {id} ends with {have:?} instead of {wanted:?}");
             return Err(("T1 determinism", what));
         }

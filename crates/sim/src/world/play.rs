@@ -99,6 +99,11 @@ impl World {
                 self.must_be_down(*id)?;
                 self.swap_disk(*id).then_some(()).ok_or("it has no ensemble id")?;
             }
+            Step::BackUp => self.back_up_all(),
+            Step::Restore(id) => {
+                self.must_be_down(*id)?;
+                self.restore(*id, true).then_some(()).ok_or("it has no backup")?;
+            }
             Step::Diverge(id) => {
                 self.must_run(*id)?;
                 self.diverge(*id);

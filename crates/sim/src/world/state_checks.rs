@@ -164,9 +164,7 @@ impl World {
         let is_right = match cause {
             Cause::MetHistory(_) | Cause::Superseded(_) => true,
             Cause::OtherEnsemble { .. } => self.machines[&id].disk.record.is_foreign,
-            Cause::Diverged(_) => self.diverged.contains(&id) || self.has_spread,
-            // Digests that a diverged leader has logged look like damage here.
-            Cause::InconsistentFiles => self.has_wrong_digests,
+            Cause::Diverged(_) | Cause::FailedCheck => self.diverged.contains(&id),
             Cause::LeaderLacks(_) => false,
         };
         if !is_right {

@@ -36,6 +36,7 @@ pub struct LogChain<'a> {
     skipped_repeats: u64,
     unfinished: Vec<PathBuf>,
     torn: Option<TornTail>,
+    is_copy: bool,
 }
 
 impl<'a> LogChain<'a> {
@@ -64,7 +65,14 @@ impl<'a> LogChain<'a> {
             skipped_repeats: 0,
             unfinished,
             torn: None,
+            is_copy: false,
         })
+    }
+
+    /// A server can overtake the program that copies its log. The copy then has zeros before later
+    /// records, and its history ends at those zeros.
+    pub(crate) fn set_is_copy(&mut self, is_copy: bool) {
+        self.is_copy = is_copy;
     }
 
     /// The next record and its file; `None` at the end of the history.
@@ -75,7 +83,9 @@ impl<'a> LogChain<'a> {
                 self.close(&reader)?;
             }
             let Some(file) = self.files.pop_front() else { return Ok(None) };
-            self.reader = Some(self.open_file(&file)?);
+            let mut reader = self.open_file(&file)?;
+            reader.is_copy = self.is_copy;
+            self.reader = Some(reader);
         }
         // Just seen to be there.
         match &mut self.reader {

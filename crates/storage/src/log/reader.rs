@@ -58,6 +58,8 @@ pub struct LogReader {
     payload_max: usize,
     last_zxid: Zxid,
     tail: Option<Tail>,
+    /// See [`super::LogChain::set_is_copy`].
+    pub(super) is_copy: bool,
 }
 
 impl LogReader {
@@ -94,6 +96,7 @@ impl LogReader {
             payload_max: limits.record_max_bytes() + mark,
             last_zxid: Zxid::ZERO,
             tail: None,
+            is_copy: false,
         })
     }
 
@@ -199,6 +202,12 @@ impl LogReader {
             last_zxid: self.last_zxid,
         };
         let verdict = tail.classify().map_err(Error::io("read", &self.path))?;
+        if verdict.is_err()
+            && self.is_copy
+            && tail.ends_in_zero().map_err(Error::io("read", &self.path))?
+        {
+            return Ok(Tail::Torn { offset: self.offset });
+        }
         verdict.map_err(|reason| Error::DamagedLog {
             path: self.path.clone(),
             offset: self.offset,

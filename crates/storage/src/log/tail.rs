@@ -71,6 +71,11 @@ impl Unreadable<'_> {
         Ok(Err("the record's checksum or frame is wrong and no crash leaves it so".to_owned()))
     }
 
+    /// Whether the record's end was not written yet, which Java takes for the end of the log.
+    pub(super) fn ends_in_zero(&self) -> io::Result<bool> {
+        Ok(self.frame(self.at)?.last() == Some(&0))
+    }
+
     /// The bytes at `at`, up to the length they claim.
     fn frame(&self, at: u64) -> io::Result<Vec<u8>> {
         let mut head = [0; FRAME_HEAD];

@@ -11,7 +11,7 @@
 //! | there is none | none | empty: zxid 0 with `initialize` or `db.autocreate`, else -1 |
 //!
 //! The result must reach as far as the [state file](crate::State) records, or it is refused:
-//! [`RecoveryError::EndIsMissing`].
+//! [`RecoveryError::EndIsMissing`]. That does not hold for a [copy](Provenance).
 
 mod cleanup;
 mod error;
@@ -28,7 +28,7 @@ use proto::Zxid;
 
 use crate::log::LogChain;
 use crate::vfs::Vfs;
-use crate::{DataDirs, EpochStore, Error, State, StateFile, names, set_aside};
+use crate::{DataDirs, EpochStore, Error, Provenance, State, StateFile, names, set_aside};
 use load_snapshot::check_reach;
 
 pub use error::RecoveryError;
@@ -56,7 +56,16 @@ pub fn recover(
     options: &RecoveryOptions,
     sink: &mut dyn RecoverySink,
 ) -> Result<Recovered, RecoveryError> {
-    Recovery { vfs, dirs, options, sink, recorded: State::default(), notes: Vec::new() }.run()
+    Recovery {
+        vfs,
+        dirs,
+        options,
+        sink,
+        recorded: State::default(),
+        is_copy: false,
+        notes: Vec::new(),
+    }
+    .run()
 }
 
 struct Recovery<'a> {
@@ -66,6 +75,8 @@ struct Recovery<'a> {
     sink: &'a mut dyn RecoverySink,
     /// The history as recorded in the state file.
     recorded: State,
+    /// Whether the files were copied or restored, perhaps from a running server.
+    is_copy: bool,
     notes: Vec<Note>,
 }
 
@@ -74,7 +85,7 @@ impl Recovery<'_> {
         self.sync_names()?;
         self.finish_replacement()?;
         self.remove_staged()?;
-        self.recorded = self.read_state()?.unwrap_or_default();
+        self.read_state()?;
         let copies = names::copies(&**self.vfs, self.dirs)?;
         self.notes.extend(copies.into_iter().map(|path| Note::IgnoredCopy { path }));
         let (loaded, skipped) = self.load_snapshot()?;
@@ -103,12 +114,18 @@ impl Recovery<'_> {
         })
     }
 
-    /// `None` also if Java has gone on to a later epoch: its leader may have truncated the history.
-    fn read_state(&self) -> Result<Option<State>, Error> {
+    fn read_state(&mut self) -> Result<(), Error> {
         let dir = self.dirs.snap_dir();
-        let (_, state) = StateFile::open(Arc::clone(self.vfs), &dir)?;
-        let files = EpochStore::new(Arc::clone(self.vfs), &dir).files()?;
-        Ok(state.filter(|state| !state.is_outdated_by(&files)))
+        let (file, Some(state)) = StateFile::open(Arc::clone(self.vfs), &dir)? else {
+            return Ok(());
+        };
+        let epochs = EpochStore::new(Arc::clone(self.vfs), &dir).files()?;
+        self.is_copy = file.provenance(self.dirs, &state, &epochs)? != Provenance::Original;
+        // If Java has gone on to a later epoch, its leader may have truncated the history.
+        if !self.is_copy && !state.is_outdated_by(&epochs) {
+            self.recorded = state;
+        }
+        Ok(())
     }
 
     /// Runs before any truncation: what looks like a torn write may be damage.

@@ -3,7 +3,7 @@
 use std::path::{Path, PathBuf};
 
 use jute::{Limits, Reader};
-use proto::{TxnRecord, Zxid, planted};
+use proto::{TxnHeader, TxnRecord, Zxid, planted};
 
 use super::{Note, PROGRESS_EVERY, Progress, Recovery, RecoveryError};
 use crate::log::{self, LogChain, LogRecord};
@@ -15,11 +15,17 @@ impl Recovery<'_> {
         let mut replayed = Replayed { last: after, has_predecessor, ..Replayed::default() };
         let mut chain =
             LogChain::open(&**self.vfs, &self.dirs.log_dir(), after, self.options.limits)?;
+        chain.set_is_copy(self.is_copy);
         let strays = chain.strays().iter();
         self.notes.extend(strays.map(|log| Note::IgnoredStray { path: log.path.clone() }));
+        let mut is_sorted = false;
         while let Some((path, record)) = chain.next()? {
+            if is_sorted && record.zxid <= replayed.last {
+                continue;
+            }
             if record.zxid <= after {
-                self.sink.skipped_txn(record.zxid, record.txn.len());
+                let header = TxnHeader::decode(&mut Reader::new(record.txn));
+                self.sink.skipped_txn(header.expect("a record has a header"), record.txn.len());
                 continue;
             }
             let skips_end = record.zxid.epoch() != replayed.last.epoch()
@@ -28,7 +34,16 @@ impl Recovery<'_> {
             if skips_end || !replayed.continues(record.zxid, self.options.initial_counter) {
                 let (before, found) = (replayed.last, record.zxid);
                 let (path, offset) = (path.to_path_buf(), record.offset);
-                return Err(RecoveryError::Gap { path, offset, before, found });
+                let (vfs, dir) = (&**self.vfs, self.dirs.log_dir());
+                // Windows does not replace a file that is open.
+                drop(chain);
+                if is_sorted || !log::sort(vfs, &dir, after, self.recorded.durable, self.options)? {
+                    return Err(RecoveryError::Gap { path, offset, before, found });
+                }
+                chain = LogChain::open(vfs, &dir, after, self.options.limits)?;
+                self.notes.push(Note::SortedLogs { dir });
+                is_sorted = true;
+                continue;
             }
             let txn = decode(self.options.limits, path, record)?;
             self.sink.txn(txn, record.txn.len());

@@ -1,6 +1,6 @@
 use std::path::Path;
 
-use proto::{AclList, SessionId, TxnRecord, Zxid};
+use proto::{AclList, SessionId, TxnHeader, TxnRecord, Zxid};
 
 use crate::snapshot::{SnapshotNode, SnapshotTail};
 
@@ -28,7 +28,7 @@ pub trait RecoverySink {
     fn upcoming(&mut self, _txns: &[(TxnRecord, usize)]) {}
     /// A log record that the snapshot holds and that recovery passes over. It is there to be
     /// replayed for others ([`crate::entries`]).
-    fn skipped_txn(&mut self, _zxid: Zxid, _len_bytes: usize) {}
+    fn skipped_txn(&mut self, _header: TxnHeader, _len_bytes: usize) {}
     /// Called now and then during long loads.
     fn progress(&mut self, _progress: Progress<'_>) {}
     /// Whether recovery is cancelled. Recovery ends with [`super::RecoveryError::Stopped`].

@@ -9,10 +9,10 @@ use jute::{Limits, Reader};
 use proto::{AclList, SessionId, Zxid};
 use thiserror::Error;
 
-use super::reader::{ACL_LIST_MAX, STAT_LEN};
+use super::reader::{ACL_LIST_MAX, STAT_LEN, decode_node};
 use super::{
-    SIGNATURE, SLASH, SnapshotEncoder, SnapshotOptions, SnapshotReader, SnapshotWriter,
-    valid_snapshots,
+    SIGNATURE, SLASH, SnapshotEncoder, SnapshotNode, SnapshotOptions, SnapshotReader,
+    SnapshotWriter, valid_snapshots,
 };
 use crate::vfs::Vfs;
 use crate::{Error, RecoveryOptions};
@@ -80,6 +80,7 @@ pub(crate) fn receive_snapshot(
     zxid: Zxid,
     options: &RecoveryOptions,
     input: &mut dyn Read,
+    on_node: &mut dyn FnMut(SnapshotNode<'_>),
 ) -> Result<SnapshotWriter, TransferError> {
     let mut stream = LearnerStream { input, record: Vec::new(), offset: 0, limits: options.limits };
     let (sessions, acls) = (stream.sessions()?, stream.acls()?);
@@ -92,6 +93,8 @@ pub(crate) fn receive_snapshot(
             return Err(stream.damaged("the root is not its first node"));
         }
         is_first = false;
+        let node = decode_node(&stream.record, options.limits.record_max_bytes());
+        on_node(node.map_err(|error| stream.damaged(error))?);
         writer.record(&stream.record)?;
     }
     if is_first {

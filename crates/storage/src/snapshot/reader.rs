@@ -253,7 +253,10 @@ impl fmt::Debug for SnapshotReader {
     }
 }
 
-fn decode_node(bytes: &[u8], length_max: usize) -> Result<SnapshotNode<'_>, jute::Error> {
+pub(super) fn decode_node(
+    bytes: &[u8],
+    length_max: usize,
+) -> Result<SnapshotNode<'_>, jute::Error> {
     let limits = Limits { max_buffer_bytes: length_max, extra_bytes: 0 };
     let mut r = Reader::with_limits(bytes, limits);
     let path = match r.string()? {

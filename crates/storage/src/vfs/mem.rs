@@ -148,9 +148,12 @@ impl MemVfs {
     pub fn put(&self, path: impl AsRef<Path>, bytes: &[u8]) {
         let mut state = self.state();
         let (dir, name) = split(path.as_ref());
-        let id = state.inodes.len();
+        let id = state.find(path.as_ref()).unwrap_or_else(|_| {
+            state.inodes.push(Inode::default());
+            state.inodes.len() - 1
+        });
         let bytes = bytes.to_vec();
-        state.inodes.push(Inode { durable: bytes.clone(), current: bytes, ..Inode::default() });
+        state.inodes[id] = Inode { durable: bytes.clone(), current: bytes, ..Inode::default() };
         let dir = state.dirs.entry(dir).or_default();
         dir.durable.insert(name.clone(), id);
         dir.current.insert(name, id);
@@ -203,6 +206,10 @@ impl Vfs for MemVfs {
             return Ok(Entry { name, is_dir: true, len: 0, modified_ms: 0 });
         }
         Ok(state.inodes[state.find(path)?].describe(&name))
+    }
+
+    fn file_id(&self, path: &Path) -> io::Result<u64> {
+        Ok(self.state().find(path)? as u64 + 1)
     }
 
     fn is_writable(&self, dir: &Path) -> bool {

@@ -58,6 +58,9 @@ pub trait Vfs: Send + Sync + fmt::Debug {
     fn list(&self, dir: &Path) -> io::Result<Vec<Entry>>;
     /// One file or directory; `NotFound` when it is missing.
     fn metadata(&self, path: &Path) -> io::Result<Entry>;
+    /// A number that a file keeps when it is written, renamed or given another owner, and that a
+    /// copy of it does not have.
+    fn file_id(&self, path: &Path) -> io::Result<u64>;
     /// Whether this process may create files in `dir`.
     fn is_writable(&self, dir: &Path) -> bool;
     /// Whether two paths name one directory, through links or mounts too.

@@ -132,7 +132,7 @@ impl RecoverySink for Seen {
         self.txns.push(record);
     }
 
-    fn skipped_txn(&mut self, zxid: Zxid, len_bytes: usize) {
+    fn skipped_txn(&mut self, TxnHeader { zxid, .. }: TxnHeader, len_bytes: usize) {
         assert!(len_bytes >= TxnHeader::LEN);
         self.skipped.push(zxid.0);
     }

@@ -21,6 +21,7 @@ impl Leader {
         accepted: Epoch,
         info: LearnerInfo,
         follower: bool,
+        history: &dyn History,
     ) -> Result<(), PeerMisbehaved> {
         let server = info.check(self.config_version())?;
         if server == self.me {
@@ -44,6 +45,8 @@ impl Leader {
         let Some(peer) = self.peers.get_mut(&learner) else { return Ok(()) };
         let cumulative_acks = info.protocol_version == CUMULATIVE_ACKS_VERSION;
         let extension = info.extension;
+        let end = extension.and_then(|extension| extension.history);
+        peer.join_point = end.map(|end| history.join_point(end.zxid));
         peer.identity = Some(Identity {
             server,
             accepted,
@@ -140,6 +143,7 @@ impl Leader {
                 has_access_control: true,
             },
             has_access_control: true,
+            history: peer.join_point,
         });
         let (epoch, protocol_version) = (self.epoch, CUMULATIVE_ACKS_VERSION);
         self.send_packet(learner, FromLeader::LeaderInfo { epoch, protocol_version, extension });

@@ -186,6 +186,12 @@ pub enum Closed {
     /// The limit of concurrent observer syncs is reached; the observer will retry.
     #[error("too many observers are being synchronized")]
     TooManySyncs,
+    /// The learner needs a snapshot, which may be wrong.
+    #[error(
+        "it needs a snapshot, but another voter disputes the digest of this server's tree; start \
+         the other voters, or choose the right tree with `oxkeeper member recover`"
+    )]
+    DisputedTree,
     /// An observer master cannot have one request of an observer refused.
     #[error(
         "it has sent a write of a session that has moved, which a Java or older leader would accept"

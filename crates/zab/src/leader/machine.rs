@@ -7,6 +7,7 @@ use super::Closed;
 use super::coalesce::coalesce_acks;
 use super::peer::{Peer, Stage};
 use super::read_barrier::ReadBarrier;
+use super::snapshots::Doubts;
 use super::transfer::Handoff;
 use super::{Ended, Input, Item, LearnerId, Output};
 use crate::disk::{DiskCommand, Durable};
@@ -49,6 +50,7 @@ pub struct Leader {
     pub(super) ensemble: Option<EnsembleId>,
     /// The id for an ensemble that has none yet.
     pub(super) new_ensemble_id: u64,
+    pub(super) doubts: Doubts,
     pub(super) heartbeat: Option<HeartbeatTimer>,
     /// Whether the own current epoch is durable.
     pub(super) own_epoch_durable: bool,
@@ -158,6 +160,7 @@ impl Leader {
             isolated: BTreeSet::new(),
             ensemble: None,
             new_ensemble_id: 0,
+            doubts: Doubts::default(),
             heartbeat: HeartbeatTimer::start(now_ms, limits.heartbeat_timeout_ms),
             own_epoch_durable: false,
             own_unacked: Unacked::default(),
@@ -300,10 +303,14 @@ impl Leader {
         let stage = peer.stage;
         let result = match (stage, packet) {
             (Stage::New, FromLearner::FollowerInfo { accepted_epoch, info }) => {
-                self.on_learner_info(now_ms, learner, accepted_epoch, info, true)
+                self.on_learner_info(now_ms, learner, accepted_epoch, info, true, history)
             }
             (Stage::New, FromLearner::ObserverInfo { accepted_epoch, info }) => {
-                self.on_learner_info(now_ms, learner, accepted_epoch, info, false)
+                self.on_learner_info(now_ms, learner, accepted_epoch, info, false, history)
+            }
+            (Stage::SentLeaderInfo, FromLearner::NeedSnapshot) => {
+                peer.needs_snapshot = true;
+                Ok(())
             }
             (Stage::SentLeaderInfo, FromLearner::AckEpoch { current_epoch, last_zxid }) => {
                 self.promised(now_ms, learner, current_epoch, last_zxid, history);
@@ -355,7 +362,7 @@ impl Leader {
             Durable::Log { upto } => self.own_log_durable(now_ms, upto),
             // A leader neither truncates its log nor gets a snapshot.
             Durable::Truncated { .. } | Durable::Snapshot { .. } => {}
-            Durable::EnsembleId(_) | Durable::RepairBegun(_) => {}
+            Durable::EnsembleId(_) | Durable::RepairBegun(_) | Durable::CopyConfirmed(_) => {}
         }
     }
 

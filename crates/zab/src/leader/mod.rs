@@ -23,6 +23,7 @@ mod machine;
 mod oracle;
 mod peer;
 mod read_barrier;
+mod snapshots;
 mod synchronize;
 mod timers;
 mod transfer;
@@ -30,4 +31,5 @@ mod view;
 
 pub use io::{Closed, Ended, Input, Item, LearnerId, Output};
 pub use machine::Leader;
+pub(crate) use snapshots::Doubts;
 pub use view::LearnerView;

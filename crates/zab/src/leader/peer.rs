@@ -3,6 +3,7 @@ use proto::{ServerId, Zxid};
 use crate::Epoch;
 use crate::backlog::Backlog;
 use crate::heartbeat::FailureDetector;
+use crate::history::Fingerprint;
 use crate::unacked::Unacked;
 use crate::wire::Extension;
 
@@ -18,6 +19,10 @@ pub(super) struct Peer {
     pub(super) detector: Option<FailureDetector>,
     /// Whether it has been looking for a leader since.
     pub(super) is_looking: bool,
+    /// Where its history would be continued, if it can check that.
+    pub(super) join_point: Option<Fingerprint>,
+    /// Whether it has said that its history cannot be continued.
+    pub(super) needs_snapshot: bool,
     /// How far its history reached when it got NEWLEADER.
     pub(super) synced_to: Zxid,
     pub(super) unacked: Unacked,
@@ -69,6 +74,8 @@ impl Peer {
             last_heard_ms: now_ms,
             detector: None,
             is_looking: false,
+            join_point: None,
+            needs_snapshot: false,
             synced_to: Zxid::ZERO,
             unacked: Unacked::default(),
             backlog: Backlog::default(),

@@ -22,7 +22,9 @@ impl Leader {
     ) {
         let Some(peer) = self.peers.get(&learner) else { return };
         let end = self.committed;
-        let mut plan = SyncPlan::choose(last, end, history, self.limits.force_snapshot);
+        let Some(mut plan) = self.plan(peer, last, history) else {
+            return self.close(learner, Closed::DisputedTree);
+        };
         planted!(NoContiguityCheck => if let SyncPlan::Diff { after } = &mut plan {
             *after = (*after).max(self.own.last.min(end));
         });
@@ -43,10 +45,7 @@ impl Leader {
         for item in plan.items(end) {
             self.send(learner, item);
         }
-        self.propose_outstanding(now_ms, learner, end);
-        // NEWLEADER follows the whole history (ZOOKEEPER-3104).
-        let config = Some(self.config.clone());
-        self.send_packet(learner, FromLeader::NewLeader { epoch: self.epoch, config });
+        self.send_newleader(now_ms, learner);
     }
 
     fn is_busy_with_syncs(&self, by_snapshot: bool) -> bool {

@@ -30,7 +30,10 @@ pub enum Input {
     /// timed out.
     TransferProgress,
     /// The whole snapshot came and its signature was right; the old history is still in effect.
-    SnapshotReceived,
+    SnapshotReceived {
+        /// The digest of the nodes that arrived.
+        digest: i64,
+    },
     /// A disk command has completed.
     Durable(Durable),
     /// The answer to [`Output::Pinged`].
@@ -147,6 +150,12 @@ pub enum Ended {
     /// Going on would discard this transaction, which is known as committed.
     #[error("the leader's history lacks the committed transaction {0}")]
     LeaderLacks(Zxid),
+    /// A snapshot does not have the digest that the leader has stated for it.
+    #[error(
+        "digest mismatch in the leader's snapshot {0}, which is not installed; if this repeats, \
+         check the network and restart the leader"
+    )]
+    WrongSnapshot(Zxid),
     /// This server no longer trusts its history.
     #[error("the data of this server has to be resynchronized from a leader")]
     NeedsRepair,
@@ -161,7 +170,7 @@ pub enum Ended {
     #[error("{0}")]
     Misbehaved(PeerMisbehaved),
     /// The history is repaired and trusted again.
-    #[error("its data is repaired or verified, and it reconnects in its configured role")]
+    #[error("its data is repaired, and it reconnects in its configured role")]
     Repaired,
     /// A new configuration changed this server's role or its leader.
     #[error("the new server list gives it another role or another leader")]

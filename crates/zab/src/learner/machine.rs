@@ -2,11 +2,12 @@ use std::collections::VecDeque;
 
 use proto::{ServerId, Zxid, planted};
 
+use super::join::Join;
 use super::transfer::TransferStep;
 use super::{Ended, Input, Kind, Output};
 use crate::disk::{DiskCommand, Durable};
 use crate::heartbeat::{FailureDetector, HeartbeatTimer};
-use crate::history::Position;
+use crate::history::{Fingerprint, Position};
 use crate::integrity::EnsembleId;
 use crate::unacked::Unacked;
 use crate::wire::{
@@ -39,7 +40,8 @@ pub struct Learner {
     /// Set while this server may have forgotten a promise: the highest one that it can have given.
     promise_floor: Option<Epoch>,
     /// The extension sent with FOLLOWERINFO or OBSERVERINFO.
-    extension: Option<Extension>,
+    pub(super) extension: Option<Extension>,
+    pub(super) join: Join,
     /// The ensemble that the leader has named.
     leaders_ensemble: Option<EnsembleId>,
     has_read_barriers: bool,
@@ -135,6 +137,7 @@ impl Learner {
             current: own.map_or(Epoch::ZERO, |own| own.current),
             promise_floor: None,
             extension: None,
+            join: Join::default(),
             leaders_ensemble: None,
             has_read_barriers: false,
             upstream: Upstream::default(),
@@ -181,6 +184,7 @@ impl Learner {
             supports_read_barrier: true,
             upstream: Upstream::default(),
             has_access_control: true,
+            history: Some(Fingerprint { zxid: self.received, ..Fingerprint::default() }),
         });
         self
     }
@@ -224,9 +228,9 @@ impl Learner {
                 }
             }
             Input::TransferProgress => self.last_heard_ms = now_ms,
-            Input::SnapshotReceived => {
+            Input::SnapshotReceived { digest } => {
                 self.last_heard_ms = now_ms;
-                self.snapshot_received();
+                self.snapshot_received(digest);
             }
             Input::Durable(durable) => self.durable(durable),
             Input::Pong { zxid, touched } => {
@@ -440,6 +444,9 @@ impl Learner {
 
     fn answer_epoch(&mut self, current_epoch: Option<Epoch>) {
         self.phase = Phase::Waiting;
+        if self.join.needs_snapshot {
+            self.send_packet(FromLearner::NeedSnapshot);
+        }
         // A leader does not count a server that reports -1.
         let nothing = if self.kind == Kind::Follower { Zxid::ZERO } else { Zxid(-1) };
         let last_zxid = self.own.map_or(nothing, |own| own.last);
@@ -480,7 +487,7 @@ impl Learner {
                 self.durable = upto;
                 self.history_advanced();
             }
-            Durable::EnsembleId(_) | Durable::RepairBegun(_) => {}
+            Durable::EnsembleId(_) | Durable::RepairBegun(_) | Durable::CopyConfirmed(_) => {}
         }
     }
 
@@ -503,7 +510,10 @@ impl Learner {
 
     pub(super) fn install_staged_snapshot(&mut self) {
         if let Some(zxid) = self.staged_snapshot {
-            self.submit_to_disk(DiskCommand::InstallSnapshot { zxid, upto: self.received });
+            let (upto, mut origin) = (self.received, self.join.origin);
+            // A tree that grows from the empty one is nobody's copy.
+            origin.leader.take_if(|_| zxid == Zxid::ZERO);
+            self.submit_to_disk(DiskCommand::InstallSnapshot { zxid, upto, origin });
         }
     }
 

@@ -13,6 +13,7 @@
 
 mod configuration;
 mod io;
+mod join;
 mod machine;
 mod packets;
 mod planted;

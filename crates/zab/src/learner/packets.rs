@@ -44,7 +44,7 @@ impl Learner {
                     self.end(Ended::LeaderLacks(committed));
                     return Ok(());
                 }
-                self.remember_leaders_config(config);
+                self.remember_leaders_config(config)?;
                 self.newleader();
             }
             (Phase::Complete, FromLeader::UpToDate) => self.up_to_date(),
@@ -91,15 +91,18 @@ impl Learner {
         Ok(())
     }
 
-    pub(super) fn snapshot_received(&mut self) {
+    pub(super) fn snapshot_received(&mut self, digest: i64) {
         let (Phase::Receiving, Some(zxid)) = (self.phase, self.staged_snapshot) else { return };
-        planted!(SnapshotInPlace => self.submit_to_disk(DiskCommand::InstallSnapshot { zxid, upto: zxid }));
+        if self.join.snapshot.is_some_and(|(at, stated)| at == zxid && stated != digest) {
+            return self.end(Ended::WrongSnapshot(zxid));
+        }
+        planted!(SnapshotInPlace => self.submit_to_disk(DiskCommand::InstallSnapshot { zxid, upto: zxid, origin: self.join.origin }));
         self.in_snapshot = zxid;
         self.synchronize_from(zxid);
     }
 
     /// The last transaction that was known here as committed, if it is after `zxid`.
-    fn committed_after(&self, zxid: Zxid) -> Option<Zxid> {
+    pub(super) fn committed_after(&self, zxid: Zxid) -> Option<Zxid> {
         // A snapshot of Java's may be named after the start of an epoch, which is no transaction.
         self.own.map(|own| own.committed).filter(|known| *known > zxid && known.counter() > 0)
     }
@@ -138,6 +141,7 @@ impl Learner {
             let (last, got) = (self.received, txn.zxid);
             return Err(PeerMisbehaved::ProposalOutOfOrder { last, got });
         }
+        self.remember_proposed_config(&txn)?;
         self.received = txn.zxid;
         self.unmatched.take_if(|committed| *committed == txn.zxid);
         self.uncommitted.push_back(txn.zxid);
@@ -147,7 +151,6 @@ impl Learner {
         if self.serves() {
             self.unwritten.sent(txn.zxid, self.last_heard_ms);
         }
-        self.remember_proposed_config(&txn);
         self.submit_to_disk(DiskCommand::Append(txn));
         planted!(ProposalAckedEarly => self.acknowledge());
         Ok(())

@@ -1,4 +1,4 @@
-//! Exponential backoff between attempts to follow the same leader.
+//! Exponential backoff between attempts to follow the same leader, and between repairs.
 //!
 //! The other servers keep naming that leader, so the next attempt would follow at once. A wrong
 //! password, a duplicate server id or a full disk would then keep both sides busy.
@@ -37,9 +37,57 @@ impl Backoff {
     }
 }
 
+const REPAIR_BACKOFF_MIN_MS: i64 = 1000;
+const REPAIR_BACKOFF_MAX_MS: i64 = 10 * 60_000;
+
+/// Counts the repairs of a wrong tree since other servers last confirmed this server's.
+#[derive(Debug, Clone, Default)]
+pub(super) struct Repairs {
+    count: u32,
+    paused_until_ms: Option<i64>,
+}
+
+impl Repairs {
+    pub(super) fn begin(&mut self, now_ms: i64) {
+        if let Some(doublings) = self.count.checked_sub(1) {
+            let pause_ms = REPAIR_BACKOFF_MAX_MS.min(REPAIR_BACKOFF_MIN_MS << doublings.min(10));
+            self.paused_until_ms = Some(now_ms + pause_ms);
+        }
+        self.count = self.count.saturating_add(1);
+    }
+
+    pub(super) fn confirmed(&mut self) {
+        *self = Repairs::default();
+    }
+
+    pub(super) fn is_unconfirmed(&self) -> bool {
+        self.count > 0
+    }
+
+    pub(super) fn is_repeated(&self) -> bool {
+        self.count > 1
+    }
+
+    pub(super) fn is_paused(&self, now_ms: i64) -> bool {
+        self.paused_until_ms.is_some_and(|until_ms| now_ms < until_ms)
+    }
+}
+
 #[cfg(test)]
 mod tests {
     use super::*;
+
+    #[test]
+    fn repairs_that_do_not_help_become_rare() {
+        let (mut repairs, mut begun_s) = (Repairs::default(), Vec::new());
+        for second in 0..40 {
+            if !repairs.is_paused(second * 1000) {
+                repairs.begin(second * 1000);
+                begun_s.push(second);
+            }
+        }
+        assert_eq!(begun_s, [0, 1, 2, 4, 8, 16, 32]);
+    }
 
     #[test]
     fn the_delay_doubles_for_each_leader_separately() {

@@ -1,25 +1,25 @@
-//! Digest mismatches, resolved by majority.
+//! Settles disputes about the tree.
 //!
-//! A mismatch shows that two trees differ, not which one is wrong. So the voters exchange their
-//! digests at the same zxid. A server that a quorum contradicts is repaired, also if it leads.
-//! Without such a quorum all servers continue.
+//! A mismatch shows that two trees differ, not which one is wrong. A server that a quorum of
+//! witnesses contradicts is repaired, also if it leads. Without such a quorum every server keeps
+//! its tree, and none copies it to another.
 
-use proto::Zxid;
+use std::collections::BTreeMap;
 
+use proto::{ServerId, Zxid};
+
+use super::comparison::{Comparison, Match};
 use super::machine::{Member, Role};
-use super::voter_status::{Present, Report};
 use super::{Notice, Output};
-use crate::integrity::{Cause, EnsembleId, Integrity};
-use crate::learner;
-use crate::wire::Status;
+use crate::ZabState;
+use crate::disk::DiskCommand;
+use crate::integrity::{Cause, Confirmation, EnsembleId, Integrity};
+use crate::leader::Doubts;
 
 /// How long a server waits for the digests of the others. It accepts no clients meanwhile.
 const INQUIRY_MS: i64 = 1000;
 /// The time between two inquiries: after a mismatch, every transaction is likely to have one.
 pub const INQUIRY_BACKOFF_MS: i64 = 5000;
-/// Java servers cannot be asked, and raise false alarms. This is the minimum interval between
-/// repairs on their evidence alone.
-const UNPROVEN_REPAIR_BACKOFF_MS: i64 = 24 * 3_600_000;
 
 /// The digests of a member's tree.
 #[derive(Debug, Clone, PartialEq, Eq, Default)]
@@ -28,19 +28,20 @@ pub struct Digests {
     pub recent: Vec<(Zxid, i64)>,
     /// Whether the latest digest that came with a transaction or snapshot was another one.
     pub differs: bool,
-    /// Whether its log shows that the mismatch came from a leader's digests, not from its snapshot.
-    pub is_inherited: bool,
+    /// Whether digests are turned off, so that nothing can ever be compared.
+    pub are_disabled: bool,
 }
 
-/// What a member is doing about its digests.
+/// What a member knows about its present tree.
 #[derive(Debug, Clone, Default)]
 pub(super) struct Verification {
     pub(super) digests: Digests,
-    /// The server started with a mismatch, and no server has confirmed its tree yet.
-    pub(super) is_unverified: bool,
+    /// See [`super::Input::FailedCheck`].
+    pub(super) has_failed_check: bool,
+    /// The voters that had another digest, and where. One that stops does not end the dispute.
+    dissent: BTreeMap<ServerId, Zxid>,
     inquiry: Option<Inquiry>,
     next_inquiry_ms: Option<i64>,
-    next_unproven_repair_ms: Option<i64>,
     /// The outcome that was logged last.
     reported: Option<Notice>,
 }
@@ -62,66 +63,8 @@ impl Verification {
         self.inquiry = None;
     }
 
-    /// The tree is going to be replaced.
-    pub(super) fn reset(&mut self) {
-        let next_unproven_repair_ms = self.next_unproven_repair_ms;
-        *self = Verification { next_unproven_repair_ms, ..Verification::default() };
-    }
-
     fn last(&self) -> Zxid {
         self.digests.recent.first().map_or(Zxid::ZERO, |(zxid, _)| *zxid)
-    }
-}
-
-/// The result of comparing this server's digests with those of the reachable servers.
-#[derive(Debug, Clone, Copy, PartialEq, Eq)]
-pub(super) struct Comparison {
-    /// The newest zxid at which a quorum has one digest, and whether this server has it too.
-    majority: Option<(Zxid, bool)>,
-    /// Whether any server has another digest.
-    is_contradicted: bool,
-    /// Whether a quorum has a mismatch, and none of it another tree than this server.
-    is_common: bool,
-    /// Whether the digests of its last epoch come from a tree that was outvoted.
-    is_log_disproved: bool,
-}
-
-impl Comparison {
-    pub(super) fn of(own: &Digests, ensemble: Option<EnsembleId>, present: &Present<'_>) -> Self {
-        let digest_at = |report: &Report, zxid: Zxid| {
-            let status = report.status.as_ref().filter(|status| {
-                status.integrity == Integrity::Intact
-                    && !EnsembleId::conflict(status.ensemble, ensemble)
-            })?;
-            status.digests.iter().find(|(at, _)| *at == zxid).map(|(_, digest)| *digest)
-        };
-        let majority = own.recent.iter().find_map(|&(zxid, own)| {
-            let mut digests = present.iter().filter_map(|(_, report)| digest_at(report, zxid));
-            let is_majority =
-                |digest: &i64| present.is_quorum(|r| digest_at(r, zxid) == Some(*digest));
-            digests.find(is_majority).map(|digest| (zxid, digest == own))
-        });
-        let contradicts = |report: &Report| {
-            let mut common = own.recent.iter();
-            let newest = common.find_map(|&(zxid, own)| Some(digest_at(report, zxid)? != own));
-            newest.unwrap_or(false)
-        };
-        let has_mismatch =
-            |report: &Report| report.status.as_ref().is_some_and(|s| s.digest_differs);
-        let disproves_log = |status: &Status| {
-            let Integrity::Damaged { had: Some(had) } = status.integrity else { return false };
-            status.has_wrong_digests
-                && !EnsembleId::conflict(status.ensemble, ensemble)
-                && own.recent.first().is_some_and(|(last, _)| last.epoch() == had.zxid.epoch())
-        };
-        Comparison {
-            majority,
-            is_log_disproved: present
-                .iter()
-                .any(|(_, report)| report.status.as_ref().is_some_and(disproves_log)),
-            is_contradicted: present.iter().any(|(_, report)| contradicts(report)),
-            is_common: present.is_quorum(|report| has_mismatch(report) && !contradicts(report)),
-        }
     }
 }
 
@@ -131,11 +74,29 @@ impl Member {
         self.verification.inquiry.is_some()
     }
 
+    /// Whether it polls the voters for their digests, and so needs its own before each timeout.
+    pub fn is_comparing(&self) -> bool {
+        let is_unsettled = self.is_disputed()
+            || self.verification.has_failed_check
+            || self.copy_of().is_some()
+            || self.repairs.is_unconfirmed();
+        self.is_verifying() || (is_unsettled && self.zab_state() == ZabState::Broadcast)
+    }
+
+    /// Whether a voter has another tree, and no quorum has decided between them.
+    pub fn is_disputed(&self) -> bool {
+        !self.verification.dissent.is_empty()
+    }
+
+    /// See [`super::Recovered::copy_of`].
+    pub fn copy_of(&self) -> Option<ServerId> {
+        self.recovered.copy_of
+    }
+
     /// Whether a mismatch would make it ask the others now.
     pub fn would_verify(&self, now_ms: i64) -> bool {
         matches!(self.role, Role::Leading(_) | Role::Learning { .. })
             && self.recovered.integrity == Integrity::Intact
-            && !self.verification.is_unverified
             && !self.is_verifying()
             && self.verification.next_inquiry_ms.is_none_or(|at_ms| now_ms >= at_ms)
     }
@@ -149,83 +110,94 @@ impl Member {
 
     fn begin_inquiry(&mut self, now_ms: i64) {
         if self.would_verify(now_ms) {
-            self.inquire(now_ms, self.verification.last());
+            let (zxid, until_ms) = (self.verification.last(), now_ms + INQUIRY_MS);
+            self.verification.inquiry = Some(Inquiry { zxid, until_ms });
+            self.probe.restart(now_ms);
         }
-    }
-
-    /// Asks the voters whether they agree with this server's tree at `zxid` or later.
-    pub(super) fn inquire(&mut self, now_ms: i64, zxid: Zxid) {
-        self.verification.inquiry = Some(Inquiry { zxid, until_ms: now_ms + INQUIRY_MS });
-        self.probe.restart(now_ms);
     }
 
     /// Returns the cause if this server has to be repaired.
-    pub(super) fn verify(&mut self, now_ms: i64, comparison: Comparison) -> Option<Cause> {
-        let verification = &self.verification;
-        let agreed = match comparison.majority {
-            Some((zxid, false)) => return Some(Cause::Diverged(zxid)),
-            Some((zxid, true)) => Some(zxid),
-            None => None,
-        };
-        if verification.is_unverified {
-            let inquiry = verification.inquiry;
-            // The mismatch may be later than an older digest that all have in common.
-            let since = inquiry.map_or(verification.last(), |inquiry| inquiry.zxid);
-            // The same mismatch on most servers has one cause, and it is not their disks.
-            if agreed >= Some(since) || comparison.is_common {
-                self.verification.is_unverified = false;
-                self.end_inquiry(now_ms, Notice::DigestConfirmed);
-                if matches!(self.role, Role::Learning { .. }) {
-                    self.stop_following(now_ms, learner::Ended::Repaired);
-                }
-                return None;
-            }
-            let is_over = inquiry.is_some_and(|inquiry| now_ms >= inquiry.until_ms);
-            return is_over.then_some(Cause::InconsistentFiles);
+    pub(super) fn verify(&mut self, now_ms: i64, comparison: &Comparison) -> Option<Cause> {
+        if let Some(Match::Different(zxid)) = comparison.quorum {
+            return Some(Cause::Diverged(zxid));
         }
-        match verification.inquiry {
+        let agreed = comparison.agreed();
+        let is_shared = agreed == Some(self.verification.last()) || comparison.is_mismatch_common;
+        if self.verification.has_failed_check && self.verification.digests.differs && is_shared {
+            self.verification.has_failed_check = false;
+            self.end_inquiry(now_ms, Notice::DigestConfirmed);
+        }
+        self.note_dissent(comparison);
+        self.confirm_new_tree(comparison);
+        match self.verification.inquiry {
             Some(inquiry) if agreed >= Some(inquiry.zxid) => {
                 self.end_inquiry(now_ms, Notice::DigestConfirmed);
             }
             Some(inquiry) if now_ms >= inquiry.until_ms => {
-                if self.defers_to_leader(now_ms) {
-                    return Some(Cause::Diverged(inquiry.zxid));
-                }
                 self.end_inquiry(now_ms, Notice::DigestUnresolved);
             }
-            None if comparison.is_contradicted && agreed.is_none() => self.begin_inquiry(now_ms),
+            None if self.is_disputed() => self.begin_inquiry(now_ms),
             _ => {}
         }
         None
     }
 
-    /// All voters are present, none can confirm this server's tree, and there is no leader without
-    /// its history. It goes on with that tree if its log, or a server that was outvoted, shows that a
-    /// leader caused the mismatch.
-    pub(super) fn accept_inherited_mismatch(&mut self, now_ms: i64, comparison: Comparison) {
-        let is_inherited = self.verification.digests.is_inherited || comparison.is_log_disproved;
-        if is_inherited && !comparison.is_contradicted {
-            self.verification.is_unverified = false;
-            self.end_inquiry(now_ms, Notice::DigestUnresolved);
+    fn note_dissent(&mut self, comparison: &Comparison) {
+        for (&voter, &found) in &comparison.servers {
+            match found {
+                Match::Different(zxid) if self.shares_history_with(voter) => {
+                    self.verification.dissent.insert(voter, zxid);
+                }
+                Match::Same(zxid) if self.verification.dissent.get(&voter) <= Some(&zxid) => {
+                    self.verification.dissent.remove(&voter);
+                }
+                _ => {}
+            }
+        }
+        self.verification.dissent.retain(|voter, zxid| {
+            let has_given_up = self.peers.last(*voter).is_some_and(|report| !report.is_intact());
+            self.quorums.is_voter(*voter) && !has_given_up && comparison.agreed() < Some(*zxid)
+        });
+    }
+
+    /// Whether a zxid means the same transaction to that voter. Otherwise another digest is no
+    /// dispute, but another history.
+    fn shares_history_with(&self, voter: ServerId) -> bool {
+        let Some(status) = self.peers.last(voter).and_then(|it| it.status.as_ref()) else {
+            return false;
+        };
+        let own_id = EnsembleId::confirmed(self.own_ensemble());
+        let has_same_leader = self.zab_state() == ZabState::Broadcast
+            && status.history_end.peer_epoch == i64::from(self.current_epoch().0);
+        has_same_leader || (own_id.is_some() && own_id == EnsembleId::confirmed(status.ensemble))
+    }
+
+    /// Ends the probation of a tree that came by snapshot or by a repair.
+    fn confirm_new_tree(&mut self, comparison: &Comparison) {
+        // Before that, the digests may still be those of the old tree.
+        if self.zab_state() != ZabState::Broadcast || self.verification.has_failed_check {
+            return;
+        }
+        let confirmation =
+            if comparison.agreed().is_some() || self.verification.digests.are_disabled {
+                Confirmation::Witnesses
+            } else if self.quorums.voters().into_iter().all(|voter| comparison.agrees_with(voter)) {
+                Confirmation::Copies
+            } else {
+                return;
+            };
+        self.repairs.confirmed();
+        if self.recovered.copy_of.take().is_some() {
+            self.outputs.push_back(Output::Disk(DiskCommand::ConfirmCopy(confirmation)));
         }
     }
 
-    /// Voters that cannot be asked for their digest are taken to agree with the leader.
-    fn defers_to_leader(&mut self, now_ms: i64) -> bool {
-        let Role::Learning { leader, .. } = self.role else { return false };
-        let sides_with_leader = |voter| {
-            let has_no_status =
-                self.peers.last(voter).is_some_and(|report| report.status.is_none());
-            voter == leader || (has_no_status && !self.election.is_down(voter))
-        };
-        let verification = &self.verification;
-        let defers = verification.digests.differs
-            && verification.next_unproven_repair_ms.is_none_or(|at_ms| now_ms >= at_ms)
-            && self.quorums.committed().is_quorum(sides_with_leader);
-        if defers {
-            self.verification.next_unproven_repair_ms = Some(now_ms + UNPROVEN_REPAIR_BACKOFF_MS);
-        }
-        defers
+    /// Tells a leader whether it may copy its tree.
+    pub(super) fn update_doubts(&mut self) {
+        let is_disputed = self.is_disputed();
+        let Role::Leading(leader) = &mut self.role else { return };
+        let own = self.recovered.copy_of.map(|_| self.me);
+        leader.set_doubts(Doubts { is_disputed, copies: self.peers.copies().chain(own).collect() });
     }
 
     fn end_inquiry(&mut self, now_ms: i64, outcome: Notice) {

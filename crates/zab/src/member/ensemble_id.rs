@@ -5,22 +5,21 @@ use proto::ServerId;
 
 use super::Output;
 use super::machine::{Member, Role};
-use super::voter_status::Report;
+use crate::Epoch;
 use crate::disk::DiskCommand;
 use crate::integrity::{EnsembleId, Integrity};
 
 impl Member {
-    /// The ensemble id that it requires. A server that is not intact accepts any.
+    /// The ensemble id that it requires. A damaged server accepts any.
     pub(super) fn own_ensemble(&self) -> Option<EnsembleId> {
-        self.recovered.ensemble.filter(|_| self.recovered.integrity == Integrity::Intact)
+        self.recovered.ensemble.filter(|_| self.recovered.integrity.has_usable_history())
     }
 
-    /// The id to assign as a leader if no learner has one; 0 for none. Once a voter has lost its
-    /// id, another is assigned only if no server has the old one, which would then count as foreign.
+    /// The id to assign as a leader if no learner has one; 0 for none. An ensemble that has
+    /// run before gets one only if no server has an older one, which would then count as foreign.
     pub(super) fn new_ensemble_id(&self) -> u64 {
         let voters = self.quorums.voters();
-        let has_lost = |voter: &ServerId| self.peers.last(*voter).is_some_and(Report::is_id_lost);
-        if !self.recovered.is_id_lost && !voters.iter().any(has_lost) {
+        if self.current_epoch() == Epoch::ZERO || self.integrity() == Integrity::New {
             return self.settings.new_ensemble_id;
         }
         let has_none = |server: ServerId| server == self.me || self.without_id.contains(&server);

@@ -50,6 +50,8 @@ pub enum Input {
     },
     /// The tree's current digests. Must precede the inputs that make the member send them.
     Digests(Digests),
+    /// The tree contradicts the digest of a snapshot that was loaded or written.
+    FailedCheck,
     /// A disk command has completed.
     Durable(Durable),
     /// For the leader, or a follower that is an observer master; ignored in other roles.

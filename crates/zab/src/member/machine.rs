@@ -2,7 +2,7 @@ use std::collections::{BTreeMap, BTreeSet, VecDeque};
 
 use proto::{ServerId, Zxid, planted};
 
-use super::backoff::Backoff;
+use super::backoff::{Backoff, Repairs};
 use super::digests::Verification;
 use super::participation::Participation;
 use super::status_exchange::Probe;
@@ -50,7 +50,6 @@ pub struct Member {
     pub(super) role_began_ms: i64,
     /// What the disk has; of the history, what it had between the last two roles.
     pub(super) recovered: Recovered,
-    has_started: bool,
     /// Whether it began the present role as an observer because it was not intact.
     is_repairing: bool,
     pub(super) peers: VoterReports,
@@ -58,6 +57,7 @@ pub struct Member {
     pub(super) participation: Option<Participation>,
     pub(super) probe: Probe,
     backoff: Backoff,
+    pub(super) repairs: Repairs,
     pub(super) verification: Verification,
     /// Why there is no election, as it was last logged, and when.
     pub(super) logged_wait: Option<(Notice, i64)>,
@@ -103,12 +103,12 @@ impl Member {
             ended_role: EndedRole::default(),
             role_began_ms: 0,
             recovered: Recovered { integrity: Integrity::Uninitialized, ..Recovered::default() },
-            has_started: false,
             is_repairing: false,
             peers: VoterReports::default(),
             participation: None,
             probe: Probe::default(),
             backoff: Backoff::default(),
+            repairs: Repairs::default(),
             verification: Verification::default(),
             logged_wait: None,
             planted_last: None,
@@ -134,6 +134,10 @@ impl Member {
                 self.notified(now_ms, from, notification, history);
             }
             Input::Digests(digests) => self.digests(now_ms, digests),
+            Input::FailedCheck => {
+                self.verification.has_failed_check = true;
+                self.review(now_ms, history);
+            }
             Input::LinkUp(server) => {
                 self.elect(now_ms, election::Input::LinkUp(server), history);
             }
@@ -244,10 +248,6 @@ impl Member {
         planted!(PositionFromMemory => if let Some(last) = self.planted_last.take() {
             self.recovered.position.last = last;
         });
-        if !std::mem::replace(&mut self.has_started, true) {
-            self.verification.is_unverified =
-                self.verification.digests.differs && recovered.integrity == Integrity::Intact;
-        }
         (self.role, self.role_began_ms, self.participation) = (Role::Looking, now_ms, None);
         self.review(now_ms, history);
     }
@@ -266,6 +266,9 @@ impl Member {
 
     fn durable(&mut self, now_ms: i64, durable: Durable, history: &dyn History) {
         self.recovered.note(durable);
+        if let Durable::CopyConfirmed(_) = durable {
+            self.send_status_to_voters(false, history);
+        }
         match &mut self.role {
             Role::Leading(leader) => {
                 leader.handle(now_ms, leader::Input::Durable(durable), history);
@@ -286,7 +289,7 @@ impl Member {
     }
 
     fn timeout(&mut self, now_ms: i64, history: &dyn History) {
-        if matches!(self.role, Role::Looking) || self.is_verifying() {
+        if matches!(self.role, Role::Looking) || self.is_comparing() {
             self.review(now_ms, history);
         }
         match &mut self.role {
@@ -334,6 +337,10 @@ impl Member {
                 self.notify(to, notification, false, history);
             }
             election::Output::Reconnect => self.outputs.push_back(Output::Reconnect),
+            // It has abstained, so the others have a leader without it.
+            election::Output::Decided { .. } if self.verification.has_failed_check => {
+                self.begin_repair(now_ms, Cause::FailedCheck, history);
+            }
             election::Output::Decided { state, vote } => self.begin(now_ms, state, vote),
             election::Output::VoterLooking { voter, peer_epoch } => {
                 self.lead(now_ms, leader::Input::VoterLooking { voter, peer_epoch }, history);
@@ -370,6 +377,7 @@ impl Member {
         leader.set_oracle(now_ms, oracle.clone(), is_alone);
         self.outputs.push_back(Output::Lead);
         self.role = Role::Leading(Box::new(leader));
+        self.update_doubts();
     }
 
     /// A peer resends its last notification on a new connection, so a restarted server can be
@@ -437,6 +445,10 @@ impl Member {
                 {
                     observers.propose(txn.clone());
                 }
+                if let DiskCommand::InstallSnapshot { origin, .. } = command {
+                    self.recovered.copy_of = origin.leader;
+                    self.verification = Verification::default();
+                }
                 self.outputs.push_back(Output::Disk(command));
             }
             Output::Leader(leader::Output::Proposed(next))
@@ -493,16 +505,6 @@ impl Member {
             | Output::Learner(learner::Output::Ended(_)) => {
                 self.outputs.push_back(output);
                 self.end_role(now_ms);
-            }
-            // It has caught up with its own tree, which can now be compared with the others.
-            Output::Learner(learner::Output::Serve) if self.verification.is_unverified => {
-                let committed = self.learner().map(|(learner, _)| learner.leader_committed());
-                self.inquire(now_ms, committed.unwrap_or_default());
-            }
-            Output::Learner(learner::Output::ReceiveSnapshot { .. })
-                if self.verification.is_unverified =>
-            {
-                self.begin_repair(now_ms, Cause::InconsistentFiles, history);
             }
             Output::Learner(learner::Output::Serve) if self.is_repaired() => {
                 self.stop_following(now_ms, learner::Ended::Repaired);

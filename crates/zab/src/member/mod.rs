@@ -18,6 +18,7 @@
 
 mod access_control;
 mod backoff;
+mod comparison;
 mod configuration;
 mod digests;
 mod ensemble_id;

@@ -26,7 +26,13 @@ impl Member {
 
     /// Passes an input to the learner, and the resulting commits to its observers.
     pub(super) fn learn(&mut self, now_ms: i64, input: learner::Input, history: &dyn History) {
-        let Role::Learning { learner, observers, .. } = &mut self.role else { return };
+        let Role::Learning { leader, learner, observers } = &mut self.role else { return };
+        if let learner::Input::Packet(FromLeader::LeaderInfo { extension, .. }) = &input {
+            // If the last repair replayed the log, doing so again would give the same tree.
+            let prefers_snapshot =
+                self.repairs.is_repeated() && !self.recovered.integrity.has_usable_history();
+            learner.compare_histories(*leader, *extension, prefers_snapshot, history);
+        }
         let designated_leader = match &input {
             learner::Input::Packet(FromLeader::CommitAndActivate { designated_leader, .. }) => {
                 Some(*designated_leader)

@@ -6,7 +6,8 @@
 
 use proto::ServerId;
 
-use super::digests::Comparison;
+use super::comparison::Comparison;
+use super::digests::Verification;
 use super::machine::{Member, Role};
 use super::participation::waiting;
 use super::voter_status::Report;
@@ -21,8 +22,9 @@ use crate::{leader, learner};
 struct Assessment {
     cause: Option<Cause>,
     comparison: Comparison,
-    has_intact_quorum: bool,
-    are_all_present: bool,
+    /// Whether the other voters have, or can elect, a leader.
+    is_dispensable: bool,
+    /// Set if the intact voters are too few, and all voters are present.
     best: Option<(ServerId, HistoryEnd)>,
     waiting: Option<Notice>,
 }
@@ -35,7 +37,7 @@ impl Member {
 
     /// Whether it may vote with its tree, or show it to clients without a leader.
     pub fn is_trusted(&self) -> bool {
-        self.recovered.integrity.may_vote() && !self.verification.is_unverified
+        self.recovered.integrity.may_vote() && !self.verification.has_failed_check
     }
 
     /// Acts on the present status of this server and of the other voters.
@@ -44,19 +46,14 @@ impl Member {
             return;
         }
         let assessment = self.assess(now_ms, history);
-        let mut cause = assessment.cause;
+        let (mut cause, best) = (assessment.cause, assessment.best);
         if cause.is_none() && self.recovered.integrity == Integrity::Intact {
-            cause = self.verify(now_ms, assessment.comparison);
+            cause = self.verify(now_ms, &assessment.comparison);
+            self.update_doubts();
         }
-        let best = assessment.best.filter(|_| !assessment.has_intact_quorum);
-        if self.verification.is_unverified && cause.is_none() && matches!(self.role, Role::Looking)
-        {
-            if best.is_some() {
-                let own = self.history_end(history);
-                cause = Some(self.unverified_tree_blocks_election(own, assessment.are_all_present));
-            } else if assessment.are_all_present && !assessment.has_intact_quorum {
-                self.accept_inherited_mismatch(now_ms, assessment.comparison);
-            }
+        // Giving up the tree sooner would stop the ensemble, and nobody could repair it.
+        if self.verification.has_failed_check && (assessment.is_dispensable || best.is_some()) {
+            cause = cause.or(Some(Cause::FailedCheck));
         }
         if let Some(cause) = cause {
             return self.begin_repair(now_ms, cause, history);
@@ -74,28 +71,28 @@ impl Member {
         let present = self.peers.present(now_ms, &quorums, (self.me, &own));
         let has_intact_quorum = present.has_intact_quorum();
         let best = present.best_history(self.election.oracle().0.is_configured());
+        // Java does not answer a request for its status, so it counts while it is connected.
+        let is_intact = |voter| {
+            present.get(voter).is_some_and(Report::is_intact)
+                || (self.peers.has_no_status(voter) && !self.election.is_down(voter))
+        };
         Assessment {
             cause: self.find_cause(&present, self.history_end(history)),
             comparison: Comparison::of(&self.verification.digests, self.own_ensemble(), &present),
-            has_intact_quorum,
-            are_all_present: present.absent().is_empty(),
-            best,
+            is_dispensable: quorums.is_quorum(|voter| voter != self.me && is_intact(voter)),
+            best: best.filter(|_| !has_intact_quorum),
             waiting: (!has_intact_quorum && best.is_none()).then(|| waiting(&present)).flatten(),
         }
     }
 
-    pub(super) fn repair_reason(&self, cause: Cause, had: HistoryEnd) -> RepairReason {
-        let is_logged_tree =
-            matches!(self.role, Role::Leading(_)) || !self.verification.digests.differs;
-        let has_wrong_digests = matches!(cause, Cause::Diverged(_)) && is_logged_tree;
-        RepairReason { cause, had, has_wrong_digests }
-    }
-
     /// Gives up role and vote, durably. The files stay until a leader's history replaces them.
     pub(super) fn begin_repair(&mut self, now_ms: i64, cause: Cause, history: &dyn History) {
-        let reason = self.repair_reason(cause, self.history_end(history));
+        let reason = RepairReason { cause, had: self.history_end(history) };
         self.outputs.push_back(Output::Disk(DiskCommand::BeginRepair(reason)));
-        self.verification.reset();
+        self.verification = Verification::default();
+        if let Cause::Diverged(_) | Cause::FailedCheck = cause {
+            self.repairs.begin(now_ms);
+        }
         match self.role {
             Role::Leading(_) => {
                 self.outputs

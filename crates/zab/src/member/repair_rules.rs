@@ -2,33 +2,36 @@
 //! report. Digests are judged in `digests`, a leader's history in the learner.
 //!
 //! No rule deletes anything. The member abstains until it has a leader's history, and the files of
-//! a damaged one are copied before that replaces them. Each rule asserts the state that its
-//! argument for safety relies on.
+//! a damaged one are set aside before that replaces them.
 
 use proto::Zxid;
 
 use super::machine::{Member, Role};
 use super::voter_status::{Present, Report};
-use crate::disk::Durable;
 use crate::election::HistoryEnd;
-use crate::integrity::{Cause, EnsembleId, Integrity, Recovered};
+use crate::integrity::{Cause, EnsembleId, Integrity};
 use crate::{ServerState, ZabState};
 
 impl Member {
     /// Applies the one rule that fits this server and the ensemble ids that are present.
     pub(super) fn find_cause(&self, present: &Present<'_>, own: HistoryEnd) -> Option<Cause> {
-        // Once it has chosen a leader, that leader's first promise is no sign of an older ensemble.
-        if self.recovered.integrity == Integrity::New && matches!(self.role, Role::Looking) {
-            return self.new_server_meets_history(present, own);
+        let own_id = EnsembleId::confirmed(self.own_ensemble());
+        if let Some((own_id, other_id)) = own_id.zip(present.quorums_ensemble())
+            && own_id != other_id
+        {
+            return quorum_is_other_ensemble(present, own, own_id, other_id);
         }
-        let own_id = EnsembleId::confirmed(self.own_ensemble())?;
-        match present.quorums_ensemble().filter(|id| *id != own_id) {
-            Some(other_id) => self.quorum_is_other_ensemble(present, own, own_id, other_id),
-            None => self.empty_ensemble_meets_data(present, own),
+        match self.recovered.integrity {
+            // Once it has chosen a leader, that leader's first promise is no sign of a past.
+            Integrity::New if matches!(self.role, Role::Looking) => {
+                self.new_server_meets_history(present, own)
+            }
+            Integrity::Intact if own_id.is_some() => self.empty_ensemble_meets_data(present, own),
+            _ => None,
         }
     }
 
-    /// A server without a record of any epoch finds that the ensemble has run before.
+    /// A server that is empty, copied or restored finds that the ensemble has run before.
     ///
     /// No acknowledged write is lost: it gives up only its vote. It may be a member whose disk was
     /// wiped, and that vote could elect a leader without the writes that it once acknowledged. Its
@@ -37,40 +40,7 @@ impl Member {
         let (server, _) = present
             .iter()
             .find(|(server, report)| *server != self.me && report.shows_history_to(own))?;
-        let cause = Cause::MetHistory(server);
-        let after = self.state_after(cause, own);
-        assert!(
-            after.integrity.has_usable_history() && after.position == self.recovered.position,
-            "a joining server keeps its history"
-        );
-        Some(cause)
-    }
-
-    /// A quorum has confirmed another ensemble id: this data directory is from elsewhere.
-    ///
-    /// No acknowledged write is lost: an ensemble confirms only one id, and its leader refuses a
-    /// learner with another, so this disk has acknowledged nothing for that quorum. What it holds
-    /// for its own ensemble counts as damaged, and so is copied before it is replaced.
-    fn quorum_is_other_ensemble(
-        &self,
-        present: &Present<'_>,
-        own: HistoryEnd,
-        own_id: u64,
-        other_id: u64,
-    ) -> Option<Cause> {
-        let has_their_data = |(_, report): (_, &Report)| {
-            EnsembleId::confirmed(report.ensemble()) == Some(other_id) && report.has_data()
-        };
-        // An ensemble without data does not outweigh this server: it is about to be superseded.
-        if own.zxid != Zxid::ZERO && !present.iter().any(has_their_data) {
-            return None;
-        }
-        let cause = Cause::OtherEnsemble { own: own_id, others: other_id };
-        assert!(
-            matches!(self.state_after(cause, own).integrity, Integrity::Damaged { .. }),
-            "the files of another ensemble are set aside, not overwritten"
-        );
-        Some(cause)
+        Some(Cause::MetHistory(server))
     }
 
     /// An ensemble without a transaction meets a voter that brings data, such as a restored backup.
@@ -91,33 +61,7 @@ impl Member {
         let (server, _) = present
             .iter()
             .find(|(server, report)| *server != self.me && self.brings_data(report))?;
-        let cause = Cause::Superseded(server);
-        assert_eq!(
-            self.state_after(cause, own).position.accepted,
-            self.recovered.position.accepted,
-            "a superseded server keeps its accepted epoch"
-        );
-        Some(cause)
-    }
-
-    /// This server started with a digest mismatch that no other can resolve, and the others need its
-    /// vote for the best history among them.
-    ///
-    /// No acknowledged write is lost: every voter is present, and this one goes on reporting where
-    /// its history ended. `Present::best_history` names no history while a quorum may have had more.
-    pub(super) fn unverified_tree_blocks_election(
-        &self,
-        own: HistoryEnd,
-        are_all_present: bool,
-    ) -> Cause {
-        assert!(are_all_present, "a best history is known only when every voter is present");
-        let cause = Cause::InconsistentFiles;
-        assert_eq!(
-            self.state_after(cause, own).integrity,
-            Integrity::Damaged { had: Some(own) },
-            "a damaged server remembers where its history ended"
-        );
-        cause
+        Some(Cause::Superseded(server))
     }
 
     /// Whether this voter brings data to a leader without any, and so must not follow it. That leader
@@ -140,11 +84,25 @@ impl Member {
         };
         is_outsider && status.history_end.zxid > Zxid::ZERO
     }
+}
 
-    /// What the disk will hold once a repair has begun for this cause.
-    fn state_after(&self, cause: Cause, had: HistoryEnd) -> Recovered {
-        let mut state = self.recovered;
-        state.note(Durable::RepairBegun(self.repair_reason(cause, had)));
-        state
+/// A quorum has confirmed another ensemble id: this data directory is from elsewhere.
+///
+/// No acknowledged write is lost: an ensemble confirms only one id, and its leader refuses a learner
+/// with another, so this disk has acknowledged nothing for that quorum. What it holds for its own
+/// ensemble counts as damaged, and so is set aside.
+fn quorum_is_other_ensemble(
+    present: &Present<'_>,
+    own: HistoryEnd,
+    own_id: u64,
+    other_id: u64,
+) -> Option<Cause> {
+    let has_their_data = |(_, report): (_, &Report)| {
+        EnsembleId::confirmed(report.ensemble()) == Some(other_id) && report.has_data()
+    };
+    // An ensemble without data does not outweigh this server: it is about to be superseded.
+    if own.zxid != Zxid::ZERO && !present.iter().any(has_their_data) {
+        return None;
     }
+    Some(Cause::OtherEnsemble { own: own_id, others: other_id })
 }

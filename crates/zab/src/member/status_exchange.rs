@@ -39,6 +39,7 @@ impl Member {
         let ensemble = self.own_ensemble();
         let is_foreign = |report: &Report| EnsembleId::conflict(report.ensemble(), ensemble);
         let is_ignored = self.is_barred(now_ms, from, &notification)
+            || (self.repairs.is_paused(now_ms) && report.state != ServerState::Looking)
             || self.supersedes(&report)
             || is_foreign(&report)
             || self.peers.last(notification.leader).is_some_and(is_foreign);
@@ -86,7 +87,7 @@ impl Member {
             Role::Looking => {
                 !self.is_trusted() || self.quorums.voters().into_iter().any(is_foreign)
             }
-            Role::Leading(_) | Role::Learning { .. } => self.is_verifying(),
+            Role::Leading(_) | Role::Learning { .. } => self.is_comparing(),
         };
         depends_on_others.then_some(self.probe.due_ms)
     }
@@ -98,9 +99,15 @@ impl Member {
         let interval_ms = self.probe.interval_ms.max(PROBE_INTERVAL_MIN_MS);
         let next_interval_ms = (2 * interval_ms).min(PROBE_INTERVAL_MAX_MS);
         self.probe = Probe { due_ms: now_ms + interval_ms, interval_ms: next_interval_ms };
+        self.send_status_to_voters(true, history);
+    }
+
+    pub(super) fn send_status_to_voters(&mut self, wants_reply: bool, history: &dyn History) {
         for voter in self.consulted_quorums().voters() {
-            if voter != self.me {
-                self.send_status(voter, true, history);
+            // Java logs every notification, and answers only a server that looks for a leader.
+            let is_useful = matches!(self.role, Role::Looking) || !self.peers.has_no_status(voter);
+            if voter != self.me && is_useful {
+                self.send_status(voter, wants_reply, history);
             }
         }
     }
@@ -126,7 +133,7 @@ impl Member {
         Status {
             integrity: self.recovered.integrity,
             digest_differs: self.verification.digests.differs,
-            is_unverified: self.verification.is_unverified,
+            has_failed_check: self.verification.has_failed_check,
             is_isolated: self.election.isolated().contains(&self.me),
             wants_reply,
             accepted: self.recovered.position.accepted,
@@ -134,9 +141,8 @@ impl Member {
             ensemble: self.recovered.ensemble,
             digests: self.verification.digests.recent.clone(),
             client_port: self.settings.client_port,
-            is_id_lost: self.recovered.is_id_lost,
             has_access_control: true,
-            has_wrong_digests: self.recovered.has_wrong_digests,
+            copy_of: self.recovered.copy_of,
         }
     }
 

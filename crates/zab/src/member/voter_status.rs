@@ -33,7 +33,7 @@ impl Report {
     /// Without a status, a server's integrity is inferred from its vote.
     pub(super) fn integrity(&self) -> Integrity {
         match (&self.status, self.vote) {
-            (Some(status), _) if status.is_unverified => {
+            (Some(status), _) if status.has_failed_check => {
                 Integrity::Damaged { had: Some(status.history_end) }
             }
             (Some(status), _) => status.integrity,
@@ -53,12 +53,12 @@ impl Report {
 
     /// The ensemble id of a damaged server is ignored.
     pub(super) fn ensemble(&self) -> Option<EnsembleId> {
-        let status = self.status.as_ref().filter(|status| status.integrity == Integrity::Intact);
+        let status = self.status.as_ref().filter(|status| status.integrity.has_usable_history());
         status?.ensemble
     }
 
-    pub(super) fn is_id_lost(&self) -> bool {
-        self.status.as_ref().is_some_and(|status| status.is_id_lost)
+    pub(super) fn copy_of(&self) -> Option<ServerId> {
+        self.status.as_ref()?.copy_of
     }
 
     /// The highest epoch that it is known to have promised.
@@ -94,9 +94,7 @@ impl Report {
                 Integrity::Uninitialized => false,
                 Integrity::Damaged { .. } => true,
             },
-            (None, Some((_, theirs))) => {
-                theirs.peer_epoch > own.peer_epoch || (is_empty && theirs > own)
-            }
+            (None, Some((_, theirs))) => theirs > own && (is_empty || theirs.peer_epoch > 0),
             (None, None) => false,
         }
     }
@@ -131,6 +129,16 @@ impl VoterReports {
     /// Its last report, however old.
     pub(super) fn last(&self, server: ServerId) -> Option<&Report> {
         self.reports.get(&server).map(|(report, _)| report)
+    }
+
+    /// Whether it is known as a server that sends no status, as Java is.
+    pub(super) fn has_no_status(&self, server: ServerId) -> bool {
+        self.last(server).is_some_and(|report| report.status.is_none())
+    }
+
+    /// The voters that last reported an unconfirmed copy.
+    pub(super) fn copies(&self) -> impl Iterator<Item = ServerId> {
+        self.reports.iter().filter_map(|(server, (report, _))| report.copy_of().map(|_| *server))
     }
 
     /// The leader that a quorum has last reported for an epoch after `current`.
@@ -185,7 +193,11 @@ impl<'a> Present<'a> {
 
     /// Whether those for which `has` holds are a quorum of the server list in force.
     pub(super) fn is_quorum(&self, has: impl Fn(&Report) -> bool) -> bool {
-        self.quorums.committed().is_quorum(|server| self.get(server).is_some_and(&has))
+        self.is_quorum_of(|server| self.get(server).is_some_and(&has))
+    }
+
+    pub(super) fn is_quorum_of(&self, has: impl Fn(ServerId) -> bool) -> bool {
+        self.quorums.committed().is_quorum(has)
     }
 
     /// Whether the intact ones can elect a leader without help.

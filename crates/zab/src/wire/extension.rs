@@ -2,10 +2,11 @@
 //! with a tag, so that foreign bytes are ignored.
 
 use jute::{Put, Reader};
-use proto::Zxid;
+use proto::{ServerId, Zxid};
 
 use crate::Epoch;
 use crate::election::HistoryEnd;
+use crate::history::{Fingerprint, RecordHash};
 use crate::integrity::{EnsembleId, Integrity};
 
 const TAG: i32 = 0x6f78_0001;
@@ -27,6 +28,9 @@ pub struct Extension {
     pub upstream: Upstream,
     /// Whether the sender enforces users and roles. Earlier releases end before this field.
     pub has_access_control: bool,
+    /// From a learner, the end of its history. From a leader, the point at which it would continue
+    /// that history. Earlier releases end before this field.
+    pub history: Option<Fingerprint>,
 }
 
 /// What a learner has to know about the way to its leader.
@@ -54,6 +58,9 @@ impl Extension {
         out.put_bool(self.upstream.refuses_on_request);
         out.put_bool(self.upstream.has_access_control);
         out.put_bool(self.has_access_control);
+        if let Some(fingerprint) = self.history {
+            put_fingerprint(fingerprint, out);
+        }
     }
 
     pub(super) fn decode(r: &mut Reader<'_>) -> Option<Self> {
@@ -65,8 +72,26 @@ impl Extension {
             supports_read_barrier: r.bool().unwrap_or(false),
             upstream: upstream(r).unwrap_or_default(),
             has_access_control: r.bool().unwrap_or(false),
+            history: fingerprint(r),
         })
     }
+}
+
+/// -1 stands for a record or snapshot that is not known.
+fn put_fingerprint(Fingerprint { zxid, record, snapshot }: Fingerprint, out: &mut Vec<u8>) {
+    let (snapshot_zxid, digest) = snapshot.unwrap_or((Zxid(-1), 0));
+    out.put_i64(zxid.0);
+    out.put_i64(record.map_or(-1, |hash| hash.0.into()));
+    out.put_i64(snapshot_zxid.0);
+    out.put_i64(digest);
+}
+
+fn fingerprint(r: &mut Reader<'_>) -> Option<Fingerprint> {
+    let zxid = Zxid(r.i64().ok()?);
+    let record = u32::try_from(r.i64().ok()?).ok().map(RecordHash);
+    let (snapshot_zxid, digest) = (Zxid(r.i64().ok()?), r.i64().ok()?);
+    let snapshot = (snapshot_zxid >= Zxid::ZERO).then_some((snapshot_zxid, digest));
+    Some(Fingerprint { zxid, record, snapshot })
 }
 
 fn upstream(r: &mut Reader<'_>) -> Option<Upstream> {
@@ -85,9 +110,8 @@ pub struct Status {
     pub integrity: Integrity,
     /// Whether the latest digest in its history was not that of its tree.
     pub digest_differs: bool,
-    /// Whether it started that way, and no server has confirmed its tree yet. It abstains
-    /// meanwhile.
-    pub is_unverified: bool,
+    /// Whether its tree contradicts the digest of its own snapshot. It abstains then.
+    pub has_failed_check: bool,
     /// Whether it looks for a leader and does not hear from a quorum.
     pub is_isolated: bool,
     /// Whether it wants the receiver's status in return.
@@ -102,12 +126,10 @@ pub struct Status {
     pub digests: Vec<(Zxid, i64)>,
     /// Its plaintext client port, or 0. Earlier releases end before this field.
     pub client_port: u16,
-    /// Whether it may have lost an ensemble id. Earlier releases end before this field.
-    pub is_id_lost: bool,
     /// See [`Extension::has_access_control`].
     pub has_access_control: bool,
-    /// See [`crate::integrity::Recovered::has_wrong_digests`].
-    pub has_wrong_digests: bool,
+    /// See [`crate::integrity::Recovered::copy_of`]. Earlier releases end before this field.
+    pub copy_of: Option<ServerId>,
 }
 
 impl Status {
@@ -124,7 +146,8 @@ impl Status {
                 put_history_end(had, out);
             }
         }
-        for flag in [self.digest_differs, self.is_unverified, self.is_isolated, self.wants_reply] {
+        for flag in [self.digest_differs, self.has_failed_check, self.is_isolated, self.wants_reply]
+        {
             out.put_bool(flag);
         }
         out.put_i32(self.accepted.0 as i32);
@@ -136,9 +159,11 @@ impl Status {
             out.put_i64(*digest);
         }
         out.put_i32(self.client_port.into());
-        out.put_bool(self.is_id_lost);
-        out.put_bool(self.has_access_control);
-        out.put_bool(self.has_wrong_digests);
+        // Only 0.2.0 uses the flags on both sides.
+        for flag in [false, self.has_access_control, false] {
+            out.put_bool(flag);
+        }
+        out.put_i64(self.copy_of.map_or(-1, |server| server.0));
     }
 
     pub(super) fn decode(r: &mut Reader<'_>) -> Option<Self> {
@@ -154,7 +179,7 @@ impl Status {
         Some(Status {
             integrity,
             digest_differs: r.bool().ok()?,
-            is_unverified: r.bool().ok()?,
+            has_failed_check: r.bool().ok()?,
             is_isolated: r.bool().ok()?,
             wants_reply: r.bool().ok()?,
             accepted: Epoch(u32::try_from(r.i32().ok()?).ok()?),
@@ -162,9 +187,8 @@ impl Status {
             ensemble: ensemble(r)?,
             digests: digests(r)?,
             client_port: r.i32().ok().and_then(|port| port.try_into().ok()).unwrap_or(0),
-            is_id_lost: r.bool().unwrap_or(false),
-            has_access_control: r.bool().unwrap_or(false),
-            has_wrong_digests: r.bool().unwrap_or(false),
+            has_access_control: r.slice(3).is_ok_and(|flags| flags[1] != 0),
+            copy_of: r.i64().ok().filter(|id| *id >= 0).map(ServerId),
         })
     }
 }
@@ -211,7 +235,7 @@ mod tests {
             let status = Status {
                 integrity,
                 digest_differs: at == 0,
-                is_unverified: at == 1,
+                has_failed_check: at == 1,
                 is_isolated: at == 2,
                 wants_reply: at == 3,
                 accepted: Epoch(4),
@@ -219,15 +243,14 @@ mod tests {
                 ensemble: ENSEMBLE.filter(|_| at > 0),
                 digests: vec![(Zxid::new(3, 8), -5); at],
                 client_port: 2181,
-                is_id_lost: at == 4,
                 has_access_control: at == 3,
-                has_wrong_digests: at == 2,
+                copy_of: (at == 2).then_some(ServerId(0)),
             };
             let mut bytes = Vec::new();
             status.encode(&mut bytes);
             assert_eq!(Status::decode(&mut Reader::new(&bytes)), Some(status));
             assert!(
-                (0..bytes.len() - size_of::<i32>() - 3 * size_of::<bool>())
+                (0..bytes.len() - size_of::<i32>() - 3 * size_of::<bool>() - size_of::<i64>())
                     .all(|len| Status::decode(&mut Reader::new(&bytes[..len])).is_none())
             );
         }
@@ -247,7 +270,16 @@ mod tests {
                 has_access_control: true,
             },
             has_access_control: true,
+            history: None,
         };
+        let record = Some(RecordHash(u32::MAX));
+        let known = Fingerprint { zxid: Zxid(9), record, snapshot: Some((Zxid(4), -7)) };
+        for fingerprint in [known, Fingerprint::default()] {
+            let extension = Extension { history: Some(fingerprint), ..extension };
+            let mut bytes = Vec::new();
+            extension.encode(&mut bytes);
+            assert_eq!(Extension::decode(&mut Reader::new(&bytes)), Some(extension));
+        }
         let mut bytes = Vec::new();
         extension.encode(&mut bytes);
         assert_eq!(Extension::decode(&mut Reader::new(&bytes)), Some(extension));

@@ -222,6 +222,7 @@ impl FromLeader {
             PacketKind::ReadBarrier => FromLeader::ReadBarrier,
             PacketKind::Request
             | PacketKind::Ack
+            | PacketKind::NeedSnapshot
             | PacketKind::FollowerInfo
             | PacketKind::ObserverInfo
             | PacketKind::AckEpoch => return Err(Error::WrongDirection(kind)),

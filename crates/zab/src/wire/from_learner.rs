@@ -71,6 +71,9 @@ pub enum FromLearner {
     Transfer(Transfer),
     /// Asks for a read barrier, one at a time. Only for a leader that has announced support.
     ReadBarrier,
+    /// Before ACKEPOCH: its history cannot be continued. Only for a leader that has sent a
+    /// fingerprint.
+    NeedSnapshot,
 }
 
 impl FromLearner {
@@ -91,6 +94,7 @@ impl FromLearner {
             }
             FromLearner::Ack { zxid } => return QuorumPacket::new(Kind::Ack, *zxid, None),
             FromLearner::Heartbeat => return QuorumPacket::new(Kind::Ping, none, None),
+            FromLearner::NeedSnapshot => return QuorumPacket::new(Kind::NeedSnapshot, none, None),
             FromLearner::ReadBarrier => return QuorumPacket::new(Kind::ReadBarrier, none, None),
             FromLearner::Ping { zxid, touched } => (Kind::Ping, *zxid, touched.clone()),
             FromLearner::Revalidate { session, timeout_ms } => {
@@ -144,6 +148,7 @@ impl FromLearner {
                 FromLearner::Revalidate { session: SessionId(r.i64()?), timeout_ms: r.i32()? }
             }
             PacketKind::Transfer => FromLearner::Transfer(Transfer::decode(&needed(kind, data)?)?),
+            PacketKind::NeedSnapshot => FromLearner::NeedSnapshot,
             PacketKind::ReadBarrier => FromLearner::ReadBarrier,
             PacketKind::Request => {
                 FromLearner::Request(ForwardedRequest::decode(needed(kind, data)?, authinfo)?)

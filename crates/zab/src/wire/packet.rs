@@ -92,6 +92,8 @@ packet_kinds! {
     Transfer "TRANSFER" = 0x6f78,
     /// A learner asks for a read barrier, or gets the answer; only between Oxkeeper servers.
     ReadBarrier "READBARRIER" = 0x6f79,
+    /// A learner cannot continue its history; only between Oxkeeper servers.
+    NeedSnapshot "NEEDSNAPSHOT" = 0x6f7a,
 }
 
 impl PacketKind {

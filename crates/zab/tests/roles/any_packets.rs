@@ -72,7 +72,7 @@ impl LearnerWithDisk {
                     learner::Output::Ended(_) => return false,
                     learner::Output::ReceiveSnapshot { zxid } => {
                         self.log_end = zxid;
-                        inputs.push_back(learner::Input::SnapshotReceived);
+                        inputs.push_back(learner::Input::SnapshotReceived { digest: 0 });
                     }
                     learner::Output::Disk(command) => {
                         inputs.extend(self.execute(command).map(learner::Input::Durable));
@@ -88,6 +88,7 @@ impl LearnerWithDisk {
         Some(match command {
             DiskCommand::PersistAcceptedEpoch(epoch) => Durable::AcceptedEpoch(epoch),
             DiskCommand::PersistCurrentEpoch(epoch) => Durable::CurrentEpoch(epoch),
+            DiskCommand::ConfirmCopy(by) => Durable::CopyConfirmed(by),
             DiskCommand::InstallSnapshot { upto, .. } => Durable::Snapshot { upto },
             DiskCommand::Append(txn) => {
                 assert!(self.log_end < txn.zxid, "{} follows {}", txn.zxid, self.log_end);

@@ -175,13 +175,13 @@ fn a_snapshot_is_installed_together_with_the_log_after_it() {
     let zxid = Zxid::new(1, 9);
     assert_eq!(script.hear(FromLeader::Snap { zxid }), [Output::ReceiveSnapshot { zxid }]);
     // ZOOKEEPER-3104: NEWLEADER cannot come before the snapshot is there.
-    assert_eq!(script.feed(Input::SnapshotReceived), []);
+    assert_eq!(script.feed(Input::SnapshotReceived { digest: 0 }), []);
     script.hear(FromLeader::Proposal(txn(1, 10)));
     let upto = Zxid::new(1, 10);
     assert_eq!(script.durable(Durable::Log { upto }), []);
     assert_eq!(
         script.hear(newleader()),
-        [Output::Disk(DiskCommand::InstallSnapshot { zxid, upto })]
+        [Output::Disk(DiskCommand::InstallSnapshot { zxid, upto, origin: Default::default() })]
     );
     let got = script.durable(Durable::Snapshot { upto });
     assert_eq!(got, [Output::Disk(DiskCommand::PersistCurrentEpoch(Epoch(2)))]);
@@ -193,7 +193,7 @@ fn what_a_snapshot_holds_may_come_again() {
     let mut script = Script::waiting();
     let zxid = Zxid::new(1, 9);
     script.hear(FromLeader::Snap { zxid });
-    script.feed(Input::SnapshotReceived);
+    script.feed(Input::SnapshotReceived { digest: 0 });
     assert_eq!(script.hear(FromLeader::Proposal(txn(1, 8))), []);
     assert_eq!(script.hear(FromLeader::Commit { zxid: Zxid::new(1, 8) }), []);
     assert_eq!(script.hear(FromLeader::Proposal(txn(1, 9))), []);
@@ -204,7 +204,7 @@ fn what_a_snapshot_holds_may_come_again() {
     let upto = Zxid::new(1, 10);
     assert_eq!(
         script.hear(newleader()),
-        [Output::Disk(DiskCommand::InstallSnapshot { zxid, upto })]
+        [Output::Disk(DiskCommand::InstallSnapshot { zxid, upto, origin: Default::default() })]
     );
     // After NEWLEADER nothing can be old.
     let got = script.hear(FromLeader::Proposal(txn(1, 9)));
@@ -343,7 +343,7 @@ fn nothing_is_applied_to_a_tree_that_is_about_to_be_replaced() {
     ] {
         let mut script = Script::waiting();
         script.hear(begin);
-        script.feed(Input::SnapshotReceived);
+        script.feed(Input::SnapshotReceived { digest: 0 });
         script.hear(FromLeader::Proposal(txn(2, 1)));
         assert_eq!(script.hear(FromLeader::Commit { zxid: first }), []);
         script.hear(newleader());

@@ -13,7 +13,7 @@ mod reconfiguring;
 use membership::quorum::{Quorums, Verifier};
 use proto::{ServerId, SessionId, TxnHeader, Zxid};
 use zab::Epoch;
-use zab::history::{History, Position};
+use zab::history::{Fingerprint, History, Position};
 use zab::wire::{LearnerInfo, ProposedTxn};
 
 /// A transaction in the form of the log.
@@ -52,6 +52,14 @@ impl History for Upto {
 
     fn snapshot_zxid(&self) -> Zxid {
         self.0
+    }
+
+    fn bytes_before_snapshot(&self, _after: Zxid) -> Option<u64> {
+        Some(0)
+    }
+
+    fn fingerprint(&self, zxid: Zxid) -> Fingerprint {
+        Fingerprint { zxid, ..Fingerprint::default() }
     }
 
     fn is_worth_replaying(&self, _after: Zxid, _upto: Zxid) -> bool {

@@ -79,6 +79,10 @@ impl Vfs for Readers {
         OsVfs.list(dir)
     }
 
+    fn file_id(&self, path: &Path) -> io::Result<u64> {
+        OsVfs.file_id(path)
+    }
+
     fn metadata(&self, path: &Path) -> io::Result<Entry> {
         OsVfs.metadata(path)
     }

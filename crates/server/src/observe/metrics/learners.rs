@@ -109,6 +109,7 @@ impl Metrics {
             FromLearner::AckEpoch { .. }
             | FromLearner::Ping { .. }
             | FromLearner::Heartbeat
+            | FromLearner::NeedSnapshot
             | FromLearner::ReadBarrier
             | FromLearner::Transfer(_) => {}
         }

@@ -60,6 +60,10 @@ impl Vfs for OsVfs {
         Ok(describe(name.unwrap_or_default(), &fs::metadata(path)?))
     }
 
+    fn file_id(&self, path: &Path) -> io::Result<u64> {
+        system::file_id(path)
+    }
+
     fn is_writable(&self, dir: &Path) -> bool {
         system::is_writable(dir)
     }

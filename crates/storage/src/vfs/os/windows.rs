@@ -93,3 +93,9 @@ pub(super) fn lock(path: &Path, holder: &str) -> io::Result<Option<File>> {
     file.write_all(holder.as_bytes())?;
     Ok(Some(file))
 }
+
+/// The time of creation.
+pub(super) fn file_id(path: &Path) -> io::Result<u64> {
+    use std::os::windows::fs::MetadataExt as _;
+    Ok(path.metadata()?.creation_time())
+}

@@ -4,8 +4,10 @@ use std::fs::File;
 use std::io;
 use std::num::NonZeroU64;
 use std::ops::Range;
+use std::os::unix::fs::MetadataExt as _;
+use std::path::Path;
 
-use rustix::fs::{Advice, FallocateFlags, OFlags};
+use rustix::fs::{Advice, AtFlags, CWD, FallocateFlags, OFlags, StatxFlags};
 
 /// Switches direct I/O on or off.
 pub fn set_uncached(file: &File, is_uncached: bool) -> io::Result<()> {
@@ -31,4 +33,15 @@ pub fn sync_data(file: &File) -> io::Result<()> {
 
 pub fn sync_all(file: &File) -> io::Result<()> {
     file.sync_all()
+}
+
+/// The time of creation where there is one. Inode numbers are reused at once on ext4, and change
+/// with every mount of some network file systems.
+pub fn file_id(path: &Path) -> io::Result<u64> {
+    match rustix::fs::statx(CWD, path, AtFlags::empty(), StatxFlags::BTIME) {
+        Ok(stat) if stat.stx_mask & StatxFlags::BTIME.bits() != 0 && stat.stx_btime.tv_sec > 0 => {
+            Ok((stat.stx_btime.tv_sec as u64) << 30 | u64::from(stat.stx_btime.tv_nsec))
+        }
+        _ => Ok(path.metadata()?.ino()),
+    }
 }

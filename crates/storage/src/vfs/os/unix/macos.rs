@@ -3,6 +3,8 @@
 use std::fs::File;
 use std::io;
 use std::ops::Range;
+use std::os::unix::fs::MetadataExt as _;
+use std::path::Path;
 
 use rustix::io::Errno;
 
@@ -28,4 +30,9 @@ pub fn sync_all(file: &File) -> io::Result<()> {
         Err(error) if super::is_unsupported(&error) => Ok(rustix::fs::fsync(file)?),
         result => result,
     }
+}
+
+/// APFS never reuses an inode number, whereas a copy may keep the time of creation.
+pub fn file_id(path: &Path) -> io::Result<u64> {
+    Ok(path.metadata()?.ino())
 }

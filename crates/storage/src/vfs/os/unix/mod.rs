@@ -17,7 +17,7 @@ use rustix::fs::SeekFrom;
 use rustix::io::Errno;
 use tracing::{info, warn};
 
-pub(super) use self::kernel::{set_uncached, sync_data, uncache};
+pub(super) use self::kernel::{file_id, set_uncached, sync_data, uncache};
 pub(super) use self::lock::lock;
 
 pub(super) fn read_at(file: &File, buf: &mut [u8], offset: u64) -> io::Result<usize> {

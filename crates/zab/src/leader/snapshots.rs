@@ -1,0 +1,57 @@
+//! When a leader sends a snapshot. A learner that takes one can no longer tell that the leader's
+//! tree is wrong, whereas one that replays the log can.
+
+use std::collections::BTreeSet;
+
+use proto::{ServerId, Zxid};
+
+use super::machine::Leader;
+use super::peer::{Peer, Stage};
+use crate::history::History;
+use crate::sync_plan::{SnapshotUse, SyncPlan, may_have_standalone_past};
+
+/// What speaks against copying the leader's tree.
+#[derive(Debug, Clone, Default)]
+pub(crate) struct Doubts {
+    /// Whether a voter has another digest, and no quorum has decided between them.
+    pub is_disputed: bool,
+    /// The voters whose tree is an unconfirmed copy.
+    pub copies: BTreeSet<ServerId>,
+}
+
+impl Leader {
+    pub(crate) fn set_doubts(&mut self, doubts: Doubts) {
+        self.doubts = doubts;
+    }
+
+    /// The plan for a learner that ends at `last`; `None` if it would copy a disputed tree.
+    pub(super) fn plan(&self, peer: &Peer, last: Zxid, history: &dyn History) -> Option<SyncPlan> {
+        let plan = SyncPlan::choose(last, self.committed, history, self.snapshot_use(peer, last));
+        let copies_tree = matches!(plan, SyncPlan::Snap { zxid } if zxid > Zxid::ZERO);
+        if copies_tree && self.doubts.is_disputed { None } else { Some(plan) }
+    }
+
+    fn snapshot_use(&self, peer: &Peer, last: Zxid) -> SnapshotUse {
+        let extension = peer.identity.and_then(|identity| identity.extension);
+        if peer.needs_snapshot || may_have_standalone_past(last, extension) {
+            SnapshotUse::Always
+        } else if self.doubts.is_disputed {
+            SnapshotUse::LastResort
+        } else if self.limits.force_snapshot {
+            SnapshotUse::Always
+        } else if self.is_checked_by_quorum() {
+            SnapshotUse::IfCheaper
+        } else {
+            SnapshotUse::IfMuchCheaper
+        }
+    }
+
+    /// A follower that serves compares the digest of every transaction with its own tree.
+    fn is_checked_by_quorum(&self) -> bool {
+        let has_own_tree = |server: ServerId| !self.doubts.copies.contains(&server);
+        has_own_tree(self.me)
+            && self.is_quorum_with_me(|_, peer| {
+                peer.stage == Stage::Serving && peer.counted_as().is_some_and(has_own_tree)
+            })
+    }
+}
