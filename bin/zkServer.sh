@@ -315,14 +315,15 @@ terminate() {
   rm -f -- "$ZOOPIDFILE" || true
 }
 
-# The client address behind the semicolon of a server line, if there is one.
+# What follows the first semicolon of a server line: CLIENT, CLIENT;SECURE or ;SECURE.
 listed_client_address() {
   local line
   line="$(config_get "server.$1" "$2")"
-  [[ "$line" != *\;* ]] || echo "${line##*;}"
+  [[ "$line" != *\;* ]] || echo "${line#*;}"
 }
 
-# Sets clientPort, and clientPortAddress if it is given there, from the server list.
+# Sets clientPort, and clientPortAddress if it is given there, from the server list. Sets securePort
+# if the line has a TLS port, and isSSL if it has no other.
 find_listed_client_port() {
   local myid listed dynamic
   myid="$(read_myid "$ZOO_DATADIR" 2> /dev/null)"
@@ -340,6 +341,12 @@ find_listed_client_port() {
     echo "Client port not found in the server configs"
     return
   fi
+  [[ "$listed" != *\;?* ]] || securePort="${listed##*[;:]}"
+  if [[ "$listed" == \;?* ]]; then
+    isSSL=true
+    listed="${listed#;}"
+  fi
+  listed="${listed%%;*}"
   if [[ "$listed" =~ \[(.*)\]:[0-9]+ ]]; then
     clientPortAddress="${BASH_REMATCH[1]}"
   elif [[ "$listed" =~ ^(.*):[0-9]+ ]]; then
@@ -374,7 +381,8 @@ last_error() {
 }
 
 status() {
-  local isSSL=false mode problems tlsDir
+  local isSSL=false mode problems tlsDir securePort
+  securePort="$(config_get secureClientPort)"
   problems="$(diagnose 2>&1)"
   [ -z "$problems" ] || printf '%s\n' "$problems" >&2
   clientPortAddress="$(config_get clientPortAddress)"
@@ -385,7 +393,7 @@ status() {
   [ -z "$tlsDir" ] || export OXKEEPER_TLS_DIR="${OXKEEPER_TLS_DIR:-$tlsDir}"
   if [ -z "$clientPort" ]; then
     echo "Client port not found. Looking for secureClientPort in the static config."
-    clientPort="$(config_get secureClientPort)"
+    clientPort="$securePort"
     if [ -z "$clientPort" ]; then
       echo "Unable to find either secure or unsecure client port in any configs. Terminating."
       exit 1
@@ -393,7 +401,7 @@ status() {
     isSSL=true
     clientPortAddress="$(config_get secureClientPortAddress)"
     clientPortAddress="${clientPortAddress:-localhost}"
-  elif [ -n "$tlsDir" ] && [ -z "$(config_get secureClientPort)" ]; then
+  elif [ -n "$tlsDir" ] && [ -z "$securePort" ]; then
     # In the other modes, clientPort also accepts plain text.
     [[ "$(config_get oxkeeper.tls.mode)" =~ ^[AaPp] ]] || isSSL=true
   fi

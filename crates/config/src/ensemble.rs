@@ -2,8 +2,10 @@
 
 use std::path::PathBuf;
 
-use membership::{Membership, Role};
+use membership::{Member, Membership, Role};
 use proto::ServerId;
+
+use crate::StoredList;
 
 /// The server list and the settings between servers.
 #[derive(Debug, Clone, PartialEq, Eq)]
@@ -12,8 +14,15 @@ pub struct Ensemble {
     pub my_id: Option<ServerId>,
     /// The list in force. Empty for a plain standalone server.
     pub membership: Membership,
-    /// A list that was proposed but not known to be committed (`.dynamic.next`).
+    /// A list that was proposed but not known to be committed.
     pub pending: Option<Membership>,
+    /// Both lists as they belong in the data directory; `None` without `reconfigEnabled`.
+    pub stored_list: Option<StoredList>,
+    /// The version of the list in the configuration files, which may be outdated.
+    pub configured_version: i64,
+    /// This server's line in the configuration files, if the list in force has none: it was
+    /// removed, or has not been added yet.
+    pub unlisted_self: Option<Member>,
     /// This server's role by the list.
     pub role: Role,
     /// One voter runs without election.
@@ -49,7 +58,14 @@ pub struct Ensemble {
 impl Ensemble {
     /// Whether this server takes part in elections.
     pub fn is_distributed(&self) -> bool {
-        !self.standalone_enabled || self.membership.voters().count() > 1
+        !self.standalone_enabled
+            || self.membership.voters().count() > 1
+            || self.unlisted_self.is_some()
+    }
+
+    /// This server's line.
+    pub fn own_member(&self) -> Option<&Member> {
+        self.membership.members.get(&self.my_id?).or(self.unlisted_self.as_ref())
     }
 }
 

@@ -9,13 +9,13 @@ use crate::secrets::hide_in_text;
 use crate::settings::{self, Settings};
 use crate::static_file::StaticFile;
 use crate::{
-    Config, Ensemble, Error, ListenAddress, Membership, MultiAddress, Note, Origin, Properties,
-    Quorum, QuorumSasl, QuorumTls, Role, ServerId, Source, SystemProperties, preflight,
-    properties_file, sections, security, text, tls_dir, values,
+    Config, Ensemble, Error, ListenAddress, Member, Membership, MultiAddress, Note, Origin,
+    Properties, Quorum, QuorumSasl, QuorumTls, Role, ServerId, Source, SystemProperties,
+    list_choice, preflight, properties_file, sections, security, text, tls_dir, values,
 };
 
 impl Config {
-    /// Reads `path`, the dynamic file it may name, and `<dataDir>/myid`.
+    /// Reads `path`, the dynamic file it may name, and `myid` and the stored list in `dataDir`.
     /// `properties` are those of the process; the file's own go above them.
     pub fn from_file(path: impl AsRef<Path>, properties: &SystemProperties) -> Result<Self, Error> {
         let path = path.as_ref();
@@ -41,22 +41,11 @@ impl Config {
             origin: Origin::File { path: path.to_owned(), line: entry.line },
         }));
         let mut read = StaticFile::read(path, &file, &mut properties, &mut notes)?;
+        let ensemble = ensemble(path, &file, &mut read, &properties, &mut notes)?;
+        // These defaults depend on the client ports, which the server list may have set.
         tls_dir::apply(&mut read, &mut properties, &mut notes)?;
-        let ensemble = ensemble(path, &file, &read, &properties, &mut notes)?;
-        let listed = ensemble
-            .my_id
-            .and_then(|id| ensemble.membership.members.get(&id))
-            .and_then(|member| member.client.clone());
         let mut config = Self::assemble(Source::File(path.to_owned()), read, properties, notes)?;
-        // The list decides; it was checked against the file's own key.
-        let listeners = &mut config.listeners;
-        let own = if listeners.is_client_port_secure {
-            &mut listeners.secure
-        } else {
-            &mut listeners.plain
-        };
-        *own = listed.or(own.take());
-        config.ensemble = ensemble;
+        config.ensemble = Ensemble { tls: config.ensemble.tls, ..ensemble };
         config.file_text = text::decode_keeping_endings(bytes);
         Ok(config)
     }
@@ -188,11 +177,12 @@ impl Config {
     }
 }
 
-/// Reads and checks everything about the other servers.
+/// Reads and checks everything about the other servers. The client addresses in this server's line
+/// go into `read`.
 fn ensemble(
     path: &Path,
     file: &Properties,
-    read: &StaticFile,
+    read: &mut StaticFile,
     properties: &SystemProperties,
     notes: &mut Vec<Note>,
 ) -> Result<Ensemble, Error> {
@@ -206,18 +196,27 @@ fn ensemble(
         oracle: read.oracle_path.clone(),
         standalone_enabled: read.standalone_enabled,
     };
-    ensemble.membership = if read.dynamic_config_file.is_some() {
+    let configured = if read.dynamic_config_file.is_some() {
         reader(list_path).of_dynamic_file(&read_properties(list_path, notes)?, notes)?
     } else {
         reader(list_path).of_static_file(file, notes)?
     };
     ensemble.my_id = my_id(path, &read.data_dir.clone().unwrap_or_default())?;
-    set_client_address(path, &mut ensemble, read)?;
+    let pending =
+        if read.dynamic_config_file.is_some() { pending(path, several_addresses)? } else { None };
+    let own = ensemble.my_id.and_then(|id| configured.members.get(&id)).cloned();
+    ensemble.configured_version = configured.version;
+    let chosen = list_choice::choose(configured, pending, read, notes)?;
+    ensemble.membership = chosen.committed.clone();
+    ensemble.pending = chosen.pending.clone();
+    ensemble.stored_list = read.reconfig_enabled.then_some(chosen);
+    if let Some(own) = &own {
+        check_client_addresses(path, own, read)?;
+    }
+    set_client_addresses(&mut ensemble, own.as_ref(), read);
+    ensemble.unlisted_self = own.filter(|own| !ensemble.membership.members.contains_key(&own.id));
     set_role(&mut ensemble, read.peer_type, notes);
     check_distributed(path, read, &ensemble, Settings(properties))?;
-    if read.dynamic_config_file.is_some() {
-        ensemble.pending = pending(path, several_addresses)?;
-    }
     Ok(ensemble)
 }
 
@@ -240,6 +239,9 @@ fn between_servers(read: &StaticFile, settings: Settings<'_>) -> Result<Ensemble
             version: 0,
         },
         pending: None,
+        stored_list: None,
+        configured_version: 0,
+        unlisted_self: None,
         role: Role::Participant,
         standalone_enabled: read.standalone_enabled,
         reconfig_enabled: read.reconfig_enabled,
@@ -302,30 +304,45 @@ fn my_id(path: &Path, data_dir: &Path) -> Result<Option<ServerId>, Error> {
     }
 }
 
-/// The client address may be in the server list, in the main file, or in both if they agree.
-fn set_client_address(
-    path: &Path,
-    ensemble: &mut Ensemble,
-    read: &StaticFile,
-) -> Result<(), Error> {
-    let Some(id) = ensemble.my_id else { return Ok(()) };
-    let Some(member) = ensemble.membership.members.get_mut(&id) else { return Ok(()) };
-    let own =
-        read.client_port.map(|port| ListenAddress { host: read.client_port_address.clone(), port });
-    match (&own, &member.client) {
-        (Some(own), Some(listed)) if !preflight::agree(own, listed) => Err(whole(
+/// A client address may be in the server list, in the main file, or in both if they agree.
+fn check_client_addresses(path: &Path, own: &Member, read: &StaticFile) -> Result<(), Error> {
+    let check = |what: &str, set: Option<ListenAddress>, listed: Option<&ListenAddress>| match set
+        .zip(listed)
+    {
+        Some((set, listed)) if !preflight::agree(&set, listed) => Err(whole(
             path,
             format!(
-                "client address for this server (id = {id}) in static config file is {own} is \
-                 different from client address found in dynamic file: {listed}"
+                "{what} for this server (id = {}) in static config file is {set} is different \
+                     from {what} found in dynamic file: {listed}",
+                own.id
             ),
         )),
-        (_, Some(_)) => Ok(()),
-        (_, None) => {
-            member.client = own;
-            member.client_from_static_file = true;
-            Ok(())
+        _ => Ok(()),
+    };
+    check("client address", read.client_address(), own.client.as_ref())?;
+    check("secure client address", read.secure_client_address(), own.secure_client.as_ref())
+}
+
+/// The line in force decides, then the `configured` line, then the keys of the main file.
+fn set_client_addresses(
+    ensemble: &mut Ensemble,
+    configured: Option<&Member>,
+    read: &mut StaticFile,
+) {
+    let listed = ensemble.my_id.and_then(|id| ensemble.membership.members.get_mut(&id));
+    if let Some(line) = listed.as_deref().filter(|it| it.has_client_address()).or(configured) {
+        if let Some(client) = line.client.clone() {
+            read.client_port = Some(client.port);
+            read.client_port_address = client.host;
         }
+        if let Some(secure) = line.secure_client.clone() {
+            read.secure_client_port = Some(secure.port);
+            read.secure_client_port_address = secure.host;
+        }
+    }
+    if let Some(member) = listed.filter(|member| member.client.is_none()) {
+        member.client = read.client_address();
+        member.client_from_static_file = true;
     }
 }
 

@@ -129,7 +129,7 @@ pub fn my_id(config: &Config) -> Result<Vec<Note>, Error> {
     let Some(id) = config.ensemble.my_id else { return Ok(Vec::new()) };
     let file = config.data_dir.join("myid");
     let members = &config.ensemble.membership.members;
-    let known = members.contains_key(&id);
+    let known = config.ensemble.own_member().is_some();
     if config.is_distributed() && !known {
         let listed: Vec<String> = members.keys().map(|id| format!("server.{id}")).collect();
         return Err(Error::Unusable {
@@ -163,8 +163,7 @@ pub fn my_id(config: &Config) -> Result<Vec<Note>, Error> {
 /// Whether `host` is the name in this member's own `server.N` line. The server waits for that name
 /// to resolve; any other unknown name to listen on is an error.
 pub fn is_own_host(config: &Config, host: &str) -> bool {
-    let id = config.ensemble.my_id.filter(|_| config.is_distributed());
-    let own = id.and_then(|id| config.ensemble.membership.members.get(&id));
+    let own = config.ensemble.own_member().filter(|_| config.is_distributed());
     own.is_some_and(|own| own.addresses.iter().any(|own| own.host.eq_ignore_ascii_case(host)))
 }
 

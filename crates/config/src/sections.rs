@@ -6,8 +6,8 @@ use crate::settings::Settings;
 use crate::static_file::StaticFile;
 use crate::{
     Admin, Audit, Auth, AuthProvider, Compression, ConnectionThrottle, DigestAlgorithm, Error,
-    FourLetterWords, Limits, ListenAddress, Listeners, Metrics, MetricsProvider, Note, Origin,
-    PathStats, Purge, RequestThrottle, Size, Source, Storage, SystemProperties, Tree, values,
+    FourLetterWords, Limits, Listeners, Metrics, MetricsProvider, Note, Origin, PathStats, Purge,
+    RequestThrottle, Size, Source, Storage, SystemProperties, Tree, values,
 };
 
 pub fn listeners(read: &StaticFile, settings: Settings<'_>, notes: &mut Vec<Note>) -> Listeners {
@@ -15,14 +15,11 @@ pub fn listeners(read: &StaticFile, settings: Settings<'_>, notes: &mut Vec<Note
     if settings.int(MAX_CNXNS, 0) < 0 {
         notes.extend(settings.adjusted(MAX_CNXNS, "0 or more", "0"));
     }
-    let address = |port: Option<u16>, host: &Option<String>| {
-        port.map(|port| ListenAddress { host: host.clone(), port })
-    };
-    let client = address(read.client_port, &read.client_port_address);
+    let client = read.client_address();
     let is_client_port_secure = crate::tls_dir::secures_client_port(read, settings);
     let (plain, secure) = match is_client_port_secure {
         true => (None, client),
-        false => (client, address(read.secure_client_port, &read.secure_client_port_address)),
+        false => (client, read.secure_client_address()),
     };
     Listeners {
         plain,
@@ -162,6 +159,9 @@ pub fn limits(settings: Settings<'_>, notes: &mut Vec<Note>) -> Result<Limits, E
             notes,
         ),
         large_request_threshold_bytes: settings.cap(THRESHOLD, None),
+        multi_read_max_ops: settings.cap("zookeeper.multiRead.maxOps", None),
+        multi_read_max_bytes: Some(settings.long_count("zookeeper.multiRead.maxResponseBytes", 0))
+            .filter(|bytes| *bytes > 0),
         memory: memory_limit(settings)?,
     })
 }

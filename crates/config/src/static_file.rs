@@ -5,7 +5,9 @@ use std::path::{Path, PathBuf};
 use std::time::Duration;
 
 use crate::tls_dir::TlsMode;
-use crate::{Error, Note, Origin, Properties, Role, SystemProperties, keys, suggest, values};
+use crate::{
+    Error, ListenAddress, Note, Origin, Properties, Role, SystemProperties, keys, suggest, values,
+};
 
 /// The explicit keys of the file, with `None` or the default for unset ones. Other keys become
 /// properties.
@@ -157,6 +159,15 @@ impl StaticFile {
         }
         read.check(path, notes)?;
         Ok(read)
+    }
+
+    pub fn client_address(&self) -> Option<ListenAddress> {
+        Some(ListenAddress { host: self.client_port_address.clone(), port: self.client_port? })
+    }
+
+    pub fn secure_client_address(&self) -> Option<ListenAddress> {
+        let host = self.secure_client_port_address.clone();
+        Some(ListenAddress { host, port: self.secure_client_port? })
     }
 
     /// Whether a client port serves TLS because of `secureClientPort` or `oxkeeper.tls.dir`.

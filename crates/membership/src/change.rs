@@ -46,7 +46,12 @@ pub fn change(
     if list.voters().count() < voters_min {
         return Err(ErrorCode::BadArguments);
     }
-    Configuration::new(list).map_err(|_| ErrorCode::BadArguments)
+    let next = Configuration::new(list).map_err(|_| ErrorCode::BadArguments)?;
+    // Every server, the leader too, takes the list from its text, in which nothing is escaped.
+    if !Configuration::read(next.text()).is_ok_and(|read| read.text() == next.text()) {
+        return Err(ErrorCode::BadArguments);
+    }
+    Ok(next)
 }
 
 /// A whole new list, its lines separated by commas or as in a file.
@@ -96,7 +101,7 @@ fn changed(
         let id = server_id(name.rsplit('.').next().unwrap_or(name))?;
         let member = server_line::parse(id, line, rules.several_addresses)
             .map_err(|_| ErrorCode::BadArguments)?;
-        if member.client.is_none() || is_taken(&member, &members) {
+        if !member.has_client_address() || is_taken(&member, &members) {
             return Err(ErrorCode::BadArguments);
         }
         members.insert(id, member);
@@ -127,7 +132,7 @@ fn addresses(member: &Member) -> Vec<(&str, u16)> {
     let peers = member.addresses.iter().flat_map(|address| {
         [(&*address.host, address.quorum_port), (&*address.host, address.election_port)]
     });
-    let client = member.client.iter();
+    let client = member.client.iter().chain(&member.secure_client);
     let client = client.filter_map(|address| Some((address.host.as_deref()?, address.port)));
     peers.chain(client).filter(|(host, _)| !is_local(host)).collect()
 }
@@ -190,6 +195,21 @@ mod tests {
             Ok("server.1=a:1:2:participant;0.0.0.0:3\nserver.5=e:1:2:participant;0.0.0.0:3\n\
                 version=100000007"),
         );
+    }
+
+    #[test]
+    fn a_list_that_cannot_be_read_back_is_refused() {
+        for host in ["d\\uZ", "d\\\\uZ", "d\ne"] {
+            check(&format!("4={host}:1:2;3"), "", None, Err(ErrorCode::BadArguments));
+        }
+    }
+
+    #[test]
+    fn a_tls_address_counts_as_a_client_address() {
+        let next = "server.3=c:1:2:participant;0.0.0.0:3\nserver.4=d:1:2:participant;;0.0.0.0:4\n\
+                    version=100000007";
+        check("4=d:1:2;;4", "1,2", None, Ok(next));
+        check("4=d:1:2;3;a:1", "", None, Err(ErrorCode::BadArguments));
     }
 
     #[test]

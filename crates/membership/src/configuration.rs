@@ -42,8 +42,10 @@ impl Configuration {
     /// When there is no voter, or groups and weights do not fit.
     pub fn new(mut list: Membership) -> Result<Self, quorum::Error> {
         // One list has one form, whichever way it was written.
-        for client in list.members.values_mut().filter_map(|member| member.client.as_mut()) {
-            client.host.take_if(|host| host == "0.0.0.0");
+        for member in list.members.values_mut() {
+            for client in member.client.iter_mut().chain(&mut member.secure_client) {
+                client.host.take_if(|host| host == "0.0.0.0");
+            }
         }
         let (text, verifier) = (ConfigText::new(&list.to_text()), verifier(&list)?);
         Ok(Configuration(Arc::new(Parts { list, text, verifier })))

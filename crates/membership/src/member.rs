@@ -55,6 +55,15 @@ pub struct Member {
     pub client: Option<ListenAddress>,
     /// Whether `client` comes from `clientPort` and not from the list.
     pub client_from_static_file: bool,
+    /// Where it serves clients with TLS, if the list says so (ZooKeeper 3.10).
+    pub secure_client: Option<ListenAddress>,
+}
+
+impl Member {
+    /// Whether it has an address for clients, with or without TLS.
+    pub fn has_client_address(&self) -> bool {
+        self.client.is_some() || self.secure_client.is_some()
+    }
 }
 
 /// An address to listen on, before its name is resolved.
@@ -85,13 +94,15 @@ impl fmt::Display for Member {
             write!(f, "{separator}{}:{quorum_port}:{election_port}", Bracketed(host))?;
         }
         write!(f, ":{}", self.role)?;
-        match &self.client {
-            Some(client) if !self.client_from_static_file => {
-                let host = client.host.as_deref().unwrap_or("0.0.0.0");
-                write!(f, ";{}:{}", Bracketed(host), client.port)
-            }
-            _ => Ok(()),
+        let client = self.client.as_ref().filter(|_| !self.client_from_static_file);
+        if let Some(client) = client {
+            write!(f, ";{client}")?;
         }
+        if let Some(secure) = &self.secure_client {
+            let separator = if client.is_some() { ";" } else { ";;" };
+            write!(f, "{separator}{secure}")?;
+        }
+        Ok(())
     }
 }
 

@@ -1,4 +1,4 @@
-//! One line of the server list: `server.N=host:quorum:election[:role][|...][;client]`.
+//! One line of the server list: `server.N=host:quorum:election[:role][|...][;[client][;secure]]`.
 
 use proto::ServerId;
 
@@ -8,18 +8,22 @@ use super::{ListenAddress, Member, PeerAddress, Role};
 /// Java's message for a line of the wrong shape, without the line itself.
 const WRONG_FORM: &str = " does not have the form server_config or server_config;client_config \
      where server_config is the pipe separated list of host:port:port or host:port:port:type \
-     and client_config is port or host:port";
+     and client_config is port or host:port, optionally followed by ;securePort or \
+     ;host:securePort";
 
 /// Reads the value of `server.<id>`. The error is Java's message.
 pub fn parse(id: ServerId, line: &str, several_addresses: bool) -> Result<Member, String> {
     let wrong_form = || format!("{line}{WRONG_FORM}");
     let parts = split(line, ';');
     let [servers, rest @ ..] = parts.as_slice() else { return Err(wrong_form()) };
-    let client = match rest {
-        [] => None,
-        [client] => Some(parse_client(client, wrong_form)?),
-        _ => return Err(wrong_form()),
+    if rest.len() > 2 {
+        return Err(wrong_form());
+    }
+    let address = |at: usize| {
+        let part = rest.get(at).filter(|part| !part.is_empty());
+        part.map(|part| parse_client(part, wrong_form)).transpose()
     };
+    let (client, secure_client) = (address(0)?, address(1)?);
     let servers = split(servers, '|');
     if servers.len() > 1 && !several_addresses {
         return Err(format!(
@@ -33,6 +37,7 @@ pub fn parse(id: ServerId, line: &str, several_addresses: bool) -> Result<Member
         role: Role::Participant,
         client,
         client_from_static_file: false,
+        secure_client,
     };
     let mut role = None;
     for server in servers {
@@ -167,6 +172,17 @@ mod tests {
     }
 
     #[test]
+    fn a_third_part_is_the_tls_address() {
+        for (given, written) in
+            [("3;4", "0.0.0.0:3;0.0.0.0:4"), (";[::1]:4", ";[::1]:4"), ("b:3;", "b:3")]
+        {
+            let line = member(&format!("a:1:2;{given}")).to_string();
+            assert_eq!(line, format!("a:1:2:participant;{written}"));
+        }
+        assert!(refused("a:1:2;3;x").starts_with("Address unresolved: 0.0.0.0:x"));
+    }
+
+    #[test]
     fn several_addresses_and_ipv6_in_brackets() {
         let member = member("[2001:db8::1]:1:2:observer|b:1:2;2181");
         assert_eq!(member.addresses[0].host, "2001:db8::1");
@@ -184,7 +200,7 @@ mod tests {
 
     #[test]
     fn wrong_shapes_are_refused_in_javas_words() {
-        for line in ["a", "a:1", "", ";", ";2181", "a:1:2:observer:x", "a:1:2;2181;2182", "|"] {
+        for line in ["a", "a:1", "", ";", ";2181", "a:1:2:observer:x", "a:1:2;3;4;5", "|"] {
             assert!(refused(line).contains(" does not have the form server_config"), "{line}");
         }
         assert!(refused("a:1:2;b:c:d").contains(" does not have the form"));

@@ -91,6 +91,12 @@ pub enum PeerMisbehaved {
         /// The leader's.
         ours: i64,
     },
+    /// A server list whose quorums this server cannot know, so it must not acknowledge it.
+    #[error(
+        "cannot parse the leader's server list ({0}); upgrade this server, or correct the list and \
+         start this server with an empty dataDir"
+    )]
+    UnreadableConfig(String),
     /// A learner with the leader's own id.
     #[error("it has the same server id {0} as this server: give every server its own myid")]
     SameId(ServerId),

@@ -43,7 +43,10 @@ impl NewServer {
             _ => false,
         };
         let is_odd = |c: char| c.is_whitespace() || c.is_control() || matches!(c, ',' | '=');
-        if !is_valid || !client.rsplit(':').next().is_some_and(is_port) || line.contains(is_odd) {
+        if !is_valid
+            || !client.rsplit([':', ';']).next().is_some_and(is_port)
+            || line.contains(is_odd)
+        {
             return Err(invalid());
         }
         let same = listed.iter().find(|member| member.peer_address() == peer_address);

@@ -92,11 +92,17 @@ pub(super) fn keep_dynamic_list(
     };
     let own_line = entries.get(&format!("server.{id}")).unwrap_or_default().to_owned();
     let is_moved = |key: &str| {
-        is_member_key(key) || key == "peerType" || own.client.is_some() && key == "clientPort"
+        is_member_key(key)
+            || key == "peerType"
+            || own.client.is_some() && key == "clientPort"
+            || own.secure_client.is_some() && key.starts_with("secureClientPort")
     };
     entries.list.retain(|(key, _)| !is_moved(key));
-    if let Some((_, client)) = own_line.split_once(';').filter(|_| own.client.is_none()) {
-        entries.set_default("clientPort", client.rsplit(':').next().unwrap_or(client));
+    if !own.has_client_address() {
+        let parts = ["clientPort", "secureClientPort"].into_iter().zip(own_line.split(';').skip(1));
+        for (key, address) in parts.filter(|(_, address)| !address.is_empty()) {
+            entries.set_default(key, address.rsplit(':').next().unwrap_or(address));
+        }
     }
     entries.set("dynamicConfigFile", list_path.display());
     Ok(())

@@ -184,3 +184,20 @@ fn observer_sync_can_be_disabled_by_property() {
     let config = loaded(Server::new().load_raw(text, &["-Dzookeeper.observer.syncEnabled=no"]));
     assert!(!config.ensemble.sync_enabled);
 }
+
+#[test]
+fn the_own_line_may_have_the_tls_port() {
+    let server = with_id("3");
+    let load = |ports: &str, more: &str| server.load(&(THREE.replace("2183", ports) + more));
+    for (ports, more, plain) in [
+        ("2183;2283", "", Some(2183)),
+        (";2283", "secureClientPort=2283", None),
+        (";2283", "oxkeeper.tls.dir=%", None),
+    ] {
+        let config = loaded(load(ports, more));
+        assert!(config.properties.value("zookeeper.authProvider.x509").is_some());
+        assert_eq!(config.listeners.plain.map(|it| it.port), plain);
+        assert_eq!(config.listeners.secure.map(|it| it.port), Some(2283));
+    }
+    refused(load(";2283", "secureClientPort=2284"), "secure client address for this server");
+}

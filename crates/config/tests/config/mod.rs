@@ -10,6 +10,7 @@ mod preflight;
 mod refused;
 mod secrets;
 mod security;
+mod stored_list;
 mod tls_dir;
 mod untidy;
 mod values;

@@ -515,6 +515,7 @@ fn status_finds_the_port_in_the_server_list() {
     fs::write(prefix.path("data/myid"), "3\n").expect("myid");
     for (client, address, port) in [
         ("2190", "localhost", "2190"),
+        ("2190;10.0.0.3:2290", "localhost", "2190"),
         ("10.0.0.3:2191", "10.0.0.3", "2191"),
         ("[2001:db8::3]:2192", "2001:db8::3", "2192"),
     ] {
@@ -539,6 +540,19 @@ fn status_finds_the_port_in_the_server_list() {
          Mode: standalone\n",
         0,
         None,
+    );
+}
+
+#[test]
+fn status_finds_the_tls_port_in_the_server_list() {
+    let prefix = Prefix::new();
+    fs::write(prefix.path("data/myid"), "3\n").expect("myid");
+    prefix.config(&["server.3=a:2888:3888;;2290"]);
+    check_status(
+        &prefix,
+        "Client port found: 2290. Client address: localhost. Client SSL: true.\nMode: standalone\n",
+        0,
+        Some("4lw localhost 2290 srvr true"),
     );
 }
 

@@ -180,6 +180,61 @@ fn files_are_javas() {
     ensemble.wait_until_all_serve().unwrap();
 }
 
+/// Two of the three founders are removed. By their `zoo.cfg` they would be a quorum.
+#[test]
+fn the_stored_list_outlasts_unwritable_and_regenerated_files() {
+    let options = workload::options([Ox; 3]).config("standaloneEnabled", false);
+    let mut ensemble = options.founded_by(3).start().unwrap();
+    all_have_voters(&mut ensemble, &[1, 2, 3]);
+    // Unlike permissions, a directory in the place of the temporary file also stops root.
+    fs::create_dir(ensemble.config_dir(1).join("zoo.cfg.tmp")).unwrap();
+    change(&ensemble, 3, &leave("1,2")).unwrap();
+    all_have_voters(&mut ensemble, &[3]);
+    (1..=3).for_each(|id| ensemble.stop(id).unwrap());
+    for dir in [2, 3].map(|id| ensemble.config_dir(id)) {
+        fs::copy(dir.join("zoo.cfg.bak"), dir.join("zoo.cfg")).unwrap();
+    }
+    ensemble.start_all().unwrap();
+    all_have_voters(&mut ensemble, &[3]);
+    for id in 1..=3 {
+        assert!(ensemble.output(id).contains("configuration is outdated"), "{id}");
+    }
+    let main = fs::read_to_string(ensemble.config_dir(3).join("zoo.cfg")).unwrap();
+    assert!(main.contains("dynamicConfigFile="), "Java would not find the list: {main}");
+    change(&ensemble, 3, &join(ensemble.spec(1))).unwrap();
+    all_have_voters(&mut ensemble, &[1, 3]);
+}
+
+#[test]
+fn no_server_acknowledges_without_a_stored_list() {
+    for mode in [Mode::Leader, Mode::Follower] {
+        let mut ensemble = workload::options([Ox; 2]).founded_by(2).start().unwrap();
+        all_have_voters(&mut ensemble, &[1, 2]);
+        let id = (1..=2).find(|id| ensemble.mode(*id) == Some(mode)).unwrap();
+        fs::create_dir(ensemble.data_dir(id).join("version-2/oxkeeper.members.tmp")).unwrap();
+        ask(&ensemble, 3 - id, &join(ensemble.spec(1))).unwrap_err();
+        let names_file = |it: &Ensemble| it.output(id).contains("oxkeeper.members");
+        ensemble.wait_until("the server names the file", names_file).unwrap();
+    }
+}
+
+#[cfg(target_os = "linux")]
+#[test]
+fn the_stored_list_waits_for_disk_space() {
+    let mut ensemble = workload::options([Ox; 3]).founded_by(3).start().unwrap();
+    all_have_voters(&mut ensemble, &[1, 2, 3]);
+    let leader = ensemble.wait_for_leader().unwrap();
+    let id = leader % 3 + 1;
+    let file = ensemble.data_dir(id).join("version-2/oxkeeper.members");
+    let temporary = file.with_extension("members.tmp");
+    std::os::unix::fs::symlink("/dev/full", &temporary).unwrap();
+    let next = ask(&ensemble, leader, &join(ensemble.spec(id))).unwrap();
+    ensemble.wait_until("it waits", |it| it.output(id).contains("logs no writes")).unwrap();
+    fs::remove_file(temporary).unwrap();
+    let is_stored = |_: &Ensemble| fs::read_to_string(&file).unwrap().contains(&next);
+    ensemble.wait_until("the list is stored", is_stored).unwrap();
+}
+
 /// ZOOKEEPER-2819: a server that was sent a snapshot had the list of its leader.
 #[test]
 fn zk2819_without_reconfig_the_own_file_counts() {

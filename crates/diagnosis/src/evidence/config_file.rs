@@ -64,6 +64,15 @@ impl ConfigFile {
             _ => config::read_members(&bytes),
         };
         let loaded = Config::from_file(path, properties);
+        // The data directory may have a newer list than the configuration files.
+        let list = match loaded.as_ref().map(|config| &config.ensemble) {
+            Ok(it)
+                if it.membership.version > it.configured_version && it.unlisted_self.is_none() =>
+            {
+                Ok(it.membership.clone())
+            }
+            _ => list,
+        };
         let mut file = ConfigFile {
             refused_stores: loaded.as_ref().map(key_stores::refusals).unwrap_or_default(),
             key_stores: loaded.as_ref().map(key_stores::in_use).unwrap_or_default(),

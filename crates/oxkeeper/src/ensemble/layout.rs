@@ -275,6 +275,8 @@ impl<'a> Layout<'a> {
             changes.extend(lines);
             // A change of members that was proposed and not finished.
             let _ = fs::remove_file(file.path.with_extension("cfg.dynamic.next"));
+            // The stored list would win over new lines that this server has had before.
+            let _ = fs::remove_file(config::StoredList::path(&data));
         }
         file.change(changes)?;
         self.reserve_ports(

@@ -24,5 +24,5 @@ pub(crate) use connection::info::{ConnInfo, NO_OPERATION};
 pub(crate) use context::Clients;
 pub(crate) use io::inbox::IoMessage;
 pub(crate) use io::thread::IoThread;
-pub(crate) use ports::open::{ClientPorts, rebind};
+pub(crate) use ports::open::{ClientPorts, rebind, report_unapplied_ports};
 pub(crate) use tenants::{load_report, serve_load_reports};

@@ -14,10 +14,10 @@ use std::io::{self, ErrorKind};
 use std::path::{Path, PathBuf};
 use std::sync::Arc;
 
-use config::{Config, ServerId, Source};
+use config::{Config, Member, ServerId, Source};
 use membership::{Configuration, View};
 use storage::vfs::{OpenMode, OsVfs, Vfs};
-use tracing::{error, info};
+use tracing::{info, warn};
 
 /// The files around one `zoo.cfg`.
 #[derive(Debug)]
@@ -35,7 +35,7 @@ impl DynamicConfigFiles {
         let Source::File(main) = &config.source else { return None };
         let ensemble = &config.ensemble;
         let me = ensemble.my_id.filter(|_| ensemble.reconfig_enabled)?;
-        let (vfs, committed_version) = (Arc::new(OsVfs), ensemble.membership.version);
+        let (vfs, committed_version) = (Arc::new(OsVfs), ensemble.configured_version);
         let files = DynamicConfigFiles { vfs, main: main.clone(), me, committed_version };
         if ensemble.dynamic_config_file.is_none() {
             files.back_up();
@@ -47,26 +47,19 @@ impl DynamicConfigFiles {
     fn back_up(&self) {
         let copied = self.read(&self.main).and_then(|text| self.replace(".bak", &text));
         if let Err(error) = copied {
-            error!("Cannot back up {}: {error}", self.main.display());
+            info!("Cannot back up {}: {error}", self.main.display());
         }
     }
 
-    /// Writes the view. It fails only if a pending list finds the disk full, and must then be repeated.
-    /// As in Java, any other failure is logged and the server keeps running.
-    pub(crate) fn keep(&mut self, view: &View) -> Result<(), storage::Error> {
-        let Err(error) = self.write(view) else { return Ok(()) };
-        let cause = error.to_string();
-        let error = storage::Error::write("write", &self.beside(".dynamic.next"), 0)(error);
-        if error.is_disk_full() && view.pending().is_some() {
-            return Err(error);
+    /// Writes the view. A failure is only logged, because the data directory has it too.
+    pub(crate) fn update(&mut self, view: &View) {
+        if let Err(error) = self.write(view) {
+            warn!(
+                "Cannot write the dynamic configuration next to {} ({error}). This server keeps the \
+                 server list in dataDir; copy it into the configuration before a rollback",
+                self.main.display()
+            );
         }
-        error!(
-            "Cannot write the dynamic configuration next to {} ({cause}): this server keeps \
-             running, but would restart with a stale membership. Make the directory writable \
-             and repeat the reconfig",
-            self.main.display()
-        );
-        Ok(())
     }
 
     fn write(&mut self, view: &View) -> io::Result<()> {
@@ -74,10 +67,9 @@ impl DynamicConfigFiles {
         if committed.version() > self.committed_version {
             let name = format!(".dynamic.{:x}", committed.version());
             self.replace(&name, lines(committed, false).as_bytes())?;
-            let has_client = committed.list().members.get(&self.me);
-            let has_client = has_client.is_some_and(|member| member.client.is_some());
+            let own = committed.list().members.get(&self.me);
             let text = self.read(&self.main)?;
-            let text = rewrite_main_file(&text, &canonical(&self.beside(&name)), has_client)?;
+            let text = rewrite_main_file(&text, &canonical(&self.beside(&name)), own)?;
             self.replace("", &text)?;
             self.committed_version = committed.version();
             info!("Dynamic configuration version {:x} is committed", committed.version());
@@ -120,9 +112,10 @@ impl DynamicConfigFiles {
 
     fn remove(&self, suffix: &str) -> io::Result<()> {
         let path = self.beside(suffix);
-        match self.vfs.remove(&path) {
+        // A read-only file system refuses to remove even a missing file.
+        match self.vfs.metadata(&path) {
             Err(error) if error.kind() == ErrorKind::NotFound => Ok(()),
-            removed => removed.and_then(|()| self.vfs.sync_dir(folder(&path))),
+            _ => self.vfs.remove(&path).and_then(|()| self.vfs.sync_dir(folder(&path))),
         }
     }
 }
@@ -148,12 +141,15 @@ fn lines(configuration: &Configuration, with_version: bool) -> String {
 
 /// Rewrites the main file to name the dynamic file instead of listing servers. Unlike Java, this
 /// keeps all other lines and comments.
-fn rewrite_main_file(text: &[u8], list: &str, has_client: bool) -> io::Result<Vec<u8>> {
+fn rewrite_main_file(text: &[u8], list: &str, own: Option<&Member>) -> io::Result<Vec<u8>> {
+    let has_client = own.is_some_and(|own| own.client.is_some());
+    let has_secure_client = own.is_some_and(|own| own.secure_client.is_some());
     let entries = config::parse_properties(text).map_err(io::Error::other)?;
     let is_moved = |key: &str| {
         let moved = ["server.", "group", "weight", "dynamicConfigFile", "peerType"];
         moved.iter().any(|start| key.starts_with(start))
             || has_client && key.starts_with("clientPort")
+            || has_secure_client && key.starts_with("secureClientPort")
     };
     let gone = entries.iter().chain(entries.overwritten()).filter(|entry| is_moved(&entry.key));
     let gone: Vec<usize> = gone.map(|entry| entry.line as usize).collect();
@@ -235,7 +231,7 @@ mod tests {
     fn an_untidy_main_file_keeps_its_other_settings() {
         for ending in ["\r\n", "\r"] {
             let main = ["\u{feff}server.1=a:1:2", "tickTime=2000", "initLimit=10\\"].join(ending);
-            let written = rewrite_main_file(main.as_bytes(), "/数/list", false).expect("rewritten");
+            let written = rewrite_main_file(main.as_bytes(), "/数/list", None).expect("rewritten");
             let want = "tickTime=2000\ninitLimit=10\\\n\ndynamicConfigFile=/\\u6570/list\n";
             assert_eq!(String::from_utf8(written).expect("text"), want);
         }
@@ -263,15 +259,11 @@ mod tests {
     }
 
     #[test]
-    fn a_pending_list_is_not_dropped_on_a_full_disk() {
-        let vfs = start();
-        let mut files = files(&vfs, 0);
-        let view = View::new(configuration("a:1:2", 0), Some(configuration("a:3:4", 9)));
-        vfs.set_capacity(Some(0));
-        assert!(files.keep(&view).is_err_and(|error| error.is_disk_full()));
-        vfs.set_capacity(None);
-        files.keep(&view).expect("written");
-        assert_eq!(found(&vfs), (0, Some(9)));
+    fn a_tls_port_in_the_list_leaves_the_main_file() {
+        let list = configuration("a:1:2;;2282", 9);
+        let own = list.list().members.get(&ServerId(1));
+        let written = rewrite_main_file(b"clientPort=2181\nsecureClientPort=2281", "list", own);
+        assert_eq!(written.expect("rewritten"), b"clientPort=2181\ndynamicConfigFile=list\n");
     }
 
     #[test]

@@ -208,6 +208,11 @@ impl Links {
         if let Some(change) = change_text(&before, &self.shared.status.members()) {
             self.shared.events.record(EventType::Reconfiguration, Level::Info, change);
         }
+        if let Some(own) = self.shared.status.members().members.get(&me)
+            && before.members.get(&me).is_none_or(|old| old != own)
+        {
+            clients::report_unapplied_ports(&self.shared.config, before.members.get(&me), own);
+        }
         clients::rebind(&self.clients, &self.shared.status.members(), me);
     }
 

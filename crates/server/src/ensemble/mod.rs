@@ -19,9 +19,10 @@ mod oracle;
 mod sasl;
 mod tls;
 mod topology;
+mod view_store;
 
-pub(crate) use dynamic_config::DynamicConfigFiles;
 pub(crate) use history::History;
 pub(crate) use links::Links;
 pub use topology::EnsembleError;
 pub(crate) use topology::Topology;
+pub(crate) use view_store::ViewStore;

@@ -60,9 +60,7 @@ pub(super) fn watch_keys(
 /// Applies the check of the other servers, since only their logs show a refusal. It has its own
 /// thread, so that a slow DNS server does not delay the start.
 fn warn_of_own_certificate(config: &Config, stores: Arc<Stores>, dns: Dns) -> io::Result<()> {
-    let ensemble = &config.ensemble;
-    let own = ensemble.my_id.and_then(|id| ensemble.membership.members.get(&id));
-    let Some(own) = own.cloned() else { return Ok(()) };
+    let Some(own) = config.ensemble.own_member().cloned() else { return Ok(()) };
     let work = move || {
         for host in own.addresses.iter().map(|address| &address.host) {
             // With 0.0.0.0, only the others' lists have this server's host.

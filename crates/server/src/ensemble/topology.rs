@@ -82,10 +82,8 @@ impl Topology {
     pub(crate) fn new(config: &Config) -> Result<Self, EnsembleError> {
         let ensemble = &config.ensemble;
         let me = ServerId(ensemble.my_id.ok_or(EnsembleError::NoId)?.0);
-        let members = ensemble.membership.members.clone();
-        if !members.contains_key(&me) {
-            return Err(EnsembleError::NotListed(me));
-        }
+        let mut members = ensemble.membership.members.clone();
+        members.insert(me, ensemble.own_member().ok_or(EnsembleError::NotListed(me))?.clone());
         let configuration = without_local_settings(&ensemble.membership)?;
         let view = if ensemble.reconfig_enabled {
             let pending = ensemble.pending.as_ref().map(without_local_settings).transpose()?;

@@ -30,11 +30,10 @@ const BATCH_MAX_BYTES: usize = 16 << 20;
 pub(crate) struct MemberLog {
     /// How far learners may read the log.
     pub(crate) durable: Arc<DurableZxid>,
-    /// Writes the dynamic configuration files, in order with the log.
+    /// Stores the server list, in order with the log.
     pub(crate) write_view: WriteView,
 }
 
-/// Fails if the disk is full.
 type WriteView = Box<dyn FnMut(&View) -> Result<(), storage::Error> + Send>;
 
 /// The thread that writes the transaction log, with group commit: everything that queues up during
@@ -279,12 +278,15 @@ impl LogThread {
     }
 
     /// Holds the log and the epochs back until the disk has space: acknowledging them may commit
-    /// the pending server list.
+    /// the pending server list. Any other failure is fatal, as for the log.
     fn write_view(&mut self, view: &View) -> Result<(), ExecuteError> {
         let Some(member) = &mut self.member else { return Ok(()) };
         let mut full =
             FullDisk::new(&self.shared, "this server logs no writes until space is freed");
         while let Err(error) = (member.write_view)(view) {
+            if !error.is_disk_full() {
+                return Err(error.into());
+            }
             full.wait(error).map_err(ExecuteError::DiskFull)?;
         }
         Ok(())

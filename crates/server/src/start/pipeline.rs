@@ -12,7 +12,7 @@ use tracing::info;
 use super::error::StartError;
 use super::system::{join, random_seed, spawn};
 use crate::clients::Clients;
-use crate::ensemble::{DynamicConfigFiles, History, Links, Topology};
+use crate::ensemble::{History, Links, Topology, ViewStore};
 use crate::failure::{FailureSink, guarded};
 use crate::pipeline::{
     Core, CoreHandle, DurableZxid, LogMessage, LogThread, MemberLog, Outputs, QuorumSink,
@@ -91,6 +91,7 @@ impl PipelineBuilder {
         let shared = &self.shared;
         let durable = Arc::new(DurableZxid::default());
         durable.set(restored.last_zxid);
+        let mut views = ViewStore::open(&shared.config, ensemble.view.as_ref());
         let io_threads = self.clients.io_threads();
         let settings = settings::peer(&shared.config, io_threads, shared.limits, self.seed);
         let settings = peer::Settings { server: topology.me, ..settings };
@@ -110,10 +111,8 @@ impl PipelineBuilder {
         let (clients, failures) = (self.clients.clone(), self.failures.clone());
         let links = Links::start(shared.clone(), clients, topology, history, failures)
             .map_err(|source| StartError::System { what: "the election port", source })?;
-        let mut config_files = DynamicConfigFiles::of(&shared.config);
-        let write_view = Box::new(move |view: &_| {
-            config_files.iter_mut().try_for_each(|files| files.keep(view))
-        });
+        let write_view =
+            Box::new(move |view: &_| views.iter_mut().try_for_each(|views| views.write(view)));
         let member = MemberLog { durable, write_view };
         let pipeline = self.spawn(peer, log, disk, Some(member), Some(Arc::new(links)))?;
         self.core.post(Input::Drained);

@@ -43,7 +43,9 @@ fn client_addresses(config: &str) -> String {
 /// The part behind the semicolon of a server line; a port alone is on every address. A member
 /// that names none leaves its place empty.
 fn client_address(member: &str) -> String {
-    let Some((_, address)) = member.split_once(';') else { return String::new() };
+    let Some(address) = member.split(';').nth(1).filter(|it| !it.is_empty()) else {
+        return String::new();
+    };
     let address = address.split('|').next().unwrap_or_default().trim();
     if address.contains(':') { address.to_owned() } else { format!("0.0.0.0:{address}") }
 }

@@ -57,7 +57,7 @@ impl Leader {
         }
     }
 
-    /// Before the transaction is logged and sent.
+    /// Before the transaction is logged and sent. [`membership::change`] admits only readable lists.
     pub(super) fn propose_config(&mut self, now_ms: i64, txn: &ProposedTxn) {
         let Some(dynamic) = &mut self.dynamic else { return };
         let Some(next) = txn.config().and_then(|text| Configuration::read(&text).ok()) else {

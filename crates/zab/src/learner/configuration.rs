@@ -4,31 +4,40 @@ use proto::{ServerId, Zxid};
 
 use super::Output;
 use super::machine::Learner;
+use crate::PeerMisbehaved;
 use crate::wire::{ConfigText, ProposedTxn};
 use membership::Configuration;
 
 impl Learner {
     /// Runs before the transaction is logged: a server that acknowledges it uses the configuration
     /// in elections from then on.
-    pub(super) fn remember_proposed_config(&mut self, txn: &ProposedTxn) {
+    pub(super) fn remember_proposed_config(
+        &mut self,
+        txn: &ProposedTxn,
+    ) -> Result<(), PeerMisbehaved> {
         if !self.is_dynamic {
-            return;
+            return Ok(());
         }
-        if let Some(configuration) = read(txn.config()) {
+        if let Some(configuration) = read(txn.config())? {
             self.proposed_config = Some((txn.zxid, configuration.clone()));
             self.outputs.push_back(Output::Proposed(configuration));
         }
+        Ok(())
     }
 
     /// NEWLEADER carries the leader's last seen configuration, which its establishment commits.
-    pub(super) fn remember_leaders_config(&mut self, config: Option<ConfigText>) {
+    pub(super) fn remember_leaders_config(
+        &mut self,
+        config: Option<ConfigText>,
+    ) -> Result<(), PeerMisbehaved> {
         if !self.is_dynamic {
-            return;
+            return Ok(());
         }
-        if let Some(configuration) = read(config) {
+        if let Some(configuration) = read(config)? {
             self.leaders_config = Some(configuration.clone());
             self.outputs.push_back(Output::Proposed(configuration));
         }
+        Ok(())
     }
 
     /// The leader is established, and with it the configuration that it found. One that it has
@@ -56,7 +65,7 @@ impl Learner {
     }
 }
 
-/// Java cannot parse such a text either, and continues without it.
-fn read(text: Option<ConfigText>) -> Option<Configuration> {
-    Configuration::read(&text?).ok()
+fn read(text: Option<ConfigText>) -> Result<Option<Configuration>, PeerMisbehaved> {
+    let read = text.as_ref().map(Configuration::read).transpose();
+    read.map_err(|reason| PeerMisbehaved::UnreadableConfig(reason.to_string()))
 }

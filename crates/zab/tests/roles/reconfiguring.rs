@@ -23,10 +23,13 @@ fn list(voters: &[i64], version: i64) -> Configuration {
 }
 
 fn reconfig(next: &Configuration) -> ProposedTxn {
-    let zxid = Zxid(next.version());
+    reconfig_to(Zxid(next.version()), next.text())
+}
+
+fn reconfig_to(zxid: Zxid, text: &ConfigText) -> ProposedTxn {
     let op = OpCode::Reconfig.code();
     let header = TxnHeader { client_id: SessionId(1), cxid: 1, zxid, time_ms: 0, op };
-    let data = Data::new(next.text().as_str().as_bytes());
+    let data = Data::new(text.as_str().as_bytes());
     let txn = Txn::Reconfig { path: "/zookeeper/config".into(), data, version: -1 };
     let mut record = Vec::new();
     TxnRecord { header, txn, digest: None, writer: None }.encode(&mut record);
@@ -334,4 +337,22 @@ fn a_learner_with_a_backlog_hears_of_a_change_like_all_others() {
     assert!(script.propose(reconfig(&list(&[1, 2], zxid.0))).contains(&second));
     let activated = told(FromLeader::CommitAndActivate { zxid, designated_leader: ServerId(1) });
     assert!(script.ack(2, zxid).contains(&activated));
+}
+
+#[test]
+fn an_unreadable_list_is_neither_logged_nor_acknowledged() {
+    let known = list(&[1, 2, 3], 5);
+    let text = ConfigText::new("server.1=s1:1:2:witness\nversion=200000001");
+    let proposal = FromLeader::Proposal(reconfig_to(R, &text));
+    for (mut member, packet) in [
+        (newcomer(&known, 3), proposal.clone()),
+        (synchronizing(&known, 3), proposal),
+        (synchronizing(&known, 3), FromLeader::NewLeader { epoch: Epoch(2), config: Some(text) }),
+    ] {
+        let got = hear(&mut member, packet);
+        let [Output::Learner(learner::Output::Ended(why)), Output::Drain] = &got[..] else {
+            panic!("{got:?}");
+        };
+        assert!(why.to_string().contains("server.1=s1:1:2:witness"), "{why}");
+    }
 }

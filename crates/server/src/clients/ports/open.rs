@@ -3,7 +3,7 @@
 use std::net::{SocketAddr, TcpListener};
 use std::thread;
 
-use config::{Config, ListenAddress, Membership, preflight};
+use config::{Config, ListenAddress, Member, Membership, preflight};
 use net::{ListenError, Listener};
 use proto::ServerId;
 use tracing::error;
@@ -60,6 +60,21 @@ impl ClientPorts {
         let plain = self.plain.map(|listener| (listener.socket, self.plain_listener_kind));
         let secure = self.secure.map(|listener| (listener.socket, ListenerKind::Secure));
         plain.into_iter().chain(secure).collect()
+    }
+}
+
+/// A running server neither opens nor closes a port, and does not move its TLS port.
+pub(crate) fn report_unapplied_ports(config: &Config, before: Option<&Member>, own: &Member) {
+    let listeners = &config.listeners;
+    let needs_restart = match &own.secure_client {
+        Some(wanted) => {
+            listeners.secure.as_ref().is_none_or(|open| open.to_string() != wanted.to_string())
+                || listeners.plain.is_some() != own.client.is_some()
+        }
+        None => before.is_some_and(|before| before.secure_client.is_some()),
+    };
+    if needs_restart {
+        error!("Restart this server to apply the client ports of server.{}={own}", own.id);
     }
 }
 
