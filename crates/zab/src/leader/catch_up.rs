@@ -3,8 +3,28 @@
 use super::LearnerId;
 use super::machine::{Leader, Phase};
 use super::peer::{Peer, Stage};
+use crate::wire::FromLeader;
 
 impl Leader {
+    /// Sends NEWLEADER and the outstanding proposals, after all that is committed (ZOOKEEPER-3104).
+    ///
+    /// Java 3.5 to 3.8 fails if a proposal from before NEWLEADER is committed before UPTODATE
+    /// (ZOOKEEPER-4394), so Java gets the proposals second. Either order is safe: the ACK of
+    /// NEWLEADER counts only for what is committed now, and each proposal needs an ACK of its own.
+    pub(super) fn send_newleader(&mut self, now_ms: i64, learner: LearnerId) {
+        let config = Some(self.config.clone());
+        let newleader = FromLeader::NewLeader { epoch: self.epoch, config };
+        let identity = self.peers.get(&learner).and_then(|peer| peer.identity);
+        let is_java = identity.is_some_and(|it| it.extension.is_none() && !it.cumulative_acks);
+        if is_java {
+            self.send_packet(learner, newleader);
+            self.propose_outstanding(now_ms, learner, self.committed);
+        } else {
+            self.propose_outstanding(now_ms, learner, self.committed);
+            self.send_packet(learner, newleader);
+        }
+    }
+
     /// Adds a sent proposal of `bytes` to the backlogs.
     pub(super) fn grow_backlogs(&mut self, bytes: usize) {
         let may_hold = !self.proposes_config();

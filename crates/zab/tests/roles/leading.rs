@@ -248,12 +248,12 @@ fn a_learner_that_comes_back_acknowledges_again() {
     script.introduce(B, 1, Epoch(2));
     let again = FromLearner::AckEpoch { current_epoch: None, last_zxid: Zxid::new(2, 1) };
     let got = script.hear(B, again);
-    assert!(
-        matches!(&got[1], Output::ToLearner(B, Item::Packet(FromLeader::Proposal(_)))),
-        "{got:?}"
-    );
+    // Java gets the proposal after NEWLEADER (ZOOKEEPER-4394), whose ACK does not commit it.
+    let config = Some(ConfigText::new("version=0"));
+    let newleader = FromLeader::NewLeader { epoch: Epoch(2), config };
+    assert_eq!(got[1..], [to(B, newleader), to(B, FromLeader::Proposal(txn(2, 1)))]);
     assert_eq!(script.log_durable(1), []);
-    script.hear(B, ack(Zxid::new(2, 0)));
+    assert_eq!(script.hear(B, ack(Zxid::new(2, 0))), [to(B, FromLeader::UpToDate)]);
     let got = script.hear(B, ack(Zxid::new(2, 1)));
     assert!(got.contains(&to(B, FromLeader::Commit { zxid: Zxid::new(2, 1) })), "{got:?}");
 }
