@@ -12,7 +12,7 @@
 #   apache Apache ZooKeeper's own tests, and what makes them run against another server
 #   failover  the client programs of `cargo xtask failover`, with Curator and the C client library
 #   kerberos  MIT's Kerberos server and programs, and Python's module for its library
-#   migration  earlier releases of Apache ZooKeeper, and Prometheus's JMX exporter
+#   migration  other releases of Apache ZooKeeper, and Prometheus's JMX exporter
 #   hosts  ip and strace, which stage other hosts and file systems
 #   s3     SeaweedFS, the S3 server that backups are tested against
 #   prometheus  Prometheus and promtool
@@ -228,7 +228,7 @@ download_c_library() {
 
 # They run with the other libraries of the java peer.
 setup_migration() {
-  local artifact artifacts=(org.apache.zookeeper:zookeeper{,-jute}:{3.5.10,3.6.4,3.7.2,3.8.4})
+  local artifact artifacts=(org.apache.zookeeper:zookeeper{,-jute}:{3.5.10,3.6.4,3.7.2,3.8.4,3.10.0})
   artifacts+=(io.prometheus.jmx:jmx_prometheus_javaagent:{0.20.0,1.0.1})
   if ! is_done migration "${artifacts[*]}"; then
     rm -rf "$dir/migration"
@@ -238,7 +238,7 @@ setup_migration() {
     done
     echo "${artifacts[*]}" >"$dir/migration/stamp"
   fi
-  echo "migration  ZooKeeper 3.5 to 3.8, and the JMX exporter: $dir/migration"
+  echo "migration  ZooKeeper 3.5 to 3.8 and 3.10, and the JMX exporter: $dir/migration"
 }
 
 # Unpacked, not installed: an installed Kerberos server would be started with the machine.

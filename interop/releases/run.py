@@ -1,4 +1,4 @@
-"""Runs Session.java with the client of each earlier release, against the Java server and against Oxkeeper.
+"""Runs Session.java with the client of each other release, against the Java server and against Oxkeeper.
 
 Start it with run.sh. Exit code: 0 the outputs are equal, 1 they differ or a session failed, 2 a peer is missing.
 """
@@ -11,7 +11,7 @@ import sys
 
 import peers
 
-RELEASES = ("3.4", "3.5", "3.6", "3.7", "3.8")
+RELEASES = ("3.4", "3.5", "3.6", "3.7", "3.8", "3.10")
 NO_LOG = "-Doxkeeper.interop.log=OFF"
 
 

@@ -1,5 +1,5 @@
 #!/usr/bin/env bash
-# Runs the Java clients of earlier ZooKeeper releases against the Java server and Oxkeeper; see run.py.
+# Runs the Java clients of other ZooKeeper releases against the Java server and Oxkeeper; see run.py.
 # Exit code 2: a peer is missing.
 set -eu
 here=$(cd "$(dirname "$0")" && pwd)

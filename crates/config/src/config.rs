@@ -231,6 +231,10 @@ pub struct Limits {
     pub large_request_max_bytes: u32,
     /// Size from which a request is large; `None` for off.
     pub large_request_threshold_bytes: Option<u32>,
+    /// The most parts of a multiRead; `None` for any number.
+    pub multi_read_max_ops: Option<u32>,
+    /// The most data and child names in the reply to a multiRead; `None` for off.
+    pub multi_read_max_bytes: Option<u64>,
     /// `oxkeeper.memoryLimit`; `None` for off.
     pub memory: Option<Size>,
 }

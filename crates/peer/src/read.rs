@@ -182,6 +182,14 @@ fn set_watches(
     Ok(())
 }
 
+/// What a part of a multiRead counts against `multiRead.maxResponseBytes` in Java.
+fn counted_bytes(op: OpCode, node: NodeRef<'_>) -> usize {
+    match op {
+        OpCode::GetData => node.data().len(),
+        _ => node.children().map(|name| 4 + name.encode_utf16().count()).sum(),
+    }
+}
+
 /// One request while it is answered.
 pub(crate) struct Read<'a> {
     real_tree: &'a DataTree,
@@ -394,6 +402,10 @@ impl<'a> Read<'a> {
 
     /// Appends the results of the parts; a part that cannot be understood ends them.
     fn multi(&mut self, parts: &[SubRequest<'_>], out: &mut Vec<u8>) -> ErrorCode {
+        let rules = self.client.rules;
+        if rules.multi_read_max_ops.is_some_and(|max| parts.len() > max as usize) {
+            return ErrorCode::BadArguments;
+        }
         if !crate::auth::admits_multi(parts.len(), self.client.ids) {
             return ErrorCode::MarshallingError;
         }
@@ -401,8 +413,9 @@ impl<'a> Read<'a> {
         let start = out.len();
         let (max_bytes, copied_max) =
             (self.buffers(MULTI_REPLY_BUFFERS), self.buffers(MULTI_COPIED_BUFFERS));
+        let mut bytes_left = rules.multi_read_max_bytes;
         for part in parts {
-            let result = self.part(part, out);
+            let result = self.part(part, &mut bytes_left, out);
             let copied = out.len() - start;
             match result {
                 Ok(()) if copied > copied_max || copied + self.sharing.bytes > max_bytes => {
@@ -411,8 +424,8 @@ impl<'a> Read<'a> {
                     return ErrorCode::MarshallingError;
                 }
                 Ok(()) => {}
-                Err(ErrorCode::MarshallingError) => {
-                    err = ErrorCode::MarshallingError;
+                Err(code @ (ErrorCode::MarshallingError | ErrorCode::BadArguments)) => {
+                    err = code;
                     break;
                 }
                 Err(code) => put_multi_error(code.code(), out),
@@ -422,7 +435,12 @@ impl<'a> Read<'a> {
         err
     }
 
-    fn part(&mut self, part: &SubRequest<'_>, out: &mut Vec<u8>) -> Result<(), ErrorCode> {
+    fn part(
+        &mut self,
+        part: &SubRequest<'_>,
+        bytes_left: &mut Option<u64>,
+        out: &mut Vec<u8>,
+    ) -> Result<(), ErrorCode> {
         let (op, path) = match part {
             SubRequest::GetChildren { path, .. } => (OpCode::GetChildren, path),
             SubRequest::GetData { path, .. } => (OpCode::GetData, path),
@@ -430,6 +448,10 @@ impl<'a> Read<'a> {
         };
         let path = self.select_tree(path.as_deref())?;
         let id = self.readable_id(path, perms::READ)?;
+        if let Some(left) = bytes_left {
+            let bytes = counted_bytes(op, self.tree.node(id)) as u64;
+            *left = left.checked_sub(bytes).ok_or(ErrorCode::BadArguments)?;
+        }
         MultiHeader { op: op.code(), done: false, err: 0 }.encode(out);
         match op {
             OpCode::GetData => self.put_data(self.tree.node(id), out),

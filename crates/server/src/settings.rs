@@ -128,6 +128,8 @@ pub(crate) fn rules(config: &Config) -> Rules {
         sasl: has_sasl.then(|| Sasl { anybody: auth.any_sasl_user_id.clone() }),
         enforced_schemes: auth.enforced_schemes.clone().unwrap_or_default(),
         has_super_user: has_super_user(config),
+        multi_read_max_ops: config.limits.multi_read_max_ops,
+        multi_read_max_bytes: config.limits.multi_read_max_bytes,
         access: AccessControl::default(),
     }
 }

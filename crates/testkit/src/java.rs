@@ -70,6 +70,7 @@ pub struct ServerOptions {
     is_output_unread: bool,
     io_threads: Option<u16>,
     program: Option<PathBuf>,
+    java_release: Option<String>,
     env: Vec<(String, String)>,
     heap_mb: u32,
     data_dir: Option<PathBuf>,
@@ -95,6 +96,7 @@ impl ServerOptions {
             is_output_unread: false,
             io_threads: None,
             program: None,
+            java_release: None,
             env: Vec::new(),
             // What zkServer.sh gives the Java server.
             heap_mb: 1000,
@@ -147,6 +149,13 @@ impl ServerOptions {
     #[must_use]
     pub fn program(mut self, program: impl Into<PathBuf>) -> Self {
         self.program = Some(program.into());
+        self
+    }
+
+    /// Another release of the Java server, see [`release_class_path`].
+    #[must_use]
+    pub fn java_release(mut self, release: &str) -> Self {
+        self.java_release = Some(release.to_owned());
         self
     }
 
@@ -256,7 +265,7 @@ impl ServerOptions {
             format!("-Xmx{}m", self.heap_mb).into(),
             "-Dfile.encoding=UTF-8".into(),
             "-cp".into(),
-            java_class_path()?.into(),
+            self.java_release.as_deref().map_or_else(java_class_path, release_class_path)?.into(),
         ];
         if !self.is_full_speed {
             args.extend(JVM_STARTS_QUICKLY.map(OsString::from));
@@ -347,6 +356,20 @@ pub fn java_class_path() -> Result<String, Error> {
         return Err(missing("the java command".to_owned()));
     }
     Ok(format!("{}:{}/*", java.join("conf").display(), java.join("lib").display()))
+}
+
+/// As [`java_class_path`], with the jars of another release, such as `3.10.0`, in front.
+///
+/// # Errors
+/// [`Error::PeerMissing`] also when `interop/setup.sh` has not brought that release.
+pub fn release_class_path(release: &str) -> Result<String, Error> {
+    let jar = |name| interop_dir().join("migration").join(format!("{name}-{release}.jar"));
+    let (server, jute) = (jar("zookeeper"), jar("zookeeper-jute"));
+    if !server.is_file() || !jute.is_file() {
+        let remedy = "run interop/setup.sh migration".to_owned();
+        return Err(Error::PeerMissing { what: format!("ZooKeeper {release}"), remedy });
+    }
+    Ok(format!("{}:{}:{}", server.display(), jute.display(), java_class_path()?))
 }
 
 /// Asked once: it starts a virtual machine.

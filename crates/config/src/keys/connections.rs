@@ -185,6 +185,20 @@ pub(super) static KEYS: &[KeySpec] = &[
     )
     .older("oxkeeper.memoryLimit"),
     prop!(
+        "multiRead.maxOps",
+        ("0", "-"),
+        Int,
+        STANDALONE,
+        "Most operations in a multiRead; 0 turns it off. ZooKeeper 3.10 has 1000 by default"
+    ),
+    prop!(
+        "multiRead.maxResponseBytes",
+        ("0", "bytes"),
+        Long,
+        STANDALONE,
+        "Most data and child names in the reply to a multiRead; 0 turns it off. ZooKeeper 3.10 has 67108864 by default"
+    ),
+    prop!(
         "largeRequestMaxBytes",
         ("104857600", "bytes"),
         Int,

@@ -11,7 +11,7 @@ use proto::Zxid;
 use testkit::client::request;
 use testkit::ensemble::{Ensemble, EnsembleOptions, Flow, MyId};
 use testkit::java::ServerKind::{self, Java, Ox};
-use testkit::java::{interop_dir, java_class_path, skip, workspace_root};
+use testkit::java::{interop_dir, java_class_path, release_class_path, skip, workspace_root};
 
 use super::load::survives_failover;
 
@@ -64,6 +64,18 @@ fn one_of_each_follows_either() {
     if has_java("one_of_each_follows_either") {
         works_with(Ox, Ox, Java);
         works_with(Java, Java, Ox);
+    }
+}
+
+#[test]
+fn release_3_10_follows_and_leads() {
+    if let Err(why) = release_class_path("3.10.0") {
+        return skip("release_3_10_follows_and_leads", &why);
+    }
+    for voters in [[Java, Ox, Java], [Ox, Java, Ox]] {
+        let mut ensemble = start_led_by_second(&options(voters).java_release("3.10.0"));
+        assert!((ensemble.output(1) + &ensemble.output(2)).contains("version=3.10.0"));
+        survives_failover(&format!("3.10.0, led by {}", voters[1]), &mut ensemble, 2);
     }
 }
 

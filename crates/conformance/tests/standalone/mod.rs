@@ -6,6 +6,7 @@ mod full_disk;
 mod garbage;
 mod kill9;
 mod large_session;
+mod multi_read_limits;
 mod snapshot_from_java;
 mod startup_errors;
 mod swap;

@@ -48,6 +48,10 @@ pub struct Rules {
     pub enforced_schemes: Vec<String>,
     /// Whether some login makes a client the super user.
     pub has_super_user: bool,
+    /// `zookeeper.multiRead.maxOps`.
+    pub multi_read_max_ops: Option<u32>,
+    /// `zookeeper.multiRead.maxResponseBytes`.
+    pub multi_read_max_bytes: Option<u64>,
     /// The users and roles.
     pub access: AccessControl,
 }

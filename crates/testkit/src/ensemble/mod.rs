@@ -134,6 +134,13 @@ impl EnsembleOptions {
         self
     }
 
+    /// The release of every Java member, see [`ServerOptions::java_release`].
+    #[must_use]
+    pub fn java_release(mut self, release: &str) -> Self {
+        self.server = self.server.java_release(release);
+        self
+    }
+
     /// A line of every member's `zoo.cfg`.
     #[must_use]
     pub fn config(mut self, key: &str, value: impl Display) -> Self {

@@ -74,8 +74,9 @@ const APPLICATIONS: &[Entry] = &[
     ),
     (
         "The reply to a multi read is limited",
-        "Above 256 times `jute.maxbuffer`, or 1 GiB, it is a marshalling error. Java is limited \
-         only by its heap.",
+        "Above 256 times `jute.maxbuffer`, or 1 GiB, it is a marshalling error. Java 3.9 is limited \
+         only by its heap. `multiRead.maxOps` and `multiRead.maxResponseBytes` act as in 3.10, but \
+         only if they are set, and not on ClickHouse's dialect.",
     ),
     (
         "A setWatches request may exceed jute.maxbuffer",
