@@ -11,8 +11,6 @@ import subprocess
 import sys
 import threading
 import time
-from collections.abc import Callable
-from functools import partial
 
 from daemons import Daemon, kill, members, workspace
 from kazoo.client import KazooClient
@@ -22,9 +20,8 @@ from kazoo.retry import KazooRetry
 import peers
 from ensembles import TIMEOUT_S, expect, wait_until
 
-VERSIONS = ("3.5", "3.6", "3.7", "3.8", "3.9")
-LOG_GAP = re.compile(r"nothing was changed, because of log-gap: .*? hole: (0x\w+) at .*? follows (0x\w+);")
-MAX_RETRIES = 3
+VERSIONS = ("3.5", "3.6", "3.7", "3.8", "3.9", "3.10")
+DEFAULT_VERSION = "3.9"
 
 
 def connect(servers: list[Daemon]) -> KazooClient:
@@ -112,25 +109,6 @@ def killed_while_starting(server: Daemon) -> None:
 FAILURES = (start_fails, never_catches_up, interrupted, killed_while_stopping, killed_while_starting)
 
 
-def with_retries(server: Daemon, version: str, swap: Callable[[], object]) -> None:
-    """Repeats a swap that has refused a log that Java wrote out of order.
-
-    Before 3.9, each sync that fails (ZOOKEEPER-4394) leaves a thread behind, and these append to the log in turns.
-    """
-    for retries_left in range(MAX_RETRIES if version != VERSIONS[-1] else 0, -1, -1):
-        server.wait_for_snapshot()
-        try:
-            swap()
-            return
-        except AssertionError as failure:
-            gap = LOG_GAP.search(str(failure))
-            if not gap or not retries_left:
-                raise
-            found, before = (int(zxid, 16) for zxid in gap.groups())
-            server.wait_until_gap_closes(before, found)
-            print(f"{server.data.name}: repeating a swap that refused a log out of order at {found:#x}")
-
-
 def refuses_without_quorum(servers: list[Daemon], version: str) -> None:
     down, other = [server for server in servers if "Mode: follower" in server.srvr()]
     kill(down.pid_file)
@@ -142,7 +120,7 @@ def refuses_without_quorum(servers: list[Daemon], version: str) -> None:
 
 
 def run(version: str, cycles: int) -> None:
-    jars = "" if version == VERSIONS[-1] else version
+    jars = "" if version == DEFAULT_VERSION else version
     with workspace() as folder:
         servers = members(folder, ["participant"] * 3)
 
@@ -160,14 +138,14 @@ def run(version: str, cycles: int) -> None:
             moved = (servers[first:] + servers[:first])[: 3 if cycle % 5 == 4 else 1]
             settle()
             # The offset gives the cycles that move all servers each failure in turn.
-            with_retries(moved[0], version, partial(FAILURES[(cycle + cycle // 5) % len(FAILURES)], moved[0]))
+            FAILURES[(cycle + cycle // 5) % len(FAILURES)](moved[0])
             for action, kind in (("swap", "ox"), ("rollback", "java")):
                 for server in moved:
                     for other in servers:
                         if other is not server:
                             other.wait_until_serving()
                     text = "with an equal digest" if action == "swap" and version != "3.5" else ""
-                    with_retries(server, version, partial(server.migrate, action, text=text))
+                    server.migrate(action, text=text)
                     server.expect_kind(kind)
                     for writer in writers:
                         writer.wait_for_progress()
@@ -192,7 +170,7 @@ def run(version: str, cycles: int) -> None:
 def main() -> None:
     logging.getLogger("kazoo").setLevel(logging.ERROR)
     named = list(VERSIONS) if sys.argv[1:] == ["--full"] else sys.argv[1:]
-    for version in named or [VERSIONS[-1]]:
+    for version in named or [DEFAULT_VERSION]:
         run(version, 20 if named else len(FAILURES))
 
 

@@ -9,8 +9,6 @@ import subprocess
 import tempfile
 from collections.abc import Iterator, Sequence
 
-from java_files import are_logged, has_snapshot_after, is_writing_snapshot
-
 import peers
 from ensembles import TIMEOUT_S, expect, wait_until
 
@@ -53,21 +51,6 @@ class Daemon:
 
     def wait_until_serving(self) -> None:
         wait_until(lambda: "Mode: " in self.srvr(), f"{self.data.name} serves")
-
-    def wait_for_snapshot(self) -> None:
-        """Waits until a Java server that serves has completed its newest snapshot."""
-
-        def is_ready() -> bool:
-            status = self.srvr()
-            return "oxkeeper" in status or "Mode: " not in status or not is_writing_snapshot(self.data / "version-2")
-
-        wait_until(is_ready, f"Java has completed a snapshot of {self.data.name}")
-
-    def wait_until_gap_closes(self, before: int, found: int) -> None:
-        """Fails unless the gap is one of order only."""
-        folder, gap = self.data / "version-2", f"the gap from {before:#x} to {found:#x}"
-        wait_until(lambda: are_logged(folder, before, found), f"the logs of {self.data.name} fill {gap}")
-        wait_until(lambda: has_snapshot_after(folder, found), f"{self.data.name} has a snapshot after {gap}")
 
     def expect_kind(self, kind: str) -> None:
         self.wait_until_serving()

@@ -5,6 +5,7 @@ import os
 import pathlib
 import shutil
 import subprocess
+import time
 
 from daemons import Daemon, kill, workspace
 
@@ -77,6 +78,29 @@ def what_would_stop_is_found_and_nothing_is_swapped(folder: pathlib.Path) -> Non
         expect(topics(1).get(topic, False), f"{line}: {topics(1)}")
         server.migrate("swap", code=1, text="nothing was changed")
     expect(server.pid() == pid, "Java was restarted")
+
+
+def a_snapshot_that_is_being_rewritten_is_awaited(folder: pathlib.Path) -> None:
+    server = Daemon(folder)
+    started(server, server.java_command())
+    create = f"{peers.ox_binary()} create --servers 127.0.0.1:{server.port}"
+    shell(f"{create} /before")
+    kill(server.pid_file)
+    started(server, server.java_command())
+    shell(f"{create} /after")
+    # As after a full sync, only the newest snapshot covers a gap in the logs.
+    (server.data / "version-2/log.1").unlink()
+    snapshot = max(server.data.glob("version-2/snapshot.*"))
+    content = snapshot.read_bytes()
+    snapshot.write_bytes(content[:100])
+    server.migrate("check", code=1, text="log-gap")
+    # The snapshot stays recent, however slowly the check starts.
+    os.utime(snapshot, (time.time(), time.time() + TIMEOUT_S))
+    with subprocess.Popen(server.migrate_command("check"), stderr=subprocess.PIPE, stdout=subprocess.DEVNULL) as check:
+        assert check.stderr
+        expect(any(b"is writing a snapshot" in line for line in check.stderr), "the check does not wait")
+        snapshot.write_bytes(content)
+        expect(check.wait(TIMEOUT_S) == 0, "the complete snapshot is refused")
 
 
 def the_server_keeps_its_user(folder: pathlib.Path) -> None:
@@ -220,6 +244,7 @@ def main() -> None:
         the_examples_work,
         a_renamed_program_finds_its_server,
         what_would_stop_is_found_and_nothing_is_swapped,
+        a_snapshot_that_is_being_rewritten_is_awaited,
         the_server_keeps_its_user,
         a_supervisor_must_keep_the_flags,
         an_argument_file_counts,

@@ -103,6 +103,11 @@ fn note_text(note: &Note) -> String {
         Note::SkippedRepeats { count } => format!(
             "skipped {count} transactions that Apache ZooKeeper has logged twice; no data is lost"
         ),
+        Note::SortedLogs { dir } => format!(
+            "sorted the transactions in {} that Apache ZooKeeper has logged out of order; no data \
+             is lost",
+            dir.display()
+        ),
         Note::IgnoredStray { path } => format!(
             "ignoring {}: it has zxids after the snapshot, but does not fit the other \
              logs. Inspect it with `oxkeeper txnlog`, and move it away before a purge removes it",

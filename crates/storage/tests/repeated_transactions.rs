@@ -206,6 +206,41 @@ fn a_stray_log_before_the_snapshot_is_ignored() {
 }
 
 #[test]
+fn logs_out_of_order_are_sorted_once() {
+    let histories: [&[&[i64]]; 5] = [
+        &[&[1, 2, 5, 3, 6, 4]],
+        &[&[1, 2, 3, 5, 2, 3, 6, 4, 5]],
+        &[&[1, 2, 5], &[3, 6], &[4]],
+        &[&[1, 2], &[6, 3, 4, 5]],
+        &[&[4, 2, 3, 6, 5]],
+    ];
+    for logs in histories {
+        let vfs = directory(1, logs);
+        for is_first in [true, false] {
+            let (recovered, seen) = load(&vfs).unwrap();
+            assert_eq!(seen.zxids(), [1, 2, 3, 4, 5, 6], "{logs:?}");
+            let note = Note::SortedLogs { dir: dirs().log_dir() };
+            assert_eq!(recovered.notes.contains(&note), is_first, "{logs:?}");
+        }
+        truncate(&vfs, &dirs(), Zxid(3), &RecoveryOptions::default()).unwrap();
+        assert_eq!(load(&vfs).unwrap().1.zxids(), [1, 2, 3], "{logs:?}");
+    }
+    let vfs = directory(0, &[&[1, EPOCH_2 + 2, EPOCH_2 + 1]]);
+    assert_eq!(load(&vfs).unwrap().1.zxids(), [1, EPOCH_2 + 1, EPOCH_2 + 2]);
+}
+
+#[test]
+fn logs_out_of_order_with_a_hole_or_a_dropped_transaction_stay_as_they_are() {
+    for next in [5, EPOCH_2 + 1] {
+        let vfs = directory(0, &[&[1, 3], &[2, next]]);
+        let logs = || storage::logs(&*vfs, &dirs().log_dir()).unwrap();
+        let before = logs();
+        assert!(matches!(load(&vfs), Err(RecoveryError::Gap { found: Zxid(3), .. })));
+        assert_eq!(logs(), before);
+    }
+}
+
+#[test]
 fn a_gap_beside_repeats_is_refused() {
     let histories: [&[&[i64]]; 4] = [
         &[&[1, 2, 3, 4, 5], &[3, 4, 7]],

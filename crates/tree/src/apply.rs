@@ -46,6 +46,14 @@ impl DataTree {
         watches: &mut Watches,
         events: &mut Vec<Event>,
     ) -> Applied {
+        // Java may end a snapshot in the middle of a transaction, and state the digest from before
+        // it. Then the digest after that transaction decides.
+        if self.digests.is_snapshot_mismatch_before(header.zxid)
+            && digest.is_some_and(|it| it.version == TxnDigest::VERSION)
+            && self.has_part_of(header.zxid, txn)
+        {
+            self.digests.forget_mismatch();
+        }
         let mut step = Step { tree: self, header, watches, events };
         let applied = match txn {
             Txn::Multi(parts) => step.multi(parts),
@@ -86,6 +94,25 @@ impl DataTree {
         let mut step = Step { tree: self, header: &header, watches, events };
         // `ensure_own_nodes` has created the node.
         let _ = step.set_data(&Arc::from(path::CONFIG), &data, -1);
+    }
+
+    /// Whether the tree shows an effect of a transaction that it has not applied.
+    fn has_part_of(&self, zxid: Zxid, txn: &Txn) -> bool {
+        let stat = |path: &str| self.find(path).map(|id| self.node(id).persisted());
+        let is_in_parent =
+            |path: &str| path::parent(path).and_then(stat).is_some_and(|it| it.pzxid == zxid);
+        let is_deleted = |path: &str| stat(path).is_none() || is_in_parent(path);
+        match txn {
+            Txn::Create(create) => stat(&create.path).is_some() || is_in_parent(&create.path),
+            Txn::Delete { path } | Txn::DeleteContainer { path } => is_deleted(path),
+            Txn::CloseSession { paths } => paths.iter().flatten().any(|path| is_deleted(path)),
+            Txn::SetData { path, .. } => stat(path).is_some_and(|it| it.mzxid == zxid),
+            Txn::SetAcl { path, version, .. } => {
+                stat(path).is_some_and(|it| it.aversion == *version)
+            }
+            Txn::Multi(parts) => parts.iter().any(|part| self.has_part_of(zxid, part)),
+            _ => false,
+        }
     }
 
     /// Changes a node's stat, and updates the digest.

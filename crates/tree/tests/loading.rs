@@ -1,6 +1,6 @@
 //! From a snapshot's records to a tree.
 
-use proto::{Acl, AclList, Data, Id, StatPersisted, Txn, Zxid};
+use proto::{Acl, AclList, CreateTxn, Data, Id, StatPersisted, Txn, Zxid};
 use tree::{LoadError, Loader, SnapshotCursor, ZxidDigest};
 
 use crate::common::*;
@@ -114,6 +114,36 @@ fn a_fuzzy_snapshot_is_compared_when_it_is_caught_up() {
     // The digest of an older epoch or of nothing says nothing.
     assert_eq!(loaded(5, 4).tree.awaited_snapshot_digest(), None);
     assert_eq!(loaded(5, 0).tree.digest_mismatches(), 0);
+}
+
+#[test]
+fn a_snapshot_may_hold_one_transaction_more_than_its_digest() {
+    let set_acl = Txn::SetAcl { path: "/a".into(), acl: AclList::open(), version: 1 };
+    let second = Txn::Create(CreateTxn { parent_cversion: 2, ..create_of(PLAIN, "/b", "") });
+    let multi = Txn::Multi(vec![set_data("/a", "x", 1), second.clone()]);
+    for txn in [second, delete("/a"), set_data("/a", "x", 1), set_acl, multi] {
+        let mut world = World::new();
+        world.done(&create("/a"));
+        let stated = world.tree.last_digest().unwrap();
+        let load = |tree: &tree::DataTree, digest| {
+            let mut loader = Loader::new(options(), &[]);
+            for (path, (data, _, stat)) in dump(tree) {
+                loader.node(path.trim_end_matches('/'), (&data).into(), -1, stat).unwrap();
+            }
+            loader.finish(stated.zxid, Some(ZxidDigest { digest, ..stated })).unwrap()
+        };
+        let damaged = load(&world.tree, 7);
+        world.apply_as(1, &txn);
+        let (header, right) = (header(world.zxid, 1, &txn), world.tree.digest());
+        let mismatches = |mut tree: tree::DataTree, digest| {
+            let mut watches = tree::Watches::new();
+            tree.apply(&header, &txn, txn_digest(digest), &mut watches, &mut Vec::new());
+            tree.digest_mismatches()
+        };
+        assert_eq!(mismatches(load(&world.tree, stated.digest), right), 0, "{txn:?}");
+        assert_eq!(mismatches(load(&world.tree, stated.digest), 7), 1, "{txn:?}");
+        assert_eq!(mismatches(damaged, right), 1, "{txn:?}");
+    }
 }
 
 #[test]

@@ -100,6 +100,7 @@ const TESTS: &[Step] = &[
     servers("migration under load from 3.7", "interop/migrate/run.sh cycles 3.7").only_long(),
     servers("migration under load from 3.8", "interop/migrate/run.sh cycles 3.8").only_long(),
     servers("migration under load from 3.9", "interop/migrate/run.sh cycles 3.9").only_long(),
+    servers("migration under load from 3.10", "interop/migrate/run.sh cycles 3.10").only_long(),
     servers("JMX exporter", "interop/migrate/run.sh jmx"),
     servers("dashboard and alert rules", "interop/monitoring/run.sh"),
     servers("ClickHouse", "interop/clickhouse/run.sh"),

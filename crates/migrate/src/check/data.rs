@@ -1,8 +1,8 @@
 //! Findings in the files: whether they load, fit into the memory, and can be written.
 
 use std::fs;
-use std::path::PathBuf;
-use std::time::Duration;
+use std::path::{Path, PathBuf};
+use std::time::{Duration, Instant, SystemTime};
 
 use config::{Config, Source};
 use diagnosis::evidence::{Evidence, History, Request};
@@ -10,6 +10,7 @@ use diagnosis::{FreeSpace, Report, Target, free_space};
 
 use super::{Finding, change, stop};
 use crate::launch::{Launch, Need};
+use crate::process::Process;
 use crate::site::{Site, names_file};
 
 /// The doctor's checks that find data which a server would refuse.
@@ -27,16 +28,21 @@ const NOTEWORTHY: [&str; 6] = [
 ];
 const NAMED_FILES_MAX: usize = 3;
 const MIB: usize = 1 << 20;
+/// The pause before the files of a running server are read again.
+const RETRY_PAUSE: Duration = Duration::from_secs(1);
+/// A snapshot that has changed this shortly before a replay may have been incomplete during it.
+const SNAPSHOT_QUIET: Duration = Duration::from_secs(5);
 
 /// Replays the snapshot and the logs as a server would, without writing.
 pub(super) fn load(
     site: &Site,
     config: &Config,
+    process: Option<&Process>,
     java: &Launch,
     served: Option<i64>,
     time: Duration,
 ) -> Vec<Finding> {
-    let evidence = match gather(site, config, served, time) {
+    let evidence = match gather(site, config, process, served, time) {
         Ok(evidence) => evidence,
         Err(error) => return vec![stop("data", error, "make it readable, and check again")],
     };
@@ -73,6 +79,7 @@ pub(super) fn load(
 fn gather(
     site: &Site,
     config: &Config,
+    process: Option<&Process>,
     served: Option<i64>,
     time: Duration,
 ) -> Result<Evidence, String> {
@@ -83,10 +90,45 @@ fn gather(
         let evidence = Evidence::gather_as(&request, &config.properties, Duration::from_secs(3));
         evidence.map_err(|error| error.to_string())
     };
+    let deadline = Instant::now() + time;
     let evidence = once()?;
-    // Java may have written a snapshot or purged a file meanwhile.
-    let is_doubtful = |it: &History| matches!(it, History::Refused(_)) || is_behind(it, served);
-    if evidence.data.iter().any(|it| is_doubtful(&it.history)) { once() } else { Ok(evidence) }
+    // Java may have purged a file meanwhile, or not yet have logged what it has applied.
+    let is_doubtful = |it: &History| {
+        matches!(it, History::Refused(_))
+            || is_behind(it, served)
+            || it.contents().is_some_and(|contents| contents.digest_mismatch.is_some())
+    };
+    if !evidence.data.iter().any(|it| is_doubtful(&it.history)) {
+        return Ok(evidence);
+    }
+    let mut has_noted = false;
+    loop {
+        std::thread::sleep(RETRY_PAUSE);
+        let since = SystemTime::now() - SNAPSHOT_QUIET;
+        let evidence = once()?;
+        // After a full sync, Java rewrites in place the snapshot that covers a gap in its logs.
+        let may_heal = evidence.data.iter().any(|it| matches!(it.history, History::Refused(_)))
+            && process.is_some_and(|java| writes_snapshot(java, config, since));
+        if !may_heal || Instant::now() >= deadline {
+            return Ok(evidence);
+        }
+        if !has_noted {
+            site.output.note("Java is writing a snapshot; waiting for it, at most for --timeout");
+            has_noted = true;
+        }
+    }
+}
+
+/// Whether Java has a snapshot open, or one has changed after `since`.
+fn writes_snapshot(java: &Process, config: &Config, since: SystemTime) -> bool {
+    let files = fs::read_dir(config.data_dir.join("version-2")).into_iter().flatten().flatten();
+    let snapshots = files.filter(|file| is_snapshot(&file.path()));
+    let mut times = snapshots.filter_map(|file| file.metadata().ok()?.modified().ok());
+    java.open_files().iter().any(|file| is_snapshot(file)) || times.any(|time| time > since)
+}
+
+fn is_snapshot(path: &Path) -> bool {
+    path.file_name().is_some_and(|name| name.to_string_lossy().starts_with("snapshot."))
 }
 
 /// Whether the files end before the zxid that Java has applied.
@@ -158,10 +200,8 @@ pub(super) fn owners(config: &Config, own: &Launch) -> Vec<Finding> {
     for dir in [&config.data_dir, &config.data_log_dir] {
         let files = fs::read_dir(dir.join("version-2")).into_iter().flatten().flatten();
         let need = |path: PathBuf| {
-            let is_snapshot = path
-                .file_name()
-                .is_some_and(|name| name.to_string_lossy().starts_with("snapshot."));
-            (path, if is_snapshot { Need::Read } else { Need::Write })
+            let need = if is_snapshot(&path) { Need::Read } else { Need::Write };
+            (path, need)
         };
         let own_files =
             ["", "version-2", "oxkeeper.lock", "oxkeeper.state"].map(|name| dir.join(name));

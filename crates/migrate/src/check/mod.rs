@@ -88,7 +88,7 @@ pub(crate) async fn findings(
                 found.extend(java::all(site, &config, process, java));
                 served = ensemble(site, &config, options, &mut found).await?;
             }
-            found.extend(data::load(site, &config, java, served, options.timeout));
+            found.extend(data::load(site, &config, process, java, served, options.timeout));
         }
         Err(failure) => found.push(stop(
             "configuration",
@@ -142,11 +142,22 @@ async fn ensemble(
     Ok(Srvr(&srvr).zxid().filter(|zxid| is_alone && *zxid as u32 != 0))
 }
 
+fn lacks_multi_read_limit(config: &Config) -> bool {
+    config.limits.multi_read_max_ops.is_none() || config.limits.multi_read_max_bytes.is_none()
+}
+
 fn release(version: &str, config: &Config) -> Option<Finding> {
     let mut numbers = version.split(['.', '-']).map(|number| number.parse::<u32>().ok());
     let name = version.split('-').next().unwrap_or(version);
     Some(match (numbers.next()??, numbers.next()??) {
-        (3, 6..=9) => return None,
+        (3, 10) if lacks_multi_read_limit(config) => change(
+            "version",
+            format!(
+                "ZooKeeper {name} has default limits for a multiRead, and Oxkeeper applies only those that are set"
+            ),
+            "to keep them, set multiRead.maxOps=1000 and multiRead.maxResponseBytes=67108864",
+        ),
+        (3, 6..=10) => return None,
         (3, 5) => change(
             "version",
             format!("ZooKeeper {name} writes no digests, so the swap cannot compare the trees"),
@@ -165,7 +176,7 @@ fn release(version: &str, config: &Config) -> Option<Finding> {
         _ => change(
             "version",
             format!(
-                "ZooKeeper {name} is newer than 3.9, the last release that is tested with Oxkeeper"
+                "ZooKeeper {name} is newer than 3.10, the last release that is tested with Oxkeeper"
             ),
             "try the swap on a test ensemble first",
         ),

@@ -5,6 +5,7 @@ mod format;
 mod reader;
 mod repeats;
 mod selection;
+mod sort;
 mod tail;
 mod truncate;
 mod writer;
@@ -16,4 +17,5 @@ pub use truncate::{Truncated, truncate};
 pub use writer::{CommitStats, LogOptions, LogWriter};
 
 pub(crate) use format::HEADER_LEN;
+pub(crate) use sort::sort;
 pub(crate) use truncate::{cut, sync};

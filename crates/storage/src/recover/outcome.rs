@@ -44,6 +44,11 @@ pub enum Note {
         /// The second copies.
         count: u64,
     },
+    /// Java had logged transactions out of order; its logs were merged into one that is in order.
+    SortedLogs {
+        /// The log directory.
+        dir: PathBuf,
+    },
     /// A file is named like a log or a snapshot with a suffix that no server writes.
     IgnoredCopy {
         /// The file.
