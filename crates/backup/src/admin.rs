@@ -12,6 +12,7 @@ use serde::Deserialize;
 use tokio::time::timeout;
 
 use crate::error::{Error, Result};
+use crate::manifest::Range;
 use crate::runtime::block_on;
 use crate::source::LIMITS;
 
@@ -100,11 +101,12 @@ impl Admin {
     pub fn log(&self, after: Zxid, follows: bool) -> Result<LogStream, AdminError> {
         let query = [("after", after.to_string()), ("follow", follows.to_string())];
         let response = self.send(self.request("/backup/log", &query))?;
-        let header = response.headers().get("txn-header");
-        let last_header = header.and_then(|header| header.to_str().ok()).map(str::to_owned);
+        let header = |name| response.headers().get(name)?.to_str().ok();
+        let last_header = header("txn-header").map(str::to_owned);
+        let last_digest = header("tree-digest").and_then(|text| text.parse().ok());
         let timeout = if follows { STALL_TIMEOUT } else { Duration::MAX };
         let frames = Frames { body: Body { timeout, ..Body::new(response) }, frame: Vec::new() };
-        Ok(LogStream { last_header, frames })
+        Ok(LogStream { last_header, last_digest, frames })
     }
 
     /// Tells the server, for its metrics, that all before this heartbeat is stored. A failure shows
@@ -134,6 +136,7 @@ pub(crate) struct SnapshotDescription {
     /// Of the transaction `zxid`, if the log has it.
     pub txn_header: Option<String>,
     pub txn_time_ms: Option<i64>,
+    pub tree_digest: Option<i64>,
 }
 
 pub(crate) struct SnapshotDownload {
@@ -144,6 +147,8 @@ pub(crate) struct SnapshotDownload {
 pub(crate) struct LogStream {
     /// Of the transaction that the stream begins after, if the server's log has it.
     pub last_header: Option<String>,
+    /// Of the tree after that transaction, if the server has only a snapshot there.
+    last_digest: Option<i64>,
     frames: Frames,
 }
 
@@ -156,6 +161,14 @@ pub(crate) enum LogItem<'a> {
 }
 
 impl LogStream {
+    /// Whether the server has something else at the end of `range`.
+    pub fn contradicts(&self, range: &Range) -> bool {
+        let headers = self.last_header.as_ref().zip(range.last_header.as_ref());
+        let digests = self.last_digest.zip(range.last_digest);
+        headers.is_some_and(|(theirs, ours)| theirs != ours)
+            || digests.is_some_and(|(theirs, ours)| theirs != ours)
+    }
+
     pub fn next(&mut self) -> Result<Option<LogItem<'_>>, AdminError> {
         if self.frames.next()?.is_none() {
             return Ok(None);

@@ -60,6 +60,8 @@ pub(crate) struct Range {
     pub last: Zxid,
     /// The header of that transaction in hex, by which the same history is recognized.
     pub last_header: Option<String>,
+    /// The digest of the tree after it. Earlier releases do not write it.
+    pub last_digest: Option<i64>,
     /// When the server was last known to have nothing after `last`. It follows the server's
     /// clock, also backwards.
     pub until_ms: i64,
@@ -245,6 +247,7 @@ pub(crate) mod tests {
             segments: (snapshots[0]..last).step_by(10).map(|at| segment(at, at + 10, 1)).collect(),
             last: Zxid(last),
             last_header: None,
+            last_digest: None,
             until_ms: last,
         }
     }

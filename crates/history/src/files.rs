@@ -6,8 +6,8 @@ use std::sync::{Arc, Mutex};
 
 use jute::{Limits, Reader};
 use peer::changes::{Restriction, is_public};
-use proto::{AclList, Data, StatPersisted, TxnHeader, Zxid, path};
-use storage::log::{LogChain, LogReader};
+use proto::{AclList, Data, StatPersisted, TxnDigest, TxnHeader, Zxid, path};
+use storage::log::LogReader;
 use storage::snapshot::{SnapshotNode, SnapshotReader, valid_snapshots};
 use storage::vfs::Vfs;
 use storage::{DataDirs, NamedFile, StateFile};
@@ -45,6 +45,11 @@ pub(crate) struct Summary {
     pub(crate) exact_from: Zxid,
     /// The latest transaction up to the snapshot's name that has left a trace in it.
     last_txn: Zxid,
+    /// The zxid and the time of the latest data up to the snapshot's name.
+    pub(crate) last_write: Option<(Zxid, i64)>,
+    /// The digest at the snapshot's name. With paths outside ASCII it is left out, because Java's
+    /// digests of those depend on its locale.
+    pub(crate) digest: Option<i64>,
 }
 
 /// A node as the oldest history has it.
@@ -141,10 +146,16 @@ impl LogFiles {
             true => {}
             false => latest = latest.max(zxid),
         };
+        let mut last_write = None;
+        let mut is_ascii = true;
         while let Some(node) = reader.next_node()? {
+            is_ascii &= node.path.is_ascii();
             // The configuration's zxid is its version, which need not be a transaction.
             if node.path != path::CONFIG {
                 [node.stat.mzxid, node.stat.pzxid].into_iter().for_each(&mut note);
+                if node.stat.mzxid.counter() > 0 && node.stat.mzxid <= file.zxid {
+                    last_write = last_write.max(Some((node.stat.mzxid, node.stat.mtime_ms)));
+                }
             }
             let missing = if node.acl_key == -1 { &open } else { &unknown };
             let acl = acls.get(&node.acl_key).unwrap_or(missing);
@@ -154,7 +165,10 @@ impl LogFiles {
         let digested = tail.digest.map(|digest| digest.zxid).filter(|zxid| *zxid > Zxid::ZERO);
         digested.into_iter().for_each(note);
         let exact_from = tail.last_zxid.or(digested).unwrap_or(latest).max(file.zxid);
-        let summary = Summary { exact_from, last_txn };
+        let is_comparable = is_ascii && digested == Some(file.zxid);
+        let digest = tail.digest.filter(|it| is_comparable && it.version == TxnDigest::VERSION);
+        let digest = digest.map(|it| it.digest);
+        let summary = Summary { exact_from, last_txn, last_write, digest };
         let mut summaries = lock(&self.summaries);
         summaries.retain(|(path, _), _| self.vfs.metadata(path).is_ok());
         summaries.insert((file.path.clone(), file.modified_ms), summary);
@@ -216,20 +230,6 @@ impl LogFiles {
             state.map(|it| it.ensemble).filter(|id| id >> 32 != 0).map(|id| id as u32);
         Ok(skips_to_restored_epoch(before, after)
             || first_epoch.is_some_and(|epoch| before.epoch() < epoch && epoch <= after.epoch()))
-    }
-
-    /// The header of a transaction, if a log has it.
-    pub(crate) fn header(&self, zxid: Zxid) -> Option<TxnHeader> {
-        let before = Zxid::new(zxid.epoch(), zxid.counter().checked_sub(1)?);
-        let mut logs =
-            LogChain::open(&*self.vfs, &self.dirs.log_dir(), before, self.limits).ok()?;
-        loop {
-            let (_, record) = logs.next().ok()??;
-            if record.zxid >= zxid {
-                let header = TxnHeader::decode(&mut Reader::new(record.txn)).ok();
-                return header.filter(|header| header.zxid == zxid);
-            }
-        }
     }
 
     /// The error for a gap after `position`. The history goes on at the next snapshot.

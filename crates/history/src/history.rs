@@ -9,7 +9,7 @@ use proto::{TxnHeader, Zxid};
 
 use crate::node_access::SnapshotAccess;
 use crate::recent::Recent;
-use crate::{Account, ChangeReader, Error, InitialVersion, LogCursor, LogFiles, TxnReader};
+use crate::{Account, ChangeReader, Error, InitialVersion, LogCursor, LogFiles, Record, TxnReader};
 
 /// How much a reader is given at once.
 pub(crate) const READ_BYTES: usize = 256 << 10;
@@ -191,23 +191,33 @@ impl History {
     /// The header of an applied transaction, if memory or a log has it. It tells this history from
     /// another one with the same zxids.
     pub fn header(&self, zxid: Zxid) -> Option<TxnHeader> {
+        match self.record_at(zxid) {
+            Record::Known(header) => Some(header),
+            Record::Replaced | Record::Missing => None,
+        }
+    }
+
+    /// As [`History::header`], with the reason if there is none.
+    pub fn record_at(&self, zxid: Zxid) -> Record {
         let state = lock(&self.state);
         let (recent, is_applied) = (state.recent.header(zxid), zxid <= state.commit.applied);
         drop(state);
         if recent.is_some() || !is_applied {
-            return recent;
+            return recent.map_or(Record::Missing, Record::Known);
         }
         let _alone = lock(&self.searching);
-        self.files.header(zxid)
+        self.files.record(zxid)
     }
 
-    /// Fails if this history has a transaction `zxid` with another time.
+    /// Fails if the transaction `zxid` with this time is of another history.
     pub fn check_time(&self, zxid: Zxid, time_ms: i64) -> Result<(), Error> {
         self.begin(zxid)?;
-        match self.header(zxid) {
-            Some(header) if header.time_ms != time_ms => Err(Error::Unknown { position: zxid }),
-            _ => Ok(()),
-        }
+        let is_foreign = match self.record_at(zxid) {
+            Record::Known(header) => header.time_ms != time_ms,
+            Record::Replaced => true,
+            Record::Missing => self.files.contradicts_time(zxid, time_ms),
+        };
+        if is_foreign { Err(Error::Unknown { position: zxid }) } else { Ok(()) }
     }
 
     /// The oldest position from which there is no gap. The first call reads all logs.

@@ -21,6 +21,8 @@ pub struct LogCursor {
     log: Option<Zxid>,
     /// Logs of another history, which are passed over.
     strays: Vec<NamedFile>,
+    /// The snapshots when reading began, oldest first.
+    snapshots: Vec<NamedFile>,
     reader: Option<LogReader>,
     /// What `reader` has buffered is valid up to here.
     buffered_upto: Zxid,
@@ -39,6 +41,7 @@ impl LogCursor {
             position: after,
             log: None,
             strays: Vec::new(),
+            snapshots: Vec::new(),
             reader: None,
             buffered_upto: Zxid::ZERO,
             previous: None,
@@ -60,6 +63,7 @@ impl LogCursor {
         match self.ahead {
             Some(zxid) if zxid <= upto => {
                 self.check_follows(zxid)?;
+                self.check_not_replaced(zxid)?;
                 (self.position, self.previous, self.ahead) = (zxid, Some(zxid), None);
                 Ok(Some((zxid, &self.record)))
             }
@@ -117,6 +121,7 @@ impl LogCursor {
                 let selection =
                     select_logs(&*self.files.vfs, &logs, self.position, self.files.limits);
                 self.strays = selection.strays;
+                self.snapshots = self.files.snapshots()?;
                 selection.logs.into_iter().next()
             }
         };
@@ -130,6 +135,15 @@ impl LogCursor {
             Err(error) => return Err(error.into()),
         };
         Ok(true)
+    }
+
+    /// A snapshot that contradicts the record of its zxid begins another history.
+    fn check_not_replaced(&self, zxid: Zxid) -> Result<(), Error> {
+        let found = self.snapshots.binary_search_by_key(&zxid, |file| file.zxid);
+        if found.is_ok_and(|at| self.files.contradicts_record(&self.snapshots[at], &self.record)) {
+            return Err(Error::Purged { position: self.position, oldest: zxid });
+        }
+        Ok(())
     }
 
     fn check_follows(&self, next: Zxid) -> Result<(), Error> {

@@ -223,6 +223,7 @@ impl Writer<'_> {
             segments: Vec::new(),
             last,
             last_header: taken.txn_header,
+            last_digest: taken.tree_digest,
             until_ms,
         });
         (manifest.ensemble, manifest.history) = (status.ensemble.clone(), status.history.clone());
@@ -266,15 +267,16 @@ impl Writer<'_> {
             return Err(foreign(format!("its tree has a digest mismatch at {mismatch}")));
         }
         let opened = server.log(*last, self.options.follows);
-        let headers = opened.as_ref().ok().and_then(|it| it.last_header.as_ref());
-        match headers.zip(last_header.as_ref()) {
-            Some((theirs, ours)) if theirs != ours => {
-                return Err(foreign(format!("its transaction {last} is a different one")));
+        match &opened {
+            Ok(stream) if stream.contradicts(self.destination.range()) => {
+                return Err(foreign(format!(
+                    "its transaction {last}, or the tree after it, is a different one"
+                )));
             }
-            Some(_) => {}
+            Ok(stream) if stream.last_header.is_some() && last_header.is_some() => {}
             // A server that did not answer may have that transaction.
-            None if opened.as_ref().is_err_and(AdminError::is_transient) => {}
-            None => self.other_id(status).map_or(Ok(()), |it| Err(foreign(it.to_owned())))?,
+            Err(error) if error.is_transient() => {}
+            _ => self.other_id(status).map_or(Ok(()), |it| Err(foreign(it.to_owned())))?,
         }
         opened.map_err(|error| match &error {
             AdminError::Refused { status: StatusCode::GONE, .. } => Obstacle::Gap,

@@ -4,15 +4,17 @@ use std::thread::{self, JoinHandle};
 use std::time::{Duration, Instant};
 
 use command_line::Progress;
-use proto::{TxnHeader, Zxid};
+use jute::Reader;
+use proto::{TxnDigest, TxnHeader, TxnRecord, Zxid};
 
 use super::snapshot::{self, Attempts, Taken};
 use super::{Destination, Options, compaction};
 use crate::admin::{Admin, LogItem, LogStream, Status};
 use crate::error::{Error, Result, refuse};
-use crate::manifest::{Manifest, Range, Segment, Snapshot};
+use crate::manifest::{Manifest, Segment, Snapshot};
 use crate::runtime::is_stopping;
 use crate::segment;
+use crate::source::LIMITS;
 
 /// How long transactions are collected before they are written.
 const LOCAL_INTERVAL: Duration = Duration::from_millis(250);
@@ -32,6 +34,7 @@ pub(super) struct Shipper<'a> {
     /// The next segment, and its last transaction.
     buffer: Vec<u8>,
     last: Option<TxnHeader>,
+    last_txn: Vec<u8>,
     /// The highest time of a transaction in it.
     time_ms: i64,
     until_ms: i64,
@@ -61,6 +64,7 @@ impl<'a> Shipper<'a> {
             options,
             buffer: segment::HEADER.to_vec(),
             last: None,
+            last_txn: Vec::new(),
             time_ms: i64::MIN,
             heartbeat_ms: None,
             written_at: Instant::now(),
@@ -86,9 +90,9 @@ impl<'a> Shipper<'a> {
 
     /// The history may have been replaced while no stream was open.
     fn reopen(&self) -> Result<LogStream> {
-        let Range { last, last_header, .. } = self.destination.range();
-        let stream = self.server.log(*last, false)?;
-        if stream.last_header.as_ref().zip(last_header.as_ref()).is_some_and(|(a, b)| a != b) {
+        let range = self.destination.range();
+        let stream = self.server.log(range.last, false)?;
+        if stream.contradicts(range) {
             refuse!("the history of {} was replaced during the backup", self.server.name());
         }
         Ok(stream)
@@ -156,6 +160,7 @@ impl<'a> Shipper<'a> {
         }
         self.reach(header.time_ms);
         segment::append(&mut self.buffer, txn);
+        txn.clone_into(&mut self.last_txn);
         (self.last, self.time_ms) = (Some(header), self.time_ms.max(header.time_ms));
         Ok(())
     }
@@ -178,6 +183,7 @@ impl<'a> Shipper<'a> {
         let range = manifest.ranges.last_mut().expect("a range begins before its log is read");
         if let Some((segment, header)) = segment {
             (range.last, range.last_header) = (segment.last, Some(hex(&header)));
+            range.last_digest = tree_digest(&self.last_txn);
             range.segments.push(segment);
         }
         range.until_ms = self.until_ms;
@@ -228,6 +234,11 @@ impl<'a> Shipper<'a> {
             self.taking = Some(thread::spawn(take));
         }
     }
+}
+
+fn tree_digest(txn: &[u8]) -> Option<i64> {
+    let digest = TxnRecord::decode(&mut Reader::with_limits(txn, LIMITS)).ok()?.digest?;
+    (digest.version == TxnDigest::VERSION).then_some(digest.tree_digest)
 }
 
 /// As the server sends it.

@@ -53,6 +53,7 @@ pub(super) struct Taken {
     pub snapshot: Snapshot,
     /// Of its last transaction, if the server's log has it.
     pub txn_header: Option<String>,
+    pub tree_digest: Option<i64>,
 }
 
 /// `None` if the server offers none that is newer than those of the backup.
@@ -90,5 +91,9 @@ pub(super) fn take(
         taken_ms: description.taken_ms,
         elapsed_ms: 0,
     };
-    Ok(Some(Taken { snapshot, txn_header: description.txn_header }))
+    Ok(Some(Taken {
+        snapshot,
+        txn_header: description.txn_header,
+        tree_digest: description.tree_digest,
+    }))
 }

@@ -53,6 +53,18 @@ impl Site {
         self.shell.run("backup verify new");
     }
 
+    /// Stops the server, and adds the snapshot of another one that has created these nodes.
+    fn take_foreign_snapshot(&mut self, paths: &str) -> Zxid {
+        let mut other = Shell::new();
+        let server = other.start("data", ServerOptions::new());
+        let zxid = create(&mut connect(server.client_addr()), paths);
+        other.run("backup --to b");
+        self.server.kill();
+        let name = format!("data/version-2/snapshot.{:x}", zxid.0);
+        fs::copy(other.path(&name), self.shell.path(&name)).unwrap();
+        zxid
+    }
+
     fn checked_position(&self) -> String {
         format!("{}@{}", self.position, self.time_ms)
     }
@@ -130,9 +142,32 @@ fn a_snapshot_of_another_server_beside_old_logs() {
     fs::copy(other.path(&name), site.shell.path(&name)).unwrap();
     site.go_on();
     site.shell.fails("backup --to b", "digest mismatch");
+    site.shell.fails(&format!("changes / --since {}", site.checked_position()), "restore");
     site.shell.run("backup verify b");
     site.shell.run("backup --to new");
     site.shell.run("backup --to new");
+}
+
+#[test]
+fn a_snapshot_of_another_server_at_the_end_of_the_backup() {
+    for keeps_logs in [true, false] {
+        let mut site = Site::new();
+        assert_eq!(site.take_foreign_snapshot("/o /p /q").to_string(), site.position);
+        site.remove(if keeps_logs { &[] } else { &["logs"] });
+        site.go_on();
+        site.assert_noticed(&site.checked_position());
+    }
+}
+
+#[test]
+fn a_snapshot_of_another_server_beyond_the_end_of_the_backup() {
+    let mut site = Site::new();
+    let last = create(&mut connect(site.server.client_addr()), "/d");
+    assert_eq!(site.take_foreign_snapshot("/o /p /q /r /s"), last);
+    site.go_on();
+    site.shell.fails("backup --to b", "gap in the backup");
+    site.shell.run("backup verify b --allow-gaps");
+    site.shell.fails(&format!("changes / --since {}", site.position), "restore");
 }
 
 #[test]

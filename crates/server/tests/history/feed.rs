@@ -223,14 +223,27 @@ fn events_follow_and_resume_by_their_id() {
     client.create("/before", b"", 0).unwrap();
     let accept = "Accept: text/event-stream\r\n";
     let mut events = Response::open(&server, "follow=true", accept);
-    assert_eq!([events.line(), events.line()], ["id: 0x2", ""]);
+    let start = events.line();
+    assert!(start.starts_with("id: 0x2@"), "{start}");
+    assert_eq!(events.line(), "");
     client.multi(&["/a", "/b"].map(create_part)).unwrap();
-    while events.line() != "id: 0x3:1" {}
+    let id = std::iter::repeat_with(|| events.line()).find(|it| it.starts_with("id: 0x3:1"));
+    let id = id.unwrap();
     assert!(events.line().starts_with("data: {\"zxid\":\"0x3\""));
-    let header = format!("{accept}Last-Event-ID: 0x3:1\r\n");
-    let mut resumed = Response::open(&server, "follow=true&since=0", &header);
-    let data = std::iter::repeat_with(|| resumed.line()).find(|line| line.starts_with("data: "));
-    assert!(data.unwrap().contains("\"path\":\"/b\""));
+    let resume = |server, id: &str| {
+        Response::open(server, "follow=true&since=0", &format!("{accept}Last-Event-{id}\r\n"))
+    };
+    // The ids of earlier releases have no time.
+    for id in [&id, "id: 0x3:1"] {
+        let mut resumed = resume(&server, id);
+        let data = std::iter::repeat_with(|| resumed.line()).find(|it| it.starts_with("data: "));
+        assert!(data.unwrap().contains("\"path\":\"/b\""));
+    }
+    let other = Running::start(&[], "");
+    for path in ["/x", "/y"] {
+        other.connect().create(path, b"", 0).unwrap();
+    }
+    assert_eq!([resume(&other, &start).status, resume(&other, &id).status], [409, 409]);
 }
 
 #[test]

@@ -22,6 +22,7 @@ use axum::Extension;
 use axum::extract::{Query, State};
 use axum::http::{StatusCode, Uri};
 use axum::response::{IntoResponse, Response};
+use history::Record;
 use proto::{SessionId, TxnHeader, Zxid};
 use serde::Deserialize;
 use serde_json::json;
@@ -168,6 +169,7 @@ fn snapshot(server: &ServerHandle, parameters: &Parameters, out: &mut StreamWrit
         "bytes": file.metadata()?.len(),
         "taken_ms": wall_ms(),
         "txn_header": header.as_ref().map(hex),
+        "tree_digest": server.history().files().stated_digest(zxid),
         "txn_time_ms": header.map(|header| header.time_ms),
     });
     out.begin(BINARY, &[]);
@@ -202,7 +204,15 @@ fn log(server: &ServerHandle, parameters: &Parameters, out: &mut StreamWriter) -
     let after = zxid("after", parameters.after.as_deref().unwrap_or_default())?;
     let history = server.history();
     let mut reader = history.txns(after)?;
-    let headers: Vec<_> = history.header(after).iter().map(|it| ("txn-header", hex(it))).collect();
+    let identity = match history.record_at(after) {
+        Record::Known(header) => Some(("txn-header", hex(&header))),
+        // No header equals this, so the backup command of any release refuses.
+        Record::Replaced => Some(("txn-header", "replaced".to_owned())),
+        Record::Missing => {
+            history.files().snapshot_digest(after).map(|it| ("tree-digest", it.to_string()))
+        }
+    };
+    let headers = Vec::from_iter(identity);
     let mut frames = Vec::new();
     loop {
         // The time comes first, so that the heartbeat claims no more than is true.

@@ -7,17 +7,43 @@ use history::json::Extras;
 use peer::changes::Change;
 use serde_json::json;
 
-use super::options::Options;
+use super::options::{Options, Since};
 use crate::admin::http::route_error::RouteError;
 
 /// Writes the items of a feed in the format that the consumer has asked for.
 pub(super) struct Encoder<'a> {
     options: &'a Options,
+    /// The last event id that has a time, by which a server tells one history from another.
+    timed_id: Option<(Position, i64)>,
 }
 
 impl<'a> Encoder<'a> {
     pub(super) fn new(options: &'a Options) -> Self {
-        Encoder { options }
+        let timed_id = match options.since {
+            Since::Position(position, Some(time_ms)) => Some((position, time_ms)),
+            _ => None,
+        };
+        Encoder { options, timed_id }
+    }
+
+    /// Begins a server-sent event. Where there is no time, as at the start of an epoch, the last id
+    /// stays: nothing was sent since, and it can be checked.
+    fn id(
+        &mut self,
+        position: Position,
+        time_ms: Option<i64>,
+        out: &mut impl Write,
+    ) -> io::Result<()> {
+        if !self.options.is_event_stream {
+            return Ok(());
+        }
+        if let Some(time_ms) = time_ms {
+            self.timed_id = Some((position, time_ms));
+        }
+        match self.timed_id {
+            Some((position, time_ms)) => writeln!(out, "id: {position}@{time_ms}"),
+            None => writeln!(out, "id: {position}"),
+        }
     }
 
     pub(super) fn content_type(&self) -> &'static str {
@@ -25,13 +51,17 @@ impl<'a> Encoder<'a> {
     }
 
     pub(super) fn change(
-        &self,
+        &mut self,
         change: &Change,
         extras: Extras,
         out: &mut impl Write,
     ) -> io::Result<()> {
+        match extras.initial_at {
+            Some(start) => self.id(start, None, out)?,
+            None => self.id(Position::after(change), Some(change.header.time_ms), out)?,
+        }
         if self.options.is_event_stream {
-            write!(out, "id: {}\ndata: ", extras.initial_at.unwrap_or(Position::after(change)))?;
+            out.write_all(b"data: ")?;
         }
         history::json::write(out, change, Extras { with_data: self.options.with_data, ..extras })?;
         out.write_all(if self.options.is_event_stream { b"\n\n" } else { b"\n" })
@@ -39,7 +69,7 @@ impl<'a> Encoder<'a> {
 
     /// A plain consumer gets nothing but changes.
     pub(super) fn progress(
-        &self,
+        &mut self,
         position: Position,
         time_ms: Option<i64>,
         warning: Option<&str>,
@@ -52,20 +82,28 @@ impl<'a> Encoder<'a> {
         if let Some(warning) = warning {
             line["warning"] = warning.into();
         }
+        self.id(position, time_ms, out)?;
         match (self.options.is_event_stream, self.options.with_progress) {
-            (true, true) => write!(out, "id: {position}\ndata: {line}\n\n"),
+            (true, true) => write!(out, "data: {line}\n\n"),
             // Without data this sets the last event id and dispatches no event.
-            (true, false) => write!(out, "id: {position}\n\n"),
+            (true, false) => writeln!(out),
             (false, true) => writeln!(out, "{line}"),
             (false, false) => Ok(()),
         }
     }
 
     /// Changes before `position` were left out.
-    pub(super) fn skipped(&self, position: Position, out: &mut impl Write) -> io::Result<()> {
+    pub(super) fn skipped(
+        &mut self,
+        position: Position,
+        time_ms: Option<i64>,
+        out: &mut impl Write,
+    ) -> io::Result<()> {
         let line = json!({ "type": "skipped", "position": position.to_string() });
+        self.timed_id = None;
+        self.id(position, time_ms, out)?;
         match self.options.is_event_stream {
-            true => write!(out, "id: {position}\ndata: {line}\n\n"),
+            true => write!(out, "data: {line}\n\n"),
             false => writeln!(out, "{line}"),
         }
     }

@@ -222,9 +222,10 @@ impl Feed<'_> {
         let recording = self.recording.insert(server.history().record_briefly());
         self.start = start(server, Since::Now)?;
         self.rate = self.options.rate.map(|max| Rate::new(max, self.start.start()));
-        self.encoder.skipped(self.start, self.out)?;
-        self.out.flush()?;
         let reader = recording.changes(self.start.start(), &self.options.path)?;
+        let time_ms = self.time_ms(self.start.zxid());
+        self.encoder.skipped(self.start, time_ms, self.out)?;
+        self.out.flush()?;
         Ok(reader.counted_in(self.consumer.account))
     }
 
@@ -255,14 +256,20 @@ impl Feed<'_> {
     }
 
     fn progress(&mut self, position: Position) -> Result<(), RouteError> {
-        let (zxid, history) = (position.zxid(), self.consumer.server.history());
-        // The console's feeds are not resumed later, and must be cheap to open.
-        let is_wanted = self.options.with_progress && !self.options.records_briefly;
-        if is_wanted && self.reported.is_none_or(|header| header.zxid != zxid) {
-            self.reported = history.header(zxid);
-        }
-        let time_ms = self.reported.map(|header| header.time_ms);
+        let zxid = position.zxid();
+        let time_ms = self.time_ms(zxid);
         Ok(self.encoder.progress(position, time_ms, self.consumer.warning(zxid), self.out)?)
+    }
+
+    /// The time of a transaction, if the consumer may resume with it.
+    fn time_ms(&mut self, zxid: Zxid) -> Option<i64> {
+        // The console's feeds are not resumed later, and must be cheap to open.
+        let is_wanted = self.options.is_event_stream
+            || (self.options.with_progress && !self.options.records_briefly);
+        if is_wanted && self.reported.is_none_or(|header| header.zxid != zxid) {
+            self.reported = self.consumer.server.history().header(zxid);
+        }
+        self.reported.map(|header| header.time_ms)
     }
 
     fn send(&mut self, changes: &mut dyn Iterator<Item = &Change>) -> Result<(), RouteError> {
