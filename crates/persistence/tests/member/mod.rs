@@ -1,5 +1,8 @@
 //! A member's disk when it is full, new, lost or damaged.
 
+mod copies;
+mod snapshots;
+
 use std::sync::Arc;
 
 use peer::StorageCommand;
