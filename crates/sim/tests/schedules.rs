@@ -86,6 +86,7 @@ schedules! {
     access_java_follower
     access_java_leader
     client_ahead
+    copy_no_vote
     damage_current_epoch
     damage_epoch_end
     damage_log_bit
@@ -98,11 +99,13 @@ schedules! {
     damage_state_files
     damage_state_files_observer
     damage_state_then_log
+    diverged_copy
     diverged_during_backoff
     diverged_follower
     diverged_leader
     diverged_leader_restart
     diverged_leader_snapshot
+    diverged_no_snapshot
     diverged_tie
     empty_first_start
     empty_majority

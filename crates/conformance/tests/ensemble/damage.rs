@@ -251,12 +251,30 @@ fn the_same_mismatch_on_all_servers_stops_none() {
     }
 }
 
-/// They cannot be asked for their digests, and are taken to agree with the leader.
+/// They cannot be asked for their digests, so only a tree that fails its own check is given up.
 #[test]
 fn a_tree_that_differs_from_that_of_java_servers_is_repaired() {
     if !has_java("a_tree_that_differs_from_that_of_java_servers_is_repaired") {
         return;
     }
+    let mut ensemble = with_edited_snapshot_beside_java(false);
+    wait_for_line(&ensemble, B, "Repaired:");
+    assert_has(&mut ensemble, "/a");
+    assert_repaired(&ensemble, B, "digest mismatch");
+}
+
+/// The Java leader could be the wrong one, and its follower a copy of it.
+#[test]
+fn java_servers_are_no_witnesses() {
+    if !has_java("java_servers_are_no_witnesses") {
+        return;
+    }
+    let ensemble = with_edited_snapshot_beside_java(true);
+    wait_for_line(&ensemble, B, "no majority agrees on a digest");
+    assert_eq!(probe::metric(ensemble.addr(B), "zk_data_repairs").unwrap(), 0);
+}
+
+fn with_edited_snapshot_beside_java(forges_digest: bool) -> Ensemble {
     let mut ensemble = start_led_by_second(&EnsembleOptions::voters([Ox, Java, Java]));
     write(&ensemble, A, "/a");
     ensemble.wait_until_equal().unwrap();
@@ -269,12 +287,10 @@ fn a_tree_that_differs_from_that_of_java_servers_is_repaired() {
         })
         .unwrap();
     ensemble.stop(B).unwrap();
-    edit_snapshot(ensemble.data_dir(B), true);
+    edit_snapshot(ensemble.data_dir(B), forges_digest);
     ensemble.start(B).unwrap();
     write(&ensemble, A, "/b");
-    wait_for_line(&ensemble, B, "Repaired:");
-    assert_has(&mut ensemble, "/a");
-    assert_repaired(&ensemble, B, "digest mismatch");
+    ensemble
 }
 
 #[test]

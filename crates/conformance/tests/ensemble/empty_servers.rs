@@ -85,6 +85,60 @@ fn one_server_grows_to_three() {
 }
 
 #[test]
+fn equal_zxids_of_standalone_servers_are_no_common_history() {
+    let mut ensemble = three().create().unwrap();
+    for (id, count) in [(A, 5), (B, 2), (C, 2)] {
+        as_standalone(ensemble.data_dir(id), |client| {
+            (0..count).for_each(|n| _ = client.create(&format!("/of{id}-{n}"), b"", 0).unwrap());
+        });
+    }
+    ensemble.start(A).unwrap();
+    for id in [B, C] {
+        ensemble.start(id).unwrap();
+        ensemble.wait_until_all_serve().unwrap();
+        let nodes = ensemble.client(id).unwrap().get_children("/", false).unwrap();
+        assert_eq!(nodes.iter().filter(|name| name.starts_with(&format!("of{A}"))).count(), 5);
+        assert!(version_2(&ensemble, id).join("set-aside/log.1").exists());
+    }
+}
+
+#[test]
+fn sessions_of_a_standalone_server_do_not_outweigh_nodes() {
+    let mut ensemble = three().create().unwrap();
+    as_standalone(ensemble.data_dir(B), |client| client.create("/grown", b"", 0)).unwrap();
+    for _ in 0..4 {
+        as_standalone(ensemble.data_dir(C), |client| client.exists("/", false)).unwrap();
+    }
+    ensemble.start(B).unwrap();
+    ensemble.start(C).unwrap();
+    ensemble.wait_until_all_serve().unwrap();
+    assert!(ensemble.client(C).unwrap().exists("/grown", false).unwrap().is_some());
+}
+
+#[test]
+fn copies_of_a_running_server_start_on_all_members() {
+    let mut ensemble = start_led_by_second(&three());
+    write(&ensemble, A, "/kept");
+    ensemble.wait_until_equal().unwrap();
+    let log = files::logs(ensemble.data_dir(A)).unwrap().pop().unwrap().path;
+    let earlier_log = fs::read(&log).unwrap();
+    write(&ensemble, A, "/later");
+    stop_all(&mut ensemble);
+    fs::write(&log, earlier_log).unwrap();
+    let files = fs::read_dir(version_2(&ensemble, A)).unwrap().map(Result::unwrap);
+    let copy: Vec<_> = files.map(|it| (it.file_name(), fs::read(it.path()).unwrap())).collect();
+    for id in ensemble.ids() {
+        let dir = version_2(&ensemble, id);
+        fs::rename(&dir, dir.with_extension("old")).unwrap();
+        fs::create_dir(&dir).unwrap();
+        copy.iter().for_each(|(name, bytes)| fs::write(dir.join(name), bytes).unwrap());
+    }
+    ensemble.start_all().unwrap();
+    assert_has(&mut ensemble, "/kept");
+    wait_for_line(&ensemble, B, "was copied or restored");
+}
+
+#[test]
 fn the_documented_restore_is_no_damage() {
     let mut ensemble = start_led_by_second(&three());
     // Otherwise B and C could commit writes that are not in A's files yet.

@@ -6,6 +6,7 @@ mod client_output;
 mod clients;
 mod conditions;
 mod damage;
+mod disputes;
 mod event;
 mod faults;
 mod files;

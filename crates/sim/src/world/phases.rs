@@ -7,7 +7,6 @@ use peer::ConnId;
 use proto::{ServerId, Zxid};
 use tree::{DataTree, WatchListing, WatcherId};
 use zab::ServerState;
-use zab::member::INQUIRY_BACKOFF_MS;
 
 use super::World;
 use super::event::Event;
@@ -74,6 +73,7 @@ impl World {
             // A server that found its disk full retries only now, and may have stopped leading.
             self.run_until(self.now_ms + RETRY_MS, |_| false);
         }
+        self.settle_disputes();
         self.must_progress(rule);
         if self.invariants.violation.is_none() {
             self.must_be_stable();
@@ -206,8 +206,6 @@ impl World {
         }
         let epochs = self.invariants.established.len();
         let lists = self.lists.len();
-        let leads = |id: &ServerId| self.machines[id].leader().is_some();
-        let wrong_leader = self.diverged.iter().copied().find(leads);
         self.run_until(self.now_ms + timeout_ms, |_| false);
         self.clients_are_idle = true;
         self.run_until(self.now_ms + timeout_ms, |_| false);
@@ -215,23 +213,12 @@ impl World {
         let used_up = self.uses_up_counters();
         // A client may have asked for another leader before it became quiet.
         let asked_for = self.lists.len() - lists;
-        // A leader's divergence shows only when a write touches the node.
-        let was_outvoted = |id: ServerId| {
-            let member = self.machines[&id].member();
-            !self.diverged.contains(&id) || member.is_some_and(|it| !it.integrity().may_vote())
-        };
-        let repaired = usize::from(wrong_leader.is_some_and(was_outvoted));
-        let expected = asked_for + repaired;
-        let elections = (self.invariants.established.len() - epochs).saturating_sub(expected);
+        let elections = (self.invariants.established.len() - epochs).saturating_sub(asked_for);
         let roles = self.roles();
         self.invariants.check(self.now_ms, used_up || elections == 0, "E5 stable leader", &|| {
             format!("{elections} elections without a fault: {roles}")
         });
         if self.invariants.violation.is_none() && !used_up && !self.knobs.partial_links {
-            // With short ticks, the time so far is less than the pause between two comparisons.
-            if !self.diverged.is_empty() {
-                self.run_until(self.now_ms + INQUIRY_BACKOFF_MS + timeout_ms, |_| false);
-            }
             self.has_converged();
         }
         self.clients_are_idle = false;

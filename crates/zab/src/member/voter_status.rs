@@ -86,15 +86,13 @@ impl Report {
         match (&self.status, self.vote) {
             // Copies of one backup are new to each other.
             (Some(status), _) => match status.integrity {
-                Integrity::Intact => {
-                    status.accepted > Epoch::ZERO || (is_empty && status.history_end > own)
-                }
-                Integrity::New => is_empty && status.history_end > own,
+                Integrity::Intact => status.accepted > Epoch::ZERO,
+                Integrity::New => is_empty && status.accepted > Epoch::ZERO,
                 Integrity::Joining => is_empty,
                 Integrity::Uninitialized => false,
                 Integrity::Damaged { .. } => true,
             },
-            (None, Some((_, theirs))) => theirs > own && (is_empty || theirs.peer_epoch > 0),
+            (None, Some((_, theirs))) => theirs > own && theirs.peer_epoch > 0,
             (None, None) => false,
         }
     }

@@ -1,0 +1,68 @@
+//! Directories that were copied while their server ran, or whose files were replaced by name.
+
+use super::*;
+
+const STATE: &str = "/data/version-2/oxkeeper.state";
+const SNAPSHOT: &str = "/data/version-2/snapshot.0";
+
+fn replace_by_copy(vfs: &MemVfs, path: &str) {
+    let bytes = vfs.read(path).unwrap();
+    vfs.remove(path.as_ref()).unwrap();
+    vfs.put(path, &bytes);
+}
+
+/// The state file knows ten transactions, and the log has zeros in their middle.
+fn with_zeros(upto: usize, copied: &[&str]) -> MemVfs {
+    let (vfs, mut disk) = ten_writes();
+    disk.checkpoint(Zxid::new(1, 10));
+    let mut log = vfs.read(LOG).unwrap();
+    let upto = upto.min(log.len());
+    log[200..upto].fill(0);
+    vfs.put(LOG, &log);
+    copied.iter().for_each(|path| replace_by_copy(&vfs, path));
+    vfs
+}
+
+#[test]
+fn a_copy_starts_and_knows_that_it_may_have_forgotten() {
+    // The server may have overtaken the program that copied its log.
+    for upto in [usize::MAX, 350] {
+        for copied in [&[STATE, SNAPSHOT, LOG][..], &[STATE], &[SNAPSHOT, LOG]] {
+            let (member, alone) = (with_zeros(upto, copied), with_zeros(upto, copied));
+            for _ in 0..2 {
+                let (_, recovered, last) = start(&member);
+                assert_eq!((recovered.integrity, last), (Integrity::New, Zxid::new(1, 3)));
+                assert_eq!(recovered.position.accepted, Epoch(1));
+                assert_eq!(
+                    files(&alone).open_standalone().unwrap().loaded.restored.last_zxid,
+                    last
+                );
+            }
+        }
+    }
+}
+
+#[test]
+fn the_same_loss_in_the_original_is_damage() {
+    for copied in [&[][..], &[LOG], &[SNAPSHOT]] {
+        let vfs = with_zeros(usize::MAX, copied);
+        assert_eq!(start(&vfs).1.integrity, Integrity::Damaged { had: None });
+    }
+}
+
+#[test]
+fn a_copy_that_has_started_is_an_original() {
+    let vfs = with_zeros(usize::MAX, &[STATE]);
+    start(&vfs);
+    zero_log_from(&vfs, 100);
+    assert_eq!(start(&vfs).1.integrity, Integrity::Damaged { had: None });
+}
+
+#[test]
+fn a_flipped_bit_is_damage_in_a_copy_too() {
+    let vfs = with_zeros(200, &[STATE]);
+    let mut log = vfs.read(LOG).unwrap();
+    log[40] ^= 1;
+    vfs.put(LOG, &log);
+    assert!(files(&vfs).open_standalone().is_err());
+}

@@ -1,0 +1,92 @@
+//! Snapshots are checked, and what they replace is kept.
+
+use persistence::SnapshotJob;
+use proto::ServerId;
+use zab::disk::SnapshotOrigin;
+use zab::integrity::{Cause, Confirmation, RepairReason};
+
+use super::*;
+
+const UNCONFIRMED_LOG: &str = "/data/version-2/set-aside.unconfirmed/log.100000001";
+const LEADER: Option<ServerId> = Some(ServerId(3));
+
+/// Writes a snapshot whose stated digest is off by `error`; returns the digest of its nodes.
+fn write_snapshot(files: &Files, error: i64) -> storage::Result<i64> {
+    let mut tree = files.load(Scope::Everything).unwrap().tree;
+    let mut plan = tree.begin_snapshot().unwrap();
+    plan.digest.digest += error;
+    let mut job = SnapshotJob::begin(files, &peer::Snapshot { plan, sessions: Vec::new() })?;
+    job.collect(&tree, 100);
+    assert!(job.write()?);
+    let digest = job.digest();
+    job.finish().map(|_| digest)
+}
+
+/// Stages a leader's snapshot, and returns the command that installs it.
+fn receive(vfs: &MemVfs, disk: &mut Disk, is_other_history: bool) -> StorageCommand {
+    let (leader, zxid, mut sent) = (files(&ten_writes().0), Zxid::new(1, 10), Vec::new());
+    let stated = write_snapshot(&leader, 0).unwrap();
+    leader.send_snapshot(zxid, &mut sent).unwrap();
+    let (incoming, digest) = files(vfs).receive_snapshot(zxid, &mut &sent[..]).unwrap();
+    assert_eq!(digest, stated);
+    disk.stage(Box::new(incoming));
+    let origin = SnapshotOrigin { leader: LEADER, is_other_history };
+    StorageCommand::Install { zxid, upto: zxid, committed: zxid, origin }
+}
+
+#[test]
+fn a_snapshot_that_contradicts_its_digest_is_not_written() {
+    let (vfs, _disk) = ten_writes();
+    assert!(matches!(write_snapshot(&files(&vfs), 1), Err(storage::Error::WrongTree { .. })));
+    assert!(vfs.read("/data/version-2/snapshot.10000000a").is_err());
+}
+
+#[test]
+fn replaced_files_stay_until_witnesses_confirm_the_copy() {
+    for (by, are_kept) in [(Confirmation::Witnesses, false), (Confirmation::Copies, true)] {
+        let (vfs, mut disk) = ten_writes();
+        for _ in 0..3 {
+            let install = receive(&vfs, &mut disk, false);
+            disk.execute(install).unwrap();
+        }
+        assert!(vfs.read(UNCONFIRMED_LOG).is_ok());
+        disk.execute(StorageCommand::ConfirmCopy(by)).unwrap();
+        assert_eq!((vfs.read(UNCONFIRMED_LOG).is_ok(), start(&vfs).1.copy_of), (are_kept, None));
+    }
+}
+
+#[test]
+fn a_crash_neither_loses_the_old_files_nor_hides_the_copy() {
+    for (is_other_history, kept) in [(false, UNCONFIRMED_LOG), (true, KEPT_LOG)] {
+        for call in 0.. {
+            let (vfs, mut disk) = ten_writes();
+            let install = receive(&vfs, &mut disk, is_other_history);
+            vfs.stop_at(vfs.calls() + call);
+            let is_done = disk.execute(install).is_ok();
+            let vfs = vfs.crash(Crash::Torn(call));
+            let (_, recovered, last) = start(&vfs);
+            assert_eq!((recovered.integrity, last), (Integrity::Intact, Zxid::new(1, 10)));
+            if is_done || vfs.read(LOG).is_err() {
+                assert!(vfs.read(kept).is_ok() && recovered.copy_of == LEADER, "call {call}");
+            }
+            if is_done {
+                break;
+            }
+        }
+    }
+}
+
+#[test]
+fn repairs_that_do_not_help_keep_the_first_files() {
+    let (vfs, mut disk) = ten_writes();
+    let reason =
+        RepairReason { cause: Cause::Diverged(Zxid::new(1, 10)), had: HistoryEnd::default() };
+    for _ in 0..4 {
+        disk.execute(StorageCommand::BeginRepair(reason)).unwrap();
+        (disk, ..) = start(&vfs);
+        let install = receive(&vfs, &mut disk, false);
+        disk.execute(install).unwrap();
+        disk.execute(StorageCommand::CurrentEpoch(Epoch(1))).unwrap();
+    }
+    assert!(vfs.read(KEPT_LOG).is_ok());
+}
