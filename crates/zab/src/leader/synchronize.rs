@@ -23,7 +23,12 @@ impl Leader {
         let Some(peer) = self.peers.get(&learner) else { return };
         let end = self.committed;
         let Some(mut plan) = self.plan(peer, last, history) else {
-            return self.close(learner, Closed::DisputedTree);
+            // Until the establishment the learner stays, so that other voters find this leader.
+            // Otherwise it would elect each of them in turn, and none would get a quorum.
+            if self.phase == Phase::Broadcasting {
+                self.close(learner, Closed::DisputedTree);
+            }
+            return;
         };
         planted!(NoContiguityCheck => if let SyncPlan::Diff { after } = &mut plan {
             *after = (*after).max(self.own.last.min(end));
@@ -112,6 +117,9 @@ impl Leader {
         self.apply();
         for learner in self.learners(|peer| peer.stage == Stage::Synchronized) {
             self.send_uptodate(learner);
+        }
+        for learner in self.learners(|peer| matches!(peer.stage, Stage::Promised { .. })) {
+            self.close(learner, Closed::DisputedTree);
         }
     }
 

@@ -43,6 +43,13 @@ impl Member {
             || self.supersedes(&report)
             || is_foreign(&report)
             || self.peers.last(notification.leader).is_some_and(is_foreign);
+        // A server of another ensemble may never catch up with the round here, and each would answer
+        // the other without end. Probes tell it this server's status.
+        if is_foreign(&report)
+            && let Some(own) = self.election.notification()
+        {
+            notification.round = notification.round.max(own.round);
+        }
         let (wants_reply, is_isolated) =
             report.status.as_ref().map_or((false, false), |s| (s.wants_reply, s.is_isolated));
         let client_port = report.status.as_ref().map_or(0, |status| status.client_port);
