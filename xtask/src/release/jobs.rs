@@ -115,12 +115,20 @@ pub(super) fn all(root: &Path) -> Result<Vec<Job>> {
         long(),
         suites(),
         faults(),
-        vec![simulator],
+        vec![simulator, model()],
         fuzz(root)?,
         benchmarks(),
         dist(),
     ];
     Ok(groups.into_iter().flatten().collect())
+}
+
+fn model() -> Job {
+    Job::new("model", "crates/model/full.sh")
+        .compiles("oxkeeper-peer")
+        .reads("crates/model")
+        .figure("States of the repair model", r"repair model: (\d+) states")
+        .figure("States of the session model", r"session model: (\d+) states")
 }
 
 fn long() -> Vec<Job> {

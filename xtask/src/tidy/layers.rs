@@ -65,6 +65,7 @@ const MAY_IMPORT: &[(&str, &str)] = &[
     ),
     // Tests and development.
     ("sim", "persistence storage peer zab membership tree rbac"),
+    ("model", ""),
     ("testkit", "net zab membership sasl"),
     ("conformance", "testkit net tls config storage peer zab membership tree sasl kerberos"),
     ("workspace-hack", ""),

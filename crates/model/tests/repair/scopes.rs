@@ -1,0 +1,95 @@
+//! The searches. All bounds at once give too many states, so each search combines some of them.
+
+use super::actions::Origin::{Session, Writes};
+use super::actions::{Bounds, Fault, World};
+use super::ensemble::{OBSERVER, VOTERS};
+use super::tree::Corruption::{Value, ValueAndDigest};
+use crate::search::{Summary, is_full_scope};
+
+const FAULTS: [Fault; 11] = [
+    Fault::Wipe,
+    Fault::Unreadable,
+    Fault::RollBack,
+    Fault::Foreign(1),
+    Fault::Foreign(5),
+    Fault::Standalone,
+    Fault::WipeAndStandalone,
+    Fault::InMemory(Value),
+    Fault::InMemory(ValueAndDigest),
+    Fault::InSnapshot(Value),
+    Fault::InSnapshot(ValueAndDigest),
+];
+
+impl Summary {
+    fn with_each(&mut self, faults: &[Fault], name: &str, world: &World, bounds: Bounds) {
+        for fault in faults {
+            let bounds = Bounds { fault: Some(*fault), ..bounds };
+            self.explore(&format!("{name}, {fault:?}"), world.clone().within(bounds));
+        }
+    }
+
+    fn first_starts(&mut self, bounds: Bounds) {
+        for origins in [
+            [Writes(0); 3],
+            [Writes(1); 3],
+            [Writes(2), Session, Session],
+            [Writes(2), Writes(1), Writes(0)],
+        ] {
+            self.explore(
+                &format!("first start, {origins:?}"),
+                World::standalone(origins).within(bounds),
+            );
+        }
+    }
+}
+
+#[test]
+fn the_properties_hold_in_every_state() {
+    let mut summary = Summary::default();
+    if is_full_scope() {
+        full_scope(&mut summary);
+    } else {
+        small_scope(&mut summary);
+    }
+    summary.finish("repair");
+}
+
+fn small_scope(summary: &mut Summary) {
+    let voters = World::established(&VOTERS, None);
+    let all = World::established(&[1, 2, 3, OBSERVER], None);
+    let crash = Bounds { crashes: 1, writes: 1, ..Bounds::default() };
+    let in_memory = [Fault::InMemory(Value), Fault::InMemory(ValueAndDigest)];
+    summary.first_starts(crash);
+    summary.with_each(&FAULTS, "crash", &voters, crash);
+    summary.with_each(&in_memory, "snapshot", &voters, Bounds { snapshots: 1, ..crash });
+    summary.with_each(
+        &FAULTS,
+        "observer",
+        &all,
+        Bounds { reconfigurations: 1, ..Bounds::default() },
+    );
+}
+
+fn full_scope(summary: &mut Summary) {
+    let voters = World::established(&VOTERS, None);
+    let all = World::established(&[1, 2, 3, OBSERVER], None);
+    let java_follows = World::established(&VOTERS, Some(1));
+    let java_leads = World::established(&VOTERS, Some(2));
+    let crash = Bounds { crashes: 1, writes: 1, ..Bounds::default() };
+    let snapshot = Bounds { snapshots: 1, writes: 1, ..Bounds::default() };
+    summary.first_starts(Bounds { interrupts: 1, ..crash });
+    let searches = [
+        ("two writes", &voters, Bounds { crashes: 1, writes: 2, ..snapshot }),
+        ("two crashes", &voters, Bounds { crashes: 2, ..crash }),
+        ("interrupted start", &voters, Bounds { interrupts: 1, ..snapshot }),
+        ("disconnect", &voters, Bounds { disconnects: 1, ..snapshot }),
+        ("stale notification", &voters, Bounds { stale: 1, ..crash }),
+        ("observer and snapshot", &all, Bounds { reconfigurations: 1, ..snapshot }),
+        ("observer and crash", &all, Bounds { reconfigurations: 1, writes: 0, ..crash }),
+        ("Java follows", &java_follows, Bounds { crashes: 1, ..snapshot }),
+        ("Java leads", &java_leads, Bounds { crashes: 1, ..snapshot }),
+    ];
+    for (name, world, bounds) in searches {
+        summary.with_each(&FAULTS, name, world, bounds);
+    }
+}

@@ -1,0 +1,75 @@
+//! Single traces. The first three are the model's counterexamples to the rules of release 0.2.0.
+
+use super::actions::Action::{self, *};
+use super::actions::Fault::*;
+use super::actions::Origin::{Session, Writes};
+use super::actions::World;
+use super::ensemble::VOTERS;
+use super::tree::Corruption::*;
+use super::tree::Values;
+use crate::network::Id;
+use crate::search::replay;
+
+fn play(trace: &[Action]) -> World {
+    replay(World::established(&VOTERS, None), trace)
+}
+
+fn served(world: &World) -> Vec<(Id, Values)> {
+    world.ensemble.serving().map(|(id, server)| (id, server.tree.values)).collect()
+}
+
+#[test]
+fn copies_do_not_outvote_the_right_tree() {
+    let fault = Inject(2, InMemory(ValueAndDigest));
+    let world = play(&[Crash(1), fault, Write, SnapshotAndPurge(2), Start(1)]);
+    assert_eq!(served(&world), [(2, 0b10), (3, 0b11)]);
+}
+
+#[test]
+fn standalone_hosts_do_not_outvote_data() {
+    let hosts = World::standalone([Writes(2), Session, Session]);
+    let world = replay(hosts, &[Start(1), Start(2), Start(3)]);
+    assert_eq!(served(&world), VOTERS.map(|id| (id, 0b11)));
+}
+
+#[test]
+fn a_snapshot_that_contradicts_its_digest_is_not_installed() {
+    let fault = Inject(2, InMemory(Value));
+    let world = play(&[Crash(1), Write, fault, SnapshotAndPurge(2), Start(1)]);
+    assert_eq!(served(&world), VOTERS.map(|id| (id, 0b11)));
+}
+
+#[test]
+fn a_write_that_only_the_leader_has_logged_is_truncated() {
+    let world = play(&[WriteOnlyTo(2), Write, Start(2)]);
+    assert_eq!(served(&world), VOTERS.map(|id| (id, 0b101)));
+}
+
+#[test]
+fn a_wrong_tree_that_nobody_disputes_is_copied_but_outvotes_nobody() {
+    let fault = Inject(2, InMemory(ValueAndDigest));
+    let world = play(&[Crash(1), Write, fault, SnapshotAndPurge(2), Crash(3), Start(1)]);
+    assert_eq!(served(&world), [(1, 0b10), (2, 0b10)]);
+    let world = replay(world, &[Start(3), Write]);
+    assert_eq!(served(&world), [(1, 0b110), (2, 0b110), (3, 0b111)]);
+}
+
+#[test]
+fn a_disputed_server_sends_no_snapshot_even_to_get_a_quorum() {
+    let fault = Inject(2, InMemory(ValueAndDigest));
+    let world = play(&[Crash(1), fault, Write, SnapshotAndPurge(3), Crash(2), Start(1)]);
+    assert_eq!(served(&world), []);
+}
+
+#[test]
+fn a_learner_that_gets_no_snapshot_does_not_keep_the_other_voters_apart() {
+    let fault = Inject(2, InSnapshot(ValueAndDigest));
+    let world = play(&[fault, WriteOnlyTo(3), Start(2), Start(3), Crash(1), Start(1)]);
+    assert!(world.ensemble.leader().is_some());
+}
+
+#[test]
+fn servers_of_two_ensembles_do_not_answer_each_other_without_end() {
+    let trace = [Reconfigure(1), CrashAll, Start(4), Inject(2, Foreign(1)), Start(2)];
+    replay(World::established(&[1, 2, 3, 4], None), &trace);
+}
