@@ -30,6 +30,7 @@ use std::process::ExitCode;
 use clap::Subcommand;
 use command_line::{Failure, Outcome, Output, exit_code};
 
+pub use member::recover::{RecoverArgs, RunRecover};
 pub use process::run_supervisor_if_requested;
 
 /// A command with its arguments.
@@ -85,7 +86,7 @@ pub enum Command {
     Changes(changes::Args),
     /// Show the versions of a node and their differences
     History(history::Args),
-    /// List, add, remove or replace the servers of an ensemble, or move its leader
+    /// List, add, remove, replace or recover the servers of an ensemble, or move its leader
     Member(member::Args),
     /// Back up an ensemble to a directory or to S3, once or continuously
     Backup(backup::BackupArgs),
@@ -97,7 +98,7 @@ pub enum Command {
 
 impl Command {
     /// Runs the command to its end.
-    pub fn run(self) -> ExitCode {
+    pub fn run(self, recover: RunRecover) -> ExitCode {
         use exit_code::{FAILURE, WRAPPER_FAILURE};
         // A command that exits with the status of its child has another code for its own failures.
         let code = |has_child| if has_child { WRAPPER_FAILURE } else { FAILURE };
@@ -134,7 +135,10 @@ impl Command {
             Command::History(args) => {
                 execute_blocking("history", args.target.json, |out| args.run(out))
             }
-            Command::Member(args) => run!("member", args, FAILURE),
+            Command::Member(args) => {
+                let output = Output { name: "member", is_json: args.target.json, is_quiet: false };
+                report(args.run(recover, output), FAILURE, output)
+            }
             Command::Tls(args) => {
                 execute("tls", args.json, FAILURE, async |output| args.run(output).await)
             }

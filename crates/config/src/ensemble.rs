@@ -16,7 +16,7 @@ pub struct Ensemble {
     pub membership: Membership,
     /// A list that was proposed but not known to be committed.
     pub pending: Option<Membership>,
-    /// Both lists as they belong in the data directory; `None` without `reconfigEnabled`.
+    /// Both lists as they belong in the data directory; `None` if none is kept there.
     pub stored_list: Option<StoredList>,
     /// The version of the list in the configuration files, which may be outdated.
     pub configured_version: i64,

@@ -42,14 +42,15 @@ pub fn choose(
     }
     let lines = stored.committed.to_text().replace('\n', " ");
     let differs = !stored.has_servers_of(&configured);
-    if !read.reconfig_enabled || !stored.descends_from(&configured) {
+    let may_override = read.reconfig_enabled || (stored.is_recovered() && differs);
+    if !may_override || !stored.descends_from(&configured) {
         if differs {
             notes.push(Note::Ensemble(format!(
                 "The server list of the configuration replaces the one in {path}: {lines}. If the \
                  ensemble still has those servers, put them into the configuration and restart"
             )));
         }
-        return Ok(StoredList::new(configured, pending));
+        return Ok(stored.replaced_by(configured, pending));
     }
     if differs {
         notes.push(Note::Ensemble(format!(
@@ -61,4 +62,10 @@ pub fn choose(
     let last_seen = stored.pending.as_ref().unwrap_or(&stored.committed).version;
     stored.pending = pending.filter(|pending| pending.version > last_seen).or(stored.pending);
     Ok(stored)
+}
+
+/// Whether `member recover` has changed the list in the data directory.
+pub fn is_recovered(read: &StaticFile) -> bool {
+    let stored = read.data_dir.as_deref().and_then(|dir| StoredList::read(dir, None).ok()?);
+    stored.is_some_and(|stored| stored.is_recovered())
 }

@@ -186,6 +186,8 @@ fn ensemble(
     properties: &SystemProperties,
     notes: &mut Vec<Note>,
 ) -> Result<Ensemble, Error> {
+    // A standalone server would go on in the epoch of its last transaction.
+    read.standalone_enabled &= !list_choice::is_recovered(read);
     let mut ensemble = between_servers(read, Settings(properties))?;
     let list_path = read.dynamic_config_file.as_deref().unwrap_or(path);
     let several_addresses =
@@ -209,7 +211,7 @@ fn ensemble(
     let chosen = list_choice::choose(configured, pending, read, notes)?;
     ensemble.membership = chosen.committed.clone();
     ensemble.pending = chosen.pending.clone();
-    ensemble.stored_list = read.reconfig_enabled.then_some(chosen);
+    ensemble.stored_list = (read.reconfig_enabled || chosen.is_recovered()).then_some(chosen);
     if let Some(own) = &own {
         check_client_addresses(path, own, read)?;
     }

@@ -7,6 +7,8 @@
 //! <server lines and version>
 //! [pending]        only while a list is proposed
 //! <server lines and version>
+//! [former]         only after `member recover`
+//! <lines of the servers that it has removed>
 //! sha1=<SHA-1 of all that precedes this line>
 //! ```
 
@@ -15,16 +17,18 @@ use std::fs::{self, File};
 use std::io::{self, Write};
 use std::path::{Path, PathBuf};
 
-use membership::{Membership, Properties, ReadOptions};
+use membership::{Member, Membership, Properties, Quorum, ReadOptions};
 use sha1::{Digest, Sha1};
 
-use crate::escape_non_ascii;
+use crate::{Ensemble, escape_non_ascii};
 
 const HEADER: &str = "format=1\n";
 const COMMITTED: &str = "[committed]\n";
 const PENDING: &str = "[pending]\n";
+const FORMER: &str = "[former]\n";
 
-/// What a member with `reconfigEnabled` keeps of the server list in its data directory.
+/// What a member keeps of the server list in its data directory, with `reconfigEnabled` or after
+/// `member recover`.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct StoredList {
     pub(crate) committed: Membership,
@@ -32,11 +36,45 @@ pub struct StoredList {
     /// Fingerprints of all lists since the operator last wrote a new one. They tell outdated
     /// configuration files from edited ones.
     known: BTreeSet<String>,
+    /// Set once a recovery has changed the list: the servers that have not been added again.
+    former: Option<Membership>,
 }
 
 impl StoredList {
     pub(crate) fn new(committed: Membership, pending: Option<Membership>) -> Self {
-        StoredList { known: [fingerprint(&committed)].into(), committed, pending }
+        StoredList { known: [fingerprint(&committed)].into(), committed, pending, former: None }
+    }
+
+    /// What to store when a recovery gives `ensemble` this list.
+    pub fn recovered(ensemble: &Ensemble, list: Membership) -> Self {
+        let old = &ensemble.membership;
+        let mut stored =
+            ensemble.stored_list.clone().unwrap_or_else(|| Self::new(old.clone(), None));
+        if fingerprint(&list) != fingerprint(old) {
+            let known = stored.former_members().chain(old.members.values());
+            let members = known.map(|member| (member.id, member.clone())).collect();
+            let quorum = Quorum::Majority { oracle: None };
+            stored.former = Some(Membership { members, quorum, version: 0 });
+        }
+        stored.advance(list, None);
+        stored
+    }
+
+    /// The servers that a recovery has removed.
+    pub fn former_members(&self) -> impl Iterator<Item = &Member> {
+        self.former.iter().flat_map(|former| former.members.values())
+    }
+
+    pub(crate) fn is_recovered(&self) -> bool {
+        self.former.is_some()
+    }
+
+    /// Starts anew with a list that the operator has written.
+    pub(crate) fn replaced_by(mut self, list: Membership, pending: Option<Membership>) -> Self {
+        self.known.clear();
+        self.advance(list, pending);
+        self.former.take_if(|former| former.members.is_empty());
+        self
     }
 
     /// The file's place in `dataDir`.
@@ -47,13 +85,17 @@ impl StoredList {
     /// Replaces both lists. Once written, a higher version wins over the configuration files.
     pub fn advance(&mut self, committed: Membership, pending: Option<Membership>) {
         self.known.insert(fingerprint(&committed));
+        if let Some(former) = &mut self.former {
+            former.members.retain(|id, _| !committed.members.contains_key(id));
+        }
         self.committed = committed;
         self.pending = pending;
     }
 
     /// Whether `list` has the committed servers, or is an older list that this server has had.
     pub(crate) fn descends_from(&self, list: &Membership) -> bool {
-        if list.version < self.committed.version {
+        // A static list keeps its version in a recovery.
+        if list.version < self.committed.version || self.is_recovered() {
             return self.known.contains(&fingerprint(list));
         }
         self.has_servers_of(list)
@@ -95,6 +137,7 @@ impl StoredList {
         text.extend(self.known.iter().map(|known| format!("known={known}\n")));
         text += &format!("{COMMITTED}{}\n", lines(&self.committed));
         text.extend(self.pending.iter().map(|list| format!("{PENDING}{}\n", lines(list))));
+        text.extend(self.former.iter().map(|list| format!("{FORMER}{}\n", lines(list))));
         format!("{text}sha1={}\n", sha1(&text))
     }
 
@@ -103,14 +146,17 @@ impl StoredList {
         let (body, _) = checked.ok_or("it was edited or damaged")?;
         let parts = body.strip_prefix(HEADER).and_then(|body| body.split_once(COMMITTED));
         let (known, lists) = parts.ok_or("it has the format of a later release")?;
-        let mut lists = lists.split(PENDING).map(|text| {
+        let read = |text: &str| {
             let entries = Properties::parse(text.as_bytes()).map_err(|error| error.to_string())?;
             Membership::read(&entries, options).map_err(|error| error.to_string())
-        });
+        };
+        let mut sections = lists.split(FORMER);
+        let mut lists = sections.next().unwrap_or_default().split(PENDING).map(read);
         let known = known.lines().filter_map(|line| line.strip_prefix("known="));
         Ok(StoredList {
             committed: lists.next().ok_or("it has no list")??,
             pending: lists.next().transpose()?,
+            former: sections.next().map(read).transpose()?,
             known: known.map(str::to_owned).collect(),
         })
     }

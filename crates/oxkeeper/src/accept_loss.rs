@@ -12,7 +12,7 @@ use crate::serve;
 /// does not start. An ensemble repairs such a server automatically while a quorum is intact. Use this
 /// command only when that data is gone for good: it truncates the history at the first damage, keeps the
 /// files that it changes in version-2/set-aside, and lets the server start and vote with the rest.
-/// Acknowledged writes may be lost.
+/// Acknowledged writes may be lost. If most hosts are lost, use `oxkeeper member recover`.
 #[derive(Debug, Args)]
 #[command(after_help = "Example:\n  oxkeeper accept-data-loss conf/zoo.cfg")]
 pub(crate) struct AcceptDataLoss {
@@ -43,7 +43,7 @@ impl AcceptDataLoss {
             Ok(config) => config,
             Err(error) => return fail(&error, error.exit_code()),
         };
-        match server::accept_data_loss(&config) {
+        match server::recover::accept_data_loss(&config) {
             Ok(Some(accepted)) => print(&accepted),
             Ok(None) => println!("This server's data is intact. Nothing was changed."),
             Err(error) => return fail(&error, error.exit_code()),

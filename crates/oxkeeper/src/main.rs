@@ -12,6 +12,7 @@ mod help;
 mod java;
 mod logging;
 mod purge;
+mod recover;
 mod self_check;
 mod serve;
 mod server_options;
@@ -42,7 +43,7 @@ fn main() -> ExitCode {
             cli::exit_if_mistyped(&words);
             serve::run(&words)
         }
-        Some(Command::Coordination(command)) => command.run(),
+        Some(Command::Coordination(command)) => command.run(recover::run),
         Some(Command::Completions(completions)) => completions.run(),
         Some(Command::Ensemble(ensemble)) => ensemble.run(),
         Some(Command::Cli(shell)) => shell.run(),

@@ -23,7 +23,7 @@ use crate::start_report;
 use crate::system::{self, PerfData};
 use crate::version::version;
 
-const FROM_ENV: &str = "--from-env";
+pub(crate) const FROM_ENV: &str = "--from-env";
 
 const BIND_POLL_INTERVAL: Duration = Duration::from_millis(20);
 
@@ -71,7 +71,9 @@ pub(crate) fn run(args: &[String]) -> ExitCode {
 }
 
 /// The arguments with `--from-env` replaced by a file and properties, and warnings for the log.
-fn apply_environment(args: &[String]) -> Result<(Vec<String>, Vec<String>), config::Error> {
+pub(crate) fn apply_environment(
+    args: &[String],
+) -> Result<(Vec<String>, Vec<String>), config::Error> {
     let variables = Variables::of_process();
     let (flags, given): (Vec<String>, _) = args.iter().cloned().partition(|arg| arg == FROM_ENV);
     if flags.is_empty() {

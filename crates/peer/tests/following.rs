@@ -47,6 +47,7 @@ impl Follower {
     fn promising(settings: Settings) -> Self {
         let now = Now { monotonic_ms: 0, wall_ms: 0 };
         let ensemble = EnsembleSettings {
+            former_members: Vec::new(),
             me: ServerId(1),
             member: member::Settings::default(),
             quorums: Quorums::new(Verifier::majority((1..=3).map(ServerId)).unwrap()),

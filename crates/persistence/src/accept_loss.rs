@@ -88,7 +88,7 @@ impl Files {
     }
 
     /// The tree as it is becomes the start of the history.
-    fn write_snapshot(
+    pub(crate) fn write_snapshot(
         &self,
         loaded: &mut Loaded,
         salvage: &mut Salvage<'_>,

@@ -14,6 +14,7 @@ mod files;
 mod load;
 mod open;
 mod rebuild;
+mod recovery;
 mod snapshot_job;
 mod state;
 

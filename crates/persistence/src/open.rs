@@ -70,7 +70,7 @@ impl OpenError {
         matches!(self, OpenError::Recovery(RecoveryError::Storage(error)) if error.is_disk_full())
     }
 
-    fn is_damage(&self) -> bool {
+    pub(crate) fn is_damage(&self) -> bool {
         match self {
             OpenError::Recovery(error) => error.is_damage(),
             OpenError::Epochs(_) | OpenError::Unrepaired => true,
@@ -160,7 +160,7 @@ impl Files {
     }
 
     /// Epochs and integrity of a history that could be read.
-    fn inspect(
+    pub(crate) fn inspect(
         &self,
         store: &StateStore,
         loaded: &Loaded,
@@ -205,7 +205,7 @@ impl Files {
     }
 
     /// What is still known of a history that cannot be used.
-    fn damaged(&self, store: &StateStore) -> Recovered {
+    pub(crate) fn damaged(&self, store: &StateStore) -> Recovered {
         let copy = store.written.and_then(|state| state.epochs);
         let had =
             store.valid().filter(|_| store.is_original()).and_then(|state| match state.condition {

@@ -35,7 +35,7 @@ mod tracker;
 mod transfer;
 
 pub use accept::PortError;
-pub use election::{ElectionEvent, ElectionPort, ElectionSettings};
+pub use election::{ElectionEvent, ElectionPort, ElectionSettings, query_vote};
 pub use leader_link::{HistorySink, LeaderEvent, LeaderLink, LeaderLinkSettings};
 pub use learners::{
     HistorySource, LearnerEvent, LearnerPort, LearnerPortError, LearnerPortSettings,

@@ -5,6 +5,7 @@
 //!
 //! | module | job |
 //! | --- | --- |
+//! | `recover` | an operator's decisions about a stopped server |
 //! | `start` | start-up and shutdown |
 //! | `admin` | HTTP and four-letter words, through one `ServerHandle` |
 //! | `ensemble` | roles, connections to other servers, dynamic configuration |
@@ -26,6 +27,7 @@ mod failure;
 mod limits;
 mod observe;
 mod pipeline;
+pub mod recover;
 mod settings;
 mod shared;
 mod start;
@@ -44,4 +46,4 @@ pub use observe::log_level::{LEVELS, LogLevel, control_log_level};
 pub use persistence::Accepted;
 pub use rbac::Capability;
 pub use settings::{digest_id, memory_limit};
-pub use start::{Server, StartError, accept_data_loss};
+pub use start::{Server, StartError};

@@ -172,6 +172,8 @@ schedules! {
     reconfig_rumored
     reconfig_undecided
     reconfig_zombies
+    recover_old_majority
+    recover_tie
     session_closed_by_operator
     slow_disk
     transfer_keeps_clients

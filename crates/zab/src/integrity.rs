@@ -91,6 +91,12 @@ pub enum Cause {
         /// Theirs.
         others: u64,
     },
+    /// This server has an id that a [`crate::Recovery`] has replaced.
+    #[error(
+        "its data is from before `oxkeeper member recover`, as server {0} reports (if this server \
+         does not rejoin, run that command here)"
+    )]
+    Recovered(ServerId),
     /// A quorum has another digest at this zxid.
     #[error("digest mismatch at {0}: its tree differs from that of the other servers")]
     Diverged(Zxid),
@@ -170,6 +176,11 @@ impl Recovered {
             Cause::OtherEnsemble { .. } => {
                 (self.position.accepted, self.position.current) = (Epoch::ZERO, Epoch::ZERO);
                 (self.ensemble, self.copy_of) = (None, None);
+                Integrity::Damaged { had: Some(HistoryEnd::default()) }
+            }
+            // It keeps the old id, so that these files never pass for the recovered ensemble's.
+            Cause::Recovered(_) => {
+                self.copy_of = None;
                 Integrity::Damaged { had: Some(HistoryEnd::default()) }
             }
             Cause::Diverged(_) | Cause::FailedCheck => Integrity::Damaged { had: Some(had) },

@@ -6,17 +6,19 @@ mod ensemble;
 mod instructions;
 pub(crate) mod list;
 mod new_server;
+pub(crate) mod recover;
 
 use std::time::Duration;
 
 use clap::Subcommand;
-use command_line::{Outcome, Output, TargetArgs, duration};
+use command_line::{Outcome, Output, TargetArgs, block_on, duration};
 use serde_json::json;
 
 use self::apply::Apply;
 use self::change::Change;
 use self::ensemble::Ensemble;
 use self::new_server::NewServer;
+use self::recover::{RecoverArgs, RunRecover};
 
 const EXAMPLES: &str = "\
 Examples:
@@ -44,6 +46,20 @@ pub struct Args {
 
 #[derive(Debug, Subcommand)]
 enum Action {
+    #[command(flatten)]
+    Online(OnlineAction),
+    /// Continue after most hosts are lost, promote observers, or settle a digest dispute
+    ///
+    /// The history of the stopped server on this host continues in a new epoch. If the servers that
+    /// answer are no quorum, they become the only voters, observers included. Old members that return
+    /// are set aside, and writes that only they have are lost. The command refuses while the old quorum
+    /// answers and agrees. It needs the data directory; --servers and --admin are not used.
+    #[command(after_help = recover::HELP)]
+    Recover(RecoverArgs),
+}
+
+#[derive(Debug, Subcommand)]
+enum OnlineAction {
     /// Show role, zxid, lag and version of each server
     #[command(after_help = EXAMPLES)]
     List,
@@ -84,11 +100,20 @@ enum Action {
 }
 
 impl Args {
-    pub(crate) async fn run(self, output: Output) -> Outcome {
-        let mut ensemble = Ensemble::open(&self.target.resolve()?, self.timeout, output).await?;
-        let change = match self.action {
-            Action::List => return list::print(&ensemble.list().await?, output),
-            Action::TransferLeader { id } => {
+    pub(crate) fn run(self, recover: RunRecover, output: Output) -> Outcome {
+        match self.action {
+            Action::Online(action) => block_on(action.run(&self.target, self.timeout, output)),
+            Action::Recover(args) => recover(&args, &self.target, output),
+        }
+    }
+}
+
+impl OnlineAction {
+    async fn run(self, target: &TargetArgs, timeout: Duration, output: Output) -> Outcome {
+        let mut ensemble = Ensemble::open(&target.resolve()?, timeout, output).await?;
+        let change = match self {
+            Self::List => return list::print(&ensemble.list().await?, output),
+            Self::TransferLeader { id } => {
                 let (previous, leader) = ensemble.transfer_leader(id).await?;
                 let text = match previous == leader {
                     true => format!("Server {leader} is the leader already"),
@@ -97,14 +122,14 @@ impl Args {
                 output.result(text, &json!({ "leader": leader, "previous": previous }))?;
                 return Ok(0);
             }
-            Action::Apply(apply) => return apply.run(&mut ensemble, output).await,
-            Action::Remove { id } => Change { joining: None, leaving: Some(id) },
-            Action::Add { server, observer } => {
+            Self::Apply(apply) => return apply.run(&mut ensemble, output).await,
+            Self::Remove { id } => Change { joining: None, leaving: Some(id) },
+            Self::Add { server, observer } => {
                 let mut new = NewServer::parse(&server, &ensemble.list().await?.members)?;
                 new.stays_observer |= observer;
                 Change { joining: Some(new), leaving: None }
             }
-            Action::Replace { id, server } => {
+            Self::Replace { id, server } => {
                 let new = NewServer::parse(&server, &ensemble.list().await?.members)?;
                 Change { joining: Some(new), leaving: Some(id) }
             }

@@ -102,17 +102,17 @@ fn edit(path: &Path, change: impl FnOnce(&mut Vec<u8>)) {
     fs::write(path, bytes).unwrap();
 }
 
-fn newest_log(ensemble: &Ensemble, id: MyId) -> PathBuf {
+pub fn newest_log(ensemble: &Ensemble, id: MyId) -> PathBuf {
     files::logs(ensemble.data_dir(id)).unwrap().pop().unwrap().path
 }
 
-fn zero_last_page(log: &Path) {
+pub fn zero_last_page(log: &Path) {
     let end = files::records(log).unwrap().last().unwrap().end;
     files::zero_from(log, (end - 1) / 4096 * 4096).unwrap();
 }
 
 /// Changes a value in the newest snapshot and gives it right checksums.
-fn edit_snapshot(dir: &Path, forges_digest: bool) {
+pub fn edit_snapshot(dir: &Path, forges_digest: bool) {
     let snapshot = files::snapshots(dir).unwrap().pop().unwrap();
     let mut reader = SnapshotReader::open(&OsVfs, &snapshot.path, Default::default()).unwrap();
     let (vfs, folder) = (std::sync::Arc::new(OsVfs), snapshot.path.parent().unwrap());
@@ -139,7 +139,7 @@ fn edit_snapshot(dir: &Path, forges_digest: bool) {
 }
 
 /// Every server has a snapshot of everything, and is stopped.
-fn with_snapshots(ensemble: &mut Ensemble) {
+pub fn with_snapshots(ensemble: &mut Ensemble) {
     let last = ensemble.wait_until_equal().unwrap();
     stop_all(ensemble);
     ensemble.start_all().unwrap();

@@ -16,6 +16,7 @@ mod mixed;
 mod observer_master;
 mod oracle_path;
 mod reconfig;
+mod recover;
 mod sasl;
 mod sessions;
 mod tls;

@@ -6,6 +6,7 @@ use storage::Condition;
 
 use super::myid::ADD_LINES;
 use super::network::open_ports;
+use super::repairs::DISPUTE_FIX;
 use crate::evidence::{DataFiles, Evidence, History, MemberState, Purpose, Reach, Server};
 use crate::finding::{Problem, Severity};
 use crate::shell::{on, path, probe_port};
@@ -134,6 +135,7 @@ pub(super) fn no_quorum(evidence: &Evidence) -> Vec<Problem> {
         let open = open_ports(&member_ports(evidence), "every host");
         fix += &format!(" If they are running, {open}.");
     }
+    fix += " If they are lost for good, see `oxkeeper member recover --help`.";
     let running = members.iter().find(|member| member.is_running());
     let answering = evidence.servers.iter().find(|server| server.is_zookeeper());
     let place = running.map(|it| format!("server {}", it.id)).or(answering.map(Server::address));
@@ -301,12 +303,15 @@ pub(super) fn digests(evidence: &Evidence) -> Vec<Problem> {
              shortly before",
             first.address()
         );
-        Some(Problem::new(
-            Severity::Broken,
-            other.address(),
-            what,
-            evidence.installation.query(other, "hash"),
-        ))
+        Some(
+            Problem::new(
+                Severity::Broken,
+                other.address(),
+                what,
+                evidence.installation.query(other, "hash"),
+            )
+            .fix(DISPUTE_FIX),
+        )
     };
     servers.filter_map(found).collect()
 }

@@ -9,6 +9,9 @@ use crate::finding::{Problem, Severity};
 use crate::repair::timestamp;
 use crate::shell::{on, path};
 
+pub(super) const DISPUTE_FIX: &str = "If no majority of Oxkeeper servers agrees, stop the one with the \
+     right tree and run `oxkeeper member recover zoo.cfg` there.";
+
 /// Whether other servers have the data too. Many images write a `myid` for a single server.
 pub(super) fn is_member(evidence: &Evidence, data: &DataFiles) -> bool {
     match evidence.config_of(data) {
@@ -111,7 +114,11 @@ pub(super) fn digest_mismatch(evidence: &Evidence, server: &Server, what: String
         Some(dir) => on(&server.host, &format!("ls -l {}", path(Path::new(dir)))),
         None => evidence.installation.query(server, "mntr"),
     };
-    Problem::new(Severity::Broken, server.address(), what, next).fix(fix)
+    let found = Problem::new(Severity::Broken, server.address(), what, next);
+    match server.mode() {
+        Some("standalone") => found.fix(fix),
+        _ => found.fix(format!("{fix} {DISPUTE_FIX}")),
+    }
 }
 
 fn keep_copy(data: &DataFiles) -> String {

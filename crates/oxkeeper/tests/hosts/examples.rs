@@ -103,8 +103,9 @@ const RUNNING: &[(&str, &str)] = &[
     ("oxkeeper ensemble", "oxkeeper status | grep '3 of 3'"),
 ];
 
-/// Examples that name a past which a new ensemble does not have, and their answers.
+/// Examples that name a past or a loss which a new ensemble does not have, and their answers.
 const REFUSED: &[(&str, &str)] = &[
+    ("member recover", "the old quorum still answers"),
     ("--at 2h", "outside the restorable range"),
     ("--at 10m", "outside the restorable range"),
     ("--at 2026", "outside the restorable range"),

@@ -54,6 +54,8 @@ pub struct EnsembleSettings {
     pub config: ConfigText,
     /// The stored view, if dynamic reconfiguration is enabled. It overrides the two fields above.
     pub view: Option<View>,
+    /// The servers that `member recover` has removed.
+    pub former_members: Vec<ServerId>,
     /// What the disk has.
     pub recovered: Recovered,
     /// How long a server looks for a leader before it answers reads without one
@@ -115,7 +117,7 @@ impl Ensemble {
         let after_ms = settings.read_only_after_ms;
         let due_ms = after_ms.map(|after_ms| now_ms + after_ms);
         Ensemble {
-            member,
+            member: member.with_former_members(settings.former_members),
             role: Role::Idle,
             committed: timeline.snapshot().0.max(recovered.position.committed),
             durable: timeline.last(),

@@ -9,6 +9,7 @@ mod link;
 mod members;
 mod peer;
 mod port;
+mod query;
 mod send_worker;
 mod settings;
 
@@ -16,6 +17,7 @@ use proto::ServerId;
 use zab::wire::Notification;
 
 pub use port::ElectionPort;
+pub use query::query_vote;
 pub use settings::ElectionSettings;
 
 use super::PortError;

@@ -67,12 +67,14 @@ pub(crate) struct Topology {
     members: BTreeMap<ServerId, Member>,
     /// The members of a pending configuration.
     joining: BTreeMap<ServerId, Member>,
+    /// The servers that `member recover` has removed. They are told so on the election port.
+    former: BTreeMap<ServerId, Member>,
     configuration: Configuration,
     /// `None` if reconfiguration is disabled.
     view: Option<View>,
     tls: Option<Arc<QuorumTls>>,
     sasl: Option<Arc<QuorumSasl>>,
-    /// The hosts of `members` and `joining`.
+    /// The hosts of `members`, `joining` and `former`.
     pub(super) hosts: Arc<MemberHosts>,
     /// See [`ElectionSettings::is_binding`].
     pub(crate) is_binding: Arc<AtomicBool>,
@@ -93,11 +95,23 @@ impl Topology {
         };
         let pending = view.as_ref().and_then(View::pending);
         let joining = pending.map(|pending| pending.list().members.clone()).unwrap_or_default();
+        let former = ensemble.stored_list.iter().flat_map(config::StoredList::former_members);
+        let former = former.map(|member| (member.id, member.clone())).collect();
         let hosts = Arc::new(MemberHosts::new(is_canonical(config)));
         let (tls, sasl) = (quorum_tls(config, &hosts)?, quorum_sasl(config, &hosts)?);
         let is_binding = Arc::new(AtomicBool::new(true));
-        let topology =
-            Topology { me, members, joining, configuration, view, tls, sasl, hosts, is_binding };
+        let topology = Topology {
+            me,
+            members,
+            joining,
+            former,
+            configuration,
+            view,
+            tls,
+            sasl,
+            hosts,
+            is_binding,
+        };
         topology.update_member_hosts();
         Ok(topology)
     }
@@ -114,13 +128,15 @@ impl Topology {
         }
         self.members = members;
         self.joining = view.last_seen().list().members.clone();
+        self.former.retain(|id, _| !self.joining.contains_key(id));
         self.update_member_hosts();
         own(self) != before
     }
 
-    /// Allows current and joining members to authenticate by their host names.
+    /// Allows current, joining and former members to authenticate by their host names.
     fn update_member_hosts(&self) {
-        let members = self.members.values().chain(self.joining.values());
+        let members =
+            self.members.values().chain(self.joining.values()).chain(self.former.values());
         let addresses = members.flat_map(|member| &member.addresses);
         self.hosts.replace(addresses.map(|address| address.host.clone()).collect());
     }
@@ -142,6 +158,7 @@ impl Topology {
             quorums: Quorums::new(self.configuration.verifier().clone()),
             config: self.configuration.text().clone(),
             view: self.view.clone(),
+            former_members: self.former.keys().copied().collect(),
             recovered,
             read_only_after_ms: config
                 .properties
@@ -150,10 +167,10 @@ impl Topology {
         }
     }
 
-    /// The election addresses of all other current and joining members.
+    /// The election addresses of all other current, joining and former members.
     pub(crate) fn election_peers(&self) -> BTreeMap<ServerId, Vec<HostPort>> {
         let mut election_peers: BTreeMap<ServerId, Vec<HostPort>> = BTreeMap::new();
-        for (id, member) in self.members.iter().chain(&self.joining) {
+        for (id, member) in self.members.iter().chain(&self.joining).chain(&self.former) {
             let known = election_peers.entry(*id).or_default();
             let more = election_addresses(member).into_iter().filter(|one| !known.contains(one));
             let more: Vec<_> = more.collect();

@@ -25,7 +25,7 @@ impl ViewStore {
     pub(crate) fn open(config: &Config, view: Option<&View>) -> Option<Self> {
         let (ensemble, data_dir) = (&config.ensemble, config.data_dir.clone());
         let path = StoredList::path(&data_dir);
-        let Some((list, view)) = ensemble.stored_list.clone().zip(view) else {
+        let Some(list) = ensemble.stored_list.clone() else {
             // It would be outdated when reconfiguration is enabled again.
             if let Err(error) = fs::remove_file(&path)
                 && error.kind() != ErrorKind::NotFound
@@ -40,6 +40,7 @@ impl ViewStore {
         if let Err(error) = list.write(&data_dir) {
             warn!("Cannot write {}: {error}. Check the disk and its permissions", path.display());
         }
+        let view = view?;
         let mut config_files = DynamicConfigFiles::of(config);
         // A server cannot start from files that lack its own line.
         if let Some(files) = config_files.as_mut().filter(|_| ensemble.unlisted_self.is_none()) {

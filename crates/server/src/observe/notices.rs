@@ -237,7 +237,7 @@ fn repair(events: &Events, status: &Status, notice: &member::Notice) {
             status.set_wait_reason(Some(waiting_text(&by_id, absent, abstaining, foreign)));
         }
         member::Notice::Supports { candidate, zxid } => info!(
-            "All voters are present, and {} has the best history, up to {zxid}: voting for it",
+            "No absent voter can have more, and {} has the best history, up to {zxid}: voting for it",
             server(members, *candidate)
         ),
         member::Notice::DigestConfirmed => {
@@ -253,7 +253,8 @@ fn repair(events: &Events, status: &Status, notice: &member::Notice) {
             Repair,
             Error,
             "Digest mismatch, and no majority agrees on a digest: this server keeps its own tree. \
-             Start the voters that are down; `oxkeeper doctor` compares the servers"
+             Start the voters that are down; `oxkeeper doctor` compares the servers. If no majority \
+             is left, stop the server with the right tree and run `oxkeeper member recover` there"
         ),
     }
 }
@@ -293,11 +294,13 @@ fn waiting_text(
         }
         (true, false) => {
             "All voters are present, so acknowledged writes may be lost. Restore a backup, or stop \
-             a server that abstains and run `oxkeeper accept-data-loss` there"
+             a server that abstains and run `oxkeeper accept-data-loss` there. If the ensemble was \
+             recovered on other hosts, run `oxkeeper member recover` instead"
         }
         (false, false) => {
             "If that data is permanently lost, stop a server that abstains and run `oxkeeper \
-             accept-data-loss` there"
+             accept-data-loss` there. If most hosts are lost, or the ensemble was recovered from \
+             that, run `oxkeeper member recover`"
         }
     };
     match absent.is_empty() {

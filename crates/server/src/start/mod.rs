@@ -1,6 +1,5 @@
 //! Start-up and shutdown.
 
-mod accept_loss;
 mod background;
 mod error;
 mod pipeline;
@@ -19,7 +18,6 @@ use peer::auth::Rules;
 use storage::DirsLock;
 use storage::vfs::{OsVfs, Vfs};
 
-pub use self::accept_loss::accept_data_loss;
 pub use self::error::StartError;
 use self::pipeline::{Pipeline, PipelineBuilder};
 use self::system::{join, random_seed, spawn};

@@ -159,6 +159,17 @@ impl Drive {
         Ok(())
     }
 
+    /// An operator chooses this history.
+    pub(crate) fn recover(&mut self) -> Result<(), String> {
+        let status = self.files.member_status().map_err(|error| error.to_string())?;
+        let recovery = zab::Recovery::after(status.ensemble, status.accepted, 0);
+        let recovery = recovery.ok_or("no epoch is left")?;
+        self.files.lead_recovery(recovery).map_err(|error| error.to_string())?;
+        // It may have written a snapshot.
+        self.record.has_snapshot(self.record.end(), self.record.durable.as_slice().into());
+        Ok(())
+    }
+
     /// Keeps the disk of a server that has just started, to go back to.
     pub(crate) fn keep_image(&mut self) {
         if self.is_whole() {

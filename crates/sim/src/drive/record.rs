@@ -3,9 +3,9 @@ use std::sync::Arc;
 
 use peer::StorageCommand;
 use proto::Zxid;
-use zab::Epoch;
 use zab::disk::Durable;
 use zab::integrity::{Integrity, Recovered};
+use zab::{Epoch, Recovery};
 
 use crate::entry::{self, Entry, agree, holds, last_zxid};
 
@@ -47,6 +47,10 @@ impl Record {
 
     pub(crate) fn has_ensemble_id(&self) -> bool {
         self.known_as.ensemble.is_some_and(|id| id.is_confirmed)
+    }
+
+    pub(crate) fn recovery(&self) -> Option<Recovery> {
+        Recovery::of(self.known_as.ensemble)
     }
 
     /// Whether it has lost the ensemble id with its state file, and no leader has restored it yet.

@@ -88,6 +88,7 @@ impl Parser<'_> {
             ["back-up"] => Step::BackUp,
             ["restore", id] => Step::Restore(self.server(id)?),
             ["diverge", id] => Step::Diverge(self.server(id)?),
+            ["recover", id] => Step::Recover(self.server(id)?),
             ["accept-data-loss", id] => Step::AcceptLoss(self.server(id)?),
             ["cut", way] => Step::Cut(vec![self.one_way(way)?]),
             ["cut", id, others @ ..] => {

@@ -29,6 +29,8 @@ pub(crate) enum Step {
     Diverge(ServerId),
     /// `accept-data-loss 1`, on a server that is down.
     AcceptLoss(ServerId),
+    /// `recover 1`: `member recover` on a server that is down. The server list stays.
+    Recover(ServerId),
     /// `cut 5 1 2`: nothing passes between 5 and the others. `cut 1>2`: nothing from 1 to 2.
     Cut(Vec<(ServerId, ServerId)>),
     /// `resend 1>3`: the last vote arrives again, as on a new connection.

@@ -157,6 +157,7 @@ impl World {
             quorums: self.quorums.clone(),
             config: self.founding_list().text().clone(),
             view: self.knobs.reconfig.then(|| self.view_of(id)),
+            former_members: Vec::new(),
             recovered,
             read_only_after_ms: self.knobs.read_only_after_ms,
         }

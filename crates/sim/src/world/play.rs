@@ -108,6 +108,10 @@ impl World {
                 self.must_run(*id)?;
                 self.diverge(*id);
             }
+            Step::Recover(id) => {
+                self.must_be_down(*id)?;
+                self.machine(*id).disk.recover()?;
+            }
             Step::AcceptLoss(id) => {
                 self.must_be_down(*id)?;
                 self.invariants.forget_disk(*id);

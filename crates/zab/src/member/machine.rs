@@ -5,6 +5,7 @@ use proto::{ServerId, Zxid, planted};
 use super::backoff::{Backoff, Repairs};
 use super::digests::Verification;
 use super::participation::Participation;
+use super::recovery::FormerMembers;
 use super::status_exchange::Probe;
 use super::voter_status::{Report, VoterReports};
 use super::{EndedRole, Input, Notice, Output, Recovered, Settings};
@@ -56,6 +57,7 @@ pub struct Member {
     /// How it takes part in the present search.
     pub(super) participation: Option<Participation>,
     pub(super) probe: Probe,
+    pub(super) former: FormerMembers,
     backoff: Backoff,
     pub(super) repairs: Repairs,
     pub(super) verification: Verification,
@@ -107,6 +109,7 @@ impl Member {
             peers: VoterReports::default(),
             participation: None,
             probe: Probe::default(),
+            former: FormerMembers::default(),
             backoff: Backoff::default(),
             repairs: Repairs::default(),
             verification: Verification::default(),
@@ -164,6 +167,7 @@ impl Member {
         self.enforce_access_control(now_ms);
         self.collect(now_ms, history);
         self.probe_if_due(now_ms, history);
+        self.announce_recovery_if_due(now_ms, history);
     }
 
     /// The next output.
@@ -182,7 +186,10 @@ impl Member {
                 [learner.poll_timeout(), ping_ms].into_iter().flatten().min()
             }
         };
-        [of_role, self.next_probe_ms(), self.verification.deadline_ms()].into_iter().flatten().min()
+        [of_role, self.next_probe_ms(), self.verification.deadline_ms(), self.former.due_ms()]
+            .into_iter()
+            .flatten()
+            .min()
     }
 
     /// The server's state.

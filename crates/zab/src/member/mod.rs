@@ -26,6 +26,7 @@ mod io;
 mod machine;
 mod observer_master;
 mod participation;
+mod recovery;
 mod repair;
 mod repair_rules;
 mod status_exchange;

@@ -70,7 +70,8 @@ impl Member {
         let quorums = self.consulted_quorums();
         let present = self.peers.present(now_ms, &quorums, (self.me, &own));
         let has_intact_quorum = present.has_intact_quorum();
-        let best = present.best_history(self.election.oracle().0.is_configured());
+        let has_oracle = self.election.oracle().0.is_configured();
+        let best = present.chosen_history().or_else(|| present.best_history(has_oracle));
         // Java does not answer a request for its status, so it counts while it is connected.
         let is_intact = |voter| {
             present.get(voter).is_some_and(Report::is_intact)

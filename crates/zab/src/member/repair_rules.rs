@@ -10,12 +10,14 @@ use super::machine::{Member, Role};
 use super::voter_status::{Present, Report};
 use crate::election::HistoryEnd;
 use crate::integrity::{Cause, EnsembleId, Integrity};
-use crate::{ServerState, ZabState};
+use crate::{Recovery, ServerState, ZabState};
 
 impl Member {
     /// Applies the one rule that fits this server and the ensemble ids that are present.
     pub(super) fn find_cause(&self, present: &Present<'_>, own: HistoryEnd) -> Option<Cause> {
-        let own_id = EnsembleId::confirmed(self.own_ensemble());
+        // An operator has chosen a recovered history, so no other ensemble outweighs it.
+        let is_recovered = Recovery::of(self.own_ensemble()).is_some();
+        let own_id = EnsembleId::confirmed(self.own_ensemble()).filter(|_| !is_recovered);
         if let Some((own_id, other_id)) = own_id.zip(present.quorums_ensemble())
             && own_id != other_id
         {

@@ -35,12 +35,16 @@ impl Member {
         mut notification: Notification,
         history: &dyn History,
     ) {
+        if self.meet_recovery(now_ms, from, &notification, history) {
+            return;
+        }
         let report = Report::of(&notification);
         let ensemble = self.own_ensemble();
         let is_foreign = |report: &Report| EnsembleId::conflict(report.ensemble(), ensemble);
         let is_ignored = self.is_barred(now_ms, from, &notification)
             || (self.repairs.is_paused(now_ms) && report.state != ServerState::Looking)
             || self.supersedes(&report)
+            || self.predates_recovery(&report)
             || is_foreign(&report)
             || self.peers.last(notification.leader).is_some_and(is_foreign);
         // A server of another ensemble may never catch up with the round here, and each would answer
@@ -119,7 +123,7 @@ impl Member {
         }
     }
 
-    fn send_status(&mut self, to: ServerId, wants_reply: bool, history: &dyn History) {
+    pub(super) fn send_status(&mut self, to: ServerId, wants_reply: bool, history: &dyn History) {
         if let Some(notification) = self.election.notification() {
             self.notify(to, notification, wants_reply, history);
         }

@@ -7,7 +7,7 @@ use proto::{ServerId, Zxid};
 use crate::election::HistoryEnd;
 use crate::integrity::{EnsembleId, Integrity};
 use crate::wire::{Notification, Status};
-use crate::{Epoch, ServerState};
+use crate::{Epoch, Recovery, ServerState};
 use membership::quorum::Quorums;
 
 /// A status expires after this time. A server that depends on it polls more often.
@@ -234,6 +234,16 @@ impl<'a> Present<'a> {
         };
         let mut ids = self.iter().filter_map(|(_, report)| id_of(report));
         ids.find(|id| self.is_quorum(|report| id_of(report) == Some(*id)))
+    }
+
+    /// The history that an operator has chosen, until it has had a leader. No absent voter can have a
+    /// better one.
+    pub(super) fn chosen_history(&self) -> Option<(ServerId, HistoryEnd)> {
+        let chosen = self.iter().filter_map(|(server, report)| {
+            let epoch = Recovery::of(report.ensemble()).filter(|_| report.is_intact())?.epoch();
+            report.history(server).filter(|(_, end)| end.peer_epoch == i64::from(epoch.0))
+        });
+        chosen.max_by_key(|(_, end)| *end)
     }
 
     /// The best history, if every voter is present and nothing committed is known to be missing in

@@ -1,0 +1,95 @@
+//! What is known of each server that is left.
+
+use std::thread;
+
+use membership::{Configuration, Membership};
+use proto::{ServerId, Zxid};
+use quorum_net::{ElectionSettings, query_vote};
+use zab::ServerState;
+use zab::integrity::{EnsembleId, Integrity};
+use zab::wire::{HostPort, Status};
+
+/// This server, or one whose election port accepts a connection.
+#[derive(Debug, Clone)]
+pub struct Survivor {
+    /// Its id.
+    pub id: ServerId,
+    /// Its history, or why that is unknown.
+    pub status: Result<Status, String>,
+    pub(super) has_leader: bool,
+    pub(super) list: Option<Membership>,
+}
+
+impl Survivor {
+    pub(super) fn stopped(id: ServerId, status: Status) -> Self {
+        Survivor { id, status: Ok(status), has_leader: false, list: None }
+    }
+
+    pub(super) fn ask_all(election: &ElectionSettings) -> Vec<Self> {
+        thread::scope(|scope| {
+            let mut threads = Vec::new();
+            for (id, addresses) in &election.members {
+                threads.push(scope.spawn(|| Self::ask(election, *id, addresses)));
+            }
+            threads
+                .into_iter()
+                .filter_map(|it| it.join().expect("a query does not panic"))
+                .collect()
+        })
+    }
+
+    fn ask(election: &ElectionSettings, id: ServerId, addresses: &[HostPort]) -> Option<Self> {
+        let vote = match query_vote(election, addresses) {
+            Ok(vote) => vote?,
+            Err(error) => {
+                let status = Err(format!("its election port is open, but sends no vote: {error}"));
+                return Some(Survivor { id, status, has_leader: false, list: None });
+            }
+        };
+        let config = vote.config.and_then(|text| Configuration::read(&text).ok());
+        let unknown = || "it runs Apache ZooKeeper or an early release".to_owned();
+        Some(Survivor {
+            id,
+            status: vote.status.map(|status| *status).ok_or_else(unknown),
+            has_leader: vote.state != ServerState::Looking,
+            list: config.map(|config| config.list().clone()),
+        })
+    }
+
+    /// The state of its data, in words.
+    pub fn condition(&self) -> &str {
+        let status = match &self.status {
+            Ok(status) => status,
+            Err(reason) => return reason,
+        };
+        match status.integrity {
+            Integrity::Damaged { .. } => "damaged or replaced",
+            _ if status.history_end.zxid == Zxid::ZERO => "empty",
+            _ if status.digest_differs || status.has_failed_check => "digest mismatch",
+            Integrity::Intact => "intact",
+            _ => "copied or restored",
+        }
+    }
+
+    /// Whether it may be able to form a quorum with `other`. What is unknown counts as yes.
+    pub(super) fn may_agree_with(&self, other: &Survivor) -> bool {
+        let Ok(own) = &self.status else { return true };
+        let is_foreign = |theirs: &Status| EnsembleId::conflict(own.ensemble, theirs.ensemble);
+        own.integrity == Integrity::Intact
+            && !other.status.as_ref().is_ok_and(is_foreign)
+            && !self.disputes(other)
+    }
+
+    pub(super) fn is_copy(&self) -> bool {
+        self.status.as_ref().is_ok_and(|status| status.copy_of.is_some())
+    }
+
+    /// Whether the two have different trees.
+    pub(super) fn disputes(&self, other: &Survivor) -> bool {
+        let (Ok(own), Ok(theirs)) = (&self.status, &other.status) else { return false };
+        let at_common_zxid = own.digests.iter().find_map(|(zxid, digest)| {
+            theirs.digests.iter().find(|(at, _)| at == zxid).map(|(_, other)| other != digest)
+        });
+        at_common_zxid.unwrap_or(own.digest_differs != theirs.digest_differs)
+    }
+}
