@@ -32,7 +32,9 @@ if [ "$UID" = 0 ]; then
   for directory in "${directories[@]}"; do
     # On a read-only root only the mounted ones can be changed.
     mkdir -p "$directory" 2>/dev/null || true
-    [ ! -w "$directory" ] || chown -R -h "$owner" "$directory/"
+    # After a chown the server cannot tell its own files from restored ones, so avoid a needless one.
+    owners=$(stat -c %u:%g "$directory"/{,*,*/*,*/*/*} 2>/dev/null | uniq) || true
+    [ ! -w "$directory" ] || [ "$owners" = "$owner" ] || chown -R -h "$owner" "$directory/"
   done
   exec setpriv --reuid "${owner%:*}" --regid "${owner#*:}" --clear-groups /docker-entrypoint.sh "$@"
 fi

@@ -127,7 +127,7 @@ impl Peer {
         let last = restored.last_zxid;
         let timeline = restored.timeline.take();
         let timeline = timeline.unwrap_or_else(|| Timeline::new(last, 0, ReplayLimits::default()));
-        // A server that is not intact has no vote to lose, or shares its files with the others.
+        // A copy may be all that is left, so it keeps its vote. No learner installs its snapshot.
         let has_failed_check =
             restored.contradicts_snapshot && ensemble.recovered.integrity == Integrity::Intact;
         let mut peer = Peer::new(settings, rules, restored, first_session, now);

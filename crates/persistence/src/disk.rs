@@ -7,7 +7,7 @@ use storage::{Error, Incoming, Keep, RecoveryError, Result, copy_aside, set_asid
 use thiserror::Error;
 use tracing::{error, info, warn};
 use zab::disk::{Durable, SnapshotOrigin};
-use zab::integrity::{Cause, Confirmation, Integrity, RepairReason};
+use zab::integrity::{Confirmation, Integrity, RepairReason};
 
 use crate::state::StateStore;
 use crate::{Files, Loaded, Scope};
@@ -258,7 +258,7 @@ impl Disk {
     }
 
     fn repair_begun(&mut self, RepairReason { cause, .. }: RepairReason) {
-        if let Cause::MetHistory(_) | Cause::Superseded(_) = cause {
+        if !self.state.is_damaged() {
             return info!(
                 "This server abstains from elections until it has the ensemble's data: {cause}"
             );
@@ -369,6 +369,7 @@ impl Disk {
         // The commit point of a staged history does not apply to the one on disk.
         let committed = if self.incoming.is_some() { Zxid::ZERO } else { committed };
         self.state.checkpoint(self.durable, committed, true);
+        self.state.close();
     }
 
     /// Where transactions go now.

@@ -4,7 +4,7 @@
 //! as they are until a leader's history replaces them: a volume that was only not mounted may
 //! still come back.
 
-use proto::{Zxid, path};
+use proto::Zxid;
 use storage::{Condition, EpochError, Epochs, RecoveryError, State};
 use thiserror::Error;
 use tracing::{error, info, warn};
@@ -208,7 +208,7 @@ impl Files {
     pub(crate) fn damaged(&self, store: &StateStore) -> Recovered {
         let copy = store.written.and_then(|state| state.epochs);
         let had =
-            store.valid().filter(|_| store.is_original()).and_then(|state| match state.condition {
+            store.valid().filter(|_| !store.is_copy()).and_then(|state| match state.condition {
                 Condition::Damaged => state.lost,
                 _ => copy
                     .filter(|_| self.ends_as_recorded(&state))
@@ -241,16 +241,7 @@ impl Files {
 
 /// Whether it has run only standalone and has no node, as after the installation of a package.
 fn has_only_idled(tree: &DataTree, Position { accepted, last, .. }: Position) -> bool {
-    if accepted > Epoch::ZERO || last == Zxid::ZERO {
-        return false;
-    }
-    let is_untouched = |path: &str| {
-        let stat = tree.find(path).map(|id| tree.node(id).persisted());
-        stat.is_some_and(|stat| stat.version <= 0 && stat.aversion <= 0)
-    };
-    let built_in = ["/", "/zookeeper", "/zookeeper/quota", path::CONFIG];
-    tree.node_count() == DataTree::new(tree.options()).node_count()
-        && built_in.into_iter().all(is_untouched)
+    accepted == Epoch::ZERO && last > Zxid::ZERO && tree.has_only_own_nodes()
 }
 
 /// Brings state file and epoch files up to date with what was found.

@@ -29,7 +29,7 @@ pub(crate) struct Rebuild {
     undecided: Vec<TxnRecord>,
     /// The last record of the logs that the snapshot holds, until the first one after it.
     last_skipped: Option<Zxid>,
-    /// The digest that the snapshot states for its own zxid, if its nodes have it.
+    /// The digest that the snapshot states for its own zxid, unless it is in another encoding.
     snapshot_digest: Option<i64>,
     /// See [`Restored::contradicts_snapshot`].
     contradicts_snapshot: bool,
@@ -152,7 +152,8 @@ impl RecoverySink for Rebuild {
         };
         let tree = loader.finish(zxid, tail.digest).map_err(|error| error.to_string())?;
         let stated = tail.digest.filter(|it| it.zxid == zxid && self.options.digest);
-        self.snapshot_digest = stated.map(|it| it.digest).filter(|it| *it == tree.digest());
+        self.snapshot_digest =
+            stated.map(|it| it.digest).filter(|it| *it == tree.digest() || tree.digest_differs());
         self.contradicts_snapshot = tree.digest_differs();
         self.tree = Some(tree);
         Ok(())
@@ -185,7 +186,10 @@ impl RecoverySink for Rebuild {
         }
         let mut events = Vec::new();
         tree.apply(&record.header, &record.txn, record.digest, &mut self.watches, &mut events);
-        self.contradicts_snapshot &= tree.digest_differs();
+        if self.contradicts_snapshot && !tree.digest_differs() {
+            // Java has written a part of a later transaction into it.
+            (self.contradicts_snapshot, self.snapshot_digest) = (false, None);
+        }
     }
 
     fn upcoming(&mut self, txns: &[(TxnRecord, usize)]) {

@@ -8,7 +8,7 @@ use storage::{
 use tracing::warn;
 use zab::Epoch;
 use zab::disk::Durable;
-use zab::integrity::{Integrity, Recovered};
+use zab::integrity::{Integrity, Recovered, UNKNOWN_SOURCE};
 
 use crate::{Files, Loaded};
 
@@ -88,8 +88,7 @@ impl StateStore {
         let is_copy = match self.provenance {
             Provenance::Original => false,
             Provenance::Copied => true,
-            // Java's purge, or a rewritten snapshot, also leaves only files that it does not know.
-            Provenance::OtherFiles => self.valid().is_some() && !self.fits(last),
+            Provenance::Uncertain => self.valid().is_some() && !self.fits(last),
         };
         if !is_copy {
             return Ok(());
@@ -104,7 +103,9 @@ impl StateStore {
             let current = as_in_java.map_or(last.epoch().into(), |epochs| epochs.current);
             Epochs { accepted: self.epoch_files.promise(Some(old)).max(current), current }
         });
-        let State { ensemble, is_confirmed, copy_of, repairs, .. } = old;
+        let State { ensemble, is_confirmed, repairs, .. } = old;
+        // It may be another member's directory.
+        let copy_of = Some(UNKNOWN_SOURCE).filter(|_| last > Zxid::ZERO);
         let condition = Condition::New;
         self.written = Some(State {
             condition,
@@ -119,14 +120,23 @@ impl StateStore {
         self.incomplete.clear()
     }
 
-    pub(crate) fn is_original(&self) -> bool {
-        self.provenance == Provenance::Original
+    pub(crate) fn is_copy(&self) -> bool {
+        self.provenance == Provenance::Copied
     }
 
+    /// Whether the files can be those that the state file describes.
     fn fits(&self, last: Zxid) -> bool {
-        let State { condition, durable, epochs, .. } = self.state();
+        let State { durable, epochs, .. } = self.state();
         let fit_epochs = || self.epoch_files.exist && self.epochs.load(last, epochs).is_ok();
-        condition != Condition::Damaged && durable <= last && (epochs.is_none() || fit_epochs())
+        durable <= last && (epochs.is_none() || fit_epochs())
+    }
+
+    /// The last step of a clean shutdown.
+    pub(crate) fn close(mut self) {
+        if let Some(state) = self.written.filter(|_| !self.is_damaged()) {
+            // On a full disk the old file stays, and is as valid.
+            let _ = self.file.renew(&state);
+        }
     }
 
     /// The next write describes the logs and snapshots that are there now.

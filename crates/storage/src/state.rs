@@ -7,7 +7,7 @@
 //! ```text
 //! "OXST" version:i32 sequence:i64 flags:i32 condition:u8 accepted:i64 current:i64 ensemble:i64
 //! durable:i64 committed:i64 lost_epoch:i64 lost_zxid:i64 repairs:i64 epoch_ends:i64[16] crc32:i32
-//! copy_of:i64 file_ids:i64[4] crc32:i32
+//! copy_of:i64 binding:i64[7] crc32:i32
 //! ```
 //!
 //! Releases up to 0.2.0 neither read nor keep the last line: they write zeros there.
@@ -173,9 +173,12 @@ impl StateFile {
 
     /// The server itself is about to replace logs and snapshots.
     pub fn unbind_history(&mut self) {
-        if let Some(binding) = &mut self.binding {
-            binding.history = [0; 3];
-        }
+        self.binding = self.binding.map(Binding::without_history);
+    }
+
+    /// Replaces the file by a new one, so that a backup is recognized even if it is copied over it.
+    pub fn renew(&mut self, state: &State) -> Result<()> {
+        self.create(&self.dir.join(STATE_FILE), state)
     }
 
     /// Whether a write is needed although the state is unchanged.
@@ -227,7 +230,7 @@ impl StateFile {
         let mut file =
             self.vfs.open(&staged, OpenMode::Create).map_err(Error::io("create", &staged))?;
         if let Some(binding) = &mut self.binding {
-            binding.state_file = self.vfs.file_id(&staged).unwrap_or(0);
+            binding.state_file = self.vfs.file_id(&staged).unwrap_or_default().identity;
         }
         let binding = self.binding.unwrap_or_default();
         let slots = [encode(0, state, binding), encode(1, state, binding)].concat();
@@ -291,8 +294,7 @@ fn encode(sequence: i64, state: &State, binding: Binding) -> Vec<u8> {
     state.epoch_ends.0.iter().for_each(|end| out.put_i64(end.0));
     out.put_i32(crc32(&out));
     out.put_i64(state.copy_of.map_or(-1, |server| server.0));
-    out.put_i64(binding.state_file as i64);
-    binding.history.iter().for_each(|id| out.put_i64(*id as i64));
+    binding.encode(&mut out);
     out.put_i32(crc32(&out));
     out.resize(SLOT_BYTES, 0);
     out
@@ -318,9 +320,7 @@ fn decode(slot: &[u8]) -> Option<Slot> {
     let (mut copy_of, mut binding) = (None, Binding::default());
     if slot[r.position()..].iter().any(|byte| *byte != 0) {
         copy_of = Some(ServerId(r.i64().ok()?)).filter(|server| server.0 >= 0);
-        for id in [&mut binding.state_file].into_iter().chain(&mut binding.history) {
-            *id = r.i64().ok()? as u64;
-        }
+        binding = Binding::decode(&mut r)?;
         if crc32(&slot[..r.position()]) != r.i32().ok()? {
             return None;
         }

@@ -183,6 +183,16 @@ impl DataTree {
         self.last_processed = zxid;
     }
 
+    /// Whether it has no nodes but the built-in ones, with their first data and ACLs.
+    pub fn has_only_own_nodes(&self) -> bool {
+        let own = ["/", "/zookeeper", "/zookeeper/quota", path::CONFIG];
+        let is_untouched = |path: &str| {
+            let stat = self.find(path).map(|id| self.node(id).persisted());
+            stat.is_some_and(|stat| stat.version <= 0 && stat.aversion <= 0)
+        };
+        self.arena.count() == own.len() && own.into_iter().all(is_untouched)
+    }
+
     /// The sum of [`crate::node_digest`] over all nodes; 0 when digests are off.
     pub fn digest(&self) -> i64 {
         self.digests.sum()

@@ -78,8 +78,8 @@ pub enum Cause {
     /// A new server met one with history.
     #[error("its data is empty, copied or restored, and server {0} has history")]
     MetHistory(ServerId),
-    /// An ensemble without a single transaction met a voter with data from elsewhere.
-    #[error("the ensemble has no transaction yet, and server {0} brings data")]
+    /// An ensemble that has never had a node met a voter with data from elsewhere.
+    #[error("the ensemble has no node yet, and server {0} brings data")]
     Superseded(ServerId),
     /// A quorum has another ensemble id.
     #[error(
@@ -116,6 +116,9 @@ pub struct RepairReason {
     /// How far its history reaches.
     pub had: HistoryEnd,
 }
+
+/// [`Recovered::copy_of`] for a tree that may be a copy of any server's.
+pub const UNKNOWN_SOURCE: ServerId = ServerId(i64::MAX);
 
 /// Who has confirmed a tree that came by snapshot.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
@@ -170,7 +173,12 @@ impl Recovered {
             Cause::MetHistory(_) => Integrity::Joining,
             Cause::Superseded(_) => {
                 (self.position.current, self.ensemble) = (Epoch::ZERO, None);
-                Integrity::Joining
+                if had.zxid == Zxid::ZERO {
+                    Integrity::Joining
+                } else {
+                    // The zxids of its sessions must not compete with the data.
+                    Integrity::Damaged { had: Some(HistoryEnd::default()) }
+                }
             }
             // For this ensemble the disk is as good as empty.
             Cause::OtherEnsemble { .. } => {

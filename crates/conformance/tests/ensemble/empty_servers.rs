@@ -69,13 +69,17 @@ fn a_standalone_server_that_joins_after_the_first_write_keeps_a_copy() {
 /// Also if the two empty ones have elected a leader before it comes.
 #[test]
 fn one_server_grows_to_three() {
-    for comes_late in [false, true] {
+    for (comes_late, has_session) in [(false, false), (true, false), (true, true)] {
         let mut ensemble = three().create().unwrap();
         as_standalone(ensemble.data_dir(B), |client| client.create("/grown", b"", 0)).unwrap();
         if comes_late {
             ensemble.start(A).unwrap();
             ensemble.start(C).unwrap();
             ensemble.wait_until_all_serve().unwrap();
+        }
+        if has_session {
+            ensemble.client(A).unwrap().close_session().unwrap();
+            ensemble.wait_until_equal().unwrap();
         }
         ensemble.start_all().unwrap();
         ensemble.wait_until("the data leads", |all| all.leader() == Some(B)).unwrap();

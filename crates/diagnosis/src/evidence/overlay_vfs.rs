@@ -5,7 +5,7 @@ use std::ops::Range;
 use std::path::{Path, PathBuf};
 use std::sync::{Mutex, MutexGuard, PoisonError};
 
-use storage::vfs::{Entry, Lock, MemVfs, OpenMode, OsVfs, Vfs, VfsFile};
+use storage::vfs::{Entry, FileId, Lock, MemVfs, OpenMode, OsVfs, Vfs, VfsFile};
 
 /// A copy-on-write overlay over the real file system, which is never modified.
 ///
@@ -61,7 +61,7 @@ impl Vfs for OverlayVfs {
         Ok(entries)
     }
 
-    fn file_id(&self, path: &Path) -> io::Result<u64> {
+    fn file_id(&self, path: &Path) -> io::Result<FileId> {
         OsVfs.file_id(path)
     }
 

@@ -141,7 +141,7 @@ impl Server {
         }
         let Tree { zxid, digest, differs, .. } = self.tree;
         let recent = (zxid > Zxid::ZERO).then_some((zxid, digest)).into_iter().collect();
-        let digests = Digests { recent, differs, are_disabled: false };
+        let digests = Digests { recent, differs, ..Digests::default() };
         self.member.handle(env.now_ms, Input::Digests(digests), &self.timeline);
     }
 

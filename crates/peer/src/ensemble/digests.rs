@@ -1,6 +1,6 @@
 //! Reports the tree's digests to the member.
 
-use tree::DataTree;
+use tree::{DataTree, NodeId};
 use zab::member::{self, Digests};
 
 use crate::Peer;
@@ -20,9 +20,12 @@ impl Peer {
             recent.sort_unstable_by(|a, b| b.cmp(a));
             recent.dedup();
         }
+        let is_unused =
+            tree.has_only_own_nodes() && tree.node(NodeId::ROOT).persisted().cversion == 0;
+        let unused_upto = is_unused.then(|| tree.last_processed());
         let differs = tree.digest_differs();
         let are_disabled = !self.settings.digest;
-        self.feed(member::Input::Digests(Digests { recent, differs, are_disabled }));
+        self.feed(member::Input::Digests(Digests { recent, differs, are_disabled, unused_upto }));
     }
 
     /// After a mismatch the member asks the others which tree is right.

@@ -25,6 +25,11 @@ impl Peer {
             }
             member::Input::Durable(durable) => self.note_durable(*durable),
             member::Input::Leader(leader::Input::Disconnected(learner)) => {
+                // The file may have failed the learner's check, and would fail it again.
+                let leader = self.member().and_then(Member::leader);
+                if leader.is_some_and(|leader| leader.is_sending_snapshot(*learner)) {
+                    self.snapshots.want_repair();
+                }
                 self.forget_learner(*learner);
             }
             member::Input::Learner(learner::Input::SnapshotReceived { digest }) => {

@@ -44,10 +44,34 @@ fn a_copy_starts_and_knows_that_it_may_have_forgotten() {
 
 #[test]
 fn the_same_loss_in_the_original_is_damage() {
-    for copied in [&[][..], &[LOG], &[SNAPSHOT]] {
-        let vfs = with_zeros(usize::MAX, copied);
-        assert_eq!(start(&vfs).1.integrity, Integrity::Damaged { had: None });
+    let vfs = with_zeros(usize::MAX, &[]);
+    assert_eq!(start(&vfs).1.integrity, Integrity::Damaged { had: None });
+}
+
+#[test]
+fn overwritten_files_are_a_copy_only_if_they_lack_their_end() {
+    for (upto, expected) in [(200, Integrity::Intact), (usize::MAX, Integrity::New)] {
+        let vfs = with_zeros(upto, &[]);
+        vfs.put(SNAPSHOT, &vfs.read(SNAPSHOT).unwrap());
+        assert_eq!(start(&vfs).1.integrity, expected);
+        assert_eq!(start(&with_zeros(upto, &[LOG])).1.integrity, expected);
     }
+}
+
+#[test]
+fn other_files_are_a_copy_however_far_they_reach() {
+    let recovered = start(&with_zeros(200, &[SNAPSHOT, LOG])).1;
+    assert_eq!(recovered.integrity, Integrity::New);
+    assert!(recovered.copy_of.is_some());
+}
+
+#[test]
+fn a_backup_is_recognized_over_the_files_of_a_stopped_server() {
+    let (vfs, disk) = ten_writes();
+    let backup = vfs.read(STATE).unwrap();
+    disk.close(Zxid::ZERO);
+    vfs.put(STATE, &backup);
+    assert_eq!(start(&vfs).1.integrity, Integrity::New);
 }
 
 #[test]

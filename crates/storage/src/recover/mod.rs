@@ -62,7 +62,7 @@ pub fn recover(
         options,
         sink,
         recorded: State::default(),
-        is_copy: false,
+        provenance: Provenance::Original,
         notes: Vec::new(),
     }
     .run()
@@ -75,8 +75,7 @@ struct Recovery<'a> {
     sink: &'a mut dyn RecoverySink,
     /// The history as recorded in the state file.
     recorded: State,
-    /// Whether the files were copied or restored, perhaps from a running server.
-    is_copy: bool,
+    provenance: Provenance,
     notes: Vec<Note>,
 }
 
@@ -120,9 +119,9 @@ impl Recovery<'_> {
             return Ok(());
         };
         let epochs = EpochStore::new(Arc::clone(self.vfs), &dir).files()?;
-        self.is_copy = file.provenance(self.dirs, &state, &epochs)? != Provenance::Original;
+        self.provenance = file.provenance(self.dirs, &state, &epochs)?;
         // If Java has gone on to a later epoch, its leader may have truncated the history.
-        if !self.is_copy && !state.is_outdated_by(&epochs) {
+        if self.provenance != Provenance::Copied && !state.is_outdated_by(&epochs) {
             self.recorded = state;
         }
         Ok(())
@@ -131,7 +130,7 @@ impl Recovery<'_> {
     /// Runs before any truncation: what looks like a torn write may be damage.
     fn check_end(&self, reached: Zxid) -> Result<(), RecoveryError> {
         let (dir, recorded) = (self.dirs.log_dir(), self.recorded.durable);
-        if reached >= recorded {
+        if reached >= recorded || self.provenance != Provenance::Original {
             return Ok(());
         }
         let has_logs = !names::logs(&**self.vfs, &dir)?.is_empty();

@@ -6,6 +6,7 @@ use jute::{Limits, Reader};
 use proto::{TxnHeader, TxnRecord, Zxid, planted};
 
 use super::{Note, PROGRESS_EVERY, Progress, Recovery, RecoveryError};
+use crate::Provenance;
 use crate::log::{self, LogChain, LogRecord};
 
 impl Recovery<'_> {
@@ -15,7 +16,7 @@ impl Recovery<'_> {
         let mut replayed = Replayed { last: after, has_predecessor, ..Replayed::default() };
         let mut chain =
             LogChain::open(&**self.vfs, &self.dirs.log_dir(), after, self.options.limits)?;
-        chain.set_is_copy(self.is_copy);
+        chain.set_is_copy(self.provenance == Provenance::Copied);
         let strays = chain.strays().iter();
         self.notes.extend(strays.map(|log| Note::IgnoredStray { path: log.path.clone() }));
         let mut is_sorted = false;

@@ -4,7 +4,7 @@ use std::ops::Range;
 use std::path::{Path, PathBuf};
 use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
 
-use super::{Entry, Lock, OpenMode, Vfs, VfsFile};
+use super::{Entry, FileId, Lock, OpenMode, Vfs, VfsFile};
 
 /// What a disk writes as a whole or not at all.
 const SECTOR: usize = 512;
@@ -56,6 +56,8 @@ struct Inode {
     current: Vec<u8>,
     pending: Vec<FileOp>,
     modified: u64,
+    /// How often [`MemVfs::put`] has written it.
+    puts: u64,
 }
 
 #[derive(Debug, Clone)]
@@ -153,7 +155,9 @@ impl MemVfs {
             state.inodes.len() - 1
         });
         let bytes = bytes.to_vec();
-        state.inodes[id] = Inode { durable: bytes.clone(), current: bytes, ..Inode::default() };
+        let puts = state.inodes[id].puts + 1;
+        state.inodes[id] =
+            Inode { puts, durable: bytes.clone(), current: bytes, ..Inode::default() };
         let dir = state.dirs.entry(dir).or_default();
         dir.durable.insert(name.clone(), id);
         dir.current.insert(name, id);
@@ -208,8 +212,10 @@ impl Vfs for MemVfs {
         Ok(state.inodes[state.find(path)?].describe(&name))
     }
 
-    fn file_id(&self, path: &Path) -> io::Result<u64> {
-        Ok(self.state().find(path)? as u64 + 1)
+    fn file_id(&self, path: &Path) -> io::Result<FileId> {
+        let state = self.state();
+        let id = state.find(path)?;
+        Ok(FileId { identity: id as u64 + 1, change: state.inodes[id].puts })
     }
 
     fn is_writable(&self, dir: &Path) -> bool {
@@ -431,7 +437,7 @@ impl Inode {
             Crash::KeepAll => self.current.clone(),
             Crash::Torn(_) => self.torn(rng),
         };
-        Inode { durable: content.clone(), current: content, ..Inode::default() }
+        Inode { durable: content.clone(), current: content, puts: self.puts, ..Inode::default() }
     }
 
     /// Each sector shows its content at some moment since the last sync, so does the length.

@@ -50,6 +50,15 @@ pub struct Entry {
     pub modified_ms: i64,
 }
 
+/// What tells a file from a copy of it; zeros for no file.
+#[derive(Debug, Clone, Copy, PartialEq, Eq, Default)]
+pub struct FileId {
+    /// Stays when the file is written, renamed or given another owner.
+    pub identity: u64,
+    /// Changes when it is overwritten, and also when it is given another owner.
+    pub change: u64,
+}
+
 /// A file system. [`OsVfs`] is the real one, [`MemVfs`] one that crashes on demand.
 pub trait Vfs: Send + Sync + fmt::Debug {
     /// Opens a file.
@@ -58,9 +67,8 @@ pub trait Vfs: Send + Sync + fmt::Debug {
     fn list(&self, dir: &Path) -> io::Result<Vec<Entry>>;
     /// One file or directory; `NotFound` when it is missing.
     fn metadata(&self, path: &Path) -> io::Result<Entry>;
-    /// A number that a file keeps when it is written, renamed or given another owner, and that a
-    /// copy of it does not have.
-    fn file_id(&self, path: &Path) -> io::Result<u64>;
+    /// What tells a file from a copy of it.
+    fn file_id(&self, path: &Path) -> io::Result<FileId>;
     /// Whether this process may create files in `dir`.
     fn is_writable(&self, dir: &Path) -> bool;
     /// Whether two paths name one directory, through links or mounts too.

@@ -5,6 +5,7 @@ use std::collections::BTreeSet;
 
 use proto::{ServerId, Zxid};
 
+use super::LearnerId;
 use super::machine::Leader;
 use super::peer::{Peer, Stage};
 use crate::history::History;
@@ -22,6 +23,12 @@ pub(crate) struct Doubts {
 impl Leader {
     pub(crate) fn set_doubts(&mut self, doubts: Doubts) {
         self.doubts = doubts;
+    }
+
+    /// Whether this learner was sent a snapshot, and has not acknowledged it.
+    pub fn is_sending_snapshot(&self, learner: LearnerId) -> bool {
+        let stage = self.peers.get(&learner).map(|peer| peer.stage);
+        matches!(stage, Some(Stage::Synchronizing { by_snapshot: true, .. }))
     }
 
     /// The plan for a learner that ends at `last`; `None` if it would copy a disputed tree.

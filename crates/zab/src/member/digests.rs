@@ -30,6 +30,8 @@ pub struct Digests {
     pub differs: bool,
     /// Whether digests are turned off, so that nothing can ever be compared.
     pub are_disabled: bool,
+    /// The last zxid of the tree, if no client has ever changed a node in it.
+    pub unused_upto: Option<Zxid>,
 }
 
 /// What a member knows about its present tree.

@@ -21,7 +21,7 @@ impl Member {
         if let Some((own_id, other_id)) = own_id.zip(present.quorums_ensemble())
             && own_id != other_id
         {
-            return quorum_is_other_ensemble(present, own, own_id, other_id);
+            return quorum_is_other_ensemble(present, self.has_data(own), own_id, other_id);
         }
         match self.recovered.integrity {
             // Once it has chosen a leader, that leader's first promise is no sign of a past.
@@ -45,10 +45,10 @@ impl Member {
         Some(Cause::MetHistory(server))
     }
 
-    /// An ensemble without a transaction meets a voter that brings data, such as a restored backup.
+    /// An ensemble that has never had a node meets a voter that brings data, such as a restored backup.
     ///
-    /// No acknowledged write is lost: this server has logged no transaction, so it has acknowledged
-    /// none, and a server that has one never applies this rule. It gives up its ensemble id, but not
+    /// No acknowledged write is lost: this server has logged nothing but sessions,
+    /// and a server that has more never applies this rule. It gives up its ensemble id, but not
     /// the epoch that it has accepted, so no earlier leader can commit with its help.
     fn empty_ensemble_meets_data(&self, present: &Present<'_>, own: HistoryEnd) -> Option<Cause> {
         // An empty history may also be one that lags behind.
@@ -57,7 +57,7 @@ impl Member {
         };
         let is_nobody_ahead = present.absent().is_empty() && !present.iter().any(is_ahead);
         let is_up_to_date = self.zab_state() == ZabState::Broadcast || is_nobody_ahead;
-        if own.zxid != Zxid::ZERO || !is_up_to_date {
+        if self.has_data(own) || !is_up_to_date {
             return None;
         }
         let (server, _) = present
@@ -72,7 +72,7 @@ impl Member {
         report.state == ServerState::Leading
             && !report.has_data()
             && matches!(self.recovered.integrity, Integrity::New | Integrity::Joining)
-            && self.recovered.position.last > Zxid::ZERO
+            && self.has_data(self.recovered.position.history_end())
             && self.quorums.is_voter(self.me)
     }
 
@@ -84,7 +84,12 @@ impl Member {
             Integrity::New | Integrity::Joining => report.state == ServerState::Looking,
             Integrity::Uninitialized | Integrity::Damaged { .. } => false,
         };
-        is_outsider && status.history_end.zxid > Zxid::ZERO
+        is_outsider && report.has_data()
+    }
+
+    /// Whether this server's history, which ends at `own`, has more than sessions.
+    pub(super) fn has_data(&self, own: HistoryEnd) -> bool {
+        own.zxid > Zxid::ZERO && self.verification.digests.unused_upto != Some(own.zxid)
     }
 }
 
@@ -95,7 +100,7 @@ impl Member {
 /// ensemble counts as damaged, and so is set aside.
 fn quorum_is_other_ensemble(
     present: &Present<'_>,
-    own: HistoryEnd,
+    has_data: bool,
     own_id: u64,
     other_id: u64,
 ) -> Option<Cause> {
@@ -103,7 +108,7 @@ fn quorum_is_other_ensemble(
         EnsembleId::confirmed(report.ensemble()) == Some(other_id) && report.has_data()
     };
     // An ensemble without data does not outweigh this server: it is about to be superseded.
-    if own.zxid != Zxid::ZERO && !present.iter().any(has_their_data) {
+    if has_data && !present.iter().any(has_their_data) {
         return None;
     }
     Some(Cause::OtherEnsemble { own: own_id, others: other_id })

@@ -153,6 +153,7 @@ impl Member {
             digests: self.verification.digests.recent.clone(),
             client_port: self.settings.client_port,
             has_access_control: true,
+            is_unused: !self.has_data(self.history_end(history)),
             copy_of: self.recovered.copy_of,
         }
     }

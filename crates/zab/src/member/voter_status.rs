@@ -46,9 +46,11 @@ impl Report {
         self.integrity() == Integrity::Intact
     }
 
-    /// Whether it has a transaction, or may have.
+    /// Whether it has ever had a node, or may have.
     pub(super) fn has_data(&self) -> bool {
-        self.status.as_ref().is_none_or(|status| status.history_end.zxid > Zxid::ZERO)
+        self.status
+            .as_ref()
+            .is_none_or(|status| status.history_end.zxid > Zxid::ZERO && !status.is_unused)
     }
 
     /// The ensemble id of a damaged server is ignored.

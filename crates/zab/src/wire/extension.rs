@@ -7,7 +7,7 @@ use proto::{ServerId, Zxid};
 use crate::Epoch;
 use crate::election::HistoryEnd;
 use crate::history::{Fingerprint, RecordHash};
-use crate::integrity::{EnsembleId, Integrity};
+use crate::integrity::{EnsembleId, Integrity, UNKNOWN_SOURCE};
 
 const TAG: i32 = 0x6f78_0001;
 /// More digests than any server sends.
@@ -130,6 +130,8 @@ pub struct Status {
     pub has_access_control: bool,
     /// See [`crate::integrity::Recovered::copy_of`]. Earlier releases end before this field.
     pub copy_of: Option<ServerId>,
+    /// Whether its history has only sessions, and no node. Earlier releases end before this field.
+    pub is_unused: bool,
 }
 
 impl Status {
@@ -164,6 +166,7 @@ impl Status {
             out.put_bool(flag);
         }
         out.put_i64(self.copy_of.map_or(-1, |server| server.0));
+        out.put_bool(self.is_unused);
     }
 
     pub(super) fn decode(r: &mut Reader<'_>) -> Option<Self> {
@@ -188,7 +191,9 @@ impl Status {
             digests: digests(r)?,
             client_port: r.i32().ok().and_then(|port| port.try_into().ok()).unwrap_or(0),
             has_access_control: r.slice(3).is_ok_and(|flags| flags[1] != 0),
-            copy_of: r.i64().ok().filter(|id| *id >= 0).map(ServerId),
+            // An earlier release does not remember whether it has taken a snapshot.
+            copy_of: Some(r.i64().map_or(UNKNOWN_SOURCE, ServerId)).filter(|id| id.0 >= 0),
+            is_unused: r.bool().unwrap_or(false),
         })
     }
 }
@@ -244,13 +249,14 @@ mod tests {
                 digests: vec![(Zxid::new(3, 8), -5); at],
                 client_port: 2181,
                 has_access_control: at == 3,
+                is_unused: at == 1,
                 copy_of: (at == 2).then_some(ServerId(0)),
             };
             let mut bytes = Vec::new();
             status.encode(&mut bytes);
             assert_eq!(Status::decode(&mut Reader::new(&bytes)), Some(status));
             assert!(
-                (0..bytes.len() - size_of::<i32>() - 3 * size_of::<bool>() - size_of::<i64>())
+                (0..bytes.len() - size_of::<i32>() - 4 * size_of::<bool>() - size_of::<i64>())
                     .all(|len| Status::decode(&mut Reader::new(&bytes[..len])).is_none())
             );
         }

@@ -9,7 +9,7 @@ use std::sync::{Arc, Mutex};
 use std::time::{Duration, Instant};
 
 use proto::Zxid;
-use storage::vfs::{Entry, Lock, OpenMode, OsVfs, Vfs, VfsFile};
+use storage::vfs::{Entry, FileId, Lock, OpenMode, OsVfs, Vfs, VfsFile};
 use storage::zxid_of;
 
 use super::lock;
@@ -79,7 +79,7 @@ impl Vfs for Readers {
         OsVfs.list(dir)
     }
 
-    fn file_id(&self, path: &Path) -> io::Result<u64> {
+    fn file_id(&self, path: &Path) -> io::Result<FileId> {
         OsVfs.file_id(path)
     }
 

@@ -11,7 +11,7 @@ use std::time::UNIX_EPOCH;
 
 use self::write_behind::WriteBehind;
 use super::blocks::is_whole;
-use super::{Entry, Lock, OpenMode, Vfs, VfsFile};
+use super::{Entry, FileId, Lock, OpenMode, Vfs, VfsFile};
 
 /// The operating system's files.
 #[derive(Debug, Clone, Copy, Default)]
@@ -60,7 +60,7 @@ impl Vfs for OsVfs {
         Ok(describe(name.unwrap_or_default(), &fs::metadata(path)?))
     }
 
-    fn file_id(&self, path: &Path) -> io::Result<u64> {
+    fn file_id(&self, path: &Path) -> io::Result<FileId> {
         system::file_id(path)
     }
 

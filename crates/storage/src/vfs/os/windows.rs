@@ -6,6 +6,8 @@ use std::ops::Range;
 use std::os::windows::fs::{FileExt as _, OpenOptionsExt as _};
 use std::path::Path;
 
+use crate::vfs::FileId;
+
 /// Others may read the file while it is open.
 const FILE_SHARE_READ: u32 = 1;
 /// Without it a directory cannot be opened.
@@ -94,8 +96,8 @@ pub(super) fn lock(path: &Path, holder: &str) -> io::Result<Option<File>> {
     Ok(Some(file))
 }
 
-/// The time of creation.
-pub(super) fn file_id(path: &Path) -> io::Result<u64> {
+pub(super) fn file_id(path: &Path) -> io::Result<FileId> {
     use std::os::windows::fs::MetadataExt as _;
-    Ok(path.metadata()?.creation_time())
+    let meta = path.metadata()?;
+    Ok(FileId { identity: meta.creation_time(), change: meta.last_write_time() })
 }

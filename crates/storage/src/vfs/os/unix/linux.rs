@@ -9,6 +9,8 @@ use std::path::Path;
 
 use rustix::fs::{Advice, AtFlags, CWD, FallocateFlags, OFlags, StatxFlags};
 
+use crate::vfs::FileId;
+
 /// Switches direct I/O on or off.
 pub fn set_uncached(file: &File, is_uncached: bool) -> io::Result<()> {
     let mut flags = rustix::fs::fcntl_getfl(file)?;
@@ -37,11 +39,13 @@ pub fn sync_all(file: &File) -> io::Result<()> {
 
 /// The time of creation where there is one. Inode numbers are reused at once on ext4, and change
 /// with every mount of some network file systems.
-pub fn file_id(path: &Path) -> io::Result<u64> {
-    match rustix::fs::statx(CWD, path, AtFlags::empty(), StatxFlags::BTIME) {
+pub fn file_id(path: &Path) -> io::Result<FileId> {
+    let meta = path.metadata()?;
+    let identity = match rustix::fs::statx(CWD, path, AtFlags::empty(), StatxFlags::BTIME) {
         Ok(stat) if stat.stx_mask & StatxFlags::BTIME.bits() != 0 && stat.stx_btime.tv_sec > 0 => {
-            Ok((stat.stx_btime.tv_sec as u64) << 30 | u64::from(stat.stx_btime.tv_nsec))
+            (stat.stx_btime.tv_sec as u64) << 30 | u64::from(stat.stx_btime.tv_nsec)
         }
-        _ => Ok(path.metadata()?.ino()),
-    }
+        _ => meta.ino(),
+    };
+    Ok(FileId { identity, change: (meta.ctime() as u64) << 30 | meta.ctime_nsec() as u64 })
 }

@@ -8,6 +8,8 @@ use std::path::Path;
 
 use rustix::io::Errno;
 
+use crate::vfs::FileId;
+
 pub use self::sync_all as sync_data;
 
 /// Switches `F_NOCACHE` on or off.
@@ -33,6 +35,10 @@ pub fn sync_all(file: &File) -> io::Result<()> {
 }
 
 /// APFS never reuses an inode number, whereas a copy may keep the time of creation.
-pub fn file_id(path: &Path) -> io::Result<u64> {
-    Ok(path.metadata()?.ino())
+pub fn file_id(path: &Path) -> io::Result<FileId> {
+    let meta = path.metadata()?;
+    Ok(FileId {
+        identity: meta.ino(),
+        change: (meta.ctime() as u64) << 30 | meta.ctime_nsec() as u64,
+    })
 }
