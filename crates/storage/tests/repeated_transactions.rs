@@ -5,7 +5,7 @@ use std::sync::Arc;
 use jute::Limits;
 use proto::Zxid;
 use storage::log::LogWriter;
-use storage::vfs::{MemVfs, Vfs};
+use storage::vfs::{Crash, MemVfs, Vfs};
 use storage::{Note, RecoveryError, RecoveryOptions, entries, remove_before, truncate};
 
 use crate::common::*;
@@ -40,12 +40,16 @@ fn put_log_named(files: &MemVfs, name: i64, records: &[Vec<u8>]) {
 }
 
 fn directory(snapshot: i64, logs: &[&[i64]]) -> Arc<dyn Vfs> {
+    Arc::new(disk(snapshot, logs))
+}
+
+fn disk(snapshot: i64, logs: &[&[i64]]) -> MemVfs {
     let (files, vfs) = mem();
     write_snapshot(&vfs, &dirs().snap_dir(), snapshot).unwrap();
     for zxids in logs {
         put_log(&files, &zxids.iter().map(|zxid| txn_bytes(*zxid, b"x")).collect::<Vec<_>>());
     }
-    vfs
+    files
 }
 
 const REPEATS: [&[&[i64]]; 7] = [
@@ -231,8 +235,10 @@ fn logs_out_of_order_are_sorted_once() {
 
 #[test]
 fn logs_out_of_order_with_a_hole_or_a_dropped_transaction_stay_as_they_are() {
-    for next in [5, EPOCH_2 + 1] {
-        let vfs = directory(0, &[&[1, 3], &[2, next]]);
+    let histories: [&[&[i64]]; 3] =
+        [&[&[1, 3], &[2, 5]], &[&[1, 3, 2], &[2, EPOCH_2 + 1]], &[&[1, 3], &[2, EPOCH_2 + 1, 4]]];
+    for logs in histories {
+        let vfs = directory(0, logs);
         let logs = || storage::logs(&*vfs, &dirs().log_dir()).unwrap();
         let before = logs();
         assert!(matches!(load(&vfs), Err(RecoveryError::Gap { found: Zxid(3), .. })));
@@ -324,4 +330,41 @@ fn an_empty_log_does_not_hide_what_the_next_epoch_has_left_out() {
     put_log_named(&files, 3, &[]);
     put_log(&files, &[txn_bytes(EPOCH_2 + 1, b"x")]);
     assert_eq!(load(&vfs).unwrap().1.zxids(), [1, 2, 3, 4, EPOCH_2 + 1]);
+}
+
+#[test]
+fn interleaved_logs_load_completely_after_a_crash_at_any_point() {
+    const E1: i64 = EPOCH_2 + 1;
+    const E2: i64 = EPOCH_2 + 2;
+    let histories: [&[&[i64]]; 10] = [
+        &[&[1, 2, 3, 4, 6], &[5]],
+        &[&[1, 2, 3, 4, 6], &[5, 7]],
+        &[&[1, 2, 3, 4, 6], &[5], &[E1]],
+        &[&[1, 2, 3, 4, 6], &[5, E1]],
+        &[&[1, 2, 3, 5, 6], &[4]],
+        &[&[1, 2, 3, 4, 5, 7, 6, E1]],
+        &[&[1, 2, 3, 4, 5], &[7, 6, E1]],
+        &[&[1, 2, 3, 4, 5, 6], &[E1, 5, E2]],
+        &[&[1, 2, 5, 3], &[6, 7, 4, 5, 8], &[9, E2, E1]],
+        &[&[1, 2, 6, 7, 3, 8, 4, 9], &[5, E2], &[E1]],
+    ];
+    for logs in histories {
+        let mut all = logs.concat();
+        all.sort_unstable();
+        all.dedup();
+        let start = |files: &MemVfs| {
+            let vfs: Arc<dyn Vfs> = Arc::new(files.clone());
+            load(&vfs).map(|(_, seen)| seen.zxids()).map_err(|error| error.to_string())
+        };
+        let whole = disk(4, logs).crash(Crash::KeepAll);
+        assert_eq!(start(&whole).as_ref(), Ok(&all), "{logs:?}");
+        for call in 0..=whole.calls() {
+            let files = disk(4, logs).crash(Crash::KeepAll);
+            files.stop_at(call);
+            drop(start(&files));
+            for how in [Crash::KeepAll, Crash::LoseUnsynced, Crash::Torn(call)] {
+                assert_eq!(start(&files.crash(how)).as_ref(), Ok(&all), "{logs:?} {call} {how:?}");
+            }
+        }
+    }
 }

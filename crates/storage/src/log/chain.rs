@@ -137,7 +137,7 @@ impl<'a> LogChain<'a> {
     }
 
     fn close(&mut self, reader: &LogReader) -> Result<()> {
-        self.repeats.finish_log(reader.path());
+        self.repeats.finish_log(reader);
         let Some(Tail::Torn { offset }) = reader.tail() else { return Ok(()) };
         let path = reader.path().to_path_buf();
         if !self.files.is_empty() {

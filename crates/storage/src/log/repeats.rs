@@ -25,6 +25,8 @@ pub(super) struct Repeats<'a> {
     /// Records up to here are not used, so their copies need no comparison.
     unused_upto: Zxid,
     highest: Option<Zxid>,
+    /// The end of Oxkeeper's last log. An interrupted sort leaves copies of its records, in any order.
+    settled_upto: Option<Zxid>,
     /// The logs that were read to their end, each with the highest zxid until then.
     finished: Vec<(PathBuf, Zxid)>,
     /// The previous record, if it was a repeat.
@@ -41,14 +43,18 @@ impl<'a> Repeats<'a> {
             limits,
             unused_upto,
             highest: None,
+            settled_upto: None,
             finished,
             repeated: None,
             originals: None,
         }
     }
 
-    pub(super) fn finish_log(&mut self, path: &Path) {
-        self.finished.extend(self.highest.map(|highest| (path.to_path_buf(), highest)));
+    pub(super) fn finish_log(&mut self, log: &LogReader) {
+        if log.is_own() {
+            self.settled_upto = self.highest;
+        }
+        self.finished.extend(self.highest.map(|highest| (log.path().to_path_buf(), highest)));
         // A server that restarts goes on from the highest zxid, wherever the last repeat ended.
         self.repeated = None;
     }
@@ -57,6 +63,7 @@ impl<'a> Repeats<'a> {
     pub(super) fn is_repeat(&mut self, path: &Path, record: LogRecord<'_>) -> Result<bool> {
         if let Some(previous) = self.repeated.take()
             && previous.epoch() < record.zxid.epoch()
+            && self.settled_upto < Some(record.zxid)
         {
             self.check_epoch_end(previous, path, record)?;
         }
@@ -76,6 +83,11 @@ impl<'a> Repeats<'a> {
         let Some(dropped) = next.map(|it| zxid_in(&it)).filter(|it| *it < record.zxid) else {
             return Ok(());
         };
+        // A repeat in the middle of a later epoch does not tell where its own has ended.
+        let first = self.original_from(Zxid::new(record.zxid.epoch(), 0), path)?;
+        if first.is_some_and(|first| zxid_in(&first) < record.zxid) {
+            return Ok(());
+        }
         let reason = format!(
             "it repeats the transactions up to {end}, and goes on with {} without {dropped}",
             record.zxid

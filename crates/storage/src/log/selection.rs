@@ -2,8 +2,8 @@
 //!
 //! Reading begins with the last log named at or below the next zxid (`FileTxnLog.getLogFiles`).
 //! Java may have begun that one with second copies, so an earlier log that adds later transactions
-//! is read too, unless it is a stray. A stray contradicts the logs that are read, or shares no
-//! record with any log.
+//! is read too, unless it is a stray. A stray contradicts the logs that are read, or nothing
+//! links it to them.
 
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -103,7 +103,9 @@ impl Search<'_> {
             return Verdict::Redundant;
         }
         let is_read_by_java = self.first_for_java == Some(log);
-        if !is_read_by_java && contradicts(self.later_headers(), Some(self.after), &records) {
+        let candidate =
+            Candidate { records: &records, is_own: !self.is_from_java(log), after: self.after };
+        if !is_read_by_java && candidate.contradicts(self.later_headers(), Some(self.after)) {
             return Verdict::Stray;
         }
         // An empty log still has the name of the record that it was to begin with.
@@ -111,11 +113,20 @@ impl Search<'_> {
         if known.is_empty() && (is_read_by_java || has_name) {
             return Verdict::Needed;
         }
-        let mut others = nearby.iter().filter(|it| *it != log).flat_map(|it| self.headers(it));
-        let shares_record = others.any(|other| records.get(&zxid_in(&other)) == Some(&other));
-        let is_contradicted =
-            accepted.iter().any(|other| contradicts(self.headers(other), None, &records));
-        if shares_record && !is_contradicted { Verdict::Needed } else { Verdict::Stray }
+        if accepted.iter().any(|other| candidate.contradicts(self.headers(other), None)) {
+            return Verdict::Stray;
+        }
+        let others = || nearby.iter().filter(|it| *it != log).flat_map(|it| self.headers(it));
+        if others().any(|other| records.get(&zxid_in(&other)) == Some(&other)) {
+            return Verdict::Needed;
+        }
+        // Threads that append in turns spread one history over logs that have no zxid in common.
+        let is_disjoint = others().all(|other| !records.contains_key(&zxid_in(&other)));
+        let is_linked = is_disjoint
+            && records.contains_key(&log.zxid)
+            && (is_read_by_java
+                || candidate.has_hole_filled_by(others().chain(self.later_headers())));
+        if is_linked { Verdict::Needed } else { Verdict::Stray }
     }
 
     /// Ends at Oxkeeper's logs, which leave nothing out: they go on from the highest zxid.
@@ -139,17 +150,41 @@ impl Search<'_> {
     }
 }
 
-/// Whether `headers` have another record at one of these zxids, or begin a new epoch without one.
-fn contradicts(
-    mut headers: impl Iterator<Item = Header>,
-    mut previous: Option<Zxid>,
-    records: &Records,
-) -> bool {
-    headers.any(|header| {
-        let zxid = zxid_in(&header);
-        let epoch_end = previous.replace(zxid).filter(|it| it.epoch() < zxid.epoch());
-        let is_left_out =
-            |end: Zxid| records.range(..zxid).next_back().is_some_and(|(before, _)| *before > end);
-        records.get(&zxid).is_some_and(|it| *it != header) || epoch_end.is_some_and(is_left_out)
-    })
+/// An earlier log with records beyond `after`.
+struct Candidate<'a> {
+    records: &'a Records,
+    is_own: bool,
+    after: Zxid,
+}
+
+impl Candidate<'_> {
+    /// Whether `headers` have another record at one of its zxids, or begin a new epoch without one.
+    fn contradicts(
+        &self,
+        mut headers: impl Iterator<Item = Header>,
+        mut previous: Option<Zxid>,
+    ) -> bool {
+        headers.any(|header| {
+            let zxid = zxid_in(&header);
+            let epoch_end = previous.replace(zxid).filter(|it| it.epoch() < zxid.epoch());
+            self.records.get(&zxid).is_some_and(|it| *it != header)
+                || epoch_end.is_some_and(|end| self.has_dropped_between(end, zxid))
+        })
+    }
+
+    fn has_dropped_between(&self, end: Zxid, next: Zxid) -> bool {
+        // A record that only comes late does not tell where its epoch has ended.
+        let is_repeat = end <= self.after || self.records.contains_key(&end);
+        // Oxkeeper logs a new epoch only after records that were committed.
+        let is_settled = self.is_own && self.records.contains_key(&next);
+        let last = self.records.range(..next).next_back().map(|(zxid, _)| *zxid);
+        is_repeat && !is_settled && last.is_some_and(|it| it > end && it.epoch() < next.epoch())
+    }
+
+    fn has_hole_filled_by(&self, headers: impl Iterator<Item = Header>) -> bool {
+        let others: BTreeSet<Zxid> = headers.map(|header| zxid_in(&header)).collect();
+        let neighbours = self.records.keys().zip(self.records.keys().skip(1));
+        let mut holes = neighbours.map(|(before, next)| before.next().0..next.0);
+        holes.any(|mut hole| !hole.is_empty() && hole.all(|zxid| others.contains(&Zxid(zxid))))
+    }
 }

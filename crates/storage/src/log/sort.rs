@@ -10,7 +10,7 @@ use std::path::Path;
 
 use proto::Zxid;
 
-use super::format::{FRAME_OVERHEAD, HEADER_LEN};
+use super::format::{self, FRAME_HEAD, HEADER_LEN};
 use super::reader::{LogReader, Tail};
 use super::repeats::Header;
 use super::selection::select_logs;
@@ -74,22 +74,28 @@ fn index(
 ) -> Option<Index> {
     let mut index = Index::new();
     let mut epoch_changes = Vec::new();
-    let mut previous = after;
+    let mut highest = after;
     for (log, file) in logs.iter().enumerate() {
         let reader = LogReader::open(vfs, &file.path, options.limits).ok();
         let mut reader = reader.filter(|reader| !reader.is_own())?;
+        let mut repeated = None;
         while let Some(record) = reader.next().ok()? {
             let header = *record.txn.first_chunk()?;
             let extent =
-                Extent { log, offset: record.offset, len: record.txn.len() + FRAME_OVERHEAD };
+                Extent { log, offset: record.offset + FRAME_HEAD as u64, len: record.txn.len() };
+            let is_repeat = record.zxid <= after || index.contains_key(&record.zxid);
             let (known, _) = index.entry(record.zxid).or_insert((header, extent));
             if *known != header {
                 return None;
             }
-            if previous.epoch() < record.zxid.epoch() {
-                epoch_changes.push(previous.next()..Zxid::new(record.zxid.epoch(), 0));
+            // An epoch ends with its highest record, or with the last that a leader has sent again.
+            let end = repeated.unwrap_or(highest);
+            let start = Zxid::new(record.zxid.epoch(), 0);
+            if end < start && index.range(start..record.zxid).next().is_none() {
+                epoch_changes.push(end.next()..start);
             }
-            previous = record.zxid.max(after);
+            repeated = is_repeat.then_some(record.zxid.max(after));
+            highest = highest.max(record.zxid);
         }
         if matches!(reader.tail(), Some(Tail::Torn { .. })) && log + 1 < logs.len() {
             return None;
@@ -102,20 +108,25 @@ fn index(
     (!has_dropped && !is_in_order).then_some(index)
 }
 
+/// The result is in Oxkeeper's format, which tells it from the logs that it replaces.
 fn write(vfs: &dyn Vfs, logs: &[NamedFile], index: &Index, path: &Path) -> std::io::Result<()> {
     let sources = logs.iter().map(|log| vfs.open(&log.path, OpenMode::Read));
     let sources = sources.collect::<std::io::Result<Vec<_>>>()?;
     let mut file = vfs.open(path, OpenMode::Create)?;
-    let file_header = Extent { log: 0, offset: 0, len: HEADER_LEN };
+    file.write_all_at(&format::header(), 0)?;
     let mut bytes = Vec::new();
-    let mut end = 0;
-    for extent in [file_header].into_iter().chain(index.values().map(|(_, extent)| *extent)) {
+    let mut record = Vec::new();
+    let mut end = HEADER_LEN as u64;
+    for (_, extent) in index.values() {
         bytes.resize(extent.len, 0);
         if read_full(&*sources[extent.log], &mut bytes, extent.offset)? < extent.len {
             return Err(ErrorKind::UnexpectedEof.into());
         }
-        file.write_all_at(&bytes, end)?;
-        end += extent.len as u64;
+        record.resize(format::record_len(&bytes), 0);
+        // The file is synced before it counts, so each record vouches for all before it.
+        format::put_record(&mut record, &bytes, Some(0));
+        file.write_all_at(&record, end)?;
+        end += record.len() as u64;
     }
     file.sync_data()
 }
