@@ -20,6 +20,8 @@ pub struct Ensemble {
     pub stored_list: Option<StoredList>,
     /// The version of the list in the configuration files, which may be outdated.
     pub configured_version: i64,
+    /// Whether the list of the data directory overrides another one in the configuration files.
+    pub has_outdated_files: bool,
     /// This server's line in the configuration files, if the list in force has none: it was
     /// removed, or has not been added yet.
     pub unlisted_self: Option<Member>,

@@ -22,7 +22,7 @@ pub fn choose(
         Ok(Some(stored)) => stored,
         Ok(None) => return Ok(StoredList::new(configured, pending)),
         // No ensemble has committed a list without a version, so it is no substitute.
-        Err(reason) if read.reconfig_enabled && configured.version == 0 => {
+        Err(reason) if configured.version == 0 && !configured.members.is_empty() => {
             let reason = format!(
                 "Cannot read the server list in {path}: {reason}. Put the ensemble's current list \
                  into the configuration, then delete that file"
@@ -43,7 +43,9 @@ pub fn choose(
     let lines = stored.committed.to_text().replace('\n', " ");
     let differs = !stored.has_servers_of(&configured);
     let may_override = read.reconfig_enabled || (stored.is_recovered() && differs);
-    if !may_override || !stored.descends_from(&configured) {
+    let is_unedited = may_override && stored.descends_from(&configured);
+    // Replaced voters could elect a second leader, whatever else was edited.
+    if !is_unedited && !stored.replaces_voters_of(&configured) {
         if differs {
             notes.push(Note::Ensemble(format!(
                 "The server list of the configuration replaces the one in {path}: {lines}. If the \

@@ -208,14 +208,20 @@ fn ensemble(
         if read.dynamic_config_file.is_some() { pending(path, several_addresses)? } else { None };
     let own = ensemble.my_id.and_then(|id| configured.members.get(&id)).cloned();
     ensemble.configured_version = configured.version;
-    let chosen = list_choice::choose(configured, pending, read, notes)?;
+    let chosen = list_choice::choose(configured.clone(), pending, read, notes)?;
+    ensemble.has_outdated_files = !chosen.has_servers_of(&configured);
     ensemble.membership = chosen.committed.clone();
     ensemble.pending = chosen.pending.clone();
-    ensemble.stored_list = (read.reconfig_enabled || chosen.is_recovered()).then_some(chosen);
+    let is_kept = read.reconfig_enabled || ensemble.has_outdated_files || chosen.is_recovered();
+    ensemble.stored_list = is_kept.then_some(chosen);
     if let Some(own) = &own {
         check_client_addresses(path, own, read)?;
     }
+    let has_static_tls_port = read.secure_client_port.is_some();
     set_client_addresses(&mut ensemble, own.as_ref(), read);
+    if ensemble.membership.version > 0 && !has_static_tls_port {
+        drop_unusable_tls_port(read, Settings(properties), notes);
+    }
     ensemble.unlisted_self = own.filter(|own| !ensemble.membership.members.contains_key(&own.id));
     set_role(&mut ensemble, read.peer_type, notes);
     check_distributed(path, read, &ensemble, Settings(properties))?;
@@ -243,6 +249,7 @@ fn between_servers(read: &StaticFile, settings: Settings<'_>) -> Result<Ensemble
         pending: None,
         stored_list: None,
         configured_version: 0,
+        has_outdated_files: false,
         unlisted_self: None,
         role: Role::Participant,
         standalone_enabled: read.standalone_enabled,
@@ -345,6 +352,21 @@ fn set_client_addresses(
     if let Some(member) = listed.filter(|member| member.client.is_none()) {
         member.client = read.client_address();
         member.client_from_static_file = true;
+    }
+}
+
+/// A client can commit a TLS address for a server that is not set up for it, which must still start.
+fn drop_unusable_tls_port(read: &mut StaticFile, settings: Settings<'_>, notes: &mut Vec<Note>) {
+    if let Some(address) = read.secure_client_address()
+        && read.client_port.is_some()
+        && let Some(missing) = sections::missing_for_tls(settings)
+    {
+        notes.push(Note::Ensemble(format!(
+            "Cannot open the TLS port {address} of this server's line, and starting without it. \
+             Set {missing} and restart, or remove that address with reconfig"
+        )));
+        read.secure_client_port = None;
+        read.secure_client_port_address = None;
     }
 }
 

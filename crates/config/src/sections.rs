@@ -481,6 +481,16 @@ pub fn register_tls_provider(
 const FACTORY: &str = "zookeeper.serverCnxnFactory";
 const NETTY: &str = "org.apache.zookeeper.server.NettyServerCnxnFactory";
 
+/// The setting that a TLS client port needs and does not have.
+pub fn missing_for_tls(settings: Settings<'_>) -> Option<String> {
+    let keys = ["zookeeper.ssl.keyStore.location", "zookeeper.oxkeeper.tls.dir"];
+    if keys.into_iter().all(|name| settings.text(name).is_none_or(str::is_empty)) {
+        return Some("ssl.keyStore.location or oxkeeper.tls.dir".to_owned());
+    }
+    let has_other_factory = settings.text(FACTORY).is_some_and(|factory| factory != NETTY);
+    has_other_factory.then(|| format!("serverCnxnFactory={NETTY}"))
+}
+
 /// Java serves TLS only with this class, so a TLS port implies it.
 pub fn default_to_netty(properties: &mut SystemProperties) {
     if properties.value(FACTORY).is_none() {

@@ -2,7 +2,7 @@
 //!
 //! ```text
 //! format=1
-//! known=<SHA-1>    one line for each list that this server has had, whatever its version
+//! known=<SHA-1>    for each list that this server has had: one of its lines, one of its voters
 //! [committed]
 //! <server lines and version>
 //! [pending]        only while a list is proposed
@@ -14,7 +14,7 @@
 
 use std::collections::BTreeSet;
 use std::fs::{self, File};
-use std::io::{self, Write};
+use std::io::{self, ErrorKind, Write};
 use std::path::{Path, PathBuf};
 
 use membership::{Member, Membership, Properties, Quorum, ReadOptions};
@@ -42,7 +42,7 @@ pub struct StoredList {
 
 impl StoredList {
     pub(crate) fn new(committed: Membership, pending: Option<Membership>) -> Self {
-        StoredList { known: [fingerprint(&committed)].into(), committed, pending, former: None }
+        StoredList { known: fingerprints(&committed).into(), committed, pending, former: None }
     }
 
     /// What to store when a recovery gives `ensemble` this list.
@@ -84,7 +84,7 @@ impl StoredList {
 
     /// Replaces both lists. Once written, a higher version wins over the configuration files.
     pub fn advance(&mut self, committed: Membership, pending: Option<Membership>) {
-        self.known.insert(fingerprint(&committed));
+        self.known.extend(fingerprints(&committed));
         if let Some(former) = &mut self.former {
             former.members.retain(|id, _| !committed.members.contains_key(id));
         }
@@ -94,11 +94,24 @@ impl StoredList {
 
     /// Whether `list` has the committed servers, or is an older list that this server has had.
     pub(crate) fn descends_from(&self, list: &Membership) -> bool {
-        // A static list keeps its version in a recovery.
-        if list.version < self.committed.version || self.is_recovered() {
+        if self.is_newer_than(list) {
             return self.known.contains(&fingerprint(list));
         }
         self.has_servers_of(list)
+    }
+
+    /// Whether `list` has voters that a change has replaced, or is about to replace.
+    pub(crate) fn replaces_voters_of(&self, list: &Membership) -> bool {
+        let voters = voters_fingerprint(list);
+        let mut current = self.pending.iter().chain([&self.committed]);
+        self.is_newer_than(list)
+            && self.known.contains(&voters)
+            && current.any(|list| voters_fingerprint(list) != voters)
+    }
+
+    fn is_newer_than(&self, list: &Membership) -> bool {
+        // A static list keeps its version in a recovery.
+        list.version < self.committed.version || self.is_recovered()
     }
 
     pub(crate) fn has_servers_of(&self, list: &Membership) -> bool {
@@ -117,8 +130,8 @@ impl StoredList {
         file.sync_all()?;
         drop(file);
         fs::rename(temporary, path)?;
-        // Windows cannot open a directory.
-        if cfg!(unix) { File::open(data_dir.join("version-2"))?.sync_all() } else { Ok(()) }
+        let synced = File::open(data_dir.join("version-2")).and_then(|dir| dir.sync_all());
+        synced.or_else(ignore_unsupported)
     }
 
     /// `None` if there is no file, or the data around it was wiped. The error is a reason.
@@ -162,6 +175,17 @@ impl StoredList {
     }
 }
 
+/// Windows and some file systems cannot sync a directory. That is no failure of the disk.
+fn ignore_unsupported(error: io::Error) -> io::Result<()> {
+    /// `ENOTTY`, and the `ENOTSUP` of macOS, have no `ErrorKind`.
+    const CODES: &[i32] = if cfg!(target_os = "macos") { &[25, 45] } else { &[25] };
+    match error.kind() {
+        ErrorKind::InvalidInput | ErrorKind::Unsupported | ErrorKind::PermissionDenied => Ok(()),
+        _ if error.raw_os_error().is_some_and(|code| CODES.contains(&code)) => Ok(()),
+        _ => Err(error),
+    }
+}
+
 /// A script that was written for Java may delete only the files that it knows. A repair, which
 /// moves them to `set-aside`, is no wipe.
 fn is_wiped(data_dir: &Path) -> bool {
@@ -177,6 +201,30 @@ fn fingerprint(list: &Membership) -> String {
     sha1(&Membership { version: 0, ..list.clone() }.to_text())
 }
 
+/// Covers only what decides who forms a quorum.
+fn voters_fingerprint(list: &Membership) -> String {
+    let voters = list
+        .voters()
+        .map(|voter| (voter.id, Member { client: None, secure_client: None, ..voter.clone() }));
+    let voters = Membership { members: voters.collect(), quorum: list.quorum.clone(), version: 0 };
+    sha1(&format!("voters\n{}", voters.to_text()))
+}
+
+fn fingerprints(list: &Membership) -> [String; 2] {
+    [fingerprint(list), voters_fingerprint(list)]
+}
+
 fn sha1(text: &str) -> String {
     Sha1::digest(text).iter().map(|byte| format!("{byte:02x}")).collect()
+}
+
+#[cfg(all(test, target_os = "linux"))]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn only_a_real_failure_to_sync_a_directory_counts() {
+        ignore_unsupported(File::open("/proc").unwrap().sync_all().unwrap_err()).unwrap();
+        ignore_unsupported(ErrorKind::StorageFull.into()).unwrap_err();
+    }
 }

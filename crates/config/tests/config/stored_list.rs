@@ -81,7 +81,7 @@ fn an_edit_wins_with_a_warning() {
     let three = lines(&[1, 2, 3]);
     for text in [
         three.replace("zk", "other"),
-        three + "reconfigEnabled=false",
+        three.replace("zk", "other") + "reconfigEnabled=false",
         dynamic_file(&server, &[1, 2, 3], 7),
     ] {
         let notes = starts_with(&server, &text, &[1, 2, 3], None).notes;
@@ -139,5 +139,36 @@ fn only_a_committed_list_stands_in_for_a_damaged_file() {
         let error = load(&server, &lines(&[1, 2, 3])).unwrap_err().to_string();
         assert!(error.contains("oxkeeper.members: it was edited or damaged"), "{error}");
         starts_with(&server, &dynamic_file(&server, &FIVE, 7), &FIVE, None);
+    }
+}
+
+#[test]
+fn no_other_edit_brings_back_replaced_voters() {
+    let (server, three) = (grown(), lines(&[1, 2, 3]));
+    for text in [
+        format!("{three}reconfigEnabled=false"),
+        three.replace(';', ";127.0.0.1:"),
+        format!("{three}server.6=zk6:2888:3888:observer"),
+        lines(&FIVE).replace(';', ";127.0.0.1:"),
+    ] {
+        let ensemble = starts_with(&server, &text, &FIVE, Some(9)).ensemble;
+        assert!(ensemble.has_outdated_files && ensemble.stored_list.is_some(), "{text}");
+    }
+    store(&server, &three, list(&lines(&FIVE), 20), None);
+    let text = lines(&FIVE) + "server.6=zk6:2888:3888:observer";
+    assert!(!starts_with(&server, &text, &[1, 2, 3, 4, 5, 6], None).ensemble.has_outdated_files);
+}
+
+#[test]
+fn a_committed_tls_port_stays_closed_until_it_is_set_up() {
+    let (server, text) = (grown(), lines(&[1, 2, 3]));
+    store(&server, &text, list(&text.replace("2181", "2181;2281"), 20), None);
+    let keys = "ssl.keyStore.location=%/key.pem\n";
+    let nio = format!("{keys}serverCnxnFactory=org.apache.zookeeper.server.NIOServerCnxnFactory");
+    for (more, port) in [("", None), (nio.as_str(), None), (keys, Some(2281))] {
+        let config = loaded(load(&server, &format!("{text}{more}")));
+        assert_eq!(config.listeners.secure.map(|it| it.port), port, "{more}");
+        let is_noted = config.notes.iter().any(|it| it.to_string().contains("open the TLS port"));
+        assert_eq!(is_noted, port.is_none(), "{more}");
     }
 }

@@ -172,6 +172,16 @@ impl<'a> Switch<'a> {
         is_started: bool,
     ) -> Result<Vec<String>, Failure> {
         let (new_name, old_name) = (wanted.name(), wanted.other().name());
+        if wanted == Kind::Java && self.config.ensemble.has_outdated_files {
+            let list = self.config.ensemble.membership.to_text();
+            let lines: Vec<_> = list.lines().filter(|line| !line.starts_with("version=")).collect();
+            return Err(Failure::new(format!(
+                "nothing was changed, because Java would start with the outdated server list of {}. \
+                 Replace that list with these lines, and run this again: {}",
+                self.site.config_file.display(),
+                lines.join(" ")
+            )));
+        }
         if self.java.is_none() && self.commands.start(Kind::Java).is_none() {
             return Err(Failure::invalid(
                 "no swap has noted how Java is started; pass --start-java COMMAND",
