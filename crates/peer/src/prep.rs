@@ -392,6 +392,9 @@ impl Prep<'_> {
         let leader = self.member.and_then(Member::leader).ok_or(ErrorCode::Unimplemented)?;
         let view = leader.view().ok_or(ErrorCode::Unimplemented)?;
         let next = change(view, wish, self.zxid, rules)?;
+        if !leader.can_learners_read(&next) {
+            return Err(ErrorCode::BadArguments);
+        }
         if !leader.has_synced_quorum(&next) {
             return Err(ErrorCode::NewConfigNoQuorum);
         }

@@ -1,6 +1,7 @@
 //! Ensembles whose server list clients change while others work.
 
 use std::fs;
+use std::process::Command;
 use std::time::{Duration, Instant};
 
 use conformance::population::super_client;
@@ -9,6 +10,7 @@ use proto::{ErrorCode, OpCode};
 use testkit::client::{self, Body, request};
 use testkit::ensemble::{Ensemble, EnsembleOptions, Mode, MyId, TIMEOUT};
 use testkit::java::ServerKind::{self, Java, Ox};
+use testkit::java::ox_binary;
 
 use super::load::survives;
 use super::mixed::has_java;
@@ -199,10 +201,35 @@ fn the_stored_list_outlasts_unwritable_and_regenerated_files() {
     for id in 1..=3 {
         assert!(ensemble.output(id).contains("configuration is outdated"), "{id}");
     }
+    if cfg!(target_os = "linux") {
+        for (id, is_outdated) in [(1, true), (3, false)] {
+            let mut rollback = Command::new(ox_binary().unwrap());
+            rollback.args(["migrate", "rollback", "--dry-run"]).arg(ensemble.config_dir(id));
+            let errors = String::from_utf8(rollback.output().unwrap().stderr).unwrap();
+            assert_eq!(errors.contains("outdated server list"), is_outdated, "{errors}");
+        }
+    }
     let main = fs::read_to_string(ensemble.config_dir(3).join("zoo.cfg")).unwrap();
     assert!(main.contains("dynamicConfigFile="), "Java would not find the list: {main}");
     change(&ensemble, 3, &join(ensemble.spec(1))).unwrap();
     all_have_voters(&mut ensemble, &[1, 3]);
+}
+
+#[test]
+fn a_first_tls_address_waits_until_all_can_read_it() {
+    if !has_java("a_first_tls_address_waits_until_all_can_read_it") {
+        return;
+    }
+    let mut ensemble = workload::options([Java, Ox, Ox]).founded_by(3).create().unwrap();
+    (2..=3).for_each(|id| ensemble.start(id).unwrap());
+    let leader = ensemble.wait_for_leader().unwrap();
+    ensemble.start(1).unwrap();
+    all_have_voters(&mut ensemble, &[1, 2, 3]);
+    let with_tls = join(ensemble.spec(2) + ";2281");
+    let error = ask(&ensemble, leader, &with_tls).unwrap_err();
+    assert_eq!(error.code(), Some(ErrorCode::BadArguments));
+    ensemble.kill(1);
+    ensemble.wait_until("the address is taken", |it| ask(it, leader, &with_tls).is_ok()).unwrap();
 }
 
 #[test]

@@ -25,6 +25,18 @@ impl Leader {
         next.verifier().is_quorum(|server| server == self.me || synced.contains(&server))
     }
 
+    /// Whether the connected learners are known to parse `next`. TLS addresses came with the release
+    /// that sends the end of its history.
+    pub fn can_learners_read(&self, next: &Configuration) -> bool {
+        let has_tls = |it: &Configuration| {
+            it.list().members.values().any(|member| member.secure_client.is_some())
+        };
+        let mut learners = self.peers.values().filter_map(|peer| peer.identity);
+        !has_tls(next)
+            || self.view().is_some_and(|view| has_tls(view.committed()))
+            || learners.all(|learner| learner.extension.is_some_and(|it| it.history.is_some()))
+    }
+
     /// The version that learners are compared with.
     pub(super) fn config_version(&self) -> i64 {
         match &self.dynamic {

@@ -238,6 +238,11 @@ const ENSEMBLES: &[Entry] = &[
          `testPortChangeToBlockedPortLeader` are excluded for this.",
     ),
     (
+        "A reconfiguration of a TLS port needs a restart",
+        "Opening, closing or moving it takes effect when that server restarts. ZooKeeper 3.9 has no \
+         TLS address in a server line, and 3.10 applies the change at once.",
+    ),
+    (
         "A reconfiguration keeps the rest of zoo.cfg",
         "Other lines and comments stay. Java drops the comments when it rewrites the file.",
     ),
