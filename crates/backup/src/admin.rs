@@ -6,6 +6,7 @@ use std::time::Duration;
 use admin_client::{
     AdminClient, Error as AdminError, Method, RequestBuilder, Response, StatusCode, Url,
 };
+use history::Stamp;
 use jute::Reader;
 use proto::{TxnHeader, Zxid};
 use serde::Deserialize;
@@ -103,10 +104,11 @@ impl Admin {
         let response = self.send(self.request("/backup/log", &query))?;
         let header = |name| response.headers().get(name)?.to_str().ok();
         let last_header = header("txn-header").map(str::to_owned);
-        let last_digest = header("tree-digest").and_then(|text| text.parse().ok());
+        let last_digests = header("tree-digests").and_then(|text| serde_json::from_str(text).ok());
+        let last_write = header("last-write").and_then(Stamp::parse);
         let timeout = if follows { STALL_TIMEOUT } else { Duration::MAX };
         let frames = Frames { body: Body { timeout, ..Body::new(response) }, frame: Vec::new() };
-        Ok(LogStream { last_header, last_digest, frames })
+        Ok(LogStream { last_header, last_digests, last_write, frames })
     }
 
     /// Tells the server, for its metrics, that all before this heartbeat is stored. A failure shows
@@ -147,8 +149,10 @@ pub(crate) struct SnapshotDownload {
 pub(crate) struct LogStream {
     /// Of the transaction that the stream begins after, if the server's log has it.
     pub last_header: Option<String>,
-    /// Of the tree after that transaction, if the server has only a snapshot there.
-    last_digest: Option<i64>,
+    /// Of the tree after that transaction in any locale, if the server has only a snapshot there.
+    last_digests: Option<Vec<i64>>,
+    /// The last write in that snapshot.
+    last_write: Option<Stamp>,
     frames: Frames,
 }
 
@@ -160,13 +164,22 @@ pub(crate) enum LogItem<'a> {
     },
 }
 
+fn last_stamp(range: &Range) -> Option<Stamp> {
+    // In a header, the time follows the session, the request and the zxid.
+    let time = range.last_header.as_ref()?.get(40..56)?;
+    Some(Stamp { zxid: range.last, time_ms: i64::from_str_radix(time, 16).ok()? })
+}
+
 impl LogStream {
     /// Whether the server has something else at the end of `range`.
     pub fn contradicts(&self, range: &Range) -> bool {
-        let headers = self.last_header.as_ref().zip(range.last_header.as_ref());
-        let digests = self.last_digest.zip(range.last_digest);
-        headers.is_some_and(|(theirs, ours)| theirs != ours)
-            || digests.is_some_and(|(theirs, ours)| theirs != ours)
+        if let Some((theirs, ours)) = self.last_header.as_ref().zip(range.last_header.as_ref()) {
+            return theirs != ours;
+        }
+        if let Some((theirs, ours)) = self.last_digests.as_ref().zip(range.last_digest) {
+            return !theirs.contains(&ours);
+        }
+        self.last_write.zip(last_stamp(range)).is_some_and(|(theirs, ours)| theirs.rules_out(ours))
     }
 
     pub fn next(&mut self) -> Result<Option<LogItem<'_>>, AdminError> {

@@ -13,7 +13,7 @@ use storage::vfs::Vfs;
 use storage::{DataDirs, NamedFile, StateFile};
 
 use crate::history::lock;
-use crate::{Account, Error, OutOfMemory, Reservation, acl_bytes};
+use crate::{Account, Error, OutOfMemory, Reservation, Stamp, acl_bytes};
 
 /// `restore --data-dir` skips at least so many epochs, unless it is given one.
 const RESTORE_EPOCHS_MIN: u32 = 1 << 16;
@@ -45,11 +45,12 @@ pub(crate) struct Summary {
     pub(crate) exact_from: Zxid,
     /// The latest transaction up to the snapshot's name that has left a trace in it.
     last_txn: Zxid,
-    /// The zxid and the time of the latest data up to the snapshot's name.
-    pub(crate) last_write: Option<(Zxid, i64)>,
-    /// The digest at the snapshot's name. With paths outside ASCII it is left out, because Java's
-    /// digests of those depend on its locale.
+    /// Of the latest data up to the snapshot's name.
+    pub(crate) last_write: Option<Stamp>,
+    /// The digest at the snapshot's name.
     pub(crate) digest: Option<i64>,
+    /// Whether all paths are in ASCII. Java's digests of others depend on its locale.
+    pub(crate) is_ascii: bool,
 }
 
 /// A node as the oldest history has it.
@@ -154,7 +155,8 @@ impl LogFiles {
             if node.path != path::CONFIG {
                 [node.stat.mzxid, node.stat.pzxid].into_iter().for_each(&mut note);
                 if node.stat.mzxid.counter() > 0 && node.stat.mzxid <= file.zxid {
-                    last_write = last_write.max(Some((node.stat.mzxid, node.stat.mtime_ms)));
+                    let write = Stamp { zxid: node.stat.mzxid, time_ms: node.stat.mtime_ms };
+                    last_write = last_write.max(Some(write));
                 }
             }
             let missing = if node.acl_key == -1 { &open } else { &unknown };
@@ -165,10 +167,10 @@ impl LogFiles {
         let digested = tail.digest.map(|digest| digest.zxid).filter(|zxid| *zxid > Zxid::ZERO);
         digested.into_iter().for_each(note);
         let exact_from = tail.last_zxid.or(digested).unwrap_or(latest).max(file.zxid);
-        let is_comparable = is_ascii && digested == Some(file.zxid);
+        let is_comparable = digested == Some(file.zxid);
         let digest = tail.digest.filter(|it| is_comparable && it.version == TxnDigest::VERSION);
         let digest = digest.map(|it| it.digest);
-        let summary = Summary { exact_from, last_txn, last_write, digest };
+        let summary = Summary { exact_from, last_txn, last_write, digest, is_ascii };
         let mut summaries = lock(&self.summaries);
         summaries.retain(|(path, _), _| self.vfs.metadata(path).is_ok());
         summaries.insert((file.path.clone(), file.modified_ms), summary);

@@ -9,7 +9,9 @@ use proto::{TxnHeader, Zxid};
 
 use crate::node_access::SnapshotAccess;
 use crate::recent::Recent;
-use crate::{Account, ChangeReader, Error, InitialVersion, LogCursor, LogFiles, Record, TxnReader};
+use crate::{
+    Account, ChangeReader, Error, InitialVersion, LogCursor, LogFiles, Record, Stamp, TxnReader,
+};
 
 /// How much a reader is given at once.
 pub(crate) const READ_BYTES: usize = 256 << 10;
@@ -209,15 +211,31 @@ impl History {
         self.files.record(zxid)
     }
 
-    /// Fails if the transaction `zxid` with this time is of another history.
-    pub fn check_time(&self, zxid: Zxid, time_ms: i64) -> Result<(), Error> {
-        self.begin(zxid)?;
-        let is_foreign = match self.record_at(zxid) {
-            Record::Known(header) => header.time_ms != time_ms,
-            Record::Replaced => true,
-            Record::Missing => self.files.contradicts_time(zxid, time_ms),
+    /// Stands in for the time of a position that has no [`History::header`]. It may read a snapshot.
+    pub fn stamp_upto(&self, position: Zxid) -> Option<Stamp> {
+        let _alone = lock(&self.searching);
+        let stamp = self.files.stamp_upto(position)?;
+        // Both histories may have this time there, so `check_stamp` would refuse it.
+        let is_ambiguous =
+            stamp.zxid == position && self.files.record(position) == Record::Replaced;
+        (!is_ambiguous).then_some(stamp)
+    }
+
+    /// Fails if `stamp`, a transaction up to `position`, is of another history.
+    pub fn check_stamp(&self, position: Zxid, stamp: Stamp) -> Result<(), Error> {
+        self.begin(position)?;
+        let is_foreign = match self.record_at(stamp.zxid) {
+            Record::Known(header) if header.time_ms == stamp.time_ms => false,
+            Record::Replaced if stamp.zxid == position => true,
+            // The snapshot counts, because the logs before it may be left from another history.
+            Record::Known(_) | Record::Replaced => {
+                self.files.last_write_upto(position) != Some(stamp)
+            }
+            Record::Missing => {
+                self.files.last_write_at(position).is_some_and(|it| it.rules_out(stamp))
+            }
         };
-        if is_foreign { Err(Error::Unknown { position: zxid }) } else { Ok(()) }
+        if is_foreign { Err(Error::Unknown { position }) } else { Ok(()) }
     }
 
     /// The oldest position from which there is no gap. The first call reads all logs.

@@ -1,7 +1,10 @@
 //! Tells a history from another one that has the same zxids.
 //!
-//! A log's record counts only if the snapshot at its zxid has the same digest. If they differ, the
-//! tree came from elsewhere, and the logs up to there are left from the history that it replaced.
+//! A log's record counts only if the snapshot at its zxid agrees with the logs. Otherwise the tree
+//! came from elsewhere, and the logs up to there are left from the history that it replaced.
+
+use std::collections::BTreeSet;
+use std::fmt;
 
 use jute::{Put, Reader};
 use proto::{TxnDigest, TxnHeader, TxnRecord, Zxid};
@@ -26,6 +29,45 @@ pub enum Record {
     Missing,
 }
 
+/// A transaction and its time, written `1772357467455@0x1a`. Another history has another time there.
+#[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
+pub struct Stamp {
+    /// The transaction.
+    pub zxid: Zxid,
+    /// In ms since 1970.
+    pub time_ms: i64,
+}
+
+impl Stamp {
+    /// That of a transaction.
+    pub fn of(header: TxnHeader) -> Self {
+        Stamp { zxid: header.zxid, time_ms: header.time_ms }
+    }
+
+    /// Reads what [`fmt::Display`] writes.
+    pub fn parse(text: &str) -> Option<Self> {
+        let (time, zxid) = text.split_once('@')?;
+        Some(Stamp { zxid: Zxid::parse(zxid)?, time_ms: time.parse().ok()? })
+    }
+
+    /// Whether a history with this transaction cannot go on to `later`.
+    pub fn rules_out(self, later: Stamp) -> bool {
+        if self.zxid == later.zxid {
+            return self.time_ms != later.time_ms;
+        }
+        // Only the times of one epoch come from the same clock.
+        self.zxid < later.zxid
+            && self.zxid.epoch() == later.zxid.epoch()
+            && self.time_ms > later.time_ms
+    }
+}
+
+impl fmt::Display for Stamp {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        write!(f, "{}@{}", self.time_ms, self.zxid)
+    }
+}
+
 impl LogFiles {
     pub(crate) fn record(&self, zxid: Zxid) -> Record {
         let Some(txn) = self.logged(zxid) else { return Record::Missing };
@@ -35,35 +77,87 @@ impl LogFiles {
         TxnHeader::decode(&mut Reader::new(&txn)).map_or(Record::Missing, Record::Known)
     }
 
-    /// The digest of the snapshot at `zxid`, if there is one that any server would compute alike.
-    pub fn snapshot_digest(&self, zxid: Zxid) -> Option<i64> {
-        self.summary(&self.snapshot_at(zxid)?).ok()?.digest
+    /// The digests that servers in any locale may have for the tree of the snapshot at `zxid`.
+    pub fn snapshot_digests(&self, zxid: Zxid) -> Option<BTreeSet<i64>> {
+        let file = self.snapshot_at(zxid)?;
+        let summary = self.summary(&file).ok()?;
+        let stated = summary.digest?;
+        let gains = if summary.is_ascii { Vec::new() } else { self.locale_gains(&file)? };
+        // Either the snapshot or the other digest may be Java's.
+        let others =
+            gains.into_iter().flat_map(|it| [stated.wrapping_sub(it), stated.wrapping_add(it)]);
+        Some(others.chain([stated]).collect())
     }
 
-    /// Whether a snapshot has another digest than `txn`, the logged transaction of its zxid.
+    fn locale_gains(&self, snapshot: &NamedFile) -> Option<Vec<i64>> {
+        let mut sums: Vec<i64> = Vec::new();
+        let read = self.read_snapshot(snapshot, None, &mut |node, _| {
+            if !node.path.is_ascii() {
+                let digest = tree::node_digest(&node.path, node.data, &node.stat);
+                let gains = tree::node_digest_gains(&node.path, digest, node.data.len());
+                sums.resize(gains.len(), 0);
+                for (sum, gain) in sums.iter_mut().zip(gains) {
+                    *sum = sum.wrapping_add(gain);
+                }
+            }
+            Ok(())
+        });
+        read.is_ok().then_some(sums)
+    }
+
+    /// Whether a snapshot is of another history than `txn`, the logged transaction of its zxid.
     pub(crate) fn contradicts_record(&self, snapshot: &NamedFile, txn: &[u8]) -> bool {
         let record = TxnRecord::decode(&mut Reader::with_limits(txn, self.limits)).ok();
         let logged = record.and_then(|it| it.digest).filter(|it| it.version == TxnDigest::VERSION);
-        let Some(logged) = logged else { return false };
+        let logged = logged.map(|it| it.tree_digest);
         // This saves reading the whole snapshot in the usual case.
-        if self.digest_in_tail(snapshot) == Some(logged.tree_digest) {
+        if logged.is_some() && self.digest_in_tail(snapshot) == logged {
             return false;
         }
-        let stated = self.summary(snapshot).ok().and_then(|summary| summary.digest);
-        stated.is_some_and(|digest| digest != logged.tree_digest)
+        let Ok(summary) = self.summary(snapshot) else { return false };
+        match summary.digest.zip(logged) {
+            Some((stated, logged)) if stated == logged => false,
+            Some(_) if summary.is_ascii => true,
+            _ => summary.last_write.is_some_and(|write| self.is_foreign_write(snapshot, write)),
+        }
     }
 
-    /// Whether the snapshot at `zxid` rules out that this transaction had this time.
-    pub(crate) fn contradicts_time(&self, zxid: Zxid, time_ms: i64) -> bool {
-        let summary = self.snapshot_at(zxid).and_then(|file| self.summary(&file).ok());
-        let Some((written, written_ms)) = summary.and_then(|it| it.last_write) else {
-            return false;
+    /// Whether the logs have another transaction in the place of a snapshot's last write.
+    fn is_foreign_write(&self, snapshot: &NamedFile, write: Stamp) -> bool {
+        let logged = self.logged(write.zxid);
+        let header = logged.and_then(|txn| TxnHeader::decode(&mut Reader::new(&txn)).ok());
+        // An earlier snapshot may have brought that write, and so have begun this history.
+        let is_inherited = || {
+            let earlier = self.last_write_upto(Zxid(snapshot.zxid.0 - 1));
+            earlier.is_some_and(|earlier| earlier == write || earlier.zxid > write.zxid)
         };
-        if written == zxid {
-            return written_ms != time_ms;
+        header.is_some_and(|header| Stamp::of(header) != write) && !is_inherited()
+    }
+
+    /// The last write in the snapshot at `zxid`.
+    pub fn last_write_at(&self, zxid: Zxid) -> Option<Stamp> {
+        self.summary(&self.snapshot_at(zxid)?).ok()?.last_write
+    }
+
+    /// The last write in the newest snapshot up to `zxid`.
+    pub(crate) fn last_write_upto(&self, zxid: Zxid) -> Option<Stamp> {
+        self.summary(&self.snapshot_upto(zxid)?).ok()?.last_write
+    }
+
+    /// The latest transaction up to `zxid` whose time is known.
+    pub(crate) fn stamp_upto(&self, zxid: Zxid) -> Option<Stamp> {
+        // Logs that end before the snapshot may be left from another history.
+        if let Ok(Some(last)) = self.last_before(i64::MAX, zxid)
+            && self.snapshot_upto(zxid).is_none_or(|file| file.zxid <= last)
+            && let Record::Known(header) = self.record(last)
+        {
+            return Some(Stamp::of(header));
         }
-        // Only the times of one epoch come from the same clock.
-        written.epoch() == zxid.epoch() && written_ms > time_ms
+        self.last_write_upto(zxid)
+    }
+
+    fn snapshot_upto(&self, zxid: Zxid) -> Option<NamedFile> {
+        self.snapshots().ok()?.into_iter().rfind(|file| file.zxid <= zxid)
     }
 
     /// The digest at the end of the snapshot at `zxid`. It reads only a few bytes, and so finds none

@@ -30,7 +30,7 @@ pub use change_reader::ChangeReader;
 pub use error::Error;
 pub use files::{InitialVersion, LogFiles, skips_to_restored_epoch};
 pub use history::{History, Recording};
-pub use identity::Record;
+pub use identity::{Record, Stamp};
 pub use log_cursor::LogCursor;
 pub use memory::{Account, Budget, Need, OutOfMemory, Reservation, acl_bytes};
 pub use position::Position;

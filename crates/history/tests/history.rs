@@ -57,7 +57,9 @@ impl Server {
         let (vfs, dir, options) =
             (self.vfs.clone(), self.dirs.snap_dir(), SnapshotOptions::default());
         let mut writer = SnapshotWriter::create(vfs, &dir, name, options, &[], &[]).unwrap();
-        writer.node("/", None, -1, &StatPersisted { mzxid, ..Default::default() }).unwrap();
+        let mtime_ms = record(mzxid).header.time_ms;
+        let stat = StatPersisted { mzxid, mtime_ms, ..Default::default() };
+        writer.node("/", None, -1, &stat).unwrap();
         writer.finish(&SnapshotTail { digest: None, last_zxid: Some(end) }).unwrap();
     }
 
@@ -118,8 +120,10 @@ fn no_reader_passes_from_old_logs_into_a_restored_history() {
     }
     assert_eq!(server.read(start), (restored.clone(), Ok(())));
     let position = restored[0];
-    assert_eq!(server.history.check_time(position, 1000), Ok(()));
-    assert_eq!(server.history.check_time(position, 1001), Err(Error::Unknown { position }));
+    let check =
+        |time_ms| server.history.check_stamp(position, history::Stamp { zxid: position, time_ms });
+    assert_eq!(check(1000), Ok(()));
+    assert_eq!(check(1001), Err(Error::Unknown { position }));
 }
 
 #[test]

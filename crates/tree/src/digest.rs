@@ -41,6 +41,13 @@ pub fn node_digest_with_stat(
     NodeDigest::new(path).map_or(0, |_| with_stat(digest, old, new))
 }
 
+/// What a [`node_digest`] gains in each encoding in which Java may have hashed the path.
+pub fn node_digest_gains(path: &str, digest: i64, data_len: usize) -> Vec<i64> {
+    let gain =
+        |charset| NodeDigest::new(path).map_or(0, |it| it.gain_in(charset, digest, data_len));
+    Charset::all().map(gain).collect()
+}
+
 /// The digest of a node that has one.
 #[derive(Clone, Copy)]
 pub(crate) struct NodeDigest<'a> {

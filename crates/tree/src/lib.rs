@@ -37,7 +37,7 @@ pub use apply::Applied;
 pub use charset::Charset;
 pub use children::{ChildrenPage, PageLimits, SharedChildren};
 pub use data_tree::{DataTree, NodeId, NodeRef, Options};
-pub use digest::{DigestMismatch, node_digest, node_digest_with_stat};
+pub use digest::{DigestMismatch, node_digest, node_digest_gains, node_digest_with_stat};
 pub use load::{LoadError, Loader, PreparedNode};
 pub use memory::content_bytes;
 pub use owners::{EphemeralCursor, SweepCursor};

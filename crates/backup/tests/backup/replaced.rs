@@ -13,8 +13,12 @@ struct Site {
 
 impl Site {
     fn new() -> Self {
+        Self::with(ServerOptions::new())
+    }
+
+    fn with(options: ServerOptions) -> Self {
         let mut shell = Shell::new();
-        let options = ServerOptions::new().config("dataLogDir", shell.path("logs").display());
+        let options = options.config("dataLogDir", shell.path("logs").display());
         let server = shell.start("data", options);
         let mut client = connect(server.client_addr());
         let early = create(&mut client, "/a");
@@ -200,4 +204,49 @@ fn accepted_data_loss() {
     site.shell.run("accept-data-loss zoo.cfg");
     site.go_on();
     site.assert_noticed(&site.checked_position());
+}
+
+#[test]
+fn a_snapshot_of_another_server_without_comparable_digests() {
+    for (has_digests, paths) in [(true, "/o /é /q"), (false, "/o /p /q")] {
+        for keeps_logs in [true, false] {
+            let mut site = Site::with(ServerOptions::new().config("digest.enabled", has_digests));
+            assert_eq!(site.take_foreign_snapshot(paths).to_string(), site.position);
+            site.remove(if keeps_logs { &[] } else { &["logs"] });
+            site.go_on();
+            site.assert_noticed(&site.checked_position());
+        }
+    }
+}
+
+#[test]
+fn an_event_id_from_a_snapshot_alone_notices_a_wipe() {
+    let mut site = Site::new();
+    let mut other = Shell::new();
+    let server = other.start("data", ServerOptions::new());
+    let mut client = connect(server.client_addr());
+    let written = create(&mut client, "/o");
+    // A new session is a transaction that leaves no time in the tree.
+    let _session = connect(server.client_addr());
+    other.run("backup --to b");
+    site.server.kill();
+    site.remove(&["data", "logs"]);
+    let name = format!("data/version-2/snapshot.{:x}", written.next().0);
+    fs::create_dir_all(site.shell.path("data/version-2")).unwrap();
+    fs::copy(other.path(&name), site.shell.path(&name)).unwrap();
+    site.server.start_again().unwrap();
+    site.shell.await_admin();
+    let events = |site: &Site, since: &str| {
+        let mut curl = site.shell.curl(&format!("/changes?path=/&since={since}"));
+        let output = curl.args(["-H", "Accept: text/event-stream", "-w", "%{http_code}"]).output();
+        String::from_utf8(output.unwrap().stdout).unwrap()
+    };
+    let first = events(&site, "now");
+    let id = first.lines().find_map(|line| line.strip_prefix("id: ")).unwrap();
+    assert!(id.ends_with(&format!("@{written}")), "{id}");
+    assert!(events(&site, id).ends_with("200"), "{id}");
+    site.server.kill();
+    site.remove(&["data", "logs"]);
+    site.go_on();
+    assert!(events(&site, id).ends_with("409"), "{id}");
 }

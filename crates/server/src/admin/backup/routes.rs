@@ -204,15 +204,18 @@ fn log(server: &ServerHandle, parameters: &Parameters, out: &mut StreamWriter) -
     let after = zxid("after", parameters.after.as_deref().unwrap_or_default())?;
     let history = server.history();
     let mut reader = history.txns(after)?;
-    let identity = match history.record_at(after) {
-        Record::Known(header) => Some(("txn-header", hex(&header))),
+    let headers = match history.record_at(after) {
+        Record::Known(header) => vec![("txn-header", hex(&header))],
         // No header equals this, so the backup command of any release refuses.
-        Record::Replaced => Some(("txn-header", "replaced".to_owned())),
+        Record::Replaced => vec![("txn-header", "replaced".to_owned())],
         Record::Missing => {
-            history.files().snapshot_digest(after).map(|it| ("tree-digest", it.to_string()))
+            let files = history.files();
+            let digests =
+                files.snapshot_digests(after).map(|it| ("tree-digests", json!(it).to_string()));
+            let write = files.last_write_at(after).map(|it| ("last-write", it.to_string()));
+            digests.into_iter().chain(write).collect()
         }
     };
-    let headers = Vec::from_iter(identity);
     let mut frames = Vec::new();
     loop {
         // The time comes first, so that the heartbeat claims no more than is true.

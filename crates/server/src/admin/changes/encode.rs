@@ -2,8 +2,8 @@
 
 use std::io::{self, Write};
 
-use history::Position;
 use history::json::Extras;
+use history::{Position, Stamp};
 use peer::changes::Change;
 use serde_json::json;
 
@@ -14,34 +14,37 @@ use crate::admin::http::route_error::RouteError;
 pub(super) struct Encoder<'a> {
     options: &'a Options,
     /// The last event id that has a time, by which a server tells one history from another.
-    timed_id: Option<(Position, i64)>,
+    timed_id: Option<(Position, Stamp)>,
 }
 
 impl<'a> Encoder<'a> {
     pub(super) fn new(options: &'a Options) -> Self {
         let timed_id = match options.since {
-            Since::Position(position, Some(time_ms)) => Some((position, time_ms)),
+            Since::Position(position, Some(stamp)) => Some((position, stamp)),
             _ => None,
         };
         Encoder { options, timed_id }
     }
 
-    /// Begins a server-sent event. Where there is no time, as at the start of an epoch, the last id
-    /// stays: nothing was sent since, and it can be checked.
+    /// Begins a server-sent event. Where there is no time, the last id stays: nothing was sent
+    /// since, and it can be checked.
     fn id(
         &mut self,
         position: Position,
-        time_ms: Option<i64>,
+        stamp: Option<Stamp>,
         out: &mut impl Write,
     ) -> io::Result<()> {
         if !self.options.is_event_stream {
             return Ok(());
         }
-        if let Some(time_ms) = time_ms {
-            self.timed_id = Some((position, time_ms));
+        if let Some(stamp) = stamp {
+            self.timed_id = Some((position, stamp));
         }
         match self.timed_id {
-            Some((position, time_ms)) => writeln!(out, "id: {position}@{time_ms}"),
+            Some((position, stamp)) if stamp.zxid == position.zxid() => {
+                writeln!(out, "id: {position}@{}", stamp.time_ms)
+            }
+            Some((position, stamp)) => writeln!(out, "id: {position}@{stamp}"),
             None => writeln!(out, "id: {position}"),
         }
     }
@@ -58,7 +61,7 @@ impl<'a> Encoder<'a> {
     ) -> io::Result<()> {
         match extras.initial_at {
             Some(start) => self.id(start, None, out)?,
-            None => self.id(Position::after(change), Some(change.header.time_ms), out)?,
+            None => self.id(Position::after(change), Some(Stamp::of(change.header)), out)?,
         }
         if self.options.is_event_stream {
             out.write_all(b"data: ")?;
@@ -71,18 +74,18 @@ impl<'a> Encoder<'a> {
     pub(super) fn progress(
         &mut self,
         position: Position,
-        time_ms: Option<i64>,
+        stamp: Option<Stamp>,
         warning: Option<&str>,
         out: &mut impl Write,
     ) -> io::Result<()> {
         let mut line = json!({ "type": "progress", "position": position.to_string() });
-        if let Some(time_ms) = time_ms {
-            line["time"] = time_ms.into();
+        if let Some(stamp) = stamp.filter(|stamp| stamp.zxid == position.zxid()) {
+            line["time"] = stamp.time_ms.into();
         }
         if let Some(warning) = warning {
             line["warning"] = warning.into();
         }
-        self.id(position, time_ms, out)?;
+        self.id(position, stamp, out)?;
         match (self.options.is_event_stream, self.options.with_progress) {
             (true, true) => write!(out, "data: {line}\n\n"),
             // Without data this sets the last event id and dispatches no event.
@@ -96,12 +99,12 @@ impl<'a> Encoder<'a> {
     pub(super) fn skipped(
         &mut self,
         position: Position,
-        time_ms: Option<i64>,
+        stamp: Option<Stamp>,
         out: &mut impl Write,
     ) -> io::Result<()> {
         let line = json!({ "type": "skipped", "position": position.to_string() });
         self.timed_id = None;
-        self.id(position, time_ms, out)?;
+        self.id(position, stamp, out)?;
         match self.options.is_event_stream {
             true => write!(out, "data: {line}\n\n"),
             false => writeln!(out, "{line}"),

@@ -7,10 +7,10 @@ use std::time::{Duration, Instant};
 use axum::http::StatusCode;
 use history::json::Extras;
 use history::{
-    ChangeReader, DeleteRole, Error, Position, Recording, RecursiveDeletes, Reservation,
+    ChangeReader, DeleteRole, Error, Position, Recording, RecursiveDeletes, Reservation, Stamp,
 };
 use peer::changes::Change;
-use proto::{TxnHeader, Zxid};
+use proto::Zxid;
 
 use super::encode::Encoder;
 use super::filter::{Consumer, Filter};
@@ -44,8 +44,8 @@ struct Feed<'a> {
     /// Sent before the first change.
     initial: Option<Initial>,
     has_begun: bool,
-    /// The transaction of the last progress line.
-    reported: Option<TxnHeader>,
+    /// The position of the last progress line, and what identifies it.
+    reported: Option<(Zxid, Stamp)>,
     rate: Option<Rate>,
     encoder: Encoder<'a>,
     out: &'a mut StreamWriter,
@@ -133,8 +133,8 @@ fn shows_writers(access: &Access, options: &Options) -> Result<bool, RouteError>
 fn start(server: &ServerHandle, since: Since) -> Result<Position, RouteError> {
     let history = server.history();
     let zxid = match since {
-        Since::Position(position, time_ms) => {
-            time_ms.map(|time_ms| history.check_time(position.zxid(), time_ms)).transpose()?;
+        Since::Position(position, stamp) => {
+            stamp.map(|stamp| history.check_stamp(position.zxid(), stamp)).transpose()?;
             return Ok(position);
         }
         Since::Oldest => history.oldest(),
@@ -223,8 +223,8 @@ impl Feed<'_> {
         self.start = start(server, Since::Now)?;
         self.rate = self.options.rate.map(|max| Rate::new(max, self.start.start()));
         let reader = recording.changes(self.start.start(), &self.options.path)?;
-        let time_ms = self.time_ms(self.start.zxid());
-        self.encoder.skipped(self.start, time_ms, self.out)?;
+        let stamp = self.stamp(self.start.zxid());
+        self.encoder.skipped(self.start, stamp, self.out)?;
         self.out.flush()?;
         Ok(reader.counted_in(self.consumer.account))
     }
@@ -257,19 +257,24 @@ impl Feed<'_> {
 
     fn progress(&mut self, position: Position) -> Result<(), RouteError> {
         let zxid = position.zxid();
-        let time_ms = self.time_ms(zxid);
-        Ok(self.encoder.progress(position, time_ms, self.consumer.warning(zxid), self.out)?)
+        let stamp = self.stamp(zxid);
+        Ok(self.encoder.progress(position, stamp, self.consumer.warning(zxid), self.out)?)
     }
 
-    /// The time of a transaction, if the consumer may resume with it.
-    fn time_ms(&mut self, zxid: Zxid) -> Option<i64> {
+    /// What identifies the history up to `zxid`, if the consumer may resume with it.
+    fn stamp(&mut self, zxid: Zxid) -> Option<Stamp> {
         // The console's feeds are not resumed later, and must be cheap to open.
         let is_wanted = self.options.is_event_stream
             || (self.options.with_progress && !self.options.records_briefly);
-        if is_wanted && self.reported.is_none_or(|header| header.zxid != zxid) {
-            self.reported = self.consumer.server.history().header(zxid);
+        if is_wanted && self.reported.is_none_or(|(reported, _)| reported != zxid) {
+            let history = self.consumer.server.history();
+            let mut stamp = history.header(zxid).map(Stamp::of);
+            if self.options.is_event_stream && !self.options.records_briefly {
+                stamp = stamp.or_else(|| history.stamp_upto(zxid));
+            }
+            self.reported = stamp.map(|stamp| (zxid, stamp));
         }
-        self.reported.map(|header| header.time_ms)
+        self.reported.map(|(_, stamp)| stamp)
     }
 
     fn send(&mut self, changes: &mut dyn Iterator<Item = &Change>) -> Result<(), RouteError> {

@@ -3,8 +3,8 @@
 use axum::extract::Query;
 use axum::http::header::ACCEPT;
 use axum::http::{HeaderMap, StatusCode, Uri};
-use history::Position;
 use history::json::TYPES;
+use history::{Position, Stamp};
 use jiff::Timestamp;
 
 use crate::admin::http::route_error::RouteError;
@@ -44,8 +44,8 @@ pub(super) struct Options {
 pub(super) enum Since {
     Oldest,
     Now,
-    /// With the time of its transaction, if the consumer knows it.
-    Position(Position, Option<i64>),
+    /// With the time of its transaction or an earlier one, if the consumer knows it.
+    Position(Position, Option<Stamp>),
     /// In ms since 1970.
     Time(i64),
 }
@@ -135,9 +135,14 @@ impl Since {
         let since = match (text, text.split_once('@')) {
             ("oldest", _) => Some(Since::Oldest),
             ("now", _) => Some(Since::Now),
-            (_, Some((position, at))) => Position::parse(position)
-                .zip(at.parse().ok().or_else(|| time_ms(at)))
-                .map(|(position, time_ms)| Since::Position(position, Some(time_ms))),
+            (_, Some((position, at))) => Position::parse(position).and_then(|position| {
+                let zxid = position.zxid();
+                let stamp = match at.parse().ok().or_else(|| time_ms(at)) {
+                    Some(time_ms) => Stamp { zxid, time_ms },
+                    None => Stamp::parse(at).filter(|stamp| stamp.zxid <= zxid)?,
+                };
+                Some(Since::Position(position, Some(stamp)))
+            }),
             _ => Position::parse(text).map(|position| Since::Position(position, None)),
         };
         since.or_else(|| time_ms(text).map(Since::Time)).ok_or_else(|| {
