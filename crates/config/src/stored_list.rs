@@ -50,14 +50,19 @@ impl StoredList {
         let old = &ensemble.membership;
         let mut stored =
             ensemble.stored_list.clone().unwrap_or_else(|| Self::new(old.clone(), None));
-        if fingerprint(&list) != fingerprint(old) {
-            let known = stored.former_members().chain(old.members.values());
-            let members = known.map(|member| (member.id, member.clone())).collect();
-            let quorum = Quorum::Majority { oracle: None };
-            stored.former = Some(Membership { members, quorum, version: 0 });
-        }
+        stored.note_recovery(&list);
         stored.advance(list, None);
         stored
+    }
+
+    /// Makes the next [`StoredList::advance`] to `list` keep the removed servers as former members.
+    pub fn note_recovery(&mut self, list: &Membership) {
+        if !self.has_servers_of(list) {
+            let known = self.former_members().chain(self.committed.members.values());
+            let members = known.map(|member| (member.id, member.clone())).collect();
+            let quorum = Quorum::Majority { oracle: None };
+            self.former = Some(Membership { members, quorum, version: 0 });
+        }
     }
 
     /// The servers that a recovery has removed.

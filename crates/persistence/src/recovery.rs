@@ -70,10 +70,11 @@ impl Files {
     ///
     /// # Errors
     /// When the files are inaccessible.
-    pub fn join_recovery(&self, source: ServerId) -> Result<(), OpenError> {
+    pub fn join_recovery(&self, source: ServerId, recovery: Recovery) -> Result<(), OpenError> {
         let mut store = StateStore::open(self)?;
         let mut member = self.damaged(&store);
-        let reason = RepairReason { cause: Cause::Recovered(source), had: HistoryEnd::default() };
+        let cause = Cause::Recovered(source, recovery.epoch());
+        let reason = RepairReason { cause, had: HistoryEnd::default() };
         member.note(Durable::RepairBegun(reason));
         Ok(store.write_member(member, store.state())?)
     }

@@ -91,12 +91,12 @@ pub enum Cause {
         /// Theirs.
         others: u64,
     },
-    /// This server has an id that a [`crate::Recovery`] has replaced.
+    /// This server has an id that the [`crate::Recovery`] with this epoch has replaced.
     #[error(
         "its data is from before `oxkeeper member recover`, as server {0} reports (if this server \
          does not rejoin, run that command here)"
     )]
-    Recovered(ServerId),
+    Recovered(ServerId, Epoch),
     /// A quorum has another digest at this zxid.
     #[error("digest mismatch at {0}: its tree differs from that of the other servers")]
     Diverged(Zxid),
@@ -187,9 +187,11 @@ impl Recovered {
                 Integrity::Damaged { had: Some(HistoryEnd::default()) }
             }
             // It keeps the old id, so that these files never pass for the recovered ensemble's.
-            Cause::Recovered(_) => {
+            // Only a history from that epoch on may replace them: see `Recovery::awaited`.
+            Cause::Recovered(_, epoch) => {
                 self.copy_of = None;
-                Integrity::Damaged { had: Some(HistoryEnd::default()) }
+                let had = HistoryEnd { peer_epoch: epoch.0.into(), zxid: Zxid::ZERO };
+                Integrity::Damaged { had: Some(had) }
             }
             Cause::Diverged(_) | Cause::FailedCheck => Integrity::Damaged { had: Some(had) },
             // No other server may have those writes, so these files are more than a copy.

@@ -1,24 +1,28 @@
 //! The epoch and the ensemble id that `oxkeeper member recover` assigns.
 //!
 //! ```text
-//!  ensemble id:  origin (24 bits) │ MARK (20 bits) │ epoch / SLOT_EPOCHS (20 bits)
+//!  ensemble id:  origin (13 bits) │ MARK (20 bits) │ epoch (31 bits)
 //! ```
 //!
 //! The origin is taken from the id before the first recovery. So two ids show which one replaces
 //! the other, and earlier releases see two different ensembles.
 
-use crate::Epoch;
-use crate::integrity::EnsembleId;
+use membership::Membership;
+use proto::{ServerId, Zxid};
 
-/// More elections than the lost servers can have held unseen. A much larger step would give zxids
-/// above 2^53, which many readers of JSON round.
+use crate::Epoch;
+use crate::integrity::{EnsembleId, Integrity};
+
+/// More elections than the lost servers can have held unseen.
 const MARGIN_EPOCHS: u32 = 1 << 16;
-/// Servers that are recovered without knowing of each other start this far apart.
+/// Servers that are recovered from the same epoch without knowing of each other start this far apart.
 const SLOT_EPOCHS: u32 = 1 << 11;
 const SLOTS: usize = 16;
 const MARK: u64 = 0xe_c07e;
-const FIELD_BITS: u32 = 20;
-const FIELD_MASK: u64 = (1 << FIELD_BITS) - 1;
+const MARK_BITS: u32 = 20;
+const EPOCH_BITS: u32 = 31;
+/// The origin of files without an id, which may be of any ensemble.
+const UNKNOWN_ORIGIN: u64 = 0;
 
 /// An operator's decision to continue from one server's history.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
@@ -37,11 +41,16 @@ impl Recovery {
         (epoch < Epoch::MAX).then_some(Recovery { origin: origin(ensemble), epoch })
     }
 
+    /// The same, with at least this epoch, which must be below [`Epoch::MAX`].
+    pub fn not_before(self, epoch: Epoch) -> Self {
+        Recovery { epoch: self.epoch.max(epoch), ..self }
+    }
+
     /// The recovery that has assigned this id, if one has.
     pub fn of(ensemble: Option<EnsembleId>) -> Option<Self> {
         let id = EnsembleId::confirmed(ensemble)?;
-        let epoch = Epoch((id & FIELD_MASK) as u32 * SLOT_EPOCHS);
-        let is_marked = (id >> FIELD_BITS) & FIELD_MASK == MARK;
+        let epoch = Epoch((id % (1 << EPOCH_BITS)) as u32);
+        let is_marked = (id >> EPOCH_BITS) % (1 << MARK_BITS) == MARK;
         is_marked.then_some(Recovery { origin: origin(ensemble), epoch })
     }
 
@@ -52,23 +61,52 @@ impl Recovery {
 
     /// The id of the recovered ensemble.
     pub fn ensemble(self) -> EnsembleId {
-        let upper = ((self.origin << FIELD_BITS) | MARK) << FIELD_BITS;
-        EnsembleId { value: upper | u64::from(self.epoch.0 / SLOT_EPOCHS), is_confirmed: true }
+        let upper = ((self.origin << MARK_BITS) | MARK) << EPOCH_BITS;
+        EnsembleId { value: upper | u64::from(self.epoch.0), is_confirmed: true }
     }
 
-    /// Whether a history with this id and current epoch is of the same ensemble, but from before
+    /// The version of a dynamic server list. Its counter tells it from a reconfiguration.
+    pub fn list_version(self) -> i64 {
+        Zxid::new(self.epoch.0, u32::MAX).0
+    }
+
+    /// Whether a recovery has made this dynamic list, with `server` as a survivor.
+    pub fn has_kept(server: ServerId, list: &Membership) -> bool {
+        let version = Zxid(list.version);
+        version == Zxid::new(version.epoch(), u32::MAX)
+            && Self::may_separate(0, Epoch::of(version))
+            && list.members.contains_key(&server)
+    }
+
+    /// The epoch of the recovery that has set a server aside, until it has the new history.
+    pub fn awaited(integrity: Integrity) -> Option<Epoch> {
+        let Integrity::Damaged { had: Some(had) } = integrity else { return None };
+        let epoch = Epoch(had.peer_epoch.try_into().ok()?);
+        (had.zxid == Zxid::ZERO && Self::may_separate(0, epoch)).then_some(epoch)
+    }
+
+    /// Whether two epochs are far enough apart for a recovery between them.
+    pub(crate) fn may_separate(earlier: i64, later: Epoch) -> bool {
+        earlier < i64::from(later.0) - i64::from(MARGIN_EPOCHS)
+    }
+
+    /// Whether a history with this id and current epoch may be of the same ensemble, but from before
     /// this recovery.
     pub fn replaces(self, ensemble: Option<EnsembleId>, current: Epoch) -> bool {
-        let is_earlier = match Recovery::of(ensemble) {
+        let is_known = ![origin(ensemble), self.origin].contains(&UNKNOWN_ORIGIN);
+        if is_known && origin(ensemble) != self.origin {
+            return false;
+        }
+        let has_run = ensemble.is_some() || current > Epoch::ZERO;
+        match Recovery::of(ensemble) {
             Some(other) => other.epoch < self.epoch,
-            None => ensemble.is_some() || (Epoch::ZERO < current && current < self.epoch),
-        };
-        origin(ensemble) == self.origin && is_earlier
+            None => is_known || (has_run && current < self.epoch),
+        }
     }
 }
 
 fn origin(ensemble: Option<EnsembleId>) -> u64 {
-    ensemble.map_or(0, |id| id.value >> (2 * FIELD_BITS))
+    ensemble.map_or(UNKNOWN_ORIGIN, |id| id.value >> (MARK_BITS + EPOCH_BITS))
 }
 
 #[cfg(test)]
@@ -84,7 +122,10 @@ mod tests {
         assert!(first.epoch() > Epoch(2 * 65_535));
         assert_eq!((Recovery::of(recovered), Recovery::of(own)), (Some(first), None));
         assert!(first.replaces(own, Epoch::MAX));
-        assert!([foreign, recovered, None].iter().all(|id| !first.replaces(*id, Epoch(1))));
+        assert!([foreign, recovered].iter().all(|id| !first.replaces(*id, Epoch(1))));
+        assert!(first.replaces(None, Epoch(1)) && !first.replaces(None, Epoch::ZERO));
+        let without_id = Recovery::after(None, Epoch(1), 0).unwrap();
+        assert!(without_id.replaces(own, Epoch(1)) && !without_id.replaces(own, Epoch::MAX));
         let elsewhere = Recovery::after(own, Epoch(1), 1).unwrap();
         for later in [elsewhere, Recovery::after(recovered, first.epoch(), 0).unwrap()] {
             assert!(later.replaces(recovered, first.epoch()) && later.replaces(own, Epoch(1)));

@@ -29,6 +29,9 @@ pub struct RecoverArgs {
     /// Read the configuration from the environment, as `oxkeeper server --from-env` does
     #[arg(long, group = "configuration")]
     pub from_env: bool,
+    /// Continue above this epoch, such as that of an earlier recovery that no survivor knows of
+    #[arg(long, value_name = "EPOCH", default_value_t = 0)]
+    pub above_epoch: u32,
     /// Show the histories and the plan, and change nothing
     #[arg(long)]
     pub dry_run: bool,

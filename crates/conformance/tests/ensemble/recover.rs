@@ -172,3 +172,56 @@ fn a_damaged_last_survivor_keeps_what_is_readable() {
     ensemble.start(B).unwrap();
     assert_has(&mut ensemble, "/before");
 }
+
+#[test]
+fn files_without_an_id_replace_the_old_members() {
+    let mut ensemble = start(&three());
+    stop_all(&mut ensemble);
+    fs::remove_file(version_2(&ensemble, B).join(storage::STATE_FILE)).unwrap();
+    recover(&ensemble, B, "--yes --above-epoch 4294967295", 1, "no epoch is left");
+    recover(&ensemble, B, "--yes --above-epoch 2100000000", 0, "Removed: 2, 3.");
+    ensemble.start(B).unwrap();
+    assert_has(&mut ensemble, "/before");
+    assert!(epoch(&ensemble, B) > 2_100_000_000);
+    ensemble.start(A).unwrap();
+    wait_for_line(&ensemble, A, SET_ASIDE);
+    wait_for_line(&ensemble, A, &format!("Waiting for server {B} ("));
+    stop_all(&mut ensemble);
+    recover(&ensemble, A, "--dry-run", 0, "recovered before, at epoch 2100");
+    recover(&ensemble, A, "--dry-run", 0, "continues above epoch 2100");
+}
+
+#[test]
+fn a_survivor_that_joined_by_itself_calls_the_old_members() {
+    let mut ensemble = with_standby_site(&three().observers([Ox; 2]).founded_by(5));
+    assert_has(&mut ensemble, "/newer");
+    ensemble.kill(5);
+    ensemble.start(1).unwrap();
+    wait_for_line(&ensemble, 1, SET_ASIDE);
+    ensemble.stop(4).unwrap();
+    ensemble.start(4).unwrap();
+    ensemble.start(2).unwrap();
+    wait_for_line(&ensemble, 2, SET_ASIDE);
+}
+
+#[test]
+fn separate_recoveries_get_rising_epochs_and_report_each_other() {
+    let mut ensemble = start(&three());
+    stop_all(&mut ensemble);
+    let epochs = [C, B].map(|id| {
+        recover(&ensemble, id, "--yes", 0, "Recovered.");
+        ensemble.start(id).unwrap();
+        assert_has(&mut ensemble, "/before");
+        let epoch = epoch(&ensemble, id);
+        ensemble.stop(id).unwrap();
+        epoch
+    });
+    assert!(epochs[0] < epochs[1], "{epochs:?}");
+    for id in [B, C] {
+        ensemble.start(id).unwrap();
+    }
+    for id in [B, C] {
+        wait_for_line(&ensemble, id, "were recovered separately");
+        ensemble.wait_until("it serves", |all| all.mode(id).is_some()).unwrap();
+    }
+}

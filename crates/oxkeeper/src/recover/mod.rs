@@ -26,7 +26,8 @@ pub(crate) fn run(args: &RecoverArgs, target: &TargetArgs, output: Output) -> Ou
         write_stdout(text::servers(&config, &survey))?;
     }
     let mut result = json!({ "servers": text::servers_json(&config, &survey), "changed": false });
-    let Some(plan) = survey.plan().map_err(|refusal| failure(refusal).named("conflict"))? else {
+    let plan = survey.plan(args.above_epoch);
+    let Some(mut plan) = plan.map_err(|refusal| failure(refusal).named("conflict"))? else {
         output.result("This server has been recovered already. Nothing was changed.", &result)?;
         return Ok(0);
     };
@@ -51,9 +52,12 @@ pub(crate) fn run(args: &RecoverArgs, target: &TargetArgs, output: Output) -> Ou
         // Servers may have returned while the question was open.
         drop(survey);
         survey = Survey::take(&config).map_err(failure)?;
-        if survey.plan().map_err(failure)?.as_ref() != Some(&plan) {
-            return Err(failure("other servers answer now. Run the command again"));
-        }
+        plan = survey
+            .plan(args.above_epoch)
+            .map_err(failure)?
+            .filter(|new| new.source == plan.source && new.list.members == plan.list.members)
+            .ok_or_else(|| failure("other servers answer now. Run the command again"))?;
+        result["epoch"] = json!(plan.recovery.epoch().0);
     }
     survey.apply(&plan).map_err(failure)?;
     result["changed"] = json!(true);

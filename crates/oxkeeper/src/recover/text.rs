@@ -6,7 +6,7 @@ use serde_json::{Value, json};
 use server::recover::{Plan, Source, Survey, Survivor};
 
 const COLUMNS: [(&str, usize); 6] =
-    [("id", 4), ("role", 12), ("epoch", 8), ("zxid", 16), ("digest", 16), ("data", 0)];
+    [("id", 4), ("role", 12), ("epoch", 10), ("zxid", 18), ("digest", 16), ("data", 0)];
 
 fn survivor<'a>(survey: &'a Survey<'_>, id: ServerId) -> Option<&'a Survivor> {
     survey.survivors.iter().find(|survivor| survivor.id == id)
@@ -63,6 +63,12 @@ pub(super) fn plan(config: &Config, survey: &Survey<'_>, plan: &Plan) -> Vec<Str
         format!("May be lost: every write after {end}, even if it was acknowledged."),
         voters,
     ];
+    if let Some(earlier) = survey.survivors.iter().filter_map(Survivor::awaited_recovery).max() {
+        lines.push(format!(
+            "Warning: this ensemble was recovered before, at epoch {earlier}. Go on only if the \
+             servers that have the writes since then are lost too."
+        ));
+    }
     let removed = removed(config, plan);
     if !removed.is_empty() {
         lines.push(format!(

@@ -17,7 +17,7 @@ use quorum_net::{
 use thiserror::Error;
 use zab::integrity::Recovered;
 use zab::wire::HostPort;
-use zab::{election, member};
+use zab::{Recovery, election, member};
 
 use super::sasl::{is_canonical, quorum_sasl};
 use super::tls::quorum_tls;
@@ -122,6 +122,10 @@ impl Topology {
         let own = |topology: &Topology| topology.members.get(&topology.me).map(election_addresses);
         let before = own(self);
         let mut members = view.committed().list().members.clone();
+        if Recovery::has_kept(self.me, view.committed().list()) {
+            let old = self.members.clone().into_iter();
+            self.former.extend(old.filter(|(id, _)| !members.contains_key(id)));
+        }
         // A removed server keeps its own addresses.
         if let Some(me) = self.members.remove(&self.me) {
             members.entry(self.me).or_insert(me);

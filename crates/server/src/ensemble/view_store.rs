@@ -7,13 +7,16 @@ use std::path::PathBuf;
 
 use config::{Config, StoredList};
 use membership::View;
+use proto::ServerId;
 use tracing::warn;
+use zab::Recovery;
 
 use super::dynamic_config::DynamicConfigFiles;
 
 /// The places of the server list.
 #[derive(Debug)]
 pub(crate) struct ViewStore {
+    me: Option<ServerId>,
     data_dir: PathBuf,
     list: StoredList,
     config_files: Option<DynamicConfigFiles>,
@@ -46,13 +49,18 @@ impl ViewStore {
         if let Some(files) = config_files.as_mut().filter(|_| ensemble.unlisted_self.is_none()) {
             files.update(view);
         }
-        Some(ViewStore { data_dir, list, config_files })
+        let me = ensemble.own_member().map(|member| member.id);
+        Some(ViewStore { me, data_dir, list, config_files })
     }
 
     /// After a failure the server must acknowledge nothing until a repetition succeeds.
     pub(crate) fn write(&mut self, view: &View) -> Result<(), storage::Error> {
         let pending = view.pending().map(|pending| pending.list().clone());
-        self.list.advance(view.committed().list().clone(), pending);
+        let committed = view.committed().list();
+        if self.me.is_some_and(|me| Recovery::has_kept(me, committed)) {
+            self.list.note_recovery(committed);
+        }
+        self.list.advance(committed.clone(), pending);
         let path = StoredList::path(&self.data_dir);
         self.list.write(&self.data_dir).map_err(storage::Error::write("write", &path, 0))?;
         if let Some(files) = &mut self.config_files {

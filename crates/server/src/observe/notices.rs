@@ -240,6 +240,14 @@ fn repair(events: &Events, status: &Status, notice: &member::Notice) {
             "No absent voter can have more, and {} has the best history, up to {zxid}: voting for it",
             server(members, *candidate)
         ),
+        member::Notice::RecoveredSeparately(rival) => log_event!(
+            events,
+            Repair,
+            Error,
+            "Server {} and this server were recovered separately, so two ensembles accept writes. \
+             Stop the one with the wrong data, and move its version-2 away before you add it again",
+            rival
+        ),
         member::Notice::DigestConfirmed => {
             log_event!(
                 events,

@@ -1,6 +1,7 @@
 //! `oxkeeper member recover` and `oxkeeper accept-data-loss`. Both change only the files of a stopped
 //! server, so access to those files is the permission.
 
+mod clock;
 mod plan;
 mod survivor;
 
@@ -11,6 +12,7 @@ use persistence::{Accepted, Files};
 use proto::ServerId;
 use storage::vfs::{OsVfs, Vfs};
 use storage::{DirsError, DirsLock};
+use zab::Epoch;
 
 pub use self::plan::{Plan, Refusal, Source};
 pub use self::survivor::Survivor;
@@ -76,12 +78,13 @@ impl<'a> Survey<'a> {
         self.locked.is_none()
     }
 
-    /// What a recovery would do; `None` if it has been done.
+    /// What a recovery would do; `None` if it has been done. `used_epoch` is one that the operator
+    /// knows to have been used, or 0.
     ///
     /// # Errors
     /// When none is needed, or not on this server.
-    pub fn plan(&self) -> Result<Option<Plan>, Refusal> {
-        plan::choose(&self.config.ensemble, self.me, &self.survivors)
+    pub fn plan(&self, used_epoch: u32) -> Result<Option<Plan>, Refusal> {
+        plan::choose(&self.config.ensemble, self.me, &self.survivors, Epoch(used_epoch))
     }
 
     /// Carries out the plan. The list is written last, because with the old epoch it would let a
@@ -92,8 +95,12 @@ impl<'a> Survey<'a> {
     pub fn apply(self, plan: &Plan) -> Result<(), StartError> {
         let (files, _lock) = self.locked.map_or_else(|| lock_files(self.config), Ok)?;
         match plan.source {
-            Source::ThisServer => files.lead_recovery(plan.recovery)?,
-            Source::Recovered(server) => files.join_recovery(server)?,
+            Source::ThisServer => {
+                let count = self.config.ensemble.membership.members.len();
+                clock::wait_for(plan.recovery.epoch(), count);
+                files.lead_recovery(plan.recovery)?;
+            }
+            Source::Recovered(server) => files.join_recovery(server, plan.recovery)?,
         }
         let Config { ensemble, data_dir, .. } = self.config;
         let written = StoredList::recovered(ensemble, plan.list.clone()).write(data_dir);

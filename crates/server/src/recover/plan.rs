@@ -1,5 +1,7 @@
 //! Decides whether a recovery is allowed, and which servers it keeps.
 
+use std::time::SystemTime;
+
 use config::Ensemble;
 use membership::quorum::{self, Verifier};
 use membership::{Configuration, Member, Membership, Quorum, Role};
@@ -8,7 +10,7 @@ use thiserror::Error;
 use zab::wire::Status;
 use zab::{Epoch, Recovery};
 
-use super::Survivor;
+use super::{Survivor, clock};
 
 /// What a recovery does to this server.
 #[derive(Debug, Clone, PartialEq, Eq)]
@@ -77,6 +79,7 @@ pub(super) fn choose(
     ensemble: &Ensemble,
     me: ServerId,
     survivors: &[Survivor],
+    used: Epoch,
 ) -> Result<Option<Plan>, Refusal> {
     let old = Configuration::new(ensemble.membership.clone())?;
     let this = survivors.iter().find(|it| it.id == me).ok_or(Refusal::UnknownHistory(me))?;
@@ -93,7 +96,7 @@ pub(super) fn choose(
         let is_done = Recovery::of(own.ensemble).is_some() && old.list().members.len() == 1;
         return if is_done { Ok(None) } else { Err(Refusal::QuorumAnswers) };
     }
-    let mut highest = own.accepted.max(Epoch::of(own.history_end.zxid));
+    let mut highest = own.accepted.max(Epoch::of(own.history_end.zxid)).max(used);
     let mut id = own.ensemble;
     for other in survivors {
         let theirs = known_status(other)?;
@@ -102,7 +105,7 @@ pub(super) fn choose(
         if is_newer && theirs.integrity.has_usable_history() && !this.disputes(other) {
             return Err(Refusal::Behind(other.id));
         }
-        highest = highest.max(theirs.accepted);
+        highest = highest.max(theirs.accepted).max(other.awaited_recovery().unwrap_or_default());
         id = id.or(theirs.ensemble);
     }
     if own.history_end.zxid == Zxid::ZERO && own.accepted == Epoch::ZERO {
@@ -110,6 +113,8 @@ pub(super) fn choose(
     }
     let index = old.list().members.keys().position(|id| *id == me).ok_or(Refusal::NotListed)?;
     let recovery = Recovery::after(id, highest, index).ok_or(Refusal::EpochOverflow(highest))?;
+    let floor = clock::next_epoch(SystemTime::now(), index, old.list().members.len());
+    let recovery = recovery.not_before(floor);
     let mut list = ensemble.membership.clone();
     let survives = |id| survivors.iter().any(|it| it.id == id);
     if !old.verifier().is_quorum(survives) || old.verifier().weight(me) == 0 {
@@ -118,7 +123,7 @@ pub(super) fn choose(
         list.quorum = Quorum::Majority { oracle: None };
     }
     if ensemble.reconfig_enabled {
-        list.version = Zxid::new(recovery.epoch().0, 0).0;
+        list.version = recovery.list_version();
     }
     Ok(Some(Plan { source: Source::ThisServer, recovery, list }))
 }

@@ -5,9 +5,9 @@ use std::thread;
 use membership::{Configuration, Membership};
 use proto::{ServerId, Zxid};
 use quorum_net::{ElectionSettings, query_vote};
-use zab::ServerState;
 use zab::integrity::{EnsembleId, Integrity};
 use zab::wire::{HostPort, Status};
+use zab::{Epoch, Recovery, ServerState};
 
 /// This server, or one whose election port accepts a connection.
 #[derive(Debug, Clone)]
@@ -69,6 +69,11 @@ impl Survivor {
             Integrity::Intact => "intact",
             _ => "copied or restored",
         }
+    }
+
+    /// The epoch of an earlier recovery that has set it aside.
+    pub fn awaited_recovery(&self) -> Option<Epoch> {
+        Recovery::awaited(self.status.as_ref().ok()?.integrity)
     }
 
     /// Whether it may be able to form a quorum with `other`. What is unknown counts as yes.

@@ -165,7 +165,7 @@ impl World {
             Cause::MetHistory(_) | Cause::Superseded(_) => true,
             Cause::OtherEnsemble { .. } => self.machines[&id].disk.record.is_foreign,
             Cause::Diverged(_) | Cause::FailedCheck => self.diverged.contains(&id),
-            Cause::Recovered(_) => self.machines[&id].disk.record.recovery().is_none(),
+            Cause::Recovered(..) => self.machines[&id].disk.record.recovery().is_none(),
             Cause::LeaderLacks(_) => false,
         };
         if !is_right {

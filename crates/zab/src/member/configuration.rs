@@ -26,6 +26,7 @@ impl Member {
     /// Activates a configuration; returns the previous one if this one is new.
     pub(super) fn activate(&mut self, now_ms: i64, next: Configuration) -> Option<Configuration> {
         let before = self.view.as_mut()?.activate(next)?;
+        self.note_former_members(&before);
         self.view_changed(now_ms);
         Some(before)
     }

@@ -138,6 +138,8 @@ pub enum Notice {
     DigestConfirmed,
     /// No majority agrees on a digest, so this server keeps its own tree.
     DigestUnresolved,
+    /// That server and this one have removed each other in two recoveries.
+    RecoveredSeparately(ServerId),
 }
 
 /// What decides whether the clients of a role can stay connected.

@@ -1,23 +1,26 @@
-//! Keeps the servers from before and after a [`Recovery`] apart. The later one always wins, whoever
-//! has a quorum.
+//! Keeps the servers from before and after a [`Recovery`] apart. A server gives way to a later
+//! recovery of any server in its list, whoever has a quorum.
 
 use membership::Configuration;
-use proto::ServerId;
+use proto::{ServerId, Zxid};
 
 use super::machine::{Member, Role};
-use super::voter_status::Report;
-use crate::Recovery;
+use super::{Notice, Output};
+use crate::election::HistoryEnd;
 use crate::history::History;
 use crate::integrity::{Cause, Integrity};
 use crate::wire::Notification;
+use crate::{Epoch, Recovery};
 
 const ANNOUNCE_INTERVAL_MS: i64 = 1000;
+const LOG_RIVAL_INTERVAL_MS: i64 = 60_000;
 
 /// The servers that a recovery has removed. They may have a leader, and then ask nobody.
 #[derive(Debug, Clone, Default)]
 pub(super) struct FormerMembers {
     servers: Vec<ServerId>,
     due_ms: i64,
+    log_rival_due_ms: i64,
 }
 
 impl FormerMembers {
@@ -31,6 +34,15 @@ impl Member {
     pub fn with_former_members(mut self, servers: Vec<ServerId>) -> Self {
         self.former.servers = servers;
         self
+    }
+
+    /// Every survivor calls the servers that a recovery has removed, since the others may be down.
+    pub(super) fn note_former_members(&mut self, before: &Configuration) {
+        let Some(list) = self.view.as_ref().map(|view| view.committed().list()) else { return };
+        if Recovery::has_kept(self.me, list) {
+            let old = before.list().members.keys();
+            self.former.servers.extend(old.filter(|server| !list.members.contains_key(server)));
+        }
     }
 
     pub(super) fn announce_recovery_if_due(&mut self, now_ms: i64, history: &dyn History) {
@@ -56,15 +68,22 @@ impl Member {
         let (own, integrity) = (self.recovered.ensemble, self.recovered.integrity);
         let theirs = notification.status.as_ref().and_then(|status| Recovery::of(status.ensemble));
         let Some(recovery) = theirs.filter(|_| theirs != Recovery::of(own)) else { return false };
-        if matches!(self.role, Role::Draining) || !self.is_listed(from) {
-            return true;
-        }
-        let is_replaced = recovery.replaces(own, self.current_epoch());
-        if is_replaced && integrity.has_usable_history() {
-            self.begin_repair(now_ms, Cause::Recovered(from), history);
+        if matches!(self.role, Role::Draining) {
             return true;
         }
         let list = notification.config.as_ref().and_then(|text| Configuration::read(text).ok());
+        if !self.is_listed(from) {
+            let has_removed_me = list.is_some_and(|it| !it.list().members.contains_key(&self.me));
+            if has_removed_me && self.former.servers.contains(&from) {
+                self.log_rival(now_ms, from);
+            }
+            return true;
+        }
+        let is_replaced = recovery.replaces(own, self.current_epoch());
+        if is_replaced && Recovery::awaited(integrity) < Some(recovery.epoch()) {
+            self.begin_repair(now_ms, Cause::Recovered(from, recovery.epoch()), history);
+            return true;
+        }
         if list.is_some_and(|list| self.may_join(&list, is_replaced)) {
             return false;
         }
@@ -75,10 +94,20 @@ impl Member {
         true
     }
 
-    /// Whether a vote is for a history from before this server's recovery. Java states no id.
-    pub(super) fn predates_recovery(&self, report: &Report) -> bool {
-        let Some(recovery) = Recovery::of(self.recovered.ensemble) else { return false };
-        report.vote.is_some_and(|(_, end)| end.peer_epoch < recovery.epoch().0.into())
+    /// Whether a history is from before the last recovery that this server knows of. It goes by the
+    /// epoch, because Java states no id.
+    pub(super) fn predates_recovery(&self, end: HistoryEnd) -> bool {
+        let own = Recovery::of(self.recovered.ensemble).map(Recovery::epoch);
+        let last = own.max(Recovery::awaited(self.recovered.integrity));
+        last.is_some_and(|epoch| end.peer_epoch < epoch.0.into())
+    }
+
+    /// Neither gives way, because the later recovery may have the older data.
+    fn log_rival(&mut self, now_ms: i64, rival: ServerId) {
+        if now_ms >= self.former.log_rival_due_ms {
+            self.former.log_rival_due_ms = now_ms + LOG_RIVAL_INTERVAL_MS;
+            self.outputs.push_back(Output::Notice(Notice::RecoveredSeparately(rival)));
+        }
     }
 
     fn is_listed(&self, server: ServerId) -> bool {
@@ -92,5 +121,15 @@ impl Member {
         }
         // With the recovered data and the old static list, removed servers would be a second quorum.
         theirs.verifier().voters() == self.quorums.committed().voters()
+    }
+}
+
+/// A recovered list counts only from a sender with the recovered history. Any other sender does not
+/// set the receiver aside, which could then elect a leader of that list in an old epoch.
+pub(super) fn drop_second_hand_list(notification: &mut Notification) {
+    let (Some(status), Some(config)) = (&notification.status, &notification.config) else { return };
+    let listed = Epoch::of(Zxid(config.version().unwrap_or(0)));
+    if Recovery::may_separate(status.history_end.peer_epoch, listed) {
+        (notification.config, notification.proposed) = (None, None);
     }
 }

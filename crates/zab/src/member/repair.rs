@@ -72,6 +72,7 @@ impl Member {
         let has_intact_quorum = present.has_intact_quorum();
         let has_oracle = self.election.oracle().0.is_configured();
         let best = present.chosen_history().or_else(|| present.best_history(has_oracle));
+        let best = best.filter(|(_, end)| !self.predates_recovery(*end));
         // Java does not answer a request for its status, so it counts while it is connected.
         let is_intact = |voter| {
             present.get(voter).is_some_and(Report::is_intact)

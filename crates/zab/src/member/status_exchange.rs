@@ -4,6 +4,7 @@ use proto::{ServerId, Zxid};
 
 use super::Output;
 use super::machine::{Member, Role};
+use super::recovery::drop_second_hand_list;
 use super::voter_status::Report;
 use crate::election::{self, HistoryEnd};
 use crate::history::History;
@@ -38,13 +39,14 @@ impl Member {
         if self.meet_recovery(now_ms, from, &notification, history) {
             return;
         }
+        drop_second_hand_list(&mut notification);
         let report = Report::of(&notification);
         let ensemble = self.own_ensemble();
         let is_foreign = |report: &Report| EnsembleId::conflict(report.ensemble(), ensemble);
         let is_ignored = self.is_barred(now_ms, from, &notification)
             || (self.repairs.is_paused(now_ms) && report.state != ServerState::Looking)
             || self.supersedes(&report)
-            || self.predates_recovery(&report)
+            || report.vote.is_some_and(|(_, end)| self.predates_recovery(end))
             || is_foreign(&report)
             || self.peers.last(notification.leader).is_some_and(is_foreign);
         // A server of another ensemble may never catch up with the round here, and each would answer

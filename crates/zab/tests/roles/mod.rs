@@ -9,6 +9,7 @@ mod learning;
 mod observer_master;
 mod oracle;
 mod reconfiguring;
+mod recovery;
 
 use membership::quorum::{Quorums, Verifier};
 use proto::{ServerId, SessionId, TxnHeader, Zxid};

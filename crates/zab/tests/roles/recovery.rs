@@ -1,0 +1,71 @@
+//! Servers from before a recovery, while the recovered server is out of reach.
+
+use membership::{Configuration, View};
+use proto::{ServerId, Zxid};
+use zab::ServerState::{self, Following, Leading, Looking};
+use zab::disk::Durable;
+use zab::election::HistoryEnd;
+use zab::integrity::{Cause, RepairReason};
+use zab::member::{Input, Member, Recovered, Settings};
+use zab::wire::{ConfigText, Notification, Status};
+use zab::{Epoch, Recovery};
+
+use super::{Upto, position};
+
+const LAST: Zxid = Zxid(0x1_0000_0005);
+
+fn recovery() -> Recovery {
+    Recovery::after(None, Epoch(1), 0).unwrap()
+}
+
+fn list(version: i64) -> ConfigText {
+    let lines = [1, 2, 3].map(|id| format!("server.{id}=zk{id}:2888:3888:participant\n"));
+    ConfigText::new(&format!("{}version={version:x}", lines.concat()))
+}
+
+fn old_member(cause: Option<Cause>) -> Member {
+    let view = View::new(Configuration::read(&list(0)).unwrap(), None);
+    let mut member = Member::dynamic(ServerId(1), Settings::default(), view);
+    let mut recovered = Recovered { position: position(1, 1, LAST), ..Recovered::default() };
+    if let Some(cause) = cause {
+        recovered.note(Durable::RepairBegun(RepairReason { cause, had: HistoryEnd::default() }));
+    }
+    member.handle(0, Input::Drained(recovered), &Upto(LAST));
+    member
+}
+
+fn notify(member: &mut Member, from: i64, state: ServerState, peer_epoch: i64, version: i64) {
+    let history_end = HistoryEnd { peer_epoch, zxid: LAST };
+    let notification = Notification {
+        state,
+        leader: ServerId(3),
+        zxid: LAST,
+        round: 1,
+        peer_epoch,
+        version: Notification::VERSION,
+        config: Some(list(version)),
+        proposed: None,
+        status: Some(Box::new(Status { history_end, ..Status::default() })),
+    };
+    member.handle(0, Input::Notification { from: ServerId(from), notification }, &Upto(LAST));
+}
+
+#[test]
+fn a_member_that_was_set_aside_follows_no_earlier_leader() {
+    let epoch = recovery().epoch();
+    for (leaders_epoch, follows) in [(2, false), (i64::from(epoch.0) + 1, true)] {
+        let mut member = old_member(Some(Cause::Recovered(ServerId(2), epoch)));
+        notify(&mut member, 3, Leading, leaders_epoch, 0);
+        notify(&mut member, 2, Following, leaders_epoch, 0);
+        assert_eq!(member.learner().is_some(), follows);
+    }
+}
+
+#[test]
+fn a_recovered_list_is_not_taken_second_hand() {
+    for (offered, expected) in [(LAST.0, LAST.0), (recovery().list_version(), 0)] {
+        let mut member = old_member(None);
+        notify(&mut member, 2, Looking, 1, offered);
+        assert_eq!(member.view().unwrap().committed().list().version, expected);
+    }
+}
