@@ -88,7 +88,8 @@ impl Binding {
         }
         let is_untouched =
             is_same_log != Some(false) && snapshots.iter().any(|it| self.snapshots.contains(it));
-        Ok(if is_untouched || logs.is_empty() { Original } else { Uncertain })
+        // Copying over files deletes none.
+        Ok(if is_untouched || log.is_none() { Original } else { Uncertain })
     }
 
     pub(crate) fn encode(&self, out: &mut Vec<u8>) {

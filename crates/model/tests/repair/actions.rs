@@ -137,6 +137,17 @@ impl World {
         World { past: Arc::new(past), ..world }
     }
 
+    /// An ensemble whose clients have only opened a session.
+    pub fn unused() -> World {
+        let mut world = World::new(&VOTERS, None);
+        for id in VOTERS {
+            world.apply(Action::Start(id)).unwrap();
+        }
+        world.propose_value(0, None);
+        world.ensemble.settle(Ensemble::check_at_rest).unwrap();
+        world
+    }
+
     pub fn within(self, bounds: Bounds) -> World {
         World { bounds, ..self }
     }
@@ -167,6 +178,10 @@ impl World {
     /// Returns the leader.
     fn propose(&mut self, demoted: Option<Id>) -> Id {
         let value = self.new_value();
+        self.propose_value(value, demoted)
+    }
+
+    fn propose_value(&mut self, value: Values, demoted: Option<Id>) -> Id {
         let id = self.ensemble.leader().expect("there is a leader");
         let Ensemble { running, env, .. } = &mut self.ensemble;
         let server = running.get_mut(&id).unwrap();
@@ -377,12 +392,14 @@ impl System for World {
         let observed = &env.observed;
         text + &format!(
             "  acknowledged={:b} outside={:b} healthy={:?} \
-             corrupted={:?} disputed={:?} stale={:?}\n  {:?}",
+             corrupted={:?} disputed={:?} rival={} epoch={:?} stale={:?}\n  {:?}",
             observed.acknowledged,
             observed.from_outside,
             observed.healthy,
             observed.corrupted,
             observed.disputed,
+            observed.has_rival_history,
+            observed.epochs.last(),
             self.stale,
             self.bounds
         )

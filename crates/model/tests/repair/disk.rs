@@ -5,7 +5,7 @@ use std::fmt;
 use membership::View;
 use proto::Zxid;
 use zab::disk::{Durable, SnapshotOrigin};
-use zab::integrity::{Confirmation, EnsembleId, Integrity, Recovered};
+use zab::integrity::{Confirmation, EnsembleId, Integrity, Recovered, UNKNOWN_SOURCE};
 use zab::{Epoch, ReplayLimits, Timeline};
 
 use super::tree::{Entry, Tree, Values};
@@ -58,9 +58,7 @@ impl Files {
         let mut timeline = Timeline::new(tree.zxid, 1, REPLAY_LIMITS);
         let mut undecided = Vec::new();
         let mut contradicts_snapshot = tree.differs;
-        if !tree.differs {
-            timeline.set_snapshot_digest(tree.zxid, tree.digest);
-        }
+        timeline.set_snapshot_digest(tree.zxid, self.snapshot().digest);
         for entry in &self.log {
             timeline.append(entry.zxid(), 1, entry.hash);
             if entry.zxid() > upto {
@@ -128,6 +126,7 @@ impl Disk {
         let mut copy = self.clone();
         copy.state.integrity = Integrity::New;
         copy.state.position.committed = Zxid::ZERO;
+        copy.state.copy_of = Some(UNKNOWN_SOURCE);
         copy.is_unsynchronized = true;
         copy
     }

@@ -104,10 +104,10 @@ impl Server {
 
     pub fn handle(&mut self, input: Input, env: &mut Environment) {
         match input {
-            Input::Notification { .. } | Input::Drained(_) | Input::FailedCheck => {
-                self.report_digests(env)
-            }
-            Input::Timeout if self.member.is_comparing() => self.report_digests(env),
+            Input::Notification { .. }
+            | Input::Drained(_)
+            | Input::FailedCheck
+            | Input::Timeout => self.report_digests(env),
             Input::Learner(learner::Input::SnapshotReceived { .. }) => {
                 self.incoming = Some(Files::of(env.snapshots[&self.id]));
             }
@@ -141,7 +141,9 @@ impl Server {
         }
         let Tree { zxid, digest, differs, .. } = self.tree;
         let recent = (zxid > Zxid::ZERO).then_some((zxid, digest)).into_iter().collect();
-        let digests = Digests { recent, differs, ..Digests::default() };
+        let is_unused = self.tree.values == 0 && self.unapplied.iter().all(|it| it.value == 0);
+        let unused_upto = is_unused.then(|| self.timeline.last());
+        let digests = Digests { recent, differs, unused_upto, ..Digests::default() };
         self.member.handle(env.now_ms, Input::Digests(digests), &self.timeline);
     }
 

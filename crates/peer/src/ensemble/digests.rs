@@ -1,9 +1,11 @@
 //! Reports the tree's digests to the member.
 
+use proto::{Txn, Zxid};
 use tree::{DataTree, NodeId};
 use zab::member::{self, Digests};
 
 use crate::Peer;
+use crate::pending::Pending;
 
 /// Of the zxids that are multiples of each of these, the newest two are named. Servers that are
 /// milliseconds apart then have one in common at any write rate.
@@ -20,12 +22,25 @@ impl Peer {
             recent.sort_unstable_by(|a, b| b.cmp(a));
             recent.dedup();
         }
-        let is_unused =
-            tree.has_only_own_nodes() && tree.node(NodeId::ROOT).persisted().cversion == 0;
-        let unused_upto = is_unused.then(|| tree.last_processed());
+        let unused_upto = self.unused_upto(tree);
         let differs = tree.digest_differs();
         let are_disabled = !self.settings.digest;
         self.feed(member::Input::Digests(Digests { recent, differs, are_disabled, unused_upto }));
+    }
+
+    fn unused_upto(&self, tree: &DataTree) -> Option<Zxid> {
+        let ensemble = self.ensemble.as_ref().filter(|it| !it.is_reloading)?;
+        let changes_node = |pending: &Pending| match pending {
+            Pending::Txn { record, .. } => !matches!(
+                record.txn,
+                Txn::CreateSession { .. } | Txn::CloseSession { .. } | Txn::Error { .. }
+            ),
+            _ => false,
+        };
+        let is_unused = tree.has_only_own_nodes()
+            && tree.node(NodeId::ROOT).persisted().cversion == 0
+            && !self.pending.iter().any(changes_node);
+        is_unused.then(|| ensemble.timeline.last())
     }
 
     /// After a mismatch the member asks the others which tree is right.

@@ -23,7 +23,12 @@ impl Peer {
             member::Input::Notification { .. } | member::Input::FailedCheck => {
                 self.report_digests(tree)
             }
-            member::Input::Durable(durable) => self.note_durable(*durable),
+            member::Input::Durable(durable) => {
+                self.note_durable(*durable);
+                if let zab::disk::Durable::CopyConfirmed(_) = durable {
+                    self.report_digests(tree);
+                }
+            }
             member::Input::Leader(leader::Input::Disconnected(learner)) => {
                 // The file may have failed the learner's check, and would fail it again.
                 let leader = self.member().and_then(Member::leader);
@@ -61,9 +66,8 @@ impl Peer {
     pub(crate) fn member_timeout(&mut self, tree: &DataTree) {
         let due_ms = self.member().and_then(Member::poll_timeout);
         if due_ms.is_some_and(|due_ms| due_ms <= self.now.monotonic_ms) {
-            if self.member().is_some_and(Member::is_comparing) {
-                self.report_digests(tree);
-            }
+            // The member may send its status, which must describe the present tree.
+            self.report_digests(tree);
             self.feed(member::Input::Timeout);
         }
     }

@@ -90,3 +90,15 @@ fn a_flipped_bit_is_damage_in_a_copy_too() {
     vfs.put(LOG, &log);
     assert!(files(&vfs).open_standalone().is_err());
 }
+
+#[test]
+fn another_owner_does_not_hide_a_deleted_log() {
+    let (vfs, mut disk) = ten_writes();
+    let zxid = Zxid::new(1, 11);
+    disk.roll().unwrap();
+    disk.append(zxid, &error_txn(zxid)).unwrap();
+    disk.commit().unwrap();
+    vfs.put(SNAPSHOT, &vfs.read(SNAPSHOT).unwrap());
+    vfs.remove("/data/version-2/log.10000000b".as_ref()).unwrap();
+    assert_eq!(start(&vfs).1.integrity, Integrity::Damaged { had: None });
+}

@@ -30,7 +30,7 @@ pub struct Digests {
     pub differs: bool,
     /// Whether digests are turned off, so that nothing can ever be compared.
     pub are_disabled: bool,
-    /// The last zxid of the tree, if no client has ever changed a node in it.
+    /// The end of the history, if no transaction up to there changes a node.
     pub unused_upto: Option<Zxid>,
 }
 
@@ -76,7 +76,7 @@ impl Member {
         self.verification.inquiry.is_some()
     }
 
-    /// Whether it polls the voters for their digests, and so needs its own before each timeout.
+    /// Whether it polls the voters for their digests.
     pub fn is_comparing(&self) -> bool {
         let is_unsettled = self.is_disputed()
             || self.verification.has_failed_check

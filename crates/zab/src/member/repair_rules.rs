@@ -10,7 +10,7 @@ use super::machine::{Member, Role};
 use super::voter_status::{Present, Report};
 use crate::election::HistoryEnd;
 use crate::integrity::{Cause, EnsembleId, Integrity};
-use crate::{Recovery, ServerState, ZabState};
+use crate::{Recovery, ServerState};
 
 impl Member {
     /// Applies the one rule that fits this server and the ensemble ids that are present.
@@ -51,13 +51,12 @@ impl Member {
     /// and a server that has more never applies this rule. It gives up its ensemble id, but not
     /// the epoch that it has accepted, so no earlier leader can commit with its help.
     fn empty_ensemble_meets_data(&self, present: &Present<'_>, own: HistoryEnd) -> Option<Cause> {
-        // An empty history may also be one that lags behind.
+        // An empty history may also be one that lags behind, even in a server that still has its role.
         let is_ahead = |(_, report): (_, &Report)| {
             report.is_intact() && report.has_data() && !self.brings_data(report)
         };
         let is_nobody_ahead = present.absent().is_empty() && !present.iter().any(is_ahead);
-        let is_up_to_date = self.zab_state() == ZabState::Broadcast || is_nobody_ahead;
-        if self.has_data(own) || !is_up_to_date {
+        if self.has_data(own) || !is_nobody_ahead {
             return None;
         }
         let (server, _) = present
@@ -74,6 +73,13 @@ impl Member {
             && matches!(self.recovered.integrity, Integrity::New | Integrity::Joining)
             && self.has_data(self.recovered.position.history_end())
             && self.quorums.is_voter(self.me)
+    }
+
+    /// Whether `empty_ensemble_meets_data` may apply once the other voters have answered.
+    pub(super) fn is_offered_data(&self, report: &Report) -> bool {
+        self.verification.digests.unused_upto.is_some()
+            && self.recovered.integrity == Integrity::Intact
+            && self.brings_data(report)
     }
 
     /// Whether a voter has transactions that did not come from this server's ensemble.

@@ -68,6 +68,12 @@ impl Member {
             self.without_id.insert(from);
         }
         if from != self.me && self.consulted_quorums().is_voter(from) {
+            let has_offered = self.peers.last(from).is_some_and(|it| self.is_offered_data(it));
+            if self.is_offered_data(&report) && !has_offered {
+                // The sender's former disk may have acknowledged a write since those reports.
+                self.peers.expire_unused();
+                self.probe.restart(now_ms);
+            }
             self.peers.record(now_ms, from, report);
             self.yield_to_other_leader(now_ms);
             self.review(now_ms, history);
@@ -95,12 +101,16 @@ impl Member {
         let own = self.own_ensemble();
         let is_foreign =
             |voter| self.peers.last(voter).is_some_and(|r| EnsembleId::conflict(r.ensemble(), own));
+        // Only the status of all voters shows whether the ensemble has to give way to that data.
+        let has_offer = || self.peers.all().any(|report| self.is_offered_data(report));
         let depends_on_others = match self.role {
             Role::Draining => false,
             Role::Looking => {
-                !self.is_trusted() || self.quorums.voters().into_iter().any(is_foreign)
+                !self.is_trusted()
+                    || has_offer()
+                    || self.quorums.voters().into_iter().any(is_foreign)
             }
-            Role::Leading(_) | Role::Learning { .. } => self.is_comparing(),
+            Role::Leading(_) | Role::Learning { .. } => self.is_comparing() || has_offer(),
         };
         depends_on_others.then_some(self.probe.due_ms)
     }

@@ -126,6 +126,17 @@ impl VoterReports {
         votes.for_each(|(_, until_ms)| *until_ms = i64::MIN);
     }
 
+    /// Discards the reports of voters that had no data.
+    pub(super) fn expire_unused(&mut self) {
+        let unused = self.reports.values_mut().filter(|(report, _)| !report.has_data());
+        unused.for_each(|(_, until_ms)| *until_ms = i64::MIN);
+    }
+
+    /// The last report of each voter, however old.
+    pub(super) fn all(&self) -> impl Iterator<Item = &Report> {
+        self.reports.values().map(|(report, _)| report)
+    }
+
     /// Its last report, however old.
     pub(super) fn last(&self, server: ServerId) -> Option<&Report> {
         self.reports.get(&server).map(|(report, _)| report)
