@@ -44,8 +44,15 @@ pub fn choose(
     let differs = !stored.has_servers_of(&configured);
     let may_override = read.reconfig_enabled || (stored.is_recovered() && differs);
     let is_unedited = may_override && stored.descends_from(&configured);
+    // A recovered list without `reconfigEnabled` can grow only by an edit, which may reuse its ids.
+    let may_reuse_ids = stored.is_recovered() && !read.reconfig_enabled;
     // Replaced voters could elect a second leader, whatever else was edited.
-    if !is_unedited && !stored.replaces_voters_of(&configured) {
+    let has_replaced_voters = stored.replaces_voters_of(&configured)
+        || (!may_reuse_ids && stored.replaces_voter_ids_of(&configured));
+    if has_replaced_voters && !read.reconfig_enabled && !stored.is_recovered() {
+        return Err(replaced_voters(&stored, &path));
+    }
+    if !is_unedited && !has_replaced_voters {
         if differs {
             notes.push(Note::Ensemble(format!(
                 "The server list of the configuration replaces the one in {path}: {lines}. If the \
@@ -57,13 +64,29 @@ pub fn choose(
     if differs {
         notes.push(Note::Ensemble(format!(
             "The server list of the configuration is outdated. Using the one in {path}: {lines}. \
-             Update the configuration; to force its list instead, stop the server and delete that \
-             file"
+             Update the configuration; to force its list instead, stop all servers and delete that \
+             file on each"
         )));
     }
     let last_seen = stored.pending.as_ref().unwrap_or(&stored.committed).version;
     stored.pending = pending.filter(|pending| pending.version > last_seen).or(stored.pending);
     Ok(stored)
+}
+
+/// Servers without `reconfigEnabled` do not agree on a list, so the stored one cannot stand in.
+fn replaced_voters(stored: &StoredList, path: &str) -> Error {
+    let list = stored.committed.to_text();
+    let lines: Vec<_> = list.lines().filter(|line| !line.starts_with("version=")).collect();
+    let update = if stored.pending.is_some() {
+        "Start with reconfigEnabled=true to finish the last change".to_owned()
+    } else {
+        format!("Write the current lines into the configuration: {}", lines.join(" "))
+    };
+    let reason = format!(
+        "The configuration has an outdated server list: a reconfiguration has replaced its \
+         voters. {update}. To force its list instead, stop all servers and delete {path} on each"
+    );
+    Error::Datadir { reason }
 }
 
 /// Whether `member recover` has changed the list in the data directory.

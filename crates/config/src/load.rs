@@ -209,10 +209,17 @@ fn ensemble(
     let own = ensemble.my_id.and_then(|id| configured.members.get(&id)).cloned();
     ensemble.configured_version = configured.version;
     let chosen = list_choice::choose(configured.clone(), pending, read, notes)?;
-    ensemble.has_outdated_files = !chosen.has_servers_of(&configured);
+    // A removed server needs its own line, which does no harm without a vote.
+    let mut listed = configured;
+    listed.members.retain(|id, member| {
+        Some(*id) != ensemble.my_id
+            || member.role != Role::Observer
+            || chosen.committed.members.contains_key(id)
+    });
+    ensemble.has_outdated_files = !chosen.has_servers_of(&listed);
     ensemble.membership = chosen.committed.clone();
     ensemble.pending = chosen.pending.clone();
-    let is_kept = read.reconfig_enabled || ensemble.has_outdated_files || chosen.is_recovered();
+    let is_kept = read.reconfig_enabled || chosen.is_recovered();
     ensemble.stored_list = is_kept.then_some(chosen);
     if let Some(own) = &own {
         check_client_addresses(path, own, read)?;

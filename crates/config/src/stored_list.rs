@@ -2,7 +2,7 @@
 //!
 //! ```text
 //! format=1
-//! known=<SHA-1>    for each list that this server has had: one of its lines, one of its voters
+//! known=<SHA-1>    for each list that this server has had: of its lines, its voters and their ids
 //! [committed]
 //! <server lines and version>
 //! [pending]        only while a list is proposed
@@ -107,11 +107,25 @@ impl StoredList {
 
     /// Whether `list` has voters that a change has replaced, or is about to replace.
     pub(crate) fn replaces_voters_of(&self, list: &Membership) -> bool {
-        let voters = voters_fingerprint(list);
-        let mut current = self.pending.iter().chain([&self.committed]);
+        self.replaces(list, voters_fingerprint)
+    }
+
+    /// The same by ids and weights. Data that was copied to another ensemble shares no address.
+    pub(crate) fn replaces_voter_ids_of(&self, list: &Membership) -> bool {
+        let stored: BTreeSet<_> = self.lists().flat_map(voter_addresses).collect();
+        self.replaces(list, voter_ids_fingerprint)
+            && voter_addresses(list).any(|address| stored.contains(&address))
+    }
+
+    fn replaces(&self, list: &Membership, fingerprint: fn(&Membership) -> String) -> bool {
+        let voters = fingerprint(list);
         self.is_newer_than(list)
             && self.known.contains(&voters)
-            && current.any(|list| voters_fingerprint(list) != voters)
+            && self.lists().any(|list| fingerprint(list) != voters)
+    }
+
+    fn lists(&self) -> impl Iterator<Item = &Membership> {
+        self.pending.iter().chain([&self.committed])
     }
 
     fn is_newer_than(&self, list: &Membership) -> bool {
@@ -215,8 +229,22 @@ fn voters_fingerprint(list: &Membership) -> String {
     sha1(&format!("voters\n{}", voters.to_text()))
 }
 
-fn fingerprints(list: &Membership) -> [String; 2] {
-    [fingerprint(list), voters_fingerprint(list)]
+fn voter_ids_fingerprint(list: &Membership) -> String {
+    let ids: Vec<_> = list.voters().map(|voter| voter.id.to_string()).collect();
+    let weights = Membership { members: [].into(), quorum: list.quorum.clone(), version: 0 };
+    sha1(&format!("ids={}\n{}", ids.join(","), weights.to_text()))
+}
+
+fn fingerprints(list: &Membership) -> [String; 3] {
+    [fingerprint(list), voters_fingerprint(list), voter_ids_fingerprint(list)]
+}
+
+/// Without wildcards, which any ensemble may have.
+fn voter_addresses(list: &Membership) -> impl Iterator<Item = (String, u16)> {
+    let addresses = list.voters().flat_map(|voter| &voter.addresses).filter(|it| !it.is_wildcard());
+    addresses.flat_map(|it| {
+        [it.quorum_port, it.election_port].map(|port| (it.host.to_lowercase(), port))
+    })
 }
 
 fn sha1(text: &str) -> String {

@@ -146,7 +146,9 @@ fn only_a_committed_list_stands_in_for_a_damaged_file() {
 fn no_other_edit_brings_back_replaced_voters() {
     let (server, three) = (grown(), lines(&[1, 2, 3]));
     for text in [
-        format!("{three}reconfigEnabled=false"),
+        three.replace("zk3:2888", "zk3:2889"),
+        three.replace("2888", "2889"),
+        three.replace("zk3", "other"),
         three.replace(';', ";127.0.0.1:"),
         format!("{three}server.6=zk6:2888:3888:observer"),
         lines(&FIVE).replace(';', ";127.0.0.1:"),
@@ -171,4 +173,25 @@ fn a_committed_tls_port_stays_closed_until_it_is_set_up() {
         let is_noted = config.notes.iter().any(|it| it.to_string().contains("open the TLS port"));
         assert_eq!(is_noted, port.is_none(), "{more}");
     }
+}
+
+#[test]
+fn replaced_voters_do_not_start_without_reconfig() {
+    let (server, three) = (grown(), lines(&[1, 2, 3]));
+    let refusal = |text: &str| {
+        load(&server, &format!("{text}reconfigEnabled=false")).unwrap_err().to_string()
+    };
+    assert!(refusal(&lines(&FIVE)).contains("finish the last change"));
+    store(&server, &three, list(&lines(&FIVE), 20), None);
+    for error in [refusal(&three), refusal(&three.replace("zk3", "other"))] {
+        assert!(error.contains("server.5=zk5") && error.contains("members on each"), "{error}");
+    }
+    starts_with(&server, &(lines(&FIVE) + "reconfigEnabled=false"), &FIVE, None);
+}
+
+#[test]
+fn a_removed_server_may_keep_its_line_as_an_observer() {
+    let (server, text) = (grown(), lines(&[2, 3]) + "server.1=zk1:2888:3888:observer;2181");
+    store(&server, &text, list(&lines(&[2, 3]), 20), None);
+    assert!(!starts_with(&server, &text, &[2, 3], None).ensemble.has_outdated_files);
 }

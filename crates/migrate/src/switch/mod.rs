@@ -6,12 +6,12 @@ mod verify;
 
 use std::cell::Cell;
 use std::fs::{File, TryLockError};
-use std::path::PathBuf;
+use std::path::{Path, PathBuf};
 use std::time::{Duration, Instant};
 
 use command_line::prompt::confirm;
 use command_line::{Failure, Outcome};
-use config::Config;
+use config::{Config, Ensemble};
 use serde_json::json;
 
 use self::settings::Settings;
@@ -115,6 +115,21 @@ fn notes_or_refusal(findings: &[check::Finding]) -> Result<Vec<String>, Failure>
     }
 }
 
+fn outdated_list(ensemble: &Ensemble, config_file: &Path) -> String {
+    let file = ensemble.dynamic_config_file.as_deref().unwrap_or(config_file).display();
+    let list = ensemble.membership.to_text();
+    let lines: Vec<_> = list.lines().filter(|line| !line.starts_with("version=")).collect();
+    let mut text = format!(
+        "nothing was changed, because Java would start with the outdated server list of {file}. \
+         Replace that list with these lines, and run this again: {}",
+        lines.join(" ")
+    );
+    if ensemble.unlisted_self.is_some() {
+        text += ". This server is not among them, so keep its own line too, as an observer";
+    }
+    text
+}
+
 impl<'a> Switch<'a> {
     fn new(site: &'a Site, options: &SwitchOptions, wanted: Kind) -> Result<Self, Failure> {
         let launch = |kind| site.running(kind).map(|process| site.launch_of(&process)).transpose();
@@ -173,14 +188,7 @@ impl<'a> Switch<'a> {
     ) -> Result<Vec<String>, Failure> {
         let (new_name, old_name) = (wanted.name(), wanted.other().name());
         if wanted == Kind::Java && self.config.ensemble.has_outdated_files {
-            let list = self.config.ensemble.membership.to_text();
-            let lines: Vec<_> = list.lines().filter(|line| !line.starts_with("version=")).collect();
-            return Err(Failure::new(format!(
-                "nothing was changed, because Java would start with the outdated server list of {}. \
-                 Replace that list with these lines, and run this again: {}",
-                self.site.config_file.display(),
-                lines.join(" ")
-            )));
+            return Err(Failure::new(outdated_list(&self.config.ensemble, &self.site.config_file)));
         }
         if self.java.is_none() && self.commands.start(Kind::Java).is_none() {
             return Err(Failure::invalid(
@@ -247,5 +255,25 @@ impl<'a> Switch<'a> {
             others.summary
         );
         Err(Failure::new(text).named("no_quorum"))
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn a_refused_rollback_names_the_file_and_the_own_line() {
+        let file = Path::new("zoo.cfg");
+        let text = b"dataDir=/nonexistent\nclientPort=2181";
+        let properties = config::SystemProperties::default();
+        let mut ensemble = Config::from_bytes(file, text, &properties).unwrap().ensemble;
+        let text = outdated_list(&ensemble, file);
+        assert!(text.contains("of zoo.cfg.") && !text.contains("own line"), "{text}");
+        ensemble.dynamic_config_file = Some("servers.cfg".into());
+        let list = config::read_members(b"server.1=zk1:2888:3888").unwrap();
+        ensemble.unlisted_self = list.members.into_values().next();
+        let text = outdated_list(&ensemble, file);
+        assert!(text.contains("of servers.cfg.") && text.contains("own line"), "{text}");
     }
 }
