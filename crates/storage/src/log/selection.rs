@@ -13,6 +13,7 @@ use proto::Zxid;
 use super::format::zxid_in;
 use super::reader::LogReader;
 use super::repeats::Header;
+use super::sort::can_sort;
 use crate::names::NamedFile;
 use crate::vfs::Vfs;
 
@@ -40,21 +41,31 @@ pub fn select_logs(vfs: &dyn Vfs, logs: &[NamedFile], after: Zxid, limits: Limit
         return Selection { logs: logs[named..].to_vec(), strays: Vec::new() };
     }
     let nearby = &logs[named.saturating_sub(EARLIER_LOGS_MAX)..=named];
-    let mut first = &logs[named];
-    let mut accepted = vec![first];
-    let mut strays = Vec::new();
-    for log in search.candidates(&nearby[..nearby.len() - 1]) {
-        match search.judge(log, &accepted, nearby) {
-            Verdict::Redundant => {}
-            Verdict::Stray => strays.push(log.clone()),
-            Verdict::Needed => {
-                accepted.push(log);
-                first = log;
+    let candidates = search.candidates(&nearby[..nearby.len() - 1]);
+    let select = |takes_interleaved: bool| {
+        let mut first = &logs[named];
+        let mut accepted = vec![first];
+        let mut strays = Vec::new();
+        for &log in &candidates {
+            match search.judge(log, &accepted, nearby) {
+                Verdict::Redundant => {}
+                Verdict::Stray => strays.push(log.clone()),
+                Verdict::Interleaved if !takes_interleaved => strays.push(log.clone()),
+                Verdict::Needed | Verdict::Interleaved => {
+                    accepted.push(log);
+                    first = log;
+                }
             }
         }
-    }
-    let from_first = logs.iter().skip_while(|log| *log != first);
-    Selection { logs: from_first.filter(|log| !strays.contains(log)).cloned().collect(), strays }
+        let from_first = logs.iter().skip_while(|log| *log != first);
+        let logs = from_first.filter(|log| !strays.contains(log)).cloned().collect();
+        Selection { logs, strays }
+    };
+    let (union, needed) = (select(true), select(false));
+    let is_usable = union.logs == needed.logs
+        || search.is_in_order(&union.logs)
+        || can_sort(vfs, &union.logs, after, limits);
+    if is_usable { union } else { needed }
 }
 
 /// The records of one log.
@@ -62,6 +73,8 @@ type Records = BTreeMap<Zxid, Header>;
 
 enum Verdict {
     Needed,
+    /// Needed only if all logs together are in order or can be sorted.
+    Interleaved,
     Redundant,
     Stray,
 }
@@ -118,7 +131,9 @@ impl Search<'_> {
         }
         let others = || nearby.iter().filter(|it| *it != log).flat_map(|it| self.headers(it));
         if others().any(|other| records.get(&zxid_in(&other)) == Some(&other)) {
-            return Verdict::Needed;
+            let is_overtaken =
+                known.iter().map(|it| zxid_in(it)).max() > records.keys().next_back().copied();
+            return if is_overtaken { Verdict::Interleaved } else { Verdict::Needed };
         }
         // Threads that append in turns spread one history over logs that have no zxid in common.
         let is_disjoint = others().all(|other| !records.contains_key(&zxid_in(&other)));
@@ -126,7 +141,14 @@ impl Search<'_> {
             && records.contains_key(&log.zxid)
             && (is_read_by_java
                 || candidate.has_hole_filled_by(others().chain(self.later_headers())));
-        if is_linked { Verdict::Needed } else { Verdict::Stray }
+        if is_linked { Verdict::Interleaved } else { Verdict::Stray }
+    }
+
+    /// Whether the first copies of the later records ascend.
+    fn is_in_order(&self, logs: &[NamedFile]) -> bool {
+        let mut seen = BTreeSet::new();
+        let zxids = logs.iter().flat_map(|log| self.headers(log)).map(|header| zxid_in(&header));
+        zxids.filter(|zxid| *zxid > self.after && seen.insert(*zxid)).is_sorted()
     }
 
     /// Ends at Oxkeeper's logs, which leave nothing out: they go on from the highest zxid.

@@ -8,6 +8,7 @@ use std::collections::BTreeMap;
 use std::io::ErrorKind;
 use std::path::Path;
 
+use jute::Limits;
 use proto::Zxid;
 
 use super::format::{self, FRAME_HEAD, HEADER_LEN};
@@ -38,18 +39,12 @@ pub(crate) fn sort(
     durable: Zxid,
     options: &RecoveryOptions,
 ) -> Result<bool> {
-    let mut logs = names::logs(vfs, dir)?;
-    logs.pop_if(|log| {
-        matches!(LogReader::open(vfs, &log.path, options.limits), Err(Error::ShortHeader { .. }))
-    });
-    let logs = select_logs(vfs, &logs, after, options.limits).logs;
+    let logs = names::logs(vfs, dir)?;
+    let logs = without_unfinished(vfs, &logs, options.limits);
+    let logs = select_logs(vfs, logs, after, options.limits).logs;
     let Some(index) = index(vfs, &logs, after, options) else { return Ok(false) };
-    let zxids: Vec<Zxid> = index.keys().copied().filter(|zxid| *zxid > after).collect();
-    let follows = |before: &Zxid, next: &Zxid| next.follows(*before, options.initial_counter);
-    let Some(first) = zxids.first().filter(|first| follows(&after, first)) else {
-        return Ok(false);
-    };
-    if !zxids.is_sorted_by(follows) || zxids.last() < Some(&durable) {
+    let Some((first, _)) = index.range(after.next()..).next() else { return Ok(false) };
+    if index.keys().next_back() < Some(&durable) {
         return Ok(false);
     }
     let name = names::log_name(logs[0].zxid.min(*first));
@@ -63,6 +58,20 @@ pub(crate) fn sort(
         vfs.sync_dir(dir).map_err(Error::io("sync", dir))?;
     }
     Ok(true)
+}
+
+/// Whether only their order keeps these logs from being read.
+pub(super) fn can_sort(vfs: &dyn Vfs, logs: &[NamedFile], after: Zxid, limits: Limits) -> bool {
+    let options = RecoveryOptions { limits, ..RecoveryOptions::default() };
+    index(vfs, without_unfinished(vfs, logs, limits), after, &options).is_some()
+}
+
+fn without_unfinished<'a>(vfs: &dyn Vfs, logs: &'a [NamedFile], limits: Limits) -> &'a [NamedFile] {
+    let Some((last, earlier)) = logs.split_last() else { return logs };
+    match LogReader::open(vfs, &last.path, limits) {
+        Err(Error::ShortHeader { .. }) => earlier,
+        _ => logs,
+    }
 }
 
 /// `None` if the logs are in order, or if anything but their order is wrong.
@@ -105,7 +114,10 @@ fn index(
     let has_dropped =
         epoch_changes.into_iter().any(|skipped| index.range(skipped).next().is_some());
     let is_in_order = index.values().is_sorted_by_key(|(_, extent)| (extent.log, extent.offset));
-    (!has_dropped && !is_in_order).then_some(index)
+    let zxids = [after].into_iter().chain(index.range(after.next()..).map(|(zxid, _)| *zxid));
+    let is_complete =
+        zxids.is_sorted_by(|before, next| next.follows(*before, options.initial_counter));
+    (is_complete && !has_dropped && !is_in_order).then_some(index)
 }
 
 /// The result is in Oxkeeper's format, which tells it from the logs that it replaces.
