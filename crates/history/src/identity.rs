@@ -71,7 +71,9 @@ impl fmt::Display for Stamp {
 impl LogFiles {
     pub(crate) fn record(&self, zxid: Zxid) -> Record {
         let Some(txn) = self.logged(zxid) else { return Record::Missing };
-        if self.snapshot_at(zxid).is_some_and(|file| self.contradicts_record(&file, &txn)) {
+        if self.snapshot_at(zxid).is_some_and(|file| self.contradicts_record(&file, &txn))
+            || self.was_replayed_on_foreign_tree(&txn)
+        {
             return Record::Replaced;
         }
         TxnHeader::decode(&mut Reader::new(&txn)).map_or(Record::Missing, Record::Known)
@@ -118,8 +120,26 @@ impl LogFiles {
         match summary.digest.zip(logged) {
             Some((stated, logged)) if stated == logged => false,
             Some(_) if summary.is_ascii => true,
-            _ => summary.last_write.is_some_and(|write| self.is_foreign_write(snapshot, write)),
+            _ => {
+                summary.last_write.is_some_and(|write| self.is_foreign_write(snapshot, write))
+                    || self.was_replayed_on_foreign_tree(txn)
+            }
         }
+    }
+
+    /// Whether `txn` was in the logs already when the snapshot before it came from elsewhere.
+    fn was_replayed_on_foreign_tree(&self, txn: &[u8]) -> bool {
+        let record = TxnRecord::decode(&mut Reader::with_limits(txn, self.limits));
+        // A digest shows this without reading the snapshot.
+        let Ok(TxnRecord { header, digest: None, .. }) = record else { return false };
+        let Some(base) = self.snapshot_upto(Zxid(header.zxid.0 - 1)) else { return false };
+        // A server that has loaded a snapshot writes to a new log.
+        let is_new = |log: &NamedFile| base.zxid < log.zxid && log.zxid <= header.zxid;
+        if header.time_ms >= base.modified_ms && self.logs().is_ok_and(|it| it.iter().any(is_new)) {
+            return false;
+        }
+        self.last_write_at(base.zxid).is_some_and(|write| self.is_foreign_write(&base, write))
+            && self.logged(base.zxid).is_some()
     }
 
     /// Whether the logs have another transaction in the place of a snapshot's last write.

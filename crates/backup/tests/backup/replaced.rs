@@ -250,3 +250,13 @@ fn an_event_id_from_a_snapshot_alone_notices_a_wipe() {
     site.go_on();
     assert!(events(&site, id).ends_with("409"), "{id}");
 }
+
+#[test]
+fn an_earlier_snapshot_of_another_server_without_digests() {
+    for paths in ["/o", "/o /p"] {
+        let mut site = Site::with(ServerOptions::new().config("digest.enabled", false));
+        site.take_foreign_snapshot(paths);
+        site.go_on();
+        site.assert_noticed(&site.checked_position());
+    }
+}
