@@ -168,7 +168,8 @@ fn refusal(code: ErrorCode) -> RouteError {
         ErrorCode::BadArguments | ErrorCode::MarshallingError => (
             StatusCode::BAD_REQUEST,
             "the new server list is invalid: a line is malformed, an address is taken, the list has \
-             groups, or a single voter would remain without standaloneEnabled=false",
+             groups, a single voter would remain without standaloneEnabled=false, or it has the \
+             first TLS address while Java or an earlier release is connected",
         ),
         ErrorCode::NewConfigNoQuorum => (
             StatusCode::SERVICE_UNAVAILABLE,
@@ -233,5 +234,15 @@ impl ServerHandle {
         if let Some(Some(why)) = failure {
             info!("Stopping without a leader transfer: {why}");
         }
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn an_invalid_list_may_be_due_to_a_tls_address() {
+        assert!(refusal(ErrorCode::BadArguments).body.to_string().contains("first TLS address"));
     }
 }
