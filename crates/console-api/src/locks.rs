@@ -125,11 +125,13 @@ fn names_of(kind: LockKind) -> (&'static str, &'static str) {
 }
 
 fn contender_json(it: &Contender) -> Value {
+    // JavaScript rounds larger numbers, which occur after `member recover`.
+    let token = if it.token < 1 << 53 { json!(it.token) } else { json!(it.token.to_string()) };
     json!({
         "path": it.path,
         "kind": names_of(it.kind).1,
         "holder": it.is_holder,
-        "token": it.token,
+        "token": token,
         "session": it.session.to_string(),
         "created": it.created_ms,
         "identity": it.identity[..it.identity.floor_char_boundary(IDENTITY_MAX_BYTES)],

@@ -33,6 +33,9 @@ pub(crate) struct Binding {
     /// The name and the identity of the newest log.
     log_name: Zxid,
     log: u64,
+    /// The same of the oldest log.
+    first_log_name: Zxid,
+    first_log: u64,
 }
 
 impl Binding {
@@ -45,6 +48,8 @@ impl Binding {
             snapshots: [snapshots.first(), snapshots.last()].map(id_of),
             log_name: logs.last().map_or(Zxid::ZERO, |log| log.zxid),
             log: id_of(logs.last()).identity,
+            first_log_name: logs.first().map_or(Zxid::ZERO, |log| log.zxid),
+            first_log: id_of(logs.first()).identity,
         }
     }
 
@@ -86,15 +91,21 @@ impl Binding {
             // A server without a log may have written its only snapshot anew.
             return Ok(if self.log == 0 { Uncertain } else { Copied });
         }
-        let is_untouched =
-            is_same_log != Some(false) && snapshots.iter().any(|it| self.snapshots.contains(it));
-        // Copying over files deletes none.
-        Ok(if is_untouched || log.is_none() { Original } else { Uncertain })
+        let may_be_restored = match is_same_log {
+            Some(true) => !snapshots.iter().any(|it| self.snapshots.contains(it)),
+            Some(false) => true,
+            // The newest log is lost, unless other logs have been put in place of all.
+            None => logs.first().is_some_and(|log| {
+                log.zxid <= self.first_log_name && id(vfs, &log.path).identity != self.first_log
+            }),
+        };
+        Ok(if may_be_restored { Uncertain } else { Original })
     }
 
     pub(crate) fn encode(&self, out: &mut Vec<u8>) {
         let snapshots = self.snapshots.iter().flat_map(|id| [id.identity, id.change]);
-        for number in snapshots.chain([self.log_name.0 as u64, self.log, self.state_file]) {
+        let logs = [self.log_name.0 as u64, self.log, self.first_log_name.0 as u64, self.first_log];
+        for number in snapshots.chain(logs).chain([self.state_file]) {
             out.put_i64(number as i64);
         }
     }
@@ -107,6 +118,8 @@ impl Binding {
             snapshots,
             log_name: Zxid(next()? as i64),
             log: next()?,
+            first_log_name: Zxid(next()? as i64),
+            first_log: next()?,
             state_file: next()?,
         })
     }

@@ -7,7 +7,7 @@
 //! ```text
 //! "OXST" version:i32 sequence:i64 flags:i32 condition:u8 accepted:i64 current:i64 ensemble:i64
 //! durable:i64 committed:i64 lost_epoch:i64 lost_zxid:i64 repairs:i64 epoch_ends:i64[16] crc32:i32
-//! copy_of:i64 binding:i64[7] crc32:i32
+//! copy_of:i64 binding:i64[9] crc32:i32
 //! ```
 //!
 //! Releases up to 0.2.0 neither read nor keep the last line: they write zeros there.

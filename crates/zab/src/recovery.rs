@@ -90,6 +90,11 @@ impl Recovery {
         earlier < i64::from(later.0) - i64::from(MARGIN_EPOCHS)
     }
 
+    /// Whether this id, if there is one, has the origin of this recovery.
+    pub(crate) fn is_origin_of(self, ensemble: Option<EnsembleId>) -> bool {
+        ensemble.is_none() || origin(ensemble) == self.origin
+    }
+
     /// Whether a history with this id and current epoch may be of the same ensemble, but from before
     /// this recovery.
     pub fn replaces(self, ensemble: Option<EnsembleId>, current: Epoch) -> bool {

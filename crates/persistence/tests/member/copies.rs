@@ -91,8 +91,7 @@ fn a_flipped_bit_is_damage_in_a_copy_too() {
     assert!(files(&vfs).open_standalone().is_err());
 }
 
-#[test]
-fn another_owner_does_not_hide_a_deleted_log() {
+fn touched_and_without_newest_log() -> MemVfs {
     let (vfs, mut disk) = ten_writes();
     let zxid = Zxid::new(1, 11);
     disk.roll().unwrap();
@@ -100,5 +99,18 @@ fn another_owner_does_not_hide_a_deleted_log() {
     disk.commit().unwrap();
     vfs.put(SNAPSHOT, &vfs.read(SNAPSHOT).unwrap());
     vfs.remove("/data/version-2/log.10000000b".as_ref()).unwrap();
+    vfs
+}
+
+#[test]
+fn earlier_logs_in_place_of_all_are_a_restore() {
+    let vfs = touched_and_without_newest_log();
+    replace_by_copy(&vfs, LOG);
+    assert_eq!(start(&vfs).1.integrity, Integrity::New);
+}
+
+#[test]
+fn another_owner_does_not_hide_a_deleted_log() {
+    let vfs = touched_and_without_newest_log();
     assert_eq!(start(&vfs).1.integrity, Integrity::Damaged { had: None });
 }

@@ -55,7 +55,12 @@ impl Member {
         let is_ahead = |(_, report): (_, &Report)| {
             report.is_intact() && report.has_data() && !self.brings_data(report)
         };
-        let is_nobody_ahead = present.absent().is_empty() && !present.iter().any(is_ahead);
+        // Every quorum has a server with each acknowledged write.
+        let is_unused = |report: &Report| {
+            report.is_intact() && !report.has_data() && report.ensemble() == self.own_ensemble()
+        };
+        let have_enough_answered = present.is_quorum(is_unused) || present.absent().is_empty();
+        let is_nobody_ahead = have_enough_answered && !present.iter().any(is_ahead);
         if self.has_data(own) || !is_nobody_ahead {
             return None;
         }

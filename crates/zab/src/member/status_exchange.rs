@@ -101,7 +101,7 @@ impl Member {
         let own = self.own_ensemble();
         let is_foreign =
             |voter| self.peers.last(voter).is_some_and(|r| EnsembleId::conflict(r.ensemble(), own));
-        // Only the status of all voters shows whether the ensemble has to give way to that data.
+        // Only the status of the others shows whether the ensemble has to give way to that data.
         let has_offer = || self.peers.all().any(|report| self.is_offered_data(report));
         let depends_on_others = match self.role {
             Role::Draining => false,

@@ -5,7 +5,7 @@ use proto::{ServerId, Zxid};
 use zab::ServerState::{self, Following, Leading, Looking};
 use zab::disk::Durable;
 use zab::election::HistoryEnd;
-use zab::integrity::{Cause, RepairReason};
+use zab::integrity::{Cause, EnsembleId, RepairReason};
 use zab::member::{Input, Member, Recovered, Settings};
 use zab::wire::{ConfigText, Notification, Status};
 use zab::{Epoch, Recovery};
@@ -26,7 +26,9 @@ fn list(version: i64) -> ConfigText {
 fn old_member(cause: Option<Cause>) -> Member {
     let view = View::new(Configuration::read(&list(0)).unwrap(), None);
     let mut member = Member::dynamic(ServerId(1), Settings::default(), view);
-    let mut recovered = Recovered { position: position(1, 1, LAST), ..Recovered::default() };
+    let ensemble = Some(EnsembleId { value: u64::MAX, is_confirmed: true });
+    let mut recovered =
+        Recovered { position: position(1, 1, LAST), ensemble, ..Recovered::default() };
     if let Some(cause) = cause {
         recovered.note(Durable::RepairBegun(RepairReason { cause, had: HistoryEnd::default() }));
     }
@@ -34,9 +36,9 @@ fn old_member(cause: Option<Cause>) -> Member {
     member
 }
 
-fn notify(member: &mut Member, from: i64, state: ServerState, peer_epoch: i64, version: i64) {
+fn vote(state: ServerState, peer_epoch: i64, version: i64) -> Notification {
     let history_end = HistoryEnd { peer_epoch, zxid: LAST };
-    let notification = Notification {
+    Notification {
         state,
         leader: ServerId(3),
         zxid: LAST,
@@ -46,7 +48,11 @@ fn notify(member: &mut Member, from: i64, state: ServerState, peer_epoch: i64, v
         config: Some(list(version)),
         proposed: None,
         status: Some(Box::new(Status { history_end, ..Status::default() })),
-    };
+    }
+}
+
+fn notify(member: &mut Member, from: i64, state: ServerState, peer_epoch: i64, version: i64) {
+    let notification = vote(state, peer_epoch, version);
     member.handle(0, Input::Notification { from: ServerId(from), notification }, &Upto(LAST));
 }
 
@@ -67,5 +73,20 @@ fn a_recovered_list_is_not_taken_second_hand() {
         let mut member = old_member(None);
         notify(&mut member, 2, Looking, 1, offered);
         assert_eq!(member.view().unwrap().committed().list().version, expected);
+    }
+}
+
+#[test]
+fn recovered_files_without_an_id_do_not_take_over_a_known_ensemble() {
+    let own = Some(EnsembleId { value: u64::MAX, is_confirmed: true });
+    for origin in [None, own] {
+        let mut member = old_member(None);
+        notify(&mut member, 3, Leading, 1, 0);
+        notify(&mut member, 2, Following, 1, 0);
+        let recovery = Recovery::after(origin, Epoch(1), 0).unwrap();
+        let mut notification = vote(Looking, recovery.epoch().0.into(), 0);
+        notification.status.as_mut().unwrap().ensemble = Some(recovery.ensemble());
+        member.handle(0, Input::Notification { from: ServerId(2), notification }, &Upto(LAST));
+        assert_eq!(member.learner().is_some(), origin.is_none());
     }
 }
