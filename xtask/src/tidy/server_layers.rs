@@ -3,7 +3,7 @@
 /// Lowest first. A module may import itself and those before it.
 const LAYERS: &[&str] = &[
     "clock", "failure", "system", "settings", "status", "observe", "access", "shared", "limits",
-    "pipeline", "clients", "ensemble", "admin", "start", "lib",
+    "pipeline", "clients", "ensemble", "admin", "start", "recover", "lib",
 ];
 
 /// Violations in one source file of the workspace.

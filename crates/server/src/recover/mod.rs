@@ -18,7 +18,8 @@ pub use self::plan::{Plan, Refusal, Source};
 pub use self::survivor::Survivor;
 use crate::ensemble::Topology;
 use crate::pipeline::recovery;
-use crate::{StartError, settings};
+use crate::settings;
+use crate::start::StartError;
 
 /// Lets a stopped server continue with its remaining history; `None` if nothing is damaged.
 ///
