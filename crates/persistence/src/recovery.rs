@@ -73,6 +73,8 @@ impl Files {
     pub fn join_recovery(&self, source: ServerId, recovery: Recovery) -> Result<(), OpenError> {
         let mut store = StateStore::open(self)?;
         let mut member = self.damaged(&store);
+        // With an id of another origin, the member would keep waiting for this decision.
+        member.ensemble = member.ensemble.filter(|id| recovery.is_origin_of(Some(*id)));
         let cause = Cause::Recovered(source, recovery.epoch());
         let reason = RepairReason { cause, had: HistoryEnd::default() };
         member.note(Durable::RepairBegun(reason));

@@ -372,15 +372,19 @@ fn interleaved_logs_load_completely_after_a_crash_at_any_point() {
 #[test]
 fn an_interleaved_log_that_cannot_be_sorted_in_is_a_stray() {
     const E1: i64 = EPOCH_2 + 1;
-    let histories: [[&[i64]; 2]; 3] = [
-        [&[1, 2, 3, 4, 7], &[5, E1]],
-        [&[1, 2, E1, E1 + 1], &[5, 6]],
-        [&[1, 2, 3, 4, 5, 8], &[5, 6, E1]],
-    ];
+    let histories: [[&[i64]; 2]; 2] =
+        [[&[1, 2, 3, 4, 7], &[5, E1]], [&[1, 2, 3, 4, 5, 8], &[5, 6, E1]]];
     let note = Note::IgnoredStray { path: dirs().log_dir().join("log.1") };
     for logs in histories {
         let (recovered, seen) = load(&directory(4, &logs)).unwrap();
         assert_eq!(seen.zxids()[4..], *logs[1]);
         assert!(recovered.notes.contains(&note), "{logs:?}");
+    }
+}
+
+#[test]
+fn an_interleaved_log_with_the_newest_records_is_never_left_out() {
+    for first in [&[1, 2, 3, 4, 7, 8, 10][..], &[1, 2, 3, 4, 8], &[1, 2, EPOCH_2 + 1]] {
+        assert!(load(&directory(4, &[first, &[5, 6]])).is_err(), "{first:?}");
     }
 }

@@ -91,7 +91,7 @@ impl Recovery {
     }
 
     /// Whether this id, if there is one, has the origin of this recovery.
-    pub(crate) fn is_origin_of(self, ensemble: Option<EnsembleId>) -> bool {
+    pub fn is_origin_of(self, ensemble: Option<EnsembleId>) -> bool {
         ensemble.is_none() || origin(ensemble) == self.origin
     }
 

@@ -73,7 +73,8 @@ type Records = BTreeMap<Zxid, Header>;
 
 enum Verdict {
     Needed,
-    /// Needed only if all logs together are in order or can be sorted.
+    /// A later epoch may have dropped its records. It is needed only if all logs together are in
+    /// order or can be sorted.
     Interleaved,
     Redundant,
     Stray,
@@ -129,11 +130,12 @@ impl Search<'_> {
         if accepted.iter().any(|other| candidate.contradicts(self.headers(other), None)) {
             return Verdict::Stray;
         }
+        let last_epoch = records.keys().next_back().map(|zxid| zxid.epoch());
+        let is_passed_over = known.iter().any(|it| Some(zxid_in(it).epoch()) > last_epoch);
+        let linked = if is_passed_over { Verdict::Interleaved } else { Verdict::Needed };
         let others = || nearby.iter().filter(|it| *it != log).flat_map(|it| self.headers(it));
         if others().any(|other| records.get(&zxid_in(&other)) == Some(&other)) {
-            let is_overtaken =
-                known.iter().map(|it| zxid_in(it)).max() > records.keys().next_back().copied();
-            return if is_overtaken { Verdict::Interleaved } else { Verdict::Needed };
+            return linked;
         }
         // Threads that append in turns spread one history over logs that have no zxid in common.
         let is_disjoint = others().all(|other| !records.contains_key(&zxid_in(&other)));
@@ -141,7 +143,7 @@ impl Search<'_> {
             && records.contains_key(&log.zxid)
             && (is_read_by_java
                 || candidate.has_hole_filled_by(others().chain(self.later_headers())));
-        if is_linked { Verdict::Interleaved } else { Verdict::Stray }
+        if is_linked { linked } else { Verdict::Stray }
     }
 
     /// Whether the first copies of the later records ascend.

@@ -72,23 +72,22 @@ impl Member {
             return true;
         }
         let list = notification.config.as_ref().and_then(|text| Configuration::read(text).ok());
-        let has_removed_me =
-            list.as_ref().is_some_and(|it| !it.list().members.contains_key(&self.me));
         if !self.is_listed(from) {
+            let has_removed_me = list.is_some_and(|it| !it.list().members.contains_key(&self.me));
             if has_removed_me && self.former.servers.contains(&from) {
                 self.log_rival(now_ms, from);
             }
             return true;
         }
-        // Recovered files without an id may be of any ensemble. They stop a member that they have
-        // removed, but do not take over the data of a known ensemble.
-        let may_be_foreign = !recovery.is_origin_of(self.own_ensemble()) && !has_removed_me;
-        let is_replaced = recovery.replaces(own, self.current_epoch()) && !may_be_foreign;
+        let is_replaced = recovery.replaces(own, self.current_epoch());
         if is_replaced && Recovery::awaited(integrity) < Some(recovery.epoch()) {
             self.begin_repair(now_ms, Cause::Recovered(from, recovery.epoch()), history);
             return true;
         }
-        if list.is_some_and(|list| self.may_join(&list, is_replaced)) {
+        // Recovered files without an id may be of any ensemble. They stop this member, but only an
+        // operator can tell that they should replace its data.
+        let may_be_foreign = is_replaced && !recovery.is_origin_of(own);
+        if !may_be_foreign && list.is_some_and(|list| self.may_join(&list, is_replaced)) {
             return false;
         }
         self.peers.expire(from);

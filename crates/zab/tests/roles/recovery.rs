@@ -80,13 +80,13 @@ fn a_recovered_list_is_not_taken_second_hand() {
 fn recovered_files_without_an_id_do_not_take_over_a_known_ensemble() {
     let own = Some(EnsembleId { value: u64::MAX, is_confirmed: true });
     for origin in [None, own] {
-        let mut member = old_member(None);
-        notify(&mut member, 3, Leading, 1, 0);
-        notify(&mut member, 2, Following, 1, 0);
         let recovery = Recovery::after(origin, Epoch(1), 0).unwrap();
-        let mut notification = vote(Looking, recovery.epoch().0.into(), 0);
-        notification.status.as_mut().unwrap().ensemble = Some(recovery.ensemble());
-        member.handle(0, Input::Notification { from: ServerId(2), notification }, &Upto(LAST));
-        assert_eq!(member.learner().is_some(), origin.is_none());
+        let mut member = old_member(Some(Cause::Recovered(ServerId(3), recovery.epoch())));
+        for (from, state) in [(ServerId(3), Leading), (ServerId(2), Following)] {
+            let mut notification = vote(state, i64::from(recovery.epoch().0) + 1, 0);
+            notification.status.as_mut().unwrap().ensemble = Some(recovery.ensemble());
+            member.handle(0, Input::Notification { from, notification }, &Upto(LAST));
+        }
+        assert_eq!(member.learner().is_some(), origin.is_some());
     }
 }
