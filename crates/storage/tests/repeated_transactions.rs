@@ -383,7 +383,13 @@ fn an_interleaved_log_that_cannot_be_sorted_in_is_a_stray() {
 }
 
 #[test]
-fn an_interleaved_log_with_the_newest_records_is_never_left_out() {
+fn the_epoch_that_drops_a_record_may_begin_in_a_later_log() {
+    let (_, seen) = load(&directory(4, &[&[1, 2, 3, 4, 7], &[5], &[EPOCH_2 + 1]])).unwrap();
+    assert_eq!(seen.zxids()[4..], [5, EPOCH_2 + 1]);
+}
+
+#[test]
+fn a_hole_before_the_newest_records_of_an_interleaved_log_is_refused() {
     for first in [&[1, 2, 3, 4, 7, 8, 10][..], &[1, 2, 3, 4, 8], &[1, 2, EPOCH_2 + 1]] {
         assert!(load(&directory(4, &[first, &[5, 6]])).is_err(), "{first:?}");
     }

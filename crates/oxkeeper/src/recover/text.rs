@@ -46,12 +46,19 @@ pub(super) fn servers(config: &Config, survey: &Survey<'_>) -> String {
 pub(super) fn plan(config: &Config, survey: &Survey<'_>, plan: &Plan) -> Vec<String> {
     let (me, epoch) = (survey.me, plan.recovery.epoch().0);
     let voters = format!("Voters afterwards: {}.", ids(plan.list.voters()));
+    let status = survivor(survey, me).and_then(|it| it.status.as_ref().ok());
     if let Source::Recovered(source) = plan.source {
         let joins = format!("Server {me} joins server {source}, which has been recovered.");
         let lost = "May be lost: writes that only this server has. Its files are set aside.";
-        return vec![joins, voters, lost.to_owned()];
+        let mut lines = vec![joins, voters, lost.to_owned()];
+        if !plan.recovery.is_origin_of(status.and_then(|it| it.ensemble)) {
+            lines.push(format!(
+                "Warning: the files of server {source} may be from another ensemble. If they are, \
+                 stop that server, move its version-2 away, and run this command again."
+            ));
+        }
+        return lines;
     }
-    let status = survivor(survey, me).and_then(|it| it.status.as_ref().ok());
     let end = match status.map(|it| it.history_end.zxid).filter(|zxid| *zxid > Zxid::ZERO) {
         Some(zxid) => zxid.to_string(),
         None => "the last readable transaction here".to_owned(),

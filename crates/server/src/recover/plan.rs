@@ -102,7 +102,10 @@ pub(super) fn choose(
         let theirs = known_status(other)?;
         let is_newer = (theirs.history_end > own.history_end || own.history_end.zxid == Zxid::ZERO)
             && ![Zxid::ZERO, own.history_end.zxid].contains(&theirs.history_end.zxid);
-        if is_newer && theirs.integrity.has_usable_history() && !this.disputes(other) {
+        // The files of a server that an earlier recovery has stopped are whole.
+        let are_both_stopped = [this, other].iter().all(|it| it.awaited_recovery().is_some());
+        let is_comparable = theirs.integrity.has_usable_history() || are_both_stopped;
+        if is_newer && is_comparable && !this.disputes(other) {
             return Err(Refusal::Behind(other.id));
         }
         highest = highest.max(theirs.accepted).max(other.awaited_recovery().unwrap_or_default());

@@ -131,7 +131,11 @@ impl Search<'_> {
             return Verdict::Stray;
         }
         let last_epoch = records.keys().next_back().map(|zxid| zxid.epoch());
-        let is_passed_over = known.iter().any(|it| Some(zxid_in(it).epoch()) > last_epoch);
+        let is_passed_over = known
+            .iter()
+            .copied()
+            .chain(self.later_headers())
+            .any(|it| Some(zxid_in(&it).epoch()) > last_epoch);
         let linked = if is_passed_over { Verdict::Interleaved } else { Verdict::Needed };
         let others = || nearby.iter().filter(|it| *it != log).flat_map(|it| self.headers(it));
         if others().any(|other| records.get(&zxid_in(&other)) == Some(&other)) {
