@@ -73,7 +73,8 @@ fn damaged_histories() {
             history(site, |_| {})
         }),
         ("log-gap", "cp -a", |site| {
-            with_state(site, State { durable: Zxid(99), ..State::default() })
+            // The state file of a running server could be a later copy than its log.
+            with_state(site, State { durable: Zxid(99), is_closed: true, ..State::default() })
         }),
         ("repair-awaited", "ls -l", |site| {
             with_state(site, State { condition: Condition::Damaged, ..State::default() })
