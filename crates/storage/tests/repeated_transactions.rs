@@ -29,6 +29,10 @@ fn put_log(files: &MemVfs, records: &[Vec<u8>]) {
 }
 
 fn put_log_named(files: &MemVfs, name: i64, records: &[Vec<u8>]) {
+    files.put(dirs().log_dir().join(format!("log.{name:x}")), &log_bytes(records));
+}
+
+fn log_bytes(records: &[Vec<u8>]) -> Vec<u8> {
     let mut bytes = JAVA_HEADER.to_vec();
     for txn in records {
         bytes.extend(adler32(txn).to_be_bytes());
@@ -36,7 +40,7 @@ fn put_log_named(files: &MemVfs, name: i64, records: &[Vec<u8>]) {
         bytes.extend(txn);
         bytes.push(b'B');
     }
-    files.put(dirs().log_dir().join(format!("log.{name:x}")), &bytes);
+    bytes
 }
 
 fn directory(snapshot: i64, logs: &[&[i64]]) -> Arc<dyn Vfs> {
@@ -392,5 +396,33 @@ fn the_epoch_that_drops_a_record_may_begin_in_a_later_log() {
 fn a_hole_before_the_newest_records_of_an_interleaved_log_is_refused() {
     for first in [&[1, 2, 3, 4, 7, 8, 10][..], &[1, 2, 3, 4, 8], &[1, 2, EPOCH_2 + 1]] {
         assert!(load(&directory(4, &[first, &[5, 6]])).is_err(), "{first:?}");
+    }
+}
+
+/// Starts on snapshot 4, `earlier` with a wrong checksum at index `damaged`, and a log of 5 and 6.
+fn load_with_damage(earlier: &[i64], damaged: usize) -> Result<Zxid, String> {
+    let records: Vec<_> = earlier.iter().map(|zxid| txn_bytes(*zxid, b"x")).collect();
+    let mut bytes = log_bytes(&records);
+    bytes[log_bytes(&records[..damaged]).len() + 7] ^= 1;
+    let files = disk(4, &[&[5, 6]]);
+    files.put(dirs().log_dir().join("log.1"), &bytes);
+    let vfs: Arc<dyn Vfs> = Arc::new(files);
+    load(&vfs).map(|(recovered, _)| recovered.last_zxid).map_err(|error| error.to_string())
+}
+
+#[test]
+fn damage_that_may_hide_transactions_after_the_snapshot_is_refused() {
+    for earlier in [&[1, 2, 3, 4, 7, 8][..], &[1, 2, 3, 4, 7]] {
+        for damaged in 0..earlier.len() {
+            let error = load_with_damage(earlier, damaged).unwrap_err();
+            assert!(error.contains("log.1"), "{earlier:?} at {damaged}: {error}");
+        }
+    }
+}
+
+#[test]
+fn damage_in_a_log_that_the_snapshot_covers_is_harmless() {
+    for damaged in 0..4 {
+        assert_eq!(load_with_damage(&[1, 2, 3, 4], damaged), Ok(Zxid(6)));
     }
 }

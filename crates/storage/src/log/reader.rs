@@ -193,14 +193,31 @@ impl LogReader {
         Ok(self.unread.len() >= n)
     }
 
-    fn classify_tail(&self) -> Result<Tail> {
-        let tail = tail::Unreadable {
+    /// Whether the log is damaged where records after `zxid` are, or would be.
+    pub(super) fn may_hide_records_after(mut self, zxid: Zxid) -> bool {
+        let mut highest = Zxid::ZERO;
+        loop {
+            match self.next() {
+                Ok(Some(record)) => highest = highest.max(record.zxid),
+                Ok(None) => return false,
+                Err(_) => break,
+            }
+        }
+        highest >= zxid || self.unreadable_after(zxid).has_later_record().unwrap_or(true)
+    }
+
+    fn unreadable_after(&self, last_zxid: Zxid) -> tail::Unreadable<'_> {
+        tail::Unreadable {
             file: &*self.file,
             at: self.offset,
             marked: self.marked,
             payload_max: self.payload_max,
-            last_zxid: self.last_zxid,
-        };
+            last_zxid,
+        }
+    }
+
+    fn classify_tail(&self) -> Result<Tail> {
+        let tail = self.unreadable_after(self.last_zxid);
         let verdict = tail.classify().map_err(Error::io("read", &self.path))?;
         if verdict.is_err()
             && self.is_copy

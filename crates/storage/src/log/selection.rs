@@ -40,32 +40,41 @@ pub fn select_logs(vfs: &dyn Vfs, logs: &[NamedFile], after: Zxid, limits: Limit
     if named == 0 || !search.is_from_java(&logs[named]) {
         return Selection { logs: logs[named..].to_vec(), strays: Vec::new() };
     }
+    let previous = &logs[named - 1];
+    if first_for_java == Some(previous) && search.has_unreadable_later_records(previous) {
+        // Reading it reports the damage, at which Java stops too.
+        return Selection { logs: logs[named - 1..].to_vec(), strays: Vec::new() };
+    }
     let nearby = &logs[named.saturating_sub(EARLIER_LOGS_MAX)..=named];
-    let candidates = search.candidates(&nearby[..nearby.len() - 1]);
-    let select = |takes_interleaved: bool| {
-        let mut first = &logs[named];
-        let mut accepted = vec![first];
-        let mut strays = Vec::new();
-        for &log in &candidates {
-            match search.judge(log, &accepted, nearby) {
-                Verdict::Redundant => {}
-                Verdict::Stray => strays.push(log.clone()),
-                Verdict::Interleaved if !takes_interleaved => strays.push(log.clone()),
-                Verdict::Needed | Verdict::Interleaved => {
-                    accepted.push(log);
-                    first = log;
-                }
+    let mut accepted = vec![&logs[named]];
+    let mut interleaved = Vec::new();
+    let mut strays = Vec::new();
+    for log in search.candidates(&nearby[..nearby.len() - 1]) {
+        match search.judge(log, &accepted, nearby) {
+            Verdict::Redundant => {}
+            Verdict::Stray => strays.push(log.clone()),
+            Verdict::Needed => accepted.push(log),
+            Verdict::Interleaved => {
+                accepted.push(log);
+                interleaved.push(log.clone());
             }
         }
-        let from_first = logs.iter().skip_while(|log| *log != first);
-        let logs = from_first.filter(|log| !strays.contains(log)).cloned().collect();
-        Selection { logs, strays }
-    };
-    let (union, needed) = (select(true), select(false));
-    let is_usable = union.logs == needed.logs
-        || search.is_in_order(&union.logs)
-        || can_sort(vfs, &union.logs, after, limits);
-    if is_usable { union } else { needed }
+    }
+    let all = from_oldest_accepted(logs, &accepted, &strays);
+    if interleaved.is_empty() || search.is_in_order(&all) || can_sort(vfs, &all, after, limits) {
+        return Selection { logs: all, strays };
+    }
+    strays.extend(interleaved);
+    Selection { logs: from_oldest_accepted(logs, &accepted, &strays), strays }
+}
+
+fn from_oldest_accepted(
+    logs: &[NamedFile],
+    accepted: &[&NamedFile],
+    strays: &[NamedFile],
+) -> Vec<NamedFile> {
+    let without_strays = logs.iter().filter(|log| !strays.contains(log));
+    without_strays.skip_while(|log| !accepted.contains(log)).cloned().collect()
 }
 
 /// The records of one log.
@@ -161,6 +170,10 @@ impl Search<'_> {
     fn later_headers(&self) -> impl Iterator<Item = Header> {
         let from_java = self.later.iter().take_while(|log| self.is_from_java(log));
         from_java.flat_map(|log| self.headers(log))
+    }
+
+    fn has_unreadable_later_records(&self, log: &NamedFile) -> bool {
+        self.open(log).is_some_and(|reader| reader.may_hide_records_after(self.after))
     }
 
     fn is_from_java(&self, log: &NamedFile) -> bool {

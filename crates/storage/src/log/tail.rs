@@ -71,6 +71,11 @@ impl Unreadable<'_> {
         Ok(Err("the record's checksum or frame is wrong and no crash leaves it so".to_owned()))
     }
 
+    /// Whether a readable record with a zxid above `last_zxid` follows.
+    pub(super) fn has_later_record(&self) -> io::Result<bool> {
+        Ok(self.search(self.at)?.next_record.is_some())
+    }
+
     /// Whether the record's end was not written yet, which Java takes for the end of the log.
     pub(super) fn ends_in_zero(&self) -> io::Result<bool> {
         Ok(self.frame(self.at)?.last() == Some(&0))
