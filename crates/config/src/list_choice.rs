@@ -75,8 +75,7 @@ pub fn choose(
 
 /// Servers without `reconfigEnabled` do not agree on a list, so the stored one cannot stand in.
 fn replaced_voters(stored: &StoredList, path: &str) -> Error {
-    let list = stored.committed.to_text();
-    let lines: Vec<_> = list.lines().filter(|line| !line.starts_with("version=")).collect();
+    let lines = stored.committed.to_lines();
     let update = if stored.pending.is_some() {
         "Start with reconfigEnabled=true to finish the last change".to_owned()
     } else {

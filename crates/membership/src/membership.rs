@@ -51,9 +51,16 @@ impl Membership {
     /// The list as servers send it to each other and to clients (`QuorumMaj.toString`,
     /// `QuorumHierarchical.toString`).
     pub fn to_text(&self) -> String {
-        let mut text = String::new();
+        let mut lines = self.to_lines();
+        lines.push(format!("version={:x}", self.version));
+        lines.join("\n")
+    }
+
+    /// The `server`, `group` and `weight` lines, as a configuration file has them.
+    pub fn to_lines(&self) -> Vec<String> {
+        let mut lines = Vec::new();
         for member in self.members.values() {
-            text += &format!("server.{}={member}\n", member.id);
+            lines.push(format!("server.{}={member}", member.id));
         }
         if let Quorum::Hierarchical { groups, weights } = &self.quorum {
             let mut by_group: BTreeMap<i64, Vec<String>> = BTreeMap::new();
@@ -61,13 +68,13 @@ impl Membership {
                 by_group.entry(*group).or_default().push(server.to_string());
             }
             for (group, servers) in by_group {
-                text += &format!("group.{group}={}\n", servers.join(":"));
+                lines.push(format!("group.{group}={}", servers.join(":")));
             }
             for (server, weight) in weights {
-                text += &format!("weight.{server}={weight}\n");
+                lines.push(format!("weight.{server}={weight}"));
             }
         }
-        text + &format!("version={:x}", self.version)
+        lines
     }
 }
 

@@ -117,8 +117,7 @@ fn notes_or_refusal(findings: &[check::Finding]) -> Result<Vec<String>, Failure>
 
 fn outdated_list(ensemble: &Ensemble, config_file: &Path) -> String {
     let file = ensemble.dynamic_config_file.as_deref().unwrap_or(config_file).display();
-    let list = ensemble.membership.to_text();
-    let lines: Vec<_> = list.lines().filter(|line| !line.starts_with("version=")).collect();
+    let lines = ensemble.membership.to_lines();
     let mut text = format!(
         "nothing was changed, because Java would start with the outdated server list of {file}. \
          Replace that list with these lines, and run this again: {}",
