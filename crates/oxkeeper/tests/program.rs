@@ -408,3 +408,16 @@ fn the_audit_log_has_javas_format() {
     assert_eq!(server.signal(Signal::TERM).0, 0);
     file_with(&log, "\toperation=serverStop\tresult=invoked\n");
 }
+
+#[test]
+fn contexts_of_format_1_are_read() {
+    let home = concat!(env!("CARGO_MANIFEST_DIR"), "/tests/fixtures/contexts-1");
+    let mut command = oxkeeper(&["context", "list", "--json"]);
+    let (code, out, err) = texts(&command.env("XDG_CONFIG_HOME", home).output().unwrap());
+    assert_eq!(code, 0, "{err}");
+    let context: serde_json::Value = serde_json::from_str(&out).unwrap();
+    assert_eq!(context["servers"], "zk1:2181,zk2:2181/app");
+    assert_eq!(context["admin"], "http://zk1:8080");
+    assert_eq!(context["user"], "alice");
+    assert_eq!(context["current"], true);
+}

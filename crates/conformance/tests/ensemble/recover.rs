@@ -225,3 +225,29 @@ fn separate_recoveries_get_rising_epochs_and_report_each_other() {
         ensemble.wait_until("it serves", |all| all.mode(id).is_some()).unwrap();
     }
 }
+
+#[test]
+fn members_that_files_of_unknown_origin_have_stopped_recover_from_the_newest() {
+    let mut ensemble = start(&three());
+    for id in [B, C] {
+        ensemble.stop(id).unwrap();
+    }
+    ensemble.start(B).unwrap();
+    ensemble.wait_until_all_serve().unwrap();
+    write(&ensemble, A, "/newer");
+    for id in [A, B] {
+        ensemble.stop(id).unwrap();
+    }
+    fs::remove_file(version_2(&ensemble, B).join(storage::STATE_FILE)).unwrap();
+    recover(&ensemble, B, "--yes", 0, "Removed: 2, 3.");
+    fs::remove_file(version_2(&ensemble, B).join("oxkeeper.members")).unwrap();
+    ensemble.start(B).unwrap();
+    for id in [A, C] {
+        ensemble.start(id).unwrap();
+        wait_for_line(&ensemble, id, SET_ASIDE);
+    }
+    ensemble.stop(C).unwrap();
+    recover(&ensemble, C, "--dry-run", 0, "may be from another ensemble");
+    ensemble.stop(B).unwrap();
+    recover(&ensemble, C, "--yes", 1, &format!("server {A} has a newer history"));
+}

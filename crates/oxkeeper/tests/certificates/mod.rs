@@ -82,6 +82,18 @@ fn only_a_servers_certificate_serves_or_joins_the_quorum() {
 }
 
 #[test]
+fn a_folder_of_format_1_serves_and_admits_its_client() {
+    let dir = Path::new(env!("CARGO_MANIFEST_DIR")).join("tests/fixtures/tls-1");
+    let settings = settings(Family::Clients, &dir.join("zk1"));
+    assert_eq!(tls::server_keys(&settings).unwrap().certificates.len(), 1);
+    let pem = fs::read(dir.join("client/tls.crt")).unwrap();
+    let client = &tls::StoreKind::Pem.trusted(&pem, "").unwrap().certificates[0];
+    let validator = settings.trust_store.as_ref().unwrap().validator(&settings).unwrap();
+    let while_valid = UnixTime::since_unix_epoch(Duration::from_secs(1_800_000_000));
+    validator.validate(client, &[], Use::Client, while_valid).unwrap();
+}
+
+#[test]
 fn a_renewal_changes_only_the_certificates_that_it_names() {
     let folder = tempfile::tempdir().unwrap();
     let dir = folder.path();
