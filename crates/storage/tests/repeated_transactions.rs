@@ -399,11 +399,15 @@ fn a_hole_before_the_newest_records_of_an_interleaved_log_is_refused() {
     }
 }
 
-/// Starts on snapshot 4, `earlier` with a wrong checksum at index `damaged`, and a log of 5 and 6.
-fn load_with_damage(earlier: &[i64], damaged: usize) -> Result<Zxid, String> {
+fn wrong_checksum(record: &mut [u8]) {
+    record[7] ^= 1;
+}
+
+/// Starts on snapshot 4, `earlier` with damage in the record at index `at`, and a log of 5 and 6.
+fn load_with_damage(earlier: &[i64], at: usize, damage: fn(&mut [u8])) -> Result<Zxid, String> {
     let records: Vec<_> = earlier.iter().map(|zxid| txn_bytes(*zxid, b"x")).collect();
     let mut bytes = log_bytes(&records);
-    bytes[log_bytes(&records[..damaged]).len() + 7] ^= 1;
+    damage(&mut bytes[log_bytes(&records[..at]).len()..log_bytes(&records[..=at]).len()]);
     let files = disk(4, &[&[5, 6]]);
     files.put(dirs().log_dir().join("log.1"), &bytes);
     let vfs: Arc<dyn Vfs> = Arc::new(files);
@@ -414,7 +418,7 @@ fn load_with_damage(earlier: &[i64], damaged: usize) -> Result<Zxid, String> {
 fn damage_that_may_hide_transactions_after_the_snapshot_is_refused() {
     for earlier in [&[1, 2, 3, 4, 7, 8][..], &[1, 2, 3, 4, 7]] {
         for damaged in 0..earlier.len() {
-            let error = load_with_damage(earlier, damaged).unwrap_err();
+            let error = load_with_damage(earlier, damaged, wrong_checksum).unwrap_err();
             assert!(error.contains("log.1"), "{earlier:?} at {damaged}: {error}");
         }
     }
@@ -423,6 +427,15 @@ fn damage_that_may_hide_transactions_after_the_snapshot_is_refused() {
 #[test]
 fn damage_in_a_log_that_the_snapshot_covers_is_harmless() {
     for damaged in 0..4 {
-        assert_eq!(load_with_damage(&[1, 2, 3, 4], damaged), Ok(Zxid(6)));
+        assert_eq!(load_with_damage(&[1, 2, 3, 4], damaged, wrong_checksum), Ok(Zxid(6)));
+    }
+}
+
+#[test]
+fn a_torn_batch_after_which_java_has_restarted_is_harmless() {
+    let zeros: fn(&mut [u8]) = |record| record.fill(0);
+    let no_end_mark: fn(&mut [u8]) = |record| *record.last_mut().unwrap() = b'x';
+    for damage in [zeros, no_end_mark] {
+        assert_eq!(load_with_damage(&[1, 2, 3, 4, 5, 6, 7], 4, damage), Ok(Zxid(6)));
     }
 }

@@ -193,7 +193,8 @@ impl LogReader {
         Ok(self.unread.len() >= n)
     }
 
-    /// Whether the log is damaged where records after `zxid` are, or would be.
+    /// Whether a wrong checksum ends the log where records after `zxid` are, or would be. Other
+    /// unreadable bytes may be left from a crash: Java goes on with the next log at those.
     pub(super) fn may_hide_records_after(mut self, zxid: Zxid) -> bool {
         let mut highest = Zxid::ZERO;
         loop {
@@ -203,7 +204,9 @@ impl LogReader {
                 Err(_) => break,
             }
         }
-        highest >= zxid || self.unreadable_after(zxid).has_later_record().unwrap_or(true)
+        let tail = self.unreadable_after(zxid);
+        tail.is_whole_record().unwrap_or(true)
+            && (highest >= zxid || tail.has_later_record().unwrap_or(true))
     }
 
     fn unreadable_after(&self, last_zxid: Zxid) -> tail::Unreadable<'_> {

@@ -71,6 +71,11 @@ impl Unreadable<'_> {
         Ok(Err("the record's checksum or frame is wrong and no crash leaves it so".to_owned()))
     }
 
+    /// Whether the record has its length and its end mark, so that only its checksum is wrong.
+    pub(super) fn is_whole_record(&self) -> io::Result<bool> {
+        Ok(self.is_whole(&self.frame(self.at)?))
+    }
+
     /// Whether a readable record with a zxid above `last_zxid` follows.
     pub(super) fn has_later_record(&self) -> io::Result<bool> {
         Ok(self.search(self.at)?.next_record.is_some())
@@ -95,11 +100,12 @@ impl Unreadable<'_> {
     /// Where to search for later records: not inside a record with a valid frame, because its
     /// payload is client data.
     fn resume_after(&self, frame: &[u8]) -> usize {
+        if self.is_whole(frame) { frame.len() } else { 1 }
+    }
+
+    fn is_whole(&self, frame: &[u8]) -> bool {
         let claimed = frame.first_chunk().and_then(|h| Head::parse(h).frame_len(self.payload_max));
-        match claimed {
-            Some(len) if len == frame.len() && format::has_end(frame) => len,
-            _ => 1,
-        }
+        claimed == Some(frame.len()) && format::has_end(frame)
     }
 
     fn search(&self, from: u64) -> io::Result<Found> {
